@@ -16,7 +16,7 @@ func (o *Overlay) Write(dir string) (list string, err error) {
 	var overlay struct{ Replace map[string]string }
 	overlay.Replace = map[string]string{}
 	for name, text := range o.files {
-		patched := filepath.Join(dir, strings.ReplaceAll(name, "/", "-"))
+		patched := filepath.Join(dir, strings.ReplaceAll(name, "/", "-")+".patched") // not *.go: dir may be inside the module
 		if err := os.WriteFile(patched, []byte(text), 0o600); err != nil {
 			return "", err
 		}
