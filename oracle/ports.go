@@ -51,6 +51,10 @@ func AcquirePort() (*Port, error) { return ports.acquire() }
 // until done is called. It is for who still starts a peer that will dial them. done is idempotent.
 func KeepPorts() (done func()) { return ports.keep() }
 
+// AvoidPorts keeps this process from giving out a pair with one of these numbers until done is called, once. A case that spells out a
+// number could not tell it from an actor's port.
+func AvoidPorts(numbers ...int) (done func()) { return ports.avoid(numbers) }
+
 var ports allocator
 
 type allocator struct {
@@ -61,6 +65,8 @@ type allocator struct {
 	freed []freed // in quarantine, in the order of their release; their bytes are locked
 	keeps map[*time.Time]bool
 	clock clock
+
+	avoided [PortMax - PortMin + 1]int // by how many callers
 }
 
 // clock is the time that an allocator goes by; the zero value is the machine's.
@@ -175,6 +181,24 @@ func (a *allocator) keep() (done func()) {
 	}
 }
 
+// avoid is AvoidPorts.
+func (a *allocator) avoid(numbers []int) (done func()) {
+	count := func(by int) {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		for _, n := range numbers {
+			if n > PortMax {
+				n -= BusOffset
+			}
+			if n >= PortMin && n <= PortMax {
+				a.avoided[n-PortMin] += by
+			}
+		}
+	}
+	count(1)
+	return func() { count(-1) }
+}
+
 // kept reports whether a pair that was given back then is to rest on. a.mu is held.
 func (a *allocator) kept(when time.Time) bool {
 	for since := range a.keeps {
@@ -190,7 +214,7 @@ func (a *allocator) scan() (*Port, error) {
 	for range a.taken {
 		off := a.next
 		a.next = (a.next + 1) % len(a.taken)
-		if a.taken[off] {
+		if a.taken[off] || a.avoided[off] > 0 {
 			continue
 		}
 		switch err := lockByte(a.lock, int64(off)); {

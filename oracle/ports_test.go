@@ -74,3 +74,18 @@ func TestPortsAreKept(t *testing.T) {
 		t.Fatalf("got %v, %v, want port %d", q, err, p.Client())
 	}
 }
+
+func TestPortsAreAvoided(t *testing.T) {
+	for _, number := range []func(*Port) uint16{(*Port).Client, (*Port).Bus} {
+		a, p, _, _ := shortOfPorts(t)
+		a.taken[p.client-PortMin] = false // and still locked against other processes
+		done := a.avoid([]int{7000, int(number(p)), 99999})
+		if got, err := a.look(); got != nil || err != nil {
+			t.Fatalf("while %d is avoided: %v, %v", number(p), got, err)
+		}
+		done()
+		if got, err := a.look(); err != nil || got == nil || got.client != p.client {
+			t.Fatalf("afterwards: %v, %v", got, err)
+		}
+	}
+}

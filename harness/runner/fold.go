@@ -77,6 +77,18 @@ func above16383(port string) bool {
 	return err == nil && n >= slot.Count
 }
 
+// portLike returns the numbers of a case that would be folded if an actor had them as a port. It stops at a few hundred, so that a case
+// full of numbers leaves ports to give out.
+func portLike(text []byte) (numbers []int) {
+	const most = 256
+	for digits := range strings.FieldsFuncSeq(string(text), func(r rune) bool { return r < '0' || r > '9' }) {
+		if n, err := strconv.ParseUint(digits, 10, 15); err == nil && n >= slot.Count && len(numbers) < most && !slices.Contains(numbers, int(n)) {
+			numbers = append(numbers, int(n))
+		}
+	}
+	return numbers
+}
+
 // foldIDs replaces the ids inside one run of id characters. A run can be longer
 // than an id: an escape such as \n may stand right before it.
 func (f *folds) foldIDs(run string) string {

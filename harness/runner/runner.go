@@ -151,6 +151,7 @@ func playOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result
 		r.res.Verdict, r.res.Cause = verdict.Skip, "needs "+need
 		return r.finish()
 	}
+	defer oracle.AvoidPorts(portLike(r.res.CaseText)...)()
 	r.play(ctx)
 	r.close(ctx)
 	return r.finish()
