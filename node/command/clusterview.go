@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -78,7 +79,11 @@ func clusterGetKeysInSlot(e *Engine, c *Client) {
 	if limit <= int64(n) {
 		n = int(limit)
 	}
-	keys := e.DB.KeysInSlot(uint16(s), n)
+	list := e.DB.KeysInSlot
+	if e.DB.CountInSlot(uint16(s)) > store.SmallSlot { // a resharding asks once for every few keys
+		list = e.DB.SomeKeys
+	}
+	keys := list(uint16(s), n)
 	c.array(len(keys))
 	for _, k := range keys {
 		c.text(k)

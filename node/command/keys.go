@@ -72,13 +72,17 @@ func typeCmd(e *Engine, c *Client) {
 // keysCmd mirrors db.c:keysCommand, with the slot of a pattern that hashes to one.
 func keysCmd(e *Engine, c *Client) {
 	p := string(c.argv[1])
-	only := patternSlot(p)
 	var names []string
-	e.DB.Each(e.now, func(o *store.Object) {
-		if e.visible(o) && (only < 0 || int(slot.Of([]byte(o.Key()))) == only) && (p == "*" || glob.Match(p, o.Key(), false)) {
+	match := func(o *store.Object) {
+		if e.visible(o) && (p == "*" || glob.Match(p, o.Key(), false)) {
 			names = append(names, o.Key())
 		}
-	})
+	}
+	if only := patternSlot(p); only >= 0 {
+		e.DB.EachInSlot(uint16(only), e.now, match)
+	} else {
+		e.DB.Each(e.now, match)
+	}
 	c.array(len(names))
 	for _, n := range names {
 		c.text(n)

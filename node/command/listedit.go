@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
@@ -36,8 +37,7 @@ func lset(e *Engine, c *Client) {
 		c.err("ERR index out of range")
 		return
 	}
-	o.Items[i] = bytes.Clone(c.argv[3])
-	o.SetItems(o.Items)
+	o.Replace(int(i), bytes.Clone(c.argv[3]))
 	o.Shrunk()
 	e.touched(c.argv[1])
 	e.event(listEvents, "lset", c.argv[1])
@@ -65,7 +65,7 @@ func linsert(e *Engine, c *Client) {
 		c.int(-1)
 		return
 	}
-	o.SetItems(slices.Insert(o.Items, i+b2i(after), bytes.Clone(c.argv[4])))
+	o.Insert(i+b2i(after), bytes.Clone(c.argv[4]))
 	e.touched(c.argv[1])
 	e.event(listEvents, "linsert", c.argv[1])
 	c.int(int64(len(o.Items)))
@@ -85,27 +85,12 @@ func lrem(e *Engine, c *Client) {
 		c.int(0)
 		return
 	}
-	backwards, most := count < 0, count
-	if backwards {
-		slices.Reverse(o.Items)
-		most = -count
-	}
-	removed := int64(0)
-	items := slices.DeleteFunc(o.Items, func(it []byte) bool {
-		if most != 0 && removed >= most || !bytes.Equal(it, c.argv[3]) {
-			return false
-		}
-		removed++
-		return true
-	})
-	if backwards {
-		slices.Reverse(items)
-	}
-	o.SetItems(items)
+	most := cmp.Or(int(max(count, -count)), len(o.Items))
+	removed := o.Remove(c.argv[3], most, count < 0)
 	if removed > 0 {
-		e.listShrunk(c.argv[1], o, int(removed), "lrem")
+		e.listShrunk(c.argv[1], o, removed, "lrem")
 	}
-	c.int(removed)
+	c.int(int64(removed))
 }
 
 // listShrunk is shrunk for a list, which may fit one listpack again.
@@ -121,19 +106,10 @@ func ltrim(e *Engine, c *Client) {
 		return
 	}
 	if o != nil {
-		n := int64(len(o.Items))
-		if start < 0 {
-			start = max(start+n, 0)
-		}
-		if end < 0 {
-			end += n
-		}
-		end = min(end, n-1) + 1
-		if start >= end {
-			start, end = 0, 0
-		}
-		o.SetItems(slices.Clone(o.Items[start:end]))
-		e.listShrunk(c.argv[1], o, int(n-(end-start)), "ltrim") // also where nothing went
+		n := len(o.Items)
+		from, to := rankSpan(start, end, n)
+		o.Trim(from, n-to)
+		e.listShrunk(c.argv[1], o, n-(to-from), "ltrim") // also where nothing went
 	}
 	c.ok()
 }

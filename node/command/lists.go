@@ -156,20 +156,9 @@ func lrange(e *Engine, c *Client) {
 		c.array(0)
 		return
 	}
-	n := int64(len(o.Items))
-	if start < 0 {
-		start = max(start+n, 0)
-	}
-	if end < 0 {
-		end += n
-	}
-	end = min(end, n-1)
-	if start > end {
-		c.array(0)
-		return
-	}
-	c.array(int(end - start + 1))
-	for _, it := range o.Items[start : end+1] {
+	from, to := rankSpan(start, end, len(o.Items))
+	c.array(to - from)
+	for _, it := range o.Items[from:to] {
 		c.bulk(it)
 	}
 }

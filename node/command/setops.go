@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
@@ -46,7 +47,10 @@ func combineSets(e *Engine, c *Client, keys [][]byte, op setOp, dst []byte) {
 			addAll(out.Dict, d)
 		}
 	case inter:
-		out = e.intersectSets(src)
+		out = e.DB.NewSet(nil, 0) // a listpack at first, even if it ends as an intset
+		for name := range commonMembers(src) {
+			out.Dict.Add([]byte(name))
+		}
 	case diff:
 		if src[0] != nil {
 			src[0].All(func(name string, _ []byte) {
@@ -75,20 +79,21 @@ func addAll(to, from *store.Dict) {
 	}
 }
 
-// intersectSets goes through the smallest set. The result is a listpack at first, even if it ends as an intset.
-func (e *Engine) intersectSets(src []*store.Dict) *store.Object {
-	out := e.DB.NewSet(nil, 0)
-	if slices.Contains(src, nil) {
-		return out
-	}
-	src = slices.Clone(src)
-	slices.SortStableFunc(src, func(a, b *store.Dict) int { return cmp.Compare(a.Len(), b.Len()) })
-	src[0].All(func(name string, _ []byte) {
-		if !slices.ContainsFunc(src[1:], func(d *store.Dict) bool { return isMember(d, []byte(name)) == 0 }) {
-			out.Dict.Add([]byte(name))
+// commonMembers yields the members of the smallest set that all others have.
+func commonMembers(src []*store.Dict) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		if slices.Contains(src, nil) {
+			return
 		}
-	})
-	return out
+		bySize := slices.SortedStableFunc(slices.Values(src), func(a, b *store.Dict) int { return cmp.Compare(a.Len(), b.Len()) })
+		for i := range bySize[0].Len() {
+			name, _ := bySize[0].At(i)
+			lacks := func(d *store.Dict) bool { return isMember(d, []byte(name)) == 0 }
+			if !slices.ContainsFunc(bySize[1:], lacks) && !yield(name) {
+				return
+			}
+		}
+	}
 }
 
 // sinterCard mirrors t_set.c:sinterCardCommand.
@@ -115,9 +120,11 @@ func sinterCard(e *Engine, c *Client) {
 	if !ok {
 		return
 	}
-	count := int64(e.intersectSets(sets).Dict.Len())
-	if limit > 0 {
-		count = min(count, limit)
+	count := int64(0)
+	for range commonMembers(sets) {
+		if count++; count == limit {
+			break
+		}
 	}
 	c.int(count)
 }

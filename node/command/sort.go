@@ -34,26 +34,33 @@ func sortCmd(e *Engine, c *Client, readOnly bool) {
 		return
 	}
 	o := e.find(c.argv[1])
-	items, ok := sortable(o, s.keep && s.desc)
-	if !ok {
+	if o == nil {
+		o = store.NewItems(nil)
+	}
+	if o.Kind != store.List && o.Kind != store.Set && o.Kind != store.SortedSet {
 		c.err(wrongType)
 		return
 	}
-	if s.keep && o != nil && o.Kind == store.Set && (s.store != nil || c.has(inScript)) {
+	if o.Kind == store.SortedSet && o.ZSet.Packed() { // SORT_RO changes the encoding too, which a snapshot may be reading
+		e.DB.Change(c.argv[1])
+		o = e.DB.Held(o.Key())
+		o.ZSet.Unpack()
+	}
+	if s.keep && o.Kind == store.Set && (s.store != nil || c.has(inScript)) {
 		s.keep, s.alpha, s.by = false, true, nil // the order of a set must not reach a script or a key
 	}
-	from := min(max(s.start, 0), int64(len(items)))
-	end := int64(len(items))
-	if s.count >= 0 {
-		end = from + min(s.count, end-from)
-	}
-	if !s.keep {
-		if !e.order(s, items, int(from), int(end)) {
+	from, end := window(0, o.Len(), max(s.start, 0), s.count, false)
+	var items [][]byte
+	if s.keep {
+		items = sortable(o, from, end, s.desc && o.Kind != store.Set)
+	} else {
+		items = sortable(o, 0, o.Len(), false)
+		if !e.order(s, items, from, end) {
 			c.err("ERR One or more scores can't be converted into double")
 			return
 		}
+		items = items[from:end]
 	}
-	items = items[from:end]
 	var out [][]byte // nil: no such value
 	for _, it := range items {
 		if len(s.gets) == 0 {
@@ -147,29 +154,28 @@ func (c *Client) patternAllowed(option string, pattern []byte, home int) bool {
 	return true
 }
 
-// sortable returns the elements of a list, set or sorted set; false for other kinds.
-func sortable(o *store.Object, reversed bool) (items [][]byte, ok bool) {
-	if o == nil {
-		return nil, true
+// sortable returns the elements [from, to) of a list, set or sorted set, or of its reverse.
+func sortable(o *store.Object, from, to int, reversed bool) (items [][]byte) {
+	if reversed {
+		from, to = o.Len()-to, o.Len()-from
 	}
 	switch o.Kind {
-	case store.List:
-		items = slices.Clone(o.Items)
 	case store.Set:
-		o.Dict.All(func(name string, _ []byte) { items = append(items, []byte(name)) })
-		return items, true
+		for i := from; i < to; i++ {
+			name, _ := o.Dict.At(i)
+			items = append(items, []byte(name))
+		}
 	case store.SortedSet:
-		o.ZSet.Unpack()
-		for _, m := range o.ZSet.All() {
+		for m := range o.ZSet.Range(from, to) {
 			items = append(items, []byte(m.Member))
 		}
 	default:
-		return nil, false
+		items = slices.Clone(o.Items[from:to])
 	}
 	if reversed {
 		slices.Reverse(items)
 	}
-	return items, true
+	return items
 }
 
 // order sorts items in place, at least those from one place to before another; false when a weight is no number.

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"slices"
+
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/store"
 )
@@ -104,13 +106,13 @@ func (b bound) above(t rangeType, m store.Scored) bool {
 // supposes equal scores; where they differ, Redis still answers, as it walks from
 // one end (t_zset.c:zslNthInLexRange), and so does this.
 func span(z *store.ZSet, t rangeType, lo, hi bound, reverse bool) (from, to int) {
-	if t == byScore {
+	if t == byScore || z.Len() == 0 || z.At(0).Score == z.At(z.Len()-1).Score {
 		from = z.Rank(func(m store.Scored) bool { return !lo.below(t, m) })
 		to = z.Rank(func(m store.Scored) bool { return hi.above(t, m) })
 		return from, max(from, to)
 	}
 	ms := z.All()
-	if len(ms) == 0 || lo.below(t, ms[len(ms)-1]) || hi.above(t, ms[0]) {
+	if lo.below(t, ms[len(ms)-1]) || hi.above(t, ms[0]) {
 		return 0, 0
 	}
 	if reverse {
@@ -218,17 +220,11 @@ func zrange(e *Engine, c *Client, at int, stores bool, t rangeType, reverse, fix
 			}
 		} else {
 			from, to = span(z, t, lo, hi, reverse)
+			from, to = window(from, to, offset, limit, reverse)
 		}
-		for i := from; i < to; i++ {
-			out = append(out, z.At(i))
-		}
+		out = slices.AppendSeq(make([]store.Scored, 0, to-from), z.Range(from, to))
 		if reverse {
-			for i, j := 0, len(out)-1; i < j; i, j = i+1, j-1 {
-				out[i], out[j] = out[j], out[i]
-			}
-		}
-		if t != byRank {
-			out = window(out, offset, limit)
+			slices.Reverse(out)
 		}
 	}
 	if !stores {
@@ -242,16 +238,19 @@ func zrange(e *Engine, c *Client, at int, stores bool, t rangeType, reverse, fix
 	e.storeZSet(c, argv[1], result, "zrangestore")
 }
 
-// window applies LIMIT; a negative limit takes all, a negative offset nothing.
-func window(ms []store.Scored, offset, limit int64) []store.Scored {
-	if offset < 0 || offset >= int64(len(ms)) {
-		return nil
+// window applies LIMIT to the ranks [from, to); a negative limit takes all, a negative offset nothing.
+func window(from, to int, offset, limit int64, reverse bool) (int, int) {
+	n := int64(to-from) - offset
+	if offset < 0 || n <= 0 {
+		return 0, 0
 	}
-	ms = ms[offset:]
 	if limit >= 0 {
-		ms = ms[:min(limit, int64(len(ms)))]
+		n = min(n, limit)
 	}
-	return ms
+	if reverse {
+		return to - int(offset+n), to - int(offset)
+	}
+	return from + int(offset), from + int(offset+n)
 }
 
 // storeZSet puts a result under a key and answers its size; an empty one deletes.

@@ -32,28 +32,47 @@ const (
 
 // source is one operand: a sorted set, or a set whose members all score 1.
 type source struct {
-	members []store.Scored
-	scores  map[string]float64
-	weight  float64
+	value  *store.Object // nil: there is no such key
+	weight float64
 }
 
 // source reads an operand; false when the key holds neither kind, which is answered.
 func (e *Engine) source(c *Client, key []byte) (source, bool) {
-	s := source{scores: map[string]float64{}, weight: 1}
-	switch o := e.find(key); {
-	case o == nil:
-	case o.Kind == store.SortedSet:
-		s.members = o.ZSet.All()
-	case o.Kind == store.Set:
-		o.Dict.All(func(name string, _ []byte) { s.members = append(s.members, store.Scored{Member: name, Score: 1}) })
-	default:
+	o := e.find(key)
+	if o != nil && o.Kind != store.SortedSet && o.Kind != store.Set {
 		c.err(wrongType)
-		return s, false
+		return source{}, false
 	}
-	for _, m := range s.members {
-		s.scores[m.Member] = m.Score
+	return source{o, 1}, true
+}
+
+func (s source) len() int {
+	if s.value == nil {
+		return 0
 	}
-	return s, true
+	return s.value.Len()
+}
+
+func (s source) score(member string) (float64, bool) {
+	switch {
+	case s.value == nil:
+		return 0, false
+	case s.value.Kind == store.Set:
+		return 1, isMember(s.value.Dict, []byte(member)) == 1
+	}
+	return s.value.ZSet.Score(member)
+}
+
+func (s source) members(yield func(store.Scored) bool) {
+	if s.value != nil && s.value.Kind == store.SortedSet {
+		s.value.ZSet.Range(0, s.len())(yield)
+		return
+	}
+	for i := range s.len() {
+		if name, _ := s.value.Dict.At(i); !yield(store.Scored{Member: name, Score: 1}) {
+			return
+		}
+	}
 }
 
 // combination is the part of a command behind its keys.
@@ -89,7 +108,7 @@ func zcombine(e *Engine, c *Client, op setOp, stores, count bool) {
 		return
 	}
 	if op != diff {
-		slices.SortStableFunc(src, func(a, b source) int { return cmp.Compare(len(a.members), len(b.members)) })
+		slices.SortStableFunc(src, func(a, b source) int { return cmp.Compare(a.len(), b.len()) })
 	}
 	z := store.NewLarge()
 	switch op {
@@ -174,7 +193,7 @@ func number(f float64) float64 {
 
 func unite(z *store.ZSet, src []source, how combination) {
 	for _, s := range src {
-		for _, m := range s.members {
+		for m := range s.members {
 			score := number(s.weight * m.Score)
 			if old, ok := z.Score(m.Member); ok {
 				score = how.aggregate(old, score)
@@ -186,10 +205,10 @@ func unite(z *store.ZSet, src []source, how combination) {
 
 func intersect(z *store.ZSet, src []source, how combination) {
 members:
-	for _, m := range src[0].members {
+	for m := range src[0].members {
 		score := number(src[0].weight * m.Score)
 		for _, s := range src[1:] {
-			other, ok := s.scores[m.Member]
+			other, ok := s.score(m.Member)
 			if !ok {
 				continue members
 			}
@@ -203,8 +222,8 @@ members:
 }
 
 func subtract(z *store.ZSet, src []source) {
-	for _, m := range src[0].members {
-		if !slices.ContainsFunc(src[1:], func(s source) bool { _, in := s.scores[m.Member]; return in }) {
+	for m := range src[0].members {
+		if !slices.ContainsFunc(src[1:], func(s source) bool { _, in := s.score(m.Member); return in }) {
 			z.Set(m.Member, m.Score)
 		}
 	}

@@ -152,21 +152,6 @@ func (d *Dict) All(f func(name string, val []byte)) {
 // At is the field at a place below Len.
 func (d *Dict) At(i int) (name string, val []byte) { return d.names[i], d.vals[i] }
 
-// Clone returns a deep copy.
-func (d *Dict) Clone() *Dict {
-	c := &Dict{limits: d.limits, form: d.form, names: slices.Clone(d.names), vals: make([][]byte, len(d.vals))}
-	for i, v := range d.vals {
-		c.vals[i] = slices.Clone(v)
-	}
-	if d.index != nil {
-		c.index = make(map[string]int, len(c.names))
-		c.reindex(0)
-	}
-	c.times = slices.Clone(d.times)
-	c.schedule()
-	return c
-}
-
 // spread turns the elements into those of a hash table.
 func (d *Dict) spread() {
 	if d.form == table {
@@ -178,26 +163,4 @@ func (d *Dict) spread() {
 		d.reindex(0)
 	}
 	d.schedule()
-}
-
-// Clone returns a deep copy of a value, without its key and expiry.
-func (o *Object) Clone() *Object {
-	c := &Object{Kind: o.Kind, Str: slices.Clone(o.Str), Encoding: o.Encoding}
-	if o.row != nil {
-		c.row = &row{limits: o.row.limits, quick: o.row.quick}
-	}
-	for _, it := range o.Items {
-		c.Items = append(c.Items, slices.Clone(it))
-	}
-	if o.Dict != nil {
-		c.Dict = o.Dict.Clone()
-		c.Dict.look = o.Dict.look
-	}
-	if o.ZSet != nil {
-		c.ZSet = o.ZSet.Clone()
-	}
-	if o.Stream != nil {
-		c.Stream = o.Stream.Clone()
-	}
-	return c
 }

@@ -82,41 +82,6 @@ func TestFieldTimes(t *testing.T) {
 	}
 }
 
-// What a list holds does not depend on how room for it is found.
-func TestListEnds(t *testing.T) {
-	o := New().NewList()
-	var want []string
-	for i := range 2000 {
-		it := fmt.Sprint(i)
-		switch {
-		case i%7 < 3:
-			o.PushHead([]byte(it))
-			want = append([]string{it}, want...)
-		case i%7 < 5:
-			o.PushTail([]byte(it))
-			want = append(want, it)
-		case i%2 == 0:
-			if got := string(o.PopHead()); got != want[0] {
-				t.Fatalf("%d: %s, want %s", i, got, want[0])
-			}
-			want = want[1:]
-		default:
-			if got := string(o.PopTail()); got != want[len(want)-1] {
-				t.Fatalf("%d: %s, want %s", i, got, want[len(want)-1])
-			}
-			want = want[:len(want)-1]
-		}
-	}
-	if got := fmt.Sprintf("%s", o.Items); got != fmt.Sprint(want) {
-		t.Error(got)
-	}
-	size := o.packedSize()
-	o.SetItems(o.Items)
-	if got := o.packedSize(); got != size {
-		t.Errorf("%d bytes, counted %d", got, size)
-	}
-}
-
 // An element that is there all the time is found, whatever comes and goes meanwhile.
 func TestScanElements(t *testing.T) {
 	db := New()

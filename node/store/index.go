@@ -1,8 +1,10 @@
 package store
 
 import (
+	"cmp"
 	"iter"
 	"math/bits"
+	"slices"
 )
 
 // index finds the objects of one slot by their keys. A nil index is empty, and can be read.
@@ -52,7 +54,7 @@ func find[K string | []byte](x *index, hash uint64, key K) (o *Object, at uint64
 // put stores an object in place of that with the same key.
 func (x *index) put(hash uint64, o *Object) {
 	if 4*(x.size+1) > 3*len(x.places) {
-		x.grow()
+		x.resize(max(leastPlaces, 2*len(x.places)))
 	}
 	old, at := find(x, hash, o.key)
 	if old == nil {
@@ -68,9 +70,9 @@ func (x *index) reserve(n int) {
 	}
 }
 
-func (x *index) grow() {
+func (x *index) resize(places int) {
 	old := x.places
-	x.places = make([]place, max(leastPlaces, 2*len(old)))
+	x.places = make([]place, places)
 	mask := uint64(len(x.places) - 1)
 	for _, p := range old {
 		if p.o == nil {
@@ -100,6 +102,9 @@ func (x *index) remove(hash uint64, key string) {
 	}
 	x.places[free] = place{}
 	x.size--
+	if x.size > 0 && 8*x.size < len(x.places) {
+		x.resize(len(x.places) / 2)
+	}
 }
 
 // all gives out the objects, in no order, with the hashes of their keys. The index must not change meanwhile.
@@ -114,4 +119,37 @@ func (x *index) all() iter.Seq2[uint64, *Object] {
 			}
 		}
 	}
+}
+
+// ascend yields the objects from a position on, each with its position: its hash with the bits reversed. That order does not depend on
+// the size of the table, and objects that want the same place are neighbours in it. The index must not change meanwhile.
+func (x *index) ascend(from uint64) iter.Seq2[uint64, *Object] {
+	return func(yield func(uint64, *Object) bool) {
+		mask := uint64(len(x.places) - 1)
+		shift := bits.LeadingZeros64(mask)
+		var bucket []place
+		for i := from >> shift; i <= mask; i++ {
+			home := bits.Reverse64(i << shift)
+			bucket = bucket[:0]
+			for at := home; x.places[at].o != nil; at = (at + 1) & mask {
+				if p := x.places[at]; p.hash&mask == home && bits.Reverse64(p.hash) >= from {
+					bucket = append(bucket, p)
+				}
+			}
+			slices.SortFunc(bucket, func(a, b place) int { return cmp.Compare(bits.Reverse64(a.hash), bits.Reverse64(b.hash)) })
+			for _, p := range bucket {
+				if !yield(bits.Reverse64(p.hash), p.o) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// next returns the first object at or after a place. The index must not be empty.
+func (x *index) next(at int) *Object {
+	for x.places[at].o == nil {
+		at = (at + 1) % len(x.places)
+	}
+	return x.places[at].o
 }

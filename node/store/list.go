@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"math"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
@@ -29,25 +30,40 @@ func (db *DB) NewList() *Object { return &Object{Kind: List, row: &row{limits: d
 // NewItems returns a list of items, which it owns from now on.
 func NewItems(items [][]byte) *Object { return &Object{Kind: List, Items: items} }
 
+// inRoom reports whether the items are where the row has put them. Callers may have assigned others.
+func (o *Object) inRoom() bool {
+	r := o.list()
+	return len(o.Items) > 0 && r.free < len(r.room) && &r.room[r.free] == &o.Items[0]
+}
+
+// move gives the items new memory, with room for so many before and after them.
+func (o *Object) move(before, after int) {
+	r, n := o.list(), len(o.Items)
+	r.free, r.room = before, make([][]byte, before+n+after)
+	copy(r.room[before:], o.Items)
+	o.Items = r.room[before : before+n]
+}
+
 // PushHead adds an item before the first of a list, which owns it from now on.
 func (o *Object) PushHead(item []byte) {
-	r := o.list()
-	if r.free == 0 || r.room == nil || len(o.Items) == 0 || &r.room[r.free] != &o.Items[0] {
-		n := len(o.Items)
-		r.free = 4 + n
-		r.room = make([][]byte, r.free+n+4+n/4)
-		copy(r.room[r.free:], o.Items)
+	r, n := o.list(), len(o.Items)
+	if r.free == 0 || !o.inRoom() {
+		o.move(n+2, min(cap(o.Items)-n, n))
 	}
 	r.free--
-	o.Items = r.room[r.free : r.free+1+len(o.Items)]
+	o.Items = r.room[r.free : r.free+1+n]
 	o.Items[0] = item
 	r.grown(item)
 }
 
 // PushTail adds an item behind the last of a list, which owns it from now on.
 func (o *Object) PushTail(item []byte) {
+	r, n := o.list(), len(o.Items)
+	if n == cap(o.Items) {
+		o.move(min(r.free, n), n+2)
+	}
 	o.Items = append(o.Items, item)
-	o.list().grown(item)
+	r.grown(item)
 }
 
 func (r *row) grown(item []byte) {
@@ -59,7 +75,7 @@ func (r *row) grown(item []byte) {
 // PopHead removes the first item of a list that has one.
 func (o *Object) PopHead() []byte {
 	item, r := o.Items[0], o.list()
-	if r.free < len(r.room) && &r.room[r.free] == &o.Items[0] {
+	if o.inRoom() {
 		r.free++
 	}
 	o.Items[0] = nil
@@ -84,8 +100,60 @@ func (r *row) shrunk(item []byte) {
 	}
 }
 
-// SetItems replaces the items of a list, which owns them from now on.
-func (o *Object) SetItems(items [][]byte) { o.Items, o.list().size = items, 0 }
+// Replace puts an item, which the list owns from now on, in the place of item i.
+func (o *Object) Replace(i int, item []byte) {
+	o.list().shrunk(o.Items[i])
+	o.list().grown(item)
+	o.Items[i] = item
+}
+
+// Insert adds an item, which the list owns from now on, before item i. It moves the shorter part of the list.
+func (o *Object) Insert(i int, item []byte) {
+	if i < len(o.Items)/2 {
+		o.PushHead(item)
+		copy(o.Items, o.Items[1:i+1])
+	} else {
+		o.PushTail(item)
+		copy(o.Items[i+1:], o.Items[i:])
+	}
+	o.Items[i] = item
+}
+
+// Remove deletes up to most items that equal item, the nearest to one end, and returns how many. It looks no further than the last of them.
+func (o *Object) Remove(item []byte, most int, fromTail bool) (removed int) {
+	end, step := 0, 1
+	if fromTail {
+		end, step = len(o.Items)-1, -1
+	}
+	last := end - step
+	for i := end; i >= 0 && i < len(o.Items) && removed < most; i += step {
+		if bytes.Equal(o.Items[i], item) {
+			removed, last = removed+1, i
+		}
+	}
+	for i, to := last, last; i != end-step; i -= step { // the matches gather at the end
+		if !bytes.Equal(o.Items[i], item) {
+			o.Items[to], o.Items[i] = o.Items[i], o.Items[to]
+			to -= step
+		}
+	}
+	if fromTail {
+		o.Trim(0, removed)
+	} else {
+		o.Trim(removed, 0)
+	}
+	return removed
+}
+
+// Trim removes so many items from the head and from the tail of a list that has them.
+func (o *Object) Trim(head, tail int) {
+	for range head {
+		o.PopHead()
+	}
+	for range tail {
+		o.PopTail()
+	}
+}
 
 // Grow prepares a list for more items. Mirrors t_list.c:listTypeTryConvertListpack.
 func (o *Object) Grow(items ...[]byte) {
@@ -103,6 +171,9 @@ func (o *Object) Grow(items ...[]byte) {
 // Shrunk says that a list lost items: it may fit one listpack. Mirrors t_list.c:listTypeTryConvertQuicklist, but for lists whose
 // items are few and still in several listpacks.
 func (o *Object) Shrunk() {
+	if n := len(o.Items); max(len(o.list().room), cap(o.Items)) > 8*(n+2) {
+		o.move(n/2, n/2)
+	}
 	if o.list().quick {
 		bytes, most := o.list().limits.list()
 		o.list().quick = o.packedSize() > bytes/2 || len(o.Items) > most/2

@@ -38,3 +38,33 @@ func (db *DB) FirstToExpire(may func(*Object) bool) (first *Object) {
 	})
 	return first
 }
+
+// Random returns a key that has not expired, chosen by r, which returns a number
+// below its argument; nil if it finds none.
+func (db *DB) Random(now int64, r func(n int) int) *Object {
+	for range 100 {
+		if o := db.Any(r); o == nil || !o.expired(now) {
+			return o
+		}
+	}
+	return nil
+}
+
+// Any returns a key, expired or not, chosen by r, which returns a number below its argument; nil if there is none.
+func (db *DB) Any(r func(n int) int) *Object {
+	if db.size == 0 {
+		return nil
+	}
+	i := r(db.size)
+	s := db.used.Next(0)
+	for ; i >= db.slots[s].size; s = db.used.Next(s + 1) {
+		i -= db.slots[s].size
+	}
+	if x := db.slots[s]; x.size > SmallSlot {
+		return x.next(r(len(x.places)))
+	}
+	return db.inSlot(uint16(s))[i]
+}
+
+// SmallSlot is the number of keys up to which it is cheap to sort a slot. A choice among sorted keys is the same in every run.
+const SmallSlot = 128

@@ -1,5 +1,30 @@
 package store
 
+import "github.com/slotdiff/slotdiff/slot"
+
+// Scan returns about count keys from a cursor on, and the next cursor, 0 at the
+// end. A key that is there from the first call to the last is returned at least
+// once. A cursor is the slot in its low 14 bits, as in Redis, and above it the
+// first 48 bits of a position in the slot's index.
+func (db *DB) Scan(cursor uint64, count int) (next uint64, objects []*Object) {
+	const slotBits, droppedBits = 14, 16
+	first := int(cursor % slot.Count)
+	for s := db.used.Next(first); s >= 0; s = db.used.Next(s + 1) {
+		from := uint64(0)
+		if s == first {
+			from = cursor >> slotBits << droppedBits
+		}
+		for position, o := range db.slots[s].ascend(from) {
+			at := position>>droppedBits<<slotBits | uint64(s)
+			if len(objects) >= count && at != next { // keys that share a cursor stay together
+				return at, objects
+			}
+			next, objects = at, append(objects, o)
+		}
+	}
+	return 0, objects
+}
+
 // ScanElements gives out about count elements of a set, hash or sorted set from a cursor on, and returns the next cursor, 0 at the
 // end. What is not in a hash table comes all at once. An element that is there from the first call to the last is given out at least once:
 // what is deleted gives its place to the last, which has been given out, or will be.

@@ -334,66 +334,15 @@ func (db *DB) ExpireDue(now int64, max int) int {
 // Each calls f for every key that has not expired, or for all with ShowExpired, by slot, sorted within it.
 func (db *DB) Each(now int64, f func(o *Object)) {
 	for s := db.used.Next(0); s >= 0; s = db.used.Next(s + 1) {
-		for _, o := range db.inSlot(uint16(s)) {
-			if db.ShowExpired || !o.expired(now) {
-				f(o)
-			}
-		}
+		db.EachInSlot(uint16(s), now, f)
 	}
 }
 
-// Random returns a key that has not expired, chosen by r, which returns a number
-// below its argument; nil if it finds none.
-func (db *DB) Random(now int64, r func(n int) int) *Object {
-	for range 100 {
-		if o := db.Any(r); o == nil || !o.expired(now) {
-			return o
+// EachInSlot is [DB.Each] for one slot.
+func (db *DB) EachInSlot(s uint16, now int64, f func(o *Object)) {
+	for _, o := range db.inSlot(s) {
+		if db.ShowExpired || !o.expired(now) {
+			f(o)
 		}
 	}
-	return nil
-}
-
-// Any returns a key, expired or not, chosen by r, which returns a number below its argument; nil if there is none.
-func (db *DB) Any(r func(n int) int) *Object {
-	if db.size == 0 {
-		return nil
-	}
-	i := r(db.size)
-	s := db.used.Next(0)
-	for ; i >= db.slots[s].size; s = db.used.Next(s + 1) {
-		i -= db.slots[s].size
-	}
-	return db.inSlot(uint16(s))[i]
-}
-
-// Scan returns about count keys from a cursor on, and the next cursor, 0 at the
-// end. A key that is there from the first call to the last is returned at least
-// once. A cursor is the slot in its low 14 bits, as in Redis, and above it the
-// first 48 bits of the hash by which the keys of a slot are ordered.
-func (db *DB) Scan(cursor uint64, count int) (next uint64, objects []*Object) {
-	from := cursor >> 14
-	s := int(cursor % slot.Count)
-	for s = db.used.Next(s); s >= 0; s = db.used.Next(s + 1) {
-		if uint64(s) != cursor%slot.Count {
-			from = 0
-		}
-		type hashed struct {
-			h uint64
-			o *Object
-		}
-		var hs []hashed
-		for h, o := range db.slots[s].all() {
-			if h >>= 16; h >= from {
-				hs = append(hs, hashed{h, o})
-			}
-		}
-		slices.SortFunc(hs, func(a, b hashed) int { return cmp.Compare(a.h, b.h) })
-		for i, x := range hs {
-			if len(objects) >= count && (i == 0 || hs[i-1].h != x.h) {
-				return max(x.h<<14|uint64(s), 1), objects
-			}
-			objects = append(objects, x.o)
-		}
-	}
-	return 0, objects
 }

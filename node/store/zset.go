@@ -1,6 +1,10 @@
 package store
 
-import "github.com/tidwall/btree"
+import (
+	"iter"
+
+	"github.com/tidwall/btree"
+)
 
 // Scored is a member of a sorted set.
 type Scored struct {
@@ -143,6 +147,15 @@ func (z *ZSet) At(rank int) Scored {
 // All returns the members in order.
 func (z *ZSet) All() []Scored { return z.order.Items() }
 
+// Range yields the members of the ranks [from, to), which must be in range. The set must not change meanwhile.
+func (z *ZSet) Range(from, to int) iter.Seq[Scored] {
+	return func(yield func(Scored) bool) {
+		if left := to - from; left > 0 {
+			z.order.Ascend(z.At(from), func(s Scored) bool { left--; return yield(s) && left > 0 })
+		}
+	}
+}
+
 // Rank returns how many members come before the first one for which reached is
 // true; reached must not turn false again along the order.
 func (z *ZSet) Rank(reached func(s Scored) bool) int {
@@ -155,14 +168,4 @@ func (z *ZSet) Rank(reached func(s Scored) bool) int {
 		}
 	}
 	return lo
-}
-
-// Clone returns a copy.
-func (z *ZSet) Clone() *ZSet {
-	c := NewZSet()
-	c.limits, c.large, c.undecided = z.limits, z.large, z.undecided // a copy has the encoding of its source (t_zset.c:zsetDup)
-	for _, s := range z.All() {
-		c.Set(s.Member, s.Score)
-	}
-	return c
 }
