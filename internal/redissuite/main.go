@@ -2,7 +2,8 @@
 //
 //	go run ./internal/redissuite                      # all of tests/unit/cluster
 //	go run ./internal/redissuite unit/cluster/links   # one unit
-//	go run ./internal/redissuite 'unit/type/*'         # those for servers without a cluster, on a node that owns every slot
+//	go run ./internal/redissuite 'cluster/tests/*'    # failover, resharding and replica migration on 20 nodes
+//	go run ./internal/redissuite 'unit/type/*'        # those for servers without a cluster, on a node that owns every slot
 //	go run ./internal/redissuite -test '/failover' unit/cluster/atomic-slot-migration    # the tests whose names match
 //	go run ./internal/redissuite -server mixed unit/cluster/atomic-slot-migration    # on clusters of which every second node is Redis
 //

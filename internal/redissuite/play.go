@@ -109,7 +109,9 @@ func (s *server) play(ctx context.Context, unit, tests, logs string) result {
 		args = append(args, "--only", tests)
 	}
 	env := append(os.Environ(), inside+"="+dir)
-	if !needsCluster(unit) {
+	if onInstances(unit) {
+		args = instancesCommand(unit)
+	} else if !needsCluster(unit) {
 		args, env = append(args, onOne...), append(env, alone+"=yes")
 	}
 	cmd := exec.CommandContext(ctx, exe, args...)
@@ -124,6 +126,9 @@ func (s *server) play(ctx context.Context, unit, tests, logs string) result {
 		}
 	}
 	r := parse(bytes.NewReader(out))
+	if onInstances(unit) {
+		r = parseInstances(string(out))
+	}
 	if ctx.Err() == context.DeadlineExceeded && r.broken == "" {
 		r.broken = fmt.Sprintf("it took longer than %s", unitTimeout)
 	}
