@@ -262,6 +262,18 @@ func (l *Log) Sync() error {
 	return l.file.Sync()
 }
 
+// BeginSync is Sync in two steps. Another goroutine may call run while the log goes on. If run succeeds, the owner calls done.
+func (l *Log) BeginSync() (run func() error, done func()) {
+	file, size := l.file, l.size
+	run = func() error {
+		if err := file.Sync(); !errors.Is(err, os.ErrClosed) { // the log syncs a file before it closes it
+			return err
+		}
+		return nil
+	}
+	return run, func() { l.unsynced = l.unsynced && (l.file != file || l.size != size) }
+}
+
 // Unsynced reports whether something was appended since the last Sync.
 func (l *Log) Unsynced() bool { return l.unsynced }
 

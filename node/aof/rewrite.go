@@ -87,6 +87,9 @@ func (l *Log) Size() int64 {
 	return n
 }
 
+// BaseSize is the size that the log had when it was last rewritten or loaded.
+func (l *Log) BaseSize() int64 { return l.rewritten }
+
 // Grown reports whether the log has at least min bytes and has grown by a percentage since it was written anew or loaded.
 func (l *Log) Grown(min, percent int64) bool {
 	if l.size < min/2 && l.rewritten < min { // asking for the size costs a call for every file

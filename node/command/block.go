@@ -162,7 +162,8 @@ func (e *Engine) Tick() {
 	e.tendBlocked()
 	if t := e.Config.Int("timeout"); t > 0 {
 		for _, c := range slices.Clone(e.clients) {
-			if c.blocked == nil && c.subscriptions() == 0 && e.now-c.lastActive > t*1000 {
+			listens := c.subscriptions() > 0 || c.Replica() || c.has(isMaster|takesSlots) || slices.Contains(e.monitors, c)
+			if c.blocked == nil && !listens && e.now-c.lastActive > t*1000 {
 				c.flags |= closeNow
 				e.touch(c)
 			}

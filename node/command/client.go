@@ -28,6 +28,7 @@ const (
 	noTouch
 	internal   // a node of this cluster: it knows the secret
 	takesSlots // it imports slots from here
+	isMaster   // it stands for the link to the master
 	closing    // no further command; the connection closes once Out is written
 	closeNow   // the connection closes without writing Out
 )

@@ -84,7 +84,9 @@ func (e *Engine) appendClient(b []byte, c *Client) []byte {
 		name string
 	}{
 		{c.has(takesSlots), "g"},
+		{slices.Contains(e.monitors, c), "O"},
 		{c.Replica(), "S"},
+		{c.has(isMaster), "M"},
 		{c.subscriptions() > 0, "P"},
 		{c.has(inMulti), "x"},
 		{c.blocked != nil, "b"},
@@ -135,6 +137,9 @@ func clientType(b []byte) string {
 }
 
 func (c *Client) isType(t string) bool {
+	if c.has(isMaster) {
+		return t == "master"
+	}
 	return t == c.OutputClass()
 }
 

@@ -13,7 +13,7 @@ func init() {
 	register(map[string]handler{
 		"config|get":       configGet,
 		"config|set":       configSet,
-		"config|resetstat": func(e *Engine, c *Client) { e.resetStats(); c.ok() },
+		"config|resetstat": func(e *Engine, c *Client) { e.resetStats(); e.stats.traffic = e.gauges.Traffic(); c.ok() },
 		"config|rewrite":   configRewrite,
 	})
 }

@@ -107,29 +107,30 @@ type Engine struct {
 	journal    journal
 	dropFilter int // DEBUG CLUSTER-DROP-PACKET-FILTER, -1: none
 
-	rdb           *rdb.Encoder // see encoder
-	saves         saves
-	rewriting     bool
-	rewriteFailed bool   // the last time
-	logError      string // why the append-only file cannot be written, "": it can
-	functions     functions
-	home          *script.Home // of the functions
-	stats         stats
-	moves         slotMoves
-	slotUse       map[int]*slotUse // of this node's slots, kept while cluster-slot-stats-enabled says so
-	nested        int              // commands that run: more than one in a transaction or script
-	slow          slowlog
-	latencies     []*latencyEvent
-	monitors      []*Client
-	gauges        Gauges
-	files         Host  // may be a [Reloader]
-	reading       bool  // the log again: what it does is no change
-	applying      bool  // the master's stream
-	warned        int64 // of writes that are not on disk, ms
-	paces         paces
-	memory        highWater
-	heap          heap
-	hot           *hotkeys // nil: none were measured
+	rdb          *rdb.Encoder // see encoder
+	saves        saves
+	masterClient *Client // see ConnectMaster; nil: the link is down
+	loading      loading
+	rewrites     job    // of the append-only file
+	logError     string // why the append-only file cannot be written, "": it can
+	functions    functions
+	home         *script.Home // of the functions
+	stats        stats
+	moves        slotMoves
+	slotUse      map[int]*slotUse // of this node's slots, kept while cluster-slot-stats-enabled says so
+	nested       int              // commands that run: more than one in a transaction or script
+	slow         slowlog
+	latencies    []*latencyEvent
+	monitors     []*Client
+	gauges       Gauges
+	files        Host  // may be a [Reloader]
+	reading      bool  // the log again: what it does is no change
+	applying     bool  // the master's stream
+	warned       int64 // of writes that are not on disk, ms
+	paces        paces
+	memory       highWater
+	heap         heap
+	hot          *hotkeys // nil: none were measured
 	// memoryAtStart is what was in use before there was any key.
 	memoryAtStart int64
 	tracksMemory  bool  // of values: as at the start, until it is switched off
@@ -153,6 +154,8 @@ type stats struct {
 	expiredFieldsActive           int64 // of those, without anybody looking at them
 	evicted                       int64
 	unexpected                    int64 // errors of replayed commands
+	rejected                      int64 // connections
+	traffic                       Usage // when they were reset
 	evictedClients                int64
 	queryCut, outputCut           int64 // clients that reached a limit
 	lazyFreed                     int64 // keys of slots that went to another node
@@ -210,7 +213,8 @@ func New(o Options) *Engine {
 }
 
 func (e *Engine) resetStats() {
-	e.slotUse = nil
+	e.slotUse, e.paces = nil, paces{}
+	e.saves.count, e.saves.failures, e.rewrites.count, e.rewrites.failures = 0, 0, 0, 0
 	e.stats = stats{perCommand: make([]*calls, table.IDs), byError: map[string]int64{}}
 }
 
@@ -253,6 +257,9 @@ func (e *Engine) Disconnect(c *Client) {
 		return
 	}
 	c.gone = true
+	if c == e.masterClient {
+		e.masterClient = nil
+	}
 	e.moves.Gone(e.now, c.ID)
 	defer e.performMoves()
 	if c.blocked != nil {
@@ -279,11 +286,14 @@ func (e *Engine) ReplOffset() int64 { return e.history.Offset }
 // Clients returns how many clients are connected.
 func (e *Engine) Clients() int { return len(e.clients) }
 
+// Rejected counts a connection that was turned away.
+func (e *Engine) Rejected() { e.stats.rejected++ }
+
 // Connections is what maxclients bounds.
 func (e *Engine) Connections() int { return len(e.clients) + e.clusterConnections() }
 
 // clusterConnections are two to each other node, whether they stand or not. Mirrors cluster_legacy.c:getClusterConnectionsCount.
-func (e *Engine) clusterConnections() int { return 2 * (len(e.Cluster.View().Nodes) - 1) }
+func (e *Engine) clusterConnections() int { return 2 * (e.Cluster.Known() - 1) }
 
 // touch marks a client as having output (or an end) for the driver.
 func (e *Engine) touch(c *Client) {

@@ -37,8 +37,10 @@ func (h *testHost) Apply(string) error               { return nil }
 func (h *testHost) Save() error       { return nil }
 func (h *testHost) SaveInBackground() { h.saves++ }
 
-func (h *testHost) RewriteLog() error { return nil }
-func (h *testHost) SaveNodes() error  { return nil }
+func (h *testHost) StopSaving()        {}
+func (h *testHost) LogState() LogState { return LogState{} }
+func (h *testHost) RewriteLog() error  { return nil }
+func (h *testHost) SaveNodes() error   { return nil }
 
 func (h *testHost) SendSnapshot(*Client, Snapshot) {}
 

@@ -32,6 +32,22 @@ func (e *Engine) FollowSettings() repl.Settings {
 // MasterLinkUp reports whether the master's stream arrives.
 func (e *Engine) MasterLinkUp() bool { return e.follower.State() == repl.Connected }
 
+// refusesStale reports whether this is a replica that has no link to its master and may not serve without one.
+func (e *Engine) refusesStale() bool {
+	return e.following() != nil && !e.MasterLinkUp() && !e.Config.Bool("replica-serve-stale-data")
+}
+
+// ConnectMaster is Connect for the link to the master, so that CLIENT LIST shows it and CLIENT KILL can close it. What the master sends
+// goes to Apply.
+func (e *Engine) ConnectMaster(peer, local string) *Client {
+	c := e.Connect(peer, local)
+	e.stats.connections-- // it was not accepted
+	c.flags |= isMaster
+	c.user = superuser
+	e.masterClient = c
+	return c
+}
+
 // MasterSeen is when the master was heard of, or when the link to it went down, in ms; 0: never.
 func (e *Engine) MasterSeen() int64 {
 	if e.MasterLinkUp() {
@@ -162,6 +178,14 @@ func (e *Engine) Apply(b []byte) error {
 // applyOne runs a command of the stream; those of a transaction when its end came.
 func (e *Engine) applyOne(argv [][]byte) error {
 	in := e.inflow
+	if c := e.masterClient; c != nil {
+		c.cmd, c.argv = e.commandAfter(c.lastCmd, argv), argv
+		c.lastCmd, c.lastActive = c.cmd, e.now
+		if c.commands++; c.cmd != nil {
+			e.monitored(c)
+		}
+		c.argv = nil
+	}
 	switch word := strings.ToLower(string(argv[0])); {
 	case word == "multi":
 		in.open = true

@@ -9,6 +9,10 @@ type DataHost interface {
 	// that runs already is given up.
 	Save() error
 	SaveInBackground()
+	// StopSaving gives up a save in the background, if there is one. Engine.Saved is not called for it.
+	StopSaving()
+	// LogState describes the append-only file, which must be on.
+	LogState() LogState
 	// RewriteLog begins to write the append-only file anew while the node goes on, and then calls Engine.Rewritten.
 	RewriteLog() error
 	// SendSnapshot sends the keyspace as it is now to a replica, behind what is in its Out, and then calls Engine.SnapshotSent.
@@ -18,6 +22,14 @@ type DataHost interface {
 	// Transfer asks another server and returns the lines it answered, without their ends, and a [TransferError] where
 	// some are missing. The whole node waits for it.
 	Transfer(t *Transfer) ([]string, error)
+}
+
+// LogState is what INFO says about the append-only file. Sizes are in bytes.
+type LogState struct {
+	Size      int64
+	BaseSize  int64 // after the last rewrite, or at the start
+	Unwritten int
+	Syncing   bool
 }
 
 // Snapshot is how a replica wants the keyspace.
@@ -54,3 +66,5 @@ func (memoryOnly) RewriteLog() error                    { return errMemoryOnly }
 func (memoryOnly) SendSnapshot(*Client, Snapshot)       {}             // no replica gets that far
 func (memoryOnly) SaveNodes() error                     { return nil } // who drives the engine does, after the command
 func (memoryOnly) Transfer(*Transfer) ([]string, error) { return nil, ErrTransferConnect }
+func (memoryOnly) StopSaving()                          {}
+func (memoryOnly) LogState() LogState                   { return LogState{} }

@@ -105,7 +105,7 @@ func infoClients(e *Engine, add func(string, any)) {
 		watching += b2i(len(c.watched) > 0)
 		inTable += b2i(c.blocked != nil && c.blocked.until != 0)
 	}
-	add("connected_clients", len(e.clients))
+	add("connected_clients", len(e.clients)-len(e.replicas))
 	add("cluster_connections", e.clusterConnections())
 	add("maxclients", e.Config.Text("maxclients"))
 	add("blocked_clients", blocked)

@@ -9,7 +9,8 @@ import (
 // infoStats mirrors the section of server.c:genRedisInfoString. What this node never does is counted with 0: it
 // defragments nothing, has one thread for commands and forks no process.
 func infoStats(e *Engine, add func(string, any)) {
-	u, p := e.gauges.Usage(), &e.paces
+	u, base, p := e.gauges.Traffic(), &e.stats.traffic, &e.paces
+	replIn, replOut := u.MasterIn-base.MasterIn, u.ReplicaIn-base.ReplicaIn
 	kb := func(name string, p *pace) { add(name, fmt.Sprintf("%.2f", float64(p.perSecond())/1024)) }
 	zeros := func(names ...string) {
 		for _, n := range names {
@@ -19,15 +20,15 @@ func infoStats(e *Engine, add func(string, any)) {
 	add("total_connections_received", e.stats.connections)
 	add("total_commands_processed", e.stats.commands)
 	add("instantaneous_ops_per_sec", p.commands.perSecond())
-	add("total_net_input_bytes", u.Received)
-	add("total_net_output_bytes", u.Sent)
-	add("total_net_repl_input_bytes", u.MasterIn)
-	add("total_net_repl_output_bytes", u.ReplicaIn)
+	add("total_net_input_bytes", u.Received-base.Received+replIn)
+	add("total_net_output_bytes", u.Sent-base.Sent+replOut)
+	add("total_net_repl_input_bytes", replIn)
+	add("total_net_repl_output_bytes", replOut)
 	kb("instantaneous_input_kbps", &p.received)
 	kb("instantaneous_output_kbps", &p.sent)
 	kb("instantaneous_input_repl_kbps", &p.masterIn)
 	kb("instantaneous_output_repl_kbps", &p.replicaIn)
-	add("rejected_connections", 0)
+	add("rejected_connections", e.stats.rejected)
 	add("sync_full", e.stats.fullSyncs)
 	add("sync_partial_ok", e.stats.partialOK)
 	add("sync_partial_err", e.stats.partialErr)
@@ -76,44 +77,4 @@ func infoCPU(e *Engine, add func(string, any)) {
 	add("used_cpu_user_children", seconds(0))
 	add("used_cpu_sys_main_thread", seconds(u.SystemCPU))
 	add("used_cpu_user_main_thread", seconds(u.UserCPU))
-}
-
-// infoPersistence mirrors the section of server.c:genRedisInfoString.
-func infoPersistence(e *Engine, add func(string, any)) {
-	add("loading", 0)
-	add("async_loading", 0)
-	for _, name := range []string{"current_cow_peak", "current_cow_size", "current_cow_size_age"} {
-		add(name, 0)
-	}
-	add("current_fork_perc", "0.00")
-	add("current_save_keys_processed", 0)
-	add("current_save_keys_total", 0)
-	status := func(failed bool) string {
-		if failed {
-			return "err"
-		}
-		return "ok"
-	}
-	add("rdb_changes_since_last_save", e.saves.changes)
-	add("rdb_bgsave_in_progress", b2i(e.saves.running))
-	add("rdb_last_save_time", e.saves.last)
-	add("rdb_last_bgsave_status", status(e.saves.failed))
-	add("rdb_last_bgsave_time_sec", -1)
-	add("rdb_current_bgsave_time_sec", -1)
-	add("rdb_saves", e.saves.count)
-	for _, name := range []string{"rdb_saves_consecutive_failures", "rdb_last_cow_size", "rdb_last_load_keys_expired", "rdb_last_load_keys_loaded"} {
-		add(name, 0)
-	}
-	add("aof_enabled", b2i(e.journal.log))
-	add("aof_rewrite_in_progress", b2i(e.rewriting))
-	add("aof_rewrite_scheduled", 0)
-	add("aof_last_rewrite_time_sec", -1)
-	add("aof_current_rewrite_time_sec", -1)
-	add("aof_last_bgrewrite_status", status(e.rewriteFailed))
-	add("aof_rewrites", 0)
-	add("aof_rewrites_consecutive_failures", 0)
-	add("aof_last_write_status", status(e.logError != ""))
-	add("aof_last_cow_size", 0)
-	add("module_fork_in_progress", 0)
-	add("module_fork_last_cow_size", 0)
 }

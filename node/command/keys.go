@@ -279,6 +279,10 @@ func flush(e *Engine, c *Client) {
 	e.journal.changed = true // also where nothing was there
 	e.DB.Flush()
 	e.slotUse = nil
+	if c.cmd.Name == "flushall" && e.saves.running {
+		e.host.StopSaving()
+		e.SaveGivenUp()
+	}
 	if c.cmd.Name == "flushall" && !c.obeyed() && e.Config.Text("save") != "" {
 		_ = e.saveNow() // so that the old keys do not come back (db.c:flushAllDataAndResetRDB); a failure is logged
 	}

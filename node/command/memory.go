@@ -54,7 +54,7 @@ func (e *Engine) liveMemory(limit int64) int64 {
 // outOfMemory reports whether the server holds more than maxmemory, in bytes, allows, when it has evicted what it may; 0: no limit.
 func (e *Engine) outOfMemory() bool {
 	limit := e.often().maxMemory
-	if limit == 0 || e.following() != nil && e.Config.Bool("replica-ignore-maxmemory") {
+	if limit == 0 || e.loading.on || e.following() != nil && e.Config.Bool("replica-ignore-maxmemory") {
 		return false
 	}
 	live := e.liveMemory(limit)

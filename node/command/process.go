@@ -189,8 +189,12 @@ func (e *Engine) process(c *Client) {
 		return
 	}
 	stale := flags&table.Stale != 0 && !(cmd == cmdExec && c.queueLacks&table.Stale != 0)
-	if e.following() != nil && !stale && !e.Config.Bool("replica-serve-stale-data") {
+	if !stale && e.refusesStale() {
 		e.reject(c, "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")
+		return
+	}
+	if e.loading.on && !c.runsWhileLoading() {
+		e.reject(c, "LOADING Redis is loading the dataset in memory")
 		return
 	}
 	if e.script != nil && !cmd.Has(table.AllowBusy) {

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"errors"
 	"strconv"
 	"strings"
 
@@ -16,14 +15,10 @@ func init() {
 
 // saves is what is known of files of the whole keyspace, made by SAVE, BGSAVE and save points.
 type saves struct {
+	job
 	changes int64 // since the last one
 	before  int64 // of those, when the one that runs began
-	running bool
-	due     bool  // BGSAVE SCHEDULE, or one inside a transaction
 	last    int64 // when the last one was whole, in s; first the start of the node
-	tried   int64 // when the last in the background began, in s
-	failed  bool  // the last in the background
-	count   int   // how many there were, ever
 }
 
 // save mirrors rdb.c:saveCommand.
@@ -39,14 +34,16 @@ func save(e *Engine, c *Client) {
 	c.ok()
 }
 
-// bgsave mirrors rdb.c:bgsaveCommand. Nothing else ever runs in the background that a save must wait for.
+// bgsave mirrors rdb.c:bgsaveCommand.
 func bgsave(e *Engine, c *Client) {
 	switch {
 	case len(c.argv) > 2 || len(c.argv) == 2 && !table.IsOption(c.argv[1], "schedule"):
 		c.syntax()
 	case e.saves.running:
 		c.err("ERR Background save already in progress")
-	case c.has(inMulti):
+	case e.rewrites.running && len(c.argv) == 1 && !c.has(inMulti):
+		c.err("ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to schedule a BGSAVE whenever possible.")
+	case e.rewrites.running, c.has(inMulti):
 		e.saves.due = true
 		c.status("Background saving scheduled")
 	default:
@@ -58,39 +55,44 @@ func bgsave(e *Engine, c *Client) {
 // bgRewriteAOF mirrors aof.c:bgrewriteaofCommand.
 func bgRewriteAOF(e *Engine, c *Client) {
 	switch {
-	case e.rewriting:
+	case e.rewrites.running:
 		c.err("ERR Background append only file rewriting already in progress")
+	case e.RewriteLog() != nil:
+		c.err("ERR Can't execute an AOF background rewriting. Please check the server logs for more information.")
+	case e.rewrites.due:
+		c.status("Background append only file rewriting scheduled")
 	default:
-		if err := e.RewriteLog(); err != nil {
-			c.err("ERR Can't execute an AOF background rewriting. Please check the server logs for more information.")
-			return
-		}
 		c.status("Background append only file rewriting started")
 	}
 }
 
-// RewriteLog begins to make the append-only file shorter, in the background.
+// RewriteLog rewrites the append-only file in the background. It waits for a save, and for the end of a transaction, which a
+// snapshot would cut in two.
 func (e *Engine) RewriteLog() error {
+	if e.saves.running || e.nested > 1 {
+		e.rewrites.due = true
+		return nil
+	}
+	e.rewrites.begin(e.now)
 	err := e.host.RewriteLog()
-	if e.rewriting = err == nil; err != nil {
-		e.rewriteFailed = true
+	if err != nil {
+		e.Rewritten(err)
 	}
 	return err
 }
 
-// Rewriting reports whether that is going on.
-func (e *Engine) Rewriting() bool { return e.rewriting }
+// Rewriting reports whether a rewrite is running or scheduled.
+func (e *Engine) Rewriting() bool { return e.rewrites.running || e.rewrites.due }
 
-// Rewritten says that it has ended, whether it is shorter or not.
-func (e *Engine) Rewritten() { e.rewriting = false }
+// Rewritten says that a rewrite has ended, and how.
+func (e *Engine) Rewritten(err error) { e.rewrites.end(e.now, err) }
 
-// SetRewriteFailed says whether the log was rewritten when that was tried last.
-func (e *Engine) SetRewriteFailed(failed bool) { e.rewriteFailed = failed }
+// RewriteGivenUp says that no rewrite is wanted any more. That is not a failure.
+func (e *Engine) RewriteGivenUp() { e.rewrites.running, e.rewrites.due = false, false }
 
 func (e *Engine) saveInBackground() {
-	s := &e.saves
-	s.count++
-	s.due, s.running, s.before, s.tried = false, true, s.changes, e.now/1000
+	e.saves.begin(e.now)
+	e.saves.before = e.saves.changes
 	e.host.SaveInBackground()
 }
 
@@ -108,7 +110,7 @@ func (e *Engine) saveNow() error {
 // Saved says that SaveInBackground has ended, and how. Mirrors rdb.c:backgroundSaveDoneHandlerDisk.
 func (e *Engine) Saved(err error) {
 	s := &e.saves
-	s.running, s.failed = false, err != nil
+	s.end(e.now, err)
 	if err == nil {
 		s.changes -= s.before
 		s.last = e.now / 1000
@@ -121,10 +123,13 @@ func (e *Engine) SaveGivenUp() { e.saves.running = false }
 // retrySave is how long a save point waits after a save that failed, in s (CONFIG_BGSAVE_RETRY_DELAY).
 const retrySave = 5
 
-// maybeSave begins a save that a save point asks for. Mirrors that part of server.c:serverCron.
+// maybeSave begins a scheduled rewrite or save, or one that a save point asks for. Mirrors that part of server.c:serverCron.
 func (e *Engine) maybeSave() {
 	s := &e.saves
-	if s.running || s.changes == 0 && !s.due {
+	if e.rewrites.due {
+		_ = e.RewriteLog() // a failure is logged
+	}
+	if s.running || e.rewrites.running || s.changes == 0 && !s.due {
 		return
 	}
 	if s.due {
@@ -136,7 +141,7 @@ func (e *Engine) maybeSave() {
 	for ; len(points) > 1; points = points[2:] {
 		seconds, _ := strconv.ParseInt(points[0], 10, 64) // the directive has numbers alone
 		changes, _ := strconv.ParseInt(points[1], 10, 64)
-		if s.changes >= changes && now-s.last > seconds && (now-s.tried > retrySave || !s.failed) {
+		if s.changes >= changes && now-s.last > seconds && (now-s.began > retrySave || !s.failed) {
 			e.logf(cluster.LevelNotice, "%d changes in %d seconds. Saving...", changes, seconds)
 			e.saveInBackground()
 			return
@@ -146,7 +151,7 @@ func (e *Engine) maybeSave() {
 
 // FinalSave saves before the node ends, if there are save points or it is asked for.
 func (e *Engine) FinalSave(always, never bool) error {
-	if never || !always && e.Config.Text("save") == "" {
+	if e.loading.on || never || !always && e.Config.Text("save") == "" {
 		return nil
 	}
 	e.logf(cluster.LevelNotice, "Saving the final RDB snapshot before exiting.")
@@ -186,50 +191,4 @@ func (e *Engine) SaveHead() rdb.Head {
 func (e *Engine) SaveSettings(w *rdb.Writer) {
 	w.Limits = *e.DB.Limits
 	w.Compress, w.Checksum = e.Config.Bool("rdbcompression"), e.Config.Bool("rdbchecksum")
-}
-
-// Load stores a key of a file. With expire false a key stays whose time is over: the rest of a log or a master sees to it.
-// Mirrors what rdb.c:rdbLoadRio does with a key. It reports whether the key is new.
-func (e *Engine) Load(k rdb.Key, expire bool) (loaded, isNew bool) {
-	switch {
-	case k.Value == nil, expire && k.Expire != 0 && k.Expire < e.now:
-		return false, true
-	case e.DB.Held(string(k.Name)) != nil:
-		return false, false
-	}
-	e.DB.Put(k.Name, k.Value, k.Expire)
-	return true, true
-}
-
-// AddHead takes over what a file says besides its keys, beside what is there. With merge a library replaces one of its name.
-func (e *Engine) AddHead(h rdb.Head, merge bool) error {
-	var more functions
-	for _, s := range h.Functions {
-		l, wrong := e.loadLibrary(s)
-		if wrong != "" {
-			return errors.New(wrong)
-		}
-		more = append(more, l)
-	}
-	fs, err := e.functions.with(more, merge)
-	if err == nil {
-		e.functions = fs
-	}
-	return err
-}
-
-// LoadHead keeps what a loaded file says besides its keys.
-func (e *Engine) LoadHead(h rdb.Head) { e.loadFunctions(h.Functions) }
-
-// Resume goes on at the place in a replication stream at which a file was made that was loaded whole: a replica asks its master for
-// what followed, and the replicas of a master may do so. Mirrors server.c:loadDataFromDisk.
-func (e *Engine) Resume(h rdb.Head) {
-	if h.ReplID == "" {
-		return
-	}
-	e.keepHistory()
-	e.history.Adopt(h.ReplID, h.ReplOffset)
-	if !e.Cluster.Replica() {
-		e.history.Lead(e.newID())
-	}
 }

@@ -66,7 +66,7 @@ func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 // do what it does until it does something wrong.
 func (e *Engine) refusesScript(s *cached, ro bool) string {
 	replica := e.following() != nil
-	stale := replica && !e.Config.Bool("replica-serve-stale-data")
+	stale := e.refusesStale()
 	switch {
 	case !s.shebang && stale:
 		return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."
@@ -127,7 +127,7 @@ func (r *scriptRun) refuses(cmd *table.Command, argv [][]byte) string {
 		return "Wrong number of args calling Redis command from script"
 	case cmd.Has(table.NoScript) && !e.scriptsMayAll:
 		return "This Redis command is not allowed from script"
-	case e.following() != nil && !e.Config.Bool("replica-serve-stale-data") && !cmd.Has(table.Stale):
+	case e.refusesStale() && !cmd.Has(table.Stale):
 		return "Can not execute the command on a stale replica"
 	}
 	if text := e.denied(c, "lua"); text != "" {

@@ -56,10 +56,10 @@ func (e *Engine) met(a *acks) bool {
 	return replicas >= a.replicas && local >= a.local
 }
 
-// LogSynced says that the append-only file is on disk as far as it goes.
-func (e *Engine) LogSynced() {
-	if e.synced != e.history.Offset {
-		e.synced = e.history.Offset
+// LogSynced says that the append-only file is on disk up to a replication offset.
+func (e *Engine) LogSynced(offset int64) {
+	if e.synced != offset {
+		e.synced = offset
 		e.follower.Synced = e.synced
 		e.serveAcks()
 	}

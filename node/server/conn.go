@@ -56,11 +56,13 @@ func (s *server) handleAccepted(nc net.Conn) {
 	}
 	if int64(s.engine.Connections()) >= s.cfg.Int("maxclients") {
 		c.write([]byte("-ERR max number of clients + cluster connections reached\r\n"))
+		s.engine.Rejected()
 		c.end(false)
 		return
 	}
 	if tcp, is := peer.(*net.TCPAddr); is && s.cfg.Bool("protected-mode") && s.engine.NeedsNoPassword() && !tcp.IP.IsLoopback() {
 		c.write([]byte("-DENIED Redis is running in protected mode because protected mode is enabled and no password is set for the default user.\r\n"))
+		s.engine.Rejected()
 		c.end(false)
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/node/rdb"
 	"github.com/slotdiff/slotdiff/node/store"
 )
@@ -12,12 +13,14 @@ import (
 // masterLink is a connection to the master: that of the stream, or one beside it that brings the snapshot. What comes is the business of
 // repl.Follower.
 type masterLink struct {
-	beside bool
-	out    *outbox // nil while it is being dialled
-	in     *intake // of the snapshot that comes, of the one for the stream; nil: none
-	gone   bool
-	held   bool // its reader waits until there is room for more
-	done   chan struct{}
+	beside      bool
+	out         *outbox // nil while it is being dialled
+	in          *intake // of the snapshot that comes, of the one for the stream; nil: none
+	peer, local string
+	client      *command.Client // nil until the stream arrives
+	gone        bool
+	held        bool // its reader waits until there is room for more
+	done        chan struct{}
 }
 
 // end closes it.
@@ -70,7 +73,13 @@ type (
 // followMaster does what the follower asks for.
 func (s *server) followMaster() {
 	f := s.engine.Follower()
+	if m := s.master; m != nil && m.client != nil && m.client.Closing() && s.engine.MasterLinkUp() {
+		f.Lost(s.now, "closed by CLIENT KILL")
+	}
 	for {
+		if m := s.master; m != nil && m.client == nil && s.engine.MasterLinkUp() {
+			m.client = s.engine.ConnectMaster(m.peer, m.local)
+		}
 		r := f.Ready()
 		if r.Empty() {
 			break
@@ -131,6 +140,9 @@ func (s *server) followMaster() {
 
 // dropMaster closes the connections and forgets what came of a snapshot.
 func (s *server) dropMaster() {
+	if s.master != nil && s.master.client != nil {
+		s.engine.Disconnect(s.master.client)
+	}
 	s.master.end()
 	s.beside.end()
 	s.master, s.beside = nil, nil
@@ -163,7 +175,7 @@ func (s *server) handleMasterDialled(ev masterDialled) {
 		ev.nc.Close()
 		return
 	}
-	ev.m.out = out
+	ev.m.out, ev.m.peer, ev.m.local = out, ev.nc.RemoteAddr().String(), ev.nc.LocalAddr().String()
 	if ev.m.beside {
 		s.engine.Follower().DialledBeside(s.now)
 	} else {
@@ -237,6 +249,7 @@ func (s *server) handleMasterLoaded(ev masterLoaded) {
 		s.engine.Follower().Lost(s.now, "the snapshot cannot be read: "+ev.err.Error())
 	default:
 		s.engine.Replace(ev.db, ev.head)
+		s.engine.Loaded(ev.db.Len(), 0)
 		if s.data != nil {
 			if err := s.renewLog(); err != nil {
 				s.fatal = err

@@ -18,16 +18,23 @@ func (h *host) Reload(merge bool) error {
 		return err
 	}
 	defer f.Close()
+	keys, expired := 0, 0
 	head, err := rdb.Read(f, s.engine.VerifiesFiles(), func(k rdb.Key) error {
 		if merge {
 			s.engine.DB.Delete(k.Name)
 		}
-		if _, isNew := s.engine.Load(k, true); !isNew {
+		switch loaded, isNew := s.engine.Load(k, true); {
+		case !isNew:
 			return fmt.Errorf("RDB has duplicated key %q", k.Name)
+		case loaded:
+			keys++
+		default:
+			expired++
 		}
 		return nil
 	})
 	if err == nil {
+		s.engine.Loaded(keys, expired)
 		err = s.engine.AddHead(head, merge)
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/slotdiff/slotdiff/node/aof"
+	"github.com/slotdiff/slotdiff/node/command"
 )
 
 // rewritten is the end of a snapshot that shall be the base of the log.
@@ -43,12 +44,23 @@ func (h *host) RewriteLog() (err error) {
 
 // renewLog begins the log anew with the keyspace as it is now. Until that is on disk, the log stays what it was.
 func (s *server) renewLog() error {
+	s.stopRewriting() // its snapshot is out of date
+	s.fsync.stale = true
 	if err := s.data.BeginAnew(); err != nil {
 		return err
 	}
 	s.engine.SetJournal(true)
 	s.text = nil
 	return s.engine.RewriteLog()
+}
+
+// stopRewriting gives up a rewrite that is running or scheduled.
+func (s *server) stopRewriting() {
+	if s.rewriting != nil {
+		s.rewriting.giveUp()
+		s.rewriting = nil
+	}
+	s.engine.RewriteGivenUp()
 }
 
 // writeBase writes the keyspace to a file that shall be the base of a log.
@@ -58,9 +70,6 @@ func (s *server) writeBase(log *aof.Log) error {
 		return err
 	}
 	s.log.notice("Background append only file rewriting started by pid %d", pid)
-	if s.rewriting != nil {
-		s.rewriting.giveUp()
-	}
 	head := s.engine.SaveHead()
 	head.AOFBase = true
 	to := s.syncing(tmp, "aof-rewrite-incremental-fsync")
@@ -92,10 +101,7 @@ func (s *server) handleRewritten(ev rewritten) {
 	ev.path = filepath.Join(ev.log.Dir(), filepath.Base(ev.path))
 	ev.sn.keys.Close()
 	err := ev.err
-	if ev.sn == s.rewriting {
-		s.rewriting = nil
-		s.engine.Rewritten()
-	} else if err == nil {
+	if ev.sn != s.rewriting {
 		err = errGivenUp
 	}
 	switch {
@@ -110,7 +116,12 @@ func (s *server) handleRewritten(ev rewritten) {
 	if ev.log != s.data {
 		err = errors.Join(err, ev.log.Close())
 	}
-	s.engine.SetRewriteFailed(err != nil)
+	if ev.sn != s.rewriting {
+		s.log.notice("Background AOF rewrite ended: %v", err)
+		return
+	}
+	s.rewriting = nil
+	s.engine.Rewritten(err)
 	if err != nil {
 		s.rewriteFailed = s.now
 		s.log.warning("Background AOF rewrite terminated with error: %v", err)
@@ -134,4 +145,9 @@ func (s *server) maybeRewrite() {
 			s.rewriteFailed = s.now
 		}
 	}
+}
+
+// LogState implements command.DataHost.
+func (h *host) LogState() command.LogState {
+	return command.LogState{Size: h.data.Size(), BaseSize: h.data.BaseSize(), Unwritten: len(h.text), Syncing: h.fsync.running}
 }

@@ -3,15 +3,11 @@ package server
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"runtime"
-	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/slotdiff/slotdiff/node/rdb"
 )
 
 // saved is the end of a save in the background.
@@ -103,6 +99,9 @@ func (h *host) SaveInBackground() {
 	})
 }
 
+// StopSaving implements command.DataHost.
+func (h *host) StopSaving() { (*server)(h).stopSaving() }
+
 // stopSaving gives up the save that runs in the background.
 func (s *server) stopSaving() {
 	if s.saving != nil {
@@ -128,54 +127,4 @@ func (s *server) handleSaved(ev saved) {
 		s.log.warning("Background saving error")
 	}
 	s.engine.Saved(ev.err)
-}
-
-// loadDump fills the keyspace from the RDB file, if there is one. Mirrors server.c:loadDataFromDisk.
-func (s *server) loadDump() error {
-	start := time.Now()
-	f, err := os.Open(s.dumpFile())
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	if err == nil {
-		master := !s.core.Replica()
-		var head rdb.Head
-		var expired int
-		if head, expired, err = s.readRDB(f, master); err == nil && expired == 0 {
-			s.engine.Resume(head)
-		}
-		err = errors.Join(err, f.Close())
-	}
-	if err != nil {
-		s.log.warning("%s: %v", s.cfg.Text("dbfilename"), err)
-		return refuse("Fatal error loading the DB, check server logs. Exiting.")
-	}
-	s.log.notice("DB loaded from disk: %.3f seconds", time.Since(start).Seconds())
-	return nil
-}
-
-// readRDB reads a file into the keyspace, and returns how many keys had expired. It may have read on behind the end of the file.
-func (s *server) readRDB(from io.Reader, expire bool) (head rdb.Head, expired int, err error) {
-	loaded := 0
-	head, err = rdb.Read(from, s.engine.VerifiesFiles(), func(k rdb.Key) error {
-		in, isNew := s.engine.Load(k, expire)
-		if !isNew {
-			return fmt.Errorf("RDB has duplicated key %q", k.Name)
-		}
-		if in {
-			loaded++
-		} else {
-			expired++
-		}
-		return nil
-	})
-	if err != nil {
-		return head, expired, err
-	}
-	s.engine.LoadHead(head)
-	if head.RedisVersion != "" {
-		s.log.notice("Loading RDB produced by version %s", head.RedisVersion)
-	}
-	s.log.notice("Done loading RDB, keys loaded: %d, keys expired: %d.", loaded, expired)
-	return head, expired, nil
 }

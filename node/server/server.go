@@ -52,9 +52,9 @@ type server struct {
 	policy   *policy.Policy
 	ledger   *ledger
 	nodes    *nodesFile
-	data     *aof.Log      // nil: appendonly is off
-	text     []byte        // that writeLog has still to write
-	synced   int64         // when data was last synced
+	data     *aof.Log // nil: appendonly is off
+	text     []byte   // that writeLog has still to write
+	fsync    fsync
 	logError error         // why the log could not be written last, nil: it could
 	tried    int64         // when that was
 	traffic  command.Usage // counts of bytes
@@ -152,7 +152,9 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 	defer s.writePIDFile()()
 	_ = s.adjustOOM() // the log says why not
 	log.notice("Server initialized")
-	if err = s.load(); err != nil {
+	if err = s.load(); s.engine.ShuttingDown() {
+		err = nil
+	} else if err != nil {
 		log.warning("%v", err)
 	} else {
 		s.serves.Store(true)
@@ -266,7 +268,10 @@ func (s *server) send(ev any) bool {
 // discardEvents closes the connections that nobody took in any more.
 func (s *server) discardEvents() {
 	for n := len(s.events); n > 0; n-- {
-		switch ev := (<-s.events).(type) {
+		s.postponed = append(s.postponed, <-s.events)
+	}
+	for _, ev := range s.postponed {
+		switch ev := ev.(type) {
 		case accepted:
 			ev.nc.Close()
 		case busAccepted:
@@ -360,6 +365,8 @@ func (s *server) handle(ev any) {
 		s.handleSlotsSent(ev)
 	case rewritten:
 		s.handleRewritten(ev)
+	case fsynced:
+		s.handleFsynced(ev)
 	case saved:
 		s.handleSaved(ev)
 	case dialled:

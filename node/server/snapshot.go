@@ -1,9 +1,11 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"io"
 	"sync"
+	"time"
 
 	"github.com/slotdiff/slotdiff/node/rdb"
 	"github.com/slotdiff/slotdiff/node/store"
@@ -18,6 +20,10 @@ type snapshot struct {
 	more chan []slotKeys // answers wantKeys; empty: that was all
 	left int             // keys that are not in it: they are about to go with their slots
 	size int64           // bytes written
+
+	delay  time.Duration   // after each key: rdb-key-save-delay
+	wanted context.Context // ends the delays; nil if there are none
+	cancel func()
 
 	mu   sync.Mutex
 	gone bool // given up
@@ -39,7 +45,21 @@ func (s *server) newSnapshot(head rdb.Head, to io.Writer) *snapshot {
 	sn := &snapshot{head: head, w: rdb.NewWriter(to), more: make(chan []slotKeys, 1)}
 	sn.keys, sn.left = s.engine.Snapshot()
 	s.engine.SaveSettings(sn.w)
+	if us := s.cfg.Int("rdb-key-save-delay"); us > 0 {
+		sn.delay = s.clock.wall(us)
+		sn.wanted, sn.cancel = context.WithCancel(s.ctx)
+	}
 	return sn
+}
+
+// linger waits after a key, which is how tests keep a snapshot going.
+func (sn *snapshot) linger() {
+	if sn.delay > 0 {
+		select {
+		case <-time.After(sn.delay):
+		case <-sn.wanted.Done():
+		}
+	}
 }
 
 // take gives out the next keys. That there are none says that all before are written: only then may values change in place again.
@@ -82,6 +102,9 @@ func (sn *snapshot) giveUp() {
 	sn.mu.Lock()
 	sn.gone = true
 	sn.mu.Unlock()
+	if sn.cancel != nil {
+		sn.cancel()
+	}
 }
 
 var errGivenUp = errors.New("given up")
@@ -123,6 +146,7 @@ func (sn *snapshot) write(next func() ([]slotKeys, error)) (size int64, err erro
 			sn.w.Slot(sk.slot, len(sk.keys), expires)
 			for _, o := range sk.keys {
 				sn.w.Key(o.Key(), o, o.Expire())
+				sn.linger()
 			}
 		}
 	}

@@ -1,0 +1,64 @@
+package server
+
+import (
+	"errors"
+	"io"
+)
+
+// commandsAtOnce is how many commands of the append-only file are loaded before clients get an answer.
+const commandsAtOnce = 1024
+
+var errLoadingEnded = errors.New("shut down while loading")
+
+// answerWhileLoading serves the clients of a node that is starting; most get -LOADING. The bus waits, because a packet may delete keys.
+// Mirrors rdb.c:rdbLoadProgressCallback.
+func (s *server) answerWhileLoading() error {
+	if s.serves.Load() { // DEBUG LOADAOF
+		return nil
+	}
+	s.setNow()
+	for n := len(s.events); n > 0; n-- {
+		switch ev := (<-s.events).(type) {
+		case heard, accepted, hungUp:
+			s.handle(ev)
+		default:
+			s.postponed = append(s.postponed, ev)
+		}
+	}
+	s.attendSockets()
+	for _, cl := range s.engine.TakeDirty() {
+		s.flush(cl)
+	}
+	if s.engine.ShuttingDown() {
+		return errLoadingEnded
+	}
+	return nil
+}
+
+// delayLoad follows key-load-delay, with which tests keep a node loading.
+func (s *server) delayLoad() {
+	if us := s.cfg.Int("key-load-delay"); us > 0 {
+		(*host)(s).Sleep(us)
+	}
+}
+
+// meter counts the bytes of a file that is being loaded.
+type meter struct {
+	io.Reader
+	every, read int64
+}
+
+func (m *meter) Read(b []byte) (int, error) {
+	n, err := m.Reader.Read(b[:min(int64(len(b)), m.every)])
+	m.read += int64(n)
+	return n, err
+}
+
+// due reports whether that many bytes were read since it last said so.
+func (m *meter) due() bool {
+	if m.read < m.every {
+		return false
+	}
+	m.read = 0
+	return true
+}

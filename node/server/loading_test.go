@@ -1,0 +1,43 @@
+package server
+
+import (
+	"strings"
+	"testing"
+)
+
+// A node that loads its files answers clients, and a shutdown meanwhile does not save half of the keys over all of them.
+func TestLoading(t *testing.T) {
+	t.Parallel()
+	for _, appendOnly := range []string{"no", "yes"} {
+		dir := t.TempDir()
+		n := start(t, dir)
+		own(t, n)
+		n.do("DEBUG", "POPULATE", "50000")
+		n.do("CONFIG", "SET", "appendonly", appendOnly)
+		eventually(t, "the log has its base", func() bool { return strings.Contains(n.do("INFO"), "aof_rewrite_in_progress:0") })
+		n.stop()
+
+		startSlowly := func() *testNode {
+			n := launch(t, Main, dir, "--appendonly", appendOnly, "--key-load-delay", "1000", "--loading-process-events-interval-bytes", "1024")
+			eventually(t, "it listens", func() bool { return strings.Contains(n.log.String(), "Server initialized") })
+			return n
+		}
+		n = startSlowly()
+		for command, want := range map[string]string{
+			"PING": "-LOADING", "SAVE": "-LOADING", "DEBUG RELOAD": "-LOADING", "CONFIG SET appendonly yes": "-LOADING", "INFO": "\nloading:1",
+		} {
+			if got := n.do(strings.Fields(command)...); !strings.Contains(got, want) {
+				t.Errorf("%s: %q, want %q", command, got, want)
+			}
+		}
+		c, r := n.dialClient()
+		c.Write([]byte("SHUTDOWN SAVE\r\n"))
+		if reply, err := r.ReadRaw(); err == nil || n.stop() != 0 {
+			t.Fatalf("SHUTDOWN: %q\n%s", reply, n.log)
+		}
+
+		n = startSlowly()
+		n.do("CONFIG", "SET", "key-load-delay", "0")
+		eventually(t, "it has all keys", func() bool { return n.do("DBSIZE") == ":50000\r\n" })
+	}
+}
