@@ -52,10 +52,10 @@ func SpecForms() []SpecForm {
 		{"container[:IMAGE]", "a container of IMAGE, " + BaselineImage + " by default"},
 		{"process[:PATH]", "the redis-server at PATH; without PATH the one found or provisioned here"},
 		{"debian:PRODUCT[@VERSION]", "redis or valkey from Debian's packages: debian:redis@8.6, debian:valkey@9"},
-		{"addr:HOST:PORT[,HOST:PORT...]", "servers that already run, on loopback; slotdiff empties them"},
-		{"cmd:PROGRAM [ARG...]", "a drop-in redis-server; {conf} stands for its configuration file, which is else appended"},
+		{"addr:HOST:PORT[,HOST:PORT...]", "running servers on loopback; slotdiff deletes their data"},
+		{"cmd:PROGRAM [ARG...]", "a drop-in redis-server; its config file replaces {conf}, or is the last argument"},
 		{"bundled", "slotdiff's own node"},
-		{"recorded[:SET]", "no server, the answers in the case files; or another's: valkey-9.1, or a folder of record --witness"},
+		{"recorded[:SET]", "recorded answers: those in the case files, valkey-9.1, or a folder from record --witness"},
 	}
 }
 

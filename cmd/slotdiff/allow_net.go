@@ -12,7 +12,7 @@ import (
 // allowNet gives a command that starts servers the flag by which they may be told of addresses beyond loopback.
 func allowNet(cmd *cobra.Command) *cobra.Command {
 	var allowed []net.IPNet
-	cmd.Flags().IPNetSliceVar(&allowed, "allow-net", nil, "let servers dial addresses in this network too, such as 10.1.0.0/16; can be repeated. Without it nothing leaves loopback")
+	cmd.Flags().IPNetSliceVar(&allowed, "allow-net", nil, "also let servers connect to this network, such as 10.1.0.0/16 (repeatable); by default only loopback is allowed")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		nets := make([]netip.Prefix, len(allowed))

@@ -13,7 +13,7 @@ type baselineOptions struct {
 }
 
 func (o *baselineOptions) flags(f *pflag.FlagSet) {
-	f.StringArrayVar(&o.from, "baseline", nil, "accept the differences of this `file`, or of a list that the tool brings, such as valkey-9.1; may be given more than once")
+	f.StringArrayVar(&o.from, "baseline", nil, "accept the differences in this `file`, or in a built-in list such as valkey-9.1 (repeatable)")
 }
 
 // load reads the lists, before anything is started.

@@ -42,10 +42,8 @@ func benchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bench [NAME...]",
 		Short: "Measure the fuzzers against the raw speed of the servers",
-		Long: "Plays what a fuzzer plays, and the same bytes once more over plain sockets without generator and analysis,\n" +
-			"and says what part of that ceiling the fuzzer reaches. Both are measured in turns in the same run, so a\n" +
-			"busy machine slows both. There are: " + strings.Join(names, " ") + ". The speed of the bundled node has a\n" +
-			"command of its own, bench node.",
+		Long: "Runs a fuzzer, then sends the same bytes over plain sockets, without generation or analysis. Reports the fuzzer's rate as a " +
+			"fraction of that ceiling. The two measurements alternate, so a busy machine slows both. Benchmarks: " + strings.Join(names, " ") + ". To measure the bundled node, use bench node.",
 		Example: "slotdiff bench commands",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s.stdout, s.stderr = cmd.OutOrStdout(), cmd.ErrOrStderr()
@@ -58,10 +56,10 @@ func benchCommand() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&s.oracle, "oracle", defaultOracle, "where real Redis comes from; see slotdiff oracle list")
-	f.StringVar(&s.target, "target", defaultTarget, "the server on the other side: any form of --oracle, or cmd:PROGRAM")
-	f.IntVar(&rounds, "rounds", rounds, "how often each is measured; the median counts")
-	f.BoolVar(&check, "check", false, "fail where a goal is missed")
+	f.StringVar(&s.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&s.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
+	f.IntVar(&rounds, "rounds", rounds, "number of rounds; the median is reported")
+	f.BoolVar(&check, "check", false, "fail if a goal is missed")
 	cmd.AddCommand(benchNodeCommand())
 	return cmd
 }

@@ -67,9 +67,10 @@ func benchNodeCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "node",
-		Short: "Measure the bundled node against Redis: speed, delay, memory",
-		Long: `Starts both servers on loopback and puts them under the same load in turns, from one thread of slotdiff's own. A round gives a
-ratio, and the median of all rounds is printed: what else the machine does slows both servers of a round.`,
+		Short: "Compare slotnode with Redis: throughput, latency, memory",
+		Long: `Starts both servers on loopback and applies the same load to each in turn, from a single
+thread. Each round gives a ratio, and the median is printed. Other work on the machine
+slows both servers in a round.`,
 		Example: "slotdiff bench node --commands GET,SET --pipeline 1,16",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -87,14 +88,14 @@ ratio, and the median of all rounds is printed: what else the machine does slows
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&s.oracle, "oracle", defaultOracle, "where real Redis comes from; see slotdiff oracle list")
-	f.StringVar(&s.target, "target", defaultTarget, "the server on the other side: any form of --oracle, or cmd:PROGRAM")
+	f.StringVar(&s.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&s.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	f.IntVar(&b.clients, "clients", b.clients, "connections")
-	f.IntSliceVar(&b.pipelines, "pipeline", b.pipelines, "commands that a client sends at once")
-	f.StringSliceVar(&b.commands, "commands", b.commands, "what they send")
-	f.IntVar(&b.rounds, "rounds", b.rounds, "how often each is measured; the median counts")
+	f.IntSliceVar(&b.pipelines, "pipeline", b.pipelines, "pipeline depths to measure")
+	f.StringSliceVar(&b.commands, "commands", b.commands, "commands to measure")
+	f.IntVar(&b.rounds, "rounds", b.rounds, "number of rounds; the median is reported")
 	f.DurationVar(&b.time, "time", b.time, "how long each server is under load in a round")
-	f.IntVar(&b.keys, "keys", b.keys, "keys whose memory is measured; 0 leaves it out")
+	f.IntVar(&b.keys, "keys", b.keys, "number of keys for the memory measurement; 0 skips it")
 	f.BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }

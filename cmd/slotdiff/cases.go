@@ -19,8 +19,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-const patternHelp = `A pattern is a scenario (E003), a contract row (B03), an anchor (A03), a path or
-glob (redirect/*), or a .case file on disk. Without one, every case is meant.`
+const patternHelp = `A pattern is a scenario (E003), a contract row (B03), an anchor (A03), a path or glob
+(redirect/*), or a .case file on disk. The default is all cases.`
 
 // caseRoot is the folder of the cases in a checkout.
 const caseRoot = "cases"

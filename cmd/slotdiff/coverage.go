@@ -20,15 +20,17 @@ func coverageCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "coverage",
 		Short: "Show which contract rows and anchors the cases exercise",
-		Long: `Prints the matrix of the contract's rows, scenarios, anchors and unit tests against the cases and tests that exercise them, and
-names those that none does. With the results of a calibration it says for each how many mistakes of a node were caught:
+		Long: `Prints the contract's rows, scenarios, anchors and unit tests with the cases and tests
+that exercise them, and lists the gaps. Given calibration results, it also shows how many
+planted faults were caught for each:
 
   slotdiff calibrate --json > calibration.json
   slotdiff coverage --calibration calibration.json
 
-Name the files of all shards where the calibration was split.
+If the calibration was sharded, pass the file of every shard.
 
-With --commands it lists every command and subcommand of Redis instead, and says whether the bundled node runs it or why it does not.`,
+With --commands it lists every Redis command and subcommand instead, and shows whether the
+bundled node supports it and, if not, why.`,
 		Example: "slotdiff coverage --json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -67,11 +69,11 @@ With --commands it lists every command and subcommand of Redis instead, and says
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&commands, "commands", false, "list the commands of Redis that the bundled node runs and refuses")
+	f.BoolVar(&commands, "commands", false, "list the Redis commands that the bundled node supports and rejects")
 	f.BoolVar(&asJSON, "json", false, "print JSON")
-	f.BoolVarP(&verbose, "verbose", "v", false, "name the cases of each line")
+	f.BoolVarP(&verbose, "verbose", "v", false, "list the cases for each line")
 	f.BoolVar(&check, "check", false, "exit with 1 if anything is not covered")
-	f.StringArrayVar(&calibrations, "calibration", nil, "`file` with what slotdiff calibrate --json has printed; can be repeated")
+	f.StringArrayVar(&calibrations, "calibration", nil, "`file` with the output of slotdiff calibrate --json (repeatable)")
 	return cmd
 }
 

@@ -22,16 +22,15 @@ func decodeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "decode FILE|-",
 		Short: "Print cluster-bus packets as text",
-		Long: `Reads cluster-bus packets and prints each in the text form of .case files, with the
-reject rule that a node applies to it, if any. The input is one of
+		Long: `Reads cluster-bus packets and prints each in the text form of .case files, with the reject
+rule that applies to it, if any. The input is one of:
 
-  a capture    pcapng or pcap, of tcpdump, Wireshark or a finding (bus.pcapng)
-  raw bytes    as they were sent
-  hex          plain or with separators, or a dump of xxd, hexdump, od, tcpdump -X
-               or Wireshark; lines that begin with # do not count
+  a capture    pcapng or pcap, from tcpdump, Wireshark or a finding (bus.pcapng)
+  raw bytes    as sent on the wire
+  hex          plain, with separators, or a dump from xxd, hexdump, od, tcpdump -X or Wireshark; lines that start with # are ignored
 
-A packet may end early: what is there is shown. Of a capture that begins inside a packet
-the rest of that packet is left out, and said to be. Without any packet it exits with 3.`,
+A truncated packet is decoded as far as possible. If a capture starts in the middle of a
+packet, that packet is skipped with a note. Exits with 3 if there is no packet.`,
 		Example: "slotdiff decode capture.pcap",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

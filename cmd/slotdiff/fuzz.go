@@ -49,14 +49,14 @@ func fuzzScheduleCommand() *cobra.Command {
 	f := scheduleFuzz{}
 	cmd := &cobra.Command{
 		Use:   "schedule",
-		Short: "Play faults on simulated clusters of the bundled node",
-		Long: `Plays partitions, crashes, clock skew and operators' commands on whole clusters of the
-bundled node's core, on a virtual clock and an in-memory network, and checks the
-invariants of the protocol after every step. Each seed is one cluster and one schedule
-of faults; the seeds count up from --seed.
+		Short: "Inject faults into simulated clusters of the bundled node",
+		Long: `Simulates whole clusters of the bundled node's core on a virtual clock and an in-memory
+network. Injects partitions, crashes, clock skew and operator commands, and checks the
+protocol's invariants after every step. Each seed gives one cluster and one fault
+schedule; seeds count up from --seed.
 
-A broken invariant is reduced to the events that it takes, written to a file, and
-printed with the command that replays it. Exits 1 if there was one.`,
+A schedule that violates an invariant is reduced, saved to a file and printed with its
+replay command. The exit code is then 1.`,
 		Example: "slotdiff fuzz schedule --seed 1 --duration 60s --nodes 7",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -73,12 +73,12 @@ printed with the command that replays it. Exits 1 if there was one.`,
 	fl := cmd.Flags()
 	fl.Uint64Var(&f.seed, "seed", 1, "the first seed")
 	fl.DurationVar(&f.duration, "duration", 0, "stop after this time (10s if --execs is not given either)")
-	fl.Uint64Var(&f.execs, "execs", 0, "stop after so many seeds")
-	fl.IntVar(&f.nodes, "nodes", schedule.DefaultNodes, "nodes of a cluster")
-	fl.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first broken invariant")
+	fl.Uint64Var(&f.execs, "execs", 0, "stop after this many seeds")
+	fl.IntVar(&f.nodes, "nodes", schedule.DefaultNodes, "nodes per cluster")
+	fl.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first invariant violation")
 	fl.StringVar(&f.out, "out", filepath.Join("artifacts", "fuzz"), "write findings to this `folder`")
-	fl.StringVar(&f.replay, "replay", "", "play the schedule in this `file` and nothing else")
-	fl.StringVar(&f.plant, "plant", "", "break the simulated node on purpose: a fault of docs/simulation.md by its `name`")
+	fl.StringVar(&f.replay, "replay", "", "run only the schedule in this `file`")
+	fl.StringVar(&f.plant, "plant", "", "plant the fault with this `name` in the simulated node; see docs/simulation.md")
 	fl.StringVar(&f.trace, "trace", "", "with --replay: write every step to this `file`")
 	return cmd
 }

@@ -15,13 +15,14 @@ func fuzzBusCommand() *cobra.Command {
 	return campaignCommand(campaignUse{
 		name:  "bus",
 		short: "Send mutated cluster-bus packets to both sides",
-		long: `Sends the same cluster-bus packets to real Redis and to the target: every header field, gossip
-entry and extension mutated by structure, from senders of every standing, whole, cut, joined and repeated.
-Compared are the fate of every link, the packets that come back, the state, and whether each node
-starts again from the nodes.conf that it wrote.`,
+		long: `Sends the same cluster-bus packets to Redis and to the target, with structure-aware
+mutations of every header field, gossip entry and extension. Packets come from every kind
+of sender, and are sent whole, split, concatenated or repeated. Compares which links stay
+open, the packets sent back, the cluster state, and whether each node can restart from its
+own nodes.conf.`,
 		example: "slotdiff fuzz bus --seed 1 --duration 60s",
 		flags: func(f *pflag.FlagSet) {
-			f.IntVar(&lanes, "lanes", packets.DefaultLanes, "pairs of nodes that are worked with at a time")
+			f.IntVar(&lanes, "lanes", packets.DefaultLanes, "node pairs to fuzz in parallel")
 		},
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) { return packets.New(env, lanes) },
 	})

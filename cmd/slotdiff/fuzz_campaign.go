@@ -56,15 +56,18 @@ type campaignFlags struct {
 
 const campaignHelp = `
 
-Each episode follows from --seed and its index alone: --shard 2/4 plays every fourth
-episode of the same sequence, and --resume goes on where a campaign ended. What is
-found is played again on fresh servers, reduced, grouped by its cause and saved as a
-case with the command that replays it. --control plays real Redis against itself and must
-find nothing.
+Each episode depends only on --seed and its index: --shard 2/4 runs every fourth episode
+of the same sequence, and --resume continues where a campaign stopped. Findings are
+confirmed on fresh servers, reduced, grouped by cause and saved as cases with a replay
+command. --control runs Redis against itself and must find nothing.
 
-Exit codes: 0 nothing was found, or only what is known; 1 a finding against the target;
-2 only faults of the oracle, or something that did not come again; 3 usage, or
-nothing was compared. See docs/fuzzing.md.`
+Exit codes:
+  0  no findings, or only known differences
+  1  a finding against the target
+  2  only oracle faults, or findings that did not reproduce
+  3  usage error, or nothing was compared
+
+See docs/fuzzing.md.`
 
 func campaignCommand(use campaignUse) *cobra.Command {
 	var f campaignFlags
@@ -73,20 +76,20 @@ func campaignCommand(use campaignUse) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd, use) },
 	}
 	fl := cmd.Flags()
-	fl.StringVar(&f.oracle, "oracle", defaultOracle, "where real Redis comes from; see slotdiff oracle list")
+	fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 	fl.StringVar(&f.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
-	fl.BoolVar(&f.control, "control", false, "take a second instance of the oracle for the target")
-	fl.Uint64Var(&f.seed, "seed", 1, "seed of everything that is chosen by chance")
+	fl.BoolVar(&f.control, "control", false, "use a second instance of the oracle as the target")
+	fl.Uint64Var(&f.seed, "seed", 1, "random seed")
 	fl.DurationVar(&f.duration, "duration", 0, "stop after this time (10s if --execs is not given either)")
-	fl.Uint64Var(&f.execs, "execs", 0, "stop after so many episodes")
+	fl.Uint64Var(&f.execs, "execs", 0, "stop after this many episodes")
 	fl.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first finding against the target")
-	fl.StringVar(&f.shard, "shard", "1/1", "play part `i/n` of the episodes")
-	fl.StringVar(&f.resume, "resume", "", "go on with the campaign in this `folder`")
-	fl.StringVar(&f.corpus, "corpus", "", "`folder` of cases to begin from, beside those of the suite")
-	fl.DurationVar(&f.reduceBudget, "reduce-budget", reduce.DefaultBudget, "time for the reduction of one finding")
-	fl.IntVar(&f.workers, "workers", 2, "candidates that are confirmed and reduced at once")
-	fl.BoolVar(&f.learn, "learn", false, "append differences that are not known yet to the target's list in fixtures/versions")
-	fl.StringVar(&f.format, "format", "text", "what to print: text or json")
+	fl.StringVar(&f.shard, "shard", "1/1", "run shard `i/n` of the episodes")
+	fl.StringVar(&f.resume, "resume", "", "resume the campaign in this `folder`")
+	fl.StringVar(&f.corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
+	fl.DurationVar(&f.reduceBudget, "reduce-budget", reduce.DefaultBudget, "time limit for reducing one finding")
+	fl.IntVar(&f.workers, "workers", 2, "candidates to confirm and reduce in parallel")
+	fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
+	fl.StringVar(&f.format, "format", "text", "output format: text or json")
 	fl.StringVar(&f.out, "out", campaign.DefaultDir, "`folder` for campaigns")
 	if use.flags != nil {
 		use.flags(fl)

@@ -14,13 +14,13 @@ func fuzzCasesCommand() *cobra.Command {
 	batch := 0
 	return campaignCommand(campaignUse{
 		name:  "cases",
-		short: "Play mutants of the recorded cases on both sides",
-		long: `Takes the cases of the suite and of a corpus, changes and splices their steps (commands,
-packets, fields, values), and plays the mutants on real Redis and on the target. They begin at places
-that a generator hardly reaches; it looks around them.`,
+		short: "Run mutants of the recorded cases on both sides",
+		long: `Mutates and splices the steps (commands, packets, fields, values) of cases from the suite
+and from a corpus, then runs the mutants on Redis and on the target. This explores states
+that a generator rarely reaches.`,
 		example: "slotdiff fuzz cases --seed 1 --duration 60s",
 		flags: func(f *pflag.FlagSet) {
-			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants of an episode")
+			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants per episode")
 		},
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) { return cases.New(env, batch) },
 	})

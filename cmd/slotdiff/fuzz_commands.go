@@ -17,15 +17,16 @@ func fuzzCommandsCommand() *cobra.Command {
 	return campaignCommand(campaignUse{
 		name:  "commands",
 		short: "Send streams of commands to both sides and compare the replies",
-		long: `Makes a small cluster of a node and two scripted peers on each side, and sends both nodes the
-same commands: with keys in owned, foreign, migrating, importing and uncovered slots, in transactions, scripts and
-several connections, with CLUSTER commands that change the slot table in between. Replies are compared
-as raw bytes, a window of commands at a time, and the state after each window.`,
+		long: `Builds a cluster of one node and two scripted peers on each side, and sends both nodes the
+same commands. Keys fall in owned, foreign, migrating, importing and unassigned slots.
+Commands run in transactions, in scripts and on several connections, interleaved with
+CLUSTER commands that change the slot table. Replies are compared as raw bytes, one window
+of commands at a time. The state is compared after each window.`,
 		example: "slotdiff fuzz commands --seed 1 --duration 60s",
 		flags: func(f *pflag.FlagSet) {
-			f.IntVar(&opts.Window, "window", commands.DefaultWindow, "commands of a window at most")
-			f.IntVar(&opts.Commands, "commands", commands.DefaultCommands, "commands of an episode")
-			f.StringSliceVar(&opts.Only, "only", nil, "run only these commands or groups of them, such as stream")
+			f.IntVar(&opts.Window, "window", commands.DefaultWindow, "maximum commands per window")
+			f.IntVar(&opts.Commands, "commands", commands.DefaultCommands, "commands per episode")
+			f.StringSliceVar(&opts.Only, "only", nil, "run only these commands or command groups, such as stream")
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {

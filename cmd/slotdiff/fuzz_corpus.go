@@ -49,7 +49,7 @@ func fuzzCorpusCommand() *cobra.Command {
 			},
 		},
 		&cobra.Command{
-			Use: "minimise FOLDER", Short: "Delete the entries that reach nothing that others do not",
+			Use: "minimise FOLDER", Short: "Delete the entries that add no coverage",
 			Example: "slotdiff fuzz corpus minimise artifacts/corpus", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				kept, deleted, err := corpus.Minimise(args[0])

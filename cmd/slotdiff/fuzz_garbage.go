@@ -16,13 +16,14 @@ func fuzzGarbageCommand() *cobra.Command {
 	var socket bool
 	cmd := &cobra.Command{
 		Use:   "garbage",
-		Short: "Give the bundled node mutated packets and watch what it holds",
-		Long: `Gives one bundled node millions of mutated packets: its core in process, or with --socket
-the whole node over loopback. It must not panic, send a packet that is not legal, or hold
-more memory, goroutines or files in the end than when a tenth was done.
+		Short: "Send mutated packets to the bundled node and check for leaks",
+		Long: `Sends millions of mutated packets to one bundled node: to its core in process or, with
+--socket, to the whole node over loopback. The node must not panic, send an invalid
+packet, or use more memory, goroutines or files at the end than after the first tenth of
+the run.
 
-Every 20000 packets the node is reset and meets the others again, because Redis remembers for
-ever each node that garbage made up. Exits 1 if a promise is broken.`,
+Every 20000 packets the node is reset and meets its peers again because, like Redis, it
+remembers every node that the packets invent. Exits with 1 if a check fails.`,
 		Example: "slotdiff fuzz garbage --execs 10000000\nslotdiff fuzz garbage --socket --execs 1000000",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -50,8 +51,8 @@ ever each node that garbage made up. Exits 1 if a promise is broken.`,
 		},
 	}
 	fl := cmd.Flags()
-	fl.Uint64Var(&o.Seed, "seed", 1, "what the mutations follow from")
-	fl.Uint64Var(&o.Packets, "execs", 1_000_000, "how many packets")
+	fl.Uint64Var(&o.Seed, "seed", 1, "random seed")
+	fl.Uint64Var(&o.Packets, "execs", 1_000_000, "number of packets")
 	fl.BoolVar(&socket, "socket", false, "run the whole node, and send over loopback")
 	return cmd
 }

@@ -52,7 +52,7 @@ Global flags:
 {{- end}}
 {{- if .HasAvailableSubCommands}}
 
-{{.CommandPath}} [command] --help tells more about a command.
+Run {{.CommandPath}} [command] --help for details.
 {{- end}}
 `
 

@@ -36,15 +36,13 @@ func leverCommand() *cobra.Command {
 	out := packDir
 	cmd := &cobra.Command{
 		Use:   "lever [PATTERN...]",
-		Short: "Measure the contract's optimisation, and what it changes",
-		Long: `Holds the bundled node that remembers where commands run (LEV-007-01) against the
-node that does not: random decisions over random histories, the answers to every
-case that a pattern matches, and the processor's time. It writes
-baseline_profile.json, post_profile.json, lever_selection.md and
-isomorphism_report.md.
+		Short: "Measure and verify the contract's optimisation",
+		Long: `Compares the bundled node with and without its route cache (LEV-007-01): routing decisions
+over random histories, the answers in every matching case, and CPU time. Writes
+baseline_profile.json, post_profile.json, lever_selection.md and isomorphism_report.md.
 
-The exit code is 1 if anything differs, or if the node's source has the lever on
-where it is not worth it, or off where it is.`,
+Exits with 1 if any result differs, or if the node's default is wrong: the cache is on but
+does not pay off, or off although it would.`,
 		Example: "slotdiff lever 'redirect/*'",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == packDir && !checkout.Here() {
@@ -79,10 +77,10 @@ where it is not worth it, or off where it is.`,
 		},
 	}
 	f := cmd.Flags()
-	f.IntVar(&decisions, "decisions", 10_000_000, "how many random decisions are compared")
-	f.IntVar(&rounds, "rounds", 300, "how often the time of each kind of command is taken")
-	f.DurationVar(&span, "profile", time.Minute, "how long two whole nodes are profiled")
-	f.Uint64Var(&seed, "seed", 1, "seed of everything that is chosen by chance")
+	f.IntVar(&decisions, "decisions", 10_000_000, "number of random routing decisions to compare")
+	f.IntVar(&rounds, "rounds", 300, "timing rounds for each kind of command")
+	f.DurationVar(&span, "profile", time.Minute, "how long to profile the two nodes")
+	f.Uint64Var(&seed, "seed", 1, "random seed")
 	f.StringVar(&out, "out", out, "`folder` for the four files")
 	return cmd
 }

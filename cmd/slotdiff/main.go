@@ -105,15 +105,15 @@ func root() *cobra.Command {
 		Use:     "slotdiff",
 		Version: versionText(info),
 		Short:   "Prove on the wire that a Redis Cluster implementation behaves like Redis",
-		Long: `slotdiff starts real Redis and the implementation under test side by side, sends
-both the same commands and the same cluster-bus packets, and diffs every reply,
-every packet that comes back and the state that can be observed.
+		Long: `slotdiff starts Redis and the server under test side by side and sends both the same
+commands and cluster-bus packets. It compares every reply, every packet sent back and the
+observable state.
 
 Exit codes:
   0  every case passed, was skipped, or shows only known differences
   1  the target differs, crashes or hangs
   2  Redis differs from its own recording, crashes or hangs
-  3  wrong usage, an internal error, or every case was skipped`,
+  3  usage or internal error, an incomplete run, or every case was skipped`,
 		Example:       "slotdiff run 'redirect/*'",
 		SilenceUsage:  true,
 		SilenceErrors: true,

@@ -34,17 +34,17 @@ func mergeCommand() *cobra.Command {
 	var m merging
 	cmd := &cobra.Command{
 		Use:   "merge DIR...",
-		Short: "Make one result of many shards",
-		Long: `Makes one result of the shards of a run, or of a fuzz campaign: log.jsonl, summary.json,
-summary.md, junit.xml and report.html, causes counted over all shards, and the exit
-code that one run of everything would have had.
+		Short: "Merge the results of several shards",
+		Long: `Merges the shards of a run or a fuzz campaign into one log.jsonl, summary.json,
+summary.md, junit.xml and report.html. Causes are counted across all shards. The exit code
+is the same as for an unsharded run.
 
-A DIR is a run directory, or a folder with run directories below it, as CI systems hand
-them from job to job. Of a case that several runs have played, the newest result counts,
-so a shard may be run again. If a shard is missing the exit code is not 0.
+Each DIR is a run directory or a folder that contains run directories, such as downloaded
+CI artifacts. The newest result of each case wins, so you can rerun a shard. If a shard is
+missing, the exit code is nonzero.
 
-A shard cannot tell whether an entry of a baseline is still of use. Given the
---baseline of the shards, merge names the entries that no shard has needed.`,
+A single shard cannot tell whether a baseline entry is still needed. Pass the same
+--baseline to merge to list the entries that no shard used.`,
 		Example: "slotdiff merge shards/*",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -55,8 +55,8 @@ A shard cannot tell whether an entry of a baseline is still of use. Given the
 	fl := cmd.Flags()
 	fl.StringVar(&m.out, "out", "", "`folder` for the result (default \""+evidence.DefaultDir+"\", for campaigns \""+campaign.DefaultDir+"\")")
 	fl.StringVar(&m.junit, "junit", "", "also write the JUnit report to this `file`")
-	fl.StringVar(&m.format, "format", "text", "what to print: text, json or github")
-	fl.StringArrayVar(&m.baseline.from, "baseline", nil, "name the entries of this `file` that nothing needed; may be given more than once")
+	fl.StringVar(&m.format, "format", "text", "output format: text, json or github")
+	fl.StringArrayVar(&m.baseline.from, "baseline", nil, "list the unused entries of this `file` (repeatable)")
 	return completeFlags(cmd)
 }
 

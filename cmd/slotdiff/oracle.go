@@ -15,8 +15,8 @@ import (
 func oracleCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "oracle",
-		Short:   "Show and provision the servers that can be had here",
-		Long:    "Shows which servers can be had on this machine, and provisions one.\n\nA server is named so:\n" + specHelp(),
+		Short:   "List and provision the available servers",
+		Long:    "Lists the servers available on this machine, or provisions one.\n\nSpecify a server as one of:\n" + specHelp(),
 		Example: "slotdiff oracle list",
 	}
 	cmd.AddCommand(oracleListCommand(), oracleGetCommand())
@@ -36,8 +36,8 @@ func oracleListCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:     "list",
-		Short:   "List the servers that can be had here, and what auto picks",
-		Long:    "Lists the servers that can be had on this machine, whether each is ready or would have to be fetched, and which one auto picks. Downloads and starts nothing.",
+		Short:   "List the available servers and the one that auto picks",
+		Long:    "Lists the servers available on this machine, whether each is ready or needs a download, and which one auto picks. Does not download or start anything.",
 		Example: "slotdiff oracle list --json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -65,8 +65,8 @@ func oracleListCommand() *cobra.Command {
 func oracleGetCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "get SPEC",
-		Short:   "Provision a server, so that later runs start at once",
-		Long:    "Makes a server ready to be started: pulls or builds an image, or downloads Debian's packages into the user's cache. Needs no root.\n\nA server is named so:\n" + specHelp(),
+		Short:   "Provision a server so that later runs start immediately",
+		Long:    "Provisions a server: pulls or builds an image, or downloads Debian packages into the user's cache. Does not need root.\n\nSpecify a server as one of:\n" + specHelp(),
 		Example: "slotdiff oracle get debian:redis@8.6",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -33,14 +33,13 @@ func recordCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "record PATTERN...",
 		Short: "Rewrite expected blocks from real Redis",
-		Long: `Plays the cases on real Redis alone, rewrites their expected blocks in place with
-the answers it gave, and shows the difference for a person to read. Run it in a
-checkout: built-in cases cannot be changed.
+		Long: `Runs the cases on Redis alone, rewrites their expected blocks in place with its answers,
+and prints the diff for review. Run it in a checkout: built-in cases cannot be changed.
 
-With --witness the cases stay as they are: what another server answers otherwise is kept
-in a folder of its own, for run --oracle recorded:DIR. Two of its nodes play each case,
-and what they do not agree on is not recorded. Nothing is ever recorded from slotdiff's
-own node.
+With --witness the cases are left unchanged. The answers in which another server differs
+are saved in a separate folder, for run --oracle recorded:DIR. Each case runs on two
+instances, and only answers that they agree on are recorded. Nothing is ever recorded from
+the bundled node.
 
 ` + patternHelp,
 		Example:           "slotdiff record redirect/moved_after_claim\nslotdiff record '*/*' --oracle debian:valkey@9 --witness answers/valkey",
@@ -67,11 +66,11 @@ own node.
 			return r.all(cmd.Context(), list, opt.parallel)
 		},
 	}
-	cmd.Flags().StringVar(&opt.oracle, "oracle", "auto", "where real Redis comes from")
-	cmd.Flags().Uint64Var(&opt.seed, "seed", 1, "seed of the puppets' ids")
-	cmd.Flags().IntVar(&opt.parallel, "parallel", 0, "cases recorded at once; 0 is as many as suits the machine and the servers")
-	cmd.Flags().BoolVar(&opt.dry, "dry-run", false, "show the difference, change nothing")
-	cmd.Flags().StringVar(&opt.witness, "witness", "", "keep the answers of another server in this `folder`, and change no case")
+	cmd.Flags().StringVar(&opt.oracle, "oracle", "auto", "the server to record from")
+	cmd.Flags().Uint64Var(&opt.seed, "seed", 1, "seed for puppet ids")
+	cmd.Flags().IntVar(&opt.parallel, "parallel", 0, "cases to record in parallel; 0 picks a number for the machine and the servers")
+	cmd.Flags().BoolVar(&opt.dry, "dry-run", false, "print the diff without changing any file")
+	cmd.Flags().StringVar(&opt.witness, "witness", "", "save another server's answers in this `folder` and leave the cases unchanged")
 	return cmd
 }
 

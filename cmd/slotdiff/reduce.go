@@ -22,11 +22,11 @@ func reduceCommand() *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "reduce CASE",
-		Short: "Make a case small while it still shows the same fault",
-		Long: `Plays a case, by its name or a .case file, on both sides, and makes it as small as it can be
-while the same cause shows: without steps, words, packets and fields that it does not need, with
-small slot ranges and numbers and short names. The expected blocks of the result are the
-oracle's answers.`,
+		Short: "Shrink a case while it still shows the same fault",
+		Long: `Runs a case, given by name or as a .case file, on both sides and shrinks it as long as the
+same cause reproduces. Removes unneeded steps, arguments, packets and fields, and shortens
+slot ranges, numbers and names. The expected blocks of the result are the oracle's
+answers.`,
 		Example:           "slotdiff reduce original.case --output small.case",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeCases,
@@ -50,12 +50,12 @@ oracle's answers.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&opt.oracle, "oracle", defaultOracle, "where real Redis comes from; see slotdiff oracle list")
+	f.StringVar(&opt.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 	f.StringVar(&opt.target, "target", defaultTarget, "the server under test")
-	f.StringVar(&opt.mode, "mode", "strict", "strict: the target must answer byte for byte as Redis does")
-	f.Uint64Var(&opt.seed, "seed", 1, "seed of everything that is chosen by chance")
-	f.DurationVar(&budget, "budget", reduce.DefaultBudget, "time to take")
-	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (its name with .reduced.case if not given)")
+	f.StringVar(&opt.mode, "mode", "strict", "strict: the target must match Redis byte for byte")
+	f.Uint64Var(&opt.seed, "seed", 1, "random seed")
+	f.DurationVar(&budget, "budget", reduce.DefaultBudget, "time limit for the reduction")
+	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case)")
 	return allowNet(completeFlags(cmd))
 }
 

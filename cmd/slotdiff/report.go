@@ -14,8 +14,8 @@ func reportCommand() *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:     "report DIR",
-		Short:   "Make the HTML report of a run again",
-		Long:    "Renders the HTML report of a run directory from its summary.json: one file that loads nothing from elsewhere.",
+		Short:   "Regenerate the HTML report of a run",
+		Long:    "Renders the HTML report of a run directory from its summary.json, as one self-contained file.",
 		Example: "slotdiff report artifacts/runs/latest",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

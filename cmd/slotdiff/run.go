@@ -14,17 +14,16 @@ func runCommand() *cobra.Command {
 	var mixes string
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
-		Short: "Play the cases on real Redis and on the target, and diff",
-		Long: `Starts real Redis (the oracle) and the target, plays every case that a pattern
-matches on both in lockstep, and compares each reply, each bus packet and each view
-of the state: the target against the oracle, the oracle against the recording.
-Without a live oracle the recording stands in for it, and the run says so.
+		Short: "Run the cases on Redis and on the target, and compare",
+		Long: `Starts Redis (the oracle) and the target, and runs every matching case on both in
+lockstep. Each reply, bus packet and state snapshot is compared: the target against the
+oracle, and the oracle against the recording. If no live oracle is available, the run uses
+the recording and says so.
 
 To gate a server that differs from Redis on purpose, run once with --baseline FILE
---update-baseline and read the entries that FILE gets. A run with --baseline FILE
-alone then exits with 1 only for what is new. For a relative of Redis begin with a
-list that the tool brings: --baseline valkey-9.1 --baseline FILE. Crashes and hangs
-are never accepted.
+--update-baseline and review the new entries in FILE. Later runs with --baseline FILE exit
+with 1 only for new differences. For a Redis fork, start with a built-in list: --baseline
+valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 
 ` + patternHelp + selectionHelp,
 		Example: `slotdiff run 'redirect/*' --oracle process --target debian:redis@7.0
@@ -60,9 +59,9 @@ are never accepted.
 	opt.selection.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	opt.baseline.flags(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.baseline.update, "update-baseline", false, "add what is new to the last --baseline file, for you to review")
+	cmd.Flags().BoolVar(&opt.baseline.update, "update-baseline", false, "add new differences to the last --baseline file for review")
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
-	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed), "mixed clusters: listed plays the mixes that a case names, all every assignment of makes to its nodes")
+	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed), "mixed clusters to run: listed (those in the case's header) or all (every assignment of servers to nodes)")
 	return cmd
 }
 
@@ -70,10 +69,10 @@ func controlCommand() *cobra.Command {
 	var opt suiteOptions
 	cmd := &cobra.Command{
 		Use:   "control [PATTERN...]",
-		Short: "Play the cases on two instances of Redis: measure the noise",
-		Long: `Runs the same work as run, but with a second instance of real Redis as the target.
-Whatever it reports is the harness's own fault: a mask that is missing, a race, a
-wait that is too short. It must report nothing.
+		Short: "Run the cases on two Redis instances to measure noise",
+		Long: `Works like run, but with a second Redis instance as the target. It must report nothing.
+Any difference is a bug in the harness or the case: a missing mask, a race, or a wait that
+is too short.
 
 ` + patternHelp + selectionHelp,
 		Example:           "slotdiff control --times 10",
@@ -97,7 +96,7 @@ wait that is too short. It must report nothing.
 	}
 	opt.flags(cmd.Flags())
 	opt.selection.flags(cmd.Flags())
-	cmd.Flags().IntVar(&opt.times, "times", 1, "play every case `N` times")
+	cmd.Flags().IntVar(&opt.times, "times", 1, "run every case `N` times")
 	return cmd
 }
 
@@ -105,10 +104,10 @@ func replayCommand() *cobra.Command {
 	var opt suiteOptions
 	cmd := &cobra.Command{
 		Use:   "replay CASE",
-		Short: "Play one case again, as a finding's replay_cmd says",
-		Long: `Plays one case, by its name, or a .case file such as the repro.case of a finding,
-with the mode and the seed it was found with. With --times it says how often the
-finding came again. Exits as the finding did.`,
+		Short: "Replay one case or finding",
+		Long: `Runs one case, given by name or as a .case file such as a finding's repro.case. The
+finding's replay_cmd supplies the original mode and seed. With --times it reports how
+often the finding reproduced. Exit codes are the same as for run.`,
 		Example:           "slotdiff replay redirect/moved_after_claim --mode strict --seed 1 --times 5",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeCases,
@@ -129,6 +128,6 @@ finding came again. Exits as the finding did.`,
 	opt.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
 	opt.baseline.flags(cmd.Flags())
-	cmd.Flags().IntVar(&opt.times, "times", 1, "play it `N` times and say how often it came again")
+	cmd.Flags().IntVar(&opt.times, "times", 1, "run the case `N` times and report how often it reproduced")
 	return cmd
 }

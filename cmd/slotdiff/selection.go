@@ -26,15 +26,15 @@ type selection struct {
 
 const selectionHelp = `
 
---shard 2/4 plays the second of four parts, which together are all selected cases; the
-long ones are spread over them. slotdiff merge makes one result of the parts. A run that
---max-time or a signal ends names the cases that it did not play, and exits 3 unless
-what it did play says 1 or 2.`
+--shard 2/4 runs the second of four shards of the selected cases. Long cases are spread
+evenly, and slotdiff merge combines the results. A run stopped by --max-time or a signal
+lists the cases it did not run. It exits with 3, unless the completed cases already give 1
+or 2.`
 
 func (s *selection) flags(f *pflag.FlagSet) {
-	f.StringVar(&s.shard, "shard", "", "play part `i/n` of the selected cases")
+	f.StringVar(&s.shard, "shard", "", "run shard `i/n` of the selected cases")
 	f.BoolVar(&s.failFast, "fail-fast", false, "stop at the first divergence")
-	f.DurationVar(&s.maxTime, "max-time", 0, "stop playing after this time, such as 10m")
+	f.DurationVar(&s.maxTime, "max-time", 0, "stop after this time, such as 10m")
 }
 
 func (s *selection) check() error {

@@ -40,15 +40,15 @@ const (
 )
 
 func (o *suiteOptions) flags(f *pflag.FlagSet) {
-	f.StringVar(&o.oracle, "oracle", defaultOracle, "where real Redis comes from; see slotdiff oracle list")
-	f.StringVar(&o.mode, "mode", runner.Strict, "strict: the target must answer byte for byte as Redis does; hardened: it may differ where its ledger has an allowed defence; both: one after the other")
-	f.Uint64Var(&o.seed, "seed", 1, "seed of everything that is chosen by chance")
-	f.IntVar(&o.parallel, "parallel", 0, "cases played at once; 0 is as many as suits the machine and the servers")
-	f.IntVar(&o.pace, "pace", 0, "run the bundled node's clock `N` times as fast as the wall's while a step waits, which needs the recording as oracle; 0 is 10 with it, else 1")
-	f.DurationVar(&o.lag, "lag", 0, "make steps and packets late by chance, up to this `time`, as a busy machine does: shows races of a case")
+	f.StringVar(&o.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+	f.StringVar(&o.mode, "mode", runner.Strict, "strict: the target must match Redis byte for byte; hardened: it may differ where its ledger records an allowed defence; both: strict, then hardened")
+	f.Uint64Var(&o.seed, "seed", 1, "random seed")
+	f.IntVar(&o.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number for the machine and the servers")
+	f.IntVar(&o.pace, "pace", 0, "speed up the bundled node's clock `N` times while a step waits; needs the recorded oracle. 0 means 10 with that oracle, otherwise 1")
+	f.DurationVar(&o.lag, "lag", 0, "delay steps and packets at random by up to this `time`, to expose races in a case")
 	f.StringVar(&o.junit, "junit", "", "also write the JUnit report to this `file`")
-	f.StringVar(&o.format, "format", "text", "what to print: text, json or github")
-	f.BoolVarP(&o.verbose, "verbose", "v", false, "say how the servers were chosen, and print a line for every case")
+	f.StringVar(&o.format, "format", "text", "output format: text, json or github")
+	f.BoolVarP(&o.verbose, "verbose", "v", false, "show how the servers were chosen, and print a line for every case")
 	f.StringVar(&o.out, "out", evidence.DefaultDir, "`folder` for the run's evidence")
 }
 

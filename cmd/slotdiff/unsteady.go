@@ -22,8 +22,8 @@ type againOptions struct {
 }
 
 func (o *againOptions) flags(f *pflag.FlagSet) {
-	f.IntVar(&o.plays, "again", defaultAgain, "play a case that did not pass again, alone, up to `N` times; what does not come again is unsteady. 0 is never")
-	f.BoolVar(&o.fail, "fail-unsteady", false, "exit as if unsteady cases had not passed")
+	f.IntVar(&o.plays, "again", defaultAgain, "retry a failed case alone up to `N` times; a failure that does not reproduce is unsteady. 0 disables retries")
+	f.BoolVar(&o.fail, "fail-unsteady", false, "count unsteady cases as not passed in the exit code")
 }
 
 func (o *againOptions) check() error {

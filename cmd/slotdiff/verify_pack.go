@@ -26,11 +26,10 @@ func verifyPackCommand() *cobra.Command {
 	replay := true
 	cmd := &cobra.Command{
 		Use:   "verify-pack",
-		Short: "Check the evidence of the contract, and repeat it",
-		Long: `Checks the files in ` + pack.Dir + `: their digests, their
-schemas, and whether they still belong to the source. Then it runs the replay
-commands of the contract and reads their logs: every unit test and every scenario
-must have run, in both modes. It needs a checkout and the go command, no Redis.`,
+		Short: "Verify and replay the contract's evidence pack",
+		Long: `Checks the files in ` + pack.Dir + `: their digests, their schemas, and whether they still match the source. Then runs the
+contract's replay commands and checks in their logs that every unit test and scenario ran
+in both modes. Needs a checkout and the go command, but not Redis.`,
 		Example: "slotdiff verify-pack --replay=false",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
