@@ -5,8 +5,8 @@ import "strings"
 // clientFields are the words of CLIENT INFO and CLIENT LIST that differ between two
 // runs of one server.
 var clientFields = []varying{
-	{"id", "<id>", "10835", "Connections are counted from the server's start, the harness's own too."},
-	{"addr", "<addr>", "127.0.0.1:45806", "The client's port is the system's choice."},
+	{"id", "<id>", "10835", "Ids count all connections since startup, including the harness's own."},
+	{"addr", "<addr>", "127.0.0.1:45806", "The operating system picks the client's port."},
 	{"fd", "<fd>", "16", ofProcess},
 	{"age", "<s>", "3", ofTime},
 	{"idle", "<s>", "3", ofTime},
@@ -18,7 +18,7 @@ var clientFields = []varying{
 	{"rbp", "<bytes>", "16384", ofMemory},
 	{"omem", "<bytes>", "20504", ofMemory},
 	{"tot-mem", "<bytes>", "38170", ofMemory},
-	{"tot-net-out", "<bytes>", "2827", "It counts the bytes of earlier replies, in which there are times and other varying values."},
+	{"tot-net-out", "<bytes>", "2827", "It counts the bytes of earlier replies, which contain times and other varying values."},
 }
 
 var clientMasks = func() (masks []Mask) {

@@ -11,13 +11,13 @@ type varying struct {
 }
 
 const (
-	ofProcess = "It belongs to the process."
-	ofMachine = "It belongs to the machine and the build, not to the server's behaviour."
-	ofTime    = "It follows the clock."
+	ofProcess = "It is specific to the process."
+	ofMachine = "It depends on the machine or the build."
+	ofTime    = "It depends on the clock."
 	ofCPU     = "It measures time spent."
-	ofMemory  = "It measures memory, down to the allocator."
-	ofTraffic = "It counts traffic, and how much there has been is a matter of time."
-	ofHarness = "It counts the harness's own connections and questions too."
+	ofMemory  = "Memory use depends on the allocator."
+	ofTraffic = "It counts traffic, which depends on timing."
+	ofHarness = "It includes the harness's own connections and queries."
 )
 
 // infoFields are the fields of INFO that differ between two runs of one server.
@@ -59,7 +59,7 @@ var infoFields = []varying{
 	{"reply_buffer_*", "<n>", "8639", ofTime},
 	{"eventloop_*", "<n>", "36715", ofCPU},
 	{"io_threaded_*", "<n>", "0", ofTraffic},
-	{"master_replid", "<replid>", "03023dad229f8a55b686347c527f29e992064078", "A master makes up a random replication id."},
+	{"master_replid", "<replid>", "03023dad229f8a55b686347c527f29e992064078", "A master generates a random replication id."},
 	{"master_last_io_seconds_ago", "<s>", "1", ofTime},
 	{"io_thread_*", "<n>", "clients=2,reads=63485,writes=52591", ofTraffic},
 	{"rdb_last_cow_size", "<bytes>", "942080", ofMemory},
@@ -90,7 +90,7 @@ var infoMasks = func() (masks []Mask) {
 	}
 	for _, name := range offsetFields {
 		masks = append(masks, Mask{
-			Name: "info-" + kebab(name), Field: "INFO's " + name + ", where it is above 0",
+			Name: "info-" + kebab(name), Field: "INFO's " + name + ", if it is above 0",
 			Reason: "A master with a replica pings it every ten seconds through the replication stream.",
 			Kinds:  info,
 			Before: name + ":140", After: name + ":<offset>", Leaves: name + ":0",
@@ -109,7 +109,7 @@ var infoMasks = func() (masks []Mask) {
 var messagesMask = func() Mask {
 	const start = "cluster_stats_messages_"
 	return Mask{
-		Name: "cluster-stats-messages", Field: "CLUSTER INFO's " + start + "*, but for those of PUBLISH and SPUBLISH", Reason: ofTraffic,
+		Name: "cluster-stats-messages", Field: "CLUSTER INFO's " + start + "*, except the counters for PUBLISH and SPUBLISH", Reason: ofTraffic,
 		Kinds:  []string{"CLUSTER INFO"},
 		Before: start + "ping_sent:7", After: start + "ping_sent:<n>", Leaves: start + "publish_sent:7",
 		apply: eachText(func(text string) string {

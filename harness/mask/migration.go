@@ -6,8 +6,8 @@ var migrationKind = []string{"CLUSTER MIGRATION"}
 
 var migrationMasks = []Mask{
 	{
-		Name: "migration-task", Field: "the id of a task that CLUSTER MIGRATION IMPORT begins",
-		Reason: "A node makes up a random id.",
+		Name: "migration-task", Field: "the id of a task that CLUSTER MIGRATION IMPORT starts",
+		Reason: "A node generates a random id.",
 		Kinds:  migrationKind,
 		Before: `"f22e3f673e70b0d2f8e59dba0b942bf19bdcc3c8"`,
 		After:  `"<task>"`,
@@ -22,7 +22,7 @@ var migrationMasks = []Mask{
 	taskNumber("create_time", "Unix time in milliseconds."),
 	taskNumber("start_time", "Unix time in milliseconds."),
 	taskNumber("end_time", "Unix time in milliseconds."),
-	taskNumber("write_pause_ms", "How long writes waited is up to the machine."),
+	taskNumber("write_pause_ms", "The length of the pause depends on the machine."),
 }
 
 // taskNumber hides a number of a slot migration. -1, which says that the moment has not come, stays.

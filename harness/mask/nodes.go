@@ -24,8 +24,8 @@ var nodeLineKinds = []string{"CLUSTER NODES", "CLUSTER REPLICAS", "CLUSTER SLAVE
 
 var nodesMasks = []Mask{
 	{
-		Name: "nodes-ping-sent", Field: "the time of the ping without an answer, column 5",
-		Reason: "Unix time in milliseconds, or 0 when the pong has come in between.",
+		Name: "nodes-ping-sent", Field: "the time of the pending ping, column 5",
+		Reason: "Unix time in milliseconds, or 0 once the pong has arrived.",
 		Kinds:  nodeLineKinds,
 		Before: "$p.id $p.addr@$p.cport master - 1795458150119 0 1 connected 8192-16383",
 		After:  "$p.id $p.addr@$p.cport master - <ms> 0 1 connected 8192-16383",
@@ -43,7 +43,7 @@ var nodesMasks = []Mask{
 	},
 	{
 		Name: "nodes-handshake-id", Field: "the id of a node in handshake",
-		Reason: "The server makes up a random id until the node's first pong tells the real one (cluster_legacy.c:clusterStartHandshake).",
+		Reason: "The server uses a random id until the node's first pong gives the real one (cluster_legacy.c:clusterStartHandshake).",
 		Kinds:  nodeLineKinds,
 		Before: "67ed2db8d677e59ec4a4cefb06858cf2a1a89fa1 127.0.0.1:1@10001 handshake - 0 0 0 disconnected",
 		After:  "<random> 127.0.0.1:1@10001 handshake - 0 0 0 disconnected",
@@ -70,7 +70,7 @@ var nodesOrder = Mask{
 // nodesShardID runs after nodesOrder: it numbers shards in the order of the lines.
 var nodesShardID = Mask{
 	Name: "nodes-shard-id", Field: "shard ids",
-	Reason: "A master makes up a random shard id. Shards are numbered as they come, so that it still shows which nodes share one.",
+	Reason: "A master generates a random shard id. Shards are numbered in order of appearance, so you can still see which nodes share one.",
 	Kinds:  []string{"nodes.conf"},
 	Before: "$a.id $a.addr@$a.cport,,tls-port=0,shard-id=b163fce296d71a41200493dd63889602e6fde57a myself,master - 0 0 1 connected\n$b.id $b.addr@$b.cport,,tls-port=0,shard-id=b163fce296d71a41200493dd63889602e6fde57a slave $a.id 0 0 1 connected\n$c.id $c.addr@$c.cport,,tls-port=0,shard-id=559ff132addccf805b5bbd238da1782e292fc6e9 master - 0 0 2 connected",
 	After:  "$a.id $a.addr@$a.cport,,tls-port=0,shard-id=<shard1> myself,master - 0 0 1 connected\n$b.id $b.addr@$b.cport,,tls-port=0,shard-id=<shard1> slave $a.id 0 0 1 connected\n$c.id $c.addr@$c.cport,,tls-port=0,shard-id=<shard2> master - 0 0 2 connected",

@@ -7,7 +7,7 @@ var orderMasks = []Mask{
 	packetGossipOrder,
 	{
 		Name: "shards-node-order", Field: "the order of the nodes of a shard",
-		Reason: "The nodes of a shard are listed as they became known.",
+		Reason: "The nodes of a shard are listed in the order they were discovered.",
 		Kinds:  shardsKind,
 		Before: "*1\n  %1\n    \"nodes\"\n    *2\n      %1\n        \"id\"\n        \"$b.id\"\n      %1\n        \"id\"\n        \"$a.id\"",
 		After:  "*1\n  %1\n    \"nodes\"\n    *2\n      %1\n        \"id\"\n        \"$a.id\"\n      %1\n        \"id\"\n        \"$b.id\"",
@@ -40,7 +40,7 @@ var orderMasks = []Mask{
 	},
 	{
 		Name: "slots-replica-order", Field: "the order of the replicas of a slot range",
-		Reason: "Replicas are listed as they became known.",
+		Reason: "Replicas are listed in the order they were discovered.",
 		Kinds:  []string{"CLUSTER SLOTS"},
 		Before: "*1\n  *5\n    :0\n    :5\n    *1\n      \"$z.id\"\n    *1\n      \"$c.id\"\n    *1\n      \"$b.id\"",
 		After:  "*1\n  *5\n    :0\n    :5\n    *1\n      \"$z.id\"\n    *1\n      \"$b.id\"\n    *1\n      \"$c.id\"",
@@ -53,7 +53,7 @@ var orderMasks = []Mask{
 	},
 	{
 		Name: "role-replica-order", Field: "the order of replicas in ROLE",
-		Reason: "Replicas are listed as they connected.",
+		Reason: "Replicas are listed in the order they connected.",
 		Kinds:  []string{"ROLE"},
 		Before: "*3\n  \"master\"\n  :0\n  *2\n    *1\n      \"$c.port\"\n    *1\n      \"$b.port\"",
 		After:  "*3\n  \"master\"\n  :0\n  *2\n    *1\n      \"$b.port\"\n    *1\n      \"$c.port\"",

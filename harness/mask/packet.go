@@ -7,7 +7,7 @@ var packetKind = []string{"packet"}
 var packetMasks = []Mask{
 	{
 		Name: "packet-gossip-ping", Field: "the ping time of a gossip entry",
-		Reason: "Unix time in seconds, or 0 when the pong has come in between.",
+		Reason: "Unix time in seconds, or 0 once the pong has arrived.",
 		Kinds:  packetKind,
 		Before: "  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=1795458150 pong=0",
 		After:  "  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=<s> pong=0",
@@ -25,7 +25,7 @@ var packetMasks = []Mask{
 	},
 	{
 		Name: "packet-forgotten-ttl", Field: "the time to live of a FORGOTTEN_NODE extension",
-		Reason: "Seconds that are left of the 60 for which a forgotten node is kept out.",
+		Reason: "It counts down the 60 seconds for which a forgotten node is blacklisted.",
 		Kinds:  packetKind,
 		Before: "  ext forgotten $b.id ttl=59",
 		After:  "  ext forgotten $b.id ttl=<s>",
@@ -34,7 +34,7 @@ var packetMasks = []Mask{
 	},
 	{
 		Name: "packet-shard-id", Field: "the id in a SHARDID extension",
-		Reason: "A master makes up a random shard id.",
+		Reason: "A master generates a random shard id.",
 		Kinds:  packetKind,
 		Before: "  ext shardid b163fce296d71a41200493dd63889602e6fde57a",
 		After:  "  ext shardid <shard>",
@@ -43,7 +43,7 @@ var packetMasks = []Mask{
 	},
 	{
 		Name: "packet-internal-secret", Field: "the INTERNALSECRET extension",
-		Reason: "Every node makes up a random secret; the smallest in the cluster wins.",
+		Reason: "Every node generates a random secret; the smallest in the cluster wins.",
 		Kinds:  packetKind,
 		Before: "  ext secret 0163fce296d71a41200493dd63889602e6fde57a",
 		After:  "  ext secret <secret>",
@@ -51,7 +51,7 @@ var packetMasks = []Mask{
 		apply:  packetID("  ext secret ", "<secret>"),
 	},
 	{
-		Name: "packet-offset", Field: "the replication offset, where it is not 0",
+		Name: "packet-offset", Field: "the replication offset, unless it is 0",
 		Reason: "A master with a replica pings it every ten seconds through the replication stream.",
 		Kinds:  packetKind,
 		Before: "  currentEpoch=1 configEpoch=1 offset=140",

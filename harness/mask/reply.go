@@ -36,8 +36,8 @@ var replyMasks = []Mask{
 		apply:  memberNumber("send-buffer-used", ":<bytes>"),
 	},
 	{
-		Name: "links-events", Field: "whether a link waits to write",
-		Reason: "\"rw\" instead of \"r\" only says that a packet waits in the send buffer.",
+		Name: "links-events", Field: "whether a link has a pending write",
+		Reason: "\"rw\" instead of \"r\" only means that a packet is waiting in the send buffer.",
 		Kinds:  linksKind,
 		Before: "*1\n  %1\n    \"events\"\n    \"rw\"",
 		After:  "*1\n  %1\n    \"events\"\n    \"r\"",
@@ -51,7 +51,7 @@ var replyMasks = []Mask{
 		}),
 	},
 	{
-		Name: "shards-replication-offset", Field: "replication-offset of a shard's node, where it is not 0",
+		Name: "shards-replication-offset", Field: "replication-offset of a shard's node, unless it is 0",
 		Reason: "A master with a replica pings it every ten seconds through the replication stream.",
 		Kinds:  shardsKind,
 		Before: "*1\n  %1\n    \"replication-offset\"\n    :140",
@@ -60,8 +60,8 @@ var replyMasks = []Mask{
 		apply:  memberNumber("replication-offset", ":<offset>"),
 	},
 	{
-		Name: "shards-id", Field: "the id of a shard, which Valkey tells",
-		Reason: "A master makes up a random shard id.",
+		Name: "shards-id", Field: "the id of a shard, which Valkey reports",
+		Reason: "A master generates a random shard id.",
 		Kinds:  shardsKind,
 		Before: "*1\n  %1\n    \"id\"\n    \"b163fce296d71a41200493dd63889602e6fde57a\"",
 		After:  "*1\n  %1\n    \"id\"\n    \"<shard>\"",
@@ -75,7 +75,7 @@ var replyMasks = []Mask{
 		}),
 	},
 	{
-		Name: "role-offset", Field: "replication offsets in ROLE, where they are not 0",
+		Name: "role-offset", Field: "replication offsets in ROLE, unless they are 0",
 		Reason: "A master with a replica pings it every ten seconds through the replication stream.",
 		Kinds:  []string{"ROLE"},
 		Before: "*3\n  \"master\"\n  :140\n  *1\n    *3\n      \"127.0.0.1\"\n      \"$b.port\"\n      \"140\"",
@@ -85,17 +85,17 @@ var replyMasks = []Mask{
 	},
 	{
 		Name: "hello-id", Field: "the connection's id in HELLO",
-		Reason: "Connections are counted from the server's start, the harness's own too.",
+		Reason: "Ids count all connections since startup, including the harness's own.",
 		Kinds:  []string{"HELLO"},
 		Before: "%2\n  \"proto\"\n  :3\n  \"id\"\n  :10825",
 		After:  "%2\n  \"proto\"\n  :3\n  \"id\"\n  :<id>",
 		Leaves: "%1\n  \"proto\"\n  :3",
 		apply:  memberNumber("id", ":<id>"),
 	},
-	scalarMask("client-id-reply", "CLIENT ID", "the connection's id", "Connections are counted from the server's start, the harness's own too.", ":10825", ":<id>", "-ERR no"),
+	scalarMask("client-id-reply", "CLIENT ID", "the connection's id", "Ids count all connections since startup, including the harness's own.", ":10825", ":<id>", "-ERR no"),
 	scalarMask("lastsave", "LASTSAVE", "the time", ofTime, ":1795457713", ":<s>", "-ERR no"),
 	scalarMask("randomkey", "RANDOMKEY", "the key", "It is drawn at random.", `"foo"`, `"<key>"`, "$-1"),
-	scalarMask("my-shard-id", "CLUSTER MYSHARDID", "the shard id", "A master makes up a random shard id.", `"b163fce296d71a41200493dd63889602e6fde57a"`, `"<shard>"`, `"short"`),
+	scalarMask("my-shard-id", "CLUSTER MYSHARDID", "the shard id", "A master generates a random shard id.", `"b163fce296d71a41200493dd63889602e6fde57a"`, `"<shard>"`, `"short"`),
 	{
 		Name: "time", Field: "the seconds and microseconds of TIME",
 		Reason: ofTime,
@@ -111,7 +111,7 @@ var replyMasks = []Mask{
 			}
 		}),
 	},
-	debugObjectMask("address", "at:0x7f1741507020", "at:<pointer>", "A pointer of the process."),
+	debugObjectMask("address", "at:0x7f1741507020", "at:<pointer>", "It is a memory address."),
 	debugObjectMask("lru", "lru:295964", "lru:<s>", ofTime),
 	debugObjectMask("idle", "lru_seconds_idle:75", "lru_seconds_idle:<s>", ofTime),
 }

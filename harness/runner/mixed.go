@@ -14,14 +14,18 @@ import (
 // mix makes different shows as a divergence.
 
 // MixedDoc is what the documentation of the verbs says of mixed clusters.
-const MixedDoc = "With `node NAME make=oracle` the node is the oracle's server on the target side too, so the servers of both makes are members of one cluster; " +
-	"on the oracle side, and in a recording, all are real Redis. What the members of either side see must be the same.\n\n" +
-	"Most cases leave `make=` out and name mixes in the header instead. Each word of\n\n" +
-	"```\nmixes:    a a,d b,c\n```\n\n" +
-	"lists the nodes that the oracle's server plays, in the order of their start, and the case is played once for each: as `mixed/meet@oracle=a`, " +
-	"`mixed/meet@oracle=a,d` and `mixed/meet@oracle=b,c`. These names work wherever a case is named; without the mix all are meant, and `slotdiff run --mixes all` " +
-	"plays every assignment there is. Without a live oracle a mixed case is skipped; `control` and `record` play it once, since real Redis alone is the same in every mix. " +
-	"In the evidence the log and the nodes.conf of a node that is not the target's own are called after its make (`target-a.redis-8.6.3.log`), and `makes` in summary.json names each node's."
+const MixedDoc = "With `node NAME make=oracle`, that node runs the oracle's server on the target side too, so both implementations are members " +
+	"of one cluster. On the oracle side, and in a recording, all nodes are Redis. Both sides must give the same answers.\n\n" +
+	"Most cases omit `make=` and list mixes in the header instead:\n\n" +
+	"```\n" +
+	"mixes:    a a,d b,c\n" +
+	"```\n\n" +
+	"Each mix lists the nodes that run the oracle's server, in start order. The case runs once per mix: as `mixed/meet@oracle=a`, " +
+	"`mixed/meet@oracle=a,d` and `mixed/meet@oracle=b,c`. These names work wherever a case name does. A name without a mix selects" +
+	" all listed mixes, and `slotdiff run --mixes all` runs every possible assignment.\n\n" +
+	"A mixed case is skipped without a live oracle. `control` and `record` run it once, because all mixes are the same when every " +
+	"node is Redis. In the run directory, the log and nodes.conf of a node that does not run the target are named after its server" +
+	" (`target-a.redis-8.6.3.log`). `makes` in summary.json gives the server of each node."
 
 // mixed reports whether some node of the target side is the oracle's server, now or later.
 func mixed(steps []*Reading) bool {

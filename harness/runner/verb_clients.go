@@ -19,7 +19,7 @@ type Listen struct{}
 var verbListen = &Verb{
 	Name: "listen", Where: OnPuppet,
 	Usage: "PUPPET listen",
-	Doc:   "Opens the puppet's client port, where nodes connect that copy its keys. Until then they are refused.",
+	Doc:   "Opens the puppet's client port, which nodes connect to in order to copy its keys. Until then, connections are refused.",
 	read:  func(*reader) Op { return &Listen{} },
 	fixed: -1,
 }
@@ -38,7 +38,7 @@ type Accept struct{ Within time.Duration }
 var verbAccept = &Verb{
 	Name: "accept", Where: OnClient,
 	Usage: "PUPPET/CONN accept within=D",
-	Doc:   "Waits for the next connection to the client port and gives it its name. Answers `nothing` when none came in time.",
+	Doc:   "Waits for the next connection to the client port and names it CONN. The answer is `nothing` on timeout.",
 	read: func(r *reader) Op {
 		within, _, _ := r.awaitedClient()
 		return &Accept{within}
@@ -103,7 +103,7 @@ type ClientRecv struct {
 var verbClientRecv = &Verb{
 	Name: "recv", Where: OnClient,
 	Usage: "PUPPET/CONN recv [count=N] within=D [with=WORD]",
-	Doc:   "Reads one command that the node sends, or N of them. With `with=` it must have this word; those before it are passed over. Answers `nothing` when none came in time and `closed` when the node has ended the connection.",
+	Doc:   "Reads one command from the node, or N of them. With `with=`, commands are skipped until one contains this word. The answer is `nothing` on timeout and `closed` if the node closed the connection.",
 	read: func(r *reader) Op {
 		within, count, with := r.awaitedClient()
 		return &ClientRecv{count, within, with}
@@ -165,7 +165,7 @@ type ClientSend struct{ Send }
 var verbClientSend = &Verb{
 	Name: "send", Where: OnClient,
 	Usage: "PUPPET/CONN send WORD ...",
-	Doc:   "Sends one command to the node, as a master or the source of a slot migration does. With input lines, each is a further one.",
+	Doc:   "Sends one command to the node, as a master or the source of a slot migration does. Each input line is an additional command.",
 	read:  func(r *reader) Op { return &ClientSend{Send{r.commands()}} },
 	lines: true, fixed: 2,
 }
@@ -193,7 +193,7 @@ type ClientAnswer struct{ Text word }
 var verbClientAnswer = &Verb{
 	Name: "answer", Where: OnClient,
 	Usage: "PUPPET/CONN answer TEXT",
-	Doc:   "Sends one line to the node as it stands: the reply to a command, such as `+OK`, `\"-ERR no\"` or `\"\"` for a sign of life.",
+	Doc:   "Sends one line to the node verbatim: a reply such as `+OK` or `\"-ERR no\"`, or `\"\"` as a keepalive.",
 	read: func(r *reader) Op {
 		if len(r.words) != 1 {
 			r.fail("%w", errAnswer)

@@ -118,7 +118,7 @@ type Set struct{ Fields []word }
 var verbSet = &Verb{
 	Name: "set", Where: OnPuppet,
 	Usage: "PUPPET set field=value ...",
-	Doc:   "Changes what a puppet says about itself in every packet from then on. If one field is wrong, none is changed.",
+	Doc:   "Changes the fields that a puppet announces in all later packets. If any field is invalid, none is changed.",
 	read:  func(r *reader) Op { return &Set{r.words} },
 	fixed: 1,
 }
@@ -244,7 +244,7 @@ type SendPacket struct {
 var verbPuppetSend = &Verb{
 	Name: "send", Where: OnPuppet,
 	Usage: "PUPPET send TYPE [field=value ...] [link=NAME] [cut=N,...] [times=N]\n[gossip ... | ext ... lines]",
-	Doc:   "Sends a packet with what the puppet says about itself. Fields override that, and may lie (`totlen=2255 ver=2 raw@2214=ffff truncate=100 append=00ff`). Without `link=` it is sent on `out`, or else on the newest open link. `cut=` splits it into several writes, and `times=` repeats it. The answer is `closed` if the link is known to be gone.",
+	Doc:   "Sends a packet built from the puppet's fields. Fields on the step override them and may be invalid on purpose (`totlen=2255 ver=2 raw@2214=ffff truncate=100 append=00ff`). Without `link=` it is sent on `out`, or else on the newest open link. `cut=` splits it into several writes, and `times=` repeats it. The answer is `closed` if the link is known to be closed.",
 	read: func(r *reader) Op {
 		r.options("link", "cut", "times")
 		op := &SendPacket{Packet: r.packet(0), Link: r.opts["link"], Times: r.count("times")}
@@ -302,7 +302,7 @@ type RecvPacket struct{ Awaited }
 var verbPuppetRecv = &Verb{
 	Name: "recv", Where: OnPuppet,
 	Usage: "PUPPET recv [TYPE] within=D [link=NAME] [with=WORDS] [show=header|extensions|sections]",
-	Doc:   "Waits for the next packet, if named of that type and on that link, and prints it; earlier packets on the link are skipped. `in` is any link that a node opened, `out` the one that the puppet opened. With `with=` a line of the packet's text must contain these words. The nodes in a gossip section are random, so `show=header` prints neither gossip nor extensions, `show=extensions` no gossip, and `show=sections` only the number of entries and the kinds of extensions. The answer is `closed` if the named link has ended and `nothing` if no such packet arrived in time.",
+	Doc:   "Waits for the next packet, optionally of a given type and on a given link, and prints it. Earlier packets on the link are skipped. `in` is any link that a node opened, `out` the one that the puppet opened. With `with=`, a line of the packet's text must contain these words. Gossip entries are chosen at random, so `show=header` omits gossip and extensions, `show=extensions` omits gossip, and `show=sections` prints only the number of entries and the extension types. The answer is `closed` if the named link has closed and `nothing` on timeout.",
 	read: func(r *reader) Op {
 		op := &RecvPacket{r.awaited()}
 		if len(r.words) > 1 {

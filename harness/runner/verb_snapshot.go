@@ -19,7 +19,7 @@ type Snapshot struct {
 var verbSnapshot = &Verb{
 	Name: "snapshot", Where: OnLine,
 	Usage: "snapshot NODE VIEW",
-	Doc:   "Prints one view of a node's state, masked: `nodes` (CLUSTER NODES), `info` (CLUSTER INFO), `slots` (CLUSTER SLOTS), `shards` (CLUSTER SHARDS), `links` (CLUSTER LINKS), `keys` (every key with its value's type, by slot), `conf` (nodes.conf as it is on disk), `state` (nodes, the cluster's state and epochs, and the number of keys), `members` (what all members must come to agree on: id, address, flags, master, rank of the config epoch and slots of every node), `shardids` (which nodes share a shard, as nodes.conf has it). Nodes that `agree` on the last two agree on the numbers behind them too.",
+	Doc:   "Prints one masked view of a node's state:\n\n- `nodes`, `info`, `slots`, `shards`, `links`: the CLUSTER subcommand of that name\n- `keys`: every key with its type, by slot\n- `conf`: nodes.conf on disk\n- `state`: the nodes, the cluster state and epochs, and the number of keys\n- `members`: what all members must converge on: each node's id, address, flags, master, config epoch rank and slots\n- `shardids`: which nodes share a shard, according to nodes.conf\n\nFor the last two, `agree` also requires the underlying values to match.",
 	read: func(r *reader) Op {
 		if len(r.words) != 2 {
 			r.fail("want a node and one view of %s", viewNames())

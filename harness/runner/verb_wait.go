@@ -127,7 +127,7 @@ func (op *Wait) run(ctx context.Context, c *call) (output, error) {
 var verbWait = &Verb{
 	Name: "wait", Where: OnLine,
 	Usage: "wait NODE[/CONN] within=D\nCOMMAND [| FIELD ...]   or   snapshot VIEW",
-	Doc:   "Repeats the question on its input line until the answer is the expected block, at most for D. A failure shows the last answer. When a step without an expected block is recorded, its answer is the one that has not changed for a second.",
+	Doc:   "Polls with the query on its input line until the answer matches the expected block, for at most D. A failure shows the last answer. When recording a step without an expected block, it takes the answer once that has been stable for a second.",
 	read:  func(r *reader) Op { return r.asked("within") },
 	lines: true, fixed: -1,
 }
@@ -185,7 +185,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node, lo
 var verbHold = &Verb{
 	Name: "hold", Where: OnLine,
 	Usage: "hold NODE[/CONN] for=D\nCOMMAND [| FIELD ...]   or   snapshot VIEW",
-	Doc:   "Repeats the question on its input line for D. Every answer must be the expected block; the first that is not becomes the step's answer. When a step without an expected block is recorded, every answer must equal the first.",
+	Doc:   "Repeats the query on its input line for D. Every answer must match the expected block; the first mismatch becomes the step's answer. When recording a step without an expected block, every answer must equal the first.",
 	read: func(r *reader) Op {
 		op := r.asked("for")
 		op.always = true

@@ -60,19 +60,19 @@ func fail(name string, err error) {
 }
 
 func verbs(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Verbs of a case\n\nA step is a first line, input lines, `----` and the expected lines. What stands first decides who acts.\n"+
-		"`$a.id $a.addr $a.port $a.cport $a.ip` stand for the values of any node or puppet and are folded back in every answer.\n"+
-		"`$a.task` is the id of the first slot migration that node a began with CLUSTER MIGRATION IMPORT, `$a.task2` that of the next.\n"+
-		"The id that a hard reset gives to a node is printed as `$a.newid` until the node is started again, that of the next as `$a.newid2`.\n")
+	fmt.Fprint(b, "# Case verbs\n\nA step consists of a first line, optional input lines, `----` and the expected lines. Its first word is a statement, a node or a puppet.\n"+
+		"`$a.id $a.addr $a.port $a.cport $a.ip` expand to the values of a node or puppet. In answers, those values are replaced by these names.\n"+
+		"`$a.task` is the id of the first slot migration that node a started with CLUSTER MIGRATION IMPORT, `$a.task2` the second.\n"+
+		"After a hard reset, a node's new id is printed as `$a.newid` until it restarts; a second reset gives `$a.newid2`.\n")
 	for _, part := range []struct {
 		where runner.Where
 		title string
 		intro string
 	}{
 		{runner.OnLine, "Statements", ""},
-		{runner.OnNode, "A node", ""},
-		{runner.OnPuppet, "A puppet", ""},
-		{runner.OnClient, "The client port of a puppet", "\nNodes that import slots or replicate connect to the client port of another. `PUPPET/CONN` is one such connection, by a name of the case's own.\n"},
+		{runner.OnNode, "Node verbs", ""},
+		{runner.OnPuppet, "Puppet verbs", ""},
+		{runner.OnClient, "A puppet's client port", "\nA node that imports slots or replicates connects to its peer's client port. `PUPPET/CONN` is one such connection; the case chooses the name.\n"},
 	} {
 		fmt.Fprintf(b, "\n## %s\n%s", part.title, part.intro)
 		for _, v := range runner.Verbs() {
@@ -82,31 +82,32 @@ func verbs(b *bytes.Buffer) error {
 		}
 	}
 	fmt.Fprint(b, "\n## Mixed clusters\n\n", runner.MixedDoc, "\n")
-	fmt.Fprint(b, "\n## Fields of a puppet\n\nFor `puppet` and `set`.\n\n| field | meaning |\n|---|---|\n")
+	fmt.Fprint(b, "\n## Puppet fields\n\nFor `puppet` and `set`.\n\n| field | meaning |\n|---|---|\n")
 	for _, w := range puppet.Words() {
 		fmt.Fprintf(b, "| `%s` | %s |\n", w.Key, cell(w.Doc))
 	}
-	fmt.Fprint(b, "\n## Fields of a packet\n\nFor `send` and `reply`, besides those of a puppet. They may lie.\n\n| field | meaning |\n|---|---|\n")
+	fmt.Fprint(b, "\n## Packet fields\n\nFor `send` and `reply`, in addition to the puppet fields. Values may be invalid on purpose.\n\n| field | meaning |\n|---|---|\n")
 	for _, w := range bus.BuildWords() {
 		fmt.Fprintf(b, "| `%s` | %s |\n", w.Key, cell(w.Doc))
 	}
-	fmt.Fprintf(b, "\n## Needs and conditions\n\nA case names what it needs in `needs:`, a step in `[need]` or `[!need]`: %s.\n",
+	fmt.Fprintf(b, "\n## Needs and conditions\n\nA case lists the capabilities it requires in `needs:`. `[need]` or `[!need]` makes a step conditional. The capabilities are: %s.\n",
 		strings.Join(oracle.CapabilityNames(), ", "))
 	return nil
 }
 
 func masks(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Masks\n\nEach hides one field that differs from run to run of the same server. Everything else is compared exactly.\n")
+	fmt.Fprint(b, "# Masks\n\nA mask hides one field that varies between runs of the same server. Everything else is compared exactly.\n"+
+		"Each example shows an answer before and after masking, and a similar one that the mask leaves unchanged.\n")
 	for _, m := range mask.All() {
-		fmt.Fprintf(b, "\n## %s\n\nHides %s. %s. In answers of kind %s.\n\n```\nbefore  %s\nafter   %s\nleaves  %s\n```\n",
+		fmt.Fprintf(b, "\n## %s\n\nHides %s. %s. Applies to: %s.\n\n```\nbefore  %s\nafter   %s\nleaves  %s\n```\n",
 			m.Name, m.Field, strings.TrimSuffix(m.Reason, "."), strings.Join(m.Kinds, ", "), indent(m.Before), indent(m.After), indent(m.Leaves))
 	}
 	return nil
 }
 
 func rules(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Reject rules of the cluster bus\n\nThe paths through the validation of a packet in Redis 8.6, before its meaning is looked at.\n"+
-		"\"Unsafe\" is where Redis reads beyond the packet; a safe node does what the rule says instead.\n\n| rule | outcome | unsafe | what |\n|---|---|---|---|\n")
+	fmt.Fprint(b, "# Reject rules of the cluster bus\n\nRedis 8.6 validates a packet before it processes it. Each rule is one outcome of that validation.\n"+
+		"\"Unsafe\" means that Redis reads past the end of the packet; the outcome shown is then what a safe node does.\n\n| rule | outcome | unsafe | description |\n|---|---|---|---|\n")
 	for _, r := range bus.Rules() {
 		unsafe := ""
 		if r.Unsafe() {
@@ -118,8 +119,8 @@ func rules(b *bytes.Buffer) error {
 }
 
 func terms(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Terms about packets\n\nTerms select packets of the cluster bus in `fixtures/oracle_quirks.txt` and in the `hold` lines of lists of known differences. "+
-		"Join them with ` & `: all of them must hold. The receiver is the node that gets the packet.\n\n| term | holds if | example |\n|---|---|---|\n")
+	fmt.Fprint(b, "# Packet terms\n\nTerms select cluster-bus packets in `fixtures/oracle_quirks.txt` and in the `hold` lines of a [baseline](baseline.md). "+
+		"Join them with ` & `: all must match. The receiver is the node that gets the packet.\n\n| term | matches if | example |\n|---|---|---|\n")
 	for _, d := range quirks.Docs() {
 		fmt.Fprintf(b, "| `%s` | %s | `%s` |\n", cell(d.Form), cell(d.Holds), cell(d.Example))
 	}
@@ -135,7 +136,7 @@ func coverage(b *bytes.Buffer) error {
 	for i, c := range list {
 		tags[i] = c.Tags()
 	}
-	fmt.Fprint(b, "# Coverage\n\nRows, scenarios and anchors of the contract against the cases that exercise them.\n\n```\n")
+	fmt.Fprint(b, "# Coverage\n\nThe number of cases that exercise each row, scenario and anchor of the contract.\n\n```\n")
 	if err := contract.Coverage(tags).WriteText(b, false); err != nil {
 		return err
 	}

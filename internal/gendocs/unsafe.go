@@ -17,22 +17,22 @@ func unsafePackets(b *bytes.Buffer) error {
 	}
 	fmt.Fprintf(b, `# Packets that break Redis 8.6
 
-%d packets of the cluster bus crash, hang or corrupt Redis 8.6.3. All of them need a connection to the bus port and nothing else,
-because a node believes the id in a packet's header: a stranger can speak for a known node. The ones that are about a
-replica also need a command or a failover. The bundled node survives every one; the last column says what it does in
-hardened mode. In strict mode it takes nothing of such a packet, see [modes.md](modes.md).
+%d cluster-bus packets crash, hang or corrupt Redis 8.6.3. Sending them takes only a connection to the bus port: a node trusts
+the id in a packet's header, so anyone can impersonate a known node. Those that involve a replica also need a command or a
+failover. The bundled node survives all of them, and the last column shows what it does in hardened mode. In strict mode it
+fails closed, except that it accepts an epoch overflow or a cycle of replicas as Redis does; see [modes.md](modes.md).
 
-Each has a case that starts from nothing. To see one:
+Each packet has a self-contained case. To run one:
 
 `+"```\nslotdiff run fixtures/findings/link_freed_by_gossip.case\n```"+`
 
 The verdict is `+"`oracle-fault`"+`, and the report shows the crash or the broken line; `+"`last_epoch` and `roleless_replica`"+` show how the two
-servers differ instead. These cases are not part of the suite, since they end the reference server, and the fuzzers do not
+servers differ instead. These cases are not part of the suite, since they break the reference server, and the fuzzers do not
 send their packets.
 
-In the packets $a is the receiver, $p a master that it knows, $q a replica of $p and $u a stranger. The words are those of a
-puppet's `+"`send`"+`, see [verbs.md](verbs.md). Where a PING, PONG or MEET has an effect, it also has it if its extensions are malformed in a
-way that Redis does not check: cut off, without the flag, or with a text that does not end.
+In the tables, $a is the receiver, $p a master that it knows, $q a replica of $p and $u an unknown node. Packets use the syntax of a
+puppet's `+"`send`"+`, see [verbs.md](verbs.md). A PING, PONG or MEET has the same effect if its extensions are malformed in a
+way that Redis does not check: truncated, sent without the flag, or with an unterminated string.
 `, len(list.All()))
 	for _, effect := range []struct{ name, title string }{
 		{"crash", "Crashes"}, {"hang", "Hangs"}, {"corrupt", "Corrupted state"},

@@ -14,7 +14,7 @@ const NoFilter = -1
 // It allocates nothing. A frame that is accepted also parses.
 func Check(frame []byte) Verdict { return CheckFiltered(frame, NoFilter) }
 
-// CheckFiltered is [Check] with the packet type that DEBUG CLUSTERDROPPACKETFILTER names, or
+// CheckFiltered is [Check] with the packet type that DEBUG DROP-CLUSTER-PACKET-FILTER names, or
 // NoFilter.
 func CheckFiltered(frame []byte, drop int) Verdict {
 	r := check(frame, drop)

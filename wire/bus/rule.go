@@ -76,23 +76,23 @@ var rules = [ruleCount]ruleInfo{
 
 	RulePrefixOnly: {
 		"prefix-only", Ignore, false,
-		"The announced length is the eight bytes that were read to learn it, so the packet is whole before signature and length are looked at. " +
-			"Dropped in silence, whatever the signature: it is too short to be anything. (clusterReadHandler, clusterProcessPacket)",
+		"The announced length is eight, the size of the prefix already read, so the packet is complete before its signature and length" +
+			" are checked. Silently dropped as too short, whatever the signature. (clusterReadHandler, clusterProcessPacket)",
 	},
 	RuleFrameLength: {
 		"frame-length", Ignore, false,
-		"The frame is not as long as its header says. Dropped in silence. No stream of bytes leads here, because the announced " +
-			"length is what cuts the stream into frames. (clusterProcessPacket)",
+		"The frame's length differs from the one in its header. Silently dropped. This cannot happen on a socket, because the " +
+			"announced length delimits the frames. (clusterProcessPacket)",
 	},
 	RuleVersion: {
 		"version", Ignore, false,
-		"The protocol version is not 1. Dropped in silence: nothing is logged, the sender is not considered alive. " +
+		"The protocol version is not 1. Silently dropped: nothing is logged, and the sender's liveness is not refreshed. " +
 			"(clusterProcessPacket)",
 	},
 	RuleDebugDrop: {
 		"debug-drop", Ignore, false,
-		"DEBUG CLUSTERDROPPACKETFILTER names this type. Dropped with a warning. It comes after the version and before every " +
-			"look at the body. (clusterProcessPacket)",
+		"DEBUG DROP-CLUSTER-PACKET-FILTER selects this type. Dropped with a warning, after the version check and before any check of " +
+			"the body. (clusterProcessPacket)",
 	},
 	RuleExtPadding: {
 		"ext-padding", Ignore, false,
@@ -100,31 +100,31 @@ var rules = [ruleCount]ruleInfo{
 	},
 	RuleExtExceedsPacket: {
 		"ext-exceeds-packet", Ignore, false,
-		"An extension is longer than what is left of the packet. Dropped with a warning. (clusterProcessPacket)",
+		"An extension is longer than the rest of the packet. Dropped with a warning. (clusterProcessPacket)",
 	},
 	RuleLengthMismatch: {
 		"length-mismatch", Ignore, false,
-		"The announced length is not what type, counts and inner lengths add up to, in 32-bit arithmetic. Dropped with a warning " +
-			"that names both. (clusterProcessPacket)",
+		"The announced length differs from the one computed from the type, counts and inner lengths, in 32-bit arithmetic. Dropped " +
+			"with a warning that gives both. (clusterProcessPacket)",
 	},
 	RuleUnknownType: {
 		"unknown-type", Accept, false,
-		"The type is 11 or greater. Any length is right. It refreshes a known sender's liveness, epochs and offset as every accepted packet does " +
-			"and is then given up with a warning. (clusterProcessPacket)",
+		"The type is 11 or greater. Any length is valid. Like every accepted packet, it refreshes a known sender's liveness, epochs " +
+			"and offset. It is then discarded with a warning. (clusterProcessPacket)",
 	},
 
 	RuleExtOutOfBounds: {
 		"ext-out-of-bounds", Ignore, true,
-		"An extension's header does not lie within the packet: the counts announce more than is there, or the gossip entries alone exceed the " +
-			"packet, which also makes the remaining length underflow. Redis reads the header from beyond the packet and goes on with what it finds " +
-			"there: mostly zeros, a length of 0, and the packet is accepted; with 65535 gossip entries announced 8.6.3 dies of a segmentation fault, whoever " +
-			"the sender is. A safe node drops the packet. (clusterProcessPacket)",
+		"An extension's header lies outside the packet. Either the counts are too high, or the gossip entries alone exceed the packet," +
+			" which also underflows the remaining length. Redis reads the header out of bounds. It usually finds zeros, so a length of 0, " +
+			"and accepts the packet. With a gossip count of 65535 from any sender, 8.6.3 segfaults. A safe node drops the packet. " +
+			"(clusterProcessPacket)",
 	},
 	RuleExtLengthWide: {
 		"ext-length-wide", Ignore, true,
-		"The length of an extension other than the last is 65536 or more. Redis checks and adds up its low 16 bits, but goes on to the next extension " +
-			"by all 32: it leaves the packet, up to 4 GB away, and 8.6.3 dies of a segmentation fault, whoever the sender is. (Only in a packet of " +
-			"more than 64 KB may it land inside.) A safe node drops the packet. (clusterProcessPacket, getNextPingExt)",
+		"The length of an extension other than the last is 65536 or more. Redis checks and sums the low 16 bits, but uses all 32 to " +
+			"advance to the next extension. It lands up to 4 GB outside the packet, and 8.6.3 segfaults, whoever the sender is. (It can " +
+			"land inside only if the packet exceeds 64 KB.) A safe node drops the packet. (clusterProcessPacket, getNextPingExt)",
 	},
 	RuleExtWithoutFlag: {
 		"ext-without-flag", Ignore, true,
@@ -134,35 +134,35 @@ var rules = [ruleCount]ruleInfo{
 	},
 	RuleExtTextUnterminated: {
 		"ext-text-unterminated", Ignore, true,
-		"No NUL follows the start of a host name or node name up to the packet's end. Redis accepts the packet and, if the sender is known, reads " +
-			"the text on beyond the end. A safe node drops the packet. (clusterProcessPingExtensions)",
+		"A host name or node name has no terminating NUL within the packet. Redis accepts the packet and, if the sender is known, " +
+			"reads past its end. A safe node drops the packet. (clusterProcessPingExtensions)",
 	},
 	RuleExtShort: {
 		"ext-short", Ignore, true,
-		"The packet ends before the id (and time to live) that an extension's type promises. Redis accepts the packet and, if the sender is known, " +
-			"reads them from beyond the end. A safe node drops the packet. (An extension that is too short but followed by enough others is " +
-			"accepted: Redis reads into its neighbour, see Ping.ExtID.) (clusterProcessPingExtensions)",
+		"The packet ends before the id (and TTL) that an extension's type requires. Redis accepts the packet and, if the sender is " +
+			"known, reads them out of bounds. A safe node drops the packet. (A short extension followed by enough others is accepted: " +
+			"Redis reads into the next one, see Ping.ExtID.) (clusterProcessPingExtensions)",
 	},
 	RulePublishShort: {
 		"publish-short", Ignore, true,
-		"A PUBLISH or PUBLISHSHARD ends before its two lengths do. Redis reads them from beyond the packet; hardly any value found there makes the " +
-			"length right. A safe node drops the packet. (clusterProcessPacket)",
+		"A PUBLISH or PUBLISHSHARD is too short to hold its two length fields. Redis reads them out of bounds; the values there almost" +
+			" never pass the length check. A safe node drops the packet. (clusterProcessPacket)",
 	},
 	RulePublishLengthWraps: {
 		"publish-length-wraps", Ignore, true,
-		"The lengths of channel and message exceed the packet, and only their 32-bit sum is right. Redis accepts the packet and, if the sender is " +
-			"known and someone here has subscribed, copies gigabytes from beyond the packet; 8.6.3 dies of it. A safe node drops the packet. " +
-			"(clusterProcessPacket)",
+		"The channel and message lengths exceed the packet, but their 32-bit sum wraps to the right value. Redis accepts the packet. " +
+			"If the sender is known and a local client has subscribed, it copies gigabytes out of bounds, and 8.6.3 crashes. A safe node " +
+			"drops the packet. (clusterProcessPacket)",
 	},
 	RuleModuleShort: {
 		"module-short", Ignore, true,
-		"A MODULE packet ends before its payload length does. Redis reads it from beyond the packet. A safe node drops the packet. " +
+		"A MODULE packet is too short to hold its payload length field. Redis reads it out of bounds. A safe node drops the packet. " +
 			"(clusterProcessPacket)",
 	},
 	RuleModuleLengthWraps: {
 		"module-length-wraps", Ignore, true,
-		"A MODULE packet of 2268 bytes says that its payload has 2^32-1: the 32-bit sum is right. Redis accepts it and, if the sender is known, hands a " +
-			"module a length of 4 GB. A safe node drops the packet. (clusterProcessPacket)",
+		"A MODULE packet of 2268 bytes announces a payload of 2^32-1 bytes, so the 32-bit sum wraps to the right value. Redis accepts " +
+			"it and, if the sender is known, passes a length of 4 GB to a module. A safe node drops the packet. (clusterProcessPacket)",
 	},
 }
 
