@@ -1,4 +1,4 @@
-# A GitHub workflow that gates a server: four jobs play a quarter of the cases each, a fifth makes one result of them.
+# A GitHub workflow that gates a server: four jobs run a quarter of the cases each, and a fifth merges the results.
 # Copy it to .github/workflows/ and change the marked lines.
 name: redis-cluster-conformance
 
@@ -24,7 +24,7 @@ jobs:
         run: make my-server # your own build
       - name: Install slotdiff
         run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest
-      - name: Play a quarter of the cases
+      - name: Run a quarter of the cases
         run: slotdiff run --target "$TARGET" --shard ${{ matrix.shard }}/4 --max-time 20m --out results
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}
@@ -47,7 +47,7 @@ jobs:
         with:
           pattern: shard-*
           path: shards
-      - name: Make one result of the shards
+      - name: Merge the shards
         run: slotdiff merge shards --format github --junit junit.xml --out result
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}

@@ -1,4 +1,4 @@
-# GitLab jobs that gate a server: four play a quarter of the cases each, a fifth makes one result of them.
+# GitLab jobs that gate a server: four run a quarter of the cases each, and a fifth merges the results.
 # Add them to .gitlab-ci.yml and change the marked lines.
 stages: [test, report]
 

@@ -1,4 +1,4 @@
-# The Job that makes one result of the shards. Create it when slotdiff-cases has ended; its pod ends with the exit code of the whole.
+# The Job that merges the shards. Create it after slotdiff-cases finishes; its pod exits with the overall exit code.
 apiVersion: batch/v1
 kind: Job
 metadata:

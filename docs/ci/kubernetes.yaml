@@ -1,5 +1,5 @@
-# An Indexed Job that plays the cases in four pods, each of which takes the part that its JOB_COMPLETION_INDEX names.
-# The image holds slotdiff and the server under test; change the marked lines.
+# An Indexed Job that runs the cases in four pods. JOB_COMPLETION_INDEX selects each pod's shard.
+# The image contains slotdiff and the server under test; change the marked lines.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -18,7 +18,7 @@ spec:
   completionMode: Indexed
   completions: 4
   parallelism: 4
-  backoffLimitPerIndex: 0 # a divergence is no reason to play a shard again, and ends no other
+  backoffLimitPerIndex: 0 # a divergence neither retries this shard nor stops the others
   template:
     spec:
       restartPolicy: Never
@@ -32,7 +32,7 @@ spec:
             - name: TARGET
               value: "cmd:/usr/local/bin/my-server" # the server under test
             - name: SHARDS
-              value: "4" # as completions
+              value: "4" # must equal completions
           resources:
             requests:
               cpu: "2"

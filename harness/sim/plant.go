@@ -23,11 +23,11 @@ type PlantedFault struct {
 // Plants are all planted faults.
 func Plants() []PlantedFault {
 	return []PlantedFault{
-		{"vote-always", "A master answers every request for votes with a vote.", []Invariant{OneVote, PersistFirst}},
+		{"vote-always", "A master grants every vote request.", []Invariant{OneVote, PersistFirst}},
 		{"vote-again", "A master sends each vote to the candidate and to another node.", []Invariant{OneVote}},
 		{"forget-vote", "A node forgets the epoch of its last vote when it restarts.", []Invariant{EpochsRise, OneVote}},
 		{"forget-epoch", "A node restarts one epoch behind the one that it saved.", []Invariant{EpochsRise}},
-		{"forget-claim", "A node restarts with the config epoch that it had before the last one.", []Invariant{EpochsRise}},
+		{"forget-claim", "A node restarts with its previous config epoch.", []Invariant{EpochsRise}},
 		{"save-old-config", "A file is written with a config epoch one too low.", []Invariant{PersistFirst}},
 		{"save-no-vote", "A file is written without the epoch of the vote.", []Invariant{PersistFirst}},
 		{"send-first", "Frames are sent before the file is written.", []Invariant{PersistFirst}},
@@ -41,9 +41,9 @@ func Plants() []PlantedFault {
 		{"stale-claim", "A master claims its slots at config epoch 1 for ever.", []Invariant{Converges}},
 		{"same-claim", "All masters claim their slots at one config epoch.", []Invariant{Converges, EpochsRise, PersistFirst}},
 		{"deaf", "No PONG arrives.", []Invariant{Converges}},
-		{"tear-file", "What is loaded is the first half of what was written.", []Invariant{Restarts}},
-		{"lose-identity", "A node restarts under another id than it saved.", []Invariant{Restarts}},
-		{"save-late", "What is written is the file before the last one.", []Invariant{PersistFirst, EpochsRise}},
+		{"tear-file", "Only the first half of the saved file is loaded.", []Invariant{Restarts}},
+		{"lose-identity", "A node restarts with a different id from the one it saved.", []Invariant{Restarts}},
+		{"save-late", "Each save writes the previous version of the file.", []Invariant{PersistFirst, EpochsRise}},
 		{"save-no-master", "A replica's file does not name its master.", []Invariant{Restarts, PersistFirst}},
 		{"save-no-slots", "A file is written without the node's own slots.", []Invariant{Converges}},
 		{"save-no-peers", "A file is written without any other master.", []Invariant{Converges, Restarts}},
@@ -52,15 +52,15 @@ func Plants() []PlantedFault {
 		{"no-gossip", "Packets have no gossip section.", []Invariant{Converges}},
 		{"gossip-healthy", "Gossip says that all nodes are healthy.", []Invariant{Converges}},
 		{"gossip-port", "Gossip gives a wrong bus port.", []Invariant{Converges}},
-		{"forget-forever", "A node that was told to forget another never stops to pass it on.", []Invariant{Converges}},
-		{"no-migration", "No replica moves to a master that lost its own.", []Invariant{Converges}},
+		{"forget-forever", "A node never stops propagating a CLUSTER FORGET.", []Invariant{Converges}},
+		{"no-migration", "No replica migrates to an orphaned master.", []Invariant{Converges}},
 		{"drop-mfstart", "No request for a manual failover arrives.", []Invariant{Switches}},
-		{"never-paused", "A master that a replica asked to pause never says that it did.", []Invariant{Switches}},
-		{"offset-ahead", "A master says that it wrote more than it did.", []Invariant{Switches}},
+		{"never-paused", "A master paused for a manual failover never announces the pause.", []Invariant{Switches}},
+		{"offset-ahead", "A master reports a replication offset that is too high.", []Invariant{Switches}},
 		{"no-force", "A manual failover asks for votes as if the master had failed.", []Invariant{Switches}},
-		{"forget-write", "The stream of an atomic slot migration lacks a write now and then.", []Invariant{KeepsKeys}},
+		{"forget-write", "The stream of an atomic slot migration occasionally loses a write.", []Invariant{KeepsKeys}},
 		{"never-pause", "A source lets clients write while it hands slots off.", []Invariant{KeepsKeys}},
-		{"old-epoch", "Votes are asked for in the epoch before.", []Invariant{Converges, Switches}},
+		{"old-epoch", "Votes are requested for the previous epoch.", []Invariant{Converges, Switches}},
 	}
 }
 
