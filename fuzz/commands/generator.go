@@ -427,6 +427,8 @@ func (g *generator) mutant(w *window) {
 	argv = g.mutate(argv)
 	c = g.cat.lookup(argv)
 	switch {
+	case c == nil && len(argv) > 0 && bytes.ContainsRune(argv[0], '|'):
+		g.held[quirkFullName]++
 	case c == nil:
 		w.add(noCommand, argv...)
 	case !c.arityOK(len(argv)):

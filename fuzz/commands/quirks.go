@@ -15,6 +15,9 @@ const (
 	// quirkHSetEx is HSETEX that gives a field a time twice, in a hash table of which no other field has one: an assertion fails
 	// (t_hash.c, expireMeta.trash == 0), and the server is gone.
 	quirkHSetEx = "hsetex-field-twice"
+	// quirkFullName is a subcommand's full name as the first word, such as cluster|keyslot. Redis takes it for the client's last
+	// command if that has the name, and its reply then depends on how that command reads the second word.
+	quirkFullName = "subcommand-by-full-name"
 )
 
 // staleErrno reports whether a difference shows quirkErrno although the generator took an earlier error away: Redis reads up to 16

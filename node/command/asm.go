@@ -222,17 +222,6 @@ func (e *Engine) MigrationCron() {
 	e.trimSome()
 }
 
-// expireDue deletes keys whose time is over, but none that are still on their way here: their owner says when they go.
-func (e *Engine) expireDue() {
-	const most = 1000
-	if e.moves.Importing() {
-		e.stats.expiredActive += int64(e.DB.ExpireDueExcept(&e.moves.Tasks()[0].Slots, e.now, most))
-	} else {
-		e.stats.expiredActive += int64(e.DB.ExpireDue(e.now, most))
-	}
-	e.expireDueFields(most)
-}
-
 // cancelMoves cancels the migration that goes on, if any.
 func (e *Engine) cancelMoves(reason string) {
 	e.moves.CancelAll(e.now, reason)

@@ -115,3 +115,26 @@ func persist(e *Engine, c *Client) {
 	e.event(genericEvents, "persist", c.argv[1])
 	c.int(1)
 }
+
+// expireBudget is how long one tick may spend on deleting keys, in microseconds: a quarter of its period, as in Redis.
+const expireBudget = 25_000
+
+// expireDue deletes keys and fields whose time is over, but none that are still on their way here: their owner says when they go.
+// Mirrors expire.c:activeExpireCycle.
+func (e *Engine) expireDue() {
+	const batch = 1000
+	for began := e.gauges.Micros(); ; {
+		var keys int
+		if e.moves.Importing() {
+			keys = e.DB.ExpireDueExcept(&e.moves.Tasks()[0].Slots, e.now, batch)
+		} else {
+			keys = e.DB.ExpireDue(e.now, batch)
+		}
+		fields := e.expireDueFields(batch)
+		e.stats.expiredActive += int64(keys)
+		e.stats.expiredFieldsActive += int64(fields)
+		if max(keys, fields) < batch || e.gauges.Micros()-began >= expireBudget {
+			return
+		}
+	}
+}

@@ -140,18 +140,17 @@ func (e *Engine) expireFields(o *store.Object, most int) int {
 }
 
 // expireDueFields deletes up to most fields that are gone. Mirrors expire.c:activeSubexpires.
-func (e *Engine) expireDueFields(most int) {
+func (e *Engine) expireDueFields(most int) (deleted int) {
 	if e.DB.KeepExpired {
-		return
+		return 0
 	}
 	for _, o := range e.DB.DueFields(e.now, most) {
 		if e.moves.Importing() && e.moves.Tasks()[0].Slots.Has(slot.Of([]byte(o.Key()))) {
 			continue
 		}
-		n := e.expireFields(o, most)
-		if most -= n; most <= 0 {
-			return
+		if deleted += e.expireFields(o, most-deleted); deleted >= most {
+			break
 		}
-		e.stats.expiredFieldsActive += int64(n)
 	}
+	return deleted
 }

@@ -153,14 +153,15 @@ func (f *Follower) Lost(now int64, why string) {
 	if f.state <= Connect {
 		return
 	}
+	next := now + retry
 	if f.state == Connected {
-		f.DownSince, f.Attempts = now, 0
+		f.DownSince, f.Attempts, next = now, 0, now // at once, while the backlog still has what is missing
 		f.logf(false, "Connection with master lost.")
 	} else {
 		f.logf(true, "MASTER <-> REPLICA sync: %s", why)
 	}
 	f.Unfollow()
-	f.state, f.next = Connect, now+retry
+	f.state, f.next = Connect, next
 }
 
 // Tick does what is due. Mirrors replicationCron.

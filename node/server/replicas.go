@@ -92,6 +92,7 @@ func (a alive) Write(b []byte) (n int, err error) {
 		b = b[m:]
 		n += m
 	}
+	_ = a.SetWriteDeadline(time.Time{}) // the stream may follow on this connection; it fails only if that is closed
 	return n, err
 }
 

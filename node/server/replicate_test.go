@@ -299,3 +299,20 @@ func TestReplicaThatReadsNoSnapshot(t *testing.T) {
 		t.Errorf("the stream does not end: %v", err)
 	}
 }
+
+// deadlineConn notes its write deadline.
+type deadlineConn struct {
+	net.Conn
+	deadline time.Time
+}
+
+func (c *deadlineConn) SetWriteDeadline(t time.Time) error { c.deadline = t; return nil }
+func (c *deadlineConn) Write(b []byte) (int, error)        { return len(b), nil }
+
+// A deadline that outlived the snapshot would cut the replica off repl-timeout later.
+func TestSnapshotLeavesNoDeadline(t *testing.T) {
+	c := &deadlineConn{}
+	if _, err := (alive{c, time.Minute}).Write([]byte("REDIS")); err != nil || !c.deadline.IsZero() {
+		t.Errorf("error %v, deadline %v", err, c.deadline)
+	}
+}

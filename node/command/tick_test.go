@@ -1,0 +1,39 @@
+package command
+
+import (
+	"fmt"
+	"testing"
+)
+
+// Expiry is bounded by time, not by a number of keys: a cache that writes more than that would grow without end.
+func TestExpiryKeepsUp(t *testing.T) {
+	const each = 2500
+	r := newRig(t)
+	for i := range each {
+		r.eval("SET", fmt.Sprint("{b}", i), "v", "PX", "10")
+		r.eval("HSETEX", "b", "PX", "10", "FIELDS", "1", fmt.Sprint(i), "v")
+	}
+	r.advance(100)
+	if s := &r.e.stats; r.e.DB.Len() != 0 || s.expiredActive != each || s.expiredFieldsActive != each {
+		t.Errorf("after one tick: %d keys left, %d keys and %d fields counted", r.e.DB.Len(), s.expiredActive, s.expiredFieldsActive)
+	}
+}
+
+// The timeout directive spares clients that only listen (timeout.c:clientsCronHandleTimeout).
+func TestIdleTimeout(t *testing.T) {
+	r := newRig(t, "timeout 1")
+	master := r.e.ConnectMaster("127.0.0.1:7001", "127.0.0.1:40000")
+	closes := map[string]bool{"PING": true, "MONITOR": false, "SYNC": false}
+	for command := range closes {
+		r.e.Execute(r.client(command), [][]byte{[]byte(command)})
+	}
+	r.advance(3000)
+	for command, want := range closes {
+		if got := r.client(command).Closing(); got != want {
+			t.Errorf("idle after %s: closed %v, want %v", command, got, want)
+		}
+	}
+	if master.Closing() {
+		t.Error("the link to the master was closed")
+	}
+}
