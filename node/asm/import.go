@@ -146,6 +146,10 @@ func (m *Manager) Received(now int64, ch Channel, b []byte) {
 			if m.breaks(ch, t) {
 				return
 			}
+			if t.State == StreamingBuffer && s.size == 0 && now >= s.next { // caught up; steady writes must not keep the buffer in use
+				m.drain(t)
+				continue
+			}
 			s.buffer = append(s.buffer, bytes.Clone(b))
 			s.size += int64(len(b))
 			m.peak = max(m.peak, s.size)

@@ -300,3 +300,15 @@ func TestImportUnexpectedEnds(t *testing.T) {
 		r.is(at, "")
 	}
 }
+
+// An import that has emptied its buffer tells the source so, even if another write arrives in every turn.
+func TestImportCatchesUpUnderSteadyWrites(t *testing.T) {
+	r := newRig(t)
+	r.importUntil(AccumulateBuffer)
+	r.m.Received(r.now, Main, []byte("write"))
+	r.m.SnapshotEnded(r.now)
+	r.m.BeforeSleep(r.now)
+	r.take()
+	r.m.Received(r.now, Main, []byte("more"))
+	r.want("the next write", "main> CLUSTER SYNCSLOTS ACK wait-stream-eof 5", `apply main "more"`)
+}

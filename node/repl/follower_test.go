@@ -102,6 +102,11 @@ func TestPartialSync(t *testing.T) {
 	if p.f.DownSince != p.now {
 		t.Error("the time of the loss is not known")
 	}
+	p.f.Tick(p.now, Settings{Timeout: 60_000})
+	if p.f.State() != Connecting {
+		t.Error("a link that was up is not dialled again at once")
+	}
+	p.f.Lost(p.now, "refused")
 	p.take(true)
 	dials := p.dials
 	p.f.Tick(p.now+999, Settings{Timeout: 60_000})
