@@ -76,8 +76,8 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	}
 	cfg := runner.Config{
 		Oracle: sides.Oracle, Target: sides.Target, Seed: s.seed, Pace: sides.Pace, Lag: s.lag, Again: s.again.config(),
-		FailFast: s.failFast,
-		Causes:   accepted.Causes, Omit: accepted.Omit(), Skip: func(c *scenario.Case) string { return cmp.Or(accepted.Skip(c.Name()), s.tooLong(c, sides)) },
+		FailFast: s.failFast, TrustRecording: true,
+		Causes: accepted.Causes, Omit: accepted.Omit(), Skip: func(c *scenario.Case) string { return cmp.Or(accepted.Skip(c.Name()), s.tooLong(c, sides)) },
 	}
 	var lost error // the first piece of evidence that could not be written
 	parallel := s.parallel

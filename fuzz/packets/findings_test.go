@@ -9,6 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // Every packet that breaks real Redis has a case that shows it, and every case such a packet.
@@ -37,6 +39,23 @@ func TestEveryQuirkHasItsCase(t *testing.T) {
 	for _, e := range entries {
 		if !known[e.Name()] {
 			t.Errorf("fixtures/findings/%s is of no line of fixtures/oracle_quirks.txt", e.Name())
+		}
+	}
+}
+
+// A finding in which Redis cannot start from its own nodes.conf reproduces every time, although it says that it was recorded from Redis.
+func TestRestartFindingsReproduce(t *testing.T) {
+	cfg := runner.Config{
+		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Seed: 1, Mode: runner.Strict, Proven: new(runner.Proven), TrustRecording: true,
+	}
+	for _, name := range []string{"shard_id_short", "shard_id_short", "hostname_blank"} {
+		c, err := scenario.LoadFile(filepath.Join("../../fixtures/findings", name+scenario.Ext))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Loose = true
+		if res := runner.Run(t.Context(), c, cfg); res.Verdict != verdict.OracleFault {
+			t.Errorf("%s: %s %s, want a fault of the oracle", name, res.Verdict, res.Cause)
 		}
 	}
 }

@@ -52,6 +52,9 @@ type Config struct {
 	// Proven remembers which nodes.conf a server has already started from, so that
 	// cases which end in the same state do not prove it again. Nil: each case does.
 	Proven *Proven
+	// TrustRecording saves a start: the server that a case was recorded from is not restarted from its last nodes.conf, because recording
+	// has proven that. It does not apply to loose files, which may be findings of exactly this fault.
+	TrustRecording bool
 	// Explore holds the target against the oracle alone: no answer is held against the expected blocks, which only
 	// tell wait and hold what to look for. Where the oracle itself does not come to what a wait or hold looks for, what
 	// follows depends on time, and the case ends as unknown. Without a live oracle it has no meaning.
@@ -250,7 +253,7 @@ func (r *run) close(ctx context.Context) {
 			var files []saved
 			if (r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known) && !r.over && !r.cfg.SkipEnd {
 				faults[i] = s.checkOwed(ctx)
-				if faults[i] == nil && !r.recordedFrom(s) {
+				if faults[i] == nil && !r.trusted(s) {
 					files, faults[i] = s.saveAll(ctx)
 				}
 			}
@@ -280,10 +283,10 @@ func (r *run) close(ctx context.Context) {
 	}
 }
 
-// recordedFrom reports whether a side is the server that the case was recorded from, beside a target. The nodes.conf that
-// it ends with was proven when the case was recorded.
-func (r *run) recordedFrom(s *side) bool {
-	return s.witness == verdict.Oracle && len(r.sides) > 1 && r.c.Header.Recorded == s.driver.Identity().Short()
+// trusted reports whether [Config.TrustRecording] applies to a side.
+func (r *run) trusted(s *side) bool {
+	return r.cfg.TrustRecording && !r.c.Loose && s.witness == verdict.Oracle && len(r.sides) > 1 &&
+		r.c.Header.Recorded == s.driver.Identity().Short()
 }
 
 // finish closes the books: reason code, known divergences, digest and duration.
