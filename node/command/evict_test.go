@@ -68,3 +68,21 @@ func TestMaxmemory(t *testing.T) {
 		t.Errorf("beyond the limit SET says %q", got)
 	}
 }
+
+var garbage []byte
+
+func TestUsedMemoryLeavesOutGarbage(t *testing.T) {
+	r := newRig(t)
+	r.e.SetOwnHeap(true)
+	garbage = make([]byte, 8<<20)
+	runtime.GC()
+	if readMetric(heapLive) > smallHeap {
+		t.Fatal("other tests have left too much on the heap")
+	}
+	before := r.e.reportedMemory()
+	size := int64(len(garbage))
+	garbage = nil
+	if after := r.e.reportedMemory(); after > before-size/2 {
+		t.Errorf("used_memory is %d, and was %d with %d bytes more", after, before, size)
+	}
+}

@@ -32,6 +32,12 @@ func (e *Engine) FollowSettings() repl.Settings {
 // MasterLinkUp reports whether the master's stream arrives.
 func (e *Engine) MasterLinkUp() bool { return e.follower.State() == repl.Connected }
 
+// Resyncing reports whether a snapshot is replacing the data of this replica, other than by repl-diskless-load swapdb. The old keys still
+// serve, but the replica gossips offset 0 as Redis does, which hides it from CLUSTER SLOTS and ranks it last in an election.
+func (e *Engine) Resyncing() bool { return e.follower.Loading() && !e.swapsDB() }
+
+func (e *Engine) swapsDB() bool { return e.Config.Text("repl-diskless-load") == "swapdb" }
+
 // refusesStale reports whether this is a replica that has no link to its master and may not serve without one.
 func (e *Engine) refusesStale() bool {
 	return e.following() != nil && !e.MasterLinkUp() && !e.Config.Bool("replica-serve-stale-data")

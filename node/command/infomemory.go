@@ -5,7 +5,7 @@ import "fmt"
 // infoMemory mirrors the section of server.c:genRedisInfoString. The allocator is Go's: what it has handed out and what is in use
 // are one number, and nothing is ever defragmented.
 func infoMemory(e *Engine, add func(string, any)) {
-	used, u := int64(usedMemory()), e.gauges.Usage()
+	used, u := e.reportedMemory(), e.gauges.Usage()
 	e.memory.note(used, e.now)
 	data := used - e.memoryAtStart
 	sized := func(name string, n int64) {

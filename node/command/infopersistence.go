@@ -2,8 +2,8 @@ package command
 
 // infoPersistence mirrors the section of server.c:genRedisInfoString.
 func infoPersistence(e *Engine, add func(string, any)) {
-	add("loading", b2i(e.loading.on))
-	add("async_loading", 0)
+	add("loading", b2i(e.loading.on || e.Resyncing()))
+	add("async_loading", b2i(e.swapsDB() && (e.follower.Receiving() || e.follower.Loading())))
 	for _, name := range []string{"current_cow_peak", "current_cow_size", "current_cow_size_age"} {
 		add(name, 0)
 	}

@@ -10,18 +10,24 @@ import (
 // oomText is shared.oomerr.
 const oomText = "OOM command not allowed when used memory > 'maxmemory'."
 
-// heapInUse is the metric that stands for used_memory: bytes of live and not yet swept objects.
-const heapInUse = "/memory/classes/heap/objects:bytes"
+// Metrics of the heap, in bytes.
+const (
+	heapInUse = "/memory/classes/heap/objects:bytes" // live objects, and garbage that is not swept yet
+	heapLive  = "/gc/heap/live:bytes"                // at the last collection
+)
 
-// usedMemory stands for used_memory, in bytes.
-func usedMemory() uint64 {
-	sample := []metrics.Sample{{Name: heapInUse}}
+func readMetric(name string) uint64 {
+	sample := []metrics.Sample{{Name: name}}
 	metrics.Read(sample)
 	return sample[0].Value.Uint64()
 }
 
+// usedMemory is an upper bound of used_memory, in bytes.
+func usedMemory() uint64 { return readMetric(heapInUse) }
+
 // heap tells what of the memory in use is no garbage.
 type heap struct {
+	own       bool  // see SetOwnHeap
 	live      int64 // when it was cleaned last, less what was given up since
 	cleaned   int64 // when that was, ms
 	took      int64 // microseconds
@@ -42,13 +48,35 @@ func (e *Engine) liveMemory(limit int64) int64 {
 		return used
 	}
 	if used-h.allocated > max(limit/cleanPart, 1<<20) || (e.now-h.cleaned)*1000 > cleanPause*h.took {
-		began := e.gauges.Micros()
-		runtime.GC()
-		h.took, h.cleaned = e.gauges.Micros()-began, e.now
-		h.allocated = int64(usedMemory())
-		h.live = h.allocated
+		e.cleanHeap()
 	}
 	return h.live
+}
+
+func (e *Engine) cleanHeap() {
+	h, began := &e.heap, e.gauges.Micros()
+	runtime.GC()
+	h.took, h.cleaned = e.gauges.Micros()-began, e.now
+	h.allocated = int64(usedMemory())
+	h.live = h.allocated
+}
+
+// smallHeap is the live size up to which a collection takes only milliseconds, in bytes.
+const smallHeap = 32 << 20
+
+// SetOwnHeap says that the process holds nothing but this node, so INFO may collect its garbage.
+func (e *Engine) SetOwnHeap(own bool) { e.heap.own = own }
+
+// reportedMemory is used_memory. Most of a small heap may be garbage, so that is collected first: a maxmemory that someone derives
+// from the figure then means what it does in Redis.
+func (e *Engine) reportedMemory() int64 {
+	if !e.heap.own || readMetric(heapLive) > smallHeap {
+		return int64(usedMemory())
+	}
+	if e.cleanHeap(); e.nested == 1 && e.script == nil {
+		e.outOfMemory() // the check before this command went by an older figure
+	}
+	return e.heap.live
 }
 
 // outOfMemory reports whether the server holds more than maxmemory, in bytes, allows, when it has evicted what it may; 0: no limit.
@@ -58,7 +86,7 @@ func (e *Engine) outOfMemory() bool {
 		return false
 	}
 	live := e.liveMemory(limit)
-	return live > limit && !e.evict(live-limit+limit/cleanPart)
+	return live > limit && !e.evict(live-limit+max(limit-e.memoryAtStart, 0)/cleanPart) && e.heap.live > limit // it evicts a little ahead, if it can
 }
 
 // oomRefuses reports whether a command that takes up memory is refused for want of it, and notes

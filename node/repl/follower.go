@@ -117,6 +117,12 @@ func NewFollower(h *History) *Follower { return &Follower{history: h, Synced: -1
 // State is how far it is.
 func (f *Follower) State() State { return f.state }
 
+// Receiving reports whether a snapshot is arriving.
+func (f *Follower) Receiving() bool { return f.state == Sync && f.step == snapshotBody }
+
+// Loading reports whether a snapshot has arrived and is being loaded.
+func (f *Follower) Loading() bool { return f.state == Sync && f.step == loading }
+
 // Ready takes what is to be done.
 func (f *Follower) Ready() Ready {
 	r := f.ready

@@ -81,12 +81,20 @@ func (s *server) newIntake(m *masterLink) (*intake, error) {
 // loadBeside loads a snapshot in the background, between what comes before and after.
 func (s *server) loadBeside(m *masterLink, from io.Reader, before, after func() error) {
 	limits, verify := *s.engine.DB.Limits, s.engine.VerifiesFiles()
+	delay := s.cfg.Int("key-load-delay")
 	s.spawn(func() {
 		start := time.Now()
 		ev := masterLoaded{m: m, db: store.New()}
 		*ev.db.Limits = limits
 		if ev.err = before(); ev.err == nil {
 			ev.head, ev.err = rdb.Read(from, verify, func(k rdb.Key) error {
+				if delay > 0 {
+					select {
+					case <-time.After(s.clock.wall(delay)):
+					case <-s.stopped:
+						return errGivenUp
+					}
+				}
 				if k.Value != nil {
 					ev.db.Put(k.Name, k.Value, k.Expire)
 				}

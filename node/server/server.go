@@ -245,6 +245,7 @@ func (s *server) start() error {
 	s.engine = command.New(command.Options{
 		Cluster: s.core, DB: store.New(), Config: cfg, Facts: f, Host: (*host)(s), Rand: chance,
 	})
+	s.engine.SetOwnHeap(s.alone)
 	s.setNow()
 	if err := s.engine.StartUsers(); err != nil {
 		nodes.close()
@@ -458,6 +459,9 @@ func (s *server) step(ev cluster.Event) {
 // report tells the core what it cannot see of the data plane, if that changed.
 func (s *server) report() {
 	r := cluster.Report{ReplOffset: s.engine.ReplOffset(), MasterLinkUp: s.engine.MasterLinkUp(), MasterSeen: s.engine.MasterSeen()}
+	if s.engine.Resyncing() {
+		r.ReplOffset = 0
+	}
 	for id, l := range s.links {
 		n := l.held
 		if l.out != nil {
