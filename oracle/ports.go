@@ -105,8 +105,8 @@ const (
 	// in a quarantine's length than there are, where the machine is fast or several
 	// processes play; the peers that run end within a moment, for others there is KeepPorts.
 	shortage = 5 * time.Second
-	// patience is how long a caller waits for a pair.
-	patience = time.Minute
+	// acquireTimeout is how long a caller waits for a pair.
+	acquireTimeout = time.Minute
 	// again is how often it looks for one meanwhile, since those of other processes
 	// become free without a word.
 	again = 50 * time.Millisecond
@@ -115,12 +115,12 @@ const (
 // acquire waits where every pair is taken or rests: that many are in use for a
 // moment only, and no case is to fail of it.
 func (a *allocator) acquire() (*Port, error) {
-	for late := a.clock.now().Add(patience); ; a.clock.sleep(again) {
+	for late := a.clock.now().Add(acquireTimeout); ; a.clock.sleep(again) {
 		switch p, err := a.look(); {
 		case p != nil || err != nil:
 			return p, err
 		case a.clock.now().After(late):
-			return nil, fmt.Errorf("ports: no free pair between %d and %d for %v", PortMin, PortMax, patience)
+			return nil, fmt.Errorf("ports: no free pair between %d and %d for %v", PortMin, PortMax, acquireTimeout)
 		}
 	}
 }

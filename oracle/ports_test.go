@@ -54,7 +54,7 @@ func TestPortsRunOut(t *testing.T) {
 	if q, err := a.acquire(); err == nil {
 		t.Fatalf("got %v", q)
 	}
-	if waited := now.Sub(asked); waited < patience || waited > patience+2*again {
+	if waited := now.Sub(asked); waited < acquireTimeout || waited > acquireTimeout+2*again {
 		t.Errorf("it waited %v", waited)
 	}
 }

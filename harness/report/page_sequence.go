@@ -121,7 +121,7 @@ func (d *drawing) phase(p *evidence.Phase) {
 	}
 }
 
-// within is the patience of a step, which says nothing of what happened.
+// within is the time limit of a step, which says nothing of what happened.
 var within = regexp.MustCompile(` within=\S+`)
 
 // sentBy finds who sent a packet in the first line of its text form.

@@ -12,8 +12,8 @@ import (
 const (
 	// pace is the time between two calls of a worker, so that a small machine has time for the cluster too.
 	pace = 2 * time.Millisecond
-	// patience bounds what the workload waits for at its end.
-	patience = 20 * time.Second
+	// waitLimit bounds what the workload waits for at its end.
+	waitLimit = 20 * time.Second
 )
 
 // state is what a worker knows of a key that nobody else writes: the number that was acknowledged last, and the last that it tried to
@@ -121,7 +121,7 @@ func (w *worker) compare(key, got string) error {
 
 // check reads every key until it has what was acknowledged.
 func (w *worker) check() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitLimit)
 	defer cancel()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
@@ -166,7 +166,7 @@ func listen(ctx context.Context, c caller, name string, n *notes) *ear {
 
 // check publishes until the subscriber hears it: it must have found its way back after whatever happened.
 func (e *ear) check() {
-	deadline := time.After(patience)
+	deadline := time.After(waitLimit)
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {

@@ -109,7 +109,7 @@ type managed struct {
 // run runs a command of redis-cli --cluster, which must succeed.
 func (c *managed) run(command, what string, args ...string) string {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), waitLimit)
 	defer cancel()
 	argv := slices.Concat(c.cli[1:], []string{"--cluster", command}, args)
 	out, err := exec.CommandContext(ctx, c.cli[0], argv...).CombinedOutput()
@@ -205,7 +205,7 @@ func (c *managed) keysOf(s *server) (list []string) {
 func (c *managed) check(masters int, when string) {
 	c.t.Helper()
 	argv := append(slices.Clone(c.cli[1:]), "--cluster", "check", c.nodes[0].Addr().String())
-	for end := time.Now().Add(patience); ; {
+	for end := time.Now().Add(waitLimit); ; {
 		out, err := exec.CommandContext(c.t.Context(), c.cli[0], argv...).CombinedOutput()
 		if err == nil && strings.Contains(string(out), fmt.Sprintf("in %d masters", masters)) {
 			break

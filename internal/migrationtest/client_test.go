@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// patience bounds whatever a test waits for, on a machine that is very busy.
-var patience = 90 * time.Second
+// waitLimit bounds whatever a test waits for, on a machine that is very busy.
+var waitLimit = 90 * time.Second
 
 // client is a connection to a server.
 type client struct {
@@ -31,7 +31,7 @@ func dial(addr string) (*client, error) {
 
 // do sends a command; an error reply is no error here.
 func (c *client) do(words ...string) (resp.Value, error) {
-	if err := c.nc.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.nc.SetDeadline(time.Now().Add(waitLimit)); err != nil {
 		return resp.Value{}, err
 	}
 	if _, err := c.nc.Write(resp.AppendCommandStrings(nil, words...)); err != nil {
@@ -86,7 +86,7 @@ func (s *server) text(words ...string) string { s.t.Helper(); return string(s.as
 func (s *server) until(command string, words ...string) {
 	s.t.Helper()
 	last := ""
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(5 * time.Millisecond) { // polls
+	for end := time.Now().Add(waitLimit); time.Now().Before(end); time.Sleep(5 * time.Millisecond) { // polls
 		last = resp.Text(s.ask(strings.Fields(command)...))
 		missing := false
 		for _, w := range words {
@@ -102,7 +102,7 @@ func (s *server) until(command string, words ...string) {
 // untilLogged waits for a text in what the server logs from a mark on.
 func (s *server) untilLogged(mark int, text string) {
 	s.t.Helper()
-	for end := time.Now().Add(patience); !strings.Contains(s.Log()[mark:], text); time.Sleep(5 * time.Millisecond) { // polls
+	for end := time.Now().Add(waitLimit); !strings.Contains(s.Log()[mark:], text); time.Sleep(5 * time.Millisecond) { // polls
 		if time.Now().After(end) {
 			s.t.Fatalf("%s does not log %q\n%s", s.Name(), text, s.Log())
 		}

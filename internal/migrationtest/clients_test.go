@@ -248,7 +248,7 @@ func importSlots(to *server, first, last int) {
 // so after five seconds.
 func (s *shard) failOver() {
 	next := s.nodes[1-s.master]
-	for began := time.Now(); !next.leads() && time.Since(began) < patience; {
+	for began := time.Now(); !next.leads() && time.Since(began) < waitLimit; {
 		next.ask("CLUSTER", "FAILOVER")
 		for asked := time.Now(); !next.leads() && time.Since(asked) < 6*time.Second; {
 			<-time.After(5 * time.Millisecond)
@@ -269,7 +269,7 @@ func (s *shard) killSynced(t *testing.T, all []*shard) {
 		}
 	}
 	master := s.nodes[s.master]
-	master.ask("CLIENT", "PAUSE", fmt.Sprint(patience.Milliseconds()), "WRITE")
+	master.ask("CLIENT", "PAUSE", fmt.Sprint(waitLimit.Milliseconds()), "WRITE")
 	master.until("INFO replication", "offset="+infoField(master.text("INFO", "replication"), "master_repl_offset")+",")
 	s.kill(t)
 	for _, other := range all {

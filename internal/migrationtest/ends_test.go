@@ -122,7 +122,7 @@ func (p *killPair) play(e end, from int) {
 // settle waits until no migration goes on and both nodes name the same owners.
 func (p *killPair) settle() {
 	p.t.Helper()
-	for deadline := time.Now().Add(patience); ; {
+	for deadline := time.Now().Add(waitLimit); ; {
 		for _, s := range p.nodes {
 			s.until("CLUSTER INFO", "cluster_state:ok", "cluster_slot_migration_active_tasks:0", "cluster_slot_migration_active_trim_running:0")
 		}

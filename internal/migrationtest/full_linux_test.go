@@ -64,7 +64,7 @@ func TestFullDisk(t *testing.T) {
 					t.Fatal(err)
 				}
 				if sync == "everysec" {
-					for end := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) { // polls
+					for end := time.Now().Add(waitLimit); ; time.Sleep(5 * time.Millisecond) { // polls
 						if v, err := s.c.do("PING"); err != nil || !v.IsError() {
 							break
 						} else if time.Now().After(end) {

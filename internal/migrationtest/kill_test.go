@@ -66,7 +66,7 @@ func TestKills(t *testing.T) {
 	wg.Wait()
 	took, writes, replicated := time.Since(total.began), total.writes.Load(), 0
 	for _, w := range writers {
-		for end, n := time.Now().Add(patience), w.writes; w.writes == n && time.Now().Before(end); { // each write reads the one before it
+		for end, n := time.Now().Add(waitLimit), w.writes; w.writes == n && time.Now().Before(end); { // each write reads the one before it
 			w.batch()
 		}
 		replicated += w.replicated
@@ -148,7 +148,7 @@ func (w *confirmed) batch() {
 		b = resp.AppendCommandStrings(b, "SET", w.keys[i], strconv.Itoa(w.number), "GET")
 	}
 	b = resp.AppendCommandStrings(b, "WAIT", "1", "30")
-	_ = w.c.nc.SetDeadline(time.Now().Add(patience)) // one that refuses is about to fail
+	_ = w.c.nc.SetDeadline(time.Now().Add(waitLimit)) // one that refuses is about to fail
 	if _, err := w.c.nc.Write(b); err != nil {
 		w.hangUp()
 		return

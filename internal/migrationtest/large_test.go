@@ -17,8 +17,8 @@ var large = flag.Int("large", 16, "size of the value of TestLargeValue in MB; 51
 // A large value reaches a replica in the stream, and another one in a snapshot.
 func TestLargeValue(t *testing.T) {
 	size := *large << 20
-	defer func(p time.Duration) { patience = p }(patience)
-	patience += time.Duration(*large) * time.Second
+	defer func(p time.Duration) { waitLimit = p }(waitLimit)
+	waitLimit += time.Duration(*large) * time.Second
 	value := bytes.Repeat([]byte("0123456789abcdef"), size/16)
 	for _, test := range []struct {
 		name            string
@@ -36,7 +36,7 @@ func TestLargeValue(t *testing.T) {
 			join(t, a, b, c)
 			b.ask("CLUSTER", "REPLICATE", a.id)
 			b.until("INFO replication", "master_link_status:up")
-			if err := a.c.nc.SetDeadline(time.Now().Add(patience)); err != nil {
+			if err := a.c.nc.SetDeadline(time.Now().Add(waitLimit)); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := a.c.nc.Write(resp.AppendCommand(nil, []byte("SET"), []byte("k"), value)); err != nil {

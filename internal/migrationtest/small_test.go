@@ -220,7 +220,7 @@ func (w *changer) run(stop *atomic.Bool) error {
 			for _, words := range left {
 				b = resp.AppendCommandStrings(b, words...)
 			}
-			if err := c.nc.SetDeadline(time.Now().Add(patience)); err != nil {
+			if err := c.nc.SetDeadline(time.Now().Add(waitLimit)); err != nil {
 				return err
 			}
 			if _, err := c.nc.Write(b); err != nil {

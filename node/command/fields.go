@@ -12,11 +12,11 @@ type hash struct {
 	o   *store.Object // nil: there is none
 }
 
-// sight is what a look at a field has found.
-type sight uint8
+// fieldState is what a look at a field has found.
+type fieldState uint8
 
 const (
-	absent sight = iota
+	absent fieldState = iota
 	present
 	expired // and deleted, if this server may
 	emptied // the same, and the hash with it
@@ -35,7 +35,7 @@ const (
 const batch = noEvents | noSignal | keepHash
 
 // get looks at a field. Mirrors t_hash.c:hashTypeGetValue.
-func (h *hash) get(field []byte, how manner) ([]byte, sight) {
+func (h *hash) get(field []byte, how manner) ([]byte, fieldState) {
 	if h.o == nil {
 		return nil, absent
 	}
@@ -73,7 +73,7 @@ func (h *hash) get(field []byte, how manner) ([]byte, sight) {
 }
 
 // reply answers the value of a field, or null.
-func (h *hash) reply(c *Client, field []byte, how manner) sight {
+func (h *hash) reply(c *Client, field []byte, how manner) fieldState {
 	v, s := h.get(field, how)
 	if s == present {
 		c.bulk(v)
