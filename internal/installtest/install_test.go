@@ -116,7 +116,7 @@ func goEnv(t *testing.T, bin string, proxies ...string) []string {
 	return []string{
 		"GOBIN=" + bin, "GOMODCACHE=" + t.TempDir(), "GOPROXY=" + strings.Join(proxies, ","), "GOSUMDB=off",
 		"GOFLAGS=-modcacherw -trimpath", // -trimpath: else every folder has builds of its own in the cache
-		"GOWORK=off", "CGO_ENABLED=0", // as in a release, so that both tests share the build cache
+		"GOWORK=off", "CGO_ENABLED=0",   // as in a release, so that both tests share the build cache
 	}
 }
 
