@@ -94,6 +94,8 @@ func (e *Engine) apply(changed []string) (name, reason string) {
 			e.events = parseEvents(e.Config.Text(n))
 		case strings.Contains(n, "-max-listpack-") || n == "set-max-intset-entries" || n == "maxmemory-policy" || strings.HasPrefix(n, "lfu-"):
 			*e.DB.Limits = e.limits()
+		case n == "repl-backlog-size" && e.history.Active():
+			e.keepHistory()
 		case n == "requirepass":
 			e.setRequirePass()
 		case n == "repl-ping-replica-period":

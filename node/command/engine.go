@@ -236,7 +236,7 @@ func (e *Engine) SetNow(us int64) {
 // keepExpired lets keys expire or not: a replica waits for its master, and nothing changes while writes are paused
 // (PAUSE_ACTION_EXPIRE).
 func (e *Engine) keepExpired() {
-	e.DB.KeepExpired = e.master != nil || e.moves.paused || e.ending != nil || e.now < e.pause.until || e.steady < e.pause.failover
+	e.DB.KeepExpired = e.master != nil || e.Cluster.Replica() || e.moves.paused || e.ending != nil || e.now < e.pause.until || e.steady < e.pause.failover
 }
 
 // Connect adds a client. Peer and local are ip:port.

@@ -70,6 +70,9 @@ func TestDaemonize(t *testing.T) {
 	if err != nil || pid == os.Getpid() {
 		t.Fatalf("the pid file: %q, %v", text, err)
 	}
+	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil { // if this ended it, the pid file would stay
+		t.Fatal(err)
+	}
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}

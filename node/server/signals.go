@@ -16,6 +16,7 @@ type signalled struct{ os.Signal }
 // Mirrors server.c:sigShutdownHandler.
 func (s *server) hearSignals() (stop func()) {
 	got, done := make(chan os.Signal, 1), make(chan struct{})
+	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // the node outlives its terminal and the reader of its log
 	signal.Notify(got, syscall.SIGINT, syscall.SIGTERM)
 	go func() {
 		interrupted := false
