@@ -47,7 +47,11 @@ func (e *Engine) liveMemory(limit int64) int64 {
 	if used <= limit {
 		return used
 	}
-	if used-h.allocated > max(limit/cleanPart, 1<<20) || (e.now-h.cleaned)*1000 > cleanPause*h.took {
+	slack := max(limit/cleanPart, 1<<20)
+	if h.own && limit <= smallHeap && h.live <= limit { // collections are cheap, and a megabyte would be much
+		slack = max(limit-h.live, 32<<10)
+	}
+	if used-h.allocated > slack || (e.now-h.cleaned)*1000 > cleanPause*h.took {
 		e.cleanHeap()
 	}
 	return h.live
