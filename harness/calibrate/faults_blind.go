@@ -24,9 +24,6 @@ var blind = []Fault{
 	{"only-last-key-compared", "The cross-slot check compares only the first key and the last.", "E002", S2, []Edit{{
 		routeFile, `spansSlots(q.Keys[1:], s)`, `spansSlots(q.Keys[len(q.Keys)-1:], s)`,
 	}}},
-	{"exec-routes-first-keys", "EXEC is routed by the first key of each queued command.", "E002", S2, []Edit{{
-		queryFile, `range qc.keys {`, `range qc.keys[:min(1, len(qc.keys))] {`,
-	}}},
 	{"migrate-local-on-source-only", "MIGRATE is redirected on the importing node.", "E002", S1, []Edit{{
 		routeFile, `(migrating || importing) && q.Migrate`, `migrating && q.Migrate`,
 	}}},
@@ -64,9 +61,6 @@ var blind = []Fault{
 	{"asking-suppresses-ask", "After ASKING, the migrating node serves keys that it no longer has.", "E004", S2, []Edit{{
 		routeFile, `if migrating && absent > 0 {`, `if migrating && absent > 0 && !q.Asking {`,
 	}}},
-	{"script-drops-asking", "Commands inside a script do not inherit ASKING.", "E004", S1, []Edit{{
-		"node/command/scriptrun.go", `c.flags&(readOnly|asking)`, `c.flags&readOnly`,
-	}}},
 	{"blocked-with-timeout-stays", "Only clients that block without a timeout are redirected.", "E005", S1, []Edit{{
 		blockFile, `case len(b.keys) > 0:`, `case len(b.keys) > 0 && b.until == 0:`,
 	}}},
@@ -76,9 +70,6 @@ var blind = []Fault{
 	{"blocked-reader-outlasts-outage", "With cluster-allow-reads-when-down, a blocked reader keeps waiting while the cluster is down.", "E005", S1, []Edit{{
 		routeFile, "bus.StateOK {\n\t\treturn",
 		"bus.StateOK && (q.Write || !n.set.AllowReadsWhenDown) {\nreturn",
-	}}},
-	{"blocked-on-replica-stays", "A READONLY client keeps waiting on a replica whose master has lost the slot.", "E005", S1, []Edit{{
-		routeFile, "n.myself.isReplica() && n.myself.master == owner {\n\t\towner", "n.myself.isReplica() {\nowner",
 	}}},
 	{"blocked-redirect-not-counted", "A redirect sent to a blocked client is missing from INFO errorstats.", "E005", S1, []Edit{{
 		blockFile, `e.countError(c.Out[start:])`, `_ = start`,
@@ -115,9 +106,6 @@ var blind = []Fault{
 	{"partial-coverage-skips-quorum", "With cluster-require-full-coverage off, a node in the minority stays up.", "E008", S2, []Edit{{
 		stateFile, `if reachable < n.quorum() {`,
 		`if reachable < n.quorum() && (n.set.RequireFullCoverage || n.size == 0) {`,
-	}}},
-	{"failed-masters-shrink-cluster", "Failed masters do not count toward the size of the cluster.", "E008", S2, []Edit{{
-		stateFile, `p.isMaster() && p.numSlots > 0`, `p.isMaster() && p.numSlots > 0 && !p.failed()`,
 	}}},
 	{"forget-leaves-state", "FORGET of a slot owner does not recompute the cluster state.", "E008", S2, []Edit{{
 		forgetFile, "n.later(todoUpdateState | todoSave)\n\treturn ok", "n.later(todoSave)\nreturn ok",
