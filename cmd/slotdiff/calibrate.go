@@ -39,13 +39,13 @@ func calibrateCommand() *cobra.Command {
 	c := new(calibration)
 	cmd := &cobra.Command{
 		Use:   "calibrate [PATTERN...]",
-		Short: "Measure which mistakes of a node the cases notice",
-		Long: `Builds the bundled node with the mistakes of a registry, of which a process has one at a time, and plays the cases that
-can notice it against the recording: those of the mistake's scenario, then those that share an anchor with it, then all
-others. Says what was detected, what was missed, and whether the reason code of the first cause names the right row. It
-needs a checkout and the go command.
+		Short: "Measure how many planted mistakes the cases catch",
+		Long: `Plants one mistake at a time in the bundled node and runs the cases against their recordings until one fails. Reports
+which mistakes were caught, which were missed, and whether the reason code names the right contract row. Exits with 1 if
+any were missed. Run it from the root of a checkout, with Go installed; Redis is not needed.
 
-A pattern is the name of a mistake, a glob of names, a contract row (B03) or a scenario (E016). Without one, every mistake is meant.`,
+A pattern is a mistake's name, a glob, a contract row (B03) or a scenario (E016). With --mutate, it is a file, a directory
+or a function. Without a pattern, everything is tried.`,
 		Example: "slotdiff calibrate B10 'reports-*'",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var faults []calibrate.Fault
@@ -70,7 +70,7 @@ A pattern is the name of a mistake, a glob of names, a contract row (B03) or a s
 				}
 			}
 			if !lie && !checkout.Here() {
-				return errors.New("calibrate: no checkout of slotdiff here; start it where go.mod is, it builds the node from there")
+				return errors.New("calibrate: no checkout of slotdiff here; run it in the directory that holds go.mod, because it builds the node from source")
 			}
 			if c.cases, err = selectCases(only); err != nil {
 				return err
@@ -114,17 +114,17 @@ A pattern is the name of a mistake, a glob of names, a contract row (B03) or a s
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&list, "list", false, "list the mistakes, play nothing")
-	cmd.Flags().BoolVar(&all, "all", false, "play every case to its end: the first cause is then that of a whole run")
-	cmd.Flags().StringArrayVar(&only, "cases", nil, "play only the cases that this `pattern` matches, such as a new one; can be repeated")
+	cmd.Flags().BoolVar(&list, "list", false, "list the mistakes without running anything")
+	cmd.Flags().BoolVar(&all, "all", false, "run every case for each mistake instead of stopping at the first failure")
+	cmd.Flags().StringArrayVar(&only, "cases", nil, "run only the cases that match `pattern`; can be repeated")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	cmd.Flags().BoolVar(&hardened, "hardened", false, "leave the node as it is: what hardened mode does about inputs of each state of the contract")
-	cmd.Flags().BoolVar(&lie, "relay", false, "leave the node as it is: a relay before it lies to clients and peers")
-	cmd.Flags().StringVar(&target, "target", defaultTarget, "with --relay: the server that is lied about")
-	cmd.Flags().BoolVar(&mutate, "mutate", false, "change the node by rule, not by the registry; a pattern is a file, a folder or a function")
-	cmd.Flags().StringVar(&shard, "shard", "", "try part `i/n` of the mistakes, every nth of them")
-	cmd.Flags().StringVar(&record, "record", "artifacts/mutants.jsonl", "with --mutate: `file` that keeps the results, so that another run goes on")
-	cmd.Flags().IntVar(&c.parallel, "parallel", 0, "cases played at once; 0 is as many as suits the machine")
+	cmd.Flags().BoolVar(&hardened, "hardened", false, "report how hardened mode handles safe and unsafe input")
+	cmd.Flags().BoolVar(&lie, "relay", false, "alter the server's replies and packets in transit instead of its source")
+	cmd.Flags().StringVar(&target, "target", defaultTarget, "with --relay: the server behind the relay")
+	cmd.Flags().BoolVar(&mutate, "mutate", false, "try mechanical changes to the source instead of the registry of mistakes")
+	cmd.Flags().StringVar(&shard, "shard", "", "try only shard `i/n`: every nth mistake, starting at number i")
+	cmd.Flags().StringVar(&record, "record", "artifacts/mutants.jsonl", "with --mutate: save results in `file` and resume from it")
+	cmd.Flags().IntVar(&c.parallel, "parallel", 0, "number of cases to run at once; 0 picks a number for this machine")
 	return cmd
 }
 
