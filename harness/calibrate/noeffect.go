@@ -21,7 +21,8 @@ type exemption struct {
 
 // matches reports whether the exemption is about a mutant.
 func (e *exemption) matches(m *Mutant) bool {
-	return m.Key() == e.key || e.prefix && strings.HasPrefix(m.Key(), e.key)
+	// The key of a deleted statement ends in a space, which the file leaves out.
+	return strings.TrimSpace(m.Key()) == e.key || e.prefix && strings.HasPrefix(m.Key(), e.key)
 }
 
 // parseExemptions reads paragraphs: a reason in lines that begin with #, then keys of mutants, a line each. A key that ends with * is
