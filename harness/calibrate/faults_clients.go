@@ -23,7 +23,7 @@ var clients = []Fault{
 		"node/command/scriptrun.go", `c.flags&(readOnly|asking)`, `c.flags&readOnly`,
 	}}},
 
-	{"timeout-is-a-null-text", "A blocking command whose time is over answers with a null text, not a null array.", "E005", S1, []Edit{{
+	{"timeout-is-a-null-text", "Inside a transaction, BLPOP on an empty list answers with a null string instead of a null array.", "E005", S1, []Edit{{
 		"node/command/blocking.go", "kind: store.List, keys: c.argv[1:last], until: until, none: (*Client).nullArray,", "kind: store.List, keys: c.argv[1:last], until: until, none: (*Client).null,",
 	}}},
 
