@@ -43,7 +43,7 @@ var blind = []Fault{
 	{"import-serves-all-absent", "The importing node serves a multi-key command when all of its keys are missing.", "E003", S2, []Edit{{
 		routeFile, `if distinct && absent > 0 {`, `if distinct && absent > 0 && present > 0 {`,
 	}}},
-	{"ipv6-redirect-in-brackets", "Redirects put an IPv6 address in brackets.", "E003", S1, []Edit{{
+	{"redirect-brackets-address", "Redirects put an IPv6 address in brackets.", "E003", S1, []Edit{{
 		routeFile, `b = append(b, r.Host...)`,
 		"if bytes.ContainsRune([]byte(r.Host), ':') {\nr.Host = \"[\" + r.Host + \"]\"\n}\nb = append(b, r.Host...)",
 	}}},
