@@ -126,7 +126,7 @@ func (c *catalog) blocks(id uint16) bool { return id != noCommand && c.all[id].b
 
 // lookup finds the command that argv names, nil if there is none.
 func (c *catalog) lookup(argv [][]byte) *command {
-	if len(argv) == 0 {
+	if len(argv) == 0 || bytes.ContainsRune(argv[0], '|') { // see quirkFullName
 		return nil
 	}
 	name := string(bytes.ToLower(argv[0]))

@@ -72,3 +72,10 @@ func equalScores(w *window, i int, key []byte) bool {
 	}
 	return false
 }
+
+// A case has such a line, and streams take their seeds from the cases by this lookup.
+func TestFullNameIsNoCommand(t *testing.T) {
+	if c := loadCatalog().lookup(texts("cluster|keyslot", "KEYSLOT", "k")); c != nil {
+		t.Errorf("it is taken for %s", c.Name)
+	}
+}

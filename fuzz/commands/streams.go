@@ -26,8 +26,8 @@ var (
 	idles = texts("0", "0", "0", "1000000000", "-1", "x", "9223372036854775807")
 )
 
-// agoFields are the fields of XINFO that tell how long ago something was, or when.
-var agoFields = []string{"idle", "inactive", "seen-time", "active-time"}
+// agoFields are the fields of XINFO that tell how long ago something was, or when, and those that count what a cron run expires.
+var agoFields = []string{"idle", "inactive", "seen-time", "active-time", "pids-tracked", "iids-tracked"}
 
 // timeless is a reply without what depends on the moment. -1, which stands for never, stays.
 func timeless(v resp.Value) resp.Value {
