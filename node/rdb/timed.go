@@ -1,6 +1,7 @@
 package rdb
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"github.com/slotdiff/slotdiff/node/store"
@@ -55,12 +56,17 @@ func (in *input) timedListpack(kind byte) *store.Object {
 	if len(elements)%3 != 0 {
 		in.fail("a hash of fields, values and times with %d elements", len(elements))
 	}
-	d := store.NewDict()
+	d, previous := store.NewDict(), int64(0)
 	for i := 0; i < len(elements); i += 3 {
 		when, ok := store.ParseInt(elements[i+2])
 		if !ok || when < 0 || when > latestField {
 			in.fail("a field that is gone in %q ms of Unix time", elements[i+2])
 		}
+		rank := cmp.Or(when, latestField+1) // fields that never expire come last
+		if rank < previous {
+			in.fail("a hash whose fields are not in the order of their expiry")
+		}
+		previous = rank
 		in.timedField(d, elements[i], elements[i+1], when, true)
 	}
 	return &store.Object{Kind: store.Hash, Dict: d}

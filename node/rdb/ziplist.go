@@ -12,6 +12,7 @@ func ziplist(b []byte) (elements [][]byte, wrong string) {
 		return nil, "a ziplist of another size than it says"
 	}
 	count := int(binary.LittleEndian.Uint16(b[8:]))
+	size, tail := len(b), int(binary.LittleEndian.Uint32(b[4:]))
 	before := 0 // size of the element before
 	for b = b[10:]; b[0] != 0xff; {
 		head, said := 1, int(b[0])
@@ -34,6 +35,9 @@ func ziplist(b []byte) (elements [][]byte, wrong string) {
 	}
 	if len(b) != 1 || count != 0xffff && count != len(elements) {
 		return nil, "a ziplist with another number of elements than it says"
+	}
+	if len(elements) > 0 && tail != size-1-before {
+		return nil, "a ziplist with a wrong tail offset"
 	}
 	return elements, ""
 }
@@ -96,7 +100,9 @@ func zipmap(b []byte) (elements [][]byte, wrong string) {
 			if len(b) < 5 {
 				return nil, "a zipmap that does not end"
 			}
-			size, head = int(binary.LittleEndian.Uint32(b[1:])), 5
+			if size, head = int(binary.LittleEndian.Uint32(b[1:])), 5; size < 0xfe {
+				return nil, "a zipmap with a short length in the long encoding"
+			}
 		}
 		free := 0
 		if len(elements)%2 == 1 { // a value may have room behind it
