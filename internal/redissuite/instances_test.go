@@ -17,8 +17,11 @@ more output
 OK
 10:00:05> Hangs: `)
 	want := []test{
-		{"(init) Restart", true, ""}, {"Step: one", true, ""}, {"Kill node #N", false, "expected: 1"},
-		{"Reshard", true, ""}, {"Hangs", false, "it has no result"},
+		{"(init) Restart", true, ""},
+		{"Step: one", true, ""},
+		{"Kill node #N", false, "expected: 1"},
+		{"Reshard", true, ""},
+		{"Hangs", false, "it has no result"},
 	}
 	if !slices.Equal(got.tests, want) {
 		t.Errorf("got  %v\nwant %v", got.tests, want)
