@@ -10,6 +10,7 @@ import (
 // migrateSide is what the source knows of a task.
 type migrateSide struct {
 	main, snapshot Client // 0: gone, or not there yet
+	closed         Client // the snapshot channel once it is gone, which may be before SnapshotSent
 	dest           State  // how far the destination says it is
 	applied        int64  // bytes of the stream that it says have run
 	sent           int64  // bytes of the stream, ever
@@ -102,7 +103,7 @@ func (m *Manager) OpenSnapshot(now int64, c Client, id string) (reason string) {
 func (m *Manager) SnapshotSent(now int64, c Client, whole bool) {
 	m.now = now
 	t := m.task
-	if t == nil || t.Import || t.migrating.snapshot != c || t.State != SendSnapshotAndStream {
+	if t == nil || t.Import || t.migrating.snapshot != c && t.migrating.closed != c || t.State != SendSnapshotAndStream {
 		return
 	}
 	if !whole {
@@ -120,7 +121,7 @@ func (m *Manager) Gone(now int64, c Client) {
 	switch {
 	case t == nil || t.Import || c == 0:
 	case t.migrating.snapshot == c:
-		t.migrating.snapshot, t.snapshot = 0, Completed
+		t.migrating.snapshot, t.migrating.closed, t.snapshot = 0, c, Completed
 	case t.migrating.main == c:
 		m.gone(t)
 	}

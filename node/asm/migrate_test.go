@@ -235,3 +235,12 @@ func TestFailPoints(t *testing.T) {
 		}
 	}
 }
+
+// The destination closes the snapshot channel when it has all keys, and the source may see that first. Its timeouts must still begin.
+func TestSnapshotChannelClosesFirst(t *testing.T) {
+	r := newRig(t)
+	r.migrateUntil(SendSnapshotAndStream)
+	r.m.Gone(r.now, snapshotClient)
+	r.m.SnapshotSent(r.now, snapshotClient, true)
+	r.is(SendStream, "")
+}

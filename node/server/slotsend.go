@@ -49,8 +49,8 @@ func (s *server) writeSlots(nc net.Conn, sn *sending) error {
 
 func (s *server) handleSlotsSent(ev slotsSent) {
 	ev.sn.sn.keys.Close()
-	if s.sending[ev.c.client] != ev.sn {
-		return // the client is gone
+	if s.sending[ev.c.client] != ev.sn && ev.err != nil {
+		return // the client is gone; one that has all keys may be gone too, and that is a success
 	}
 	delete(s.sending, ev.c.client)
 	if ev.err != nil {
