@@ -3,7 +3,6 @@ package command
 import (
 	"math"
 	"strings"
-	"unsafe"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/store"
@@ -21,7 +20,7 @@ func (e *Engine) evict(bytes int64) bool {
 		if o == nil {
 			return false
 		}
-		size := o.Bytes() + int64(unsafe.Sizeof(*o)) // a key takes that much more here than in Redis
+		size := footprint(o)
 		bytes -= size
 		e.heap.live -= size
 		e.evicted(o)

@@ -86,3 +86,17 @@ func TestUsedMemoryLeavesOutGarbage(t *testing.T) {
 		t.Errorf("used_memory is %d, and was %d with %d bytes more", after, before, size)
 	}
 }
+
+// Under a tight limit a buffer costs no key, and data still counts.
+func TestWorkingBuffersDoNotCount(t *testing.T) {
+	r := newRig(t)
+	r.e.SetOwnHeap(true)
+	runtime.GC()
+	r.eval("CONFIG", "SET", "maxmemory", fmt.Sprint(r.e.reportedMemory()+200<<10))
+	garbage = make([]byte, 2<<20)
+	defer func() { garbage = nil }()
+	r.run("a SETRANGE b 4000000 x => :4000001")
+	if got := r.eval("SET", "b", "v"); !strings.HasPrefix(got, "-OOM") {
+		t.Errorf("with 4 MB of data SET says %q", got)
+	}
+}

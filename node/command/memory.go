@@ -3,8 +3,10 @@ package command
 import (
 	"runtime"
 	"runtime/metrics"
+	"unsafe"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/store"
 )
 
 // oomText is shared.oomerr.
@@ -29,6 +31,7 @@ func usedMemory() uint64 { return readMetric(heapInUse) }
 type heap struct {
 	own       bool  // see SetOwnHeap
 	live      int64 // when it was cleaned last, less what was given up since
+	overhead  int64 // what was neither keys nor input of clients when the limit began to apply
 	cleaned   int64 // when that was, ms
 	took      int64 // microseconds
 	allocated int64 // what was in use right after it
@@ -60,10 +63,28 @@ func (e *Engine) liveMemory(limit int64) int64 {
 func (e *Engine) cleanHeap() {
 	h, began := &e.heap, e.gauges.Micros()
 	runtime.GC()
-	h.took, h.cleaned = e.gauges.Micros()-began, e.now
 	h.allocated = int64(usedMemory())
 	h.live = h.allocated
+	if h.own && h.live <= smallHeap {
+		overhead := h.live
+		e.DB.Values(func(o *store.Object) { overhead -= footprint(o) })
+		for _, c := range e.clients {
+			overhead -= e.buffersOf(c).query
+		}
+		if h.overhead == 0 || e.often().maxMemory == 0 {
+			h.overhead = overhead
+		}
+		h.live -= min(max(overhead-h.overhead, 0), workingRoom)
+	}
+	h.took, h.cleaned = e.gauges.Micros()-began, e.now
 }
+
+// workingRoom is by how much the node's own buffers may grow under a small maxmemory without costing keys, in bytes. Redis leaves those
+// of replication and migration out too (evict.c:freeMemoryGetNotCountedMemory).
+const workingRoom = 4 << 20
+
+// footprint estimates the memory of a key: what it takes in Redis, and the larger header that it has here.
+func footprint(o *store.Object) int64 { return o.Bytes() + int64(unsafe.Sizeof(*o)) }
 
 // smallHeap is the live size up to which a collection takes only milliseconds, in bytes.
 const smallHeap = 32 << 20
