@@ -183,6 +183,7 @@ func (e *Engine) claimOptions(c *Client, i int, how *claiming) (last stream.ID, 
 
 // xautoClaim mirrors t_stream.c:xautoclaimCommand.
 func xautoClaim(e *Engine, c *Client) {
+	e.DB.Lookup(c.argv[1], e.now) // an expired key goes even if an argument is wrong
 	how := claiming{count: -1, at: e.now}
 	var ok bool
 	if how.idle, ok = c.idleArg(c.argv[4]); !ok {
