@@ -38,16 +38,24 @@ type finding struct {
 	also    []string // other commands that do
 }
 
+// firstCase returns the result in which a cause was seen first, nil if there is none. A case has several results if it ran in both modes.
+func firstCase(s *evidence.Summary, e *evidence.CauseEntry) (first *evidence.CaseEntry) {
+	for i := range s.Cases {
+		if c := &s.Cases[i]; c.Case == e.Case {
+			if first = c; c.ReplayCmd == e.ReplayCmd && slices.Contains(c.Causes, e.Cause) {
+				break
+			}
+		}
+	}
+	return first
+}
+
 // findings lists what needs attention, the gravest first. What is known is left out.
 func findings(s *evidence.Summary) []finding {
-	cases := map[string]*evidence.CaseEntry{}
-	for i := range s.Cases {
-		cases[s.Cases[i].Case] = &s.Cases[i]
-	}
 	var out []finding
 	for i := range s.Causes {
 		e := &s.Causes[i]
-		f := finding{label: "FAIL", class: verdict.Fail, title: e.Title, count: e.Count, first: cases[e.Case], line: e.Line, causes: []string{e.Cause}}
+		f := finding{label: "FAIL", class: verdict.Fail, title: e.Title, count: e.Count, first: firstCase(s, e), line: e.Line, causes: []string{e.Cause}}
 		f.fault, f.command = sameFault(e)
 		switch e.Rank() {
 		case evidence.KnownCause:

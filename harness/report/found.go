@@ -10,14 +10,10 @@ import (
 
 // accepted lists the causes that something accepts, each with its reason.
 func accepted(s *evidence.Summary) []finding {
-	cases := map[string]*evidence.CaseEntry{}
-	for i := range s.Cases {
-		cases[s.Cases[i].Case] = &s.Cases[i]
-	}
 	var out []finding
 	for i := range s.Causes {
 		e := &s.Causes[i]
-		if first := cases[e.Case]; first != nil && e.Rank() == evidence.KnownCause {
+		if first := firstCase(s, e); first != nil && e.Rank() == evidence.KnownCause {
 			out = append(out, finding{label: "KNOWN", class: verdict.Known, title: e.Title, count: e.Count, first: first, line: e.Line, known: e.Known})
 		}
 	}

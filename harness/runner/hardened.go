@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/ledger"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // The values of [Config].Mode.
@@ -16,6 +17,19 @@ const (
 	Strict   = "strict"
 	Hardened = "hardened"
 )
+
+// inMode returns a node's directives for the driver that starts it. Only the side's own server is hardened: Redis refuses the directive.
+func (s *side) inMode(directives [][2]string, d oracle.Driver) [][2]string {
+	if !s.hardened {
+		return directives
+	}
+	mode := [2]string{"mode", Hardened}
+	directives = slices.DeleteFunc(slices.Clone(directives), func(x [2]string) bool { return x == mode })
+	if d == s.driver {
+		directives = append(directives, mode)
+	}
+	return directives
+}
 
 // back accepts the differences of a step that a hardened node has a record for: of a defence that the contract allows, in a ledger that is
 // whole. What a node answers to commands on data, and where it sends clients, no defence may change.

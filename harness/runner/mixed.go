@@ -94,6 +94,7 @@ func (s *side) replace(ctx context.Context, n *node) error {
 	if err := n.live.Stop(); err != nil {
 		return err
 	}
+	n.spec.Directives = s.inMode(n.spec.Directives, next)
 	spec := n.spec
 	spec.Files = map[string][]byte{"nodes.conf": conf}
 	live, err := next.Start(ctx, spec)

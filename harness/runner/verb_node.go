@@ -115,9 +115,7 @@ func (op *StartNode) run(ctx context.Context, c *call) (output, error) {
 // startNode starts a server and learns its id. A server that refuses to start is
 // an answer: its identity is what the case is about.
 func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.NodeSpec) (output, error) {
-	if s.hardened && driver == s.driver {
-		spec.Directives = append(spec.Directives, [2]string{"mode", Hardened})
-	}
+	spec.Directives = s.inMode(spec.Directives, driver)
 	spec, front, err := s.relays.front(spec)
 	if err != nil {
 		return output{}, err
