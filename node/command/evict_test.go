@@ -100,3 +100,13 @@ func TestWorkingBuffersDoNotCount(t *testing.T) {
 		t.Errorf("with 4 MB of data SET says %q", got)
 	}
 }
+
+// A manual failover relies on data that stands still (evict.c:isSafeToPerformEvictions).
+func TestNoEvictionInAPause(t *testing.T) {
+	newRig(t, "maxmemory-policy allkeys-lru").run(`a SET b v => +OK
+		a CLIENT PAUSE 60000 WRITE => +OK
+		a CONFIG SET maxmemory 1 => +OK
+		a DBSIZE => :1
+		a CLIENT UNPAUSE => +OK
+		a DBSIZE => :0`)
+}

@@ -107,7 +107,7 @@ func (e *Engine) reportedMemory() int64 {
 // outOfMemory reports whether the server holds more than maxmemory, in bytes, allows, when it has evicted what it may; 0: no limit.
 func (e *Engine) outOfMemory() bool {
 	limit := e.often().maxMemory
-	if limit == 0 || e.loading.on || e.following() != nil && e.Config.Bool("replica-ignore-maxmemory") {
+	if limit == 0 || e.loading.on || e.paused(true) || e.following() != nil && e.Config.Bool("replica-ignore-maxmemory") {
 		return false
 	}
 	live := e.liveMemory(limit)
