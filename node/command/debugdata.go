@@ -126,7 +126,7 @@ func (e *Engine) debugObject(c *Client) {
 			}
 		})
 		text += fmt.Sprintf(" ql_nodes:%d ql_avg_node:%.2f ql_listpack_max:%d ql_compressed:%d ql_uncompressed_size:%d",
-			nodes, float64(len(o.Items))/float64(nodes), e.DB.Limits.ListSize, b2i(e.Config.Int("list-compress-depth") > 0), size)
+			nodes, float64(o.Len())/float64(nodes), e.DB.Limits.ListSize, b2i(e.Config.Int("list-compress-depth") > 0), size)
 	}
 	c.status(text)
 }

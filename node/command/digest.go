@@ -47,7 +47,7 @@ func (d *dataDigest) mixValue(o *store.Object) {
 	case store.String:
 		d.mix(o.Str)
 	case store.List:
-		for _, it := range o.Items {
+		for _, it := range o.AllItems() {
 			d.mix(it)
 		}
 	case store.Set:

@@ -53,7 +53,7 @@ func AppendObject(b []byte, o *store.Object) []byte {
 		}
 		return resp.AppendCommand(b, []byte("SET"), []byte(o.Key()), o.Str)
 	case store.List:
-		name, words = "RPUSH", o.Items
+		name, words = "RPUSH", o.Slice(0, o.Len())
 	case store.Set:
 		name = "SADD"
 		o.Dict.All(func(member string, _ []byte) { words = append(words, []byte(member)) })

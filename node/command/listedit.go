@@ -3,7 +3,6 @@ package command
 import (
 	"bytes"
 	"cmp"
-	"slices"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/store"
@@ -31,13 +30,13 @@ func lset(e *Engine, c *Client) {
 	o.Grow(c.argv[3])
 	i = int64(int32(i)) // as t_list.c:listTypeReplaceAtIndex takes it
 	if i < 0 {
-		i += int64(len(o.Items))
+		i += int64(o.Len())
 	}
-	if i < 0 || i >= int64(len(o.Items)) {
+	if i < 0 || i >= int64(o.Len()) {
 		c.err("ERR index out of range")
 		return
 	}
-	o.Replace(int(i), bytes.Clone(c.argv[3]))
+	o.Replace(int(i), c.argv[3])
 	o.Shrunk()
 	e.touched(c.argv[1])
 	e.event(listEvents, "lset", c.argv[1])
@@ -60,15 +59,15 @@ func linsert(e *Engine, c *Client) {
 		return
 	}
 	o.Grow(c.argv[4])
-	i := slices.IndexFunc(o.Items, func(it []byte) bool { return bytes.Equal(it, c.argv[3]) })
-	if i < 0 {
+	pivot := positions(o, c.argv[3], 1, 1, 0)
+	if len(pivot) == 0 {
 		c.int(-1)
 		return
 	}
-	o.Insert(i+b2i(after), bytes.Clone(c.argv[4]))
+	o.Insert(int(pivot[0])+b2i(after), c.argv[4])
 	e.touched(c.argv[1])
 	e.event(listEvents, "linsert", c.argv[1])
-	c.int(int64(len(o.Items)))
+	c.int(int64(o.Len()))
 }
 
 // lrem mirrors t_list.c:lremCommand.
@@ -85,7 +84,7 @@ func lrem(e *Engine, c *Client) {
 		c.int(0)
 		return
 	}
-	most := cmp.Or(int(max(count, -count)), len(o.Items))
+	most := cmp.Or(int(max(count, -count)), o.Len())
 	removed := o.Remove(c.argv[3], most, count < 0)
 	if removed > 0 {
 		e.listShrunk(c.argv[1], o, removed, "lrem")
@@ -96,7 +95,7 @@ func lrem(e *Engine, c *Client) {
 // listShrunk is shrunk for a list, which may fit one listpack again.
 func (e *Engine) listShrunk(key []byte, o *store.Object, removed int, name string) {
 	o.Shrunk()
-	e.shrunk(key, len(o.Items), removed, listEvents, name)
+	e.shrunk(key, o.Len(), removed, listEvents, name)
 }
 
 // ltrim mirrors t_list.c:ltrimCommand.
@@ -106,7 +105,7 @@ func ltrim(e *Engine, c *Client) {
 		return
 	}
 	if o != nil {
-		n := len(o.Items)
+		n := o.Len()
 		from, to := rankSpan(start, end, n)
 		o.Trim(from, n-to)
 		e.listShrunk(c.argv[1], o, n-(to-from), "ltrim") // also where nothing went
@@ -128,13 +127,13 @@ func lindex(e *Engine, c *Client) {
 		return
 	}
 	if i < 0 {
-		i += int64(len(o.Items))
+		i += int64(o.Len())
 	}
-	if i < 0 || i >= int64(len(o.Items)) {
+	if i < 0 || i >= int64(o.Len()) {
 		c.null()
 		return
 	}
-	c.bulk(o.Items[i])
+	c.bulk(o.Item(int(i)))
 }
 
 // lpos mirrors t_list.c:lposCommand.
@@ -167,7 +166,7 @@ func lpos(e *Engine, c *Client) {
 	}
 	var found []int64
 	if o != nil {
-		found = positions(o.Items, c.argv[2], rank, max(count, 0)+int64(b2i(count < 0)), most)
+		found = positions(o, c.argv[2], rank, max(count, 0)+int64(b2i(count < 0)), most)
 	}
 	switch {
 	case count >= 0:
@@ -184,28 +183,23 @@ func lpos(e *Engine, c *Client) {
 
 // positions are those of an item from its match of a rank on, which counts from the end if it is negative: up to count, 0: all, among the
 // first most items, 0: all.
-func positions(items [][]byte, item []byte, rank, count, most int64) []int64 {
+func positions(o *store.Object, item []byte, rank, count, most int64) []int64 {
 	var out []int64
-	n := int64(len(items))
-	backwards := rank < 0
-	if backwards {
-		rank = -rank
+	first, n, step := 0, o.Len(), 1
+	if rank < 0 {
+		first, step, rank = n-1, -1, -rank
 	}
-	if most == 0 {
-		most = n
+	if most > 0 {
+		n = int(min(int64(n), most))
 	}
-	for i := range min(n, most) {
-		at := i
-		if backwards {
-			at = n - 1 - i
-		}
-		if !bytes.Equal(items[at], item) {
+	for at, it := range o.Walk(first, n, step) {
+		if !bytes.Equal(it, item) {
 			continue
 		}
 		if rank--; rank > 0 {
 			continue
 		}
-		if out = append(out, at); int64(len(out)) == count {
+		if out = append(out, int64(at)); int64(len(out)) == count {
 			break
 		}
 	}

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"math"
 	"strings"
 
@@ -46,12 +45,12 @@ func push(e *Engine, c *Client, head, create bool) {
 	}
 	o.Grow(c.argv[2:]...)
 	for _, v := range c.argv[2:] {
-		putItem(o, bytes.Clone(v), head)
+		putItem(o, v, head)
 	}
 	e.touchedBy(key, len(c.argv)-2)
 	e.event(listEvents, pushEvent(head), key)
 	e.signal(key, o)
-	c.int(int64(len(o.Items)))
+	c.int(int64(o.Len()))
 }
 
 func pushEvent(head bool) string {
@@ -98,7 +97,7 @@ func (e *Engine) take(key []byte, o *store.Object, head bool, n int) [][]byte {
 
 // takeMany is take for a command that names several keys: LPOP or RPOP repeats it.
 func (e *Engine) takeMany(key []byte, o *store.Object, head bool, count int64) [][]byte {
-	n := min(count, int64(len(o.Items)))
+	n := min(count, int64(o.Len()))
 	e.repeat(strings.ToUpper(popName(head)), key, itob(n))
 	return e.take(key, o, head, int(n))
 }
@@ -129,7 +128,7 @@ func pop(e *Engine, c *Client, head bool) {
 	case !counted:
 		c.bulk(e.take(c.argv[1], o, head, 1)[0])
 	default:
-		items := e.take(c.argv[1], o, head, int(min(count, int64(len(o.Items)))))
+		items := e.take(c.argv[1], o, head, int(min(count, int64(o.Len()))))
 		c.array(len(items))
 		for _, it := range items {
 			c.bulk(it)
@@ -142,7 +141,7 @@ func llen(e *Engine, c *Client) {
 		if o == nil {
 			c.int(0)
 		} else {
-			c.int(int64(len(o.Items)))
+			c.int(int64(o.Len()))
 		}
 	}
 }
@@ -156,9 +155,9 @@ func lrange(e *Engine, c *Client) {
 		c.array(0)
 		return
 	}
-	from, to := rankSpan(start, end, len(o.Items))
+	from, to := rankSpan(start, end, o.Len())
 	c.array(to - from)
-	for _, it := range o.Items[from:to] {
+	for _, it := range o.Walk(from, to-from, 1) {
 		c.bulk(it)
 	}
 }

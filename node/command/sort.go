@@ -170,7 +170,7 @@ func sortable(o *store.Object, from, to int, reversed bool) (items [][]byte) {
 			items = append(items, []byte(m.Member))
 		}
 	default:
-		items = slices.Clone(o.Items[from:to])
+		items = o.Slice(from, to)
 	}
 	if reversed {
 		slices.Reverse(items)

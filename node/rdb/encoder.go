@@ -205,10 +205,10 @@ func (e *Encoder) ListNodes(o *store.Object, each func(items [][]byte, plain boo
 			row, size = row[:0], 7
 		}
 	}
-	for i, it := range o.Items {
+	for _, it := range o.AllItems() {
 		if len(it) > bytes {
 			end()
-			each(o.Items[i:i+1], true)
+			each([][]byte{it}, true)
 			continue
 		}
 		if len(row) > 0 && (size+len(it)+8 > bytes || len(row) == most) {

@@ -242,8 +242,10 @@ func (s *server) start() error {
 		return err
 	}
 	s.core.SetRemember(remembers())
+	db := store.New()
+	db.Limits.ChunkLists = true
 	s.engine = command.New(command.Options{
-		Cluster: s.core, DB: store.New(), Config: cfg, Facts: f, Host: (*host)(s), Rand: chance,
+		Cluster: s.core, DB: db, Config: cfg, Facts: f, Host: (*host)(s), Rand: chance,
 	})
 	s.engine.SetOwnHeap(s.alone)
 	s.setNow()

@@ -20,7 +20,7 @@ func (o *Object) Clone() *Object {
 func (o *Object) fork() *Object {
 	c := &Object{Kind: o.Kind, Str: slices.Clone(o.Str), Encoding: o.Encoding, Items: slices.Clone(o.Items)}
 	if o.row != nil {
-		c.row = &row{limits: o.row.limits, quick: o.row.quick}
+		c.row = &row{limits: o.row.limits, quick: o.row.quick, chunks: o.row.chunks.fork()}
 	}
 	if o.Dict != nil {
 		c.Dict = o.Dict.fork()

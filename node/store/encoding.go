@@ -8,6 +8,9 @@ type Limits struct {
 	ZSetEntries, ZSetValue int // zset-max-listpack-entries and -value
 	ListSize               int // list-max-listpack-size
 
+	// ChunkLists stores long lists compactly. Their [Object.Items] is then nil; [Object.Walk] reads lists of both kinds.
+	ChunkLists bool
+
 	Frequency bool // maxmemory-policy is one that looks at how often keys are used
 	Changes   bool // it is one that looks at when they were changed
 	LogFactor int  // lfu-log-factor
@@ -84,6 +87,7 @@ func (o *Object) settle(l *Limits) {
 	case List:
 		o.list().limits = l
 		o.Grow()
+		o.chunkIfLong()
 	case Set:
 		o.Dict.settleSet(l)
 	case Hash:

@@ -2,18 +2,22 @@ package store
 
 import (
 	"bytes"
+	"iter"
 	"math"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/node/listpack"
 )
 
-// row is what a list has beside its items.
+// longList is the length above which [Limits.ChunkLists] moves a list from [Object.Items] to chunks.
+const longList = 16
+
+// row is what a list has beside [Object.Items].
 type row struct {
 	limits *Limits
-	quick  bool     // it is a quicklist: several listpacks
-	size   int      // in bytes as one listpack, 0: to be counted
-	room   [][]byte // has the items, and room on both sides of them
-	free   int      // items that fit before the first
+	quick  bool    // it is a quicklist: several listpacks
+	size   int     // in bytes as one listpack, 0: to be counted
+	chunks *chunks // if not nil, it has the items
 }
 
 // list returns the row of a list, which one that was put together by hand has not got yet.
@@ -30,118 +34,135 @@ func (db *DB) NewList() *Object { return &Object{Kind: List, row: &row{limits: d
 // NewItems returns a list of items, which it owns from now on.
 func NewItems(items [][]byte) *Object { return &Object{Kind: List, Items: items} }
 
-// inRoom reports whether the items are where the row has put them. Callers may have assigned others.
-func (o *Object) inRoom() bool {
+// chunked returns the chunks of a list, or nil if its items are in [Object.Items].
+func (o *Object) chunked() *chunks {
+	if o.row == nil {
+		return nil
+	}
+	return o.row.chunks
+}
+
+// chunkIfLong moves the items of a long list to chunks, if its keyspace allows that.
+func (o *Object) chunkIfLong() {
 	r := o.list()
-	return len(o.Items) > 0 && r.free < len(r.room) && &r.room[r.free] == &o.Items[0]
-}
-
-// move gives the items new memory, with room for so many before and after them.
-func (o *Object) move(before, after int) {
-	r, n := o.list(), len(o.Items)
-	r.free, r.room = before, make([][]byte, before+n+after)
-	copy(r.room[before:], o.Items)
-	o.Items = r.room[before : before+n]
-}
-
-// PushHead adds an item before the first of a list, which owns it from now on.
-func (o *Object) PushHead(item []byte) {
-	r, n := o.list(), len(o.Items)
-	if r.free == 0 || !o.inRoom() {
-		o.move(n+2, min(cap(o.Items)-n, n))
+	if len(o.Items) <= longList || r.limits == nil || !r.limits.ChunkLists {
+		return
 	}
-	r.free--
-	o.Items = r.room[r.free : r.free+1+n]
-	o.Items[0] = item
-	r.grown(item)
-}
-
-// PushTail adds an item behind the last of a list, which owns it from now on.
-func (o *Object) PushTail(item []byte) {
-	r, n := o.list(), len(o.Items)
-	if n == cap(o.Items) {
-		o.move(min(r.free, n), n+2)
+	r.chunks = &chunks{}
+	for i, item := range o.Items {
+		r.chunks.insert(i, item)
 	}
-	o.Items = append(o.Items, item)
-	r.grown(item)
+	o.Items = nil
 }
 
-func (r *row) grown(item []byte) {
+// Item returns item i of a list. Callers may keep the items of a list, but must not write to them.
+func (o *Object) Item(i int) []byte {
+	if l := o.chunked(); l != nil {
+		c, at := l.find(i)
+		return c.item(at)
+	}
+	return o.Items[i]
+}
+
+// Walk yields n items of a list with their indexes, starting at item first. The step is 1 or -1.
+func (o *Object) Walk(first, n, step int) iter.Seq2[int, []byte] {
+	return func(yield func(int, []byte) bool) {
+		if l := o.chunked(); l != nil {
+			l.walk(first, n, step, yield)
+			return
+		}
+		for i := first; i != first+n*step; i += step {
+			if !yield(i, o.Items[i]) {
+				return
+			}
+		}
+	}
+}
+
+// AllItems yields the items of a list with their indexes, head first.
+func (o *Object) AllItems() iter.Seq2[int, []byte] { return o.Walk(0, o.Len(), 1) }
+
+// Slice returns the items [from, to) of a list in a new slice.
+func (o *Object) Slice(from, to int) [][]byte {
+	items := make([][]byte, 0, to-from)
+	for _, item := range o.Walk(from, to-from, 1) {
+		items = append(items, item)
+	}
+	return items
+}
+
+// Insert adds a copy of item before item i of a list.
+func (o *Object) Insert(i int, item []byte) {
+	o.list().count(1, item)
+	if l := o.chunked(); l != nil {
+		l.insert(i, item)
+		return
+	}
+	o.Items = slices.Insert(o.Items, i, bytes.Clone(item))
+	o.chunkIfLong()
+}
+
+// delete removes item i of a list and returns it.
+func (o *Object) delete(i int) (item []byte) {
+	switch l := o.chunked(); {
+	case l != nil:
+		item = l.delete(i)
+	case i == 0:
+		item, o.Items[0] = o.Items[0], nil
+		o.Items = o.Items[1:]
+	default:
+		item = o.Items[i]
+		o.Items = slices.Delete(o.Items, i, i+1)
+	}
+	o.list().count(-1, item)
+	return item
+}
+
+// count notes that the list has n more items like this one.
+func (r *row) count(n int, item []byte) {
 	if r.size > 0 {
-		r.size += listpack.Size(item)
+		r.size += n * listpack.Size(item)
 	}
 }
+
+// PushHead adds a copy of item at the head of a list.
+func (o *Object) PushHead(item []byte) { o.Insert(0, item) }
+
+// PushTail adds a copy of item at the tail of a list.
+func (o *Object) PushTail(item []byte) { o.Insert(o.Len(), item) }
 
 // PopHead removes the first item of a list that has one.
-func (o *Object) PopHead() []byte {
-	item, r := o.Items[0], o.list()
-	if o.inRoom() {
-		r.free++
-	}
-	o.Items[0] = nil
-	o.Items = o.Items[1:]
-	r.shrunk(item)
-	return item
-}
+func (o *Object) PopHead() []byte { return o.delete(0) }
 
 // PopTail removes the last item of a list that has one.
-func (o *Object) PopTail() []byte {
-	last := len(o.Items) - 1
-	item := o.Items[last]
-	o.Items[last] = nil
-	o.Items = o.Items[:last]
-	o.list().shrunk(item)
-	return item
-}
+func (o *Object) PopTail() []byte { return o.delete(o.Len() - 1) }
 
-func (r *row) shrunk(item []byte) {
-	if r.size > 0 {
-		r.size -= listpack.Size(item)
-	}
-}
-
-// Replace puts an item, which the list owns from now on, in the place of item i.
+// Replace sets item i of a list to a copy of item.
 func (o *Object) Replace(i int, item []byte) {
-	o.list().shrunk(o.Items[i])
-	o.list().grown(item)
-	o.Items[i] = item
+	o.delete(i)
+	o.Insert(i, item)
 }
 
-// Insert adds an item, which the list owns from now on, before item i. It moves the shorter part of the list.
-func (o *Object) Insert(i int, item []byte) {
-	if i < len(o.Items)/2 {
-		o.PushHead(item)
-		copy(o.Items, o.Items[1:i+1])
-	} else {
-		o.PushTail(item)
-		copy(o.Items[i+1:], o.Items[i:])
-	}
-	o.Items[i] = item
-}
-
-// Remove deletes up to most items that equal item, the nearest to one end, and returns how many. It looks no further than the last of them.
+// Remove deletes up to most items that equal item, nearest to one end first, and returns how many.
 func (o *Object) Remove(item []byte, most int, fromTail bool) (removed int) {
-	end, step := 0, 1
-	if fromTail {
-		end, step = len(o.Items)-1, -1
-	}
-	last := end - step
-	for i := end; i >= 0 && i < len(o.Items) && removed < most; i += step {
-		if bytes.Equal(o.Items[i], item) {
-			removed, last = removed+1, i
-		}
-	}
-	for i, to := last, last; i != end-step; i -= step { // the matches gather at the end
-		if !bytes.Equal(o.Items[i], item) {
-			o.Items[to], o.Items[i] = o.Items[i], o.Items[to]
-			to -= step
-		}
-	}
-	if fromTail {
-		o.Trim(0, removed)
+	if l := o.chunked(); l != nil {
+		removed = l.remove(item, most, fromTail)
 	} else {
-		o.Trim(removed, 0)
+		if fromTail {
+			slices.Reverse(o.Items)
+		}
+		o.Items = slices.DeleteFunc(o.Items, func(it []byte) bool {
+			if removed == most || !bytes.Equal(it, item) {
+				return false
+			}
+			removed++
+			return true
+		})
+		if fromTail {
+			slices.Reverse(o.Items)
+		}
 	}
+	o.list().count(-removed, item)
 	return removed
 }
 
@@ -165,18 +186,20 @@ func (o *Object) Grow(items ...[]byte) {
 		size += len(it)
 	}
 	bytes, most := o.list().limits.list()
-	o.list().quick = size > bytes || len(o.Items)+len(items) > most
+	o.list().quick = size > bytes || o.Len()+len(items) > most
 }
 
 // Shrunk says that a list lost items: it may fit one listpack. Mirrors t_list.c:listTypeTryConvertQuicklist, but for lists whose
 // items are few and still in several listpacks.
 func (o *Object) Shrunk() {
-	if n := len(o.Items); max(len(o.list().room), cap(o.Items)) > 8*(n+2) {
-		o.move(n/2, n/2)
+	if l := o.chunked(); l != nil && l.len <= longList/4 {
+		o.Items = o.Slice(0, l.len)
+		cloneEach(o.Items) // so that they do not keep whole chunks alive
+		o.row.chunks = nil
 	}
 	if o.list().quick {
 		bytes, most := o.list().limits.list()
-		o.list().quick = o.packedSize() > bytes/2 || len(o.Items) > most/2
+		o.list().quick = o.packedSize() > bytes/2 || o.Len() > most/2
 	}
 }
 
@@ -184,7 +207,7 @@ func (o *Object) Shrunk() {
 func (o *Object) packedSize() int {
 	if o.list().size == 0 {
 		o.list().size = 7
-		for _, it := range o.Items {
+		for _, it := range o.AllItems() {
 			o.list().size += listpack.Size(it)
 		}
 	}

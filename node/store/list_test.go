@@ -9,11 +9,20 @@ import (
 
 // A list behaves like a plain slice and knows its size, wherever it keeps its items.
 func TestListEdits(t *testing.T) {
+	t.Run("slice", func(t *testing.T) { editList(t, false, 0, 1, 2, 3) })
+	t.Run("small items", func(t *testing.T) { editList(t, true, 0, 1, 2, 3) })
+	t.Run("medium items", func(t *testing.T) { editList(t, true, 0, 30, 100, 1000) })
+	t.Run("large items", func(t *testing.T) { editList(t, true, 0, 1, chunkBytes, chunkBytes+1, 1<<16) })
+}
+
+func editList(t *testing.T, chunked bool, sizes ...int) {
 	r := rand.New(rand.NewPCG(1, 1))
-	o := New().NewList()
-	var want [][]byte
-	for step := range 20_000 {
-		item, n := bytes.Repeat([]byte{'x'}, r.IntN(8)), len(want)
+	db := New()
+	db.Limits.ChunkLists = chunked
+	o, other := db.NewList(), db.NewList()
+	var want, wantOther [][]byte
+	for step := range 10_000 {
+		item, n := bytes.Repeat([]byte{byte('a' + r.IntN(3))}, sizes[r.IntN(len(sizes))]), len(want)
 		switch op := r.IntN(100); {
 		case op < 25 || n == 0:
 			o.PushHead(item)
@@ -29,28 +38,60 @@ func TestListEdits(t *testing.T) {
 			i := r.IntN(n)
 			o.Replace(i, item)
 			want[i] = item
-		case op < 99:
+		case op < 95:
 			most, fromTail := 1+r.IntN(3), op%2 == 0
 			want = without(want, item, most, fromTail)
 			if got := o.Remove(item, most, fromTail); got != n-len(want) {
 				t.Fatalf("step %d: removed %d, want %d", step, got, n-len(want))
 			}
-		default:
+		case op < 96:
+			other, wantOther = o.fork(), slices.Clone(want)
+		case op < 99:
+			o, want, other, wantOther = other, wantOther, o, want
+		case n > 3*chunkItems || o.packedSize() > 1<<20:
 			head := r.IntN(n)
-			tail := r.IntN(n - head)
+			tail := max(n-head-r.IntN(longList), 0)
 			o.Trim(head, tail)
 			want = want[head : n-tail]
 		}
 		o.Shrunk()
-		if !slices.EqualFunc(o.Items, want, bytes.Equal) {
-			t.Fatalf("step %d: %q, want %q", step, o.Items, want)
+		got := o.Items
+		if chunked {
+			got = o.Slice(0, o.Len())
+		}
+		if !slices.EqualFunc(got, want, bytes.Equal) {
+			t.Fatalf("step %d: %.4q, want %.4q", step, got, want)
+		}
+		for i, it := range o.Walk(len(want)-1, len(want), -1) {
+			if !bytes.Equal(it, want[i]) {
+				t.Fatalf("step %d: walking backwards, item %d is %.4q, want %.4q", step, i, it, want[i])
+			}
 		}
 		if got, size := o.packedSize(), NewItems(want).packedSize(); got != size {
 			t.Fatalf("step %d: %d bytes, want %d", step, got, size)
 		}
-		if room := len(o.row.room); room > 8*(len(want)+2) {
-			t.Fatalf("step %d: %d items keep room for %d", step, len(want), room)
-		}
+	}
+}
+
+// Overwriting items leaves garbage in their chunks, and splits them. Neither may grow without bound.
+func TestChunksStayCompact(t *testing.T) {
+	const items, size = 2000, 40
+	r := rand.New(rand.NewPCG(1, 1))
+	db := New()
+	db.Limits.ChunkLists = true
+	o, item := db.NewList(), make([]byte, size)
+	for range items {
+		o.PushTail(item)
+	}
+	for range 100 * items {
+		o.Replace(r.IntN(items), item)
+	}
+	held := 0
+	for c := o.chunked().head; c != nil; c = c.next {
+		held += len(c.data)
+	}
+	if held > 3*items*size {
+		t.Errorf("%d bytes of items hold %d", items*size, held)
 	}
 }
 

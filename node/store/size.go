@@ -76,7 +76,7 @@ func (o *Object) listBytes() int {
 	if o.list().limits != nil {
 		limit, most = o.list().limits.list()
 	}
-	nodes := max((size+limit-1)/limit, (len(o.Items)+most-1)/most, 1)
+	nodes := max((size+limit-1)/limit, (o.Len()+most-1)/most, 1)
 	return quicklist + nodes*(node+packedHead) + size - packedHead
 }
 
@@ -162,15 +162,8 @@ func (db *DB) BytesInSlot(s uint16) (n int64) {
 
 // Size is how many elements a value has, or bytes.
 func (o *Object) Size() int {
-	switch o.Kind {
-	case List:
-		return len(o.Items)
-	case Set, Hash:
-		return o.Dict.Len()
-	case SortedSet:
-		return o.ZSet.Len()
-	case Stream:
-		return int(o.Stream.Length)
+	if o.Kind != String {
+		return o.Len()
 	}
 	return len(o.Str)
 }

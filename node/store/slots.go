@@ -82,6 +82,9 @@ func (db *DB) SomeKeys(s uint16, max int) []string {
 func (o *Object) Len() int {
 	switch o.Kind {
 	case List:
+		if l := o.chunked(); l != nil {
+			return l.len
+		}
 		return len(o.Items)
 	case Set, Hash:
 		return o.Dict.Len()

@@ -47,7 +47,7 @@ const (
 // Object is a value. Only the field of its kind is used; the owner of a DB may
 // change it in place between calls, never keep it across commands.
 type Object struct {
-	Items  [][]byte // List, head first
+	Items  [][]byte // List, head first; but see [Limits.ChunkLists]
 	row    *row     // what else a list has, see list
 	Dict   *Dict    // Set (values are nil) and Hash
 	ZSet   *ZSet    // SortedSet
