@@ -20,11 +20,11 @@ func Of(key []byte) uint16 {
 // HashTag returns the part of key that is hashed: the hash tag, or all of key
 // when it has none. The result aliases key.
 func HashTag(key []byte) []byte {
-	_, after, ok := bytes.Cut(key, []byte{'{'})
-	if !ok {
+	start := bytes.IndexByte(key, '{')
+	if start < 0 {
 		return key
 	}
-	tag := after
+	tag := key[start+1:]
 	end := bytes.IndexByte(tag, '}')
 	if end <= 0 {
 		return key
