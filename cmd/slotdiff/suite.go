@@ -21,6 +21,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/checkout"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/external"
 )
 
 // session is one run of cases on two sides, with its evidence and its report.
@@ -83,6 +85,10 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	parallel := s.parallel
 	if parallel == 0 {
 		parallel = suite.DefaultParallel(sides.Oracle)
+	}
+	if o := sides.Oracle; o != nil && o.Capabilities().Has(oracle.CapFresh) && len(work) > parallel {
+		cfg.Reused = external.NewPool(o)
+		defer cfg.Reused.Close()
 	}
 	doubted := map[string]bool{}
 	playing, done := s.bound(ctx)

@@ -25,6 +25,7 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 		own.starts = starts
 		if again {
 			own.Proven = new(Proven) // what the first play has proven may be what failed
+			own.Reused = nil
 		}
 		return Run(ctx, c, own)
 	}

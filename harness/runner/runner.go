@@ -55,6 +55,9 @@ type Config struct {
 	// TrustRecording saves a start: the server that a case was recorded from is not restarted from its last nodes.conf, because recording
 	// has proven that. It does not apply to loose files, which may be findings of exactly this fault.
 	TrustRecording bool
+	// Reused, if set, has servers of the oracle's kind that earlier cases may have used. Where TrustRecording applies, it stands in for Oracle
+	// in simple cases. If it does not answer as recorded, the case is played again with Oracle. The target is always fresh.
+	Reused oracle.Driver
 	// Explore holds the target against the oracle alone: no answer is held against the expected blocks, which only
 	// tell wait and hold what to look for. Where the oracle itself does not come to what a wait or hold looks for, what
 	// follows depends on time, and the case ends as unknown. Without a live oracle it has no meaning.
@@ -101,6 +104,9 @@ type run struct {
 // broke an invariant did so whatever the clock, and is not asked again.
 func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 	if res := newRun(c, cfg).refused(ctx); res != nil {
+		return res
+	}
+	if res := playReusing(ctx, c, cfg); res != nil {
 		return res
 	}
 	res := playOnce(ctx, c, cfg)
@@ -257,6 +263,7 @@ func (r *run) close(ctx context.Context) {
 					files, faults[i] = s.saveAll(ctx)
 				}
 			}
+			r.discardStrays(s)
 			evidence[i] = s.close()
 			if faults[i] == nil {
 				faults[i] = s.startSaved(ctx, files, r.cfg.Proven)
@@ -285,8 +292,11 @@ func (r *run) close(ctx context.Context) {
 
 // trusted reports whether [Config.TrustRecording] applies to a side.
 func (r *run) trusted(s *side) bool {
-	return r.cfg.TrustRecording && !r.c.Loose && s.witness == verdict.Oracle && len(r.sides) > 1 &&
-		r.c.Header.Recorded == s.driver.Identity().Short()
+	return s.witness == verdict.Oracle && len(r.sides) > 1 && r.cfg.trusts(r.c, s.driver)
+}
+
+func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
+	return cfg.TrustRecording && !c.Loose && c.Header.Recorded == d.Identity().Short()
 }
 
 // finish closes the books: reason code, known divergences, digest and duration.

@@ -144,7 +144,7 @@ func (d *Addresses) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Nod
 	}
 	n.watching.Go(n.watch)
 	if !spec.Relapses {
-		n.watching.Go(n.rejoin)
+		n.watching.Go(func() { n.ctl.rejoin(n.stop) })
 	}
 	return n, nil
 }

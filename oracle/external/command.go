@@ -1,5 +1,6 @@
 // Package external runs any other server: a command line of the user's that behaves
-// like redis-server, or servers that already run and are reached by address.
+// like redis-server, or servers that already run and are reached by address. A [Pool]
+// resets and reuses the servers of another driver in the same way.
 //
 // It refuses addresses that are not on loopback, and servers that hold keys when a
 // run begins: slotdiff empties what it tests. Of a server reached by address it

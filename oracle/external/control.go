@@ -36,15 +36,19 @@ func takeOver(ctx context.Context, addr netip.AddrPort) (*control, error) {
 
 func (c *control) close() error { return errors.Join(c.conn.Close(), c.client.Close()) }
 
-// giveBack makes the server what it was: users and directives first, without which it
-// may refuse the rest.
+// giveBack resets the server and closes the connection.
 func (c *control) giveBack(ctx context.Context, addr netip.AddrPort) error {
 	if c.conn.Ping(ctx).Err() != nil { // the case has closed it: perhaps a new one gets in
 		_ = c.close() // it is broken
 		c.client = probe.Client(addr)
 		c.conn = c.client.Conn()
 	}
-	return errors.Join(c.restoreUsers(ctx), c.restoreConfig(ctx), wipe(ctx, c.conn), c.close())
+	return errors.Join(c.reset(ctx), c.close())
+}
+
+// reset makes the server what it was: users and directives first, without which it may refuse the rest.
+func (c *control) reset(ctx context.Context) error {
+	return errors.Join(c.restoreUsers(ctx), c.restoreConfig(ctx), wipe(ctx, c.conn))
 }
 
 // restoreUsers makes the users those of the list that was kept.

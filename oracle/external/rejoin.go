@@ -20,34 +20,33 @@ const (
 // rejoin has the server look at the cluster's state as a new one would, when it is as old. It looks with the
 // shortest node timeout there is; no cron of the server runs meanwhile, so that nothing else sees that.
 // What a server refuses of this only makes the case slower.
-func (n *node) rejoin() {
+func (c *control) rejoin(stop <-chan struct{}) {
 	select {
 	case <-time.After(writableDelay):
-	case <-n.stop:
+	case <-stop:
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), writableDelay)
 	defer cancel()
-	c := n.ctl.conn
-	info, err := c.ClusterInfo(ctx).Result()
+	info, err := c.conn.ClusterInfo(ctx).Result()
 	if err != nil || !strings.Contains(info, "cluster_state:fail") {
 		return
 	}
-	nodes, err := c.ClusterNodes(ctx).Result()
+	nodes, err := c.conn.ClusterNodes(ctx).Result()
 	if err != nil {
 		return
 	}
 	const directive = "cluster-node-timeout"
-	timeout := c.ConfigGet(ctx, directive).Val()[directive]
+	timeout := c.conn.ConfigGet(ctx, directive).Val()[directive]
 	if timeout == "" {
 		return
 	}
-	_, _ = c.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, _ = c.conn.Pipelined(ctx, func(p redis.Pipeliner) error {
 		p.ConfigSet(ctx, directive, fmt.Sprint(minRejoin.Milliseconds()))
 		p.Do(ctx, "CLUSTER", "SETSLOT", closedSlot(nodes), "STABLE") // changes nothing, and has the state looked at
 		return nil
 	})
-	c.ConfigSet(ctx, directive, timeout)
+	c.conn.ConfigSet(ctx, directive, timeout)
 }
 
 // closedSlot is a slot that is neither migrating nor importing, by the text of CLUSTER NODES.
