@@ -101,7 +101,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 				return // a line a cause
 			}
 			doubted[key] = true
-			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, is played again", "again", r.Case, r.Mode))
+			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried", "again", r.Case, r.Mode))
 		},
 		Finished: func(_ *scenario.Case, r *verdict.Result) {
 			entry, err := ev.Add(r)
@@ -159,7 +159,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 		out.Note(timesNote(results))
 	}
 	if n := endedEarly(results); n > 0 {
-		out.Note(fmt.Sprintf("%d of %d cases ended before the last step, for what is known left nothing more to show: ended_early of summary.json says why", n, len(results)))
+		out.Note(fmt.Sprintf("%d of %d cases ended before the last step because of a known difference; see ended_early in summary.json", n, len(results)))
 	}
 	if note := s.again.note(work, results); note != "" {
 		out.Note(note)
@@ -178,7 +178,7 @@ func (s *session) tooLong(c *scenario.Case, sides *sides.Sides) string {
 	if !s.unnamed || sides.Oracle == nil || suite.Waits(c) <= longWait {
 		return ""
 	}
-	return fmt.Sprintf("more than %s beside a live server: name the case, or play it with --oracle recorded, where clocks run fast", longWait)
+	return fmt.Sprintf("more than %s on a live server: name the case to run it, or use --oracle recorded", longWait)
 }
 
 // verdict is the error that carries the run's exit code.

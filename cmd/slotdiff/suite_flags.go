@@ -67,10 +67,10 @@ func (o *suiteOptions) check() error {
 		return fmt.Errorf("--lag %v: want a time like 1s", o.lag)
 	}
 	if o.parallel < 0 {
-		return fmt.Errorf("--parallel %d: want at least 1, or 0 for as many as suits", o.parallel)
+		return fmt.Errorf("--parallel %d: want at least 1, or 0 to choose automatically", o.parallel)
 	}
 	if o.pace < 0 || o.pace > 100 {
-		return fmt.Errorf("--pace %d: want 1 to 100, or 0 for what suits", o.pace)
+		return fmt.Errorf("--pace %d: want 1 to 100, or 0 to choose automatically", o.pace)
 	}
 	for flag, s := range map[string]string{"--oracle": o.oracle, "--target": o.target} {
 		if s == "" {

@@ -145,7 +145,7 @@ func advice(s *evidence.Summary, list []finding) string {
 		b.WriteString("To accept differences, run again with --baseline FILE --update-baseline, then review the new entries in FILE.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.grave }) {
-		b.WriteString("Nothing accepts a crash or a hang; a line \"skip | CASE | REASON\" in the baseline leaves its case out.\n")
+		b.WriteString("A baseline cannot accept a crash or a hang. To leave a case out, add the line \"skip | CASE | REASON\".\n")
 	}
 	return b.String()
 }
