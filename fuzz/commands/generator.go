@@ -274,7 +274,7 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 		}
 		g.first(w, "ZUNIONSTORE", key, []byte("1"), key, []byte("WEIGHTS"), []byte("0"))
 	}
-	if comparesSpans(c, argv) || large(c, argv) {
+	if comparesSpans(c, argv) || expiresSoon(argv) || large(c, argv) {
 		return
 	}
 	w.waits = w.waits || c.blocks
@@ -312,16 +312,6 @@ func lexKey(c *command, argv [][]byte) []byte {
 		return nil
 	}
 	return argv[at]
-}
-
-// comparesSpans reports whether a command sets a span from now where an earlier one is less, or more: two equal spans may be of one
-// millisecond on one side only.
-func comparesSpans(c *command, argv [][]byte) bool {
-	switch c.Name {
-	case "expire", "pexpire", "hexpire", "hpexpire":
-		return slices.ContainsFunc(argv, func(a []byte) bool { return isOption(a, "GT") || isOption(a, "LT") })
-	}
-	return false
 }
 
 // byWhat is the pattern of SORT BY, nil if there is none.
@@ -436,20 +426,6 @@ func (g *generator) mutant(w *window) {
 	case c.ways.run && g.runs(c.id) && !risky(argv) && !g.refusedWord(c, argv):
 		g.put(w, c, argv)
 	}
-}
-
-var riskyWords = []string{"EX", "PX", "EXAT", "PXAT", "IFDEQ", "IFDNE"}
-
-// risky reports whether some argument could make the next one a time, or the hash of a value (see hashes).
-func risky(argv [][]byte) bool {
-	for _, a := range argv {
-		for _, w := range riskyWords {
-			if isOption(a, w) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // refusedWord reports whether argv has an option that the target does not take.

@@ -95,16 +95,6 @@ func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
 	return seed{c: c, argv: argv, keys: keysOf(c, argv)}, true
 }
 
-// timed reports whether a command always has a time: one of a case is mostly so near that it ends while a stream runs.
-func timed(args []arg) bool {
-	for _, a := range args {
-		if !a.optional && (a.use == useSpan || a.use == useMoment || a.use == useTimeout || timed(a.kids)) {
-			return true
-		}
-	}
-	return false
-}
-
 // strange reports whether a script could take time, or give chance or messages to others.
 func strange(argv [][]byte) bool {
 	for _, a := range argv {
