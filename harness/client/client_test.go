@@ -158,7 +158,7 @@ const sound = "07c37dfeb235213a872192d90877d0cd55635b91 127.0.0.1:30004@31004 sl
 
 func TestReadNodes(t *testing.T) {
 	self, err := ReadNodes(sound)
-	if err != nil || self != (Self{"e7d1eecce10fd6bb5eb35b9f99a514335d9ba9ca", "master", true}) {
+	if err != nil || self != (Self{"e7d1eecce10fd6bb5eb35b9f99a514335d9ba9ca", "master", true, false}) {
 		t.Errorf("%+v, %v", self, err)
 	}
 	for _, tt := range []struct{ old, new, want string }{

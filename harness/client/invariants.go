@@ -22,11 +22,16 @@ func (c *Conn) Invariants() (id string, err error) {
 	if err != nil {
 		return "", err
 	}
+	// A restarted replica starts replication only once its master has an address (cluster_legacy.c:clusterCron).
+	// Until then, ROLE and INFO call it a master.
+	if self.MasterNoAddr && len(r[2].Elems) > 0 && string(r[2].Elems[0].Str) == "master" {
+		self.Role = "master"
+	}
 	if len(r[2].Elems) == 0 || string(r[2].Elems[0].Str) != self.Role {
 		return "", broken("ROLE says %q, CLUSTER NODES says %s", resp.Text(r[2]), self.Role)
 	}
 	if !strings.Contains(string(r[3].Str), "\nrole:"+self.Role+"\r\n") {
-		return "", broken("INFO replication does not say role:%s, CLUSTER NODES does", self.Role)
+		return "", broken("INFO replication does not say role:%s, ROLE does", self.Role)
 	}
 	if r[4].Int > 0 {
 		err = c.checkKeys(self.Whole)

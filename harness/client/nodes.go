@@ -21,11 +21,14 @@ type Self struct {
 	Role string // "master" or "slave"
 	// Whole is set if the node, or the master that it follows, owns every slot.
 	Whole bool
+	// MasterNoAddr is set if the node is a replica whose master has the noaddr flag.
+	MasterNoAddr bool
 }
 
 // ReadNodes reads the text of CLUSTER NODES. The error is a *Broken.
 func ReadNodes(text string) (self Self, err error) {
 	slots := map[string]string{} // by node id, as they are printed
+	noAddr := map[string]bool{}
 	owner := ""
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
@@ -44,6 +47,7 @@ func ReadNodes(text string) (self Self, err error) {
 			return Self{}, err
 		}
 		slots[f[0]] = strings.Join(f[8:], " ")
+		noAddr[f[0]] = slices.Contains(flags, "noaddr")
 		if !slices.Contains(flags, "myself") {
 			continue
 		}
@@ -67,6 +71,7 @@ func ReadNodes(text string) (self Self, err error) {
 		return Self{}, broken("CLUSTER NODES: no line is myself")
 	}
 	self.Whole = slots[owner] == "0-16383"
+	self.MasterNoAddr = self.Role == "slave" && noAddr[owner]
 	return self, nil
 }
 
