@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -15,7 +16,7 @@ func nodeFiles(lines []string, lookup func(scenario.Ref) (string, error)) (map[s
 	files := map[string][]byte{}
 	name, form := "nodes.conf", ""
 	end := func() error {
-		if len(files[name]) == 0 {
+		if files[name] == nil {
 			return fmt.Errorf("file %s has no line", name)
 		}
 		if form == "torn" {
@@ -31,8 +32,8 @@ func nodeFiles(lines []string, lookup func(scenario.Ref) (string, error)) (map[s
 				}
 			}
 			name, form, _ = strings.Cut(head, " ")
-			if form != "" && form != "commands" && form != "torn" {
-				return nil, fmt.Errorf("%q: want file NAME [commands|torn]", line)
+			if form != "" && form != "commands" && form != "torn" && form != "quoted" {
+				return nil, fmt.Errorf("%q: want file NAME [commands|torn|quoted]", line)
 			}
 			if files[name] != nil {
 				return nil, fmt.Errorf("file %s stands twice", name)
@@ -50,6 +51,14 @@ func nodeFiles(lines []string, lookup func(scenario.Ref) (string, error)) (map[s
 		text, err := scenario.ExpandText(line, lookup)
 		if err != nil {
 			return nil, err
+		}
+		if form == "quoted" {
+			raw, err := strconv.Unquote(text)
+			if err != nil {
+				return nil, fmt.Errorf("file %s: %s is not a quoted string", name, line)
+			}
+			files[name] = []byte(string(files[name]) + raw) // not nil, even if empty
+			continue
 		}
 		files[name] = append(append(files[name], text...), '\n')
 	}

@@ -41,7 +41,8 @@ func TestNodeFiles(t *testing.T) {
 	for lines, want := range map[string]string{
 		"file x":                     "file x has no line",
 		"vars\nfile x\nfile y\nz":    "file x has no line",
-		"file x gzip\ny":             "want file NAME [commands|torn]",
+		"file x gzip\ny":             "want file NAME [commands|torn|quoted]",
+		"file x quoted\ny":           "not a quoted string",
 		"file x\ny\nfile x torn\nz":  "file x stands twice",
 		"file x commands\nSET \"a b": "unterminated",
 	} {
