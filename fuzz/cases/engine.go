@@ -70,6 +70,9 @@ const maxNodes = 2
 
 // usable reports whether mutants of the case can be compared.
 func usable(c *scenario.Case) bool {
+	if c.Header.ProbeAtEnd { // a mutant could leave the node stalled, which looks like a hang
+		return false
+	}
 	nodes := 0
 	for _, st := range c.Steps() {
 		switch st.Actor {

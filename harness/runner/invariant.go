@@ -22,6 +22,13 @@ func (s *side) checkInvariants(ctx context.Context, out output) error {
 		if n.down || n.frozen || n.auth {
 			continue
 		}
+		if n.unprobed = s.probeAtEnd; n.unprobed {
+			n.owesFresh = true
+			if !n.probe.Closed() {
+				n.probe.Close() // an idle timeout could close it unnoticed
+			}
+			continue
+		}
 		id, err := n.check(ctx)
 		if err != nil {
 			return err
@@ -87,12 +94,17 @@ func (s *side) checkAfterError(ctx context.Context, n *node, out output) error {
 	})
 }
 
-// checkOwed makes up for what checkAfterError has put off.
+// checkOwed makes up for the checks that were put off.
 func (s *side) checkOwed(ctx context.Context) *verdict.Fault {
 	for _, name := range s.order {
 		n := s.nodes[name]
 		if !n.owesFresh || n.down || n.frozen || n.auth {
 			continue
+		}
+		if n.unprobed {
+			if _, err := n.check(ctx); err != nil {
+				return s.fault(err)
+			}
 		}
 		if err := n.checkFresh(ctx); err != nil {
 			return s.fault(err)

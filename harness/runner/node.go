@@ -30,6 +30,7 @@ type node struct {
 	auth   bool         // it asks for a password, so that the probe learns nothing
 
 	patient   bool // a hang that ends is told from one that does not
+	unprobed  bool // its invariants and its health are checked only at the end of the case
 	owesFresh bool // an error reply after which no fresh connection was tried
 }
 

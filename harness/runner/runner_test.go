@@ -166,6 +166,16 @@ func TestHang(t *testing.T) {
 	}
 }
 
+func TestProbeAtEnd(t *testing.T) {
+	t.Parallel()
+	c := parseCase(t, setGet)
+	c.Header.ProbeAtEnd = true
+	res := Run(t.Context(), c, Config{Target: newFake(t, map[string]string{"ROLE": "*1\r\n$5\r\nslave\r\n"}), Mode: "strict"})
+	if res.Verdict != verdict.Fail || !strings.Contains(res.Cause, "invariants at the end") {
+		t.Errorf("a wrong ROLE must fail at the end, and no sooner: %s (%s)", res.Verdict, res.Cause)
+	}
+}
+
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)

@@ -50,6 +50,8 @@ type side struct {
 
 	successors successors
 	retired    map[string]string // logs of servers that another took the place of
+
+	probeAtEnd bool // see scenario.Header.ProbeAtEnd
 }
 
 // newSide makes a side on which nothing has started. The case, which may be nil, says
@@ -70,6 +72,7 @@ func newSide(w verdict.Witness, d oracle.Driver, cfg Config, c *scenario.Case, s
 	}
 	if c != nil {
 		s.omit = c.Header.Omit
+		s.probeAtEnd = c.Header.ProbeAtEnd
 		s.relapse = relapses(c)
 		for _, st := range c.Steps() {
 			s.pauses = s.pauses || st.Actor == "pause"

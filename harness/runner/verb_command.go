@@ -121,7 +121,7 @@ func (n *node) noReply(ctx context.Context, out output, err error) (output, erro
 	case client.IsTimeout(err):
 		out.lines = append(out.lines, "nothing")
 		out.owed = true
-		if n.down || n.frozen {
+		if n.down || n.frozen || n.unprobed {
 			return out, nil
 		}
 		return out, n.ping(ctx)

@@ -73,6 +73,9 @@ type Header struct {
 	// Omit is what the packets that puppets receive are shown without: what servers of one version say in nearly every
 	// packet and those of another never, so that a case can ask for the rest: "flags=0x1800 mflags=ext ext=shardid".
 	Omit string
+	// ProbeAtEnd ("probe: end") keeps the harness from sending commands of its own between steps. It is for cases that stall a
+	// node on purpose, or that would see those commands.
+	ProbeAtEnd bool
 	// Recorded is the server the expected blocks come from, "redis 8.6.3".
 	// Empty: not recorded yet.
 	Recorded string

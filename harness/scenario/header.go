@@ -37,6 +37,12 @@ var headerKeys = []headerKey{
 		func(_ *parser, h *Header, v string, _ int) { h.Omit = v },
 		func(h *Header) string { return h.Omit },
 	},
+	{"probe", false, setProbe, func(h *Header) string {
+		if h.ProbeAtEnd {
+			return "end"
+		}
+		return ""
+	}},
 	{
 		"recorded", false,
 		func(_ *parser, h *Header, v string, _ int) { h.Recorded = v },
@@ -198,6 +204,12 @@ func (p *parser) nameList(v string, col int, what string) []string {
 		}
 	}
 	return out
+}
+
+func setProbe(p *parser, h *Header, v string, col int) {
+	if h.ProbeAtEnd = v == "end"; !h.ProbeAtEnd {
+		p.fail(col, "write probe: end, or leave the key out", "bad probe %q", v)
+	}
 }
 
 func setDeadline(p *parser, h *Header, v string, col int) {
