@@ -79,6 +79,9 @@ func (p *parser) parseAux(n *Node, w word, tcp, tls *int) error {
 		n.ShardID = id
 		return err
 	case "tcp-port", "tls-port":
+		if value == "" || len(value) > 5 {
+			return p.errorf(v.col, "%q is not a port of 1 to 5 characters", value)
+		}
 		port, err := p.number(v, math.MaxUint16)
 		if err != nil {
 			return err

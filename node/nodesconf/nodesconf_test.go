@@ -119,6 +119,8 @@ func TestFilesOfPeople(t *testing.T) {
 		"zeros at the end":        line + vars + "\n\x00\x00\x00\x00",
 		"zeros behind a line":     line + vars + "\x00\x00\n",
 		"an unknown state":        strings.Replace(line, "connected", "connecte", 1) + vars + "\n",
+		"text after numbers":      strings.Replace(line, "0-16383", "x-16383x 9-", 1) + vars + "x\n",
+		"a control character":     strings.Replace(line, "connected", "\x01", 1) + vars + "\n",
 		"CRLF":                    strings.ReplaceAll(line+vars+"\n", "\n", "\r\n"),
 	} {
 		f, err := Parse([]byte(text))
@@ -144,10 +146,9 @@ func TestParseRefuses(t *testing.T) {
 		},
 		{"short id", id('a'), "abc", 1, "abc", `a node id has 40 characters, "abc" has 3`},
 		{"bad id", id('a'), strings.Repeat("A", 40), 1, "AAA", `"` + strings.Repeat("A", 40) + `" is no node id`},
-		{"twice", id('c') + " :0", id('b') + " :0", 3, "bbb", "node " + id('b') + " stands in line 2 already"},
 		{"no port", "127.0.0.1:7002@17002,", "nowhere,", 2, "nowhere", `"nowhere" has no port`},
 		{"port", ":7002@", ":70020@", 2, "70020", `"70020" is no number in 0..65535`},
-		{"bus port", "@17002", "@x", 2, "x,", `"x" is no number in 0..65535`},
+		{"bus port", "@17002", "@-1", 2, "-1,", `"-1" is no number in 0..65535`},
 		{"aux", "tls-port=0,nodename", "tls-port,nodename", 1, "tls-port", `"tls-port" is not key=value`},
 		{"aux key", "nodename=", "surname=", 1, "surname", `"surname" is no auxiliary field`},
 		{"aux value", "human-a", "human*a", 1, "*", `unexpected character '*'`},
@@ -158,13 +159,9 @@ func TestParseRefuses(t *testing.T) {
 		{"orphan self", "myself,master", "myself,slave", 1, "aaa", "myself is a replica of nobody"},
 		{"own replica", "nofailover " + id('b'), "nofailover " + id('c'), 3, id('c') + " 0", "a replica of itself"},
 		{"slot", "0-5460", "0-16384", 1, "0-16384", `"0-16384" is neither a slot nor a range of slots`},
-		{"half a range", "0-5460", "9-", 1, "9- ", `"9-" is neither a slot nor a range of slots`},
 		{"open slot", "5462->-", "99999->-", 1, "99999", `"99999" is no number in 0..16383`},
 		{"open node", "5462->-b", "5462->-B", 1, "Bbbb", `"B` + id('b')[1:] + `" is no node id`},
-		{"epoch", "3 connected", "-3 connected", 1, "-3 c", `"-3" is no number in 0..18446744073709551615`},
-		{"control", "host.a", "host\x01a", 1, "\x01", `unexpected character '\x01'`},
 		{"vars", "lastVoteEpoch 2", "lastVoteEpoch", 4, "lastVoteEpoch", "variable lastVoteEpoch has no value"},
-		{"vars number", "lastVoteEpoch 2", "lastVoteEpoch two", 4, "two", `"two" is no number in 0..18446744073709551615`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			text := strings.Replace(sample, c.old, c.new, 1)
@@ -206,9 +203,9 @@ func TestBackwardRange(t *testing.T) {
 func TestErrorsShowWhatWasRead(t *testing.T) {
 	lines := strings.SplitAfter(sample, "\n")
 	for text, want := range map[string]string{
-		strings.Replace(sample, "3 connected", "x connected", 1): strings.Replace(lines[0], "3 connected", "x connected", 1),
-		strings.Replace(sample, "myself,", "", 1):                lines[3],
-		sample[:len(sample)-3]:                                   lines[3][:len(lines[3])-3],
+		strings.Replace(sample, "0-5460", "0-54600", 1): strings.Replace(lines[0], "0-5460", "0-54600", 1),
+		strings.Replace(sample, "myself,", "", 1):       lines[3],
+		sample[:len(sample)-3]:                          lines[3][:len(lines[3])-3],
 	} {
 		_, err := Parse([]byte(text))
 		if damage := new(Error); !errors.As(err, &damage) || damage.Read != want {

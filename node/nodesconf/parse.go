@@ -36,7 +36,7 @@ func Parse(text []byte) (*File, error) {
 	if len(text) == 0 {
 		return nil, ErrEmpty
 	}
-	p := parser{file: &File{}, ids: make(map[bus.ID]int)}
+	p := parser{file: &File{}}
 	for len(text) > 0 {
 		line, rest, whole := bytes.Cut(text, []byte("\n"))
 		text = rest
@@ -66,11 +66,10 @@ func Whole(text []byte) bool {
 
 type parser struct {
 	file   *File
-	line   int            // from 1
-	read   string         // its text, with its end
-	myself int            // line of this node, 0: not yet seen
-	ids    map[bus.ID]int // lines of nodes
-	me     int            // index in file.Nodes
+	line   int    // from 1
+	read   string // its text, with its end
+	myself int    // line of this node, 0: not yet seen
+	me     int    // index in file.Nodes
 }
 
 // word is one field of a line with its place.
@@ -111,7 +110,7 @@ func (p *parser) split(line []byte) ([]word, error) {
 				words = append(words, word{string(line[start:i]), start})
 				start = -1
 			}
-		case line[i] < 0x20 || line[i] == 0x7f || line[i] == '"' || line[i] == '\'':
+		case line[i] == '"' || line[i] == '\'':
 			return nil, p.errorf(i, "unexpected character %q", line[i])
 		case start < 0:
 			start = i
@@ -128,30 +127,42 @@ func (p *parser) parseVars(words []word) error {
 		return p.errorf(words[len(words)-1].col, "variable %s has no value", words[len(words)-1].text)
 	}
 	for i := 1; i < len(words); i += 2 {
-		var to *uint64
 		switch strings.ToLower(words[i].text) {
 		case "currentepoch":
-			to = &p.file.CurrentEpoch
+			p.file.CurrentEpoch = strtoull(words[i+1].text)
 		case "lastvoteepoch":
-			to = &p.file.VoteEpoch
-		default:
-			continue
+			p.file.VoteEpoch = strtoull(words[i+1].text)
 		}
-		v, err := p.number(words[i+1], math.MaxUint64)
-		if err != nil {
-			return err
-		}
-		*to = v
 	}
 	return nil
 }
 
-func (p *parser) number(w word, limit uint64) (uint64, error) {
-	v, err := strconv.ParseUint(w.text, 10, 64)
-	if err != nil || v > limit {
+// number reads a slot or a port.
+func (p *parser) number(w word, limit int64) (uint16, error) {
+	v := strtoll(w.text)
+	if v < 0 || v > limit {
 		return 0, p.errorf(w.col, "%q is no number in 0..%d", w.text, limit)
 	}
-	return v, nil
+	return uint16(v), nil
+}
+
+// leadingNumber returns what C's conversions read of a word. Redis ignores the rest, and reads a word without a number as 0.
+func leadingNumber(s string) string {
+	rest := strings.TrimLeft(strings.TrimLeft(s, "+-"), "0123456789")
+	return strings.TrimSuffix(s, rest)
+}
+
+func strtoll(s string) int64 {
+	v, _ := strconv.ParseInt(leadingNumber(s), 10, 64) // on an error, 0 or the nearest limit, as in C
+	return v
+}
+
+func strtoull(s string) uint64 {
+	if v := strtoll(s); v < math.MaxInt64 {
+		return uint64(v) // a negative number wraps around
+	}
+	v, _ := strconv.ParseUint(strings.TrimPrefix(leadingNumber(s), "+"), 10, 64)
+	return v
 }
 
 func (p *parser) id(w word) (bus.ID, error) {
@@ -188,10 +199,6 @@ func (p *parser) parseNode(words []word) error {
 	if n.ID, err = p.id(words[fieldID]); err != nil {
 		return err
 	}
-	if first, twice := p.ids[n.ID]; twice {
-		return p.errorf(words[fieldID].col, "node %s stands in line %d already", n.ID, first)
-	}
-	p.ids[n.ID] = p.line
 	if err := p.parseAddress(&n, words[fieldAddress]); err != nil {
 		return err
 	}
@@ -206,9 +213,9 @@ func (p *parser) parseNode(words []word) error {
 			return p.errorf(w.col, "a replica of itself")
 		}
 	}
-	if err := p.parseNumbers(&n, words); err != nil {
-		return err
-	}
+	n.PingSent, n.PongReceived = strtoll(words[fieldPing].text), strtoll(words[fieldPong].text)
+	n.ConfigEpoch = strtoull(words[fieldEpoch].text)
+	n.Connected = words[fieldLink].text == "connected" // Redis does not look at it
 	for _, w := range words[fieldSlots:] {
 		if err := p.parseSlots(&n, w); err != nil {
 			return err
@@ -218,23 +225,6 @@ func (p *parser) parseNode(words []word) error {
 		p.me = len(p.file.Nodes)
 	}
 	p.file.Nodes = append(p.file.Nodes, n)
-	return nil
-}
-
-func (p *parser) parseNumbers(n *Node, words []word) error {
-	ping, err := p.number(words[fieldPing], math.MaxInt64)
-	if err != nil {
-		return err
-	}
-	pong, err := p.number(words[fieldPong], math.MaxInt64)
-	if err != nil {
-		return err
-	}
-	n.PingSent, n.PongReceived = int64(ping), int64(pong)
-	if n.ConfigEpoch, err = p.number(words[fieldEpoch], math.MaxUint64); err != nil {
-		return err
-	}
-	n.Connected = words[fieldLink].text == "connected" // Redis does not look at it
 	return nil
 }
 
@@ -275,11 +265,11 @@ func (p *parser) parseSlots(n *Node, w word) error {
 	if !isRange {
 		last = first
 	}
-	lo, _, err := slot.ParseRange(first)
+	lo, err := p.number(word{first, w.col}, slot.Count-1)
 	if err != nil {
 		return p.errorf(w.col, "%q is neither a slot nor a range of slots", w.text)
 	}
-	hi, _, err := slot.ParseRange(last)
+	hi, err := p.number(word{last, w.col}, slot.Count-1)
 	if err != nil {
 		return p.errorf(w.col, "%q is neither a slot nor a range of slots", w.text)
 	}
@@ -295,19 +285,20 @@ func (p *parser) parseSlots(n *Node, w word) error {
 
 // parseOpen reads [slot->-id] or [slot-<-id]. As Redis does it takes any direction but '>' for an import, and does not look at what follows it.
 func (p *parser) parseOpen(n *Node, w word) error {
-	number, peer, ok := strings.Cut(strings.TrimPrefix(w.text, "["), "-")
-	if !ok || len(peer) < 3 || !strings.HasSuffix(peer, "]") {
+	number, peer, _ := strings.Cut(strings.TrimPrefix(w.text, "["), "-")
+	peer, _, closed := strings.Cut(peer, "]")
+	if !closed || len(peer) < 3 {
 		return p.errorf(w.col, "%q is no open slot", w.text)
 	}
 	s, err := p.number(word{number, w.col + 1}, slot.Count-1)
 	if err != nil {
 		return err
 	}
-	id, err := p.id(word{peer[2 : len(peer)-1], w.col + len(number) + 4})
+	id, err := p.id(word{peer[2:], w.col + len(number) + 4})
 	if err != nil {
 		return err
 	}
-	n.Open = append(n.Open, Open{Slot: uint16(s), Importing: peer[0] != '>', Node: id})
+	n.Open = append(n.Open, Open{Slot: s, Importing: peer[0] != '>', Node: id})
 	return nil
 }
 
