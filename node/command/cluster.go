@@ -26,9 +26,9 @@ func init() {
 		"cluster|saveconfig":            saveConfig,
 		"cluster|set-config-epoch":      clusterSetConfigEpoch,
 		"cluster|setslot":               clusterSetSlot,
-		"asking":                        func(_ *Engine, c *Client) { c.flags |= asking; c.ok() },
-		"readonly":                      func(_ *Engine, c *Client) { c.flags |= readOnly; c.ok() },
-		"readwrite":                     func(_ *Engine, c *Client) { c.flags &^= readOnly; c.ok() },
+		"asking":                        modeCommand(func(_ *Engine, c *Client) { c.flags |= asking; c.ok() }),
+		"readonly":                      modeCommand(func(_ *Engine, c *Client) { c.flags |= readOnly; c.ok() }),
+		"readwrite":                     modeCommand(func(_ *Engine, c *Client) { c.flags &^= readOnly; c.ok() }),
 	})
 }
 
@@ -207,5 +207,17 @@ func saveConfig(e *Engine, c *Client) {
 	if err := e.host.SaveNodes(); err != nil {
 		c.Out = c.Out[:start]
 		c.err("ERR error saving the cluster node config: " + err.Error())
+	}
+}
+
+// modeCommand makes h do nothing inside a script, where the caller's modes apply to every call
+// (script.c:scriptVerifyClusterState).
+func modeCommand(h handler) handler {
+	return func(e *Engine, c *Client) {
+		if c.has(inScript) {
+			c.ok()
+			return
+		}
+		h(e, c)
 	}
 }
