@@ -77,13 +77,15 @@ func (e *Engine) release(c *Client) *blocked {
 	return b
 }
 
-// unblock ends the wait with an answer. Mirrors blocked.c:unblockClientOnTimeout and unblockClientOnError: a wait for
-// replicas whose time is over is not counted.
+// unblock ends the wait with an answer. Mirrors blocked.c:unblockClientOnTimeout and unblockClientOnError.
 func (e *Engine) unblock(c *Client, answer func(c *Client)) {
 	b := e.release(c)
 	start := len(c.Out)
 	answer(c)
 	failed := c.Out[start] == '-'
+	if b.acks != nil { // Redis counts a failed WAIT twice (replication.c:unblockClientWaitingReplicas)
+		e.called(c, false)
+	}
 	if failed || len(b.keys) > 0 {
 		e.called(c, failed)
 	}
@@ -91,6 +93,12 @@ func (e *Engine) unblock(c *Client, answer func(c *Client)) {
 		e.countError(c.Out[start:])
 	}
 	e.finish(c, start)
+	e.proceed(c)
+}
+
+// proceed sends the reply that ended a wait, which counts as activity, and lets the client run its next command.
+func (e *Engine) proceed(c *Client) {
+	c.lastActive = e.now
 	e.touch(c)
 	e.ready = append(e.ready, c)
 }
@@ -121,8 +129,7 @@ func (e *Engine) again(c *Client) {
 	e.repeats = false
 	switch {
 	case c.blocked == nil:
-		e.touch(c)
-		e.ready = append(e.ready, c)
+		e.proceed(c)
 	case c.blocked.postponed == 0 && b.postponed == 0:
 		c.blocked.until = b.until
 	}
@@ -158,6 +165,7 @@ func (e *Engine) Tick() {
 	e.DB.ExpireNames(e.now)
 	if !e.noExpire {
 		e.expireDue()
+		e.serveWaiting() // XREADGROUP fails once its stream has expired
 	}
 	e.tendBlocked()
 	if t := e.Config.Int("timeout"); t > 0 {
