@@ -154,9 +154,10 @@ func (s *side) canonical(out output) *verdict.Answer {
 	return &verdict.Answer{Lines: masked, Raw: folded, Masks: used}
 }
 
-// visible writes a line that ends with a blank in quotes: the lines of a case have none there.
+// visible quotes a line that a case could not hold: one that ends with a blank or contains a control character.
 func visible(line string) string {
-	if !strings.HasSuffix(line, " ") && !strings.HasSuffix(line, "\t") {
+	control := func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
+	if !strings.HasSuffix(line, " ") && !strings.HasSuffix(line, "\t") && !strings.ContainsFunc(line, control) {
 		return line
 	}
 	return resp.Quote([]byte(line))
