@@ -123,6 +123,9 @@ func holds(o *store.Object, kind store.Kind) bool { return o != nil && o.Kind ==
 // was to be. Mirrors blocked.c:unblockClientOnKey.
 func (e *Engine) again(c *Client) {
 	b := e.release(c)
+	if c.Closing() { // killed earlier in this turn
+		return
+	}
 	c.argv = b.argv
 	e.repeats = b.postponed == 0
 	e.run(c)
