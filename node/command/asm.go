@@ -203,6 +203,7 @@ func (e *Engine) claimSlots(slots slot.Set) {
 // BeforeSleep does what was put off while commands ran. The driver calls it when it has handled all events that were there, and then
 // performs what the cluster core has ready.
 func (e *Engine) BeforeSleep() {
+	e.advanceHandover()
 	e.limitTracking()
 	e.broadcast()
 	e.moves.BeforeSleep(e.now)

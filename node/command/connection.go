@@ -7,15 +7,12 @@ import (
 
 func init() {
 	register(map[string]handler{
-		"ping":   ping,
-		"echo":   func(_ *Engine, c *Client) { c.bulk(c.argv[1]) },
-		"quit":   func(_ *Engine, c *Client) { c.ok(); c.flags |= closing },
-		"select": selectDB,
-		"auth":   auth,
-		"hello":  hello,
-		"reset":  reset,
-		"move":   move,
-		"swapdb": func(_ *Engine, c *Client) { c.err("ERR SWAPDB is not allowed in cluster mode") },
+		"ping":  ping,
+		"echo":  func(_ *Engine, c *Client) { c.bulk(c.argv[1]) },
+		"quit":  func(_ *Engine, c *Client) { c.ok(); c.flags |= closing },
+		"auth":  auth,
+		"hello": hello,
+		"reset": reset,
 	})
 }
 
@@ -38,18 +35,6 @@ func ping(_ *Engine, c *Client) {
 		c.status("PONG")
 	}
 }
-
-func selectDB(_ *Engine, c *Client) {
-	switch n, ok := c.int32Arg(c.argv[1]); {
-	case !ok:
-	case n != 0:
-		c.err("ERR SELECT is not allowed in cluster mode")
-	default:
-		c.ok()
-	}
-}
-
-func move(_ *Engine, c *Client) { c.err("ERR MOVE is not allowed in cluster mode") }
 
 // openDefault reports whether the default user needs no password.
 func (e *Engine) openDefault() bool {
@@ -158,7 +143,7 @@ func hello(e *Engine, c *Client) {
 	c.text("id")
 	c.int(int64(c.ID))
 	c.text("mode")
-	c.text("cluster")
+	c.text(e.Mode())
 	c.text("role")
 	if e.following() != nil {
 		c.text("replica")

@@ -12,7 +12,7 @@ import (
 // the core has changed the role in this turn, the answer does not wait for the
 // effect to be performed: Redis changes both at once.
 func (e *Engine) following() *masterLink {
-	if !e.Cluster.Replica() {
+	if !e.IsReplica() {
 		return nil
 	}
 	if e.master != nil {

@@ -69,6 +69,10 @@ type Engine struct {
 	synced        int64     // up to which offset the append-only file is on disk
 	fed           int64     // when the stream got something last, ms
 
+	standalone    bool
+	handover      *handover           // nil: no FAILOVER is in progress
+	localExpiries map[string]struct{} // see writeOnReplica
+
 	inflow *inflow     // the master's stream, nil: nothing came yet
 	held   *heldStream // the same while it has to wait, nil: it does not
 	ackDue bool        // see TakeAck
@@ -166,7 +170,7 @@ type stats struct {
 	denied                           [acl.DeniedChannel + 1]int64 // by reason
 }
 
-// Options are what New needs; all are required.
+// Options are what New needs; all but Standalone are required.
 type Options struct {
 	Cluster *cluster.Node
 	DB      *store.DB
@@ -174,12 +178,14 @@ type Options struct {
 	Facts   Facts
 	Host    Host // may be a [DataHost]
 	Rand    cluster.Random
+	// Standalone turns off routing and the cluster commands, and allows REPLICAOF. Cluster must then serve every slot.
+	Standalone bool
 }
 
 // New returns an engine without clients.
 func New(o Options) *Engine {
 	e := &Engine{
-		Cluster: o.Cluster, DB: o.DB, Config: o.Config, Facts: o.Facts, rand: o.Rand,
+		Cluster: o.Cluster, DB: o.DB, Config: o.Config, Facts: o.Facts, rand: o.Rand, standalone: o.Standalone,
 		users:      map[string]*acl.User{"default": acl.Default()},
 		scripts:    map[string]*cached{},
 		watchers:   map[string]map[*Client]bool{},

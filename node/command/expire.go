@@ -133,7 +133,7 @@ func (e *Engine) expireDue() {
 		fields := e.expireDueFields(batch)
 		e.stats.expiredActive += int64(keys)
 		e.stats.expiredFieldsActive += int64(fields)
-		if max(keys, fields) < batch || e.gauges.Micros()-began >= expireBudget {
+		if max(keys, fields, e.expireLocalWrites(batch)) < batch || e.gauges.Micros()-began >= expireBudget {
 			return
 		}
 	}

@@ -78,7 +78,7 @@ func (e *Engine) follow(host string, port int) {
 
 // unfollow makes this node a master that goes on with the stream of its own. Mirrors replicationUnsetMaster.
 func (e *Engine) unfollow() {
-	e.master = nil
+	e.master, e.localExpiries = nil, nil
 	e.lonely = e.steady
 	e.keepExpired()
 	e.CutStream()
@@ -114,7 +114,7 @@ func (e *Engine) Replace(db *store.DB, h rdb.Head) {
 	e.moves.CancelTrims()
 	db.KeepExpired, db.OnExpire = e.DB.KeepExpired, e.DB.OnExpire
 	e.DB = db
-	e.slotUse = nil
+	e.slotUse, e.localExpiries = nil, nil
 	e.LoadHead(h)
 	e.moves.MasterTask(h.SlotTask)
 	e.performMoves()
@@ -205,7 +205,7 @@ func (e *Engine) applyOne(argv [][]byte) error {
 		}
 	case in.open:
 		in.queued = append(in.queued, cloneArgs(argv))
-	case word == "ping", word == "select":
+	case word == "ping", word == "select" && len(argv) == 2 && string(argv[1]) == "0":
 	case word == "replconf":
 		e.ackDue = true // behind this command
 	default:
@@ -217,7 +217,7 @@ func (e *Engine) applyOne(argv [][]byte) error {
 // applyCommand runs a command that changes the keyspace.
 func (e *Engine) applyCommand(argv [][]byte) error {
 	cmd := table.Lookup(argv)
-	if cmd != nil && cmd.Has(table.PubSub) {
+	if cmd != nil && cmd.Has(table.PubSub) && !e.standalone {
 		return nil // the bus has it too
 	}
 	run := cmd

@@ -103,6 +103,10 @@ func (e *Engine) hotOptions(c *Client, h *hotkeys) bool {
 
 // hotSlots reads the count at i and the slots behind it, and returns the count.
 func (e *Engine) hotSlots(c *Client, h *hotkeys, i int) (int, bool) {
+	if e.standalone {
+		c.err("ERR SLOTS parameter cannot be used in non-cluster mode")
+		return 0, false
+	}
 	if h.slots != nil {
 		c.err("ERR SLOTS parameter already specified")
 		return 0, false

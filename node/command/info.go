@@ -41,7 +41,7 @@ var sections = []struct {
 	{"commandstats", "Commandstats", false, infoCommands},
 	{"errorstats", "Errorstats", true, infoErrors},
 	{"latencystats", "Latencystats", false, infoLatencies},
-	{"cluster", "Cluster", true, func(_ *Engine, add func(string, any)) { add("cluster_enabled", 1) }},
+	{"cluster", "Cluster", true, func(e *Engine, add func(string, any)) { add("cluster_enabled", b2i(!e.standalone)) }},
 	{"keyspace", "Keyspace", true, infoKeyspace},
 	{keySizes, "Keysizes", false, infoKeySizes},
 }
@@ -71,7 +71,7 @@ func infoServer(e *Engine, add func(string, any)) {
 	add("redis_git_sha1", "00000000")
 	add("redis_git_dirty", 0)
 	add("redis_build_id", "slotnode")
-	add("redis_mode", "cluster")
+	add("redis_mode", e.Mode())
 	add("os", e.Facts.OS)
 	add("arch_bits", 64)
 	add("monotonic_clock", "Go")
@@ -199,7 +199,7 @@ func infoReplication(e *Engine, add func(string, any)) {
 		add("slave"+strconv.Itoa(shown), fmt.Sprintf("ip=%s,port=%d,state=%s,offset=%d,lag=%d,io-thread=0", ip, port, c.replica.state, c.replica.acked, lag))
 		shown++
 	}
-	add("master_failover_state", "no-failover")
+	add("master_failover_state", e.handoverState())
 	h := e.history
 	first := int64(0)
 	if h.Active() {

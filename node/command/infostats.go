@@ -46,8 +46,9 @@ func infoStats(e *Engine, add func(string, any)) {
 	add("pubsub_channels", len(e.channels))
 	add("pubsub_patterns", len(e.patterns))
 	add("pubsubshard_channels", len(e.shards))
-	zeros("latest_fork_usec", "total_forks", "migrate_cached_sockets", "slave_expires_tracked_keys",
-		"active_defrag_hits", "active_defrag_misses", "active_defrag_key_hits", "active_defrag_key_misses", "total_active_defrag_time", "current_active_defrag_time")
+	zeros("latest_fork_usec", "total_forks", "migrate_cached_sockets")
+	add("slave_expires_tracked_keys", len(e.localExpiries))
+	zeros("active_defrag_hits", "active_defrag_misses", "active_defrag_key_hits", "active_defrag_key_misses", "total_active_defrag_time", "current_active_defrag_time")
 	add("tracking_total_keys", len(e.tracking.keys))
 	add("tracking_total_items", e.tracking.items)
 	add("tracking_total_prefixes", len(e.tracking.prefixes))

@@ -25,6 +25,10 @@ var superuser = func() *acl.User {
 
 // authInternal mirrors acl.c:internalAuth.
 func authInternal(e *Engine, c *Client) {
+	if e.standalone {
+		c.err("ERR Cannot authenticate as an internal connection on non-cluster instances")
+		return
+	}
 	secret := e.Cluster.Secret()
 	if subtle.ConstantTimeCompare(c.argv[2], secret[:]) != 1 {
 		c.err("WRONGPASS invalid internal password")

@@ -156,6 +156,9 @@ func replayable(cmd *table.Command, argv [][]byte) error {
 // failedReplay logs the error that a replayed command was answered with. The directive propagation-error-behavior may make it the end of
 // the node, which is the error. Mirrors networking.c:afterErrorReply.
 func (e *Engine) failedReplay(c *Client) error {
+	if e.standalone && string(c.Out) == "-"+noSuchDB+"\r\n" {
+		return errOtherDB(c.cmd)
+	}
 	from, to, fatal := "server", "AOF-loading-client", e.Config.Text("propagation-error-behavior")
 	panics := fatal == "panic"
 	if e.applying {

@@ -241,7 +241,7 @@ func copyCmd(e *Engine, c *Client) {
 			case !ok:
 				return
 			case n != 0:
-				c.err("ERR DB index is out of range")
+				c.err(noSuchDB)
 				return
 			}
 		default:

@@ -76,7 +76,7 @@ func (e *Engine) Resume(h rdb.Head) {
 	}
 	e.keepHistory()
 	e.history.Adopt(h.ReplID, h.ReplOffset)
-	if !e.Cluster.Replica() {
+	if !e.IsReplica() {
 		e.history.Lead(e.newID())
 	}
 }

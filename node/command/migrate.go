@@ -108,6 +108,9 @@ func migrate(e *Engine, c *Client) {
 		return
 	}
 	word := []byte("RESTORE-ASKING")
+	if e.standalone {
+		word = []byte("RESTORE")
+	}
 	for i, o := range there {
 		ttl := int64(0)
 		if o.Expire() != 0 {

@@ -153,7 +153,7 @@ func (e *Engine) process(c *Client) {
 		return
 	}
 	var keys []table.Key
-	if cmd.Routed() || cmd == cmdExec {
+	if (cmd.Routed() || cmd == cmdExec) && !e.standalone {
 		if cmd != cmdExec {
 			c.keyBuf = cmd.RoutingKeys(argv, c.keyBuf)
 			keys = c.keyBuf
@@ -236,6 +236,9 @@ func (e *Engine) call(c *Client) {
 	if h == nil && c.cmd.Parent != nil && strings.HasSuffix(c.cmd.Name, "|help") {
 		h = containerHelp
 	}
+	if e.standalone && clusterOnly[c.cmd.ID] {
+		h = clusterDisabled
+	}
 	script := c.cmd.Has(table.SkipMonitor)
 	if script { // what it calls is told of after it
 		e.monitored(c)
@@ -285,6 +288,10 @@ func (e *Engine) invoke(c *Client, h handler) {
 		for _, k := range c.cmd.Keys(c.argv, nil) {
 			e.DB.Change(c.argv[k.Pos])
 		}
+	}
+	if e.master != nil && !c.obeyed() && c.cmd.Has(table.Write) {
+		e.writeOnReplica(c, h)
+		return
 	}
 	h(e, c)
 }

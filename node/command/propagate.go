@@ -17,10 +17,11 @@ type journal struct {
 	instead bool // it has said what repeats it
 	apart   bool // the commands of unit are no transaction
 
-	unit     []byte // what the command of a client has done so far
-	commands int64  // of unit
-	text     []byte // whole units that the log has not taken
-	stamped  int64  // the second of the last time stamp in it
+	unit     []byte   // what the command of a client has done so far
+	commands int64    // of unit
+	unlogged [][2]int // the byte ranges of unit that are for replicas only
+	text     []byte   // whole units that the log has not taken
+	stamped  int64    // the second of the last time stamp in it
 }
 
 // SetLogError says why the append-only file cannot be written, "": it can. Until it can there are no writes.
@@ -59,6 +60,33 @@ func (e *Engine) also(name string, args ...[]byte) {
 	j.commands++
 }
 
+// replicateOnly sends a command to the replicas but keeps it out of the append-only file.
+func (e *Engine) replicateOnly(argv [][]byte) {
+	if j := &e.journal; e.journals() && e.history.Active() {
+		start := len(j.unit)
+		j.unit = resp.AppendCommand(j.unit, argv...)
+		j.unlogged = append(j.unlogged, [2]int{start, len(j.unit)})
+		j.commands++
+	}
+}
+
+// takeLogged returns the unit without the commands of replicateOnly.
+func (j *journal) takeLogged() (unit []byte) {
+	from := 0
+	for _, r := range j.unlogged {
+		unit, from = append(unit, j.unit[from:r[0]]...), r[1]
+	}
+	j.unlogged = j.unlogged[:0]
+	if unit = append(unit, j.unit[from:]...); len(unit) == 0 {
+		return nil
+	}
+	return transaction(unit)
+}
+
+func transaction(commands []byte) []byte {
+	return resp.AppendCommandStrings(append(resp.AppendCommandStrings(nil, "MULTI"), commands...), "EXEC")
+}
+
 // repeatNothing says that nothing repeats the running command but what it adds itself. Mirrors server.c:preventCommandPropagation.
 func (e *Engine) repeatNothing() { e.journal.instead = true }
 
@@ -95,9 +123,7 @@ func (e *Engine) commit() {
 		e.feedMoves(unit)
 	}
 	if j.commands > 1 && !apart {
-		unit = resp.AppendCommandStrings(nil, "MULTI")
-		unit = append(unit, j.unit...)
-		unit = resp.AppendCommandStrings(unit, "EXEC")
+		unit = transaction(unit)
 		j.commands += 2
 	}
 	switch {
@@ -117,6 +143,9 @@ func (e *Engine) commit() {
 		}
 	default:
 		e.history.Offset += j.commands
+	}
+	if len(j.unlogged) > 0 {
+		unit = j.takeLogged()
 	}
 	if j.log && e.often().stampsLog && e.now/1000 > j.stamped {
 		j.stamped = e.now / 1000

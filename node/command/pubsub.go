@@ -159,7 +159,9 @@ func sortedNames[V any](m map[string]V) []string {
 func (e *Engine) publish(c *Client, shard bool) {
 	ch, msg := c.argv[1], c.argv[2]
 	n := e.deliver(ch, msg, shard)
-	if _, err := e.Cluster.Do(e.steady, cluster.Publish{Channel: ch, Message: msg, Shard: shard}); err != nil {
+	if e.standalone {
+		e.replicateOnly(c.argv)
+	} else if _, err := e.Cluster.Do(e.steady, cluster.Publish{Channel: ch, Message: msg, Shard: shard}); err != nil {
 		panic(err) // the driver's time went backwards: our bug
 	}
 	c.int(int64(n))

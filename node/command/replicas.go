@@ -78,6 +78,9 @@ func psync(e *Engine, c *Client) {
 		case !table.IsOption(c.argv[1], e.history.ID):
 			c.err("ERR PSYNC FAILOVER replid must match my replid.")
 			return
+		case e.standalone && !c.Replica():
+			e.setMaster(nil)
+			e.logf(cluster.LevelNotice, "MASTER MODE enabled (failover request from 'id=%d addr=%s')", c.ID, c.Peer)
 		}
 	}
 	if !e.maySync(c) {
@@ -125,6 +128,9 @@ func (e *Engine) maySync(c *Client) bool {
 	}
 	switch {
 	case c.replica.state != noReplica:
+		return false
+	case e.handover != nil:
+		c.err("NOMASTERLINK Can't SYNC while failing over")
 		return false
 	case e.following() != nil && !e.MasterLinkUp():
 		c.err("NOMASTERLINK Can't SYNC while not connected with my master")

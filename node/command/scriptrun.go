@@ -72,7 +72,7 @@ func (e *Engine) refusesScript(s *cached, ro bool) string {
 		return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."
 	case !s.shebang:
 		return ""
-	case s.noCluster:
+	case s.noCluster && !e.standalone:
 		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	case stale && !s.allowStale:
 		return "MASTERDOWN Link with MASTER is down, replica-serve-stale-data is set to 'no' and 'allow-stale' flag is not set on the script."
@@ -151,7 +151,7 @@ func (r *scriptRun) refuses(cmd *table.Command, argv [][]byte) string {
 // misrouted mirrors script.c:scriptVerifyClusterState.
 func (r *scriptRun) misrouted(cmd *table.Command) string {
 	c := r.inner
-	if !cmd.Routed() {
+	if !cmd.Routed() || r.e.standalone {
 		return ""
 	}
 	c.keyBuf = cmd.RoutingKeys(c.argv, c.keyBuf)

@@ -65,7 +65,7 @@ func Read(from io.Reader, verify bool, take func(Key) error) (h Head, err error)
 			in.count()
 		case opSelectDB:
 			if n := in.count(); n != 0 {
-				in.fail("keys of database %d: a cluster node has database 0 alone", n)
+				in.fail("keys of database %d: slotnode has only database 0", n)
 			}
 		case opResizeDB:
 			in.count()

@@ -211,7 +211,7 @@ func TestRefusedFiles(t *testing.T) {
 	for _, tc := range []struct{ text, want string }{
 		{"nonsense!", "offset 0: wrong signature: this is no RDB file"},
 		{"REDIS0014", "offset 5: can't handle RDB format version 0014"},
-		{head + "\xfe\x01", "offset 11: keys of database 1: a cluster node has database 0 alone"},
+		{head + "\xfe\x01", "offset 11: keys of database 1: slotnode has only database 0"},
 		{head + "\x07\x01k\x81\x24\x2c\xad\x5c\x9a\x4e\x2c\x03", `offset 21: a value of the module type "JCytXJpOL", which slotnode does not have`},
 		{head + "\x1b\x01k", "offset 12: unknown type of a value 27"},
 		{head + "\x00\x01k\x05abc", "offset 16: unexpected EOF"},

@@ -27,6 +27,16 @@ func (s State) String() string {
 	return [...]string{"none", "connect", "connecting", "handshake", "sync", "connected"}[s]
 }
 
+// Promotion is the state of a FAILOVER, in which a former master asks its replica to take over.
+type Promotion uint8
+
+// The owner sets PromotionWanted. The reply to PSYNC changes it to one of the others.
+const (
+	NoPromotion Promotion = iota
+	PromotionWanted
+	PromotionRefused
+)
+
 // Settings are the directives that a replica obeys.
 type Settings struct {
 	Port           int // that it announces
@@ -78,6 +88,8 @@ type Follower struct {
 	Size, Came, Peak int64
 	// Synced is up to where the stream is on disk, -1: it is not logged.
 	Synced int64
+	// Promotion says whether PSYNC asks the other server to become the master.
+	Promotion Promotion
 
 	history *History
 	set     Settings
@@ -148,6 +160,7 @@ func (f *Follower) Unfollow() {
 		f.ready.Close = true
 	}
 	f.state, f.line, f.held, f.tail, f.beside = None, nil, nil, nil, false
+	f.ready.Dial, f.ready.DialBeside, f.ready.Send, f.ready.SendBeside = false, false, nil, nil
 	f.ready.Snapshot, f.ready.Whole, f.ready.Stream = nil, false, nil // they were not counted, and come again
 }
 
@@ -309,9 +322,12 @@ func (f *Follower) reply(now int64, line string) {
 		}
 		if f.left--; f.left == 0 {
 			f.step = psyncReply
-			if f.history.Active() && !f.beside {
+			switch {
+			case f.Promotion == PromotionWanted:
+				f.send("PSYNC", f.history.ID, strconv.FormatInt(f.history.Offset+1, 10), "FAILOVER")
+			case f.history.Active() && !f.beside:
 				f.send("PSYNC", f.history.ID, strconv.FormatInt(f.history.Offset+1, 10))
-			} else {
+			default:
 				f.send("PSYNC", "?", "-1")
 			}
 		}
@@ -352,6 +368,11 @@ func (f *Follower) authenticate() {
 
 // psync takes the answer to PSYNC. Mirrors slaveTryPartialResynchronization.
 func (f *Follower) psync(now int64, line string) {
+	if f.Promotion == PromotionWanted {
+		if f.Promotion = NoPromotion; line[0] != '+' {
+			f.Promotion = PromotionRefused
+		}
+	}
 	words := strings.Split(line, " ")
 	switch {
 	case words[0] == "+FULLRESYNC" && len(words) == 3 && len(words[1]) == len(noID):

@@ -55,7 +55,11 @@ func (s *server) handleAccepted(nc net.Conn) {
 		c.stream, listen = e, func() { s.spawn(func() { e.listen(s, c) }) }
 	}
 	if int64(s.engine.Connections()) >= s.cfg.Int("maxclients") {
-		c.write([]byte("-ERR max number of clients + cluster connections reached\r\n"))
+		what := "clients + cluster connections"
+		if s.engine.Standalone() {
+			what = "clients"
+		}
+		c.write([]byte("-ERR max number of " + what + " reached\r\n"))
 		s.engine.Rejected()
 		c.end(false)
 		return

@@ -23,6 +23,7 @@ func (s *server) checkPlaces() error {
 		port = set.TLSPort
 	}
 	switch {
+	case s.engine.Standalone():
 	case set.BusPort == 0 && port > 65535-busOffset:
 		return refusal("Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. Your Redis port number must be 55535 or less.")
 	case len(bindAddresses(s.cfg.Text("bind"))) == 0:
@@ -43,11 +44,11 @@ func (s *server) listen() (ls []net.Listener, err error) {
 	case set.TLSPort != 0 || set.TLSCluster || set.TLSReplication:
 		s.log.warning("slotnode speaks no TLS")
 		err = refusal("Failed to configure TLS. Check logs for more info.")
-	case set.Port == 0:
+	case set.Port == 0 && (!s.engine.Standalone() || s.cfg.Text("unixsocket") == ""):
 		return nil, refusal("Configured to not listen anywhere, exiting.")
-	case !s.listenOn(&s.clients, set.Port, acceptClient):
+	case set.Port != 0 && !s.listenOn(&s.clients, set.Port, acceptClient):
 		err = refuse("Failed listening on port %d (tcp), aborting.", set.Port)
-	case !s.listenOn(&ls, busPort, func(nc net.Conn) any { return busAccepted{nc.(*net.TCPConn)} }):
+	case !s.engine.Standalone() && !s.listenOn(&ls, busPort, func(nc net.Conn) any { return busAccepted{nc.(*net.TCPConn)} }):
 		err = refuse("Failed listening on port %d (cluster), aborting.", busPort)
 	default:
 		if err = s.listenUnix(); err == nil {

@@ -123,7 +123,7 @@ func (s *server) loadDump() error {
 		return nil
 	}
 	if err == nil {
-		master := !s.core.Replica()
+		master := !s.engine.IsReplica()
 		var head rdb.Head
 		var expired int
 		if head, expired, err = s.readRDB(f, master); err == nil && expired == 0 {

@@ -23,7 +23,7 @@ const usage = `Usage: slotnode [/path/to/redis.conf] [options] [-]
        slotnode -h or --help
 
 A Redis Cluster node. It takes the configuration file and the options of
-redis-server; --cluster-enabled yes is required.
+redis-server. Without --cluster-enabled yes it runs standalone, with one database.
 
   --mode strict|hardened  strict, the default, answers as Redis does and fails
                           closed where Redis crashes. hardened defends itself
@@ -112,9 +112,6 @@ func loadConfig(args []string) (cfg *config.Config, file string, err error) {
 	}
 	if err := cfg.Load(text+config.CommandLine(args), include); err != nil {
 		return nil, "", err
-	}
-	if !cfg.Bool("cluster-enabled") {
-		return nil, "", errors.New("slotnode is a Redis Cluster node: start it with --cluster-enabled yes")
 	}
 	dir, err := filepath.Abs(cfg.Text("dir"))
 	if err == nil {

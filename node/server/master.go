@@ -70,7 +70,8 @@ type (
 	}
 )
 
-// followMaster does what the follower asks for.
+// followMaster does what the follower asks for. Every event of a link calls it first, because a command earlier in the turn may have
+// given that link up.
 func (s *server) followMaster() {
 	f := s.engine.Follower()
 	if m := s.master; m != nil && m.client != nil && m.client.Closing() && s.engine.MasterLinkUp() {
@@ -166,6 +167,7 @@ func (s *server) dialMaster(host string, port int, beside bool) *masterLink {
 }
 
 func (s *server) handleMasterDialled(ev masterDialled) {
+	s.followMaster()
 	if ev.nc == nil {
 		s.handleMasterLost(ev.m, ev.err.Error())
 		return
@@ -207,6 +209,7 @@ func (s *server) readMaster(m *masterLink, nc net.Conn) {
 }
 
 func (s *server) handleMasterData(ev masterData) {
+	s.followMaster()
 	s.traffic.MasterIn += int64(len(ev.b))
 	ev.m.held = true
 	f := s.engine.Follower()
@@ -237,12 +240,14 @@ func (s *server) handleMasterRoom(m *masterLink) {
 }
 
 func (s *server) handleMasterLost(m *masterLink, why string) {
+	s.followMaster()
 	if !m.gone {
 		s.engine.Follower().Lost(s.now, why)
 	}
 }
 
 func (s *server) handleMasterLoaded(ev masterLoaded) {
+	s.followMaster()
 	switch {
 	case ev.m.gone:
 	case ev.err != nil:

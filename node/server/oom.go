@@ -21,7 +21,7 @@ var errOOMScore = errors.New("Failed to apply new oom_score_adj configuration, c
 // adjustOOM sets the score by the directives oom-score-adj and oom-score-adj-values. Mirrors server.c:setOOMScoreAdj.
 func (s *server) adjustOOM() error {
 	how, o := s.cfg.Text("oom-score-adj"), &s.oom
-	o.replica = s.core.Replica()
+	o.replica = s.engine.IsReplica()
 	if how == "no" && !o.changed {
 		return nil
 	}
@@ -54,7 +54,7 @@ func (s *server) adjustOOM() error {
 
 // followRole sets the score anew where the node has become a master or a replica.
 func (s *server) followRole() {
-	if s.oom.changed && s.oom.replica != s.core.Replica() {
+	if s.oom.changed && s.oom.replica != s.engine.IsReplica() {
 		_ = s.adjustOOM() // the log says why not
 	}
 }

@@ -152,6 +152,9 @@ func fill(fd int, text []byte, sync bool) error {
 }
 
 func (f *nodesFile) close() {
+	if f == nil {
+		return
+	}
 	syscall.Close(f.lock)
 	syscall.Close(f.dir)
 }

@@ -51,9 +51,9 @@ type server struct {
 	core     *cluster.Node
 	policy   *policy.Policy
 	ledger   *ledger
-	nodes    *nodesFile
-	data     *aof.Log // nil: appendonly is off
-	text     []byte   // that writeLog has still to write
+	nodes    *nodesFile // nil in standalone mode
+	data     *aof.Log   // nil: appendonly is off
+	text     []byte     // that writeLog has still to write
 	fsync    fsync
 	logError error         // why the log could not be written last, nil: it could
 	tried    int64         // when that was
@@ -210,49 +210,38 @@ func (s *server) start() error {
 	for _, text := range cfg.Idle(cfg.Touched()...) {
 		s.log.notice("%s", text)
 	}
+	mode := "standalone"
+	if cfg.Bool("cluster-enabled") {
+		mode = "cluster"
+	}
 	if cfg.Bool("always-show-logo") { // Redis shows this line in its logo, and its own tests look for it
-		s.log.notice("Running in cluster mode. Port: %d PID: %d", f.TCPPort, f.PID)
+		s.log.notice("Running in %s mode. Port: %d PID: %d", mode, f.TCPPort, f.PID)
 	} else {
-		s.log.notice("Running mode=cluster, port=%d.", f.TCPPort)
+		s.log.notice("Running mode=%s, port=%d.", mode, f.TCPPort)
 	}
 	if s.cfg.Text("mode") == "hardened" {
 		s.log.notice("Hardened mode: what Redis does not survive is defended against, with a ledger in %s", s.cfg.Text("hardened-ledger"))
-	}
-	path := cfg.Text("cluster-config-file")
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(cfg.Text("dir"), path)
-	}
-	nodes, saved, err := openNodes(path)
-	if err != nil {
-		return s.refuseNodes(cfg.Text("cluster-config-file"), err)
-	}
-	s.nodes = nodes
-	if nodes.cut {
-		s.log.warning("%s does not end with its line of variables: slots and nodes may be missing", cfg.Text("cluster-config-file"))
 	}
 	var seed [32]byte
 	cryptorand.Read(seed[:])
 	chance := rand.NewChaCha8(seed)
 	s.policy = s.newPolicy()
-	s.core, err = cluster.New(cluster.Config{
-		Now: s.clock.micros() / 1000, Rand: chance, Saved: saved, Settings: command.Settings(cfg), LogLevel: level(cfg), Judge: s.policy,
-	})
-	if err != nil {
-		nodes.close()
+	if err := s.startCore(chance); err != nil {
 		return err
 	}
 	s.core.SetRemember(remembers())
 	db := store.New()
 	db.Limits.ChunkLists = true
 	s.engine = command.New(command.Options{
-		Cluster: s.core, DB: db, Config: cfg, Facts: f, Host: (*host)(s), Rand: chance,
+		Cluster: s.core, DB: db, Config: cfg, Facts: f, Host: (*host)(s), Rand: chance, Standalone: !cfg.Bool("cluster-enabled"),
 	})
 	s.engine.SetOwnHeap(s.alone)
 	s.setNow()
 	if err := s.engine.StartUsers(); err != nil {
-		nodes.close()
+		s.nodes.close()
 		return refuse("Aborting Redis startup because of ACL errors: %v", err)
 	}
+	s.engine.FollowConfigured()
 	s.performReady()
 	return s.fatal
 }
@@ -433,7 +422,7 @@ func (s *server) turn() {
 		s.flush(cl)
 	}
 	s.evictClients()
-	s.log.setReplica(s.core.Replica())
+	s.log.setReplica(s.engine.IsReplica())
 	s.followRole()
 }
 

@@ -238,7 +238,7 @@ func TestStartErrors(t *testing.T) {
 	defer busy.Close()
 	_, port, _ := net.SplitHostPort(busy.Addr().String())
 	for _, tc := range []struct{ args, want string }{
-		{"--port 7000", "start it with --cluster-enabled yes"},
+		{"--bind 127.0.0.1 --port 0", "Configured to not listen anywhere"},
 		{"--nosuch 1", "at line 1\n>>> 'nosuch \"1\"'\n"},
 		{"--port x", "argument couldn't be parsed into an integer"},
 		{"/no/such/file", "can't open config file '/no/such/file': no such file or directory"},

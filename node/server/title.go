@@ -60,12 +60,15 @@ func processTitle(cfg *config.Config, file string) string {
 	if file == "" {
 		file = "-"
 	}
-	addr := "*"
+	addr, mode := "*", ""
+	if cfg.Bool("cluster-enabled") {
+		mode = "[cluster]"
+	}
 	if words := strings.Fields(cfg.Text("bind")); len(words) > 0 {
 		addr = words[0]
 	}
 	return strings.Trim(strings.NewReplacer(
-		"{{", "{", "{title}", program, "{listen-addr}", addr+":"+cfg.Text("port"), "{server-mode}", "[cluster]", "{port}", cfg.Text("port"),
+		"{{", "{", "{title}", program, "{listen-addr}", addr+":"+cfg.Text("port"), "{server-mode}", mode, "{port}", cfg.Text("port"),
 		"{tls-port}", cfg.Text("tls-port"), "{unixsocket}", cfg.Text("unixsocket"), "{config-file}", file,
 	).Replace(cfg.Text("proc-title-template")), " ")
 }

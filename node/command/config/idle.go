@@ -19,7 +19,7 @@ var idle = map[string]string{
 	"a crash always ends the process with exit code 1": "use-exit-on-panic",
 	"every payload is checked":                         "sanitize-dump-payload",
 	"there are no vector sets":                         "vset-force-single-threaded-execution",
-	"it is for servers outside a cluster":              "cluster-compatibility-sample-ratio",
+	"commands are not sampled":                         "cluster-compatibility-sample-ratio",
 	"the warning that it silences does not exist":      "ignore-warnings",
 }
 
