@@ -9,8 +9,8 @@ import (
 // alone, in the environment of a server that a test starts, makes it a cluster of one node that owns every slot.
 const alone = "REDISSUITE_ALONE"
 
-// needsCluster says whether the tests of a unit make clusters themselves. All others are written for a server without a cluster. They
-// start it as a cluster of one node; those that need several databases or keys of several slots leave themselves out.
+// needsCluster says whether the tests of a unit make clusters themselves. All others are written for a server without a cluster. Unless
+// needsStandalone says otherwise, they start it as a cluster of one node and skip the tests that need keys of several slots.
 func needsCluster(unit string) bool { return strings.HasPrefix(unit, "unit/cluster/") }
 
 // onOne are the arguments by which tests respect the limits of a cluster.

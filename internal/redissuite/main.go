@@ -4,6 +4,7 @@
 //	go run ./internal/redissuite unit/cluster/links   # one unit
 //	go run ./internal/redissuite 'cluster/tests/*'    # failover, resharding and replica migration on 20 nodes
 //	go run ./internal/redissuite 'unit/type/*'        # those for servers without a cluster, on a node that owns every slot
+//	go run ./internal/redissuite 'integration/*'      # persistence and replication, on standalone servers with one database
 //	go run ./internal/redissuite -test '/failover' unit/cluster/atomic-slot-migration    # the tests whose names match
 //	go run ./internal/redissuite -server mixed unit/cluster/atomic-slot-migration    # on clusters of which every second node is Redis
 //
@@ -23,15 +24,19 @@ import (
 	"path/filepath"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
 func main() {
 	jobs := flag.Int("j", 2, "units that run at once")
-	keep := flag.String("logs", "", "write the output of every unit to this folder")
+	var o options
+	flag.StringVar(&o.logs, "logs", "", "write the output of every unit to this folder")
 	only := flag.String("server", "both", "redis, slotnode, both, or mixed: clusters with nodes of both")
-	tests := flag.String("test", "", "play one test of that name, or with a leading / those that match an expression")
+	flag.StringVar(&o.tests, "test", "", "play one test of that name, or with a leading / those that match an expression")
+	flag.StringVar(&o.skip, "skip", "", "leave out tests, named as for -test")
+	flag.DurationVar(&o.timeout, "timeout", 20*time.Minute, "give up on a unit after this long")
 	flag.Parse()
 	if dir := os.Getenv(inside); dir != "" {
 		fail(runInside(dir, flag.Args()))
@@ -39,7 +44,7 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	ok, err := run(ctx, flag.Args(), *only, *tests, *keep, *jobs)
+	ok, err := run(ctx, flag.Args(), *only, o, *jobs)
 	fail(err)
 	if !ok {
 		os.Exit(1)
@@ -54,7 +59,7 @@ func fail(err error) {
 }
 
 // run plays the units on the wanted servers and prints the table. It is ok if there is no surprise.
-func run(ctx context.Context, units []string, only, tests, logs string, jobs int) (bool, error) {
+func run(ctx context.Context, units []string, only string, o options, jobs int) (bool, error) {
 	if _, err := exec.LookPath("tclsh"); err != nil {
 		return false, fmt.Errorf("the tests are written in Tcl: install tclsh (Debian's package tcl): %w", err)
 	}
@@ -98,7 +103,7 @@ func run(ctx context.Context, units []string, only, tests, logs string, jobs int
 			free <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-free }()
-				s.results[i] = s.play(ctx, unit, tests, logs)
+				s.results[i] = s.play(ctx, unit, o)
 				fmt.Fprintf(os.Stderr, "%s on %s: %s\n", unit, s.name, s.results[i])
 			})
 		}

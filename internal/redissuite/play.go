@@ -30,7 +30,8 @@ func (s *server) prepare(ctx context.Context, source string, redis *provision.Se
 	if err := os.CopyFS(filepath.Join(s.dir, "tests"), os.DirFS(filepath.Join(source, "tests"))); err != nil {
 		return err
 	}
-	if err := errors.Join(independent(filepath.Join(s.dir, "tests/support/test.tcl")), waitForSlots(filepath.Join(s.dir, "tests/support/server.tcl"))); err != nil {
+	if err := errors.Join(independent(filepath.Join(s.dir, "tests/support/test.tcl")), waitForSlots(filepath.Join(s.dir, "tests/support/server.tcl")),
+		loadDatabaseZero(filepath.Join(s.dir, "tests/helpers"))); err != nil {
 		return err
 	}
 	server := command(redis.Argv, "redis-server")
@@ -81,11 +82,15 @@ func command(argv []string, tool string) string {
 
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
-// unitTimeout ends a unit that waits for something that a server never does. The slowest takes five minutes on real Redis.
-const unitTimeout = 20 * time.Minute
+// options are the flags that apply to every unit.
+type options struct {
+	tests, skip string
+	logs        string
+	timeout     time.Duration
+}
 
 // play runs one unit, or those of its tests, in a namespace of its own, so that units that run at once share no port.
-func (s *server) play(ctx context.Context, unit, tests, logs string) result {
+func (s *server) play(ctx context.Context, unit string, o options) result {
 	dir := filepath.Join(s.dir, "run", strings.ReplaceAll(unit, "/", "-"))
 	if err := errors.Join(os.MkdirAll(dir, 0o755), os.Symlink(filepath.Join(s.dir, "src"), filepath.Join(dir, "src")),
 		os.CopyFS(filepath.Join(dir, "tests"), os.DirFS(filepath.Join(s.dir, "tests")))); err != nil {
@@ -96,7 +101,7 @@ func (s *server) play(ctx context.Context, unit, tests, logs string) result {
 	if err != nil {
 		return result{broken: err.Error()}
 	}
-	ctx, cancel := context.WithTimeout(ctx, unitTimeout)
+	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
 	// The modules that some tests load come as C, and nobody has built them.
 	args := []string{"tclsh", "tests/test_helper.tcl", "--durable", "--clients", "1", "--timeout", "300", "--tags", "-modules", "--single", unit}
@@ -105,13 +110,20 @@ func (s *server) play(ctx context.Context, unit, tests, logs string) result {
 			args = append(args, "--skiptest", name)
 		}
 	}
-	if tests != "" {
-		args = append(args, "--only", tests)
+	if o.skip != "" {
+		args = append(args, "--skiptest", o.skip)
+	}
+	if o.tests != "" {
+		args = append(args, "--only", o.tests)
 	}
 	env := append(os.Environ(), inside+"="+dir)
-	if onInstances(unit) {
+	switch {
+	case onInstances(unit):
 		args = instancesCommand(unit)
-	} else if !needsCluster(unit) {
+	case needsCluster(unit):
+	case needsStandalone(filepath.Join(dir, "tests"), unit):
+		args = append(args, "--singledb")
+	default:
 		args, env = append(args, onOne...), append(env, alone+"=yes")
 	}
 	cmd := exec.CommandContext(ctx, exe, args...)
@@ -119,9 +131,9 @@ func (s *server) play(ctx context.Context, unit, tests, logs string) result {
 	cmd.SysProcAttr = onlyLoopback()
 	cmd.WaitDelay = 10 * time.Second
 	out, err := cmd.CombinedOutput()
-	if logs != "" {
-		file := filepath.Join(logs, s.name+"-"+strings.ReplaceAll(unit, "/", "-")+".log")
-		if err := errors.Join(os.MkdirAll(logs, 0o755), os.WriteFile(file, out, 0o644)); err != nil {
+	if o.logs != "" {
+		file := filepath.Join(o.logs, s.name+"-"+strings.ReplaceAll(unit, "/", "-")+".log")
+		if err := errors.Join(os.MkdirAll(o.logs, 0o755), os.WriteFile(file, out, 0o644)); err != nil {
 			fmt.Fprintln(os.Stderr, "redissuite:", err)
 		}
 	}
@@ -130,7 +142,7 @@ func (s *server) play(ctx context.Context, unit, tests, logs string) result {
 		r = parseInstances(string(out))
 	}
 	if ctx.Err() == context.DeadlineExceeded && r.broken == "" {
-		r.broken = fmt.Sprintf("it took longer than %s", unitTimeout)
+		r.broken = fmt.Sprintf("it took longer than %s", o.timeout)
 	}
 	if err != nil && len(r.tests) == 0 && r.broken == "" {
 		r.broken = fmt.Sprintf("%v: %.300s", err, out)
