@@ -110,7 +110,7 @@ func (in *input) checkSum(version int, verify bool) {
 	got := binary.LittleEndian.Uint64(in.fixed(8))
 	if verify && got != 0 && got != want {
 		in.pos -= 8
-		in.fail("wrong checksum: want %016x, got %016x", want, got)
+		in.fail("wrong checksum: want %016x, got %016x (RDB CRC error)", want, got)
 	}
 }
 

@@ -216,6 +216,8 @@ func TestRefusedFiles(t *testing.T) {
 		{head + "\x1b\x01k", "offset 12: unknown type of a value 27"},
 		{head + "\x00\x01k\x05abc", "offset 16: unexpected EOF"},
 		{head + "\xff12345678", "offset 10: wrong checksum: want"},
+		{head + "\x12\x01k\x01\x01\x00", "offset 15: Quicklist integrity check failed: an empty node"},
+		{head + "\x09\x01k\x02\x00\xff", "offset 15: Zipmap integrity check failed"},
 		{head + "\xfaa", "offset 11: unexpected EOF"},
 	} {
 		_, err := Read(strings.NewReader(tc.text), true, func(Key) error { return nil })

@@ -58,6 +58,12 @@ func (in *input) plain(kind byte) *store.Object {
 	return in.collection(map[byte]store.Kind{typeList: store.List, typeSet: store.Set, typeHash: store.Hash}[kind], elements)
 }
 
+// packedNames are the names of the packed types in Redis's log.
+var packedNames = map[byte]string{
+	typeHashZipmap: "Zipmap", typeListZiplist: "List ziplist", typeSetIntset: "Intset", typeZSetZiplist: "Zset ziplist",
+	typeHashZiplist: "Hash ziplist", typeHashListpack: "Hash listpack", typeZSetListpack: "Zset listpack", typeSetListpack: "Set listpack",
+}
+
 // packed reads a small collection, which is one string.
 func (in *input) packed(kind byte) *store.Object {
 	b := in.string()
@@ -65,7 +71,9 @@ func (in *input) packed(kind byte) *store.Object {
 	var wrong string
 	switch kind {
 	case typeHashZipmap:
-		elements, wrong = zipmap(b)
+		if elements, wrong = zipmap(b); wrong == "" && len(elements) == 0 {
+			wrong = "no fields"
+		}
 	case typeListZiplist, typeZSetZiplist, typeHashZiplist:
 		elements, wrong = ziplist(b)
 	case typeSetIntset:
@@ -74,7 +82,7 @@ func (in *input) packed(kind byte) *store.Object {
 		elements, wrong = unpack(b)
 	}
 	if wrong != "" {
-		in.fail("%s", wrong)
+		in.fail("%s integrity check failed: %s", packedNames[kind], wrong)
 	}
 	switch kind {
 	case typeListZiplist:
@@ -93,7 +101,7 @@ func (in *input) collection(kind store.Kind, elements [][]byte) *store.Object {
 		return empty
 	}
 	if (kind == store.Hash || kind == store.SortedSet) && len(elements)%2 != 0 {
-		in.fail("an odd number of elements in a %s", kind)
+		in.fail("integrity check failed: an odd number of elements in a %s", kind)
 	}
 	o := &store.Object{Kind: kind}
 	switch kind {
@@ -110,7 +118,7 @@ func (in *input) collection(kind store.Kind, elements [][]byte) *store.Object {
 		o.Dict = store.NewDict()
 		for i := 0; i < len(elements); i += 2 {
 			if !o.Dict.Set(elements[i], elements[i+1]) {
-				in.fail("duplicate hash fields")
+				in.fail("Hash integrity check failed: duplicate hash fields")
 			}
 		}
 	case store.SortedSet:
@@ -178,6 +186,9 @@ func (in *input) quicklist(kind byte) *store.Object {
 			}
 		}
 		b := in.string()
+		if len(b) == 0 {
+			in.fail("Quicklist integrity check failed: an empty node")
+		}
 		if container == nodePlain {
 			items = append(items, b)
 			continue
@@ -188,7 +199,7 @@ func (in *input) quicklist(kind byte) *store.Object {
 		}
 		elements, wrong := parse(b)
 		if wrong != "" {
-			in.fail("%s", wrong)
+			in.fail("Quicklist integrity check failed: %s", wrong)
 		}
 		items = append(items, elements...)
 	}

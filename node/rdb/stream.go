@@ -70,7 +70,7 @@ func (in *input) stream(kind byte) *store.Object {
 			in.fail("a stream with a node whose name is no ID")
 		}
 		if wrong := s.LoadNode(stream.ParseID(key), in.string()); wrong != "" {
-			in.fail("%s", wrong)
+			in.fail("Stream listpack integrity check failed: %s", wrong)
 		}
 	}
 	s.Length = in.count()
@@ -130,7 +130,7 @@ func (in *input) group(s *stream.Stream, kind byte) {
 		name := string(in.string())
 		c, isNew := g.AddConsumer(name, in.millis())
 		if !isNew {
-			in.fail("a consumer group with the consumer %q twice", name)
+			in.fail("Duplicate stream consumer detected: %q", name)
 		}
 		c.Active = c.Seen
 		if kind == typeStream3 || kind == typeStream4 {
@@ -142,7 +142,7 @@ func (in *input) group(s *stream.Stream, kind byte) {
 				in.fail("a consumer with an entry that its group does not know")
 			}
 			if p.Consumer == c {
-				in.fail("a consumer with an entry that is pending twice")
+				in.fail("Duplicated consumer PEL entry")
 			}
 			g.Assign(p, c)
 		}

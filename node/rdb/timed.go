@@ -48,7 +48,7 @@ func (in *input) timedListpack(kind byte) *store.Object {
 	in.firstField(kind == typeListpackTTL)
 	elements, wrong := unpack(in.string())
 	if wrong != "" {
-		in.fail("%s", wrong)
+		in.fail("Hash listpack integrity check failed: %s", wrong)
 	}
 	if len(elements) == 0 {
 		return empty
