@@ -11,9 +11,13 @@ func (l *Log) replaced(old manifest) (stay manifest) {
 	if !l.KeepHistory {
 		return nil
 	}
-	for _, p := range old {
-		p.kind = 'h'
-		stay = append(stay, p)
+	for _, kind := range []byte("ibh") { // newest first
+		for _, p := range old {
+			if p.kind == kind {
+				p.kind = 'h'
+				stay = append(stay, p)
+			}
+		}
 	}
 	return stay
 }

@@ -1,6 +1,7 @@
 package aof
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,10 @@ type Log struct {
 	CorruptTail int64
 	// KeepHistory says that files which a new base has replaced stay, until DropHistory.
 	KeepHistory bool
+	// EmptyBase is the base with which Start begins a new log: nothing, or an RDB file without keys.
+	EmptyBase []byte
+	// Offset returns the current replication offset. If it is nil, the manifest gets no offsets.
+	Offset func() int64
 
 	parent string // dir
 	sub    string // appenddirname
@@ -29,6 +34,9 @@ type Log struct {
 	// rewritten is how many bytes the log had when it was started or written anew.
 	rewritten int64
 	unsynced  bool
+
+	loading *os.File // that LoadInto is reading
+	loaded  int64    // bytes of the files before it
 }
 
 // Open reads the manifest, if there is one. dirName and name are appenddirname and
@@ -108,7 +116,8 @@ func (l *Log) Load(truncate bool, run func(argv [][]byte) error) (Loaded, error)
 }
 
 // LoadInto reads every file of the log. With truncate, a last file that ends
-// within a command is cut there; else that is an error, as it always is for any other file.
+// within a command is cut there; else that is an error, as it always is for any other file. CorruptTail cuts any file, but
+// one before the last is still an error, so that somebody notices the gap.
 // Mirrors aof.c:loadAppendOnlyFiles.
 func (l *Log) LoadInto(truncate bool, to Into) (Loaded, error) {
 	var done Loaded
@@ -122,16 +131,23 @@ func (l *Log) LoadInto(truncate bool, to Into) (Loaded, error) {
 		if err != nil {
 			return done, err
 		}
+		l.loading = f
 		err = read(p.name, f, to)
+		l.loading, l.loaded = nil, l.loaded+l.sizeOf(p)
 		if format, ok := errors.AsType[*FormatError](err); ok && l.CorruptTail > 0 {
 			if info, statErr := f.Stat(); statErr == nil && info.Size()-format.Offset < l.CorruptTail {
 				err = &ShortError{File: format.File, Offset: format.Offset, Corrupt: true}
 			}
 		}
 		f.Close()
-		if short, ok := errors.AsType[*ShortError](err); ok && (truncate || short.Corrupt) && i == len(live)-1 {
-			done.Cut = short
-			err = os.Truncate(filepath.Join(l.dir, p.name), short.Offset)
+		last := i == len(live)-1
+		if short, ok := errors.AsType[*ShortError](err); ok && (truncate && last || short.Corrupt) {
+			if err := os.Truncate(filepath.Join(l.dir, p.name), short.Offset); err != nil {
+				return done, err
+			}
+			if done.Cut = short; last {
+				err = nil
+			}
 		}
 		if err != nil {
 			return done, err
@@ -139,6 +155,21 @@ func (l *Log) LoadInto(truncate bool, to Into) (Loaded, error) {
 		done.Files = append(done.Files, p.name)
 	}
 	return done, nil
+}
+
+// Progress is how many bytes LoadInto has read. Its callbacks may ask.
+func (l *Log) Progress() int64 {
+	at, _ := l.loading.Seek(0, io.SeekCurrent) // 0 between files
+	return l.loaded + at
+}
+
+// sizeOf is the size of a file, 0 if it is missing.
+func (l *Log) sizeOf(p part) int64 {
+	info, err := os.Stat(filepath.Join(l.dir, p.name))
+	if err != nil {
+		return 0
+	}
+	return info.Size()
 }
 
 // Files is how many files the log has that are read.
@@ -152,7 +183,7 @@ func (l *Log) Dir() string { return l.dir }
 func (l *Log) Start() error {
 	defer func() { l.rewritten = l.Size() }()
 	if len(l.parts.live()) == 0 {
-		return l.Renew(nil)
+		return l.Renew(l.EmptyBase)
 	}
 	if err := l.DropHistory(); err != nil {
 		return err
@@ -160,7 +191,7 @@ func (l *Log) Start() error {
 	if err := l.makeDir(); err != nil {
 		return err
 	}
-	live, parts := l.parts.live(), l.parts
+	live, parts := l.parts.live(), l.parts.withEnd("")
 	last := live[len(live)-1]
 	if last.kind != 'i' {
 		last = l.increment()
@@ -169,14 +200,18 @@ func (l *Log) Start() error {
 	return l.open(last, parts)
 }
 
-// Renew begins the log anew, with a base that holds the given commands. The old files are removed
+// Renew begins the log anew, with a base that holds commands or an RDB file. The old files are removed
 // once the new ones are durable.
 func (l *Log) Renew(base []byte) error {
 	if err := l.makeDir(); err != nil {
 		return err
 	}
 	seq := l.parts.lastSeq('b') + 1
-	first := part{name: fmt.Sprintf("%s.%d.base.aof", l.name, seq), seq: seq, kind: 'b'}
+	form := "aof"
+	if bytes.HasPrefix(base, []byte("REDIS")) {
+		form = "rdb"
+	}
+	first := part{name: fmt.Sprintf("%s.%d.base.%s", l.name, seq, form), seq: seq, kind: 'b'}
 	if err := replace(filepath.Join(l.dir, first.name), base); err != nil {
 		return err
 	}
@@ -190,7 +225,14 @@ func (l *Log) Renew(base []byte) error {
 
 func (l *Log) increment() part {
 	seq := l.parts.lastSeq('i') + 1
-	return part{name: fmt.Sprintf("%s.%d.incr.aof", l.name, seq), seq: seq, kind: 'i'}
+	if seq == 1 { // the numbers start over, but must not reach the name of a file that KeepHistory kept
+		seq += l.parts.lastSeq('h')
+	}
+	p := part{name: fmt.Sprintf("%s.%d.incr.aof", l.name, seq), seq: seq, kind: 'i'}
+	if l.Offset != nil {
+		p.rest = fmt.Sprintf(" startoffset %d", l.Offset())
+	}
+	return p
 }
 
 // open makes an increment the one that is appended to and parts the manifest. Nothing goes to a file before the manifest on disk has it.

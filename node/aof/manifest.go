@@ -15,16 +15,19 @@ type part struct {
 	name string
 	seq  int64
 	kind byte
-	rest string // fields that only later versions write, with a blank before each
+	rest string // offsets and unknown fields, with a blank before each
 }
 
 type manifest []part
+
+// maxManifestLine is the longest line that Redis reads, in bytes.
+const maxManifestLine = 1024
 
 // parseManifest mirrors aof.c:aofLoadManifestFromFile. The error begins with the line.
 func parseManifest(text string) (manifest, error) {
 	var m manifest
 	if text == "" {
-		return nil, errors.New("1: the manifest is empty")
+		return nil, errors.New("1: Found an empty AOF manifest")
 	}
 	n := 0
 	for line := range strings.Lines(text) {
@@ -35,14 +38,17 @@ func parseManifest(text string) (manifest, error) {
 		if !strings.HasSuffix(line, "\n") {
 			return nil, fmt.Errorf("%d: the line has no end", n)
 		}
+		if len(line) > maxManifestLine {
+			return nil, fmt.Errorf("%d: The AOF manifest file contains too long line", n)
+		}
 		p, err := parsePart(line)
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("%d: %w", n, err)
 		case p.kind == 'b' && m.base() != nil:
-			return nil, fmt.Errorf("%d: a second base", n)
+			return nil, fmt.Errorf("%d: Found duplicate base file information", n)
 		case p.kind == 'i' && p.seq <= m.lastSeq('i'):
-			return nil, fmt.Errorf("%d: increments must be in the order of their numbers", n)
+			return nil, fmt.Errorf("%d: Found a non-monotonic sequence number", n)
 		}
 		m = append(m, p)
 	}
@@ -71,7 +77,7 @@ func parsePart(line string) (part, error) {
 			p.seq = seq
 		case "type":
 			if value != "b" && value != "i" && value != "h" {
-				return p, fmt.Errorf("%q is no type of a file", value)
+				return p, fmt.Errorf("type %q: Unknown AOF file type", value)
 			}
 			p.kind = value[0]
 		default:
@@ -85,7 +91,7 @@ func parsePart(line string) (part, error) {
 }
 
 // errForm says that a line lacks what every file has.
-var errForm = errors.New("want file NAME seq N type b|i|h")
+var errForm = errors.New("want file NAME seq N type b|i|h: Invalid AOF manifest file format")
 
 func (m manifest) String() string {
 	var b strings.Builder

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strconv"
 	"strings"
 )
 
-// FormatError says at which byte of a file the last whole command ends, behind which there is
+// FormatError says at which byte of a file the last whole command or transaction ends, behind which there is
 // something that is no command.
 type FormatError struct {
 	File   string
@@ -84,6 +85,8 @@ func read(name string, from io.ReadSeeker, to Into) error {
 				whole = beforeMulti
 			}
 			return &ShortError{File: name, Offset: whole, Multi: queued != nil}
+		case errors.Is(err, errFormat) && queued != nil: // an open MULTI must not survive a cut: it would swallow later writes
+			return &FormatError{name, beforeMulti}
 		case errors.Is(err, errFormat):
 			return &FormatError{name, whole}
 		case err != nil:
@@ -150,7 +153,7 @@ func (r *reader) command() ([][]byte, error) {
 		return nil, err
 	}
 	n, ok := count(line, '*')
-	if !ok || n < 1 || n > 1<<20 {
+	if !ok || n < 1 || n > math.MaxInt32 {
 		return nil, errFormat
 	}
 	argv := make([][]byte, 0, min(n, 1024))

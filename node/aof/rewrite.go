@@ -37,6 +37,12 @@ func (l *Log) BeginAnew() error {
 	return l.goOnIn(f)
 }
 
+// BeginBase is BeginRewrite for a log that is not being appended to. The snapshot will be its only file.
+func (l *Log) BeginBase() error {
+	l.fresh = l.increment().seq
+	return l.makeDir()
+}
+
 // Aside reports whether what is appended is of no use yet: BeginAnew began something that is not finished.
 func (l *Log) Aside() bool { return l.aside != nil }
 
@@ -80,8 +86,8 @@ func (l *Log) finishRewrite(snapshot, form string) error {
 func (l *Log) Size() int64 {
 	n := l.size
 	for _, p := range l.parts.live() {
-		if info, err := os.Stat(filepath.Join(l.dir, p.name)); err == nil && (l.file == nil || filepath.Base(l.file.Name()) != p.name) {
-			n += info.Size()
+		if l.file == nil || filepath.Base(l.file.Name()) != p.name {
+			n += l.sizeOf(p)
 		}
 	}
 	return n

@@ -367,7 +367,7 @@ func clientUnblock(e *Engine, c *Client) {
 		return
 	}
 	x := e.clientByID(id)
-	if x == nil || x.blocked == nil || x.blocked.postponed > 0 {
+	if x == nil || x.blocked == nil || x.blocked.postponed > 0 || x.blocked.ends {
 		c.int(0)
 		return
 	}

@@ -160,6 +160,7 @@ type stats struct {
 	unexpected                    int64 // errors of replayed commands
 	rejected                      int64 // connections
 	traffic                       Usage // when they were reset
+	evictedScripts                int64
 	evictedClients                int64
 	queryCut, outputCut           int64 // clients that reached a limit
 	lazyFreed                     int64 // keys of slots that went to another node

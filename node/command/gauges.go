@@ -15,6 +15,9 @@ type Usage struct {
 	UserCPU, SystemCPU  int64 // microseconds
 	Received, Sent      int64 // bytes of clients
 	MasterIn, ReplicaIn int64 // bytes of replication: what came from a master, what went to replicas
+
+	KeysToSave, KeysSaved int64 // of the save or rewrite in the background
+	MigrateSockets        int   // that MIGRATE keeps open
 }
 
 // noGauges stands in for a host that measures nothing.

@@ -30,6 +30,7 @@ type LogState struct {
 	BaseSize  int64 // after the last rewrite, or at the start
 	Unwritten int
 	Syncing   bool
+	Initial   bool // the first base is not on disk yet
 }
 
 // Snapshot is how a replica wants the keyspace.

@@ -1,5 +1,7 @@
 package command
 
+import "fmt"
+
 // infoPersistence mirrors the section of server.c:genRedisInfoString.
 func infoPersistence(e *Engine, add func(string, any)) {
 	add("loading", b2i(e.loading.on || e.Resyncing()))
@@ -7,9 +9,10 @@ func infoPersistence(e *Engine, add func(string, any)) {
 	for _, name := range []string{"current_cow_peak", "current_cow_size", "current_cow_size_age"} {
 		add(name, 0)
 	}
-	add("current_fork_perc", "0.00")
-	add("current_save_keys_processed", 0)
-	add("current_save_keys_total", 0)
+	u := e.gauges.Traffic()
+	add("current_fork_perc", fmt.Sprintf("%.2f", percent(u.KeysSaved, u.KeysToSave)))
+	add("current_save_keys_processed", u.KeysSaved)
+	add("current_save_keys_total", u.KeysToSave)
 	status := func(failed bool) string {
 		if failed {
 			return "err"
@@ -48,7 +51,11 @@ func infoPersistence(e *Engine, add func(string, any)) {
 		add("aof_pending_bio_fsync", b2i(log.Syncing))
 		add("aof_delayed_fsync", 0) // no write waits for an fsync
 	}
-	if e.loading.on {
+	if l := e.loading; l.on {
 		add("loading_start_time", e.Facts.StartTime/1000)
+		add("loading_total_bytes", l.total)
+		add("loading_loaded_bytes", l.read)
+		add("loading_loaded_perc", fmt.Sprintf("%.2f", percent(l.read, l.total)))
+		add("loading_eta_seconds", max((e.steady-e.Facts.StartTime)/1000*(l.total-l.read)/(l.read+1), 1))
 	}
 }

@@ -10,9 +10,13 @@ import (
 
 // loading is what is known about reading files into the keyspace.
 type loading struct {
-	on            bool // the keyspace is incomplete, so nothing may save or evict it
-	keys, expired int  // of the last RDB file
+	on            bool  // the keyspace is incomplete, so nothing may save or evict it
+	keys, expired int   // of the last RDB file
+	read, total   int64 // bytes
 }
+
+// SetLoadProgress says how many bytes of the files have been read.
+func (e *Engine) SetLoadProgress(read, total int64) { e.loading.read, e.loading.total = read, total }
 
 // SetLoading says whether the node is still reading its files after a start. Most commands are refused meanwhile.
 func (e *Engine) SetLoading(on bool) { e.loading.on = on }
@@ -26,10 +30,10 @@ var cmdConfigSet = table.LookupName("config|set")
 func (c *Client) runsWhileLoading() bool {
 	switch c.cmd {
 	case cmdDebug:
-		return false
+		return table.IsOption(c.argv[1], "log")
 	case cmdConfigSet:
 		return !slices.ContainsFunc(c.argv[2:], func(word []byte) bool {
-			return slices.Contains([]string{"appendonly", "dir", "dbfilename"}, table.Option(word))
+			return slices.Contains([]string{"dir", "dbfilename"}, table.Option(word))
 		})
 	}
 	return c.cmd.Has(table.Loading)
@@ -78,5 +82,21 @@ func (e *Engine) Resume(h rdb.Head) {
 	e.history.Adopt(h.ReplID, h.ReplOffset)
 	if !e.IsReplica() {
 		e.history.Lead(e.newID())
+	}
+}
+
+// ExpiredWhileDown follows Resume. It puts the deletion of the keys that Load left out into the backlog, since replicas still have them.
+func (e *Engine) ExpiredWhileDown(keys [][]byte) {
+	for _, key := range keys {
+		e.also(e.deletion("lazyfree-lazy-expire"), key)
+		e.commit()
+	}
+}
+
+// ResumeOffset continues at the replication offset of an append-only file. A cluster replica starts at 0: it needs a full
+// synchronization, and must rank last in an election until then.
+func (e *Engine) ResumeOffset(offset int64) {
+	if !e.Cluster.Replica() {
+		e.history.Offset = offset
 	}
 }

@@ -224,8 +224,8 @@ func (e *Engine) roleRefuses(c *Client, cmd *table.Command, flags table.Flag) st
 		return e.diskRefuses()
 	case e.following() != nil && e.Config.Bool("replica-read-only"):
 		return "READONLY You can't write against a read only replica."
-	case e.following() == nil && e.often().minReplicas > 0 && e.goodReplicas() < e.often().minReplicas:
-		return "NOREPLICAS Not enough good replicas to write."
+	case e.lacksReplicas():
+		return noReplicasText
 	}
 	return ""
 }

@@ -1,7 +1,9 @@
 package command
 
 import (
+	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -21,6 +23,7 @@ type journal struct {
 	commands int64    // of unit
 	unlogged [][2]int // the byte ranges of unit that are for replicas only
 	text     []byte   // whole units that the log has not taken
+	selected bool     // the current file of the log has named its database
 	stamped  int64    // the second of the last time stamp in it
 }
 
@@ -34,7 +37,7 @@ func (e *Engine) journals() bool {
 
 // SetJournal says whether changes are kept for AppendJournal. What was kept is forgotten.
 func (e *Engine) SetJournal(on bool) {
-	e.journal.log, e.journal.text = on, nil
+	e.journal.log, e.journal.text, e.journal.selected = on, nil, false
 	if !on {
 		e.follower.Synced = -1
 	}
@@ -134,10 +137,9 @@ func (e *Engine) commit() {
 				u.out += int64(len(j.unit) * len(e.replicas))
 			}
 		}
-		if len(unit) > len(j.unit) && !e.selected {
-			e.selected = true // Redis names the database behind MULTI
-			head := resp.AppendCommandStrings(nil, "MULTI")
-			e.feed(append(resp.AppendCommandStrings(head, "SELECT", "0"), unit[len(head):]...))
+		if !e.selected {
+			e.selected = true
+			e.feed(withSelect(unit))
 		} else {
 			e.feed(unit)
 		}
@@ -146,6 +148,9 @@ func (e *Engine) commit() {
 	}
 	if len(j.unlogged) > 0 {
 		unit = j.takeLogged()
+	}
+	if j.log && !j.selected && len(unit) > 0 {
+		unit, j.selected = withSelect(unit), true
 	}
 	if j.log && e.often().stampsLog && e.now/1000 > j.stamped {
 		j.stamped = e.now / 1000
@@ -161,6 +166,12 @@ func (e *Engine) commit() {
 	if j.unit, j.commands = j.unit[:0], 0; cap(j.unit) > maxScratch {
 		j.unit = nil
 	}
+}
+
+// withSelect returns a unit that names its database. Redis does so after the MULTI of a transaction.
+func withSelect(unit []byte) []byte {
+	rest := bytes.TrimPrefix(unit, resp.AppendCommandStrings(nil, "MULTI"))
+	return slices.Concat(unit[:len(unit)-len(rest)], resp.AppendCommandStrings(nil, "SELECT", "0"), rest)
 }
 
 // appendStamp adds a line that no reader of a log executes. Mirrors aof.c:genAofTimestampAnnotationIfNeeded.

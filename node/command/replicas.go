@@ -295,6 +295,14 @@ func (e *Engine) goodReplicas() int64 {
 	return n
 }
 
+const noReplicasText = "NOREPLICAS Not enough good replicas to write."
+
+// lacksReplicas reports whether min-replicas-to-write forbids writes.
+func (e *Engine) lacksReplicas() bool {
+	want := e.often().minReplicas
+	return want > 0 && e.following() == nil && e.goodReplicas() < want
+}
+
 // tendReplicas pings replicas that nothing was sent to, and ends those that say nothing. Mirrors replication.c:replicationCron.
 func (e *Engine) tendReplicas() {
 	if len(e.replicas) == 0 {

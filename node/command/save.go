@@ -75,6 +75,7 @@ func (e *Engine) RewriteLog() error {
 	}
 	e.rewrites.begin(e.now)
 	err := e.host.RewriteLog()
+	e.journal.selected = false
 	if err != nil {
 		e.Rewritten(err)
 	}

@@ -222,6 +222,7 @@ func (e *Engine) evictScripts() {
 	}
 	if n >= maxEvaluated {
 		delete(e.scripts, oldest.sha)
+		e.stats.evictedScripts++
 	}
 }
 

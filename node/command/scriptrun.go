@@ -26,7 +26,7 @@ type scriptRun struct {
 // runScript mirrors script.c:scriptPrepareForRun and eval.c:evalGenericCommand.
 func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 	ro := strings.HasSuffix(c.cmd.Name, "_ro")
-	if text := e.refusesScript(s, ro); text != "" {
+	if text := e.refusesScript(s, ro); text != "" && !c.obeyed() {
 		c.err(text)
 		return
 	}
@@ -62,6 +62,8 @@ func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 	}
 }
 
+const scriptsBlocked = "but it's currently unable to persist to disk. Writable scripts are blocked. Use 'no-writes' flag for read only scripts."
+
 // refusesScript says why a script may not run at all. One without a shebang may
 // do what it does until it does something wrong.
 func (e *Engine) refusesScript(s *cached, ro bool) string {
@@ -80,8 +82,14 @@ func (e *Engine) refusesScript(s *cached, ro bool) string {
 		return ""
 	case replica && e.Config.Bool("replica-read-only"):
 		return "READONLY Can not run script with write flag on readonly replica"
+	case e.diskRefuses() == saveFailedText:
+		return "MISCONF Redis is configured to save RDB snapshots, " + scriptsBlocked
+	case e.logError != "":
+		return "MISCONF Redis is configured to persist data to AOF, " + scriptsBlocked + " AOF error: " + e.logError
 	case ro:
 		return "ERR Can not execute a script with write flag using *_ro command."
+	case e.lacksReplicas():
+		return noReplicasText
 	case e.oom && !s.allowOOM:
 		return "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'"
 	}
@@ -127,6 +135,9 @@ func (r *scriptRun) refuses(cmd *table.Command, argv [][]byte) string {
 		return "Wrong number of args calling Redis command from script"
 	case cmd.Has(table.NoScript) && !e.scriptsMayAll:
 		return "This Redis command is not allowed from script"
+	case c.obeyed(): // Redis before 7 logs and replicates whole scripts
+		r.dirty = true
+		return ""
 	case e.refusesStale() && !cmd.Has(table.Stale):
 		return "Can not execute the command on a stale replica"
 	}

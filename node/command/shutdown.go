@@ -56,6 +56,10 @@ type ending struct {
 // shutdown-timeout at most. Mirrors server.c:prepareForShutdown.
 func (e *Engine) Shutdown(how ...string) {
 	if e.ending != nil {
+		if slices.Contains(how, "now") && !e.shutdown {
+			e.ending.how = how
+			e.endNow()
+		}
 		return
 	}
 	e.logf(cluster.LevelNotice, "User requested shutdown...")
@@ -91,11 +95,21 @@ func (e *Engine) maybeEnd() {
 // endNow saves what is to be saved. If that fails the node stays up, unless it is forced. Mirrors server.c:finishShutdown.
 func (e *Engine) endNow() {
 	how := e.ending.how
+	for _, c := range e.replicas {
+		if r := c.replica; r.acked != e.history.Offset {
+			e.logf(cluster.LevelNotice, "Lagging replica %s reported offset %d behind master, lag=%d, state=%s.",
+				c.Peer, e.history.Offset-r.acked, (e.steady-r.heard)/1000, r.state)
+		}
+	}
 	if n := len(e.replicas); n > 0 {
 		e.logf(cluster.LevelNotice, "%d of %d replicas are in sync when shutting down.", n-e.lagging(), n)
 	}
-	err := e.FinalSave(slices.Contains(how, "save"), slices.Contains(how, "nosave"))
-	if err != nil && !slices.Contains(how, "force") {
+	force := slices.Contains(how, "force")
+	initial := !force && e.rewrites.running && e.journal.log && e.host.LogState().Initial
+	if initial {
+		e.logf(cluster.LevelWarning, "Writing initial AOF, can't exit.")
+	}
+	if initial || e.FinalSave(slices.Contains(how, "save"), slices.Contains(how, "nosave")) != nil && !force {
 		e.logf(cluster.LevelWarning, "Errors trying to shut down the server. Check the logs for more information.")
 		e.stayUp()
 		return

@@ -73,7 +73,7 @@ const (
 // switchLog puts a changed appendonly into effect: the log begins with all keys that are there, or
 // ends. Mirrors aof.c:startAppendOnly and stopAppendOnly.
 func (s *server) switchLog(on bool) error {
-	if on == (s.data != nil) {
+	if on == (s.data != nil) || s.progress != nil { // load applies it when all keys are there
 		return nil
 	}
 	if !on {
@@ -81,7 +81,7 @@ func (s *server) switchLog(on bool) error {
 		s.stopRewriting()
 		s.fsync.err = nil
 		s.engine.SetJournal(false)
-		err := s.data.Close()
+		err := s.closeLog()
 		s.data, s.text, s.logError = nil, nil, nil
 		s.engine.SetLogError("")
 		return err
@@ -97,4 +97,12 @@ func (s *server) switchLog(on bool) error {
 		return errors.Join(err, data.Close())
 	}
 	return nil
+}
+
+// closeLog closes the append-only file, with its final offset unless writes are missing.
+func (s *server) closeLog() error {
+	if s.logError != nil || s.fatal != nil {
+		return s.data.Close()
+	}
+	return s.data.Finish()
 }

@@ -57,6 +57,8 @@ func (h *host) Apply(directive string) error {
 		return (*server)(h).relisten("Failed to bind to specified addresses.")
 	case "oom-score-adj", "oom-score-adj-values":
 		return (*server)(h).adjustOOM()
+	case "key-load-delay":
+		h.loadDelay.Store(h.cfg.Int(directive))
 	case "loglevel":
 		h.log.setLevel(level(h.cfg))
 	}

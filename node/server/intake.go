@@ -81,19 +81,20 @@ func (s *server) newIntake(m *masterLink) (*intake, error) {
 // loadBeside loads a snapshot in the background, between what comes before and after.
 func (s *server) loadBeside(m *masterLink, from io.Reader, before, after func() error) {
 	limits, verify := *s.engine.DB.Limits, s.engine.VerifiesFiles()
-	delay := s.cfg.Int("key-load-delay")
+	var pace pacer
 	s.spawn(func() {
 		start := time.Now()
 		ev := masterLoaded{m: m, db: store.New()}
 		*ev.db.Limits = limits
 		if ev.err = before(); ev.err == nil {
 			ev.head, ev.err = rdb.Read(from, verify, func(k rdb.Key) error {
-				if delay > 0 {
-					select {
-					case <-time.After(s.clock.wall(delay)):
-					case <-s.stopped:
-						return errGivenUp
-					}
+				select {
+				case <-m.ended:
+					return errGivenUp
+				default:
+				}
+				if us := s.loadDelay.Load(); us > 0 {
+					pace.wait(s.clock.wall(us), m.ended)
 				}
 				if k.Value != nil {
 					ev.db.Put(k.Name, k.Value, k.Expire)
@@ -102,6 +103,7 @@ func (s *server) loadBeside(m *masterLink, from io.Reader, before, after func() 
 			})
 		}
 		if ev.err = errors.Join(ev.err, after()); ev.err == nil {
+			s.log.notice("Done loading RDB, keys loaded: %d, keys expired: 0.", ev.db.Len())
 			s.log.notice("MASTER <-> REPLICA sync: %d keys loaded in %.3f seconds", ev.db.Len(), time.Since(start).Seconds())
 		}
 		s.send(ev)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +18,7 @@ import (
 // together, and begins to log. Mirrors server.c:loadDataFromDisk and what follows it in main.
 func (s *server) load() error {
 	s.engine.SetLoading(true)
+	s.loadDelay.Store(s.cfg.Int("key-load-delay"))
 	if !s.cfg.Bool("appendonly") {
 		if err := s.loadDump(); err != nil {
 			return err
@@ -25,21 +27,40 @@ func (s *server) load() error {
 		if err := s.loadLog(); err != nil {
 			return err
 		}
+		s.engine.ResumeOffset(s.data.LastOffset())
+		s.data.EmptyBase = s.emptyBase()
 		if err := s.data.Start(); err != nil {
 			return refuse("Can't open the append-only file: %v", err)
 		}
 		s.engine.SetJournal(true)
 	}
 	s.engine.SetLoading(false)
+	s.progress = nil
 	s.engine.Reconcile()
 	s.performReady()
-	return s.fatal
+	if s.fatal != nil {
+		return s.fatal
+	}
+	return s.switchLog(s.cfg.Bool("appendonly")) // CONFIG SET may have changed it meanwhile
+}
+
+// emptyBase is the base of a new append-only file.
+func (s *server) emptyBase() []byte {
+	if !s.cfg.Bool("aof-use-rdb-preamble") {
+		return nil
+	}
+	var b bytes.Buffer
+	w := rdb.NewWriter(&b)
+	w.Start(rdb.Head{RedisVersion: command.Version, Created: s.now / 1000, AOFBase: true}, 0, 0)
+	_, _ = w.End() // a buffer takes every write
+	return b.Bytes()
 }
 
 func (s *server) openLog() (*aof.Log, error) {
 	log, err := aof.Open(s.dir, s.cfg.Text("appenddirname"), s.cfg.Text("appendfilename"))
 	if err == nil {
 		log.KeepHistory = s.cfg.Bool("aof-disable-auto-gc")
+		log.Offset = s.engine.ReplOffset
 	}
 	return log, err
 }
@@ -51,7 +72,8 @@ func (s *server) loadLog() (err error) {
 		return err
 	}
 	s.data.CorruptTail = s.cfg.Int("aof-load-corrupt-tail-max-size")
-	commands := 0
+	commands, total := 0, s.data.Size()
+	s.progress = func() (int64, int64) { return s.data.Progress(), total }
 	found, err := s.data.LoadInto(s.cfg.Bool("aof-load-truncated"), aof.Into{
 		Run: func(argv [][]byte) error {
 			s.delayLoad()
@@ -74,6 +96,12 @@ func (s *server) loadLog() (err error) {
 	if found.Adopted {
 		s.log.notice("Successfully migrated an old-style AOF file (%s) into the AOF directory (%s).",
 			s.cfg.Text("appendfilename"), s.cfg.Text("appenddirname"))
+	}
+	if found.Cut != nil {
+		s.logCut(found.Cut)
+	}
+	if path, ok := errors.AsType[*os.PathError](err); ok && path.Op == "open" {
+		return refuse("Fatal error: can't open the append log file %s for reading: %s", filepath.Base(path.Path), capital(path.Err.Error()))
 	}
 	if format, ok := errors.AsType[*aof.FormatError](err); ok {
 		path := filepath.Join(s.cfg.Text("appenddirname"), format.File)
@@ -98,21 +126,25 @@ func (s *server) loadLog() (err error) {
 	if err != nil {
 		return err
 	}
-	if cut := found.Cut; cut != nil {
-		if cut.Multi {
-			s.log.warning("Revert incomplete MULTI/EXEC transaction in AOF file %s", cut.File)
-		}
-		if cut.Corrupt {
-			s.log.warning("!!! Warning: corrupt AOF file tail!!!")
-		} else {
-			s.log.warning("!!! Warning: short read while loading the AOF file %s!!!", cut.File)
-		}
-		s.log.warning("!!! Truncating the AOF %s at offset %d !!!", cut.File, cut.Offset)
-	}
 	if len(found.Files) > 0 {
 		s.log.notice("DB loaded from append only file: %.3f seconds", time.Since(start).Seconds())
 	}
 	return nil
+}
+
+func (s *server) logCut(cut *aof.ShortError) {
+	if cut.Multi {
+		s.log.warning("Revert incomplete MULTI/EXEC transaction in AOF file %s", cut.File)
+	}
+	directive := "aof-load-truncated"
+	if cut.Corrupt {
+		directive = "aof-load-corrupt-tail-max-size"
+		s.log.warning("!!! Warning: corrupt AOF file tail!!!")
+	} else {
+		s.log.warning("!!! Warning: short read while loading the AOF file %s!!!", cut.File)
+	}
+	s.log.warning("!!! Truncating the AOF %s at offset %d !!!", cut.File, cut.Offset)
+	s.log.warning("AOF %s loaded anyway because %s is enabled", cut.File, directive)
 }
 
 // loadDump fills the keyspace from the RDB file, if there is one. Mirrors server.c:loadDataFromDisk.
@@ -125,9 +157,11 @@ func (s *server) loadDump() error {
 	if err == nil {
 		master := !s.engine.IsReplica()
 		var head rdb.Head
-		var expired int
-		if head, expired, err = s.readRDB(f, master); err == nil && expired == 0 {
+		var expired [][]byte
+		s.progress = fileProgress(f)
+		if head, expired, err = s.readRDB(f, master); err == nil {
 			s.engine.Resume(head)
+			s.engine.ExpiredWhileDown(expired)
 		}
 		err = errors.Join(err, f.Close())
 	}
@@ -142,9 +176,9 @@ func (s *server) loadDump() error {
 	return nil
 }
 
-// readRDB reads a file into the keyspace, and returns how many keys had expired. It may have read on behind the end of the file.
-func (s *server) readRDB(from io.Reader, expire bool) (head rdb.Head, expired int, err error) {
-	loaded := 0
+// readRDB reads a file into the keyspace, and returns the keys that had expired. It may have read on behind the end of the file.
+func (s *server) readRDB(from io.Reader, expire bool) (head rdb.Head, expired [][]byte, err error) {
+	loaded, empty := 0, 0
 	file := &meter{Reader: from, every: s.cfg.Int("loading-process-events-interval-bytes")}
 	head, err = rdb.Read(file, s.engine.VerifiesFiles(), func(k rdb.Key) error {
 		s.delayLoad()
@@ -157,10 +191,15 @@ func (s *server) readRDB(from io.Reader, expire bool) (head rdb.Head, expired in
 		if !isNew {
 			return fmt.Errorf("RDB has duplicated key %q", k.Name)
 		}
-		if in {
+		switch {
+		case in:
 			loaded++
-		} else {
-			expired++
+		case k.Value != nil:
+			expired = append(expired, k.Name)
+		default:
+			if empty++; empty <= 10 && !s.cfg.Bool("hide-user-data-from-log") {
+				s.log.notice("RDB: skipping empty key: %s", k.Name)
+			}
 		}
 		return nil
 	})
@@ -168,10 +207,14 @@ func (s *server) readRDB(from io.Reader, expire bool) (head rdb.Head, expired in
 		return head, expired, err
 	}
 	s.engine.LoadHead(head)
-	s.engine.Loaded(loaded, expired)
+	s.engine.Loaded(loaded, len(expired))
 	if head.RedisVersion != "" {
 		s.log.notice("Loading RDB produced by version %s", head.RedisVersion)
 	}
-	s.log.notice("Done loading RDB, keys loaded: %d, keys expired: %d.", loaded, expired)
+	skipped := ""
+	if empty > 0 {
+		skipped = ", empty keys skipped: " + itoa(empty)
+	}
+	s.log.notice("Done loading RDB, keys loaded: %d, keys expired: %d%s.", loaded, len(expired), skipped)
 	return head, expired, nil
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"io"
+	"os"
 )
 
 // commandsAtOnce is how many commands of the append-only file are loaded before clients get an answer.
@@ -17,6 +18,7 @@ func (s *server) answerWhileLoading() error {
 		return nil
 	}
 	s.setNow()
+	s.engine.SetLoadProgress(s.progress())
 	for n := len(s.events); n > 0; n-- {
 		switch ev := (<-s.events).(type) {
 		case heard, accepted, hungUp:
@@ -38,7 +40,18 @@ func (s *server) answerWhileLoading() error {
 // delayLoad follows key-load-delay, with which tests keep a node loading.
 func (s *server) delayLoad() {
 	if us := s.cfg.Int("key-load-delay"); us > 0 {
-		(*host)(s).Sleep(us)
+		s.loadPacer.wait(s.clock.wall(us), s.ctx.Done())
+	}
+}
+
+// fileProgress reports how far a file has been read.
+func fileProgress(f *os.File) func() (read, total int64) {
+	return func() (read, total int64) {
+		if info, err := f.Stat(); err == nil {
+			total = info.Size()
+		}
+		read, _ = f.Seek(0, io.SeekCurrent) // 0 if it fails
+		return read, total
 	}
 }
 

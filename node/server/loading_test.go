@@ -24,7 +24,8 @@ func TestLoading(t *testing.T) {
 		}
 		n = startSlowly()
 		for command, want := range map[string]string{
-			"PING": "-LOADING", "SAVE": "-LOADING", "DEBUG RELOAD": "-LOADING", "CONFIG SET appendonly yes": "-LOADING", "INFO": "\nloading:1",
+			"PING": "-LOADING", "SAVE": "-LOADING", "DEBUG RELOAD": "-LOADING",
+			"INFO persistence": "loading_loaded_perc:", "INFO": "\nloading:1",
 		} {
 			if got := n.do(strings.Fields(command)...); !strings.Contains(got, want) {
 				t.Errorf("%s: %q, want %q", command, got, want)
@@ -37,7 +38,9 @@ func TestLoading(t *testing.T) {
 		}
 
 		n = startSlowly()
-		n.do("CONFIG", "SET", "key-load-delay", "0")
+		n.expect("CONFIG SET appendonly yes key-load-delay 0", "+OK")
 		eventually(t, "it has all keys", func() bool { return n.do("DBSIZE") == ":50000\r\n" })
+		n.stop()
+		start(t, dir, "--appendonly", "yes").expect("DBSIZE", ":50000")
 	}
 }

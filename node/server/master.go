@@ -21,6 +21,7 @@ type masterLink struct {
 	gone        bool
 	held        bool // its reader waits until there is room for more
 	done        chan struct{}
+	ended       chan struct{} // closed by end, which stops a loader
 }
 
 // end closes it.
@@ -29,6 +30,7 @@ func (m *masterLink) end() {
 		return
 	}
 	m.gone = true
+	close(m.ended)
 	if m.out != nil {
 		m.out.end(true)
 	}
@@ -150,7 +152,7 @@ func (s *server) dropMaster() {
 }
 
 func (s *server) dialMaster(host string, port int, beside bool) *masterLink {
-	m := &masterLink{beside: beside, done: make(chan struct{}, 1)}
+	m := &masterLink{beside: beside, done: make(chan struct{}, 1), ended: make(chan struct{})}
 	timeout := s.clock.wall(s.cfg.Int("repl-timeout") * 1e6)
 	s.spawn(func() {
 		ev := masterDialled{m: m}

@@ -31,7 +31,7 @@ func (h *host) RewriteLog() (err error) {
 			err = log.BeginRewrite()
 		}
 	} else if log, err = s.openLog(); err == nil {
-		err = log.BeginAnew()
+		err = log.BeginBase()
 	}
 	if err == nil {
 		err = s.writeBase(log)
@@ -57,6 +57,7 @@ func (s *server) renewLog() error {
 // stopRewriting gives up a rewrite that is running or scheduled.
 func (s *server) stopRewriting() {
 	if s.rewriting != nil {
+		s.log.notice("Stopping the running AOF rewrite")
 		s.rewriting.giveUp()
 		s.rewriting = nil
 	}
@@ -131,12 +132,19 @@ func (s *server) handleRewritten(ev rewritten) {
 	s.log.notice("Background AOF rewrite finished successfully")
 }
 
-// retryRewrite is how long a log that could not be rewritten is left as it is, in ms.
-const retryRewrite = 5000
+// retryRewrite is how long to wait after a failed rewrite, in ms. Every failure leaves one more file, so from the third on the
+// wait doubles from a minute up to an hour. Mirrors aof.c:aofRewriteLimited.
+func retryRewrite(files int) int64 {
+	failures := files - 2 // a log has a base and one increment
+	if failures < 3 {
+		return 5000
+	}
+	return min(int64(1)<<min(failures-3, 6), 60) * 60_000
+}
 
 // maybeRewrite begins a rewrite where the log has grown enough, or is no log yet. Mirrors that part of server.c:serverCron.
 func (s *server) maybeRewrite() {
-	if s.data == nil || s.engine.Rewriting() || s.rewriteFailed != 0 && s.now-s.rewriteFailed < retryRewrite {
+	if s.data == nil || s.engine.Rewriting() || s.rewriteFailed != 0 && s.now-s.rewriteFailed < retryRewrite(s.data.Files()) {
 		return
 	}
 	if s.data.Aside() || s.data.Grown(s.cfg.Int("auto-aof-rewrite-min-size"), s.cfg.Int("auto-aof-rewrite-percentage")) {
@@ -149,5 +157,5 @@ func (s *server) maybeRewrite() {
 
 // LogState implements command.DataHost.
 func (h *host) LogState() command.LogState {
-	return command.LogState{Size: h.data.Size(), BaseSize: h.data.BaseSize(), Unwritten: len(h.text), Syncing: h.fsync.running}
+	return command.LogState{Size: h.data.Size(), BaseSize: h.data.BaseSize(), Unwritten: len(h.text), Syncing: h.fsync.running, Initial: h.data.Aside()}
 }

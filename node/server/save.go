@@ -21,7 +21,10 @@ func (s *server) dumpFile() string { return filepath.Join(s.dir, s.cfg.Text("dbf
 // startSave opens a temporary file beside the real one and begins a snapshot to it.
 func (s *server) startSave() (sn *snapshot, tmp *os.File, err error) {
 	s.followDir()
-	tmp, err = os.CreateTemp(s.dir, fmt.Sprintf("temp-%d-*.rdb", pid))
+	tmp, err = os.OpenFile(s.inDir(fmt.Sprintf("temp-%d.rdb", pid)), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, os.ErrExist) { // an abandoned save still has the name that Redis uses
+		tmp, err = os.CreateTemp(s.dir, fmt.Sprintf("temp-%d-*.rdb", pid))
+	}
 	if err != nil {
 		s.log.warning("Failed opening the temp RDB file for saving: %v", err)
 		return nil, nil, err
@@ -66,6 +69,9 @@ func (h *host) Save() error {
 	if err != nil {
 		return err
 	}
+	path := tmp.Name()
+	s.savingTo.Store(&path)
+	defer s.savingTo.Store(nil)
 	err = finishSave(sn, tmp, s.home, s.cfg.Text("dbfilename"), func() ([]slotKeys, error) { return sn.take(), nil })
 	s.logSaved(sn, err)
 	return err

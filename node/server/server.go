@@ -86,9 +86,13 @@ type server struct {
 	yielded   int64 // see yieldEvery
 	fatal     error
 
-	serves        atomic.Bool // it has loaded its data
-	rewriting     *snapshot   // to the base of the log, in the background
-	rewriteFailed int64       // when, 0: never
+	serves        atomic.Bool                // it has loaded its data
+	progress      func() (read, total int64) // bytes of the files being loaded at startup; nil afterwards
+	loadDelay     atomic.Int64               // key-load-delay, for loaders in the background
+	loadPacer     pacer
+	savingTo      atomic.Pointer[string] // the temporary file of a save in the foreground
+	rewriting     *snapshot              // to the base of the log, in the background
+	rewriteFailed int64                  // when, 0: never
 }
 
 // Run runs a node until ctx ends or SHUTDOWN is executed. file is the path of the
@@ -171,7 +175,7 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 		if err == nil && s.data.Aside() { // without a base nothing of it would be there
 			err = s.data.Renew(s.engine.AppendState(nil))
 		}
-		err = errors.Join(err, s.data.Close())
+		err = errors.Join(err, s.closeLog())
 	}
 	closeAll(listeners)
 	closeAll(s.clients)

@@ -26,6 +26,9 @@ func (s *server) hearSignals() (stop func()) {
 				switch {
 				case interrupted && sig == os.Interrupt:
 					s.log.warning("You insist... exiting now.")
+					if path := s.savingTo.Load(); path != nil {
+						os.Remove(*path)
+					}
 					os.Exit(1)
 				case !s.serves.Load():
 					s.log.warning("Received shutdown signal during loading, exiting now.")

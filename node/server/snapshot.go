@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/node/rdb"
@@ -21,9 +22,11 @@ type snapshot struct {
 	left int             // keys that are not in it: they are about to go with their slots
 	size int64           // bytes written
 
-	delay  time.Duration   // after each key: rdb-key-save-delay
-	wanted context.Context // ends the delays; nil if there are none
-	cancel func()
+	written atomic.Int64 // keys so far
+	pacer   pacer
+	delay   time.Duration   // after each key: rdb-key-save-delay
+	wanted  context.Context // ends the delays; nil if there are none
+	cancel  func()
 
 	mu   sync.Mutex
 	gone bool // given up
@@ -52,13 +55,11 @@ func (s *server) newSnapshot(head rdb.Head, to io.Writer) *snapshot {
 	return sn
 }
 
-// linger waits after a key, which is how tests keep a snapshot going.
-func (sn *snapshot) linger() {
+// wroteKey counts a key, and applies rdb-key-save-delay, with which tests keep a snapshot going.
+func (sn *snapshot) wroteKey() {
+	sn.written.Add(1)
 	if sn.delay > 0 {
-		select {
-		case <-time.After(sn.delay):
-		case <-sn.wanted.Done():
-		}
+		sn.pacer.wait(sn.delay, sn.wanted.Done())
 	}
 }
 
@@ -146,7 +147,7 @@ func (sn *snapshot) write(next func() ([]slotKeys, error)) (size int64, err erro
 			sn.w.Slot(sk.slot, len(sk.keys), expires)
 			for _, o := range sk.keys {
 				sn.w.Key(o.Key(), o, o.Expire())
-				sn.linger()
+				sn.wroteKey()
 			}
 		}
 	}

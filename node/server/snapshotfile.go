@@ -45,7 +45,7 @@ func (sn *snapshot) writeCommands(to io.Writer, stamp []byte, next func() ([]slo
 		}
 		for _, sk := range batch {
 			for _, o := range sk.keys {
-				sn.linger()
+				sn.wroteKey()
 				if b = command.AppendObject(b, o); len(b) < maxKeptLog {
 					continue
 				}

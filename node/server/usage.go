@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"runtime"
@@ -17,7 +18,7 @@ func (h *host) Micros() int64 { return time.Since(h.clock.start).Microseconds() 
 
 // Usage implements command.Gauges. What a system does not tell is 0.
 func (h *host) Usage() command.Usage {
-	u := h.traffic
+	u := h.Traffic()
 	var r unix.Rusage
 	if unix.Getrusage(unix.RUSAGE_SELF, &r) == nil {
 		u.UserCPU = r.Utime.Nano() / 1000
@@ -39,7 +40,14 @@ func (h *host) Usage() command.Usage {
 }
 
 // Traffic implements command.Gauges.
-func (h *host) Traffic() command.Usage { return h.traffic }
+func (h *host) Traffic() command.Usage {
+	u := h.traffic
+	u.MigrateSockets = len(h.targets)
+	if sn := cmp.Or(h.saving, h.rewriting); sn != nil {
+		u.KeysToSave, u.KeysSaved = int64(sn.keys.Keys), sn.written.Load()
+	}
+	return u
+}
 
 // system is the name, release and machine of the operating system, as INFO has it.
 func system() string {

@@ -25,7 +25,7 @@ func (c *Config) Rewrite(old string) string {
 		usual := c.lines(d, d.Default)
 		for i, l := range c.lines(d, c.values[d]) {
 			changed := i >= len(usual) || l != usual[i]
-			f.put(d.Name, l, !d.is("h") && !d.is("o") && (changed || alwaysWritten[d.Name] || c.writeAll && c.values[d] != ""))
+			f.put(d.Name, l, !d.is("o") && (changed || alwaysWritten[d.Name] || c.writeAll && !d.is("h") && c.values[d] != ""))
 		}
 		f.clear(d.Name)
 	}
