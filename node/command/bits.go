@@ -1,6 +1,7 @@
 package command
 
 import (
+	"encoding/binary"
 	"math/bits"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
@@ -122,14 +123,24 @@ func bitCount(e *Engine, c *Client) {
 		end = max(end+n, 0)
 	}
 	end = min(end, n-1)
-	count := 0
-	if !inBits && start <= end {
-		for _, b := range o.Str[start : end+1] {
-			count += bits.OnesCount8(b)
-		}
+	if start > end {
+		c.int(0)
+		return
 	}
-	for i := start; inBits && i <= end; i++ {
-		count += b2i(o.Str[i>>3]&(0x80>>(i&7)) != 0)
+	first, last := start*unit, end*unit+unit-1
+	b := o.Str[first>>3 : last>>3+1]
+	outside := bits.OnesCount8(b[0]&^(0xff>>(first&7))) + bits.OnesCount8(b[len(b)-1]&(0x7f>>(last&7)))
+	c.int(int64(onesIn(b) - outside))
+}
+
+func onesIn(b []byte) (n int) {
+	le := binary.LittleEndian
+	for ; len(b) >= 32; b = b[32:] {
+		n += bits.OnesCount64(le.Uint64(b)) + bits.OnesCount64(le.Uint64(b[8:]))
+		n += bits.OnesCount64(le.Uint64(b[16:])) + bits.OnesCount64(le.Uint64(b[24:]))
 	}
-	c.int(int64(count))
+	for _, x := range b {
+		n += bits.OnesCount8(x)
+	}
+	return n
 }
