@@ -209,8 +209,8 @@ func (e *Engine) BeforeSleep() {
 	e.moves.BeforeSleep(e.now)
 	e.performMoves()
 	e.releaseStream()
-	if e.moves.resume {
-		e.moves.resume = false
+	if e.moves.resume || e.unpaused {
+		e.moves.resume, e.unpaused = false, false
 		e.resumeAll(slices.Clone(e.clients))
 	}
 }

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
@@ -86,49 +85,6 @@ func (e *Engine) trimSome() {
 	e.moves.trims = e.now + max(trimPeriod, int64(gone)*delay/1000)
 	e.moves.Trimmed(gone, e.keysIn(slots) == 0)
 	e.performMoves()
-}
-
-// heldStream is what came of the master and has to wait until the old keys of a slot are gone.
-type heldStream struct {
-	slot  uint16
-	bytes []byte
-}
-
-// holdStream reports whether a command of the master has to wait, and all behind it: it writes to a slot whose old keys still go one after
-// another, and what it writes would go with them. That happens where slots come back soon.
-func (e *Engine) holdStream(argv [][]byte) bool {
-	if !e.moves.AnyTrim() {
-		return false
-	}
-	cmd := table.Lookup(argv)
-	if cmd == nil || !cmd.Has(table.Write) {
-		return false
-	}
-	doomed := e.moves.Doomed()
-	for _, k := range cmd.RoutingKeys(argv, nil) {
-		if s := slot.Of(argv[k.Pos]); doomed.Has(s) {
-			e.logf(cluster.LevelWarning, "The master writes to slot %d, whose old keys are still being trimmed. Blocking master client until trim job is done.", s)
-			e.held = &heldStream{slot: s}
-			return true
-		}
-	}
-	return false
-}
-
-// releaseStream lets the master's stream go on when the keys are gone that it had to wait for.
-func (e *Engine) releaseStream() {
-	held := e.held
-	if held == nil {
-		return
-	}
-	if doomed := e.moves.Doomed(); doomed.Has(held.slot) {
-		return
-	}
-	e.held = nil
-	e.logf(cluster.LevelNotice, "Unblocking master client after active trim is completed")
-	if err := e.Apply(held.bytes); err != nil {
-		e.follower.Lost(e.now, err.Error())
-	}
 }
 
 // trimSlots mirrors cluster_asm.c:trimslotsCommand.

@@ -23,7 +23,7 @@ func init() {
 		"client|no-evict": func(_ *Engine, c *Client) { clientFlag(c, noEvict) },
 		"client|no-touch": func(_ *Engine, c *Client) { clientFlag(c, noTouch) },
 		"client|pause":    clientPause,
-		"client|unpause":  func(e *Engine, c *Client) { e.pause.until = 0; e.keepExpired(); c.ok() },
+		"client|unpause":  clientUnpause,
 		"client|unblock":  clientUnblock,
 	})
 }
@@ -377,4 +377,10 @@ func clientUnblock(e *Engine, c *Client) {
 	}
 	e.unblock(x, answer)
 	c.int(1)
+}
+
+func clientUnpause(e *Engine, c *Client) {
+	e.pause.until, e.unpaused = 0, true
+	e.keepExpired()
+	c.ok()
 }

@@ -101,6 +101,7 @@ type Engine struct {
 	waits      map[*Client]bool     // blocked clients
 	postponed  uint64               // commands that CLIENT PAUSE made wait, ever
 	pause      pause
+	unpaused   bool        // a pause ended early: postponed commands run at the end of the turn
 	master     *masterLink // nil: this node is a master
 	shutdown   bool
 	ending     *ending // nil: no shutdown waits

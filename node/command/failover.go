@@ -146,6 +146,7 @@ func (e *Engine) abortHandover(reason string) {
 
 func (e *Engine) endHandover() {
 	e.handover, e.pause.failover, e.follower.Promotion = nil, 0, repl.NoPromotion
+	e.unpaused = true
 	e.keepExpired()
 }
 

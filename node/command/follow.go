@@ -25,7 +25,7 @@ func (e *Engine) FollowSettings() repl.Settings {
 	return repl.Settings{
 		Port: int(port), IP: e.Config.Text("replica-announce-ip"), Timeout: e.Config.Int("repl-timeout") * 1000,
 		User: e.Config.Text("masteruser"), Password: e.Config.Text("masterauth"),
-		Beside: e.Config.Bool("repl-rdb-channel"), Limit: e.syncBufferLimit(),
+		Beside: e.Config.Bool("repl-rdb-channel"), Limit: e.syncBufferLimit(), Diskless: e.LoadsFromSocket(),
 	}
 }
 
@@ -35,6 +35,19 @@ func (e *Engine) MasterLinkUp() bool { return e.follower.State() == repl.Connect
 // Resyncing reports whether a snapshot is replacing the data of this replica, other than by repl-diskless-load swapdb. The old keys still
 // serve, but the replica gossips offset 0 as Redis does, which hides it from CLUSTER SLOTS and ranks it last in an election.
 func (e *Engine) Resyncing() bool { return e.follower.Loading() && !e.swapsDB() }
+
+// syncLoading reports whether a master's snapshot is being loaded, and whether Redis would serve its old keys meanwhile.
+func (e *Engine) syncLoading() (loading, async bool) {
+	f := e.follower
+	loading = f.Loading() || f.Receiving() && e.LoadsFromSocket()
+	return loading, loading && e.swapsDB() && f.SameHistory()
+}
+
+// LoadsFromSocket reports whether a master's snapshot is loaded as it arrives, without a file.
+func (e *Engine) LoadsFromSocket() bool {
+	how := e.Config.Text("repl-diskless-load")
+	return how != "disabled" && (how != "on-empty-db" || e.DB.Len() == 0)
+}
 
 func (e *Engine) swapsDB() bool { return e.Config.Text("repl-diskless-load") == "swapdb" }
 
@@ -69,7 +82,6 @@ func (e *Engine) follow(host string, port int) {
 		e.cancelMoves("switching to replica")
 		e.moves.untold = nil
 	}
-	e.DetachReplicas()
 	e.master = &masterLink{host, port}
 	e.keepExpired()
 	e.CutStream()

@@ -4,8 +4,9 @@ import "fmt"
 
 // infoPersistence mirrors the section of server.c:genRedisInfoString.
 func infoPersistence(e *Engine, add func(string, any)) {
-	add("loading", b2i(e.loading.on || e.Resyncing()))
-	add("async_loading", b2i(e.swapsDB() && (e.follower.Receiving() || e.follower.Loading())))
+	loading, async := e.syncLoading()
+	add("loading", b2i(e.loading.on || loading && !async))
+	add("async_loading", b2i(async))
 	for _, name := range []string{"current_cow_peak", "current_cow_size", "current_cow_size_age"} {
 		add(name, 0)
 	}
@@ -20,7 +21,7 @@ func infoPersistence(e *Engine, add func(string, any)) {
 		return "ok"
 	}
 	add("rdb_changes_since_last_save", e.saves.changes)
-	add("rdb_bgsave_in_progress", b2i(e.saves.running))
+	add("rdb_bgsave_in_progress", b2i(e.saves.running || e.sendsSnapshot()))
 	add("rdb_last_save_time", e.saves.last)
 	add("rdb_last_bgsave_status", status(e.saves.failed))
 	add("rdb_last_bgsave_time_sec", e.saves.lastSeconds())

@@ -45,6 +45,7 @@ var (
 	cmdPing         = table.LookupName("ping")
 	cmdDebug        = table.LookupName("debug")
 	cmdSet          = table.LookupName("set")
+	cmdReplconf     = table.LookupName("replconf")
 	cmdTouch        = table.LookupName("touch")
 	cmdClient       = table.LookupName("client")
 	allowedInPubSub = []*table.Command{
@@ -75,7 +76,11 @@ func (e *Engine) run(c *Client) {
 	start := len(c.Out)
 	e.running = c
 	c.slot, c.replyStart = noSlot, start
+	wasReplica := c.Replica()
 	e.process(c)
+	if wasReplica && len(c.Out) > start && c.cmd != cmdReplconf { // an ACK has no reply, but may release the stream
+		e.refuseReply(c, start)
+	}
 	e.running = nil
 	before, selected := e.history.Offset, e.selected
 	e.commit()
@@ -203,7 +208,11 @@ func (e *Engine) process(c *Client) {
 	}
 	mayReplicate := flags&(table.Write|table.MayReplicate) != 0 ||
 		cmd == cmdExec && c.queueFlags&(table.Write|table.MayReplicate) != 0
-	if e.paused(mayReplicate) {
+	if c.Replica() && (mayReplicate || flags&table.ReadOnly != 0) {
+		e.reject(c, "ERR Replica can't interact with the keyspace")
+		return
+	}
+	if e.paused(mayReplicate) && !c.Replica() {
 		e.postpone(c)
 		return
 	}

@@ -68,6 +68,26 @@ func (c *Client) replicaAddr() (ip string, port int) {
 // Replica reports whether the client gets the stream.
 func (c *Client) Replica() bool { return c.replica != nil && c.replica.state != noReplica }
 
+// refuseReply disconnects a replica whose command has a reply, which would corrupt its snapshot or stream.
+func (e *Engine) refuseReply(c *Client, start int) {
+	name := "<unknown>"
+	if c.cmd != nil {
+		name = c.cmd.Name
+	}
+	if c.Out[start] == '-' {
+		e.logf(cluster.LevelWarning, "== CRITICAL == This master is sending an error to its replica: '%s' after processing the command '%s'",
+			e.private(strings.TrimSpace(string(c.Out[start+1:]))), name)
+	}
+	e.logf(cluster.LevelWarning, "Replica generated a reply to command '%s', disconnecting it: id=%d addr=%s", name, c.ID, c.Peer)
+	c.Out = c.Out[:start]
+	c.flags |= closeNow
+}
+
+// sendsSnapshot reports whether a snapshot is being written to a replica.
+func (e *Engine) sendsSnapshot() bool {
+	return slices.ContainsFunc(e.replicas, func(c *Client) bool { return c.replica.state == sendingSnapshot })
+}
+
 // psync mirrors replication.c:syncCommand and masterTryPartialResynchronization.
 func psync(e *Engine, c *Client) {
 	if len(c.argv) > 3 && table.IsOption(c.argv[3], "failover") {
@@ -88,6 +108,7 @@ func psync(e *Engine, c *Client) {
 	}
 	from, ok := c.intArg(c.argv[2])
 	if !ok {
+		e.logf(cluster.LevelWarning, "Replica %s asks for synchronization but with a wrong offset", c.Peer)
 		return
 	}
 	id := strings.ToLower(string(c.argv[1]))
@@ -222,6 +243,9 @@ func (e *Engine) replicaGone(c *Client) {
 	}
 	e.replicas = slices.Delete(e.replicas, i, i+1)
 	e.lonely = e.steady
+	if !c.replica.once {
+		e.logf(cluster.LevelNotice, "Connection with replica %s lost.", c.Peer)
+	}
 	for _, x := range e.replicas {
 		if x.replica.main == c {
 			x.flags |= closeNow
@@ -241,10 +265,6 @@ func (e *Engine) putOnline(c *Client) {
 
 // feed adds to the stream of this master and gives it to its replicas. Mirrors replication.c:replicationFeedSlaves.
 func (e *Engine) feed(b []byte) {
-	if !e.selected && e.following() == nil {
-		e.selected = true
-		b = append(resp.AppendCommandStrings(nil, "SELECT", "0"), b...)
-	}
 	e.history.Append(b)
 	e.fed = e.steady
 	for _, c := range e.replicas {
@@ -309,7 +329,7 @@ func (e *Engine) tendReplicas() {
 		e.forgetHistory()
 		return
 	}
-	if e.following() == nil && e.steady >= e.fed+e.Config.Int("repl-ping-replica-period")*1000 && e.steady >= e.pause.failover {
+	if e.following() == nil && e.steady >= e.fed+e.Config.Int("repl-ping-replica-period")*1000 && e.steady >= e.pause.failover && e.ending == nil {
 		e.feed(resp.AppendCommandStrings(nil, "PING"))
 	}
 	for _, c := range e.replicas {

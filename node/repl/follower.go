@@ -44,6 +44,7 @@ type Settings struct {
 	User, Password string
 	Timeout        int64 // ms without a word from the master
 	Beside         bool  // the snapshot may come over a connection of its own
+	Diskless       bool  // the snapshot is loaded as it arrives
 	Limit          int64 // bytes of the stream that are kept until the snapshot is loaded
 }
 
@@ -134,6 +135,9 @@ func (f *Follower) Receiving() bool { return f.state == Sync && f.step == snapsh
 
 // Loading reports whether a snapshot has arrived and is being loaded.
 func (f *Follower) Loading() bool { return f.state == Sync && f.step == loading }
+
+// SameHistory reports whether the snapshot belongs to the stream that this server already follows.
+func (f *Follower) SameHistory() bool { return f.id == f.history.ID }
 
 // Ready takes what is to be done.
 func (f *Follower) Ready() Ready {
@@ -391,6 +395,7 @@ func (f *Follower) psync(now int64, line string) {
 			f.history.Lead(words[1])
 			f.ready.Renamed = true
 		}
+		f.logf(false, "Successful partial resynchronization with master.")
 		f.logf(false, "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.")
 		f.online(now)
 	default:
@@ -413,6 +418,9 @@ func (f *Follower) head(now int64, line string) {
 	}
 	f.step, f.Size, f.Came = snapshotBody, max(f.left, 0), 0
 	f.logf(false, "MASTER <-> REPLICA sync: receiving a snapshot from master")
+	if f.set.Diskless {
+		f.logf(false, "MASTER <-> REPLICA sync: Loading DB in memory")
+	}
 }
 
 // body takes a part of the snapshot and returns what is behind it. The mark is the last that a master sends until it hears from
@@ -442,7 +450,9 @@ func (f *Follower) body(b []byte) (rest []byte) {
 
 func (f *Follower) whole() {
 	f.tail, f.step, f.ready.Whole, f.ready.CloseBeside = nil, loading, true, f.beside
-	f.logf(false, "MASTER <-> REPLICA sync: Loading DB in memory")
+	if !f.set.Diskless {
+		f.logf(false, "MASTER <-> REPLICA sync: Loading DB in memory")
+	}
 }
 
 // Loaded says that the data of the snapshot is that of this server now.

@@ -64,8 +64,7 @@ func (s *server) takeSnapshot(part []byte, whole bool) (err error) {
 }
 
 func (s *server) newIntake(m *masterLink) (*intake, error) {
-	how := s.cfg.Text("repl-diskless-load")
-	if how == "disabled" || how == "on-empty-db" && s.engine.DB.Len() > 0 {
+	if !s.engine.LoadsFromSocket() {
 		f, err := os.CreateTemp(s.dir, fmt.Sprintf("temp-%d-*.rdb", pid))
 		return &intake{file: f}, err
 	}

@@ -38,6 +38,7 @@ func (h *host) SendSnapshot(c *command.Client, want command.Snapshot) {
 	if want.NoFunctions {
 		head.Functions = nil
 	}
+	s.log.notice("Background RDB transfer started by pid %d", pid)
 	sn := s.newSnapshot(head, nil)
 	if want.NoKeys {
 		sn.keys.Close()
@@ -146,7 +147,7 @@ func (s *server) handleSent(ev sent) {
 		return // the replica is gone
 	}
 	if ev.err != nil {
-		s.log.warning("SYNC with replica %s failed: %v", ev.c.client.Peer, ev.err)
+		s.log.warning("Background transfer error: SYNC with replica %s failed: %v", ev.c.client.Peer, ev.err)
 		s.engine.SnapshotFailed(ev.c.client)
 		ev.c.end(true)
 		s.drop(ev.c)
