@@ -86,6 +86,7 @@ func (e *Engine) appendClient(b []byte, c *Client) []byte {
 		{c.has(takesSlots), "g"},
 		{slices.Contains(e.monitors, c), "O"},
 		{c.Replica(), "S"},
+		{c.Replica() && c.replica.main != nil, "C"},
 		{c.has(isMaster), "M"},
 		{c.subscriptions() > 0, "P"},
 		{c.has(inMulti), "x"},

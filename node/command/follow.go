@@ -127,6 +127,7 @@ func (e *Engine) Replace(db *store.DB, h rdb.Head) {
 	db.KeepExpired, db.OnExpire = e.DB.KeepExpired, e.DB.OnExpire
 	e.DB = db
 	e.slotUse, e.localExpiries = nil, nil
+	e.synced, e.follower.Synced = -1, -1 // the log on disk has the old keys
 	e.LoadHead(h)
 	e.moves.MasterTask(h.SlotTask)
 	e.performMoves()

@@ -89,6 +89,9 @@ func infoServer(e *Engine, add func(string, any)) {
 	add("executable", e.Facts.Executable)
 	add("config_file", e.Facts.ConfigFile)
 	add("io_threads_active", 0)
+	if e.ending != nil {
+		add("shutdown_in_milliseconds", max(e.ending.until-e.steady, 0))
+	}
 	var listener strings.Builder
 	listener.WriteString("name=tcp")
 	for _, ip := range splitWords(e.Config.Text("bind")) {

@@ -62,16 +62,14 @@ func infoMemory(e *Engine, add func(string, any)) {
 	ratio("rss_overhead", u.Resident, u.Resident)
 	ratio("mem_fragmentation", u.Resident, used)
 
-	clients, replicas := int64(0), int64(0)
+	clients, replicas := int64(0), e.replicaOutput()
 	for _, c := range e.clients {
-		if c.replica != nil {
-			replicas += int64(len(c.Out))
-		} else {
+		if !c.Replica() {
 			clients += e.buffersOf(c).total
 		}
 	}
 	backlog := int64(e.history.Len())
-	add("mem_not_counted_for_evict", 0)
+	add("mem_not_counted_for_evict", replicas)
 	add("mem_replication_backlog", backlog)
 	add("mem_total_replication_buffers", backlog+replicas)
 	add("mem_replica_full_sync_buffer", e.follower.Held())

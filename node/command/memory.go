@@ -32,6 +32,7 @@ type heap struct {
 	own       bool  // see SetOwnHeap
 	live      int64 // when it was cleaned last, less what was given up since
 	overhead  int64 // what was neither keys nor input of clients when the limit began to apply
+	exempt    int64 // the part of live that waited for replicas; evicting keys would only add to it
 	cleaned   int64 // when that was, ms
 	took      int64 // microseconds
 	allocated int64 // what was in use right after it
@@ -64,9 +65,9 @@ func (e *Engine) cleanHeap() {
 	h, began := &e.heap, e.gauges.Micros()
 	runtime.GC()
 	h.allocated = int64(usedMemory())
-	h.live = h.allocated
+	h.live, h.exempt = h.allocated, e.replicaOutput()
 	if h.own && h.live <= smallHeap {
-		overhead := h.live
+		overhead := h.live - h.exempt
 		e.DB.Values(func(o *store.Object) { overhead -= footprint(o) })
 		for _, c := range e.clients {
 			overhead -= e.buffersOf(c).query
@@ -111,6 +112,7 @@ func (e *Engine) outOfMemory() bool {
 		return false
 	}
 	live := e.liveMemory(limit)
+	limit += e.heap.exempt
 	return live > limit && !e.evict(live-limit+max(limit-e.memoryAtStart, 0)/cleanPart) && e.heap.live > limit // it evicts a little ahead, if it can
 }
 

@@ -40,6 +40,7 @@ func (e *Engine) SetJournal(on bool) {
 	e.journal.log, e.journal.text, e.journal.selected = on, nil, false
 	if !on {
 		e.follower.Synced = -1
+		e.serveAcks()
 	}
 }
 

@@ -115,6 +115,9 @@ func psync(e *Engine, c *Client) {
 	if missing, ok := e.history.Since(id, from-1); ok {
 		e.logf(cluster.LevelNotice, "Partial resynchronization request from %s accepted. Sending %d bytes of backlog starting from offset %d.", c.Peer, len(missing), from)
 		e.stats.partialOK++
+		if len(e.replicas) == 0 {
+			e.fed = e.steady // the first PING comes after a whole period
+		}
 		c.replica.state, c.replica.heard = onlineReplica, e.steady
 		c.status("CONTINUE " + e.history.ID)
 		c.Out = append(c.Out, missing...)
@@ -281,6 +284,14 @@ func (e *Engine) feed(b []byte) {
 			e.touch(c) // it may be too much
 		}
 	}
+}
+
+// replicaOutput is how many bytes wait to be sent to replicas.
+func (e *Engine) replicaOutput() (n int64) {
+	for _, c := range e.replicas {
+		n += e.buffersOf(c).inPieces
+	}
+	return n
 }
 
 // Pending is how much output the client gets behind the snapshot that it is being sent.

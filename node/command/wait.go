@@ -39,13 +39,19 @@ func (e *Engine) answerAcks(c *Client, a *acks) {
 	c.int(replicas)
 }
 
+const noLocalLog = "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled."
+
 // serveAcks answers those that have what they wait for. Mirrors replication.c:processClientsWaitingReplicas.
 func (e *Engine) serveAcks() {
 	if len(e.waits) == 0 {
 		return
 	}
 	for _, c := range slices.Clone(e.clients) {
-		if b := c.blocked; b != nil && b.acks != nil && e.met(b.acks) {
+		switch b := c.blocked; {
+		case b == nil || b.acks == nil:
+		case b.acks.local > 0 && !e.journal.log:
+			e.unblock(c, func(c *Client) { c.err(noLocalLog) })
+		case e.met(b.acks):
 			e.unblock(c, func(c *Client) { e.answerAcks(c, b.acks) })
 		}
 	}
@@ -58,9 +64,9 @@ func (e *Engine) met(a *acks) bool {
 
 // LogSynced says that the append-only file is on disk up to a replication offset.
 func (e *Engine) LogSynced(offset int64) {
+	e.follower.Synced = offset
 	if e.synced != offset {
 		e.synced = offset
-		e.follower.Synced = e.synced
 		e.serveAcks()
 	}
 }
@@ -105,7 +111,7 @@ func (e *Engine) waitFor(c *Client, a *acks, arg []byte) {
 	case a.disk && e.following() != nil:
 		c.err("ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.")
 	case a.local > 0 && !e.journal.log:
-		c.err("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
+		c.err(noLocalLog)
 	case e.met(a) || c.has(denyBlocking):
 		e.answerAcks(c, a)
 	default:

@@ -99,6 +99,7 @@ type Follower struct {
 	line    []byte // of which the end has not come yet
 	next    int64  // when to connect
 	acked   int64  // when the master was told the offset last
+	cutOff  bool   // the connection ended while the snapshot was being loaded
 	beside  bool   // the handshake and the snapshot are a matter of the connection beside the one for the stream
 
 	id     string // of the stream that the snapshot belongs to
@@ -163,7 +164,7 @@ func (f *Follower) Unfollow() {
 	if f.state > Connect {
 		f.ready.Close = true
 	}
-	f.state, f.line, f.held, f.tail, f.beside = None, nil, nil, nil, false
+	f.state, f.line, f.held, f.tail, f.beside, f.cutOff = None, nil, nil, nil, false, false
 	f.ready.Dial, f.ready.DialBeside, f.ready.Send, f.ready.SendBeside = false, false, nil, nil
 	f.ready.Snapshot, f.ready.Whole, f.ready.Stream = nil, false, nil // they were not counted, and come again
 }
@@ -185,6 +186,20 @@ func (f *Follower) Lost(now int64, why string) {
 	}
 	f.Unfollow()
 	f.state, f.next = Connect, next
+}
+
+// Disconnected is Lost for a connection that has ended. A snapshot that has arrived in full is still loaded, so that a partial
+// resynchronization can follow.
+func (f *Follower) Disconnected(now int64, why string) {
+	if !f.Loading() {
+		f.Lost(now, why)
+		return
+	}
+	f.cutOff = true
+	if f.beside {
+		f.logf(false, "Aborting rdb channel sync while loading the RDB.")
+	}
+	f.logf(false, "After loading RDB, replica will try psync with master.")
 }
 
 // Tick does what is due. Mirrors replicationCron.
@@ -247,7 +262,10 @@ func (f *Follower) DialledBeside(now int64) {
 }
 
 func (f *Follower) hold(b []byte) {
-	f.held = append(f.held, b...)
+	wasFull := f.Full()
+	if f.held = append(f.held, b...); f.Full() && !wasFull {
+		f.logf(false, "Replication buffer limit has been reached (%d bytes). The rest waits on the master.", f.set.Limit)
+	}
 	f.Peak = max(f.Peak, f.Held())
 }
 
@@ -462,6 +480,9 @@ func (f *Follower) Loaded(now int64) {
 	f.online(now)
 	f.ready.Stream = append(f.ready.Stream, f.held...)
 	f.held = nil
+	if f.cutOff {
+		f.Lost(now, "")
+	}
 }
 
 func (f *Follower) online(now int64) {

@@ -53,18 +53,23 @@ func (s *server) dial(d cluster.Dial) {
 	l := &link{id: d.Link}
 	s.links[l.id] = l
 	timeout := max(time.Duration(s.cfg.Int("cluster-node-timeout"))*time.Millisecond, time.Second)
-	source := s.cfg.Text("bind-source-addr")
+	dialer := s.dialer(timeout)
 	s.spawn(func() {
 		ev := dialled{l: l}
-		dialer := net.Dialer{Timeout: timeout, KeepAlive: -1}
-		if ip := net.ParseIP(source); ip != nil {
-			dialer.LocalAddr = &net.TCPAddr{IP: ip}
-		}
 		ev.nc, ev.err = s.dialFrom(dialer, net.JoinHostPort(d.Host, strconv.Itoa(d.Port)))
 		if !s.send(ev) && ev.nc != nil {
 			ev.nc.Close()
 		}
 	})
+}
+
+// dialer connects from bind-source-addr.
+func (s *server) dialer(timeout time.Duration) net.Dialer {
+	d := net.Dialer{Timeout: timeout, KeepAlive: -1}
+	if ip := net.ParseIP(s.cfg.Text("bind-source-addr")); ip != nil {
+		d.LocalAddr = &net.TCPAddr{IP: ip}
+	}
+	return d
 }
 
 // dialFrom connects; from an address that cannot be bound it does so without it (anet.c, ANET_CONNECT_BE_BINDING): this machine does not

@@ -153,16 +153,12 @@ func (s *server) dropMaster() {
 
 func (s *server) dialMaster(host string, port int, beside bool) *masterLink {
 	m := &masterLink{beside: beside, done: make(chan struct{}, 1), ended: make(chan struct{})}
-	timeout := s.clock.wall(s.cfg.Int("repl-timeout") * 1e6)
+	dialer := s.dialer(s.clock.wall(s.cfg.Int("repl-timeout") * 1e6))
 	s.spawn(func() {
 		ev := masterDialled{m: m}
-		nc, err := (&net.Dialer{Timeout: timeout, KeepAlive: -1}).DialContext(s.ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-		if err == nil {
-			ev.nc = nc.(*net.TCPConn)
-		}
-		ev.err = err
-		if !s.send(ev) && nc != nil {
-			nc.Close()
+		ev.nc, ev.err = s.dialFrom(dialer, net.JoinHostPort(host, strconv.Itoa(port)))
+		if !s.send(ev) && ev.nc != nil {
+			ev.nc.Close()
 		}
 	})
 	return m
@@ -244,7 +240,7 @@ func (s *server) handleMasterRoom(m *masterLink) {
 func (s *server) handleMasterLost(m *masterLink, why string) {
 	s.followMaster()
 	if !m.gone {
-		s.engine.Follower().Lost(s.now, why)
+		s.engine.Follower().Disconnected(s.now, why)
 	}
 }
 

@@ -16,7 +16,7 @@ type oomScore struct {
 
 const oomFile = "/proc/self/oom_score_adj"
 
-var errOOMScore = errors.New("Failed to apply new oom_score_adj configuration, check server logs.") //nolint:staticcheck,revive // the words of Redis
+var errOOMScore = errors.New("Failed to set current oom_score_adj. Check server logs.") //nolint:staticcheck,revive // the words of Redis
 
 // adjustOOM sets the score by the directives oom-score-adj and oom-score-adj-values. Mirrors server.c:setOOMScoreAdj.
 func (s *server) adjustOOM() error {
@@ -33,9 +33,8 @@ func (s *server) adjustOOM() error {
 		}
 		o.base, _ = strconv.Atoi(strings.TrimSpace(string(text)))
 	}
-	o.changed = how != "no"
 	score := o.base
-	if o.changed {
+	if how != "no" {
 		class := 0
 		if o.replica {
 			class = 1
@@ -49,6 +48,7 @@ func (s *server) adjustOOM() error {
 		s.log.warning("Unable to write oom_score_adj: %s", reason(err))
 		return errOOMScore
 	}
+	o.changed = how != "no"
 	return nil
 }
 

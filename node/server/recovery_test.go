@@ -96,6 +96,7 @@ func TestWaitingShutdown(t *testing.T) {
 	c, r := n.dialClient()
 	io.WriteString(c, "CLIENT ID\r\nSHUTDOWN\r\n")
 	id, _ := r.ReadRaw()
+	n.await("INFO server", "shutdown_in_milliseconds:")
 	n.expect("CLIENT UNBLOCK "+string(id[1:]), ":0")
 	n.pipeline("SHUTDOWN NOW")
 	eventually(t, "it exits", func() bool { return strings.Contains(n.log.String(), "bye bye") })

@@ -147,7 +147,7 @@ func (s *server) handleSent(ev sent) {
 		return // the replica is gone
 	}
 	if ev.err != nil {
-		s.log.warning("Background transfer error: SYNC with replica %s failed: %v", ev.c.client.Peer, ev.err)
+		s.log.warning("SYNC with replica %s failed: %v", ev.c.client.Peer, ev.err)
 		s.engine.SnapshotFailed(ev.c.client)
 		ev.c.end(true)
 		s.drop(ev.c)
@@ -160,6 +160,9 @@ func (s *server) handleSent(ev sent) {
 // stopSending gives up what is sent to a client that is gone.
 func (s *server) stopSending(cl *command.Client) {
 	if sn := s.sending[cl]; sn != nil {
+		if sn.slots == nil && sn.sn.written.Load() < int64(sn.sn.keys.Keys) {
+			s.log.warning("Background transfer error: the connection to %s has ended", cl.Peer)
+		}
 		sn.sn.giveUp()
 		if !sn.started {
 			sn.sn.keys.Close() // no goroutine will
