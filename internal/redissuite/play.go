@@ -31,7 +31,7 @@ func (s *server) prepare(ctx context.Context, source string, redis *provision.Se
 		return err
 	}
 	if err := errors.Join(independent(filepath.Join(s.dir, "tests/support/test.tcl")), waitForSlots(filepath.Join(s.dir, "tests/support/server.tcl")),
-		loadDatabaseZero(filepath.Join(s.dir, "tests/helpers"))); err != nil {
+		applyEdits(filepath.Join(s.dir, "tests"))); err != nil {
 		return err
 	}
 	server := command(redis.Argv, "redis-server")
@@ -91,12 +91,15 @@ type options struct {
 
 // play runs one unit, or those of its tests, in a namespace of its own, so that units that run at once share no port.
 func (s *server) play(ctx context.Context, unit string, o options) result {
-	dir := filepath.Join(s.dir, "run", strings.ReplaceAll(unit, "/", "-"))
-	if err := errors.Join(os.MkdirAll(dir, 0o755), os.Symlink(filepath.Join(s.dir, "src"), filepath.Join(dir, "src")),
-		os.CopyFS(filepath.Join(dir, "tests"), os.DirFS(filepath.Join(s.dir, "tests")))); err != nil {
+	dir, err := os.MkdirTemp("", "rs") // short, because the path of a Unix socket in it is limited to 108 bytes
+	if err != nil {
 		return result{broken: err.Error()}
 	}
 	defer os.RemoveAll(dir)
+	if err := errors.Join(os.Symlink(filepath.Join(s.dir, "src"), filepath.Join(dir, "src")),
+		os.CopyFS(filepath.Join(dir, "tests"), os.DirFS(filepath.Join(s.dir, "tests")))); err != nil {
+		return result{broken: err.Error()}
+	}
 	exe, err := os.Executable()
 	if err != nil {
 		return result{broken: err.Error()}
