@@ -36,6 +36,7 @@ func calibrateCommand() *cobra.Command {
 	var list, all, asJSON, mutate, lie, hardened bool
 	var only []string
 	var shard, record, target string
+	var limit int
 	c := new(calibration)
 	cmd := &cobra.Command{
 		Use:   "calibrate [PATTERN...]",
@@ -82,7 +83,7 @@ or a function. Without a pattern, everything is tried.`,
 				c.out = io.Discard
 			}
 			if mutate {
-				m := &mutation{calibration: c, shard: part, record: record, noticed: map[string]map[string]bool{}}
+				m := &mutation{calibration: c, shard: part, record: record, limit: limit, noticed: map[string]map[string]bool{}}
 				return m.report(cmd, args, asJSON, list)
 			}
 			if hardened {
@@ -124,6 +125,7 @@ or a function. Without a pattern, everything is tried.`,
 	cmd.Flags().BoolVar(&mutate, "mutate", false, "try mechanical changes to the source instead of the registry of mistakes")
 	cmd.Flags().StringVar(&shard, "shard", "", "try only shard `i/n`: every nth mistake, starting at number i")
 	cmd.Flags().StringVar(&record, "record", "artifacts/mutants.jsonl", "with --mutate: save results in `file` and resume from it")
+	cmd.Flags().IntVar(&limit, "limit", -1, "with --mutate: run at most `n` cases per mutant; 0 only replays tapes, -1 is no limit")
 	cmd.Flags().IntVar(&c.parallel, "parallel", 0, "number of cases to run at once; 0 picks a number for this machine")
 	return cmd
 }

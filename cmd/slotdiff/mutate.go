@@ -31,6 +31,7 @@ type mutation struct {
 	*calibration
 	shard  campaign.Shard
 	record string // file that keeps what became of them
+	limit  int    // most cases to run per mutant; negative: no limit
 
 	reached map[string]*reached // by case
 	player  *player
@@ -75,7 +76,7 @@ func (m *mutation) run(ctx context.Context, patterns []string) (_ []calibrate.Tr
 		mutant := &all[number-1]
 		if _, ok := calibrate.WithoutEffect(mutant); ok {
 			out[i] = &calibrate.Trial{Mutant: *mutant, Verdict: calibrate.NoEffect}
-		} else if t, known := record.Get(mutant); known {
+		} else if t, known := record.Get(mutant); known && t.Verdict != calibrate.Undecided {
 			out[i] = &t
 			m.tell(&t)
 		} else {
@@ -112,7 +113,7 @@ func (m *mutation) run(ctx context.Context, patterns []string) (_ []calibrate.Tr
 // tryAll tries mutants, several at a time: most of the time goes by with waiting for what they do not do.
 func (m *mutation) tryAll(ctx context.Context, list []int, try func(int) error) error {
 	next := make(chan int)
-	broken := make(chan error, 3*runtime.NumCPU())
+	broken := make(chan error, max(3*runtime.NumCPU(), m.mutantsWithinLimit()))
 	var wg sync.WaitGroup
 	for range cap(broken) {
 		wg.Go(func() {
@@ -138,6 +139,14 @@ func (m *mutation) tryAll(ctx context.Context, list []int, try func(int) error) 
 	return cmp.Or(ctx.Err(), <-broken)
 }
 
+// mutantsWithinLimit is how many mutants fit into --parallel if each runs as many cases as --limit allows; 0 without a limit.
+func (m *mutation) mutantsWithinLimit() int {
+	if m.limit <= 0 {
+		return 0
+	}
+	return min(m.parallel/m.limit, 16*runtime.NumCPU())
+}
+
 // tell prints what no case noticed, and remembers which case noticed the others.
 func (m *mutation) tell(t *calibrate.Trial) {
 	place := t.File + " " + t.Func
@@ -146,7 +155,7 @@ func (m *mutation) tell(t *calibrate.Trial) {
 		m.noticed[place] = map[string]bool{t.Case: true}
 	case t.Case != "":
 		m.noticed[place][t.Case] = true
-	case t.Verdict != calibrate.Killed:
+	case t.Verdict != calibrate.Killed && (t.Verdict != calibrate.Undecided || t.Played > 0):
 		fmt.Fprintf(m.out, "%-9s %s\n", t.Verdict, &t.Mutant)
 	}
 }
@@ -167,30 +176,51 @@ func (m *mutation) try(ctx context.Context, mutant *calibrate.Mutant, number int
 	seen := m.noticed[mutant.File+" "+mutant.Func]
 	cases = append(only(cases, seen, true), only(cases, seen, false)...)
 	m.mu.Unlock()
+	t.Verdict = calibrate.Survived
+	left := m.limit
+	if left < 0 {
+		left = len(cases)
+	}
+	for batch, err := range m.candidates(ctx, mutant, number, cases) {
+		if err != nil {
+			return t, err
+		}
+		n := min(len(batch), left)
+		left -= n
+		if err := m.tryCases(ctx, &t, number, batch[:n]); err != nil || t.Verdict == calibrate.Killed {
+			return t, err
+		}
+		if n < len(batch) {
+			t.Verdict = calibrate.Undecided
+			break
+		}
+	}
+	return t, nil
+}
+
+// tryCases runs cases on a mutant until one fails, and adds the result to t.
+func (m *mutation) tryCases(ctx context.Context, t *calibrate.Trial, number int, cases []*scenario.Case) (err error) {
+	if len(cases) == 0 {
+		return nil
+	}
 	node, err := bundled.OpenProgram(ctx, m.exe, planted.Choose(number), nil)
 	if err != nil {
 		if ctx.Err() != nil {
-			return t, ctx.Err()
+			return ctx.Err()
 		}
 		t.Verdict, t.Title = calibrate.Killed, err.Error() // it does not even start
-		return t, nil
+		return nil
 	}
 	defer func() { err = errors.Join(err, node.Close()) }()
-	t.Verdict = calibrate.Survived
 	var o calibrate.Outcome
-	if mutant.InCore() {
-		if cases, err = m.changed(ctx, number, cases); err != nil {
-			return t, err
-		}
-	}
 	if err := m.ask(ctx, &o, subject{Driver: node}, cases); err != nil {
-		return t, err
+		return err
 	}
-	t.Played = o.Played
+	t.Played += o.Played
 	if o.Detected() {
 		t.Verdict, t.Case, t.Title = calibrate.Killed, o.Case, o.Title
 	}
-	return t, nil
+	return nil
 }
 
 // only returns the cases that are in a set, or those that are not.

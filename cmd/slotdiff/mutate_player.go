@@ -24,8 +24,14 @@ type player struct {
 // tapeDifference is a tape.Difference: 0 is none, and the greater it is, the more likely a case notices it.
 type tapeDifference int
 
+const (
+	timesDiffer   tapeDifference = iota + 1 // tape.Times
+	actionDiffers                           // tape.Plain
+	replyDiffers                            // tape.Asked
+)
+
 // playerPatience is how long the tapes of some cases may take. They need about a millisecond each.
-const playerPatience = 60 * time.Second
+const playerPatience = 20 * time.Second
 
 func (p *player) start() error {
 	cmd := exec.Command(p.exe)

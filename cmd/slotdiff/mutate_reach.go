@@ -7,12 +7,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
@@ -152,25 +153,39 @@ func (r *reached) keep(from string) error {
 	return os.WriteFile(filepath.Join(r.tapes, "sites"), r.sites, 0o600)
 }
 
-// changed returns those of some cases in which a mutant has any effect on another node, a client or the data, the greatest first.
-func (m *mutation) changed(ctx context.Context, number int, cases []*scenario.Case) (out []*scenario.Case, err error) {
-	folders := make([]string, len(cases))
-	for i, k := range cases {
-		folders[i] = m.reached[k.Name()].tapes
-	}
-	differ, err := m.player.ask(ctx, number, folders)
-	if err != nil {
-		return nil, err
-	}
-	if differ == nil { // they do not come to an end, or end the process
-		return cases, nil
-	}
-	for d := slices.Max(differ); d > 0; d-- {
-		for i, k := range cases {
-			if differ[i] == d {
-				out = append(out, k)
+// candidates yields, in batches, the cases that might kill a mutant. Cases in which it changes a reply to a client are yielded as
+// soon as they are found, so most mutants are killed after a few tapes. Cases in which it changes nothing are left out.
+func (m *mutation) candidates(ctx context.Context, mutant *calibrate.Mutant, number int, cases []*scenario.Case) iter.Seq2[[]*scenario.Case, error] {
+	return func(yield func([]*scenario.Case, error) bool) {
+		if !mutant.InCore() {
+			yield(cases, nil)
+			return
+		}
+		var by [replyDiffers + 1][]*scenario.Case
+		for rest, size := cases, 4; len(rest) > 0; size = min(2*size, 64) {
+			folders := make([]string, min(size, len(rest)))
+			for i := range folders {
+				folders[i] = m.reached[rest[i].Name()].tapes
+			}
+			differ, err := m.player.ask(ctx, number, folders)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if differ == nil { // the mutant hangs or ends the process
+				by[replyDiffers], rest = rest, nil
+			}
+			for i, d := range differ {
+				by[d] = append(by[d], rest[i])
+			}
+			if !yield(by[replyDiffers], nil) {
+				return
+			}
+			by[replyDiffers], rest = nil, rest[len(differ):]
+			if m.limit >= 0 && len(by[actionDiffers])+len(by[timesDiffer]) > 32*m.limit {
+				break // far more than may run; a better candidate is not worth the search
 			}
 		}
+		yield(append(by[actionDiffers], by[timesDiffer]...), nil)
 	}
-	return out, nil
 }

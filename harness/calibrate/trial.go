@@ -21,6 +21,7 @@ const (
 	Killed    Verdict = "killed"    // a case noticed it
 	Survived  Verdict = "survived"  // cases come to the place, and none noticed it
 	Unreached Verdict = "unreached" // no case comes to the place
+	Undecided Verdict = "undecided" // the limit on cases was reached before one failed
 	NoEffect  Verdict = "no effect" // there is nothing to notice: see noeffect.txt
 )
 
@@ -144,5 +145,8 @@ func WriteTrials(w io.Writer, list []Trial) error {
 		row(f, counts[f])
 	}
 	row("all", total)
+	if n := total[Undecided]; n > 0 {
+		fmt.Fprintf(tw, "\n%d undecided: the table leaves them out, so its rates are not estimates\n", n)
+	}
 	return tw.Flush()
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/maphash"
+	"reflect"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -51,8 +52,12 @@ func (h *digest) op(o *op) {
 		h.put(h.RouteBlocked(*o.Blocked).Error())
 	case o.Remember != nil:
 		h.SetRemember(*o.Remember)
+	case o.Look == "nodes":
+		h.nodes(h.AppendNodes(nil, false))
+	case o.Look == "info":
+		h.info()
 	default:
-		h.look()
+		h.view()
 	}
 }
 
@@ -117,7 +122,7 @@ func (h *digest) turn() {
 		rd := h.Ready()
 		h.nodes(rd.Persist)
 		for _, op := range rd.Data {
-			h.put(fmt.Sprintf("%T%+v", op, op))
+			h.data(op)
 		}
 		for _, id := range rd.Close {
 			h.number(int(id))
@@ -135,22 +140,37 @@ func (h *digest) turn() {
 			h.answer(a)
 		}
 	}
-	owned, id := h.Owned(), h.ID()
-	for _, word := range owned {
-		h.number(int(word))
-	}
-	h.bytes(id[:])
+	maphash.WriteComparable(&h.plain, h.Owned())
+	maphash.WriteComparable(&h.plain, [...]bus.ID{h.ID(), h.ShardID(), h.Secret()})
 	h.number(int(h.State()))
 	h.number(int(h.NextTick()))
-	h.put(fmt.Sprint(h.Replica(), h.FailoverDue()))
+	maphash.WriteComparable(&h.plain, [...]bool{h.Replica(), h.FailoverDue(), h.HasReady()}) // still ready: the server would spin
 }
 
-// look is all that clients can ask for.
-func (h *digest) look() {
-	h.nodes(h.AppendNodes(nil, false))
-	h.bytes(h.AppendInfo(nil))
-	secret := h.Secret()
-	h.bytes(secret[:])
+// data hashes an effect on the data plane. Formatting a set of slots would dominate the replay.
+func (h *digest) data(op cluster.DataOp) {
+	t := reflect.TypeOf(op)
+	h.put(t.Name())
+	if t.Comparable() {
+		maphash.WriteComparable(&h.plain, op)
+	} else {
+		h.put(fmt.Sprint(op))
+	}
+}
+
+// info hashes CLUSTER INFO. The values of masked message counters count as times.
+func (h *digest) info() {
+	for line := range bytes.Lines(h.AppendInfo(nil)) {
+		if bytes.HasPrefix(line, []byte("cluster_stats_messages_")) && !bytes.Contains(line, []byte("publish")) {
+			_, _ = h.times.Write(line)
+			line, _, _ = bytes.Cut(line, []byte(":"))
+		}
+		h.bytes(line)
+	}
+}
+
+// view hashes what CLUSTER SLOTS, SHARDS and LINKS are built from.
+func (h *digest) view() {
 	v := h.View()
 	h.put(fmt.Sprint(v.Self, v.State, v.VoteEpoch, v.Endpoint, v.TLSCluster, v.Ranges, v.Open))
 	for i := range v.Nodes {
@@ -159,6 +179,8 @@ func (h *digest) look() {
 		h.put(n.Hostname)
 		h.put(n.Nodename)
 		h.put(n.Endpoint)
+		h.put(n.IP)
+		h.number(int(n.Flags))
 		h.put(fmt.Sprint(n.Port, n.TLSPort, n.Master, n.Replicas, n.ReplOffset))
 		for _, l := range []*cluster.LinkView{n.Out, n.In} {
 			if l != nil {

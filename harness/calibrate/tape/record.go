@@ -52,7 +52,7 @@ func (r *Recorder) Decide(s *cluster.Suspect) cluster.Response {
 	return v
 }
 
-// Note writes down a call by its arguments. "turn" and "look" stand for calls without any.
+// Note writes down a call by its arguments. "turn", "nodes", "info" and "view" stand for calls without any.
 func (r *Recorder) Note(call any, now cluster.Time) {
 	switch call := call.(type) {
 	case cluster.Recv:
@@ -68,8 +68,12 @@ func (r *Recorder) Note(call any, now cluster.Time) {
 	case bool:
 		r.put("remember", &op{Remember: &call})
 	case string:
-		if r.last != call { // once more there is nothing new to see
-			r.put(call, &op{Turn: call == "turn"})
+		switch call {
+		case r.last: // a repeat shows nothing new
+		case "turn":
+			r.put(call, &op{Turn: true})
+		default:
+			r.put(call, &op{Look: call})
 		}
 	default:
 		panic(fmt.Sprintf("tape: no call: %v", reflect.TypeOf(call)))

@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 )
 
-// op is one call of a method of a core. Exactly one of its parts says which, and the zero op is that somebody looked at what the core knows.
+// op is one call of a method of a core. Exactly one of its parts says which.
 type op struct {
 	New     *start
 	Draw    *uint64 // what chance gave
@@ -26,6 +26,7 @@ type op struct {
 	Do      string        // the same of a request that was answered at once
 	At      cluster.Time  // of a step
 	Turn    bool          // all that is ready was performed
+	Look    string        // what a client read: "nodes", "info" or "view"
 	Route   *query
 	Blocked *cluster.BlockedQuery
 	// Remember is the argument of SetRemember.

@@ -43,14 +43,15 @@ func record(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	turn()
-	r.Note("look", 0)
-	r.Note("look", 0)
+	r.Note("view", 0)
+	r.Note("info", 0)
 	step(cluster.LinkUp{Link: 1})
 	step(cluster.Recv{Link: 1, Frame: (&bus.Packet{Header: bus.Header{Type: bus.TypePing, Sender: bus.ID([]byte(strings.Repeat("a", 40)))}}).Seal().Append(nil)})
 	step(cluster.Tick{})
 	q := cluster.Query{Keys: [][]byte{[]byte("foo")}, Present: func([]byte) bool { return true }}
 	r.Note(&q, 0)
-	r.Note("look", 0)
+	r.Note("nodes", 0)
+	r.Note("info", 0)
 }
 
 // A tape plays as it was recorded, and what a core does otherwise is told by how much anybody can see of it.
