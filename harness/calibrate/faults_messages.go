@@ -62,7 +62,7 @@ var messages = []Fault{
 		"node/cluster/ping.go", `uint32(p.pongReceived / 1000)`, `uint32(p.pongReceived)`,
 	}}},
 	{"suspects-are-not-told", "Gossip leaves out suspected nodes.", "E015", S2, []Edit{{
-		"node/cluster/ping.go", `if n.pfails == 0 ||`, `if n.pfails >= 0 ||`,
+		"node/cluster/ping.go", `if suspects == 0 {`, `if suspects >= 0 {`,
 	}}},
 
 	{"reports-expire-early", "A failure report counts for one node timeout.", "E016", S1, []Edit{{

@@ -33,12 +33,11 @@ type peer struct {
 	master      *peer     // nil: a master, or a replica whose master is not known
 	replicas    []*peer
 
-	replOffset     int64
-	replOffsetTime Time
-	created        Time
-	failTime       Time // when FAIL was set
-	votedTime      Time // when this node last voted for a replica of it
-	orphanedTime   Time // since when it is a master without replicas that work, 0: it is not
+	replOffset   int64
+	created      Time
+	failTime     Time // when FAIL was set
+	votedTime    Time // when this node last voted for a replica of it
+	orphanedTime Time // since when it is a master without replicas that work, 0: it is not
 
 	hostname string
 	nodename string

@@ -39,12 +39,14 @@ func (n *Node) pickGossip(l *link) {
 		n.addGossip(p)
 		fresh--
 	}
+	suspects := n.pfails // as of the last tick; there may be more by now
 	for _, p := range n.peers {
-		if n.pfails == 0 || len(n.ping.Gossip) >= max(wanted, 0)+n.pfails {
+		if suspects == 0 {
 			break
 		}
 		if p.timedOut() && !p.flags.Any(bus.FlagHandshake|bus.FlagNoAddr) {
 			n.addGossip(p)
+			suspects--
 		}
 	}
 }

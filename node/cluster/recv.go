@@ -167,7 +167,6 @@ func (n *Node) learnEpochs(sender *peer, pkt *bus.Packet) {
 		n.later(todoSave | todoSync)
 	}
 	sender.replOffset = int64(pkt.Offset)
-	sender.replOffsetTime = n.now
 	n.learnPausedOffset(sender, pkt)
 }
 
