@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/calibrate"
@@ -186,6 +187,21 @@ func (m *mutation) candidates(ctx context.Context, mutant *calibrate.Mutant, num
 				break // far more than may run; a better candidate is not worth the search
 			}
 		}
-		yield(append(by[actionDiffers], by[timesDiffer]...), nil)
+		rest := append(by[actionDiffers], by[timesDiffer]...)
+		likely := map[string]bool{}
+		for _, k := range rest {
+			likely[k.Name()] = seesMoreThanReplies(k)
+		}
+		yield(append(only(rest, likely, true), only(rest, likely, false)...), nil)
 	}
+}
+
+// seesMoreThanReplies reports whether a case waits for packets or pushes, or reads nodes.conf.
+func seesMoreThanReplies(k *scenario.Case) bool {
+	for _, st := range k.Steps() {
+		if text := st.Text(); strings.Contains(text, " recv ") || strings.HasSuffix(text, " conf") {
+			return true
+		}
+	}
+	return false
 }
