@@ -12,6 +12,7 @@ import (
 	"context"
 	"crypto/sha1"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -249,6 +250,7 @@ func (p *Puppet) addLink(name string, inbound bool, conn net.Conn) error {
 	p.links = append(p.links, l)
 	l.trace(TraceOpen, nil)
 	p.wg.Go(l.read)
+	p.wake()
 	return nil
 }
 
@@ -324,6 +326,25 @@ func (p *Puppet) Flood(ctx context.Context, link string, frame []byte, n int) er
 		n -= k
 	}
 	return nil
+}
+
+// AwaitLink returns when a node has opened the named link, or ctx ends. It does not wait for a link that has ended, or for one that the
+// puppet must dial itself. The name is as for [Puppet.SendPieces].
+func (p *Puppet) AwaitLink(ctx context.Context, name string) {
+	for ctx.Err() == nil {
+		p.mu.Lock()
+		_, err := p.find(name)
+		coming := err != nil && !errors.Is(err, net.ErrClosed) && !p.closed && (isInboundName(name) || name == "" && len(p.links) == 0)
+		changed := p.changed
+		p.mu.Unlock()
+		if !coming {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // Gone reports whether a link has ended, by either side, or is not there. The name is as for [Puppet.SendPieces].

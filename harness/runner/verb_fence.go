@@ -47,7 +47,7 @@ func (op *Fence) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, fmt.Errorf("fence: %w", err)
 	}
-	link, err := c.expand(op.Link)
+	link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}

@@ -273,7 +273,7 @@ func (op *SendPacket) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	link, err := c.expand(op.Link)
+	link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}
@@ -487,12 +487,12 @@ var verbClose = &Verb{
 	fixed: 1,
 }
 
-func (op *CloseLink) run(_ context.Context, c *call) (output, error) {
+func (op *CloseLink) run(ctx context.Context, c *call) (output, error) {
 	p, err := c.puppet()
 	if err != nil {
 		return output{}, err
 	}
-	link, err := c.expand(op.Link)
+	link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}

@@ -1,0 +1,26 @@
+package runner
+
+import (
+	"context"
+	"time"
+)
+
+// dialAllowance is how long a step waits for a link that a node has yet to open.
+const dialAllowance = 2 * time.Second
+
+// link expands the name of a puppet's link and waits for that link. A node dials from its cron, and calls the link connected before the
+// puppet has accepted it, so no reply proves that the puppet has it.
+func (c *call) link(ctx context.Context, w word) (string, error) {
+	name, err := c.expand(w)
+	if err != nil {
+		return "", err
+	}
+	p, err := c.puppet()
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialAllowance)
+	defer cancel()
+	p.AwaitLink(ctx, name)
+	return name, nil
+}
