@@ -317,7 +317,7 @@ func (e *Engine) TakeDirty() []*Client {
 	d := e.dirty
 	e.dirty = e.dirty[len(e.dirty):]
 	for _, c := range d {
-		c.listed = false
+		c.listed, c.lastActive = false, e.now // output counts as activity
 	}
 	return d
 }

@@ -164,6 +164,7 @@ func (c *Config) Get(patterns ...string) []Entry {
 // Mirrors config.c:configSetCommand.
 func (c *Config) Set(pairs []string, protectedOK bool, apply func(changed []string) (name, reason string)) (errText string) {
 	ds := make([]*Directive, 0, len(pairs)/2)
+	var names []string
 	for i := 0; i < len(pairs); i += 2 {
 		d := byName[lower(pairs[i])]
 		switch {
@@ -173,10 +174,10 @@ func (c *Config) Set(pairs []string, protectedOK bool, apply func(changed []stri
 			return failed(pairs[i], "can't set immutable config")
 		case d.is("p") && !protectedOK:
 			return failed(pairs[i], "can't set protected config")
-		case slices.Contains(ds, d):
+		case slices.Contains(names, lower(pairs[i])): // a name and its alias are no duplicates
 			return failed(pairs[i], "duplicate parameter")
 		}
-		ds = append(ds, d)
+		ds, names = append(ds, d), append(names, lower(pairs[i]))
 	}
 	old := make([]string, len(ds))
 	for i, d := range ds {
