@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -38,6 +39,15 @@ func beyondReference(c *scenario.Case, id oracle.Identity) string {
 func refusesToStart(st *scenario.Step, a *verdict.Answer, id oracle.Identity) {
 	if st.Actor == verbNode.Name && slices.Equal(st.Expect, ok.lines) && a.Fault == nil && !slices.Equal(a.Lines, ok.lines) {
 		a.Lacks = "a node that " + id.Short() + " " + strings.Join(a.Lines, ": ")
+	}
+}
+
+// staysSilent notes that the reference did not answer a command that has a recorded reply. Every later command on that connection would
+// time out too.
+func staysSilent(op *Reading, a *verdict.Answer, id oracle.Identity) {
+	silence := []string{"nothing"}
+	if _, is := op.Op.(*Command); is && a.Fault == nil && slices.Equal(a.Lines, silence) && !slices.Equal(op.Step.Expect, silence) {
+		a.Lacks = fmt.Sprintf("a reply at line %d, which %s does not give", op.Step.Line, id.Short())
 	}
 }
 

@@ -153,3 +153,14 @@ func TestWitness(t *testing.T) {
 		t.Errorf("our own node is recorded into a case: %v", err)
 	}
 }
+
+func TestSilentReference(t *testing.T) {
+	for recorded, want := range map[string]verdict.Verdict{"+PONG": verdict.Skip, "nothing": verdict.Pass} {
+		op := Read(parseCase(t, "node a\n----\nok\n\na PING\n----\n"+recorded+"\n"))[1]
+		a := &verdict.Answer{Lines: []string{"nothing"}}
+		staysSilent(op, a, oracle.Identity{Product: "valkey", Version: "9.1.2"})
+		if got := judgeStep(&verdict.Step{Want: op.Step.Expect, Oracle: a, Target: a}); got != want {
+			t.Errorf("recorded %s: got %s, want %s", recorded, got, want)
+		}
+	}
+}

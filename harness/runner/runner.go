@@ -238,6 +238,7 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 	}
 	if r.own {
 		refusesToStart(st, step.Oracle, r.cfg.Oracle.Identity())
+		staysSilent(op, step.Oracle, r.cfg.Oracle.Identity())
 		r.unknown.note(op, step.Oracle, r.cfg.Oracle.Identity())
 	}
 	if step.Oracle != nil && step.Oracle.Lacks == "" && (r.own || r.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {
