@@ -26,7 +26,8 @@ var edits = []struct{ file, pattern, with string }{
 	{"integration/psync2-master-restart", `select \[expr \$j%16\]`, "select 0"},
 	{"integration/rdb", `select \[expr \$j%16\]`, "select 0"},
 	{"unit/dump", `(\$second_port \S+) 9 `, "$1 0 "},
-	{"unit/multi", `localhsot`, "127.0.0.1"}, // or the replica would ask a name server
+	{"unit/scripting", `(?m)^    r script debug sync$`, ""}, // outside a test, where the refusal would end the unit
+	{"unit/multi", `localhsot`, "127.0.0.1"},                // or the replica would ask a name server
 }
 
 func applyEdits(tests string) error {

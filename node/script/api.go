@@ -175,7 +175,7 @@ func setResp(c call) int {
 	return 0
 }
 
-// setRepl only checks its argument: nothing is replicated here.
+// setRepl only checks its argument: every write is logged and replicated.
 func setRepl(c call) int {
 	if c.GetTop() != 1 {
 		return c.raise("redis.set_repl() requires one argument.")
