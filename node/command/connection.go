@@ -7,12 +7,15 @@ import (
 
 func init() {
 	register(map[string]handler{
-		"ping":  ping,
-		"echo":  func(_ *Engine, c *Client) { c.bulk(c.argv[1]) },
-		"quit":  func(_ *Engine, c *Client) { c.ok(); c.flags |= closing },
-		"auth":  auth,
-		"hello": hello,
-		"reset": reset,
+		"ping":   ping,
+		"echo":   func(_ *Engine, c *Client) { c.bulk(c.argv[1]) },
+		"quit":   func(_ *Engine, c *Client) { c.ok(); c.flags |= closing },
+		"select": selectDB,
+		"auth":   auth,
+		"hello":  hello,
+		"reset":  reset,
+		"move":   move,
+		"swapdb": func(_ *Engine, c *Client) { c.err("ERR SWAPDB is not allowed in cluster mode") },
 	})
 }
 
@@ -35,6 +38,18 @@ func ping(_ *Engine, c *Client) {
 		c.status("PONG")
 	}
 }
+
+func selectDB(_ *Engine, c *Client) {
+	switch n, ok := c.int32Arg(c.argv[1]); {
+	case !ok:
+	case n != 0:
+		c.err("ERR SELECT is not allowed in cluster mode")
+	default:
+		c.ok()
+	}
+}
+
+func move(_ *Engine, c *Client) { c.err("ERR MOVE is not allowed in cluster mode") }
 
 // openDefault reports whether the default user needs no password.
 func (e *Engine) openDefault() bool {

@@ -7,27 +7,19 @@ import (
 )
 
 // The node has one database. In standalone mode it answers as Redis does with "databases 1".
-func init() { register(map[string]handler{"select": selectDB, "move": move, "swapdb": swapDB}) }
-
 const noSuchDB = "ERR DB index is out of range"
 
-func selectDB(e *Engine, c *Client) {
+func selectStandalone(_ *Engine, c *Client) {
 	switch n, ok := c.int32Arg(c.argv[1]); {
 	case !ok:
 	case n == 0:
 		c.ok()
-	case e.standalone:
-		c.err(noSuchDB)
 	default:
-		c.err("ERR SELECT is not allowed in cluster mode")
+		c.err(noSuchDB)
 	}
 }
 
-func move(e *Engine, c *Client) {
-	if !e.standalone {
-		c.err("ERR MOVE is not allowed in cluster mode")
-		return
-	}
+func moveStandalone(_ *Engine, c *Client) {
 	switch n, ok := c.int32Arg(c.argv[2]); {
 	case !ok:
 	case n == 0:
@@ -41,8 +33,6 @@ func swapDB(e *Engine, c *Client) {
 	a, okA := table.ParseInt(c.argv[1])
 	b, okB := table.ParseInt(c.argv[2])
 	switch {
-	case !e.standalone:
-		c.err("ERR SWAPDB is not allowed in cluster mode")
 	case !okA || a != int64(int32(a)):
 		c.err("ERR invalid first DB index")
 	case !okB || b != int64(int32(b)):

@@ -180,7 +180,7 @@ func TestRouting(t *testing.T) {
 		a GET foo => -MOVED 12182 127.0.0.1:7001
 		a XADD foo * f v => -MOVED 12182 127.0.0.1:7001
 		a VADD b VALUES 1 1 e => -ERR slotnode does not execute 'VADD': there are no vector sets
-		a PSYNC ? -1 => +FULLRESYNC  0
+		replica PSYNC ? -1 => +FULLRESYNC  0
 		a XADD b => -ERR wrong number of arguments for 'xadd' command
 		a EVAL return 1 foo => -MOVED 12182 127.0.0.1:7001
 		a SPUBLISH foo m => -MOVED 12182 127.0.0.1:7001

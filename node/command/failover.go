@@ -9,8 +9,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/repl"
 )
 
-func init() { register(map[string]handler{"failover": failover}) }
-
 // handover is a FAILOVER in progress. Writes are paused until a replica has caught up and agreed to become the master.
 type handover struct {
 	target   *masterLink // nil: the first replica to catch up
@@ -25,8 +23,6 @@ const century = 100 * 365 * 24 * 3600 * 1000
 func failover(e *Engine, c *Client) {
 	abort := len(c.argv) == 2 && table.IsOption(c.argv[1], "abort")
 	switch {
-	case !e.standalone:
-		c.err("ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.")
 	case abort && e.handover == nil:
 		c.err("ERR No failover in progress.")
 	case abort:

@@ -118,7 +118,7 @@ func (e *Engine) replay(cmd *table.Command, argv [][]byte) error {
 	}
 	e.player = nil
 	*c = Client{resp: 2, authenticated: true, user: e.users["default"], cmd: cmd, argv: argv, Out: c.Out[:0], keyBuf: c.keyBuf}
-	e.invoke(c, byCommand[cmd.ID])
+	e.invoke(c, e.handlerOf(cmd))
 	e.record(argv)
 	e.serveWaiting()
 	if len(c.Out) > 0 && c.Out[0] == '-' {

@@ -158,12 +158,12 @@ func (e *Engine) process(c *Client) {
 		return
 	}
 	var keys []table.Key
-	if (cmd.Routed() || cmd == cmdExec) && !e.standalone {
+	if cmd.Routed() || cmd == cmdExec {
 		if cmd != cmdExec {
 			c.keyBuf = cmd.RoutingKeys(argv, c.keyBuf)
 			keys = c.keyBuf
 		}
-		if r := e.route(c, cmd, flags, keys); r.Kind != cluster.RouteServe {
+		if r := e.route(c, cmd, flags, keys); r.Kind != cluster.RouteServe && !e.standalone {
 			if cmd == cmdExec {
 				e.discardTransaction(c)
 			} else {
@@ -241,12 +241,9 @@ func (e *Engine) roleRefuses(c *Client, cmd *table.Command, flags table.Flag) st
 
 // call runs c.cmd. Mirrors server.c:call as far as statistics go.
 func (e *Engine) call(c *Client) {
-	h := byCommand[c.cmd.ID]
+	h := e.handlerOf(c.cmd)
 	if h == nil && c.cmd.Parent != nil && strings.HasSuffix(c.cmd.Name, "|help") {
 		h = containerHelp
-	}
-	if e.standalone && clusterOnly[c.cmd.ID] {
-		h = clusterDisabled
 	}
 	script := c.cmd.Has(table.SkipMonitor)
 	if script { // what it calls is told of after it

@@ -9,15 +9,11 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 )
 
-func init() { register(map[string]handler{"replicaof": replicaOf, "slaveof": replicaOf}) }
-
 // replicaOf mirrors replication.c:replicaofCommand.
 func replicaOf(e *Engine, c *Client) {
 	host := cString(c.argv[1])
 	port, isNumber := table.ParseInt(c.argv[2])
 	switch {
-	case !e.standalone:
-		c.err("ERR REPLICAOF not allowed in cluster mode.")
 	case e.handover != nil:
 		c.err("ERR REPLICAOF not allowed while failing over.")
 	case table.IsOption(c.argv[1], "no") && table.IsOption(c.argv[2], "one"):

@@ -111,13 +111,13 @@ func psync(e *Engine, c *Client) {
 		e.logf(cluster.LevelWarning, "Replica %s asks for synchronization but with a wrong offset", c.Peer)
 		return
 	}
+	if len(e.replicas) == 0 {
+		e.fed = e.steady // the first PING comes after a whole period
+	}
 	id := strings.ToLower(string(c.argv[1]))
 	if missing, ok := e.history.Since(id, from-1); ok {
 		e.logf(cluster.LevelNotice, "Partial resynchronization request from %s accepted. Sending %d bytes of backlog starting from offset %d.", c.Peer, len(missing), from)
 		e.stats.partialOK++
-		if len(e.replicas) == 0 {
-			e.fed = e.steady // the first PING comes after a whole period
-		}
 		c.replica.state, c.replica.heard = onlineReplica, e.steady
 		c.status("CONTINUE " + e.history.ID)
 		c.Out = append(c.Out, missing...)

@@ -10,6 +10,8 @@ func init() {
 	register(map[string]handler{
 		"time":        timeCmd,
 		"role":        role,
+		"replicaof":   func(_ *Engine, c *Client) { c.err("ERR REPLICAOF not allowed in cluster mode.") },
+		"slaveof":     func(_ *Engine, c *Client) { c.err("ERR REPLICAOF not allowed in cluster mode.") },
 		"module|list": func(_ *Engine, c *Client) { loadedModules(c) },
 	})
 }

@@ -16,16 +16,27 @@ func (e *Engine) Mode() string {
 // IsReplica reports whether the node is a replica, in either mode.
 func (e *Engine) IsReplica() bool { return e.standalone && e.master != nil || e.Cluster.Replica() }
 
-// clusterOnly is true for the IDs of the commands that a standalone node refuses.
-var clusterOnly = func() []bool {
-	only := make([]bool, table.IDs)
-	for _, name := range []string{"asking", "readonly", "readwrite", "trimslots"} {
-		only[table.LookupName(name).ID] = true
+// standaloneHandlers replace those of byCommand in standalone mode, where they are not nil.
+var standaloneHandlers = make([]handler, table.IDs)
+
+func init() {
+	for name, h := range map[string]handler{
+		"replicaof": replicaOf, "slaveof": replicaOf, "failover": failover,
+		"select": selectStandalone, "move": moveStandalone, "swapdb": swapDB,
+		"asking": clusterDisabled, "readonly": clusterDisabled, "readwrite": clusterDisabled, "trimslots": clusterDisabled,
+	} {
+		standaloneHandlers[table.LookupName(name).ID] = h
 	}
 	for _, sub := range table.LookupName("cluster").SubCommands() {
-		only[sub.ID] = true
+		standaloneHandlers[sub.ID] = clusterDisabled
 	}
-	return only
-}()
+}
+
+func (e *Engine) handlerOf(cmd *table.Command) handler {
+	if e.standalone && standaloneHandlers[cmd.ID] != nil {
+		return standaloneHandlers[cmd.ID]
+	}
+	return byCommand[cmd.ID]
+}
 
 func clusterDisabled(_ *Engine, c *Client) { c.err("ERR This instance has cluster support disabled") }

@@ -106,6 +106,9 @@ func flock(fd int) error {
 // cluster, and an os.File costs more than the save. Mirrors
 // cluster_legacy.c:clusterSaveConfig.
 func (f *nodesFile) save(text []byte, sync bool) (err error) {
+	if f == nil { // standalone
+		return nil
+	}
 	base := filepath.Base(f.path)
 	name := fmt.Sprintf("%s.tmp-%d-%d", base, pid, f.saves)
 	f.saves++

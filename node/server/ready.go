@@ -19,7 +19,7 @@ func (s *server) performReady() {
 			s.log.Log(cluster.LevelWarning, rd.Marks[i].String())
 		}
 		s.writeLedger()
-		if rd.Persist != nil && s.nodes != nil {
+		if rd.Persist != nil {
 			if err := s.nodes.save(rd.Persist, rd.Sync); err != nil && s.mayFail {
 				s.refusal = err
 			} else if err != nil {
