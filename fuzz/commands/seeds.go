@@ -95,11 +95,11 @@ func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
 	return seed{c: c, argv: argv, keys: keysOf(c, argv)}, true
 }
 
-// strange reports whether a script could take time, or give chance or messages to others.
+// strange reports whether a script could take time, read fields that need a mask, or give chance or messages to others.
 func strange(argv [][]byte) bool {
 	for _, a := range argv {
 		lower := bytes.ToLower(a)
-		for _, w := range texts("time", "random", "publish", "while", "for ", "blpop", "sleep", "string.rep", "xadd") {
+		for _, w := range texts("time", "random", "publish", "while", "for ", "blpop", "sleep", "string.rep", "xadd", "'nodes'", "'links'", "'info'") {
 			if len(a) > 20 && bytes.Contains(lower, w) {
 				return true
 			}

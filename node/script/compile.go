@@ -28,8 +28,8 @@ func (e errSyntax) Error() string { return string(e) }
 
 // chunk is a compiled text.
 type chunk struct {
-	*lua.FunctionProto                  // its one argument is the concatenation, and it returns the text's function
-	callees            map[int][]string // what the calls of each line call, as far as it is a field or method
+	*lua.FunctionProto // its one argument is the concatenation, and it returns the text's function
+	suspects           suspects
 }
 
 // compile parses a text.
@@ -45,7 +45,7 @@ func compile(text, name string) (p *chunk, err error) {
 	if err != nil {
 		return nil, errSyntax(syntaxError(err, name))
 	}
-	r := rewriter{callees: map[int][]string{}}
+	r := rewriter{suspects: suspects{}}
 	stmts = r.block(stmts, 0)
 	if r.deep > 0 {
 		return nil, errSyntax(fmt.Sprintf("%s:%d: chunk has too many syntax levels", name, r.deep))
@@ -63,7 +63,7 @@ func compile(text, name string) (p *chunk, err error) {
 		return nil, errSyntax(name + ":1: " + err.Error())
 	}
 	trim(proto)
-	return &chunk{proto, r.callees}, nil
+	return &chunk{proto, r.suspects}, nil
 }
 
 // trim gives back the room for growth that the compiler leaves in every function, some 12 KB.
@@ -88,10 +88,12 @@ func syntaxError(err error, name string) string {
 	return fmt.Sprintf("%s:%d: %s near %s", name, max(pe.Pos.Line, 1), pe.Message, near)
 }
 
-// rewriter turns every ".." into a call.
+// rewriter turns every ".." into a call, and notes the suspects for errors.
 type rewriter struct {
-	callees map[int][]string
-	deep    int // the line of something that lies too deep, 0: nothing does
+	suspects suspects
+	locals   []string // in scope
+	outer    int      // how many of them belong to enclosing functions
+	deep     int      // the line of something that lies too deep, 0: nothing does
 }
 
 func (r *rewriter) tooDeep(at ast.PositionHolder, depth int) bool {
@@ -101,13 +103,16 @@ func (r *rewriter) tooDeep(at ast.PositionHolder, depth int) bool {
 	return r.deep > 0
 }
 
-func (r *rewriter) block(stmts []ast.Stmt, depth int) []ast.Stmt {
+func (r *rewriter) block(stmts []ast.Stmt, depth int, locals ...string) []ast.Stmt {
+	before := len(r.locals)
+	r.locals = append(r.locals, locals...)
 	for _, s := range stmts {
 		if r.tooDeep(s, depth) {
 			break
 		}
 		r.stmt(s, depth+1)
 	}
+	r.locals = r.locals[:before]
 	return stmts
 }
 
@@ -118,6 +123,7 @@ func (r *rewriter) stmt(s ast.Stmt, depth int) {
 		r.exprs(s.Rhs, depth)
 	case *ast.LocalAssignStmt:
 		r.exprs(s.Exprs, depth)
+		r.locals = append(r.locals, s.Names...)
 	case *ast.FuncCallStmt:
 		s.Expr = r.expr(s.Expr, depth)
 	case *ast.DoBlockStmt:
@@ -137,18 +143,19 @@ func (r *rewriter) stmt(s ast.Stmt, depth int) {
 		if s.Step != nil {
 			s.Step = r.expr(s.Step, depth)
 		}
-		r.block(s.Stmts, depth)
+		r.block(s.Stmts, depth, s.Name)
 	case *ast.GenericForStmt:
 		r.exprs(s.Exprs, depth)
-		r.block(s.Stmts, depth)
+		r.block(s.Stmts, depth, s.Names...)
 	case *ast.FuncDefStmt:
+		var self []string
 		if s.Name.Func != nil {
 			s.Name.Func = r.expr(s.Name.Func, depth)
 		}
 		if s.Name.Receiver != nil {
-			s.Name.Receiver = r.expr(s.Name.Receiver, depth)
+			s.Name.Receiver, self = r.expr(s.Name.Receiver, depth), []string{"self"}
 		}
-		r.block(s.Func.Stmts, depth)
+		r.function(s.Func, depth, self...)
 	case *ast.ReturnStmt:
 		r.exprs(s.Exprs, depth)
 	case *ast.BreakStmt, *ast.LabelStmt, *ast.GotoStmt:
@@ -157,20 +164,11 @@ func (r *rewriter) stmt(s ast.Stmt, depth int) {
 	}
 }
 
-// callee notes what a call calls, for the error that it is no function.
-func (r *rewriter) callee(e *ast.FuncCallExpr) {
-	name := ""
-	_, unnamed := e.Func.(*ast.FuncCallExpr)
-	if field, ok := e.Func.(*ast.AttrGetExpr); ok {
-		if key, ok := field.Key.(*ast.StringExpr); ok {
-			name = "field '" + key.Value + "'"
-		}
-	} else if e.Receiver != nil {
-		name = "method '" + e.Method + "'"
-	}
-	if line := e.Line(); (name != "" || unnamed) && !slices.Contains(r.callees[line], name) {
-		r.callees[line] = append(r.callees[line], name)
-	}
+func (r *rewriter) function(f *ast.FunctionExpr, depth int, self ...string) {
+	outer := r.outer
+	r.outer = len(r.locals)
+	r.block(f.Stmts, depth, append(self, f.ParList.Names...)...)
+	r.outer = outer
 }
 
 func (r *rewriter) exprs(es []ast.Expr, depth int) {
@@ -186,6 +184,7 @@ func (r *rewriter) expr(e ast.Expr, depth int) ast.Expr {
 	depth++
 	switch e := e.(type) {
 	case *ast.AttrGetExpr:
+		r.noteIndex(e)
 		e.Object, e.Key = r.expr(e.Object, depth), r.expr(e.Key, depth)
 	case *ast.TableExpr:
 		for _, f := range e.Fields {
@@ -195,7 +194,7 @@ func (r *rewriter) expr(e ast.Expr, depth int) ast.Expr {
 			f.Value = r.expr(f.Value, depth)
 		}
 	case *ast.FuncCallExpr:
-		r.callee(e)
+		r.noteCall(e)
 		if e.Func != nil {
 			e.Func = r.expr(e.Func, depth)
 		}
@@ -216,7 +215,7 @@ func (r *rewriter) expr(e ast.Expr, depth int) ast.Expr {
 	case *ast.UnaryLenOpExpr:
 		e.Expr = r.expr(e.Expr, depth)
 	case *ast.FunctionExpr:
-		r.block(e.Stmts, depth)
+		r.function(e, depth)
 	case *ast.StringConcatOpExpr:
 		return r.concat(e, depth)
 	case *ast.TrueExpr, *ast.FalseExpr, *ast.NilExpr, *ast.NumberExpr, *ast.StringExpr, *ast.Comma3Expr, *ast.IdentExpr:

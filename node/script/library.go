@@ -27,9 +27,9 @@ type Function struct {
 type Library struct {
 	Functions []Function // as registered
 
-	home    *Home
-	code    map[string]*lua.LFunction
-	callees map[int][]string // see run
+	home     *Home
+	code     map[string]*lua.LFunction
+	suspects suspects // see run
 }
 
 // Home is the Lua that libraries share. What they see of each other is nothing: all globals are frozen. The zero Home is ready.
@@ -70,7 +70,7 @@ func (h *Home) Load(text string, host Host) (*Library, error) {
 	}
 	r, l := h.run, h.state
 	l.SetTop(0)
-	lib := &Library{home: h, code: map[string]*lua.LFunction{}, callees: p.callees}
+	lib := &Library{home: h, code: map[string]*lua.LFunction{}, suspects: p.suspects}
 	h.loading = lib
 	defer func() { h.loading = nil }()
 	r.begin(l, Input{}, host)
@@ -110,7 +110,7 @@ func (r *run) loadError(err error) string {
 func (lib *Library) Call(name string, in Input, host Host) Reply {
 	r, l := lib.home.run, lib.home.state
 	l.SetTop(0)
-	r.callees[libraryChunk] = lib.callees
+	r.suspects[libraryChunk] = lib.suspects
 	r.begin(l, in, host)
 	l.Push(lib.code[name])
 	l.Push(list(in.Keys))

@@ -41,8 +41,8 @@ type run struct {
 	globals  *lua.LTable
 	missing  *lua.LTable // the metatable that makes it an error to read what is not there
 	readOnly *lua.LFunction
-	chunk    string                      // what errors call the text
-	callees  map[string]map[int][]string // of each chunk, by its name
+	chunk    string              // what errors call the text
+	suspects map[string]suspects // of each chunk, by its name
 	concat   *lua.LFunction
 	keep     *lua.LFunction              // a handler that leaves an error as it is
 	metas    map[*lua.LTable]lua.LValue  // of the frozen tables, as scripts see them
@@ -59,7 +59,7 @@ type run struct {
 func newRun(chunk string) (*run, *lua.LState) {
 	r := &run{
 		chunk: chunk, frozen: map[*lua.LTable]*lua.LTable{}, coroutines: map[*lua.LState]*thread{},
-		metas: map[*lua.LTable]lua.LValue{}, sources: map[string]string{}, callees: map[string]map[int][]string{},
+		metas: map[*lua.LTable]lua.LValue{}, sources: map[string]string{}, suspects: map[string]suspects{},
 	}
 	l := lua.NewState(lua.Options{
 		SkipOpenLibs: true, CallStackSize: maxCallDepth, MinimizeStackMemory: true,
@@ -109,7 +109,7 @@ func (p *luaProgram) Run(in Input, host Host) Reply {
 func (r *run) clean(l *lua.LState) {
 	l.SetTop(0)
 	clear(r.sources)
-	clear(r.callees)
+	clear(r.suspects)
 	clear(r.coroutines)
 	for name := range lateLibraries { // cjson has settings
 		if t, made := r.globals.RawGetString(name).(*lua.LTable); made {
@@ -123,7 +123,7 @@ func (r *run) clean(l *lua.LState) {
 
 // push puts the function of a chunk on the stack.
 func (r *run) push(l *lua.LState, p *chunk) {
-	r.callees[p.SourceName] = p.callees
+	r.suspects[p.SourceName] = p.suspects
 	outer := l.NewFunctionFromProto(p.FunctionProto)
 	outer.Env = r.env
 	l.Push(outer)

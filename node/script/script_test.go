@@ -25,7 +25,7 @@ type answer struct {
 // differs lists parts of scripts whose answers are known to differ: names of
 // variables in errors, the type of what is called, a method's first argument.
 var differs = []string{
-	"attempt to index ", "attempt to call ", "attempt to perform arithmetic on ", "attempt to get length of ",
+	"attempt to call ", "attempt to perform arithmetic on ", "attempt to get length of ",
 	"attempt to concatenate ", "bad argument #1 to 'rep' (number expected, got table)",
 }
 

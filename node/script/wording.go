@@ -61,16 +61,25 @@ func blamed(left, right string) string {
 // uncalled is what the virtual machine says of a call of something that is no function, behind its place.
 var uncalled = regexp.MustCompile(`^(.*):(\d+): attempt to call a non-function object$`)
 
+// unindexed is the same for indexing something that is no table.
+var unindexed = regexp.MustCompile(`^(.*):(\d+): attempt to index a non-table object\((\w+)\) with key '(.*)'$`)
+
 // reworded returns an error in the words of Lua 5.1.
 func (r *run) reworded(v lua.LValue) lua.LValue {
 	s, ok := v.(lua.LString)
 	if !ok {
 		return v
 	}
+	if at := unindexed.FindStringSubmatch(string(s)); at != nil {
+		line, _ := strconv.Atoi(at[2])
+		if name := r.suspects[at[1]].only(site{line, constantIndex, at[4]}, site{line: line, use: computedIndex}); name != "" {
+			return lua.LString(at[1] + ":" + at[2] + ": attempt to index " + name + " (a " + at[3] + " value)")
+		}
+	}
 	if at := uncalled.FindStringSubmatch(string(s)); at != nil {
 		line, _ := strconv.Atoi(at[2])
-		if names := r.callees[at[1]][line]; len(names) == 1 && names[0] != "" {
-			return lua.LString(at[1] + ":" + at[2] + ": attempt to call " + names[0] + " (a nil value)")
+		if name := r.suspects[at[1]].only(site{line: line, use: calling}); name != "" {
+			return lua.LString(at[1] + ":" + at[2] + ": attempt to call " + name + " (a nil value)")
 		}
 	}
 	for _, r := range rewordings {
