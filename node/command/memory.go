@@ -31,7 +31,7 @@ func usedMemory() uint64 { return readMetric(heapInUse) }
 type heap struct {
 	own       bool  // see SetOwnHeap
 	live      int64 // when it was cleaned last, less what was given up since
-	overhead  int64 // what was neither keys nor input of clients when the limit began to apply
+	overhead  int64 // what was neither keys, subscriptions nor input of clients when the limit began to apply
 	exempt    int64 // the part of live that waited for replicas; evicting keys would only add to it
 	cleaned   int64 // when that was, ms
 	took      int64 // microseconds
@@ -70,7 +70,7 @@ func (e *Engine) cleanHeap() {
 		overhead := h.live - h.exempt
 		e.DB.Values(func(o *store.Object) { overhead -= footprint(o) })
 		for _, c := range e.clients {
-			overhead -= e.buffersOf(c).query
+			overhead -= e.buffersOf(c).query + c.subscriptionBytes()
 		}
 		if h.overhead == 0 || e.often().maxMemory == 0 {
 			h.overhead = overhead
@@ -86,6 +86,17 @@ const workingRoom = 4 << 20
 
 // footprint estimates the memory of a key: what it takes in Redis, and the larger header that it has here.
 func footprint(o *store.Object) int64 { return o.Bytes() + int64(unsafe.Sizeof(*o)) }
+
+// subscriptionBytes estimates the memory of a client's subscriptions.
+func (c *Client) subscriptionBytes() (n int64) {
+	const entry = 128 // in the client's map and in the engine's
+	for _, names := range []map[string]bool{c.channels, c.patterns, c.shards} {
+		for name := range names {
+			n += int64(len(name)) + entry
+		}
+	}
+	return n
+}
 
 // smallHeap is the live size up to which a collection takes only milliseconds, in bytes.
 const smallHeap = 32 << 20

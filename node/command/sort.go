@@ -29,7 +29,7 @@ type sorting struct {
 
 // sortCmd mirrors sort.c:sortCommandGeneric.
 func sortCmd(e *Engine, c *Client, readOnly bool) {
-	s, ok := c.sorting(readOnly)
+	s, ok := e.sorting(c, readOnly)
 	if !ok {
 		return
 	}
@@ -93,9 +93,9 @@ func sortCmd(e *Engine, c *Client, readOnly bool) {
 	c.int(int64(len(out)))
 }
 
-// sorting parses the options or replies. Patterns must stay in the slot of the
-// key, and need the permission to read every key.
-func (c *Client) sorting(readOnly bool) (s sorting, ok bool) {
+// sorting parses the options or replies. Patterns need the permission to read every key.
+// In a cluster they must also stay in the slot of the key.
+func (e *Engine) sorting(c *Client, readOnly bool) (s sorting, ok bool) {
 	argv := c.argv
 	s.count = -1
 	home := int(slot.Of(argv[1]))
@@ -125,12 +125,12 @@ func (c *Client) sorting(readOnly bool) (s sorting, ok bool) {
 			s.by = argv[i]
 			if !strings.Contains(cString(s.by), "*") {
 				s.keep = true
-			} else if !c.patternAllowed("BY", s.by, home) {
+			} else if !e.patternAllowed(c, "BY", s.by, home) {
 				return s, false
 			}
 		case opt == "get" && more >= 1:
 			i++
-			if !c.patternAllowed("GET", argv[i], home) {
+			if !e.patternAllowed(c, "GET", argv[i], home) {
 				return s, false
 			}
 			s.gets = append(s.gets, argv[i])
@@ -142,8 +142,8 @@ func (c *Client) sorting(readOnly bool) (s sorting, ok bool) {
 	return s, true
 }
 
-func (c *Client) patternAllowed(option string, pattern []byte, home int) bool {
-	if patternSlot(string(pattern)) != home && !(option == "GET" && cString(pattern) == "#") {
+func (e *Engine) patternAllowed(c *Client, option string, pattern []byte, home int) bool {
+	if !e.standalone && patternSlot(string(pattern)) != home && !(option == "GET" && cString(pattern) == "#") {
 		c.err("ERR " + option + " option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.")
 		return false
 	}

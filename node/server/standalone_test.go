@@ -70,6 +70,8 @@ func TestStandalone(t *testing.T) {
 	n.expect("MSET a 1 b 2", "+OK")
 	n.expect("KEYS *", "*2")
 	n.expect("EVAL return(redis.call('MGET','a','b')) 0", "*2")
+	n.expect("RPUSH l b", ":1")
+	n.expect("SORT l BY * GET *", "$1\r\n2")
 	n.expect("INFO", "redis_mode:standalone")
 	n.expect("CLUSTER INFO", "cluster support disabled")
 	n.expect("SELECT 1", "DB index is out of range")
