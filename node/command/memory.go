@@ -89,14 +89,16 @@ func footprint(o *store.Object) int64 { return o.Bytes() + int64(unsafe.Sizeof(*
 
 // subscriptionBytes estimates the memory of a client's subscriptions.
 func (c *Client) subscriptionBytes() (n int64) {
-	const entry = 128 // in the client's map and in the engine's
 	for _, names := range []map[string]bool{c.channels, c.patterns, c.shards} {
 		for name := range names {
-			n += int64(len(name)) + entry
+			n += subscriptionSize(name)
 		}
 	}
 	return n
 }
+
+// subscriptionSize counts the name and its entries in the client's and the engine's maps.
+func subscriptionSize(name string) int64 { return int64(len(name)) + 128 }
 
 // smallHeap is the live size up to which a collection takes only milliseconds, in bytes.
 const smallHeap = 32 << 20
@@ -131,6 +133,9 @@ func (e *Engine) outOfMemory() bool {
 // whether there is any for scripts. Mirrors server.c:processCommand, pre_command_oom_state.
 func (e *Engine) oomRefuses(c *Client, cmd *table.Command, flags table.Flag) bool {
 	e.oom = e.outOfMemory()
+	if e.oom && e.buffersOf(c).args > max(e.often().maxMemory/cleanPart, 1<<20) {
+		e.heap.cleaned = 0 // the command itself may have filled the memory, so measure again for the next one
+	}
 	if len(e.later) > 0 { // what the client is told of evicted keys comes before its reply
 		c.Out = append(c.Out, e.later...)
 		e.later = e.later[:0]

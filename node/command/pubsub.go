@@ -115,6 +115,7 @@ func (e *Engine) unsubscribe(c *Client, s *space, name string, notify bool) {
 	own := *s.own(c)
 	if own[name] {
 		delete(own, name)
+		e.heap.live -= subscriptionSize(name)
 		idx := s.index(e)
 		subs := idx[name]
 		if i := slices.Index(subs.list, c); i >= 0 {

@@ -125,7 +125,7 @@ func randomElements(e *Engine, c *Client, kind store.Kind, with string) {
 
 // withoutGone is a hash after its fields that are gone were deleted, nil if none is left. Mirrors t_hash.c:hashTypeExpireIfNeeded.
 func (e *Engine) withoutGone(key []byte, o *store.Object) *store.Object {
-	if o.Dict.Next() >= e.now || e.DB.KeepExpired {
+	if o.Dict.Next() >= e.now || e.DB.KeepExpired || e.DB.ShowExpired {
 		return o
 	}
 	e.expireFields(o, math.MaxInt)

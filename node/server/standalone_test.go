@@ -155,3 +155,13 @@ func TestReplicaRefusesOtherDatabases(t *testing.T) {
 	a.expect("DEBUG REPLICATE SELECT 1", "+OK")
 	a.await("INFO stats", "sync_full:2")
 }
+
+func TestAccessToExpiredFields(t *testing.T) {
+	t.Parallel()
+	n := standalone(t, t.TempDir(), "--enable-debug-command", "yes")
+	n.expect("DEBUG SET-ACTIVE-EXPIRE 0", "+OK")
+	n.expect("DEBUG SET-ALLOW-ACCESS-EXPIRED 1", "+OK")
+	n.expect("HSETEX h PX 1 FIELDS 1 field v", ":1")
+	n.expect("BLPOP x 0.01", "*-1") // outlasts the field
+	n.expect("HRANDFIELD h", "field")
+}
