@@ -64,6 +64,9 @@ func shows(want, got []string) bool {
 	return len(got) == 0
 }
 
+// provisioning matches the lines that only the first use of a server on a machine prints.
+var provisioning = regexp.MustCompile(`(?m)^(reading the package lists|downloading) .*\n`)
+
 // Every command that a page shows with its output prints that output.
 func TestExamplesOfPages(t *testing.T) {
 	root := filepath.Join("..", "..")
@@ -88,7 +91,7 @@ func TestExamplesOfPages(t *testing.T) {
 				cmd.Dir = root
 				cmd.Env = append(os.Environ(), "NO_COLOR=1", "TERM=dumb")
 				out, _ := cmd.CombinedOutput() // the page shows failures too
-				got := strings.Split(strings.Trim(string(out), "\n"), "\n")
+				got := strings.Split(strings.Trim(provisioning.ReplaceAllString(string(out), ""), "\n"), "\n")
 				want := strings.Split(strings.Trim(strings.Join(ex.output, "\n"), "\n"), "\n")
 				if !shows(want, got) {
 					t.Errorf("%s:%d: the output is\n%s", page, ex.line, out)
