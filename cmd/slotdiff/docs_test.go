@@ -65,7 +65,7 @@ func shows(want, got []string) bool {
 }
 
 // provisioning matches the lines that only the first use of a server on a machine prints.
-var provisioning = regexp.MustCompile(`(?m)^(reading the package lists|downloading) .*\n`)
+var provisioning = regexp.MustCompile(`(?m)^(reading the package lists|downloading|waiting for another) .*\n`)
 
 // Every command that a page shows with its output prints that output.
 func TestExamplesOfPages(t *testing.T) {

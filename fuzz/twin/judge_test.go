@@ -33,7 +33,9 @@ func TestSuite(t *testing.T) {
 	}
 	began := time.Now()
 	for _, c := range all {
-		if name := Judge(c); (name != "") != (c.Header.Scenario == "FR-P2C-007-E012") {
+		// Redis 8.6 refuses a host name as the announced IP, but Valkey takes it, so the judge holds that case back too.
+		held := c.Header.Scenario == "FR-P2C-007-E012" || c.Name() == "cluster/settings_validation"
+		if name := Judge(c); (name != "") != held {
 			t.Errorf("%s: %q", c.Name(), name)
 		}
 	}

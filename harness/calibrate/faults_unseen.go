@@ -86,7 +86,7 @@ var unseen = []Fault{
 	{"asm-forgotten-destination-kept", "An atomic migration goes on after the source forgets its destination.", "E011", S1, []Edit{{
 		"node/asm/manager.go", " && (t.Dest.IsZero() || m.node.Knows(t.Dest))", "",
 	}}},
-	{"address-guard-refuses-ipv6", "The check for unsafe addresses also rejects the colons of a valid IPv6 address.", "E012", S1, []Edit{{
+	{"address-guard-refuses-colons", "The check for unsafe addresses also rejects the colons of a valid IPv6 address.", "E012", S1, []Edit{{
 		"node/cluster/handshake.go", "return addressBytes[c]", "return c != ':' && addressBytes[c]",
 	}}},
 	{"slots-hides-suspected-replica", "CLUSTER SLOTS leaves out a replica that is only suspected.", "E013", S1, []Edit{{
