@@ -38,7 +38,7 @@ func TestDamagedFiles(t *testing.T) {
 				wg.Wait()
 				switch {
 				case got.status == "exit status 1" && i > 0:
-					if !strings.Contains(got.log, kind.file) && !strings.Contains(got.log, "no such file") { // a manifest may name another one
+					if !strings.Contains(got.log, kind.file) {
 						t.Errorf("%s: the log does not name %s:\n%s", what, kind.file, got.log)
 					}
 				case got.status != "" || want.status != "" || got.data != want.data:

@@ -101,7 +101,8 @@ func (s *server) loadLog() (err error) {
 		s.logCut(found.Cut)
 	}
 	if path, ok := errors.AsType[*os.PathError](err); ok && path.Op == "open" {
-		return refuse("Fatal error: can't open the append log file %s for reading: %s", filepath.Base(path.Path), capital(path.Err.Error()))
+		return refuse("Fatal error: can't open the append log file %s for reading: %s. Check %s.manifest.",
+			filepath.Base(path.Path), capital(path.Err.Error()), s.cfg.Text("appendfilename"))
 	}
 	if format, ok := errors.AsType[*aof.FormatError](err); ok {
 		path := filepath.Join(s.cfg.Text("appenddirname"), format.File)
