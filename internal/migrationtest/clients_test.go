@@ -150,7 +150,11 @@ func playClients(t *testing.T, program string, d oracle.Driver) map[string]int {
 			}
 		}
 		for e, n := range r.Errors {
-			errors[e] += n
+			// radix sends READONLY on every connection, so after a failover it may read from a replica, which may lag.
+			// A write that is really lost is in r.Wrong.
+			if c.name != "radix" || !strings.HasSuffix(e, ": an old value") {
+				errors[e] += n
+			}
 		}
 		t.Log(c.name, r.Done, r.Errors)
 	}
