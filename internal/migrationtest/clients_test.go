@@ -151,7 +151,7 @@ func playClients(t *testing.T, program string, d oracle.Driver) map[string]int {
 		}
 		for e, n := range r.Errors {
 			// radix sends READONLY on every connection, so after a failover it may read from a replica, which may lag.
-			// A write that is really lost is in r.Wrong.
+			// A write that is still missing at the end is in r.Wrong.
 			if c.name != "radix" || !strings.HasSuffix(e, ": an old value") {
 				errors[e] += n
 			}
