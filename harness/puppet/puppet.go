@@ -14,6 +14,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -48,8 +49,8 @@ type Config struct {
 	Omit bus.Omit
 	// Guard says which addresses its packets may name besides those on loopback.
 	Guard loopback.Guard
-	// Lag is how much later than it was sent each packet leaves: a script that needs a packet to have arrived and does
-	// not see to it then fails.
+	// Lag delays every packet, which exposes scripts that do not wait for delivery. Each link gets its own delay between Lag and
+	// twice Lag, so packets on different links can overtake each other.
 	Lag time.Duration
 	// Relay, if set, stands between a puppet and each connection of its links.
 	Relay func(net.Conn) net.Conn
@@ -245,7 +246,7 @@ func (p *Puppet) addLink(name string, inbound bool, conn net.Conn) error {
 		l.conn = p.cfg.Relay(l.conn)
 	}
 	if p.cfg.Lag > 0 {
-		l.conn = newLaggard(l.conn, p.cfg.Lag)
+		l.conn = newLaggard(l.conn, p.cfg.Lag+rand.N(p.cfg.Lag))
 	}
 	p.links = append(p.links, l)
 	l.trace(TraceOpen, nil)

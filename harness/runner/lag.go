@@ -17,7 +17,7 @@ func (l lag) step() time.Duration {
 	return time.Duration(rand.N(l))
 }
 
-// packets is how late everything arrives that a new puppet sends: less than steps are, so that commands overtake it.
+// packets is the minimum delay of a new puppet's packets. Commands that are on time overtake them.
 func (l lag) packets() time.Duration {
 	if l <= 0 {
 		return 0
