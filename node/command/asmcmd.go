@@ -199,14 +199,14 @@ func (e *Engine) nodeOf(arg []byte) (id bus.ID, known bool) {
 }
 
 // reassign gives slots to nobody or to this node. A migration of any of them is over. Mirrors cluster_legacy.c:clusterUpdateSlots.
-func (e *Engine) reassign(c *Client, req cluster.Request) {
-	before := e.Cluster.Owned()
+func (e *Engine) reassign(c *Client, req cluster.Request, ranges []cluster.Range) {
 	if e.do(c, req).Err() {
 		return
 	}
-	after := e.Cluster.Owned()
-	lost, won := before.Minus(&after), after.Minus(&before)
-	changed := lost.Union(&won)
+	var changed slot.Set
+	for _, r := range ranges {
+		changed.AddRange(uint16(r.Start), uint16(r.End))
+	}
 	e.moves.CancelSlots(e.now, &changed, "slots configuration updated")
 	e.performMoves()
 }

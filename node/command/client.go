@@ -76,7 +76,7 @@ type Client struct {
 
 	replica *replica // nil: it never said that it is one
 	node    bus.ID   // that it says it is, zero: it did not
-	wrote   int64    // the replication offset behind its last command
+	wrote   int64    // the replication offset after its last write
 	blocked *blocked // nil: not blocked
 	gone    bool     // Disconnect was called
 	listed  bool     // is in Engine.dirty

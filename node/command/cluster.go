@@ -74,13 +74,15 @@ func clusterMeet(e *Engine, c *Client) {
 
 func clusterAddSlots(e *Engine, c *Client) {
 	slots := make([]int, 0, len(c.argv)-2)
+	var ranges []cluster.Range
 	for _, a := range c.argv[2:] {
-		slots = append(slots, slotArg(a))
+		s := slotArg(a)
+		slots, ranges = append(slots, s), append(ranges, cluster.Range{Start: s, End: s})
 	}
 	if c.cmd.Name == "cluster|addslots" {
-		e.reassign(c, cluster.AddSlots{Slots: slots})
+		e.reassign(c, cluster.AddSlots{Slots: slots}, ranges)
 	} else {
-		e.reassign(c, cluster.DelSlots{Slots: slots})
+		e.reassign(c, cluster.DelSlots{Slots: slots}, ranges)
 	}
 }
 
@@ -94,9 +96,9 @@ func clusterAddSlotsRange(e *Engine, c *Client) {
 		ranges = append(ranges, cluster.Range{Start: slotArg(c.argv[i]), End: slotArg(c.argv[i+1])})
 	}
 	if c.cmd.Name == "cluster|addslotsrange" {
-		e.reassign(c, cluster.AddSlotsRange{Ranges: ranges})
+		e.reassign(c, cluster.AddSlotsRange{Ranges: ranges}, ranges)
 	} else {
-		e.reassign(c, cluster.DelSlotsRange{Ranges: ranges})
+		e.reassign(c, cluster.DelSlotsRange{Ranges: ranges}, ranges)
 	}
 }
 

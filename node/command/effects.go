@@ -55,7 +55,7 @@ func (e *Engine) Perform(op cluster.DataOp) {
 		e.touchedAll()
 		e.DB.Flush()
 		e.slotUse = nil
-		e.also("FLUSHALL") // Redis does not say so, and its log brings the keys back
+		e.logOnly("FLUSHALL") // Redis does not say so, and its log brings the keys back
 	case cluster.Deliver:
 		e.deliver(op.Channel, op.Message, op.Shard)
 	case cluster.PauseWrites:

@@ -76,7 +76,7 @@ func (e *Engine) run(c *Client) {
 	start := len(c.Out)
 	e.running = c
 	c.slot, c.replyStart = noSlot, start
-	wasReplica := c.Replica()
+	wasReplica, offset := c.Replica(), e.history.Offset
 	e.process(c)
 	if wasReplica && len(c.Out) > start && c.cmd != cmdReplconf { // an ACK has no reply, but may release the stream
 		e.refuseReply(c, start)
@@ -84,9 +84,11 @@ func (e *Engine) run(c *Client) {
 	e.running = nil
 	before, selected := e.history.Offset, e.selected
 	e.commit()
-	c.wrote = e.history.Offset
-	if c.wrote != before {
-		e.countStream(c, c.wrote-before, selected)
+	if e.history.Offset != offset {
+		c.wrote = e.history.Offset
+	}
+	if e.history.Offset != before {
+		e.countStream(c, e.history.Offset-before, selected)
 	}
 	if c.blocked == nil {
 		e.countRequest(c)

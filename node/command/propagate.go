@@ -18,6 +18,7 @@ type journal struct {
 	changed bool // the running command changed something
 	instead bool // it has said what repeats it
 	apart   bool // the commands of unit are no transaction
+	local   bool // unit is for the log only
 
 	unit     []byte   // what the command of a client has done so far
 	commands int64    // of unit
@@ -74,6 +75,14 @@ func (e *Engine) replicateOnly(argv [][]byte) {
 	}
 }
 
+// logOnly ends the unit and appends a command to the append-only file without advancing the replication offset.
+func (e *Engine) logOnly(name string) {
+	e.commit()
+	e.journal.local = true
+	e.also(name)
+	e.commit()
+}
+
 // takeLogged returns the unit without the commands of replicateOnly.
 func (j *journal) takeLogged() (unit []byte) {
 	from := 0
@@ -117,8 +126,8 @@ func (e *Engine) deletion(directive string) string {
 // commands. Mirrors server.c:propagatePendingCommands and replication.c:replicationFeedSlaves.
 func (e *Engine) commit() {
 	j := &e.journal
-	apart := j.apart
-	j.apart = false
+	apart, local := j.apart, j.local
+	j.apart, j.local = false, false
 	if j.commands == 0 {
 		return
 	}
@@ -131,6 +140,7 @@ func (e *Engine) commit() {
 		j.commands += 2
 	}
 	switch {
+	case local:
 	case e.following() != nil: // its offset is that of its master's stream
 	case e.history.Active():
 		if c := e.running; c != nil && c.slot != noSlot && e.slotStatsEnabled().net {

@@ -62,6 +62,7 @@ func (e *Engine) describeReplica(c *Client, name, value []byte) (ok bool) {
 		r.ip = string(value)
 	case "capa":
 		r.want.EOF = r.want.EOF || table.IsOption(value, "eof")
+		r.psync2 = r.psync2 || table.IsOption(value, "psync2")
 		if table.IsOption(value, "rdb-channel-repl") {
 			r.splits = e.Config.Bool("repl-rdb-channel") && e.Config.Bool("repl-diskless-sync")
 		}

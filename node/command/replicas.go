@@ -18,6 +18,7 @@ type replica struct {
 	port    int
 	ip      string // that it announced
 	want    Snapshot
+	psync2  bool    // accepts a new replication id with CONTINUE
 	splits  bool    // takes the snapshot over a connection of its own, while the stream comes over this one
 	main    *Client // of such a connection: the one that the stream goes to
 	once    bool    // wants a snapshot and no stream
@@ -119,7 +120,11 @@ func psync(e *Engine, c *Client) {
 		e.logf(cluster.LevelNotice, "Partial resynchronization request from %s accepted. Sending %d bytes of backlog starting from offset %d.", c.Peer, len(missing), from)
 		e.stats.partialOK++
 		c.replica.state, c.replica.heard = onlineReplica, e.steady
-		c.status("CONTINUE " + e.history.ID)
+		if c.replica.psync2 {
+			c.status("CONTINUE " + e.history.ID)
+		} else {
+			c.status("CONTINUE")
+		}
 		c.Out = append(c.Out, missing...)
 		e.replicas = append(e.replicas, c)
 		return

@@ -36,7 +36,7 @@ func (s *server) writeSlots(nc net.Conn, sn *sending) error {
 					if err := flush(); err != nil {
 						return err
 					}
-					time.Sleep(s.clock.wall(sn.slots.Delay))
+					sn.sn.wroteKey()
 				} else if len(b) >= slotBuffer {
 					if err := flush(); err != nil {
 						return err

@@ -48,11 +48,16 @@ func (s *server) newSnapshot(head rdb.Head, to io.Writer) *snapshot {
 	sn := &snapshot{head: head, w: rdb.NewWriter(to), more: make(chan []slotKeys, 1)}
 	sn.keys, sn.left = s.engine.Snapshot()
 	s.engine.SaveSettings(sn.w)
-	if us := s.cfg.Int("rdb-key-save-delay"); us > 0 {
+	s.slowDown(sn, s.cfg.Int("rdb-key-save-delay"))
+	return sn
+}
+
+// slowDown makes a snapshot wait us microseconds after each key, until it is given up.
+func (s *server) slowDown(sn *snapshot, us int64) {
+	if us > 0 {
 		sn.delay = s.clock.wall(us)
 		sn.wanted, sn.cancel = context.WithCancel(s.ctx)
 	}
-	return sn
 }
 
 // wroteKey counts a key, and applies rdb-key-save-delay, with which tests keep a snapshot going.

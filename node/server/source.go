@@ -174,9 +174,9 @@ type slotsSent struct {
 // SendSlots implements command.SlotHost. The keys are those of this moment; sending begins when the replies before it are written.
 func (h *host) SendSlots(c *command.Client, snap *command.SlotSnapshot) {
 	s := (*server)(h)
-	s.sending[c] = &sending{
-		sn: &snapshot{keys: snap.Keys, more: make(chan []slotKeys, 1)}, slots: snap, timeout: s.clock.wall(s.cfg.Int("repl-timeout") * 1e6),
-	}
+	sn := &snapshot{keys: snap.Keys, more: make(chan []slotKeys, 1)}
+	s.slowDown(sn, snap.Delay)
+	s.sending[c] = &sending{sn: sn, slots: snap, timeout: s.clock.wall(s.cfg.Int("repl-timeout") * 1e6)}
 }
 
 // StopProcess implements command.Stopper.
