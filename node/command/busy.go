@@ -54,7 +54,7 @@ func (r *scriptRun) Interrupted() (why string) {
 	e.aside(host.Attend)
 	switch {
 	case e.shutdown:
-		e.journal.unit, e.journal.commands = nil, 0 // half a script is nothing
+		e.journal.discard() // half a script is nothing
 		return "server shutdown"
 	case w.killed:
 		e.logf(cluster.LevelNotice, "Lua script killed by user with SCRIPT KILL.")
@@ -69,7 +69,7 @@ func (e *Engine) aside(f func()) {
 	c, later, nested, journal, us := e.running, e.later, e.nested, e.journal, e.nowUS
 	pushed := e.pushed // who waits for these keys is served when the command is over
 	e.running, e.later, e.nested, e.pushed = nil, nil, 0, nil
-	e.journal.unit, e.journal.commands = nil, 0
+	e.journal.discard()
 	reply, listed := c.Out, c.listed
 	c.Out, c.listed = nil, true
 	e.dirty = slices.DeleteFunc(e.dirty, func(x *Client) bool { return x == c })

@@ -20,9 +20,12 @@ type journal struct {
 	apart   bool // the commands of unit are no transaction
 	local   bool // unit is for the log only
 
+	noLog, noReplicas bool // where a script does not want its running command to go
+
 	unit     []byte   // what the command of a client has done so far
 	commands int64    // of unit
 	unlogged [][2]int // the byte ranges of unit that are for replicas only
+	unsent   [][2]int // and those for the log only
 	text     []byte   // whole units that the log has not taken
 	selected bool     // the current file of the log has named its database
 	stamped  int64    // the second of the last time stamp in it
@@ -48,7 +51,24 @@ func (e *Engine) SetJournal(on bool) {
 // repeat says what repeats the running command, in its place. Mirrors networking.c:rewriteClientCommandVector.
 func (e *Engine) repeat(name string, args ...[]byte) {
 	e.journal.instead = true
+	start := len(e.journal.unit)
 	e.also(name, args...)
+	e.restrict(start)
+}
+
+// restrict applies redis.set_repl to the last command of the unit, which begins at start. Side effects such as expiry go everywhere.
+func (e *Engine) restrict(start int) {
+	j := &e.journal
+	switch {
+	case !j.noLog && !j.noReplicas, start == len(j.unit):
+	case !j.noLog && j.log:
+		j.unsent = append(j.unsent, [2]int{start, len(j.unit)})
+	case !j.noReplicas && e.history.Active():
+		j.unlogged = append(j.unlogged, [2]int{start, len(j.unit)})
+	default:
+		j.unit = j.unit[:start]
+		j.commands--
+	}
 }
 
 // also adds a command to what repeats the running one. Mirrors server.c:alsoPropagate.
@@ -67,7 +87,7 @@ func (e *Engine) also(name string, args ...[]byte) {
 
 // replicateOnly sends a command to the replicas but keeps it out of the append-only file.
 func (e *Engine) replicateOnly(argv [][]byte) {
-	if j := &e.journal; e.journals() && e.history.Active() {
+	if j := &e.journal; e.journals() && e.history.Active() && !j.noReplicas {
 		start := len(j.unit)
 		j.unit = resp.AppendCommand(j.unit, argv...)
 		j.unlogged = append(j.unlogged, [2]int{start, len(j.unit)})
@@ -83,18 +103,30 @@ func (e *Engine) logOnly(name string) {
 	e.commit()
 }
 
-// takeLogged returns the unit without the commands of replicateOnly.
-func (j *journal) takeLogged() (unit []byte) {
+// without returns the unit less some byte ranges, which are in order.
+func (j *journal) without(ranges [][2]int) (unit []byte) {
+	if len(ranges) == 0 {
+		return j.unit
+	}
 	from := 0
-	for _, r := range j.unlogged {
+	for _, r := range ranges {
 		unit, from = append(unit, j.unit[from:r[0]]...), r[1]
 	}
-	j.unlogged = j.unlogged[:0]
-	if unit = append(unit, j.unit[from:]...); len(unit) == 0 {
-		return nil
+	return append(unit, j.unit[from:]...)
+}
+
+// takeLogged returns the part of the unit that is for the log.
+func (j *journal) takeLogged() []byte {
+	unit := j.without(j.unlogged)
+	j.unlogged, j.unsent = j.unlogged[:0], j.unsent[:0]
+	if len(unit) == 0 || j.commands == 1 {
+		return unit
 	}
 	return transaction(unit)
 }
+
+// discard forgets the unit.
+func (j *journal) discard() { j.unit, j.commands, j.unlogged, j.unsent = nil, 0, nil, nil }
 
 func transaction(commands []byte) []byte {
 	return resp.AppendCommandStrings(append(resp.AppendCommandStrings(nil, "MULTI"), commands...), "EXEC")
@@ -107,8 +139,10 @@ func (e *Engine) repeatNothing() { e.journal.instead = true }
 func (e *Engine) record(argv [][]byte) {
 	j := &e.journal
 	if j.changed && !j.instead && e.journals() {
+		start := len(j.unit)
 		j.unit = resp.AppendCommand(j.unit, argv...)
 		j.commands++
+		e.restrict(start)
 	}
 	j.changed, j.instead = false, false
 }
@@ -131,8 +165,8 @@ func (e *Engine) commit() {
 	if j.commands == 0 {
 		return
 	}
-	unit := j.unit
-	if e.moves.Feeds() {
+	unit := j.without(j.unsent)
+	if e.moves.Feeds() && len(unit) > 0 {
 		e.feedMoves(unit)
 	}
 	if j.commands > 1 && !apart {
@@ -140,7 +174,7 @@ func (e *Engine) commit() {
 		j.commands += 2
 	}
 	switch {
-	case local:
+	case local, len(unit) == 0:
 	case e.following() != nil: // its offset is that of its master's stream
 	case e.history.Active():
 		if c := e.running; c != nil && c.slot != noSlot && e.slotStatsEnabled().net {
@@ -157,7 +191,7 @@ func (e *Engine) commit() {
 	default:
 		e.history.Offset += j.commands
 	}
-	if len(j.unlogged) > 0 {
+	if len(j.unlogged)+len(j.unsent) > 0 {
 		unit = j.takeLogged()
 	}
 	if j.log && !j.selected && len(unit) > 0 {

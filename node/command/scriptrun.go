@@ -21,6 +21,8 @@ type scriptRun struct {
 	dirty    bool
 	allowOOM bool
 	watch    scriptWatch
+
+	noLog, noReplicas bool // by redis.set_repl
 }
 
 // runScript mirrors script.c:scriptPrepareForRun and eval.c:evalGenericCommand.
@@ -99,6 +101,9 @@ func (e *Engine) refusesScript(s *cached, ro bool) string {
 // Legacy implements script.LegacyHost.
 func (r *scriptRun) Legacy() bool { return r.e.Config.Bool("lua-enable-deprecated-api") }
 
+// SetRepl implements script.ReplHost.
+func (r *scriptRun) SetRepl(log, replicas bool) { r.noLog, r.noReplicas = !log, !replicas }
+
 // Call implements script.Host. Mirrors script.c:scriptCall.
 func (r *scriptRun) Call(argv [][]byte, protocol int) (reply []byte, refused string) {
 	e, c := r.e, r.inner
@@ -122,7 +127,9 @@ func (r *scriptRun) Call(argv [][]byte, protocol int) (reply []byte, refused str
 		r.outer.timed = noSlot
 	}
 	e.entered(c)
+	e.journal.noLog, e.journal.noReplicas = r.noLog, r.noReplicas
 	e.call(c)
+	e.journal.noLog, e.journal.noReplicas = false, false
 	return c.Out, ""
 }
 

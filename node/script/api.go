@@ -175,7 +175,13 @@ func setResp(c call) int {
 	return 0
 }
 
-// setRepl only checks its argument: every write is logged and replicated.
+// ReplHost is a Host that obeys redis.set_repl.
+type ReplHost interface {
+	// SetRepl says where the later writes of this run go.
+	SetRepl(log, replicas bool)
+}
+
+// setRepl mirrors script_lua.c:luaRedisSetReplCommand.
 func setRepl(c call) int {
 	if c.GetTop() != 1 {
 		return c.raise("redis.set_repl() requires one argument.")
@@ -183,6 +189,9 @@ func setRepl(c call) int {
 	f, _ := asNumber(c.Get(1))
 	if toInt(f)&^3 != 0 {
 		return c.raise("Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.")
+	}
+	if h, ok := c.r.host.(ReplHost); ok {
+		h.SetRepl(toInt(f)&1 != 0, toInt(f)&2 != 0)
 	}
 	return 0
 }
