@@ -18,7 +18,6 @@ type journal struct {
 	changed bool // the running command changed something
 	instead bool // it has said what repeats it
 	apart   bool // the commands of unit are no transaction
-	local   bool // unit is for the log only
 
 	noLog, noReplicas bool // where a script does not want its running command to go
 
@@ -95,12 +94,13 @@ func (e *Engine) replicateOnly(argv [][]byte) {
 	}
 }
 
-// logOnly ends the unit and appends a command to the append-only file without advancing the replication offset.
+// logOnly adds a command to the append-only file but keeps it from the replicas.
 func (e *Engine) logOnly(name string) {
-	e.commit()
-	e.journal.local = true
-	e.also(name)
-	e.commit()
+	if j := &e.journal; e.journals() && j.log {
+		start := len(j.unit)
+		e.also(name)
+		j.unsent = append(j.unsent, [2]int{start, len(j.unit)})
+	}
 }
 
 // without returns the unit less some byte ranges, which are in order.
@@ -160,8 +160,8 @@ func (e *Engine) deletion(directive string) string {
 // commands. Mirrors server.c:propagatePendingCommands and replication.c:replicationFeedSlaves.
 func (e *Engine) commit() {
 	j := &e.journal
-	apart, local := j.apart, j.local
-	j.apart, j.local = false, false
+	apart := j.apart
+	j.apart = false
 	if j.commands == 0 {
 		return
 	}
@@ -174,7 +174,7 @@ func (e *Engine) commit() {
 		j.commands += 2
 	}
 	switch {
-	case local, len(unit) == 0:
+	case len(unit) == 0:
 	case e.following() != nil: // its offset is that of its master's stream
 	case e.history.Active():
 		if c := e.running; c != nil && c.slot != noSlot && e.slotStatsEnabled().net {

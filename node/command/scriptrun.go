@@ -35,7 +35,7 @@ func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 	e.useScript(s)
 	args := cloneArgs(c.argv[3:])
 	r := &scriptRun{
-		e: e, slot: -1,
+		e: e, slot: c.slot,
 		readOnly: ro || s.shebang && s.noWrites,
 		oneSlot:  s.shebang && !s.crossSlotOK,
 		allowOOM: s.shebang && s.allowOOM,
