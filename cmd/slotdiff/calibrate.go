@@ -152,8 +152,9 @@ func listFaults(w io.Writer, faults []calibrate.Fault) error {
 // calibration plays cases on nodes with a fault.
 type calibration struct {
 	cases    []*scenario.Case
-	whole    bool // play all of them, to the end
-	chosen   bool // by the user: any of them may notice
+	unsafe   []*scenario.Case // Redis does not survive them; played first for a fault of hardened mode
+	whole    bool             // play all of them, to the end
+	chosen   bool             // by the user: any of them may notice
 	parallel int
 	out      io.Writer
 
@@ -190,6 +191,9 @@ func (c *calibration) run(ctx context.Context, faults []calibrate.Fault) (_ *cal
 	all := calibrate.Faults() // whichever are asked for: then the go command has built them before
 	overlay, err := calibrate.Combine(".", all)
 	if err != nil {
+		return nil, err
+	}
+	if c.unsafe, err = unsafeCases(); err != nil {
 		return nil, err
 	}
 	end, err := c.open(ctx, overlay)
@@ -292,6 +296,11 @@ func (s subject) mode() string {
 // askAll plays the cases that can notice a fault, the nearest first.
 func (c *calibration) askAll(ctx context.Context, o *calibrate.Outcome, f *calibrate.Fault, faulty subject) error {
 	faulty.hardened = f.Hardened()
+	if faulty.hardened && !c.chosen {
+		if err := c.ask(ctx, o, faulty, c.unsafe); err != nil || o.Detected() {
+			return err
+		}
+	}
 	if c.whole || c.chosen {
 		return c.ask(ctx, o, faulty, c.cases)
 	}
@@ -348,7 +357,7 @@ func (c *calibration) askSome(ctx context.Context, o *calibrate.Outcome, faulty 
 		if c.whole {
 			o.Failed = failures(failed)
 		}
-		if first := c.first(ctx, faulty, failed); first != nil {
+		if first := c.first(ctx, faulty, cases, failed); first != nil {
 			o.Case, o.Reason, o.Title = first.Case, first.Reason, first.Title
 			return nil
 		}
@@ -425,7 +434,7 @@ func (c *calibration) play(ctx context.Context, target subject, cases []*scenari
 
 // first is the first cause of what failed, in the order of a run's report, that the fault has: the sound node does not show it,
 // and the faulty one fails the case again. Nil if there is none.
-func (c *calibration) first(ctx context.Context, faulty subject, failed []*verdict.Result) *evidence.CauseEntry {
+func (c *calibration) first(ctx context.Context, faulty subject, cases []*scenario.Case, failed []*verdict.Result) *evidence.CauseEntry {
 	var causes []evidence.CauseEntry
 	for _, r := range failed {
 		for _, found := range r.Causes {
@@ -437,15 +446,15 @@ func (c *calibration) first(ctx context.Context, faulty subject, failed []*verdi
 		}
 	}
 	for _, e := range evidence.Suspect(c.results(failed)).Rank(causes) {
-		i := slices.IndexFunc(c.cases, func(k *scenario.Case) bool { return k.Name() == e.Case })
-		if !c.soundPasses(ctx, c.cases[i], faulty.hardened) {
+		i := slices.IndexFunc(cases, func(k *scenario.Case) bool { return k.Name() == e.Case })
+		if !c.soundPasses(ctx, cases[i], faulty.hardened) {
 			continue
 		}
 		if slices.ContainsFunc(failed, func(r *verdict.Result) bool { return r.Case == e.Case && r.Hurried != "" }) {
 			return &e // it has failed twice
 		}
 		for range 3 { // what a fault shows may take some luck
-			if again, _ := c.play(ctx, faulty, c.cases[i:i+1]); len(again) > 0 {
+			if again, _ := c.play(ctx, faulty, cases[i:i+1]); len(again) > 0 {
 				return &e
 			}
 		}

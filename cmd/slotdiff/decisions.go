@@ -20,6 +20,19 @@ import (
 // findingsDir has the cases that Redis does not survive.
 const findingsDir = "fixtures/findings"
 
+// hardenedDir has cases that check what hardened mode makes of such input.
+const hardenedDir = "fixtures/hardened"
+
+// unsafeCases loads both directories.
+func unsafeCases() ([]*scenario.Case, error) {
+	defences, err := scenario.Load(os.DirFS(hardenedDir))
+	if err != nil {
+		return nil, err
+	}
+	findings, err := scenario.Load(os.DirFS(findingsDir))
+	return append(defences, findings...), err
+}
+
 // decide plays cases whose state is known on a hardened node: those that Redis does not survive, and those of the suite in which packets are
 // sent that it does.
 func decide(ctx context.Context, cases []*scenario.Case, parallel int) (_ *calibrate.Decisions, err error) {

@@ -154,7 +154,7 @@ var holdout = []Fault{
 	{"setslot-during-atomic-migration", "SETSLOT is accepted for a slot in an atomic migration.", "E011", S2, []Edit{{
 		"node/command/asmcmd.go", `case e.moves.Holds(uint16(s)):`, `case false:`,
 	}}},
-	{"refused-packet-drops-link", "Refusing an unsafe packet also closes its link.", "E009", S1, []Edit{{
+	{"refused-packet-drops-link", "Refusing an unsafe packet also closes its link.", "E012", S1, []Edit{{
 		recvFile, `n.refuse(l, sender, pkt, found)`, `n.refuse(l, sender, pkt, found); n.closeLink(l)`,
 	}}},
 	{"refused-packet-raises-epoch", "The current epoch of a refused packet is adopted.", "E012", S2, []Edit{{
