@@ -67,6 +67,8 @@ var unseen = []Fault{
 	}}},
 	{"ext-aligned-to-four", "An extension whose length is a multiple of four but not of eight passes the padding check.", "E009", S2, []Edit{{
 		"wire/bus/check.go", "size%ExtAlign != 0", "size%4 != 0",
+	}, {
+		"wire/bus/ext.go", "n%ExtAlign != 0", "n%4 != 0",
 	}}},
 	{"invalid-packet-not-counted", "A packet with a wrong length is left out of the received message counts.", "E009", S1, []Edit{{
 		"node/cluster/recv.go", "t := frameType(frame); t.Known()", "t := frameType(frame); t.Known() && verdict.Rule != bus.RuleLengthMismatch",
