@@ -296,13 +296,13 @@ func (s subject) mode() string {
 // askAll plays the cases that can notice a fault, the nearest first.
 func (c *calibration) askAll(ctx context.Context, o *calibrate.Outcome, f *calibrate.Fault, faulty subject) error {
 	faulty.hardened = f.Hardened()
-	if faulty.hardened && !c.chosen {
+	if c.whole || c.chosen {
+		return c.ask(ctx, o, faulty, c.cases)
+	}
+	if faulty.hardened {
 		if err := c.ask(ctx, o, faulty, c.unsafe); err != nil || o.Detected() {
 			return err
 		}
-	}
-	if c.whole || c.chosen {
-		return c.ask(ctx, o, faulty, c.cases)
 	}
 	near := c.byNearness(f)
 	for _, cases := range near {
