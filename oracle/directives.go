@@ -92,13 +92,23 @@ func CheckDirectives(ds [][2]string) error {
 			if err := checkBind(d[1]); err != nil {
 				return fmt.Errorf("directive bind: %w", err)
 			}
-		case name == "port" && !refusedPort(d[1]):
+		case name == "port" && !refusedPort(d[1]) && !bindsNothing(ds):
 			return fmt.Errorf("directive port %s: set by the driver; a case gives one that a server refuses, or that of another node", d[1])
 		case name == "cluster-port" && d[1] != FreePort && !refusedPort(d[1]):
 			return fmt.Errorf("directive cluster-port %s: want %s, one that a server refuses, or that of another node", d[1], FreePort)
 		}
 	}
 	return nil
+}
+
+// bindsNothing reports whether directives leave a server without an address, so that it opens no port.
+func bindsNothing(ds [][2]string) bool {
+	for _, d := range slices.Backward(ds) {
+		if strings.EqualFold(d[0], "bind") {
+			return d[1] == ""
+		}
+	}
+	return false
 }
 
 // SetsPlace reports whether directives say where a node listens, so that another port

@@ -181,6 +181,13 @@ func TestConfText(t *testing.T) {
 			t.Error(err)
 		}
 	}
+	unbound := [][2]string{{"port", "6379"}, {"bind", ""}}
+	if err := CheckDirectives(unbound); err != nil {
+		t.Error(err)
+	}
+	if CheckDirectives(append(unbound, [2]string{"bind", "127.0.0.1"})) == nil {
+		t.Error("a fixed port is accepted although a later bind opens it")
+	}
 	only := Defaults(func(n string) bool { return n == "save" })
 	if len(only) != 1 || only[0] != [2]string{"save", ""} {
 		t.Errorf("defaults of a server that knows save alone: %q", only)

@@ -23,8 +23,9 @@ func (s *server) performReady() {
 			if err := s.nodes.save(rd.Persist, rd.Sync); err != nil && s.mayFail {
 				s.refusal = err
 			} else if err != nil {
-				s.log.warning("Fatal: can't update cluster config file: %v", err)
-				s.fatal = fmt.Errorf("can't update cluster config file: %w", err)
+				s.log.warning("Could not save the cluster config file: %v", err)
+				s.log.warning("Fatal: can't update cluster config file.")
+				s.fatal = errLogged{fmt.Errorf("can't update cluster config file: %w", err)}
 				return
 			}
 		}
