@@ -73,14 +73,16 @@ func (s *server) inDir(name string) string {
 	return filepath.Join(s.dir, name)
 }
 
-// chdir changes the directory that relative paths of later CONFIG SETs start
-// from. The process stays where it is: nodes.conf and the log were opened at the
-// start, and several nodes may live in one process.
+// chdir changes the directory that relative paths start from, including that of nodes.conf. The log stays where it was opened.
+// The process keeps its working directory, because several nodes may live in it.
 func (h *host) chdir(dir string) error {
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(h.dir, dir)
 	}
 	err := checkDir(dir)
+	if name := h.cfg.Text("cluster-config-file"); err == nil && h.nodes != nil && !filepath.IsAbs(name) {
+		err = h.nodes.move(filepath.Join(dir, name))
+	}
 	if err == nil {
 		err = (*server)(h).enter(dir)
 	}

@@ -30,8 +30,8 @@ var errInUse = errors.New("already used by a different Redis Cluster node")
 // one. Mirrors cluster_legacy.c:clusterLockConfig and clusterLoadConfig.
 func openNodes(path string) (f *nodesFile, saved *nodesconf.File, err error) {
 	f = &nodesFile{path: path}
-	if f.dir, err = syscall.Open(filepath.Dir(path), syscall.O_RDONLY|syscall.O_DIRECTORY|syscall.O_CLOEXEC, 0); err != nil {
-		return nil, nil, &os.PathError{Op: "open", Path: filepath.Dir(path), Err: err}
+	if f.dir, err = openDir(filepath.Dir(path)); err != nil {
+		return nil, nil, err
 	}
 	if f.lock, err = syscall.Open(path, syscall.O_RDWR|syscall.O_CREAT|syscall.O_CLOEXEC, 0o644); err != nil {
 		syscall.Close(f.dir)
@@ -55,6 +55,25 @@ func openNodes(path string) (f *nodesFile, saved *nodesconf.File, err error) {
 	}
 	f.cut = !nodesconf.Whole(text)
 	return f, saved, nil
+}
+
+func openDir(path string) (int, error) {
+	fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_DIRECTORY|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		return -1, &os.PathError{Op: "open", Path: path, Err: err}
+	}
+	return fd, nil
+}
+
+// move makes later saves go to another path. The old file stays, and is locked until the next save.
+func (f *nodesFile) move(path string) error {
+	dir, err := openDir(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	syscall.Close(f.dir)
+	f.path, f.dir = path, dir
+	return nil
 }
 
 // refuseNodes logs why nodes.conf cannot be used, last in the words of Redis, which scripts look

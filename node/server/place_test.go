@@ -68,3 +68,17 @@ func TestLogRotated(t *testing.T) {
 		t.Errorf("%v: %s", err, text)
 	}
 }
+
+// After CONFIG SET dir, nodes.conf is saved in the new directory, so a restart there keeps the node's identity.
+func TestNodesConfFollowsDir(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := start(t, t.TempDir(), "--enable-protected-configs", "yes")
+	id := n.do("CLUSTER", "MYID")
+	n.do("CONFIG", "SET", "dir", dir)
+	n.do("CLUSTER", "SAVECONFIG")
+	n.stop()
+	if got := start(t, dir).do("CLUSTER", "MYID"); got != id {
+		t.Errorf("id after the restart: %q, want %q", got, id)
+	}
+}
