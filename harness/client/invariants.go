@@ -39,6 +39,15 @@ func (c *Conn) Invariants() (id string, err error) {
 	return self.ID, err
 }
 
+// ID returns the node's id as [Conn.Invariants] does, without checking anything.
+func (c *Conn) ID() (string, error) {
+	r, err := c.Pipeline([]string{"PING"}, []string{"CLUSTER", "MYID"})
+	if err != nil || r[0].IsError() || r[1].IsError() {
+		return "", err
+	}
+	return string(r[1].Str), nil
+}
+
 // Key is a key and the slot it hashes to.
 type Key struct {
 	Slot uint16

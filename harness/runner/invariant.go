@@ -29,14 +29,14 @@ func (s *side) checkInvariants(ctx context.Context, out output) error {
 			}
 			continue
 		}
-		id, err := n.check(ctx)
+		id, err := s.probe(ctx, n)
 		if err != nil {
 			return err
 		}
 		if id != "" {
 			s.names.rename(name, id)
 		}
-		if out.errorReply {
+		if out.errorReply && !s.trusted {
 			if err := s.checkAfterError(ctx, n, out); err != nil {
 				return err
 			}
@@ -62,13 +62,18 @@ func (n *node) prober(ctx context.Context) (*client.Conn, error) {
 	return c, nil
 }
 
-// check holds the node's answers against each other, and returns its id, "" where it asks for a password.
-func (n *node) check(ctx context.Context) (id string, err error) {
+// probe checks a node's invariants and returns its id, or "" if it asks for a password.
+// A trusted node is only asked for its id, so that both sides make one round trip between steps.
+func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 	c, err := n.prober(ctx)
 	if err != nil {
 		return "", err
 	}
-	id, err = c.Invariants()
+	if s.trusted {
+		id, err = c.ID()
+	} else {
+		id, err = c.Invariants()
+	}
 	if broken, ok := errors.AsType[*client.Broken](err); ok {
 		return "", n.broken("%s", broken.What)
 	}
@@ -102,7 +107,7 @@ func (s *side) checkOwed(ctx context.Context) *verdict.Fault {
 			continue
 		}
 		if n.unprobed {
-			if _, err := n.check(ctx); err != nil {
+			if _, err := s.probe(ctx, n); err != nil {
 				return s.fault(err)
 			}
 		}

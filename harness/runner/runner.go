@@ -52,8 +52,9 @@ type Config struct {
 	// Proven remembers which nodes.conf a server has already started from, so that
 	// cases which end in the same state do not prove it again. Nil: each case does.
 	Proven *Proven
-	// TrustRecording saves a start: the server that a case was recorded from is not restarted from its last nodes.conf, because recording
-	// has proven that. It does not apply to loose files, which may be findings of exactly this fault.
+	// TrustRecording skips what recording has already proven about an oracle of the recorded version: its invariants, the restart from
+	// its last nodes.conf and most polls of a hold. Its answers are still compared. It does not apply to loose files, which may be
+	// findings of exactly these faults.
 	TrustRecording bool
 	// Reused, if set, has servers of the oracle's kind that earlier cases may have used. Where TrustRecording applies, it stands in for Oracle
 	// in simple cases. If it does not answer as recorded, the case is played again with Oracle. The target is always fresh.
@@ -149,6 +150,9 @@ func playOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result
 	}
 	if cfg.Target != nil {
 		r.sides = append(r.sides, newSide(verdict.Target, cfg.Target, cfg, c, r.steps))
+	}
+	if len(r.sides) > 1 {
+		r.sides[0].trusted = cfg.trusts(c, cfg.Oracle)
 	}
 	if cfg.Skip != nil {
 		if why := cfg.Skip(c); why != "" {
@@ -260,7 +264,7 @@ func (r *run) close(ctx context.Context) {
 			var files []saved
 			if (r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known) && !r.over && !r.cfg.SkipEnd {
 				faults[i] = s.checkOwed(ctx)
-				if faults[i] == nil && !r.trusted(s) {
+				if faults[i] == nil && !s.trusted {
 					files, faults[i] = s.saveAll(ctx)
 				}
 			}
@@ -291,11 +295,7 @@ func (r *run) close(ctx context.Context) {
 	}
 }
 
-// trusted reports whether [Config.TrustRecording] applies to a side.
-func (r *run) trusted(s *side) bool {
-	return s.witness == verdict.Oracle && len(r.sides) > 1 && r.cfg.trusts(r.c, s.driver)
-}
-
+// trusts reports whether [Config.TrustRecording] applies to an oracle.
 func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
 	return cfg.TrustRecording && !c.Loose && c.Header.Recorded == d.Identity().Short()
 }

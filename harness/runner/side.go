@@ -52,6 +52,7 @@ type side struct {
 	retired    map[string]string // logs of servers that another took the place of
 
 	probeAtEnd bool // see scenario.Header.ProbeAtEnd
+	trusted    bool // see Config.TrustRecording
 }
 
 // newSide makes a side on which nothing has started. The case, which may be nil, says

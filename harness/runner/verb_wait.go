@@ -22,6 +22,8 @@ const (
 	waitMax = 160 * time.Millisecond
 	toldMax = 400 * time.Millisecond // of a node whose log says that its state has changed
 	holdMax = 50 * time.Millisecond
+
+	trustedPoll = 400 * time.Millisecond // of a hold, see Config.TrustRecording
 )
 
 // Question is the input line of wait, hold and agree: a command with the fields of its reply that count, or a view.
@@ -202,8 +204,11 @@ func (c *call) always(ctx context.Context, long time.Duration, ask func(context.
 	}
 	defer c.side.tempo.hurry(0)()
 	end := time.Now().Add(c.side.tempo.real(long))
-	most := c.side.tempo.real(holdMax)
-	for interval := pollMin; ; interval = min(2*interval, max(most, pollMin)) {
+	least, most := pollMin, c.side.tempo.real(holdMax)
+	if c.side.trusted {
+		least, most = trustedPoll, trustedPoll
+	}
+	for interval := least; ; interval = min(2*interval, max(most, pollMin)) {
 		out, err := ask(ctx)
 		if err != nil {
 			return out, err
