@@ -8,7 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
+	"iter"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -33,9 +33,6 @@ type mutation struct {
 	record string // file that keeps what became of them
 	limit  int    // most cases to run per mutant; negative: no limit
 
-	reached map[string]*reached // by case
-	player  *player
-
 	mu      sync.Mutex                 // for what becomes of mutants
 	noticed map[string]map[string]bool // by function: cases that noticed a mutant of it
 }
@@ -58,10 +55,7 @@ func (m *mutation) run(ctx context.Context, patterns []string) (_ []calibrate.Tr
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, record.Close()) }()
-	if m.kept, err = filepath.Abs(filepath.Join(filepath.Dir(m.record), "mutants", "build")); err == nil {
-		err = os.MkdirAll(m.kept, 0o755)
-	}
-	if err != nil {
+	if err := m.keepIn(filepath.Join(filepath.Dir(m.record), "mutants")); err != nil {
 		return nil, err
 	}
 	end, err := m.open(ctx, overlay)
@@ -86,8 +80,6 @@ func (m *mutation) run(ctx context.Context, patterns []string) (_ []calibrate.Tr
 	if len(open) > 0 {
 		err = m.reach(ctx, len(all)+1)
 	}
-	m.player = &player{exe: m.exe}
-	defer m.player.close()
 	if err == nil {
 		err = m.tryAll(ctx, open, func(i int) error {
 			t, err := m.try(ctx, &all[numbers[i]-1], numbers[i])
@@ -273,4 +265,56 @@ func (m *mutation) report(cmd *cobra.Command, patterns []string, asJSON, list bo
 		return &exitError{code: verdict.ExitDivergence}
 	}
 	return err
+}
+
+// candidates yields, in batches, the cases that might kill a mutant. Cases in which it changes a reply to a client are yielded as
+// soon as they are found, so most mutants are killed after a few tapes. Cases in which it changes nothing are left out.
+func (m *mutation) candidates(ctx context.Context, mutant *calibrate.Mutant, number int, cases []*scenario.Case) iter.Seq2[[]*scenario.Case, error] {
+	return func(yield func([]*scenario.Case, error) bool) {
+		if !mutant.InCore() {
+			yield(cases, nil)
+			return
+		}
+		var by [replyDiffers + 1][]*scenario.Case
+		for rest, size := cases, 4; len(rest) > 0; size = min(2*size, 64) {
+			folders := make([]string, min(size, len(rest)))
+			for i := range folders {
+				folders[i] = m.reached[rest[i].Name()].tapes
+			}
+			differ, err := m.player.ask(ctx, number, folders)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if differ == nil { // the mutant hangs or ends the process
+				by[replyDiffers], rest = rest, nil
+			}
+			for i, d := range differ {
+				by[d] = append(by[d], rest[i])
+			}
+			if !yield(by[replyDiffers], nil) {
+				return
+			}
+			by[replyDiffers], rest = nil, rest[len(differ):]
+			if m.limit >= 0 && len(by[actionDiffers])+len(by[timesDiffer]) > 32*m.limit {
+				break // far more than may run; a better candidate is not worth the search
+			}
+		}
+		rest := append(by[actionDiffers], by[timesDiffer]...)
+		likely := map[string]bool{}
+		for _, k := range rest {
+			likely[k.Name()] = seesMoreThanReplies(k)
+		}
+		yield(append(only(rest, likely, true), only(rest, likely, false)...), nil)
+	}
+}
+
+// seesMoreThanReplies reports whether a case waits for packets or pushes, or reads nodes.conf.
+func seesMoreThanReplies(k *scenario.Case) bool {
+	for _, st := range k.Steps() {
+		if text := st.Text(); strings.Contains(text, " recv ") || strings.HasSuffix(text, " conf") {
+			return true
+		}
+	}
+	return false
 }

@@ -321,6 +321,14 @@ func (u *unit) writeMarked(b *strings.Builder, text string) (spans []span) {
 
 // Combine plants faults in the source of the module in root. The first is number 1 of planted.Env.
 func Combine(root string, faults []Fault) (*Overlay, error) {
+	c, err := combine(root, faults)
+	if err != nil {
+		return nil, err
+	}
+	return c.overlay(), nil
+}
+
+func combine(root string, faults []Fault) (*combiner, error) {
 	src, err := openSources(root)
 	if err != nil {
 		return nil, err
@@ -336,5 +344,5 @@ func Combine(root string, faults []Fault) (*Overlay, error) {
 			broken = append(broken, fmt.Errorf("fault %s: %w", faults[i].Name, err))
 		}
 	}
-	return c.overlay(), errors.Join(broken...)
+	return c, errors.Join(broken...)
 }

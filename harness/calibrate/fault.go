@@ -63,7 +63,8 @@ func (f *Fault) Reason() string {
 
 // Faults is the registry, by scenario.
 func Faults() []Fault {
-	all := slices.Concat(routing, cluster, messages, anchors, fuzzed, servers, contracted, migrations, hardened, reports, clients, blind, unseen, holdout, sample)
+	all := slices.Concat(routing, cluster, messages, anchors, fuzzed, servers, contracted, migrations, hardened, reports, clients,
+		blind, unseen, holdout, sample, novel, draws)
 	slices.SortStableFunc(all, func(a, b Fault) int { return strings.Compare(a.Scenario, b.Scenario) })
 	return all
 }

@@ -2,19 +2,19 @@ package calibrate
 
 // blind holds mistakes that a model wrote from the contract and the node's source, without seeing the cases or the rest of the registry.
 var blind = []Fault{
-	{"addslots-keeps-import", "ADDSLOTS leaves the slot marked as importing.", "E001", S1, []Edit{{
+	{"addslots-keeps-import", "ADDSLOTS leaves the slot marked as importing.", "E022", S1, []Edit{{
 		slotsFile, "n.setImporting(s, nil)\n\t\tif del {", "if del {\nn.setImporting(s, nil)",
 	}}},
-	{"ranges-applied-one-by-one", "ADDSLOTSRANGE keeps the earlier ranges when a later one runs backwards.", "E001", S2, []Edit{{
+	{"ranges-applied-one-by-one", "ADDSLOTSRANGE keeps the earlier ranges when a later one runs backwards.", "E022", S2, []Edit{{
 		slotsFile, `if r.Start > r.End {`, "if r.Start > r.End {\nn.assign(&chosen, del)",
 	}}},
-	{"flushslots-closes-slots", "FLUSHSLOTS also clears the importing and migrating marks.", "E001", S1, []Edit{{
+	{"flushslots-closes-slots", "FLUSHSLOTS also clears the importing and migrating marks.", "E022", S1, []Edit{{
 		slotsFile, `n.delSlots(n.myself)`, "n.delSlots(n.myself)\nn.closeSlots()",
 	}}},
-	{"soft-reset-changes-shard", "A soft reset gives the node a new shard id.", "E001", S1, []Edit{{
+	{"soft-reset-changes-shard", "A soft reset gives the node a new shard id.", "E022", S1, []Edit{{
 		"node/cluster/reset.go", `n.blacklist = nil`, "n.blacklist = nil\nn.myself.shardID = n.randomID()",
 	}}},
-	{"replica-with-keys-cannot-move", "REPLICATE is refused on a replica that holds keys.", "E001", S1, []Edit{{
+	{"replica-with-keys-cannot-move", "REPLICATE is refused on a replica that holds keys.", "E022", S1, []Edit{{
 		"node/cluster/replicate.go", `n.myself.isMaster() && (n.myself.numSlots != 0 || r.Keys != 0)`,
 		`n.myself.numSlots != 0 || r.Keys != 0`,
 	}}},
@@ -24,13 +24,13 @@ var blind = []Fault{
 	{"only-last-key-compared", "The cross-slot check compares only the first key and the last.", "E002", S2, []Edit{{
 		routeFile, `spansSlots(q.Keys[1:], s)`, `spansSlots(q.Keys[len(q.Keys)-1:], s)`,
 	}}},
-	{"migrate-local-on-source-only", "MIGRATE is redirected on the importing node.", "E002", S1, []Edit{{
+	{"migrate-local-on-source-only", "MIGRATE is redirected on the importing node.", "E025", S1, []Edit{{
 		routeFile, `(migrating || importing) && q.Migrate`, `migrating && q.Migrate`,
 	}}},
-	{"channel-hides-earlier-keys", "A queued SPUBLISH exempts the keys queued before it from the migration check.", "E002", S2, []Edit{{
+	{"channel-hides-earlier-keys", "A queued SPUBLISH exempts the keys queued before it from the migration check.", "E024", S2, []Edit{{
 		queryFile, `true, len(refs)`, `true, 0`,
 	}}},
-	{"stale-migration-mark-asks", "A node that has lost a migrating slot keeps answering ASK.", "E003", S1, []Edit{{
+	{"stale-migration-mark-asks", "A node that has lost a migrating slot keeps answering ASK.", "E002", S1, []Edit{{
 		routeFile, `owner == n.myself && n.migrating[s] != nil`, `n.migrating[s] != nil`,
 	}}},
 	{"ask-always-names-ip", "ASK ignores cluster-preferred-endpoint-type.", "E003", S1, []Edit{{
@@ -40,7 +40,7 @@ var blind = []Fault{
 	{"failed-owner-is-unbound", "A slot whose owner has failed is reported as not served.", "E003", S1, []Edit{{
 		routeFile, `if owner == nil {`, `if owner == nil || owner.failed() && n.state == bus.StateOK {`,
 	}}},
-	{"import-serves-all-absent", "The importing node serves a multi-key command when all of its keys are missing.", "E003", S2, []Edit{{
+	{"import-serves-all-absent", "The importing node serves a multi-key command when all of its keys are missing.", "E002", S2, []Edit{{
 		routeFile, `if distinct && absent > 0 {`, `if distinct && absent > 0 && present > 0 {`,
 	}}},
 	{"redirect-brackets-address", "Redirects put an IPv6 address in brackets.", "E003", S1, []Edit{{
@@ -142,7 +142,7 @@ var blind = []Fault{
 	{"winner-takes-current-epoch", "The winner takes the current epoch instead of the epoch it was elected in.", "E010", S2, []Edit{{
 		electionFile, `me.configEpoch = v.epoch`, `me.configEpoch = n.currentEpoch`,
 	}}},
-	{"no-vote-for-nofailover", "A replica with the nofailover flag gets no vote, even in a manual failover.", "E010", S1, []Edit{{
+	{"no-vote-for-nofailover", "A replica with the nofailover flag gets no vote, even in a manual failover.", "E019", S1, []Edit{{
 		voteFile, `case sender.isMaster():`, `case sender.isMaster() || sender.flags.Any(bus.FlagNoFailover):`,
 	}}},
 	{"snapshot-restores-without-ttl", "An atomic migration drops the expiry of keys that are not strings.", "E011", S2, []Edit{{

@@ -19,11 +19,11 @@ var clients = []Fault{
 	{"hello-ends-readonly", "HELLO ends READONLY.", "E004", S1, []Edit{{
 		"node/command/connection.go", "\tif ver != 0 {\n\t\tc.resp = int(ver)\n", "\tif ver != 0 {\n\t\tc.flags &^= readOnly\n\t\tc.resp = int(ver)\n",
 	}}},
-	{"scripts-ask-for-themselves", "ASKING before a script does not count for the commands in it.", "E004", S1, []Edit{{
+	{"scripts-ask-for-themselves", "ASKING before a script does not count for the commands in it.", "E024", S1, []Edit{{
 		"node/command/scriptrun.go", `c.flags&(readOnly|asking)`, `c.flags&readOnly`,
 	}}},
 
-	{"timeout-is-a-null-text", "Inside a transaction, BLPOP on an empty list answers with a null string instead of a null array.", "E005", S1, []Edit{{
+	{"timeout-is-a-null-text", "Inside a transaction, BLPOP on an empty list answers with a null string instead of a null array.", "E024", S1, []Edit{{
 		"node/command/blocking.go", "kind: store.List, keys: c.argv[1:last], until: until, none: (*Client).nullArray,", "kind: store.List, keys: c.argv[1:last], until: until, none: (*Client).null,",
 	}}},
 
@@ -60,7 +60,7 @@ var clients = []Fault{
 	{"migrate-deletes-all-or-nothing", "A key that the target refuses is deleted here with the others.", "E025", S2, []Edit{{
 		"node/command/migrate.go", "\t\t\t\trefusal = r[1:]\n\t\t\t}\n\t\t} else if !m.copy {", "\t\t\t\trefusal = r[1:]\n\t\t\t}\n\t\t}\n\t\tif !m.copy {",
 	}}},
-	{"restore-wakes-nobody", "A list that RESTORE brings wakes nobody.", "E025", S1, []Edit{{
+	{"restore-wakes-nobody", "A list that RESTORE brings wakes nobody.", "E005", S1, []Edit{{
 		"node/command/change.go", "\t\te.overwritten(key, old, o)\n\t}\n\te.signal(key, o)\n", "\t\te.overwritten(key, old, o)\n\t}\n",
 	}}},
 }

@@ -11,7 +11,7 @@ const (
 	electionFile = "node/cluster/election.go"
 )
 
-// cluster are faults of what a node decides by itself: rows B06 to B08 and B10.
+// cluster are faults of what a node decides by itself: mostly rows B06 to B08 and B10.
 var cluster = []Fault{
 	{"orphaned-keys-stay-orphaned", "A master that starts with keys in a slot of nobody does not take the slot.", "E006", S1, []Edit{{
 		slotsFile, "n.addSlot(n.myself, s)\n\t\t\tclaimed = true", "claimed = true",
@@ -58,7 +58,7 @@ var cluster = []Fault{
 		{epochFile, `!sender.isMaster() || !n.myself.isMaster() ||`, `!sender.isMaster() ||`},
 		{"node/cluster/recv.go", `if n.myself.isMaster() && sender.isMaster() && pkt.ConfigEpoch`, `if sender.isMaster() && pkt.ConfigEpoch`},
 	}},
-	{"bump-always", "BUMPEPOCH takes a new epoch although this node has the greatest.", "E007", S1, []Edit{{
+	{"bump-always", "BUMPEPOCH takes a new epoch although this node has the greatest.", "E022", S1, []Edit{{
 		epochFile, `(n.myself.configEpoch != 0 && n.myself.configEpoch == n.maxEpoch()) || `, ``,
 	}}},
 
@@ -83,7 +83,7 @@ var cluster = []Fault{
 	{"writable-at-once", "A master takes writes as soon as it has started.", "E008", S2, []Edit{{
 		constFile, `writableDelay  = 2000`, `writableDelay  = 200`,
 	}}},
-	{"fail-is-undone-early", "A failed master that answers is good again after one node timeout.", "E008", S2, []Edit{{
+	{"fail-is-undone-early", "A failed master that answers is good again after one node timeout.", "E016", S2, []Edit{{
 		constFile, `failUndoTimeMult       = 2`, `failUndoTimeMult       = 1`,
 	}}},
 	{"update-names-unclaimed-slots", "An UPDATE names slots that their owner no longer claims.", "E008", S2, []Edit{{
@@ -94,7 +94,7 @@ var cluster = []Fault{
 	}, {
 		claimFile, `p.configEpoch >= epoch {`, `p.configEpoch > epoch {`,
 	}}},
-	{"forget-keeps-marks", "A slot that was migrating to a node stays so when the node is forgotten.", "E008", S2, []Edit{{
+	{"forget-keeps-marks", "A slot that was migrating to a node stays so when the node is forgotten.", "E022", S2, []Edit{{
 		"node/cluster/peer.go", "\t\t\tn.setMigrating(s, nil)\n", "\t\t\tcontinue\n",
 	}}},
 

@@ -2,10 +2,10 @@ package calibrate
 
 // contracted are mistakes about what the rows and anchors of the contract say, point by point.
 var contracted = []Fault{
-	{"addslots-takes-what-it-can", "ADDSLOTS that names a busy slot takes those before it.", "E001", S2, []Edit{{
+	{"addslots-takes-what-it-can", "ADDSLOTS that names a busy slot takes those before it.", "E022", S2, []Edit{{
 		slotsFile, "\t\tif a := n.choose(&chosen, s, s, del); a.Err() {\n", "\t\tif a := n.choose(&chosen, s, s, del); a.Err() {\n\t\t\tn.assign(&chosen, del)\n",
 	}}},
-	{"delslots-of-nobody", "DELSLOTS answers OK for a slot that has no owner.", "E001", S1, []Edit{{
+	{"delslots-of-nobody", "DELSLOTS answers OK for a slot that has no owner.", "E022", S1, []Edit{{
 		slotsFile, "case del && !owned:\n\t\t\treturn refuse(\"Slot %d is already unassigned\", s)", "case del && !owned:",
 	}}},
 	{"foreign-keys-are-counted", "COUNTKEYSINSLOT and GETKEYSINSLOT look at slots that this node does not serve.", "E001", S1, []Edit{{
@@ -17,10 +17,10 @@ var contracted = []Fault{
 	{"shard-id-is-the-id", "CLUSTER MYSHARDID gives the id of the node.", "E001", S1, []Edit{{
 		viewFile, `id := e.Cluster.ShardID()`, `id := e.Cluster.ID()`,
 	}}},
-	{"bumpepoch-says-the-same", "BUMPEPOCH says BUMPED where it changed nothing.", "E001", S1, []Edit{{
+	{"bumpepoch-says-the-same", "BUMPEPOCH says BUMPED where it changed nothing.", "E022", S1, []Edit{{
 		epochFile, `word := "STILL"`, `word := "BUMPED"`,
 	}}},
-	{"suspected-slots-are-ok", "CLUSTER INFO counts slots of suspected masters as ok.", "E001", S1, []Edit{{
+	{"suspected-slots-are-ok", "CLUSTER INFO counts slots of suspected masters as ok.", "E008", S1, []Edit{{
 		"node/cluster/save.go", `uint64(assigned-pfail-fail)`, `uint64(assigned-fail)`,
 	}}},
 	{"subcommands-take-more", "CLUSTER subcommands ignore arguments that are too many.", "E001", S1, []Edit{{
@@ -33,29 +33,29 @@ var contracted = []Fault{
 	{"number-of-keys-is-one-less", "The last key of commands that count theirs is not looked at.", "E002", S2, []Edit{{
 		"node/command/table/keyspec.go", `last = first + (int(n)-1)*step`, `last = first + max(int(n)-2, 0)*step`,
 	}}},
-	{"shard-channels-are-no-keys", "SPUBLISH and SSUBSCRIBE work on any node.", "E002", S2, []Edit{{
+	{"shard-channels-are-no-keys", "SPUBLISH and SSUBSCRIBE work on any node.", "E017", S2, []Edit{{
 		"node/command/table/keyspec.go", "\tfor i := c.channels.Start; i < stop; i++ {", "\tfor i := stop; i < stop; i++ {",
 	}}},
-	{"watch-is-not-routed", "WATCH takes keys of other nodes.", "E002", S2, []Edit{{
+	{"watch-is-not-routed", "WATCH takes keys of other nodes.", "E024", S2, []Edit{{
 		processFile, commandKeys, commandKeys + "\n\t\t\tif cmd == cmdWatch {\n\t\t\t\tkeys = nil\n\t\t\t}",
 	}}},
 
-	{"same-key-twice-is-two", "A command that names one missing key twice is told TRYAGAIN.", "E003", S1, []Edit{{
+	{"same-key-twice-is-two", "A command that names one missing key twice is told TRYAGAIN.", "E002", S1, []Edit{{
 		routeFile, `distinct = distinct || !bytes.Equal(first, key)`, `distinct = true`,
 	}}},
-	{"migrate-is-redirected", "MIGRATE is sent away from a slot that migrates.", "E003", S2, []Edit{{
+	{"migrate-is-redirected", "MIGRATE is sent away from a slot that migrates.", "E025", S2, []Edit{{
 		routeFile, `if (migrating || importing) && q.Migrate {`, `if importing && q.Migrate {`,
 	}}},
-	{"reads-stop-when-down", "cluster-allow-reads-when-down has no effect.", "E003", S1, []Edit{{
+	{"reads-stop-when-down", "cluster-allow-reads-when-down has no effect.", "E002", S1, []Edit{{
 		routeFile, `case !n.set.AllowReadsWhenDown:`, `case true:`,
 	}}},
-	{"shard-channels-stop-when-down", "cluster-allow-pubsubshard-when-down has no effect.", "E003", S1, []Edit{{
+	{"shard-channels-stop-when-down", "cluster-allow-pubsubshard-when-down has no effect.", "E017", S1, []Edit{{
 		routeFile, `if !n.set.AllowPubSubShardWhenDown {`, `if true {`,
 	}}},
-	{"crossslot-after-down", "That keys are in several slots is told after that the cluster is down.", "E003", S1, []Edit{{
+	{"crossslot-after-down", "That keys are in several slots is told after that the cluster is down.", "E002", S1, []Edit{{
 		routeFile, `if !q.Nested && spansSlots(q.Keys[1:], s) {`, `if !q.Nested && n.state == bus.StateOK && spansSlots(q.Keys[1:], s) {`,
 	}}},
-	{"asked-owner-answers-moved", "A node that imports a slot answers MOVED to ASKING.", "E003", S2, []Edit{{
+	{"asked-owner-answers-moved", "A node that imports a slot answers MOVED to ASKING.", "E004", S2, []Edit{{
 		routeFile, `if importing && q.Asking {`, `if importing && q.Asking && distinct {`,
 	}}},
 
@@ -89,7 +89,7 @@ var contracted = []Fault{
 		loadFile, `p.hostname, p.nodename = line.Hostname, line.Nodename`, `p.nodename = line.Nodename`,
 	}}},
 
-	{"takeover-epoch-is-not-told", "A new config epoch is told with the next ping only.", "E007", S1, []Edit{{
+	{"takeover-epoch-is-not-told", "A new config epoch is told with the next ping only.", "E021", S1, []Edit{{
 		epochFile, `n.later(todoSave | todoSync | todoBroadcastPong)`, `n.later(todoSave | todoSync)`,
 	}}},
 
@@ -213,22 +213,22 @@ var contracted = []Fault{
 		"node/cluster/node.go", `} else if t&todoFailover != 0 {`, `} else if false {`,
 	}}},
 
-	{"reset-with-keys", "CLUSTER RESET works on a master that has keys.", "E001", S2, []Edit{{
+	{"reset-with-keys", "CLUSTER RESET works on a master that has keys.", "E022", S2, []Edit{{
 		"node/cluster/reset.go", `if n.myself.isMaster() && r.Keys != 0 {`, `if false {`,
 	}}},
 	{"soft-reset-is-hard", "CLUSTER RESET SOFT makes a new id.", "E022", S2, []Edit{{
 		"node/cluster/reset.go", `if r.Hard {`, `if true {`,
 	}}},
-	{"replicate-with-keys", "A master with keys becomes a replica.", "E001", S2, []Edit{{
+	{"replicate-with-keys", "A master with keys becomes a replica.", "E022", S2, []Edit{{
 		"node/cluster/replicate.go", `(n.myself.numSlots != 0 || r.Keys != 0)`, `n.myself.numSlots != 0`,
 	}}},
-	{"slot-is-given-away-with-keys", "SETSLOT NODE gives away a slot that has keys here.", "E001", S2, []Edit{{
+	{"slot-is-given-away-with-keys", "SETSLOT NODE gives away a slot that has keys here.", "E022", S2, []Edit{{
 		slotsFile, `if wasMine && p != n.myself && r.Keys != 0 {`, `if false {`,
 	}}},
-	{"foreign-slots-migrate", "SETSLOT MIGRATING takes a slot of another node.", "E001", S2, []Edit{{
+	{"foreign-slots-migrate", "SETSLOT MIGRATING takes a slot of another node.", "E022", S2, []Edit{{
 		slotsFile, "if n.slots[s] != n.myself {\n\t\t\treturn refuse(\"I'm not the owner", "if false {\n\t\t\treturn refuse(\"I'm not the owner",
 	}}},
-	{"flushslots-with-keys", "FLUSHSLOTS works on a node that has keys.", "E001", S2, []Edit{{
+	{"flushslots-with-keys", "FLUSHSLOTS works on a node that has keys.", "E022", S2, []Edit{{
 		slotsFile, `if r.Keys != 0 {`, `if false {`,
 	}}},
 	{"meet-twice-is-two", "A second MEET of the same address begins a second handshake.", "E022", S1, []Edit{{

@@ -11,7 +11,7 @@ var fuzzed = []Fault{
 	{"config-epoch-is-not-learned", "A node does not learn the config epoch of others.", "E007", S2, []Edit{{
 		recvFile, `if pkt.ConfigEpoch > sender.configEpoch {`, `if false {`,
 	}}},
-	{"no-failover-is-not-learned", "A node does not learn that a replica may not fail over.", "E009", S1, []Edit{{
+	{"no-failover-is-not-learned", "A node does not learn that a replica may not fail over.", "E015", S1, []Edit{{
 		recvFile, "\t\tn.setFlags(sender, pkt.Flags&bus.FlagNoFailover, bus.FlagNoFailover)\n", "",
 	}}},
 	{"pong-clears-nothing", "A PONG does not end the wait for it, nor a suspicion.", "E020", S2, []Edit{{
@@ -27,7 +27,7 @@ var fuzzed = []Fault{
 	{"stale-claim-is-not-answered", "Who claims slots with an old config epoch is not told who has them.", "E008", S2, []Edit{{
 		claimFile, "if l == nil {\n\t\treturn\n\t}\n\tn.update", "if true {\n\t\treturn\n\t}\n\tn.update",
 	}}},
-	{"strangers-introduce-nodes", "Nodes that an unknown sender speaks of become known.", "E009", S2, []Edit{{
+	{"strangers-introduce-nodes", "Nodes that an unknown sender speaks of become known.", "E015", S2, []Edit{{
 		gossipFile, "if sender != nil {\n\t\t\t\tn.learnPeer(g)", "if true {\n\t\t\t\tn.learnPeer(g)",
 	}}},
 	{"replicas-report-failures", "The failure report of a replica counts.", "E016", S2, []Edit{{
@@ -56,14 +56,14 @@ var fuzzed = []Fault{
 	{"votes-in-an-old-epoch", "A master votes for a request of an earlier epoch.", "E010", S2, []Edit{{
 		voteFile, `case pkt.CurrentEpoch < n.currentEpoch:`, `case false:`,
 	}}},
-	{"others-forget-alone", "That another node was told to forget one has no effect here.", "E022", S1, []Edit{{
+	{"others-forget-alone", "That another node was told to forget one has no effect here.", "E015", S1, []Edit{{
 		forgetFile, "\tif p == sender {", "\tif sender != nil {\n\t\treturn\n\t}\n\tif p == sender {",
 	}}},
 
 	{"incr-has-no-key", "INCR runs wherever it is sent.", "E002", S2, []Edit{{
 		processFile, commandKeys, commandKeys + "\n\t\t\tif cmd.Name == \"incr\" {\n\t\t\t\tkeys = nil\n\t\t\t}",
 	}}},
-	{"eval-has-no-keys", "EVAL runs wherever it is sent.", "E002", S2, []Edit{{
+	{"eval-has-no-keys", "EVAL runs wherever it is sent.", "E024", S2, []Edit{{
 		processFile, commandKeys, commandKeys + "\n\t\t\tif cmd.Name == \"eval\" {\n\t\t\t\tkeys = nil\n\t\t\t}",
 	}}},
 	{"rename-has-one-key", "Only the first key of RENAME is looked at.", "E002", S2, []Edit{{
@@ -78,13 +78,13 @@ var fuzzed = []Fault{
 	{"uncovered-slot-is-served", "Keys in a slot of nobody are served.", "E002", S2, []Edit{{
 		routeFile, "return Route{Kind: RouteUnbound, Slot: -1}\n\t}\n\tmigrating", "return Route{Slot: -1}\n\t}\n\tmigrating",
 	}}},
-	{"ask-for-what-is-here", "A slot that migrates answers ASK for keys that are still here.", "E003", S2, []Edit{{
+	{"ask-for-what-is-here", "A slot that migrates answers ASK for keys that are still here.", "E002", S2, []Edit{{
 		routeFile, `if q.Present != nil && q.Present(key) {`, `if !migrating && q.Present != nil && q.Present(key) {`,
 	}}},
-	{"no-ask", "A slot that migrates serves keys that are not here.", "E003", S2, []Edit{{
+	{"no-ask", "A slot that migrates serves keys that are not here.", "E002", S2, []Edit{{
 		routeFile, `return n.redirect(RouteAsk, s, n.migrating[s], q.TLS)`, `return serve`,
 	}}},
-	{"no-tryagain", "Commands of which some keys are elsewhere are served.", "E003", S2, []Edit{
+	{"no-tryagain", "Commands of which some keys are elsewhere are served.", "E002", S2, []Edit{
 		{routeFile, "if present > 0 {\n\t\t\treturn Route{Kind: RouteTryAgain, Slot: int(s)}", "if present > 0 {\n\t\t\treturn serve"},
 		{routeFile, `if distinct && absent > 0 {`, `if false {`},
 	}},
@@ -113,13 +113,13 @@ var fuzzed = []Fault{
 	{"discard-keeps-the-queue", "What was queued before DISCARD runs with the next EXEC.", "E024", S2, []Edit{{
 		multiFile, "\t\t\te.discardTransaction(c)\n\t\t\tc.ok()", "\t\t\tc.flags &^= inMulti | dirtyExec\n\t\t\tc.ok()",
 	}}},
-	{"stable-does-nothing", "SETSLOT STABLE answers OK and leaves the slot open.", "E001", S2, []Edit{{
+	{"stable-does-nothing", "SETSLOT STABLE answers OK and leaves the slot open.", "E022", S2, []Edit{{
 		slotsFile, "case SetSlotStable:\n\t\tn.setImporting(s, nil)\n\t\tn.setMigrating(s, nil)", "case SetSlotStable:",
 	}}},
 	{"countkeys-counts-to-two", "COUNTKEYSINSLOT counts at most two keys.", "E001", S1, []Edit{{
 		viewFile, `c.int(int64(e.DB.CountInSlot(uint16(n))))`, `c.int(int64(min(2, e.DB.CountInSlot(uint16(n)))))`,
 	}}},
-	{"getdel-keeps", "GETDEL does not delete.", "E024", S2, []Edit{{
+	{"getdel-keeps", "GETDEL does not delete.", "E026", S2, []Edit{{
 		"node/command/strings.go", `if e.replyString(c, c.argv[1]) && e.DB.Delete(c.argv[1]) {`, `if e.replyString(c, c.argv[1]) && false {`,
 	}}},
 }

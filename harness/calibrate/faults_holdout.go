@@ -6,13 +6,13 @@ var holdout = []Fault{
 		commandsFile, `n, ok := table.ParseInt(b)`,
 		`if len(b) > 1 && (b[0] == '+' || b[0] == '0') { return slotArg(b[1:]) }; n, ok := table.ParseInt(b)`,
 	}}},
-	{"setslot-stable-takes-extra-words", "SETSLOT STABLE ignores further arguments.", "E001", S1, []Edit{{
+	{"setslot-stable-takes-extra-words", "SETSLOT STABLE ignores further arguments.", "E022", S1, []Edit{{
 		commandsFile, `"stable") && n == 4`, `"stable")`,
 	}}},
-	{"reset-option-case-sensitive", "CLUSTER RESET accepts SOFT only in capitals.", "E001", S1, []Edit{{
+	{"reset-option-case-sensitive", "CLUSTER RESET accepts SOFT only in capitals.", "E022", S1, []Edit{{
 		commandsFile, `!table.IsOption(c.argv[2], "soft")`, `string(c.argv[2]) != "SOFT"`,
 	}}},
-	{"one-slot-range-refused", "ADDSLOTSRANGE and DELSLOTSRANGE refuse a range of one slot.", "E001", S1, []Edit{{
+	{"one-slot-range-refused", "ADDSLOTSRANGE and DELSLOTSRANGE refuse a range of one slot.", "E022", S1, []Edit{{
 		slotsFile, `r.Start > r.End`, `r.Start >= r.End`,
 	}}},
 	{"countkeys-accepts-slot-past-end", "COUNTKEYSINSLOT answers zero for slot 16384 instead of an error.", "E001", S1, []Edit{{
@@ -33,13 +33,13 @@ var holdout = []Fault{
 	{"migrate-routed-by-empty-key", "MIGRATE with KEYS is routed by its empty key argument.", "E002", S1, []Edit{{
 		"node/command/table/getkeys.go", `first, n = i+1, len(argv)-i-1`, ``,
 	}}},
-	{"tryagain-when-all-keys-left", "A command with several keys gets TRYAGAIN instead of ASK when all of them have migrated.", "E003", S1, []Edit{{
+	{"tryagain-when-all-keys-left", "A command with several keys gets TRYAGAIN instead of ASK when all of them have migrated.", "E002", S1, []Edit{{
 		routeFile, `if present > 0 {`, `if present > 0 || distinct {`,
 	}}},
 	{"redirects-missing-from-errorstats", "Redirects are not counted in INFO errorstats.", "E003", S1, []Edit{{
 		processFile, "e.countError(c.Out[start:])\n\t\t\treturn", `_ = start; return`,
 	}}},
-	{"redirect-although-down", "A node that is down still answers MOVED for the slots of others.", "E003", S1, []Edit{{
+	{"redirect-although-down", "A node that is down still answers MOVED for the slots of others.", "E002", S1, []Edit{{
 		routeFile, "if n.state != bus.StateOK {\n\t\tswitch {", `if n.state != bus.StateOK && owner == n.myself { switch {`,
 	}}},
 	{"shard-channel-asked-away", "A shard channel in a migrating slot is treated as a missing key and gets ASK.", "E003", S1, []Edit{{
@@ -56,7 +56,7 @@ var holdout = []Fault{
 	{"asking-opens-any-slot", "After ASKING a node serves another node's slot that it is not importing.", "E004", S2, []Edit{{
 		routeFile, `if importing && q.Asking {`, `if q.Asking {`,
 	}}},
-	{"script-loses-readonly", "Commands in a script do not inherit the caller's READONLY.", "E004", S1, []Edit{{
+	{"script-loses-readonly", "Commands in a script do not inherit the caller's READONLY.", "E024", S1, []Edit{{
 		"node/command/scriptrun.go", `c.flags&(readOnly|asking)`, `c.flags&asking`,
 	}}},
 	{"blocked-on-sorted-set-not-redirected", "A client blocked on a sorted set keeps waiting after its slot moves.", "E005", S1, []Edit{{
@@ -91,7 +91,7 @@ var holdout = []Fault{
 	{"peer-epoch-overwritten", "A stale packet lowers the config epoch recorded for its sender.", "E007", S2, []Edit{{
 		recvFile, `pkt.ConfigEpoch > sender.configEpoch`, `pkt.ConfigEpoch != sender.configEpoch`,
 	}}},
-	{"bump-still-at-zero", "The config epoch is not bumped while all epochs are zero.", "E007", S1, []Edit{{
+	{"bump-still-at-zero", "The config epoch is not bumped while all epochs are zero.", "E022", S1, []Edit{{
 		epochFile, `n.myself.configEpoch != 0 && `, ``,
 	}}},
 	{"update-carries-current-epoch", "UPDATE carries the current epoch instead of the owner's config epoch.", "E008", S2, []Edit{{
@@ -119,7 +119,7 @@ var holdout = []Fault{
 	{"other-version-drops-link", "A packet of another protocol version closes the link.", "E009", S1, []Edit{{
 		recvFile, `case r == bus.RuleVersion:`, `case r == bus.RuleVersion: n.closeLink(l)`,
 	}}},
-	{"future-pong-time-believed", "A pong time in gossip is adopted even if it lies far in the future.", "E009", S1, []Edit{{
+	{"future-pong-time-believed", "A pong time in gossip is adopted even if it lies far in the future.", "E015", S1, []Edit{{
 		gossipFile, `pong <= n.now+gossipFuture && `, ``,
 	}}},
 	{"vote-spacing-per-replica", "The pause between votes applies to each replica instead of to their master.", "E010", S2, []Edit{{
@@ -133,7 +133,7 @@ var holdout = []Fault{
 	{"rank-fixed-once-scheduled", "A scheduled election is not delayed when a sibling reports more data.", "E010", S1, []Edit{{
 		electionFile, `if !v.sent && n.manual.end == 0 {`, `if false {`,
 	}}},
-	{"replica-header-has-own-epoch", "A replica's packets carry its own config epoch instead of its master's.", "E010", S2, []Edit{{
+	{"replica-header-has-own-epoch", "A replica's packets carry its own config epoch instead of its master's.", "E015", S2, []Edit{{
 		"node/cluster/ping.go", `n.currentEpoch, master.configEpoch`, `n.currentEpoch, me.configEpoch`,
 	}}},
 	{"offset-not-sent-to-siblings", "A replica does not send its offset to its siblings when it schedules an election.", "E010", S1, []Edit{{
@@ -177,10 +177,10 @@ var holdout = []Fault{
 	{"high-port-refused-despite-bus-port", "A client port above 55535 is refused even when cluster-port is set.", "E014", S1, []Edit{{
 		"node/server/listen.go", `set.BusPort == 0 && port >`, `port >`,
 	}}},
-	{"meet-back-assumes-bus-offset", "The sender of a MEET is dialled at its client port plus 10000.", "E014", S1, []Edit{{
+	{"meet-back-assumes-bus-offset", "The sender of a MEET is dialled at its client port plus 10000.", "E015", S1, []Edit{{
 		"node/cluster/handshake.go", `p.cport = int(pkt.CPort)`, `p.cport = p.port + busPortIncrement`,
 	}}},
-	{"meet-overwrites-announced-ip", "A MEET replaces the node's own address even when cluster-announce-ip is set.", "E014", S1, []Edit{{
+	{"meet-overwrites-announced-ip", "A MEET replaces the node's own address even when cluster-announce-ip is set.", "E015", S1, []Edit{{
 		"node/cluster/handshake.go", ` || n.set.AnnounceIP != ""`, ``,
 	}}},
 	{"failed-nodes-not-gossiped", "Nodes marked FAIL are left out of gossip.", "E015", S1, []Edit{{
@@ -248,7 +248,7 @@ var holdout = []Fault{
 	{"failed-node-not-redialled", "A node marked FAIL is not dialled again.", "E020", S1, []Edit{{
 		tickFile, `if p.out == nil {`, `if p.out == nil && !p.failed() {`,
 	}}},
-	{"bus-port-change-unnoticed", "A peer's address is not updated when only its bus port changes.", "E020", S1, []Edit{{
+	{"bus-port-change-unnoticed", "A peer's address is not updated when only its bus port changes.", "E015", S1, []Edit{{
 		"node/cluster/handshake.go", ` && p.cport == int(pkt.CPort)`, ``,
 	}}},
 	{"old-inbound-link-left-open", "A peer's old inbound link stays open when it connects again.", "E020", S1, []Edit{{
@@ -257,10 +257,10 @@ var holdout = []Fault{
 	{"flushslots-leaves-state", "CLUSTER FLUSHSLOTS does not recompute the cluster state.", "E021", S1, []Edit{{
 		slotsFile, "n.delSlots(n.myself)\n\tn.later(todoUpdateState | todoSave)", `n.delSlots(n.myself); n.later(todoSave)`,
 	}}},
-	{"replicate-not-broadcast", "CLUSTER REPLICATE does not announce the new role at once.", "E021", S1, []Edit{{
+	{"replicate-not-broadcast", "CLUSTER REPLICATE does not announce the new role at once.", "E022", S1, []Edit{{
 		"node/cluster/replicate.go", ` | todoBroadcastPong`, ``,
 	}}},
-	{"setslot-not-persisted", "CLUSTER SETSLOT does not save nodes.conf.", "E021", S2, []Edit{{
+	{"setslot-not-persisted", "CLUSTER SETSLOT does not save nodes.conf.", "E022", S2, []Edit{{
 		slotsFile, `n.later(todoSave | todoUpdateState)`, `n.later(todoUpdateState)`,
 	}}},
 	{"hard-reset-keeps-shard", "CLUSTER RESET HARD keeps the shard id.", "E022", S1, []Edit{{
@@ -275,10 +275,10 @@ var holdout = []Fault{
 	{"reset-replica-keeps-data", "CLUSTER RESET on a replica keeps its keys.", "E022", S2, []Edit{{
 		"node/cluster/reset.go", `n.ready.Data = append(n.ready.Data, EmptyData{})`, ``,
 	}}},
-	{"exec-runs-during-pause", "A transaction with writes that was queued before a write pause runs during it.", "E023", S2, []Edit{{
+	{"exec-runs-during-pause", "A transaction with writes that was queued before a write pause runs during it.", "E024", S2, []Edit{{
 		processFile, `if e.paused(mayReplicate) &&`, `if e.paused(mayReplicate && cmd != cmdExec) &&`,
 	}}},
-	{"keys-expire-during-failover", "Expired keys are deleted while the master is paused for a manual failover.", "E023", S2, []Edit{{
+	{"keys-expire-during-failover", "Expired keys are deleted while the master is paused for a manual failover.", "E019", S2, []Edit{{
 		"node/command/engine.go", ` || e.steady < e.pause.failover`, ``,
 	}}},
 	{"promotion-keeps-replication-id", "A promoted replica keeps its old master's replication id.", "E023", S2, []Edit{{

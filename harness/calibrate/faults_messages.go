@@ -54,7 +54,7 @@ var messages = []Fault{
 	{"update-of-a-stranger", "An UPDATE of an unknown sender moves slots.", "E009", S2, []Edit{{
 		recvFile, "if sender != nil {\n\t\t\tn.handleUpdate(body)\n\t\t}", "n.handleUpdate(body)",
 	}}},
-	{"message-of-a-stranger", "A PUBLISH of an unknown sender reaches subscribers.", "E009", S2, []Edit{{
+	{"message-of-a-stranger", "A PUBLISH of an unknown sender reaches subscribers.", "E017", S2, []Edit{{
 		recvFile, "if sender != nil {\n\t\t\tn.deliver(body, pkt.Type == bus.TypePublishShard)\n\t\t}", "n.deliver(body, pkt.Type == bus.TypePublishShard)",
 	}}},
 

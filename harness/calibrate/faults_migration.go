@@ -7,8 +7,7 @@ const (
 	asmMigrate = "node/asm/migrate.go"
 )
 
-// migrations are faults of atomic slot migration: row B11. What a write of several slots does to one is not among them: only a module
-// can bring such a write about, and the cases have none.
+// migrations are faults of atomic slot migration: row B11.
 var migrations = []Fault{
 	{"all-writes-are-sent", "The destination gets the writes of all slots.", "E011", S2, []Edit{{
 		asmMigrate, `case t.Slots.Has(uint16(of)):`, `case of >= 0:`,

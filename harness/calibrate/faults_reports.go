@@ -28,7 +28,7 @@ var reports = []Fault{
 		"node/cluster/ping.go", "\tn.stats.Sent[t]++\n", "\tif t != bus.TypePublish {\n\t\tn.stats.Sent[t]++\n\t}\n",
 	}}},
 	// valkey-io/valkey#445
-	{"setslot-takes-a-timeout", "SETSLOT takes the option TIMEOUT of another server.", "E001", S1, []Edit{{
+	{"setslot-takes-a-timeout", "SETSLOT takes the option TIMEOUT of another server.", "E022", S1, []Edit{{
 		commandsFile, "table.IsOption(c.argv[3], \"node\") && n == 5:", "table.IsOption(c.argv[3], \"node\") && (n == 5 || n == 7 && table.IsOption(c.argv[5], \"timeout\")):",
 	}, {
 		commandsFile, "\tif len(c.argv) == 5 {\n\t\tr.Node", "\tif len(c.argv) >= 5 {\n\t\tr.Node",
@@ -118,7 +118,7 @@ var reports = []Fault{
 	}}},
 
 	// redis/redis#15472
-	{"grandmaster-is-not-followed", "A replica whose master has become a replica itself stays with it.", "E023", S2, []Edit{{
+	{"grandmaster-is-not-followed", "A replica whose master has become a replica itself stays with it.", "E018", S2, []Edit{{
 		claimFile, `case n.myself.master != nil && n.myself.master.master != nil && n.myself.master.master != n.myself:`, `case false:`,
 	}}},
 
@@ -128,7 +128,7 @@ var reports = []Fault{
 	}}},
 
 	// redis/redis#151
-	{"migrate-is-no-change", "EXEC runs although MIGRATE has taken a watched key away.", "E025", S2, []Edit{{
+	{"migrate-is-no-change", "EXEC runs although MIGRATE has taken a watched key away.", "E024", S2, []Edit{{
 		"node/command/migrate.go", "\t\t\te.deleted(names[i])\n", "\t\t\te.dirtied(1)\n\t\t\te.event(genericEvents, \"del\", names[i])\n",
 	}}},
 }

@@ -11,30 +11,30 @@ const (
 	multiFile    = "node/command/multi.go"
 )
 
-// routing are faults of what clients see: rows B01 to B05.
+// routing are faults of what clients see: mostly rows B01 to B05.
 var routing = []Fault{
-	{"addslots-takes-a-slot-twice", "ADDSLOTS takes a slot that is named twice.", "E001", S1, []Edit{{
+	{"addslots-takes-a-slot-twice", "ADDSLOTS takes a slot that is named twice.", "E022", S1, []Edit{{
 		slotsFile, `case chosen.Has(uint16(s)):`, `case false:`,
 	}}},
-	{"range-may-run-backwards", "ADDSLOTSRANGE answers OK to a range whose start is greater than its end.", "E001", S1, []Edit{{
+	{"range-may-run-backwards", "ADDSLOTSRANGE answers OK to a range whose start is greater than its end.", "E022", S1, []Edit{{
 		slotsFile, `if r.Start > r.End {`, `if false {`,
 	}}},
-	{"reset-takes-any-word", "CLUSTER RESET takes any option for SOFT.", "E001", S2, []Edit{{
+	{"reset-takes-any-word", "CLUSTER RESET takes any option for SOFT.", "E022", S2, []Edit{{
 		commandsFile, `case !table.IsOption(c.argv[2], "soft"):`, `case false:`,
 	}}},
-	{"setslot-on-a-replica", "A replica takes SETSLOT.", "E001", S2, []Edit{{
+	{"setslot-on-a-replica", "A replica takes SETSLOT.", "E022", S2, []Edit{{
 		slotsFile, "if n.myself.isReplica() {\n\t\treturn refuse(\"Please use", "if false {\n\t\treturn refuse(\"Please use",
 	}}},
-	{"config-epoch-set-again", "SET-CONFIG-EPOCH replaces a config epoch that is there already.", "E001", S2, []Edit{{
+	{"config-epoch-set-again", "SET-CONFIG-EPOCH replaces a config epoch that is there already.", "E022", S2, []Edit{{
 		"node/cluster/epoch.go", `case n.myself.configEpoch != 0:`, `case false:`,
 	}}},
-	{"replica-of-a-replica", "CLUSTER REPLICATE takes a replica for a master.", "E001", S2, []Edit{{
+	{"replica-of-a-replica", "CLUSTER REPLICATE takes a replica for a master.", "E022", S2, []Edit{{
 		"node/cluster/replicate.go", `case p.isReplica():`, `case false:`,
 	}}},
-	{"forget-my-master", "A replica forgets its master.", "E001", S2, []Edit{{
+	{"forget-my-master", "A replica forgets its master.", "E022", S2, []Edit{{
 		"node/cluster/forget.go", "case n.myself.isReplica() && n.myself.master == p:\n\t\treturn refuse", "case false:\n\t\treturn refuse",
 	}}},
-	{"meet-any-port", "CLUSTER MEET takes a bus port above 65535.", "E001", S1, []Edit{{
+	{"meet-any-port", "CLUSTER MEET takes a bus port above 65535.", "E022", S1, []Edit{{
 		"node/cluster/handshake.go", `cport <= 0 || cport > 65535`, `cport <= 0`,
 	}}},
 
@@ -54,14 +54,14 @@ var routing = []Fault{
 	{"unowned-before-crossslot", "Keys of several slots are told apart only where the first slot has an owner.", "E002", S1, []Edit{{
 		routeFile, `if !q.Nested && spansSlots`, `if !q.Nested && n.slots[s] != nil && spansSlots`,
 	}}},
-	{"exec-looks-at-first-keys", "EXEC looks at the first key of each queued command alone.", "E002", S2, []Edit{{
+	{"exec-looks-at-first-keys", "EXEC looks at the first key of each queued command alone.", "E024", S2, []Edit{{
 		queryFile, `range qc.keys {`, `range qc.keys[:min(1, len(qc.keys))] {`,
 	}}},
-	{"exec-is-not-routed", "EXEC runs what was queued wherever the slot is by then.", "E002", S2, []Edit{{
+	{"exec-is-not-routed", "EXEC runs what was queued wherever the slot is by then.", "E024", S2, []Edit{{
 		processFile, `if cmd.Routed() || cmd == cmdExec {`, `if cmd.Routed() {`,
 	}}},
 
-	{"script-spans-slots", "A script runs commands whose keys are in several slots.", "E002", S2, []Edit{{
+	{"script-spans-slots", "A script runs commands whose keys are in several slots.", "E024", S2, []Edit{{
 		routeFile, `if q.Nested && slot.Of(key) != s {`, `if false {`,
 	}}},
 	{"keyslot-without-tag", "CLUSTER KEYSLOT hashes the whole key, tag or not.", "E001", S1, []Edit{{
@@ -74,16 +74,16 @@ var routing = []Fault{
 	{"moved-for-ask", "A key that has migrated already is answered by MOVED before the slot has moved.", "E003", S2, []Edit{{
 		routeFile, `n.redirect(RouteAsk, s`, `n.redirect(RouteMoved, s`,
 	}}},
-	{"ask-for-tryagain", "A command of which some keys have migrated is sent away by ASK.", "E003", S2, []Edit{{
+	{"ask-for-tryagain", "A command of which some keys have migrated is sent away by ASK.", "E002", S2, []Edit{{
 		routeFile, `if present > 0 {`, `if false {`,
 	}}},
-	{"importing-slot-answers-ask", "A multi-key command with ASKING runs although some of its keys have not come yet.", "E003", S2, []Edit{{
+	{"importing-slot-answers-ask", "A multi-key command with ASKING runs although some of its keys have not come yet.", "E002", S2, []Edit{{
 		routeFile, `if distinct && absent > 0 {`, `if false {`,
 	}}},
 	{"one-text-for-down", "A slot without owner is told like a cluster that is down.", "E003", S1, []Edit{{
 		routeFile, `"CLUSTERDOWN Hash slot not served"`, `"CLUSTERDOWN The cluster is down"`,
 	}}},
-	{"writes-when-down", "Where reads are allowed while the cluster is down writes are too.", "E003", S2, []Edit{{
+	{"writes-when-down", "Where reads are allowed while the cluster is down writes are too.", "E002", S2, []Edit{{
 		routeFile, `case q.Write:`, `case false:`,
 	}}},
 	{"exec-of-writes-when-down", "EXEC with queued writes is refused while the cluster is down and reads are allowed.", "E003", S1, []Edit{{

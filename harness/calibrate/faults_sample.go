@@ -5,7 +5,7 @@ var sample = []Fault{
 	{"failure-flags-not-loaded", "The node drops the failure flags of its peers when it loads nodes.conf.", "E006", S1, []Edit{{
 		"node/cluster/load.go", `n.setFlags(p, line.Flags, 0)`, `n.setFlags(p, line.Flags&^flagsFailing, 0)`,
 	}}},
-	{"set-config-epoch-leaves-current-behind", "CLUSTER SET-CONFIG-EPOCH does not raise the current epoch.", "E007", S2, []Edit{{
+	{"set-config-epoch-leaves-current-behind", "CLUSTER SET-CONFIG-EPOCH does not raise the current epoch.", "E022", S2, []Edit{{
 		"node/cluster/epoch.go", `n.currentEpoch = max(n.currentEpoch, uint64(r.Epoch))`, ``,
 	}}},
 	{"older-bus-version-accepted", "The node rejects only bus versions that are newer than its own.", "E009", S1, []Edit{{
@@ -53,7 +53,7 @@ var sample = []Fault{
 		{"node/cluster/tick.go", `n.now-p.out.created > timeout && `, ``},
 		{"node/cluster/tick.go", `max(p.out.created+timeout, heard+timeout/2) + 1`, `heard + timeout/2 + 1`},
 	}},
-	{"demoted-master-keeps-open-slots", "A master that becomes a replica keeps its migrating and importing slots open.", "E023", S2, []Edit{{
+	{"demoted-master-keeps-open-slots", "A master that becomes a replica keeps its migrating and importing slots open.", "E022", S2, []Edit{{
 		"node/cluster/replicate.go", `n.closeSlots()`, ``,
 	}}},
 	{"script-slot-ignores-declared-keys", "A script with a shebang is bound to the slot of its first call instead of that of its declared keys.", "E024", S2, []Edit{{

@@ -16,7 +16,7 @@ var servers = []Fault{
 	}}},
 
 	// dragonflydb/dragonfly#4598
-	{"exec-spans-slots", "EXEC runs commands whose keys are in several slots.", "E002", S2, []Edit{{
+	{"exec-spans-slots", "EXEC runs commands whose keys are in several slots.", "E024", S2, []Edit{{
 		routeFile, `if q.Nested && slot.Of(key) != s {`, `if q.Nested && q.ReadOnly && slot.Of(key) != s {`,
 	}}},
 
@@ -73,7 +73,7 @@ var servers = []Fault{
 	}}},
 
 	// redis/redis#12336
-	{"imported-slot-has-no-new-epoch", "A master that ends an import keeps its config epoch.", "E007", S2, []Edit{{
+	{"imported-slot-has-no-new-epoch", "A master that ends an import keeps its config epoch.", "E022", S2, []Edit{{
 		slotsFile, `if n.bumpEpoch() {`, `if false {`,
 	}}},
 
@@ -116,7 +116,7 @@ var servers = []Fault{
 		electionFile, `(!me.master.failed() && !manual)`, `(!me.master.flags.Any(flagsFailing) && !manual)`,
 	}}},
 	// redis/redis#2989
-	{"failed-masters-do-not-count", "Masters that have failed do not count for the majority.", "E010", S2, []Edit{{
+	{"failed-masters-do-not-count", "Masters that have failed do not count for the majority.", "E008", S2, []Edit{{
 		stateFile, `if p.isMaster() && p.numSlots > 0 {`, `if p.isMaster() && p.numSlots > 0 && !p.failed() {`,
 	}}},
 
@@ -182,7 +182,7 @@ var servers = []Fault{
 		electionFile, `v.time, v.rank = n.now, 0`, `v.rank = 0`,
 	}}},
 	// microsoft/garnet#149
-	{"siblings-stay-behind", "Replicas of a master that was replaced do not follow the new one.", "E023", S2, []Edit{{
+	{"siblings-stay-behind", "Replicas of a master that was replaced do not follow the new one.", "E010", S2, []Edit{{
 		claimFile, `case n.myself.master != nil && n.myself.master.master != nil &&`, `case false && n.myself.master.master != nil &&`,
 	}, {
 		claimFile, `case n.slots[s] == current:`, `case n.slots[s] == current && n.myself.isMaster():`,

@@ -8,7 +8,7 @@ var unseen = []Fault{
 	{"getkeys-refuses-count-zero", "GETKEYSINSLOT refuses a count of zero.", "E001", S1, []Edit{{
 		"node/command/clusterview.go", "limit < 0", "limit <= 0",
 	}}},
-	{"slots-ok-includes-suspected", "CLUSTER INFO counts the slots of a suspected master as ok.", "E001", S1, []Edit{{
+	{"slots-ok-includes-suspected", "CLUSTER INFO counts the slots of a suspected master as ok.", "E008", S1, []Edit{{
 		"node/cluster/save.go", "assigned-pfail-fail", "assigned-fail",
 	}}},
 	{"tag-closer-sought-from-start", "The closing brace of a hash tag is searched from the start of the key.", "E002", S2, []Edit{{
@@ -17,19 +17,19 @@ var unseen = []Fault{
 	{"expired-key-counts-as-here", "An expired key that is still stored counts as present in a migrating slot.", "E002", S2, []Edit{{
 		"node/command/route.go", "e.DB.Peek(key, e.now) != nil", "e.DB.Holds(string(key))",
 	}}},
-	{"migrate-local-only-on-source", "MIGRATE is redirected on a node that imports the slot.", "E002", S1, []Edit{{
+	{"migrate-local-only-on-source", "MIGRATE is redirected on a node that imports the slot.", "E025", S1, []Edit{{
 		"node/cluster/route.go", "(migrating || importing) && q.Migrate", "migrating && q.Migrate",
 	}}},
 	{"ask-names-ip-always", "ASK names the target's IP address whatever endpoint type is preferred.", "E003", S1, []Edit{{
 		"node/cluster/route.go", "return n.redirect(RouteAsk, s, n.migrating[s], q.TLS)", "r := n.redirect(RouteAsk, s, n.migrating[s], q.TLS)\nr.Host = n.migrating[s].ip\nreturn r",
 	}}},
-	{"importer-tryagain-needs-one-key", "An importing node serves a multi-key command when all of its keys are missing.", "E003", S2, []Edit{{
+	{"importer-tryagain-needs-one-key", "An importing node serves a multi-key command when all of its keys are missing.", "E002", S2, []Edit{{
 		"node/cluster/route.go", "distinct && absent > 0", "distinct && absent > 0 && present > 0",
 	}}},
 	{"asking-outlives-unknown-command", "ASKING stays in effect after an unknown command.", "E004", S1, []Edit{{
 		"node/command/process.go", "c.cmd != cmdAsking &&", "c.cmd != nil && c.cmd != cmdAsking &&",
 	}}},
-	{"replica-shard-channel-needs-readonly", "A replica redirects SSUBSCRIBE unless the client sent READONLY.", "E004", S1, []Edit{{
+	{"replica-shard-channel-needs-readonly", "A replica redirects SSUBSCRIBE unless the client sent READONLY.", "E017", S1, []Edit{{
 		"node/cluster/route.go", "(q.ReadOnly || q.ShardPubSub)", "q.ReadOnly",
 	}}},
 	{"blocked-reader-on-any-replica", "A READONLY client stays blocked on a replica whose master lost the slot.", "E005", S2, []Edit{{
@@ -130,13 +130,13 @@ var unseen = []Fault{
 	{"meet-repeated-on-reconnect", "A node that was met is greeted with MEET again on every reconnect.", "E020", S1, []Edit{{
 		"node/cluster/link.go", "n.setFlags(p, 0, bus.FlagMeet)", "",
 	}}},
-	{"hostname-change-not-written", "A changed hostname is not saved to nodes.conf.", "E021", S1, []Edit{{
+	{"hostname-change-not-written", "A changed hostname is not saved to nodes.conf.", "E015", S1, []Edit{{
 		"node/cluster/settings.go", "p.hostname = name\n\t\tn.later(todoSave)", "p.hostname = name",
 	}}},
 	{"hard-reset-keeps-last-vote", "A hard reset keeps the epoch of the last vote.", "E022", S1, []Edit{{
 		"node/cluster/reset.go", "n.currentEpoch, n.lastVoteEpoch, n.myself.configEpoch = 0, 0, 0", "n.currentEpoch, n.myself.configEpoch = 0, 0",
 	}}},
-	{"publish-passes-failover-pause", "PUBLISH runs while writes are paused for a manual failover.", "E023", S1, []Edit{{
+	{"publish-passes-failover-pause", "PUBLISH runs while writes are paused for a manual failover.", "E019", S1, []Edit{{
 		"node/command/process.go", "mayReplicate := flags&(table.Write|table.MayReplicate) != 0", "mayReplicate := flags&table.Write != 0",
 	}}},
 	{"exec-flags-of-last-command", "EXEC counts as a write only if the last queued command is one.", "E024", S2, []Edit{{

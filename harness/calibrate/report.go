@@ -30,6 +30,8 @@ type Failure struct {
 	Scenario string `json:"scenario"`
 	Cause    string `json:"cause"`
 	Kind     string `json:"kind"`
+	Line     int    `json:"line"`
+	Title    string `json:"title"`
 }
 
 // NewOutcome is that of a fault which nothing has noticed yet.

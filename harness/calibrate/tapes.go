@@ -38,6 +38,7 @@ func (o *Overlay) Tape() error {
 			if text, err = src.read(e.File); err != nil {
 				return err
 			}
+			text = strings.Replace(text, "package cluster\n", "package cluster"+plantedImport+"\n", 1) // a file with a fault has the import
 		}
 		if n := strings.Count(text, e.Old); n != 1 {
 			return fmt.Errorf("%s has the text %d times, want it once: %s", e.File, n, e.Old)

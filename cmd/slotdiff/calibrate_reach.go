@@ -7,14 +7,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"iter"
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
@@ -28,10 +25,10 @@ type reached struct {
 	tapes string // folder with what its nodes were told
 }
 
-// tapesFolder is where runs keep what each case does to the program with the mutants. What belongs to another program goes.
-func (m *mutation) tapesFolder() (string, error) {
-	dir := filepath.Dir(m.kept)
-	text, err := os.ReadFile(m.exe)
+// tapesFolder is where runs keep what each case does to the program with the faults. What belongs to another program goes.
+func (c *calibration) tapesFolder() (string, error) {
+	dir := filepath.Dir(c.kept)
+	text, err := os.ReadFile(c.exe)
 	if err != nil {
 		return "", err
 	}
@@ -39,7 +36,7 @@ func (m *mutation) tapesFolder() (string, error) {
 	tapes := filepath.Join(dir, hex.EncodeToString(sum[:6]))
 	list, err := filepath.Glob(filepath.Join(dir, "*"))
 	for _, old := range list {
-		if old != tapes && old != m.kept {
+		if old != tapes && old != c.kept {
 			err = errors.Join(err, os.RemoveAll(old))
 		}
 	}
@@ -48,25 +45,25 @@ func (m *mutation) tapesFolder() (string, error) {
 
 // reach learns what each case reaches. Those that were not played before by the same program are played once. Where
 // one process marks what it reaches, one case is played at a time.
-func (m *mutation) reach(ctx context.Context, size int) (err error) {
+func (c *calibration) reach(ctx context.Context, size int) (err error) {
 	dir, _, err := rundir.OpenOnDisk()
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, dir.Close()) }()
-	tapes, err := m.tapesFolder()
+	tapes, err := c.tapesFolder()
 	if err != nil {
 		return err
 	}
-	m.reached = map[string]*reached{}
+	c.reached = map[string]*reached{}
 	var missing []*scenario.Case
-	for _, i := range suite.LongestFirst(m.cases) {
-		k := m.cases[i]
+	for _, i := range suite.LongestFirst(c.cases) {
+		k := c.cases[i]
 		r := &reached{tapes: filepath.Join(tapes, digestOf([]*scenario.Case{k}))}
 		if r.sites, err = os.ReadFile(filepath.Join(r.tapes, "sites")); err != nil {
 			missing = append(missing, k)
 		}
-		m.reached[k.Name()] = r
+		c.reached[k.Name()] = r
 	}
 	next := make(chan *scenario.Case)
 	var (
@@ -76,7 +73,7 @@ func (m *mutation) reach(ctx context.Context, size int) (err error) {
 	)
 	for i := range min(len(missing), 8*runtime.NumCPU()) {
 		wg.Go(func() {
-			if err := m.reachSome(ctx, filepath.Join(dir.Path(), fmt.Sprintf("reach-%d", i)), size, next); err != nil {
+			if err := c.reachSome(ctx, filepath.Join(dir.Path(), fmt.Sprintf("reach-%d", i)), size, next); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
 				broken = append(broken, err)
@@ -94,7 +91,7 @@ func (m *mutation) reach(ctx context.Context, size int) (err error) {
 }
 
 // reachSome plays cases one by one, on nodes of its own.
-func (m *mutation) reachSome(ctx context.Context, dir string, size int, cases <-chan *scenario.Case) (err error) {
+func (c *calibration) reachSome(ctx context.Context, dir string, size int, cases <-chan *scenario.Case) (err error) {
 	tapes, file := filepath.Join(dir, "tapes"), filepath.Join(dir, "sites")
 	if err := os.MkdirAll(tapes, 0o700); err != nil {
 		return err
@@ -108,7 +105,7 @@ func (m *mutation) reachSome(ctx context.Context, dir string, size int, cases <-
 		return err
 	}
 	defer f.Close()
-	node, err := bundled.OpenProgram(ctx, m.exe, []string{planted.ReachEnv + "=" + file, planted.TapeEnv + "=" + tapes}, nil)
+	node, err := bundled.OpenProgram(ctx, c.exe, []string{planted.ReachEnv + "=" + file, planted.TapeEnv + "=" + tapes}, nil)
 	if err != nil {
 		return err
 	}
@@ -117,11 +114,11 @@ func (m *mutation) reachSome(ctx context.Context, dir string, size int, cases <-
 		if _, err := f.WriteAt(zero, 0); err != nil {
 			return err
 		}
-		m.play(ctx, subject{Driver: node}, []*scenario.Case{k})
+		c.play(ctx, subject{Driver: node}, []*scenario.Case{k})
 		if ctx.Err() != nil {
 			return nil
 		}
-		r := m.reached[k.Name()]
+		r := c.reached[k.Name()]
 		r.sites = make([]byte, size)
 		if _, err := f.ReadAt(r.sites, 0); err != nil {
 			return err
@@ -154,54 +151,31 @@ func (r *reached) keep(from string) error {
 	return os.WriteFile(filepath.Join(r.tapes, "sites"), r.sites, 0o600)
 }
 
-// candidates yields, in batches, the cases that might kill a mutant. Cases in which it changes a reply to a client are yielded as
-// soon as they are found, so most mutants are killed after a few tapes. Cases in which it changes nothing are left out.
-func (m *mutation) candidates(ctx context.Context, mutant *calibrate.Mutant, number int, cases []*scenario.Case) iter.Seq2[[]*scenario.Case, error] {
-	return func(yield func([]*scenario.Case, error) bool) {
-		if !mutant.InCore() {
-			yield(cases, nil)
-			return
-		}
-		var by [replyDiffers + 1][]*scenario.Case
-		for rest, size := cases, 4; len(rest) > 0; size = min(2*size, 64) {
-			folders := make([]string, min(size, len(rest)))
-			for i := range folders {
-				folders[i] = m.reached[rest[i].Name()].tapes
-			}
-			differ, err := m.player.ask(ctx, number, folders)
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-			if differ == nil { // the mutant hangs or ends the process
-				by[replyDiffers], rest = rest, nil
-			}
-			for i, d := range differ {
-				by[d] = append(by[d], rest[i])
-			}
-			if !yield(by[replyDiffers], nil) {
-				return
-			}
-			by[replyDiffers], rest = nil, rest[len(differ):]
-			if m.limit >= 0 && len(by[actionDiffers])+len(by[timesDiffer]) > 32*m.limit {
-				break // far more than may run; a better candidate is not worth the search
-			}
-		}
-		rest := append(by[actionDiffers], by[timesDiffer]...)
-		likely := map[string]bool{}
-		for _, k := range rest {
-			likely[k.Name()] = seesMoreThanReplies(k)
-		}
-		yield(append(only(rest, likely, true), only(rest, likely, false)...), nil)
+// keepIn keeps the program and its tapes below dir, for later runs.
+func (c *calibration) keepIn(dir string) (err error) {
+	if c.kept, err = filepath.Abs(filepath.Join(dir, "build")); err != nil {
+		return err
 	}
+	return os.MkdirAll(c.kept, 0o755)
 }
 
-// seesMoreThanReplies reports whether a case waits for packets or pushes, or reads nodes.conf.
-func seesMoreThanReplies(k *scenario.Case) bool {
-	for _, st := range k.Steps() {
-		if text := st.Text(); strings.Contains(text, " recv ") || strings.HasSuffix(text, " conf") {
-			return true
+// affected returns the cases that reach a fault's code. For a fault in the core, it must also change their tapes.
+func (c *calibration) affected(ctx context.Context, number int) (out []*scenario.Case, err error) {
+	for _, k := range c.cases {
+		r := c.reached[k.Name()]
+		if r.sites[number] == 0 {
+			continue
 		}
+		if c.inCore[number-1] {
+			differ, err := c.player.ask(ctx, number, []string{r.tapes})
+			if err != nil || differ == nil { // nil: the fault hangs or ends the player
+				return c.cases, err
+			}
+			if differ[0] == 0 {
+				continue
+			}
+		}
+		out = append(out, k)
 	}
-	return false
+	return out, nil
 }
