@@ -3,11 +3,9 @@ package evidence
 import (
 	"cmp"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
@@ -51,30 +49,6 @@ func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 		})
 	}
 	return keys
-}
-
-// Suspicion is how much the results of a run speak against each reason code.
-type Suspicion map[string]float64
-
-// Suspect weighs the results of cases. A fault shows in cases of many rows, since each needs others to come to its own point, but the row
-// that is broken fails more than its share: what counts are the failures of a row, over the root of how many cases it has.
-func Suspect(cases []CaseEntry) Suspicion {
-	played, failed := map[string]float64{}, Suspicion{}
-	for i := range cases {
-		c := &cases[i]
-		s, ok := contract.ScenarioByID(contract.Short(c.Scenario))
-		if !ok {
-			continue
-		}
-		played[s.Reason]++
-		if c.Verdict == verdict.Fail {
-			failed[s.Reason]++
-		}
-	}
-	for reason := range failed {
-		failed[reason] /= math.Sqrt(played[reason])
-	}
-	return failed
 }
 
 // Rank makes one entry of all that have one cause, and lists them: the gravest first, then those of the row that is suspected most, then the

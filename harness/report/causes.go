@@ -132,6 +132,14 @@ func (f *finding) place() string {
 	return at
 }
 
+// hint names the known mistake that the failures of a run resemble, if any.
+func hint(s *evidence.Summary) string {
+	if doc := s.Resembles(); doc != "" && s.Command == "run" {
+		return "These failures resemble a known mistake: " + doc
+	}
+	return ""
+}
+
 // advice says what can be done about what run has found.
 func advice(s *evidence.Summary, list []finding) string {
 	var b strings.Builder
@@ -140,6 +148,9 @@ func advice(s *evidence.Summary, list []finding) string {
 	}
 	if s.Command != "run" {
 		return b.String()
+	}
+	if hint := hint(s); hint != "" {
+		b.WriteString(hint + "\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.grave }) {
 		b.WriteString("To accept differences, run again with --baseline FILE --update-baseline, then review the new entries in FILE.\n")

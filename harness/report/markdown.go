@@ -34,6 +34,9 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	for _, line := range s.OtherServers {
 		fmt.Fprintf(&b, "\n**%s**\n", prose(line))
 	}
+	if hint := hint(s); hint != "" {
+		fmt.Fprintf(&b, "\n%s\n", prose(hint))
+	}
 	list(&b, findings(s))
 	if len(s.Unsteady) > 0 {
 		fmt.Fprintf(&b, "\n%d unsteady, which passed only when retried alone:\n\n", len(s.Unsteady))

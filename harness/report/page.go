@@ -15,6 +15,7 @@ import (
 type pageData struct {
 	*evidence.Summary
 	Headline string
+	Hint     string
 	Took     string
 	Outcome  verdict.Verdict // colours the headline
 	Target   string
@@ -77,7 +78,7 @@ func (a areaView) Open() bool {
 const maxCauses = 20
 
 func newPage(s *evidence.Summary) *pageData {
-	p := &pageData{Summary: s, Headline: headline(s), Took: took(s.DurationMS), Outcome: outcome(s), Facts: facts(s)}
+	p := &pageData{Summary: s, Headline: headline(s), Hint: hint(s), Took: took(s.DurationMS), Outcome: outcome(s), Facts: facts(s)}
 	p.Target, p.Against = sides(s)
 	for _, v := range verdict.All() {
 		if s.Counts[v] > 0 {

@@ -79,6 +79,9 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		c.Count = max(c.Count, len(c.Cases))
 	}
 	slices.SortStableFunc(out, func(a, b *causeView) int {
+		if len(s.Causes) > 0 { // the summary has ordered them
+			return cmp.Compare(a.Rank(), b.Rank())
+		}
 		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(b.Count, a.Count))
 	})
 	for _, c := range out {

@@ -1,0 +1,72 @@
+package evidence
+
+import (
+	"math"
+
+	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/diagnose"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// Suspicion is how much the results of a run speak against each reason code.
+type Suspicion map[string]float64
+
+// Suspect estimates which contract row is broken. One bug fails cases of many rows, so it weighs two things: which row fails more than
+// its share, and the rows of the known mistakes that fail the same cases.
+func Suspect(cases []CaseEntry) Suspicion { return suspect(cases, matches(cases)) }
+
+func suspect(cases []CaseEntry, matches []diagnose.Match) Suspicion {
+	played, s := map[string]float64{}, Suspicion{}
+	for i := range cases {
+		if sc, ok := contract.ScenarioByID(contract.Short(cases[i].Scenario)); ok {
+			played[sc.Reason]++
+			if cases[i].Verdict == verdict.Fail {
+				s[sc.Reason]++
+			}
+		}
+	}
+	top := 0.0
+	for reason := range s {
+		s[reason] /= math.Sqrt(played[reason])
+		top = max(top, s[reason])
+	}
+	for reason := range s {
+		s[reason] /= top
+	}
+	for _, m := range matches {
+		sc, _ := contract.ScenarioByID(m.Scenario)
+		s[sc.Reason] += weight(m.Similarity)
+	}
+	return s
+}
+
+// weight is what a known mistake adds to its row; the row that fails most starts at 1. A close match outweighs many loose ones.
+// TestFirstCauseNamesTheRow measures the effect of the constants.
+func weight(similarity float64) float64 { return 4*similarity + 20*math.Pow(similarity, 4) }
+
+// Resembles returns a sentence about the known mistake that fails nearly the same cases in the same way, or "" if there is none.
+func (s *Summary) Resembles() string {
+	const alike = 0.7
+	list := matches(s.Cases)
+	if len(list) == 0 || list[0].Similarity < alike || len(list) > 1 && list[1].Similarity == list[0].Similarity {
+		return ""
+	}
+	return list[0].Doc
+}
+
+func matches(cases []CaseEntry) []diagnose.Match {
+	run, failed := diagnose.Symptoms{}, false
+	for i := range cases {
+		switch c := &cases[i]; {
+		case len(c.Makes) > 0: // the dictionary has no mixed cases
+		case c.Verdict == verdict.Fail && len(c.Causes) > 0:
+			run[c.Case], failed = diagnose.Digest(c.Causes[0]), true
+		case c.Verdict == verdict.Pass && run[c.Case] == "": // it may have failed in the other mode
+			run[c.Case] = ""
+		}
+	}
+	if !failed {
+		return nil
+	}
+	return diagnose.Builtin().Matches(run)
+}

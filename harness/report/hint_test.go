@@ -1,0 +1,38 @@
+package report
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+func TestHint(t *testing.T) {
+	for cause, want := range map[string]bool{
+		"divergence CLUSTER RESET: +OK, not -ERR syntax error": true,
+		"divergence GET: closed, not bulk":                     false,
+	} {
+		s := &evidence.Summary{Command: "run", Cases: []evidence.CaseEntry{
+			{Case: "predispatch/cluster_subcommands_under_restrictions", Verdict: verdict.Fail, Causes: []string{cause}},
+		}}
+		markdown, err := Markdown(s)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range []string{advice(s, nil), string(markdown), newPage(s).Hint} {
+			if got := strings.Contains(text, "known mistake: CLUSTER RESET"); got != want {
+				t.Errorf("%s: want a hint: %v, got %q", cause, want, text)
+			}
+		}
+	}
+}
+
+func TestPageKeepsTheOrderOfCauses(t *testing.T) {
+	p := newPage(&evidence.Summary{Causes: []evidence.CauseEntry{
+		{Cause: "suspected", Kind: "divergence", Count: 1}, {Cause: "frequent", Kind: "divergence", Count: 9},
+	}})
+	if got := p.Causes[0].Cause; got != "suspected" {
+		t.Errorf("the first cause is %q", got)
+	}
+}
