@@ -45,7 +45,7 @@ var novel = []Fault{
 	{"presence-check-sees-strings-only", "In an open slot, only string keys count as present.", "E002", S2, []Edit{{
 		"node/command/route.go", `return e.DB.Peek(key, e.now) != nil`, `o := e.DB.Peek(key, e.now); return o != nil && o.Str != nil`,
 	}}},
-	{"redirect-counted-as-failed-call", "A redirected command counts as failed instead of rejected in INFO commandstats.", "E003", S1, []Edit{{
+	{"redirect-counted-as-failed-call", "A redirected command counts as failed instead of rejected in INFO commandstats.", "E024", S1, []Edit{{
 		"node/command/process.go", `e.count(cmd).rejected++`, `e.count(cmd).failed++`,
 	}}},
 	{"replica-says-readonly-before-moved", "A replica answers a write with READONLY instead of MOVED.", "E003", S2, []Edit{{

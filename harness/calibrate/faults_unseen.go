@@ -17,7 +17,7 @@ var unseen = []Fault{
 	{"expired-key-counts-as-here", "An expired key that is still stored counts as present in a migrating slot.", "E002", S2, []Edit{{
 		"node/command/route.go", "e.DB.Peek(key, e.now) != nil", "e.DB.Holds(string(key))",
 	}}},
-	{"migrate-local-only-on-source", "MIGRATE is redirected on a node that imports the slot.", "E025", S1, []Edit{{
+	{"migrate-local-only-on-source", "MIGRATE is redirected on a node that imports the slot.", "E002", S1, []Edit{{
 		"node/cluster/route.go", "(migrating || importing) && q.Migrate", "migrating && q.Migrate",
 	}}},
 	{"ask-names-ip-always", "ASK names the target's IP address whatever endpoint type is preferred.", "E003", S1, []Edit{{
