@@ -1,4 +1,4 @@
-// Package mask hides what differs from run to run of one and the same server, so that
+// Package mask hides what differs between two runs or two builds of a server, so that
 // everything else can be compared exactly.
 //
 // A mask is a named normaliser of one nondeterministic field in one kind of answer, with
@@ -16,7 +16,7 @@ import (
 // Context says what an answer is.
 type Context struct {
 	// Kind is a command, with its subcommand, in upper case ("CLUSTER NODES", "INFO"), or
-	// a view of its own: "nodes.conf", "packet".
+	// a view of its own: "nodes.conf", "packet", or "start" for a refusal to start.
 	Kind string
 }
 
@@ -37,7 +37,7 @@ type Mask struct {
 // because an order must not depend on a value that is about to be hidden.
 func All() []Mask { return slices.Clone(registry) }
 
-var registry = slices.Concat(nodesMasks, packetMasks, infoMasks, clientMasks, replyMasks, migrationMasks, orderMasks)
+var registry = slices.Concat(nodesMasks, packetMasks, infoMasks, clientMasks, replyMasks, migrationMasks, buildMasks, orderMasks)
 
 // byKind is the registry by kind of answer, in order.
 var byKind = func() map[string][]*Mask {

@@ -56,7 +56,7 @@ func TestDeterministicStays(t *testing.T) {
 		"CLUSTER SLOTS":  "*1\n  *3\n    :0\n    :16383\n    *4\n      \"127.0.0.1\"\n      :$a.port\n      \"$a.id\"\n      *0",
 		"CLUSTER SHARDS": "*1\n  *4\n    \"slots\"\n    *2\n      :0\n      :16383\n    \"nodes\"\n    *1\n      *4\n        \"id\"\n        \"$a.id\"\n        \"health\"\n        \"online\"",
 		"packet":         "PONG sender=$a.id\n  ver=1 port=$a.port pport=0 cport=$a.cport ip=-\n  currentEpoch=5 configEpoch=4 offset=0\n  slots=0-8191 replicaof=-\n  flags=master,myself state=ok mflags=040000\n  ext hostname \"h.example\"",
-		"INFO":           "# Cluster\ncluster_enabled:1\nredis_version:8.6.3\nredis_mode:cluster\nrole:master\nconnected_slaves:0\ntcp_port:$a.port\nkeyspace_hits:3\nexpired_keys:0\ndb0:keys=5,expires=0,avg_ttl=0,subexpiry=0",
+		"INFO":           "# Cluster\ncluster_enabled:1\nredis_mode:cluster\nrole:master\nconnected_slaves:0\ntcp_port:$a.port\nkeyspace_hits:3\nexpired_keys:0\ndb0:keys=5,expires=0,avg_ttl=0,subexpiry=0",
 		"GET":            "\"1795458150119\"",
 		"ECHO":           "\"$a.id $a.addr@$a.cport myself,master - 0 0 1 connected\"",
 	}
@@ -146,5 +146,29 @@ func TestForKind(t *testing.T) {
 	}
 	if len(ForKind("NO SUCH")) != 0 {
 		t.Error("a kind that no mask names has masks")
+	}
+}
+
+// TestBuildsAgree compares what Debian's build answers with what other correct builds answer.
+func TestBuildsAgree(t *testing.T) {
+	for _, tc := range []struct{ kind, recorded, other string }{
+		{"start", "refused to start\nFailed to configure TLS. Check logs for more info.", "refused to start at tls-cluster yes"},
+		{"start", "refused to start\nFailed to configure TLS. Check logs for more info.", "refused to start\nFailed finding TLS support."},
+		{
+			"CONFIG SET", "-ERR CONFIG SET failed (possibly related to argument 'tls-cluster') - Unable to update TLS configuration. Check server logs.",
+			"-ERR Unknown option or number of arguments for CONFIG SET - 'tls-cluster'",
+		},
+		{"EXPIRETIME", ":9223372036854776", ":-9223372036854775"},
+		{"LOLWUT", "$text\n| Georg Nees - schotter. Redis ver. 8.6.3", "$text\n| Georg Nees - schotter. Valkey ver. 9.1.2"},
+		{"MODULE LIST", "*1\n  *4\n    \"name\"\n    \"vectorset\"\n    \"ver\"\n    :1", "*0"},
+	} {
+		got, _ := Apply(Context{tc.kind}, strings.Split(tc.other, "\n"))
+		if d := cmp.Diff(Expected(Context{tc.kind}, strings.Split(tc.recorded, "\n")), got); d != "" {
+			t.Errorf("%s (-recorded +other):\n%s", tc.kind, d)
+		}
+	}
+	condition := []string{"connected_clients:3"}
+	if got := Expected(Context{"INFO"}, condition); !slices.Equal(got, condition) {
+		t.Errorf("a wait condition became %q", got)
 	}
 }

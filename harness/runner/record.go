@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -43,6 +44,11 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 	for _, st := range c.Steps() {
 		if _, reached := answers[st.Line]; !reached && len(st.Conds) == 0 {
 			return nil, res, fmt.Errorf("%s:%d: the step was not reached: %s", path, st.Line, res.Cause)
+		}
+	}
+	for _, st := range readMasked(c) {
+		if answer, reached := answers[st.Step.Line]; reached && slices.Equal(answer, st.Step.Expect) {
+			delete(answers, st.Step.Line) // a new text with the same meaning would outdate witness sets
 		}
 	}
 	out, err := scenario.Rewrite(path, src, answers)

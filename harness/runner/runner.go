@@ -134,7 +134,7 @@ func mayBeLateness(r *verdict.Result) bool {
 }
 
 func newRun(c *scenario.Case, cfg Config) *run {
-	r := &run{cfg: cfg, own: !cfg.Explore && reference(c, cfg.Oracle), c: c, steps: Read(c), res: &verdict.Result{
+	r := &run{cfg: cfg, own: !cfg.Explore && reference(c, cfg.Oracle), c: c, steps: readMasked(c), res: &verdict.Result{
 		Case: c.Name(), Scenario: c.Header.Scenario, Contract: c.Header.Contract, Mode: cfg.Mode, Seed: cfg.Seed,
 		Verdict: verdict.Pass, Started: time.Now(), CaseText: scenario.Format(c),
 		Sides: map[verdict.Witness]*verdict.Side{},

@@ -96,7 +96,9 @@ func verbs(b *bytes.Buffer) error {
 }
 
 func masks(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Masks\n\nA mask hides one field that varies between runs of the same server. Everything else is compared exactly.\n"+
+	fmt.Fprint(b, "# Masks\n\nA mask hides one field that varies between runs or builds of a server. Everything else is compared exactly.\n"+
+		"The masks for builds (product, version, modules, allocator, TLS, undefined behavior in C) also apply to expected blocks,\n"+
+		"so a case may show what Redis answered.\n"+
 		"Each example shows an answer before and after masking, and a similar one that the mask leaves unchanged.\n")
 	for _, m := range mask.All() {
 		fmt.Fprintf(b, "\n## %s\n\nHides %s. %s. Applies to: %s.\n\n```\nbefore  %s\nafter   %s\nleaves  %s\n```\n",

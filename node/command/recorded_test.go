@@ -105,21 +105,30 @@ func (s *stage) play() {
 				s.t.Fatal(err)
 			}
 			for range 100 {
-				if slices.Equal(s.ask("a", words), st.Expect) {
+				if slices.Equal(s.ask("a", words), expected(st, words)) {
 					break
 				}
 				s.node.Advance(100)
 			}
-			s.compare(st, s.ask("a", words))
+			s.compare(st, s.ask("a", words), expected(st, words))
 		default:
-			s.compare(st, s.ask(st.Actor, st.Words))
+			s.compare(st, s.ask(st.Actor, st.Words), expected(st, st.Words))
 		}
 	}
 }
 
-func (s *stage) compare(st *scenario.Step, got []string) {
-	if !slices.Equal(got, st.Expect) {
-		s.t.Errorf("cases/%s:%d: %s\n got %s\nwant %s", s.c.Path, st.Line, st.Text(), strings.Join(got, "\n     "), strings.Join(st.Expect, "\n     "))
+// expected is the expected block of a step that sends words.
+func expected(st *scenario.Step, words []scenario.Word) []string {
+	var args []string
+	for _, w := range words {
+		args = append(args, w.String())
+	}
+	return mask.Expected(mask.Context{Kind: kindOf(args)}, st.Expect)
+}
+
+func (s *stage) compare(st *scenario.Step, got, want []string) {
+	if !slices.Equal(got, want) {
+		s.t.Errorf("cases/%s:%d: %s\n got %s\nwant %s", s.c.Path, st.Line, st.Text(), strings.Join(got, "\n     "), strings.Join(want, "\n     "))
 	}
 }
 
