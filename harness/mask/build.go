@@ -63,6 +63,14 @@ var buildMasks = []Mask{
 		apply: replaceText(`redis_version:`+version, "redis_version:<version>"),
 	},
 	{
+		Name: "info-avg-ttl", Field: "INFO's avg_ttl, if a key has an expiry",
+		Reason: "It depends on the clock, and Redis estimates it from random samples.",
+		Kinds:  []string{"INFO"},
+		Before: "db0:keys=3,expires=1,avg_ttl=9950,subexpiry=0", After: "db0:keys=3,expires=1,avg_ttl=<ms>,subexpiry=0",
+		Leaves: "db0:keys=3,expires=0,avg_ttl=0,subexpiry=0",
+		apply:  replaceText(`(db\d+:keys=\d+,expires=[1-9]\d*,avg_ttl=)\d+(,.*)?`, "${1}<ms>${2}"),
+	},
+	{
 		Name: "lolwut-version", Field: "the product and version at the end of LOLWUT", Reason: ofVersion,
 		Kinds:  []string{"LOLWUT"},
 		Before: "$text\n| Redis ver. 8.6.3", After: "$text\n| <product> ver. <version>", Leaves: "$text\n| Redis ver.",

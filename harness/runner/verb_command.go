@@ -58,6 +58,9 @@ func (op *Command) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
+	if lacks := n.lacksTLS(ctx, args); lacks != "" {
+		return output{lines: []string{"not sent"}, lacks: lacks}, nil
+	}
 	defer c.side.tempo.hurry(blocksFor)()
 	return n.command(ctx, c.Conn, args, op.Fields)
 }
