@@ -147,6 +147,7 @@ func LogExcerpt(log string) string {
 // NewExitError describes an end that nobody asked for. log is the incarnation's.
 func NewExitError(node, status, log string) *ExitError {
 	crashed := Crashed(log) || strings.HasPrefix(status, "signal: segmentation") ||
-		strings.HasPrefix(status, "signal: aborted") || strings.HasPrefix(status, "signal: bus error")
+		strings.HasPrefix(status, "signal: aborted") || strings.HasPrefix(status, "signal: bus error") ||
+		status == "exit status 134" || status == "exit status 139" // SIGABRT and SIGSEGV, as a shell or docker run reports them
 	return &ExitError{Node: node, Status: status, Crashed: crashed, Log: LogExcerpt(log)}
 }

@@ -15,6 +15,8 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -190,12 +192,15 @@ type StartError struct {
 	Log   string // the last lines of the server's log, may be empty
 	// Addr and Bus are where the node would have listened; invalid where no server had been started.
 	Addr, Bus netip.AddrPort
+	// Dir is the node's temporary directory; it may be empty.
+	Dir string
 }
 
 // OfServer reports whether a server had been started, or was there before, so that the fault may be its own. Else it is the
 // machine's, or that of the driver.
 func (e *StartError) OfServer() bool { return e.Addr.IsValid() }
 
+// Error writes the node's directory and ports as placeholders, so that one fault has the same text in every run.
 func (e *StartError) Error() string {
 	cause := e.Cause.Error()
 	// An exit's own text begins with the node too.
@@ -204,8 +209,21 @@ func (e *StartError) Error() string {
 	if e.Log != "" {
 		s += "\n" + e.Log
 	}
-	return s
+	if e.Dir != "" {
+		s = strings.ReplaceAll(s, e.Dir, "{dir}")
+	}
+	return digits.ReplaceAllStringFunc(s, func(number string) string {
+		switch {
+		case e.Addr.IsValid() && number == strconv.Itoa(int(e.Addr.Port())):
+			return "{port}"
+		case e.Bus.IsValid() && number == strconv.Itoa(int(e.Bus.Port())):
+			return "{busport}"
+		}
+		return number
+	})
 }
+
+var digits = regexp.MustCompile(`\d+`)
 
 func (e *StartError) Unwrap() error { return e.Cause }
 
@@ -259,4 +277,13 @@ func (e *NeedError) Lacks() string {
 type Limited interface {
 	// Limit is the number of nodes that may be started at the same time.
 	Limit() int
+}
+
+// Configurable is implemented by a driver that writes a configuration file for its servers.
+type Configurable interface {
+	// LeftOut lists the default directives that the server refuses and is therefore not given.
+	LeftOut() []string
+	// TakesConf reports whether the server is given the configuration file. If it is not, LeftOut is empty and the
+	// directives of a NodeSpec have no effect, except that port and cluster-port set {port} and {busport}.
+	TakesConf() bool
 }

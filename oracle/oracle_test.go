@@ -41,6 +41,7 @@ func TestParseSpec(t *testing.T) {
 		"auto", "container", "container:redis:8.6", "container:localhost/a/b:1", "process", "process:/usr/bin/redis-server",
 		"debian:redis@8.6", "debian:valkey@9", "debian:redis", "addr:127.0.0.1:7000", "addr:127.0.0.1:7000,127.0.0.1:7001",
 		"addr:[::1]:7000", "recorded", "recorded:valkey-9.1", "bundled", "cmd:./server {conf} --x",
+		`cmd:sh -c 'exec ./server --port {port}' '' 'it'\''s'`,
 	}
 	for _, s := range good {
 		sp, err := ParseSpec(s)
@@ -71,6 +72,7 @@ func TestParseSpec(t *testing.T) {
 		"addr:127.0.0.1:0":        "port 0",
 		"addr:127.0.0.1:70000":    "not HOST:PORT",
 		"addr:127.0.0.1:7000,":    "not HOST:PORT",
+		"cmd:./server 'a":         "unterminated single-quoted string",
 		"cmd":                     "no command",
 		"bundled:cases/x":         "takes no argument",
 		"process:":                "nothing follows",

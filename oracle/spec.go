@@ -53,7 +53,7 @@ func SpecForms() []SpecForm {
 		{"process[:PATH]", "the redis-server at PATH; without PATH the one found or provisioned here"},
 		{"debian:PRODUCT[@VERSION]", "redis or valkey from Debian's packages: debian:redis@8.6, debian:valkey@9"},
 		{"addr:HOST:PORT[,HOST:PORT...]", "running servers on loopback; slotdiff deletes their data"},
-		{"cmd:PROGRAM [ARG...]", "a drop-in redis-server; its config file replaces {conf}, or is the last argument"},
+		{"cmd:PROGRAM [ARG...]", "any server; ARG may use {port}, {busport}, {dir} and {conf}, else {conf} is appended"},
 		{"bundled", "slotdiff's own node"},
 		{"recorded[:SET]", "recorded answers: those in the case files, valkey-9.1, or a folder from record --witness"},
 	}
@@ -117,7 +117,10 @@ func parseSpec(s string) (Spec, error) {
 			return sp, fmt.Errorf("no address given")
 		}
 	case SpecCmd:
-		sp.Command = strings.Fields(arg)
+		var err error
+		if sp.Command, err = splitCommand(arg); err != nil {
+			return sp, err
+		}
 		if len(sp.Command) == 0 {
 			return sp, fmt.Errorf("no command given")
 		}
@@ -184,7 +187,7 @@ func (s Spec) String() string {
 		}
 		arg = strings.Join(a, ",")
 	case SpecCmd:
-		arg = strings.Join(s.Command, " ")
+		arg = joinCommand(s.Command)
 	case SpecRecorded:
 		arg = s.Set
 	}

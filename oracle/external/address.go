@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +15,8 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/probe"
+	"github.com/slotdiff/slotdiff/oracle/internal/launch"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Addresses is a driver of servers that somebody else started. A node is one of
@@ -32,7 +35,7 @@ var (
 	_ oracle.Limited = (*Addresses)(nil)
 )
 
-// Open checks that each address answers as a server in cluster mode that holds no
+// Open checks that each address answers PING and holds no
 // keys. All must be the same product and version.
 func Open(ctx context.Context, addrs []netip.AddrPort) (*Addresses, error) {
 	d := &Addresses{used: map[*node]struct{}{}, caps: oracle.CapDebug | oracle.CapConf}
@@ -75,30 +78,54 @@ func Open(ctx context.Context, addrs []netip.AddrPort) (*Addresses, error) {
 func survey(ctx context.Context, a netip.AddrPort) (id oracle.Identity, caps oracle.Capabilities, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	c := probe.Client(a)
-	defer c.Close()
-	info, err := probe.AskOver(ctx, c)
-	if err != nil {
+	if err := launch.Ping(ctx, a, false); errors.Is(err, launch.ErrNotListening) {
+		return id, 0, errors.New("connection refused: no server listens there")
+	} else if err != nil {
 		return id, 0, err
 	}
-	if !info.Cluster {
-		return id, 0, fmt.Errorf("%s %s does not run in cluster mode: start it with cluster-enabled yes", info.Product, info.Version)
+	if err := checkEmpty(ctx, a); err != nil {
+		return id, 0, err
 	}
-	keys, err := c.DBSize(ctx).Result()
+	caps = oracle.CapDebug | oracle.CapConf
+	if v, err := launch.Ask(ctx, a, "DEBUG", "SLEEP", "0"); err != nil || v.IsError() {
+		caps &^= oracle.CapDebug
+	}
+	if v, err := launch.Ask(ctx, a, "CONFIG", "GET", "cluster-node-timeout"); err != nil || v.IsError() {
+		caps &^= oracle.CapConf
+	}
+	return launch.Describe(ctx, a, "server").Identity(), caps, nil
+}
+
+// checkEmpty refuses a server that holds keys, or that cannot show that it holds none.
+func checkEmpty(ctx context.Context, a netip.AddrPort) error {
+	keys, err := countKeys(ctx, a)
 	if err != nil {
-		return id, 0, fmt.Errorf("DBSIZE: %w", err)
+		return fmt.Errorf("%w, so it may hold data, and slotdiff empties the servers it tests: start it with cmd: instead", err)
 	}
 	if keys > 0 {
-		return id, 0, fmt.Errorf("it holds %d keys, and slotdiff empties the servers it tests: name one that is empty", keys)
+		return fmt.Errorf("it holds %d keys, and slotdiff empties the servers it tests: name one that is empty", keys)
 	}
-	if c.Do(ctx, "DEBUG", "SLEEP", "0").Err() == nil {
-		caps |= oracle.CapDebug
-	}
-	if c.ConfigGet(ctx, "cluster-node-timeout").Err() == nil {
-		caps |= oracle.CapConf
-	}
-	return info.Identity(), caps, nil
+	return nil
 }
+
+// countKeys counts the keys of all databases that INFO lists, and at least those of the first.
+func countKeys(ctx context.Context, a netip.AddrPort) (keys int64, err error) {
+	if v, err := launch.Ask(ctx, a, "INFO", "keyspace"); err == nil {
+		for _, m := range keyspaceLine.FindAllSubmatch(v.Str, -1) {
+			n, _ := strconv.ParseInt(string(m[1]), 10, 64) // the pattern admits only numbers
+			keys += n
+		}
+	}
+	if v, err := launch.Ask(ctx, a, "DBSIZE"); err == nil && v.Kind == resp.Integer {
+		return max(keys, v.Int), nil
+	}
+	if v, err := launch.Ask(ctx, a, "KEYS", "*"); err == nil && v.Kind == resp.Array {
+		return max(keys, int64(len(v.Elems))), nil
+	}
+	return 0, errors.New("it answers neither DBSIZE nor KEYS")
+}
+
+var keyspaceLine = regexp.MustCompile(`(?m)^db\d+:keys=(\d{1,15})`)
 
 // Identity implements oracle.Driver.
 func (d *Addresses) Identity() oracle.Identity { return d.id }
@@ -202,13 +229,10 @@ func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 			return n.d.need(oracle.CapConf, fmt.Sprintf("CONFIG SET %s %s: %v", d[0], d[1], err))
 		}
 	}
-	text, err := c.ClusterNodes(ctx).Result()
+	// A server that names no bus port is given the usual one, on which it need not listen.
+	port, err := ownBusPort(c.ClusterNodes(ctx).Val())
 	if err != nil {
-		return fail(err)
-	}
-	port, err := ownBusPort(text)
-	if err != nil {
-		return fail(err)
+		port = uint16(min(int(n.addr.Port())+oracle.BusOffset, math.MaxUint16))
 	}
 	n.bus = netip.AddrPortFrom(n.addr.Addr(), port)
 	return nil

@@ -1,10 +1,12 @@
 package external
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,7 +21,7 @@ import (
 type control struct {
 	client *redis.Client
 	conn   *redis.Conn
-	config map[string]string // every directive
+	config map[string]string // every directive; nil where the server has no CONFIG GET
 	users  []string          // ACL LIST; nil where the server has no users
 }
 
@@ -27,11 +29,17 @@ func takeOver(ctx context.Context, addr netip.AddrPort) (*control, error) {
 	c := &control{client: probe.Client(addr)}
 	c.conn = c.client.Conn()
 	var err error
-	if c.config, err = c.conn.ConfigGet(ctx, "*").Result(); err != nil {
+	if c.config, err = c.conn.ConfigGet(ctx, "*").Result(); err != nil && !refused(err) {
 		return nil, errors.Join(fmt.Errorf("CONFIG GET *: %w", err), c.close())
 	}
 	c.users, _ = c.conn.ACLList(ctx).Result() // a server without ACL has nothing to restore
 	return c, nil
+}
+
+// refused reports whether err is a server's error reply.
+func refused(err error) bool {
+	_, ok := errors.AsType[redis.Error](err)
+	return ok
 }
 
 func (c *control) close() error { return errors.Join(c.conn.Close(), c.client.Close()) }
@@ -88,6 +96,9 @@ func (c *control) restoreUsers(ctx context.Context) error {
 
 // restoreConfig sets every directive that differs from what it was.
 func (c *control) restoreConfig(ctx context.Context) error {
+	if len(c.config) == 0 {
+		return nil
+	}
 	now, err := c.conn.ConfigGet(ctx, "*").Result()
 	if err != nil {
 		return fmt.Errorf("CONFIG GET *: %w", err)
@@ -104,24 +115,17 @@ func (c *control) restoreConfig(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// wipe empties a server and makes it a cluster of its own, as fresh as one that runs
-// can be.
+// wipe empties a server and, if it has CLUSTER RESET, makes it a cluster of its own, as fresh as one that runs can be.
 func wipe(ctx context.Context, c *redis.Conn) error {
 	// A replica refuses to be emptied, and a master with keys to be reset.
-	role, err := c.Do(ctx, "ROLE").Slice()
-	if err != nil {
-		return fmt.Errorf("ROLE: %w", err)
+	if err := flush(ctx, c); err != nil && !refused(err) {
+		return err
 	}
-	if len(role) > 0 && role[0] != "slave" {
-		if err := c.FlushAll(ctx).Err(); err != nil {
-			return fmt.Errorf("FLUSHALL: %w", err)
-		}
-	}
-	if err := c.Do(ctx, "CLUSTER", "RESET", "HARD").Err(); err != nil {
+	if err := c.Do(ctx, "CLUSTER", "RESET", "HARD").Err(); err != nil && (!refused(err) || !lacksCommand.MatchString(err.Error())) {
 		return fmt.Errorf("CLUSTER RESET HARD: %w", err)
 	}
-	if err := c.FlushAll(ctx).Err(); err != nil {
-		return fmt.Errorf("FLUSHALL: %w", err)
+	if err := flush(ctx, c); err != nil {
+		return err
 	}
 	// What follows makes it look new where the server knows how; it is no error where
 	// it does not. A change of the announced address makes Redis forget the one that it
@@ -130,5 +134,31 @@ func wipe(ctx context.Context, c *redis.Conn) error {
 	c.ConfigSet(ctx, "cluster-announce-ip", "127.0.0.1")
 	c.ConfigSet(ctx, "cluster-announce-ip", announced)
 	c.ConfigResetStat(ctx)
+	return nil
+}
+
+// lacksCommand matches the errors of a server that does not have a command. Any other error means that the command failed.
+var lacksCommand = regexp.MustCompile(`(?i)unknown|unsupported|not (supported|implemented|allowed)|disabled|invalid|syntax|wrong number|^NOPERM`)
+
+// flush deletes all keys with the first of FLUSHALL, FLUSHDB and DEL that the server has.
+func flush(ctx context.Context, c *redis.Conn) error {
+	err := c.FlushAll(ctx).Err()
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("FLUSHALL: %w", err)
+	if !refused(err) || !lacksCommand.MatchString(err.Error()) {
+		return err
+	}
+	if c.FlushDB(ctx).Err() == nil {
+		return nil
+	}
+	keys, keysErr := c.Keys(ctx, "*").Result()
+	for _, key := range keys {
+		keysErr = cmp.Or(keysErr, c.Del(ctx, key).Err())
+	}
+	if keysErr != nil {
+		return fmt.Errorf("%w; KEYS and DEL: %w", err, keysErr)
+	}
 	return nil
 }

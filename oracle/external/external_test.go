@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
+	"github.com/slotdiff/slotdiff/oracle/internal/toytest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
@@ -126,6 +127,37 @@ func TestAddresses(t *testing.T) {
 	}
 	if err := d.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+// A server without INFO, CONFIG, ROLE, CLUSTER and FLUSHALL is opened, emptied between nodes, and refused if it holds keys.
+func TestAddressOfASmallServer(t *testing.T) {
+	toy := oracletest.Start(t, openCommand(t, toytest.Build(t)+" -port {port}"), oracle.NodeSpec{})
+	addrs := []netip.AddrPort{toy.Addr()}
+	d, err := external.Open(t.Context(), addrs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := d.Identity().Short(); got != "server" {
+		t.Errorf("identity: %s", got)
+	}
+	n, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	do(t, n.Addr(), "SET", "k", "v")
+	if _, err := external.Open(t.Context(), addrs); err == nil || !strings.Contains(err.Error(), "holds 1 keys") {
+		t.Errorf("with a key: %v", err)
+	}
+	if err := d.Close(); err != nil {
+		t.Error(err)
+	}
+	if keys := do(t, toy.Addr(), "DBSIZE"); keys != int64(0) {
+		t.Errorf("%v keys are left", keys)
+	}
+	mute := oracletest.Start(t, openCommand(t, toytest.Build(t)+" -port {port} -lacks DBSIZE"), oracle.NodeSpec{})
+	if _, err := external.Open(t.Context(), []netip.AddrPort{mute.Addr()}); err == nil || !strings.Contains(err.Error(), "may hold data") {
+		t.Errorf("without DBSIZE: %v", err)
 	}
 }
 

@@ -3,6 +3,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,43 +85,52 @@ func AskOver(ctx context.Context, c *redis.Client) (Info, error) {
 
 // ParseInfo reads the text of INFO server.
 func ParseInfo(text string) (Info, error) {
+	info, err := parseInfo(text, "redis")
+	if err == nil && info.Version == "" {
+		err = errors.New("no redis_version in it")
+	}
+	if err != nil {
+		return Info{}, err
+	}
+	return info, nil
+}
+
+// ReadInfo is ParseInfo for any server: a field that is missing or malformed is zero. The product is name unless the text
+// names one or has a redis_version.
+func ReadInfo(text, name string) Info {
+	info, _ := parseInfo(text, name) // it has every field that could be read
+	return info
+}
+
+func parseInfo(text, name string) (Info, error) {
 	f := map[string]string{}
 	for line := range strings.Lines(text) {
 		if k, v, ok := strings.Cut(strings.TrimRight(line, "\r\n"), ":"); ok {
 			f[k] = v
 		}
 	}
+	if f["redis_version"] != "" {
+		name = "redis"
+	}
+	name = cmp.Or(f["server_name"], name)
 	info := Info{
-		Product: "redis",
-		Version: f["redis_version"],
+		Product: name,
+		Version: cmp.Or(f[name+"_version"], f["redis_version"]),
 		BuildID: f["redis_build_id"],
 		Cluster: f["redis_mode"] == "cluster" || f["server_mode"] == "cluster",
 		RunID:   f["run_id"],
 	}
-	if name := f["server_name"]; name != "" && name != "redis" {
-		info.Product = name
-		if v := f[name+"_version"]; v != "" {
-			info.Version = v
-		}
-	}
-	if info.Version == "" {
-		return Info{}, errors.New("no redis_version in it")
-	}
-	if v := f["process_id"]; v != "" {
-		pid, err := strconv.Atoi(v)
+	var errs []error
+	number := func(field string, bits int) uint64 {
+		n, err := strconv.ParseUint(cmp.Or(f[field], "0"), 10, bits)
 		if err != nil {
-			return Info{}, fmt.Errorf("process_id %q is not a number", v)
+			errs = append(errs, fmt.Errorf("%s %q is not a valid number", field, f[field]))
+			return 0
 		}
-		info.PID = pid
+		return n
 	}
-	if v := f["tcp_port"]; v != "" {
-		port, err := strconv.ParseUint(v, 10, 16)
-		if err != nil {
-			return Info{}, fmt.Errorf("tcp_port %q is not a port", v)
-		}
-		info.Port = uint16(port)
-	}
-	return info, nil
+	info.PID, info.Port = int(number("process_id", 31)), uint16(number("tcp_port", 16))
+	return info, errors.Join(errs...)
 }
 
 // Directives lists the names of all configuration directives the server knows,

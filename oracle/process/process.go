@@ -6,8 +6,8 @@
 //
 // A child is killed by the kernel when slotdiff dies; should that fail, the next
 // run finds its record and ends it. The package refuses to signal a process that it
-// did not start, and to believe a port: a node is up when its own log says so and
-// the server behind the port has the child's process number.
+// did not start. Redis is up when its own log says so and the server behind the port has
+// the child's process number. A user's command (oracle.Command) is up when it answers PING.
 package process
 
 import (
@@ -19,21 +19,19 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/probe"
+	"github.com/slotdiff/slotdiff/oracle/internal/family"
+	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
 // Binary is a server's executable.
 type Binary struct {
-	// Argv is the program and its leading arguments. The configuration file's
-	// path replaces every "{conf}" in it, or is appended where there is none.
+	// Argv is the program and its arguments, with the placeholders {port}, {busport}, {dir}
+	// and {conf}. If there is none, the configuration file's path is appended.
 	Argv []string
 	// Env is the environment; nil is a fixed one that lets no setting of the
 	// user's reach the server.
@@ -62,11 +60,17 @@ type Options struct {
 
 // Driver is an oracle.Driver.
 type Driver struct {
-	opt   Options
-	run   *rundir.Dir
-	id    oracle.Identity
-	caps  oracle.Capabilities
-	knows func(string) bool
+	opt  Options
+	run  *rundir.Dir
+	id   oracle.Identity
+	caps oracle.Capabilities
+
+	// These are constant once Open has returned.
+	defaults launch.Directives
+	cmd      *command    // nil unless the server is a user's command
+	scripts  *rundir.Dir // holds the scripts that cmd finds first on its PATH
+	learning bool        // Open is trying cmd out
+	tellsPID bool        // cmd's server has a process_id in INFO
 
 	closing context.Context // ends what is being started when Close begins
 	close   context.CancelFunc
@@ -79,16 +83,16 @@ type Driver struct {
 	attending sync.WaitGroup // a goroutine for each host
 }
 
-var _ oracle.Driver = (*Driver)(nil)
+var (
+	_ oracle.Driver       = (*Driver)(nil)
+	_ oracle.Configurable = (*Driver)(nil)
+)
 
 // Open starts the server once to learn what it is and which directives it knows. The
 // error says what is wrong with the binary or that it is not the version wanted.
 func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if len(opt.Binary.Argv) == 0 {
 		return nil, errors.New("process: no program given")
-	}
-	if _, err := exec.LookPath(opt.Binary.Argv[0]); err != nil {
-		return nil, fmt.Errorf("process: %w", err)
 	}
 	if opt.How == "" {
 		opt.How = oracle.Process
@@ -99,84 +103,54 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if opt.Binary.Env == nil {
 		opt.Binary.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C", "TZ=UTC"}
 	}
-	run, swept, err := rundir.Open()
-	if err != nil {
+	d := &Driver{opt: opt, caps: oracle.AllCapabilities, nodes: map[*node]struct{}{}}
+	var err error
+	if opt.How == oracle.Command {
+		if d.cmd, err = newCommand(opt.Binary.Argv, opt.Binary.Env); err != nil {
+			return nil, err
+		}
+	} else if _, err := exec.LookPath(opt.Binary.Argv[0]); err != nil {
 		return nil, fmt.Errorf("process: %w", err)
 	}
-	if opt.Progress != nil {
-		for _, s := range swept {
-			opt.Progress("removed what a killed run left: " + s)
+	if d.run, err = d.openDir(rundir.Open); err != nil {
+		return nil, err
+	}
+	d.closing, d.close = context.WithCancel(context.Background())
+	if d.cmd != nil {
+		if d.scripts, err = d.openDir(rundir.OpenOnDisk); err == nil {
+			err = d.cmd.intercept(d.scripts.Path())
 		}
 	}
-	d := &Driver{opt: opt, run: run, nodes: map[*node]struct{}{}}
-	d.closing, d.close = context.WithCancel(context.Background())
-	if err := d.learn(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("process: %s: %w", opt.Binary.Argv[0], err), d.Close())
+	if err == nil {
+		err = d.learn(ctx)
+	}
+	if err != nil && d.cmd == nil {
+		err = fmt.Errorf("process: %s: %w", opt.Binary.Argv[0], err)
+	}
+	if err != nil {
+		return nil, errors.Join(err, d.Close())
 	}
 	return d, nil
 }
 
-// learn fills in the identity, the capabilities and the known directives.
-func (d *Driver) learn(ctx context.Context) error {
-	// Outside of cluster mode every Redis starts with the same few directives;
-	// in it, which ones it needs depends on the version. Some servers know no
-	// other mode.
-	n, err := d.start(ctx, oracle.NodeSpec{Name: "probe", Shared: true}, true)
-	var exit *oracle.ExitError
-	if errors.As(err, &exit) && !exit.Crashed {
-		spec := oracle.NodeSpec{Name: "probe", Shared: true, Directives: [][2]string{{"cluster-enabled", "yes"}}}
-		if n2, err2 := d.start(ctx, spec, true); err2 == nil {
-			n, err = n2, nil
+func (d *Driver) openDir(open func() (*rundir.Dir, []string, error)) (*rundir.Dir, error) {
+	dir, swept, err := open()
+	if err != nil {
+		return nil, fmt.Errorf("process: %w", err)
+	}
+	if d.opt.Progress != nil {
+		for _, s := range swept {
+			d.opt.Progress("removed what a killed run left: " + s)
 		}
 	}
-	if err != nil {
-		return err
-	}
-	c := probe.Client(n.Addr())
-	defer c.Close()
-	names := probe.Directives(ctx, c)
-	// A server that leaves out what it must have lists only a part: ask no more
-	// of it than what the baseline knows.
-	if names["cluster-enabled"] {
-		d.knows = func(name string) bool { return names[name] }
-	} else {
-		d.knows = func(name string) bool { return name != "cluster-bus-port-protected-mode" }
-	}
-	d.id = n.info.Identity()
-	d.id.How = d.opt.How
-	d.id.Source = d.opt.Binary.Source
-	d.id.Digest = d.opt.Binary.Digest
-	d.id.Argv = argv(d.opt.Binary.Argv, "{conf}")
-	d.caps = oracle.AllCapabilities
-	if d.opt.Rename != "" {
-		d.id.Product = d.opt.Rename
-	}
-	if d.opt.BuildID != "" {
-		d.id.BuildID = d.opt.BuildID
-	}
-	if err := d.id.CheckVersion(d.opt.Product, d.opt.Version); err != nil {
-		return errors.Join(err, n.Stop())
-	}
-	if err := n.Stop(); err != nil || d.opt.How != oracle.Command {
-		return err
-	}
-	return d.learnDebug(ctx)
+	return dir, nil
 }
 
-// learnDebug asks a server of the user's for a command that a drop-in may lack.
-func (d *Driver) learnDebug(ctx context.Context) error {
-	n, err := d.start(ctx, oracle.NodeSpec{Name: "probe"}, false)
-	if err != nil {
-		return err
-	}
-	c := probe.Client(n.Addr())
-	defer c.Close()
-	var refused redis.Error
-	if err := c.Do(ctx, "DEBUG", "SLEEP", "0").Err(); errors.As(err, &refused) {
-		d.caps &^= oracle.CapDebug
-	}
-	return n.Stop()
-}
+// LeftOut implements oracle.Configurable.
+func (d *Driver) LeftOut() []string { return d.defaults.LeftOut() }
+
+// TakesConf implements oracle.Configurable.
+func (d *Driver) TakesConf() bool { return launch.TakesConf(d.opt.Binary.Argv) }
 
 // Identity implements oracle.Driver.
 func (d *Driver) Identity() oracle.Identity { return d.id }
@@ -189,7 +163,7 @@ func (d *Driver) Paced() bool { return d.opt.Hosting != nil }
 
 // Start implements oracle.Driver.
 func (d *Driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	n, err := d.start(ctx, spec, false)
+	n, err := d.start(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -208,12 +182,17 @@ func (d *Driver) Close() error {
 		wg.Go(func() { errs[i] = n.Stop() })
 	}
 	wg.Wait()
+	if d.scripts != nil {
+		// An engine may have made a container after its client was killed.
+		_, err := family.Sweep(d.run.Path())
+		errs = append(errs, err, d.scripts.Close())
+	}
 	return errors.Join(errors.Join(errs...), d.endHosts(), d.run.Close())
 }
 
 // start tries several ports: that one is taken by a stranger between being
 // reserved and being bound is no failure of the node.
-func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec, asProbe bool) (*node, error) {
+func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
 	if err := oracle.CheckDirectives(spec.Directives); err != nil {
 		return nil, &oracle.StartError{Node: spec.Name, Stage: "write configuration", Cause: err}
 	}
@@ -221,7 +200,7 @@ func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec, asProbe bool) 
 	var err error
 	for range tries {
 		var n *node
-		n, err = d.startOnce(ctx, spec, asProbe)
+		n, err = d.startOnce(ctx, spec)
 		if err == nil {
 			return n, nil
 		}
@@ -232,7 +211,7 @@ func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec, asProbe bool) 
 	return nil, err
 }
 
-func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec, asProbe bool) (_ *node, err error) {
+func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, err error) {
 	fail := func(stage string, cause error) error {
 		return &oracle.StartError{Node: spec.Name, Stage: stage, Cause: cause}
 	}
@@ -260,28 +239,16 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec, asProbe bo
 	if n.dir, err = d.run.Node(spec.Name); err != nil {
 		return nil, fail("make directory", err)
 	}
-	base := [][2]string{
-		{"bind", "127.0.0.1"},
-		{"port", fmt.Sprint(port.Client())},
-		{"dir", oracle.QuoteConf(n.dir)},
-		{"logfile", ""},
-		{"save", ""},
-	}
-	if !asProbe {
-		base = append(base[:4], oracle.Defaults(d.knows)...)
-	}
-	directives, spare, err := oracle.PlaceBus(spec.Directives)
-	if err != nil {
+	if n.directives, n.spare, err = oracle.PlaceBus(spec.Directives); err != nil {
 		return nil, fail("reserve ports", err)
 	}
-	n.spare = spare
-	n.conf = oracle.ConfText(base, directives)
+	n.conf = d.defaults.Conf(port, n.dir, "", n.directives)
 	for name, data := range spec.Files {
 		if err := n.WriteFile(name, data); err != nil {
 			return nil, fail("write "+name, err)
 		}
 	}
-	if err := n.WriteFile(confName, []byte(n.conf)); err != nil {
+	if err := n.WriteFile(launch.ConfName, []byte(n.conf)); err != nil {
 		return nil, fail("write configuration", err)
 	}
 	if err := n.launch(ctx); err != nil {
@@ -290,20 +257,16 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec, asProbe bo
 	return n, nil
 }
 
-func argv(words []string, conf string) []string {
-	out := slices.Clone(words)
-	found := false
-	for i, w := range out {
-		found = found || strings.Contains(w, "{conf}")
-		out[i] = strings.ReplaceAll(w, "{conf}", conf)
+// process returns the process to start for a node.
+func (d *Driver) process(place launch.Place) (*exec.Cmd, error) {
+	if d.cmd != nil {
+		return d.cmd.at(place)
 	}
-	if !found {
-		out = append(out, conf)
-	}
-	return out
+	argv := place.Expand(launch.Complete(d.opt.Binary.Argv))
+	cmd := exec.Command(argv[0], argv[1:]...)
+	cmd.Dir, cmd.Env = place.Dir, d.opt.Binary.Env
+	return cmd, nil
 }
-
-const confName = "redis.conf"
 
 func filePath(dir, name string) (string, error) {
 	if name != filepath.Base(name) || name == "." || name == ".." {
@@ -312,6 +275,10 @@ func filePath(dir, name string) (string, error) {
 	return filepath.Join(dir, name), nil
 }
 
-var errPortTaken = errors.New("another process has the port")
+var (
+	errPortTaken  = errors.New("another process has the port")
+	errNotRunning = errors.New("the server does not run")
+	errNoEffect   = errors.New("the signal had no effect")
+)
 
 func writeFile(path string, data []byte) error { return os.WriteFile(path, data, 0o600) }

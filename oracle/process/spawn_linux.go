@@ -1,9 +1,8 @@
+//go:build !portable
+
 package process
 
 import (
-	"bytes"
-	"fmt"
-	"os"
 	"os/exec"
 	"runtime"
 	"sync"
@@ -62,14 +61,4 @@ func awaitExit(pid int) bool {
 			return err == nil
 		}
 	}
-}
-
-// isStopped reports whether the process is frozen; ok is false when it is gone.
-func isStopped(pid int) (stopped, ok bool) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	i := bytes.LastIndexByte(b, ')')
-	if err != nil || i < 0 || i+2 >= len(b) {
-		return false, false
-	}
-	return b[i+2] == 'T', true
 }

@@ -1,10 +1,11 @@
-//go:build !linux
+//go:build !linux || portable
 
 package process
 
 import (
 	"os/exec"
 	"syscall"
+	"time"
 )
 
 // spawn starts cmd in a process group of its own. No kernel but Linux ends it with
@@ -16,8 +17,5 @@ func spawn(cmd *exec.Cmd) error {
 
 // awaitExit cannot wait without reaping here, and says so.
 func awaitExit(int) bool { return false }
-
-// isStopped knows no way to see a process's state.
-func isStopped(int) (stopped, ok bool) { return false, false }
 
 func spawnLazy(cmd *exec.Cmd, _ time.Duration) error { return spawn(cmd) }

@@ -3,7 +3,8 @@
 // the next run removes what is unlocked, with the servers recorded in it.
 //
 // It refuses to guess: a process is only signalled when its number, its start time
-// and its command line are those that were recorded.
+// and its command line are those that were recorded, or when it belongs to the family of
+// a user's command that ran there.
 package rundir
 
 import (
@@ -17,6 +18,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/internal/family"
 )
 
 const (
@@ -194,6 +196,10 @@ func sweep(base string) (swept []string, err error) {
 					swept = append(swept, fmt.Sprintf("process %d of %s", p.PID, filepath.Base(run)))
 				}
 			}
+		}
+		left, _ := family.Sweep(run) // what cannot be ended must not keep this run from starting
+		for _, what := range left {
+			swept = append(swept, what+" of "+filepath.Base(run))
 		}
 		errs = append(errs, os.RemoveAll(run))
 		swept = append(swept, run)

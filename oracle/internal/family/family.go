@@ -1,0 +1,183 @@
+// Package family finds, signals and ends everything that a user's command has started: its process group, the processes
+// that left the group, and the containers of "docker run".
+//
+// A process belongs to a family if it is in the command's process group, has the node's directory in its environment, works
+// in that directory without a terminal, or descends from a member. The package signals no other process.
+package family
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/slotdiff/slotdiff/oracle/internal/proc"
+)
+
+// dirVariable marks the environment of a family with the node's directory.
+const dirVariable = "SLOTDIFF_NODE_DIR"
+
+// Mark returns the environment entry for a command that runs as the node in dir.
+func Mark(dir string) string { return dirVariable + "=" + dir }
+
+// leaders holds the first process of every family. A search skips those of other families unread, which keeps it cheap
+// while hundreds of nodes run.
+var leaders sync.Map
+
+// Family is what one command has started. It is safe for concurrent use.
+type Family struct {
+	dir    string
+	leader int // zero in a family that was not started by this process
+
+	mu    sync.Mutex
+	group int            // zero once its number may belong to another group
+	known map[int]string // the start times of the members; a dying process no longer shows its environment
+}
+
+// Of returns the family of a child process that leads its own process group and has Mark(dir) in its environment.
+func Of(leader int, dir string) *Family {
+	leaders.Store(leader, nil)
+	return &Family{dir: dir, leader: leader, group: leader}
+}
+
+// Orphan is called when the leader has been reaped. It reports whether a process or a container may be left.
+func (f *Family) Orphan() bool {
+	leaders.Delete(f.leader)
+	left := len(f.Members()) > 0
+	f.mu.Lock()
+	f.group = 0
+	f.mu.Unlock()
+	return left || f.UsesContainers()
+}
+
+// Members returns the processes that run now.
+func (f *Family) Members() []proc.Status {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	others := proc.List(f.leader, func(pid int) bool {
+		_, leads := leaders.Load(pid)
+		return pid == os.Getpid() || leads && pid != f.leader
+	})
+	var members []proc.Status
+	found := map[int]string{}
+	take := func(belongs func(proc.Status) bool) bool {
+		before := len(members)
+		others = slices.DeleteFunc(others, func(p proc.Status) bool {
+			if !belongs(p) {
+				return false
+			}
+			members, found[p.PID] = append(members, p), p.Start
+			return true
+		})
+		return len(members) > before
+	}
+	take(func(p proc.Status) bool {
+		return f.group != 0 && p.Group == f.group || f.known[p.PID] == p.Start || f.marked(p)
+	})
+	for take(func(p proc.Status) bool { return found[p.Parent] != "" }) {
+	}
+	f.known = found
+	return members
+}
+
+// marked also looks at the working directory, because a server that sets its process title overwrites its environment.
+func (f *Family) marked(p proc.Status) bool {
+	within := func(path string) bool { return path == f.dir || strings.HasPrefix(path, f.dir+"/") }
+	return p.HasEnv(dirVariable, f.dir) || !p.Terminal && within(p.WorkDir())
+}
+
+// Has reports whether the process is a member.
+func (f *Family) Has(pid int) bool {
+	return slices.ContainsFunc(f.Members(), func(p proc.Status) bool { return p.PID == pid })
+}
+
+// signalTimeout is how long a signal may take to show its effect.
+const signalTimeout = 5 * time.Second
+
+// signal repeats sig until every member is in the wanted state, so that it also reaches a child forked in the meantime.
+func (f *Family) signal(sig syscall.Signal, reached func(proc.Status) bool) (signalled []int, err error) {
+	deadline := time.Now().Add(signalTimeout)
+	for pause := 200 * time.Microsecond; ; pause = min(2*pause, 50*time.Millisecond) {
+		left := slices.DeleteFunc(f.Members(), reached)
+		if len(left) == 0 {
+			return signalled, nil
+		}
+		if time.Now().After(deadline) {
+			return signalled, fmt.Errorf("process %d: %v had no effect within %v", left[0].PID, sig, signalTimeout)
+		}
+		for _, p := range left {
+			if syscall.Kill(p.PID, sig) == nil && !slices.Contains(signalled, p.PID) {
+				signalled = append(signalled, p.PID)
+			}
+		}
+		time.Sleep(pause)
+	}
+}
+
+// Kill sends SIGKILL to every process and waits until they have ended. It leaves the containers to End.
+func (f *Family) Kill() (killed []int, err error) {
+	return f.signal(syscall.SIGKILL, func(proc.Status) bool { return false })
+}
+
+// End kills every process and removes every container.
+func (f *Family) End() error {
+	_, err := f.Kill()
+	_, removeErr := removeContainers(f.dir+engineExt, labelNode+"="+f.dir)
+	return errors.Join(err, removeErr)
+}
+
+// Freeze stops or continues every process and container.
+func (f *Family) Freeze(stop bool) error {
+	sig := syscall.SIGCONT
+	if stop {
+		sig = syscall.SIGSTOP
+	}
+	// A parent that waits in vfork for a stopped child stays in uninterruptible sleep.
+	sent := map[int]bool{}
+	_, err := f.signal(sig, func(p proc.Status) bool {
+		reached := (p.State == 'T') == stop || stop && sent[p.PID] && p.State == 'D'
+		sent[p.PID] = true
+		return reached
+	})
+	return errors.Join(err, f.freezeContainers(stop))
+}
+
+// Listeners returns the TCP addresses that the family listens on. It has settled if all its processes sleep, and each of
+// them listens or is an ancestor of one that does.
+func (f *Family) Listeners() (addrs []netip.AddrPort, settled bool) {
+	members := f.Members()
+	parents := map[int]int{}
+	for _, p := range members {
+		parents[p.PID] = p.Parent
+	}
+	serving := map[int]bool{}
+	for _, p := range members {
+		own := proc.Listeners(p.PID)
+		addrs = append(addrs, own...)
+		for pid := p.PID; len(own) > 0 && pid != 0 && !serving[pid]; pid = parents[pid] {
+			serving[pid] = true
+		}
+	}
+	if inside := f.containerListeners(); len(inside) > 0 {
+		return append(addrs, inside...), true
+	}
+	return addrs, !slices.ContainsFunc(members, func(p proc.Status) bool { return !serving[p.PID] || p.State == 'R' || p.State == 'D' })
+}
+
+// Sweep ends what is left of all families whose nodes are in the run directory, and names it.
+func Sweep(run string) (swept []string, err error) {
+	killed, err := (&Family{dir: run}).Kill()
+	for _, pid := range killed {
+		swept = append(swept, fmt.Sprintf("process %d", pid))
+	}
+	removed, removeErr := removeContainers(run+"/"+runEngine, labelRun+"="+run)
+	for _, id := range removed {
+		swept = append(swept, "container "+id)
+	}
+	return swept, errors.Join(err, removeErr)
+}

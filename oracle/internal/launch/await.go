@@ -1,0 +1,121 @@
+package launch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"sync/atomic"
+	"time"
+)
+
+// ErrEnded is returned by Await if the server ended before it was ready.
+var ErrEnded = errors.New("the server ended")
+
+// patience is how long Await waits before it looks for the reason.
+const patience = 1500 * time.Millisecond
+
+// Wait describes the wait for one server.
+type Wait struct {
+	Addr        netip.AddrPort
+	HasPassword bool
+	// Ended is closed when the server has ended.
+	Ended <-chan struct{}
+	// Likely is closed when a PING is likely to succeed. It may be nil.
+	Likely <-chan struct{}
+	// Listeners returns the addresses that the server listens on, and whether it seems to have finished starting.
+	// It may be nil.
+	Listeners func() (addrs []netip.AddrPort, settled bool)
+	// Progress is told once why the wait takes long. It may be nil.
+	Progress func(string)
+}
+
+// Await returns when the server answers PING, or when it is clear that it will not.
+func (w Wait) Await(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var reason atomic.Pointer[error]
+	result := make(chan error, 1)
+	go func() { result <- w.poll(ctx, &reason) }()
+	look := time.NewTimer(patience)
+	defer look.Stop()
+	for told := false; ; told = true {
+		select {
+		case err := <-result:
+			return err
+		case <-w.Ended:
+			return ErrEnded
+		case <-look.C:
+		}
+		why := *reason.Load()
+		if errors.Is(why, ErrNotListening) {
+			if err := w.misplaced(ctx); err != nil {
+				return err
+			}
+		}
+		if w.Progress != nil && !told {
+			w.Progress("still waiting for the server: " + why.Error())
+		}
+		look.Reset(patience / 3)
+	}
+}
+
+// poll pings the server until the outcome is final, and keeps the reason why it is not ready in reason.
+func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
+	reason.Store(&ErrNotListening)
+	likely := w.Likely
+	for pause := 4 * time.Millisecond; ; pause = min(pause*5/4, 50*time.Millisecond) {
+		select {
+		case <-likely:
+			likely = nil
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return fmt.Errorf("%w: %w", *reason.Load(), ctx.Err())
+		}
+		before := reason.Swap(&errSilent) // for as long as the PING takes
+		err := Ping(ctx, w.Addr, w.HasPassword)
+		switch {
+		case err == nil || errors.Is(err, ErrUnusable):
+			return err
+		case ctx.Err() != nil && !errors.Is(err, errSilent):
+			reason.Store(before)
+		default:
+			reason.Store(&err)
+		}
+	}
+}
+
+// misplaced returns an error if the server has finished starting and serves somewhere other than on w.Addr.
+func (w Wait) misplaced(ctx context.Context) error {
+	if w.Listeners == nil {
+		return nil
+	}
+	addrs, settled := w.Listeners()
+	if !settled {
+		return nil
+	}
+	for _, a := range addrs {
+		if a.Port() == w.Addr.Port() {
+			if !Refuses(w.Addr) {
+				return nil // it has just come up
+			}
+			return fmt.Errorf("it listens on %s, which is not reachable as 127.0.0.1: bind that address, and run a container with --network host",
+				a.Addr())
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience/5)
+	defer cancel()
+	for _, a := range addrs {
+		if a.Addr().IsUnspecified() {
+			a = netip.AddrPortFrom(w.Addr.Addr(), a.Port())
+		}
+		// A port that does not speak RESP may be for metrics, and open long before the server's own.
+		if !a.Addr().IsLoopback() {
+			continue
+		}
+		if _, err := Ask(ctx, a, "PING"); err == nil {
+			return fmt.Errorf("it listens on another port than the one it was given: pass {port} to its own option, as in --port {port}\nit answers PING on port %d", a.Port())
+		}
+	}
+	return nil
+}

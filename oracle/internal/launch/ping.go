@@ -1,0 +1,107 @@
+package launch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/slotdiff/slotdiff/oracle/probe"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// answerTime bounds one question. A proxy may accept a connection before it can serve it.
+const answerTime = 2 * time.Second
+
+// Ask sends one command on a new connection, without the HELLO that client libraries send first.
+func Ask(ctx context.Context, addr netip.AddrPort, args ...string) (resp.Value, error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	c, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", addr.String())
+	if err != nil {
+		return resp.Value{}, err
+	}
+	defer c.Close()
+	defer context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Now()) })() // it fails only on a closed connection
+	if _, err := c.Write(resp.AppendCommandStrings(nil, args...)); err != nil {
+		return resp.Value{}, err
+	}
+	return resp.NewReader(c, resp.Limits{MaxBulk: 1 << 20, MaxElems: 1 << 12, MaxDepth: 2}).Read()
+}
+
+// Refuses reports whether nothing listens on addr.
+func Refuses(addr netip.AddrPort) bool {
+	c, err := net.DialTimeout("tcp", addr.String(), answerTime)
+	if err == nil {
+		c.Close()
+	}
+	return errors.Is(err, syscall.ECONNREFUSED)
+}
+
+// Reasons why a server is not ready yet.
+var (
+	ErrNotListening = errors.New("nothing listens on 127.0.0.1:{port}")
+	errSilent       = errors.New("it accepts connections but does not answer PING")
+	errCloses       = errors.New("it closes the connection instead of answering PING")
+	errLoading      = errors.New("it answers PING with LOADING")
+)
+
+// ErrUnusable marks an answer to PING that waiting will not change.
+var ErrUnusable = errors.New("it answers PING")
+
+// Ping returns nil if the server is ready, and otherwise the reason, without addresses. Any reply but LOADING counts, unless
+// it demands a password and the node was not given one.
+func Ping(ctx context.Context, addr netip.AddrPort, hasPassword bool) error {
+	v, err := Ask(ctx, addr, "PING")
+	if bad, ok := errors.AsType[*resp.FormatError](err); ok {
+		return fmt.Errorf("%w with something other than RESP: %s", ErrUnusable, bad.Reason)
+	}
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return ErrNotListening
+	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
+		return errSilent
+	case err != nil:
+		return errCloses
+	case !v.IsError():
+		return nil
+	}
+	switch code, _, _ := strings.Cut(string(v.Str), " "); {
+	case code == "LOADING":
+		return errLoading
+	case code == "NOAUTH" && !hasPassword:
+		return fmt.Errorf("%w with %.100q: it wants AUTH; start it without a password", ErrUnusable, v.Str)
+	case code == "DENIED":
+		return fmt.Errorf("%w with %.100q: turn its protected mode off", ErrUnusable, v.Str)
+	}
+	return nil
+}
+
+// HasPassword reports whether directives may make a server demand AUTH.
+func HasPassword(directives [][2]string) bool {
+	for _, d := range directives {
+		switch strings.ToLower(d[0]) {
+		case "requirepass", "user", "aclfile":
+			return true
+		}
+	}
+	return false
+}
+
+// Describe returns what the server says of itself in INFO server. Whatever it does not say is zero, except that its product
+// defaults to name.
+func Describe(ctx context.Context, addr netip.AddrPort, name string) probe.Info {
+	v, err := Ask(ctx, addr, "INFO", "server")
+	if err == nil && v.IsError() {
+		v, err = Ask(ctx, addr, "INFO")
+	}
+	if err != nil || v.IsError() {
+		return probe.Info{Product: name}
+	}
+	return probe.ReadInfo(string(v.Str), name)
+}

@@ -1,0 +1,108 @@
+//go:build linux && !portable
+
+package proc
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"net/netip"
+	"os"
+	"strconv"
+	"strings"
+)
+
+// List returns the processes for which skip is false. It may leave out those that are older than the process since.
+func List(since int, skip func(pid int) bool) (list []Status) {
+	dir, err := os.Open("/proc")
+	if err != nil {
+		return nil
+	}
+	defer dir.Close()
+	names, _ := dir.Readdirnames(0) // what was read is still of use
+	if lastPID() < since {
+		since = 0 // the numbers have wrapped around
+	}
+	for _, name := range names {
+		if pid, err := strconv.Atoi(name); err == nil && pid >= since && !skip(pid) {
+			if p, ok := Get(pid); ok {
+				list = append(list, p)
+			}
+		}
+	}
+	return list
+}
+
+// lastPID is the number of the newest process, or zero if it is unknown.
+func lastPID() int {
+	text, _ := os.ReadFile("/proc/loadavg")
+	pid, _ := strconv.Atoi(string(bytes.TrimSpace(text[bytes.LastIndexByte(text, ' ')+1:])))
+	return pid
+}
+
+// Get returns the status of a process; ok is false if it has ended.
+func Get(pid int) (p Status, ok bool) {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	// The second field is the program's name in parentheses and may hold anything. The indexes are those of proc(5), less 3.
+	f := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+	const state, parent, group, terminal, threads, start = 0, 1, 2, 4, 17, 19
+	// A zombie's other threads may still hold its sockets.
+	if len(f) <= start || (f[state] == "Z" || f[state] == "X") && (f[threads] == "1" || f[threads] == "0") {
+		return p, false
+	}
+	p = Status{PID: pid, State: f[state][0], Start: f[start], Terminal: f[terminal] != "0"}
+	p.Parent, _ = strconv.Atoi(f[parent])
+	p.Group, _ = strconv.Atoi(f[group])
+	return p, true
+}
+
+// HasEnv reports whether the process was started with the variable set to dir or to a path below it.
+func (p Status) HasEnv(name, dir string) bool {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.PID)) // another user's is not readable
+	env, entry := "\x00"+string(text), "\x00"+name+"="+dir
+	return strings.Contains(env, entry+"\x00") || strings.Contains(env, entry+"/")
+}
+
+// WorkDir returns the working directory, or "" if it is unknown.
+func (p Status) WorkDir() string {
+	dir, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", p.PID))
+	return dir
+}
+
+// Listeners returns the TCP addresses that a process listens on.
+func Listeners(pid int) (addrs []netip.AddrPort) {
+	base := fmt.Sprintf("/proc/%d/", pid)
+	fds, _ := os.ReadDir(base + "fd")
+	sockets := map[string]bool{}
+	for _, fd := range fds {
+		if link, _ := os.Readlink(base + "fd/" + fd.Name()); strings.HasPrefix(link, "socket:") {
+			sockets[link] = true
+		}
+	}
+	if len(sockets) == 0 {
+		return nil
+	}
+	for _, table := range []string{"net/tcp", "net/tcp6"} {
+		text, _ := os.ReadFile(base + table)
+		for line := range strings.Lines(string(text)) {
+			const local, state, inode, listening = 1, 3, 9, "0A"
+			if f := strings.Fields(line); len(f) > inode && f[state] == listening && sockets["socket:["+f[inode]+"]"] {
+				addrs = append(addrs, parseSocket(f[local]))
+			}
+		}
+	}
+	return addrs
+}
+
+// parseSocket reads "0100007F:1F90": an address as 32-bit words in the machine's byte order, and a port.
+func parseSocket(text string) netip.AddrPort {
+	host, portText, _ := strings.Cut(text, ":")
+	var raw []byte
+	for ; len(host) >= 8; host = host[8:] {
+		word, _ := strconv.ParseUint(host[:8], 16, 32)
+		raw = binary.NativeEndian.AppendUint32(raw, uint32(word))
+	}
+	addr, _ := netip.AddrFromSlice(raw)
+	port, _ := strconv.ParseUint(portText, 16, 16)
+	return netip.AddrPortFrom(addr.Unmap(), uint16(port))
+}

@@ -1,0 +1,41 @@
+// Package toytest builds a server for tests that has little more than PING, and flags that give it the habits of other
+// people's servers. Its source is testdata/toy. It is no Redis and has no cluster.
+package toytest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+)
+
+// program is the static executable, which also runs in an empty container.
+var program = sync.OnceValues(func() ([]byte, error) {
+	dir, err := os.MkdirTemp("", "toy")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	cmd := exec.Command("go", "build", "-o", dir, "-ldflags=-s", "github.com/slotdiff/slotdiff/oracle/internal/toytest/testdata/toy")
+	cmd.Env, cmd.Stderr = append(os.Environ(), "CGO_ENABLED=0"), os.Stderr
+	if err := cmd.Run(); err != nil {
+		return nil, err
+	}
+	return os.ReadFile(filepath.Join(dir, "toy"))
+})
+
+// Build returns the path of the server, which is named toy and is alone in a temporary directory. It must be called before
+// the test leaves the module's directory.
+func Build(t testing.TB) string {
+	t.Helper()
+	data, err := program()
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "toy")
+	if err := os.WriteFile(path, data, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}

@@ -1,0 +1,78 @@
+package process
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/internal/launch"
+	"github.com/slotdiff/slotdiff/oracle/probe"
+)
+
+// learn fills in the identity and the default directives.
+func (d *Driver) learn(ctx context.Context) error {
+	learn := d.learnRedis
+	if d.cmd != nil {
+		learn = d.learnCommand
+	}
+	info, err := learn(ctx)
+	if err != nil {
+		return err
+	}
+	d.id = info.Identity()
+	d.id.How, d.id.Source, d.id.Digest = d.opt.How, d.opt.Binary.Source, d.opt.Binary.Digest
+	d.id.Argv = launch.Complete(d.opt.Binary.Argv)
+	d.id.Product = cmp.Or(d.opt.Rename, d.id.Product)
+	d.id.BuildID = cmp.Or(d.opt.BuildID, d.id.BuildID)
+	return d.id.CheckVersion(d.opt.Product, d.opt.Version)
+}
+
+// learnRedis asks a server like Redis which directives it has.
+func (d *Driver) learnRedis(ctx context.Context) (probe.Info, error) {
+	// Outside of cluster mode every Redis starts with the same few directives;
+	// in it, which ones it needs depends on the version. Some servers know no
+	// other mode.
+	d.defaults = launch.Only("bind", "port", "dir", "logfile", "save")
+	n, err := d.start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
+	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && !exit.Crashed {
+		d.defaults["cluster-enabled"] = true
+		if n2, err2 := d.start(ctx, oracle.NodeSpec{Name: "probe", Shared: true}); err2 == nil {
+			n, err = n2, nil
+		}
+	}
+	if err != nil {
+		return probe.Info{}, err
+	}
+	c := probe.Client(n.Addr())
+	defer c.Close()
+	d.defaults = launch.Listed(probe.Directives(ctx, c))
+	return n.info, n.Stop()
+}
+
+// learnCommand finds out by trial which directives a user's server accepts.
+func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) {
+	d.learning = true
+	defer func() { d.learning = false }()
+	d.defaults, err = launch.Negotiate(d.opt.Binary.Argv, func(ds launch.Directives) error {
+		d.defaults = ds
+		n, err := d.start(ctx, oracle.NodeSpec{Name: "probe"})
+		if err != nil {
+			return err
+		}
+		info = n.info
+		d.caps = oracle.AllCapabilities
+		if v, err := launch.Ask(ctx, n.Addr(), "DEBUG", "SLEEP", "0"); err == nil && v.IsError() {
+			d.caps &^= oracle.CapDebug
+		}
+		return n.Stop()
+	})
+	d.tellsPID = info.PID != 0
+	if exit, ok := errors.AsType[*oracle.ExitError](err); ok {
+		if hint := d.cmd.hint(d.opt.Binary.Argv, exit.Log); hint != "" {
+			err = fmt.Errorf("%w\nhint: %s", err, hint)
+		}
+	}
+	return info, err
+}

@@ -1,0 +1,136 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/internal/launch"
+	"github.com/slotdiff/slotdiff/oracle/internal/proc"
+	"github.com/slotdiff/slotdiff/oracle/probe"
+)
+
+// readyLine is what every Redis and its kin log when they accept connections.
+const readyLine = "Ready to accept connections"
+
+// prove waits until the incarnation is ready and checks that it is the one that answers on its port.
+func (n *node) prove(ctx context.Context, inc *incarnation, mark int) error {
+	await := n.awaitRedis
+	switch {
+	case inc.family != nil:
+		await = n.awaitCommand
+	case inc.host == nil:
+		n.record(inc.cmd.Process.Pid)
+	}
+	info, err := await(ctx, inc, mark)
+	if err != nil {
+		return err
+	}
+	n.mu.Lock()
+	n.info = info
+	n.mu.Unlock()
+	return nil
+}
+
+// record lets a later run end the processes. It fails if they have ended, which the caller notices, or if the system
+// cannot identify them, which is no reason not to run.
+func (n *node) record(pids ...int) { _ = n.d.run.Record(n.dir, pids...) }
+
+// awaitRedis waits for the line in the log, and expects the answers of Redis.
+func (n *node) awaitRedis(ctx context.Context, inc *incarnation, mark int) (info probe.Info, err error) {
+	select {
+	case <-inc.done:
+		return info, n.endedEarly(inc, mark)
+	case <-ctx.Done():
+		if err = ctx.Err(); errors.Is(err, context.DeadlineExceeded) {
+			err = fmt.Errorf("no line %q in its log: %w", readyLine, err)
+		}
+		return info, n.abandon(inc, "wait for readiness", err)
+	case <-inc.ready:
+	}
+	if info, err = probe.Ask(ctx, n.Addr()); err != nil {
+		select {
+		case <-inc.done:
+			return info, n.endedEarly(inc, mark)
+		default:
+			return info, n.abandon(inc, "check identity", err)
+		}
+	}
+	if pid := inc.cmd.Process.Pid; info.PID != 0 && info.PID != pid {
+		// A wrapper's server is in the wrapper's process group.
+		if pgid, err := syscall.Getpgid(info.PID); err != nil || pgid != pid {
+			return info, n.abandon(inc, "check identity", errPortTaken)
+		}
+		n.record(pid, info.PID)
+	}
+	if info.Port != 0 && info.Port != n.port.Client() {
+		return info, n.abandon(inc, "check identity", fmt.Errorf("the server says it listens on port %d, not %d", info.Port, n.port.Client()))
+	}
+	return info, nil
+}
+
+// awaitCommand waits until a user's server answers PING.
+func (n *node) awaitCommand(ctx context.Context, inc *incarnation, mark int) (info probe.Info, err error) {
+	wait := launch.Wait{Addr: n.Addr(), HasPassword: launch.HasPassword(n.directives), Ended: inc.done, Likely: inc.ready}
+	if n.d.learning {
+		wait.Progress = n.d.opt.Progress
+	}
+	// Otherwise the server has shown that it listens where it should, and is only slow.
+	if n.d.learning || oracle.SetsPlace(n.directives) {
+		wait.Listeners = inc.family.Listeners
+	}
+	switch err := wait.Await(ctx); {
+	case errors.Is(err, launch.ErrEnded):
+		return info, n.endedEarly(inc, mark)
+	case err != nil:
+		return info, n.abandon(inc, "wait for readiness", err)
+	}
+	if n.d.learning || n.d.tellsPID {
+		info = launch.Describe(ctx, n.Addr(), n.d.cmd.name)
+	}
+	// The number in INFO may also be that of a proxy's backend, or of another pid namespace.
+	server := 0
+	switch {
+	case info.PID == 0 || inc.family.UsesContainers():
+	case info.PID == inc.cmd.Process.Pid || inc.family.Has(info.PID):
+		server = info.PID
+	case slices.ContainsFunc(proc.Listeners(info.PID), func(a netip.AddrPort) bool { return a.Port() == n.port.Client() }):
+		return info, n.abandon(inc, "check identity", errPortTaken)
+	}
+	inc.serves(n.Addr(), server)
+	return info, nil
+}
+
+func addressInUse(log string) bool {
+	log = strings.ToLower(log)
+	return strings.Contains(log, "address already in use") || strings.Contains(log, "failed listening on port")
+}
+
+func (n *node) endedEarly(inc *incarnation, mark int) error {
+	cause := inc.err
+	if inc.err == nil {
+		cause = errors.New("stopped")
+	}
+	// A user's server may have failed on a port of its own choice, and would do so again.
+	if addressInUse(n.log.Since(mark)) && (!n.d.learning || !launch.Refuses(n.Addr()) || !launch.Refuses(n.BusAddr())) {
+		cause = fmt.Errorf("%w: %w", errPortTaken, cause)
+	}
+	return &oracle.StartError{Node: n.name, Stage: "wait for readiness", Cause: cause, Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.dir}
+}
+
+// abandon ends the incarnation and returns the error with the log's last lines.
+func (n *node) abandon(inc *incarnation, stage string, cause error) error {
+	if err := inc.kill(); err != nil {
+		cause = fmt.Errorf("%w; %w", cause, err)
+	}
+	return n.startError(stage, cause)
+}
+
+func (n *node) startError(stage string, cause error) error {
+	return &oracle.StartError{Node: n.name, Stage: stage, Cause: cause, Log: oracle.LogExcerpt(n.log.String()), Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.dir}
+}
