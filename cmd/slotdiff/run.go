@@ -55,7 +55,7 @@ valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 		},
 	}
 	opt.flags(cmd.Flags())
-	opt.again.flags(cmd.Flags())
+	opt.retry.flags(cmd.Flags())
 	opt.selection.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	opt.baseline.flags(cmd.Flags())

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/report"
@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/checkout"
+	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
 )
@@ -47,17 +48,18 @@ func (s *session) open(ctx context.Context) (*sides.Sides, error) {
 
 // play runs the cases and returns an exitError with the run's code, or nil.
 func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
-	accepted, err := s.baseline.load()
+	rules, err := gate.New(gate.Options{
+		Baselines: s.baseline.from, Update: s.baseline.update, Mode: s.mode, Retries: s.retry.retries, FailFlaky: s.retry.failFlaky,
+	})
 	if err != nil {
 		return err
 	}
+	accepted := rules.Baseline
 	sides, err := s.open(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, sides.Close()) }()
-	modes := s.modes()
-	accepted.Hold(sides.Target.Identity(), modes[0])
 	opt := s.evidenceOptions(sides)
 	opt.AllowNet, opt.Baseline = loopback.In(ctx).Nets(), s.baseline.from
 	ev, err := evidence.Create(opt)
@@ -65,7 +67,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	once := repeat(sides.Lay(list), s.times)
-	work := repeat(once, len(modes))
+	work := repeat(once, len(rules.Modes()))
 	out := s.printer()
 	headline := sides.Headline(s.oracle)
 	if s.verbose {
@@ -77,9 +79,9 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 		out.Note(line)
 	}
 	cfg := runner.Config{
-		Oracle: sides.Oracle, Target: sides.Target, Seed: s.seed, Pace: sides.Pace, Lag: s.lag, Again: s.again.config(),
+		Oracle: sides.Oracle, Target: sides.Target, Seed: s.seed, Pace: sides.Pace, Lag: s.lag,
 		FailFast: s.failFast, TrustRecording: true,
-		Causes: accepted.Causes, Omit: accepted.Omit(), Skip: func(c *scenario.Case) string { return cmp.Or(accepted.Skip(c.Name()), s.tooLong(c, sides)) },
+		Skip: func(c *scenario.Case) string { return s.tooLong(c, sides) },
 	}
 	var lost error // the first piece of evidence that could not be written
 	parallel := s.parallel
@@ -93,15 +95,17 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	doubted := map[string]bool{}
 	playing, done := s.bound(ctx)
 	defer done()
-	events := runner.Events{
-		Started: func(c *scenario.Case) { out.Running(c.Name(), cfg.Mode) },
-		Doubted: func(c *scenario.Case, r *verdict.Result) {
-			key := causeKey(c, r)
+	events := gate.Events{
+		Note:    out.Note,
+		Started: func(c *scenario.Case, mode string) { out.Running(c.Name(), mode) },
+		Pending: func(_ *scenario.Case, r *verdict.Result) {
+			report.Pending(out, r.Case, r.Mode)
+			key := cause.Shown(r)
 			if doubted[key] {
 				return // a line a cause
 			}
 			doubted[key] = true
-			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried", "again", r.Case, r.Mode))
+			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried", "retry", r.Case, r.Mode))
 		},
 		Finished: func(_ *scenario.Case, r *verdict.Result) {
 			entry, err := ev.Add(r)
@@ -112,19 +116,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 			out.Done(entry)
 		},
 	}
-	var results []*verdict.Result
-	for _, cfg.Mode = range modes {
-		accepted.Turn(cfg.Mode)
-		if slices.Contains(results, nil) { // the first mode was not played to its end
-			results = append(results, make([]*verdict.Result, len(once))...)
-			continue
-		}
-		results = append(results, runner.RunAll(playing, once, cfg, parallel, events)...)
-	}
-	cfg.Mode = modes[0]
-	if note := accepted.Confirm(ctx, work, cfg, parallel); note != "" {
-		out.Note(note)
-	}
+	results := rules.Run(playing, once, cfg, parallel, events)
 	problems, idle := s.problems(results, sides, accepted)
 	dir, sum, err := ev.Finish(func(sum *evidence.Summary) {
 		sum.IdleMasks, sum.OtherServers = idle, others
@@ -135,7 +127,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 		if err := s.account(playing, sum, work, results); err != nil {
 			problems = append(problems, err)
 		}
-		sum.ExitCode = s.again.exitCode(sum.ExitCode, results)
+		sum.ExitCode = rules.ExitCode(sum.ExitCode, results)
 		if (len(problems) > 0 || lost != nil) && sum.ExitCode == verdict.ExitOK {
 			sum.ExitCode = verdict.ExitUsage
 		}
@@ -161,7 +153,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	if n := endedEarly(results); n > 0 {
 		out.Note(fmt.Sprintf("%d of %d cases ended before the last step because of a known difference; see ended_early in summary.json", n, len(results)))
 	}
-	if note := s.again.note(work, results); note != "" {
+	if note := rules.NotRetried(results); note != "" {
 		out.Note(note)
 	}
 	if err := out.End(sum, dir); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -27,7 +28,7 @@ type suiteOptions struct {
 	format         string
 	out            string
 	verbose        bool
-	again          againOptions    // of run alone
+	retry          retryOptions    // of run alone
 	baseline       baselineOptions // empty for control
 	lag            time.Duration
 }
@@ -54,13 +55,13 @@ func (o *suiteOptions) flags(f *pflag.FlagSet) {
 
 // check finds mistakes in flags before anything is started.
 func (o *suiteOptions) check() error {
-	if err := o.checkMode(); err != nil {
-		return err
+	if err := gate.CheckMode(o.mode, o.target); err != nil {
+		return fmt.Errorf("--mode %s: %w", o.mode, err)
 	}
 	if _, err := report.ParseFormat(o.format); err != nil {
 		return fmt.Errorf("--format: %w", err)
 	}
-	if err := errors.Join(o.again.check(), o.selection.check()); err != nil {
+	if err := errors.Join(o.retry.check(), o.selection.check()); err != nil {
 		return err
 	}
 	if o.lag < 0 {

@@ -1,30 +1,26 @@
 // Package conformance holds a Redis Cluster server against the cases of slotdiff in its own module's `go test`: each case
 // is a subtest, played on the server and compared with what real Redis answers.
 //
-// It is the suite of `slotdiff run` behind package testing and decides nothing itself.
+// It shares baselines, modes and retries with `slotdiff run`, and decides nothing itself.
 package conformance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/slotdiff/slotdiff/cases"
-	"github.com/slotdiff/slotdiff/fixtures"
-	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 )
@@ -42,22 +38,27 @@ type Options struct {
 	// Baseline is a list of the differences that are accepted: a file, as `slotdiff run --baseline FILE --update-baseline`
 	// writes it, or a list that slotdiff brings, such as "valkey-9.1". Empty: none is.
 	Baseline string
-	// Seed decides all that is chosen by chance. Zero: 1.
+	// Seed seeds all random choices. Zero: 1.
 	Seed uint64
+	// Baselines are further lists like Baseline, such as a built-in one and a file of your own.
+	Baselines []string
+	// Mode is "strict", "hardened" or "both", as --mode takes it. Empty: strict.
+	Mode string
+	// Retries is how often a case that did not pass is retried at most. Zero: 3. Negative: never.
+	Retries int
+	// FailFlaky fails a case that did not pass at first and passed its retries. Otherwise it passes, and is logged as flaky.
+	FailFlaky bool
 }
 
-// again is how often a case is played again that did not pass: what does not come again fails no test.
-const again = 3
-
-// Run plays the cases as subtests of t, many at once whatever -parallel says, and returns before they have ended. `go test
-// -run` selects among them by their names: -run 'TestMyServer/redirect/'.
+// Run runs the cases as subtests of t, many at once whatever -parallel says, and returns before they have ended. `go test
+// -run` selects among them by their names: -run 'TestMyServer/redirect/'. If every selected case is skipped, t fails.
 func Run(t *testing.T, o Options) {
 	t.Helper()
 	list, err := load(o.Cases)
 	if err != nil {
 		t.Fatalf("conformance: %v", err)
 	}
-	s := &session{seed: max(o.Seed, 1), results: map[string]chan *verdict.Result{}}
+	s := &session{seed: max(o.Seed, 1), results: map[*scenario.Case]chan *verdict.Result{}}
 	if err := s.open(t, o); err != nil {
 		t.Fatalf("conformance: %v", err)
 	}
@@ -65,12 +66,13 @@ func Run(t *testing.T, o Options) {
 	for _, c := range list {
 		t.Run(c.Name(), func(t *testing.T) {
 			selected = append(selected, c)
-			s.results[c.Name()] = make(chan *verdict.Result, 1)
+			results := make(chan *verdict.Result, len(s.gate.Modes()))
+			s.results[c] = results
 			t.Parallel() // waits here until Run has returned
-			s.judge(t, c, <-s.results[c.Name()])
+			s.judge(t, c, results)
 		})
 	}
-	s.play(t, selected)
+	s.run(t, selected)
 }
 
 // load finds the cases that patterns name.
@@ -111,14 +113,19 @@ func load(patterns []string) ([]*scenario.Case, error) {
 type session struct {
 	oracle, target oracle.Driver // oracle is nil where the recording stands in
 	seed           uint64
-	baseline       *known.Set
-	results        map[string]chan *verdict.Result // by the case's name
+	gate           *gate.Gate
+	results        map[*scenario.Case]chan *verdict.Result // one result for each mode
+	compared       atomic.Bool                             // a case was not skipped
 }
 
-// open opens both sides, until the end of t, and reads the baseline.
+// open reads the baselines and opens both sides, until the end of t.
 func (s *session) open(t *testing.T, o Options) error {
 	if o.Target == "" {
 		return errors.New("Options.Target is empty: name the server under test, such as cmd:./my-server")
+	}
+	var err error
+	if s.gate, err = rules(o); err != nil {
+		return err
 	}
 	driver := func(spec string) (oracle.Driver, error) {
 		parsed, err := oracle.ParseSpec(spec)
@@ -138,7 +145,6 @@ func (s *session) open(t *testing.T, o Options) error {
 		}
 		return c.Driver, nil
 	}
-	var err error
 	if o.Oracle != "" {
 		if s.oracle, err = driver(o.Oracle); err != nil {
 			return fmt.Errorf("Options.Oracle: %w", err)
@@ -150,87 +156,93 @@ func (s *session) open(t *testing.T, o Options) error {
 	if s.target == nil {
 		return fmt.Errorf("Options.Target: %s is no server", o.Target)
 	}
-	var lists []*known.Differences
-	if o.Baseline != "" {
-		d, err := baseline(o.Baseline)
-		if err != nil {
-			return fmt.Errorf("Options.Baseline: %w", err)
-		}
-		lists = append(lists, d)
+	for _, line := range s.gate.Baseline.OtherServers(s.target.Identity()) {
+		t.Log(line)
 	}
-	id := s.target.Identity()
-	s.baseline = known.NewSet(lists, id.Product, id.Version, mode, time.Now())
 	return nil
 }
 
-// mode is the only one that there is.
-const mode = "strict"
-
-// baseline reads a file, or the list of that name that slotdiff brings.
-func baseline(name string) (*known.Differences, error) {
-	text, err := os.ReadFile(name)
-	if errors.Is(err, os.ErrNotExist) {
-		if brought, e := fixtures.Versions.ReadFile(path.Join("versions", name+".txt")); e == nil {
-			text, err = brought, nil
-		}
+// rules translates the options for package gate.
+func rules(o Options) (*gate.Gate, error) {
+	opts := gate.Options{
+		Baselines: o.Baselines, Mode: cmp.Or(o.Mode, runner.Strict), Retries: max(0, cmp.Or(o.Retries, gate.DefaultRetries)), FailFlaky: o.FailFlaky,
 	}
+	if o.Baseline != "" {
+		opts.Baselines = append([]string{o.Baseline}, o.Baselines...)
+	}
+	if err := gate.CheckMode(opts.Mode, o.Target); err != nil {
+		return nil, fmt.Errorf("Options.Mode %s: %w", o.Mode, err)
+	}
+	if opts.FailFlaky && opts.Retries == 0 {
+		return nil, errors.New("Options.FailFlaky needs retries, and Options.Retries is negative")
+	}
+	g, err := gate.New(opts)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("Options.Baseline: %w", err)
 	}
-	return known.Read(name, text)
+	return g, nil
 }
 
-// play plays cases in the background, until the subtests that wait for the results have ended.
-func (s *session) play(t *testing.T, list []*scenario.Case) {
+// run runs cases in the background, until the subtests that wait for the results have ended.
+func (s *session) run(t *testing.T, list []*scenario.Case) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	over := make(chan struct{})
 	t.Cleanup(func() {
 		cancel()
 		<-over
+		for _, note := range s.gate.Baseline.Notes(false) {
+			t.Log(note)
+		}
+		if len(list) > 0 && !s.compared.Load() {
+			t.Error("conformance: every case was skipped, so nothing was compared")
+		}
 	})
-	cfg := runner.Config{
-		Oracle: s.oracle, Target: s.target, Seed: s.seed, Mode: mode,
-		Causes: s.causes, Skip: func(c *scenario.Case) string { return s.baseline.Skip(c.Name()) }, Omit: s.baseline.Omit(),
-		Again: &suite.Again{Plays: again, Cause: func(_ *scenario.Case, r *verdict.Result) string { return cause.Shown(r) }},
-	}
 	go func() {
 		defer close(over)
-		runner.RunAll(ctx, list, cfg, suite.DefaultParallel(s.oracle), runner.Events{
-			Finished: func(c *scenario.Case, r *verdict.Result) { s.results[c.Name()] <- r },
+		s.gate.Run(ctx, list, runner.Config{Oracle: s.oracle, Target: s.target, Seed: s.seed}, 0, gate.Events{
+			Finished: func(c *scenario.Case, r *verdict.Result) { s.results[c] <- r },
 		})
 	}()
 }
 
-// causes names what a step shows, and why it is known.
-func (s *session) causes(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []verdict.Cause) {
-	for _, found := range cause.OfStep(c, res, step) {
-		v := verdict.Cause{Key: found.Key(), Kind: string(found.Kind), Title: found.Title, Line: step.Line}
-		if found.Kind == cause.Divergence || found.Kind == cause.Invariant {
-			v.Known, v.Ends = s.baseline.Accept(v.Key, c.Name())
-		}
-		out = append(out, v)
-	}
-	return out
-}
-
-// judge makes a result that of the subtest.
-func (s *session) judge(t *testing.T, c *scenario.Case, r *verdict.Result) {
-	entry := evidence.Entry(r, replay(t.Name()), nil)
-	switch r.Verdict {
-	case verdict.Pass:
-	case verdict.Skip:
-		t.Skip(r.Cause)
-	case verdict.Known:
-		t.Logf("known: %s", r.Cause)
-	default:
-		text := slices.Clone(c.Comments)
-		for _, found := range r.Causes {
-			if found.Known == "" {
-				text = append(text, "as Options.Baseline names it: "+found.Key)
+// judge makes the results of a case, one for each mode, the result of its subtest.
+func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.Result) {
+	var skips []string
+	for range cap(results) {
+		r := <-results
+		if why := r.Unsteady(); why != "" {
+			t.Logf("flaky [%s]: %s", r.Mode, why)
+			if !testing.Verbose() { // the log of a test that passes is dropped
+				fmt.Printf("conformance: %s is flaky [%s]: %s\n", t.Name(), r.Mode, why)
 			}
 		}
-		t.Errorf("%s\n%s", strings.Join(text, "\n"), evidence.DiffText(&entry))
+		switch r = s.gate.Decisive(r); r.Verdict {
+		case verdict.Pass:
+		case verdict.Skip:
+			skips = append(skips, r.Cause)
+			continue
+		case verdict.Known:
+			t.Logf("known: %s", r.Cause)
+		default:
+			t.Error(failure(t.Name(), c, r))
+		}
+		s.compared.Store(true)
 	}
+	if len(skips) == cap(results) {
+		t.Skip(skips[0])
+	}
+}
+
+// failure describes a result that did not pass.
+func failure(test string, c *scenario.Case, r *verdict.Result) string {
+	text := slices.Clone(c.Comments)
+	for _, found := range r.Causes {
+		if found.Known == "" {
+			text = append(text, "as Options.Baseline names it: "+found.Key)
+		}
+	}
+	entry := evidence.Entry(r, replay(test), nil)
+	return strings.Join(append(text, evidence.DiffText(&entry)), "\n")
 }
 
 // replay is the command that runs one subtest again, in the folder of its package.

@@ -34,7 +34,7 @@ func WriteJUnit(w io.Writer, s *Summary) error {
 	for i := range s.Cases {
 		tc := junitCase(&s.Cases[i])
 		if why := s.Unsteady[s.Cases[i].Case]; why != "" {
-			tc.SystemOut = &junit.Output{Data: clean("unsteady: " + why)}
+			tc.SystemOut = &junit.Output{Data: clean("flaky: " + why)}
 		}
 		suite.AddTestcase(tc)
 	}

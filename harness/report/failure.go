@@ -56,7 +56,7 @@ func (f *finding) full() string {
 		field("also", a)
 	}
 	if c.Again != "" {
-		field("again", c.Again+" plays of the case alone")
+		field("retry", "failed "+c.Again+" retries")
 	}
 	field("replay", bold.Render(c.ReplayCmd))
 	return b.String()

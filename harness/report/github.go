@@ -40,7 +40,7 @@ func annotations(s *evidence.Summary, repoFile func(string) string) []string {
 	}
 	for i := range s.Cases {
 		if c := &s.Cases[i]; s.Unsteady[c.Case] != "" {
-			out = append(out, unsteadyAnnotation(c, s.Unsteady[c.Case], repoFile))
+			out = append(out, flakyAnnotation(c, s.Unsteady[c.Case], repoFile))
 		}
 	}
 	for _, f := range accepted(s) {

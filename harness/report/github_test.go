@@ -97,7 +97,7 @@ func TestGitHubWithoutCauses(t *testing.T) {
 		t.Errorf("first %q, want %q", got[0], want)
 	}
 	s.Unsteady = map[string]string{"redirect/pass": "fail: it was late"}
-	want := "::warning title=unsteady%3A redirect/pass [strict]::go run ./cmd/slotdiff replay redirect/pass --mode strict --seed 7 --times 20%0Afail: it was late"
+	want := "::warning title=flaky%3A redirect/pass [strict]::go run ./cmd/slotdiff replay redirect/pass --mode strict --seed 7 --times 20%0Afail: it was late"
 	if got = annotations(s, nil); got[len(got)-1] != want {
 		t.Errorf("last %q, want %q", got[len(got)-1], want)
 	}

@@ -148,7 +148,7 @@ func TestHTMLOfUnsteadyCases(t *testing.T) {
 	s.Unsteady = map[string]string{"redirect/pass": "fail: line 9; came again in 0 of 2 plays of the case alone"}
 	s.Cases[1].Again = "2 of 2"
 	got := pageOf(t, s)
-	for _, want := range []string{`1 unsteady`, `<a href="#redirect/pass">redirect/pass</a> fail: line 9`, "came again in 2 of 2 plays"} {
+	for _, want := range []string{`1 flaky`, `<a href="#redirect/pass">redirect/pass</a> fail: line 9`, "came again in 2 of 2 plays"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("page lacks %q", want)
 		}

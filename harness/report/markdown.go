@@ -39,7 +39,7 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	list(&b, findings(s))
 	if len(s.Unsteady) > 0 {
-		fmt.Fprintf(&b, "\n%d unsteady, which passed only when retried alone:\n\n", len(s.Unsteady))
+		fmt.Fprintf(&b, "\n%d flaky, which passed only when retried:\n\n", len(s.Unsteady))
 		for _, name := range slices.Sorted(maps.Keys(s.Unsteady)) {
 			fmt.Fprintf(&b, "- %s: %s\n", code(name), code(s.Unsteady[name]))
 		}

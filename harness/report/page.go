@@ -25,13 +25,13 @@ type pageData struct {
 	Causes   []causeView       // the gravest first
 	More     []causeView       // those that the first screen has no place for
 	Accepted []causeView       // what is known
-	Unsteady []unsteadyView
+	Unsteady []flakyView
 	Areas    []areaView
 	Rows     []tally // of the contract
 }
 
-// unsteadyView is a case that did not pass at first and passed when it was played again.
-type unsteadyView struct {
+// flakyView is a case that did not pass at first and passed when it was played again.
+type flakyView struct {
 	*caseView
 	Came string
 }
@@ -110,7 +110,7 @@ func newPage(s *evidence.Summary) *pageData {
 	}
 	for _, c := range cases {
 		if came := s.Unsteady[c.Case]; came != "" {
-			p.Unsteady = append(p.Unsteady, unsteadyView{c, visible(came)})
+			p.Unsteady = append(p.Unsteady, flakyView{c, visible(came)})
 		}
 	}
 	return p

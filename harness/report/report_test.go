@@ -156,7 +156,7 @@ func TestLiveProgress(t *testing.T) {
 	got := term.progress()
 	term.mu.Unlock()
 	plain := regexp.MustCompile(`\x1b\[[0-9;]*m`).ReplaceAllString(got, "")
-	if want := "2/10 done, 1 running, 2s, 1/s, 1 finding  bus/x [strict]"; plain != want {
+	if want := "2/10 done, 1 running, 2s, 1/s, 1 failed  bus/x [strict]"; plain != want {
 		t.Errorf("progress %q, want %q", plain, want)
 	}
 	now = now.Add(6 * time.Second) // by then the rate tells something of the rest
@@ -344,8 +344,31 @@ func TestPlainProgress(t *testing.T) {
 		if err := p.End(sample(), ""); err != nil {
 			t.Fatal(err)
 		}
-		if want := "headline\n0/10 done, 1 running, 30s, 0 findings  redirect/slow [strict]\n"; !strings.HasPrefix(b.String(), want) {
+		if want := "headline\n0/10 done, 1 running, 30s, 0 failed  redirect/slow [strict]\n"; !strings.HasPrefix(b.String(), want) {
 			t.Errorf("%q, want it to begin with %q", b.String(), want)
 		}
 	})
+}
+
+// A case that waits for its cause to be confirmed has failed and is not running.
+func TestProgressCountsPendingCases(t *testing.T) {
+	now := time.Date(2026, 11, 23, 18, 0, 0, 0, time.UTC)
+	term := newTerminal(new(bytes.Buffer), Options{Now: func() time.Time { return now }})
+	term.begun, term.total = now, 10
+	want := func(text string) {
+		t.Helper()
+		if got := regexp.MustCompile(`\x1b\[[0-9;]*m`).ReplaceAllString(term.progress(), ""); !strings.HasPrefix(got, text+"  ") {
+			t.Errorf("progress %q, want %q", got, text)
+		}
+	}
+	for _, name := range []string{"a", "b"} {
+		term.Running(name, "strict")
+		Pending(&githubPrinter{terminal: term}, name, "strict")
+	}
+	want("2/10 done, 0 running, 0s, 2 failed (2 to confirm)")
+	term.Running("a", "strict")
+	want("2/10 done, 1 running, 0s, 2 failed (2 to confirm)")
+	term.Done(evidence.CaseEntry{Case: "a", Mode: "strict", Verdict: verdict.Pass})
+	term.Done(evidence.CaseEntry{Case: "b", Mode: "strict", Verdict: verdict.Fail})
+	want("2/10 done, 0 running, 0s, 1 failed")
 }

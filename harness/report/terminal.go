@@ -76,7 +76,10 @@ type terminal struct {
 	total    int
 	done     int
 	bad      int
+	known    int
 	running  []string
+	pending  map[string]int  // cases that did not pass and wait for their cause to be confirmed
+	waiting  int             // the sum of pending
 	seen     map[string]bool // causes that a line has told of
 	drawn    bool            // a progress line is on the screen
 	stop     chan struct{}
@@ -93,7 +96,7 @@ func newTerminal(w io.Writer, opts Options) *terminal {
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
-	return &terminal{opts: opts, seen: map[string]bool{}, w: colorprofile.NewWriter(w, opts.Env)}
+	return &terminal{opts: opts, seen: map[string]bool{}, pending: map[string]int{}, w: colorprofile.NewWriter(w, opts.Env)}
 }
 
 func (t *terminal) Begin(total int, headline string) {
@@ -138,10 +141,16 @@ func (t *terminal) Done(e evidence.CaseEntry) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	key := e.Case + " [" + e.Mode + "]"
-	if i := slices.Index(t.running, key); i >= 0 {
-		t.running = slices.Delete(t.running, i, i+1)
+	t.stopped(key)
+	if t.pending[key] > 0 {
+		t.pending[key]--
+		t.waiting--
+	} else {
+		t.done++
 	}
-	t.done++
+	if e.Verdict == verdict.Known {
+		t.known++
+	}
 	if e.Bad() {
 		t.bad++
 	}
@@ -150,6 +159,30 @@ func (t *terminal) Done(e evidence.CaseEntry) {
 		t.say(caseLine(&e, told))
 	}
 	t.draw()
+}
+
+// Pending tells a printer that a case has ended without passing, and that [Printer.Done] follows once its cause is confirmed.
+func Pending(p Printer, name, mode string) {
+	if t, ok := p.(interface{ hold(key string) }); ok {
+		t.hold(name + " [" + mode + "]")
+	}
+}
+
+func (t *terminal) hold(key string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.stopped(key)
+	t.pending[key]++
+	t.waiting++
+	t.done++
+	t.draw()
+}
+
+// stopped removes a case from those that are running.
+func (t *terminal) stopped(key string) {
+	if i := slices.Index(t.running, key); i >= 0 {
+		t.running = slices.Delete(t.running, i, i+1)
+	}
 }
 
 // told reports whether lines before have said all that a case shows, and notes what it shows.
@@ -188,7 +221,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	t.erase()
 	var b strings.Builder
 	list := findings(s)
-	b.WriteString(unsteady(s))
+	b.WriteString(flaky(s))
 	writeFindings(&b, list, dir)
 	b.WriteString("\n")
 	if len(list) > 0 {
@@ -221,7 +254,7 @@ func Tally(s *evidence.Summary) string {
 		line += ", against the recording"
 	}
 	if n := len(s.Unsteady); n > 0 {
-		line += fmt.Sprintf(", %d unsteady", n)
+		line += fmt.Sprintf(", %d flaky", n)
 	}
 	if s.Interrupted {
 		line += ", interrupted"
@@ -269,7 +302,7 @@ func (t *terminal) sound(elapsed time.Duration) bool {
 	return elapsed >= 5*time.Second && t.done*5 >= t.total
 }
 
-// progress is "37/120 done, 2 running, 12/s, 7s left, 1 finding  redirect/x ...".
+// progress is "37/120 done, 2 running, 12/s, 7s left, 3 failed (2 to confirm)  redirect/x ...".
 func (t *terminal) progress() string {
 	elapsed := t.opts.Now().Sub(t.begun)
 	parts := []string{fmt.Sprintf("%d done", t.done)}
@@ -289,14 +322,17 @@ func (t *terminal) progress() string {
 	if left := t.opts.Deadline.Sub(t.opts.Now()); !t.opts.Deadline.IsZero() && left > 0 {
 		parts = append(parts, duration(left.Round(time.Second))+" left")
 	}
-	findings := fmt.Sprintf("%d findings", t.bad)
-	if t.bad == 1 {
-		findings = "1 finding"
+	if t.known > 0 {
+		parts = append(parts, fmt.Sprintf("%d known", t.known))
 	}
-	if t.bad > 0 {
-		findings = style[verdict.Fail].Render(findings)
+	failed := fmt.Sprintf("%d failed", t.bad+t.waiting)
+	if t.waiting > 0 {
+		failed += fmt.Sprintf(" (%d to confirm)", t.waiting)
 	}
-	return strings.Join(append(parts, findings), ", ") + "  " + faint.Render(strings.Join(t.running, " "))
+	if t.bad+t.waiting > 0 {
+		failed = style[verdict.Fail].Render(failed)
+	}
+	return strings.Join(append(parts, failed), ", ") + "  " + faint.Render(strings.Join(t.running, " "))
 }
 
 func duration(d time.Duration) string {

@@ -3,19 +3,24 @@ package suite
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Again says how a suite plays cases again that did not pass: one at a time, on fresh servers, when all others are
-// through. A case whose every further play passes is unsteady, and the last play's result counts. A target that
-// crashed, hung for good or broke an invariant did so, whatever comes later: that result stands.
+// Again says how a suite retries the cases that did not pass: on fresh servers, when all others have ended. A case that passes every
+// retry is flaky, and its last result counts. If the target crashed, hung for good or broke an invariant, that result stands.
 //
-// Cases that show the same cause are played again until one of them fails again. The others then stand as they are, so
-// that a fault which hundreds of cases show costs one play more.
+// Retries are per cause: the cases that show one cause are retried, the quickest first, until one of them fails again. The others
+// then stand as they are, so a fault that hundreds of cases show costs one more run.
+//
+// A retry runs alone, so that a busy machine cannot fail the suite. Once a failure has reproduced, the suite fails anyway, and the
+// remaining causes are retried several at a time.
 type Again struct {
 	// Plays is how often a case is played again at most. Its first failure is the last play.
 	Plays int
@@ -23,11 +28,11 @@ type Again struct {
 	Cause func(c *scenario.Case, r *verdict.Result) string
 }
 
-// leastAgain is how long a suite may begin further plays when the suite itself was short. Else it is as long as the
-// suite took.
+// Retries may begin for as long as the first pass took, and at least for leastAgain. Once a failure has reproduced they only sort out
+// flaky causes, and get half of that.
 const leastAgain = time.Minute
 
-// enough unsteady cases of one cause say that it is chance: one play that passes settles each of the others.
+// enough flaky cases of one cause show that the cause is flaky: one retry that passes settles each of the others.
 const enough = 3
 
 // doubts reports whether a result is to be seen again before it counts.
@@ -37,42 +42,89 @@ func bad(r *verdict.Result) bool {
 	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault
 }
 
-// settle plays the doubtful cases again and tells of what counts. took is how long the suite has taken. When ctx ends, a case that was
-// only too slow has no result: a busy machine may have been the cause.
+// retries is the state of the retries of one pass.
+type retries struct {
+	*suite
+	begun  time.Time
+	budget time.Duration
+	room   capacities
+	failed atomic.Bool // a failure has reproduced
+	events sync.Mutex  // serializes the calls of Events
+}
+
+// settle retries the doubtful cases and reports the results that count. took is how long the suite has taken.
 func (s *suite) settle(ctx context.Context, took time.Duration, doubts []int) {
-	end := time.Now().Add(max(took, leastAgain))
+	r := &retries{suite: s, begun: time.Now(), budget: max(took, leastAgain), room: newCapacities(s.Drivers)}
+	slots := make(chan struct{}, max(1, min(s.Parallel, 8*runtime.NumCPU())))
+	var wg sync.WaitGroup
 	for _, group := range s.Again.byCause(doubts, s.cases, s.results) {
-		confirmed, unsteady := false, 0
-		for _, i := range group {
-			if !confirmed && ctx.Err() == nil && time.Now().Before(end) {
-				if s.Events.Started != nil {
-					s.Events.Started(s.cases[i])
-				}
-				plays := s.Again.Plays
-				if unsteady >= enough {
-					plays = 1
-				}
-				s.results[i] = s.look(ctx, i, plays)
-				confirmed = s.results[i].Again != nil && s.results[i].Again.Came > 0
-				if s.results[i].Unsteady() != "" {
-					unsteady++
-				}
+		if !r.failed.Load() {
+			r.confirm(ctx, group)
+			continue
+		}
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			r.confirm(ctx, group)
+		})
+	}
+	wg.Wait()
+}
+
+// inTime reports whether another retry may begin.
+func (r *retries) inTime() bool {
+	if r.failed.Load() {
+		return time.Since(r.begun) < r.budget/2
+	}
+	return time.Since(r.begun) < r.budget
+}
+
+// confirm retries the cases of one cause until one fails again. If ctx ends, a case that was only too slow gets no result: a busy
+// machine may have been the cause.
+func (r *retries) confirm(ctx context.Context, group []int) {
+	confirmed, flaky := false, 0
+	for _, i := range group {
+		if !confirmed && ctx.Err() == nil && r.inTime() {
+			plays := r.Again.Plays
+			if flaky >= enough {
+				plays = 1
 			}
-			if ctx.Err() != nil && s.results[i].Again == nil && s.results[i].OnlyLate() {
-				s.results[i] = nil
-				continue
+			res := r.retry(ctx, i, plays)
+			r.results[i] = res
+			confirmed = res.Again != nil && res.Again.Came > 0
+			if confirmed && failed(res) {
+				r.failed.Store(true)
 			}
-			if s.Events.Finished != nil {
-				s.Events.Finished(s.cases[i], s.results[i])
+			if res.Unsteady() != "" {
+				flaky++
 			}
+		}
+		if ctx.Err() != nil && r.results[i].Again == nil && r.results[i].OnlyLate() {
+			r.results[i] = nil
+			continue
+		}
+		if r.Events.Finished != nil {
+			r.events.Lock()
+			r.Events.Finished(r.cases[i], r.results[i])
+			r.events.Unlock()
 		}
 	}
 }
 
-// byCause groups cases by what they show. Small groups come first: what many cases show is the least likely to be
-// chance.
+func (r *retries) retry(ctx context.Context, i, plays int) *verdict.Result {
+	defer r.room.take(ctx, r.cases[i])()
+	if r.Events.Started != nil {
+		r.events.Lock()
+		r.Events.Started(r.cases[i])
+		r.events.Unlock()
+	}
+	return r.look(ctx, i, plays)
+}
+
+// byCause groups cases by what they show, the quickest first. Small groups come first: what many cases show is the least likely to
+// be flaky.
 func (a *Again) byCause(doubts []int, cases []*scenario.Case, results []*verdict.Result) [][]int {
-	slices.Sort(doubts)
+	slices.SortFunc(doubts, func(i, j int) int { return cmp.Or(cmp.Compare(results[i].Duration, results[j].Duration), i-j) })
 	var groups [][]int
 	of := map[string]int{}
 	for _, i := range doubts {

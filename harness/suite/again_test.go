@@ -56,7 +56,7 @@ func TestAgain(t *testing.T) {
 		{what: "a pass is not played again", lives: []map[string]string{good}, want: verdict.Pass, starts: 1},
 		{
 			what: "a difference that does not come again", lives: []map[string]string{wrong, good}, want: verdict.Pass, again: "0 of 3", starts: 4,
-			unsteady: `fail: line 19: target says "\"baz\"", not "\"bar\""; came again in 0 of 3 plays of the case alone`,
+			unsteady: `fail: line 19: target says "\"baz\"", not "\"bar\""; reproduced in 0 of 3 retries`,
 		},
 		{what: "one that comes again at once", lives: []map[string]string{wrong}, want: verdict.Fail, again: "1 of 1", starts: 2},
 		{what: "one that comes and goes", lives: []map[string]string{wrong, good, wrong}, want: verdict.Fail, again: "1 of 2", starts: 3},

@@ -19,5 +19,5 @@ func (r *Result) Unsteady() string {
 	if r.Again == nil || r.Again.First == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s: %s; came again in %s plays of the case alone", r.Again.First.Verdict, r.Again.First.Cause, r.Again)
+	return fmt.Sprintf("%s: %s; reproduced in %s retries", r.Again.First.Verdict, r.Again.First.Cause, r.Again)
 }

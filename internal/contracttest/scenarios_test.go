@@ -6,18 +6,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/slotdiff/slotdiff/cases"
-	"github.com/slotdiff/slotdiff/fixtures"
-	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
@@ -90,27 +87,11 @@ const witness = "recorded " + oracle.BaselineProduct + " " + oracle.BaselineVers
 
 // settings accept what is known of the bundled node, as slotdiff run does.
 func settings(t *testing.T, m mode, target oracle.Driver) runner.Config {
-	id := target.Identity()
-	accepted, err := known.Read("fixtures/divergences.txt", fixtures.Divergences)
+	rules, err := gate.New(gate.Options{Mode: string(m), Retries: gate.DefaultRetries})
 	if err != nil {
 		t.Fatal(err)
 	}
-	set := known.NewSet([]*known.Differences{accepted}, id.Product, id.Version, string(m), time.Now())
-	return runner.Config{
-		Target: target, Seed: *seed, Mode: string(m), Pace: pace, Omit: set.Omit(),
-		Skip:  func(c *scenario.Case) string { return set.Skip(c.Name()) },
-		Again: &suite.Again{Plays: 3, Cause: func(_ *scenario.Case, r *verdict.Result) string { return cause.Shown(r) }},
-		Causes: func(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []verdict.Cause) {
-			for _, found := range cause.OfStep(c, res, step) {
-				v := verdict.Cause{Key: found.Key(), Kind: string(found.Kind), Title: found.Title, Line: step.Line}
-				if found.Kind == cause.Divergence || found.Kind == cause.Invariant {
-					v.Known, v.Ends = set.Accept(v.Key, c.Name())
-				}
-				out = append(out, v)
-			}
-			return out
-		},
-	}
+	return rules.Configure(runner.Config{Target: target, Seed: *seed, Pace: pace})
 }
 
 // judge records a result, and makes it that of the test.

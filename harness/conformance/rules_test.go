@@ -1,0 +1,75 @@
+package conformance_test
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/conformance"
+)
+
+const optionsVar = "SLOTDIFF_TEST_OPTIONS"
+
+// flakyServer gives the first node a that it starts a memory limit.
+const flakyServer = `for conf; do :; done
+case "$conf" in
+*/a.*) if mkdir "$ONCE" 2>/dev/null; then echo 'maxmemory 1mb' >>"$conf"; fi ;;
+esac
+exec "$SLOTNODE" "$conf"
+`
+
+// The library applies the rules of the command line. Each row runs in a child process, because some must fail.
+func TestRules(t *testing.T) {
+	if text := os.Getenv(optionsVar); text != "" {
+		var o conformance.Options
+		if err := json.Unmarshal([]byte(text), &o); err != nil {
+			t.Fatal(err)
+		}
+		conformance.Run(t, o)
+		return
+	}
+	dir := t.TempDir()
+	node := filepath.Join(dir, "slotnode")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", node, "../../cmd/slotnode").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for name, text := range map[string]string{
+		"flaky.sh":   flakyServer,
+		"limit.case": strings.Replace(wrong, "a PING\n----\n+GNOP", "a CONFIG GET maxmemory\n----\n*2\n  \"maxmemory\"\n  \"0\"", 1),
+		"wrong.case": wrong,
+		"strict.txt": "ok mode=strict | divergence PING: +PONG, not +GNOP | a test\n",
+		"skip.txt":   "skip | *.case | a test\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const flaky, plain = `"Target": "cmd:sh ./flaky.sh", "Cases": ["limit.case"]`, `"Target": "cmd:./slotnode", "Cases": ["wrong.case"]`
+	for _, tc := range []struct {
+		options string
+		passes  bool
+		prints  string
+	}{
+		{flaky, true, "limit.case is flaky [strict]: fail: line 14"},
+		{flaky + `, "FailFlaky": true`, false, `+  "1048576"`},
+		{flaky + `, "Retries": -1`, false, `+  "1048576"`},
+		{plain + `, "Baseline": "redis-8.0", "Baselines": ["strict.txt"]`, true, "PASS"},
+		{plain + `, "Baseline": "strict.txt", "Mode": "both"`, false, "hardened"},
+		{plain + `, "Baseline": "skip.txt"`, false, "nothing was compared"},
+		{plain + `, "Mode": "lax"`, false, "Options.Mode lax: want strict"},
+	} {
+		cmd := exec.CommandContext(t.Context(), self, "-test.run=^TestRules$")
+		cmd.Dir = dir
+		cmd.Env = append(os.Environ(), optionsVar+"={"+tc.options+"}", "SLOTNODE="+node, "ONCE="+filepath.Join(t.TempDir(), "once"))
+		if out, err := cmd.CombinedOutput(); (err == nil) != tc.passes || !strings.Contains(string(out), tc.prints) {
+			t.Errorf("%s: %v; want passes=%v and %q\n%s", tc.options, err, tc.passes, tc.prints, out)
+		}
+	}
+}
