@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 
 func TestParseSpec(t *testing.T) {
 	good := []string{
-		"auto", "container", "container:redis:8.6", "container:localhost/a/b:1", "process", "process:/usr/bin/redis-server",
+		"auto", "container", "container:redis:8.6", "container:localhost/a/b:1", "container:a --port {port} 'b c'", "process", "process:/usr/bin/redis-server",
 		"debian:redis@8.6", "debian:valkey@9", "debian:redis", "addr:127.0.0.1:7000", "addr:127.0.0.1:7000,127.0.0.1:7001",
 		"addr:[::1]:7000", "recorded", "recorded:valkey-9.1", "bundled", "cmd:./server {conf} --x",
 		`cmd:sh -c 'exec ./server --port {port}' '' 'it'\''s'`,
@@ -61,7 +61,7 @@ func TestParseSpec(t *testing.T) {
 		"docker":                  "no such kind",
 		"auto:x":                  "takes no argument",
 		"container:":              "nothing follows",
-		"container:a b":           "no blanks",
+		"container:--port {port}": "no image",
 		"debian:memcached":        "neither redis nor valkey",
 		"debian:redis@":           "not a dotted number",
 		"debian:redis@new":        "not a dotted number",

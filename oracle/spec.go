@@ -23,7 +23,7 @@ type Spec struct {
 	Product string           // debian: "redis" or "valkey"
 	Version string           // debian: "8.6", "9", or empty for the newest
 	Addrs   []netip.AddrPort // addr: loopback addresses of the client ports
-	Command []string         // cmd: program and arguments
+	Command []string         // cmd: program and arguments; container: arguments
 	Set     string           // recorded: whose answers, empty for those in the case files
 }
 
@@ -49,7 +49,7 @@ type SpecForm struct{ Form, Means string }
 func SpecForms() []SpecForm {
 	return []SpecForm{
 		{"auto", "a container, else a process, else the recording"},
-		{"container[:IMAGE]", "a container of IMAGE, " + BaselineImage + " by default"},
+		{"container[:IMAGE [ARG...]]", "a container of IMAGE, " + BaselineImage + " by default; ARG as for cmd"},
 		{"process[:PATH]", "the redis-server at PATH; without PATH the one found or provisioned here"},
 		{"debian:PRODUCT[@VERSION]", "redis or valkey from Debian's packages: debian:redis@8.6, debian:valkey@9"},
 		{"addr:HOST:PORT[,HOST:PORT...]", "running servers on loopback; slotdiff deletes their data"},
@@ -91,9 +91,18 @@ func parseSpec(s string) (Spec, error) {
 			return sp, fmt.Errorf("%s takes no argument", word)
 		}
 	case SpecContainer:
-		sp.Image = arg
-		if strings.ContainsAny(arg, " \t\n") {
-			return sp, fmt.Errorf("an image name has no blanks")
+		words, err := splitCommand(arg)
+		if err != nil {
+			return sp, err
+		}
+		if colon && (len(words) == 0 || words[0] == "" || strings.HasPrefix(words[0], "-")) {
+			return sp, fmt.Errorf("no image given")
+		}
+		if len(words) > 0 {
+			sp.Image = words[0]
+		}
+		if len(words) > 1 {
+			sp.Command = words[1:]
 		}
 	case SpecProcess:
 		sp.Path = arg
@@ -172,7 +181,7 @@ func (s Spec) String() string {
 	arg := ""
 	switch s.Kind {
 	case SpecContainer:
-		arg = s.Image
+		arg = strings.TrimSpace(s.Image + " " + joinCommand(s.Command))
 	case SpecProcess:
 		arg = s.Path
 	case SpecDebian:

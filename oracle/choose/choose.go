@@ -95,7 +95,7 @@ func oneLine(err error) string {
 func open(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.Driver, error) {
 	switch spec.Kind {
 	case oracle.SpecContainer:
-		opt := container.Options{Image: spec.Image, Progress: progress}
+		opt := container.Options{Image: spec.Image, Args: spec.Command, Progress: progress}
 		if spec.Image == "" {
 			opt.Product, opt.Version = oracle.BaselineProduct, oracle.BaselineVersion
 		}

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -18,14 +17,14 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
 // Names inside a container.
 const (
-	mount    = "/data"
-	logName  = "redis.log"
-	sockName = "idle.sock"
+	mount   = "/data"
+	logName = "redis.log"
 )
 
 // readyLine is what every Redis and its kin log when they accept connections.
@@ -44,7 +43,7 @@ type box struct {
 	running bool
 	done    chan struct{} // closed when the server has ended; made by start
 	status  string        // how it ended
-	client  *redis.Client // of an idle server that was a node, which listens no more
+	client  *redis.Client // of an idle server; one that was a node listens no more
 	leave   func()        // gives its ports back
 }
 
@@ -94,6 +93,29 @@ func (b *box) remove() error {
 	return errors.Join(err, b.left(), b.d.run.Remove(b.dir))
 }
 
+// freeze stops or continues the server. The engine's own pause fails now and then on a busy machine, so Redis gets a
+// signal. That would reach only the first process, which for a custom server may be a wrapper.
+func (b *box) freeze(ctx context.Context, stop bool) (err error) {
+	api, id := b.d.eng.api, b.c.GetContainerID()
+	switch {
+	case !b.d.custom():
+		signal := "SIGCONT"
+		if stop {
+			signal = "SIGSTOP"
+		}
+		_, err = api.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: signal})
+	case stop:
+		for range 5 {
+			if _, err = api.ContainerPause(ctx, id, client.ContainerPauseOptions{}); err == nil {
+				break
+			}
+		}
+	default:
+		_, err = api.ContainerUnpause(ctx, id, client.ContainerUnpauseOptions{})
+	}
+	return err
+}
+
 // clear empties the directory.
 func (b *box) clear() error {
 	entries, err := os.ReadDir(b.dir)
@@ -116,8 +138,11 @@ func (b *box) write(name string, data []byte) error {
 	return os.WriteFile(filepath.Join(b.dir, name), data, mode)
 }
 
-// log is the server's log file.
+// log is the server's log file, or the output of a custom server.
 func (b *box) log() string {
+	if b.d.custom() {
+		return b.output(context.Background(), "all")
+	}
 	text, err := os.ReadFile(filepath.Join(b.dir, logName))
 	if err != nil {
 		return ""
@@ -127,29 +152,34 @@ func (b *box) log() string {
 	return l.String()
 }
 
-// output is the end of what the server wrote to its standard output and error,
-// where it complains of its configuration.
-func (b *box) output(ctx context.Context) string {
+// output is the last lines, or "all", of what the server wrote to its standard output and error,
+// where Redis complains of its configuration.
+func (b *box) output(ctx context.Context, lines string) string {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	res, err := b.d.eng.api.ContainerLogs(ctx, b.c.GetContainerID(), client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: "30"})
+	res, err := b.d.eng.api.ContainerLogs(ctx, b.c.GetContainerID(), client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: lines})
 	if err != nil {
 		return ""
 	}
 	defer res.Close()
-	var out strings.Builder
+	var out logWriter
 	if _, err := stdcopy.StdCopy(&out, &out, res); err != nil {
 		return out.String() + "\n" + err.Error()
 	}
 	return out.String()
 }
 
-// idleConf makes a server that was no node yet and listens nowhere but in its own
-// directory.
+// logWriter bounds the memory that a container's output takes.
+type logWriter struct{ oracle.LogBuffer }
+
+func (w *logWriter) Write(p []byte) (int, error) {
+	w.Append(p)
+	return len(p), nil
+}
+
+// idleConf, with a port, makes a server that was no node yet.
 var idleConf = [][2]string{
-	{"port", "0"},
-	{"unixsocket", mount + "/" + sockName},
-	{"unixsocketperm", "700"},
+	{"bind", "127.0.0.1"},
 	{"dir", mount},
 	{"logfile", mount + "/" + logName},
 	{"save", ""},
@@ -194,7 +224,7 @@ func (b *box) becomeIdle(ctx context.Context, place netip.AddrPort, leave func()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.running {
-		return errEnded
+		return launch.ErrEnded
 	}
 	// To those who watched the node, its server has ended.
 	close(b.done)
@@ -206,15 +236,13 @@ func (b *box) becomeIdle(ctx context.Context, place netip.AddrPort, leave func()
 // leaveIdle prepares the directory by way of prepare and lets the idle server read
 // its configuration from there.
 func (b *box) leaveIdle(ctx context.Context, prepare func() error) error {
-	c, done, err := b.idleClient(ctx)
-	if err != nil {
+	if err := b.client.Ping(ctx).Err(); err != nil {
 		return err
 	}
-	defer done()
 	if err := prepare(); err != nil {
 		return err
 	}
-	if err := b.reexec(ctx, c); err != nil {
+	if err := b.reexec(ctx, b.client); err != nil {
 		return err
 	}
 	return b.left()
@@ -231,29 +259,6 @@ func (b *box) left() error {
 	err := b.client.Close()
 	b.client, b.leave = nil, nil
 	return err
-}
-
-// idleClient connects to an idle server.
-func (b *box) idleClient(ctx context.Context) (_ *redis.Client, done func(), err error) {
-	if b.client != nil {
-		return b.client, func() {}, b.client.Ping(ctx).Err()
-	}
-	// A path of any length, in the 108 bytes that an address of a socket has.
-	dir, err := os.Open(b.dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	path := filepath.Join("/proc/self/fd", strconv.Itoa(int(dir.Fd())), sockName)
-	c := redis.NewClient(&redis.Options{Network: "unix", Addr: path, Protocol: 2, PoolSize: 1, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true})
-	done = func() {
-		c.Close()
-		dir.Close()
-	}
-	if err := c.Ping(ctx).Err(); err != nil {
-		done()
-		return nil, nil, err
-	}
-	return c, done, nil
 }
 
 // reexec tells the server to execute itself anew. Success is that the connection
@@ -284,12 +289,10 @@ func (b *box) awaitReady(ctx context.Context, mark int) error {
 		}
 		select {
 		case <-done:
-			return errEnded
+			return launch.ErrEnded
 		case <-ctx.Done():
 			return fmt.Errorf("no line %q in its log: %w", readyLine, ctx.Err())
 		case <-tick.C:
 		}
 	}
 }
-
-var errEnded = errors.New("the server ended")

@@ -12,7 +12,10 @@
 // 20.10: 120 ms of both cores for a container made and removed, 12 ms for one used
 // again.
 //
-// The package refuses engines on other machines. It uses no reaper: it removes what
+// Any other server gets a new container for each node; see custom.go.
+//
+// The package refuses engines on other machines or in other network namespaces.
+// It uses no reaper: it removes what
 // it made, and what killed runs left is found by label and removed by the next.
 package container
 
@@ -30,6 +33,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
@@ -38,12 +42,14 @@ type Options struct {
 	// Image is the image's name. Empty is the baseline's: the image of that
 	// name, pulled if need be, else one built from Debian's packages.
 	Image string
+	// Args are the arguments of the image's server, with the placeholders {port}, {busport}, {dir} and {conf}.
+	// If there is none, the configuration file's path is appended.
+	Args []string
 	// Product and Version are what the server must be; empty takes any.
 	Product, Version string
 	// StartTimeout is how long a node may take to be ready; zero is 30 s.
 	StartTimeout time.Duration
-	// PullTimeout is how long a pull may take; zero is 10 s for the baseline's
-	// image, which can be built instead, and 5 minutes for another.
+	// PullTimeout is how long a pull may take; zero is 10 minutes. A pull that stalls is given up earlier.
 	PullTimeout time.Duration
 	// Progress is given lines that tell the user what happens; may be nil.
 	Progress func(string)
@@ -51,14 +57,16 @@ type Options struct {
 
 // Driver is an oracle.Driver.
 type Driver struct {
-	opt    Options
-	eng    *engine
-	run    *rundir.Dir
-	image  image
-	entry  string // the server's path in the image, empty for the image's own entry point
-	id     oracle.Identity
-	knows  func(string) bool
-	labels map[string]string
+	opt      Options
+	eng      *engine
+	run      *rundir.Dir
+	image    image
+	entry    string   // the path of Redis in the image; empty for a custom server
+	cmd      []string // the command of a custom server's containers, with placeholders
+	id       oracle.Identity
+	defaults launch.Directives
+	learning bool // Open is trying cmd out
+	labels   map[string]string
 
 	closing    context.Context // ends what is being started when Close begins
 	close      context.CancelFunc
@@ -73,7 +81,10 @@ type Driver struct {
 	nodes map[*node]struct{}
 }
 
-var _ oracle.Driver = (*Driver)(nil)
+var (
+	_ oracle.Driver       = (*Driver)(nil)
+	_ oracle.Configurable = (*Driver)(nil)
+)
 
 // Open connects to the engine, removes what killed runs left there, gets the image
 // and starts the server once to learn what it is.
@@ -112,9 +123,7 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 }
 
 func (d *Driver) open(ctx context.Context) (err error) {
-	if d.labels, err = runLabels(d.run.ID()); err != nil {
-		return err
-	}
+	d.labels = runLabels(d.run.ID())
 	if d.image, err = d.eng.ensureImage(ctx, d.opt); err != nil {
 		return err
 	}
@@ -129,6 +138,12 @@ func (d *Driver) Identity() oracle.Identity { return d.id }
 
 // Capabilities implements oracle.Driver.
 func (d *Driver) Capabilities() oracle.Capabilities { return oracle.AllCapabilities }
+
+// LeftOut implements oracle.Configurable.
+func (d *Driver) LeftOut() []string { return d.defaults.LeftOut() }
+
+// TakesConf implements oracle.Configurable.
+func (d *Driver) TakesConf() bool { return launch.TakesConf(d.cmd) }
 
 // Start implements oracle.Driver.
 func (d *Driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
@@ -229,8 +244,9 @@ func (d *Driver) giveBack(b *box) {
 }
 
 // create makes a container that is not started yet. It takes the engine a moment and
-// is not interrupted: a container whose making was given up would be nobody's.
-func (d *Driver) create(ctx context.Context) (*box, error) {
+// is not interrupted: a container whose making was given up would be nobody's. cmd is
+// the command of a custom server, and nil for Redis.
+func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -251,7 +267,9 @@ func (d *Driver) create(ctx context.Context) (*box, error) {
 		Cmd:    []string{mount + "/" + b.conf},
 		ConfigModifier: func(c *container.Config) {
 			c.User = ownUser()
-			c.WorkingDir = mount
+			if cmd == nil || d.image.workDir == "" {
+				c.WorkingDir = mount
+			}
 		},
 		HostConfigModifier: func(h *container.HostConfig) {
 			h.NetworkMode = "host"
@@ -259,8 +277,10 @@ func (d *Driver) create(ctx context.Context) (*box, error) {
 			h.LogConfig = container.LogConfig{Type: "json-file"}
 		},
 	}
-	if d.entry != "" {
+	if cmd == nil {
 		req.Entrypoint = []string{d.entry}
+	} else {
+		b.conf, req.Cmd = launch.ConfName, cmd
 	}
 	maps.Copy(req.Labels, d.labels)
 	b.c, err = d.eng.provider.CreateContainer(ctx, req)

@@ -101,6 +101,9 @@ func connect(ctx context.Context) (*engine, error) {
 	if err := isLocal(e.api.DaemonHost()); err != nil {
 		return nil, errors.Join(err, e.close())
 	}
+	if host := e.api.DaemonHost(); otherNetwork(ctx, host) {
+		return nil, errors.Join(fmt.Errorf("engine %s: in another network namespace; slotdiff reaches its nodes over loopback", host), e.close())
+	}
 	v, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("the container engine does not answer: %w", err), e.close())
@@ -137,12 +140,13 @@ func Available(ctx context.Context) (about string, err error) {
 	return e.about, e.close()
 }
 
-func runLabels(run string) (map[string]string, error) {
-	self, err := rundir.Lookup(os.Getpid())
-	if err != nil {
-		return nil, err
+func runLabels(run string) map[string]string {
+	labels := map[string]string{labelRun: run}
+	// Without an owner, the containers of a killed run are not swept.
+	if self, err := rundir.Lookup(os.Getpid()); err == nil {
+		labels[labelOwner] = self.String()
 	}
-	return map[string]string{labelRun: run, labelOwner: self.String()}, nil
+	return labels
 }
 
 // sweep removes the containers of runs that are certainly over.

@@ -2,6 +2,7 @@ package container
 
 import (
 	"archive/tar"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,10 @@ type image struct {
 	source string // for the identity
 	digest string // "sha256:..."
 	entry  string // path of the server in an image built here
+
+	// These are from its Dockerfile.
+	entrypoint, cmd []string
+	workDir         string
 }
 
 // builtPrefix is the name of images built here. On "localhost" an accidental pull
@@ -33,7 +38,7 @@ const builtPrefix = "localhost/slotdiff-"
 
 // ensureImage gets the image: the one named if present, else pulled; the baseline's
 // is else built from Debian's packages. An image built by an earlier run is
-// preferred to a pull, which costs its whole deadline where there is no network.
+// preferred to a pull, which takes a while to fail where there is no network.
 func (e *engine) ensureImage(ctx context.Context, opt Options) (image, error) {
 	name := opt.Image
 	if name == "" {
@@ -46,23 +51,16 @@ func (e *engine) ensureImage(ctx context.Context, opt Options) (image, error) {
 	if !errdefs.IsNotFound(err) {
 		return image{}, fmt.Errorf("image %s: %w", name, err)
 	}
-	timeout := opt.PullTimeout
 	if opt.Image == "" {
 		if img, err := e.builtBefore(ctx); err == nil {
 			return img, nil
 		}
-		if timeout == 0 {
-			timeout = 10 * time.Second
-		}
-	}
-	if timeout == 0 {
-		timeout = 5 * time.Minute
 	}
 	if strings.HasPrefix(name, builtPrefix) {
 		return image{}, fmt.Errorf("image %s: the engine does not have it, and it is not one to pull", name)
 	}
 	opt.Progress("pulling the image " + name)
-	pullErr := e.pull(ctx, name, timeout)
+	pullErr := e.pull(ctx, name, cmp.Or(opt.PullTimeout, 10*time.Minute), pullSilence)
 	if pullErr == nil {
 		return e.inspect(ctx, name)
 	}
@@ -89,21 +87,48 @@ func (e *engine) inspect(ctx context.Context, name string) (image, error) {
 			img.digest = digest
 		}
 	}
-	if res.Config != nil && res.Config.Labels[labelRoot] != "" && len(res.Config.Entrypoint) == 1 {
+	if res.Config == nil {
+		return img, nil
+	}
+	img.entrypoint, img.cmd, img.workDir = res.Config.Entrypoint, res.Config.Cmd, res.Config.WorkingDir
+	if res.Config.Labels[labelRoot] != "" && len(res.Config.Entrypoint) == 1 {
 		img.entry = res.Config.Entrypoint[0]
 	}
 	return img, nil
 }
 
-func (e *engine) pull(ctx context.Context, name string, timeout time.Duration) error {
+// pullSilence is how long the engine may take to begin a pull. Once it has begun, it may be silent six times as long.
+const pullSilence = 15 * time.Second
+
+// pull gets an image. It gives up after timeout, or when the engine reports no progress.
+func (e *engine) pull(ctx context.Context, name string, timeout, silence time.Duration) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	stalled := time.AfterFunc(silence, func() { abort(errors.New("the pull makes no progress")) })
+	defer stalled.Stop()
+	defer func() {
+		if err != nil && ctx.Err() != nil {
+			err = context.Cause(ctx)
+		}
+	}()
 	// The library's own pull repeats what fails until the context ends.
 	res, err := e.api.ImagePull(ctx, name, client.ImagePullOptions{})
 	if err != nil {
 		return err
 	}
-	return errors.Join(res.Wait(ctx), res.Close())
+	defer res.Close()
+	for m, err := range res.JSONMessages(ctx) {
+		if err != nil {
+			return err
+		}
+		if m.Error != nil {
+			return m.Error
+		}
+		stalled.Reset(6 * silence)
+	}
+	return ctx.Err()
 }
 
 // builtBefore returns the image that an earlier run built of the packages that are

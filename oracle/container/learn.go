@@ -4,91 +4,135 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/containerd/errdefs"
 
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
-// learn starts a server that is no node, to know what it is, and keeps its
-// container for the first node.
+// learn starts the server to find out what it is and how it is configured.
 func (d *Driver) learn(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, d.opt.StartTimeout)
-	defer cancel()
-	var errs []error
-	for _, entry := range d.entries() {
-		d.entry = entry
-		err := d.learnWith(ctx)
-		if err == nil || !errors.Is(err, errNoEntry) {
-			return err
-		}
-		errs = append(errs, err)
+	info, err := probe.Info{}, errNoEntry
+	if len(d.opt.Args) == 0 {
+		info, err = d.learnRedis(ctx)
 	}
-	return errors.Join(errs...)
+	// A young server may be called redis-server too.
+	if err != nil && d.opt.Image != "" && ctx.Err() == nil {
+		info, err = d.learnCustom(ctx)
+	}
+	if err == nil {
+		d.id = info.Identity()
+		err = d.id.CheckVersion(d.opt.Product, d.opt.Version)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", d.image.name, err)
+	}
+	d.id.How = oracle.Container
+	d.id.Source = d.image.source + ", " + d.eng.about
+	d.id.Digest = d.image.digest
+	if d.id.Argv = []string{d.entry, "{conf}"}; d.custom() {
+		d.id.Argv = slices.Concat(d.image.entrypoint, d.cmd)
+	}
+	return nil
 }
 
-// entries are the places where images keep their server. A server that is told to
-// execute itself anew must have been started by its full path.
-func (d *Driver) entries() []string {
-	if d.image.entry != "" {
-		return []string{d.image.entry}
+func (d *Driver) learnRedis(ctx context.Context) (info probe.Info, err error) {
+	ctx, cancel := context.WithTimeout(ctx, d.opt.StartTimeout)
+	defer cancel()
+	err = errNoEntry
+	for _, d.entry = range d.image.entries() {
+		if info, err = d.learnWith(ctx); !errors.Is(err, errNoEntry) {
+			break
+		}
+	}
+	return info, err
+}
+
+var (
+	redisProgram = regexp.MustCompile(`(^|[ /])(redis|valkey)-server( |$)`)
+	// noProgram matches what a base image runs.
+	noProgram = regexp.MustCompile(`^(/bin/)?(bash|sh|)$`)
+)
+
+// entries are the places where an image may keep Redis or Valkey. A server that is told to execute itself anew must have
+// been started by its full path. An image that runs another program has none, even if it was derived from Redis's.
+func (img image) entries() []string {
+	if img.entry != "" {
+		return []string{img.entry}
+	}
+	line := strings.Join(slices.Concat(img.entrypoint, img.cmd), " ")
+	if !redisProgram.MatchString(line) && !noProgram.MatchString(line) {
+		return nil
+	}
+	for word := range strings.FieldsSeq(line) {
+		if redisProgram.MatchString(word) && strings.Contains(word, "/") {
+			return []string{word}
+		}
 	}
 	all := []string{"/usr/local/bin/redis-server", "/usr/bin/redis-server", "/usr/local/bin/valkey-server", "/usr/bin/valkey-server"}
-	if strings.Contains(d.image.name, "valkey") {
+	if strings.Contains(img.name+line, "valkey") {
 		all = append(all[2:], all[:2]...)
 	}
-	return append(all, "")
+	return all
 }
 
 var errNoEntry = errors.New("the image has no such program")
 
-func (d *Driver) learnWith(ctx context.Context) (err error) {
-	b, err := d.create(ctx)
+// learnWith starts d.entry as an idle server, and keeps its container for the first node.
+func (d *Driver) learnWith(ctx context.Context) (info probe.Info, err error) {
+	port, err := oracle.AcquirePort()
 	if err != nil {
-		return err
+		return info, err
 	}
+	b, err := d.create(ctx, nil)
+	if err != nil {
+		port.Release()
+		return info, err
+	}
+	b.client, b.leave = probe.Client(netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port.Client())), port.Release
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, b.remove())
 		}
 	}()
-	if err := b.write(b.conf, []byte(oracle.ConfText(idleConf, nil))); err != nil {
-		return err
+	if err := b.write(b.conf, []byte(oracle.ConfText(idleConf, [][2]string{{"port", fmt.Sprint(port.Client())}}))); err != nil {
+		return info, err
 	}
 	if err := b.start(ctx); err != nil {
 		if errdefs.IsInvalidArgument(err) || strings.Contains(err.Error(), "no such file") || strings.Contains(err.Error(), "not found") {
-			return fmt.Errorf("%w: %w", errNoEntry, err)
+			return info, fmt.Errorf("%w: %w", errNoEntry, err)
 		}
-		return err
+		return info, err
 	}
-	if err := b.awaitReady(ctx, 0); err != nil {
-		return fmt.Errorf("%s: %w\n%s", d.image.name, err, oracle.LogExcerpt(b.log()+b.output(ctx)))
+	if err := b.awaitIdle(ctx); err != nil {
+		return info, fmt.Errorf("%w\n%s", err, oracle.LogExcerpt(b.log()+b.output(ctx, "30")))
 	}
-	c, done, err := b.idleClient(ctx)
-	if err != nil {
-		return err
+	if info, err = probe.AskOver(ctx, b.client); err != nil {
+		return info, fmt.Errorf("its server is not reachable on 127.0.0.1; the engine's host network must be this machine's: %w", err)
 	}
-	defer done()
-	info, err := probe.AskOver(ctx, c)
-	if err != nil {
-		return err
-	}
-	names := probe.Directives(ctx, c)
-	if names["cluster-enabled"] {
-		d.knows = func(name string) bool { return names[name] }
-	} else {
-		d.knows = func(name string) bool { return name != "cluster-bus-port-protected-mode" }
-	}
-	d.id = info.Identity()
-	d.id.How = oracle.Container
-	d.id.Source = d.image.source + ", " + d.eng.about
-	d.id.Digest = d.image.digest
-	d.id.Argv = []string{d.entry, "{conf}"}
-	if err := d.id.CheckVersion(d.opt.Product, d.opt.Version); err != nil {
-		return fmt.Errorf("%s: %w", d.image.name, err)
-	}
+	d.defaults = launch.Listed(probe.Directives(ctx, b.client))
 	d.giveBack(b)
+	return info, nil
+}
+
+// awaitIdle waits for the first Redis. For an image of the user's it gives up on a server that answers PING but does not log
+// as Redis does.
+func (b *box) awaitIdle(ctx context.Context) error {
+	if b.d.opt.Image == "" {
+		return b.awaitReady(ctx, 0)
+	}
+	addr := netip.MustParseAddrPort(b.client.Options().Addr)
+	if err := (launch.Wait{Addr: addr, Ended: b.doneChan()}).Await(ctx); err != nil {
+		return err
+	}
+	if !strings.Contains(b.log(), readyLine) {
+		return fmt.Errorf("no line %q in its log", readyLine)
+	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
@@ -27,6 +28,7 @@ type node struct {
 	conf  string
 	box   *box // set by start, which alone changes it
 
+	directives  [][2]string // the node's own
 	releasePort func()
 
 	ops sync.Mutex // held by what changes the server's life: start, Kill, Restart, Pause, Resume, Stop
@@ -92,17 +94,14 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 	if d.closing.Err() != nil {
 		return nil, errors.New("the driver is closed")
 	}
-	directives, spare, err := oracle.PlaceBus(spec.Directives)
-	if err != nil {
+	if n.directives, n.spare, err = oracle.PlaceBus(spec.Directives); err != nil {
 		return nil, err
 	}
-	n.spare = spare
-	n.conf = oracle.ConfText(append([][2]string{
-		{"bind", "127.0.0.1"},
-		{"port", fmt.Sprint(port.Client())},
-		{"dir", mount},
-		{"logfile", mount + "/" + logName},
-	}, oracle.Defaults(d.knows)...), directives)
+	logfile := mount + "/" + logName
+	if d.custom() {
+		logfile = ""
+	}
+	n.conf = d.defaults.Conf(port, mount, logfile, n.directives)
 	prepare := func(b *box) error {
 		if err := b.clear(); err != nil {
 			return err
@@ -144,7 +143,11 @@ func (n *node) occupy(ctx context.Context, prepare func(*box) error) error {
 			return ctx.Err()
 		}
 	}
-	b, err := n.d.create(ctx)
+	var cmd []string
+	if n.d.custom() {
+		cmd = launch.NewPlace(n.port, mount, n.directives).Expand(n.d.cmd)
+	}
+	b, err := n.d.create(ctx, cmd)
 	if err != nil {
 		return err
 	}
@@ -163,26 +166,36 @@ func (n *node) prove(ctx context.Context) error {
 	n.mu.Unlock()
 	log := func() string {
 		log := n.box.log()
-		if log = log[min(n.mark, len(log)):]; !strings.Contains(log, readyLine) {
-			log = n.box.output(ctx) + log // an excerpt is of the end
+		if log = log[min(n.mark, len(log)):]; !n.d.custom() && !strings.Contains(log, readyLine) {
+			log = n.box.output(ctx, "30") + log // an excerpt is of the end
 		}
 		return log
 	}
 	fail := func(stage string, cause error) error {
 		log := log()
-		if strings.Contains(log, "Address already in use") || strings.Contains(log, "Failed listening on port") {
+		if launch.AddressInUse(log) && (!n.d.learning || launch.Occupied(n.Addr(), n.BusAddr())) {
 			cause = fmt.Errorf("%w: %w", errPortTaken, cause)
+		}
+		if _, ok := errors.AsType[*oracle.ExitError](cause); ok {
+			log = "" // the cause has it
 		}
 		return &oracle.StartError{Node: n.name, Stage: stage, Cause: cause, Log: oracle.LogExcerpt(log), Addr: n.Addr(), Bus: n.BusAddr()}
 	}
-	if err := n.box.awaitReady(ctx, n.mark); err != nil {
-		if errors.Is(err, errEnded) {
+	await := n.awaitPing
+	if !n.d.custom() {
+		await = func(ctx context.Context) error { return n.box.awaitReady(ctx, n.mark) }
+	}
+	if err := await(ctx); err != nil {
+		if errors.Is(err, launch.ErrEnded) {
 			n.box.mu.Lock()
 			status := n.box.status
 			n.box.mu.Unlock()
-			err = fmt.Errorf("%w: %w", err, oracle.NewExitError(n.name, status, log()))
+			err = oracle.NewExitError(n.name, status, log())
 		}
 		return fail("wait for readiness", err)
+	}
+	if n.d.custom() {
+		return nil
 	}
 	c := probe.Client(n.Addr())
 	defer c.Close()
@@ -340,16 +353,14 @@ func (n *node) Restart(ctx context.Context) error {
 }
 
 func (n *node) Pause() error {
-	return n.freeze("pause", "SIGSTOP", true)
+	return n.freeze("pause", true)
 }
 
 func (n *node) Resume() error {
-	return n.freeze("resume", "SIGCONT", false)
+	return n.freeze("resume", false)
 }
 
-// freeze sends a signal. The engine's own pause is not used: on a busy machine it fails
-// now and then, unable to freeze.
-func (n *node) freeze(verb, signal string, paused bool) error {
+func (n *node) freeze(verb string, paused bool) error {
 	n.ops.Lock()
 	defer n.ops.Unlock()
 	n.mu.Lock()
@@ -363,7 +374,7 @@ func (n *node) freeze(verb, signal string, paused bool) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	if _, err := n.d.eng.api.ContainerKill(ctx, n.box.c.GetContainerID(), client.ContainerKillOptions{Signal: signal}); err != nil {
+	if err := n.box.freeze(ctx, paused); err != nil {
 		return fmt.Errorf("node %s: %s: %w", n.name, verb, err)
 	}
 	n.setPaused(paused)
@@ -399,7 +410,7 @@ func (n *node) stop(reuse bool) error {
 	switch {
 	case n.box == nil:
 		release()
-	case reuse && !paused && !n.lent && n.box.alive() && n.d.closing.Err() == nil && n.retire(release) == nil:
+	case reuse && !n.d.custom() && !paused && !n.lent && n.box.alive() && n.d.closing.Err() == nil && n.retire(release) == nil:
 		n.d.giveBack(n.box)
 	default:
 		err = n.box.remove()

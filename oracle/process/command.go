@@ -212,7 +212,7 @@ func (c *command) hint(words []string, output string) string {
 	switch {
 	case slices.ContainsFunc(words, func(w string) bool { return slices.Contains([]string{"&&", "||", "|", ";", ">", "2>&1"}, w) }):
 		return "the command is not run by a shell; write sh -c '...' to use one"
-	case addressInUse(output) && !launch.Uses(words, "{port}"):
+	case launch.AddressInUse(output) && !launch.Uses(words, "{port}"):
 		return "it seems to listen on a port of its own; pass {port} to its option, as in --port {port}"
 	case missingFile.MatchString(output) && !c.inPlace:
 		return "the command runs in the node's directory; one that uses {dir} runs in the current directory"

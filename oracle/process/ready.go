@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/slotdiff/slotdiff/oracle"
@@ -106,18 +105,13 @@ func (n *node) awaitCommand(ctx context.Context, inc *incarnation, mark int) (in
 	return info, nil
 }
 
-func addressInUse(log string) bool {
-	log = strings.ToLower(log)
-	return strings.Contains(log, "address already in use") || strings.Contains(log, "failed listening on port")
-}
-
 func (n *node) endedEarly(inc *incarnation, mark int) error {
 	cause := inc.err
 	if inc.err == nil {
 		cause = errors.New("stopped")
 	}
 	// A user's server may have failed on a port of its own choice, and would do so again.
-	if addressInUse(n.log.Since(mark)) && (!n.d.learning || !launch.Refuses(n.Addr()) || !launch.Refuses(n.BusAddr())) {
+	if launch.AddressInUse(n.log.Since(mark)) && (!n.d.learning || launch.Occupied(n.Addr(), n.BusAddr())) {
 		cause = fmt.Errorf("%w: %w", errPortTaken, cause)
 	}
 	return &oracle.StartError{Node: n.name, Stage: "wait for readiness", Cause: cause, Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.dir}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -152,17 +151,17 @@ func (f *Family) running() (e engine, ids []string) {
 	return e, ids
 }
 
-// containerListeners returns the addresses that the containers' first processes listen on, as far as this user may see them.
-func (f *Family) containerListeners() (addrs []netip.AddrPort) {
+// containerProcesses returns the processes in the family's containers, if they are on this machine.
+func (f *Family) containerProcesses() (list []proc.Status) {
 	e, ids := f.running()
 	if len(ids) == 0 {
 		return nil
 	}
 	pids, _ := e.call(append([]string{"inspect", "--format", "{{.State.Pid}}"}, ids...)...) // they may have ended
 	for _, text := range pids {
-		if pid, err := strconv.Atoi(text); err == nil && pid > 0 {
-			addrs = append(addrs, proc.Listeners(pid)...)
+		if pid, err := strconv.Atoi(text); err == nil {
+			list = append(list, proc.Tree(pid)...)
 		}
 	}
-	return addrs
+	return list
 }

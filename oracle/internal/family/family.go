@@ -147,26 +147,12 @@ func (f *Family) Freeze(stop bool) error {
 	return errors.Join(err, f.freezeContainers(stop))
 }
 
-// Listeners returns the TCP addresses that the family listens on. It has settled if all its processes sleep, and each of
-// them listens or is an ancestor of one that does.
+// Listeners is proc.Serving of the family's containers if it has any, and otherwise of its processes.
 func (f *Family) Listeners() (addrs []netip.AddrPort, settled bool) {
-	members := f.Members()
-	parents := map[int]int{}
-	for _, p := range members {
-		parents[p.PID] = p.Parent
+	if f.UsesContainers() {
+		return proc.Serving(f.containerProcesses())
 	}
-	serving := map[int]bool{}
-	for _, p := range members {
-		own := proc.Listeners(p.PID)
-		addrs = append(addrs, own...)
-		for pid := p.PID; len(own) > 0 && pid != 0 && !serving[pid]; pid = parents[pid] {
-			serving[pid] = true
-		}
-	}
-	if inside := f.containerListeners(); len(inside) > 0 {
-		return append(addrs, inside...), true
-	}
-	return addrs, !slices.ContainsFunc(members, func(p proc.Status) bool { return !serving[p.PID] || p.State == 'R' || p.State == 'D' })
+	return proc.Serving(f.Members())
 }
 
 // Sweep ends what is left of all families whose nodes are in the run directory, and names it.

@@ -43,6 +43,15 @@ func Refuses(addr netip.AddrPort) bool {
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
+// Occupied reports whether something listens on one of a node's ports.
+func Occupied(addr, bus netip.AddrPort) bool { return !Refuses(addr) || !Refuses(bus) }
+
+// AddressInUse reports whether a server's output says that it could not bind a port.
+func AddressInUse(output string) bool {
+	output = strings.ToLower(output)
+	return strings.Contains(output, "address already in use") || strings.Contains(output, "failed listening on port")
+}
+
 // Reasons why a server is not ready yet.
 var (
 	ErrNotListening = errors.New("nothing listens on 127.0.0.1:{port}")

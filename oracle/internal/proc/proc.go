@@ -2,6 +2,11 @@
 // "portable". It changes nothing.
 package proc
 
+import (
+	"net/netip"
+	"slices"
+)
+
 // Status describes a process that has not ended.
 type Status struct {
 	PID, Parent, Group int
@@ -13,4 +18,43 @@ type Status struct {
 	Terminal bool
 
 	command string // with the environment; set only by ps
+}
+
+// Tree returns a process and its descendants.
+func Tree(pid int) (tree []Status) {
+	if pid <= 0 {
+		return nil
+	}
+	all := List(0, func(int) bool { return false })
+	for _, p := range all {
+		if p.PID == pid {
+			tree = append(tree, p)
+		}
+	}
+	for i := 0; i < len(tree); i++ {
+		for _, p := range all {
+			if p.Parent == tree[i].PID {
+				tree = append(tree, p)
+			}
+		}
+	}
+	return tree
+}
+
+// Serving returns the TCP addresses that the processes listen on. They have settled if all of them sleep, and each one
+// listens or is an ancestor of one that does.
+func Serving(list []Status) (addrs []netip.AddrPort, settled bool) {
+	parents := map[int]int{}
+	for _, p := range list {
+		parents[p.PID] = p.Parent
+	}
+	serves := map[int]bool{}
+	for _, p := range list {
+		own := Listeners(p.PID)
+		addrs = append(addrs, own...)
+		for pid := p.PID; len(own) > 0 && pid != 0 && !serves[pid]; pid = parents[pid] {
+			serves[pid] = true
+		}
+	}
+	return addrs, !slices.ContainsFunc(list, func(p Status) bool { return !serves[p.PID] || p.State == 'R' || p.State == 'D' })
 }
