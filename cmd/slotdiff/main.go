@@ -122,7 +122,7 @@ Exit codes:
 	cmd.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	cmd.Flags().Bool("version", false, "print the version") // cobra would take -v for it
 	cmd.AddCommand(allowNet(completeFlags(runCommand())), allowNet(completeFlags(controlCommand())), allowNet(completeFlags(replayCommand())), allowNet(completeFlags(recordCommand())), listCommand(), coverageCommand(), decodeCommand(), fuzzCommand(), reduceCommand(), oracleCommand(), reportCommand(), benchCommand())
-	cmd.AddCommand(mergeCommand(), calibrateCommand(), leverCommand(), verifyPackCommand())
+	cmd.AddCommand(allowNet(completeFlags(doctorCommand())), mergeCommand(), calibrateCommand(), leverCommand(), verifyPackCommand())
 	setHelp(cmd)
 	return cmd
 }

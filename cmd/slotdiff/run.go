@@ -2,16 +2,20 @@ package main
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/gate"
+	"github.com/slotdiff/slotdiff/internal/profile"
 )
 
 func runCommand() *cobra.Command {
 	var opt suiteOptions
 	var list bool
 	var mixes string
+	var profiles []string
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
 		Short: "Run the cases on Redis and on the target, and compare",
@@ -19,6 +23,9 @@ func runCommand() *cobra.Command {
 lockstep. Each reply, bus packet and state snapshot is compared: the target against the
 oracle, and the oracle against the recording. If no live oracle is available, the run uses
 the recording and says so.
+
+The target is probed first. Cases that need a feature which it lacks are not run, and each
+missing feature fails the run until a baseline accepts it; see slotdiff doctor.
 
 To gate a server that differs from Redis on purpose, run once with --baseline FILE
 --update-baseline and review the new entries in FILE. Later runs with --baseline FILE exit
@@ -41,6 +48,9 @@ valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 			if err := opt.selection.check(); err != nil {
 				return err
 			}
+			if cases, err = gate.InProfiles(cases, profiles); err != nil {
+				return fmt.Errorf("--profile: %w", err)
+			}
 			cases = opt.part(cases)
 			if list {
 				return withBroken(printList(cmd.OutOrStdout(), cases, false), broken)
@@ -50,7 +60,7 @@ valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 			}
 			s := newSession(cmd, opt)
 			s.unnamed = len(args) == 0
-			s.whole = len(args) == 0 && opt.shard == "" && m == scenario.MixesListed && broken == nil
+			s.whole = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && m == scenario.MixesListed && broken == nil
 			return withBroken(s.play(cmd.Context(), cases), broken)
 		},
 	}
@@ -60,6 +70,8 @@ valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	opt.baseline.flags(cmd.Flags())
 	cmd.Flags().BoolVar(&opt.baseline.update, "update-baseline", false, "add new differences to the last --baseline file for review")
+	opt.features.flags(cmd.Flags())
+	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
 	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed), "mixed clusters to run: listed (those in the case's header) or all (every assignment of servers to nodes)")
 	return cmd
@@ -128,6 +140,7 @@ often the finding reproduced. Exit codes are the same as for run.`,
 	opt.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
 	opt.baseline.flags(cmd.Flags())
+	opt.features.flags(cmd.Flags())
 	cmd.Flags().IntVar(&opt.times, "times", 1, "run the case `N` times and report how often it reproduced")
 	return cmd
 }

@@ -50,6 +50,7 @@ func (s *session) open(ctx context.Context) (*sides.Sides, error) {
 func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	rules, err := gate.New(gate.Options{
 		Baselines: s.baseline.from, Update: s.baseline.update, Mode: s.mode, Retries: s.retry.retries, FailFlaky: s.retry.failFlaky,
+		TopologyHook: s.features.hook, Without: s.features.without,
 	})
 	if err != nil {
 		return err
@@ -60,7 +61,14 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, sides.Close()) }()
+	var probed *runner.Probed
+	if !s.control {
+		if probed, err = rules.Probe(ctx, sides.Oracle, sides.Target); err != nil {
+			return err
+		}
+	}
 	opt := s.evidenceOptions(sides)
+	opt.TargetFlags = s.features.words()
 	opt.AllowNet, opt.Baseline = loopback.In(ctx).Nets(), s.baseline.from
 	ev, err := evidence.Create(opt)
 	if err != nil {
@@ -80,7 +88,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	}
 	cfg := runner.Config{
 		Oracle: sides.Oracle, Target: sides.Target, Seed: s.seed, Pace: sides.Pace, Lag: s.lag,
-		FailFast: s.failFast, TrustRecording: true,
+		FailFast: s.failFast, TrustRecording: true, Probed: probed,
 		Skip: func(c *scenario.Case) string { return s.tooLong(c, sides) },
 	}
 	var lost error // the first piece of evidence that could not be written

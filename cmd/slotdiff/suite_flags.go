@@ -30,6 +30,7 @@ type suiteOptions struct {
 	verbose        bool
 	retry          retryOptions    // of run alone
 	baseline       baselineOptions // empty for control
+	features       featureOptions  // empty for control
 	lag            time.Duration
 }
 

@@ -119,15 +119,21 @@ func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.S
 	for _, found := range cause.OfStep(c, res, step) {
 		v := verdict.Cause{Key: found.Key(), Kind: string(found.Kind), Title: found.Title, Line: step.Line}
 		if found.Kind == cause.Divergence || found.Kind == cause.Invariant {
-			v.Known, v.Ends = b.Accept(v.Key, c.Name())
-			if v.Known == "" && b.file != "" {
-				b.note(v, c.Name())
-				v.Known = "new, and written to " + b.file
-			}
+			v = b.AcceptCause(c, v)
 		}
 		out = append(out, v)
 	}
 	return out
+}
+
+// AcceptCause returns a cause with the reason why it is accepted in a case, if it is.
+func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {
+	v.Known, v.Ends = b.Accept(v.Key, c.Name())
+	if v.Known == "" && b.file != "" {
+		b.note(v, c.Name())
+		v.Known = "new, and written to " + b.file
+	}
+	return v
 }
 
 func (b *Baseline) note(v verdict.Cause, name string) {
@@ -229,7 +235,7 @@ const maxCases = 5
 // casesOf are the cases that an entry for a new cause is limited to; "" is every one.
 func (b *Baseline) casesOf(cause string) []string {
 	cases := b.where[cause]
-	if certain.MatchString(cause) || len(cases) > maxCases {
+	if strings.HasPrefix(cause, verdict.Lacks+" ") || certain.MatchString(cause) || len(cases) > maxCases {
 		return []string{""}
 	}
 	slices.Sort(cases)

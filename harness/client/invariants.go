@@ -14,29 +14,59 @@ import (
 // Invariants holds what a node says against itself: its view of the cluster, its role and the index of its keys. It returns the node's id, ""
 // where the node asks for a password and says nothing. The error is a *Broken where an invariant is.
 func (c *Conn) Invariants() (id string, err error) {
-	r, err := c.Pipeline([]string{"PING"}, []string{"CLUSTER", "NODES"}, []string{"ROLE"}, []string{"INFO", "replication"}, []string{"DBSIZE"})
-	if err != nil || r[0].IsError() {
-		return "", err
+	id, _, err = c.Check(0)
+	return id, err
+}
+
+// Check is [Conn.Invariants] for a server that is missing some commands: they are not sent, and the invariants that rest on them are
+// not checked. locked is set if the node asks for a password. id is empty without CLUSTER NODES.
+func (c *Conn) Check(missing Missing) (id string, locked bool, err error) {
+	unless := func(m Missing, command ...string) []string {
+		if missing&m != 0 {
+			return []string{"PING"}
+		}
+		return command
+	}
+	r, err := c.Pipeline([]string{"PING"}, unless(NoClusterNodes, "CLUSTER", "NODES"), unless(NoRole, "ROLE"),
+		unless(NoInfoReplication, "INFO", "replication"), unless(NoDBSize, "DBSIZE"))
+	if err != nil || r[0].IsError() || missing&NoClusterNodes != 0 {
+		return "", err == nil && r[0].IsError(), err
 	}
 	self, err := ReadNodes(string(r[1].Str))
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
-	// A restarted replica starts replication only once its master has an address (cluster_legacy.c:clusterCron).
-	// Until then, ROLE and INFO call it a master.
-	if self.MasterNoAddr && len(r[2].Elems) > 0 && string(r[2].Elems[0].Str) == "master" {
-		self.Role = "master"
+	if err := checkRole(self, missing, r[2], string(r[3].Str)); err != nil {
+		return "", false, err
 	}
-	if len(r[2].Elems) == 0 || string(r[2].Elems[0].Str) != self.Role {
-		return "", broken("ROLE says %q, CLUSTER NODES says %s", resp.Text(r[2]), self.Role)
-	}
-	if !strings.Contains(string(r[3].Str), "\nrole:"+self.Role+"\r\n") {
-		return "", broken("INFO replication does not say role:%s, ROLE does", self.Role)
-	}
-	if r[4].Int > 0 {
+	if r[4].Int > 0 && missing&(NoKeys|NoCountKeysInSlot|NoGetKeysInSlot) == 0 {
 		err = c.checkKeys(self.Whole)
 	}
-	return self.ID, err
+	return self.ID, false, err
+}
+
+// checkRole compares the role in CLUSTER NODES with the replies to ROLE and INFO replication.
+func checkRole(self Self, missing Missing, role resp.Value, info string) error {
+	said := ""
+	if len(role.Elems) > 0 {
+		said = string(role.Elems[0].Str)
+	}
+	infoSays := func(role string) bool { return strings.Contains("\n"+info, "\nrole:"+role+"\r\n") }
+	// A restarted replica starts replication only once its master has an address (cluster_legacy.c:clusterCron).
+	// Until then, ROLE and INFO call it a master.
+	if self.MasterNoAddr && (said == "master" || missing&NoRole != 0 && infoSays("master")) {
+		self.Role = "master"
+	}
+	switch {
+	case missing&NoRole == 0 && said != self.Role:
+		return broken("ROLE says %q, CLUSTER NODES says %s", resp.Text(role), self.Role)
+	case missing&NoInfoReplication != 0 || infoSays(self.Role):
+		return nil
+	case missing&NoRole != 0:
+		return broken("INFO replication does not say role:%s, CLUSTER NODES does", self.Role)
+	default:
+		return broken("INFO replication does not say role:%s, ROLE does", self.Role)
+	}
 }
 
 // ID returns the node's id as [Conn.Invariants] does, without checking anything.

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
@@ -48,6 +49,12 @@ type Options struct {
 	Retries int
 	// FailFlaky fails a case that did not pass at first and passed its retries. Otherwise it passes, and is logged as flaky.
 	FailFlaky bool
+	// Profiles limit the cases to those of these profiles: "routing", "server", "migration", "failover", "bus". None: all.
+	Profiles []string
+	// TopologyHook is the shell command that gives the server its topology, as --topology-hook takes it. Empty: there is none.
+	TopologyHook string
+	// Without names features that count as missing whatever the probe finds, as --without takes them.
+	Without []string
 }
 
 // Run runs the cases as subtests of t, many at once whatever -parallel says, and returns before they have ended. `go test
@@ -57,6 +64,9 @@ func Run(t *testing.T, o Options) {
 	list, err := load(o.Cases)
 	if err != nil {
 		t.Fatalf("conformance: %v", err)
+	}
+	if list, err = gate.InProfiles(list, o.Profiles); err != nil {
+		t.Fatalf("conformance: Options.Profiles: %v", err)
 	}
 	s := &session{seed: max(o.Seed, 1), results: map[*scenario.Case]chan *verdict.Result{}}
 	if err := s.open(t, o); err != nil {
@@ -114,6 +124,7 @@ type session struct {
 	oracle, target oracle.Driver // oracle is nil where the recording stands in
 	seed           uint64
 	gate           *gate.Gate
+	probed         *runner.Probed
 	results        map[*scenario.Case]chan *verdict.Result // one result for each mode
 	compared       atomic.Bool                             // a case was not skipped
 }
@@ -159,7 +170,8 @@ func (s *session) open(t *testing.T, o Options) error {
 	for _, line := range s.gate.Baseline.OtherServers(s.target.Identity()) {
 		t.Log(line)
 	}
-	return nil
+	s.probed, err = s.gate.Probe(t.Context(), s.oracle, s.target)
+	return err
 }
 
 // rules translates the options for package gate.
@@ -175,6 +187,11 @@ func rules(o Options) (*gate.Gate, error) {
 	}
 	if opts.FailFlaky && opts.Retries == 0 {
 		return nil, errors.New("Options.FailFlaky needs retries, and Options.Retries is negative")
+	}
+	var err error
+	opts.TopologyHook = o.TopologyHook
+	if opts.Without, err = feature.Parse(o.Without...); err != nil {
+		return nil, fmt.Errorf("Options.Without: %w", err)
 	}
 	g, err := gate.New(opts)
 	if err != nil {
@@ -199,7 +216,7 @@ func (s *session) run(t *testing.T, list []*scenario.Case) {
 	})
 	go func() {
 		defer close(over)
-		s.gate.Run(ctx, list, runner.Config{Oracle: s.oracle, Target: s.target, Seed: s.seed}, 0, gate.Events{
+		s.gate.Run(ctx, list, runner.Config{Oracle: s.oracle, Target: s.target, Seed: s.seed, Probed: s.probed}, 0, gate.Events{
 			Finished: func(c *scenario.Case, r *verdict.Result) { s.results[c] <- r },
 		})
 	}()
@@ -219,6 +236,9 @@ func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.
 		switch r = s.gate.Decisive(r); r.Verdict {
 		case verdict.Pass:
 		case verdict.Skip:
+			if r.Blocked() {
+				t.Error("not run: " + r.Cause + "\n" + failure(t.Name(), c, r))
+			}
 			skips = append(skips, r.Cause)
 			continue
 		case verdict.Known:

@@ -64,7 +64,12 @@ func junitCase(c *CaseEntry) junit.Testcase {
 		result.Type = string(c.Verdict)
 		tc.Error = result
 	case verdict.Skip:
-		tc.Skipped = result
+		if c.Blocked {
+			result.Type = "not-run"
+			tc.Failure = result
+		} else {
+			tc.Skipped = result
+		}
 	case verdict.Known:
 		tc.SystemOut = &junit.Output{Data: clean("known divergence: " + c.Cause + "\n" + DiffText(c))}
 	}

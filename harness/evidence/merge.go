@@ -275,7 +275,7 @@ func sumUp(s *Summary, shards []*shard) {
 				}
 			}
 		}
-		if !sh.Interrupted && sh.ExitCode != verdict.ExitCode(sh.Counts) { // for another reason than its verdicts
+		if !sh.Interrupted && sh.ExitCode != sh.exitCode() { // for another reason than its verdicts
 			codes = append(codes, sh.ExitCode)
 		}
 	}

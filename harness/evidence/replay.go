@@ -54,6 +54,15 @@ func Flags(baselines, allowed []string) string {
 	return b.String()
 }
 
+// quoteAll returns shell words, each after a blank.
+func quoteAll(words []string) string {
+	var b strings.Builder
+	for _, w := range words {
+		b.WriteString(" " + quote(w))
+	}
+	return b.String()
+}
+
 // CommandLine returns the line that starts the tool with these arguments as this process was started.
 func CommandLine(args ...string) string {
 	words := []string{Program()}

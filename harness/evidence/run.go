@@ -48,8 +48,10 @@ type Options struct {
 	Recorded string
 	// OracleFlag and TargetFlag are repeated in replay commands; empty for defaults.
 	OracleFlag, TargetFlag string
-	AllowNet, Baseline     []string // repeated too
-	Seed                   uint64
+	// TargetFlags are further words of the command line that describe the target, such as its topology hook.
+	TargetFlags        []string
+	AllowNet, Baseline []string // repeated too
+	Seed               uint64
 	// BuiltIn means that the cases of the suite are those inside of the tool: messages name no files of them.
 	BuiltIn bool
 	// Render makes report.html from the summary. Nil: there is no report.
@@ -151,7 +153,7 @@ func (r *Run) Replay(name, mode string, seed uint64) string {
 		cmd = "control"
 	}
 	return ReplayCommand(Replay{
-		Command: cmd, Case: name, Mode: mode, Seed: seed, Oracle: r.opts.OracleFlag, Target: r.opts.TargetFlag, Flags: Flags(r.opts.Baseline, r.opts.AllowNet),
+		Command: cmd, Case: name, Mode: mode, Seed: seed, Oracle: r.opts.OracleFlag, Target: r.opts.TargetFlag, Flags: Flags(r.opts.Baseline, r.opts.AllowNet) + quoteAll(r.opts.TargetFlags),
 	})
 }
 
@@ -172,7 +174,7 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 		r.summary.Unsteady[res.Case] = why
 		first := Entry(res.Again.First, entry.ReplayCmd, nil)
 		entry.Artifacts = r.writeCase(res.Again.First, &first)
-	} else if res.Verdict != verdict.Pass && res.Verdict != verdict.Skip {
+	} else if res.Verdict != verdict.Pass && res.Verdict != verdict.Skip || res.NotRun && len(res.Steps) > 0 {
 		entry.Artifacts = r.writeCase(res, &entry)
 	}
 	l := NewLine(res, r.summary.Witness, entry.ReplayCmd, entry.Artifacts)

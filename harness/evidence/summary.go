@@ -47,7 +47,9 @@ type Summary struct {
 	Target   *oracle.Identity        `json:"target"`
 	Counts   map[verdict.Verdict]int `json:"counts"`
 	ExitCode int                     `json:"exit_code"`
-	Cases    []CaseEntry             `json:"cases"`
+	// Profiles is the score of each profile that has cases in the run.
+	Profiles []Score     `json:"profiles,omitempty"`
+	Cases    []CaseEntry `json:"cases"`
 	// Causes groups what the cases show by its cause, the gravest first: crashes and hangs of the target, then
 	// differences that nothing accepts, then what is known. 473 failures of one cause are one entry.
 	Causes []CauseEntry `json:"causes,omitempty"`
@@ -92,8 +94,13 @@ type CaseEntry struct {
 	Mode     string          `json:"mode"`
 	Seed     uint64          `json:"seed"`
 	Verdict  verdict.Verdict `json:"verdict"`
-	Reason   string          `json:"reason_code,omitempty"`
-	Cause    string          `json:"cause,omitempty"`
+	Profile  string          `json:"profile,omitempty"`
+	// NotRun marks a skip that is the target's doing: it lacks a feature that the case needs, or the set-up failed. Blocked is set if
+	// nothing accepts that, which fails the run.
+	NotRun  bool   `json:"not_run,omitempty"`
+	Blocked bool   `json:"blocked,omitempty"`
+	Reason  string `json:"reason_code,omitempty"`
+	Cause   string `json:"cause,omitempty"`
 	// Causes are the keys of the entries of [Summary.Causes] that the case shows, in the order of its steps.
 	Causes []string `json:"causes,omitempty"`
 	// EndedEarly says why the case ended before its last step although all that it showed is known.
@@ -170,7 +177,7 @@ func (a *AnswerEntry) text() []string {
 // the first that did not pass.
 func (c *CaseEntry) FirstBad() (*Phase, *StepEntry) {
 	decides := c.Verdict
-	if decides == verdict.Known {
+	if decides == verdict.Known || c.NotRun {
 		decides = verdict.Fail
 	}
 	var phase *Phase
@@ -191,7 +198,7 @@ func (c *CaseEntry) FirstBad() (*Phase, *StepEntry) {
 
 // Bad reports whether the case needs someone's attention.
 func (c *CaseEntry) Bad() bool {
-	return c.Verdict == verdict.Fail || c.Verdict == verdict.Unknown || c.Verdict == verdict.OracleFault
+	return c.Verdict == verdict.Fail || c.Verdict == verdict.Unknown || c.Verdict == verdict.OracleFault || c.Blocked
 }
 
 // Entry makes the summary's entry of a result.
@@ -210,6 +217,7 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 	return CaseEntry{
 		Again: again, Case: res.Case, About: about(res.CaseText), Scenario: res.Scenario, Contract: res.Contract, Mode: res.Mode, Seed: res.Seed,
 		Verdict: res.Verdict, Reason: res.Reason, Cause: res.Cause, EndedEarly: res.EndedEarly, DurationMS: millis(res.Duration),
+		Profile: res.Profile, NotRun: res.NotRun, Blocked: res.Blocked(),
 		InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: artifacts, Makes: makes, Phases: phases(res.Steps),
 	}
@@ -274,7 +282,7 @@ func (s *Summary) count() {
 	for i := range s.Cases {
 		s.Counts[s.Cases[i].Verdict]++
 	}
-	s.ExitCode = verdict.ExitCode(s.Counts)
+	s.ExitCode, s.Profiles = s.exitCode(), scores(s.Cases)
 }
 
 // sort puts the cases into the order of their names and modes, whatever order

@@ -20,7 +20,7 @@ func suspect(cases []CaseEntry, matches []diagnose.Match) Suspicion {
 	for i := range cases {
 		if sc, ok := contract.ScenarioByID(contract.Short(cases[i].Scenario)); ok {
 			played[sc.Reason]++
-			if cases[i].Verdict == verdict.Fail {
+			if cases[i].differs() {
 				s[sc.Reason]++
 			}
 		}
@@ -38,6 +38,11 @@ func suspect(cases []CaseEntry, matches []diagnose.Match) Suspicion {
 		s[sc.Reason] += weight(m.Similarity)
 	}
 	return s
+}
+
+// differs reports whether the target gave an answer that nothing accepts, in the set-up of the case or after it.
+func (c *CaseEntry) differs() bool {
+	return c.Verdict == verdict.Fail || c.Blocked && len(c.Phases) > 0
 }
 
 // weight is what a known mistake adds to its row; the row that fails most starts at 1. A close match outweighs many loose ones.
@@ -59,7 +64,7 @@ func matches(cases []CaseEntry) []diagnose.Match {
 	for i := range cases {
 		switch c := &cases[i]; {
 		case len(c.Makes) > 0: // the dictionary has no mixed cases
-		case c.Verdict == verdict.Fail && len(c.Causes) > 0:
+		case c.differs() && len(c.Causes) > 0:
 			run[c.Case], failed = diagnose.Digest(c.Causes[0]), true
 		case c.Verdict == verdict.Pass && run[c.Case] == "": // it may have failed in the other mode
 			run[c.Case] = ""

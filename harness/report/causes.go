@@ -32,6 +32,9 @@ type finding struct {
 	line  int    // of the step in the first; 0 where the case says it
 	known string // the reason, of one that is accepted
 
+	notRun   bool   // its cases were not run
+	evidence string // what the probe saw, of a missing feature
+
 	causes  []string // the keys of what is one finding
 	fault   string   // see sameFault
 	command string   // that shows it
@@ -65,7 +68,7 @@ func findings(s *evidence.Summary) []finding {
 		case evidence.OfOracle:
 			f.label, f.class = "ORACLE-FAULT", verdict.OracleFault
 		}
-		if f.first != nil {
+		if f.markNotRun(e); f.first != nil {
 			out = append(out, f)
 		}
 	}
@@ -88,6 +91,8 @@ func writeFindings(b *strings.Builder, list []finding, dir string) {
 		case i == maxShown:
 			fmt.Fprintf(b, "%d more: see %s\n", len(list)-i, path.Join(dir, "report.html"))
 			return
+		case list[i].evidence != "":
+			b.WriteString(list[i].lacking())
 		case len(list) > maxFull:
 			b.WriteString(list[i].short())
 		default:
@@ -152,6 +157,9 @@ func advice(s *evidence.Summary, list []finding) string {
 	if hint := hint(s); hint != "" {
 		b.WriteString(hint + "\n")
 	}
+	if slices.ContainsFunc(list, func(f finding) bool { return f.evidence != "" }) {
+		b.WriteString("slotdiff doctor shows which cases each missing feature would unlock. A baseline accepts a missing feature like a difference.\n")
+	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.grave }) {
 		b.WriteString("To accept differences, run again with --baseline FILE --update-baseline, then review the new entries in FILE.\n")
 	}
@@ -169,7 +177,9 @@ func closing(s *evidence.Summary, list []finding) string {
 		is        func(f *finding) bool
 	}{
 		{"crash or hang of the target", "crashes and hangs of the target", func(f *finding) bool { return f.grave }},
-		{"new difference", "new differences", func(f *finding) bool { return f.class == verdict.Fail && !f.grave }},
+		{"missing feature", "missing features", func(f *finding) bool { return f.evidence != "" }},
+		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" }},
+		{"new difference", "new differences", func(f *finding) bool { return f.class == verdict.Fail && !f.grave && !f.notRun }},
 		{"fault of the oracle", "faults of the oracle", func(f *finding) bool { return f.class == verdict.OracleFault }},
 		{"inconclusive case", "inconclusive cases", func(f *finding) bool { return f.class == verdict.Unknown }},
 	} {

@@ -128,7 +128,7 @@ func spans(list []Span) string {
 // next to it: where two answers differ, the answers are the cause.
 func cause(c *evidence.CaseEntry) string {
 	_, step := c.FirstBad()
-	if step == nil || c.Verdict == verdict.Known || faulty(step) {
+	if step == nil || c.Verdict == verdict.Known || c.NotRun || faulty(step) {
 		return c.Cause
 	}
 	return ""

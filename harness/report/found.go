@@ -14,7 +14,9 @@ func accepted(s *evidence.Summary) []finding {
 	for i := range s.Causes {
 		e := &s.Causes[i]
 		if first := firstCase(s, e); first != nil && e.Rank() == evidence.KnownCause {
-			out = append(out, finding{label: "KNOWN", class: verdict.Known, title: e.Title, count: e.Count, first: first, line: e.Line, known: e.Known})
+			f := finding{label: "KNOWN", class: verdict.Known, title: e.Title, count: e.Count, first: first, line: e.Line, known: e.Known}
+			f.markNotRun(e)
+			out = append(out, f)
 		}
 	}
 	return out

@@ -51,6 +51,9 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		return c
 	}
 	for _, e := range s.Causes {
+		if e.Kind == verdict.Lacks {
+			e.Title = e.Cause + ": " + e.Title
+		}
 		if c := add(e.Cause, e); c.Mark == "" {
 			c.Key = e.Cause
 		}

@@ -77,6 +77,7 @@ type terminal struct {
 	done     int
 	bad      int
 	known    int
+	notRun   int
 	running  []string
 	pending  map[string]int  // cases that did not pass and wait for their cause to be confirmed
 	waiting  int             // the sum of pending
@@ -151,11 +152,13 @@ func (t *terminal) Done(e evidence.CaseEntry) {
 	if e.Verdict == verdict.Known {
 		t.known++
 	}
-	if e.Bad() {
+	if e.NotRun {
+		t.notRun++
+	} else if e.Bad() {
 		t.bad++
 	}
 	told := t.told(&e)
-	if !t.opts.Live || t.opts.Verbose || e.Bad() && !told {
+	if !t.opts.Live && !(e.NotRun && told) || t.opts.Verbose || e.Bad() && !told {
 		t.say(caseLine(&e, told))
 	}
 	t.draw()
@@ -227,7 +230,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	if len(list) > 0 {
 		b.WriteString(advice(s, list))
 	}
-	b.WriteString(Tally(s) + "\n")
+	b.WriteString(scoreText(s) + Tally(s) + "\n")
 	if len(list) > 0 {
 		b.WriteString(closing(s, list) + "\n")
 	}
@@ -241,8 +244,13 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 // Tally is one line of counts: "12 pass, 1 fail, 3 skip in 4.2s".
 func Tally(s *evidence.Summary) string {
 	var parts []string
+	notRun, _ := s.CountNotRun()
 	for _, v := range verdict.All() {
-		if n := s.Counts[v]; n > 0 {
+		n := s.Counts[v]
+		if v == verdict.Skip && notRun > 0 {
+			parts, n = append(parts, style[v].Render(fmt.Sprintf("%d not run", notRun))), n-notRun
+		}
+		if n > 0 {
 			parts = append(parts, style[v].Render(fmt.Sprintf("%d %s", n, v)))
 		}
 	}
@@ -264,7 +272,11 @@ func Tally(s *evidence.Summary) string {
 
 // caseLine is one line for a case, without its cause if that was told.
 func caseLine(e *evidence.CaseEntry, told bool) string {
-	line := fmt.Sprintf("%s %s [%s]  %s", style[e.Verdict].Render(fmt.Sprintf("%-12s", e.Verdict)), e.Case, e.Mode,
+	label := string(e.Verdict)
+	if e.NotRun {
+		label = "not run"
+	}
+	line := fmt.Sprintf("%s %s [%s]  %s", style[e.Verdict].Render(fmt.Sprintf("%-12s", label)), e.Case, e.Mode,
 		faint.Render(duration(time.Duration(e.DurationMS)*time.Millisecond)))
 	if e.Verdict != verdict.Pass && e.Cause != "" && !told {
 		line += "  " + ansi.Truncate(visible(firstLine(e.Cause)), maxCause, "…")
@@ -324,6 +336,9 @@ func (t *terminal) progress() string {
 	}
 	if t.known > 0 {
 		parts = append(parts, fmt.Sprintf("%d known", t.known))
+	}
+	if t.notRun > 0 {
+		parts = append(parts, fmt.Sprintf("%d not run", t.notRun))
 	}
 	failed := fmt.Sprintf("%d failed", t.bad+t.waiting)
 	if t.waiting > 0 {

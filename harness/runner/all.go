@@ -25,7 +25,7 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 		own.starts = starts
 		if again {
 			own.Proven = new(Proven) // what the first play has proven may be what failed
-			own.Reused = nil
+			own.Reused, own.retry = nil, true
 		}
 		return Run(ctx, c, own)
 	}

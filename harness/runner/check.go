@@ -8,7 +8,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/suggest"
-	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -40,7 +39,7 @@ func Check(c *scenario.Case) error {
 	started := map[string]bool{}
 	for _, st := range steps {
 		for _, cond := range st.Step.Conds {
-			if _, err := oracle.ParseCapability(cond.Name); err != nil {
+			if _, _, err := parseNeed(cond.Name); err != nil {
 				at(st.Step.Line, "condition %s: %v", cond, err)
 			}
 		}

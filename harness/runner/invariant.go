@@ -19,7 +19,7 @@ func (s *side) checkInvariants(ctx context.Context, out output) error {
 	}
 	for _, name := range s.order {
 		n := s.nodes[name]
-		if n.down || n.frozen || n.auth {
+		if n.down || n.frozen || n.auth || n.peer || s.builder != nil && s.builder.pending {
 			continue
 		}
 		if n.unprobed = s.probeAtEnd; n.unprobed {
@@ -62,17 +62,19 @@ func (n *node) prober(ctx context.Context) (*client.Conn, error) {
 	return c, nil
 }
 
-// probe checks a node's invariants and returns its id, or "" if it asks for a password.
+// probe checks a node's invariants and returns its id, or "" if it asks for a password or lacks CLUSTER NODES.
 // A trusted node is only asked for its id, so that both sides make one round trip between steps.
 func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 	c, err := n.prober(ctx)
 	if err != nil {
 		return "", err
 	}
+	var locked bool
 	if s.trusted {
 		id, err = c.ID()
+		locked = id == ""
 	} else {
-		id, err = c.Invariants()
+		id, locked, err = c.Check(n.missing)
 	}
 	if broken, ok := errors.AsType[*client.Broken](err); ok {
 		return "", n.broken("%s", broken.What)
@@ -84,7 +86,7 @@ func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 		}
 		return "", n.broken("an idle connection did not answer PING, CLUSTER NODES, ROLE, INFO and DBSIZE: %v", err).after(err)
 	}
-	n.auth = id == "" // requirepass was set by the case: the probe can't look any more
+	n.auth = locked // requirepass was set by the case: the probe can't look any more
 	return id, nil
 }
 

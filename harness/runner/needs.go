@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -44,7 +45,7 @@ func (r *run) unmetNeed() string {
 func Needs(c *scenario.Case) (oracle.Capabilities, error) {
 	var needs oracle.Capabilities
 	for _, name := range c.Header.Needs {
-		n, err := oracle.ParseCapability(name)
+		n, _, err := parseNeed(name)
 		if err != nil {
 			return 0, fmt.Errorf("needs: %w", err)
 		}
@@ -72,17 +73,27 @@ func Needs(c *scenario.Case) (oracle.Capabilities, error) {
 	return needs, nil
 }
 
+// parseNeed reads the name of a capability of drivers, of a feature of servers, or of both.
+func parseNeed(name string) (oracle.Capabilities, feature.Set, error) {
+	capability, err := oracle.ParseCapability(name)
+	f, notFeature := feature.Parse(name)
+	if err != nil && notFeature != nil {
+		return 0, 0, fmt.Errorf("%w, or a feature: %s", err, feature.All)
+	}
+	return capability, f, nil
+}
+
 // holds reports whether every condition of a step is true of every side. A
-// condition is the name of a capability.
+// condition is the name of a capability or a feature.
 func (r *run) holds(conds []scenario.Cond) bool {
 	for _, c := range conds {
-		need, err := oracle.ParseCapability(c.Name)
+		need, f, err := parseNeed(c.Name)
 		if err != nil {
 			return false // Check has refused the case before
 		}
 		all := true
 		for _, s := range r.sides {
-			all = all && s.driver.Capabilities().Has(need)
+			all = all && s.driver.Capabilities().Has(need) && s.server.Lacks&f == 0
 		}
 		if all == c.Not {
 			return false

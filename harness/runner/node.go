@@ -28,10 +28,12 @@ type node struct {
 	down   bool         // a step killed it
 	frozen bool         // a step paused it
 	auth   bool         // it asks for a password, so that the probe learns nothing
+	peer   bool         // it stands in for a puppet
 
-	patient   bool // a hang that ends is told from one that does not
-	unprobed  bool // its invariants and its health are checked only at the end of the case
-	owesFresh bool // an error reply after which no fresh connection was tried
+	missing   client.Missing // the commands that its server does not have
+	patient   bool           // a hang that ends is told from one that does not
+	unprobed  bool           // its invariants and its health are checked only at the end of the case
+	owesFresh bool           // an error reply after which no fresh connection was tried
 }
 
 // replyTimeout bounds one reply to a command that is not expected to block. A

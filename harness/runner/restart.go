@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -86,6 +87,9 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 	var out []saved
 	for _, name := range s.order {
 		n := s.nodes[name]
+		if n.peer || n.driver == s.driver && s.server.Lacks&(feature.NodesConf|feature.Admin) != 0 {
+			continue
+		}
 		if n.down || n.frozen || n.auth || !n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {
 			continue
 		}
@@ -152,7 +156,7 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 		return err
 	}
 	defer c.Close()
-	id, err := c.Text("CLUSTER", "MYID")
+	id, err := nodeID(c, f.node.missing)
 	if err != nil {
 		return err
 	}

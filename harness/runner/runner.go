@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -77,10 +78,14 @@ type Config struct {
 	Again *suite.Again
 	// FailFast ends RunAll with the first failure that comes again, or with the first where nothing is played again.
 	FailFast bool
+	// Probed is what is known about the target. If it is nil, the target is taken to have everything, and set-up steps are like any other.
+	Probed *Probed
 	// OnStep, if set, is called after every step, from the goroutine of Run.
 	OnStep func(*verdict.Step)
 
-	starts suite.Gate
+	starts         suite.Gate
+	retry          bool // the case did not pass before, so no wait is cut short on the word of other cases
+	despiteMissing bool // see [Probed.TryAnyway]
 }
 
 // run is one case in progress.
@@ -89,7 +94,9 @@ type run struct {
 	own     bool // the oracle is a reference of its own
 	unknown unknownCommand
 	c       *scenario.Case
-	steps   []*Reading // of c
+	steps   []*Reading  // of c
+	plan    *plan       // nil unless the target was probed
+	missing feature.Set // what the case needs and the target lacks
 	res     *verdict.Result
 	sides   []*side // oracle first, where there is one
 	over    bool    // a step has ended the case
@@ -122,7 +129,7 @@ func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 
 // mayBeLateness reports whether a result may come of a clock that ran fast.
 func mayBeLateness(r *verdict.Result) bool {
-	if r.Verdict == verdict.Pass || r.Verdict == verdict.Skip {
+	if r.Verdict == verdict.Pass || r.Verdict == verdict.Skip && !(r.NotRun && len(r.Steps) > 0) {
 		return false
 	}
 	for _, st := range r.Steps {
@@ -149,7 +156,15 @@ func playOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result
 		r.sides = append(r.sides, newSide(verdict.Oracle, cfg.Oracle, cfg, c, r.steps))
 	}
 	if cfg.Target != nil {
-		r.sides = append(r.sides, newSide(verdict.Target, cfg.Target, cfg, c, r.steps))
+		target := newSide(verdict.Target, cfg.Target, cfg, c, r.steps)
+		if cfg.Probed != nil {
+			r.plan = newPlan(c, r.steps)
+			r.res.Profile = r.plan.profile(c, r.steps)
+			var w way
+			w, r.missing = r.plan.choose(cfg.Probed.Server, cfg.Probed.Hook != "", canStartPeers(cfg.Target))
+			target.adapt(cfg, newBuilder(w, r.plan, cfg.Probed))
+		}
+		r.sides = append(r.sides, target)
 	}
 	if len(r.sides) > 1 {
 		r.sides[0].trusted = cfg.trusts(c, cfg.Oracle)
@@ -163,6 +178,9 @@ func playOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result
 	if need := r.unmetNeed(); need != "" {
 		r.res.Verdict, r.res.Cause = verdict.Skip, "needs "+need
 		return r.finish()
+	}
+	if res := r.lacking(ctx); res != nil {
+		return res
 	}
 	defer oracle.AvoidPorts(portLike(r.res.CaseText)...)()
 	r.play(ctx)
@@ -200,7 +218,10 @@ func (r *run) play(ctx context.Context) {
 		}
 		step := r.lockstep(ctx, phase, op)
 		r.leaveOut(op, step)
-		r.judge(step)
+		if !r.judgeUnbuilt(step) {
+			r.judge(step)
+			r.judgeSetup(op, step)
+		}
 		r.res.Steps = append(r.res.Steps, *step)
 		if r.cfg.OnStep != nil {
 			r.cfg.OnStep(step)
@@ -306,7 +327,7 @@ func (r *run) finish() *verdict.Result {
 	res.Duration = time.Since(res.Started)
 	res.OutputDigest = r.outputDigest()
 	r.nameFaults()
-	if res.Verdict == verdict.Fail || res.Verdict == verdict.Known {
+	if res.Verdict == verdict.Fail || res.Verdict == verdict.Known || res.NotRun && len(res.Steps) > 0 {
 		res.Reason = r.reason()
 	}
 	if res.Verdict == verdict.Fail {

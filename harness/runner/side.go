@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -51,6 +52,11 @@ type side struct {
 	successors successors
 	retired    map[string]string // logs of servers that another took the place of
 
+	// These are set on a target that was probed.
+	server  feature.Server
+	builder *builder    // nil: the steps run as written
+	waits   *waitRecord // nil: no wait is cut short
+
 	probeAtEnd bool // see scenario.Header.ProbeAtEnd
 	trusted    bool // see Config.TrustRecording
 }
@@ -80,6 +86,14 @@ func newSide(w verdict.Witness, d oracle.Driver, cfg Config, c *scenario.Case, s
 		}
 	}
 	return s
+}
+
+// adapt fits a side to a target that was probed.
+func (s *side) adapt(cfg Config, b *builder) {
+	s.server, s.builder, s.waits = cfg.Probed.Server, b, &cfg.Probed.waits
+	if cfg.retry {
+		s.waits = new(waitRecord)
+	}
 }
 
 // output is what a verb produced: canonical text before folding and masks, and
@@ -133,7 +147,11 @@ func explainEnd(ctx context.Context, err error) error {
 
 // execute runs a step, none once ctx has ended: a case that was cut short between two steps has not passed.
 func (s *side) execute(ctx context.Context, st *Reading) (out output, err error) {
-	if err = cmp.Or(st.Err, ctx.Err()); err == nil {
+	switch err = cmp.Or(st.Err, ctx.Err()); {
+	case err != nil:
+	case s.builder != nil:
+		out, err = s.builder.run(ctx, &call{st, s})
+	default:
 		out, err = st.Op.run(ctx, &call{st, s})
 	}
 	if err != nil {
@@ -151,6 +169,9 @@ func (s *side) canonical(out output) *verdict.Answer {
 	masked, used := mask.Apply(mask.Context{Kind: out.kind}, slices.Clone(folded))
 	for i, l := range masked {
 		masked[i] = visible(l)
+	}
+	if s.builder.mask(s, masked) {
+		used = append(used, builtMask)
 	}
 	return &verdict.Answer{Lines: masked, Raw: folded, Masks: used}
 }

@@ -60,7 +60,7 @@ func (op *Agree) run(ctx context.Context, c *call) (output, error) {
 // running are the nodes that run.
 func (s *side) running() (names []string) {
 	for _, name := range s.order {
-		if n := s.nodes[name]; !n.down && !n.frozen {
+		if n := s.nodes[name]; !n.down && !n.frozen && !n.peer {
 			names = append(names, name)
 		}
 	}

@@ -9,8 +9,11 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -115,6 +118,9 @@ func (op *StartNode) run(ctx context.Context, c *call) (output, error) {
 // startNode starts a server and learns its id. A server that refuses to start is
 // an answer: its identity is what the case is about.
 func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.NodeSpec) (output, error) {
+	if driver == s.driver {
+		spec.Directives = s.accepted(spec.Directives)
+	}
 	spec.Directives = s.inMode(spec.Directives, driver)
 	spec, front, err := s.relays.front(spec)
 	if err != nil {
@@ -149,7 +155,9 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 		name: spec.Name, spec: spec, driver: driver, live: live, front: front,
 		names: s.names, trace: s.trace, lie: s.lie, conns: map[string]*client.Conn{}, patient: s.patient,
 	}
-	if driver != s.driver {
+	if driver == s.driver {
+		n.missing = s.server.Missing
+	} else {
 		s.trace.note("node " + n.name + " is " + driver.Identity().String())
 	}
 	n.auth = slices.ContainsFunc(spec.Directives, func(d [2]string) bool { return d[0] == "requirepass" && d[1] != "" })
@@ -168,6 +176,16 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	return ok, s.learnID(ctx, n)
 }
 
+// accepted leaves out the tuning directives that the server refuses, and adds the one that lets a real peer sync from it at once.
+func (s *side) accepted(directives [][2]string) [][2]string {
+	if s.builder != nil && s.builder.way != asWritten {
+		directives = append([][2]string{{"repl-diskless-sync-delay", "0"}}, directives...)
+	}
+	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool {
+		return isTuning(d[0], d[1]) && (s.server.Lacks.Has(feature.RedisConf) || slices.Contains(s.server.Refused, d[0]))
+	})
+}
+
 // crashAtStart makes the server's fault of an error if it is one.
 func crashAtStart(ctx context.Context, node string, err error) error {
 	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && exit.Crashed && ctx.Err() == nil {
@@ -182,13 +200,33 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 	if err != nil {
 		return err
 	}
-	id, err := c.Text("CLUSTER", "MYID")
+	id, err := nodeID(c, n.missing)
 	if err != nil {
 		return fmt.Errorf("node %s: CLUSTER MYID: %w", n.name, err)
+	}
+	if id == "" {
+		id = puppet.ID(s.seed, n.name).String() // a topology hook may give it to the node
 	}
 	s.names.set(n.name, n.identity(id))
 	s.relays.know(n.name, id)
 	return nil
+}
+
+// nodeID asks a server for its id in a way that it understands. The id is empty if the server does not say.
+func nodeID(c *client.Conn, missing client.Missing) (string, error) {
+	if missing&client.NoClusterMyID == 0 {
+		return c.Text("CLUSTER", "MYID")
+	}
+	if missing&client.NoClusterNodes != 0 {
+		return "", nil
+	}
+	reply, err := c.Do("CLUSTER", "NODES")
+	for text := range strings.Lines(string(reply.Str)) {
+		if l, isNode := topology.ParseLine(text); isNode && slices.Contains(l.Flags, "myself") {
+			return l.Name, nil
+		}
+	}
+	return "", err
 }
 
 // identity is what the others know the node by. Its bus is reached at its relay, if it

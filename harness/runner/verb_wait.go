@@ -167,6 +167,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node, lo
 		seen := c.side.canonical(out).Lines
 		met, more := goal.met(ctx, seen)
 		if met {
+			c.side.waits.note(c.Step, seen, true)
 			return out, nil
 		}
 		if more > 0 {
@@ -175,7 +176,10 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node, lo
 		if !slices.Equal(seen, last) {
 			last, since = seen, time.Now()
 		}
-		if goal.want == nil && time.Since(since) > time.Second || over {
+		if over {
+			c.side.waits.note(c.Step, seen, false)
+		}
+		if goal.want == nil && time.Since(since) > time.Second || over || goal.lead == nil && c.side.waits.hopeless(c.Step, seen, time.Since(since)) {
 			return out, nil
 		}
 		if err := pause(ctx, min(interval, max(time.Until(end), pollMin)), told); err != nil {

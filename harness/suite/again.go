@@ -39,7 +39,7 @@ const enough = 3
 func (a *Again) doubts(r *verdict.Result) bool { return a != nil && a.Plays > 0 && bad(r) }
 
 func bad(r *verdict.Result) bool {
-	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault
+	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault || r.Blocked() && len(r.Steps) > 0
 }
 
 // retries is the state of the retries of one pass.
@@ -151,7 +151,7 @@ func (s *suite) look(ctx context.Context, i, plays int) *verdict.Result {
 	var last *verdict.Result
 	for again.Plays < plays && again.Came == 0 {
 		last = s.Play(ctx, s.cases[i], s.starts, true)
-		if ctx.Err() != nil || last.Verdict == verdict.Skip {
+		if ctx.Err() != nil || last.Verdict == verdict.Skip && !last.NotRun {
 			break // says nothing
 		}
 		again.Plays++

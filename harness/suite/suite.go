@@ -82,7 +82,7 @@ func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Res
 	return s.results
 }
 
-func failed(r *verdict.Result) bool { return r != nil && r.Verdict == verdict.Fail }
+func failed(r *verdict.Result) bool { return r != nil && (r.Verdict == verdict.Fail || r.Blocked()) }
 
 // playAll plays the cases with these indexes once, and returns the indexes of those to play again. With FailFast it ends at the
 // first failure.
@@ -148,7 +148,7 @@ feed:
 // a different answer.
 func cutShort(r *verdict.Result) bool {
 	if r.Verdict != verdict.Fail {
-		return r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault
+		return r.NotRun && len(r.Steps) > 0 || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault
 	}
 	return len(r.Steps) > 0 && r.Steps[len(r.Steps)-1].Faulty()
 }

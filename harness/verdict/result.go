@@ -76,6 +76,10 @@ type Result struct {
 	Mode     string // strict or hardened
 	Seed     uint64
 	Verdict  Verdict
+	// NotRun marks a skip that is the target's doing: it lacks a feature that the case needs, or the case's set-up failed. Causes says which.
+	NotRun bool
+	// Profile is the profile of the case: routing, server, migration, failover or bus. It is empty if the target was not probed.
+	Profile string
 	// Reason is the reason_code of the seed; empty unless the verdict is fail or known.
 	Reason string
 	// Cause is one line for a person: the need that was not met, the known

@@ -173,7 +173,12 @@ func steps(c *scenario.Case) (out []*scenario.Step) {
 func digest(c *scenario.Case) string {
 	h := sha256.New()
 	for _, st := range c.Steps() {
-		fmt.Fprintf(h, "%s\n----\n%s\n\n", st.Text(), strings.Join(st.Expect, "\n"))
+		plain := *st // a condition on a feature of the target does not change what the reference answers
+		plain.Conds = slices.DeleteFunc(slices.Clone(st.Conds), func(c scenario.Cond) bool {
+			_, err := oracle.ParseCapability(c.Name)
+			return err != nil && !c.Not
+		})
+		fmt.Fprintf(h, "%s\n----\n%s\n\n", plain.Text(), strings.Join(st.Expect, "\n"))
 	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:6])
 }

@@ -24,6 +24,9 @@ func (g *Gate) ExitCode(code int, results []*verdict.Result) int {
 	counts := map[verdict.Verdict]int{}
 	for _, r := range results {
 		if r != nil && g.Decisive(r) != r {
+			if g.Decisive(r).Blocked() {
+				return verdict.ExitDivergence
+			}
 			counts[g.Decisive(r).Verdict]++
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
 // DefaultRetries is how often a case that did not pass is retried, unless the user says otherwise.
@@ -36,6 +37,10 @@ type Options struct {
 	Retries int
 	// FailFlaky makes a flaky case count as its first result.
 	FailFlaky bool
+	// TopologyHook is the shell command that builds topologies for a target without Redis's CLUSTER commands. It may be empty.
+	TopologyHook string
+	// Without are features that count as missing, whatever the probe finds.
+	Without feature.Set
 }
 
 // Gate applies one set of rules to one run.

@@ -23,7 +23,7 @@ func (f moduleFile) onDisk() string               { return filepath.Join(root, f
 func TestModuleZipTakesEveryFile(t *testing.T) {
 	var list []zip.File
 	for _, name := range allFiles(t) {
-		if !strings.HasPrefix(name, "internal/clientload/") { // a module of its own, which nobody installs
+		if !strings.HasPrefix(name, "internal/clientload/") && !strings.HasPrefix(name, "internal/standin/miniredis/") { // modules of their own
 			list = append(list, moduleFile(name))
 		}
 	}

@@ -63,9 +63,6 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 		}
 		info = n.info
 		d.caps = oracle.AllCapabilities
-		if v, err := launch.Ask(ctx, n.Addr(), "DEBUG", "SLEEP", "0"); err == nil && v.IsError() {
-			d.caps &^= oracle.CapDebug
-		}
 		return n.Stop()
 	})
 	d.tellsPID = info.PID != 0

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/doctor"
+	"github.com/slotdiff/slotdiff/internal/gate"
+)
+
+func doctorCommand() *cobra.Command {
+	var target string
+	var features featureOptions
+	cmd := &cobra.Command{
+		Use:   "doctor",
+		Short: "Find out what the target supports, and what to run next",
+		Long: `Starts the target and probes it, as run does. Prints which features it has, how many
+cases each missing feature would unlock, and the next command to run. It needs no Redis,
+runs no case, and exits with 0 if the target could be probed.`,
+		Example: `slotdiff doctor --target "cmd:./my-server --port {port}"`,
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			cases, _, err := playableCases(nil, scenario.MixesListed)
+			if err != nil {
+				return err
+			}
+			rules, err := gate.New(gate.Options{TopologyHook: features.hook, Without: features.without})
+			if err != nil {
+				return err
+			}
+			opened, err := sides.Open(cmd.Context(), sides.Options{Oracle: "recorded", Target: target, Progress: lineWriter(cmd.ErrOrStderr())})
+			if err != nil {
+				return err
+			}
+			defer func() { err = errors.Join(err, opened.Close()) }()
+			probed, err := rules.Probe(cmd.Context(), nil, opened.Target)
+			if err != nil {
+				return err
+			}
+			run := func(flags ...string) string {
+				words := append([]string{"run", "--target", target}, features.words()...)
+				return evidence.CommandLine(append(words, flags...)...)
+			}
+			return doctor.Write(cmd.OutOrStdout(), opened.Target, probed, cases, run)
+		},
+	}
+	cmd.Flags().StringVar(&target, "target", defaultTarget, "the server under test")
+	features.flags(cmd.Flags())
+	return cmd
+}

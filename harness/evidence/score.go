@@ -1,0 +1,89 @@
+package evidence
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/profile"
+)
+
+// Score counts the cases of one profile. Each case is in one of the five counts.
+type Score struct {
+	Profile string `json:"profile"`
+	Passed  int    `json:"passed"`
+	// Known cases show only accepted differences.
+	Known int `json:"known"`
+	// Failed includes the cases that are inconclusive because of the oracle.
+	Failed int `json:"failed"`
+	// NotRun cases need a feature that the target lacks, or their set-up failed.
+	NotRun int `json:"not_run"`
+	// Skipped cases were left out for a reason that is not the target's.
+	Skipped int `json:"skipped"`
+	// Next is what to implement next: the cause that keeps the most cases from passing, accepted or not. NextCases is how many.
+	Next      string `json:"next,omitempty"`
+	NextCases int    `json:"next_cases,omitempty"`
+}
+
+// scores returns the score of each profile that has cases.
+func scores(cases []CaseEntry) []Score {
+	var out []Score
+	for _, name := range profile.Names() {
+		s, blocks := Score{Profile: name}, map[string]int{}
+		for i := range cases {
+			if c := &cases[i]; c.Profile == name {
+				s.add(c)
+				for _, key := range c.Causes {
+					blocks[key]++
+				}
+			}
+		}
+		if len(blocks) > 0 {
+			s.Next = slices.MinFunc(slices.Collect(maps.Keys(blocks)), func(a, b string) int {
+				return cmp.Or(cmp.Compare(blocks[b], blocks[a]), cmp.Compare(a, b))
+			})
+			s.NextCases = blocks[s.Next]
+		}
+		if s != (Score{Profile: name}) {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+func (s *Score) add(c *CaseEntry) {
+	switch {
+	case c.NotRun:
+		s.NotRun++
+	case c.Verdict == verdict.Pass:
+		s.Passed++
+	case c.Verdict == verdict.Known:
+		s.Known++
+	case c.Verdict == verdict.Skip:
+		s.Skipped++
+	default:
+		s.Failed++
+	}
+}
+
+// CountNotRun returns how many cases were not run because of the target, and for how many of them nothing accepts the cause.
+func (s *Summary) CountNotRun() (all, blocked int) {
+	for i := range s.Cases {
+		if s.Cases[i].NotRun {
+			all++
+		}
+		if s.Cases[i].Blocked {
+			blocked++
+		}
+	}
+	return all, blocked
+}
+
+// exitCode is the exit code that the cases of the run give.
+func (s *Summary) exitCode() int {
+	if _, blocked := s.CountNotRun(); blocked > 0 {
+		return verdict.ExitDivergence
+	}
+	return verdict.ExitCode(s.Counts)
+}

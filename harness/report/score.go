@@ -1,0 +1,88 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// notRunLabel marks a finding whose cases were not run.
+const notRunLabel = "NOT RUN"
+
+// scored reports whether a run is shown with the score of its profiles. One case has no score worth a table.
+func scored(s *evidence.Summary) bool { return len(s.Profiles) > 0 && len(s.Cases) > 1 }
+
+// next says what to implement next in a profile. It is empty if all of its cases pass.
+func next(s evidence.Score) string {
+	if s.Next == "" {
+		return ""
+	}
+	what := strings.TrimPrefix(strings.TrimPrefix(visible(s.Next), verdict.Lacks+" "), "divergence ")
+	return fmt.Sprintf("%s (%s)", ansi.Truncate(what, 56, "…"), plural(s.NextCases, "case"))
+}
+
+// scoreText is the score as a table for the terminal.
+func scoreText(s *evidence.Summary) string {
+	if !scored(s) {
+		return ""
+	}
+	const row = "%-9s  %6v  %6v  %5v  %7v  %s"
+	var b strings.Builder
+	b.WriteString(faint.Render(fmt.Sprintf(row, "profile", "passed", "failed", "known", "not run", "implement next")) + "\n")
+	for _, p := range s.Profiles {
+		b.WriteString(strings.TrimRight(fmt.Sprintf(row, p.Profile, p.Passed, p.Failed, p.Known, p.NotRun, next(p)), " ") + "\n")
+	}
+	return b.String() + "\n"
+}
+
+// scoreMarkdown is the score as a Markdown table.
+func scoreMarkdown(s *evidence.Summary) string {
+	if !scored(s) {
+		return ""
+	}
+	var b strings.Builder
+	b.WriteString("\n| profile | passed | failed | known | not run | implement next |\n|---|--:|--:|--:|--:|---|\n")
+	for _, p := range s.Profiles {
+		fmt.Fprintf(&b, "| %s | %d | %d | %d | %d | %s |\n", prose(p.Profile), p.Passed, p.Failed, p.Known, p.NotRun, prose(next(p)))
+	}
+	return b.String()
+}
+
+// scoreView is a row of the score on the page.
+type scoreView struct {
+	evidence.Score
+	Next string
+}
+
+// Scores are the rows of the score on the page.
+func (p *pageData) Scores() (rows []scoreView) {
+	for _, s := range p.Profiles {
+		rows = append(rows, scoreView{s, next(s)})
+	}
+	return rows
+}
+
+// markNotRun words a finding whose first case was not run because of it.
+func (f *finding) markNotRun(e *evidence.CauseEntry) {
+	if f.first == nil || !f.first.NotRun || f.grave {
+		return
+	}
+	if f.notRun, f.fault = true, ""; f.known == "" {
+		f.label = notRunLabel
+	}
+	switch e.Kind {
+	case verdict.Lacks:
+		f.title, f.evidence = fmt.Sprintf("%s: %s not run", e.Cause, plural(e.Count, "case")), e.Title
+	default:
+		f.title = "set-up fails: " + e.Title
+	}
+}
+
+// lacking is the block of a missing feature.
+func (f *finding) lacking() string {
+	return fmt.Sprintf("%s %s\n  %-7s %s\n", style[f.class].Render(f.label), bold.Render(f.title), "probe", ansi.Truncate(visible(f.evidence), maxTitle, "…"))
+}

@@ -1,0 +1,64 @@
+package runner
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// refusedForGood matches the errors that no amount of waiting changes.
+var refusedForGood = regexp.MustCompile(`(?i)^-(ERR unknown (sub)?command|ERR unsupported|NOPERM )`)
+
+// waitRecord remembers how the waits of a run have ended, so that the run need not sit out the same hopeless wait in hundreds of cases.
+// It is safe for concurrent use.
+type waitRecord struct {
+	mu sync.Mutex
+	// met holds the conditions that the target has ever reached. timeouts counts the waits that ran out, by condition and last answer.
+	met      map[string]bool
+	timeouts map[[2]string]int
+}
+
+const (
+	// enoughTimeouts is how often a wait must run out with the same answer before others are cut short.
+	enoughTimeouts = 3
+	// leastWait is how long an answer must stay the same even then. It exceeds the two seconds for which a new Redis master is down.
+	leastWait = 3 * time.Second
+)
+
+func condition(st *scenario.Step) string {
+	return strings.Join(st.Input, "\n") + "\n" + strings.Join(st.Expect, "\n")
+}
+
+// note records the end of a wait. A nil record keeps nothing.
+func (w *waitRecord) note(st *scenario.Step, seen []string, met bool) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.met == nil {
+		w.met, w.timeouts = map[string]bool{}, map[[2]string]int{}
+	}
+	if met {
+		w.met[condition(st)] = true
+	} else {
+		w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}]++
+	}
+}
+
+// hopeless reports whether a wait can end now: the server refuses its query, or has never reached its condition and has given this very
+// answer to the end of several other waits. unchanged is how long the answer has been the same.
+func (w *waitRecord) hopeless(st *scenario.Step, seen []string, unchanged time.Duration) bool {
+	if w == nil {
+		return false
+	}
+	if len(seen) == 1 && refusedForGood.MatchString(seen[0]) {
+		return true
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return unchanged > leastWait && !w.met[condition(st)] && w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}] >= enoughTimeouts
+}

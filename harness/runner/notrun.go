@@ -1,0 +1,93 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Probed is what a run knows about its target. With it, a case that needs a missing feature or whose set-up fails is not run
+// ([verdict.Result.NotRun]), and the harness sends only commands that the target has.
+type Probed struct {
+	feature.Server
+	// Hook is the shell command that builds topologies. It is empty if there is none.
+	Hook string
+	// Accept returns a cause with the reason why it is accepted, if it is. If Accept is nil, nothing is accepted.
+	Accept func(c *scenario.Case, cause verdict.Cause) verdict.Cause
+	// TryAnyway runs a case whose missing commands are not accepted, and keeps the result if everything that it shows is accepted.
+	// A baseline may list the differences that a missing feature causes instead of the feature.
+	TryAnyway bool
+
+	waits waitRecord
+}
+
+// canStartPeers reports whether a driver has nodes to spare for the puppets of a case.
+func canStartPeers(d oracle.Driver) bool {
+	_, limited := d.(oracle.Limited)
+	return !limited && d.Capabilities().Has(oracle.CapMany)
+}
+
+func (p *Probed) accept(c *scenario.Case, cause verdict.Cause) verdict.Cause {
+	if p.Accept == nil {
+		return cause
+	}
+	return p.Accept(c, cause)
+}
+
+// lacking returns the result of a case that needs features which the target lacks, or nil if it can run.
+func (r *run) lacking(ctx context.Context) *verdict.Result {
+	p := r.cfg.Probed
+	if r.missing == 0 || r.cfg.despiteMissing {
+		return nil
+	}
+	var causes []verdict.Cause
+	for f := range r.missing.Each() {
+		key := verdict.Lacks + " " + f.Title()
+		causes = append(causes, p.accept(r.c, verdict.Cause{Key: key, Kind: verdict.Lacks, Title: p.Evidence[f]}))
+	}
+	if p.TryAnyway && !known(causes) && feature.Commands.Has(r.missing) {
+		cfg := r.cfg
+		cfg.despiteMissing = true
+		if res := playOnce(ctx, r.c, cfg); !res.Blocked() && (res.Verdict != verdict.Fail || res.TargetFailed()) {
+			return res
+		}
+	}
+	r.res.Verdict, r.res.NotRun, r.res.Causes = verdict.Skip, true, causes
+	r.res.Cause = verdict.Lacks + " " + r.missing.Title()
+	return r.finish()
+}
+
+// judgeUnbuilt ends the case if the topology could not be built in this step, and reports whether it did.
+func (r *run) judgeUnbuilt(step *verdict.Step) bool {
+	b := r.sides[len(r.sides)-1].builder
+	if b == nil || b.failure == nil || step.Faulty() {
+		return false
+	}
+	cause := verdict.Cause{Key: verdict.SetUp + ": " + b.failure.Cause, Kind: verdict.SetUp, Title: b.failure.Error(), Line: step.Line}
+	step.Verdict = verdict.Skip
+	r.res.Causes = append(r.res.Causes, r.cfg.Probed.accept(r.c, cause))
+	r.notRun(step, b.failure.Error())
+	return true
+}
+
+// judgeSetup ends the case if the target answered a set-up step differently: what follows would not test what the case is about.
+// The step keeps its causes. A crash or a hang remains a failure.
+func (r *run) judgeSetup(st *Reading, step *verdict.Step) {
+	t := step.Target
+	if r.cfg.Probed == nil || !r.plan.steps[st].setup || t == nil || deadly(step) || slices.Equal(t.Lines, step.Want) ||
+		step.Verdict != verdict.Fail && step.Verdict != verdict.Known {
+		return
+	}
+	r.res.EndedEarly = ""
+	r.notRun(step, fmt.Sprintf("%s %s", st.name(), firstDifference(step.Want, t.Lines)))
+}
+
+func (r *run) notRun(step *verdict.Step, why string) {
+	r.over, r.res.Verdict, r.res.NotRun = true, verdict.Skip, true
+	r.res.Cause = fmt.Sprintf("set-up failed at line %d: %s", step.Line, why)
+}

@@ -1,0 +1,279 @@
+package feature
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// Server is what the probe found. The zero value is a server that lacks nothing.
+type Server struct {
+	Lacks Set
+	// Evidence says for each missing feature what was tried and what came of it.
+	Evidence map[Set]string
+	// Missing are the commands that the harness would send on its own, and that the server does not have.
+	Missing client.Missing
+	// Refused are the [Tuning] directives that keep the server from starting.
+	Refused []string
+	// StartsFull is set if a new node serves every slot. A new Redis node serves none.
+	StartsFull bool
+}
+
+// Tuning are the directives with which cases make Redis fast and quiet. No case is about them, so a server that refuses one is started
+// without it. The values are those that the probe tries.
+var Tuning = [][2]string{
+	{"cluster-node-timeout", "60000"},
+	{"cluster-replica-no-failover", "yes"},
+	{"cluster-replica-validity-factor", "0"},
+	{"repl-diskless-sync-delay", "0"},
+	{"repl-ping-replica-period", "10"},
+	{"repl-timeout", "60"},
+	{"save", ""},
+}
+
+// Without treats features as missing, whatever the probe found. why becomes their evidence.
+func (s *Server) Without(features Set, why string) {
+	for f := range (features &^ s.Lacks).Each() {
+		if s.Evidence == nil {
+			s.Evidence = map[Set]string{}
+		}
+		s.Lacks |= f
+		s.Evidence[f] = why
+	}
+}
+
+// probeTimeout bounds each question. They are asked concurrently, and only a server that stays silent uses it up.
+const probeTimeout = 4 * time.Second
+
+// Probe starts a node and finds out what it lacks. prepare, if not nil, is called with the node and its id, if it has one, before its
+// commands are tried: some servers answer nothing before they have a topology.
+//
+// A crash is never taken for a missing feature, because a baseline could then accept it. The feature counts as present, and its cases
+// report the crash.
+func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id string) error) (*Server, error) {
+	p := &prober{driver: d}
+	if c, ok := d.(oracle.Configurable); ok && !c.TakesConf() {
+		p.lacks(RedisConf, "the command line has no {conf}")
+	}
+	n, err := p.start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p.node = n
+	p.found.StartsFull = p.servesEverySlot(ctx)
+	if prepare != nil {
+		var id string
+		if reply, refusal := p.try(ctx, nil, "CLUSTER", "MYID"); refusal == "" {
+			id = string(reply.Str)
+		}
+		if err := prepare(n, id); err != nil {
+			return nil, errors.Join(err, n.Stop())
+		}
+	}
+	p.ask(ctx)
+	return &p.found, errors.Join(n.Stop(), ctx.Err())
+}
+
+type prober struct {
+	driver oracle.Driver
+	node   oracle.Node
+	seeded bool // node was given a nodes.conf
+
+	mu    sync.Mutex
+	found Server
+}
+
+func (p *prober) lacks(f Set, evidence string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.found.Without(f, evidence)
+}
+
+// seededID is the node id in the nodes.conf that the probe writes.
+const seededID = "5107d1ff5107d1ff5107d1ff5107d1ff5107d1ff"
+
+// start starts the node to question, with a nodes.conf and the tuning directives. Only if that fails are they tried one by one.
+func (p *prober) start(ctx context.Context) (oracle.Node, error) {
+	caps := p.driver.Capabilities()
+	var files map[string][]byte
+	if p.seeded = caps.Has(oracle.CapFiles); p.seeded {
+		files = map[string][]byte{"nodes.conf": []byte(seededID + " :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n")}
+	}
+	var tuning [][2]string
+	if caps.Has(oracle.CapConf|oracle.CapFresh) && !p.found.Lacks.Has(RedisConf) {
+		tuning = Tuning
+	}
+	start := func(directives [][2]string, files map[string][]byte) (oracle.Node, error) {
+		return p.driver.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true, Directives: directives, Files: files})
+	}
+	n, err := start(tuning, files)
+	if err == nil {
+		return n, nil
+	}
+	if n, err = start(nil, files); err != nil {
+		if p.seeded = false; refuses(err) {
+			p.lacks(NodesConf, "it does not start from a nodes.conf")
+		}
+		if n, err = start(nil, nil); err != nil {
+			return nil, err
+		}
+	}
+	refused := make([]bool, len(tuning))
+	var wg sync.WaitGroup
+	for i := range tuning {
+		wg.Go(func() {
+			other, err := start(tuning[i:i+1], nil)
+			if refused[i] = refuses(err); err == nil {
+				_ = other.Stop() // the driver's Close reports what is left
+			}
+		})
+	}
+	wg.Wait()
+	for i, d := range tuning {
+		if refused[i] {
+			p.found.Refused = append(p.found.Refused, d[0])
+		}
+	}
+	return n, nil
+}
+
+// refuses reports whether a server exited at its start without crashing.
+func refuses(err error) bool {
+	exit, ok := errors.AsType[*oracle.ExitError](err)
+	return ok && !exit.Crashed
+}
+
+// ask tries every feature and every command of the harness.
+func (p *prober) ask(ctx context.Context) {
+	var wg sync.WaitGroup
+	for i := range table {
+		if probe := table[i].probe; probe != nil {
+			wg.Go(func() { p.require(ctx, 1<<i, routed, probe...) })
+		}
+	}
+	wg.Go(func() { p.require(ctx, Failover, notAReplica, "CLUSTER", "FAILOVER") })
+	wg.Go(func() { p.askBus(ctx) })
+	wg.Go(func() { p.askNodesConf(ctx) })
+	for _, c := range client.Optional {
+		wg.Go(func() {
+			if reply, refusal := p.try(ctx, nil, c.Example...); refusal != "" || !strings.Contains(string(reply.Str), c.Contains) {
+				p.mu.Lock()
+				defer p.mu.Unlock()
+				p.found.Missing |= c.Bit
+			}
+		})
+	}
+	wg.Wait()
+	p.require(ctx, Admin, slotIsTaken, "CLUSTER", "ADDSLOTS", "0") // last, because it changes the node
+}
+
+// These errors show that a server knows the command it refuses.
+var (
+	routed      = regexp.MustCompile(`^(CLUSTERDOWN|MOVED|ASK) `)
+	notAReplica = regexp.MustCompile(`(?i)\b(replica|slave|master|primary)\b`)
+	slotIsTaken = regexp.MustCompile(`(?i)\b(busy|already)\b`)
+)
+
+// require notes a feature as missing if the server refuses a command with an error that fine does not match.
+func (p *prober) require(ctx context.Context, f Set, fine *regexp.Regexp, args ...string) {
+	if _, refusal := p.try(ctx, fine, args...); refusal != "" {
+		p.lacks(f, strings.Join(args, " ")+": "+refusal)
+	}
+}
+
+// try sends a command on a new connection. refusal is empty if the server took the command, or died of it.
+func (p *prober) try(ctx context.Context, fine *regexp.Regexp, args ...string) (reply resp.Value, refusal string) {
+	c, err := client.Dial(ctx, p.node.Addr(), probeTimeout)
+	if err == nil {
+		defer c.Close()
+		reply, err = c.Do(args...)
+	}
+	switch {
+	case err == nil && (!reply.IsError() || fine != nil && fine.Match(reply.Str)):
+		return reply, ""
+	case err == nil:
+		return reply, fmt.Sprintf("%+.100q", "-"+string(reply.Str))
+	case client.Health(ctx, p.node) != nil:
+		return reply, ""
+	case client.IsTimeout(err):
+		return reply, "no reply"
+	default:
+		return reply, "it closed the connection or sent a malformed reply"
+	}
+}
+
+// askNodesConf checks that the node took its id from the seeded file.
+func (p *prober) askNodesConf(ctx context.Context) {
+	if !p.seeded {
+		return
+	}
+	for _, sub := range []string{"MYID", "NODES"} {
+		if reply, _ := p.try(ctx, nil, "CLUSTER", sub); strings.Contains(string(reply.Str), seededID) {
+			return
+		}
+	}
+	if client.Ended(p.node) == nil {
+		p.lacks(NodesConf, "it does not take its node id from a nodes.conf in its directory")
+	}
+}
+
+// askBus sends a PING and a MEET to the bus port. Any answer with Redis's signature will do: the cases judge the rest.
+func (p *prober) askBus(ctx context.Context) {
+	port, err := oracle.AcquirePort() // the node may dial back
+	if err != nil {
+		return
+	}
+	defer port.Release()
+	peer := puppet.NewTemplate(puppet.ID(0, "probe"), port.Client()+bus.PortIncrement)
+	var packets []byte
+	for _, typ := range []string{"PING", "MEET"} {
+		b, err := peer.Build([]string{typ}, nil)
+		if err != nil {
+			panic("feature: " + err.Error())
+		}
+		packets = append(packets, b...)
+	}
+	c, err := client.Open(ctx, p.node.BusAddr(), probeTimeout)
+	if err != nil {
+		if client.Ended(p.node) == nil {
+			p.lacks(Bus, "nothing listens on the bus port")
+		}
+		return
+	}
+	defer c.Close()
+	signature := make([]byte, len(bus.Signature))
+	if err = c.SetDeadline(time.Now().Add(probeTimeout)); err == nil {
+		if _, err = c.Write(packets); err == nil {
+			_, err = io.ReadFull(c, signature)
+		}
+	}
+	if (err != nil || string(signature) != bus.Signature) && client.Health(ctx, p.node) == nil {
+		p.lacks(Bus, "the bus port does not answer Redis's PING and MEET packets")
+	}
+}
+
+// servesEverySlot reports whether the new node owns all slots, or serves keys without regard to slots.
+func (p *prober) servesEverySlot(ctx context.Context) bool {
+	if reply, refusal := p.try(ctx, nil, "CLUSTER", "NODES"); refusal == "" {
+		if self, err := client.ReadNodes(string(reply.Str)); err == nil && self.Whole {
+			return true
+		}
+	}
+	firstAndLastSlot := []string{"la2", "hia"}
+	return !slices.ContainsFunc(firstAndLastSlot, func(key string) bool {
+		_, refusal := p.try(ctx, nil, "GET", key)
+		return refusal != ""
+	})
+}

@@ -1,0 +1,38 @@
+// Package profile names the parts into which the cases are divided for selection and for the score. Every case is in exactly one;
+// harness/runner decides which.
+package profile
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/suggest"
+)
+
+// The profiles.
+const (
+	Routing   = "routing"
+	Server    = "server"
+	Migration = "migration"
+	Failover  = "failover"
+	Bus       = "bus"
+)
+
+// Names lists the profiles in the order in which a new server is likely to reach them.
+func Names() []string { return []string{Routing, Server, Migration, Failover, Bus} }
+
+// Check returns an error for the first name that is not a profile.
+func Check(names []string) error {
+	for _, name := range names {
+		if slices.Contains(Names(), name) {
+			continue
+		}
+		hint := suggest.DidYouMean(name, Names())
+		if hint == "" {
+			hint = "profiles: " + strings.Join(Names(), ", ")
+		}
+		return fmt.Errorf("unknown profile %q (%s)", name, hint)
+	}
+	return nil
+}
