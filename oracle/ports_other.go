@@ -1,4 +1,4 @@
-//go:build !linux
+//go:build !linux || portable
 
 package oracle
 
@@ -7,14 +7,26 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"syscall"
 )
 
 var errLocked = errors.New("locked by another process")
 
-// Without open-file-description locks the bind probe alone keeps processes apart.
-func lockByte(*os.File, int64) error { return nil }
+// lockByte takes a POSIX record lock. It excludes other processes, and ends with this one or when it closes any descriptor
+// of the file.
+func lockByte(f *os.File, off int64) error {
+	err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK, Start: off, Len: 1})
+	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
+		return errLocked
+	}
+	return err
+}
 
-func unlockByte(*os.File, int64) {}
+func unlockByte(f *os.File, off int64) {
+	if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_UNLCK, Start: off, Len: 1}); err != nil {
+		panic("oracle: unlock a port: " + err.Error())
+	}
+}
 
 // portFree binds the port of loopback and lets it go.
 func portFree(port uint16) bool {

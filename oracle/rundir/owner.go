@@ -1,62 +1,36 @@
 package rundir
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
+
+	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 )
 
 // Process identifies a process beyond the reuse of its number: by the machine's
 // boot, the namespace the number belongs to, and the time the process started.
 type Process struct {
-	Boot  string // /proc/sys/kernel/random/boot_id
+	Boot  string // "-" where the system has no id for it
 	NS    string // the pid namespace, "pid:[4026531836]"
 	PID   int
-	Start uint64 // clock ticks since boot
+	Start uint64 // clock ticks since boot on Linux, else Unix time
 }
 
 // Lookup returns the identification of a running process.
 func Lookup(pid int) (Process, error) {
-	here, err := machine()
-	if err != nil {
-		return Process{}, err
+	p, ok := proc.Get(pid)
+	if !ok {
+		return Process{}, fmt.Errorf("process %d: %w", pid, os.ErrNotExist)
 	}
-	here.PID = pid
-	here.Start, _, err = stat(pid)
-	return here, err
+	boot, namespace := machine()
+	return Process{boot, namespace, pid, p.Start}, nil
 }
 
-// machine is what all processes that this one sees have in common.
-var machine = sync.OnceValues(func() (p Process, err error) {
-	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return p, err
-	}
-	p.Boot = strings.TrimSpace(string(boot))
-	p.NS, err = os.Readlink("/proc/self/ns/pid")
-	return p, err
-})
-
-// stat returns the start time and the state of a process.
-func stat(pid int) (start uint64, state byte, err error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, 0, err
-	}
-	// The second field is the program's name in parentheses and may hold anything.
-	fields := strings.Fields(string(b[bytes.LastIndexByte(b, ')')+1:]))
-	const starttime = 22 - 3 // proc(5) counts from 1, and two fields are gone
-	if len(fields) <= starttime {
-		return 0, 0, fmt.Errorf("/proc/%d/stat: %d fields after the name", pid, len(fields))
-	}
-	start, err = strconv.ParseUint(fields[starttime], 10, 64)
-	return start, fields[0][0], err
-}
+var machine = sync.OnceValues(proc.Machine)
 
 // String is the form ParseProcess reads.
 func (p Process) String() string {
@@ -88,16 +62,13 @@ func (p Process) Gone() bool {
 		return false
 	}
 	if self.Boot != p.Boot {
-		return true
+		return self.Boot != proc.Unknown && p.Boot != proc.Unknown
 	}
 	if self.NS != p.NS {
 		return false
 	}
-	start, state, err := stat(p.PID)
-	if err != nil {
-		return os.IsNotExist(err) || strings.Contains(err.Error(), syscall.ESRCH.Error())
-	}
-	return start != p.Start || state == 'Z' || state == 'X'
+	now, runs := proc.Get(p.PID)
+	return !runs || now.Start != p.Start
 }
 
 // Kill ends the process if it is the recorded one and mark stands in its command
@@ -109,20 +80,12 @@ func (p Process) Kill(mark string) bool {
 	}
 	// The handle, where the kernel has such, pins the process: what is checked
 	// after it was opened is what gets signalled.
-	proc, err := os.FindProcess(p.PID)
+	handle, err := os.FindProcess(p.PID)
 	if err != nil {
 		return false
 	}
-	defer func() { _ = proc.Release() }()
-	start, state, err := stat(p.PID)
-	if err != nil || start != p.Start || state == 'Z' || state == 'X' {
-		return false
-	}
-	cmdline, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID))
-	if err != nil || !bytes.Contains(cmdline, []byte(mark)) {
-		return false
-	}
-	if proc.Kill() != nil {
+	defer func() { _ = handle.Release() }()
+	if now, runs := proc.Get(p.PID); !runs || now.Start != p.Start || !strings.Contains(now.CommandLine(), mark) || handle.Kill() != nil {
 		return false
 	}
 	for deadline := time.Now().Add(5 * time.Second); !p.Gone() && time.Now().Before(deadline); {

@@ -90,7 +90,7 @@ func startChild(t *testing.T, how string) (run *exec.Cmd, path string, pid int) 
 func gone(t *testing.T, pid int) bool {
 	t.Helper()
 	for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		if _, state, err := stat(pid); err != nil || state == 'Z' {
+		if _, err := Lookup(pid); err != nil {
 			return true
 		}
 	}
@@ -155,8 +155,8 @@ func TestSweepSparesStrangers(t *testing.T) {
 	if _, err := os.Stat(path); !os.IsNotExist(err) {
 		t.Errorf("the dead run's directory is left: %v", err)
 	}
-	if _, state, err := stat(pid); err != nil || state == 'Z' {
-		t.Errorf("a process with another command line was killed: %c %v", state, err)
+	if _, err := Lookup(pid); err != nil {
+		t.Errorf("a process with another command line was killed: %v", err)
 	}
 }
 
@@ -184,8 +184,13 @@ func TestProcessIdentity(t *testing.T) {
 	}
 	before := self
 	before.Boot = "earlier"
-	if !before.Gone() || before.Kill("") {
-		t.Error("a process of an earlier boot is thought to live")
+	if before.Gone() != (self.Boot != "-") || before.Kill("") {
+		t.Error("a process of an earlier boot is misjudged")
+	}
+	unknown := self
+	unknown.Boot = "-"
+	if unknown.Gone() {
+		t.Error("a process of an unknown boot is taken for gone")
 	}
 	for _, s := range []string{"", "a b c d", "b n 1 1", "b n -3 1", "b n 5 x", "b n 5"} {
 		if _, err := ParseProcess(s); err == nil {

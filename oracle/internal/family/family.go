@@ -29,6 +29,12 @@ func Mark(dir string) string { return dirVariable + "=" + dir }
 // while hundreds of nodes run.
 var leaders sync.Map
 
+// hasTable reports whether the process table can be read.
+var hasTable = sync.OnceValue(func() bool {
+	_, ok := proc.Get(os.Getpid())
+	return ok
+})
+
 // Family is what one command has started. It is safe for concurrent use.
 type Family struct {
 	dir    string
@@ -36,7 +42,7 @@ type Family struct {
 
 	mu    sync.Mutex
 	group int            // zero once its number may belong to another group
-	known map[int]string // the start times of the members; a dying process no longer shows its environment
+	known map[int]uint64 // the start times of the members; a dying process no longer shows its environment
 }
 
 // Of returns the family of a child process that leads its own process group and has Mark(dir) in its environment.
@@ -49,6 +55,9 @@ func Of(leader int, dir string) *Family {
 func (f *Family) Orphan() bool {
 	leaders.Delete(f.leader)
 	left := len(f.Members()) > 0
+	if !hasTable() {
+		_ = syscall.Kill(-f.leader, syscall.SIGKILL) // the group is all that can be found, and may be empty
+	}
 	f.mu.Lock()
 	f.group = 0
 	f.mu.Unlock()
@@ -64,7 +73,7 @@ func (f *Family) Members() []proc.Status {
 		return pid == os.Getpid() || leads && pid != f.leader
 	})
 	var members []proc.Status
-	found := map[int]string{}
+	found := map[int]uint64{}
 	take := func(belongs func(proc.Status) bool) bool {
 		before := len(members)
 		others = slices.DeleteFunc(others, func(p proc.Status) bool {
@@ -77,9 +86,9 @@ func (f *Family) Members() []proc.Status {
 		return len(members) > before
 	}
 	take(func(p proc.Status) bool {
-		return f.group != 0 && p.Group == f.group || f.known[p.PID] == p.Start || f.marked(p)
+		return f.group != 0 && p.Group == f.group || p.Start != 0 && f.known[p.PID] == p.Start || f.marked(p)
 	})
-	for take(func(p proc.Status) bool { return found[p.Parent] != "" }) {
+	for take(func(p proc.Status) bool { return found[p.Parent] != 0 }) {
 	}
 	f.known = found
 	return members
@@ -136,6 +145,9 @@ func (f *Family) Freeze(stop bool) error {
 	sig := syscall.SIGCONT
 	if stop {
 		sig = syscall.SIGSTOP
+	}
+	if !hasTable() {
+		return errors.Join(syscall.Kill(-f.leader, sig), f.freezeContainers(stop))
 	}
 	// A parent that waits in vfork for a stopped child stays in uninterruptible sleep.
 	sent := map[int]bool{}

@@ -7,13 +7,16 @@ import (
 	"slices"
 )
 
+// Unknown is what Machine returns for a value that the system does not give.
+const Unknown = "-"
+
 // Status describes a process that has not ended.
 type Status struct {
 	PID, Parent, Group int
 	// State is 'R' while it runs, 'D' in uninterruptible sleep and 'T' while it is stopped.
 	State byte
-	// Start is its start time in the system's own form. It tells the process from a later one with the same number.
-	Start string
+	// Start is its start time in the system's own unit. It tells the process from a later one with the same number.
+	Start uint64
 	// Terminal reports whether it has a controlling terminal.
 	Terminal bool
 

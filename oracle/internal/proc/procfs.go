@@ -4,6 +4,7 @@ package proc
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -11,6 +12,13 @@ import (
 	"strconv"
 	"strings"
 )
+
+// Machine identifies the boot and the pid namespace in which process numbers and start times are valid.
+func Machine() (boot, namespace string) {
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	namespace, _ = os.Readlink("/proc/self/ns/pid")
+	return cmp.Or(strings.TrimSpace(string(id)), Unknown), cmp.Or(namespace, Unknown)
+}
 
 // List returns the processes for which skip is false. It may leave out those that are older than the process since.
 func List(since int, skip func(pid int) bool) (list []Status) {
@@ -50,7 +58,8 @@ func Get(pid int) (p Status, ok bool) {
 	if len(f) <= start || (f[state] == "Z" || f[state] == "X") && (f[threads] == "1" || f[threads] == "0") {
 		return p, false
 	}
-	p = Status{PID: pid, State: f[state][0], Start: f[start], Terminal: f[terminal] != "0"}
+	p = Status{PID: pid, State: f[state][0], Terminal: f[terminal] != "0"}
+	p.Start, _ = strconv.ParseUint(f[start], 10, 64)
 	p.Parent, _ = strconv.Atoi(f[parent])
 	p.Group, _ = strconv.Atoi(f[group])
 	return p, true
@@ -61,6 +70,12 @@ func (p Status) HasEnv(name, dir string) bool {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.PID)) // another user's is not readable
 	env, entry := "\x00"+string(text), "\x00"+name+"="+dir
 	return strings.Contains(env, entry+"\x00") || strings.Contains(env, entry+"/")
+}
+
+// CommandLine returns the program and its arguments.
+func (p Status) CommandLine() string {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID))
+	return strings.ReplaceAll(string(text), "\x00", " ")
 }
 
 // WorkDir returns the working directory, or "" if it is unknown.

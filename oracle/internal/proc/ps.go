@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // ps runs ps with BSD options, which macOS and Linux share, and returns the processes that have not ended.
@@ -21,7 +22,10 @@ func ps(args ...string) (list []Status) {
 		if len(f) <= command || f[state][0] == 'Z' {
 			continue
 		}
-		p := Status{State: f[state][0], Start: strings.Join(f[start:command], "-"), Terminal: f[terminal][0] != '?'}
+		p := Status{State: f[state][0], Terminal: f[terminal][0] != '?'}
+		if at, err := time.Parse(time.ANSIC, strings.Join(f[start:command], " ")); err == nil {
+			p.Start = uint64(at.Unix())
+		}
 		if p.State == 'U' { // macOS
 			p.State = 'D'
 		}
@@ -35,6 +39,9 @@ func ps(args ...string) (list []Status) {
 	}
 	return list
 }
+
+// Machine identifies where process numbers and start times are valid. The times of ps do not depend on the boot.
+func Machine() (boot, namespace string) { return Unknown, "ps" }
 
 // List returns the processes for which skip is false.
 func List(_ int, skip func(pid int) bool) (list []Status) {
@@ -60,6 +67,9 @@ func (p Status) HasEnv(name, dir string) bool {
 	entry := " " + name + "=" + dir
 	return strings.Contains(p.command, entry+" ") || strings.Contains(p.command, entry+"/")
 }
+
+// CommandLine returns a text that contains the program and its arguments.
+func (p Status) CommandLine() string { return p.command }
 
 // WorkDir returns "": ps does not know the working directory.
 func (p Status) WorkDir() string { return "" }
