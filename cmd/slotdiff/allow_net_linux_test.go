@@ -20,6 +20,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle/container"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -88,34 +89,42 @@ ok
 
 `
 
-// Real Redis and the bundled node are told of an address that is not on loopback, and a listener there hears nothing, unless the
-// network is allowed: then it hears of every way.
+// inNamespaces reports whether the test runs in network and mount namespaces of its own. Otherwise it runs the test there.
+func inNamespaces(t *testing.T) bool {
+	t.Helper()
+	if os.Getenv(inNamespace) != "" {
+		return true
+	}
+	oracletest.Binary(t) // in the namespace nothing can be fetched
+	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
+	cmd.Env = append(os.Environ(), inNamespace+"=1")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Unshareflags: syscall.CLONE_NEWNS}
+	if os.Getuid() != 0 {
+		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
+		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getuid(), Size: 1}}
+		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getgid(), Size: 1}}
+	}
+	out, err := cmd.CombinedOutput()
+	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EINVAL) {
+		oracletest.Unavailable(t, fmt.Errorf("no network namespace: %w", err))
+	}
+	if err != nil {
+		t.Fatalf("in the namespace: %v\n%s", err, out)
+	}
+	return false
+}
+
+// Real Redis and the bundled node are told of an address that is not on loopback. A listener there gets no connection, whether
+// the cases are isolated or refused, unless the network is allowed: then it gets one from every case.
 func TestNothingLeavesLoopback(t *testing.T) {
-	if os.Getenv(inNamespace) == "" {
-		oracletest.Binary(t) // in the namespace nothing can be fetched
-		cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
-		cmd.Env = append(os.Environ(), inNamespace+"=1")
-		cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
-		if os.Getuid() != 0 {
-			cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
-			cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getuid(), Size: 1}}
-			cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getgid(), Size: 1}}
-		}
-		out, err := cmd.CombinedOutput()
-		if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EINVAL) {
-			oracletest.Unavailable(t, fmt.Errorf("no network namespace: %w", err))
-		}
-		if err != nil {
-			t.Fatalf("in the namespace: %v\n%s", err, out)
-		}
+	if !inNamespaces(t) {
 		return
 	}
-
 	if err := errors.Join(address("lo", "127.0.0.1"), address("lo:1", elsewhere)); err != nil {
 		t.Fatalf("addresses of the namespace: %v", err)
 	}
 	heard := make(chan string, 1000)
-	dir := t.TempDir()
+	dir, short := t.TempDir(), t.TempDir()
 	for name, steps := range tellings {
 		l, err := net.Listen("tcp4", elsewhere+":0")
 		if err != nil {
@@ -137,9 +146,20 @@ func TestNothingLeavesLoopback(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, name+".case"), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
+		if err := os.WriteFile(filepath.Join(short, name+".case"), []byte(strings.Replace(text, "for=30s", "for=1s", 1)), 0o644); err != nil {
+			t.Fatal(err)
+		}
 	}
 
-	out, err := tool(t.Context(), dir).CombinedOutput()
+	if out, err := tool(t.Context(), short).CombinedOutput(); err != nil || !bytes.Contains(out, fmt.Appendf(nil, "\n%d pass", len(tellings))) {
+		t.Errorf("isolated: %v\n%s", err, out)
+	}
+
+	// A run that must reach another network cannot be isolated.
+	out, err := tool(t.Context(), dir, "--allow-net", "10.78.0.0/24").CombinedOutput()
+	if !bytes.Contains(out, []byte("they cannot be isolated")) {
+		t.Error("the reason for the refusal is missing")
+	}
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 2 {
 		t.Errorf("%v, want exit code 2", err)
 	}
@@ -192,6 +212,61 @@ func TestNothingLeavesLoopback(t *testing.T) {
 	<-over
 	if len(silent) > 0 {
 		t.Errorf("although allowed, nobody dials for %v\n%s", slices.Sorted(maps.Keys(silent)), shown.Bytes())
+	}
+}
+
+// A command that does not start in the namespace runs outside it, and only the cases that need isolation are refused.
+func TestIsolationFallsBack(t *testing.T) {
+	if !inNamespaces(t) {
+		return
+	}
+	here, err := os.Readlink("/proc/self/ns/net")
+	dir := t.TempDir()
+	if err := errors.Join(err, address("lo", "127.0.0.1"),
+		os.WriteFile(filepath.Join(dir, "far.case"), []byte(caseHeader+strings.ReplaceAll(tellings["command"], "PORT", "17000")), 0o644),
+	); err != nil {
+		t.Fatal(err)
+	}
+	target := fmt.Sprintf(`cmd:sh -c '[ "$(readlink /proc/self/ns/net)" = "%s" ] && exec slotnode {conf}'`, here)
+	out, _ := tool(t.Context(), dir, "--target", target, "redirect/moved_after_claim").CombinedOutput()
+	for _, want := range []string{"they cannot be isolated", "a server could dial", "1 pass"} {
+		if !bytes.Contains(out, []byte(want)) {
+			t.Errorf("%q is not in:\n%s", want, out)
+		}
+	}
+}
+
+// Servers start although the system does not identify its boot, and although it shows no processes at all.
+func TestWithoutProc(t *testing.T) {
+	if !inNamespaces(t) {
+		return
+	}
+	if err := address("lo", "127.0.0.1"); err != nil {
+		t.Fatal(err)
+	}
+	for _, hidden := range []string{"/proc/sys/kernel/random", "/proc"} {
+		if err := unix.Mount("none", hidden, "tmpfs", 0, ""); err != nil {
+			t.Fatal(err)
+		}
+		out, err := tool(t.Context(), t.TempDir(), "--target", "cmd:slotnode", "redirect/moved_after_claim").CombinedOutput()
+		if err != nil {
+			t.Errorf("without %s: %v\n%s", hidden, err, out)
+		}
+	}
+}
+
+// An engine outside the namespace would start servers that cannot be reached.
+func TestEngineOfAnotherNetwork(t *testing.T) {
+	if os.Getenv(inNamespace) == "" {
+		if _, err := container.Available(t.Context()); err != nil {
+			oracletest.Unavailable(t, err)
+		}
+	}
+	if !inNamespaces(t) {
+		return
+	}
+	if about, err := container.Available(t.Context()); err == nil || !strings.Contains(err.Error(), "another network namespace") {
+		t.Errorf("got %q, %v", about, err)
 	}
 }
 

@@ -50,6 +50,7 @@ the bundled node.
 			if err != nil {
 				return err
 			}
+			cmd.SetContext(isolate(cmd.Context(), list, cmd.ErrOrStderr(), opt.oracle))
 			d, err := openRedis(cmd.Context(), opt.oracle, lineWriter(cmd.ErrOrStderr()))
 			if err != nil {
 				return err

@@ -48,6 +48,7 @@ func (s *session) open(ctx context.Context) (*sides.Sides, error) {
 
 // play runs the cases and returns an exitError with the run's code, or nil.
 func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
+	ctx = isolate(ctx, list, s.stderr, s.oracle, s.target)
 	rules, err := gate.New(gate.Options{
 		Baselines: s.baseline.from, Update: s.baseline.update, Mode: s.mode, Retries: s.retry.retries, FailFlaky: s.retry.failFlaky,
 		TopologyHook: s.features.hook, Without: s.features.without,

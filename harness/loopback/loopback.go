@@ -3,7 +3,7 @@
 // server would read it, and refused if it names a place beyond 127.0.0.0/8 and ::1.
 //
 // A host name is looked up by the server that dials it, which leaves the machine too: only localhost is allowed.
-// Other networks have to be allowed by prefix, for a whole run, in its context; see [Allow].
+// Other networks have to be allowed by prefix, for a whole run, in its context; see [Allow] and [Isolated].
 //
 // Two things are not seen through: a script that puts the words of a command together as it runs, and a command
 // that a server was configured to call by another name.
@@ -19,7 +19,10 @@ import (
 )
 
 // Guard says which addresses servers may be told of. The zero value allows loopback alone.
-type Guard struct{ nets []netip.Prefix }
+type Guard struct {
+	nets     []netip.Prefix
+	isolated bool // the servers can reach only loopback, so everything is allowed
+}
 
 // Held names, among the inputs that a fuzzer did not send, those that a server would have dialled beyond loopback for.
 const Held = "dials-abroad"
@@ -28,7 +31,15 @@ type contextKey struct{}
 
 // Allow returns a context in which servers may also be told of addresses in nets.
 func Allow(ctx context.Context, nets ...netip.Prefix) context.Context {
-	return context.WithValue(ctx, contextKey{}, Guard{slices.Concat(In(ctx).nets, nets)})
+	g := In(ctx)
+	g.nets = slices.Concat(g.nets, nets)
+	return context.WithValue(ctx, contextKey{}, g)
+}
+
+// Isolated returns a context in which servers may be told of any address. The caller has made sure that it and all its
+// servers are in a network namespace that has only loopback.
+func Isolated(ctx context.Context) context.Context {
+	return context.WithValue(ctx, contextKey{}, Guard{isolated: true})
 }
 
 // In is the guard of what is done in ctx.
@@ -64,7 +75,7 @@ func (e *Error) Error() string {
 // Host reports whether a server may be told to dial host, which ends at its first NUL. No host at all is allowed:
 // nobody is dialled, or the peer that says so. It allocates nothing for what is written as usual.
 func (g Guard) Host(host []byte) bool {
-	if bytes.HasPrefix(host, usual) {
+	if g.isolated || bytes.HasPrefix(host, usual) {
 		return true
 	}
 	if i := bytes.IndexByte(host, 0); i >= 0 {

@@ -23,7 +23,7 @@ var scripts = map[string]bool{
 
 // Command returns an error for a command that makes a server dial an address which it may not, or tell others to.
 func (g Guard) Command(args ...string) error {
-	if len(args) == 0 {
+	if len(args) == 0 || g.isolated {
 		return nil
 	}
 	name := lower(args[0])

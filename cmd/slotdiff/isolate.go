@@ -1,0 +1,89 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/netns"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/choose"
+)
+
+// isolate runs the whole command again in a network namespace if a case names an address beyond loopback, and exits with the
+// result. In the namespace it returns a context that allows every address. Where no namespace is possible it says why and
+// returns, and the runner refuses those cases. servers are the values of --oracle and --target.
+func isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, servers ...string) context.Context {
+	var specs []oracle.Spec
+	for _, text := range servers {
+		if spec, err := oracle.ParseSpec(text); err == nil { // opening the server reports the error
+			specs = append(specs, spec)
+		}
+	}
+	if ctx, inside := netns.Enter(ctx); inside {
+		if err := startInside(ctx, specs); err != nil && ctx.Err() == nil {
+			netns.Decline(err)
+		}
+		return loopback.Isolated(ctx)
+	}
+	guard := loopback.In(ctx)
+	if !slices.ContainsFunc(list, func(c *scenario.Case) bool { return runner.StaysLocal(c, guard) != nil }) {
+		return ctx
+	}
+	code, err := 0, prepareIsolation(ctx, specs, lineWriter(stderr))
+	if err == nil {
+		if code, err = netns.Rerun(ctx); err == nil {
+			os.Exit(code)
+		}
+		if !errors.Is(err, netns.ErrUnavailable) {
+			printError(stderr, err)
+			os.Exit(exitCode(err))
+		}
+	}
+	fmt.Fprintf(stderr, "cases that name addresses beyond loopback are refused, because they cannot be isolated: %v\n", err)
+	return ctx
+}
+
+// prepareIsolation downloads the servers, which is not possible in the namespace. It fails for those that run outside it.
+func prepareIsolation(ctx context.Context, specs []oracle.Spec, progress func(string)) error {
+	if len(loopback.In(ctx).Nets()) > 0 {
+		return errors.New("the networks of --allow-net would not be reachable")
+	}
+	for _, spec := range specs {
+		switch spec.Kind {
+		case oracle.SpecAddr, oracle.SpecContainer:
+			return fmt.Errorf("%s runs outside slotdiff's network namespace", spec)
+		case oracle.SpecAuto:
+			spec.Kind = oracle.SpecProcess
+			fallthrough
+		case oracle.SpecProcess, oracle.SpecDebian:
+			if _, err := choose.Get(ctx, spec, progress); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// startInside checks that the user's commands work in the namespace. One that calls docker run does not.
+func startInside(ctx context.Context, specs []oracle.Spec) error {
+	for _, spec := range specs {
+		if spec.Kind != oracle.SpecCmd {
+			continue
+		}
+		c, err := choose.Open(ctx, spec, nil)
+		if err == nil {
+			err = c.Driver.Close()
+		}
+		if err != nil {
+			return fmt.Errorf("in a namespace, %w", err)
+		}
+	}
+	return nil
+}

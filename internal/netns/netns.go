@@ -1,0 +1,10 @@
+// Package netns runs this program again in a network namespace that has only loopback, where a server may be told of any
+// address because it can reach none. It needs Linux, and either root or unprivileged user namespaces.
+//
+// It does not decide what runs there.
+package netns
+
+import "errors"
+
+// ErrUnavailable says that nothing was run, because no namespace could be made or the program declined to run in it.
+var ErrUnavailable = errors.New("no network namespace is available")
