@@ -135,7 +135,7 @@ func (c *calibration) results(failed []*verdict.Result) []evidence.CaseEntry {
 		if at := slices.IndexFunc(failed, func(r *verdict.Result) bool { return r.Case == k.Name() }); at >= 0 {
 			out[i].Verdict = verdict.Fail
 			for _, cause := range failed[at].Causes {
-				out[i].Causes = append(out[i].Causes, cause.Key)
+				out[i].Causes = append(out[i].Causes, cause.General)
 			}
 		}
 	}
@@ -147,7 +147,7 @@ func failures(failed []*verdict.Result) (out []calibrate.Failure) {
 		f := calibrate.Failure{Case: r.Case, Scenario: contract.Short(r.Scenario)}
 		if len(r.Causes) > 0 {
 			first := r.Causes[0]
-			f.Cause, f.Kind, f.Line, f.Title = first.Key, first.Kind, first.Line, first.Title
+			f.Cause, f.Kind, f.Line, f.Title = first.General, first.Kind, first.Line, first.Title
 		}
 		out = append(out, f)
 	}

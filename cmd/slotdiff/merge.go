@@ -57,12 +57,16 @@ A single shard cannot tell whether a baseline entry is still needed. Pass the sa
 	fl.StringVar(&m.junit, "junit", "", "also write the JUnit report to this `file`")
 	fl.StringVar(&m.format, "format", "text", "output format: text, json or github")
 	fl.StringArrayVar(&m.baseline.from, "baseline", nil, "list the unused entries of this `file` (repeatable)")
+	m.baseline.staleFlag(fl)
 	return completeFlags(cmd)
 }
 
 func (m *merging) merge(args []string) error {
 	if _, err := report.ParseFormat(m.format); err != nil {
 		return fmt.Errorf("--format: %w", err)
+	}
+	if err := m.baseline.check(); err != nil {
+		return err
 	}
 	dirs, err := evidence.FindRuns(args...)
 	if err != nil {
@@ -101,16 +105,17 @@ func (m *merging) merge(args []string) error {
 }
 
 func (m *merging) runs(dirs []string) error {
-	dir, sum, err := evidence.Merge(dirs, evidence.Options{Dir: m.out, Args: os.Args[1:], Render: report.HTML, Markdown: report.Markdown})
+	var notes []string
+	var stale error
+	dir, sum, err := evidence.MergeWith(dirs, evidence.Options{Dir: m.out, Args: os.Args[1:], Render: report.HTML, Markdown: report.Markdown},
+		func(sum *evidence.Summary) { notes, stale = m.stale(sum) })
 	if sum == nil {
 		return err
 	}
-	notes, serr := m.stale(sum)
-	return m.end(sum, errors.Join(err, serr, m.print(sum, dir, notes...)))
+	return m.end(sum, errors.Join(err, stale, m.print(sum, dir, notes...)))
 }
 
-// stale says which entries of the baseline are of no use any more. That a cause did not come is said only where the shards have
-// played every case.
+// stale reports the entries of the baseline that no shard used. An entry for any case counts only if the shards ran every case.
 func (m *merging) stale(sum *evidence.Summary) ([]string, error) {
 	if len(m.baseline.from) == 0 || sum.Target == nil {
 		return nil, nil
@@ -120,17 +125,13 @@ func (m *merging) stale(sum *evidence.Summary) ([]string, error) {
 		return nil, err
 	}
 	m.accepted.Hold(*sum.Target, "strict")
-	played := map[string]bool{}
+	m.accepted.Account(sum)
+	ran := map[string]bool{}
 	for i := range sum.Cases {
-		c := &sum.Cases[i]
-		played[c.Case] = true
-		m.accepted.Skip(c.Case)
-		for _, key := range c.Causes {
-			m.accepted.Accept(key, c.Case)
-		}
+		ran[sum.Cases[i].Case] = true
 	}
-	whole := !sum.Interrupted && !slices.ContainsFunc(all, func(c *scenario.Case) bool { return !played[c.Name()] })
-	return m.accepted.Notes(whole), nil
+	whole := !sum.Interrupted && !slices.ContainsFunc(all, func(c *scenario.Case) bool { return !ran[c.Name()] })
+	return m.accepted.Notes(whole), m.baseline.checkStale(m.accepted, sum, whole)
 }
 
 func (m *merging) campaigns(dirs []string) error {

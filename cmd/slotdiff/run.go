@@ -69,6 +69,7 @@ valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 	opt.selection.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	opt.baseline.flags(cmd.Flags())
+	opt.baseline.staleFlag(cmd.Flags())
 	cmd.Flags().BoolVar(&opt.baseline.update, "update-baseline", false, "add new differences to the last --baseline file for review")
 	opt.features.flags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))

@@ -126,6 +126,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 		},
 	}
 	results := rules.Run(playing, once, cfg, parallel, events)
+	whole := s.whole && !slices.Contains(results, nil)
 	problems, idle := s.problems(results, sides, accepted)
 	dir, sum, err := ev.Finish(func(sum *evidence.Summary) {
 		sum.IdleMasks, sum.OtherServers = idle, others
@@ -137,6 +138,10 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 			problems = append(problems, err)
 		}
 		sum.ExitCode = rules.ExitCode(sum.ExitCode, results)
+		accepted.Account(sum)
+		if err := s.baseline.checkStale(accepted, sum, whole); err != nil {
+			problems = append(problems, err)
+		}
 		if (len(problems) > 0 || lost != nil) && sum.ExitCode == verdict.ExitOK {
 			sum.ExitCode = verdict.ExitUsage
 		}
@@ -152,7 +157,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	for _, note := range written {
 		out.Note(note)
 	}
-	for _, note := range accepted.Notes(s.whole && !slices.Contains(results, nil)) {
+	for _, note := range accepted.Notes(whole) {
 		out.Note(note)
 	}
 	lost = errors.Join(lost, writeStepSummary(sum))

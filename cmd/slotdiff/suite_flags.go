@@ -62,7 +62,7 @@ func (o *suiteOptions) check() error {
 	if _, err := report.ParseFormat(o.format); err != nil {
 		return fmt.Errorf("--format: %w", err)
 	}
-	if err := errors.Join(o.retry.check(), o.selection.check()); err != nil {
+	if err := errors.Join(o.retry.check(), o.baseline.check(), o.selection.check()); err != nil {
 		return err
 	}
 	if o.lag < 0 {

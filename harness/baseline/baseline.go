@@ -3,14 +3,10 @@
 package baseline
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -20,10 +16,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/checkout"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
@@ -36,26 +31,23 @@ type Baseline struct {
 	file    string               // that is written to; empty for none
 	*known.Set
 
-	mu    sync.Mutex // guards what follows
-	fresh map[string]hit
-	where map[string][]string // the cases of what is new
+	mu    sync.Mutex          // guards what follows
+	fresh map[string]*novelty // by cause
+	rerun bool                // [Baseline.Confirm] is at work
 }
-
-// hit is a difference that was new, in the first case by name.
-type hit struct{ name, title, place string }
 
 // divergencesFile is the list of what is accepted of the bundled node, whatever the flags say.
 const divergencesFile = "fixtures/divergences.txt"
 
 // Load reads the lists that --baseline names: files, or lists that the tool brings. With update, [Baseline.Write] adds to the last.
 func Load(names []string, update bool) (*Baseline, error) {
-	b := &Baseline{fresh: map[string]hit{}, where: map[string][]string{}}
+	b := &Baseline{fresh: map[string]*novelty{}}
 	brought, err := Brought()
 	if err != nil {
 		return nil, err
 	}
 	for _, from := range names {
-		text, err := os.ReadFile(from)
+		text, err := textfile.ReadAtMost(from, known.MaxSize)
 		missing := errors.Is(err, fs.ErrNotExist)
 		if i := slices.IndexFunc(brought, func(d *known.Differences) bool { return d.Name() == from }); missing && i >= 0 {
 			b.lists = append(b.lists, brought[i])
@@ -69,7 +61,7 @@ func Load(names []string, update bool) (*Baseline, error) {
 			for _, d := range brought {
 				lists = append(lists, d.Name())
 			}
-			return nil, fmt.Errorf("--baseline %s: there is no such file, which --update-baseline would write, and no list of that name; the tool brings %s", from, strings.Join(lists, ", "))
+			return nil, fmt.Errorf("--baseline %s: no such file or built-in list (%s); use --update-baseline to create it", from, strings.Join(lists, ", "))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("--baseline: %w", err)
@@ -114,21 +106,21 @@ func (b *Baseline) OtherServers(id oracle.Identity) (out []string) {
 	return out
 }
 
-// Causes names what a step shows, and why it is known. Where the run writes a baseline, what is new is known from then on.
-func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []verdict.Cause) {
-	for _, found := range cause.OfStep(c, res, step) {
-		v := verdict.Cause{Key: found.Key(), Kind: string(found.Kind), Title: found.Title, Line: step.Line}
-		if found.Kind == cause.Divergence || found.Kind == cause.Invariant {
-			v = b.AcceptCause(c, v)
+// Causes names what a step shows, and why it is known.
+func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
+	found := cause.Parts(c, res, step)
+	for i, v := range found {
+		if kind := cause.Kind(v.Kind); kind == cause.Divergence || kind == cause.Invariant {
+			found[i] = b.AcceptCause(c, v)
 		}
-		out = append(out, v)
 	}
-	return out
+	return found
 }
 
-// AcceptCause returns a cause with the reason why it is accepted in a case, if it is.
+// AcceptCause returns a cause of a case with the reason why it is accepted, if it is. A run that updates a baseline accepts what is new.
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {
-	v.Known, v.Ends = b.Accept(v.Key, c.Name())
+	v.Key = cause.Stable(v.Key)
+	v.Known, v.Ends = b.AcceptHit(known.Hit{Cause: v.Key, Case: c.Name(), General: v.General, Step: v.Step, Value: v.Value})
 	if v.Known == "" && b.file != "" {
 		b.note(v, c.Name())
 		v.Known = "new, and written to " + b.file
@@ -136,156 +128,61 @@ func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause 
 	return v
 }
 
-func (b *Baseline) note(v verdict.Cause, name string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if old, seen := b.fresh[v.Key]; !seen || name < old.name {
-		b.fresh[v.Key] = hit{name, v.Title, placeOf(name, v.Line)}
-	}
-	if !slices.Contains(b.where[v.Key], name) {
-		b.where[v.Key] = append(b.where[v.Key], name)
-	}
-}
-
-// Confirm plays the first case of each new difference again and forgets what does not come again: a baseline is no place
-// for chance.
-func (b *Baseline) Confirm(ctx context.Context, list []*scenario.Case, cfg runner.Config, parallel int) (note string) {
-	first, names := b.fresh, map[string]bool{}
-	for _, h := range first {
-		names[h.name] = true
-	}
-	var again []*scenario.Case
-	for _, c := range list {
-		if names[c.Name()] {
-			again = append(again, c)
-			names[c.Name()] = false // the list may have it more than once
-		}
-	}
-	if again == nil || ctx.Err() != nil {
-		return ""
-	}
-	b.fresh, cfg.Again = map[string]hit{}, nil
-	runner.RunAll(ctx, again, cfg, parallel, runner.Events{})
-	came := b.fresh
-	b.fresh = first
-	if ctx.Err() != nil {
-		return ""
-	}
-	before := len(first)
-	maps.DeleteFunc(first, func(key string, _ hit) bool { return came[key] == hit{} })
-	if gone := before - len(first); gone > 0 {
-		return fmt.Sprintf("%d differences did not come again when their cases were played once more: they are not written", gone)
-	}
-	return ""
-}
-
-// baselineHead begins a list that is not there yet.
-const baselineHead = `# Accepted differences of the server under test, for "slotdiff run --baseline FILE".
-# Review each entry marked new: replace its reason with why the difference is right, and change new to ok.
-# An entry can expire: ok expires=2027-01-31 | ...
-#
-# STATUS | CAUSE | REASON
-
-`
-
-// Write adds what is new to the user's file, the most frequent first. Nothing accepts a crash or a hang: the cases that show one are
-// offered to be left out.
-func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
-	if b.file == "" {
-		return nil, nil
-	}
-	var entries []known.Difference
-	for _, e := range sum.Causes {
-		if h, ok := b.fresh[e.Cause]; ok {
-			for _, name := range b.casesOf(e.Cause) {
-				entries = append(entries, known.Difference{Cause: e.Cause, Case: name, Reason: fmt.Sprintf("%s (%s)", h.title, h.place)})
-			}
-		}
-	}
-	fresh, faults := len(entries), faulty(sum)
-	entries = append(entries, faults...)
-	_, missing := os.Stat(b.file)
-	if len(entries) > 0 || missing != nil {
-		if err := known.Update(b.file, baselineHead, entries, time.Now()); err != nil {
-			return nil, fmt.Errorf("--update-baseline: %w", err)
-		}
-	}
-	if fresh > 0 {
-		notes = append(notes, fmt.Sprintf("%d new entries in %s: review each, write down why it is right, and change new to ok", fresh, b.file))
-	} else {
-		notes = append(notes, "nothing is new for "+b.file)
-	}
-	if n := len(faults); n > 0 {
-		cases := "1 case"
-		if n > 1 {
-			cases = fmt.Sprintf("%d cases", n)
-		}
-		notes = append(notes, fmt.Sprintf("%s ended in a crash or a hang, which nothing accepts: to leave one out, take away the # before its line in %s", cases, b.file))
-	}
-	return notes, nil
-}
-
-// certain is a cause with an answer that says what it is, "-MOVED" or "+OK"; of others, such as "integer of another value", the
-// next one may be a fault.
-var certain = regexp.MustCompile(`(: |not )[-+][A-Za-z]`)
-
-// maxCases is up to how many cases an entry that is not certain names; what comes in more is how the server is.
-const maxCases = 5
-
-// casesOf are the cases that an entry for a new cause is limited to; "" is every one.
-func (b *Baseline) casesOf(cause string) []string {
-	cases := b.where[cause]
-	if strings.HasPrefix(cause, verdict.Lacks+" ") || certain.MatchString(cause) || len(cases) > maxCases {
-		return []string{""}
-	}
-	slices.Sort(cases)
-	return cases
-}
-
-// faulty offers to leave out the cases in which the target crashed or hung.
-func faulty(sum *evidence.Summary) (out []known.Difference) {
-	titles, seen := map[string]string{}, map[string]bool{}
-	for i := range sum.Causes {
-		if e := &sum.Causes[i]; e.Rank() == evidence.Grave {
-			titles[e.Cause] = e.Title
-		}
-	}
+// Account records which entries the cases of a summary use. The summary may be that of merged shards.
+func (b *Baseline) Account(sum *evidence.Summary) {
 	for i := range sum.Cases {
 		c := &sum.Cases[i]
-		for _, key := range c.Causes {
-			if title := titles[key]; title != "" && !seen[c.Case] { // a case may be played in two modes
-				out = append(out, known.Difference{Skips: true, Offered: true, Case: c.Case, Reason: title})
-				seen[c.Case] = true
+		if c.Mode != b.Mode() {
+			b.Turn(c.Mode)
+		}
+		b.Skip(c.Case)
+		for _, d := range c.Differences {
+			b.AcceptHit(known.Hit{Cause: d.Cause, Case: c.Case, General: d.General, Step: d.Step, Value: d.Value})
+		}
+		if len(c.Differences) == 0 { // older summaries have only the keys
+			for _, key := range c.Causes {
+				b.Accept(key, c.Case)
 			}
 		}
+		if c.Verdict == verdict.Pass || c.Verdict == verdict.Known {
+			b.Complete(c.Case)
+		}
 	}
-	return out
 }
 
-// maxStale is how many stale entries a run names.
-const maxStale = 10
+// maxNamed is how many stale or wide entries of a file a run names.
+const maxNamed = 10
 
-// Notes tell of entries that accept nothing, and of those that nobody has read.
+// Notes reports the entries of the user's files that are stale, wide or not reviewed. whole means that every case was run.
 func (b *Baseline) Notes(whole bool) (out []string) {
 	for _, d := range b.own {
 		stale := b.Stale(d, whole)
-		if more := len(stale) - maxStale; more > 0 {
-			stale = append(stale[:maxStale], fmt.Sprintf("%s: and %d more such entries", d.File, more))
+		if more := len(stale) - maxNamed; more > 0 {
+			stale = append(stale[:maxNamed], fmt.Sprintf("%s: and %d more stale entries", d.File, more))
 		}
 		out = append(out, stale...)
+		if wide := b.Wide(d); len(wide) > 0 {
+			lines := strings.Trim(fmt.Sprint(wide[:min(len(wide), maxNamed)]), "[]")
+			if len(wide) > maxNamed {
+				lines += " ..."
+			}
+			out = append(out, fmt.Sprintf("%s: %s any value in cases that nobody reviewed (line %s); to narrow one, delete it and run --update-baseline",
+				d.File, count(len(wide), "wide entry accepts", "wide entries accept"), lines))
+		}
 		if n := d.Unreviewed(); n > 0 && b.file == "" {
-			out = append(out, fmt.Sprintf("%s: %d entries are new: nobody has written down why they are right", d.File, n))
+			out = append(out, fmt.Sprintf("%s: %s still marked new: nobody has written down why", d.File, count(n, "entry is", "entries are")))
 		}
 	}
 	return out
+}
+
+// StaleCount counts the stale entries of the user's files.
+func (b *Baseline) StaleCount(whole bool) (n int) {
+	for _, d := range b.own {
+		n += len(b.Stale(d, whole))
+	}
+	return n
 }
 
 // StaleOfNode says which entries of the list for the bundled node accept nothing any more. whole: every case was played.
 func (b *Baseline) StaleOfNode(whole bool) []string { return b.Stale(b.brought, whole) }
-
-// placeOf names a line of a case, by its file where the user has one.
-func placeOf(name string, line int) string {
-	file, _ := scenario.SplitMix(name)
-	c := evidence.CaseEntry{Case: name, BuiltIn: !checkout.Here() && !scenario.IsFile(file)}
-	return c.Place(line, "")
-}

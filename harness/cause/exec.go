@@ -15,11 +15,19 @@ type part struct {
 	name      string // of the command
 	want, got []string
 	multi     int // line of the step that began the transaction
+	index     int // in the transaction
 }
 
-// pointAt finds the first such part. It is nil where the step is no EXEC, where a side refused it, or where what was
-// queued is not all known.
+// pointAt finds the first such part, or nil.
 func pointAt(c *scenario.Case, res *verdict.Result, step *verdict.Step, want, got []string) *part {
+	if parts := queuedParts(c, res, step, want, got); parts != nil {
+		return &parts[0]
+	}
+	return nil
+}
+
+// queuedParts finds all such parts. There are none if the step is no EXEC, if a side refused it, or if not all that was queued is known.
+func queuedParts(c *scenario.Case, res *verdict.Result, step *verdict.Step, want, got []string) (out []part) {
 	exec := find(c, step)
 	if exec == nil || runner.Describe(c, exec) != "EXEC" {
 		return nil
@@ -31,10 +39,10 @@ func pointAt(c *scenario.Case, res *verdict.Result, step *verdict.Step, want, go
 	}
 	for i, st := range queue {
 		if !slices.Equal(ws[i], gs[i]) {
-			return &part{runner.Describe(c, st), ws[i], gs[i], multi}
+			out = append(out, part{runner.Describe(c, st), ws[i], gs[i], multi, i})
 		}
 	}
-	return nil
+	return out
 }
 
 // queued lists the steps that the connection of an EXEC has queued since its MULTI, and the line of that.

@@ -79,6 +79,11 @@ type caseKey struct {
 // have played the newest result counts, so a shard that was run again replaces what it did before. A shard that is missing
 // is said in the summary, whose exit code is then not 0. Of opts the files, the folder and the clock are used.
 func Merge(dirs []string, opts Options) (dir string, s *Summary, err error) {
+	return MergeWith(dirs, opts, func(*Summary) {})
+}
+
+// MergeWith is [Merge] with a function that may alter the summary before it is written.
+func MergeWith(dirs []string, opts Options, extra func(*Summary)) (dir string, s *Summary, err error) {
 	shards, err := readShards(dirs)
 	if err != nil {
 		return "", nil, fmt.Errorf("merge: %w", err)
@@ -101,7 +106,10 @@ func Merge(dirs []string, opts Options) (dir string, s *Summary, err error) {
 			return r.Dir(), nil, fmt.Errorf("merge: %s: %w", sh.dir, err)
 		}
 	}
-	return r.Finish(func(s *Summary) { sumUp(s, shards) })
+	return r.Finish(func(s *Summary) {
+		sumUp(s, shards)
+		extra(s)
+	})
 }
 
 // readShards reads the runs, the newest first, and refuses what cannot be one result.

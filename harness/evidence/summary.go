@@ -103,6 +103,8 @@ type CaseEntry struct {
 	Cause   string `json:"cause,omitempty"`
 	// Causes are the keys of the entries of [Summary.Causes] that the case shows, in the order of its steps.
 	Causes []string `json:"causes,omitempty"`
+	// Differences has every hit of those causes, with what a baseline needs to match it.
+	Differences []Difference `json:"differences,omitempty"`
 	// EndedEarly says why the case ended before its last step although all that it showed is known.
 	EndedEarly   string `json:"ended_early,omitempty"`
 	DurationMS   int64  `json:"duration_ms"`
@@ -116,6 +118,29 @@ type CaseEntry struct {
 	// oracle's played one.
 	Makes  map[string]string `json:"makes,omitempty"`
 	Phases []Phase           `json:"phases"`
+}
+
+// Difference is one hit of a cause in a case; see [verdict.Cause].
+type Difference struct {
+	Cause   string `json:"cause"`
+	General string `json:"general,omitempty"` // left out if it equals Cause
+	Step    string `json:"step,omitempty"`
+	Value   string `json:"value,omitempty"`
+}
+
+func differences(causes []verdict.Cause) (out []Difference) {
+	seen := map[Difference]bool{}
+	for _, c := range causes {
+		d := Difference{Cause: c.Key, Step: c.Step, Value: c.Value}
+		if c.General != c.Key {
+			d.General = c.General
+		}
+		if !seen[d] {
+			seen[d] = true
+			out = append(out, d)
+		}
+	}
+	return out
 }
 
 // Phase is a section of a case. The steps that passed are only counted.
@@ -219,7 +244,7 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 		Verdict: res.Verdict, Reason: res.Reason, Cause: res.Cause, EndedEarly: res.EndedEarly, DurationMS: millis(res.Duration),
 		Profile: res.Profile, NotRun: res.NotRun, Blocked: res.Blocked(),
 		InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
-		ReplayCmd: replay, Artifacts: artifacts, Makes: makes, Phases: phases(res.Steps),
+		ReplayCmd: replay, Artifacts: artifacts, Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
 	}
 }
 

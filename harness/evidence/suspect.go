@@ -59,13 +59,21 @@ func (s *Summary) Resembles() string {
 	return list[0].Doc
 }
 
+// firstGeneral is the general key of the first cause, by which the dictionary knows a failure.
+func (c *CaseEntry) firstGeneral() string {
+	if len(c.Differences) > 0 && c.Differences[0].General != "" {
+		return c.Differences[0].General
+	}
+	return c.Causes[0]
+}
+
 func matches(cases []CaseEntry) []diagnose.Match {
 	run, failed := diagnose.Symptoms{}, false
 	for i := range cases {
 		switch c := &cases[i]; {
 		case len(c.Makes) > 0: // the dictionary has no mixed cases
 		case c.differs() && len(c.Causes) > 0:
-			run[c.Case], failed = diagnose.Digest(c.Causes[0]), true
+			run[c.Case], failed = diagnose.Digest(c.firstGeneral()), true
 		case c.Verdict == verdict.Pass && run[c.Case] == "": // it may have failed in the other mode
 			run[c.Case] = ""
 		}

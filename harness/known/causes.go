@@ -31,6 +31,8 @@ type Difference struct {
 	Product, Version string    // of the servers that it is about; empty is any, and a version is a prefix in whole numbers
 	Mode             string    // of the run; empty is any
 	Expires          time.Time // from this day on it accepts nothing; zero is never
+	// Listing limits the entry to some cases, steps and values, and its Cause is then matched exactly. It is nil if there is no such limit.
+	Listing *Listing
 }
 
 // Differences are the content of a list: a person's own, or one of fixtures/versions.

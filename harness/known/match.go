@@ -14,10 +14,15 @@ type Hit struct {
 	Product, Version string // of the target
 	Mode             string
 	At               time.Time // zero: no entry has expired
+	// General, Step and Value are those of verdict.Cause. They may be empty.
+	General, Step, Value string
 }
 
 // Fuzzing stands for a case where the fuzzers ask: an entry with case=fuzz says nothing of the cases.
 const Fuzzing = "fuzz"
+
+// OfServer reports whether a cause is about the server as a whole, so that limiting it to cases has no meaning: a missing feature.
+func OfServer(cause string) bool { return strings.HasPrefix(cause, "lacks ") }
 
 // anything, for a cause, is whatever differs.
 const anything = "*"
@@ -57,13 +62,46 @@ func (e *Difference) Expired(at time.Time) bool { return !e.Expires.IsZero() && 
 // Match is [Differences.Find] for a cause alone.
 func (d *Differences) Match(cause string) *Difference { return d.Find(Hit{Cause: cause}) }
 
-// Find returns the entry for a hit, or nil. Its own entry goes before one with a *, and both before an entry that does
-// not say what it comes after, which holds behind anything, and one about a command holds where its answer is read later.
-// No entry is for a crash or a hang of the target.
-func (d *Differences) Find(h Hit) *Difference {
+// Find returns the entry for a hit, or nil. No entry is for a crash or a hang of the target.
+func (d *Differences) Find(h Hit) *Difference { return d.find(&h).entry }
+
+// use is what accepts a hit: an entry and, if it has a listing, the case and the index of the step.
+type use struct {
+	entry  *Difference
+	listed *Listed
+	step   int
+}
+
+// find prefers an entry that lists the hit, then one for its cause, then one for its step as a whole.
+func (d *Differences) find(h *Hit) use {
 	if grave(h.Cause) {
-		return nil
+		return use{}
 	}
+	for i := range d.Entries {
+		e := &d.Entries[i]
+		if e.Listing == nil || e.Cause != h.Cause || e.Expired(h.At) || !e.applies(h) {
+			continue
+		}
+		for j := range e.Listing.Cases {
+			if l := &e.Listing.Cases[j]; l.Case == h.Case {
+				if step, ok := l.accepts(h); ok {
+					return use{e, l, step}
+				}
+			}
+		}
+	}
+	e := d.unlisted(*h)
+	if e == nil && h.General != "" && h.General != h.Cause {
+		general := *h
+		general.Cause = h.General
+		e = d.unlisted(general)
+	}
+	return use{entry: e}
+}
+
+// unlisted finds an entry without a listing. A cause's own entry goes before one with a *, and both before an entry that does
+// not say what it comes after, which holds behind anything. An entry about a command also holds where its answer is read later.
+func (d *Differences) unlisted(h Hit) *Difference {
 	alone := h.Cause
 	if i := strings.LastIndex(alone, afterWord); i >= 0 {
 		alone = alone[:i]
@@ -102,7 +140,7 @@ func (d *Differences) match(h *Hit, cause string) *Difference {
 // named finds an entry by its cause as it is written.
 func (d *Differences) named(h *Hit, cause string) *Difference {
 	for i := range d.Entries {
-		if e := &d.Entries[i]; e.Cause == cause && !e.Expired(h.At) && e.applies(h) {
+		if e := &d.Entries[i]; e.Cause == cause && e.Listing == nil && !e.Expired(h.At) && e.applies(h) {
 			return e
 		}
 	}

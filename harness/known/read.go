@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Read reads a list. An entry is one line,
@@ -21,6 +22,7 @@ import (
 //
 //	ok expires=2027-01-31 for=valkey-9.1 case=redirect/* | CAUSE | REASON
 //
+// An entry with cases=below is followed by its [Listing].
 // With skip for STATUS, a pattern of cases that are not played stands in the place of the cause.
 // With omit for STATUS, what packets are compared without stands in the place of the cause: "flags=0x1800 view=shards", and
 // with hold what packets are not sent. In a cause a * stands for any command, for any answer of the target, as in
@@ -31,27 +33,47 @@ func Read(file string, text []byte) (*Differences, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	d := &Differences{File: file}
+	if len(text) > MaxSize {
+		return nil, fmt.Errorf("%s: a baseline may have %d MiB at most", file, MaxSize>>20)
+	}
+	d := &reader{Differences: &Differences{File: file}, lines: map[string]int{}}
 	var errs []error
 	n := 0
 	for line := range strings.Lines(string(text)) {
 		n++
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
-			continue
+		if line = strings.TrimSpace(line); line == "" {
+			d.listing = nil
+		} else if line[0] != '#' {
+			if err := d.read(n, line); err != nil {
+				errs = append(errs, fmt.Errorf("%s:%d: %w", file, n, err))
+			}
 		}
-		if err := d.read(n, line); err != nil {
-			errs = append(errs, fmt.Errorf("%s:%d: %w", file, n, err))
+		if len(errs) == maxErrors {
+			errs = append(errs, fmt.Errorf("%s: too many errors", file))
+			break
 		}
 	}
-	return d, errors.Join(errs...)
+	return d.Differences, errors.Join(errs...)
+}
+
+// MaxSize is the size of the largest list, in bytes.
+const MaxSize = 16 << 20
+
+const maxErrors = 20
+
+// reader is a list that is being read.
+type reader struct {
+	*Differences
+	lines   map[string]int // of the entries so far, by cause and limits
+	listing *Listing       // of the entry above, until a blank line
 }
 
 // bar parts the fields of a line: people set it off with blanks or tabs.
 var bar = regexp.MustCompile(`[ \t]\|[ \t]`)
 
-func (d *Differences) read(n int, line string) error {
+func (d *reader) read(n int, line string) error {
 	words := strings.Fields(line)
-	if !slices.Contains(statuses, words[0]) && len(words) > 4 {
+	if !slices.Contains(statuses, words[0]) && len(words) > 4 && (words[0] != listedWord || d.listing == nil) {
 		if _, err := time.Parse(time.DateOnly, words[4]); err == nil {
 			old, err := parseEntry(line)
 			if err != nil {
@@ -60,9 +82,19 @@ func (d *Differences) read(n int, line string) error {
 			return d.add(n, old.difference())
 		}
 	}
+	if words[0] == listedWord {
+		if d.listing == nil {
+			return errors.New("a line that begins with in must follow an entry with cases=below, with no blank line between them")
+		}
+		l, err := parseListed(strings.TrimSpace(line[len(listedWord):]))
+		l.Line = n
+		d.listing.Cases = append(d.listing.Cases, l)
+		return err
+	}
+	d.listing = nil
 	f := bar.Split(line, 3)
 	if len(f) != 3 {
-		return fmt.Errorf("want STATUS | CAUSE | REASON, have %q", line)
+		return fmt.Errorf("want STATUS | CAUSE | REASON, have %.200q", line)
 	}
 	status, limits, _ := strings.Cut(strings.Join(strings.Fields(f[0]), " "), " ")
 	what := unescape(strings.Join(strings.Fields(f[1]), " "))
@@ -80,11 +112,12 @@ func (d *Differences) read(n int, line string) error {
 		return fmt.Errorf("status %q: want %s", status, strings.Join(statuses, ", "))
 	}
 	e := Difference{Reviewed: status != statusNew, Ends: status == statusEnd, Skips: status == statusSkip, Cause: what, Reason: strings.TrimSpace(f[2])}
-	if err := e.limit(limits); err != nil {
+	err := e.limit(limits)
+	if d.listing = e.Listing; err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	if e.Skips {
-		if _, err := path.Match(what, ""); err != nil || e.Case != "" {
+		if _, err := path.Match(what, ""); err != nil || e.Case != "" || e.Listing != nil {
 			return fmt.Errorf("%q: want a pattern of cases, such as redirect/*", what)
 		}
 		e.Case, e.Cause = what, ""
@@ -95,12 +128,14 @@ func (d *Differences) read(n int, line string) error {
 	return d.add(n, e)
 }
 
-func (d *Differences) add(n int, e Difference) error {
+func (d *reader) add(n int, e Difference) error {
 	e.Line = n
-	for i := range d.Entries {
-		if twin := &d.Entries[i]; twin.Cause == e.Cause && twin.limits() == e.limits() {
-			return fmt.Errorf("%q stands on line %d already", e.Cause, twin.Line)
+	if e.Listing == nil { // a cause may be listed again, with other cases and another reason
+		key := e.Cause + "\n" + e.limits()
+		if twin := d.lines[key]; twin != 0 {
+			return fmt.Errorf("%q stands on line %d already", e.Cause, twin)
 		}
+		d.lines[key] = n
 	}
 	d.Entries = append(d.Entries, e)
 	return nil
@@ -124,10 +159,15 @@ func (e *Difference) limit(words string) error {
 				return fmt.Errorf("%s: %w", word, err)
 			}
 			e.Case = value
+		case "cases":
+			if value != listedBelow {
+				return fmt.Errorf("%s: want cases=below, followed by one line for each case, or case=PATTERN", word)
+			}
+			e.Listing = new(Listing)
 		case "mode":
 			e.Mode = value
 		default:
-			return fmt.Errorf("%q: want expires=DATE, for=PRODUCT-VERSION, case=PATTERN or mode=MODE", word)
+			return fmt.Errorf("%q: want expires=DATE, for=PRODUCT-VERSION, case=PATTERN, cases=below or mode=MODE", word)
 		}
 	}
 	return nil
@@ -151,6 +191,9 @@ func (e *Difference) limits() string {
 	add("for", server)
 	add("case", e.Case)
 	add("mode", e.Mode)
+	if e.Listing != nil {
+		add("cases", listedBelow)
+	}
 	return b.String()
 }
 
@@ -168,7 +211,13 @@ func (e Difference) String() string {
 	if e.Offered {
 		status = "# " + status
 	}
-	return fmt.Sprintf("%s%s | %s | %s", status, e.limits(), escape(what), strings.Join(strings.Fields(e.Reason), " "))
+	lines := []string{fmt.Sprintf("%s%s | %s | %s", status, e.limits(), escape(what), safetext.Line(strings.Join(strings.Fields(e.Reason), " ")))}
+	if e.Listing != nil {
+		for _, l := range e.Listing.Cases {
+			lines = append(lines, l.String())
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 // A cause may have the bar that parts fields.

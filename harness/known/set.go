@@ -3,6 +3,7 @@ package known
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -14,30 +15,48 @@ import (
 type Set struct {
 	lists                  []*Differences
 	product, version, mode string
+	modes                  []string // in which the server has run
 	now                    time.Time
 
-	mu   sync.Mutex // guards used
-	used map[*Difference]bool
+	mu   sync.Mutex // guards what follows
+	used map[use]bool
+	// complete holds the cases that have shown all their differences.
+	complete map[string]bool
 }
 
 // NewSet makes the set for a server that is played in a mode.
 func NewSet(lists []*Differences, product, version, mode string, now time.Time) *Set {
-	return &Set{lists: lists, product: product, version: version, mode: mode, now: now, used: map[*Difference]bool{}}
+	return &Set{lists: lists, product: product, version: version, mode: mode, modes: []string{mode}, now: now, used: map[use]bool{}, complete: map[string]bool{}}
 }
 
 // Turn goes on with the same server in another mode. No play is under way.
-func (s *Set) Turn(mode string) { s.mode = mode }
+func (s *Set) Turn(mode string) { s.mode, s.modes = mode, append(s.modes, mode) }
 
 // Accept returns why a cause is known that came in a case, and whether the case ends with it. The reason is empty if nothing
 // accepts it.
 func (s *Set) Accept(cause, name string) (reason string, ends bool) {
-	h := s.hit(cause, name)
+	return s.AcceptHit(Hit{Cause: cause, Case: name})
+}
+
+// AcceptHit is [Set.Accept] for a hit with its fingerprints. The set fills in the server, the mode and the time.
+func (s *Set) AcceptHit(h Hit) (reason string, ends bool) {
+	h.Product, h.Version, h.Mode, h.At = s.product, s.version, s.mode, s.now
 	for _, d := range s.lists {
-		if e := d.Find(h); e != nil {
-			return s.use(d, e), e.Ends
+		if u := d.find(&h); u.entry != nil {
+			return s.use(d, u), u.entry.Ends
 		}
 	}
 	return "", false
+}
+
+// Mode is the mode in which the server runs now.
+func (s *Set) Mode() string { return s.mode }
+
+// Complete records that a case has shown all its differences, so that what is listed for it and was not used is stale.
+func (s *Set) Complete(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.complete[name] = true
 }
 
 // Skip returns why a case is not played; empty if it is.
@@ -46,7 +65,7 @@ func (s *Set) Skip(name string) string {
 	for _, d := range s.lists {
 		for i := range d.Entries {
 			if e := &d.Entries[i]; e.Skips && !e.Expired(h.At) && e.applies(&h) {
-				return s.use(d, e)
+				return s.use(d, use{entry: e})
 			}
 		}
 	}
@@ -58,10 +77,11 @@ func (s *Set) hit(cause, name string) Hit {
 }
 
 // use notes that an entry of a list is of use, and returns its reason with its place.
-func (s *Set) use(d *Differences, e *Difference) string {
+func (s *Set) use(d *Differences, u use) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.used[e] = true
+	e := u.entry
+	s.used[u], s.used[use{entry: e}] = true, true
 	reason := e.Reason
 	if !e.Reviewed {
 		reason += " (not reviewed)"
@@ -87,7 +107,7 @@ func (s *Set) Stale(d *Differences, whole bool) []string {
 	var out []string
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if !e.applies(&Hit{Case: e.Case, Product: s.product, Version: s.version, Mode: s.mode}) {
+		if !s.about(e) {
 			continue
 		}
 		var why string
@@ -96,12 +116,17 @@ func (s *Set) Stale(d *Differences, whole bool) []string {
 			why = "nothing accepts a crash or a hang of the server under test"
 		case e.Expired(s.now):
 			why = "expired on " + e.Expires.Format(time.DateOnly)
-		case s.used[e] || !whole || e.Case == Fuzzing:
+		case e.Listing != nil && len(e.Listing.Cases) == 0:
+			why = "it lists no case: delete it"
+		case e.Listing != nil && (s.used[use{entry: e}] || !whole):
+			out = append(out, s.staleListed(d, e)...)
+			continue
+		case s.used[use{entry: e}] || e.Case == Fuzzing || !whole && !s.complete[e.Case] || e.Listing.has(Fuzzing):
 			continue
 		case e.Skips:
 			why = "there is no such case"
 		default:
-			why = "did not come in this run: delete the entry if it is mended"
+			why = "unused in this run: delete the entry if the difference is gone"
 		}
 		what := e.Cause
 		if what == anything || e.Skips {
@@ -110,6 +135,43 @@ func (s *Set) Stale(d *Differences, whole bool) []string {
 		out = append(out, fmt.Sprintf("%s:%d: %s: %s", d.File, e.Line, what, why))
 	}
 	return out
+}
+
+// about reports whether an entry is about this server and a mode in which it ran.
+func (s *Set) about(e *Difference) bool {
+	return server{e.Product, e.Version}.covers(s.product, s.version) && (e.Mode == "" || slices.Contains(s.modes, e.Mode))
+}
+
+// staleListed names the listed cases and steps of an entry that did not show its cause.
+func (s *Set) staleListed(d *Differences, e *Difference) (out []string) {
+	for i := range e.Listing.Cases {
+		l := &e.Listing.Cases[i]
+		var unused []string
+		for j, step := range l.Steps {
+			if !s.used[use{e, l, j}] {
+				unused = append(unused, step.String())
+			}
+		}
+		switch {
+		case !s.complete[l.Case]:
+		case len(unused) == len(l.Steps) && !s.used[use{e, l, 0}]:
+			out = append(out, fmt.Sprintf("%s:%d: %s: unused in %s: delete the line if the difference is gone", d.File, l.Line, e.Cause, l.Case))
+		case len(unused) > 0:
+			out = append(out, fmt.Sprintf("%s:%d: %s: unused in %s: delete %s if the difference is gone", d.File, l.Line, e.Cause, l.Case, strings.Join(unused, " ")))
+		}
+	}
+	return out
+}
+
+// Wide returns the lines of the entries that accept a difference in cases which they do not name one by one.
+func (s *Set) Wide(d *Differences) (lines []int) {
+	for i := range d.Entries {
+		e := &d.Entries[i]
+		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !OfServer(e.Cause) && (e.Case == "" || strings.ContainsAny(e.Case, "*?[")) {
+			lines = append(lines, e.Line)
+		}
+	}
+	return lines
 }
 
 // Unreviewed counts the entries that nobody has read yet.

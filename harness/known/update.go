@@ -14,7 +14,7 @@ import (
 )
 
 // Update adds entries to a list on disk, which may not be there yet and then begins with head. What people wrote stays as it
-// is: comments, reasons, order, line ends. An entry that is there and has expired is renewed in its place. The file is
+// is: comments, reasons, order, line ends. An expired entry without a listing is renewed in its place. The file is
 // replaced whole or not at all.
 func Update(file, head string, entries []Difference, now time.Time) error {
 	if real, err := filepath.EvalSymlinks(file); err == nil {
@@ -37,7 +37,11 @@ func Update(file, head string, entries []Difference, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	return replace(file, form.Encode([]byte(list.with(string(text), entries, now))), mode)
+	text = []byte(list.with(string(text), entries, now))
+	if _, err := Read(file, text); err != nil {
+		return fmt.Errorf("the new entries would not load, so the file is unchanged: %w", err)
+	}
+	return replace(file, form.Encode(text), mode)
 }
 
 // with is the text of the list with more entries.
@@ -52,7 +56,16 @@ func (d *Differences) with(text string, entries []Difference, now time.Time) str
 		if e.Offered && offered(lines, e) {
 			continue
 		}
-		i := slices.IndexFunc(d.Entries, func(old Difference) bool { return old.Cause == e.Cause && old.Expired(now) })
+		if e.Listing != nil { // blank lines keep its cases apart from those of other entries
+			if n := len(lines); n > 0 && strings.TrimSpace(lines[n-1]) != "" {
+				lines = append(lines, "\n")
+			}
+			lines = append(lines, e.String()+"\n")
+			continue
+		}
+		i := slices.IndexFunc(d.Entries, func(old Difference) bool {
+			return old.Cause == e.Cause && old.Case == e.Case && old.Listing == nil && old.Expired(now)
+		})
 		if i < 0 {
 			lines = append(lines, e.String()+"\n")
 			continue

@@ -58,7 +58,7 @@ var (
 		`\d\.\d+:` + // 127.0.0.1:7000
 		`|@` + // :7000@17000
 		`|(?i:port)(?:=|: ?| )` + // port=7000, tcp_port:7000, on port 7000
-		`|(?:MOVED|ASK) \d+ \S*:` + // -MOVED 866 a.example:7000
+		`|(?:MOVED|ASK) \S+ \S*:` + // -MOVED 866 a.example:7000
 		`)$`)
 	// hostLine and idLine are members of a reply that stand before and behind a port.
 	hostLine = regexp.MustCompile(`^ *"(?:\d+\.\d+\.\d+\.\d+|[\w-]*port)"$`)

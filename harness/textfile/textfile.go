@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -65,6 +66,24 @@ func ReadFile(name string) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return text, nil
+}
+
+// ReadAtMost returns the bytes of a file, or an error if there are more than limit. It works on pipes and devices, too.
+func ReadAtMost(name string, limit int64) ([]byte, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	var b []byte
+	info, err := f.Stat()
+	if err == nil && info.Size() <= limit {
+		b, err = io.ReadAll(io.LimitReader(f, limit+1))
+	}
+	if err == nil && max(info.Size(), int64(len(b))) > limit {
+		return nil, fmt.Errorf("%s: the file is larger than the limit of %d MiB", name, limit>>20)
+	}
+	return b, err
 }
 
 // Encode returns a text that Decode could have returned in the form f: what is changed in a file stays in its form.

@@ -114,6 +114,10 @@ type Cause struct {
 	Line  int    // of the step in the case file; 0 for what is checked after the last step
 	Known string // why it is accepted; empty if nothing accepts it
 	Ends  bool   // it is accepted, and what would follow in the case is its consequence
+	// General is the key of the step as a whole, which names only its first difference. An entry for it accepts all causes of the step.
+	General string
+	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.
+	Step, Value string
 }
 
 // Side is the evidence of one side: a transcript, the bus traffic and the files of its nodes.

@@ -1,0 +1,137 @@
+package cause
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
+)
+
+// Limits on what one step reports.
+const (
+	maxParts = 12  // causes; the last one stands for the rest
+	maxKey   = 240 // bytes
+	maxValue = 200 // bytes of each answer in a title
+	maxTitle = 600 // bytes
+)
+
+// Parts returns the causes of a step as a run reports them. [OfStep] names only the first line in which two answers differ. Parts names
+// every part that differs, such as the slot of a redirect or a field, so that accepting one does not accept the others.
+func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []verdict.Cause) {
+	for _, found := range OfStep(c, res, step) {
+		general := verdict.Cause{Key: found.Key(), Kind: string(found.Kind), Title: found.Title, Line: step.Line, General: found.Key()}
+		if found.Kind == Divergence {
+			out = append(out, partsOfAnswers(c, res, step, general)...)
+		} else {
+			out = append(out, general)
+		}
+	}
+	for i := range out {
+		out[i].Key, out[i].Title = Stable(out[i].Key), safetext.Cut(out[i].Title, maxTitle)
+		out[i].General = safetext.Prefix(out[i].General, 16*maxKey)
+	}
+	return out
+}
+
+func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, general verdict.Cause) (out []verdict.Cause) {
+	want := step.Want
+	if step.Oracle != nil {
+		want = step.Oracle.Lines
+	}
+	general.Step = stepID(c, step)
+	what := describe(c, step)
+	answers := queuedParts(c, res, step, want, step.Target.Lines)
+	if answers == nil {
+		if asked := asksAbout(c, step); asked != "" && isArray(want) && isArray(step.Target.Lines) {
+			what += " of " + asked
+		}
+		answers = []part{{name: what, want: want, got: step.Target.Lines}}
+	}
+	for _, a := range answers {
+		after := sync.OnceValue(func() string { return trigger(c, cmp.Or(a.multi, step.Line)) })
+		for _, p := range split(a.name, a.want, a.got) {
+			v := general
+			v.Key = fmt.Sprintf("%s %s: %s", Divergence, a.name, p.class)
+			v.Title = fmt.Sprintf("%s: %s, not %s", a.name, safetext.Cut(p.got, maxValue), safetext.Cut(p.want, maxValue))
+			switch {
+			case p.anywhere != "":
+				v.Key = fmt.Sprintf("%s %s", Divergence, p.anywhere)
+			case (p.state || packetVerb(a.name)) && after() != "":
+				v.Key += " after " + after()
+			case a.multi != 0:
+				v.Key += " after MULTI"
+			}
+			v.Value = fingerprint(fmt.Sprint(a.index), p.value)
+			out = addPart(out, v)
+		}
+	}
+	if out == nil { // nothing but layout differs
+		general.Value = fingerprint(step.Target.Lines...)
+		return []verdict.Cause{general}
+	}
+	return out
+}
+
+// addPart adds a cause, or merges its value into an earlier one with the same key.
+func addPart(list []verdict.Cause, v verdict.Cause) []verdict.Cause {
+	i := slices.IndexFunc(list, func(old verdict.Cause) bool { return old.Key == v.Key })
+	if i < 0 && len(list) < maxParts {
+		return append(list, v)
+	}
+	if i < 0 {
+		i = len(list) - 1
+	}
+	list[i].Value = fingerprint(list[i].Value, v.Key, v.Value)
+	return list
+}
+
+// stepID identifies a step within its case by its text, so that it survives edits elsewhere in the file.
+func stepID(c *scenario.Case, step *verdict.Step) string {
+	earlier := 0
+	for _, st := range c.Steps() {
+		if st.Line < step.Line && st.Text() == step.Text {
+			earlier++
+		}
+	}
+	return fingerprint(step.Text, fmt.Sprint(earlier))[:6]
+}
+
+// fingerprint is a short hash of some texts.
+func fingerprint(texts ...string) string {
+	h := sha256.New()
+	for _, t := range texts {
+		fmt.Fprintf(h, "%d:%s", len(t), t)
+	}
+	return hex.EncodeToString(h.Sum(nil)[:4])
+}
+
+// varying matches what [Fold] leaves of paths, dates, durations and hexadecimal ports or addresses.
+var varying = []struct {
+	pattern *regexp.Regexp
+	with    string
+}{
+	{regexp.MustCompile(`(^|[\s=(\[:])(?:\.{0,2}/[^\s/,;:)\]]+){2,}/?`), "${1}PATH"},
+	{regexp.MustCompile(`\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(?:N )?(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) N`), "N"},
+	{regexp.MustCompile(`N:N?[0-9a-f]{1,4}\b`), "N:N"},
+	{regexp.MustCompile(`\bN[A-Za-z]{1,2}\d[0-9A-Za-z.]*`), "N"},
+	{regexp.MustCompile(`\bN(?:ns|us|µs|ms|s)\b`), "N"},
+}
+
+// Stable returns a key that is the same in every run and that fits into a baseline: it has no temporary paths, ports or times, no
+// control characters and no field separator, and its length is limited.
+func Stable(key string) string {
+	key = safetext.Prefix(key, 4*maxKey)
+	for _, v := range varying {
+		key = v.pattern.ReplaceAllString(key, v.with)
+	}
+	key = strings.ReplaceAll(safetext.Line(key), " | ", " / ")
+	return strings.TrimRight(safetext.Prefix(strings.Join(strings.Fields(key), " "), maxKey), " |")
+}

@@ -1,0 +1,206 @@
+package cause
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// piece is one part in which two answers differ.
+type piece struct {
+	class     string // folded: "port of another value"
+	want, got string // for people
+	value     string // all that differs, and where in the answer
+	state     bool   // see [difference]
+	// anywhere replaces the command and the class if the difference has nothing to do with the command: "any redirect: slot".
+	anywhere string
+}
+
+// item is a line of an answer with the lines that belong to it: the members of an aggregate, or the lines of a text.
+type item []string
+
+// items splits lines into the items at their outermost level.
+func items(lines []string) (out []item) {
+	for start := 0; start < len(lines); {
+		end, depth := start+1, indentOf(lines[start])
+		text := isTextHeader(lines[start])
+		for end < len(lines) && (indentOf(lines[end]) > depth || text && indentOf(lines[end]) == depth && lines[end][depth:] != "" && lines[end][depth] == '|') {
+			end++
+		}
+		out = append(out, lines[start:end])
+		start = end
+	}
+	return out
+}
+
+func indentOf(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }
+
+func isTextHeader(line string) bool {
+	line = strings.TrimLeft(line, " ")
+	return line == "$text" || line == "$crlf" || strings.HasPrefix(line, "=") && (strings.HasSuffix(line, " text") || strings.HasSuffix(line, " crlf"))
+}
+
+// splitter collects the pieces of one pair of answers.
+type splitter struct {
+	command string // without the verb that repeats or reads it
+	packet  bool
+	inside  string // "in array ", for everything below the first line
+	pieces  []piece
+}
+
+// Limits that keep a huge answer cheap. Beyond them the rest is one piece.
+const (
+	maxPieces = 256
+	maxDepth  = 16
+)
+
+// split lists the parts in which two answers to a command differ.
+func split(what string, want, got []string) []piece {
+	s := &splitter{command: what, packet: packetVerb(what)}
+	for _, verb := range []string{"wait ", "hold ", "agree ", "recv of "} {
+		s.command = strings.TrimPrefix(s.command, verb)
+	}
+	if len(want) > 0 {
+		s.inside = within(want)
+	}
+	s.list(items(want), items(got), nil, "")
+	return s.pieces
+}
+
+func (s *splitter) add(path []int, p piece) {
+	p.value = fmt.Sprint(path, p.value)
+	s.pieces = append(s.pieces, p)
+}
+
+// list compares two lists of items. path leads to their parent, and name says what that is, if anything does.
+func (s *splitter) list(want, got []item, path []int, name string) {
+	if len(want) != len(got) {
+		want, got = s.commonFields(want, got, path)
+	}
+	for i := range max(len(want), len(got)) {
+		if i < len(want) && i < len(got) && slices.Equal(want[i], got[i]) {
+			continue
+		}
+		if len(want) != len(got) || len(s.pieces) >= maxPieces {
+			s.rest(slices.Concat(want[min(i, len(want)):]...), slices.Concat(got[min(i, len(got)):]...), append(path, i), name)
+			return
+		}
+		at := append(slices.Clip(path), i)
+		s.item(want[i], got[i], at, s.nameOf(at, want, name))
+	}
+}
+
+func (s *splitter) item(want, got item, path []int, name string) {
+	switch class := lineClass(want[0]); {
+	case len(path) > maxDepth:
+		s.rest(want, got, path, name)
+	case want[0] == got[0]:
+		s.list(items(want[1:]), items(got[1:]), path, name)
+	case class == classText && lineClass(got[0]) == classText: // a packet has further lines
+		s.line(want[0], got[0], path)
+		s.list(items(want[1:]), items(got[1:]), path, name)
+	case len(want) > 1 || len(got) > 1 || !s.redirect(want[0], got[0], path) && !s.payload(want[0], got[0], path):
+		s.rest(want, got, path, name)
+	}
+}
+
+// rest makes one piece of everything in which two lists of lines differ.
+func (s *splitter) rest(want, got []string, path []int, name string) {
+	d := compare(want[:min(1, len(want))], got[:min(1, len(got))])
+	if d.want == d.got {
+		d = compare(want, got)
+	}
+	p := piece{class: d.class, want: d.want, got: d.got, state: d.state, value: fingerprint(want...) + fingerprint(got...)}
+	switch {
+	case name != "" && strings.HasSuffix(d.class, another):
+		p.class = name + another
+	case name != "":
+		p.class = name + " is " + d.class
+	case !slices.Equal(path, []int{0}):
+		p.class = s.inside + d.class
+	}
+	s.add(path, p)
+}
+
+// another ends the class of two values of one type.
+const another = " of another value"
+
+// namedFields are the commands whose replies hold pairs of a field's name and its value.
+var namedFields = []string{
+	"CLUSTER SHARDS", "CLUSTER LINKS", "CLUSTER SLOT-STATS", "CLUSTER MIGRATION", "CONFIG GET", "HELLO", "ACL GETUSER", "ACL LOG",
+	"CLIENT TRACKINGINFO", "MEMORY STATS", "FUNCTION LIST", "FUNCTION STATS", "XINFO STREAM", "XINFO GROUPS", "XINFO CONSUMERS",
+}
+
+// nameOf names the item at path, which is one of siblings. An item without a name of its own has its parent's.
+func (s *splitter) nameOf(path []int, siblings []item, parent string) string {
+	i := path[len(path)-1]
+	slots := s.command == "CLUSTER SLOTS"
+	switch {
+	case slots && len(path) == 3 && i < 2:
+		return []string{"first slot", "last slot"}[i]
+	case slots && len(path) == 4 && i < 4:
+		return []string{"host", "port", "node id", "metadata"}[i]
+	case i%2 == 1 && len(path) > 1 && (slots && len(path) == 5 || slices.Contains(namedFields, s.command)):
+		if name := key(strings.Trim(siblings[i-1][0], ` "+`) + "="); name != "" {
+			return "field " + name
+		}
+	}
+	return parent
+}
+
+// commonFields reports the lines of a name:value text that only one answer has, and returns the others. Other lists stay as they are.
+func (s *splitter) commonFields(want, got []item, path []int) (_, _ []item) {
+	name := func(it item) string {
+		text, ok := strings.CutPrefix(strings.TrimSpace(it[0]), "| ")
+		if name, _, isField := strings.Cut(text, ":"); ok && isField && len(it) == 1 && fieldName.MatchString(name) {
+			return name
+		}
+		return ""
+	}
+	want, got, lacks, extra := partition(want, got, name)
+	s.fields(path, "", lacks, extra)
+	return want, got
+}
+
+// partition removes the elements whose name only one list has, and returns those names. Elements without a name stay.
+func partition[T any](want, got []T, name func(T) string) (w, g []T, lacks, extra []string) {
+	keep := func(list, other []T) (kept []T, only []string) {
+		has := map[string]bool{"": true}
+		for _, e := range other {
+			has[name(e)] = true
+		}
+		for _, e := range list {
+			if has[name(e)] {
+				kept = append(kept, e)
+			} else {
+				only = append(only, name(e))
+			}
+		}
+		return kept, only
+	}
+	w, lacks = keep(want, got)
+	g, extra = keep(got, want)
+	return w, g, lacks, extra
+}
+
+// fields reports missing and extra fields. The values of extra fields do not count: there is nothing to compare them with.
+func (s *splitter) fields(path []int, anywhere string, lacks, extra []string) {
+	const shown = 3
+	for i, names := range [][]string{lacks, extra} {
+		if len(names) == 0 {
+			continue
+		}
+		all := strings.Join(names, ",")
+		p := piece{class: "lacks fields ", want: all, got: "no such fields", value: all}
+		if i == 1 {
+			p.class, p.want, p.got = "extra fields ", p.got, p.want
+		}
+		if p.class += strings.Join(names[:min(shown, len(names))], ","); len(names) > shown {
+			p.class += ",..."
+		}
+		if anywhere != "" {
+			p.anywhere = anywhere + p.class
+		}
+		s.add(path, p)
+	}
+}

@@ -1,0 +1,170 @@
+package cause
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"hash/crc64"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// This file names the parts of single lines: redirects, DUMP payloads and lines of words.
+
+var (
+	redirectLine = regexp.MustCompile(`^( *-(?:.* )?(?:MOVED|ASK)) (\S+) (\S+)(.*)$`)
+	foldedAddr   = regexp.MustCompile(`^\$\{?(\w+)\.addr\}?$`)
+	fieldName    = regexp.MustCompile(`^[A-Za-z][\w.|-]{0,63}$`)
+	// wordOrString matches a quoted string, which may contain spaces, or a word.
+	wordOrString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\S+`)
+)
+
+// maxLine is the longest line that is taken apart.
+const maxLine = 64 << 10
+
+// redirect compares two MOVED or two ASK errors, which another error may quote. It reports whether that is what the lines are.
+func (s *splitter) redirect(want, got string, path []int) bool {
+	if len(got) > maxLine {
+		return false
+	}
+	w, g := redirectLine.FindStringSubmatch(want), redirectLine.FindStringSubmatch(got)
+	if w == nil || g == nil || w[1] != g[1] || w[4] != g[4] {
+		return false
+	}
+	wantHost, wantPort := endpoint(w[3])
+	gotHost, gotPort := endpoint(g[3])
+	before := len(s.pieces)
+	for _, p := range [][3]string{{"slot", w[2], g[2]}, {"host", wantHost, gotHost}, {"port", wantPort, gotPort}} {
+		if p[1] != p[2] {
+			s.add(path, piece{anywhere: "any redirect: " + p[0], want: strings.TrimSpace(want), got: strings.TrimSpace(got), value: p[1] + " " + p[2]})
+		}
+	}
+	return len(s.pieces) > before
+}
+
+// endpoint splits an address, which the runner may have replaced by a name.
+func endpoint(addr string) (host, port string) {
+	if m := foldedAddr.FindStringSubmatch(addr); m != nil {
+		return "127.0.0.1", "$" + m[1] + ".port"
+	}
+	if i := strings.LastIndexByte(addr, ':'); i >= 0 {
+		return addr[:i], addr[i+1:]
+	}
+	return addr, ""
+}
+
+// dump is what DUMP returns: a value, the RDB version and a checksum of both.
+type dump struct {
+	body    string
+	version uint16
+	intact  bool
+}
+
+var jones = crc64.MakeTable(0x95ac9329ac4bc9b5)
+
+func parseDump(quoted string) (d dump, ok bool) {
+	const versionLen, sumLen = 2, 8
+	b, err := resp.Unquote(strings.TrimSpace(quoted))
+	if err != nil || len(b) <= versionLen+sumLen {
+		return d, false
+	}
+	end := len(b) - sumLen
+	sum := ^crc64.Update(^uint64(0), jones, b[:end]) // Redis inverts neither the start value nor the result
+	version := binary.LittleEndian.Uint16(b[end-versionLen:])
+	return dump{string(b[:end-versionLen]), version, version != 0 && sum == binary.LittleEndian.Uint64(b[end:])}, true
+}
+
+// payload compares two DUMP payloads, and reports whether that is what the strings are.
+func (s *splitter) payload(want, got string, path []int) bool {
+	w, _ := parseDump(want)
+	if !w.intact {
+		return false
+	}
+	g, ok := parseDump(got)
+	if !ok || !g.intact && g.body != w.body || w == g {
+		return false
+	}
+	if w.body != g.body {
+		s.add(path, piece{class: "payload" + another, want: resp.Quote([]byte(w.body)), got: resp.Quote([]byte(g.body)), value: fingerprint(w.body, g.body)})
+	}
+	if w.version != g.version {
+		text := fmt.Sprintf("RDB version %d", g.version)
+		s.add(nil, piece{anywhere: fmt.Sprintf("any payload: %s, not %d", text, w.version), want: fmt.Sprint(w.version), got: text, value: text})
+	}
+	if !g.intact {
+		s.add(path, piece{anywhere: "any payload: checksum", want: "a valid one", got: "a wrong checksum", value: got})
+	}
+	return true
+}
+
+// nodeColumns name the words of a line of CLUSTER NODES.
+var nodeColumns = []string{"node id", "address", "flags", "master", "ping time", "pong time", "config epoch", "link state", "slots"}
+
+// words splits a line of text.
+func words(line string) []string {
+	return wordOrString.FindAllString(strings.TrimPrefix(strings.TrimSpace(line), "| "), -1)
+}
+
+// line compares two lines of text word by word.
+func (s *splitter) line(want, got string, path []int) {
+	before := len(s.pieces)
+	if len(got) <= maxLine {
+		s.words(want, got, path)
+	}
+	if len(s.pieces) == before {
+		s.rest([]string{want}, []string{got}, path, "")
+	}
+}
+
+func (s *splitter) words(want, got string, path []int) {
+	w, g := words(want), words(got)
+	subject := ""
+	if len(w) > 2 && strings.HasPrefix(w[0], "id=") && strings.HasPrefix(w[1], "addr=") {
+		subject = "any client: " // CLIENT INFO, CLIENT LIST and others print this line
+		var lacks, extra []string
+		w, g, lacks, extra = partition(w, g, key)
+		s.fields(nil, subject, lacks, extra)
+	}
+	node := len(w) >= len(nodeColumns)-1 && len(g) >= len(nodeColumns)-1 && strings.Contains(w[1], "@")
+	if last := len(nodeColumns) - 1; node { // the slots are one part, however many words they take
+		w, g = append(w[:last:last], strings.Join(w[last:], " ")), append(g[:last:last], strings.Join(g[last:], " "))
+	}
+	if len(w) != len(g) || len(w) == 0 || isWord(w[0]) && w[0] != g[0] {
+		if !slices.Equal(w, g) {
+			s.rest([]string{want}, []string{got}, path, "")
+		}
+		return
+	}
+	for i := range w {
+		at := append(slices.Clip(path), i)
+		if w[i] == g[i] || s.payload(w[i], g[i], at) {
+			continue
+		}
+		p := piece{want: strings.TrimSpace(want), got: strings.TrimSpace(got), value: fingerprint(w[i], g[i]), state: true}
+		name := key(w[i])
+		switch {
+		case node:
+			p.class = nodeColumns[i] + " of a node"
+		case name != "" && name == key(g[i]):
+			p.class = lead(w) + name
+			if len(p.want) > maxValue/2 {
+				p.want, p.got = w[i], g[i]
+			}
+			if inHeader := standing(name, w[i], g[i]); s.packet && lead(w) == "" && inHeader != "" {
+				p.anywhere = header + inHeader
+			}
+		default:
+			p.class = fmt.Sprintf("%sword %d", lead(w), i+1)
+		}
+		if name == "" && flagLists(w[i], g[i]) {
+			p.class += " " + cmp.Or(flagDifference(w[i], g[i]), "in another order")
+		}
+		if !slices.Equal(path, []int{0}) {
+			p.class = s.inside + p.class
+		}
+		s.add(at, p)
+	}
+}

@@ -1,0 +1,112 @@
+package known
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/safetext"
+)
+
+// Listing is the evidence to which an entry with cases=below is limited: the lines that follow it.
+//
+//	new cases=below | divergence any redirect: slot | GET: -MOVED 362 $p.addr, not -MOVED 866 $p.addr
+//	  in redirect/moved_after_claim 3fa2c1=9b0e77d4 77aa01
+type Listing struct {
+	Cases []Listed
+}
+
+// Listed is one case of a [Listing].
+type Listed struct {
+	Line int    // in the file
+	Case string // its name, not a pattern
+	// Steps are the steps in which the cause is accepted. If there are none, it is accepted in every step.
+	Steps []Step
+}
+
+// Step is a step of a listed case. Both fields are fingerprints from package cause.
+type Step struct {
+	ID    string
+	Value string // empty if any value is accepted
+}
+
+const (
+	listedWord  = "in"
+	listedBelow = "below"
+)
+
+var stepWord = regexp.MustCompile(`^([0-9a-f]{6})(?:=([0-9a-f]{8}))?$`)
+
+// parseListed reads what follows the word "in".
+func parseListed(text string) (l Listed, err error) {
+	if quoted, err := strconv.QuotedPrefix(text); err == nil && text[0] == '"' {
+		l.Case, _ = strconv.Unquote(quoted) // QuotedPrefix has checked it
+		text = text[len(quoted):]
+	} else if words := strings.Fields(text); len(words) > 0 && text[0] != '"' {
+		l.Case, text = words[0], text[len(words[0]):]
+	}
+	if l.Case == "" {
+		return l, errors.New("want in CASE [STEP[=VALUE]...]")
+	}
+	for word := range strings.FieldsSeq(text) {
+		m := stepWord.FindStringSubmatch(word)
+		if m == nil {
+			return l, fmt.Errorf("%.40q: want STEP or STEP=VALUE as --update-baseline writes them, such as 3fa2c1=9b0e77d4", word)
+		}
+		l.Steps = append(l.Steps, Step{m[1], m[2]})
+	}
+	return l, nil
+}
+
+// String is the line as the file has it.
+func (l Listed) String() string {
+	name := l.Case
+	if quoted := strconv.Quote(name); quoted != `"`+name+`"` || strings.Contains(name, " ") || safetext.Line(name) != name {
+		name = strings.ReplaceAll(quoted, "#", `\x23`)
+	}
+	line := "  " + listedWord + " " + name
+	for _, s := range l.Steps {
+		line += " " + s.String()
+	}
+	return line
+}
+
+func (s Step) String() string {
+	if s.Value == "" {
+		return s.ID
+	}
+	return s.ID + "=" + s.Value
+}
+
+// has reports whether a listing, which may be nil, has a case.
+func (l *Listing) has(name string) bool {
+	return l != nil && slices.ContainsFunc(l.Cases, func(c Listed) bool { return c.Case == name })
+}
+
+// accepts returns the index of the step that accepts a hit, or 0 if every step does.
+func (l *Listed) accepts(h *Hit) (step int, ok bool) {
+	if len(l.Steps) == 0 {
+		return 0, true
+	}
+	step = slices.IndexFunc(l.Steps, func(s Step) bool { return s.ID == h.Step && (s.Value == "" || s.Value == h.Value) })
+	return step, step >= 0
+}
+
+// Pattern returns a pattern that matches the case with this name and survives a round trip through a file.
+func Pattern(name string) string {
+	var b strings.Builder
+	for _, r := range name {
+		switch {
+		case strings.ContainsRune(`*?[\`, r):
+			b.WriteString(`\` + string(r))
+		case r <= ' ' || r > '~' || r == '|' || r == '#':
+			b.WriteByte('?')
+		default:
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}

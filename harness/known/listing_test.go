@@ -1,0 +1,118 @@
+package known_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/known"
+)
+
+const listed = `ok cases=below | divergence any redirect: port | ours
+  in a/pinned 111111=aaaaaaaa 222222
+  # a comment
+  in a/whole
+
+ok | divergence GET: in array bulk of another value | written by an earlier release
+`
+
+func setOf(t *testing.T, text string) (*known.Set, *known.Differences) {
+	t.Helper()
+	d, err := known.Read("b.txt", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return known.NewSet([]*known.Differences{d}, "mine", "1", "strict", time.Time{}), d
+}
+
+func TestListingAcceptsOnlyItsEvidence(t *testing.T) {
+	const port = "divergence any redirect: port"
+	s, d := setOf(t, listed)
+	for hit, want := range map[known.Hit]bool{
+		{Cause: port, Case: "a/pinned", Step: "111111", Value: "aaaaaaaa"}:                            true,
+		{Cause: port, Case: "a/pinned", Step: "111111", Value: "bbbbbbbb"}:                            false,
+		{Cause: port, Case: "a/pinned", Step: "333333", Value: "aaaaaaaa"}:                            false,
+		{Cause: port, Case: "a/other", Step: "111111", Value: "aaaaaaaa"}:                             false,
+		{Cause: port, Case: known.Fuzzing}:                                                            false,
+		{Cause: "divergence any redirect: slot", General: port, Case: "a/whole"}:                      false,
+		{Cause: "divergence GET: field a", General: "divergence GET: in array bulk of another value"}: true,
+	} {
+		if reason, _ := s.AcceptHit(hit); (reason != "") != want {
+			t.Errorf("%+v: reason %q, want accepted=%v", hit, reason, want)
+		}
+	}
+	if stale := s.Stale(d, false); stale != nil {
+		t.Errorf("no case is complete, but stale: %q", stale)
+	}
+	s.Complete("a/pinned")
+	s.Complete("a/whole")
+	want := []string{
+		"b.txt:2: " + port + ": unused in a/pinned: delete 222222 if the difference is gone",
+		"b.txt:4: " + port + ": unused in a/whole: delete the line if the difference is gone",
+	}
+	if stale := s.Stale(d, false); !slices.Equal(stale, want) {
+		t.Errorf("stale: %q, want %q", stale, want)
+	}
+	if wide := s.Wide(d); !slices.Equal(wide, []int{6}) {
+		t.Errorf("wide entries on lines %v", wide)
+	}
+}
+
+// An edit that leaves a listing half deleted must not widen anything.
+func TestBrokenListings(t *testing.T) {
+	for text, want := range map[string]string{
+		listed + "  in a/b\n":                        "b.txt:7: a line that begins with in must follow",
+		"ok cases=below | c | r\n\n  in a/b\n":       "b.txt:3: a line that begins with in must follow",
+		"ok cases=below | c | r\n  in a/b 12\n":      `b.txt:2: "12": want STEP or STEP=VALUE`,
+		"ok cases=below | c | r\n  in \"a/b\n":       "b.txt:2: want in CASE",
+		"ok cases=a/b | c | r\n":                     "want cases=below",
+		strings.Repeat("#\n", known.MaxSize/2) + "#": "16 MiB at most",
+	} {
+		if _, err := known.Read("b.txt", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.60q: %v, want %s", text, err, want)
+		}
+	}
+	s, _ := setOf(t, "ok cases=below | divergence GET: nil | r\n")
+	if reason, _ := s.Accept("divergence GET: nil", "a/b"); reason != "" {
+		t.Error("an entry without cases accepts one")
+	}
+}
+
+func TestAnyCaseNameSurvivesAnUpdate(t *testing.T) {
+	for _, name := range []string{"my cases/a  b.case", `[x]*?\.case`, `"q" | #.case`, "new\nline\xff\u00a0é.case", "##[error].case", "a b c 2027-01-31 d e f"} {
+		file := filepath.Join(t.TempDir(), "b.txt")
+		err := known.Update(file, "", []known.Difference{
+			{Cause: "c", Reason: "\x1b[2J | \n", Listing: &known.Listing{Cases: []known.Listed{{Case: name}}}},
+			{Skips: true, Case: known.Pattern(name), Reason: "r"},
+		}, time.Time{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, _ := setOf(t, string(text))
+		if reason, _ := s.Accept("c", name); reason == "" || s.Skip(name) == "" || strings.Contains(string(text), "\x1b") || strings.Contains(string(text), "##[") {
+			t.Errorf("%q does not match, or is not escaped, in\n%s", name, text)
+		}
+	}
+}
+
+// Reading once compared every entry with all before it. Allocations show that without a clock.
+func TestReadingIsLinear(t *testing.T) {
+	allocations := func(entries int) float64 {
+		var text []byte
+		for i := range entries {
+			text = fmt.Appendf(text, "ok case=a/c%d | divergence GET: bulk of another value | r\n", i)
+		}
+		return testing.AllocsPerRun(1, func() { setOf(t, string(text)) })
+	}
+	if few, many := allocations(200), allocations(2000); many > 12*few {
+		t.Errorf("%v allocations for 200 entries, %v for 2000", few, many)
+	}
+}
