@@ -120,6 +120,7 @@ type Engine struct {
 	logError     string // why the append-only file cannot be written, "": it can
 	functions    functions
 	home         *script.Home // of the functions
+	lua          luaState
 	stats        stats
 	moves        slotMoves
 	slotUse      map[int]*slotUse // of this node's slots, kept while cluster-slot-stats-enabled says so

@@ -94,9 +94,6 @@ func parseScript(text string) (s *cached, wrong string) {
 	return s, ""
 }
 
-// luaEngine compiles scripts; it keeps nothing.
-var luaEngine = script.NewLua()
-
 // flagsOf are the flags of a command as it stands: a script that declares its own
 // replaces those of EVAL. Mirrors server.c:getCommandFlags.
 func (e *Engine) flagsOf(cmd *table.Command, argv [][]byte) table.Flag {
@@ -186,7 +183,7 @@ func (e *Engine) addScript(c *Client, text string, loaded bool) *cached {
 	s, wrong := parseScript(text)
 	if wrong == "" {
 		var err error
-		if s.program, err = luaEngine.Compile(s.body); err != nil {
+		if s.program, err = e.lua.session.Compile(s.body); err != nil {
 			wrong = "Error compiling script (new function): " + err.Error()
 		}
 	}
@@ -245,5 +242,6 @@ func scriptFlush(e *Engine, c *Client) {
 		return
 	}
 	clear(e.scripts)
+	e.lua.session = script.Session{}
 	c.ok()
 }

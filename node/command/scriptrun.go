@@ -10,6 +10,12 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
+// luaState is what lasts from one script to the next.
+type luaState struct {
+	session script.Session // of EVAL, until SCRIPT FLUSH
+	random  script.Random  // shared by scripts and functions
+}
+
 // scriptRun is one execution of a script: the host of its language.
 type scriptRun struct {
 	e        *Engine
@@ -33,7 +39,7 @@ func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 		return
 	}
 	e.useScript(s)
-	args := cloneArgs(c.argv[3:])
+	args := c.argv[3:]
 	r := &scriptRun{
 		e: e, slot: c.slot,
 		readOnly: ro || s.shebang && s.noWrites,
@@ -54,8 +60,7 @@ func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 	e.script = r
 	defer func() { e.script = nil }()
 	reply := s.program.Run(script.Input{
-		Name: s.sha, Keys: args[:numKeys], Args: args[numKeys:], Protocol: c.resp,
-		Seed: [2]uint64{e.rand.Uint64(), e.rand.Uint64()},
+		Name: s.sha, Keys: args[:numKeys], Args: args[numKeys:], Protocol: c.resp, Random: &e.lua.random, Transient: true,
 	}, r)
 	c.argv, c.cmd = argv, cmd
 	c.Out = append(c.Out, reply.Bytes...)
@@ -100,6 +105,9 @@ func (e *Engine) refusesScript(s *cached, ro bool) string {
 
 // Legacy implements script.LegacyHost.
 func (r *scriptRun) Legacy() bool { return r.e.Config.Bool("lua-enable-deprecated-api") }
+
+// ScriptMemory implements script.MemoryHost. The other half is for garbage and for everything else.
+func (r *scriptRun) ScriptMemory() uint64 { return uint64(r.e.gauges.Usage().Machine / 2) }
 
 // SetRepl implements script.ReplHost.
 func (r *scriptRun) SetRepl(log, replicas bool) { r.noLog, r.noReplicas = !log, !replicas }

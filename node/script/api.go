@@ -3,11 +3,12 @@ package script
 import (
 	"crypto/sha1"
 	"encoding/hex"
-	"fmt"
+	"math"
+	"strconv"
 	"strings"
 
-	lua "github.com/yuin/gopher-lua"
-
+	"github.com/slotdiff/slotdiff/node/script/internal/lua"
+	"github.com/slotdiff/slotdiff/node/script/internal/lualib"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -17,193 +18,209 @@ const (
 	redisVersionNum = 8<<16 | 6<<8 | 3
 )
 
-// api is the table "redis". Mirrors script_lua.c:luaRegisterRedisAPI and
-// eval.c:scriptingInit.
-var api = map[string]func(c call) int{
-	"call":               func(c call) int { return redisCall(c, true) },
-	"pcall":              func(c call) int { return redisCall(c, false) },
-	"error_reply":        errorReply,
-	"status_reply":       statusReply,
-	"sha1hex":            sha1hex,
-	"log":                redisLog,
-	"setresp":            setResp,
-	"set_repl":           setRepl,
-	"acl_check_cmd":      aclCheck,
-	"replicate_commands": func(c call) int { return c.ret(lua.LTrue) },
-	"breakpoint":         func(c call) int { return c.ret(lua.LFalse) },
-	"debug":              func(call) int { return 0 },
+func number(name string, n int) lualib.Entry { return lualib.Entry{Name: name, Value: lua.Int(n)} }
+
+// addLogging adds the part of the table "redis" that a library also has while it loads.
+func (m *machine) addLogging(redis *lua.Table) *lua.Table {
+	return lualib.Add(redis,
+		lualib.Func("log", m.log),
+		number("LOG_DEBUG", 0), number("LOG_VERBOSE", 1), number("LOG_NOTICE", 2), number("LOG_WARNING", 3),
+		number("REDIS_VERSION_NUM", redisVersionNum),
+		lualib.Entry{Name: "REDIS_VERSION", Value: lua.String(redisVersion)},
+	)
 }
 
-var apiValues = map[string]lua.LValue{
-	"LOG_DEBUG": lua.LNumber(0), "LOG_VERBOSE": lua.LNumber(1), "LOG_NOTICE": lua.LNumber(2), "LOG_WARNING": lua.LNumber(3),
-	"REPL_NONE": lua.LNumber(0), "REPL_AOF": lua.LNumber(1), "REPL_SLAVE": lua.LNumber(2), "REPL_REPLICA": lua.LNumber(2), "REPL_ALL": lua.LNumber(3),
-	"REDIS_VERSION": lua.LString(redisVersion), "REDIS_VERSION_NUM": lua.LNumber(redisVersionNum),
+// api returns the table "redis". Mirrors script_lua.c:luaRegisterRedisAPI.
+func (m *machine) api() *lua.Table {
+	redis := lualib.Add(lua.NewTable(0, 0),
+		lualib.Func("call", func(th *lua.Thread) int { return m.call(th, true) }),
+		lualib.Func("pcall", func(th *lua.Thread) int { return m.call(th, false) }),
+	)
+	return lualib.Add(m.addLogging(redis),
+		lualib.Func("setresp", m.setResp),
+		lualib.Func("sha1hex", sha1hex),
+		lualib.Func("error_reply", errorReply),
+		lualib.Func("status_reply", statusReply),
+		lualib.Func("set_repl", m.setRepl),
+		number("REPL_NONE", 0), number("REPL_AOF", 1), number("REPL_SLAVE", 2), number("REPL_REPLICA", 2), number("REPL_ALL", 3),
+		lualib.Func("acl_check_cmd", m.aclCheck),
+	)
 }
 
-// raise ends a library function with an error of Redis's form.
-func (c call) raise(text string) int {
-	c.Error(errorTable(text), 1)
+// addEvalAPI adds what scripts have and functions lack. Outside of the debugger, Redis's versions do no more than these.
+func addEvalAPI(redis *lua.Table) {
+	lualib.Add(redis,
+		lualib.Func("breakpoint", func(th *lua.Thread) int { return th.Return(lua.False) }),
+		lualib.Func("debug", func(*lua.Thread) int { return 0 }),
+		lualib.Func("replicate_commands", func(th *lua.Thread) int { return th.Return(lua.True) }),
+	)
+}
+
+// raise raises an error table.
+func raise(th *lua.Thread, text string) int {
+	th.Raise(errorTable(text).Value())
 	return 0
 }
 
-// argv are the arguments of a command, or the reason why they are none.
-func (c call) argv() (argv [][]byte, wrong string) {
-	if c.GetTop() == 0 {
+// command converts the arguments to a command, or says what is wrong with them. Mirrors script_lua.c:luaArgsToRedisArgv.
+func (m *machine) command(th *lua.Thread) (argv [][]byte, wrong string) {
+	if th.Top() == 0 {
 		return nil, "Please specify at least one argument for this redis lib call"
 	}
-	for i := 1; i <= c.GetTop(); i++ {
-		switch v := c.Get(i).(type) {
-		case lua.LString:
-			argv = append(argv, []byte(v))
-		case lua.LNumber:
-			argv = append(argv, formatArgument(float64(v)))
-		default:
+	const longestNumber = 32
+	size := 0
+	for i := 1; i <= th.Top(); i++ {
+		if s, ok := th.Arg(i).Str(); ok {
+			size += len(s)
+		} else if _, ok := th.Arg(i).Number(); ok {
+			size += longestNumber
+		} else {
 			return nil, "Lua redis lib command arguments must be strings or integers"
 		}
+	}
+	th.Reserve(size)
+	b, argv := m.commandRoom(size, th.Top())
+	for i := 1; i <= th.Top(); i++ {
+		start := len(b)
+		if f, ok := th.Arg(i).Number(); !ok {
+			s, _ := th.Arg(i).Str()
+			b = append(b, s...)
+		} else if math.Abs(f) <= 1<<62 && f == math.Trunc(f) {
+			b = strconv.AppendInt(b, int64(f), 10)
+		} else if text, ok := lua.NotFinite(f); ok {
+			b = append(b, text...)
+		} else {
+			b = resp.FormatDouble(b, f)
+		}
+		argv = append(argv, b[start:len(b):len(b)])
 	}
 	return argv, ""
 }
 
-// redisCall is redis.call, which raises errors, and redis.pcall, which returns them.
-// Mirrors script_lua.c:luaRedisGenericCommand.
-func redisCall(c call, raise bool) int {
-	argv, wrong := c.argv()
-	if wrong != "" {
-		if raise {
-			return c.raise(wrong)
-		}
-		return c.ret(errorTable(wrong))
+// commandRoom returns empty buffers for a command. They are reused if the host allows it and the command is small.
+func (m *machine) commandRoom(size, args int) ([]byte, [][]byte) {
+	if m.transient && size <= len(m.argBytes) && args <= len(m.args) {
+		return m.argBytes[:0], m.args[:0:args]
 	}
-	c.r.work(c.LState, 100)
-	reply, refused := c.r.ask(argv)
-	if refused != "" {
-		t := errorTable(refused)
-		t.RawSetString("ignore_error_stats_update", lua.LTrue)
-		if raise {
-			c.Error(t, 1)
-		}
-		return c.ret(t)
-	}
-	c.r.make(c.LState, len(reply))
-	v, _, err := resp.Parse(reply)
-	if err != nil {
-		c.r.fault = fmt.Sprintf("node/script: the reply of %q is none: %v", argv[0], err)
-		return c.raise("fault")
-	}
-	result := toLua(v)
-	if raise && v.Kind == resp.Error {
-		c.Error(result, 1)
-	}
-	return c.ret(result)
+	return make([]byte, 0, size), make([][]byte, 0, args)
 }
 
-// ask calls the host; a panic of its is no error of the script.
-func (r *run) ask(argv [][]byte) ([]byte, string) {
-	defer func() {
-		if p := recover(); p != nil {
-			r.fault = p
-			panic(p)
-		}
-	}()
-	return r.host.Call(argv, r.protocol)
+// call is redis.call, which raises errors, or redis.pcall, which returns them. Mirrors script_lua.c:luaRedisGenericCommand.
+func (m *machine) call(th *lua.Thread, raises bool) int {
+	const steps = 100 // what a command counts for
+	th.Work(steps)
+	var result lua.Value
+	if argv, wrong := m.command(th); wrong != "" {
+		result = errorTable(wrong).Value()
+	} else if reply, refused := m.host.Call(argv, m.protocol); refused != "" {
+		result = countedError(refused)
+	} else {
+		result, _ = toLua(reply)
+		raises = raises && reply[0] == '-'
+		th.Work(len(reply) / 16)
+	}
+	if raises {
+		th.Raise(result)
+	}
+	return th.Return(result)
 }
 
 const badReply = "wrong number or type of arguments"
 
-// errorReply mirrors script_lua.c:luaRedisErrorReplyCommand.
-func errorReply(c call) int {
-	s, ok := c.Get(1).(lua.LString)
-	if c.GetTop() != 1 || !ok {
-		return c.ret(errorTable(badReply))
+func errorReply(th *lua.Thread) int {
+	s, ok := th.Arg(1).Str()
+	if th.Top() != 1 || !ok {
+		return th.Return(errorTable(badReply).Value())
 	}
-	if !strings.HasPrefix(string(s), "-") {
-		s = "-" + s
-	}
-	return c.ret(errorTable(string(s)))
+	return th.Return(errorTable("-" + strings.TrimPrefix(s, "-")).Value())
 }
 
-func statusReply(c call) int {
-	s, ok := c.Get(1).(lua.LString)
-	if c.GetTop() != 1 || !ok {
-		return c.ret(errorTable(badReply))
+func statusReply(th *lua.Thread) int {
+	if th.Top() != 1 || th.Arg(1).Type() != lua.TypeString {
+		return th.Return(errorTable(badReply).Value())
 	}
-	return c.ret(single("ok", s))
+	return th.Return(single(keyOK, th.Arg(1)).Value())
 }
 
-func sha1hex(c call) int {
-	if c.GetTop() != 1 {
-		return c.raise("wrong number of arguments")
+func sha1hex(th *lua.Thread) int {
+	if th.Top() != 1 {
+		return raise(th, "wrong number of arguments")
 	}
-	s, _ := asString(c.Get(1)) // what is no string is hashed as nothing
+	s, _ := th.Arg(1).ToString() // any other value hashes as the empty string
+	th.Reserve(len(s))
 	sum := sha1.Sum([]byte(s))
-	return c.retStr(hex.EncodeToString(sum[:]))
+	return th.ReturnString(hex.EncodeToString(sum[:]))
 }
 
-// redisLog mirrors script_lua.c:luaLogCommand.
-func redisLog(c call) int {
-	if c.GetTop() < 2 {
-		return c.raise("redis.log() requires two arguments or more.")
+// log mirrors script_lua.c:luaLogCommand.
+func (m *machine) log(th *lua.Thread) int {
+	if th.Top() < 2 {
+		return raise(th, "redis.log() requires two arguments or more.")
 	}
-	f, ok := asNumber(c.Get(1))
+	f, ok := th.Arg(1).ToNumber()
 	if !ok {
-		return c.raise("First argument must be a number (log level).")
+		return raise(th, "First argument must be a number (log level).")
 	}
-	level := toInt(f)
+	level := lua.ToInt32(f)
 	if level < 0 || level > 3 {
-		return c.raise("Invalid log level.")
+		return raise(th, "Invalid log level.")
 	}
-	var words []string
-	for i := 2; i <= c.GetTop(); i++ {
-		if s, ok := asString(c.Get(i)); ok {
-			words = append(words, s)
+	var text []byte
+	for i := 2; i <= th.Top(); i++ {
+		if s, ok := th.Arg(i).ToString(); ok {
+			if i > 2 {
+				text = append(text, ' ')
+			}
+			text = th.Append(text, s)
 		}
 	}
-	c.r.host.Log(int(level), strings.Join(words, " "))
+	m.host.Log(int(level), string(text))
 	return 0
 }
 
-func setResp(c call) int {
-	if c.GetTop() != 1 {
-		return c.raise("redis.setresp() requires one argument.")
+func (m *machine) setResp(th *lua.Thread) int {
+	if th.Top() != 1 {
+		return raise(th, "redis.setresp() requires one argument.")
 	}
-	f, _ := asNumber(c.Get(1))
-	v := toInt(f)
-	if v != 2 && v != 3 {
-		return c.raise("RESP version must be 2 or 3.")
+	version := intArg(th)
+	if version != 2 && version != 3 {
+		return raise(th, "RESP version must be 2 or 3.")
 	}
-	c.r.protocol = int(v)
+	m.protocol = version
 	return 0
 }
 
-// ReplHost is a Host that obeys redis.set_repl.
-type ReplHost interface {
-	// SetRepl says where the later writes of this run go.
-	SetRepl(log, replicas bool)
+// intArg is the first argument as an integer, or 0 if it is not a number.
+func intArg(th *lua.Thread) int {
+	if f, ok := th.Arg(1).ToNumber(); ok {
+		return int(lua.ToInt32(f))
+	}
+	return 0
 }
 
 // setRepl mirrors script_lua.c:luaRedisSetReplCommand.
-func setRepl(c call) int {
-	if c.GetTop() != 1 {
-		return c.raise("redis.set_repl() requires one argument.")
+func (m *machine) setRepl(th *lua.Thread) int {
+	if th.Top() != 1 {
+		return raise(th, "redis.set_repl() requires one argument.")
 	}
-	f, _ := asNumber(c.Get(1))
-	if toInt(f)&^3 != 0 {
-		return c.raise("Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.")
+	flags := intArg(th)
+	if flags&^3 != 0 {
+		return raise(th, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.")
 	}
-	if h, ok := c.r.host.(ReplHost); ok {
-		h.SetRepl(toInt(f)&1 != 0, toInt(f)&2 != 0)
+	if h, ok := m.host.(ReplHost); ok {
+		h.SetRepl(flags&1 != 0, flags&2 != 0)
 	}
 	return 0
 }
 
-func aclCheck(c call) int {
-	argv, wrong := c.argv()
+func (m *machine) aclCheck(th *lua.Thread) int {
+	argv, wrong := m.command(th)
 	if wrong != "" {
-		return c.raise(wrong)
+		return raise(th, wrong)
 	}
-	ok, wrong := c.r.host.MayCall(argv)
+	ok, wrong := m.host.MayCall(argv)
 	if wrong != "" {
-		return c.raise(wrong)
+		return raise(th, wrong)
 	}
-	return c.ret(lua.LBool(ok))
+	return th.Return(lua.Bool(ok))
 }

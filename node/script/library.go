@@ -6,11 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	lua "github.com/yuin/gopher-lua"
+	"github.com/slotdiff/slotdiff/node/script/internal/lua"
+	"github.com/slotdiff/slotdiff/node/script/internal/lualib"
 )
-
-// libraryChunk is what errors call the text of a library.
-const libraryChunk = "user_function"
 
 // Flags are those that a function may be registered with, in the order in which Redis lists them.
 var Flags = []string{"no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"}
@@ -27,33 +25,28 @@ type Function struct {
 type Library struct {
 	Functions []Function // as registered
 
-	home     *Home
-	code     map[string]*lua.LFunction
-	suspects suspects // see run
+	home *Home
+	code *lua.Table // the functions by name
 }
 
-// Home is the Lua that libraries share. What they see of each other is nothing: all globals are frozen. The zero Home is ready.
+// Home is the Lua state that libraries share. They see nothing of each other, since all globals are read-only. The zero Home is ready.
 type Home struct {
-	run     *run
-	state   *lua.LState
-	globals *lua.LTable // while a library is loaded
+	machine *machine
+	env     *lua.Table // what libraries have as their globals: it is empty, and forwards to loadAPI or to those of the machine
+	loadAPI *lua.Table
 	loading *Library
 }
 
-func (h *Home) open() {
-	h.run, h.state = newRun(libraryChunk)
-	r, l := h.run, h.state
-	redis := l.NewTable()
-	redis.RawSetString("register_function", r.function(l, "register_function", h.registerFunction))
-	redis.RawSetString("log", r.function(l, "log", redisLog))
-	for name, v := range apiValues {
-		if !strings.HasPrefix(name, "REPL_") {
-			redis.RawSetString(name, v)
-		}
-	}
-	redis.Metatable = r.missing
-	h.globals = single("redis", r.freeze(l, redis))
-	h.globals.Metatable = r.missing
+// open mirrors function_lua.c:luaEngineInitEngine.
+func (h *Home) open(host Host) {
+	m := newMachine(host)
+	m.freeze()
+	redis := m.addLogging(lualib.Add(lua.NewTable(0, 0), lualib.Func("register_function", h.registerFunction)))
+	h.machine, h.env, h.loadAPI = m, lua.NewTable(0, 0), strict(single(lua.String("redis"), strict(redis).Value()))
+	h.loadAPI.Freeze()
+	h.env.Meta = single(keyIndex, m.globals.Value())
+	h.env.Freeze()
+	m.Main().Globals = h.env
 }
 
 // LoadLibrary is [Home.Load] into a Lua of its own.
@@ -61,78 +54,61 @@ func LoadLibrary(text string, host Host) (*Library, error) { return new(Home).Lo
 
 // Load runs the text of a library, which is to register functions. The host only logs. Mirrors function_lua.c:luaEngineCreate.
 func (h *Home) Load(text string, host Host) (*Library, error) {
-	p, err := compile(text, libraryChunk)
+	p, err := lua.Compile(text, "@user_function")
 	if err != nil {
-		return nil, fmt.Errorf("Error compiling function: %w", err)
+		return nil, fmt.Errorf("Error compiling function: %w", err) //nolint:staticcheck // the text is Redis's
 	}
-	if h.run == nil {
-		h.open()
+	if h.machine == nil {
+		h.open(host)
 	}
-	r, l := h.run, h.state
-	l.SetTop(0)
-	lib := &Library{home: h, code: map[string]*lua.LFunction{}, suspects: p.suspects}
+	m, lib := h.machine, &Library{home: h, code: lua.NewTable(0, 0)}
 	h.loading = lib
-	defer func() { h.loading = nil }()
-	r.begin(l, Input{}, host)
-	r.instructions, r.interrupter = maxLoading, nil
-
-	seen := r.env.Metatable.(*lua.LTable)
-	seen.RawSetString("__index", h.globals)
-	defer seen.RawSetString("__index", r.globals)
-
-	r.push(l, p)
-	err = l.PCall(0, 0, r.keep)
-	if r.fault != nil {
-		panic(r.fault)
+	h.env.Meta.Set(keyIndex, h.loadAPI.Value())
+	defer func() {
+		h.loading, m.host = nil, nil
+		h.env.Meta.Set(keyIndex, m.globals.Value())
+	}()
+	m.begin(&Input{}, host)
+	m.interrupter = nil
+	wrong := "ERR unknown error"
+	_, failed, aborted := m.Run(func(th *lua.Thread) {
+		th.Push(p.Closure(h.env))
+		if failure, ok := th.PCall(0, 0, nil); !ok {
+			wrong = errorText(th, failure)
+			th.Raise(failure)
+		}
+	})
+	if aborted != nil {
+		wrong = "ERR FUNCTION LOAD timeout"
+	} else if !failed {
+		return lib, nil
 	}
-	if err != nil {
-		return nil, errors.New("Error registering functions: " + r.loadError(err))
-	}
-	l.RemoveContext()
-	return lib, nil
-}
-
-// loadError words what ended the loading. Mirrors script_lua.c:luaExtractErrorInformation.
-func (r *run) loadError(err error) string {
-	if r.spent != nil {
-		return "ERR FUNCTION LOAD timeout"
-	}
-	switch v := r.object(err).(type) {
-	case *lua.LTable:
-		text, _ := errorText(v)
-		return text
-	default:
-		return "ERR " + toText(v)
-	}
+	return nil, errors.New("Error registering functions: " + wrong)
 }
 
 // Call calls a function by its name as registered.
 func (lib *Library) Call(name string, in Input, host Host) Reply {
-	r, l := lib.home.run, lib.home.state
-	l.SetTop(0)
-	r.suspects[libraryChunk] = lib.suspects
-	r.begin(l, in, host)
-	l.Push(lib.code[name])
-	l.Push(list(in.Keys))
-	l.Push(list(in.Args))
-	reply, _ := r.reply(l, 2)
+	m := lib.home.machine
+	m.Root = lib.code.Value()
+	reply := m.run(&in, host, lib.code.Get(lua.String(name)), list(in.Keys), list(in.Args))
+	m.Root = lua.Nil
 	return reply
 }
 
 // registerFunction is redis.register_function. Mirrors function_lua.c:luaRegisterFunction.
-func (h *Home) registerFunction(c call) int {
+func (h *Home) registerFunction(th *lua.Thread) int {
 	lib := h.loading
 	if lib == nil {
-		return c.raise("redis.register_function can only be called on FUNCTION LOAD command")
+		return raise(th, "redis.register_function can only be called on FUNCTION LOAD command")
 	}
 	var f Function
-	var code *lua.LFunction
+	var code *lua.Function
 	var wrong string
-	switch c.GetTop() {
+	switch th.Top() {
 	case 1:
-		f, code, wrong = namedArguments(c.Get(1))
+		f, code, wrong = namedArguments(th.Arg(1))
 	case 2:
-		f, code, wrong = positionalArguments(c.Get(1), c.Get(2))
+		f, code, wrong = positionalArguments(th.Arg(1), th.Arg(2))
 	default:
 		wrong = "wrong number of arguments to redis.register_function"
 	}
@@ -140,55 +116,51 @@ func (h *Home) registerFunction(c call) int {
 	case wrong != "":
 	case !ValidName(f.Name):
 		wrong = InvalidName
-	case lib.code[f.Name] != nil:
+	case !lib.code.Get(lua.String(f.Name)).IsNil():
 		wrong = "Function already exists in the library"
 	}
 	if wrong != "" {
-		return c.raise(wrong)
+		return raise(th, wrong)
 	}
-	lib.code[f.Name] = code
+	lib.code.SetField(f.Name, code.Value())
 	lib.Functions = append(lib.Functions, f)
 	return 0
 }
 
-func positionalArguments(name, callback lua.LValue) (f Function, code *lua.LFunction, wrong string) {
-	text, ok := asString(name)
+func positionalArguments(name, callback lua.Value) (f Function, code *lua.Function, wrong string) {
+	text, ok := name.ToString()
 	if !ok {
 		return f, nil, "first argument to redis.register_function must be a string"
 	}
-	if code, ok = callback.(*lua.LFunction); !ok {
+	if code = callback.Function(); code == nil {
 		return f, nil, "second argument to redis.register_function must be a function"
 	}
 	return Function{Name: text}, code, ""
 }
 
-func namedArguments(v lua.LValue) (f Function, code *lua.LFunction, wrong string) {
-	args, ok := v.(*lua.LTable)
-	if !ok {
+func namedArguments(v lua.Value) (f Function, code *lua.Function, wrong string) {
+	args := v.Table()
+	if args == nil {
 		return f, nil, "calling redis.register_function with a single argument is only applicable to Lua table (representing named arguments)."
 	}
 	named := false
-	args.ForEach(func(key, value lua.LValue) {
-		name, ok := asString(key)
-		if wrong != "" {
-			return
-		}
+	for key, value := range args.All {
+		name, ok := key.ToString()
 		if !ok {
-			wrong = "named argument key given to redis.register_function is not a string"
-			return
+			return f, nil, "named argument key given to redis.register_function is not a string"
 		}
 		switch strings.ToLower(name) {
 		case "function_name":
-			if f.Name, named = asString(value); !named {
+			if f.Name, named = value.ToString(); !named {
 				wrong = "function_name argument given to redis.register_function must be a string"
 			}
 		case "description":
-			text, ok := asString(value)
+			text, ok := value.ToString()
 			if f.Description = &text; !ok {
 				wrong = "description argument given to redis.register_function must be a string"
 			}
 		case "callback":
-			if code, ok = value.(*lua.LFunction); !ok {
+			if code = value.Function(); code == nil {
 				wrong = "callback argument given to redis.register_function must be a function"
 			}
 		case "flags":
@@ -196,9 +168,11 @@ func namedArguments(v lua.LValue) (f Function, code *lua.LFunction, wrong string
 		default:
 			wrong = "unknown argument given to redis.register_function"
 		}
-	})
+		if wrong != "" {
+			return f, nil, wrong
+		}
+	}
 	switch {
-	case wrong != "":
 	case !named:
 		wrong = "redis.register_function must get a function name argument"
 	case code == nil:
@@ -208,18 +182,18 @@ func namedArguments(v lua.LValue) (f Function, code *lua.LFunction, wrong string
 }
 
 // functionFlags are those of the list, once each, in the order of [Flags].
-func functionFlags(v lua.LValue) (flags []string, wrong string) {
-	t, ok := v.(*lua.LTable)
-	if !ok {
+func functionFlags(v lua.Value) (flags []string, wrong string) {
+	t := v.Table()
+	if t == nil {
 		return nil, "flags argument to redis.register_function must be a table representing function flags"
 	}
 	given := map[string]bool{}
 	for i := 1; ; i++ {
-		item := t.RawGetInt(i)
-		if item == lua.LNil {
+		item := t.GetInt(i)
+		if item.IsNil() {
 			break
 		}
-		name, ok := asString(item)
+		name, ok := item.ToString()
 		if name = strings.ToLower(name); !ok || !slices.Contains(Flags, name) {
 			return nil, "unknown flag given"
 		}

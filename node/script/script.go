@@ -1,15 +1,13 @@
 // Package script runs the scripts of EVAL: Lua 5.1 in a sandbox, the table
 // "redis" in it, and the conversion of values between Lua and RESP, both ways.
 //
-// A script sees no file, socket, clock or chance of its own: what it may do is
-// what its Host does for it. Each run starts from nothing, so no run sees another,
-// and is bounded: by instructions and bytes of strings, which gives the same end
-// every time, and by a guard on memory as a whole.
+// A script has no files, sockets or clock: it can do only what its Host does for it. The language is in internal/lua, and its libraries are
+// in internal/lualib.
 //
 // It knows nothing of commands, keys, users, clusters or the cache of scripts.
 package script
 
-import "math/rand/v2"
+import "github.com/slotdiff/slotdiff/node/script/internal/lualib"
 
 // Engine compiles scripts of one language.
 type Engine interface {
@@ -26,10 +24,26 @@ type Program interface {
 
 // Input is what one run is given.
 type Input struct {
-	Name       string   // by which errors name the script: its SHA-1
-	Keys, Args [][]byte // KEYS and ARGV
-	Protocol   int      // of the client that is answered, 2 or 3
-	Seed       [2]uint64
+	Name       string    // by which errors name the script: its SHA-1
+	Keys, Args [][]byte  // KEYS and ARGV
+	Protocol   int       // of the client that is answered, 2 or 3
+	Seed       [2]uint64 // of math.random, if Random is nil
+	Random     *Random
+	// Transient says that the host does not keep the arguments of Call and MayCall, so their memory may be reused.
+	Transient bool
+}
+
+// Random is the state of math.random for runs that continue one sequence. The zero Random is that of a Redis that has just started.
+type Random struct {
+	bits    uint64
+	started bool
+}
+
+func (r *Random) state() *uint64 {
+	if !r.started {
+		r.bits, r.started = lualib.FirstRandom, true
+	}
+	return &r.bits
 }
 
 // Host is what a script asks of the node.
@@ -53,6 +67,27 @@ type Interrupter interface {
 	Interrupted() (why string)
 }
 
+// ReplHost is a Host that obeys redis.set_repl.
+type ReplHost interface {
+	// SetRepl says where the later writes of this run go.
+	SetRepl(log, replicas bool)
+}
+
+// LegacyHost is a host that may let scripts use getfenv, setfenv and newproxy.
+type LegacyHost interface {
+	Host
+	// Legacy is lua-enable-deprecated-api.
+	Legacy() bool
+}
+
+// MemoryHost is a host that knows how much memory a script may use.
+type MemoryHost interface {
+	Host
+	// ScriptMemory is the number of bytes by which one run may grow the live heap, or 0 for the default of 4 GB. Beyond that, the script
+	// gets Lua's error "not enough memory".
+	ScriptMemory() uint64
+}
+
 // Reply is the end of a run.
 type Reply struct {
 	Bytes []byte // RESP in the version of the client
@@ -61,18 +96,8 @@ type Reply struct {
 	Counted bool
 }
 
-// Limits of a run. They are far above what a script needs that Redis would end
-// before it answers BUSY.
+// The limits for a host that sets none.
 const (
-	maxInstructions = 1 << 23   // of the virtual machine, and steps of library functions
-	maxLoading      = 1 << 22   // the same while a library is loaded, which Redis gives half a second
-	maxStringBytes  = 256 << 20 // that are made, freed ones included
-	maxHeapGrowth   = 384 << 20 // bytes, of the process while a script runs
-	maxThreads      = 1000      // coroutines
-	maxText         = 4 << 20   // bytes of a script
-	maxCallDepth    = 20000     // LUAI_MAXCALLS
-	maxProtected    = 195       // pcalls in one another; of the 200 of LUAI_MAXCCALLS some are taken
+	maxSteps      = 1 << 27 // about as many instructions as Redis runs in the half second that it gives FUNCTION LOAD
+	defaultMemory = 4 << 30
 )
-
-// newChance is math.random's source: the same seed, the same sequence.
-func newChance(seed [2]uint64) *rand.Rand { return rand.New(rand.NewPCG(seed[0], seed[1])) }

@@ -22,13 +22,6 @@ type answer struct {
 	Reply    string   `json:"reply"`
 }
 
-// differs lists parts of scripts whose answers are known to differ: names of
-// variables in errors, the type of what is called, a method's first argument.
-var differs = []string{
-	"attempt to call ", "attempt to perform arithmetic on ", "attempt to get length of ",
-	"attempt to concatenate ", "bad argument #1 to 'rep' (number expected, got table)",
-}
-
 func bytesOf(s string) []byte {
 	b := make([]byte, 0, len(s))
 	for _, r := range s {
@@ -63,34 +56,20 @@ func TestRecordedAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	n, known := 0, 0
+	n := 0
 	for lines := bufio.NewScanner(f); lines.Scan(); n++ {
 		var a answer
 		if err := json.Unmarshal(lines.Bytes(), &a); err != nil {
 			t.Fatal(err)
 		}
 		want, got := string(bytesOf(a.Reply)), eval(a, &testHost{})
-		if got == want {
-			continue
-		}
-		if isKnown(want) {
-			known++
-			continue
-		}
-		t.Errorf("%q\n got %q\nwant %q", a.Script, got, want)
-	}
-	if n < 400 || known > 55 {
-		t.Errorf("%d answers, %d known to differ", n, known)
-	}
-}
-
-func isKnown(want string) bool {
-	for _, s := range differs {
-		if strings.Contains(want, s) {
-			return true
+		if got != want {
+			t.Errorf("%q\n got %q\nwant %q", a.Script, got, want)
 		}
 	}
-	return false
+	if n < 400 {
+		t.Errorf("only %d answers", n)
+	}
 }
 
 // testHost answers commands by a map of replies.
@@ -210,28 +189,66 @@ func TestHostPanic(t *testing.T) {
 	t.Error("the panic was swallowed")
 }
 
-// TestLimits: what would go on for ever, or fill the memory, ends.
-func TestLimits(t *testing.T) {
-	for script, want := range map[string]string{
-		"while true do end": string(tooLong),
-		"while true do pcall(function() while true do end end) end":              string(tooLong),
-		"xpcall(function() while true do end end, function() end)":               string(tooLong),
-		"coroutine.wrap(function() while true do end end)()":                     string(tooLong),
-		"local s = string.rep('a', 1e6) return s:find('.-.-.-.-b')":              string(tooLong),
-		"table.sort({3, 2, 1}, function() while true do end end)":                string(tooLong),
-		"local s = 'x' while true do s = s .. s end":                             string(tooBig),
-		"return string.rep('x', 1e9)":                                            string(tooBig),
-		"local s = string.rep('x', 1e6) return table.concat({s, s}, s:rep(200))": string(tooBig),
-		"local s = string.rep('a', 1e5) return (s:gsub('a', s))":                 string(tooBig),
-		"while true do coroutine.create(function() end) end":                     string(tooThread),
-		"local function f() coroutine.wrap(f)() end f()":                         string(tooThread),
-		"local function f() return 1 + f() end return f()":                       "user_script:1: stack overflow",
-		"return unpack({}, 1, 1e9)":                                              "user_script:1: too many results to unpack",
-		"return " + strings.Repeat("{", 300) + strings.Repeat("}", 300):          "Error compiling script (new function): user_script:1: chunk has too many syntax levels",
-		"return string.rep('a', 1e4):find(string.rep('a?', 1e4) .. 'b')":         "user_script:1: pattern too complex",
+// strictHost kills a script after a few polls and gives it little memory.
+type strictHost struct {
+	testHost
+	polls int
+}
+
+func (h *strictHost) ScriptMemory() uint64 { return 32 << 20 }
+
+func (h *strictHost) Interrupted() string {
+	if h.polls--; h.polls < 0 {
+		return "killed"
+	}
+	return ""
+}
+
+// TestEndlessScripts: every way to run forever can be interrupted, and no pcall survives that.
+func TestEndlessScripts(t *testing.T) {
+	for _, script := range []string{
+		"while true do end",
+		"repeat until false",
+		"for i = 1, 1, 0 do end for i = 1, 1e300 do end",
+		"for _ in function() return 1 end do end",
+		"for _ in math.abs, 1 do end",
+		"local function f() return f() end f()",
+		"while true do pcall(function() while true do end end) end",
+		"xpcall(function() while true do end end, function() while true do end end)",
+		"while true do coroutine.resume(coroutine.create(function() while true do end end)) end",
+		"return string.rep('a', 1e6):find('.-.-.-.-b')",
+		"table.sort({3, 2, 1}, function() while true do end end)",
+		"table.insert({}, -2^31, 1)",
+		"load(os.clock)",
+		"local t = {} t[1], t[2] = t, t return t",
 	} {
-		if got := eval(answer{Script: script, Protocol: 2}, &testHost{}); !strings.HasPrefix(got, "-ERR "+want) {
-			t.Errorf("%s\n got %.200q\nwant %q", script, got, want)
+		if got := eval(answer{Script: script, Protocol: 2}, &strictHost{polls: 2}); !strings.HasPrefix(got, "-ERR killed script: ") {
+			t.Errorf("%s\n got %.200q", script, got)
+		}
+	}
+}
+
+// TestExhaustion: what would fill the memory or the Go stack is an error, and garbage does not count.
+func TestExhaustion(t *testing.T) {
+	const noMemory = "not enough memory"
+	for script, want := range map[string]string{
+		"local s = 'x' while true do s = s .. s end":                       noMemory,
+		"return string.rep('x', 1e6):rep(2^31 - 1)":                        noMemory,
+		"return (string.rep('a', 1e5):gsub('a', string.rep('b', 1e5)))":    noMemory,
+		"local t while true do t = {t} end":                                noMemory,
+		"local t = {} while true do t[#t + 1] = 1 end":                     noMemory,
+		"local t = {('x'):rep(1e6)} t[2], t[3] = t, t return t":            noMemory,
+		"return {pcall(string.rep, 'x', 1e9)}":                             "*2\r\n$-1\r\n$17\r\n" + noMemory,
+		"for i = 1, 100 do local s = ('x'):rep(1e6) end return 7":          ":7\r\n",
+		"local function f() coroutine.wrap(f)() end f()":                   "C stack overflow",
+		"local function f() return 1 + f() end return f()":                 "user_script:1: stack overflow",
+		"return ('a'):rep(3e5):find(('a?'):rep(3e5))":                      "user_script:1: pattern too complex",
+		"local a = 1 return a" + strings.Repeat("+a", 99_999):              ":100000\r\n",
+		"local t = {} t.t = t return #t" + strings.Repeat(".t", 100_000):   ":0\r\n",
+		"local a return a" + strings.Repeat(" or a", 100_000) + " or 'ok'": "ok",
+	} {
+		if got := eval(answer{Script: script, Protocol: 2}, &strictHost{polls: 1 << 20}); !strings.Contains(got, want) {
+			t.Errorf("%.100s\n got %.200q\nwant %q", script, got, want)
 		}
 	}
 }
@@ -305,12 +322,12 @@ func FuzzScript(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := NewLua().Compile(text)
 		if err != nil {
-			if !strings.HasPrefix(err.Error(), chunkName+":") {
+			if !strings.HasPrefix(err.Error(), "user_script:") {
 				t.Errorf("%q: %v", text, err)
 			}
 			return
 		}
-		r := p.Run(Input{Name: "x", Protocol: 3}, &testHost{})
+		r := p.Run(Input{Name: "x", Protocol: 3}, &strictHost{polls: 20})
 		if strings.Contains(string(r.Bytes), "-ERR reached lua stack limit") {
 			return // deeper than replies are read
 		}

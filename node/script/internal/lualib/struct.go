@@ -1,4 +1,4 @@
-package script
+package lualib
 
 import (
 	"encoding/binary"
@@ -7,14 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	lua "github.com/yuin/gopher-lua"
+	"github.com/slotdiff/slotdiff/node/script/internal/lua"
 )
-
-var structFunctions = map[string]func(call) int{"pack": structPack, "unpack": structUnpack, "size": structSize}
 
 // layout reads a format of the struct library: letters for values, and signs that say how the next ones lie. Mirrors lua_struct.c.
 type layout struct {
-	c     call
+	th    *lua.Thread
 	rest  string
 	big   bool // endian
 	align int
@@ -26,9 +24,8 @@ const (
 	defaultAlign = 8
 )
 
-func (c call) layout() *layout {
-	f, _, _ := strings.Cut(c.str(1), "\x00")
-	return &layout{c: c, rest: f, align: 1}
+func newLayout(th *lua.Thread) *layout {
+	return &layout{th: th, rest: lua.CString(th.Str(1)), align: 1}
 }
 
 // next is a letter and the size of its value, with the bytes that are left out before it. It is not ok at the end.
@@ -51,7 +48,7 @@ func (f *layout) next() (letter byte, size, gap int, ok bool) {
 		size = f.number(1)
 	case 'i', 'I':
 		if size = f.number(4); size > maxInteger {
-			f.c.RaiseError("integral size %d is larger than limit of %d", size, maxInteger)
+			f.th.Errorf("integral size %d is larger than limit of %d", size, maxInteger)
 		}
 	}
 	if size > 0 && letter != 'c' {
@@ -69,7 +66,7 @@ func (f *layout) number(def int) int {
 	n := 0
 	for ; f.rest != "" && isDigit(f.rest[0]); f.rest = f.rest[1:] {
 		if n = n*10 + int(f.rest[0]-'0'); n > math.MaxInt32 {
-			f.c.RaiseError("integral size overflow")
+			f.th.Errorf("integral size overflow")
 		}
 	}
 	return n
@@ -85,10 +82,10 @@ func (f *layout) control(sign byte) {
 		f.big = false
 	case '!':
 		if f.align = f.number(defaultAlign); bits.OnesCount(uint(f.align)) != 1 {
-			f.c.RaiseError("alignment %d is not a power of 2", f.align)
+			f.th.Errorf("alignment %d is not a power of 2", f.align)
 		}
 	default:
-		f.c.argError(1, "invalid format option '"+string([]byte{sign})+"'")
+		f.th.ArgError(1, "invalid format option '"+string([]byte{sign})+"'")
 	}
 }
 
@@ -100,42 +97,41 @@ func (f *layout) ordered(b []byte) []byte {
 	return b
 }
 
-func structPack(c call) int {
-	f := c.layout()
-	c.Push(lua.LNil) // which stands for a first argument that is missing
+func structPack(th *lua.Thread) int {
+	f := newLayout(th)
+	th.Push(lua.Nil) // which stands for a first argument that is missing
 	var out []byte
 	arg := 1
 	for {
 		letter, size, gap, ok := f.next()
 		if !ok {
-			return c.retStr(string(out))
+			return th.Return(lua.Bytes(out))
 		}
-		c.r.work(c.LState, 1)
+		th.Work(1)
 		out = append(out, make([]byte, gap)...)
 		switch letter {
 		case 'b', 'B', 'h', 'H', 'l', 'L', 'T', 'i', 'I':
 			arg++
-			b := binary.LittleEndian.AppendUint64(nil, unsigned(c.num(arg)))
+			b := binary.LittleEndian.AppendUint64(nil, toUint64(th.Num(arg)))
 			out = append(out, f.ordered(append(b, make([]byte, maxInteger-8)...)[:size])...)
 		case 'x':
 			out = append(out, 0)
 		case 'f':
 			arg++
-			out = append(out, f.ordered(binary.LittleEndian.AppendUint32(nil, math.Float32bits(float32(c.num(arg)))))...)
+			out = append(out, f.ordered(binary.LittleEndian.AppendUint32(nil, math.Float32bits(float32(th.Num(arg)))))...)
 		case 'd':
 			arg++
-			out = append(out, f.ordered(binary.LittleEndian.AppendUint64(nil, math.Float64bits(c.num(arg))))...)
+			out = append(out, f.ordered(binary.LittleEndian.AppendUint64(nil, math.Float64bits(th.Num(arg))))...)
 		case 'c', 's':
 			arg++
-			s := c.str(arg)
+			s := th.Str(arg)
 			if size == 0 {
 				size = len(s)
 			}
 			if len(s) < size {
-				c.argError(arg+1, "string too short") // Redis names the argument after it
+				th.ArgError(arg+1, "string too short") // Redis names the argument after it
 			}
-			c.r.make(c.LState, size)
-			out = append(out, s[:size]...)
+			out = th.Append(out, s[:size])
 			if letter == 's' {
 				out = append(out, 0)
 				size++
@@ -147,69 +143,61 @@ func structPack(c call) int {
 	}
 }
 
-// unsigned converts as C on x86-64 does.
-func unsigned(n float64) uint64 {
-	if n >= 1<<63 {
-		return uint64(toInt(n-(1<<63))) ^ 1<<63
-	}
-	return uint64(toInt(n))
-}
-
-func structUnpack(c call) int {
-	f, data := c.layout(), c.str(2)
-	start := c.optInteger(3, 1)
+func structUnpack(th *lua.Thread) int {
+	f, data := newLayout(th), th.Str(2)
+	start := th.OptInt64(3, 1)
 	if start == 0 {
-		c.argError(3, "offset must be 1 or greater")
+		th.ArgError(3, "offset must be 1 or greater")
 	}
 	if start < 0 || start > math.MaxInt32 {
 		start = math.MaxInt32 // beyond any string
 	}
 	f.at = int(start) - 1
-	var out []lua.LValue
+	var out []lua.Value
 	room := func(size int) {
 		if size < 0 || size > len(data) || f.at > len(data)-size {
-			c.argError(2, "data string too short")
+			th.ArgError(2, "data string too short")
 		}
 	}
 	for {
 		letter, size, _, ok := f.next()
 		if !ok {
-			return c.ret(append(out, lua.LNumber(f.at+1))...)
+			return th.Return(append(out, lua.Int(f.at+1))...)
 		}
-		c.r.work(c.LState, 1)
+		th.Work(1)
 		room(size)
-		if len(out)+4 >= maxUnpack {
-			c.RaiseError("stack overflow (too many results)")
+		if len(out)+4 >= lua.MaxSlots {
+			th.Errorf("stack overflow (too many results)")
 		}
 		raw := []byte(data[min(f.at, len(data)):min(f.at+size, len(data))])
 		switch letter {
 		case 'b', 'B', 'h', 'H', 'l', 'L', 'T', 'i', 'I':
-			out = append(out, lua.LNumber(wholeNumber(f.ordered(raw), letter >= 'a')))
+			out = append(out, lua.Number(readInteger(f.ordered(raw), letter >= 'a')))
 		case 'x':
 		case 'f':
-			out = append(out, lua.LNumber(math.Float32frombits(binary.LittleEndian.Uint32(f.ordered(raw)))))
+			out = append(out, lua.Number(float64(math.Float32frombits(binary.LittleEndian.Uint32(f.ordered(raw))))))
 		case 'd':
-			out = append(out, lua.LNumber(math.Float64frombits(binary.LittleEndian.Uint64(f.ordered(raw)))))
+			out = append(out, lua.Number(math.Float64frombits(binary.LittleEndian.Uint64(f.ordered(raw)))))
 		case 'c':
 			if size == 0 {
 				if len(out) == 0 {
-					c.RaiseError("format 'c0' needs a previous size")
+					th.Errorf("format 'c0' needs a previous size")
 				}
-				n, isNumber := asNumber(out[len(out)-1])
+				n, isNumber := out[len(out)-1].ToNumber()
 				if !isNumber {
-					c.RaiseError("format 'c0' needs a previous size")
+					th.Errorf("format 'c0' needs a previous size")
 				}
-				size = int(toInt(n))
+				size = int(lua.ToInt64(n))
 				out = out[:len(out)-1]
 				room(size)
 			}
-			out = append(out, c.piece(data[f.at:f.at+size]))
+			out = append(out, lua.String(data[f.at:f.at+size]))
 		case 's':
 			size = strings.IndexByte(data[f.at:], 0) + 1
 			if size == 0 {
-				c.RaiseError("unfinished string in data")
+				th.Errorf("unfinished string in data")
 			}
-			out = append(out, c.piece(data[f.at:f.at+size-1]))
+			out = append(out, lua.String(data[f.at:f.at+size-1]))
 		default:
 			f.control(letter)
 		}
@@ -217,8 +205,8 @@ func structUnpack(c call) int {
 	}
 }
 
-// wholeNumber reads an integer, the lowest byte first.
-func wholeNumber(b []byte, signed bool) float64 {
+// readInteger reads an integer, the lowest byte first.
+func readInteger(b []byte, signed bool) float64 {
 	var v uint64
 	for i, x := range b[:min(len(b), 8)] {
 		v |= uint64(x) << (8 * i)
@@ -232,17 +220,17 @@ func wholeNumber(b []byte, signed bool) float64 {
 	return float64(int64(v))
 }
 
-func structSize(c call) int {
-	f := c.layout()
+func structSize(th *lua.Thread) int {
+	f := newLayout(th)
 	for {
 		letter, size, _, ok := f.next()
 		switch {
 		case !ok:
-			return c.retNum(float64(f.at))
+			return th.ReturnNumber(float64(f.at))
 		case letter == 's':
-			c.argError(1, "option 's' has no fixed size")
+			th.ArgError(1, "option 's' has no fixed size")
 		case letter == 'c' && size == 0:
-			c.argError(1, "option 'c0' has no fixed size")
+			th.ArgError(1, "option 'c0' has no fixed size")
 		case !isDigit(letter) && (letter|0x20 < 'a' || letter|0x20 > 'z'):
 			f.control(letter)
 		}

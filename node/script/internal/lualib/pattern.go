@@ -1,40 +1,39 @@
-package script
+package lualib
 
-import "strings"
+import (
+	"strings"
 
-// matcher matches one pattern of Lua 5.1 against one subject. Mirrors the rules of
-// lstrlib.c; every step is paid for, since a pattern can take more steps than there
-// are bytes by any power.
+	"github.com/slotdiff/slotdiff/node/script/internal/lua"
+)
+
+// matcher matches a pattern of Lua 5.1 against a subject, by the rules of lstrlib.c. Backtracking can take very long, so it counts its steps.
 type matcher struct {
-	src, pat string
-	step     func(n int)  // pays, and may not return
-	fail     func(string) // raises, does not return
-	level    int
-	capture  [maxCaptures]capture
-	depth    int
+	th         *lua.Thread
+	src, pat   string
+	start, end int // of the last match
+	level      int // the number of captures
+	capture    [maxCaptures]capture
+	depth      int
 }
 
 // capture is a part of the subject; size may be one of the constants.
 type capture struct{ start, size int }
 
 const (
-	maxCaptures  = 32   // LUA_MAXCAPTURES
-	maxPattern   = 2000 // how deep alternatives may lie in one another
+	maxCaptures  = 32      // LUA_MAXCAPTURES
+	maxPattern   = 200_000 // nested choices; Redis has no limit, but its stack overflows before that
 	openCapture  = -1
 	placeCapture = -2 // "()": a position
 )
 
 // classEnd returns the index behind the single-character class at p.
 func (m *matcher) classEnd(p int) int {
-	if p == len(m.pat) {
-		m.fail("malformed pattern (ends with '%')")
-	}
 	c := m.pat[p]
 	p++
 	switch c {
 	case '%':
 		if p == len(m.pat) {
-			m.fail("malformed pattern (ends with '%')")
+			m.th.Errorf("malformed pattern (ends with '%%')")
 		}
 		return p + 1
 	case '[':
@@ -43,7 +42,7 @@ func (m *matcher) classEnd(p int) int {
 		}
 		for first := true; first || m.at(p) != ']'; first = false {
 			if p == len(m.pat) {
-				m.fail("malformed pattern (missing ']')")
+				m.th.Errorf("malformed pattern (missing ']')")
 			}
 			p++
 			if m.pat[p-1] == '%' && p < len(m.pat) {
@@ -147,11 +146,16 @@ func (m *matcher) single(s, p, end int) bool {
 // match returns the end of a match of the pattern from p on at s, or -1.
 func (m *matcher) match(s, p int) int {
 	if m.depth++; m.depth > maxPattern {
-		m.fail("pattern too complex")
+		m.th.Errorf("pattern too complex")
 	}
-	defer func() { m.depth-- }()
+	end := m.matchHere(s, p)
+	m.depth--
+	return end
+}
+
+func (m *matcher) matchHere(s, p int) int {
 	for {
-		m.step(1)
+		m.th.Work(1)
 		if p == len(m.pat) {
 			return s
 		}
@@ -176,7 +180,7 @@ func (m *matcher) match(s, p int) int {
 		case c == '%' && m.at(p+1) == 'f':
 			p += 2
 			if m.at(p) != '[' {
-				m.fail("missing '[' after '%f' in pattern")
+				m.th.Errorf("missing '[' after '%%f' in pattern")
 			}
 			end := m.classEnd(p)
 			var before, here byte
@@ -208,12 +212,12 @@ func (m *matcher) match(s, p int) int {
 			}
 			p = end + 1
 		case '*':
-			return m.longest(s, s, p, end)
+			return m.longest(s, p, end)
 		case '+':
 			if !m.single(s, p, end) {
 				return -1
 			}
-			return m.longest(s, s+1, p, end)
+			return m.longest(s+1, p, end)
 		case '-':
 			for {
 				if e := m.match(s, end+1); e >= 0 {
@@ -234,14 +238,13 @@ func (m *matcher) match(s, p int) int {
 	}
 }
 
-// longest repeats a class from s on and gives back until the rest matches, not
-// further than low.
-func (m *matcher) longest(_, low, p, end int) int {
+// longest repeats a class from low on as often as it can, then backtracks until the rest matches.
+func (m *matcher) longest(low, p, end int) int {
 	s := low
 	for m.single(s, p, end) {
-		m.step(1)
 		s++
 	}
+	m.th.Work(s - low)
 	for ; s >= low; s-- {
 		if e := m.match(s, end+1); e >= 0 {
 			return e
@@ -252,7 +255,7 @@ func (m *matcher) longest(_, low, p, end int) int {
 
 func (m *matcher) open(s, p, size int) int {
 	if m.level >= maxCaptures {
-		m.fail("too many captures")
+		m.th.Errorf("too many captures")
 	}
 	m.capture[m.level] = capture{s, size}
 	m.level++
@@ -269,7 +272,7 @@ func (m *matcher) close(s, p int) int {
 		l--
 	}
 	if l < 0 {
-		m.fail("invalid pattern capture")
+		m.th.Errorf("invalid pattern capture")
 	}
 	m.capture[l].size = s - m.capture[l].start
 	e := m.match(s, p)
@@ -282,14 +285,14 @@ func (m *matcher) close(s, p int) int {
 // balanced matches %bxy; p is at x.
 func (m *matcher) balanced(s, p int) int {
 	if p+1 >= len(m.pat) {
-		m.fail("unbalanced pattern")
+		m.th.Errorf("unbalanced pattern")
 	}
 	if s >= len(m.src) || m.src[s] != m.pat[p] {
 		return -1
 	}
 	open := 1
 	for i := s + 1; i < len(m.src); i++ {
-		m.step(1)
+		m.th.Work(1)
 		switch m.src[i] {
 		case m.pat[p+1]:
 			if open--; open == 0 {
@@ -306,33 +309,26 @@ func (m *matcher) balanced(s, p int) int {
 func (m *matcher) back(s int, digit byte) int {
 	l := int(digit) - '1'
 	if l < 0 || l >= m.level || m.capture[l].size == openCapture {
-		m.fail("invalid capture index")
+		m.th.Errorf("invalid capture index")
 	}
 	c := m.capture[l]
-	size := max(c.size, 0)
-	if !strings.HasPrefix(m.src[s:], m.src[c.start:c.start+size]) {
+	if c.size == placeCapture || !strings.HasPrefix(m.src[s:], m.src[c.start:c.start+c.size]) {
 		return -1
 	}
-	m.step(size)
-	return s + size
+	m.th.Work(c.size)
+	return s + c.size
 }
 
-// found is one match: its bounds and captures.
-type found struct {
-	start, end int
-	captures   []capture
-}
-
-// find returns the first match at or after from.
-func (m *matcher) find(from int, anchored bool, p int) (found, bool) {
-	for s := from; s <= len(m.src); s++ {
-		m.level, m.depth = 0, 0
-		if e := m.match(s, p); e >= 0 {
-			return found{s, e, append([]capture(nil), m.capture[:m.level]...)}, true
+// find looks for the first match at or after from. If it is anchored, it must start there.
+func (m *matcher) find(from int, anchored bool) bool {
+	for m.start = from; m.start <= len(m.src); m.start++ {
+		m.level = 0
+		if m.end = m.match(m.start, 0); m.end >= 0 {
+			return true
 		}
 		if anchored {
 			break
 		}
 	}
-	return found{}, false
+	return false
 }

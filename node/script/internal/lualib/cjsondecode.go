@@ -1,29 +1,27 @@
-package script
+package lualib
 
 import (
-	"math"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
-	lua "github.com/yuin/gopher-lua"
+	"github.com/slotdiff/slotdiff/node/script/internal/lua"
 )
 
-func jsonDecode(c call, cfg *jsonConfig) int {
-	if c.GetTop() != 1 {
-		c.argError(1, "expected 1 argument")
+func jsonDecode(th *lua.Thread, cfg *jsonConfig) int {
+	if th.Top() != 1 {
+		th.ArgError(1, "expected 1 argument")
 	}
-	s := c.str(1)
+	s := th.Str(1)
 	if len(s) >= 2 && (s[0] == 0 || s[1] == 0) {
-		c.RaiseError("JSON parser does not support UTF-16 or UTF-32")
+		th.Errorf("JSON parser does not support UTF-16 or UTF-32")
 	}
-	r := &jsonReader{c: c, cfg: cfg, text: s}
+	r := &jsonReader{th: th, cfg: cfg, text: s}
 	r.next()
 	v := r.value(1)
 	if r.next(); r.kind != jsonEnd {
 		r.expected("the end")
 	}
-	return c.ret(v)
+	return th.Return(v)
 }
 
 // jsonKind is what a token is. Errors call it by its name.
@@ -53,7 +51,7 @@ var punctuation = [...]jsonKind{jsonObject, jsonObjectEnd, jsonArray, jsonArrayE
 
 // jsonReader reads JSON as lua-cjson does, which takes some that is none.
 type jsonReader struct {
-	c     call
+	th    *lua.Thread
 	cfg   *jsonConfig
 	text  string
 	at    int
@@ -121,7 +119,8 @@ func oddNumber(s string) bool {
 	if strings.HasPrefix(s, "+") {
 		return true
 	}
-	s = strings.ToLower(strings.TrimPrefix(s, "-"))
+	s = strings.TrimPrefix(s, "-")
+	s = strings.ToLower(s[:min(len(s), len("inf"))])
 	switch {
 	case s == "":
 		return false
@@ -134,12 +133,12 @@ func oddNumber(s string) bool {
 }
 
 func (r *jsonReader) number(rest string) {
-	n := numberLength(rest)
+	f, n := lua.ParsePrefix(rest)
 	if n == 0 {
 		r.kind = wrongNumber
 		return
 	}
-	r.kind, r.num = jsonNumber, strtod(rest[:n])
+	r.kind, r.num = jsonNumber, f
 	r.at += n
 }
 
@@ -176,7 +175,7 @@ func (r *jsonReader) string() {
 		out = append(out, ch)
 	}
 	r.at++
-	r.c.r.make(r.c.LState, len(out))
+	r.th.Reserve(len(out))
 	r.kind, r.str = jsonString, string(out)
 }
 
@@ -214,40 +213,40 @@ func (r *jsonReader) unicode(at int) (letter []byte, length int) {
 }
 
 func (r *jsonReader) expected(what string) {
-	r.c.RaiseError("Expected %s but found %s at character %d", what, r.kind, r.start+1)
+	r.th.Errorf("Expected %s but found %s at character %d", what, r.kind, r.start+1)
 }
 
 // descend counts a table, which needs some of Lua's stack.
 func (r *jsonReader) descend(stack, needs int) {
-	if r.depth++; r.depth > r.cfg.decodeDepth || stack+needs > maxUnpack {
-		r.c.RaiseError("Found too many nested data structures (%d) at character %d", r.depth, r.at)
+	if r.depth++; r.depth > r.cfg.decodeDepth || stack+needs > lua.MaxSlots {
+		r.th.Errorf("Found too many nested data structures (%d) at character %d", r.depth, r.at)
 	}
 }
 
 // value is what begins with the last token, with so much on Lua's stack.
-func (r *jsonReader) value(stack int) lua.LValue {
-	r.c.r.work(r.c.LState, 1)
+func (r *jsonReader) value(stack int) lua.Value {
+	r.th.Work(1)
 	switch r.kind {
 	case jsonString:
-		return lua.LString(r.str)
+		return lua.String(r.str)
 	case jsonNumber:
-		return lua.LNumber(r.num)
+		return lua.Number(r.num)
 	case jsonBoolean:
-		return lua.LBool(r.truth)
+		return lua.Bool(r.truth)
 	case jsonNull:
-		return r.c.r.null()
+		return lua.Null
 	case jsonObject:
 		return r.object(stack)
 	case jsonArray:
 		return r.array(stack)
 	}
 	r.expected("value")
-	return nil
+	return lua.Nil
 }
 
-func (r *jsonReader) object(stack int) lua.LValue {
+func (r *jsonReader) object(stack int) lua.Value {
 	r.descend(stack, 3)
-	t := r.c.NewTable()
+	t := lua.NewTable(0, 0)
 	r.elements(jsonObjectEnd, "comma or object end", func() {
 		if r.kind != jsonString {
 			r.expected("object key string")
@@ -257,23 +256,24 @@ func (r *jsonReader) object(stack int) lua.LValue {
 			r.expected("colon")
 		}
 		r.next()
-		t.RawSetString(key, r.value(stack+2))
+		t.SetField(key, r.value(stack+2))
 	})
-	return t
+	return t.Value()
 }
 
-func (r *jsonReader) array(stack int) lua.LValue {
+func (r *jsonReader) array(stack int) lua.Value {
 	r.descend(stack, 2)
-	t := r.c.NewTable()
+	t := lua.NewTable(0, 0)
 	if r.cfg.arrayMeta {
-		t.Metatable = r.c.r.freeze(r.c.LState, single(isArray, lua.LTrue))
+		t.Meta = library(Entry{isArray, lua.True})
+		t.Meta.Freeze()
 	}
 	n := 0
 	r.elements(jsonArrayEnd, "comma or array end", func() {
 		n++
-		t.RawSetInt(n, r.value(stack+1))
+		t.Set(lua.Int(n), r.value(stack+1))
 	})
-	return t
+	return t.Value()
 }
 
 // elements reads what stands between commas, each from its first token on, up to the end of the table.
@@ -290,65 +290,4 @@ func (r *jsonReader) elements(end jsonKind, wanted string, read func()) {
 		}
 	}
 	r.depth--
-}
-
-// numberLength is how many bytes strtod takes from the beginning.
-func numberLength(s string) int {
-	i := 0
-	if i < len(s) && (s[i] == '-' || s[i] == '+') {
-		i++
-	}
-	low := strings.ToLower(s[i:min(i+8, len(s))])
-	for _, word := range []string{"infinity", "inf", "nan"} {
-		if strings.HasPrefix(low, word) {
-			return i + len(word)
-		}
-	}
-	digit, exponent := isDigit, byte('e')
-	if strings.HasPrefix(low, "0x") && len(low) > 2 && (isHexDigit(low[2]) || low[2] == '.' && len(low) > 3 && isHexDigit(low[3])) {
-		i += 2
-		digit, exponent = isHexDigit, 'p'
-	}
-	digits := 0
-	for ; i < len(s) && digit(s[i]); i++ {
-		digits++
-	}
-	if i < len(s) && s[i] == '.' {
-		for i++; i < len(s) && digit(s[i]); i++ {
-			digits++
-		}
-	}
-	if digits == 0 {
-		return 0
-	}
-	if i < len(s) && s[i]|0x20 == exponent {
-		j := i + 1
-		if j < len(s) && (s[j] == '-' || s[j] == '+') {
-			j++
-		}
-		if j < len(s) && isDigit(s[j]) {
-			for ; j < len(s) && isDigit(s[j]); j++ {
-			}
-			i = j
-		}
-	}
-	return i
-}
-
-func isHexDigit(ch byte) bool { return isDigit(ch) || ch|0x20 >= 'a' && ch|0x20 <= 'f' }
-
-// strtod converts a text of numberLength.
-func strtod(s string) float64 {
-	low := strings.ToLower(s)
-	if strings.HasSuffix(low, "nan") {
-		if low[0] == '-' {
-			return math.Copysign(math.NaN(), -1)
-		}
-		return math.NaN()
-	}
-	if strings.Contains(low, "0x") && !strings.Contains(low, "p") {
-		low += "p0"
-	}
-	f, _ := strconv.ParseFloat(low, 64) // too great is infinite, as for strtod
-	return f
 }
