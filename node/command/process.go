@@ -267,7 +267,7 @@ func (e *Engine) call(c *Client) {
 	if r := e.running; r != nil && r.tracks != nil && c.cmd.Has(table.ReadOnly) && !c.cmd.Has(table.SkipMonitor) { // not what runs scripts
 		e.tracking.rememberKeys(r, c)
 	}
-	failed := len(c.Out) > start && c.Out[start] == '-' && !c.has(errorCounted)
+	failed := len(c.Out) > start && c.Out[start] == '-'
 	if c.blocked == nil {
 		micros := e.gauges.Micros() - began
 		e.took(c, e.called(c, failed), micros)
@@ -282,7 +282,7 @@ func (e *Engine) call(c *Client) {
 		e.monitored(c)
 	}
 	e.countReply(c)
-	if failed {
+	if failed && !c.has(errorCounted) {
 		e.countError(c.Out[start:])
 	}
 	c.flags &^= errorCounted

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -73,6 +74,10 @@ func TestScriptErrorsCountOnce(t *testing.T) {
 	r.eval("EVAL", "error('x')", "0")
 	if n := r.e.stats.errors; n != 3 {
 		t.Errorf("%d errors counted, want 3", n)
+	}
+	r.eval("EVAL", "redis.pcall('set') return 1", "0")
+	if stats := r.eval("INFO", "commandstats"); !regexp.MustCompile(`cmdstat_eval:calls=4,.*failed_calls=3\b`).MatchString(stats) {
+		t.Errorf("every EVAL that ends in an error has failed, and no other: %s", stats)
 	}
 }
 
