@@ -6,7 +6,7 @@
 //
 // A stream follows from a seed. Its commands come from the recorded command table with its argument
 // trees, so every command that Redis has is asked for its route, its arity and its keys; which commands the
-// target runs as the oracle does is probed once, before the first episode. Keys are chosen by what the topology does with their slots. Transactions, scripts, RESP3,
+// target runs as the oracle does is probed once, before the first episode. Keys are chosen by what the topology does with their slots. Transactions, scripts (also generated ones), RESP3,
 // blocked clients, subscribers, CLUSTER SETSLOT and runs of commands from recorded cases are part of it.
 //
 // Replies are compared as raw bytes, a window of up to 512 commands at a time, while the next window is made. Only a window that

@@ -14,6 +14,7 @@ import (
 type generator struct {
 	f    filler
 	r    *rand.Rand
+	lua  *rand.Rand // for generated programs, so that a change to their grammar leaves the rest of a stream alone
 	cat  *catalog
 	topo *topology
 	vals *values
@@ -47,7 +48,7 @@ func newGenerator(seed uint64, t *topology, nodes [][]byte, target *knowledge, m
 	}
 	g := &generator{
 		r: rand.New(rand.NewPCG(seed, 2)), cat: loadCatalog(), topo: t, target: target, maxLen: maxLen,
-		vals: newValues(seed, t, nodes), held: map[string]uint64{},
+		vals: newValues(seed, t, nodes), held: map[string]uint64{}, lua: rand.New(rand.NewPCG(seed, 51)),
 	}
 	g.f = filler{r: g.r, topo: t, vals: g.vals, target: target, some: 10 + g.r.IntN(40)}
 	// Each episode runs a part of the commands only: what they do to each other is then met more often.

@@ -3,6 +3,8 @@ package commands
 import (
 	"bytes"
 	"strconv"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/luagen"
 )
 
 // transaction is MULTI, some commands, and an end. One that is left open is ended by the window, or by a
@@ -106,6 +108,9 @@ func (g *generator) script(w *window) {
 	}
 	if g.r.IntN(8) > 0 {
 		argv = append(argv, pick(g.r, g.vals.words))
+	}
+	if name == "EVAL" && g.lua.IntN(4) == 0 {
+		argv[1] = luagen.Program(g.lua)
 	}
 	w.add(id, argv...)
 }
