@@ -1,6 +1,7 @@
 package load
 
 import (
+	"crypto/sha1"
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -27,7 +28,32 @@ var Commands = []Command{
 		return []string{"ZADD", "myzset", fmt.Sprint(i % 1000), fmt.Sprint("element:", i%Keys)}
 	}, ':', 1},
 	{"XADD", func(uint64) []string { return []string{"XADD", "mystream", "*", "myfield", Value} }, '$', 2},
+	{"EVALSHA-LIMITER", func(i uint64) []string { return []string{"EVALSHA", limiter.sha, "1", "rate:" + Key(i), "100", "60"} }, ':', 1},
+	{"EVALSHA-LOOP", func(uint64) []string { return []string{"EVALSHA", loop.sha, "0", "1000"} }, ':', 1},
 }
+
+// script is what an EVALSHA of Commands runs. Reset loads it.
+type script struct{ text, sha string }
+
+func newScript(text string) script { return script{text, fmt.Sprintf("%x", sha1.Sum([]byte(text)))} }
+
+var (
+	// limiter allows ARGV[1] requests in a window of ARGV[2] seconds, and returns how many are left.
+	limiter = newScript(`local limit, window = tonumber(ARGV[1]), tonumber(ARGV[2])
+local count = redis.call('INCR', KEYS[1])
+if count == 1 then redis.call('EXPIRE', KEYS[1], window) end
+if count > limit then return -redis.call('TTL', KEYS[1]) end
+return limit - count`)
+
+	// loop only computes, for ARGV[1] rounds.
+	loop = newScript(`local sum, seen = 0, {}
+for i = 1, tonumber(ARGV[1]) do
+  local k = i % 16 + 1
+  seen[k] = (seen[k] or 0) + 1
+  if i % 3 == 0 then sum = sum + i * seen[k] else sum = sum - math.floor(i / 2) end
+end
+return sum`)
+)
 
 // Key is a key of 16 bytes.
 func Key(i uint64) string { return fmt.Sprintf("key:%012d", i%Keys) }

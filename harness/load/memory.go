@@ -72,7 +72,7 @@ func Memory(ctx context.Context, n oracle.Node, keys int) (perKey float64, err e
 	return float64(after-before) / float64(keys), err
 }
 
-// Reset leaves the keys that GET reads, and no other.
+// Reset leaves the keys that GET reads, and no other. It loads the scripts of Commands.
 func Reset(ctx context.Context, n oracle.Node) error {
 	c, err := client.Dial(ctx, n.Addr(), timeout)
 	if err != nil {
@@ -81,6 +81,12 @@ func Reset(ctx context.Context, n oracle.Node) error {
 	defer c.Close()
 	if _, err := c.Text("FLUSHALL", "SYNC"); err != nil {
 		return err
+	}
+	for _, s := range []script{limiter, loop} {
+		// A server without scripts can still be measured with the other commands. EVALSHA then fails with its own error.
+		if _, err := c.Do("SCRIPT", "LOAD", s.text); err != nil {
+			return err
+		}
 	}
 	return fill(c, Keys)
 }
