@@ -100,7 +100,7 @@ func (l *Load) run(ctx context.Context, addr netip.AddrPort) (_ Speed, done int,
 			return Speed{}, 0, err
 		}
 	}
-	for now.Sub(begin) < l.Time {
+	for now.Sub(begin) < l.Time || done == 0 { // a rate needs at least one reply
 		if err := wait(ctx, polled); err != nil {
 			return Speed{}, 0, err
 		}
