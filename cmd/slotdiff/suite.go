@@ -110,7 +110,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 		Pending: func(_ *scenario.Case, r *verdict.Result) {
 			report.Pending(out, r.Case, r.Mode)
 			key := cause.Shown(r)
-			if doubted[key] {
+			if doubted[key] || len(doubted) >= maxRetryNotes {
 				return // a line a cause
 			}
 			doubted[key] = true
@@ -175,6 +175,9 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	}
 	return s.verdict(sum, errors.Join(append(problems, lost)...))
 }
+
+// maxRetryNotes is how many causes are announced before they are retried. The end of the run lists them all.
+const maxRetryNotes = 5
 
 // longWait is how long a case may wait for the clocks of live servers in a run of everything.
 const longWait = 30 * time.Second

@@ -17,6 +17,7 @@ const (
 	NoKeys
 	NoCountKeysInSlot
 	NoGetKeysInSlot
+	NoSaveConfig
 )
 
 // OptionalCommand says how to find out whether a server has a command.
@@ -39,6 +40,7 @@ var Optional = []OptionalCommand{
 	{NoKeys, "KEYS", []string{"KEYS", "slotdiff:probe"}, ""},
 	{NoCountKeysInSlot, "CLUSTER COUNTKEYSINSLOT", []string{"CLUSTER", "COUNTKEYSINSLOT", "0"}, ""},
 	{NoGetKeysInSlot, "CLUSTER GETKEYSINSLOT", []string{"CLUSTER", "GETKEYSINSLOT", "0", "1"}, ""},
+	{NoSaveConfig, "CLUSTER SAVECONFIG", []string{"CLUSTER", "SAVECONFIG"}, ""},
 }
 
 // String lists the commands.

@@ -83,16 +83,16 @@ func findings(s *evidence.Summary) []finding {
 	return out
 }
 
-// writeFindings prints the blocks, and how many more there are.
-func writeFindings(b *strings.Builder, list []finding, dir string) {
+// writeFindings prints the blocks, and how many more there are. Missing features come last and are all shown.
+func writeFindings(b *strings.Builder, all []finding, dir string) {
+	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.evidence != "" })
+	defer writeLacking(b, all)
 	for i := range list {
 		b.WriteString("\n")
 		switch {
 		case i == maxShown:
 			fmt.Fprintf(b, "%d more: see %s\n", len(list)-i, path.Join(dir, "report.html"))
 			return
-		case list[i].evidence != "":
-			b.WriteString(list[i].lacking())
 		case len(list) > maxFull:
 			b.WriteString(list[i].short())
 		default:

@@ -82,7 +82,13 @@ func (f *finding) markNotRun(e *evidence.CauseEntry) {
 	}
 }
 
-// lacking is the block of a missing feature.
-func (f *finding) lacking() string {
-	return fmt.Sprintf("%s %s\n  %-7s %s\n", style[f.class].Render(f.label), bold.Render(f.title), "probe", ansi.Truncate(visible(f.evidence), maxTitle, "…"))
+// writeLacking prints a line for each missing feature, with what the probe saw.
+func writeLacking(b *strings.Builder, list []finding) {
+	gap := "\n"
+	for _, f := range list {
+		if f.evidence != "" {
+			fmt.Fprintf(b, "%s%s %s  %s\n", gap, style[f.class].Render(f.label), bold.Render(f.title), faint.Render("("+ansi.Truncate(visible(f.evidence), 80, "…")+")"))
+			gap = ""
+		}
+	}
 }

@@ -158,7 +158,8 @@ func (t *terminal) Done(e evidence.CaseEntry) {
 		t.bad++
 	}
 	told := t.told(&e)
-	if !t.opts.Live && !(e.NotRun && told) || t.opts.Verbose || e.Bad() && !told {
+	quiet := e.NotRun && (told || len(e.Phases) == 0) // End lists the missing features
+	if t.opts.Verbose || !quiet && (!t.opts.Live || e.Bad() && !told) {
 		t.say(caseLine(&e, told))
 	}
 	t.draw()

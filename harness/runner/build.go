@@ -4,20 +4,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/topology"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/slot"
 )
 
-// builder gives the target the topology of a case in another way than the steps say. Real nodes of the target take the place of puppets.
+// builder runs the set-up of a case in a way that the target allows. Unless its way is asWritten, real nodes of the target take the
+// place of the puppets.
 type builder struct {
 	way    way
 	plan   *plan
 	probed *Probed
-	build  topology.Builder // nil where the server has the topology anyway
+	build  topology.Builder // nil if there is nothing to build
 	// pending is set while the nodes have not been given the latest topology. They may answer nothing sensible until then.
 	pending bool
 	// failure is why a topology was not built; it ends the case.
@@ -26,7 +31,6 @@ type builder struct {
 	want []string
 }
 
-// newBuilder returns nil if the case runs exactly as written.
 func newBuilder(w way, p *plan, probed *Probed) *builder {
 	b := &builder{way: w, plan: p, probed: probed}
 	switch {
@@ -34,8 +38,6 @@ func newBuilder(w way, p *plan, probed *Probed) *builder {
 		b.build = &topology.Hook{Command: probed.Hook}
 	case w == withCommands || w == asWritten && probed.StartsFull && p.asWritten != 0 && !probed.Lacks.Has(feature.Admin):
 		b.build = topology.Commands{}
-	case w == asWritten:
-		return nil
 	}
 	return b
 }
@@ -56,8 +58,10 @@ func (b *builder) perform(ctx context.Context, c *call, step *planned) (out outp
 	external := b.way == withHook || b.way == asItIs
 	out = output{kind: "ok", lines: c.Step.Expect} // of a step that the builder stands in for
 	switch {
+	case step.role == roleReady && b.probed.Missing&step.asks != 0:
+		return out, nil
 	case b.way == asWritten:
-		if out, err = c.Op.run(ctx, c); err != nil || node == nil || len(node.Lines) > 0 || node.FromOracle || !slices.Equal(out.lines, ok.lines) {
+		if out, err = b.asWritten(ctx, c, step); err != nil || b.build == nil || node == nil || len(node.Lines) > 0 || node.FromOracle || !slices.Equal(out.lines, ok.lines) {
 			return out, err
 		}
 		return out, b.apply(ctx, c.side, topology.Topology{{Name: node.Name}}) // takes away the slots that it starts with
@@ -77,7 +81,7 @@ func (b *builder) perform(ctx context.Context, c *call, step *planned) (out outp
 		}
 	case step.role == roleAdmin && !external:
 		return b.command(ctx, c, step)
-	case step.role == roleSilent, step.role == roleReady && external && b.probed.Missing&client.NoClusterInfo != 0:
+	case step.role == roleSilent:
 		return out, nil
 	case step.role == roleNone || step.role == roleReady:
 		return c.Op.run(ctx, c)
@@ -85,7 +89,51 @@ func (b *builder) perform(ctx context.Context, c *call, step *planned) (out outp
 	if b.pending = true; external && step.more {
 		return out, nil
 	}
+	if b.plan.anyTopology { // some servers have no state without slots
+		return out, b.apply(ctx, c.side, topology.Topology{{Name: step.after[0].Name, Slots: slot.Full()}})
+	}
 	return out, b.apply(ctx, c.side, step.after)
+}
+
+// asWritten runs a step. If it is set-up and the server does not know its command in that form, an older form is tried.
+func (b *builder) asWritten(ctx context.Context, c *call, step *planned) (output, error) {
+	out, err := c.Op.run(ctx, c)
+	if err != nil || !step.setup || step.role != roleAdmin || !out.errorReply || !unknownForm.MatchString(out.lines[0]) {
+		return out, err
+	}
+	args, err := c.expandAll(c.Op.(*Command).Words)
+	if err != nil {
+		return output{}, err
+	}
+	older := olderForm(args)
+	if older == nil {
+		return out, nil
+	}
+	c.side.trace.note("the server answered " + out.lines[0] + "; trying an older form")
+	if second, err := (&Command{Words: scenario.Words(older...)}).run(ctx, c); err != nil || !second.errorReply {
+		return second, err
+	}
+	return out, nil
+}
+
+var unknownForm = regexp.MustCompile(`(?i)unknown|unsupported|not supported|number of arguments|syntax`)
+
+// olderForm returns a CLUSTER command as Redis 3 took it, or nil if it has no other form: without ranges, and without the bus port.
+func olderForm(args []string) []string {
+	switch sub := strings.ToUpper(args[1]); {
+	case strings.HasSuffix(sub, "RANGE"):
+		slots, _ := slotArguments(args[2:], true) // the plan has read them
+		older := []string{args[0], strings.TrimSuffix(sub, "RANGE")}
+		for s := range slots.All() {
+			older = append(older, strconv.Itoa(int(s)))
+		}
+		return older
+	case sub == "MEET" && len(args) == 5:
+		if port, err := strconv.Atoi(args[3]); err == nil && args[4] == strconv.Itoa(port+oracle.BusOffset) {
+			return args[:4]
+		}
+	}
+	return nil
 }
 
 // peerDirectives keep a node that stands in for a puppet from suspecting the others on a busy machine.
@@ -111,7 +159,7 @@ func (b *builder) command(ctx context.Context, c *call, step *planned) (output, 
 			return output{}, err
 		}
 	}
-	out, err := c.Op.run(ctx, c)
+	out, err := b.asWritten(ctx, c, step)
 	if err != nil || out.errorReply || step.after.Node(c.Actor).Master == "" {
 		return out, err
 	}

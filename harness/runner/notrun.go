@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -84,7 +85,16 @@ func (r *run) judgeSetup(st *Reading, step *verdict.Step) {
 		return
 	}
 	r.res.EndedEarly = ""
-	r.notRun(step, fmt.Sprintf("%s %s", st.name(), firstDifference(step.Want, t.Lines)))
+	why := st.name() + " " + firstDifference(step.Want, t.Lines)
+	if last := r.sides[len(r.sides)-1].lastWords; last != "" {
+		why += ": " + last
+		for i := range r.res.Causes {
+			if c := &r.res.Causes[i]; c.Line == step.Line {
+				c.Title = fmt.Sprintf("the server does not start with %q: %s", strings.SplitN(step.Text, "\n", 2)[0], last)
+			}
+		}
+	}
+	r.notRun(step, why)
 }
 
 func (r *run) notRun(step *verdict.Step, why string) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/topology"
@@ -26,8 +27,10 @@ type plan struct {
 	oneFullNode bool
 	// seesEmptyNode is set if the answers show that a new node has no slots.
 	seesEmptyNode bool
-	peers         bool
-	steps         map[*Reading]*planned
+	// anyTopology is set if the case has one node, never gives it a topology, and does not look at it.
+	anyTopology bool
+	peers       bool
+	steps       map[*Reading]*planned
 }
 
 // stepRole is what a step has to do with the topology.
@@ -52,6 +55,8 @@ type planned struct {
 	after topology.Topology
 	// meets is the puppet that the step introduces to a node.
 	meets string
+	// asks is the command with which a step of roleReady waits. A server that is missing it is not waited for.
+	asks client.Missing
 	// more is set if the next step is set-up that changes the topology again.
 	more bool
 }
@@ -84,7 +89,9 @@ func newPlan(c *scenario.Case, steps []*Reading) *plan {
 		p.asWritten |= asWritten
 		step := p.steps[st]
 		step.role, step.meets = m.follow(st)
-		step.after = m.current
+		if step.after = m.current; step.role == roleReady {
+			step.asks = readinessQuery(st)
+		}
 		if asWritten.Has(feature.Admin) && step.role != roleAdmin {
 			m.adminOnly = true
 		}
@@ -107,6 +114,7 @@ func newPlan(c *scenario.Case, steps []*Reading) *plan {
 		p.oneFullNode = p.oneFullNode && full
 		p.seesEmptyNode = p.seesEmptyNode || showsTopology.MatchString(st.Step.Text()) || slices.ContainsFunc(st.Step.Expect, clusterDown.MatchString)
 	}
+	p.anyTopology = p.asWritten == 0 && len(m.current) == 1 && !p.seesEmptyNode
 	p.needs |= scenarioFeatures(c, m)
 	return p
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/topology"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -82,7 +83,7 @@ func (m *model) follow(st *Reading) (role stepRole, meets string) {
 			return m.command(st.Actor, op.Words)
 		}
 	case *Wait:
-		if m.checkIDs(st); !op.always && op.describe() == "wait CLUSTER INFO" && slices.ContainsFunc(st.Step.Expect, clusterFormed.MatchString) {
+		if m.checkIDs(st); readinessQuery(st) != 0 {
 			return roleReady, ""
 		}
 	case *Send, *Recv, *Snapshot, *Agree:
@@ -98,6 +99,18 @@ var (
 	writesKey     = regexp.MustCompile(`(?i)^(M?SET|HSET|[LR]PUSH|[SXZ]ADD|INCR|APPEND|RESTORE)$`)
 	shardID       = regexp.MustCompile(`shard-id=(\w+)`)
 )
+
+// readinessQuery returns the command with which a step waits for the cluster to be formed or for a node to be a replica, or 0.
+func readinessQuery(st *Reading) client.Missing {
+	switch op, isWait := st.Op.(*Wait); {
+	case !isWait || op.always:
+	case op.describe() == "wait CLUSTER INFO" && slices.ContainsFunc(st.Step.Expect, clusterFormed.MatchString):
+		return client.NoClusterInfo
+	case op.describe() == "wait INFO" && slices.Contains(st.Step.Expect, "role:slave"):
+		return client.NoInfoReplication
+	}
+	return 0
+}
 
 // checkIDs notes a step that spells out the id of an actor: a real node has another.
 func (m *model) checkIDs(st *Reading) {

@@ -87,7 +87,7 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 	var out []saved
 	for _, name := range s.order {
 		n := s.nodes[name]
-		if n.peer || n.driver == s.driver && s.server.Lacks&(feature.NodesConf|feature.Admin) != 0 {
+		if n.peer || n.missing&client.NoSaveConfig != 0 || n.driver == s.driver && s.server.Lacks.Has(feature.NodesConf) {
 			continue
 		}
 		if n.down || n.frozen || n.auth || !n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {

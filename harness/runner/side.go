@@ -52,6 +52,9 @@ type side struct {
 	successors successors
 	retired    map[string]string // logs of servers that another took the place of
 
+	// lastWords is the last line in the log of a server that refused to start.
+	lastWords string
+
 	// These are set on a target that was probed.
 	server  feature.Server
 	builder *builder    // nil: the steps run as written

@@ -141,6 +141,9 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 			if errors.As(err, &exit) && !exit.Crashed {
 				s.trace.note(err.Error())
 				s.names.set(spec.Name, identity{addr: se.Addr, bus: se.Bus})
+				if lines := splitLines(strings.TrimSpace(exit.Log)); len(lines) > 0 {
+					s.lastWords = s.names.fold(logMessage(lines[len(lines)-1]))
+				}
 				return refusal(driver.Identity(), exit.Log), nil
 			}
 			kind := verdict.FaultCrash

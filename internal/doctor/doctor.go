@@ -4,6 +4,7 @@ package doctor
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -88,10 +89,10 @@ func notes(target oracle.Driver, probed *runner.Probed, n *census) (out []string
 		leftOut = append(c.LeftOut(), leftOut...)
 	}
 	if len(leftOut) > 0 {
-		out = append(out, "Directives that it is started without: "+strings.Join(leftOut, ", ")+".")
+		out = append(out, "It is started without the directives "+strings.Join(slices.Compact(slices.Sorted(slices.Values(leftOut))), ", ")+".")
 	}
 	if probed.Missing != 0 {
-		out = append(out, "The checks between steps do without: "+probed.Missing.String()+".")
+		out = append(out, "Set-up and the checks between steps do without "+probed.Missing.String()+".")
 	}
 	if n.skipped > 0 {
 		out = append(out, fmt.Sprintf("%d cases are skipped, because slotdiff cannot restart this target or reach its files. With cmd: it can.", n.skipped))
