@@ -36,8 +36,9 @@ func isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, serve
 	if !slices.ContainsFunc(list, func(c *scenario.Case) bool { return runner.StaysLocal(c, guard) != nil }) {
 		return ctx
 	}
-	code, err := 0, prepareIsolation(ctx, specs, lineWriter(stderr))
+	err := prepareIsolation(ctx, specs, lineWriter(stderr))
 	if err == nil {
+		var code int
 		if code, err = netns.Rerun(ctx); err == nil {
 			os.Exit(code)
 		}

@@ -23,6 +23,17 @@ func oracleCommand() *cobra.Command {
 	return cmd
 }
 
+// warn prints a warning about the oracle, if there is one, as the last line of a run.
+func (s *session) warn(text string) {
+	switch {
+	case text == "":
+	case s.format == "github":
+		fmt.Fprintf(s.stderr, "::warning title=slotdiff::%s\n", text)
+	default:
+		fmt.Fprintln(s.stderr, "warning:", text)
+	}
+}
+
 // specHelp lists every way of naming a server.
 func specHelp() string {
 	var b strings.Builder
@@ -66,7 +77,7 @@ func oracleGetCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "get SPEC",
 		Short:   "Provision a server so that later runs start immediately",
-		Long:    "Provisions a server: pulls or builds an image, or downloads Debian packages into the user's cache. Does not need root.\n\nSpecify a server as one of:\n" + specHelp(),
+		Long:    "Provisions a server: pulls or builds an image, downloads Debian packages into the user's cache, or builds Redis's release archive there. Does not need root.\nSLOTDIFF_DEBIAN_MIRROR names a Debian mirror, and SLOTDIFF_REDIS_ARCHIVE a copy of the archive.\n\nSpecify a server as one of:\n" + specHelp(),
 		Example: "slotdiff oracle get debian:redis@8.6",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -173,6 +173,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	if err := out.End(sum, dir); err != nil {
 		lost = errors.Join(lost, fmt.Errorf("print: %w", err))
 	}
+	s.warn(sides.Fallback(s.oracle))
 	return s.verdict(sum, errors.Join(append(problems, lost)...))
 }
 

@@ -111,6 +111,14 @@ func (s *Sides) Headline(wanted string) string {
 	return fmt.Sprintf("%s and %s", how(s.Reference), how(s.Target.Identity()))
 }
 
+// Fallback returns a warning if the recording stands in although a server was wanted, and otherwise "".
+func (s *Sides) Fallback(wanted string) string {
+	if s.Oracle != nil || wanted != DefaultOracle {
+		return ""
+	}
+	return "no Redis could run here, so the recorded answers were used; `slotdiff oracle get auto` says why, and --oracle process makes this an error"
+}
+
 // Details says how the servers were chosen and what exactly they are.
 func (s *Sides) Details() string {
 	text := fmt.Sprintf("oracle %s\ntarget %s", strings.Join(s.Why, "\n       "), s.Target.Identity())

@@ -124,7 +124,7 @@ func open(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.
 func find(ctx context.Context, spec oracle.Spec, progress func(string)) (*provision.Server, error) {
 	switch {
 	case spec.Kind == oracle.SpecDebian:
-		return provision.Debian(ctx, provision.Want{Product: spec.Product, Version: spec.Version}, progress)
+		return provision.Get(ctx, provision.Want{Product: spec.Product, Version: spec.Version}, progress)
 	case spec.Path != "":
 		return provision.At(ctx, spec.Path)
 	}

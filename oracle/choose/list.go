@@ -36,11 +36,13 @@ func List(ctx context.Context) []Offer {
 	mirror, mirrorErr := provision.CanFetch()
 	debian := func(w provision.Want) Offer {
 		o := Offer{Spec: "debian:" + w.Product + "@" + w.Version}
-		switch srv, err := provision.Cached(w); {
+		switch srv, err := provision.Ready(w); {
 		case err == nil:
 			o.State, o.Detail = Ready, fmt.Sprintf("%s %s in the cache, %s", srv.Product, srv.Version, srv.Source)
 		case mirrorErr == nil:
 			o.State, o.Detail = Fetch, "from "+mirror
+		case provision.CanBuild(w) == nil:
+			o.State, o.Detail = Fetch, "built from Redis's release archive"
 		default:
 			o.State, o.Detail = No, oneLine(mirrorErr)
 		}

@@ -87,9 +87,6 @@ func survey(ctx context.Context, a netip.AddrPort) (id oracle.Identity, caps ora
 		return id, 0, err
 	}
 	caps = oracle.CapDebug | oracle.CapConf
-	if v, err := launch.Ask(ctx, a, "DEBUG", "SLEEP", "0"); err != nil || v.IsError() {
-		caps &^= oracle.CapDebug
-	}
 	if v, err := launch.Ask(ctx, a, "CONFIG", "GET", "cluster-node-timeout"); err != nil || v.IsError() {
 		caps &^= oracle.CapConf
 	}

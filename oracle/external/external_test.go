@@ -236,13 +236,13 @@ func TestCommand(t *testing.T) {
 			t.Errorf("%s: the server outlives its driver", name)
 		}
 	}
-	// One without DEBUG.
+	// That a server lacks DEBUG is for the harness to report; it must not make cases skip.
 	words := append(append([]string{}, bin.Argv...), "{conf}", "--rename-command", "DEBUG", "\"\"")
 	d, err := external.Command(t.Context(), words, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if missing := d.Capabilities().Missing(oracle.AllCapabilities); missing != oracle.CapDebug {
+	if missing := d.Capabilities().Missing(oracle.AllCapabilities); missing != 0 {
 		t.Errorf("without DEBUG: cannot %s", missing)
 	}
 	if err := d.Close(); err != nil {

@@ -62,7 +62,6 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 			return err
 		}
 		info = n.info
-		d.caps = oracle.AllCapabilities
 		return n.Stop()
 	})
 	d.tellsPID = info.PID != 0

@@ -60,10 +60,9 @@ type Options struct {
 
 // Driver is an oracle.Driver.
 type Driver struct {
-	opt  Options
-	run  *rundir.Dir
-	id   oracle.Identity
-	caps oracle.Capabilities
+	opt Options
+	run *rundir.Dir
+	id  oracle.Identity
 
 	// These are constant once Open has returned.
 	defaults launch.Directives
@@ -103,7 +102,7 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if opt.Binary.Env == nil {
 		opt.Binary.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C", "TZ=UTC"}
 	}
-	d := &Driver{opt: opt, caps: oracle.AllCapabilities, nodes: map[*node]struct{}{}}
+	d := &Driver{opt: opt, nodes: map[*node]struct{}{}}
 	var err error
 	if opt.How == oracle.Command {
 		if d.cmd, err = newCommand(opt.Binary.Argv, opt.Binary.Env); err != nil {
@@ -156,7 +155,7 @@ func (d *Driver) TakesConf() bool { return launch.TakesConf(d.opt.Binary.Argv) }
 func (d *Driver) Identity() oracle.Identity { return d.id }
 
 // Capabilities implements oracle.Driver.
-func (d *Driver) Capabilities() oracle.Capabilities { return d.caps }
+func (d *Driver) Capabilities() oracle.Capabilities { return oracle.AllCapabilities }
 
 // Paced implements oracle.Paced.
 func (d *Driver) Paced() bool { return d.opt.Hosting != nil }
@@ -182,12 +181,13 @@ func (d *Driver) Close() error {
 		wg.Go(func() { errs[i] = n.Stop() })
 	}
 	wg.Wait()
+	err := errors.Join(errs...)
 	if d.scripts != nil {
 		// An engine may have made a container after its client was killed.
-		_, err := family.Sweep(d.run.Path())
-		errs = append(errs, err, d.scripts.Close())
+		_, sweepErr := family.Sweep(d.run.Path())
+		err = errors.Join(err, sweepErr, d.scripts.Close())
 	}
-	return errors.Join(errors.Join(errs...), d.endHosts(), d.run.Close())
+	return errors.Join(err, d.endHosts(), d.run.Close())
 }
 
 // start tries several ports: that one is taken by a stranger between being

@@ -32,14 +32,7 @@ func haveTools() error {
 	return nil
 }
 
-func newApt(ctx context.Context, dir string) (*apt, error) {
-	if err := haveTools(); err != nil {
-		return nil, err
-	}
-	m, err := findMirror("/etc/apt")
-	if err != nil {
-		return nil, err
-	}
+func newApt(ctx context.Context, dir string, m mirror) (*apt, error) {
 	for _, d := range []string{"lists/partial", "cache/archives/partial", "state", "log", "empty", "debs"} {
 		if err := os.MkdirAll(filepath.Join(dir, d), 0o755); err != nil {
 			return nil, err
@@ -192,25 +185,15 @@ func (a *apt) download(ctx context.Context, pkgs []*pkg) (debs []string, err err
 	return debs, err
 }
 
-// unpack extracts packages into root, which is laid out as the merged-/usr system
-// that their programs expect.
-func (a *apt) unpack(ctx context.Context, debs []string, root string) error {
-	if err := os.MkdirAll(root, 0o755); err != nil {
+func (a *apt) extract(ctx context.Context, pkgs []*pkg, root string) error {
+	debs, err := a.download(ctx, pkgs)
+	if err != nil {
 		return err
 	}
 	for _, deb := range debs {
 		out, err := exec.CommandContext(ctx, "dpkg", "-x", deb, root).CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("dpkg -x %s: %w%s", filepath.Base(deb), err, lastLines(out))
-		}
-	}
-	if err := mergeUsr(root); err != nil {
-		return err
-	}
-	// What a running server never reads: documentation, settings, services.
-	for _, d := range []string{"etc", "var", "usr/share", "usr/lib/systemd", "usr/lib/tmpfiles.d", "usr/lib/sysusers.d"} {
-		if err := os.RemoveAll(filepath.Join(root, d)); err != nil {
-			return err
 		}
 	}
 	return nil

@@ -93,7 +93,7 @@ func Debian(ctx context.Context, w Want, p Progress) (*Server, error) {
 	}
 	s, err = fetch(ctx, dir, w, p)
 	if err != nil {
-		return nil, fmt.Errorf("debian %s: %w\ninstall %s %s yourself and name it with process:PATH, or use a container or the recording", w, err, w.Product, w.Version)
+		return nil, fmt.Errorf("debian %s: %w", w, err)
 	}
 	return s, nil
 }
@@ -105,6 +105,14 @@ func Cached(w Want) (*Server, error) {
 		return nil, err
 	}
 	return cached(dir, w)
+}
+
+// archive reads a Debian mirror.
+type archive interface {
+	// update fetches the lists of the suites and reads them.
+	update(ctx context.Context, suites []string) (*index, error)
+	// extract downloads packages, checks them and unpacks them into root.
+	extract(ctx context.Context, pkgs []*pkg, root string) error
 }
 
 // fetch tries one suite after the other. The caller holds the lock.
@@ -124,9 +132,15 @@ func fetch(ctx context.Context, dir string, w Want, p Progress) (_ *Server, err 
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
-	a, err := newApt(ctx, tmp)
+	m, err := chooseMirror()
 	if err != nil {
 		return nil, err
+	}
+	var a archive = &direct{tmp, m}
+	if !m.direct {
+		if a, err = newApt(ctx, tmp, m); err != nil {
+			return nil, err
+		}
 	}
 	var tried []string
 	for _, s := range tryOrder(w) {
@@ -150,9 +164,9 @@ func fetch(ctx context.Context, dir string, w Want, p Progress) (_ *Server, err 
 			continue
 		}
 		p.say("downloading %s %s and %d packages it needs", root.Name, root.Version, len(pkgs)-1)
-		return install(ctx, a, dir, w, root, pkgs)
+		return install(ctx, a, tmp, w, root, pkgs)
 	}
-	return nil, fmt.Errorf("the mirror in %s does not have it\n  %s", a.mirror.from, strings.Join(tried, "\n  "))
+	return nil, fmt.Errorf("the mirror in %s does not have it\n  %s", m.from, strings.Join(tried, "\n  "))
 }
 
 func holdings(x *index, product string) string {
@@ -166,14 +180,31 @@ func holdings(x *index, product string) string {
 	return "only " + product + " " + strings.Join(have, ", ")
 }
 
-// install makes the root in a temporary directory and renames it when it is whole.
-func install(ctx context.Context, a *apt, dir string, w Want, root *pkg, pkgs []*pkg) (*Server, error) {
-	debs, err := a.download(ctx, pkgs)
-	if err != nil {
-		return nil, err
+// unpack extracts packages into root, which is laid out as the merged-/usr system
+// that their programs expect.
+func unpack(ctx context.Context, a archive, pkgs []*pkg, root string) error {
+	if err := os.MkdirAll(root, 0o755); err != nil {
+		return err
 	}
-	build := filepath.Join(a.dir, "build")
-	if err := a.unpack(ctx, debs, filepath.Join(build, rootName)); err != nil {
+	if err := a.extract(ctx, pkgs, root); err != nil {
+		return err
+	}
+	if err := mergeUsr(root); err != nil {
+		return err
+	}
+	// What a running server never reads: documentation, settings, services.
+	for _, d := range []string{"etc", "var", "usr/share", "usr/lib/systemd", "usr/lib/tmpfiles.d", "usr/lib/sysusers.d"} {
+		if err := os.RemoveAll(filepath.Join(root, d)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// install makes the root in tmp, a directory of the cache, and renames it when it is complete.
+func install(ctx context.Context, a archive, tmp string, w Want, root *pkg, pkgs []*pkg) (*Server, error) {
+	build := filepath.Join(tmp, "build")
+	if err := unpack(ctx, a, pkgs, filepath.Join(build, rootName)); err != nil {
 		return nil, err
 	}
 	m := &manifest{Product: w.Product, Package: root.Name, PackageVersion: root.Version, Suite: root.Suite}
@@ -183,7 +214,7 @@ func install(ctx context.Context, a *apt, dir string, w Want, root *pkg, pkgs []
 	if err := m.complete(ctx, build); err != nil {
 		return nil, err
 	}
-	final := filepath.Join(dir, m.dirName())
+	final := filepath.Join(filepath.Dir(tmp), m.dirName())
 	if err := os.RemoveAll(final); err != nil {
 		return nil, err
 	}
@@ -222,9 +253,6 @@ func lockDir(ctx context.Context, dir string, waiting func()) (unlock func(), er
 // CanFetch says from where Debian's packages would be fetched, or why they cannot
 // be. It does not try the network.
 func CanFetch() (mirror string, err error) {
-	if err := haveTools(); err != nil {
-		return "", err
-	}
-	m, err := findMirror("/etc/apt")
-	return m.uri, err
+	m, err := chooseMirror()
+	return redact(m.uri), err
 }

@@ -11,6 +11,7 @@ import (
 // pkg is a binary package of one suite.
 type pkg struct {
 	Name, Version, Section, Suite string
+	Filename, SHA256              string   // of the .deb on the mirror
 	Depends                       []string // groups of alternatives, as written
 	Provides                      []string // names only
 }
@@ -48,7 +49,7 @@ func (x *index) read(r io.Reader, suite string) error {
 		// Only the few fields that matter are worth a string: the file has
 		// a million lines.
 		switch line[0] {
-		case 'P', 'V', 'S', 'D':
+		case 'P', 'V', 'S', 'D', 'F':
 		default:
 			continue
 		}
@@ -61,6 +62,10 @@ func (x *index) read(r io.Reader, suite string) error {
 			p.Name = value
 		case "Version":
 			p.Version = value
+		case "Filename":
+			p.Filename = value
+		case "SHA256":
+			p.SHA256 = value
 		case "Section":
 			p.Section = value
 		case "Depends", "Pre-Depends":

@@ -1,7 +1,7 @@
 // Package provision finds the executable of a wanted server: on PATH, or in
 // Debian's packages, which it unpacks into the user's cache directory without root
 // and runs through their own dynamic loader, so that the host's libraries do not
-// matter.
+// matter. Where those cannot be had, it builds Redis's release archive.
 //
 // It refuses to touch the host's package state: apt works on lists, caches and a
 // configuration of its own. It starts no server beyond asking one for its version.
@@ -40,7 +40,7 @@ type Server struct {
 	Argv    []string // the program and its leading arguments; a configuration file is to be appended
 	Source  string   // "PATH /usr/bin/redis-server", "debian redis-server 5:8.6.3-1 experimental"
 	Digest  string   // "sha256:..." of the executable
-	Root    *Root    // the unpacked packages, nil for a server found on PATH
+	Root    *Root    // the unpacked packages, nil for any other server
 }
 
 // Progress is given lines that tell a user what happens. It may be nil.
@@ -52,18 +52,17 @@ func (p Progress) say(format string, args ...any) {
 	}
 }
 
-// Find returns the server from PATH, else from the cache, else from Debian's
-// packages. The error tells all that was tried.
+// Find returns the server from PATH, else as Get does. The error tells all that was tried.
 func Find(ctx context.Context, w Want, p Progress) (*Server, error) {
 	s, pathErr := OnPath(ctx, w)
 	if pathErr == nil {
 		return s, nil
 	}
-	s, debErr := Debian(ctx, w, p)
-	if debErr == nil {
+	s, getErr := Get(ctx, w, p)
+	if getErr == nil {
 		return s, nil
 	}
-	return nil, fmt.Errorf("%w\n%w", pathErr, debErr)
+	return nil, fmt.Errorf("%w\n%w", pathErr, getErr)
 }
 
 // OnPath returns the server that PATH leads to, if it is the one wanted.

@@ -47,7 +47,14 @@ func Source(ctx context.Context, w Want, p Progress) (string, error) {
 
 // fetchSource leaves the source in dir/source.
 func fetchSource(ctx context.Context, dir string, w Want, p Progress) error {
-	a, err := newApt(ctx, dir)
+	m, err := chooseMirror()
+	if err != nil {
+		return err
+	}
+	if m.direct {
+		return errors.New("source packages need apt and debian-archive-keyring")
+	}
+	a, err := newApt(ctx, dir, m)
 	if err != nil {
 		return err
 	}

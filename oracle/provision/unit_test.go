@@ -63,11 +63,16 @@ func TestFindMirror(t *testing.T) {
 		files map[string]string
 		want  string // empty for an error
 	}{
-		{"one line", map[string]string{"sources.list": "# deb http://old/debian x main\ndeb http://sec/debian-security bookworm-security main\ndeb [arch=amd64 signed-by=/k.gpg] http://m/debian/ bookworm main # c\n"}, "http://m/debian"},
+		{"one line", map[string]string{"sources.list": "# deb http://old/debian x main\ndeb http://sec/debian-security bookworm-security main\ndeb [arch=amd64 signed-by=/debian-archive-keyring.gpg] http://m/debian/ bookworm main # c\n"}, "http://m/debian"},
 		{"source only", map[string]string{"sources.list": "deb-src http://m/debian bookworm main\n"}, ""},
 		{"paragraphs", map[string]string{"sources.list.d/debian.sources": "Types: deb\n# a comment\nURIs: http://m/debian\nSuites: a b\n\nTypes: deb\nURIs: http://n/debian\n"}, "http://m/debian"},
 		{"disabled", map[string]string{"sources.list.d/x.sources": "Enabled: no\nTypes: deb\nURIs: http://m/debian\n\nTypes: deb-src deb\nURIs:\n http://other/ubuntu\n http://n/debian\n"}, "http://n/debian"},
 		{"others only", map[string]string{"sources.list": "deb http://m/ubuntu noble main\n", "sources.list.d/y.list": "deb http://m/debian-security x main\n"}, ""},
+		{"docker", map[string]string{"sources.list.d/docker.list": "deb [arch=amd64] http://d/linux/debian bookworm stable\n", "sources.list.d/debian.sources": "Types: deb\nURIs: http://m/debian\nSuites: bookworm\nComponents: main\n"}, "http://m/debian"},
+		{"a vendor's key", map[string]string{"sources.list.d/v.list": "deb [signed-by=/v.gpg] http://v/debian bookworm main\n"}, ""},
+		{"a vendor's file", map[string]string{"sources.list.d/a.list": "deb http://v/debian bookworm main\n", "sources.list.d/debian.sources": "Types: deb\nURIs: http://m/debian\n"}, "http://m/debian"},
+		{"any path", map[string]string{"sources.list.d/x.sources": "Types: deb\nURIs: http://m/sec\nSuites: a-security\nSigned-By: /debian-archive-keyring.gpg\n\nTypes: deb\nURIs: http://m/proxy\nSuites: a\nSigned-By: /debian-archive-keyring.gpg\n"}, "http://m/proxy"},
+		{"cloud image", map[string]string{"mirrors": "# first\nhttp://m/debian\tpriority:1\nhttp://n/debian\n", "sources.list": "deb mirror+file://ETC/absent a main\ndeb mirror+file://ETC/mirrors a main\n"}, "http://m/debian"},
 		{"none", nil, ""},
 	} {
 		dir := t.TempDir()
@@ -75,7 +80,7 @@ func TestFindMirror(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, text := range c.files {
-			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(text, "ETC", dir)), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -286,7 +291,7 @@ func TestNoApt(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("PATH", t.TempDir())
 	_, err := Find(t.Context(), Baseline, nil)
-	for _, want := range []string{"no redis-server", "has no apt-get", "process:PATH"} {
+	for _, want := range []string{"no redis-server", "has no apt-get", mirrorVariable, "has no make", "process:PATH"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is not in: %v", want, err)
 		}

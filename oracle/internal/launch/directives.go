@@ -2,6 +2,7 @@ package launch
 
 import (
 	"errors"
+	"maps"
 	"regexp"
 	"slices"
 
@@ -56,10 +57,7 @@ func (ds Directives) Conf(port *oracle.Port, dir, logfile string, own [][2]strin
 func Only(names ...string) Directives { return Directives{}.with(names...) }
 
 func (ds Directives) with(names ...string) Directives {
-	out := Directives{}
-	for name, accepted := range ds {
-		out[name] = accepted
-	}
+	out := maps.Clone(ds)
 	for _, name := range names {
 		out[name] = true
 	}

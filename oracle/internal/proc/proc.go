@@ -19,8 +19,8 @@ type Status struct {
 	Start uint64
 	// Terminal reports whether it has a controlling terminal.
 	Terminal bool
-
-	command string // with the environment; set only by ps
+	// Text is the process's line in the output of ps, where that is the source.
+	Text string
 }
 
 // Tree returns a process and its descendants.

@@ -29,7 +29,7 @@ func ps(args ...string) (list []Status) {
 		if p.State == 'U' { // macOS
 			p.State = 'D'
 		}
-		p.command = strings.TrimSuffix(line, "\n") + " "
+		p.Text = strings.TrimSuffix(line, "\n") + " "
 		p.PID, _ = strconv.Atoi(f[pid])
 		p.Parent, _ = strconv.Atoi(f[parent])
 		p.Group, _ = strconv.Atoi(f[group])
@@ -65,11 +65,11 @@ func Get(pid int) (p Status, ok bool) {
 // HasEnv reports whether a process from List was started with the variable set to dir or to a path below it.
 func (p Status) HasEnv(name, dir string) bool {
 	entry := " " + name + "=" + dir
-	return strings.Contains(p.command, entry+" ") || strings.Contains(p.command, entry+"/")
+	return strings.Contains(p.Text, entry+" ") || strings.Contains(p.Text, entry+"/")
 }
 
 // CommandLine returns a text that contains the program and its arguments.
-func (p Status) CommandLine() string { return p.command }
+func (p Status) CommandLine() string { return p.Text }
 
 // WorkDir returns "": ps does not know the working directory.
 func (p Status) WorkDir() string { return "" }

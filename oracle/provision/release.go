@@ -1,0 +1,189 @@
+package provision
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// archiveVariable names a URL or file to use in place of the release archive's address. The hash must still match.
+const archiveVariable = "SLOTDIFF_REDIS_ARCHIVE"
+
+// release is a source archive of Redis.
+type release struct{ version, url, sha256 string }
+
+// pinned is the version that the cases were recorded from. Its hash is from the README of github.com/redis/redis-hashes.
+var pinned = release{
+	version: "8.6.3",
+	url:     "https://download.redis.io/releases/redis-8.6.3.tar.gz",
+	sha256:  "9f54d4458c52be5472cdd1347d737f1d488b520fc3d0911cba47302de8d836e2",
+}
+
+func (r release) is(w Want) bool {
+	return w.Product == "redis" && oracle.MatchVersion(r.version, w.Version)
+}
+
+// Get returns the server from the cache, else from Debian's packages, else built from Redis's release archive. The error
+// tells all that was tried.
+func Get(ctx context.Context, w Want, p Progress) (*Server, error) {
+	if s, err := Ready(w); err == nil {
+		return s, nil
+	}
+	s, err := Debian(ctx, w, p)
+	if err != nil && pinned.is(w) && ctx.Err() == nil {
+		debianErr := err
+		if s, err = pinned.build(ctx, p); err != nil {
+			err = fmt.Errorf("%w\nrelease archive of redis %s: %w", debianErr, pinned.version, err)
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w\ninstall %s yourself and name it with process:PATH, or use a container or the recording", err, w)
+	}
+	return s, nil
+}
+
+// Ready returns the server that Get would take from the cache.
+func Ready(w Want) (*Server, error) {
+	s, err := Cached(w)
+	if err != nil && pinned.is(w) {
+		if built, err := pinned.cached(); err == nil {
+			return built, nil
+		}
+	}
+	return s, err
+}
+
+// CanBuild returns nil if the server could be built from a release archive here. It does not try the network.
+func CanBuild(w Want) error {
+	if !pinned.is(w) {
+		return fmt.Errorf("only the release archive of redis %s is known", pinned.version)
+	}
+	for _, tool := range []string{"make", "cc", "c++", "tar"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			return fmt.Errorf("this machine has no %s to build it", tool)
+		}
+	}
+	return nil
+}
+
+// dir holds the built server and its digest.
+func (r release) dir() (string, error) {
+	cache, err := CacheDir()
+	return filepath.Join(filepath.Dir(cache), "release", fmt.Sprintf("redis_%s_%s_%s", r.version, runtime.GOOS, runtime.GOARCH)), err
+}
+
+const (
+	builtName  = "redis-server"
+	digestName = "digest"
+)
+
+// cached returns the built server if it is unchanged.
+func (r release) cached() (*Server, error) {
+	dir, err := r.dir()
+	if err != nil {
+		return nil, err
+	}
+	path := filepath.Join(dir, builtName)
+	digest, err := fileDigest(path)
+	if err != nil {
+		return nil, err
+	}
+	if want, err := os.ReadFile(filepath.Join(dir, digestName)); err != nil || string(want) != digest {
+		return nil, fmt.Errorf("%s is not what was built", path)
+	}
+	return &Server{Product: "redis", Version: r.version, Argv: []string{path}, Source: "built from redis-" + r.version + ".tar.gz", Digest: digest}, nil
+}
+
+// build downloads, checks and builds the archive into the cache. Concurrent callers wait for one another.
+func (r release) build(ctx context.Context, p Progress) (_ *Server, err error) {
+	if err := CanBuild(Want{"redis", r.version}); err != nil {
+		return nil, err
+	}
+	dir, err := r.dir()
+	if err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff that builds Redis") })
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if s, err := r.cached(); err == nil {
+		return s, nil
+	}
+	tmp := filepath.Join(dir, "tmp")
+	if err := errors.Join(os.RemoveAll(tmp), os.Mkdir(tmp, 0o755)); err != nil { // a killed run may have left it
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
+	from := r.url
+	if named := os.Getenv(archiveVariable); named != "" {
+		from = named
+	}
+	p.say("downloading the source of redis %s", r.version)
+	archive := filepath.Join(tmp, "archive.tar.gz")
+	if err := download(ctx, from, archive, r.sha256); err != nil {
+		return nil, fmt.Errorf("%w; %s may name a copy of it", err, archiveVariable)
+	}
+	p.say("building redis %s into the cache; this takes a few minutes, once", r.version)
+	built, err := r.compile(ctx, archive)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Rename(built.Argv[0], filepath.Join(dir, builtName)); err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(filepath.Join(dir, digestName), []byte(built.Digest), 0o644); err != nil {
+		return nil, err
+	}
+	return r.cached()
+}
+
+// compile unpacks and builds the archive in its directory.
+func (r release) compile(ctx context.Context, archive string) (*Server, error) {
+	dir := filepath.Dir(archive)
+	for _, argv := range [][]string{
+		{"tar", "-xzf", archive, "--strip-components=1", "--no-same-owner"},
+		// The C library's allocator and no link-time optimization make the build several times as fast.
+		{"make", "-C", "src", "-j" + strconv.Itoa(runtime.NumCPU()), "MALLOC=libc", "OPTIMIZATION=-O2", builtName},
+	} {
+		cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+		cmd.Dir, cmd.Env = dir, buildEnv(dir)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+		cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+		cmd.WaitDelay = time.Second
+		if out, err := cmd.CombinedOutput(); ctx.Err() != nil {
+			return nil, ctx.Err()
+		} else if err != nil {
+			return nil, fmt.Errorf("%s: %w%s", argv[0], err, lastLines(out))
+		}
+	}
+	s, err := At(ctx, filepath.Join(dir, "src", builtName))
+	if err == nil && s.Version != r.version {
+		err = fmt.Errorf("the archive holds version %s", s.Version)
+	}
+	return s, err
+}
+
+// buildEnv leaves out the flags that the user has set for a server of their own, such as CFLAGS and MAKEFLAGS.
+func buildEnv(dir string) []string {
+	env := []string{"LC_ALL=C", "GIT_CEILING_DIRECTORIES=" + filepath.Dir(dir)}
+	for _, name := range []string{"PATH", "HOME", "TMPDIR", "SDKROOT", "DEVELOPER_DIR"} {
+		if value, ok := os.LookupEnv(name); ok {
+			env = append(env, name+"="+value)
+		}
+	}
+	return env
+}
