@@ -226,9 +226,9 @@ func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 			return n.d.need(oracle.CapConf, fmt.Sprintf("CONFIG SET %s %s: %v", d[0], d[1], err))
 		}
 	}
-	// A server that names no bus port is given the usual one, on which it need not listen.
+	// A server that names no bus port of its own is given the usual one, on which it need not listen.
 	port, err := ownBusPort(c.ClusterNodes(ctx).Val())
-	if err != nil {
+	if err != nil || port == n.addr.Port() {
 		port = uint16(min(int(n.addr.Port())+oracle.BusOffset, math.MaxUint16))
 	}
 	n.bus = netip.AddrPortFrom(n.addr.Addr(), port)
