@@ -97,6 +97,15 @@ func (r *run) judgeSetup(st *Reading, step *verdict.Step) {
 	r.notRun(step, why)
 }
 
+// judgeSilence ends a case after an accepted command that the target never answered. Every later command on that connection would wait
+// as long, or take the reply of the one before it.
+func (r *run) judgeSilence(st *Reading, step *verdict.Step) {
+	if _, isCommand := st.Op.(*Command); isCommand && r.cfg.Probed != nil && !r.over && step.Verdict == verdict.Known &&
+		slices.Equal(step.Target.Lines, []string{"nothing"}) && !slices.Equal(step.Want, step.Target.Lines) {
+		r.end(step, "the target did not reply, so its later replies would be out of step")
+	}
+}
+
 func (r *run) notRun(step *verdict.Step, why string) {
 	r.over, r.res.Verdict, r.res.NotRun = true, verdict.Skip, true
 	r.res.Cause = fmt.Sprintf("set-up failed at line %d: %s", step.Line, why)

@@ -221,6 +221,7 @@ func (r *run) play(ctx context.Context) {
 		if !r.judgeUnbuilt(step) {
 			r.judge(step)
 			r.judgeSetup(op, step)
+			r.judgeSilence(op, step)
 		}
 		r.res.Steps = append(r.res.Steps, *step)
 		if r.cfg.OnStep != nil {

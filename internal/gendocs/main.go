@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -90,8 +91,13 @@ func verbs(b *bytes.Buffer) error {
 	for _, w := range bus.BuildWords() {
 		fmt.Fprintf(b, "| `%s` | %s |\n", w.Key, cell(w.Doc))
 	}
-	fmt.Fprintf(b, "\n## Needs and conditions\n\nA case lists the capabilities it requires in `needs:`. `[need]` or `[!need]` makes a step conditional. The capabilities are: %s.\n",
+	fmt.Fprintf(b, "\n## Needs and conditions\n\nWhat a case needs is derived from its steps; `needs:` in its header adds to that. `[need]` or `[!need]` "+
+		"makes a step conditional.\n\nA need is a capability of the driver, without which the case is skipped: %s.\n\n"+
+		"Or it is a [feature](porting.md#features) of the server, without which the case is not run:\n\n| feature | meaning |\n|---|---|\n",
 		strings.Join(oracle.CapabilityNames(), ", "))
+	for f := range feature.All.Each() {
+		fmt.Fprintf(b, "| `%s` | %s |\n", f, cell(f.Doc()))
+	}
 	return nil
 }
 

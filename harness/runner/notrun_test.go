@@ -1,0 +1,139 @@
+package runner
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
+)
+
+const formThenRead = `node a
+----
+ok
+
+a CLUSTER ADDSLOTSRANGE 7 8
+----
++OK
+
+wait a within=1h
+CLUSTER INFO | cluster_state
+----
+cluster_state:ok
+
+a GET foo
+----
+$-1
+`
+
+func acceptAll(_ *scenario.Case, _ *verdict.Result, step *verdict.Step) []verdict.Cause {
+	return []verdict.Cause{{Key: step.Text, Line: step.Line, Known: "a test"}}
+}
+
+func TestSetUp(t *testing.T) {
+	const formed = "$16\r\ncluster_state:ok\r\n"
+	for _, tc := range []struct {
+		what    string
+		answers map[string]string
+		missing client.Missing
+		verdict verdict.Verdict
+		steps   int
+	}{
+		{"it works", map[string]string{"CLUSTER ADDSLOTSRANGE 7 8": "+OK\r\n", "CLUSTER INFO": formed}, 0, verdict.Pass, 4},
+		{"only the older form works", map[string]string{"CLUSTER ADDSLOTS 7 8": "+OK\r\n", "CLUSTER INFO": formed}, 0, verdict.Pass, 4},
+		{"a command is refused", map[string]string{"CLUSTER ADDSLOTSRANGE 7 8": "-ERR no\r\n"}, 0, verdict.Skip, 2},
+		{"the query of a wait is unknown", map[string]string{"CLUSTER ADDSLOTSRANGE 7 8": "+OK\r\n"}, 0, verdict.Skip, 3},
+		{"the probe knew that", map[string]string{"CLUSTER ADDSLOTSRANGE 7 8": "+OK\r\n"}, client.NoClusterInfo, verdict.Pass, 4},
+		{"a crash", map[string]string{"CLUSTER ADDSLOTSRANGE 7 8": "die"}, 0, verdict.Fail, 2},
+	} {
+		probed := &Probed{Server: feature.Server{Lacks: feature.NodesConf, Missing: tc.missing}}
+		res := Run(t.Context(), parseCase(t, formThenRead), Config{Target: newFake(t, tc.answers), Probed: probed, Causes: acceptAll})
+		if res.Verdict != tc.verdict || len(res.Steps) != tc.steps || res.NotRun != (tc.verdict == verdict.Skip) {
+			t.Errorf("%s: %s after %d steps, not run %v (%s); want %s after %d", tc.what, res.Verdict, len(res.Steps), res.NotRun, res.Cause, tc.verdict, tc.steps)
+		}
+	}
+}
+
+func TestMissingFeature(t *testing.T) {
+	c := parseCase(t, "node a\n----\nok\n\na FUNCTION FLUSH\n----\n+OK\n")
+	server := feature.Server{Lacks: feature.NodesConf | feature.Functions}
+	accept := func(_ *scenario.Case, c verdict.Cause) verdict.Cause { c.Known = "a test"; return c }
+	for _, tc := range []struct {
+		what    string
+		cfg     Config
+		verdict verdict.Verdict
+		blocked bool
+	}{
+		{"nothing accepts it", Config{Probed: &Probed{Server: server}}, verdict.Skip, true},
+		{"it is accepted", Config{Probed: &Probed{Server: server, Accept: accept}}, verdict.Skip, false},
+		{"its differences are accepted", Config{Probed: &Probed{Server: server, TryAnyway: true}, Causes: acceptAll}, verdict.Known, false},
+		{"they are not", Config{Probed: &Probed{Server: server, TryAnyway: true}}, verdict.Skip, true},
+	} {
+		tc.cfg.Target = newFake(t, nil)
+		res := Run(t.Context(), c, tc.cfg)
+		if res.Verdict != tc.verdict || res.Blocked() != tc.blocked {
+			t.Errorf("%s: %s, blocked %v; want %s, %v", tc.what, res.Verdict, res.Blocked(), tc.verdict, tc.blocked)
+		}
+		if res.NotRun && (len(res.Causes) != 1 || res.Causes[0].Key != "lacks functions") {
+			t.Errorf("%s: causes %v, want only lacks functions", tc.what, res.Causes)
+		}
+	}
+}
+
+func TestInvariantsUseOnlyWhatTheServerHas(t *testing.T) {
+	const unknown = "-ERR unknown command\r\n"
+	bare := map[string]string{"CLUSTER MYID": unknown, "ROLE": unknown, "CLUSTER COUNTKEYSINSLOT 12182": unknown}
+	probed := &Probed{Server: feature.Server{Lacks: feature.NodesConf, Missing: client.NoClusterMyID | client.NoRole | client.NoCountKeysInSlot}}
+	if res := Run(t.Context(), parseCase(t, setGet), Config{Target: newFake(t, bare), Probed: probed}); res.Verdict != verdict.Pass {
+		t.Errorf("%s: %s", res.Verdict, res.Cause)
+	}
+	bare["INFO REPLICATION"] = bulk("role:slave\r\n")
+	if res := Run(t.Context(), parseCase(t, setGet), Config{Target: newFake(t, bare), Probed: probed}); !strings.Contains(res.Cause, "does not say role:master") {
+		t.Errorf("a wrong role: %s: %s", res.Verdict, res.Cause)
+	}
+}
+
+func TestHopelessWait(t *testing.T) {
+	step := &scenario.Step{Input: []string{"CLUSTER INFO | cluster_state"}, Expect: []string{"cluster_state:ok"}}
+	down := []string{"cluster_state:fail"}
+	var w waitRecord
+	for range enoughTimeouts {
+		if w.hopeless(step, down, time.Hour) {
+			t.Fatal("hopeless before enough waits have run out")
+		}
+		w.note(step, down, false)
+	}
+	if !w.hopeless(step, down, time.Hour) || w.hopeless(step, down, time.Second) || w.hopeless(step, []string{"other"}, time.Hour) {
+		t.Error("want only the same answer to be hopeless, once it has lasted")
+	}
+	if w.note(step, step.Expect, true); w.hopeless(step, down, time.Hour) {
+		t.Error("hopeless although the server has reached the condition")
+	}
+}
+
+func TestBuiltTopologyMask(t *testing.T) {
+	s := &side{nodes: map[string]*node{"a": {}, "p": {peer: true}}}
+	for _, tc := range []struct {
+		want, got string
+		same      bool
+	}{
+		{"$a.id :$a.port@$a.cport myself,master - <ms> <ms> 0 connected 0-5", "$a.id $a.addr@$a.cport myself,master - <ms> <ms> 3 connected 0-5", true},
+		{"$a.id :$a.port@$a.cport myself,master - <ms> <ms> 0 connected 0-5", "$a.id :$a.port@$a.cport myself,master - <ms> <ms> 0 connected 0-6", false},
+		{"$p.id $p.addr@$p.cport master - <ms> <ms> 1 connected", "$p.id :$p.port@$p.cport master - <ms> <ms> 1 connected", false},
+		{"$p.id $p.addr@$p.cport master - <ms> <ms> 1 connected", "$p.id $p.addr@$p.cport slave - <ms> <ms> 1 connected", false},
+		{"cluster_my_epoch:1", "cluster_my_epoch:2", true},
+		{"cluster_size:1", "cluster_size:2", false},
+		{"  \"\"\n  :$a.port", "  \"127.0.0.1\"\n  :$a.port", true},
+		{"  \"127.0.0.1\"\n  :$p.port", "  \"\"\n  :$p.port", false},
+	} {
+		b := &builder{way: withCommands, want: strings.Split(tc.want, "\n")}
+		got := strings.Split(tc.got, "\n")
+		if b.mask(s, got); slices.Equal(got, b.want) != tc.same {
+			t.Errorf("%q against %q: same is %v", tc.got, tc.want, !tc.same)
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package runner
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/cases"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/profile"
+)
+
+func builtInCases(t *testing.T) map[string]*scenario.Case {
+	t.Helper()
+	byName := map[string]*scenario.Case{}
+	for _, c := range must(scenario.Load(cases.FS)) {
+		byName[c.Name()] = c
+	}
+	return byName
+}
+
+func TestChoose(t *testing.T) {
+	const ownBus = feature.Bus | feature.NodesConf | feature.Debug
+	const fixed = ownBus | feature.Admin
+	all := builtInCases(t)
+	for _, tc := range []struct {
+		name    string
+		server  feature.Server
+		hook    bool
+		way     way
+		missing feature.Set
+	}{
+		{"redirect/moved_slot_numbers", feature.Server{}, true, asWritten, 0},
+		{"redirect/moved_slot_numbers", feature.Server{Lacks: feature.NodesConf}, false, asWritten, 0},
+		{"redirect/moved_slot_numbers", feature.Server{Lacks: ownBus}, false, withCommands, 0},
+		{"redirect/moved_slot_numbers", feature.Server{Lacks: fixed}, true, withHook, 0},
+		{"redirect/moved_slot_numbers", feature.Server{Lacks: fixed, StartsFull: true}, false, asWritten, feature.Admin},
+		{"blocked/blpop_when_the_slot_is_claimed", feature.Server{Lacks: ownBus}, false, withCommands, 0},
+		{"redirect/eval_declared_keys", feature.Server{Lacks: ownBus | feature.Scripts}, false, withCommands, feature.Scripts},
+		{"redirect/expired_key_is_absent", feature.Server{Lacks: ownBus}, false, withCommands, feature.Debug},
+		// Their points are a packet, a claim that is ignored, and a file.
+		{"redirect/moved_after_claim", feature.Server{Lacks: ownBus}, true, asWritten, feature.Bus},
+		{"redirect/importing_slot_ignores_claims", feature.Server{Lacks: ownBus}, true, asWritten, feature.Bus},
+		{"topology/slots_of_a_node_without_address", feature.Server{Lacks: ownBus}, true, asWritten, feature.NodesConf},
+		// A hook must not answer for the very command that a case is about.
+		{"cluster/addslotsrange", feature.Server{Lacks: fixed}, true, asWritten, feature.Admin},
+		// A server with one fixed topology.
+		{"data/geo", feature.Server{Lacks: fixed, StartsFull: true}, false, asItIs, 0},
+		{"data/geo", feature.Server{Lacks: fixed}, false, asWritten, feature.Admin},
+		{"cluster/keyslot", feature.Server{Lacks: fixed, StartsFull: true}, false, asWritten, 0},
+		{"cluster/info_of_a_fresh_node", feature.Server{Lacks: fixed, StartsFull: true}, false, asWritten, feature.Admin},
+	} {
+		c := all[tc.name]
+		if way, missing := newPlan(c, Read(c)).choose(tc.server, tc.hook, true); way != tc.way || missing != tc.missing {
+			t.Errorf("%s without %s, hook %v: way %d, missing %q; want way %d, missing %q", tc.name, tc.server.Lacks, tc.hook, way, missing, tc.way, tc.missing)
+		}
+	}
+}
+
+func TestDeclaredTopology(t *testing.T) {
+	c := parseCase(t, `puppet p role=master slots=8192-16383 configEpoch=2
+----
+ok
+
+node a
+5555555555555555555555555555555555555555 :0@0 myself,master - 0 0 4 connected 0-8191
+$p.id $p.addr@$p.cport master - 0 0 2 connected 8192-16383
+----
+ok
+
+wait a within=5s
+CLUSTER INFO | cluster_state
+----
+cluster_state:ok
+
+a GET foo
+----
+-MOVED 12182 $p.addr
+
+a CLUSTER SETSLOT 5 NODE $p.id
+----
++OK
+
+p send PING slots=0-16383 configEpoch=7
+----
+ok
+
+a GET hello
+----
+-MOVED 866 $p.addr
+`)
+	steps := Read(c)
+	p := newPlan(c, steps)
+	var topologies []string
+	var setup []bool
+	for _, st := range steps[1:] {
+		topologies, setup = append(topologies, describeTopology(p.steps[st].after)), append(setup, p.steps[st].setup)
+	}
+	const halves = "a=0-8191 p=8192-16383"
+	if want := []string{halves, halves, halves, "a=0-4,6-8191 p=5,8192-16383", "a->p p=0-16383", "a->p p=0-16383"}; !slices.Equal(topologies, want) {
+		t.Errorf("topologies %q, want %q", topologies, want)
+	}
+	if want := []bool{true, true, false, true, false, false}; !slices.Equal(setup, want) {
+		t.Errorf("set-up steps %v, want %v", setup, want)
+	}
+	if !p.portable || !p.hookable {
+		t.Errorf("portable %v, hookable %v; want both", p.portable, p.hookable)
+	}
+}
+
+func TestProfiles(t *testing.T) {
+	all := builtInCases(t)
+	for name, want := range map[string]string{
+		"redirect/ask_while_migrating": profile.Routing, "keys/counted_keys": profile.Routing, "data/geo": profile.Server,
+		"regress/sort_scores": profile.Server, "dump/restore_options": profile.Migration, "repl/wait": profile.Failover,
+		"redirect/moved_after_claim": profile.Bus,
+	} {
+		if got := DemandOf(all[name]).Profile; got != want {
+			t.Errorf("%s is in %s, want %s", name, got, want)
+		}
+	}
+	ownBus := feature.Server{Lacks: feature.Bus | feature.NodesConf | feature.Debug}
+	for name, c := range all {
+		if d := DemandOf(c); d.Profile == profile.Routing && d.Blocking(ownBus, false, newFake(t, nil)) != 0 {
+			t.Errorf("%s is in routing, but needs %s", name, d.Blocking(ownBus, false, newFake(t, nil)))
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package topology
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+func slots(t *testing.T, text string) slot.Set {
+	t.Helper()
+	s, err := slot.Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// Each topology is built on top of the one before it, and every node of real Redis must then say exactly that.
+func TestCommands(t *testing.T) {
+	redis := oracletest.Redis(t)
+	var cluster Topology
+	var members []*member
+	for _, name := range []string{"a", "b", "c"} {
+		n := oracletest.Start(t, redis, oracle.NodeSpec{Name: name, Directives: [][2]string{{"repl-diskless-sync-delay", "0"}}})
+		conn, err := client.Dial(t.Context(), n.Addr(), 10*time.Second)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		id, err := conn.Text("CLUSTER", "MYID")
+		if err != nil {
+			t.Fatal(err)
+		}
+		cluster = append(cluster, Node{Name: id, ID: id, Addr: n.Addr(), Bus: n.BusAddr()})
+		members = append(members, &member{&Node{ID: id}, conn})
+	}
+	a, b, c := &cluster[0], &cluster[1], &cluster[2]
+	for i, change := range []func(){
+		func() { a.Slots, b.Slots, c.Master = slots(t, "0-99"), slots(t, "100-199"), a.Name },
+		func() { a.Migrating, b.Importing = map[uint16]string{5: b.Name}, map[uint16]string{5: a.Name} },
+		func() {
+			a.Slots, b.Slots, a.Migrating, b.Importing = slots(t, "6-99"), slots(t, "0-5,100-199"), nil, nil
+		},
+		func() { a.Slots, b.Hostname = slots(t, "6-98,300"), "b.example" },
+		func() { a.Slots, b.Slots, a.Master, c.Master = slot.Set{}, slots(t, "0-300"), b.Name, b.Name },
+	} {
+		change()
+		if err := (Commands{}).Build(t.Context(), cluster); err != nil {
+			t.Fatalf("topology %d: %v", i, err)
+		}
+		for j, m := range members {
+			v, self, err := m.look()
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, want := range cluster {
+				if got := v.Node(want.ID); got.Slots != want.Slots || got.Master != want.Master || got.Hostname != want.Hostname {
+					t.Errorf("topology %d: node %d sees slots %s and master %q, want %s and %q", i, j, got.Slots, got.Master, want.Slots, want.Master)
+				}
+			}
+			if got, want := fmt.Sprint(self.Migrating, self.Importing), fmt.Sprint(cluster[j].Migrating, cluster[j].Importing); got != want {
+				t.Errorf("topology %d: node %d has the open slots %s, want %s", i, j, got, want)
+			}
+		}
+	}
+}
