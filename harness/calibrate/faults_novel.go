@@ -165,7 +165,7 @@ return f, nil, nil`,
 		"node/command/clientcmd.go", `e.cancelMoves("client pause requested")`, ``,
 	}}},
 	{"delslots-leaves-migration", "DELSLOTS does not cancel an atomic migration of the slot.", "E011", S2, []Edit{{
-		"node/command/asmcmd.go", `e.moves.CancelSlots(e.now, &changed, "slots configuration updated")`, ``,
+		"node/command/asmcmd.go", `e.moves.CancelSlots(e.steady, &changed, "slots configuration updated")`, ``,
 	}}},
 	{"failed-import-keeps-partial-keys", "The keys of a cancelled import stay on the destination.", "E011", S2, []Edit{{
 		"node/asm/import.go", `m.Schedule(&t.Slots)`, ``,

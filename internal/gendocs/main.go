@@ -44,6 +44,9 @@ func main() {
 		"verbs.md": verbs, "masks.md": masks, "rules.md": rules, "coverage.md": coverage, "terms.md": terms, "servers.md": serversPage,
 		"unsafe-packets.md": unsafePackets,
 	}
+	if err := nodeTable("docs/node.md"); err != nil {
+		fail("node.md", err)
+	}
 	for name, write := range pages {
 		b := bytes.NewBufferString(generated)
 		if err := write(b); err != nil {

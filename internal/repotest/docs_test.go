@@ -29,6 +29,9 @@ func TestDocsAreFresh(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(tmp, "docs"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(filepath.Join(tmp, "docs/node.md"), []byte(read(t, "docs/node.md")), 0o644); err != nil { // it has one generated table
+		t.Fatal(err)
+	}
 	run := exec.Command(bin)
 	run.Dir = tmp
 	if out, err := run.CombinedOutput(); err != nil {

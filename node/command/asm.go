@@ -131,7 +131,7 @@ func (e *Engine) performMove(effect asm.Effect) {
 	case asm.Dial:
 		m.inbox[f.Channel] = nil
 		if m.host == nil {
-			m.Lost(e.now, f.Channel, errNoSlotHost.Error())
+			m.Lost(e.steady, f.Channel, errNoSlotHost.Error())
 		} else {
 			m.host.DialSource(f.Channel, f.Host, f.Port)
 		}
@@ -197,7 +197,7 @@ func (e *Engine) claimSlots(slots slot.Set) {
 	for s := range slots.All() {
 		delete(e.slotUse, int(s))
 	}
-	e.moves.Claimed(e.now)
+	e.moves.Claimed(e.steady)
 }
 
 // BeforeSleep does what was put off while commands ran. The driver calls it when it has handled all events that were there, and then
@@ -206,7 +206,7 @@ func (e *Engine) BeforeSleep() {
 	e.advanceHandover()
 	e.limitTracking()
 	e.broadcast()
-	e.moves.BeforeSleep(e.now)
+	e.moves.BeforeSleep(e.steady)
 	e.performMoves()
 	e.releaseStream()
 	if e.moves.resume || e.unpaused {
@@ -217,7 +217,7 @@ func (e *Engine) BeforeSleep() {
 
 // MigrationCron looks after migrations that do not get on. The driver calls it every 100 ms.
 func (e *Engine) MigrationCron() {
-	e.moves.Tick(e.now)
+	e.moves.Tick(e.steady)
 	e.performMoves()
 	e.tellUntold()
 	e.trimSome()
@@ -225,13 +225,13 @@ func (e *Engine) MigrationCron() {
 
 // cancelMoves cancels the migration that goes on, if any.
 func (e *Engine) cancelMoves(reason string) {
-	e.moves.CancelAll(e.now, reason)
+	e.moves.CancelAll(e.steady, reason)
 	e.performMoves()
 }
 
 // slotsLost notes which keys the loss of slots in the cluster leaves to a migration.
 func (e *Engine) slotsLost(lost slot.Set) {
-	if e.moves.SlotsLost(e.now, &lost) {
+	if e.moves.SlotsLost(e.steady, &lost) {
 		e.moves.kept = lost
 	}
 	e.performMoves()

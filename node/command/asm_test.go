@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -101,7 +102,7 @@ func TestKeysBeforeClaim(t *testing.T) {
 	r.e.SetJournal(true)
 	var slots slot.Set
 	slots.Add(slot.Of([]byte("{a}")))
-	if _, reason := r.e.moves.Import(r.e.now, &slots); reason != "" {
+	if _, reason := r.e.moves.Import(r.e.steady, &slots); reason != "" {
 		t.Fatal(reason)
 	}
 	r.e.moves.Tasks()[0].State = asm.WaitStreamEOF
@@ -112,5 +113,75 @@ func TestKeysBeforeClaim(t *testing.T) {
 	}
 	if !strings.Contains(file.written, "last") || file.owned {
 		t.Errorf("when the file was written it got %q, and the slot was this node's: %v", file.written, file.owned)
+	}
+}
+
+// silentPeer is a network in which the other node of a migration never answers.
+type silentPeer struct{ SlotHost }
+
+func (silentPeer) DialSource(asm.Channel, string, int)  {}
+func (silentPeer) SendSource(asm.Channel, []byte)       {}
+func (silentPeer) HangUpSource(asm.Channel)             {}
+func (silentPeer) SendSlots(_ *Client, s *SlotSnapshot) { s.Keys.Close() }
+func (silentPeer) Written(*Client) (int64, int64)       { return 0, 0 }
+
+func migrationRig(t *testing.T, directives ...string) *rig {
+	r := newRig(t, directives...)
+	r.run(`
+		x CLUSTER SETSLOT 866 STABLE => +OK
+		x CLUSTER SETSLOT 12182 STABLE => +OK`)
+	r.e.moves.host = silentPeer{}
+	return r
+}
+
+// Timeouts of a migration ignore the system clock. The times in its status follow it.
+func TestMigrationIgnoresClockStep(t *testing.T) {
+	const hour = 3600_000
+	r := migrationRig(t, "repl-timeout 5")
+	r.e.Execute(r.client("a"), bytesOf(strings.Fields("CLUSTER MIGRATION IMPORT 9000 9000")))
+	task, created := r.e.moves.Tasks()[0], r.now
+	r.e.BeforeSleep()
+	r.e.SourceUp(asm.Main)
+	task.State = asm.WaitStreamEOF
+	wait := func(ms int64) {
+		for range ms / 100 {
+			r.advance(100)
+			r.e.MigrationCron()
+			r.e.BeforeSleep()
+		}
+	}
+	r.e.SetStep(hour * 1000)
+	if wait(3000); task.State != asm.WaitStreamEOF || task.Retries != 0 {
+		t.Fatalf("3 s into a timeout of 5 s the task is %s after %d retries", task.State, task.Retries)
+	}
+	r.e.Execute(r.client("a"), bytesOf(strings.Fields("CLUSTER MIGRATION STATUS ALL")))
+	if got, want := r.take("a"), "create_time\r\n:"+itoa(int(created+hour))+"\r\n"; !strings.Contains(got, want) {
+		t.Errorf("the status lacks %q: %q", want, got)
+	}
+	if wait(6000); !strings.Contains(task.Error, "timeout") {
+		t.Error("the task does not time out")
+	}
+}
+
+// The destination gets every write to its slots, however large it is and whatever its command is called.
+func TestUnusualWritesAreMigrated(t *testing.T) {
+	for name, argv := range map[string][]string{
+		"many arguments":  append([]string{"RPUSH", "b"}, slices.Repeat([]string{"x"}, 1<<20)...),
+		"renamed command": {"PUT", "b", "v"},
+	} {
+		r := migrationRig(t, "rename-command SET PUT")
+		r.e.keepHistory()
+		var slots slot.Set
+		slots.Add(slot.Of([]byte("b")))
+		main, snapshot := r.client("main"), r.client("snapshot")
+		if why := r.e.moves.Sync(r.e.steady, main.ID, bus.ID{}, me, &slots) + r.e.moves.OpenSnapshot(r.e.steady, snapshot.ID, me); why != "" {
+			t.Fatal(why)
+		}
+		r.e.performMoves()
+		r.e.Execute(r.client("a"), bytesOf(argv))
+		r.e.BeforeSleep()
+		if got := r.take("main"); !strings.HasSuffix(got, string(resp.AppendCommandStrings(nil, argv...))) {
+			t.Errorf("%s: the destination gets %.80q", name, got)
+		}
 	}
 }

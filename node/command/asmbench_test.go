@@ -23,7 +23,7 @@ func BenchmarkImport(b *testing.B) {
 		r.run(`x CLUSTER SETSLOT 12182 STABLE => +OK`)
 		var slots slot.Set
 		slots.Add(slot.Of([]byte("a")))
-		if _, reason := r.e.moves.Import(r.e.now, &slots); reason != "" {
+		if _, reason := r.e.moves.Import(r.e.steady, &slots); reason != "" {
 			b.Fatal(reason)
 		}
 		r.e.moves.Tasks()[0].State = asm.AccumulateBuffer

@@ -44,27 +44,27 @@ func clusterMigration(e *Engine, c *Client) {
 		list := e.moves.Tasks()
 		c.array(len(list))
 		for _, t := range list {
-			moveStatus(c, t)
+			e.moveStatus(c, t)
 		}
 	case what == "status":
 		t := e.moves.Find(cString(c.argv[4]))
 		c.array(b2i(t != nil))
 		if t != nil {
-			moveStatus(c, t)
+			e.moveStatus(c, t)
 		}
 	case all:
-		n := e.moves.CancelAll(e.now, "user request")
+		n := e.moves.CancelAll(e.steady, "user request")
 		e.performMoves()
 		c.int(int64(n))
 	default:
-		n := b2i(e.moves.Cancel(e.now, cString(c.argv[4]), "user request"))
+		n := b2i(e.moves.Cancel(e.steady, cString(c.argv[4]), "user request"))
 		e.performMoves()
 		c.int(int64(n))
 	}
 }
 
 // moveStatus mirrors cluster_asm.c:replyTaskStatus.
-func moveStatus(c *Client, t *asm.Task) {
+func (e *Engine) moveStatus(c *Client, t *asm.Task) {
 	c.mapOf(12)
 	for _, f := range [][2]string{
 		{"id", t.ID},
@@ -82,7 +82,11 @@ func moveStatus(c *Client, t *asm.Task) {
 		name  string
 		value int64
 	}{
-		{"retries", t.Retries}, {"create_time", t.Created}, {"start_time", t.Started}, {"end_time", t.Ended}, {"write_pause_ms", t.WritePause()},
+		{"retries", t.Retries},
+		{"create_time", e.systemTime(t.Created)},
+		{"start_time", e.systemTime(t.Started)},
+		{"end_time", e.systemTime(t.Ended)},
+		{"write_pause_ms", t.WritePause()},
 	} {
 		c.text(f.name)
 		c.int(f.value)
@@ -98,7 +102,7 @@ func (e *Engine) importSlots(c *Client) {
 	slots, refusal := slotRanges(c.argv[3:])
 	id := ""
 	if refusal == "" {
-		id, refusal = e.moves.Import(e.now, &slots)
+		id, refusal = e.moves.Import(e.steady, &slots)
 		e.performMoves()
 	}
 	if refusal != "" {
@@ -146,7 +150,7 @@ func clusterSyncSlots(e *Engine, c *Client) {
 		e.syncSlots(c)
 	case sub == "rdbchannel" && n == 4:
 		e.commit() // the snapshot has what was done before
-		refusal := e.moves.OpenSnapshot(e.now, c.ID, cString(c.argv[3]))
+		refusal := e.moves.OpenSnapshot(e.steady, c.ID, cString(c.argv[3]))
 		if refusal != "" {
 			c.err("ERR " + refusal)
 		} else {
@@ -159,7 +163,7 @@ func clusterSyncSlots(e *Engine, c *Client) {
 		c.flags |= closeNow
 	case sub == "ack" && n == 5:
 		if applied, ok := table.ParseInt(c.argv[4]); ok {
-			e.moves.Ack(e.now, c.ID, string(c.argv[3]), applied)
+			e.moves.Ack(e.steady, c.ID, string(c.argv[3]), applied)
 			e.performMoves()
 		}
 	case sub == "fail" && n == 4:
@@ -176,7 +180,7 @@ func (e *Engine) syncSlots(c *Client) {
 	}
 	slots, refusal := slotRanges(c.argv[4:])
 	if refusal == "" {
-		refusal = e.moves.Sync(e.now, c.ID, c.node, cString(c.argv[3]), &slots)
+		refusal = e.moves.Sync(e.steady, c.ID, c.node, cString(c.argv[3]), &slots)
 	}
 	if refusal != "" {
 		if !strings.HasPrefix(refusal, "-") {
@@ -207,7 +211,7 @@ func (e *Engine) reassign(c *Client, req cluster.Request, ranges []cluster.Range
 	for _, r := range ranges {
 		changed.AddRange(uint16(r.Start), uint16(r.End))
 	}
-	e.moves.CancelSlots(e.now, &changed, "slots configuration updated")
+	e.moves.CancelSlots(e.steady, &changed, "slots configuration updated")
 	e.performMoves()
 }
 

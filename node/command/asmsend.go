@@ -1,7 +1,7 @@
 package command
 
 import (
-	"errors"
+	"cmp"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/asm"
@@ -72,7 +72,7 @@ func (s *SlotSnapshot) AppendEnd(b []byte) []byte {
 
 // SlotsSent says that a client has the keys, or that they could not be sent. Its connection is of no use any more.
 func (e *Engine) SlotsSent(c *Client, whole bool) {
-	e.moves.SnapshotSent(e.now, c.ID, whole)
+	e.moves.SnapshotSent(e.steady, c.ID, whole)
 	e.performMoves()
 	c.flags |= closeNow
 	e.touch(c)
@@ -81,7 +81,7 @@ func (e *Engine) SlotsSent(c *Client, whole bool) {
 // feedMoves gives the writes of a unit to the node that imports their slots.
 func (e *Engine) feedMoves(unit []byte) {
 	for len(unit) > 0 {
-		v, n, err := resp.ParseLimited(unit, resp.Limits{MaxBulk: maxStreamBulk})
+		v, n, err := resp.ParseLimited(unit, resp.NoLimits())
 		if err != nil {
 			panic("node/command: the journal holds no commands: " + err.Error())
 		}
@@ -89,7 +89,7 @@ func (e *Engine) feedMoves(unit []byte) {
 		for i, el := range v.Elems {
 			argv[i] = el.Str
 		}
-		if of, hasKeys := slotOfWrite(argv); hasKeys {
+		if of, hasKeys := e.slotOfWrite(argv); hasKeys {
 			e.moves.Feed(of, append([]byte(nil), unit[:n]...))
 		}
 		unit = unit[n:]
@@ -98,10 +98,10 @@ func (e *Engine) feedMoves(unit []byte) {
 }
 
 // slotOfWrite is the slot of a command's keys, asm.CrossSlot if they are of several. Mirrors db.c:getSlotFromCommand.
-func slotOfWrite(argv [][]byte) (of int, hasKeys bool) {
-	cmd := table.Lookup(argv)
-	if cmd == nil {
-		panic(errors.New("node/command: the journal holds an unknown command " + string(argv[0])))
+func (e *Engine) slotOfWrite(argv [][]byte) (of int, hasKeys bool) {
+	cmd := cmp.Or(e.commandOf(argv), table.Lookup(argv)) // a client's command has its new name, one that the node wrote has the original
+	if cmd == nil || !cmd.ArityOK(len(argv)) {           // a module may propagate anything
+		return 0, false
 	}
 	keys := cmd.RoutingKeys(argv, nil)
 	for i, k := range keys {

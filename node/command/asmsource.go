@@ -12,19 +12,19 @@ import (
 // SourceUp says that a connection stands to the node that slots are imported from.
 func (e *Engine) SourceUp(ch asm.Channel) {
 	secret := e.Cluster.Secret()
-	e.moves.Connected(e.now, ch, string(secret[:]))
+	e.moves.Connected(e.steady, ch, string(secret[:]))
 	e.performMoves()
 }
 
 // SourceData takes what came from there; b is not kept.
 func (e *Engine) SourceData(ch asm.Channel, b []byte) {
-	e.moves.Received(e.now, ch, b)
+	e.moves.Received(e.steady, ch, b)
 	e.performMoves()
 }
 
 // SourceLost says that the connection is gone, or could not be made; why is as the C library words it, "Success" for one that was closed.
 func (e *Engine) SourceLost(ch asm.Channel, why string) {
-	e.moves.Lost(e.now, ch, why)
+	e.moves.Lost(e.steady, ch, why)
 	e.performMoves()
 }
 
@@ -57,7 +57,7 @@ func (e *Engine) applySource(ch asm.Channel, b []byte) {
 			}
 		}
 		if err != nil {
-			e.moves.Cancel(e.now, id, "a command of the source: "+err.Error())
+			e.moves.Cancel(e.steady, id, "a command of the source: "+err.Error())
 			return
 		}
 	}
@@ -85,9 +85,9 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 		case "conf":
 			e.awaitSlot(argv[3:])
 		case "snapshot-eof":
-			known = e.moves.SnapshotEnded(e.now)
+			known = e.moves.SnapshotEnded(e.steady)
 		case "stream-eof":
-			known = e.moves.StreamEnded(e.now)
+			known = e.moves.StreamEnded(e.steady)
 		}
 		if !known {
 			return errors.New("it is not expected now")

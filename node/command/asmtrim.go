@@ -58,7 +58,7 @@ const (
 
 // trimSome deletes some of the keys that are to go one after another. Mirrors cluster_asm.c:asmActiveTrimCycle.
 func (e *Engine) trimSome() {
-	if e.now < e.moves.trims {
+	if e.steady < e.moves.trims {
 		return
 	}
 	slots, delay := e.moves.TrimNext()
@@ -82,7 +82,7 @@ func (e *Engine) trimSome() {
 			break
 		}
 	}
-	e.moves.trims = e.now + max(trimPeriod, int64(gone)*delay/1000)
+	e.moves.trims = e.steady + max(trimPeriod, int64(gone)*delay/1000)
 	e.moves.Trimmed(gone, e.keysIn(slots) == 0)
 	e.performMoves()
 }

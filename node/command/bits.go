@@ -25,7 +25,7 @@ func (e *Engine) bitOffset(c *Client, arg []byte, unit int64) (int64, bool) {
 		c.err("ERR bit offset is not an integer or out of range")
 		return 0, false
 	}
-	return n, true
+	return n, !c.cmd.Has(table.Write) || !e.tooLarge(c, n>>3)
 }
 
 // setBit mirrors bitops.c:setbitCommand: a bit that is as it was is no change.

@@ -241,7 +241,7 @@ func (e *Engine) redirectBlocked(c *Client) {
 
 // NextWake is when Tick should be called at the latest, in ms; 0: no hurry.
 func (e *Engine) NextWake() int64 {
-	next := e.moves.NextWake()
+	next := e.systemTime(e.moves.NextWake())
 	earlier := func(t int64) {
 		if t != 0 && (next == 0 || t < next) {
 			next = t

@@ -1,24 +1,12 @@
 package command
 
+import "github.com/slotdiff/slotdiff/internal/compat"
+
 // Buffering is a [Host] that knows what waits between it and a client, in bytes.
 type Buffering interface {
 	// Buffers are what the client has sent of commands that did not run yet, and the output that it has not taken, without its Out.
 	Buffers(c *Client) (input, output int64)
 }
-
-// The sizes of what Redis has for a client, in bytes.
-const (
-	clientSize  = 1280     // the client itself
-	readBuffer  = 20474    // room for what it sends
-	replyBuffer = 16 << 10 // for its replies
-	replyIdle   = 1 << 10  // for those of one that has said nothing for a while
-	replyNode   = 20504    // each further piece of replies
-	inReplyNode = 20456    // of which this is for replies
-	replyRest   = 5000     // ms until a reply buffer shrinks
-	queuedSize  = 32       // of a command in a transaction, beside its arguments
-	watchedSize = 32       // of a key that is watched, beside its name
-	prefixSize  = 64       // of a prefix that is tracked
-)
 
 // buffers are what a client takes up, as CLIENT LIST tells it, in bytes.
 type buffers struct {
@@ -51,39 +39,39 @@ func (e *Engine) buffersOf(c *Client) (b buffers) {
 		output += int64(len(c.Out))
 	}
 	if b.query > 0 {
-		b.queryFree = max(readBuffer-b.query, 0)
+		b.queryFree = max(compat.QueryBuffer-b.query, 0)
 	}
 	b.multi = c.queuedBytes
-	b.reply, b.replyPeak = replyBuffer, replyBuffer
-	if e.now-c.lastActive >= replyRest {
-		b.reply, b.replyPeak = replyIdle, 0
+	b.reply, b.replyPeak = compat.ReplyBuffer, compat.ReplyBuffer
+	if c != e.running && !e.debugging.fixedReplyBuffer && e.now-c.lastActive >= e.debugging.replyPeakReset {
+		b.reply, b.replyPeak = compat.IdleReply, 0
 	}
-	b.inReply = min(output, replyBuffer)
+	b.inReply = min(output, compat.ReplyBuffer)
 	b.pieces = replyPieces(output)
-	b.inPieces = b.pieces * replyNode
-	b.total = clientSize + b.query + b.queryFree + b.args + 8*int64(len(c.argv)) + b.reply + b.inPieces + c.state()
+	b.inPieces = b.pieces * compat.ReplyBlock
+	b.total = compat.Client + b.query + b.queryFree + b.args + 8*int64(len(c.argv)) + b.reply + b.inPieces + c.state()
 	return b
 }
 
 // state is the size of the transaction, the watched keys, the subscriptions and the tracked prefixes. It does not look at each of them, as it
 // is asked for after every command. Mirrors networking.c:multiStateMemOverhead and pubsubMemOverhead.
 func (c *Client) state() int64 {
-	n := queuedSize*len(c.queued) + watchedSize*len(c.watched) +
+	n := compat.QueuedCommand*len(c.queued) + compat.WatchedKey*len(c.watched) +
 		tableSize(len(c.channels)) + tableSize(len(c.patterns)) + tableSize(len(c.shards))
 	if c.tracks != nil {
-		n += prefixSize * len(c.tracks.prefixes)
+		n += compat.TrackedPrefix * len(c.tracks.prefixes)
 	}
 	return c.queuedBytes + int64(n)
 }
 
 // replyPieces is how many pieces so much output has beside the first buffer.
 func replyPieces(output int64) int64 {
-	return (max(output-replyBuffer, 0) + inReplyNode - 1) / inReplyNode
+	return (max(output-compat.ReplyBuffer, 0) + compat.ReplyBlockRoom - 1) / compat.ReplyBlockRoom
 }
 
 // ReplyMemory is what so much output takes up, as client-output-buffer-limit counts it: what fits the first buffer is free.
 // Mirrors networking.c:getClientOutputBufferMemoryUsage.
-func ReplyMemory(output int64) int64 { return replyPieces(output) * replyNode }
+func ReplyMemory(output int64) int64 { return replyPieces(output) * compat.ReplyBlock }
 
 // MemoryOf is what a client takes up, as maxmemory-clients counts it, in bytes.
 func (e *Engine) MemoryOf(c *Client) int64 { return e.buffersOf(c).total }

@@ -89,6 +89,7 @@ func (e *Engine) dirtied(n int) {
 
 // signalWatchers tells those who watch a key, or may have a copy of it, that it is another. Mirrors db.c:keyModified.
 func (e *Engine) signalWatchers(key []byte) {
+	e.DB.Resized(key)
 	e.dirtyWatchers(key)
 	if e.tracking.keys != nil {
 		by := e.running

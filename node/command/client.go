@@ -38,6 +38,7 @@ const (
 type Client struct {
 	ID            uint64
 	Peer, Local   string // ip:port of the two ends
+	FD            int    // the descriptor of the connection; -1 if the driver has named none
 	Out           []byte // replies and pushes that the driver has not yet taken
 	flags         flag
 	resp          int // 2 or 3

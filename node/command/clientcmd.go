@@ -121,7 +121,7 @@ func (e *Engine) appendClient(b []byte, c *Client) []byte {
 	return fmt.Appendf(b, "id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=0 sub=%d psub=%d ssub=%d multi=%d watch=%d"+
 		" qbuf=%d qbuf-free=%d argv-mem=%d multi-mem=%d rbs=%d rbp=%d obl=%d oll=%d omem=%d tot-mem=%d events=%s cmd=%s user=%s redir=%d resp=%d"+
 		" lib-name=%s lib-ver=%s io-thread=0 tot-net-in=%d tot-net-out=%d tot-cmds=%d\n",
-		c.ID, c.Peer, c.Local, c.ID+7, c.name, (e.now-c.created)/1000, (e.now-c.lastActive)/1000, flags,
+		c.ID, c.Peer, c.Local, c.FD, c.name, (e.now-c.created)/1000, (e.now-c.lastActive)/1000, flags,
 		len(c.channels), len(c.patterns), len(c.shards), multi, len(c.watched),
 		m.query, m.queryFree, m.args, m.multi, m.reply, m.replyPeak, m.inReply, m.pieces, m.inPieces, m.total, m.events(), cmd, c.user.Name, c.redirection(), c.resp, c.libName, c.libVer, c.BytesIn, c.BytesOut, c.commands)
 }

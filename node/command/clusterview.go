@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slotdiff/slotdiff/internal/compat"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
@@ -228,12 +229,6 @@ func shardNode(e *Engine, c *Client, n *cluster.NodeView) {
 	c.text(health)
 }
 
-// What a link takes up where nothing waits, in bytes: the head of its queue (sizeof(list)) and room for packets (RCVBUF_INIT_LEN).
-const (
-	idleQueue = 48
-	idleRoom  = 1024
-)
-
 // clusterLinks mirrors cluster_legacy.c:addReplyClusterLinksDescription.
 func clusterLinks(e *Engine, c *Client) {
 	v := e.Cluster.View()
@@ -268,9 +263,9 @@ func clusterLinks(e *Engine, c *Client) {
 			}
 			c.text(events)
 			c.text("send-buffer-allocated")
-			c.int(l.link.Queued + idleQueue)
+			c.int(l.link.Queued + compat.LinkQueue)
 			c.text("send-buffer-used")
-			c.int(l.link.Queued + idleQueue)
+			c.int(l.link.Queued + compat.LinkQueue)
 		}
 	}
 	body, c.Out = c.Out, resp.AppendArray(outer, n)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/internal/compat"
 	"github.com/slotdiff/slotdiff/node/command/glob"
 	"github.com/slotdiff/slotdiff/node/command/table"
 )
@@ -152,7 +153,7 @@ func replyDocs(c *Client, cmd *table.Command) {
 	}
 	module := ""
 	if cmd.Has(table.Module) {
-		module = "vectorset"
+		module = compat.Module
 	}
 	head := texts("summary", d.Summary, "since", d.Since, "group", d.Group, "complexity", d.Complexity, "module", module)
 	tail := texts("deprecated_since", d.DeprecatedSince, "replaced_by", d.ReplacedBy)
@@ -243,7 +244,7 @@ func commandList(_ *Engine, c *Client) {
 		arg := string(c.argv[4])
 		switch table.Option(c.argv[3]) {
 		case "module":
-			keep = func(cmd *table.Command) bool { return arg == "vectorset" && cmd.Has(table.Module) }
+			keep = func(cmd *table.Command) bool { return arg == compat.Module && cmd.Has(table.Module) }
 		case "aclcat":
 			cat := "@" + table.Option(c.argv[4])
 			keep = func(cmd *table.Command) bool { return slices.Contains(cmd.Categories, cat) }

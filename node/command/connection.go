@@ -1,6 +1,7 @@
 package command
 
 import (
+	"github.com/slotdiff/slotdiff/internal/compat"
 	"github.com/slotdiff/slotdiff/node/command/acl"
 	"github.com/slotdiff/slotdiff/node/command/table"
 )
@@ -150,7 +151,7 @@ func hello(e *Engine, c *Client) {
 	}
 	c.mapOf(7)
 	c.text("server")
-	c.text("redis")
+	c.text(compat.Product)
 	c.text("version")
 	c.text(Version)
 	c.text("proto")
@@ -166,20 +167,6 @@ func hello(e *Engine, c *Client) {
 		c.text("master")
 	}
 	c.text("modules")
-	loadedModules(c)
-}
-
-// loadedModules names what a stock redis-server has built in.
-func loadedModules(c *Client) {
-	c.array(1)
-	c.mapOf(4)
-	c.text("name")
-	c.text("vectorset")
-	c.text("ver")
-	c.int(1)
-	c.text("path")
-	c.text("")
-	c.text("args")
 	c.array(0)
 }
 

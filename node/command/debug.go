@@ -66,9 +66,7 @@ func debug(e *Engine, c *Client) {
 	case sub == "set-disable-deny-scripts" && n == 3:
 		e.scriptsMayAll = atof(c.argv[2]) != 0
 		c.ok()
-	case sub == "dict-resizing" && n == 3: // tables always have the size that they need
-		c.ok()
-	case e.debugData(c, sub), e.debugServer(c, sub):
+	case e.debugData(c, sub), e.debugServer(c, sub), e.debugTuning(c, sub):
 	case slices.Contains(debugExecuted, sub):
 		subcommandSyntax(c)
 	case debugKnown(sub):

@@ -29,9 +29,6 @@ func (e *Engine) debugData(c *Client, sub string) bool {
 	case sub == "set-allow-access-expired" && n == 3:
 		e.DB.ShowExpired = atof(c.argv[2]) != 0
 		c.ok()
-	case sub == "quicklist-packed-threshold" && n == 3, sub == "reply-copy-avoidance" && n == 3,
-		sub == "keysizes-hist-assert" && n == 3, sub == "allocsize-slots-assert" && n == 3, sub == "replybuffer" && n == 4:
-		c.ok() // about parts of Redis that this node does not have
 	default:
 		return false
 	}

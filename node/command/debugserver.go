@@ -17,6 +17,10 @@ type debugging struct {
 	anySum   bool  // checksums may be wrong
 	logDelay int64 // before a write to the append-only file, microseconds
 	leaked   [][]byte
+
+	assertSizes      bool  // the key size histograms are checked after every command
+	fixedReplyBuffer bool  // reply buffers do not shrink
+	replyPeakReset   int64 // how long a client is idle before its reply buffer shrinks, ms
 }
 
 // CronPaused reports whether the driver does nothing because of the time alone (DEBUG PAUSE-CRON).

@@ -97,6 +97,7 @@ func restore(e *Engine, c *Client) {
 		c.err("ERR DUMP payload version or checksum are wrong")
 		return
 	}
+	e.stats.payloadsChecked++
 	o, err := rdb.ParseDump(c.argv[3])
 	if err != nil {
 		e.logf(cluster.LevelVerbose, "RESTORE of %s: %v", e.private(strconv.Quote(string(key))), err)

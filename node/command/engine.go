@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/internal/compat"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/acl"
 	"github.com/slotdiff/slotdiff/node/command/config"
@@ -16,7 +17,7 @@ import (
 
 // Version is the release of Redis whose behaviour the node has, and which it
 // names where clients ask.
-const Version = "8.6.3"
+const Version = compat.Version
 
 // Host is what the engine asks of the process around it.
 type Host interface {
@@ -40,6 +41,7 @@ type Facts struct {
 	Executable string
 	ConfigFile string
 	OS         string // name, release and machine
+	Supervisor string // systemd or upstart; empty if there is none
 }
 
 // Engine executes commands one at a time. It is not safe for concurrent use.
@@ -165,7 +167,12 @@ type stats struct {
 	evictedScripts                int64
 	evictedClients                int64
 	queryCut, outputCut           int64 // clients that reached a limit
-	lazyFreed                     int64 // keys of slots that went to another node
+	lazyFreed                     int64 // keys of migrated slots, which were left to the garbage collector in bulk
+	expireMicros                  int64 // spent on deleting expired keys
+	expireCutShort                int64 // times that this used up its budget
+	overLimit                     int64 // ms during which memory was above maxmemory, without the current period
+	overLimitSince                int64 // when the current period began, ms; 0: there is none
+	payloadsChecked               int64 // by RESTORE
 
 	fullSyncs, partialOK, partialErr int64    // of replicas
 	perCommand                       []*calls // by ID, nil: never called
@@ -198,6 +205,7 @@ func New(o Options) *Engine {
 		waiting:    map[string][]*Client{},
 		waits:      map[*Client]bool{},
 		dropFilter: -1,
+		debugging:  debugging{replyPeakReset: compat.ReplyPeakReset},
 		home:       &script.Home{},
 		lastID:     3, // Redis gives the first three to clients of its own
 	}
@@ -228,8 +236,16 @@ func (e *Engine) resetStats() {
 }
 
 // SetStep says how far the machine's clock was set ahead, or back where it is negative, since the time of SetNow began, in microseconds.
-// Keys and clients go by the machine's clock, the cluster and replication do not.
+// Keys and clients go by the machine's clock, the cluster, replication and slot migration do not.
 func (e *Engine) SetStep(us int64) { e.step = us }
+
+// systemTime converts a time of the monotonic clock to the system clock, in ms. Values below 1 mean "never" and stay as they are.
+func (e *Engine) systemTime(monotonic int64) int64 {
+	if monotonic <= 0 {
+		return monotonic
+	}
+	return monotonic + e.step/1000
+}
 
 // SetNow moves the engine's time, in microseconds of Unix time. It never falls. All commands of a turn see the same time.
 func (e *Engine) SetNow(us int64) {
@@ -253,6 +269,7 @@ func (e *Engine) Connect(peer, local string) *Client {
 	e.lastID++
 	c := &Client{
 		ID: e.lastID, Peer: peer, Local: local, resp: int(e.Config.Int("client-default-resp")), created: e.now, lastActive: e.now,
+		FD:            -1,
 		authenticated: e.openDefault(), user: e.users["default"],
 	}
 	e.clients = append(e.clients, c)
@@ -269,7 +286,7 @@ func (e *Engine) Disconnect(c *Client) {
 	if c == e.masterClient {
 		e.masterClient = nil
 	}
-	e.moves.Gone(e.now, c.ID)
+	e.moves.Gone(e.steady, c.ID)
 	defer e.performMoves()
 	if c.blocked != nil {
 		e.release(c)

@@ -133,7 +133,10 @@ func (e *Engine) expireDue() {
 		fields := e.expireDueFields(batch)
 		e.stats.expiredActive += int64(keys)
 		e.stats.expiredFieldsActive += int64(fields)
-		if max(keys, fields, e.expireLocalWrites(batch)) < batch || e.gauges.Micros()-began >= expireBudget {
+		done := max(keys, fields, e.expireLocalWrites(batch)) < batch
+		if took := e.gauges.Micros() - began; done || took >= expireBudget {
+			e.stats.expireMicros += took
+			e.stats.expireCutShort += int64(b2i(!done))
 			return
 		}
 	}

@@ -97,7 +97,7 @@ func (e *Engine) unfollow() {
 	e.follower.Unfollow()
 	e.history.Lead(e.newID())
 	e.selected = false
-	e.moves.Promoted(e.now)
+	e.moves.Promoted(e.steady)
 	e.performMoves()
 	e.DetachReplicas()
 }

@@ -16,6 +16,14 @@ type Usage struct {
 	Received, Sent      int64 // bytes of clients
 	MasterIn, ReplicaIn int64 // bytes of replication: what came from a master, what went to replicas
 
+	OwnThread                      bool  // commands run on a thread of their own, which has used:
+	ThreadUserCPU, ThreadSystemCPU int64 // microseconds
+	Busy                           int64 // microseconds that the event loop did not wait
+
+	Reads, Writes               int64 // on the connections of clients
+	RecentInput, RecentOutput   int64 // the most bytes that waited for one client in the last seconds
+	RepliesGrown, RepliesShrunk int64 // times that a client's reply buffer was enlarged or released
+
 	KeysToSave, KeysSaved int64 // of the save or rewrite in the background
 	MigrateSockets        int   // that MIGRATE keeps open
 }
@@ -57,7 +65,7 @@ func (p *pace) perSecond() int64 {
 }
 
 // paces are those that INFO shows.
-type paces struct{ commands, received, sent, masterIn, replicaIn pace }
+type paces struct{ commands, received, sent, masterIn, replicaIn, turns, busy pace }
 
 // sample measures what INFO shows by the second, and the peak of the memory.
 func (e *Engine) sample() {
@@ -70,6 +78,8 @@ func (e *Engine) sample() {
 	p.sent.sample(u.Sent, e.now)
 	p.masterIn.sample(u.MasterIn, e.now)
 	p.replicaIn.sample(u.ReplicaIn, e.now)
+	p.turns.sample(e.stats.turns, e.now)
+	p.busy.sample(u.Busy, e.now)
 	e.memory.note(int64(usedMemory()), e.now)
 }
 

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -31,36 +32,39 @@ var sections = []struct {
 	{"clients", "Clients", true, infoClients},
 	{"memory", "Memory", true, infoMemory},
 	{"persistence", "Persistence", true, infoPersistence},
+	{"threads", "Threads", true, infoThreads},
 	{"stats", "Stats", true, infoStats},
 	{"replication", "Replication", true, infoReplication},
 	{"cpu", "CPU", true, infoCPU},
-	{"hotkeys", "Hotkeys", false, infoHotkeys},
-	{"modules", "Modules", true, func(_ *Engine, add func(string, any)) {
-		add("module", "name=vectorset,ver=1,api=1,filters=0,usedby=[],using=[],options=[handle-io-errors|handle-repl-async-load]")
-	}},
+	{"hotkeys", "Hotkeys", true, infoHotkeys},
+	{"modules", "Modules", true, func(*Engine, func(string, any)) {}},
 	{"commandstats", "Commandstats", false, infoCommands},
 	{"errorstats", "Errorstats", true, infoErrors},
 	{"latencystats", "Latencystats", false, infoLatencies},
 	{"cluster", "Cluster", true, func(e *Engine, add func(string, any)) { add("cluster_enabled", b2i(!e.standalone)) }},
 	{"keyspace", "Keyspace", true, infoKeyspace},
-	{keySizes, "Keysizes", false, infoKeySizes},
+	{keySizes, "Keysizes", true, infoKeySizes},
 }
 
 // info makes the text of INFO. Mirrors server.c:genRedisInfoString in its
-// sections, names and order; facts that this node does not have are left out.
+// sections, names and order. A counter of something that this node never does is 0.
 func (e *Engine) info(words []string) string {
 	all := slices.Contains(words, "all") || slices.Contains(words, "everything")
 	byDefault := len(words) == 0 || slices.Contains(words, "default")
 	var b strings.Builder
+	add := func(name string, value any) { fmt.Fprintf(&b, "%s:%v\r\n", name, value) }
 	for _, s := range sections {
-		if !(all && s.name != keySizes) && !(byDefault && s.byDefault) && !slices.Contains(words, s.name) {
+		if !all && !(byDefault && s.byDefault) && !slices.Contains(words, s.name) {
 			continue
 		}
 		if b.Len() > 0 {
 			b.WriteString("\r\n")
 		}
 		fmt.Fprintf(&b, "# %s\r\n", s.title)
-		s.fields(e, func(name string, value any) { fmt.Fprintf(&b, "%s:%v\r\n", name, value) })
+		s.fields(e, add)
+		if s.name == keySizes && slices.Contains(words, keySizes) {
+			infoKeyMemory(e, add)
+		}
 	}
 	return b.String()
 }
@@ -76,8 +80,10 @@ func infoServer(e *Engine, add func(string, any)) {
 	add("arch_bits", 64)
 	add("monotonic_clock", "Go")
 	add("multiplexing_api", "Go")
+	add("atomicvar_api", "Go")
+	add("gcc_version", "0.0.0") // what Redis reports for another compiler
 	add("process_id", e.Facts.PID)
-	add("process_supervised", "no")
+	add("process_supervised", cmp.Or(e.Facts.Supervisor, "no"))
 	add("run_id", e.Facts.RunID)
 	add("tcp_port", e.Facts.TCPPort)
 	add("server_time_usec", e.nowUS)
@@ -111,6 +117,9 @@ func infoClients(e *Engine, add func(string, any)) {
 	add("connected_clients", len(e.clients)-len(e.replicas))
 	add("cluster_connections", e.clusterConnections())
 	add("maxclients", e.Config.Text("maxclients"))
+	u := e.gauges.Traffic()
+	add("client_recent_max_input_buffer", u.RecentInput)
+	add("client_recent_max_output_buffer", u.RecentOutput)
 	add("blocked_clients", blocked)
 	add("tracking_clients", e.tracking.clients)
 	add("pubsub_clients", pubsub)
@@ -230,6 +239,7 @@ func infoErrors(e *Engine, add func(string, any)) {
 
 func infoKeyspace(e *Engine, add func(string, any)) {
 	if n := e.DB.Len(); n > 0 {
-		add("db0", fmt.Sprintf("keys=%d,expires=%d,avg_ttl=0,subexpiry=%d", n, e.DB.Expires(), e.DB.WithFields()))
+		ttl, _ := e.DB.Expiry(e.now)
+		add("db0", fmt.Sprintf("keys=%d,expires=%d,avg_ttl=%d,subexpiry=%d", n, e.DB.Expires(), ttl, e.DB.WithFields()))
 	}
 }

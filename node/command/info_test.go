@@ -14,13 +14,8 @@ var infoOfRedis string
 
 // leftOut are fields of Redis that this node has nothing to say about.
 var leftOut = map[string]string{
-	"atomicvar_api": "there is no C", "gcc_version": "there is no C",
-	"client_recent_max_input_buffer": "not measured", "client_recent_max_output_buffer": "not measured",
-	"# Threads": "one goroutine runs the commands", "io_thread_0": "one goroutine runs the commands",
-	"total_reads_processed": "not counted", "total_writes_processed": "not counted",
-	"reply_buffer_shrinks": "there is no such buffer", "reply_buffer_expands": "there is no such buffer",
-	"instantaneous_eventloop_cycles_per_sec": "not measured", "instantaneous_eventloop_duration_usec": "not measured",
-	"# Keysizes": "shown by name alone",
+	"module":                   "there are no modules",
+	"used_cpu_sys_main_thread": "the test's host has no thread of its own", "used_cpu_user_main_thread": "the same",
 }
 
 // INFO has the fields of Redis in their order, and no others.
@@ -131,7 +126,7 @@ func TestHuman(t *testing.T) {
 func TestMemoryDoctor(t *testing.T) {
 	r := newRig(t)
 	ballast := make([]byte, 16<<20)
-	const few, many = "this instance is empty or is using very little memory", "I can't find any memory issue"
+	const few, many = "this instance is empty or is using very little memory", "Sam, I" // which finds an issue or none
 	for _, want := range []string{few, many} {
 		r.take("a")
 		r.e.Execute(r.client("a"), [][]byte{[]byte("MEMORY"), []byte("DOCTOR")})
@@ -139,5 +134,52 @@ func TestMemoryDoctor(t *testing.T) {
 			t.Errorf("got %q, want %q in it", got, want)
 		}
 		r.e.Execute(r.client("a"), [][]byte{[]byte("SET"), []byte("b"), ballast[:6<<20]})
+	}
+}
+
+func TestMemoryIssues(t *testing.T) {
+	const mb = 1 << 20
+	for _, tc := range []struct {
+		field string
+		value int64
+		want  string
+	}{
+		{"used_memory_peak", 150 * mb, ""},
+		{"used_memory_peak", 151 * mb, "Peak memory"},
+		{"used_memory_rss", 141 * mb, "High total RSS"},
+		{"mem_clients_slaves", 11 * mb, "Big replica buffers"},
+		{"mem_clients_normal", mb, ""},
+		{"mem_clients_normal", 3 * mb, "Big client buffers"},
+		{"number_of_cached_scripts", 1001, "Many scripts"},
+	} {
+		facts := map[string]int64{"used_memory": 100 * mb, tc.field: tc.value}
+		if got, _, _ := strings.Cut(strings.Join(memoryIssues(facts, 10), ""), ":"); got != tc.want {
+			t.Errorf("%s is %d: got %q, want %q", tc.field, tc.value, got, tc.want)
+		}
+	}
+}
+
+// INFO reports what happened, and nothing that did not.
+func TestInfoValues(t *testing.T) {
+	r := newRig(t)
+	r.e.Facts.Supervisor = "systemd"
+	r.run(`
+		a SET {b}1 v PX 10000 => +OK
+		a SET {b}2 four PX 30000 => +OK
+		a APPEND {b}1 v => :2
+		a RPUSH {b}3 a b c => :3
+		a MODULE LIST => *0
+		advance 1000`)
+	for i := range maxErrorCodes + 1 {
+		r.e.countError(fmt.Appendf(nil, "-CODE%d text", i))
+	}
+	info := r.e.info(nil)
+	for _, want := range []string{
+		"process_supervised:systemd", "lazyfreed_objects:0", "errorstat_ERRORSTATS_DISABLED:count=1", "# Modules\r\n",
+		"db0:keys=3,expires=2,avg_ttl=19000,subexpiry=0", "db0_distrib_strings_sizes:2=1,4=1", "db0_distrib_lists_items:2=1",
+	} {
+		if !strings.Contains(info, "\n"+want+"\r\n") {
+			t.Errorf("INFO lacks %q", want)
+		}
 	}
 }

@@ -10,28 +10,46 @@ import (
 
 const keySizes = "keysizes"
 
-// infoKeySizes says how many values of each type have how many elements, or bytes, by powers of two. It goes through all keys, where
-// Redis counts with each change, and so it is shown only where its name is given. Mirrors server.c:sdscatHistograms.
+// sizedKinds are the types that INFO keysizes shows, in its order.
+var sizedKinds = []struct {
+	kind       store.Kind
+	name, unit string
+}{
+	{store.String, "strings", "sizes"},
+	{store.List, "lists", "items"},
+	{store.Set, "sets", "items"},
+	{store.SortedSet, "zsets", "items"},
+	{store.Hash, "hashes", "items"},
+}
+
+// infoKeySizes says how many values of each type have how many elements or bytes, by powers of two. Mirrors server.c:sdscatHistograms.
 func infoKeySizes(e *Engine, add func(string, any)) {
-	names := [...]string{
-		store.String: "strings_sizes", store.List: "lists_items", store.Set: "sets_items",
-		store.SortedSet: "zsets_items", store.Hash: "hashes_items",
+	for _, k := range sizedKinds {
+		showHistogram("db0_distrib_"+k.name+"_"+k.unit, &e.DB.Sizes()[k.kind], add)
 	}
-	var counts, memory [len(names)]histogram
+}
+
+// infoKeyMemory adds the histograms of memory. It visits every element of every key, so INFO calls it only if the section is named.
+func infoKeyMemory(e *Engine, add func(string, any)) {
+	if !e.tracksMemory {
+		return
+	}
+	var memory store.Sizes
 	e.DB.Values(func(o *store.Object) {
-		if int(o.Kind) < len(names) {
-			counts[o.Kind][bits.Len(uint(o.Size()))]++
-			if e.tracksMemory && o.Kind != store.String {
-				memory[o.Kind][bits.Len(uint(o.Bytes()))]++
-			}
+		if o.Kind != store.String {
+			memory[o.Kind][bits.Len(uint(o.Bytes()))]++
 		}
 	})
-	kinds := []store.Kind{store.String, store.List, store.Set, store.SortedSet, store.Hash}
-	for _, kind := range kinds {
-		counts[kind].show("db0_distrib_"+names[kind], add)
+	for _, k := range sizedKinds {
+		showHistogram("db0_distrib_"+k.name+"_sizes", &memory[k.kind], add)
 	}
-	for _, kind := range kinds {
-		memory[kind].show("db0_distrib_"+strings.TrimSuffix(names[kind], "items")+"sizes", add)
+}
+
+// assertKeySizes ends the node if the histograms are not those of the keys (DEBUG KEYSIZES-HIST-ASSERT).
+// Mirrors db.c:dbgAssertKeysizesHist.
+func (e *Engine) assertKeySizes(c *Client) {
+	if kept, counted := e.DB.Sizes(), e.DB.CountSizes(); *kept != *counted {
+		panic(fmt.Sprintf("node/command: after %s the key size histograms are %v, but the keys give %v", c.cmd.Name, *kept, *counted))
 	}
 }
 
@@ -40,10 +58,7 @@ func (e *Engine) wantsMemoryTracked() bool {
 	return e.slotStatsEnabled().mem || e.Config.Bool("key-memory-histograms")
 }
 
-// histogram counts sizes by their length in bits.
-type histogram [65]int
-
-func (h *histogram) show(name string, add func(string, any)) {
+func showHistogram(name string, h *store.Histogram, add func(string, any)) {
 	var bins []string
 	for size, n := range h {
 		if n > 0 {

@@ -1,9 +1,13 @@
 package command
 
-import "fmt"
+import (
+	"fmt"
 
-// infoMemory mirrors the section of server.c:genRedisInfoString. The allocator is Go's: what it has handed out and what is in use
-// are one number, and nothing is ever defragmented.
+	"github.com/slotdiff/slotdiff/internal/compat"
+)
+
+// infoMemory mirrors the section of server.c:genRedisInfoString. The allocator is Go's, which never defragments. Lua has no heap of its
+// own, so the fields for its virtual machines are 0.
 func infoMemory(e *Engine, add func(string, any)) {
 	used, u := e.reportedMemory(), e.gauges.Usage()
 	e.memory.note(used, e.now)
@@ -21,9 +25,10 @@ func infoMemory(e *Engine, add func(string, any)) {
 	add("used_memory_startup", e.memoryAtStart)
 	add("used_memory_dataset", max(data, 0))
 	add("used_memory_dataset_perc", fmt.Sprintf("%.2f%%", percent(max(data, 0), used)))
-	add("allocator_allocated", used)
-	add("allocator_active", used)
-	add("allocator_resident", u.Resident)
+	allocated, active, resident := allocatorMemory()
+	add("allocator_allocated", allocated)
+	add("allocator_active", active)
+	add("allocator_resident", resident)
 	add("allocator_muzzy", 0)
 	sized("total_system_memory", u.Machine)
 
@@ -35,15 +40,15 @@ func infoMemory(e *Engine, add func(string, any)) {
 	for _, l := range e.functions {
 		libraries += int64(len(l.source))
 	}
-	add("used_memory_lua", scripts)
-	add("used_memory_vm_eval", scripts)
-	add("used_memory_lua_human", human(scripts))
+	add("used_memory_lua", 0)
+	add("used_memory_vm_eval", 0)
+	add("used_memory_lua_human", human(0))
 	add("used_memory_scripts_eval", scripts)
 	add("number_of_cached_scripts", len(e.scripts))
 	add("number_of_functions", e.functions.count())
 	add("number_of_libraries", len(e.functions))
-	add("used_memory_vm_functions", libraries)
-	sized("used_memory_vm_total", scripts+libraries)
+	add("used_memory_vm_functions", 0)
+	sized("used_memory_vm_total", 0)
 	add("used_memory_functions", libraries)
 	sized("used_memory_scripts", scripts+libraries)
 
@@ -57,9 +62,9 @@ func infoMemory(e *Engine, add func(string, any)) {
 		add(name+"_ratio", fmt.Sprintf("%.2f", r))
 		add(name+"_bytes", a-b)
 	}
-	ratio("allocator_frag", used, used)
-	ratio("allocator_rss", u.Resident, used)
-	ratio("rss_overhead", u.Resident, u.Resident)
+	ratio("allocator_frag", active, allocated)
+	ratio("allocator_rss", resident, active)
+	ratio("rss_overhead", u.Resident, resident)
 	ratio("mem_fragmentation", u.Resident, used)
 
 	clients, replicas := int64(0), e.replicaOutput()
@@ -93,10 +98,10 @@ func (e *Engine) linkMemory() int64 {
 	n := e.Cluster.Unsent()
 	for _, node := range e.Cluster.View().Nodes {
 		if node.Out != nil {
-			n += node.Out.Queued + idleQueue + idleRoom
+			n += node.Out.Queued + compat.LinkQueue + compat.LinkBuffer
 		}
 		if node.In != nil {
-			n += node.In.Queued + idleQueue + idleRoom
+			n += node.In.Queued + compat.LinkQueue + compat.LinkBuffer
 		}
 	}
 	return n

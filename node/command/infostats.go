@@ -36,12 +36,19 @@ func infoStats(e *Engine, add func(string, any)) {
 	add("expired_subkeys_active", e.stats.expiredFieldsActive)
 	add("expired_keys", e.stats.expired)
 	add("expired_keys_active", e.stats.expiredActive)
-	add("expired_stale_perc", "0.00")
-	zeros("expired_time_cap_reached_count", "expire_cycle_cpu_milliseconds")
+	_, overdue := e.DB.Expiry(e.now)
+	add("expired_stale_perc", fmt.Sprintf("%.2f", percent(int64(overdue), int64(e.DB.Expires()))))
+	add("expired_time_cap_reached_count", e.stats.expireCutShort)
+	add("expire_cycle_cpu_milliseconds", e.stats.expireMicros/1000)
 	add("evicted_keys", e.stats.evicted)
 	add("evicted_clients", e.stats.evictedClients)
 	add("evicted_scripts", e.stats.evictedScripts)
-	zeros("total_eviction_exceeded_time", "current_eviction_exceeded_time")
+	over := int64(0)
+	if e.stats.overLimitSince != 0 {
+		over = e.steady - e.stats.overLimitSince
+	}
+	add("total_eviction_exceeded_time", e.stats.overLimit+over)
+	add("current_eviction_exceeded_time", over)
 	add("keyspace_hits", e.stats.hits)
 	add("keyspace_misses", e.stats.misses)
 	add("pubsub_channels", len(e.channels))
@@ -56,18 +63,30 @@ func infoStats(e *Engine, add func(string, any)) {
 	add("tracking_total_prefixes", len(e.tracking.prefixes))
 	add("unexpected_error_replies", e.stats.unexpected)
 	add("total_error_replies", e.stats.errors)
-	zeros("dump_payload_sanitizations",
-		"io_threaded_reads_processed", "io_threaded_writes_processed", "io_threaded_total_prefetch_batches", "io_threaded_total_prefetch_entries")
+	add("dump_payload_sanitizations", e.stats.payloadsChecked)
+	add("total_reads_processed", u.Reads-base.Reads)
+	add("total_writes_processed", u.Writes-base.Writes)
+	zeros("io_threaded_reads_processed", "io_threaded_writes_processed", "io_threaded_total_prefetch_batches", "io_threaded_total_prefetch_entries")
 	add("client_query_buffer_limit_disconnections", e.stats.queryCut)
 	add("client_output_buffer_limit_disconnections", e.stats.outputCut)
+	add("reply_buffer_shrinks", u.RepliesShrunk-base.RepliesShrunk)
+	add("reply_buffer_expands", u.RepliesGrown-base.RepliesGrown)
 	add("eventloop_cycles", e.stats.turns)
-	add("eventloop_duration_sum", e.stats.micros)
+	add("eventloop_duration_sum", u.Busy-base.Busy)
 	add("eventloop_duration_cmd_sum", e.stats.micros)
+	add("instantaneous_eventloop_cycles_per_sec", p.turns.perSecond())
+	add("instantaneous_eventloop_duration_usec", p.busy.perSecond()/max(p.turns.perSecond(), 1))
 	add("acl_access_denied_auth", e.stats.denied[acl.DeniedAuth])
 	add("acl_access_denied_cmd", e.stats.denied[acl.DeniedCommand])
 	add("acl_access_denied_key", e.stats.denied[acl.DeniedKey])
 	add("acl_access_denied_channel", e.stats.denied[acl.DeniedChannel])
 	add("acl_access_denied_tls_cert", 0)
+}
+
+// infoThreads describes the one thread that serves clients.
+func infoThreads(e *Engine, add func(string, any)) {
+	u, base := e.gauges.Traffic(), &e.stats.traffic
+	add("io_thread_0", fmt.Sprintf("clients=%d,reads=%d,writes=%d", len(e.clients), u.Reads-base.Reads, u.Writes-base.Writes))
 }
 
 // infoCPU mirrors the section of server.c:genRedisInfoString; this node has no child processes.
@@ -78,6 +97,8 @@ func infoCPU(e *Engine, add func(string, any)) {
 	add("used_cpu_user", seconds(u.UserCPU))
 	add("used_cpu_sys_children", seconds(0))
 	add("used_cpu_user_children", seconds(0))
-	add("used_cpu_sys_main_thread", seconds(u.SystemCPU))
-	add("used_cpu_user_main_thread", seconds(u.UserCPU))
+	if u.OwnThread { // Redis too leaves these out where it cannot measure them
+		add("used_cpu_sys_main_thread", seconds(u.ThreadSystemCPU))
+		add("used_cpu_user_main_thread", seconds(u.ThreadUserCPU))
+	}
 }

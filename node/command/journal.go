@@ -143,11 +143,16 @@ func (e *Engine) replaySet(argv [][]byte) {
 // CheckReplay says what Replay would say of a command without running it.
 func (e *Engine) CheckReplay(argv [][]byte) error { return replayable(e.commandOf(argv), argv) }
 
+// needConnection are the commands after which the node keeps sending to their client. A replayed command has none.
+var needConnection = []*table.Command{
+	table.LookupName("sync"), table.LookupName("psync"), table.LookupName("monitor"), table.LookupName("client|tracking"),
+}
+
 func replayable(cmd *table.Command, argv [][]byte) error {
 	switch {
 	case cmd == nil:
 		return UnknownReplay(argv[0])
-	case byCommand[cmd.ID] == nil || cmd.Has(table.Blocking) || !cmd.ArityOK(len(argv)):
+	case byCommand[cmd.ID] == nil || cmd.Has(table.Blocking) || !cmd.ArityOK(len(argv)) || slices.Contains(needConnection, cmd):
 		return errReplay(cmd.Name)
 	}
 	return nil

@@ -318,7 +318,7 @@ func (e *Engine) limits() store.Limits {
 		Changes:   strings.HasSuffix(e.Config.Text("maxmemory-policy"), "-lrm"),
 		Frequency: strings.HasSuffix(e.Config.Text("maxmemory-policy"), "-lfu"),
 		LogFactor: n("lfu-log-factor"), DecayTime: n("lfu-decay-time"),
-		ChunkLists: e.DB.Limits.ChunkLists,
+		ChunkLists: e.DB.Limits.ChunkLists, PlainItem: e.DB.Limits.PlainItem,
 	}
 }
 

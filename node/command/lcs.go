@@ -57,6 +57,9 @@ func lcs(e *Engine, c *Client) {
 		c.err("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len")
 		return
 	}
+	if e.tooLarge(c, int64(len(a)+1)*int64(len(b)+1)*4) {
+		return
+	}
 	t := newCommon(a, b)
 	switch {
 	case ranges:

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"runtime"
 	"runtime/metrics"
 	"unsafe"
@@ -26,6 +27,15 @@ func readMetric(name string) uint64 {
 
 // usedMemory is an upper bound of used_memory, in bytes.
 func usedMemory() uint64 { return readMetric(heapInUse) }
+
+// allocatorMemory returns the bytes of all objects, of the spans that hold them, and of the heap that was not returned to the system.
+func allocatorMemory() (allocated, active, resident int64) {
+	s := []metrics.Sample{{Name: heapInUse}, {Name: "/memory/classes/heap/unused:bytes"}, {Name: "/memory/classes/heap/free:bytes"}}
+	metrics.Read(s)
+	allocated = int64(s[0].Value.Uint64())
+	active = allocated + int64(s[1].Value.Uint64())
+	return allocated, active, active + int64(s[2].Value.Uint64())
+}
 
 // heap tells what of the memory in use is no garbage.
 type heap struct {
@@ -133,6 +143,11 @@ func (e *Engine) outOfMemory() bool {
 // whether there is any for scripts. Mirrors server.c:processCommand, pre_command_oom_state.
 func (e *Engine) oomRefuses(c *Client, cmd *table.Command, flags table.Flag) bool {
 	e.oom = e.outOfMemory()
+	if s := &e.stats; e.oom && s.overLimitSince == 0 {
+		s.overLimitSince = e.steady
+	} else if !e.oom && s.overLimitSince != 0 {
+		s.overLimit, s.overLimitSince = s.overLimit+e.steady-s.overLimitSince, 0
+	}
 	if e.oom && e.buffersOf(c).args > max(e.often().maxMemory/cleanPart, 1<<20) {
 		e.heap.cleaned = 0 // the command itself may have filled the memory, so measure again for the next one
 	}
@@ -142,3 +157,17 @@ func (e *Engine) oomRefuses(c *Client, cmd *table.Command, flags table.Flag) boo
 	}
 	return e.oom && (flags&table.DenyOOM != 0 || cmd == cmdExec && c.queueFlags&table.DenyOOM != 0)
 }
+
+// tooLarge replies with an error if a number in a command asks for one allocation that the machine cannot provide. Go cannot recover
+// from a failed allocation, and a growing buffer needs twice its size for a moment.
+func (e *Engine) tooLarge(c *Client, bytes int64) bool {
+	const alwaysTried = 1 << 30 // twice the default of proto-max-bulk-len
+	if bytes <= alwaysTried || bytes <= cmp.Or(e.gauges.Usage().Machine, assumedMachine)/4 {
+		return false
+	}
+	c.err("ERR Insufficient memory, the command needs " + human(bytes) + " at once")
+	return true
+}
+
+// assumedMachine is the memory of a machine that does not report it, in bytes.
+const assumedMachine = 16 << 30

@@ -1,6 +1,8 @@
 package command
 
 import (
+	runtimedebug "runtime/debug"
+
 	"github.com/slotdiff/slotdiff/node/command/table"
 )
 
@@ -9,7 +11,7 @@ func init() {
 		"memory|usage":        memoryUsage,
 		"memory|stats":        memoryStats,
 		"memory|doctor":       memoryDoctor,
-		"memory|purge":        func(_ *Engine, c *Client) { c.ok() },
+		"memory|purge":        memoryPurge,
 		"memory|malloc-stats": func(_ *Engine, c *Client) { c.text("Stats not supported for the current allocator") },
 		"lolwut":              lolwut,
 	})
@@ -55,8 +57,8 @@ func (e *Engine) memoryFacts() map[string]int64 {
 func memoryStats(e *Engine, c *Client) {
 	m := e.memoryFacts()
 	used, resident, keys := m["used_memory"], m["used_memory_rss"], int64(e.DB.Len())
-	const entry, expiry = 24, 32 // bytes in the tables of the keyspace
-	main, expires := keys*entry, int64(e.DB.Expires())*expiry
+	main, expires := e.DB.IndexBytes()
+	allocated, active, heap := m["allocator_allocated"], m["allocator_active"], m["allocator_resident"]
 	type fact struct {
 		name  string
 		value any // an int64 or a float64
@@ -86,16 +88,16 @@ func memoryStats(e *Engine, c *Client) {
 		{"dataset.bytes", m["used_memory_dataset"]},
 		{"dataset.percentage", percent(m["used_memory_dataset"], used)},
 		{"peak.percentage", percent(used, m["used_memory_peak"])},
-		{"allocator.allocated", used},
-		{"allocator.active", used},
-		{"allocator.resident", resident},
+		{"allocator.allocated", allocated},
+		{"allocator.active", active},
+		{"allocator.resident", heap},
 		{"allocator.muzzy", int64(0)},
-		{"allocator-fragmentation.ratio", 1.0},
-		{"allocator-fragmentation.bytes", int64(0)},
-		{"allocator-rss.ratio", percent(resident, used) / 100},
-		{"allocator-rss.bytes", resident - used},
-		{"rss-overhead.ratio", 1.0},
-		{"rss-overhead.bytes", int64(0)},
+		{"allocator-fragmentation.ratio", percent(active, allocated) / 100},
+		{"allocator-fragmentation.bytes", active - allocated},
+		{"allocator-rss.ratio", percent(heap, active) / 100},
+		{"allocator-rss.bytes", heap - active},
+		{"rss-overhead.ratio", percent(resident, heap) / 100},
+		{"rss-overhead.bytes", resident - heap},
 		{"fragmentation", percent(resident, used) / 100},
 		{"fragmentation.bytes", resident - used},
 	}
@@ -119,25 +121,12 @@ func memoryStats(e *Engine, c *Client) {
 	reply(rest)
 }
 
-// memoryDoctor mirrors object.c:getMemoryDoctorReport as far as it applies: nothing here is fragmented by the allocator of C.
-func memoryDoctor(e *Engine, c *Client) {
-	const little = 5 << 20
-	text := "Hi Sam, I can't find any memory issue in your instance. I can only account for what occurs on this base.\n"
-	if !e.holds(little) {
-		text = "Hi Sam, this instance is empty or is using very little memory, my issues detector can't be used in these conditions. " +
-			"Please, leave for your mission on Earth and fill it with some data. The new Sam and I will be back to our programming " +
-			"as soon as I finished rebooting.\n"
+// memoryPurge returns free memory to the system, unless the heap belongs to a program that embeds the node.
+func memoryPurge(e *Engine, c *Client) {
+	if e.heap.own {
+		runtimedebug.FreeOSMemory()
 	}
-	c.verbatim([]byte(text))
-}
-
-// holds reports whether the keys take so many bytes. What the process has in use says nothing of a few MB: garbage is in it, and other nodes.
-func (e *Engine) holds(bytes int64) bool {
-	slots := e.DB.Populated()
-	for s := slots.Next(0); s >= 0 && bytes > 0; s = slots.Next(s + 1) {
-		bytes -= e.DB.BytesInSlot(uint16(s))
-	}
-	return bytes <= 0
+	c.ok()
 }
 
 // lolwut tells the version. Redis draws something before it, another thing each time.

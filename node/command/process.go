@@ -263,6 +263,9 @@ func (e *Engine) call(c *Client) {
 		e.invoke(c, h)
 	}
 	e.nested--
+	if e.debugging.assertSizes {
+		e.assertKeySizes(c)
+	}
 	e.record(c.argv)
 	if r := e.running; r != nil && r.tracks != nil && c.cmd.Has(table.ReadOnly) && !c.cmd.Has(table.SkipMonitor) { // not what runs scripts
 		e.tracking.rememberKeys(r, c)
@@ -325,7 +328,6 @@ func (e *Engine) countError(reply []byte) {
 		e.logf(cluster.LevelWarning, "Errorstats stopped adding new errors because the number of errors reached the limit, "+
 			"may be misuse of lua error_reply, please check INFO ERRORSTATS, this can be re-enabled via CONFIG RESETSTAT.")
 		e.logf(cluster.LevelWarning, "Current errors code list: %s", strings.Join(sortedNames(by), ", "))
-		e.stats.lazyFreed += maxErrorCodes
 		e.stats.byError = map[string]int64{noErrorCodes: 1}
 	}
 }

@@ -41,6 +41,19 @@ func (e *Engine) draw(size, count int) []int {
 	return out
 }
 
+// pickedBytes is the total length of some elements of a collection.
+func pickedBytes(o *store.Object, picks []int, values bool) (n int64) {
+	for _, i := range picks {
+		if o.Kind == store.SortedSet {
+			n += int64(len(o.ZSet.At(i).Member))
+		} else {
+			name, value := o.Dict.At(i)
+			n += int64(len(name) + b2i(values)*len(value))
+		}
+	}
+	return n
+}
+
 // mostRandom bounds how many elements one command draws with repetition. Redis goes on until memory is full.
 const mostRandom = 1 << 24
 
@@ -99,6 +112,9 @@ func randomElements(e *Engine, c *Client, kind store.Kind, with string) {
 		}
 	default:
 		picks = e.draw(size, int(count))
+	}
+	if count < 0 && e.tooLarge(c, pickedBytes(o, picks, values)) {
+		return
 	}
 	if counted {
 		c.array(len(picks) * (1 + b2i(values && c.resp == 2)))

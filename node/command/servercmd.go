@@ -12,7 +12,7 @@ func init() {
 		"role":        role,
 		"replicaof":   func(_ *Engine, c *Client) { c.err("ERR REPLICAOF not allowed in cluster mode.") },
 		"slaveof":     func(_ *Engine, c *Client) { c.err("ERR REPLICAOF not allowed in cluster mode.") },
-		"module|list": func(_ *Engine, c *Client) { loadedModules(c) },
+		"module|list": func(_ *Engine, c *Client) { c.array(0) },
 	})
 }
 

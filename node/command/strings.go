@@ -325,14 +325,14 @@ func mset(e *Engine, c *Client) {
 	}
 }
 
-// tooLong replies when a string of size bytes may not exist.
+// tooLong replies when a string of size bytes may not exist. Mirrors t_string.c:checkStringLength.
 func (e *Engine) tooLong(c *Client, size, more int64) bool {
 	total := size + more
-	if total > e.Config.Int("proto-max-bulk-len") || total < size || total < more {
+	if !c.obeyed() && total > e.Config.Int("proto-max-bulk-len") || total < size || total < more {
 		c.err("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
 		return true
 	}
-	return false
+	return e.tooLarge(c, total)
 }
 
 func appendCmd(e *Engine, c *Client) {

@@ -34,7 +34,9 @@ func (e *Engine) took(c *Client, n *calls, micros int64) {
 	e.noteLatency(event, micros/1000)
 	e.noteSlow(c, micros)
 	n.micros += micros
-	e.stats.micros += micros
+	if e.nested == 0 { // else it is part of a transaction or script
+		e.stats.micros += micros
+	}
 	if e.often().latencyTracking {
 		if n.latency == nil {
 			n.latency = hdrhistogram.New(leastLatency, mostLatency, latencyDigits)

@@ -113,7 +113,7 @@ func (n *node) ask(words ...string) (string, error) {
 	if _, err := c.Write(resp.AppendCommandStrings(out, words...)); err != nil {
 		return "", err
 	}
-	r := resp.NewReader(c, resp.Limits{})
+	r := resp.NewReader(c, resp.NoLimits())
 	v, err := r.Read()
 	if n.password != "" && err == nil && !v.IsError() {
 		v, err = r.Read()

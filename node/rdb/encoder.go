@@ -194,8 +194,12 @@ func (e *Encoder) ListNodes(o *store.Object, each func(items [][]byte, plain boo
 	} else {
 		bytes = 4096 << min(-n-1, 4)
 	}
+	plain := int64(bytes) + 1
+	if e.Limits.PlainItem > 0 {
+		plain = e.Limits.PlainItem
+	}
 	if o.EncodingName(&e.Limits) == "listpack" {
-		most, bytes = math.MaxInt, math.MaxInt
+		most, bytes, plain = math.MaxInt, math.MaxInt, math.MaxInt64
 	}
 	var row [][]byte
 	size := 7
@@ -206,7 +210,7 @@ func (e *Encoder) ListNodes(o *store.Object, each func(items [][]byte, plain boo
 		}
 	}
 	for _, it := range o.AllItems() {
-		if len(it) > bytes {
+		if int64(len(it)) >= plain {
 			end()
 			each([][]byte{it}, true)
 			continue

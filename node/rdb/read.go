@@ -86,13 +86,17 @@ func (in *input) packed(kind byte) *store.Object {
 	}
 	switch kind {
 	case typeListZiplist:
-		return in.collection(store.List, elements)
-	case typeSetIntset, typeSetListpack:
+		return in.collection(store.List, elements).AsQuicklist()
+	case typeSetIntset:
 		return in.collection(store.Set, elements)
+	case typeSetListpack:
+		return in.collection(store.Set, elements).AsListpack()
 	case typeZSetZiplist, typeZSetListpack:
-		return in.collection(store.SortedSet, elements)
+		return in.collection(store.SortedSet, elements).AsListpack()
+	case typeHashZipmap:
+		return in.collection(store.Hash, elements)
 	}
-	return in.collection(store.Hash, elements)
+	return in.collection(store.Hash, elements).AsListpack()
 }
 
 // collection makes a value of its elements, of which it takes copies where they are kept.
@@ -122,7 +126,7 @@ func (in *input) collection(kind store.Kind, elements [][]byte) *store.Object {
 			}
 		}
 	case store.SortedSet:
-		o.ZSet = store.NewZSet()
+		o.ZSet = store.NewLarge() // which keeps a score of -0
 		for i := 0; i < len(elements); i += 2 {
 			score, err := strconv.ParseFloat(string(elements[i+1]), 64)
 			if err != nil {
@@ -178,6 +182,7 @@ func (in *input) decimal() float64 {
 
 func (in *input) quicklist(kind byte) *store.Object {
 	var items [][]byte
+	nodes, plain := 0, false
 	for n := in.count(); n > 0; n-- {
 		container := uint64(nodePacked)
 		if kind == typeListQuicklist2 {
@@ -190,7 +195,7 @@ func (in *input) quicklist(kind byte) *store.Object {
 			in.fail("Quicklist integrity check failed: an empty node")
 		}
 		if container == nodePlain {
-			items = append(items, b)
+			items, plain = append(items, b), true
 			continue
 		}
 		parse := unpack
@@ -202,6 +207,10 @@ func (in *input) quicklist(kind byte) *store.Object {
 			in.fail("Quicklist integrity check failed: %s", wrong)
 		}
 		items = append(items, elements...)
+		nodes += min(len(elements), 1)
+	}
+	if nodes > 1 || plain {
+		return in.collection(store.List, items).AsQuicklist()
 	}
 	return in.collection(store.List, items)
 }

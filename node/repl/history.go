@@ -28,9 +28,8 @@ func (h *History) Keep(size int) {
 	if h.active && size == h.size {
 		return
 	}
-	kept := h.last(len(h.kept))
-	kept = kept[max(0, len(kept)-size):]
-	h.active, h.size, h.start, h.kept = true, size, 0, append(make([]byte, 0, len(kept)), kept...)
+	kept := h.last(min(size, len(h.kept)))
+	h.active, h.size, h.start, h.kept = true, size, 0, kept
 }
 
 // Drop forgets what is kept. The stream goes on under another id, because it will have gaps.
@@ -69,8 +68,9 @@ func (h *History) Append(b []byte) {
 
 // last is a copy of the last n bytes that are kept.
 func (h *History) last(n int) []byte {
-	all := append(append(make([]byte, 0, len(h.kept)), h.kept[h.start:]...), h.kept[:h.start]...)
-	return all[len(all)-n:]
+	older, newer := h.kept[h.start:], h.kept[:h.start]
+	fromNewer := min(n, len(newer))
+	return append(append(make([]byte, 0, n), older[len(older)-(n-fromNewer):]...), newer[len(newer)-fromNewer:]...)
 }
 
 // Since is what follows an offset of the stream with the given id, if that is ours and still kept: what a replica lacks which asks

@@ -2,9 +2,11 @@ package server
 
 import (
 	"io"
+	"net"
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -96,6 +98,53 @@ func TestWarnsOfOpenDoors(t *testing.T) {
 		n.do("PING") // the warning comes before the first command
 		if got := n.log.String(); !strings.Contains(got, want) || want == "" && strings.Contains(got, warning) {
 			t.Errorf("%s: want %q in\n%s", args, want, got)
+		}
+	}
+}
+
+// The descriptor in CLIENT INFO is the node's end of the connection, and INFO counts the traffic on it.
+func TestConnectionFacts(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir())
+	c, r := n.dialClient()
+	ask := func(words ...string) string {
+		c.Write(resp.AppendCommandStrings(nil, words...))
+		v, err := r.Read()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(v.Str)
+	}
+	number := func(text, name string) int {
+		_, rest, _ := strings.Cut(text, name)
+		v, _ := strconv.Atoi(regexp.MustCompile(`^\d+`).FindString(rest))
+		return v
+	}
+	peer, err := syscall.Getpeername(number(ask("CLIENT", "INFO"), " fd=")) // the node runs in this process
+	if addr, is := peer.(*syscall.SockaddrInet4); err != nil || !is || addr.Port != c.LocalAddr().(*net.TCPAddr).Port {
+		t.Errorf("the descriptor is connected to %v, not to %s: %v", peer, c.LocalAddr(), err)
+	}
+	ask("CONFIG", "RESETSTAT")
+	ask("ECHO", strings.Repeat("x", 100_000))
+	info := ask("INFO")
+	for name, least := range map[string]int{
+		"client_recent_max_input_buffer:": 100_000, "client_recent_max_output_buffer:": 100_000, "total_reads_processed:": 2,
+		"total_writes_processed:": 2, "reply_buffer_shrinks:": 1, "reply_buffer_expands:": 1, "eventloop_duration_sum:": 1,
+	} {
+		if got := number(info, name); got < least {
+			t.Errorf("%s%d, want at least %d", name, got, least)
+		}
+	}
+}
+
+func TestRecentPeakForgets(t *testing.T) {
+	var p recentPeak
+	p.note(1000, 50)
+	p.note(1900, 10)
+	p.note(5000, 20)
+	for now, want := range map[int64]int64{8999: 50, 9000: 20, 13000: 0} {
+		if got := p.value(now); got != want {
+			t.Errorf("at %d ms: %d, want %d", now, got, want)
 		}
 	}
 }

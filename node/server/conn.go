@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"net"
+	"syscall"
 
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/node/store"
@@ -18,6 +19,7 @@ type conn struct {
 	running bool  // its command goes on, and others are attended to
 	over    int64 // since when more than the soft limit of output waits, ms; 0: it does not
 	weight  int64 // see weigh
+	replies int   // the capacity of its reply buffer after the last write
 }
 
 // The events of clients.
@@ -37,14 +39,14 @@ func (s *server) handleAccepted(nc net.Conn) {
 		keepAlive(tcp, s.cfg.Int("tcp-keepalive"))
 	}
 	c := &conn{}
-	listen := func() {}
+	listen, fd := func() {}, descriptor(nc)
 	if s.sockets != nil {
 		so, err := s.sockets.adopt(nc)
 		if err != nil {
 			s.log.warning("Accepting client connection: %v", err)
 			return
 		}
-		so.c, c.stream = c, so
+		so.c, c.stream, fd = c, so, so.fd
 	} else {
 		out, err := s.newOutbox(nc)
 		if err != nil {
@@ -78,8 +80,20 @@ func (s *server) handleAccepted(nc net.Conn) {
 	} else {
 		c.client = s.engine.Connect(peer.String(), local.String())
 	}
+	c.client.FD = fd
 	s.conns[c.client] = c
 	listen()
+}
+
+// descriptor returns the file descriptor of a connection, or -1.
+func descriptor(nc net.Conn) int {
+	fd := -1
+	if sc, is := nc.(syscall.Conn); is {
+		if raw, err := sc.SyscallConn(); err == nil {
+			_ = raw.Control(func(of uintptr) { fd = int(of) }) // it fails only for a closed connection
+		}
+	}
+	return fd
 }
 
 // hear takes what has come from a client, and executes it.
@@ -97,6 +111,8 @@ func (s *server) hear(c *conn) {
 	}
 	n := c.in.Offset() + int64(len(c.in.Buffered())) - before
 	s.traffic.Received += n
+	s.traffic.Reads++
+	s.input.note(s.now, int64(len(c.in.Buffered())))
 	c.client.BytesIn += n
 	if err != nil { // the end, or the query buffer limit: no word is said
 		if errors.Is(err, resp.ErrQueryBufferLimit) {
@@ -172,6 +188,8 @@ func (s *server) flush(cl *command.Client) {
 	now := cl.ClosingNow() || over
 	keep := cap(cl.Out) <= maxKeptReply
 	if len(cl.Out) > 0 && !now {
+		s.traffic.Writes++
+		s.output.note(s.now, c.queued()+int64(len(cl.Out)))
 		if keep {
 			c.write(cl.Out)
 		} else {
@@ -184,9 +202,14 @@ func (s *server) flush(cl *command.Client) {
 			s.traffic.Sent += int64(len(cl.Out))
 		}
 	}
+	if cap(cl.Out) > c.replies {
+		s.traffic.RepliesGrown++
+	}
 	if cl.Out = cl.Out[:0]; !keep {
 		cl.Out = nil
+		s.traffic.RepliesShrunk++
 	}
+	c.replies = cap(cl.Out)
 	s.startSending(c)
 	switch {
 	case cl.Closing():

@@ -17,6 +17,7 @@ type masterLink struct {
 	out         *outbox // nil while it is being dialled
 	in          *intake // of the snapshot that comes, of the one for the stream; nil: none
 	peer, local string
+	fd          int
 	client      *command.Client // nil until the stream arrives
 	gone        bool
 	held        bool // its reader waits until there is room for more
@@ -82,6 +83,7 @@ func (s *server) followMaster() {
 	for {
 		if m := s.master; m != nil && m.client == nil && s.engine.MasterLinkUp() {
 			m.client = s.engine.ConnectMaster(m.peer, m.local)
+			m.client.FD = m.fd
 		}
 		r := f.Ready()
 		if r.Empty() {
@@ -176,6 +178,7 @@ func (s *server) handleMasterDialled(ev masterDialled) {
 		return
 	}
 	ev.m.out, ev.m.peer, ev.m.local = out, ev.nc.RemoteAddr().String(), ev.nc.LocalAddr().String()
+	ev.m.fd = descriptor(ev.nc)
 	if ev.m.beside {
 		s.engine.Follower().DialledBeside(s.now)
 	} else {

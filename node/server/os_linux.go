@@ -59,3 +59,10 @@ func cpuSet(list string) *unix.CPUSet {
 func markSocket(fd uintptr, mark int64) error {
 	return os.NewSyscallError("setsockopt", unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_MARK, int(mark)))
 }
+
+// threadCPU returns the processor time of the calling thread, in microseconds.
+func threadCPU() (user, system int64, ok bool) {
+	var r unix.Rusage
+	err := unix.Getrusage(unix.RUSAGE_THREAD, &r)
+	return r.Utime.Nano() / 1000, r.Stime.Nano() / 1000, err == nil
+}

@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -37,45 +38,47 @@ type server struct {
 	sockets *sockets // nil: goroutines listen to the clients
 
 	// ---
-	garbage  collecting
-	watchdog watchdog
-	read     []byte     // what came last, see hear
-	spare    []byte     // for that, while a command runs that takes long
-	ahead    [][][]byte // commands and
-	keys     [][]byte   // keys, see foresee
-	cfg      *config.Config
-	file     string
-	dir      string   // the dir directive, absolute
-	home     *os.File // the directory itself, see followDir
-	engine   *command.Engine
-	core     *cluster.Node
-	policy   *policy.Policy
-	ledger   *ledger
-	nodes    *nodesFile // nil in standalone mode
-	data     *aof.Log   // nil: appendonly is off
-	text     []byte     // that writeLog has still to write
-	fsync    fsync
-	logError error         // why the log could not be written last, nil: it could
-	tried    int64         // when that was
-	traffic  command.Usage // counts of bytes
-	refusal  error         // why nodes.conf could not be saved for CLUSTER SAVECONFIG
-	mayFail  bool          // to save nodes.conf
-	conns    map[*command.Client]*conn
-	limits   limits
-	lagging  map[*conn]bool // over the soft limit of their output
-	weight   int64          // of all clients, see weigh
-	weighed  int64          // the limit when all were weighed
-	links    map[cluster.LinkID]*link
-	clients  []net.Listener // of the port for clients
-	unix     net.Listener   // nil: none
-	oom      oomScore
-	targets  targets
-	saving   *snapshot // to the RDB file, in the background
-	sending  map[*command.Client]*sending
-	master   *masterLink // nil: there is no connection to a master
-	beside   *masterLink // nil: there is no other connection to it
-	sources  sources     // connections to the node that slots are imported from
-	accepts  uint64
+	garbage       collecting
+	watchdog      watchdog
+	read          []byte     // what came last, see hear
+	spare         []byte     // for that, while a command runs that takes long
+	ahead         [][][]byte // commands and
+	keys          [][]byte   // keys, see foresee
+	cfg           *config.Config
+	file          string
+	dir           string   // the dir directive, absolute
+	home          *os.File // the directory itself, see followDir
+	engine        *command.Engine
+	core          *cluster.Node
+	policy        *policy.Policy
+	ledger        *ledger
+	nodes         *nodesFile // nil in standalone mode
+	data          *aof.Log   // nil: appendonly is off
+	text          []byte     // that writeLog has still to write
+	fsync         fsync
+	logError      error         // why the log could not be written last, nil: it could
+	tried         int64         // when that was
+	traffic       command.Usage // counters
+	input, output recentPeak    // of the bytes that wait for one client
+	woke          int64         // when the last wait for events ended, see host.Micros
+	refusal       error         // why nodes.conf could not be saved for CLUSTER SAVECONFIG
+	mayFail       bool          // to save nodes.conf
+	conns         map[*command.Client]*conn
+	limits        limits
+	lagging       map[*conn]bool // over the soft limit of their output
+	weight        int64          // of all clients, see weigh
+	weighed       int64          // the limit when all were weighed
+	links         map[cluster.LinkID]*link
+	clients       []net.Listener // of the port for clients
+	unix          net.Listener   // nil: none
+	oom           oomScore
+	targets       targets
+	saving        *snapshot // to the RDB file, in the background
+	sending       map[*command.Client]*sending
+	master        *masterLink // nil: there is no connection to a master
+	beside        *masterLink // nil: there is no other connection to it
+	sources       sources     // connections to the node that slots are imported from
+	accepts       uint64
 
 	postponed []any  // events, see Attend
 	queued    bool   // the last Report named a send queue
@@ -108,7 +111,9 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 		if sockets, err = newSockets(); err != nil {
 			return err
 		}
-		defer sockets.close() // when no goroutine is left
+		defer sockets.close()  // when no goroutine is left
+		runtime.LockOSThread() // so that INFO can report the time of this thread
+		defer runtime.UnlockOSThread()
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -209,6 +214,9 @@ func (s *server) start() error {
 	cfg := s.cfg
 	s.log.notice("oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo")
 	f := facts(cfg, s.file, s.clock.start)
+	if s.alone {
+		f.Supervisor = supervisor(cfg)
+	}
 	s.log.notice("Redis version=%s, bits=64, commit=00000000, modified=0, pid=%d, just started", command.Version, f.PID)
 	s.log.notice("Configuration loaded")
 	for _, text := range cfg.Idle(cfg.Touched()...) {
@@ -322,6 +330,7 @@ func (s *server) own() (err error) {
 			return s.end()
 		}
 		s.turn()
+		s.traffic.Busy += (*host)(s).Micros() - s.woke
 	}
 	return s.fatal
 }

@@ -13,7 +13,8 @@ type sockets struct{}
 
 type socket struct {
 	stream
-	c *conn
+	c  *conn
+	fd int
 }
 
 func newSockets() (*sockets, error) { return nil, nil }

@@ -14,7 +14,7 @@ func (s *server) takeEvents(timer *time.Timer) error {
 	timer.Reset(s.untilNextTick())
 	select {
 	case ev := <-s.events:
-		s.setNow()
+		s.wake()
 		s.handle(ev)
 		s.handleRest()
 		return nil
@@ -22,7 +22,7 @@ func (s *server) takeEvents(timer *time.Timer) error {
 	case <-s.clock.changed:
 	case <-s.ctx.Done():
 	}
-	s.setNow()
+	s.wake()
 	return nil
 }
 
@@ -33,10 +33,16 @@ func (s *server) takeSockets() error {
 		runtime.Gosched()
 	}
 	ready, err := s.sockets.wait(s.untilNextTick(), func() bool { return len(s.events) > 0 || s.ctx.Err() != nil })
-	s.setNow()
+	s.wake()
 	s.sockets.serve(s, ready)
 	s.handleRest()
 	return err
+}
+
+// wake begins a turn of the event loop.
+func (s *server) wake() {
+	s.woke = (*host)(s).Micros()
+	s.setNow()
 }
 
 // handleRest takes the events that are there.

@@ -24,6 +24,9 @@ func (h *host) Usage() command.Usage {
 		u.UserCPU = r.Utime.Nano() / 1000
 		u.SystemCPU = r.Stime.Nano() / 1000
 	}
+	if h.alone {
+		u.ThreadUserCPU, u.ThreadSystemCPU, u.OwnThread = threadCPU()
+	}
 	if text, err := os.ReadFile("/proc/self/statm"); err == nil {
 		var size, resident int64
 		if n, _ := fmt.Fscan(bytes.NewReader(text), &size, &resident); n == 2 {
@@ -42,6 +45,7 @@ func (h *host) Usage() command.Usage {
 // Traffic implements command.Gauges.
 func (h *host) Traffic() command.Usage {
 	u := h.traffic
+	u.RecentInput, u.RecentOutput = h.input.value(h.now), h.output.value(h.now)
 	u.MigrateSockets = len(h.targets)
 	if sn := cmp.Or(h.saving, h.rewriting); sn != nil {
 		u.KeysToSave, u.KeysSaved = int64(sn.keys.Keys), sn.written.Load()

@@ -8,6 +8,9 @@ type Limits struct {
 	ZSetEntries, ZSetValue int // zset-max-listpack-entries and -value
 	ListSize               int // list-max-listpack-size
 
+	// PlainItem is the size from which a list item is a node of its own (DEBUG QUICKLIST-PACKED-THRESHOLD). Zero means that ListSize decides.
+	PlainItem int64
+
 	// ChunkLists stores long lists compactly. Their [Object.Items] is then nil; [Object.Walk] reads lists of both kinds.
 	ChunkLists bool
 
@@ -68,6 +71,26 @@ func (o *Object) stringEncoding() string {
 	return "raw"
 }
 
+// AsListpack marks a set, hash or sorted set that was loaded from a listpack or ziplist, and returns it. It stays one unless it has too
+// many elements, however long they are.
+func (o *Object) AsListpack() *Object {
+	switch o.Kind {
+	case Set, Hash:
+		o.Dict.form = packed
+	case SortedSet:
+		o.ZSet.large, o.ZSet.loadedPacked = false, true
+	}
+	return o
+}
+
+// AsQuicklist marks a loaded list that is a quicklist however short it is, and returns it.
+func (o *Object) AsQuicklist() *Object {
+	if o.Kind == List {
+		o.list().quick = true
+	}
+	return o
+}
+
 // isLoose reports whether no keyspace has had a collection yet.
 func (o *Object) isLoose() bool {
 	switch o.Kind {
@@ -99,7 +122,7 @@ func (o *Object) settle(l *Limits) {
 		}
 		z := o.ZSet
 		z.limits = l
-		z.large = z.large || z.Len() > l.ZSetEntries || z.longest() > l.ZSetValue
+		z.large = z.large || z.Len() > l.ZSetEntries || !z.loadedPacked && z.longest() > l.ZSetValue
 	}
 }
 
@@ -122,8 +145,9 @@ func (d *Dict) settleHash(l *Limits) {
 		return
 	}
 	mixed := d.form == loose && d.times != nil
+	tooLong := d.form == loose && d.longest() > l.HashValue
 	d.form = packed
-	if len(d.names) > l.HashEntries || d.longest() > l.HashValue {
+	if len(d.names) > l.HashEntries || tooLong {
 		d.spread()
 	} else if mixed {
 		d.arrange()

@@ -55,10 +55,8 @@ func (db *DB) ClearSlot(s uint16) int {
 			db.keep(s, o.key, o)
 		}
 	}
-	if db.expires.Len()+db.fields.Len() > 0 {
-		for _, o := range keys.all() {
-			db.unlist(o)
-		}
+	for _, o := range keys.all() {
+		db.unlist(o)
 	}
 	db.slots[s] = nil
 	db.used.Remove(s)

@@ -57,6 +57,7 @@ type Object struct {
 	Kind Kind
 	// Encoding narrows what OBJECT ENCODING may call a string.
 	Encoding Encoding
+	bin      uint8 // under which the census has counted it
 	used     used  // see [Access]
 	expire   int64 // 0: never
 	key      string
@@ -93,6 +94,7 @@ type DB struct {
 	named   map[string]struct{}    // streams with names, see Name
 	seed    maphash.Seed
 
+	census   census
 	foreseen int // see Foresee
 
 	snapshots []*Snapshot // that are open
@@ -128,7 +130,8 @@ func (db *DB) Expires() int { return db.expires.Len() }
 
 // find returns the object of a key, expired or not.
 func (db *DB) find(key []byte) *Object {
-	return db.slots[slot.Of(key)].get(maphash.Bytes(db.seed, key), key)
+	db.census.last = db.slots[slot.Of(key)].get(maphash.Bytes(db.seed, key), key)
+	return db.census.last
 }
 
 // Peek returns the value of a key without deleting an expired one; nil if there
@@ -205,6 +208,7 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 	}
 	o.expire, o.age = expire, db.age
 	x.put(hash, o)
+	db.census.add(o)
 	if expire != 0 {
 		db.expires.Set(o)
 	}
@@ -216,8 +220,9 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 	}
 }
 
-// unlist takes an object out of what knows when it, or a part of it, is gone.
+// unlist takes an object out of the census and the indexes of expiry times.
 func (db *DB) unlist(o *Object) {
+	db.census.remove(o)
 	if o.expire != 0 {
 		db.expires.Delete(o)
 	}
@@ -231,6 +236,8 @@ func (db *DB) SetExpire(o *Object, expire int64) {
 	if o.expire != 0 {
 		db.expires.Delete(o)
 	}
+	db.census.addExpiry(o.expire, -1)
+	db.census.addExpiry(expire, 1)
 	o.expire = expire
 	if expire != 0 {
 		db.expires.Set(o)
@@ -270,7 +277,7 @@ func (db *DB) Flush() {
 	}
 	db.slots = [slot.Count]*index{}
 	db.used = slot.Set{}
-	db.size = 0
+	db.size, db.census = 0, census{}
 	db.expires.Clear()
 	db.fields.Clear()
 }

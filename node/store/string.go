@@ -30,6 +30,7 @@ func (db *DB) SetString(key, val []byte, expire int64) {
 		return
 	}
 	o.Str, o.Encoding = append(o.Str[:0], val...), Natural
+	db.Resized(key)
 	if !db.Limits.Frequency {
 		o.used = db.fresh()
 	}

@@ -15,12 +15,13 @@ type Scored struct {
 // ZSet is a sorted set: members in the order of their scores, those of equal
 // score in the order of their bytes. The zero ZSet is not usable; use NewZSet.
 type ZSet struct {
-	limits    *Limits // nil while it is in no keyspace
-	large     bool    // is in a skiplist, as it is once it was beyond the limits of a listpack
-	undecided bool    // see Undecided
-	members   []Scored
-	index     map[string]int // of members
-	order     *btree.BTreeG[Scored]
+	limits       *Limits // nil while it is in no keyspace
+	large        bool    // is in a skiplist, as it is once it was beyond the limits of a listpack
+	undecided    bool    // see Undecided
+	loadedPacked bool    // see [Object.AsListpack]
+	members      []Scored
+	index        map[string]int // of members
+	order        *btree.BTreeG[Scored]
 }
 
 // NewZSet returns an empty sorted set.

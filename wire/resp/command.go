@@ -86,7 +86,7 @@ func NewCommandReader(src io.Reader, limits CommandLimits) *CommandReader {
 // SetLimits changes the limits for what is read next.
 func (r *CommandReader) SetLimits(limits CommandLimits) {
 	if limits.MaxBulk == 0 {
-		limits.MaxBulk = 512 << 20
+		limits.MaxBulk = defaultMaxBulk
 	}
 	if limits.MaxQueryBuffer == 0 {
 		limits.MaxQueryBuffer = 1 << 30
@@ -292,7 +292,7 @@ func (r *CommandReader) makeRoom() {
 		}
 	}
 	if r.bulk > keepBuffer && r.missing > 0 {
-		r.reserve(r.pos - r.start + int(r.bulk) + 2)
+		r.reserve(r.pos - r.start + r.believed() + 2)
 		return
 	}
 	if cap(r.buf)-len(r.buf) >= readerBuffer/4 {
@@ -310,6 +310,16 @@ func (r *CommandReader) makeRoom() {
 	if cap(r.buf)-len(r.buf) < readerBuffer/4 {
 		r.buf = slices.Grow(r.buf, max(readerBuffer, min(len(r.buf), keepBuffer+len(r.buf)/8)))
 	}
+}
+
+// believed is how much of the announced argument gets memory now. Beyond the default limit of an argument, memory follows the bytes that
+// have arrived, in powers of two: a length alone must not exhaust it.
+func (r *CommandReader) believed() int {
+	n := defaultMaxBulk
+	for n <= len(r.buf)-r.pos {
+		n *= 2
+	}
+	return int(min(r.bulk, int64(n)))
 }
 
 // reserve makes room for so many bytes of the command that is being read, because a long argument is on its way: a buffer that

@@ -14,9 +14,18 @@ type Limits struct {
 	MaxDepth int // aggregates inside one another; default 256
 }
 
+// defaultMaxBulk is the default of proto-max-bulk-len.
+const defaultMaxBulk = 512 << 20
+
+// NoLimits are the limits for values that this process has produced itself, whose size nobody else chooses.
+func NoLimits() Limits {
+	const unbounded = math.MaxInt / 4 // sums of lengths do not overflow
+	return Limits{MaxBulk: unbounded, MaxLine: unbounded, MaxElems: unbounded, MaxDepth: unbounded}
+}
+
 func (l Limits) withDefaults() Limits {
 	if l.MaxBulk == 0 {
-		l.MaxBulk = 512 << 20
+		l.MaxBulk = defaultMaxBulk
 	}
 	if l.MaxLine == 0 {
 		l.MaxLine = 64 << 10

@@ -32,8 +32,8 @@ func parseOutputLimits(args []string, old string) (value, errText string) {
 		if class < 0 {
 			return "", "Invalid client class specified in buffer limit configuration."
 		}
-		hard, ok1 := parseMemory(args[1])
-		soft, ok2 := parseMemory(args[2])
+		hard, ok1 := ParseMemory(args[1])
+		soft, ok2 := ParseMemory(args[2])
 		seconds, err := strconv.ParseInt(args[3], 10, 32)
 		if !ok1 || !ok2 || err != nil || seconds < 0 {
 			return "", "Error in hard, soft or soft_seconds setting in buffer limit configuration."

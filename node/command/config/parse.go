@@ -90,7 +90,7 @@ func (d *Directive) parseNumber(kind string, unsigned bool, s string) (value, er
 	var ok, percent bool
 	switch kind {
 	case "memory", "percent":
-		n, ok = parseMemory(cString(s))
+		n, ok = ParseMemory(cString(s))
 		if p, isPercent := strings.CutSuffix(s, "%"); !ok && isPercent && kind == "percent" && p != "" {
 			n, ok = parseDecimal(p)
 			ok, percent = ok && n >= 0, true
@@ -147,8 +147,8 @@ func parseDecimal(s string) (int64, bool) {
 	return n, err == nil && strconv.FormatInt(n, 10) == s
 }
 
-// parseMemory reads digits and a unit; k is 1000, kb 1024 (util.c:memtoull).
-func parseMemory(s string) (int64, bool) {
+// ParseMemory reads digits and a unit; k is 1000, kb 1024 (util.c:memtoull).
+func ParseMemory(s string) (int64, bool) {
 	i := 0
 	for i < len(s) && '0' <= s[i] && s[i] <= '9' {
 		i++

@@ -1,0 +1,162 @@
+package command
+
+import (
+	goflag "flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	runtimedebug "runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+var extremeSeeds = goflag.Int("extreme-seeds", 12, "streams that TestExtremeArguments sends by each route")
+
+var (
+	extremeNumbers = strings.Fields(`0 0 1 1 1 2 2 3 -1 -1 -2 65536 -2147483649 4611686018427387904
+		9223372036854775807 9223372036854775806 -9223372036854775808 -9223372036854775807 18446744073709551615`)
+	extremeWords = append(strings.Fields(`f f g g m m c * - + $ > ( [ (1 [m 0-0 1-1 1-* 18446744073709551615-18446744073709551615
+		inf -inf nan 1e308 0.5 -0 i64 u63 #1 default 1111111111111111111111111111111111111111`), "", "\x00", "a\r\nb", strings.Repeat("x", 70000))
+	// typedKeys makes a key of each type in one slot.
+	typedKeys = map[string]string{
+		"{b}string": "SET {b}string 12", "{b}list": "RPUSH {b}list m f 1", "{b}set": "SADD {b}set m 1", "{b}zset": "GEOADD {b}zset 1 1 m 2 2 f",
+		"{b}hash": "HSETEX {b}hash PX 300 FIELDS 2 f 1 m 2", "{b}stream": "XADD {b}stream * f 1", "{b}hll": "PFADD {b}hll m",
+		"{b}none": "XGROUP CREATE {b}stream g 0",
+	}
+)
+
+// extremeCommand follows the syntax of a random command, with values at the ends of their ranges.
+func extremeCommand(r *rand.Rand, names, keys []string) []string {
+	pick := func(from []string) string { return from[r.IntN(len(from))] }
+	name := pick(names)
+	argv := strings.Split(name, "|")
+	var add func(a commands.Arg)
+	add = func(a commands.Arg) {
+		if slices.Contains(a.Flags, "optional") && r.IntN(2) == 0 {
+			return
+		}
+		if a.Token != nil {
+			argv = append(argv, *a.Token)
+		}
+		for more := true; more; more = slices.Contains(a.Flags, "multiple") && r.IntN(3) == 0 {
+			switch a.Type {
+			case "pure-token":
+			case "oneof":
+				add(a.Arguments[r.IntN(len(a.Arguments))])
+			case "block":
+				for _, inner := range a.Arguments {
+					add(inner)
+				}
+			case "key":
+				argv = append(argv, pick(keys))
+			case "integer", "unix-time":
+				argv = append(argv, pick(extremeNumbers))
+			default:
+				argv = append(argv, pick([][]string{extremeNumbers, extremeWords}[r.IntN(2)]))
+			}
+		}
+	}
+	doc, _ := table.Doc(name)
+	for _, a := range doc.Arguments {
+		add(a)
+	}
+	if r.IntN(16) == 0 {
+		argv = argv[:1+r.IntN(len(argv))]
+	}
+	return argv
+}
+
+// No command ends the node or breaks its statistics, whether it comes from a client, a master or an append-only file.
+func TestExtremeArguments(t *testing.T) {
+	var names []string
+	for _, s := range Supported() {
+		names = append(names, s.Name)
+	}
+	keys := slices.Sorted(maps.Keys(typedKeys))
+	routes := map[string]func(r *rig, argv []string){
+		"client": func(r *rig, argv []string) {
+			if c := r.client("a"); c.Blocked() || c.Closing() || c.Replica() || c.subscriptions() > 0 {
+				r.e.Disconnect(c)
+				delete(r.clients, "a")
+			}
+			r.e.Execute(r.client("a"), bytesOf(argv))
+			for out := []byte(r.take("a")); len(out) > 0 && !r.client("a").Replica(); {
+				_, n, err := resp.ParseLimited(out, resp.NoLimits())
+				if err != nil {
+					panic(fmt.Sprintf("the reply %.80q: %v", out, err))
+				}
+				out = out[n:]
+			}
+		},
+		"master": func(r *rig, argv []string) { _ = r.e.Apply(resp.AppendCommandStrings(nil, argv...)) }, // an error asks for a new snapshot
+		"file":   func(r *rig, argv []string) { _ = r.e.Replay(bytesOf(argv)) },                          // an error refuses the file
+	}
+	for route, send := range routes {
+		for seed := range uint64(*extremeSeeds) {
+			r, source := newRig(t, "proto-max-bulk-len 9223372036854775807"), rand.New(rand.NewPCG(seed, 0))
+			r.e.SetJournal(true)
+			var argv []string
+			func() {
+				defer func() {
+					if p := recover(); p != nil {
+						t.Errorf("%s, seed %d: %.40q: %.300v\n%s", route, seed, argv, p, runtimedebug.Stack())
+					}
+				}()
+				for i := range 1000 {
+					if argv = extremeCommand(source, names, keys); i%4 == 0 {
+						argv = strings.Fields(typedKeys[keys[source.IntN(len(keys))]])
+					}
+					send(r, argv)
+					r.e.BeforeSleep()
+					r.advance(5)
+					if *r.e.DB.Sizes() != *r.e.DB.CountSizes() {
+						panic("the key size histograms are wrong")
+					}
+				}
+			}()
+		}
+	}
+}
+
+func bytesOf(words []string) (argv [][]byte) {
+	for _, w := range words {
+		argv = append(argv, []byte(w))
+	}
+	return argv
+}
+
+// What the master has stored is stored, whatever the replica's own limit for clients is.
+func TestReplicaIgnoresItsBulkLimit(t *testing.T) {
+	r := newRig(t, "proto-max-bulk-len 1mb")
+	stream := resp.AppendCommandStrings(resp.AppendCommandStrings(nil, "SETRANGE", "b", "2000000", "x"), "APPEND", "b", "y")
+	if err := r.e.Apply(stream); err != nil {
+		t.Fatal(err)
+	}
+	r.run(`
+		a STRLEN b => :2000002
+		a APPEND b z => -ERR string exceeds maximum allowed size (proto-max-bulk-len)`)
+}
+
+// A length that a master announces takes no more memory than a client's may.
+func TestAnnouncedLengthIsNotAllocated(t *testing.T) {
+	r := newRig(t)
+	for _, part := range []string{"*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$900000000000000\r\n", "x"} {
+		if err := r.e.Apply([]byte(part)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := r.e.unread(); got != 39 {
+		t.Errorf("%d bytes wait, want 39", got)
+	}
+}
+
+func TestReplyLargerThanTheMachine(t *testing.T) {
+	newRig(t).run(`
+		a SADD b ` + strings.Repeat("x", 1<<20) + ` => :1
+		a SRANDMEMBER b -1048576 => -ERR Insufficient memory, the command needs 1.00T at once`)
+}
