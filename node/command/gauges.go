@@ -16,7 +16,7 @@ type Usage struct {
 	Received, Sent      int64 // bytes of clients
 	MasterIn, ReplicaIn int64 // bytes of replication: what came from a master, what went to replicas
 
-	OwnThread                      bool  // commands run on a thread of their own, which has used:
+	OwnThread                      bool  // the host measures the processor time of the event loop:
 	ThreadUserCPU, ThreadSystemCPU int64 // microseconds
 	Busy                           int64 // microseconds that the event loop did not wait
 

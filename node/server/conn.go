@@ -72,7 +72,7 @@ func (s *server) handleAccepted(nc net.Conn) {
 		c.end(false)
 		return
 	}
-	c.in = resp.NewCommandReader(c, s.queryLimits())
+	c.in = resp.NewCommandReader(c.stream, s.queryLimits())
 	if _, is := peer.(*net.UnixAddr); is {
 		name := s.cfg.Text("unixsocket") + ":0"
 		c.client = s.engine.Connect(name, name)

@@ -11,7 +11,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -38,6 +37,7 @@ type server struct {
 	sockets *sockets // nil: goroutines listen to the clients
 
 	// ---
+	cpu           loopTime // measured only if alone
 	garbage       collecting
 	watchdog      watchdog
 	read          []byte     // what came last, see hear
@@ -111,9 +111,7 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 		if sockets, err = newSockets(); err != nil {
 			return err
 		}
-		defer sockets.close()  // when no goroutine is left
-		runtime.LockOSThread() // so that INFO can report the time of this thread
-		defer runtime.UnlockOSThread()
+		defer sockets.close() // when no goroutine is left
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -140,6 +138,8 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 	defer func() { err = errors.Join(err, s.home.Close()) }()
 	if alone {
 		defer s.hearSignals()()
+		s.cpu.lock()
+		defer s.cpu.unlock()
 	}
 	if err := s.start(); err != nil {
 		if _, logged := errors.AsType[errLogged](err); !logged {

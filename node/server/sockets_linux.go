@@ -148,7 +148,7 @@ func (p *sockets) adopt(nc net.Conn) (s *socket, err error) {
 }
 
 func (s *socket) Read(b []byte) (int, error) {
-	n, err := transfer(unix.SYS_READ, s.fd, b)
+	n, err := transfer(unix.SYS_RECVFROM, s.fd, b)
 	switch {
 	case err == unix.EAGAIN || err == unix.EINTR:
 		return 0, errNothing
@@ -190,7 +190,7 @@ func (s *socket) give(b []byte) {
 
 // put gives the kernel what it takes.
 func (s *socket) put(b []byte) int {
-	n, err := transfer(unix.SYS_WRITE, s.fd, b)
+	n, err := transfer(unix.SYS_SENDTO, s.fd, b)
 	if err != nil {
 		s.broken = err != unix.EAGAIN && err != unix.EINTR
 		return 0
@@ -214,14 +214,15 @@ func (s *socket) drain(of *server) {
 	}
 }
 
-// transfer reads or writes. The socket never waits, so the runtime need not be told that the thread might, unless there is much to copy.
+// transfer calls recvfrom or sendto, which skip the file layer that read and write pass through. The socket never waits, so the runtime
+// need not know that the thread might, unless there is much to copy.
 func transfer(call uintptr, fd int, b []byte) (int, error) {
 	var n uintptr
 	var number syscall.Errno
 	if len(b) <= readAtOnce {
-		n, _, number = unix.RawSyscall(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)))
+		n, _, number = syscall.RawSyscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)), 0, 0, 0)
 	} else {
-		n, _, number = unix.Syscall(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)))
+		n, _, number = syscall.Syscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)), 0, 0, 0)
 	}
 	if number != 0 {
 		return 0, number

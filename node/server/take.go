@@ -30,7 +30,9 @@ func (s *server) takeEvents(timer *time.Timer) error {
 func (s *server) takeSockets() error {
 	if s.now >= s.yielded+yieldEvery {
 		s.yielded = s.now
+		s.cpu.unlock()
 		runtime.Gosched()
+		s.cpu.lock()
 	}
 	ready, err := s.sockets.wait(s.untilNextTick(), func() bool { return len(s.events) > 0 || s.ctx.Err() != nil })
 	s.wake()

@@ -25,7 +25,7 @@ func (h *host) Usage() command.Usage {
 		u.SystemCPU = r.Stime.Nano() / 1000
 	}
 	if h.alone {
-		u.ThreadUserCPU, u.ThreadSystemCPU, u.OwnThread = threadCPU()
+		u.ThreadUserCPU, u.ThreadSystemCPU, u.OwnThread = h.cpu.read()
 	}
 	if text, err := os.ReadFile("/proc/self/statm"); err == nil {
 		var size, resident int64
