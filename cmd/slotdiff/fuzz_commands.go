@@ -27,6 +27,7 @@ of commands at a time. The state is compared after each window.`,
 			f.IntVar(&opts.Window, "window", commands.DefaultWindow, "maximum commands per window")
 			f.IntVar(&opts.Commands, "commands", commands.DefaultCommands, "commands per episode")
 			f.StringSliceVar(&opts.Only, "only", nil, "run only these commands or command groups, such as stream")
+			f.IntVar(&opts.Large, "large", commands.DefaultLarge, "use sizes around 2^16 and 2^20 in one of `N` episodes (0: never)")
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {

@@ -13,6 +13,8 @@
 // differs is looked at closer: what has no order is sorted, times may be a little off, masks apply. After each window the number of keys in
 // each slot is compared, and now and then every key with its content and time to live, the views of the cluster, and the invariants.
 //
+// Now and then an episode is no stream but one large value, command or reply, which real nodes replicate or migrate (large.go).
+//
 // A difference that leaves the same data on both sides does not end an episode. New ones are shortened on the live nodes when the
 // episode is over. What an episode sends never depends on those before it.
 //

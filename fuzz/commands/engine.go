@@ -31,6 +31,8 @@ type Options struct {
 	Commands int
 	// Only names the commands that are run, or their groups in COMMAND DOCS ("stream"). Of the others the routes are compared. Nil: all.
 	Only []string
+	// Large is how many episodes there are to one with values, argument counts or replies around 2^16 or 2^20. Zero: none has them.
+	Large int
 	// Lockstep sends one command at a time.
 	Lockstep bool
 	// ShrinkBudget bounds how long the stream of a new difference is shortened before it is handed
@@ -162,6 +164,9 @@ func (e *Engine) window(n int) *window {
 func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
 	if err := e.prepare(ctx); err != nil {
 		return campaign.Stats{}, nil, err
+	}
+	if e.isLarge(seed) {
+		return e.largeEpisode(ctx, seed)
 	}
 	ep := e.newEpisode(seed)
 	err := e.fallen()

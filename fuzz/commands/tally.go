@@ -106,6 +106,9 @@ func (e *Engine) AllTokens() []string {
 	for _, h := range hunts {
 		out = append(out, "quirk:"+h.name)
 	}
+	if e.opts.Large > 0 {
+		out = append(out, largeTokens()...)
+	}
 	slices.Sort(out)
 	return out
 }

@@ -1,0 +1,79 @@
+package commands
+
+import (
+	"context"
+	"crypto/sha256"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// DefaultLarge is the value of [Options.Large] on the command line.
+const DefaultLarge = 128
+
+const largeDeadline = 3 * time.Minute
+
+// isLarge reports whether the episode of a seed is one with large sizes. Such an episode starts nodes of its own.
+func (e *Engine) isLarge(seed uint64) bool {
+	o := &e.opts
+	return o.Large > 0 && (seed+1)%uint64(o.Large) == 0 && len(o.Only) == 0 &&
+		o.Oracle.Capabilities().Has(oracle.CapMany|oracle.CapConf) && o.Target.Capabilities().Has(oracle.CapMany|oracle.CapConf)
+}
+
+// targetRuns reports whether the target has a command and runs it as the oracle does.
+func (e *Engine) targetRuns(name string) bool {
+	c := loadCatalog().byName[strings.ToLower(name)]
+	return !e.target.absent[c.id] && (!e.target.refuses[c.id] || c.ways.reason != "") // streams leave those out for any target
+}
+
+// largeEpisode writes one large thing, moves it to another node and reads it. It is a case from the start, because it needs real nodes
+// where a stream has puppets, and has too few commands to be worth shortening.
+func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
+	c, tokens := largeCase(seed, e.targetRuns)
+	if c == nil {
+		return campaign.Stats{Held: map[string]uint64{"target-does-not-execute": 1}}, nil, nil
+	}
+	res := runner.Run(ctx, c, runner.Config{Oracle: e.opts.Oracle, Target: e.opts.Target, Seed: nodeSeed, Mode: "strict", Explore: true, SkipEnd: true})
+	stats := campaign.Stats{Digest: sha256.Sum256([]byte(res.InputDigest))}
+	if ctx.Err() != nil {
+		return stats, nil, ctx.Err()
+	}
+	for _, step := range res.Steps {
+		if step.Verdict == verdict.Pass && unanswered(step.Oracle) { // both sides alike, so nothing was compared
+			res.Verdict, res.Cause = verdict.Unknown, "no readable reply to "+oneLine(step.Text)
+			break
+		}
+		stats.Commands++
+	}
+	if res.Verdict == verdict.Unknown || res.Verdict == verdict.Skip {
+		e.opts.Progress(c.Comments[0] + " It ended early: " + oneLine(res.Cause))
+		stats.Cut++
+		return stats, nil, nil
+	}
+	slices.Sort(tokens)
+	stats.Tokens = slices.Compact(tokens)
+	var found []triage.Candidate
+	if res.Verdict != verdict.Pass {
+		for _, why := range cause.Of(c, res) {
+			key := "large " + string(why.Kind) + " " + why.Core
+			k, again := e.known[key]
+			if !again {
+				k = &reduced{c: c, kind: why.Kind, note: oneLine(why.Title)}
+				e.known[key] = k
+			}
+			found = append(found, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Again: again, Small: true})
+		}
+	}
+	return stats, found, nil
+}
+
+func unanswered(a *verdict.Answer) bool {
+	return len(a.Lines) == 1 && (a.Lines[0] == "nothing" || a.Lines[0] == "closed" || strings.HasPrefix(a.Lines[0], "malformed reply"))
+}

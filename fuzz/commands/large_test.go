@@ -1,0 +1,66 @@
+package commands
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/bundled"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+// largeSeed returns the first seed whose case has all the texts in its comment.
+func largeSeed(t *testing.T, texts ...string) uint64 {
+	for seed := range uint64(10000) {
+		if p := planLarge(seed); !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(p.String(), text) }) {
+			return seed
+		}
+	}
+	t.Fatalf("no seed gives %q", texts)
+	return 0
+}
+
+func largeEngine(t *testing.T, reference, target oracle.Driver) *Engine {
+	e := New(Options{Oracle: reference, Target: target, Large: 1, Progress: func(line string) { t.Error(line) }})
+	e.target = newKnowledge() // no probe: both servers have every command
+	return e
+}
+
+// A list item of about 2^16 bytes takes every route, on Redis and on the bundled node alike.
+func TestLargeRoutes(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	target, err := bundled.Open(t.Context(), func(line string) { t.Log(line) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { target.Close() })
+	for _, route := range largeRoutes {
+		t.Run(route.name, func(t *testing.T) {
+			t.Parallel()
+			stats, found, err := largeEngine(t, redis, target).Episode(t.Context(), largeSeed(t, "item of size 655", ", "+route.name))
+			if err != nil || len(found) > 0 || !slices.Contains(stats.Tokens, "large:"+route.name+"-2^16") {
+				t.Errorf("%d findings, tokens %q: %v", len(found), stats.Tokens, err)
+			}
+		})
+	}
+}
+
+// smallBulks is a server that refuses strings above 2^20 bytes.
+type smallBulks struct{ oracle.Driver }
+
+func (d smallBulks) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	spec.Directives = append(slices.Clip(spec.Directives), [2]string{"proto-max-bulk-len", "1mb"})
+	return d.Driver.Start(ctx, spec)
+}
+
+func TestLargeFindsALimit(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	_, found, err := largeEngine(t, redis, smallBulks{redis}).Episode(t.Context(), largeSeed(t, "gap of size 1048577, local"))
+	if err != nil || len(found) != 1 || !strings.Contains(found[0].Note, "exceeds maximum allowed size") {
+		t.Errorf("%d findings: %v", len(found), err)
+	}
+}
