@@ -41,8 +41,11 @@ func TestLargeRoutes(t *testing.T) {
 		t.Run(route.name, func(t *testing.T) {
 			t.Parallel()
 			stats, found, err := largeEngine(t, redis, target).Episode(t.Context(), largeSeed(t, "item of size 655", ", "+route.name))
-			if err != nil || len(found) > 0 || !slices.Contains(stats.Tokens, "large:"+route.name+"-2^16") {
-				t.Errorf("%d findings, tokens %q: %v", len(found), stats.Tokens, err)
+			if err != nil || !slices.Contains(stats.Tokens, "large:"+route.name+"-2^16") {
+				t.Errorf("tokens %q: %v", stats.Tokens, err)
+			}
+			for _, c := range found {
+				t.Error(c.Note)
 			}
 		})
 	}

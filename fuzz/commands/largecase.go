@@ -203,13 +203,13 @@ func largeCase(seed uint64, has func(command string) bool) (*scenario.Case, []st
 	}, b.tokens
 }
 
-// say adds a step of short words, which may be references.
-func (b *largeBuilder) say(actor, words string) {
-	step := scenario.Step{Actor: actor}
-	for w := range strings.FieldsSeq(words) {
-		step.Words = append(step.Words, refWord(w))
+// say adds a step as a case file has it.
+func (b *largeBuilder) say(actor, text string) {
+	words, _, err := scenario.ParseWords(text)
+	if err != nil {
+		panic("fuzz/commands: " + err.Error()) // our own text
 	}
-	b.steps = append(b.steps, step)
+	b.steps = append(b.steps, scenario.Step{Actor: actor, Words: words})
 }
 
 func (b *largeBuilder) do(node string, argv ...string) {

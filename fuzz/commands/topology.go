@@ -337,7 +337,7 @@ func (t *topology) steps() []scenario.Step {
 
 // refWord makes a word of text that is wholly literal, or wholly a reference such as $p.id.
 func refWord(s string) scenario.Word {
-	for _, n := range append(puppetNames[:], nodeName, "b") { // b is the second node of a large episode
+	for _, n := range append(puppetNames[:], nodeName) {
 		for _, f := range []string{"id", "ip", "port", "cport", "addr"} {
 			if s == "$"+n+"."+f {
 				return scenario.Word{Parts: []scenario.Part{{Ref: scenario.Ref{Name: n, Field: f}}}}
