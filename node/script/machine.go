@@ -33,11 +33,11 @@ func newMachine(host Host) *machine {
 	m.State = lua.NewState(m.globals)
 	m.Poll, m.MaxGrowth = m.poll, memoryOf(host)
 	m.resetJSON = lualib.Open(m.State, m.globals, lualib.Options{
+		API:        lualib.Entry{Name: "redis", Value: m.api().Value()},
 		Deprecated: m.legacy,
 		Clock:      func() float64 { return m.host.Clock() },
 		Random:     func() *uint64 { return m.random },
 	})
-	m.globals.SetField("redis", m.api().Value())
 	return m
 }
 

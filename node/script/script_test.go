@@ -339,12 +339,18 @@ func FuzzScript(f *testing.F) {
 
 func BenchmarkScript(b *testing.B) {
 	h := &testHost{replies: map[string]string{"ping": "+PONG\r\n"}}
-	for _, text := range []string{"return 1", "return redis.call('ping')", "local n = 0 for i = 1, 1e5 do n = n + i end return n"} {
+	for name, text := range map[string]string{
+		"empty": "return 1",
+		"call":  "return redis.call('ping')",
+		"loop":  "local n, t = 0, {} for i = 1, 1e5 do local k = i % 16 + 1 t[k] = (t[k] or 0) + 1 n = n + math.floor(i / 2) * t[k] end return n",
+		"fib":   "local function f(n) if n < 2 then return n end return f(n - 1) + f(n - 2) end return f(22)",
+		"table": "local t, n = {}, 0 for i = 1, 1e4 do t[#t + 1] = {id = i, name = 'k' .. i} end for _, v in ipairs(t) do n = n + #v.name end return n",
+	} {
 		p, err := NewLua().Compile(text)
 		if err != nil {
 			b.Fatal(err)
 		}
-		b.Run(text[:8], func(b *testing.B) {
+		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				h.calls = h.calls[:0]
 				p.Run(Input{Name: "x", Protocol: 2}, h)

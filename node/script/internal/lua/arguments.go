@@ -74,12 +74,12 @@ func (t *Thread) Arg(n int) Value {
 // ArgError raises "bad argument".
 func (t *Thread) ArgError(n int, text string) {
 	called := t.calledAs()
-	if called.kind == "method" {
+	if called.kind == methodName {
 		if n--; n == 0 {
 			t.Errorf("calling '%s' on bad self (%s)", called.name, text)
 		}
 	}
-	if called.kind == "" {
+	if called.kind == noName {
 		called.name = "?"
 	}
 	t.Errorf("bad argument #%d to '%s' (%s)", n, called.name, text)

@@ -93,8 +93,27 @@ type capture struct {
 	index int
 }
 
-// variable is how an error names a value: kind is "local", "global", "field", "upvalue" or "method". The zero variable is no name.
-type variable struct{ kind, name string }
+// variable is how an error names a value. The zero variable is no name.
+type variable struct {
+	kind nameKind
+	name string
+}
+
+type nameKind uint8
+
+const (
+	noName nameKind = iota
+	localName
+	upvalueName
+	globalName
+	fieldName
+	methodName
+)
+
+// String returns the word that errors use.
+func (k nameKind) String() string {
+	return [...]string{"", "local", "upvalue", "global", "field", "method"}[k]
+}
 
 // operandName records the variable whose value an instruction finds in a register.
 type operandName struct {

@@ -5,11 +5,24 @@ import "strings"
 // Compile compiles a chunk. Its name appears in errors: "@name" and "=name" as name, anything else as quoted source text.
 func Compile(text, name string) (*Proto, error) { return compile(text, name, 0) }
 
-// Compile compiles a chunk for a running script, whose calls count against the limit on syntax levels.
-func (t *Thread) Compile(text, name string) (*Proto, error) {
+// Errors without a position. Lua 5.1 raises them as it does errors at run time.
+const (
+	tooManyLocals    syntaxError = "too many local variables"
+	tooManyConstants syntaxError = "constant table overflow"
+)
+
+// Load compiles a chunk for a running script, whose calls count against the limit on syntax levels. It returns a function or an error.
+func (t *Thread) Load(text, name string) (result Value, ok bool) {
 	const treeBytes = 64 // for each byte of source, at most about this
 	t.Reserve(treeBytes * len(text))
-	return compile(text, name, t.state.depth)
+	p, err := compile(text, name, t.state.depth)
+	switch err {
+	case nil:
+		return p.Closure(t.Globals), true
+	case tooManyLocals, tooManyConstants:
+		return t.Handle(String(err.Error())), false
+	}
+	return String(err.Error()), false
 }
 
 func compile(text, name string, depth int) (p *Proto, err error) {
@@ -22,8 +35,10 @@ func compile(text, name string, depth int) (p *Proto, err error) {
 			panic(e)
 		}
 	}()
-	u := &unit{start: lexer{src: text, chunk: CString(name), line: 1}, strings: map[string]Value{}}
-	return u.generate((&parser{lexer: u.start, depth: depth}).chunk()), nil
+	u := &unit{start: lexer{src: text, chunk: CString(name), line: 1}, strings: make(map[string]Value, min(len(text)/32, 256))}
+	nodes := spareNodes.Get().(*nodes)
+	defer nodes.release()
+	return u.generate((&parser{lexer: u.start, depth: depth, nodes: nodes}).chunk()), nil
 }
 
 // unit is what the functions of a chunk share.
@@ -36,7 +51,7 @@ type unit struct {
 type generator struct {
 	*unit
 	*Proto
-	indexes map[Value]int // of the constants
+	indexes map[Value]int // of the constants after the first few
 	free    int           // the first unused register
 	line    int           // for the next instruction
 	token   int           // see expr.token
@@ -50,9 +65,11 @@ type loop struct {
 }
 
 func (u *unit) generate(f *function) *Proto {
-	g := &generator{unit: u, indexes: map[Value]int{}, line: max(f.line, 1), Proto: &Proto{
+	g := &generator{unit: u, line: max(f.line, 1), Proto: &Proto{
 		source: u.start.chunk, params: f.params, vararg: f.vararg, argTable: f.hasArg && !f.usesDots, captures: f.captures, registers: 2,
 	}}
+	size := min(f.tokens/2, 1024) + 2 // a guess
+	g.code, g.lines, g.names = make([]instruction, 0, size), make([]int32, 0, size), make([]operandName, 0, size/3)
 	if g.reserve(f.params); f.hasArg {
 		g.reserve(1)
 	}
@@ -104,13 +121,25 @@ func (g *generator) constant(v Value) int {
 	if v.isNumber() && v.num() == 0 {
 		key = Number(0)
 	}
-	i, ok := g.indexes[key]
-	if !ok {
-		if i = len(g.constants); i >= maxConstants {
-			panic(syntaxError("constant table overflow"))
+	const few = 32 // a search is faster than a map
+	for i, k := range g.constants[:min(len(g.constants), few)] {
+		if k == v || k.isNumber() && RawEqual(k, v) {
+			return i
 		}
-		g.constants, g.indexes[key] = append(g.constants, v), i
 	}
+	if i, ok := g.indexes[key]; ok {
+		return i
+	}
+	i := len(g.constants)
+	switch {
+	case i >= maxConstants:
+		panic(tooManyConstants)
+	case i == few:
+		g.indexes = map[Value]int{key: i}
+	case i > few:
+		g.indexes[key] = i
+	}
+	g.constants = append(g.constants, v)
 	return i
 }
 
@@ -212,7 +241,7 @@ func (g *generator) loopStatement(s *stmt) {
 		g.pushExactly(s.values, 3)
 		enter := g.emit(opJump, 0, 0, 0, 0)
 		g.forBody(s, enter)
-		g.note(place{state, variable{"local", "(for generator)"}})
+		g.note(place{state, variable{localName, "(for generator)"}})
 		g.emit(opIterate, state, 0, s.count, g.back(enter+1))
 	}
 }

@@ -11,7 +11,7 @@ type place struct {
 // note records the names of the next instruction's operands, for its errors.
 func (g *generator) note(operands ...place) {
 	for _, p := range operands {
-		if p.kind != "" {
+		if p.kind != noName {
 			g.names = append(g.names, operandName{int32(len(g.code)), int32(p.index), p.variable})
 		}
 	}
@@ -27,7 +27,7 @@ func (g *generator) push(e *expr) place {
 // register evaluates e into any register. A local is used where it is, so the instruction sees assignments made in between.
 func (g *generator) register(e *expr) place {
 	if e.kind == localExpr {
-		return place{e.index, variable{"local", e.name}}
+		return place{e.index, variable{localName, e.name}}
 	}
 	return g.push(e)
 }
@@ -90,14 +90,14 @@ func (g *generator) store(e *expr, to int) (name variable) {
 		g.storeConstant(e.value, to)
 	case localExpr:
 		g.move(to, e.index)
-		name = variable{"local", e.name}
+		name = variable{localName, e.name}
 	case upvalueExpr:
 		g.emit(opGetUp, to, e.index, 0, 0)
-		name = variable{"upvalue", e.name}
+		name = variable{upvalueName, e.name}
 	case globalExpr:
 		g.line = e.line
 		g.emit(opGetGlobal, to, 0, 0, g.constant(String(e.name)))
-		name = variable{"global", e.name}
+		name = variable{globalName, e.name}
 	case varargExpr:
 		g.emit(opVararg, to, 2, 0, 0)
 	case functionExpr:
@@ -204,9 +204,9 @@ func (g *generator) link(e *expr, i int, left place, base, to int) (name variabl
 		left = g.operand(e.first)
 	}
 	if op == opGetIndex || op == opMethod {
-		name = variable{"field", "?"}
+		name = variable{fieldName, "?"}
 		if op == opMethod {
-			name.kind = "method"
+			name.kind = methodName
 		}
 		if key, ok := l.operand.value.Str(); ok && right.index >= constantBit {
 			if name.name = key; op == opGetIndex {

@@ -71,7 +71,7 @@ const noRegister = -1
 // typeError reports an operation that the value in a register does not support.
 func (t *Thread) typeError(operation string, v Value, register int) {
 	if f := t.frame; f.isLua() {
-		if name := f.fn.proto.nameOf(f.fn.proto.before(f.pc), register); name.kind != "" {
+		if name := f.fn.proto.nameOf(f.fn.proto.before(f.pc), register); name.kind != noName {
 			t.Fail("attempt to %s %s '%s' (a %s value)", operation, name.kind, name.name, v.Type())
 		}
 	}

@@ -17,6 +17,7 @@ const (
 // parser builds the tree of a chunk. It reports the same first error as lparser.c.
 type parser struct {
 	lexer
+	*nodes
 	scope *scope
 	depth int // syntax levels, plus the calls from Go that are in progress
 }
@@ -43,6 +44,7 @@ func (p *parser) chunk() *function {
 	p.scope = &scope{function: f, block: f.body}
 	p.statements()
 	p.check(endOfInput)
+	f.tokens += p.taken
 	return f
 }
 
@@ -103,7 +105,7 @@ func (p *parser) declare(names ...string) {
 		s.pending = append(s.pending, name)
 		p.limit(s, len(s.locals)+len(s.pending), maxLocals, "local variables")
 		if s.declared++; s.declared > math.MaxInt16 {
-			panic(syntaxError("too many local variables"))
+			panic(tooManyLocals)
 		}
 	}
 }
@@ -336,7 +338,7 @@ func (p *parser) callOrAssignment() stmt {
 
 // functionBody parses from the parameters to "end".
 func (p *parser) functionBody(line int, method bool) *expr {
-	f := &function{body: &block{}, line: line}
+	f, start := &function{body: &block{}, line: line}, p.taken
 	s := &scope{function: f, outer: p.scope, block: f.body}
 	p.scope = s
 	p.expect("(")
@@ -362,5 +364,7 @@ func (p *parser) functionBody(line int, method bool) *expr {
 	p.statements()
 	p.closing("end", "function", line)
 	p.scope = s.outer
-	return p.use(&expr{kind: functionExpr, function: f})
+	f.tokens += p.taken - start
+	p.scope.tokens -= p.taken - start
+	return p.use(p.node(expr{kind: functionExpr, function: f}))
 }

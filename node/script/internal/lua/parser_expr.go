@@ -18,12 +18,12 @@ func (p *parser) use(e *expr) *expr {
 	return e
 }
 
-func (p *parser) constant(v Value) *expr { return p.use(&expr{kind: constantExpr, value: v}) }
+func (p *parser) constant(v Value) *expr { return p.use(p.node(expr{kind: constantExpr, value: v})) }
 
 // extend applies one more link to e.
 func (p *parser) extend(e *expr, l link) *expr {
 	if e.kind != chainExpr {
-		e = &expr{kind: chainExpr, first: e}
+		e = p.node(expr{kind: chainExpr, first: e, links: p.links.take(2)[:0]})
 	}
 	e.links, e.enclosed = append(e.links, l), false
 	return p.use(e)
@@ -32,7 +32,7 @@ func (p *parser) extend(e *expr, l link) *expr {
 func (p *parser) expression() *expr { return p.binary(0) }
 
 func (p *parser) expressions() []*expr {
-	list := []*expr{p.expression()}
+	list := append(p.lists.take(4)[:0], p.expression())
 	for p.accept(",") {
 		p.use(list[len(list)-1])
 		list = append(list, p.expression())
@@ -98,7 +98,7 @@ func (p *parser) unary(op opcode) *expr {
 	case op == opNegate && e.isNumeral():
 		return p.constant(Number(-e.value.num()))
 	}
-	return p.use(&expr{kind: unaryExpr, op: op, first: e, line: p.lastLine})
+	return p.use(p.node(expr{kind: unaryExpr, op: op, first: e, line: p.lastLine}))
 }
 
 func (p *parser) combine(op *binaryOperator, left, right *expr) *expr {
@@ -109,13 +109,13 @@ func (p *parser) combine(op *binaryOperator, left, right *expr) *expr {
 			return right
 		}
 		if left.kind != op.kind {
-			left = &expr{kind: op.kind, items: []*expr{left}}
+			left = p.node(expr{kind: op.kind, items: []*expr{left}})
 		}
 		left.items = append(left.items, right)
 		return left
 	case concatExpr:
 		if right.kind != concatExpr {
-			right = &expr{kind: concatExpr, items: []*expr{right}, line: p.lastLine}
+			right = p.node(expr{kind: concatExpr, items: []*expr{right}, line: p.lastLine})
 		}
 		right.items = append([]*expr{left}, right.items...)
 		return right
@@ -147,7 +147,7 @@ func (p *parser) simple() *expr {
 		}
 		p.scope.usesDots = true
 		p.next()
-		return p.use(&expr{kind: varargExpr})
+		return p.use(p.node(expr{kind: varargExpr}))
 	case "{":
 		return p.constructor()
 	case "function":
@@ -161,7 +161,7 @@ func (p *parser) simple() *expr {
 }
 
 func (p *parser) variable() *expr {
-	e := &expr{name: p.name()}
+	e := p.node(expr{name: p.name()})
 	e.kind, e.index = p.resolve(p.scope, e.name, false)
 	return p.use(e)
 }
@@ -231,7 +231,7 @@ func (p *parser) call(callee *expr) *expr {
 }
 
 func (p *parser) constructor() *expr {
-	e, line := &expr{kind: tableExpr}, p.line
+	e, line := p.node(expr{kind: tableExpr}), p.line
 	useItem := func() {
 		if n := len(e.fields); n > 0 && e.fields[n-1].key == nil {
 			p.use(e.fields[n-1].value)

@@ -1,5 +1,7 @@
 package lua
 
+import "sync"
+
 // The syntax tree. Variables are resolved and constants are folded. Operators that associate to the left make lists, not nested nodes, so
 // the limit on syntax levels also limits the depth of the tree.
 
@@ -106,6 +108,47 @@ type function struct {
 	vararg   bool
 	hasArg   bool // it has the hidden local "arg"
 	usesDots bool
+	tokens   int // its length, without inner functions
 	captures []capture
 	line     int // where it is defined; 0 for a chunk
+}
+
+// nodes is memory for a tree. A tree is garbage as soon as its code exists, so the memory is reused.
+type nodes struct {
+	exprs slab[expr]
+	links slab[link]
+	lists slab[*expr]
+}
+
+var spareNodes = sync.Pool{New: func() any { return new(nodes) }}
+
+func (n *nodes) node(e expr) *expr {
+	p := &n.exprs.take(1)[0]
+	*p = e
+	return p
+}
+
+func (n *nodes) release() {
+	n.exprs.reset()
+	n.links.reset()
+	n.lists.reset()
+	spareNodes.Put(n)
+}
+
+// slab hands out parts of a block. When that is used up it starts another.
+type slab[T any] []T
+
+func (s *slab[T]) take(n int) []T {
+	const blockSize = 1024
+	if len(*s)+n > cap(*s) {
+		*s = make([]T, 0, blockSize)
+	}
+	end := len(*s) + n
+	*s = (*s)[:end]
+	return (*s)[end-n : end : end]
+}
+
+func (s *slab[T]) reset() {
+	clear(*s)
+	*s = (*s)[:0]
 }

@@ -274,9 +274,9 @@ func load(th *lua.Thread) int {
 }
 
 func loadChunk(th *lua.Thread, text, name string) int {
-	p, err := th.Compile(text, name)
-	if err != nil {
-		return th.Return(lua.Nil, lua.String(err.Error()))
+	result, ok := th.Load(text, name)
+	if !ok {
+		return th.Return(lua.Nil, result)
 	}
-	return th.Return(p.Closure(th.Globals))
+	return th.Return(result)
 }

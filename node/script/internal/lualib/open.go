@@ -28,6 +28,7 @@ func library(entries ...Entry) *lua.Table { return Add(lua.NewTable(0, len(entri
 
 // Options are what the libraries need from their user.
 type Options struct {
+	API        Entry          // the global through which scripts reach their host
 	Deprecated bool           // adds getfenv, setfenv and newproxy
 	Clock      func() float64 // os.clock
 	Random     func() *uint64 // the 48-bit state of math.random
@@ -45,12 +46,14 @@ func Open(s *lua.State, globals *lua.Table, o Options) (reset func()) {
 		Entry{"table", tableLibrary().Value()},
 		Entry{"string", strs.Value()},
 		Entry{"math", mathLibrary(o.Random).Value()},
-		Entry{"debug", lua.Nil}, // Redis removes it, but its slot stays taken
+		Entry{"debug", lua.True}, // Redis has it for a while, which affects the order of the others
 		Entry{"os", library(Func("clock", func(th *lua.Thread) int { return th.ReturnNumber(o.Clock()) })).Value()},
 		Entry{"cjson", json.library().Value()},
 		Entry{"struct", library(Func("pack", structPack), Func("unpack", structUnpack), Func("size", structSize)).Value()},
 		Entry{"cmsgpack", msgpackLibrary().Value()},
 		Entry{"bit", bitLibrary().Value()},
+		o.API,
+		Entry{"debug", lua.Nil},
 	)
 	return json.reset
 }
