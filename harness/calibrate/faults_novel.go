@@ -315,7 +315,7 @@ n.later(todoUpdateState)`,
 		"node/command/script.go", `d.noCluster = true`, `d.noCluster = false`,
 	}}},
 	{"evalsha-routed-without-flags", "EVALSHA is routed without the flags of its script's shebang.", "E024", S2, []Edit{{
-		"node/command/script.go", `s = e.scripts[strings.ToLower(string(argv[1]))]`, `s = nil`,
+		"node/command/script.go", `s = e.scriptOf(argv[1])`, `s = nil`,
 	}}},
 	{"fcall-routed-without-flags", "FCALL is routed without the flags of its function.", "E024", S2, []Edit{{
 		"node/command/script.go", `s = &cached{declared: declaredBy(f)}`, `s = nil`,

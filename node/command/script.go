@@ -109,7 +109,7 @@ func (e *Engine) flagsOf(cmd *table.Command, argv [][]byte) table.Flag {
 		}
 		s, _ = parseScript(string(argv[1]))
 	case "evalsha", "evalsha_ro":
-		s = e.scripts[strings.ToLower(string(argv[1]))]
+		s = e.scriptOf(argv[1])
 	}
 	if s == nil || !s.shebang {
 		return cmd.Flags
@@ -125,6 +125,14 @@ func (e *Engine) flagsOf(cmd *table.Command, argv [][]byte) table.Flag {
 		f |= table.Stale
 	}
 	return f
+}
+
+// scriptOf returns the script with a SHA-1 in either case, or nil.
+func (e *Engine) scriptOf(sha []byte) *cached {
+	if s := e.scripts[string(sha)]; s != nil {
+		return s
+	}
+	return e.scripts[strings.ToLower(string(sha))]
 }
 
 func evalText(e *Engine, c *Client) {
@@ -146,7 +154,7 @@ func evalSHA(e *Engine, c *Client) {
 	if !ok {
 		return
 	}
-	if s := e.scripts[strings.ToLower(string(c.argv[1]))]; s != nil {
+	if s := e.scriptOf(c.argv[1]); s != nil {
 		e.runScript(c, s, keys)
 	} else {
 		c.err(noScript)
@@ -232,7 +240,7 @@ func scriptLoad(e *Engine, c *Client) {
 func scriptExists(e *Engine, c *Client) {
 	c.array(len(c.argv) - 2)
 	for _, a := range c.argv[2:] {
-		c.int(int64(b2i(e.scripts[strings.ToLower(string(a))] != nil)))
+		c.int(int64(b2i(e.scriptOf(a) != nil)))
 	}
 }
 

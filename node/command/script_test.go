@@ -81,6 +81,44 @@ func TestScriptErrorsCountOnce(t *testing.T) {
 	}
 }
 
+// The numbers are those of Redis 8.6.3.
+func TestErrorsInsideAReplyAreCounted(t *testing.T) {
+	r := newRig(t)
+	r.eval("EVAL", "return {{err='A b'}, {err='B c'}, redis.pcall('nosuch')}", "0")
+	stats := r.eval("INFO", "commandstats", "errorstats")
+	for _, want := range []string{"failed_calls=2", "errorstat_A:count=1", "errorstat_B:count=1", "errorstat_ERR:count=1"} {
+		if !strings.Contains(stats, want) {
+			t.Errorf("no %s in %s", want, stats)
+		}
+	}
+}
+
+// TestScriptsShareAState: as in Redis 8.6.3, cjson keeps its settings until SCRIPT FLUSH, and math.random continues a fixed sequence.
+func TestScriptsShareAState(t *testing.T) {
+	r := newRig(t)
+	const look = "return cjson.encode(1/3) .. ' ' .. math.random(1000000)"
+	r.eval("EVAL", "cjson.encode_number_precision(3)", "0")
+	got := r.eval("EVAL", look, "0")
+	r.eval("SCRIPT", "FLUSH")
+	if got += r.eval("EVAL", look, "0"); got != "$12\r\n0.333 396465\r\n$23\r\n0.33333333333333 840486\r\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// TestScriptsDoNotNest: the Lua state is in use even when DEBUG lets scripts call every command.
+func TestScriptsDoNotNest(t *testing.T) {
+	r := newRig(t)
+	r.e.scriptsMayAll = true
+	if got := r.eval("EVAL", "return {redis.pcall('EVAL', 'return 1', 0), 2}", "0"); got != "*2\r\n-ERR A script cannot run another script\r\n:2\r\n" {
+		t.Errorf("EVAL in a script: %q", got)
+	}
+	r.eval("FUNCTION", "LOAD", "#!lua name=a\nredis.register_function('f', function(_, a) return redis.call('FUNCTION', 'LOAD', a[1]) end)")
+	r.eval("FCALL", "f", "0", "#!lua name=b\nredis.register_function('g', function() return 7 end)")
+	if got := r.eval("FCALL", "g", "0"); got != ":7\r\n" {
+		t.Errorf("a library that a function loaded: %q", got)
+	}
+}
+
 // TestScriptsPermissions: a script has the rights of its caller.
 func TestScriptsPermissions(t *testing.T) {
 	r := newRig(t)

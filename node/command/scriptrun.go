@@ -14,6 +14,10 @@ import (
 type luaState struct {
 	session script.Session // of EVAL, until SCRIPT FLUSH
 	random  script.Random  // shared by scripts and functions
+
+	// Scripts run one at a time, so they all use this memory.
+	run    scriptRun
+	client Client
 }
 
 // scriptRun is one execution of a script: the host of its language.
@@ -33,6 +37,10 @@ type scriptRun struct {
 
 // runScript mirrors script.c:scriptPrepareForRun and eval.c:evalGenericCommand.
 func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
+	if e.script != nil { // DEBUG SET-DISABLE-DENY-SCRIPTS lets a script get here
+		c.err("ERR A script cannot run another script")
+		return
+	}
 	ro := strings.HasSuffix(c.cmd.Name, "_ro")
 	if text := e.refusesScript(s, ro); text != "" && !c.obeyed() {
 		c.err(text)
@@ -40,17 +48,19 @@ func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 	}
 	e.useScript(s)
 	args := c.argv[3:]
-	r := &scriptRun{
+	r, inner := &e.lua.run, &e.lua.client
+	*inner = Client{
+		slot: noSlot, Out: inner.Out, keyBuf: inner.keyBuf, refs: inner.refs,
+		ID: c.ID, Peer: c.Peer, Local: c.Local, authenticated: true, user: c.user,
+		flags: denyBlocking | inScript | c.flags&(readOnly|asking),
+	}
+	*r = scriptRun{
 		e: e, slot: c.slot,
 		readOnly: ro || s.shebang && s.noWrites,
 		oneSlot:  s.shebang && !s.crossSlotOK,
 		allowOOM: s.shebang && s.allowOOM,
 		outer:    c,
-		inner: &Client{
-			slot: noSlot,
-			ID:   c.ID, Peer: c.Peer, Local: c.Local, authenticated: true, user: c.user,
-			flags: denyBlocking | inScript | c.flags&(readOnly|asking),
-		},
+		inner:    inner,
 	}
 	if numKeys > 0 {
 		r.slot = int(slot.Of(args[0]))
@@ -58,7 +68,7 @@ func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 	argv, cmd := c.argv, c.cmd
 	r.watch = scriptWatch{name: s.sha, function: c.cmd.Name == "fcall" || c.cmd.Name == "fcall_ro", since: e.gauges.Micros()}
 	e.script = r
-	defer func() { e.script = nil }()
+	defer r.end()
 	reply := s.program.Run(script.Input{
 		Name: s.sha, Keys: args[:numKeys], Args: args[numKeys:], Protocol: c.resp, Random: &e.lua.random, Transient: true,
 	}, r)
@@ -66,6 +76,35 @@ func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 	c.Out = append(c.Out, reply.Bytes...)
 	if reply.Counted {
 		c.flags |= errorCounted
+	}
+	e.countNested(cmd, reply.Nested)
+}
+
+// end lets go of whatever could be large.
+func (r *scriptRun) end() {
+	const small = 16 << 10
+	c := r.inner
+	r.e.script, r.outer, c.argv = nil, nil, nil
+	clear(c.refs[:cap(c.refs)])
+	if cap(c.Out) > small || cap(c.keyBuf) > small/64 {
+		*c = Client{}
+	}
+}
+
+// countNested counts the errors inside a reply. Each one that a command made marks the call as failed, and all others together do so once.
+// Mirrors networking.c:afterErrorReply and server.c:incrCommandStatsOnError.
+func (e *Engine) countNested(cmd *table.Command, errors []script.Reply) {
+	own := false
+	for _, nested := range errors {
+		if nested.Counted {
+			e.count(cmd).failed++
+		} else {
+			e.countError(nested.Bytes)
+			own = true
+		}
+	}
+	if own {
+		e.count(cmd).failed++
 	}
 }
 

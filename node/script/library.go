@@ -54,6 +54,9 @@ func LoadLibrary(text string, host Host) (*Library, error) { return new(Home).Lo
 
 // Load runs the text of a library, which is to register functions. The host only logs. Mirrors function_lua.c:luaEngineCreate.
 func (h *Home) Load(text string, host Host) (*Library, error) {
+	if h.machine != nil && h.machine.Running() { // a function has called a command that loads libraries
+		return LoadLibrary(text, host)
+	}
 	p, err := lua.Compile(text, "@user_function")
 	if err != nil {
 		return nil, fmt.Errorf("Error compiling function: %w", err) //nolint:staticcheck // the text is Redis's

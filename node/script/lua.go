@@ -23,7 +23,9 @@ func (s *Session) Compile(text string) (Program, error) { return compile(text, s
 
 type program struct {
 	proto   *lua.Proto
-	session *Session // nil if every run is isolated
+	session *Session  // nil if every run is isolated
+	closure lua.Value // in the session
+	machine *machine  // that closure belongs to
 }
 
 func compile(text string, s *Session) (Program, error) {
@@ -31,7 +33,7 @@ func compile(text string, s *Session) (Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &program{proto, s}, nil
+	return &program{proto: proto, session: s}, nil
 }
 
 // idle holds machines for isolated runs, because making one takes far longer than most scripts.
@@ -43,14 +45,17 @@ func (p *program) Run(in Input, host Host) Reply {
 		if s.machine == nil {
 			s.machine = newEvalMachine(host)
 		}
-		return s.machine.eval(p.proto, &in, host)
+		if p.machine != s.machine {
+			p.machine, p.closure = s.machine, p.proto.Closure(s.machine.globals)
+		}
+		return s.machine.eval(p.closure, &in, host)
 	}
 	m, _ := idle.Get().(*machine)
 	if m == nil || isLegacy(host) {
 		m = newEvalMachine(host)
 	}
-	m.MaxGrowth = memoryOf(host)
-	reply := m.eval(p.proto, &in, host)
+	m.MaxGrowth, in.Transient = memoryOf(host), false
+	reply := m.eval(p.proto.Closure(m.globals), &in, host)
 	if !m.legacy { // setfenv can change a state for good
 		m.resetJSON()
 		idle.Put(m)
@@ -69,10 +74,17 @@ func newEvalMachine(host Host) *machine {
 
 var keyKeys, keyArgs = lua.Key("KEYS"), lua.Key("ARGV")
 
-func (m *machine) eval(p *lua.Proto, in *Input, host Host) Reply {
-	m.globals.Set(keyKeys, list(in.Keys))
-	m.globals.Set(keyArgs, list(in.Args))
-	reply := m.run(in, host, p.Closure(m.globals))
+func (m *machine) eval(f lua.Value, in *Input, host Host) Reply {
+	if m.legacy { // only setfenv lets a script keep a value for a later run
+		m.globals.Set(keyKeys, list(in.Keys))
+		m.globals.Set(keyArgs, list(in.Args))
+	} else {
+		m.globals.Set(keyKeys, m.keyList.list(in.Keys))
+		m.globals.Set(keyArgs, m.argList.list(in.Args))
+	}
+	reply := m.run(in, host, f)
+	m.keyList.release()
+	m.argList.release()
 	m.globals.Set(keyKeys, lua.False) // not nil, which would free the slot and change the order of the globals
 	m.globals.Set(keyArgs, lua.False)
 	return reply

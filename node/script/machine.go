@@ -23,8 +23,12 @@ type machine struct {
 	ownRandom   uint64  // for a host that keeps none
 	polls       int     // how many are left, without an interrupter
 
-	argBytes [1024]byte // see commandRoom
-	args     [32][]byte
+	// Memory that is reused if the run is transient.
+	replyBytes [1024]byte
+	argBytes   [1024]byte
+	args       [32][]byte
+
+	keyList, argList listRoom // KEYS and ARGV
 }
 
 // newMachine opens the libraries. The caller adds to the globals and then calls freeze.
@@ -106,8 +110,11 @@ func (m *machine) run(in *Input, host Host, f lua.Value, args ...lua.Value) (rep
 			return
 		}
 		w := writer{th: th, protocol: in.Protocol, script: m.protocol}
+		if m.transient {
+			w.out = m.replyBytes[:0]
+		}
 		w.value(th.Pop(), 0)
-		reply = Reply{Bytes: w.out, Counted: w.counted}
+		reply = Reply{Bytes: w.out, Counted: w.counted, Nested: w.nested}
 	})
 	m.host, m.interrupter = nil, nil
 	switch {

@@ -14,6 +14,7 @@ type writer struct {
 	protocol int // of the caller
 	script   int // the protocol that the script chose
 	counted  bool
+	nested   []Reply
 }
 
 // Redis converts a table that contains itself until Lua's stack is full. A level of an array takes one slot, a level of a map or set three.
@@ -29,7 +30,7 @@ func (w *writer) value(v lua.Value, depth int) {
 	w.out = w.th.Grow(w.out, len(s)+header)
 	switch kind := v.Type(); {
 	case depth >= maxReplyDepth:
-		w.out = appendError(w.out, "ERR reached lua stack limit")
+		w.error("ERR reached lua stack limit", false, depth)
 	case kind == lua.TypeString:
 		w.out = resp.AppendBulkString(w.out, s)
 	case kind == lua.TypeNumber:
@@ -67,8 +68,7 @@ func (w *writer) table(t *lua.Table, depth int) {
 // special writes a table that stands for another type of reply. It looks for the fields in Redis's order.
 func (w *writer) special(t *lua.Table, depth int) bool {
 	if s, ok := t.Get(keyErr).Str(); ok {
-		w.counted = w.counted || depth == 0 && t.Get(keyCounted) == lua.True
-		w.out = appendError(w.out, strings.TrimRight(lua.CString(s), "\r\n"))
+		w.error(strings.TrimRight(lua.CString(s), "\r\n"), t.Get(keyCounted) == lua.True, depth)
 	} else if s, ok := t.Get(keyOK).Str(); ok {
 		w.out = resp.AppendSimple(w.out, oneLine(lua.CString(s)))
 	} else if f, ok := t.Get(keyDouble).Number(); ok {
@@ -85,6 +85,15 @@ func (w *writer) special(t *lua.Table, depth int) bool {
 		return false
 	}
 	return true
+}
+
+func (w *writer) error(text string, counted bool, depth int) {
+	line := appendError(nil, text)
+	if w.out = append(w.th.Grow(w.out, len(line)), line...); depth == 0 {
+		w.counted = counted
+	} else {
+		w.nested = append(w.nested, Reply{Bytes: line, Counted: counted})
+	}
 }
 
 func (w *writer) double(f float64) {

@@ -29,7 +29,8 @@ type Input struct {
 	Protocol   int       // of the client that is answered, 2 or 3
 	Seed       [2]uint64 // of math.random, if Random is nil
 	Random     *Random
-	// Transient says that the host does not keep the arguments of Call and MayCall, so their memory may be reused.
+	// Transient lets the engine reuse memory: the host does not keep the arguments of Call and MayCall, and the reply is needed only
+	// until the next run. The engine of NewLua ignores it.
 	Transient bool
 }
 
@@ -94,6 +95,8 @@ type Reply struct {
 	// Counted says that the reply is an error that was counted when it arose: the
 	// reply of a command, or its refusal.
 	Counted bool
+	// Nested are the errors among the elements of the reply.
+	Nested []Reply
 }
 
 // The limits for a host that sets none.

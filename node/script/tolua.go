@@ -51,16 +51,41 @@ func countedError(text string) lua.Value {
 
 // list returns KEYS or ARGV.
 func list(args [][]byte) lua.Value {
-	size := 0
+	return fillList(new(lua.Table), args, make([]byte, 0, totalSize(args)), lua.ListRoom(len(args)))
+}
+
+func totalSize(args [][]byte) (size int) {
 	for _, a := range args {
 		size += len(a)
 	}
-	b, items := make([]byte, 0, size), lua.ListRoom(len(args))
+	return size
+}
+
+func fillList(t *lua.Table, args [][]byte, b []byte, items []lua.Value) lua.Value {
 	for _, a := range args {
 		b = append(b, a...)
 		items = append(items, lua.Bytes(b[len(b)-len(a):]))
 	}
-	return lua.NewList(items).Value()
+	return t.SetList(items).Value()
+}
+
+// listRoom is memory for a short list that nothing refers to once its run is over.
+type listRoom struct {
+	table lua.Table
+	items [16]lua.Value
+	bytes [512]byte
+}
+
+func (r *listRoom) list(args [][]byte) lua.Value {
+	if len(args) > len(r.items) || totalSize(args) > len(r.bytes) {
+		return list(args)
+	}
+	return fillList(&r.table, args, r.bytes[:0], r.items[:0])
+}
+
+func (r *listRoom) release() {
+	r.table = lua.Table{}
+	clear(r.items[:])
 }
 
 // toLua converts the reply at the start of b, and returns the bytes after it. The host made the reply, so no limits apply, and a malformed
@@ -109,7 +134,7 @@ func aggregateToLua(kind byte, n int, b []byte) (v lua.Value, rest []byte) {
 		for i := range items {
 			items[i], b = toLua(b)
 		}
-		return lua.NewList(items).Value(), b
+		return new(lua.Table).SetList(items).Value(), b
 	}
 	t := lua.NewTable(0, 0)
 	for range n {

@@ -253,10 +253,17 @@ func (t *Thread) execute(f *frame, in *instruction) {
 	var result Value
 	switch in.op {
 	case opGetGlobal:
-		if result = f.fn.Env.field(constants[in.d]); result.IsNil() {
+		if result = f.fn.Env.constantField(constants[in.d]); result.IsNil() {
 			result = t.Index(f.fn.Env.Value(), constants[in.d])
 		}
-	case opGetIndex, opGetField:
+	case opGetField:
+		if table := x(b).Table(); table != nil {
+			result = table.constantField(x(c))
+		}
+		if result.IsNil() {
+			result = t.index(x(b), x(c), b)
+		}
+	case opGetIndex:
 		result = t.index(x(b), x(c), b)
 	case opMethod:
 		object := x(b)

@@ -37,6 +37,9 @@ func NewState(globals *Table) *State {
 // Main returns the main thread.
 func (s *State) Main() *Thread { return s.main }
 
+// Running reports whether a function is in progress. Run must not be called then.
+func (s *State) Running() bool { return s.main.frame != &s.main.root }
+
 // Aborted describes a run that Poll ended. No pcall can catch that.
 type Aborted struct {
 	Reason string
@@ -45,6 +48,9 @@ type Aborted struct {
 
 // Run calls f with the main thread, whose stack is empty. It returns the error that f raised outside of any PCall, or why it was aborted.
 func (s *State) Run(f func(t *Thread)) (failure Value, failed bool, aborted *Aborted) {
+	if s.Running() {
+		panic("lua: Run called during a run")
+	}
 	t := s.main
 	s.steps, s.baseline = PollEvery, 0
 	defer func() {

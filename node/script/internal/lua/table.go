@@ -41,17 +41,17 @@ func NewTable(items, entries int) *Table {
 	return t
 }
 
-// ListRoom returns an empty slice for n items that [NewList] can use without a copy.
+// ListRoom returns an empty slice for n items that [Table.SetList] can use without a copy.
 func ListRoom(n int) []Value { return make([]Value, 0, ceilPow2(n)) }
 
-// NewList returns the table that results from storing the items one by one in an empty table. It takes ownership of the slice.
-func NewList(items []Value) *Table {
-	size := ceilPow2(len(items))
-	if size <= cap(items) && size <= 1<<maxTableBits && !slices.Contains(items, Nil) {
+// SetList makes t what an empty table becomes when the items are stored one by one, and returns t. It takes ownership of the slice.
+func (t *Table) SetList(items []Value) *Table {
+	*t = Table{}
+	if size := ceilPow2(len(items)); size <= cap(items) && size <= 1<<maxTableBits && !slices.Contains(items, Nil) {
 		clear(items[len(items):size])
-		return &Table{array: items[:size]}
+		t.array = items[:size]
+		return t
 	}
-	t := &Table{}
 	for i, v := range items {
 		t.Set(Int(i+1), v)
 	}
@@ -117,6 +117,17 @@ func (t *Table) field(key Value) Value {
 		return t.nodes[i].value
 	}
 	return Value{}
+}
+
+// constantField is field for a constant of a program. It makes the table use the constant's copy of the bytes, so that quickField finds
+// the key from now on.
+func (t *Table) constantField(key Value) Value {
+	i := t.nodeOfString(key)
+	if i < 0 {
+		return Value{}
+	}
+	t.nodes[i].key = key
+	return t.nodes[i].value
 }
 
 // nodeOf returns the index of a key in the hash part, or -1.
