@@ -148,7 +148,7 @@ func (w *jsonWriter) value(v lua.Value, depth, stack int) {
 
 func (w *jsonWriter) table(t *lua.Table, depth, stack int) {
 	var n int
-	if t.Meta != nil && w.th.Index(t.Meta.Value(), lua.String(isArray)).Truthy() {
+	if t.Meta != nil && t.Meta.Get(lua.String(isArray)).Truthy() { // a metamethod here could nest deep encodings beyond the Go stack
 		n = t.Len()
 	} else if n = w.length(t); n <= 0 {
 		w.object(t, depth, stack)

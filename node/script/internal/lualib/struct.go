@@ -155,7 +155,7 @@ func structUnpack(th *lua.Thread) int {
 	f.at = int(start) - 1
 	var out []lua.Value
 	room := func(size int) {
-		if size < 0 || size > len(data) || f.at > len(data)-size {
+		if size > len(data) || f.at > len(data)-size {
 			th.ArgError(2, "data string too short")
 		}
 	}
@@ -187,7 +187,7 @@ func structUnpack(th *lua.Thread) int {
 				if !isNumber {
 					th.Errorf("format 'c0' needs a previous size")
 				}
-				size = int(lua.ToInt64(n))
+				size = int(min(toUint64(n), uint64(len(data))+1))
 				out = out[:len(out)-1]
 				room(size)
 			}
