@@ -11,11 +11,12 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/node/command/config"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-var extremeSeeds = goflag.Int("extreme-seeds", 12, "streams that TestExtremeArguments sends by each route")
+var extremeSeeds = goflag.Int("extreme-seeds", 8, "streams that TestExtremeArguments sends by each route")
 
 var (
 	extremeNumbers = strings.Fields(`0 0 1 1 1 2 2 3 -1 -1 -2 65536 -2147483649 4611686018427387904
@@ -61,6 +62,19 @@ func extremeCommand(r *rand.Rand, names, keys []string) []string {
 			}
 		}
 	}
+	switch name {
+	case "config|set":
+		return append(argv, allDirectives[r.IntN(len(allDirectives))].Name, pick(slices.Concat(extremeNumbers, []string{"yes", "no", ""})))
+	case "debug":
+		argv = append(argv, pick(debugExecuted))
+		if slices.Contains([]string{"panic", "segfault", "assert", "oom", "stringmatch-test"}, argv[1]) { // they do what they say, or take long
+			return argv[:1]
+		}
+		for range r.IntN(3) {
+			argv = append(argv, pick(slices.Concat(extremeNumbers, keys)))
+		}
+		return argv
+	}
 	doc, _ := table.Doc(name)
 	for _, a := range doc.Arguments {
 		add(a)
@@ -71,7 +85,21 @@ func extremeCommand(r *rand.Rand, names, keys []string) []string {
 	return argv
 }
 
-// No command ends the node or breaks its statistics, whether it comes from a client, a master or an append-only file.
+var allDirectives = config.New().Get("*")
+
+// damagedRestore puts back the value of a key with one byte of its payload changed, and without a checksum.
+func damagedRestore(r *rand.Rand, e *Engine, key string) []string {
+	o := e.DB.Held(key)
+	if o == nil {
+		return strings.Fields(typedKeys[key])
+	}
+	payload := e.encoder().AppendDump(nil, o)
+	clear(payload[len(payload)-8:])
+	payload[r.IntN(len(payload)-10)] += byte(r.IntN(5)-2) << (6 * r.IntN(2))
+	return []string{"RESTORE", key, "0", string(payload), "REPLACE"}
+}
+
+// No command ends the node or breaks its statistics, whether it comes from a client, a script, a master or an append-only file.
 func TestExtremeArguments(t *testing.T) {
 	var names []string
 	for _, s := range Supported() {
@@ -96,6 +124,17 @@ func TestExtremeArguments(t *testing.T) {
 		"master": func(r *rig, argv []string) { _ = r.e.Apply(resp.AppendCommandStrings(nil, argv...)) }, // an error asks for a new snapshot
 		"file":   func(r *rig, argv []string) { _ = r.e.Replay(bytesOf(argv)) },                          // an error refuses the file
 	}
+	routes["script"] = func(r *rig, argv []string) {
+		routes["client"](r, append([]string{"EVAL", "redis.setresp(2 + #ARGV % 2) return redis.pcall(unpack(ARGV))", "0"}, argv...))
+	}
+	routes["transaction"] = func(r *rig, argv []string) {
+		if strings.HasSuffix(argv[0], "subscribe") || slices.Contains(argv, "reply") { // they malform the reply of EXEC, as in Redis
+			return
+		}
+		for _, argv := range [][]string{{"MULTI"}, argv, {"EXEC"}} {
+			routes["client"](r, argv)
+		}
+	}
 	for route, send := range routes {
 		for seed := range uint64(*extremeSeeds) {
 			r, source := newRig(t, "proto-max-bulk-len 9223372036854775807"), rand.New(rand.NewPCG(seed, 0))
@@ -108,8 +147,13 @@ func TestExtremeArguments(t *testing.T) {
 					}
 				}()
 				for i := range 1000 {
-					if argv = extremeCommand(source, names, keys); i%4 == 0 {
-						argv = strings.Fields(typedKeys[keys[source.IntN(len(keys))]])
+					switch key := keys[source.IntN(len(keys))]; i % 8 {
+					case 0, 4:
+						argv = strings.Fields(typedKeys[key])
+					case 1:
+						argv = damagedRestore(source, r.e, key)
+					default:
+						argv = extremeCommand(source, names, keys)
 					}
 					send(r, argv)
 					r.e.BeforeSleep()
@@ -159,4 +203,12 @@ func TestReplyLargerThanTheMachine(t *testing.T) {
 	newRig(t).run(`
 		a SADD b ` + strings.Repeat("x", 1<<20) + ` => :1
 		a SRANDMEMBER b -1048576 => -ERR Insufficient memory, the command needs 1.00T at once`)
+}
+
+// The limits for replies of other servers do not apply to what a script gets from its own node.
+func TestScriptReadsLargeReplies(t *testing.T) {
+	newRig(t).run(`
+		a SADD b m => :1
+		a EVAL "return #redis.call('SRANDMEMBER', KEYS[1], -1048577)" 1 b => :1048577
+		a EVAL "return #redis.pcall('XPENDING', KEYS[1] .. string.rep('k', 70000), 'g').err > 70000" 1 {b} => :1`)
 }

@@ -6,11 +6,25 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/node/command/config"
 )
 
 // host is what the engine sees of the server.
 type host server
+
+// The engine finds these by type assertion, so a changed signature would silently turn a feature off.
+var _ interface {
+	command.DataHost
+	command.SlotHost
+	command.Stopper
+	command.Recorder
+	command.Buffering
+	command.Attendant
+	command.Reloader
+	command.Gauges
+	command.UserFile
+} = (*host)(nil)
 
 func (h *host) Log(level cluster.Level, text string) { h.log.Log(level, text) }
 
