@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// What scripts are told of the server (version.h of 8.6.3).
+// The version that scripts see (version.h of 8.6.3).
 const (
 	redisVersion    = "8.6.3"
 	redisVersionNum = 8<<16 | 6<<8 | 3

@@ -120,7 +120,7 @@ func (m *machine) run(in *Input, host Host, f lua.Value, args ...lua.Value) (rep
 	switch {
 	case aborted != nil:
 		text := fmt.Sprintf("ERR %s script: %s, on %s:%d.", aborted.Reason, in.Name, aborted.Source, aborted.Line)
-		return Reply{Bytes: appendError(nil, text)}
+		return Reply{Bytes: errorLine(text)}
 	case failed:
 		return unhandled(failure, in.Name)
 	}
@@ -156,7 +156,7 @@ func errorReplyOf(th *lua.Thread, failure lua.Value, name string) Reply {
 	if hasSource && hasLine {
 		text += " script: " + name + ", on " + lua.CString(source) + ":" + lua.CString(line) + "."
 	}
-	return Reply{Bytes: appendError(nil, text), Counted: th.Index(failure, keyCounted) == lua.True}
+	return Reply{Bytes: errorLine(text), Counted: th.Index(failure, keyCounted) == lua.True}
 }
 
 // unhandled is the reply for an error that the message handler did not see.
@@ -165,7 +165,7 @@ func unhandled(failure lua.Value, name string) Reply {
 	if !ok {
 		text = "execution failure"
 	}
-	return Reply{Bytes: appendError(nil, "ERR Error running script "+name+", "+text[:min(len(text), 100)])}
+	return Reply{Bytes: errorLine("ERR Error running script "+name+", "+text[:min(len(text), 100)])}
 }
 
 // errorText mirrors script_lua.c:luaExtractErrorInformation.

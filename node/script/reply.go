@@ -88,7 +88,7 @@ func (w *writer) special(t *lua.Table, depth int) bool {
 }
 
 func (w *writer) error(text string, counted bool, depth int) {
-	line := appendError(nil, text)
+	line := errorLine(text)
 	if w.out = append(w.th.Grow(w.out, len(line)), line...); depth == 0 {
 		w.counted = counted
 	} else {
@@ -155,10 +155,8 @@ func (w *writer) pairs(t *lua.Table, depth int, isMap bool) {
 	}
 }
 
-// appendError appends an error whose text may hold anything.
-func appendError(b []byte, text string) []byte {
-	return append(append(append(b, '-'), oneLine(text)...), '\r', '\n')
-}
+// errorLine encodes an error whose text may hold anything.
+func errorLine(text string) []byte { return []byte("-" + oneLine(text) + "\r\n") }
 
 var lineBreaks = strings.NewReplacer("\r", " ", "\n", " ")
 

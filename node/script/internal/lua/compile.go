@@ -214,6 +214,9 @@ func (g *generator) ifStatement(s *stmt) {
 }
 
 func (g *generator) loopStatement(s *stmt) {
+	if len(g.code) == 0 { // a jump passes through the address before its target, which must be inside the code
+		g.emit(opJump, 0, 0, 0, 0)
+	}
 	start, state, body := len(g.code), g.free, s.blocks[0]
 	switch s.kind {
 	case whileStmt:

@@ -164,7 +164,7 @@ func (w *jsonWriter) table(t *lua.Table, depth, stack int) {
 	w.out = append(w.out, ']')
 }
 
-// length is that of an array, -1 for a table that is none. Mirrors lua_cjson.c:lua_array_length.
+// length returns the length of an array, or -1 for any other table. Mirrors lua_cjson.c:lua_array_length.
 func (w *jsonWriter) length(t *lua.Table) int {
 	var most, items int32 // they overflow as in C
 	for key := range t.All {

@@ -49,7 +49,7 @@ const (
 
 var punctuation = [...]jsonKind{jsonObject, jsonObjectEnd, jsonArray, jsonArrayEnd, jsonColon, jsonComma}
 
-// jsonReader reads JSON as lua-cjson does, which takes some that is none.
+// jsonReader reads JSON as lua-cjson does, which also accepts some invalid JSON.
 type jsonReader struct {
 	th    *lua.Thread
 	cfg   *jsonConfig
