@@ -165,7 +165,7 @@ func unhandled(failure lua.Value, name string) Reply {
 	if !ok {
 		text = "execution failure"
 	}
-	return Reply{Bytes: errorLine("ERR Error running script "+name+", "+text[:min(len(text), 100)])}
+	return Reply{Bytes: errorLine("ERR Error running script " + name + ", " + text[:min(len(text), 100)])}
 }
 
 // errorText mirrors script_lua.c:luaExtractErrorInformation.

@@ -178,6 +178,29 @@ func TestLog(t *testing.T) {
 	}
 }
 
+type legacyHost struct{ testHost }
+
+func (*legacyHost) Legacy() bool { return true }
+
+// The answers are those of Redis 8.6.3 with lua-enable-deprecated-api.
+func TestDeprecatedFunctions(t *testing.T) {
+	for script, want := range map[string]string{
+		"local function f() return x end return setfenv(f, {x = 5})()":                                 ":5\r\n",
+		"local function f() setfenv(1, {x = 6}) return (function() return x end)() end return f()":     ":6\r\n",
+		"return coroutine.wrap(function() setfenv(0, {x = 7}) return loadstring('return x')() end)()":  ":7\r\n",
+		"local p = newproxy(true) getmetatable(p).__len = function() return 8 end return #newproxy(p)": ":8\r\n",
+		"return {getfenv() == _G, getfenv(0) == _G, getfenv(type) == _G}":                              "*3\r\n:1\r\n:1\r\n:1\r\n",
+		"local function f() return getfenv(2) end local function g() return f() end return {pcall(g)}": "no function environment for tail call at level 2\r\n",
+	} {
+		if got := eval(answer{Script: script, Protocol: 2}, &legacyHost{}); !strings.HasSuffix(got, want) {
+			t.Errorf("%s\n got %q\nwant %q", script, got, want)
+		}
+	}
+	if got := eval(answer{Script: "return getfenv()", Protocol: 2}, &testHost{}); !strings.Contains(got, "nonexistent global variable 'getfenv'") {
+		t.Errorf("another host: %q", got)
+	}
+}
+
 // TestHostPanic: a fault of the node is no error that a script can catch.
 func TestHostPanic(t *testing.T) {
 	defer func() {
