@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
+	"github.com/slotdiff/slotdiff/harness/liar"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
@@ -29,7 +30,7 @@ import (
 )
 
 func calibrateCommand() *cobra.Command {
-	var list, all, asJSON, mutate, lie, hardened bool
+	var list, all, asJSON, mutate, lie, hardened, withBaseline bool
 	var only []string
 	var shard, record, target string
 	var limit int
@@ -85,6 +86,13 @@ or a function. Without a pattern, everything is tried.`,
 			if hardened {
 				return reportDecisions(cmd, c, asJSON)
 			}
+			if withBaseline {
+				h, err := c.runBaseline(cmd.Context(), faults)
+				if h == nil {
+					return err
+				}
+				return errors.Join(h.report(cmd.OutOrStdout(), asJSON), err)
+			}
 			var sum *calibrate.Summary
 			if lie {
 				sum, err = c.runLies(cmd.Context(), target, faults)
@@ -105,6 +113,9 @@ or a function. Without a pattern, everything is tried.`,
 				fmt.Fprintln(c.out)
 				err = reportDecisions(cmd, c, false)
 			}
+			if err == nil && len(faults) == 0 {
+				return errors.New("calibrate: the shard has no mistakes, so nothing was measured")
+			}
 			if err == nil && sum.Total.Missed() > 0 {
 				return &exitError{code: verdict.ExitDivergence}
 			}
@@ -116,6 +127,7 @@ or a function. Without a pattern, everything is tried.`,
 	cmd.Flags().StringArrayVar(&only, "cases", nil, "run only the cases that match `pattern`; can be repeated")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.Flags().BoolVar(&hardened, "hardened", false, "report how hardened mode handles safe and unsafe input")
+	cmd.Flags().BoolVar(&withBaseline, "baseline", false, "measure how many mistakes a generated baseline hides; exit with 1 above 1%")
 	cmd.Flags().BoolVar(&lie, "relay", false, "alter the server's replies and packets in transit instead of its source")
 	cmd.Flags().StringVar(&target, "target", defaultTarget, "with --relay: the server behind the relay")
 	cmd.Flags().BoolVar(&mutate, "mutate", false, "try mechanical changes to the source instead of the registry of mistakes")
@@ -123,6 +135,9 @@ or a function. Without a pattern, everything is tried.`,
 	cmd.Flags().StringVar(&record, "record", "artifacts/mutants.jsonl", "with --mutate: save results in `file` and resume from it")
 	cmd.Flags().IntVar(&limit, "limit", -1, "with --mutate: run at most `n` cases per mutant; 0 only replays tapes, -1 is no limit")
 	cmd.Flags().IntVar(&c.parallel, "parallel", 0, "number of cases to run at once; 0 picks a number for this machine")
+	for _, other := range []string{"all", "hardened", "relay", "mutate"} {
+		cmd.MarkFlagsMutuallyExclusive("baseline", other)
+	}
 	return cmd
 }
 
@@ -154,11 +169,12 @@ type calibration struct {
 	parallel int
 	out      io.Writer
 
-	kept     string             // folder in which the program stays, so that it need not be linked again; "": it goes with the run
-	exe      string             // the node with all the faults
-	sound    oracle.Driver      // the node as it is
-	accepted *baseline.Baseline // what is known of it
-	passes   sync.Map           // whether it passes a case, by mode and name
+	kept       string             // folder in which the program stays, so that it need not be linked again; "": it goes with the run
+	exe        string             // the node with all the faults
+	sound      oracle.Driver      // the node as it is
+	background *liar.Lie          // how it differs even without a fault; nil: it does not
+	accepted   *baseline.Baseline // what is known of it
+	passes     sync.Map           // whether it passes a case, by mode and name
 
 	reached map[string]*reached // by case; nil: not traced
 	inCore  []bool              // see calibrate.Trace

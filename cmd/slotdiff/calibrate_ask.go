@@ -113,7 +113,7 @@ func (c *calibration) askSome(ctx context.Context, o *calibrate.Outcome, faulty 
 
 // soundPasses says whether the node passes a case as it is. Once in three times will do: a busy machine is no fault of it.
 func (c *calibration) soundPasses(ctx context.Context, k *scenario.Case, hardened bool) bool {
-	sound := subject{Driver: c.sound, hardened: hardened}
+	sound := subject{Driver: c.sound, lie: c.background, hardened: hardened}
 	key := sound.mode() + " " + k.Name()
 	if passes, known := c.passes.Load(key); known {
 		return passes.(bool)

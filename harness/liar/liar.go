@@ -30,6 +30,9 @@ type Lie struct {
 	// Packet is the type of packets that are changed, "PONG"; empty is any. Set are the header's new values, "configEpoch=0".
 	Packet string
 	Set    []string
+
+	// Also is a further lie on the same connections. It may be nil.
+	Also *Lie
 }
 
 // Check says what is wrong with a lie.
@@ -57,7 +60,10 @@ func (l *Lie) set(h *bus.Header) error {
 
 // Client returns a client's connection on which the lie is told.
 func (l *Lie) Client(c net.Conn) net.Conn {
-	if l == nil || l.Reply == nil {
+	if l == nil {
+		return c
+	}
+	if c = l.Also.Client(c); l.Reply == nil {
 		return c
 	}
 	return &client{told: told{Conn: c}, lie: l}
@@ -65,7 +71,10 @@ func (l *Lie) Client(c net.Conn) net.Conn {
 
 // Peer returns the connection of a cluster peer on which the lie is told.
 func (l *Lie) Peer(c net.Conn) net.Conn {
-	if l == nil || len(l.Set) == 0 {
+	if l == nil {
+		return c
+	}
+	if c = l.Also.Peer(c); len(l.Set) == 0 {
 		return c
 	}
 	return &peer{told{Conn: c}, l}
@@ -74,6 +83,7 @@ func (l *Lie) Peer(c net.Conn) net.Conn {
 // told is a connection whose bytes are changed as soon as there is a whole piece of them.
 type told struct {
 	net.Conn
+	buf []byte // for reading
 	in  []byte // not yet whole
 	out []byte // changed, not yet read
 	err error  // behind out
@@ -81,7 +91,10 @@ type told struct {
 
 // read fills p. next returns the first piece of in as it is to be told, and its length in in; 0: there is no whole one.
 func (t *told) read(p []byte, next func(in []byte) (piece []byte, n int)) (int, error) {
-	buf := make([]byte, 32<<10)
+	if t.buf == nil {
+		t.buf = make([]byte, 4<<10)
+	}
+	buf := t.buf
 	for len(t.out) == 0 {
 		if t.err != nil {
 			err := t.err
