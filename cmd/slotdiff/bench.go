@@ -12,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // benchmark measures one speed of the tool against the raw ceiling of the same work.
@@ -46,7 +47,7 @@ func benchCommand() *cobra.Command {
 			"fraction of that ceiling. The two measurements alternate, so a busy machine slows both. Benchmarks: " + strings.Join(names, " ") + ". To measure the bundled node, use bench node.",
 		Example: "slotdiff bench commands",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s.stdout, s.stderr = cmd.OutOrStdout(), cmd.ErrOrStderr()
+			s.stdout, s.stderr = safetext.Writer{W: cmd.OutOrStdout()}, cmd.ErrOrStderr()
 			for _, a := range args {
 				if !slices.Contains(names, a) {
 					return fmt.Errorf("bench: %q: there are %s", a, strings.Join(names, " "))

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/load"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -74,7 +75,7 @@ slows both servers in a round.`,
 		Example: "slotdiff bench node --commands GET,SET --pipeline 1,16",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s.stdout, s.stderr = cmd.OutOrStdout(), cmd.ErrOrStderr()
+			s.stdout, s.stderr = safetext.Writer{W: cmd.OutOrStdout()}, cmd.ErrOrStderr()
 			f, err := b.run(cmd.Context(), &s)
 			if err != nil {
 				return fmt.Errorf("bench node: %w", err)

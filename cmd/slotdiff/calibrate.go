@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/checkout"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
@@ -75,7 +76,7 @@ or a function. Without a pattern, everything is tried.`,
 			}
 			c.cases = slices.DeleteFunc(c.cases, func(s *scenario.Case) bool { return s.Mix != nil })
 			c.whole, c.chosen = all, len(only) > 0
-			c.out = cmd.OutOrStdout()
+			c.out = safetext.Writer{W: cmd.OutOrStdout()}
 			if asJSON {
 				c.out = io.Discard
 			}

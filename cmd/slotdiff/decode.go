@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -46,11 +45,18 @@ packet, that packet is skipped with a note. Exits with 3 if there is no packet.`
 	}
 }
 
+// maxInput is the size of the largest input, which is decoded in memory.
+const maxInput = 256 << 20
+
 func readInput(name string, stdin io.Reader) ([]byte, error) {
-	if name == "-" {
-		return io.ReadAll(stdin)
+	if name != "-" {
+		return textfile.ReadAtMost(name, maxInput)
 	}
-	return os.ReadFile(name)
+	data, err := io.ReadAll(io.LimitReader(stdin, maxInput+1))
+	if len(data) > maxInput {
+		return nil, fmt.Errorf("standard input is larger than the limit of %d MiB", maxInput>>20)
+	}
+	return data, err
 }
 
 // decode prints the packets of an input, also those that precede an error.

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/doctor"
 	"github.com/slotdiff/slotdiff/internal/gate"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 func doctorCommand() *cobra.Command {
@@ -45,7 +46,7 @@ runs no case, and exits with 0 if the target could be probed.`,
 				words := append([]string{"run", "--target", target}, features.words()...)
 				return evidence.CommandLine(append(words, flags...)...)
 			}
-			return doctor.Write(cmd.OutOrStdout(), opened.Target, probed, cases, run)
+			return doctor.Write(safetext.Writer{W: cmd.OutOrStdout()}, opened.Target, probed, cases, run)
 		},
 	}
 	cmd.Flags().StringVar(&target, "target", defaultTarget, "the server under test")

@@ -27,6 +27,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/checkout"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -64,7 +65,8 @@ command. --control runs Redis against itself and must find nothing.
 Exit codes:
   0  no findings, or only known differences
   1  a finding against the target
-  2  only oracle faults, or findings that did not reproduce
+  2  only oracle faults, or differences that did not reproduce or were not
+     confirmed in time
   3  usage error, or nothing was compared
 
 See docs/fuzzing.md.`
@@ -133,6 +135,12 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	if err != nil {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
+	var sum *campaign.Summary
+	defer func() {
+		if err != nil && sum == nil && shard.Count > 1 && f.resume == "" { // or merge would take an earlier result for this shard's
+			err = errors.Join(err, campaign.RecordFailure(f.out, use.name, shard, err))
+		}
+	}()
 	s := newSession(cmd, f.suiteOptions)
 	s.control = f.control
 	sides, err := s.open(ctx)
@@ -167,9 +175,9 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	opts.Triage.AllowNet = loopback.In(ctx).Nets()
 	opts.Command = strings.Join(os.Args[min(1, len(os.Args)):], " ")
 	if f.format == "text" {
-		fmt.Fprintln(s.stdout, strings.Join(append([]string{sides.Details()}, less...), "\n"))
+		fmt.Fprintln(s.stdout, safetext.Lines(strings.Join(append([]string{sides.Details()}, less...), "\n")))
 	}
-	sum, err := campaign.Run(ctx, eng, opts)
+	sum, err = campaign.Run(ctx, eng, opts)
 	if err != nil {
 		return &exitError{verdict.ExitUsage, err}
 	}

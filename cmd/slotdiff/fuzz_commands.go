@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -32,7 +31,7 @@ of commands at a time. The state is compared after each window.`,
 		},
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
 			opts.Oracle, opts.Target, opts.Corpus = env.Oracle, env.Target, env.Corpus
-			opts.Progress = func(line string) { fmt.Fprintln(os.Stderr, line) }
+			opts.Progress = lineWriter(os.Stderr)
 			return commands.New(opts), nil
 		},
 	})

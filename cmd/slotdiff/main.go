@@ -11,15 +11,20 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/internal/suggest"
 	"github.com/slotdiff/slotdiff/node/server"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
+
+// shutdownLimit is how long a command may take to end after a signal.
+const shutdownLimit = 4500 * time.Millisecond
 
 func main() {
 	// The bundled node is this executable, started again.
@@ -39,7 +44,13 @@ func main() {
 		signals = append(signals, syscall.SIGHUP)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
-	context.AfterFunc(ctx, stop)
+	context.AfterFunc(ctx, func() {
+		stop()
+		time.AfterFunc(shutdownLimit, func() { os.Exit(verdict.ExitUsage) })
+		time.AfterFunc(shutdownLimit-100*time.Millisecond, func() { // on its own, because the write may block
+			fmt.Fprintln(os.Stderr, "slotdiff: interrupted, and did not finish in time; the results are incomplete")
+		})
+	})
 	err := root().ExecuteContext(ctx)
 	if err != nil {
 		printError(os.Stderr, err)
@@ -63,13 +74,16 @@ func (e *exitError) Error() string {
 
 func (e *exitError) Unwrap() error { return e.err }
 
+// maxError is how many bytes of an error are printed. It may quote a server.
+const maxError = 32 << 10
+
 // printError prints an error as one message, in lines as they are: they hold places and commands that people copy.
 func printError(w io.Writer, err error) {
 	var e *exitError
 	if errors.As(err, &e) && e.err == nil {
 		return // what failed has been printed, last of all
 	}
-	fmt.Fprintln(w, "slotdiff:", err)
+	fmt.Fprintln(w, "slotdiff:", safetext.Lines(safetext.Cut(err.Error(), maxError)))
 }
 
 // exitCode is that of an exitError, and usage for any other error.
@@ -110,10 +124,11 @@ commands and cluster-bus packets. It compares every reply, every packet sent bac
 observable state.
 
 Exit codes:
-  0  every case passed, was skipped, or shows only known differences
-  1  the target differs, crashes or hangs
-  2  Redis differs from its own recording, crashes or hangs
-  3  usage or internal error, an incomplete run, or every case was skipped`,
+  0  something was compared, and nothing differs but what is accepted; a flaky
+     case counts as passed, unless --fail-flaky is set
+  1  the target differs, crashes, hangs or lacks a feature
+  2  inconclusive: Redis differs from its own recording, crashes or hangs
+  3  usage or internal error, an incomplete run, or nothing was compared`,
 		Example:       "slotdiff run 'redirect/*'",
 		SilenceUsage:  true,
 		SilenceErrors: true,

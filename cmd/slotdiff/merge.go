@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // merging are the flags of merge.
@@ -151,7 +152,7 @@ func (m *merging) campaigns(dirs []string) error {
 	err = writeJUnit(filepath.Join(sum.Dir, "junit.xml"), run)
 	switch report.Format(m.format) {
 	case report.JSON:
-		enc := json.NewEncoder(m.stdout)
+		enc := json.NewEncoder(safetext.JSONWriter{W: m.stdout})
 		enc.SetEscapeHTML(false)
 		enc.SetIndent("", "  ")
 		err = errors.Join(err, enc.Encode(sum))

@@ -258,6 +258,9 @@ func (m *mutation) report(cmd *cobra.Command, patterns []string, asJSON, list bo
 		fmt.Fprintln(m.out)
 		err = errors.Join(err, calibrate.WriteTrials(m.out, trials))
 	}
+	if err == nil && len(trials) == 0 {
+		return errors.New("calibrate: no mutant was tried")
+	}
 	missed := func(t calibrate.Trial) bool {
 		return t.Verdict == calibrate.Survived || t.Verdict == calibrate.Unreached
 	}

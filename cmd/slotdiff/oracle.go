@@ -16,6 +16,8 @@ func oracleCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "oracle",
 		Short:   "List and provision the available servers",
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		Long:    "Lists the servers available on this machine, or provisions one.\n\nSpecify a server as one of:\n" + specHelp(),
 		Example: "slotdiff oracle list",
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -60,10 +61,10 @@ the bundled node.
 				return err
 			}
 			if opt.witness != "" {
-				w := witnessRecorder{server: d, seed: opt.seed, dir: opt.witness, dry: opt.dry, out: cmd.OutOrStdout()}
+				w := witnessRecorder{server: d, seed: opt.seed, dir: opt.witness, dry: opt.dry, out: safetext.Writer{W: cmd.OutOrStdout()}}
 				return w.all(cmd.Context(), list, opt.parallel)
 			}
-			r := recorder{out: cmd.OutOrStdout(), redis: d, seed: opt.seed, dry: opt.dry}
+			r := recorder{out: safetext.Writer{W: cmd.OutOrStdout()}, redis: d, seed: opt.seed, dry: opt.dry}
 			return r.all(cmd.Context(), list, opt.parallel)
 		},
 	}
@@ -154,7 +155,7 @@ func lineWriter(w io.Writer) func(string) {
 	return func(line string) {
 		mu.Lock()
 		defer mu.Unlock()
-		fmt.Fprintln(w, line)
+		fmt.Fprintln(w, safetext.Lines(line))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 func reduceCommand() *cobra.Command {
@@ -82,7 +83,7 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 	if err := os.WriteFile(output, scenario.Format(small), 0o644); err != nil {
 		return fmt.Errorf("reduce: %w", err)
 	}
-	fmt.Fprintf(s.stdout, "%s\n%s\nreproduced %d of %d\nwritten to %s\nreplay: %s\n",
+	fmt.Fprintf(safetext.Writer{W: s.stdout}, "%s\n%s\nreproduced %d of %d\nwritten to %s\nreplay: %s\n",
 		g.Reduction, g.Cause, g.Confirmed, g.Times, output, replayOf(ctx, output, &s.suiteOptions))
 	return nil
 }

@@ -36,7 +36,12 @@ valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 		Example: `slotdiff run 'redirect/*' --oracle process --target debian:redis@7.0
   slotdiff run --target "cmd:./my-server" --baseline baseline.txt`,
 		ValidArgsFunction: completeCases,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			defer func() {
+				if !list {
+					err = opt.recordFailure(cmd.Name(), err)
+				}
+			}()
 			m := scenario.Mixes(mixes)
 			if m != scenario.MixesListed && m != scenario.MixesAll {
 				return fmt.Errorf("--mixes %s: want %s or %s", mixes, scenario.MixesListed, scenario.MixesAll)
@@ -59,9 +64,9 @@ valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 				return err
 			}
 			s := newSession(cmd, opt)
-			s.unnamed = len(args) == 0
+			s.unnamed, s.incomplete = len(args) == 0, broken != nil
 			s.whole = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && m == scenario.MixesListed && broken == nil
-			return withBroken(s.play(cmd.Context(), cases), broken)
+			return withBroken(opt.recordFailure(cmd.Name(), s.play(cmd.Context(), cases)), broken)
 		},
 	}
 	opt.flags(cmd.Flags())
@@ -90,7 +95,8 @@ is too short.
 ` + patternHelp + selectionHelp,
 		Example:           "slotdiff control --times 10",
 		ValidArgsFunction: completeCases,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			defer func() { err = opt.recordFailure(cmd.Name(), err) }()
 			cases, broken, err := playableCases(args, scenario.MixesListed)
 			if err != nil {
 				return err
@@ -102,9 +108,9 @@ is too short.
 			}
 			cases = opt.part(cases)
 			s := newSession(cmd, opt)
-			s.unnamed = len(args) == 0
+			s.unnamed, s.incomplete = len(args) == 0, broken != nil
 			s.control = true
-			return withBroken(s.play(cmd.Context(), cases), broken)
+			return withBroken(opt.recordFailure(cmd.Name(), s.play(cmd.Context(), cases)), broken)
 		},
 	}
 	opt.flags(cmd.Flags())

@@ -16,6 +16,9 @@ import (
 // The scripts run the tool itself: the test executable under its name, which is
 // also the bundled node that the tool starts.
 func TestMain(m *testing.M) {
+	for _, name := range []string{"GITHUB_RUN_ID", "CI_PIPELINE_ID"} { // the tests make up their own pipelines
+		os.Unsetenv(name)
+	}
 	testscript.Main(m, map[string]func(){
 		"slotdiff": main,
 		"mock":     mockMain,

@@ -29,12 +29,13 @@ import (
 // session is one run of cases on two sides, with its evidence and its report.
 type session struct {
 	suiteOptions
-	command string
-	control bool // the target is a second oracle
-	whole   bool // every case was selected
-	unnamed bool // the cases were selected without a name or pattern
-	stdout  io.Writer
-	stderr  io.Writer
+	command    string
+	control    bool // the target is a second oracle
+	whole      bool // every case was selected
+	unnamed    bool // the cases were selected without a name or pattern
+	incomplete bool // some selected files were left out because they have mistakes
+	stdout     io.Writer
+	stderr     io.Writer
 }
 
 func newSession(cmd *cobra.Command, o suiteOptions) *session {
@@ -142,7 +143,7 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 		if err := s.baseline.checkStale(accepted, sum, whole); err != nil {
 			problems = append(problems, err)
 		}
-		if (len(problems) > 0 || lost != nil) && sum.ExitCode == verdict.ExitOK {
+		if (len(problems) > 0 || lost != nil || s.incomplete) && sum.ExitCode == verdict.ExitOK {
 			sum.ExitCode = verdict.ExitUsage
 		}
 	})
@@ -214,6 +215,9 @@ func (s *session) evidenceOptions(sides *sides.Sides) evidence.Options {
 	}
 	if sides.Target != nil {
 		id := sides.Target.Identity()
+		if id.How == oracle.Command && id.Digest == "" {
+			id.Digest = commandDigest(id.Argv)
+		}
 		opt.Target = &id
 	}
 	if s.oracle != defaultOracle {

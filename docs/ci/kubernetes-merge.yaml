@@ -1,10 +1,11 @@
-# The Job that merges the shards. Create it after slotdiff-cases finishes; its pod exits with the overall exit code.
+# The Job that merges the shards. kubernetes.sh creates it after slotdiff-cases finishes; its pod exits with the overall exit code.
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: slotdiff-result
 spec:
   backoffLimit: 0
+  activeDeadlineSeconds: 600
   template:
     spec:
       restartPolicy: Never
@@ -14,6 +15,9 @@ spec:
           command: [sh, -c]
           args:
             - slotdiff merge /results/[0-9]* --junit /results/junit.xml --out /results/merged
+          env:
+            - name: SLOTDIFF_PIPELINE
+              value: "PIPELINE_ID" # kubernetes.sh fills it in
           volumeMounts:
             - name: results
               mountPath: /results

@@ -18,6 +18,7 @@ spec:
   completionMode: Indexed
   completions: 4
   parallelism: 4
+  activeDeadlineSeconds: 1800 # also if a pod never starts
   backoffLimitPerIndex: 0 # a divergence neither retries this shard nor stops the others
   template:
     spec:
@@ -29,6 +30,8 @@ spec:
           args:
             - slotdiff run --target "$TARGET" --shard "$((JOB_COMPLETION_INDEX + 1))/$SHARDS" --max-time 20m --out "/results/$JOB_COMPLETION_INDEX"
           env:
+            - name: SLOTDIFF_PIPELINE
+              value: "PIPELINE_ID" # kubernetes.sh fills it in
             - name: TARGET
               value: "cmd:/usr/local/bin/my-server" # the server under test
             - name: SHARDS

@@ -51,7 +51,7 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	first := parts[0]
 	s := &Summary{
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Command: first.Command, Engine: first.Engine, Seed: first.Seed,
-		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Merged: len(parts), Shard: Shard{Count: 1},
+		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Pipeline: first.Pipeline, Merged: len(parts), Shard: Shard{Count: 1},
 		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}, Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
 	}
 	if s.Dir, err = newDir(root, first.Engine, now); err != nil {
@@ -111,9 +111,18 @@ func readParts(dirs []string) ([]*part, error) {
 		return nil, errors.New("no campaign is named")
 	}
 	slices.SortStableFunc(parts, func(a, b *part) int { return strings.Compare(b.name, a.name) })
+	parts, err := evidence.OfPipeline(parts, func(p *part) string { return p.Pipeline })
+	if err != nil {
+		return nil, err
+	}
 	first, played := parts[0], map[Shard]bool{}
 	var out []*part
 	for _, p := range parts {
+		if p.Error != "" && played[p.Shard] {
+			continue
+		} else if p.Error != "" {
+			return nil, fmt.Errorf("shard %s failed (%s): %s", p.Shard, p.dir, p.Error)
+		}
 		for _, same := range []struct{ what, a, b string }{
 			{"engine", first.Engine, p.Engine},
 			{"oracle", first.Oracle, p.Oracle},
@@ -126,6 +135,9 @@ func readParts(dirs []string) ([]*part, error) {
 			}
 		}
 		if !played[p.Shard] {
+			if p.Pipeline != first.Pipeline {
+				return nil, fmt.Errorf("%s is from pipeline %q and %s from %q: remove the stale results", first.dir, first.Pipeline, p.dir, p.Pipeline)
+			}
 			played[p.Shard] = true
 			out = append(out, p)
 		}
@@ -158,6 +170,7 @@ func (t *Totals) join(o *Totals) {
 	t.Windows += o.Windows
 	t.Restarts += o.Restarts
 	t.Flaky += o.Flaky
+	t.Unconfirmed += o.Unconfirmed
 	t.Cut += o.Cut
 	for name, n := range o.Held {
 		t.Held[name] += n
@@ -276,9 +289,13 @@ func (s *Summary) asRun(parts []*part, lines []evidence.Line) *evidence.Summary 
 		run.Stopped = "missing shards: " + strings.Join(s.Missing, ", ")
 	}
 	for _, p := range parts {
+		outcome := verdict.Pass
+		if p.Totals.inconclusive() != "" {
+			outcome = verdict.Unknown
+		}
 		run.Cases = append(run.Cases, evidence.CaseEntry{
 			Case: fmt.Sprintf("fuzz %s, shard %s", s.Engine, p.Shard), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
-			Verdict: verdict.Pass, DurationMS: p.TookMS, ReplayCmd: p.Command, Artifacts: []string{}, Phases: []evidence.Phase{},
+			Verdict: outcome, Cause: p.Totals.inconclusive(), DurationMS: p.TookMS, ReplayCmd: p.Command, Artifacts: []string{}, Phases: []evidence.Phase{},
 		})
 	}
 	for i, g := range s.Findings {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // progress shows a campaign while it runs: in place on a terminal, else line by line, or as JSON lines.
@@ -146,7 +147,7 @@ func (p *progress) clear() {
 }
 
 func (p *progress) object(v any) {
-	enc := json.NewEncoder(p.w)
+	enc := json.NewEncoder(safetext.JSONWriter{W: p.w})
 	enc.SetEscapeHTML(false)
 	_ = enc.Encode(v) // what can not be printed is told when the summary can not be either
 }
@@ -165,7 +166,7 @@ func (p *progress) found(g *triage.Group) {
 	p.clear()
 	var b strings.Builder
 	writeGroup(&b, g)
-	fmt.Fprint(p.w, b.String())
+	fmt.Fprint(p.w, safetext.Lines(b.String()))
 }
 
 // summary prints the end of the campaign.
@@ -176,7 +177,7 @@ func (p *progress) summary(s *Summary) error {
 		p.clear()
 		return s.WriteText(p.w)
 	}
-	enc := json.NewEncoder(p.w)
+	enc := json.NewEncoder(safetext.JSONWriter{W: p.w})
 	enc.SetEscapeHTML(false)
 	return enc.Encode(struct {
 		Type string `json:"type"`

@@ -40,6 +40,7 @@ type runner struct {
 	seen    map[string]bool     // the tokens of all that was played
 	kept    int                 // cases put into the corpus
 	queued  int                 // candidates that are not filed yet
+	dropped uint64              // candidates that an interruption kept from being filed
 	failed  error               // the first error, which ends the campaign
 	stop    context.CancelFunc  // ends the playing of episodes
 	show    *progress
@@ -234,6 +235,7 @@ func (r *runner) played(i uint64, ep *episode, whole bool) {
 // file has a candidate worked on.
 func (r *runner) file(ctx context.Context, j job) {
 	var err error
+	filed := ctx.Err() == nil || j.c.Again
 	if ctx.Err() == nil {
 		_, err = r.tri.Add(ctx, j.c)
 	}
@@ -243,6 +245,9 @@ func (r *runner) file(ctx context.Context, j job) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.queued--
+	if ctx.Err() != nil && (!filed || err != nil) {
+		r.dropped++
+	}
 	if ep := r.pending[j.index]; ep != nil && ctx.Err() == nil {
 		ep.left--
 		r.count()

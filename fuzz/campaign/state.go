@@ -40,15 +40,16 @@ type State struct {
 
 // Totals sum up the episodes.
 type Totals struct {
-	Episodes uint64            `json:"episodes"`
-	Commands uint64            `json:"commands"`
-	Packets  uint64            `json:"packets"`
-	Windows  uint64            `json:"windows"`
-	Restarts uint64            `json:"restarts"`
-	Flaky    uint64            `json:"flaky"`
-	Cut      uint64            `json:"cut"`
-	Held     map[string]uint64 `json:"held"`   // inputs not sent because of a quirk, by quirk
-	Tokens   map[string]uint64 `json:"tokens"` // episodes that reached each
+	Episodes    uint64            `json:"episodes"`
+	Commands    uint64            `json:"commands"`
+	Packets     uint64            `json:"packets"`
+	Windows     uint64            `json:"windows"`
+	Restarts    uint64            `json:"restarts"`
+	Flaky       uint64            `json:"flaky"`
+	Unconfirmed uint64            `json:"unconfirmed,omitempty"`
+	Cut         uint64            `json:"cut"`
+	Held        map[string]uint64 `json:"held"`   // inputs not sent because of a quirk, by quirk
+	Tokens      map[string]uint64 `json:"tokens"` // episodes that reached each
 }
 
 func (t *Totals) add(s *Stats) (fresh bool) {
@@ -58,6 +59,7 @@ func (t *Totals) add(s *Stats) (fresh bool) {
 	t.Windows += s.Windows
 	t.Restarts += s.Restarts
 	t.Flaky += s.Flaky
+	t.Unconfirmed += s.Unconfirmed
 	t.Cut += s.Cut
 	for name, n := range s.Held {
 		t.Held[name] += n

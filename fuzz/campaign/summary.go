@@ -2,9 +2,12 @@ package campaign
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +15,9 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Summary is what a campaign came to, the content of summary.json.
@@ -29,6 +34,8 @@ type Summary struct {
 	Corpus        string          `json:"corpus_digest"`
 	Oracle        string          `json:"oracle"`
 	Target        string          `json:"target"`
+	Pipeline      string          `json:"pipeline,omitempty"` // see evidence.Pipeline
+	Error         string          `json:"error,omitempty"`    // what ended the campaign or kept it from starting
 	TookMS        int64           `json:"took_ms"`
 	Lives         int             `json:"lives"`
 	Interrupted   bool            `json:"interrupted"`
@@ -69,6 +76,10 @@ func (r *runner) summary(interrupted bool) *Summary {
 		Interrupted: interrupted, Totals: totals, Partial: Partial{r.partial.Commands, r.partial.Packets}, Stream: r.state.Stream, Kept: r.kept,
 		Coverage: coverage(r.eng, totals.Tokens), Findings: groups, ByKind: map[cause.Kind]int{},
 	}
+	if s.Pipeline = evidence.Pipeline(); r.failed != nil {
+		s.Error = r.failed.Error()
+	}
+	s.Totals.Unconfirmed += r.dropped
 	// The gravest first, then the most frequent.
 	slices.SortStableFunc(s.Findings, byGravity)
 	for _, g := range s.Findings {
@@ -95,8 +106,8 @@ func gravity(g *triage.Group) int {
 	return 1
 }
 
-// exitCode is that of the campaign: 1 for a finding against the target, 2 for faults of the oracle and what did not come
-// again, 3 for a campaign that compared nothing.
+// exitCode is that of the campaign: 1 for a finding against the target, 2 for faults of the oracle and what was not
+// confirmed, 3 for a campaign that failed or compared nothing.
 func exitCode(s *Summary) int {
 	code := verdict.ExitOK
 	for _, g := range s.Findings {
@@ -107,10 +118,39 @@ func exitCode(s *Summary) int {
 			code = verdict.ExitUnknown
 		}
 	}
-	if code == verdict.ExitOK && (len(s.Missing) > 0 || s.Totals.Episodes == 0 && s.Totals.Commands == 0 && s.Totals.Packets == 0) {
+	switch {
+	case code != verdict.ExitOK:
+		return code
+	case s.Totals.Unconfirmed > 0:
+		return verdict.ExitUnknown
+	case len(s.Missing) > 0 || s.Error != "" || s.Totals.inconclusive() != "":
 		return verdict.ExitUsage
 	}
 	return code
+}
+
+// inconclusive says why the absence of findings proves nothing, or is empty.
+func (t *Totals) inconclusive() string {
+	switch {
+	case t.Unconfirmed > 0:
+		return fmt.Sprintf("%d differences were seen and could not be confirmed in time; run longer, or use --resume", t.Unconfirmed)
+	case t.Commands == 0 && t.Packets == 0:
+		return "nothing was compared"
+	}
+	return ""
+}
+
+// RecordFailure leaves a summary below root for a shard that could not start, which [Merge] reports.
+func RecordFailure(root, engine string, shard Shard, failure error) error {
+	dir, err := newDir(root, engine, time.Now())
+	if err != nil {
+		return err
+	}
+	s := &Summary{
+		SchemaVersion: stateVersion, PacketID: contract.Packet, Dir: dir, Engine: engine, Shard: shard,
+		Pipeline: evidence.Pipeline(), Error: failure.Error(), ExitCode: verdict.ExitUsage,
+	}
+	return errors.Join(os.WriteFile(filepath.Join(dir, "log.jsonl"), nil, 0o644), writeJSON(filepath.Join(dir, "summary.json"), s), pointLatest(root, dir))
 }
 
 func coverage(eng Engine, reached map[string]uint64) []Coverage {
@@ -163,7 +203,7 @@ func (s *Summary) WriteText(w io.Writer) error {
 		fmt.Fprintf(&b, "%d streams ended early: both sides alike did what was not foreseen\n", t.Cut)
 	}
 	if t.Flaky > 0 {
-		fmt.Fprintf(&b, "%d differences did not come a second time and count for nothing\n", t.Flaky)
+		fmt.Fprintf(&b, "%d differences did not reproduce and are ignored\n", t.Flaky)
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Held)) {
 		fmt.Fprintf(&b, "held back %d inputs: %s\n", t.Held[name], name)
@@ -193,20 +233,25 @@ func (s *Summary) WriteText(w io.Writer) error {
 	} else {
 		fmt.Fprintf(&b, "evidence: %s (--resume %s goes on with it)\n", s.Dir, s.Dir)
 	}
-	if len(s.Findings) == 0 {
+	if why := t.inconclusive(); why != "" {
+		b.WriteString("inconclusive: " + why + "\n")
+	} else if len(s.Findings) == 0 && s.Error == "" {
 		b.WriteString("nothing was found\n")
 	}
 	for _, g := range s.Findings {
 		b.WriteByte('\n')
 		writeGroup(&b, g)
 	}
-	_, err := io.WriteString(w, b.String())
+	_, err := io.WriteString(w, safetext.Lines(b.String()))
 	return err
 }
 
+// maxShown is how many bytes of a title or a cause are printed. The finding's folder has the answers.
+const maxShown = 1000
+
 func writeGroup(b *strings.Builder, g *triage.Group) {
-	fmt.Fprintf(b, "%s, %d times: %s\n", strings.ToUpper(string(g.Kind)), g.Count, g.Title)
-	fmt.Fprintf(b, "  cause   %s\n", g.Cause)
+	fmt.Fprintf(b, "%s, %d times: %s\n", strings.ToUpper(string(g.Kind)), g.Count, safetext.Cut(g.Title, maxShown))
+	fmt.Fprintf(b, "  cause   %s\n", safetext.Cut(g.Cause, maxShown))
 	if g.Known != "" {
 		fmt.Fprintf(b, "  known   %s\n", g.Known)
 	}
@@ -219,7 +264,7 @@ func writeGroup(b *strings.Builder, g *triage.Group) {
 	if g.Confirmed > 0 {
 		fmt.Fprintf(b, "  case    %d steps, reproduced %d of %d\n", g.Steps, g.Confirmed, g.Times)
 		if !g.Steady() {
-			b.WriteString("  unsteady  a difference that comes and goes is up to time, on either side; it accuses nobody\n")
+			b.WriteString("  flaky   it depends on timing, on either side, and does not count against the target\n")
 		}
 	} else {
 		fmt.Fprintf(b, "  case    %d steps, did not come again in %d plays\n", g.Steps, g.Times)

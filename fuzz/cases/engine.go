@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -135,9 +136,14 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 
 	results := make([]*verdict.Result, len(play))
 	causes := make([][]cause.Cause, len(play))
-	var flaky, unexecuted, byClock atomic.Uint64
+	var flaky, unconfirmed, unexecuted, byClock atomic.Uint64
 	each(len(play), atOnce, func(i int) {
-		results[i] = e.play(ctx, play[i], seed, 0)
+		if results[i] = new(verdict.Result); ctx.Err() != nil {
+			return
+		}
+		if results[i] = e.play(ctx, play[i], seed, 0); ctx.Err() != nil {
+			return // a run that was cut short may look like anything
+		}
 		causes[i] = cause.Of(play[i], results[i])
 		switch {
 		case !differs(causes[i]):
@@ -149,13 +155,23 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 			byClock.Add(1)
 		}
 	})
+	checking, stop := withGrace(ctx)
+	defer stop()
 	each(len(play), calm, func(i int) {
-		if differs(causes[i]) && !e.comesAgain(ctx, play[i], seed, causes[i][0]) {
-			causes[i] = nil
-			flaky.Add(1)
+		if !differs(causes[i]) {
+			return
 		}
+		switch shown := e.confirm(checking, play[i], seed, causes[i][0]); {
+		case shown == dismissed:
+			flaky.Add(1)
+		case shown == undecided || ctx.Err() != nil: // no time is left to reduce it
+			unconfirmed.Add(1)
+		default:
+			return
+		}
+		causes[i] = nil
 	})
-	stats.Flaky = flaky.Load()
+	stats.Flaky, stats.Unconfirmed = flaky.Load(), unconfirmed.Load()
 	if n := unexecuted.Load(); n > 0 {
 		stats.Held["target-does-not-execute"] = n
 	}
@@ -178,7 +194,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		}
 	}
 	if err := ctx.Err(); err != nil {
-		return stats, nil, err
+		return stats, found, err
 	}
 	for token := range tokens {
 		stats.Tokens = append(stats.Tokens, token)
@@ -199,31 +215,65 @@ const (
 	patience = 10 * time.Second
 )
 
-// comesAgain reports whether a difference shows in every further play.
-func (e *Engine) comesAgain(ctx context.Context, c *scenario.Case, seed uint64, ca cause.Cause) bool {
+// grace is how long differences are still checked after the campaign's time is up, so that a flaky one does not leave it inconclusive.
+const grace = 5 * time.Second
+
+// withGrace returns a context that ends when ctx is cancelled, or some time after its deadline.
+func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
+	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			time.AfterFunc(grace, cancel)
+		} else {
+			cancel()
+		}
+	})
+	return longer, func() {
+		stop()
+		cancel()
+	}
+}
+
+// outcome is what further runs say about a difference.
+type outcome int
+
+const (
+	undecided outcome = iota // time ran out, or the sides were never in step
+	dismissed
+	confirmed
+)
+
+// confirm reports whether a difference shows in every further run.
+func (e *Engine) confirm(ctx context.Context, c *scenario.Case, seed uint64, ca cause.Cause) outcome {
 	plays := again
 	if _, stood := e.stood.Load(ca.Key()); stood {
 		plays = 1
 	}
 	for range 2 * plays {
+		if ctx.Err() != nil {
+			break
+		}
 		res := e.play(ctx, c, seed, patience)
 		switch {
-		case ctx.Err() != nil:
-			return false
-		case outOfStep(res):
+		case ctx.Err() != nil || outOfStep(res):
 			continue
 		case !slices.ContainsFunc(cause.Of(c, res), ca.Same):
-			return false
+			return dismissed
 		}
-		if plays--; plays == 0 {
-			if !e.standsFenced(ctx, c, seed) {
-				return false
-			}
-			e.stood.Store(ca.Key(), true)
-			return true
+		if plays--; plays > 0 {
+			continue
 		}
+		stands := e.standsFenced(ctx, c, seed)
+		switch {
+		case ctx.Err() != nil:
+			return undecided
+		case !stands:
+			return dismissed
+		}
+		e.stood.Store(ca.Key(), true)
+		return confirmed
 	}
-	return false
+	return undecided
 }
 
 // standsFenced reports whether the sides still differ, in whatever, where each packet has been processed before anybody else speaks. Where
@@ -272,7 +322,9 @@ func (e *Engine) play(ctx context.Context, c *scenario.Case, seed uint64, patien
 func count(stats *campaign.Stats, c *scenario.Case, res *verdict.Result) {
 	lines := map[int]bool{}
 	for i := range res.Steps {
-		lines[res.Steps[i].Line] = true
+		if st := &res.Steps[i]; st.Verdict != verdict.Skip && st.Verdict != verdict.Unknown {
+			lines[st.Line] = true
+		}
 	}
 	for _, p := range runner.Packets(c) {
 		if lines[p.Step.Line] {

@@ -18,6 +18,15 @@ import (
 // episode plays eight mutants of a case with these steps.
 func episode(t *testing.T, seed uint64, steps string, env campaign.Env) (campaign.Stats, []triage.Candidate) {
 	t.Helper()
+	stats, found, err := engine(t, steps, env).Episode(t.Context(), seed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return stats, found
+}
+
+func engine(t *testing.T, steps string, env campaign.Env) *cases.Engine {
+	t.Helper()
 	c, err := scenario.Parse("x.case", []byte(`# A case.
 
 scenario: FR-P2C-007-E009
@@ -39,11 +48,7 @@ source:   a test
 	if err != nil {
 		t.Fatal(err)
 	}
-	stats, found, err := e.Episode(t.Context(), seed)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return stats, found
+	return e
 }
 
 // A mutant that the oracle is known not to bear, or whose answers are of no use, is not played and counted by name.
@@ -93,5 +98,32 @@ func TestDifferencesComeAgain(t *testing.T) {
 	stats, found = episode(t, 1, steps, campaign.Env{Oracle: faketest.New(nil), Target: once})
 	if len(found) != 0 || stats.Flaky == 0 {
 		t.Errorf("a difference of the first play: %d candidates, %d flaky", len(found), stats.Flaky)
+	}
+}
+
+// interrupting cancels a context at its nth start.
+type interrupting struct {
+	*faketest.Driver
+	left   atomic.Int32
+	cancel context.CancelFunc
+}
+
+func (d *interrupting) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	if spec.Files == nil && d.left.Add(-1) == 0 {
+		d.cancel()
+	}
+	return d.Driver.Start(ctx, spec)
+}
+
+// A difference for which time runs out is unconfirmed, not flaky.
+func TestOutOfTimeIsNotFlaky(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	target := &interrupting{Driver: faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"}), cancel: cancel}
+	target.left.Store(9) // the first start after those of the eight mutants
+	e := engine(t, "node a\n----\n\na GET foo\n----\n\na GET foo\n----\n\na GET foo\n----\n", campaign.Env{Oracle: faketest.New(nil), Target: target})
+	stats, _, err := e.Episode(ctx, 1)
+	if err == nil || stats.Unconfirmed == 0 || stats.Flaky != 0 {
+		t.Errorf("%v: %d unconfirmed, %d flaky", err, stats.Unconfirmed, stats.Flaky)
 	}
 }

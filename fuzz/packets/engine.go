@@ -126,6 +126,9 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		if r.cut {
 			st.Cut++
 		}
+		if r.unconfirmed {
+			st.Unconfirmed++
+		}
 		if r.flaky {
 			st.Flaky++
 		}
@@ -157,17 +160,18 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 
 // result is what came of one episode.
 type result struct {
-	played    bool
-	digest    [sha256.Size]byte
-	held      map[string]uint64
-	tokens    map[string]bool
-	packets   uint64
-	segments  uint64
-	restarts  uint64
-	cut       bool
-	flaky     bool
-	candidate *triage.Candidate
-	err       error
+	played      bool
+	digest      [sha256.Size]byte
+	held        map[string]uint64
+	tokens      map[string]bool
+	packets     uint64
+	segments    uint64
+	restarts    uint64
+	cut         bool
+	flaky       bool
+	unconfirmed bool
+	candidate   *triage.Candidate
+	err         error
 }
 
 // episode plays an episode. What it shows is played again, on the lane, before it is handed over.
@@ -182,7 +186,7 @@ func (ln *lane) episode(ctx context.Context, e *Episode) (r result) {
 	}
 	if f != nil {
 		small, last, again := ln.shrink(ctx, e, f)
-		r.flaky = !again && ctx.Err() == nil
+		r.flaky, r.unconfirmed = !again && ctx.Err() == nil, !again && ctx.Err() != nil
 		if again {
 			c := caseOf(small, last, ln.hidden)
 			c.Header.Omit = ln.omit.String()

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // difference is where two answers part.
@@ -83,7 +85,7 @@ func lineClass(line string) string {
 	if line == "" {
 		return classText
 	}
-	rest := line[1:]
+	rest := safetext.Prefix(line[1:], maxLine)
 	switch line[0] {
 	case '-':
 		return errorClass(rest)
@@ -132,8 +134,10 @@ func lineClass(line string) string {
 	case "ok", "closed", "nothing", "refused", "(nothing)":
 		return line
 	}
-	if strings.HasPrefix(line, "malformed reply") {
-		return "malformed reply"
+	for _, class := range []string{"malformed reply", "reply too large"} {
+		if strings.HasPrefix(line, class) {
+			return class
+		}
 	}
 	return classText
 }
@@ -170,7 +174,7 @@ func errorClass(text string) string {
 // key:value, else by its place. header is what [standing] makes of it.
 func textDifference(want, got string) (class, header string) {
 	want, got = strings.TrimPrefix(want, "| "), strings.TrimPrefix(got, "| ")
-	w, g := strings.Fields(want), strings.Fields(got)
+	w, g := strings.Fields(safetext.Prefix(want, maxLine)), strings.Fields(safetext.Prefix(got, maxLine))
 	for i := range max(len(w), len(g)) {
 		switch {
 		case i >= len(w):

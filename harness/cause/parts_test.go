@@ -70,7 +70,7 @@ func TestParts(t *testing.T) {
 		{"a DUMP k", recordedDump, dump("\x00\x03008", 14), []string{"DUMP: payload of another value", "any payload: RDB version 14, not 13"}},
 		{"a DUMP k", recordedDump, strings.Replace(recordedDump, "k", "j", 1), []string{"any payload: checksum"}},
 		{"a recv within=1s", "RESTORE k 0 " + recordedDump, "RESTORE k 0 " + dump("\x00\x03007", 14), []string{"any payload: RDB version 14, not 13"}},
-		{"a SAVE", "+OK", "-ERR /tmp/slotdiff-x81/a/dump.rdb busy 1m2s at 127.0.0.1:af3e", []string{"SAVE: -ERR PATH busy N at N:N, not +OK"}},
+		{"a SAVE", "+OK", "-ERR /scratch/slotdiff-x81/a/dump.rdb busy 1m2s at 127.0.0.1:af3e", []string{"SAVE: -ERR PATH busy N at N:N, not +OK"}},
 		{"a SAVE", "+OK", `-"ERR \x1b[2J | ##[error] |"`, []string{`SAVE: -ERR \x1b[NJ / ##\[error] |, not +OK`}},
 	} {
 		var keys []string

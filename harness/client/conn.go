@@ -43,6 +43,23 @@ const buffer = 16 << 10
 // ErrClosed says that the server has ended the connection.
 var ErrClosed = errors.New("connection closed by the server")
 
+// Limits on what a server can make a connection hold.
+const (
+	MaxReply      = 32 << 20  // bytes of one reply that is parsed
+	maxReplyLines = 1 << 20   // of such a reply on the wire
+	maxWindow     = 512 << 20 // bytes of replies that are given out as they came
+)
+
+// ErrTooLarge says that a server has exceeded a limit. The connection is closed.
+var ErrTooLarge = errors.New("reply too large")
+
+// Refuse closes the connection and returns an [ErrTooLarge] that names the limit.
+func (c *Conn) Refuse(limit string) error {
+	c.Close()
+	c.buf, c.start, c.scan = nil, 0, resp.Scanner{}
+	return fmt.Errorf("%w: more than %s", ErrTooLarge, limit)
+}
+
 // IsTimeout reports whether a server said nothing in time.
 func IsTimeout(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }
 
@@ -112,24 +129,37 @@ func (c *Conn) mind(err error) error {
 	return err
 }
 
-// Read returns the next value that comes within d. Its error is a timeout (see IsTimeout), ErrClosed or a *resp.FormatError, behind
-// which nothing can be read.
+// Read returns the next value that comes within d. Its error is a timeout (see IsTimeout), ErrClosed, ErrTooLarge or a *resp.FormatError,
+// behind which nothing can be read.
 func (c *Conn) Read(d time.Duration) (resp.Value, error) {
+	return c.ReadContext(context.Background(), d)
+}
+
+// ReadContext is Read that also times out when ctx ends.
+func (c *Conn) ReadContext(ctx context.Context, d time.Duration) (resp.Value, error) {
 	if _, err := c.scan.Scan(c.buf[c.start:]); errors.Is(err, resp.ErrIncomplete) {
 		if err := c.nc.SetReadDeadline(time.Now().Add(d)); err != nil {
 			return resp.Value{}, c.mind(err)
+		}
+		if ctx.Done() != nil {
+			defer context.AfterFunc(ctx, func() { _ = c.nc.SetReadDeadline(time.Now()) })() // it fails only if the read has failed
 		}
 	}
 	return c.value()
 }
 
 func (c *Conn) value() (resp.Value, error) {
-	if c.start == len(c.buf) {
+	if c.start > len(c.buf)/2 { // a stream of pushes may never leave the buffer empty
 		c.Begin()
 	}
-	end, err := c.next(c.start)
-	if err != nil {
+	end, err := c.next(c.start, MaxReply)
+	switch {
+	case errors.Is(err, ErrTooLarge):
+		return resp.Value{}, c.Refuse(fmt.Sprintf("%d MiB", MaxReply>>20))
+	case err != nil:
 		return resp.Value{}, err
+	case end-c.start > maxReplyLines && bytes.Count(c.buf[c.start:end], []byte("\r\n")) > maxReplyLines:
+		return resp.Value{}, c.Refuse(fmt.Sprintf("%d lines", maxReplyLines))
 	}
 	v, _, err := resp.Parse(slices.Clone(c.give(end)))
 	return v, err
@@ -208,8 +238,8 @@ func (c *Conn) fill() error {
 	return c.mind(err)
 }
 
-// next is where the value that begins at an index of buf ends.
-func (c *Conn) next(at int) (end int, err error) {
+// next is where the value that begins at an index of buf ends. It holds at most limit bytes that were not given out.
+func (c *Conn) next(at, limit int) (end int, err error) {
 	for {
 		size, err := c.scan.Scan(c.buf[at:])
 		if err == nil {
@@ -220,6 +250,10 @@ func (c *Conn) next(at int) (end int, err error) {
 				f.Offset += c.offset + int64(at)
 			}
 			return at, err
+		}
+		if len(c.buf)-c.start >= limit {
+			c.Close()
+			return at, ErrTooLarge
 		}
 		if err := c.fill(); err != nil {
 			return at, err
@@ -238,7 +272,7 @@ func (c *Conn) give(end int) []byte {
 func (c *Conn) Frames(n int, mark []byte, ends []int) ([]byte, []int, error) {
 	at := c.start
 	for replies := 0; mark != nil || replies < n; {
-		end, err := c.next(at)
+		end, err := c.next(at, maxWindow)
 		if err != nil {
 			return c.give(at), ends, err
 		}
@@ -259,7 +293,7 @@ func (c *Conn) Frames(n int, mark []byte, ends []int) ([]byte, []int, error) {
 func (c *Conn) Replies(n int) ([]byte, error) {
 	at := c.start
 	for n > 0 {
-		end, err := c.next(at)
+		end, err := c.next(at, maxWindow)
 		if err != nil {
 			return nil, err
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/gate"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 )
@@ -70,7 +71,7 @@ func Run(t *testing.T, o Options) {
 	}
 	s := &session{seed: max(o.Seed, 1), results: map[*scenario.Case]chan *verdict.Result{}}
 	if err := s.open(t, o); err != nil {
-		t.Fatalf("conformance: %v", err)
+		t.Fatalf("conformance: %s", safetext.Lines(err.Error()))
 	}
 	var selected []*scenario.Case
 	for _, c := range list {
@@ -227,7 +228,7 @@ func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.
 	var skips []string
 	for range cap(results) {
 		r := <-results
-		if why := r.Unsteady(); why != "" {
+		if why := safetext.Line(r.Unsteady()); why != "" {
 			t.Logf("flaky [%s]: %s", r.Mode, why)
 			if !testing.Verbose() { // the log of a test that passes is dropped
 				fmt.Printf("conformance: %s is flaky [%s]: %s\n", t.Name(), r.Mode, why)
@@ -239,10 +240,10 @@ func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.
 			if r.Blocked() {
 				t.Error("not run: " + r.Cause + "\n" + failure(t.Name(), c, r))
 			}
-			skips = append(skips, r.Cause)
+			skips = append(skips, safetext.Line(r.Cause))
 			continue
 		case verdict.Known:
-			t.Logf("known: %s", r.Cause)
+			t.Logf("known: %s", safetext.Line(r.Cause))
 		default:
 			t.Error(failure(t.Name(), c, r))
 		}
@@ -262,7 +263,7 @@ func failure(test string, c *scenario.Case, r *verdict.Result) string {
 		}
 	}
 	entry := evidence.Entry(r, replay(test), nil)
-	return strings.Join(append(text, evidence.DiffText(&entry)), "\n")
+	return safetext.Lines(strings.Join(append(text, evidence.DiffText(&entry)), "\n"))
 }
 
 // replay is the command that runs one subtest again, in the folder of its package.
@@ -271,5 +272,5 @@ func replay(test string) string {
 	for i, p := range parts {
 		parts[i] = "^" + regexp.QuoteMeta(p) + "$"
 	}
-	return "go test -run '" + strings.Join(parts, "/") + "'"
+	return "go test -run '" + strings.ReplaceAll(strings.Join(parts, "/"), "'", `'\''`) + "'"
 }

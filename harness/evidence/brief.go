@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Brief is a step that passed, in short: what it asked and the first line of the answer.
@@ -35,7 +36,7 @@ func brief(s *verdict.Step) Brief {
 }
 
 func cut(line string) string {
-	if r := []rune(line); len(r) > maxBrief {
+	if r := []rune(safetext.Prefix(line, 5*maxBrief)); len(r) > maxBrief {
 		return string(r[:maxBrief-1]) + "…"
 	}
 	return line

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // WriteJUnit writes a run as JUnit XML: a suite for the packet, a test case for
@@ -57,10 +58,10 @@ func junitCase(c *CaseEntry) junit.Testcase {
 	result := &junit.Result{Message: clean(c.Cause), Type: c.Reason}
 	switch c.Verdict {
 	case verdict.Fail:
-		result.Data = clean(DiffText(c))
+		result.Data = clean(shortDiff(c))
 		tc.Failure = result
 	case verdict.Unknown, verdict.OracleFault:
-		result.Data = clean(DiffText(c))
+		result.Data = clean(shortDiff(c))
 		result.Type = string(c.Verdict)
 		tc.Error = result
 	case verdict.Skip:
@@ -71,9 +72,20 @@ func junitCase(c *CaseEntry) junit.Testcase {
 			tc.Skipped = result
 		}
 	case verdict.Known:
-		tc.SystemOut = &junit.Output{Data: clean("known divergence: " + c.Cause + "\n" + DiffText(c))}
+		tc.SystemOut = &junit.Output{Data: clean("known divergence: " + c.Cause + "\n" + shortDiff(c))}
 	}
 	return tc
+}
+
+// maxJUnitDiff keeps the file below the 30 MB that GitLab takes, even if every case fails in both modes.
+const maxJUnitDiff = 6 << 10
+
+func shortDiff(c *CaseEntry) string {
+	text := DiffText(c)
+	if len(text) <= maxJUnitDiff {
+		return text
+	}
+	return safetext.Prefix(text, maxJUnitDiff) + "\n… (the rest is in diff.txt in the run directory)\n"
 }
 
 // overview lists the causes of a run with their replay lines, and what was not played.

@@ -77,7 +77,7 @@ type caseKey struct {
 
 // Merge makes one run of several: shards of one selection, or runs of different cases, of one server. Of a case that several
 // have played the newest result counts, so a shard that was run again replaces what it did before. A shard that is missing
-// is said in the summary, whose exit code is then not 0. Of opts the files, the folder and the clock are used.
+// is said in the summary, whose exit code is then not 0. Results of another pipeline or build never count. Of opts the files, the folder and the clock are used.
 func Merge(dirs []string, opts Options) (dir string, s *Summary, err error) {
 	return MergeWith(dirs, opts, func(*Summary) {})
 }
@@ -100,7 +100,6 @@ func MergeWith(dirs []string, opts Options, extra func(*Summary)) (dir string, s
 	if err != nil {
 		return "", nil, err
 	}
-	chooseResults(shards)
 	for i, sh := range shards {
 		if err := r.take(sh, i); err != nil {
 			return r.Dir(), nil, fmt.Errorf("merge: %s: %w", sh.dir, err)
@@ -128,6 +127,15 @@ func readShards(dirs []string) ([]*shard, error) {
 	slices.SortStableFunc(shards, func(a, b *shard) int {
 		return cmp.Or(strings.Compare(b.StartedUTC, a.StartedUTC), strings.Compare(b.RunID, a.RunID))
 	})
+	if err := unfinished(shards); err != nil {
+		return nil, err
+	}
+	shards, err := current(shards)
+	if err != nil {
+		return nil, err
+	}
+	chooseResults(shards)
+	shards = slices.DeleteFunc(shards, func(sh *shard) bool { return len(sh.taken) == 0 && len(sh.Cases) > 0 }) // all was run again
 	first := shards[0]
 	for _, sh := range shards[1:] {
 		for _, same := range []struct{ what, a, b string }{
@@ -138,6 +146,9 @@ func readShards(dirs []string) ([]*shard, error) {
 			if same.a != same.b && (same.what != "reference" || first.Live == sh.Live) { // a shard may have had no live oracle
 				return nil, fmt.Errorf("the %s of %s is %s, that of %s is %s: merge each by itself", same.what, first.dir, same.a, sh.dir, same.b)
 			}
+		}
+		if err := sameBuild(first, sh); err != nil && len(sh.Cases) > 0 {
+			return nil, err
 		}
 	}
 	return shards, nil
@@ -258,7 +269,7 @@ func sumUp(s *Summary, shards []*shard) {
 	for i := range s.Cases {
 		played[s.Cases[i].Case] = true
 	}
-	s.DurationMS, s.Live = 0, true
+	s.DurationMS, s.Live, s.Pipeline = 0, true, shards[0].Pipeline
 	var stopped, parts []string
 	var causes []CauseEntry
 	codes := []int{s.ExitCode}
@@ -270,9 +281,6 @@ func sumUp(s *Summary, shards []*shard) {
 		causes = append(causes, sh.causes()...)
 		s.Unsteady = sh.add(s.Unsteady, sh.Summary.Unsteady)
 		s.Hurried = sh.add(s.Hurried, sh.Summary.Hurried)
-		if len(sh.taken) == 0 && len(sh.Cases) > 0 {
-			continue // all that it did was done again
-		}
 		parts = append(parts, sh.Shard)
 		if sh.Interrupted && (len(sh.NotRun) == 0 || slices.ContainsFunc(sh.NotRun, func(name string) bool { return !played[name] })) {
 			s.Interrupted = true

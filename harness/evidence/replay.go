@@ -3,6 +3,8 @@ package evidence
 import (
 	"fmt"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Replay says what to run again.
@@ -26,6 +28,9 @@ func ReplayCommand(r Replay) string {
 	cmd := r.Command
 	if cmd == "" {
 		cmd = "replay"
+	}
+	if strings.HasPrefix(r.Case, "-") { // it would be taken for a flag
+		r.Case = "./" + r.Case
 	}
 	words := []string{cmd, r.Case, "--mode", r.Mode, "--seed", fmt.Sprint(r.Seed)}
 	if r.Oracle != "" {
@@ -79,6 +84,17 @@ func quote(s string) string {
 	}
 	if s != "" && strings.IndexFunc(s, func(r rune) bool { return !harmless(r) }) < 0 {
 		return s
+	}
+	if safetext.Line(s) != s { // printed as it is, it would be escaped and no longer work
+		var format strings.Builder
+		for _, c := range []byte(s) {
+			if harmless(rune(c)) && c != '%' && c != '-' {
+				format.WriteByte(c)
+			} else {
+				fmt.Fprintf(&format, `\%03o`, c)
+			}
+		}
+		return `"$(printf '` + format.String() + `')"`
 	}
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

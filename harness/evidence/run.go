@@ -105,7 +105,7 @@ func Create(opts Options) (*Run, error) {
 		SchemaVersion: SchemaVersion, PacketID: contract.Packet, SuiteID: contract.SuiteE2E,
 		RunID: id, Command: opts.Command, Meaning: meaning(opts), StartedUTC: started.Format(timeFormat),
 		Live: opts.Oracle != nil, Witness: witness(opts),
-		Oracle: opts.Oracle, Target: opts.Target, Cases: []CaseEntry{},
+		Oracle: opts.Oracle, Target: opts.Target, Cases: []CaseEntry{}, Pipeline: Pipeline(),
 	}
 	if r.log, err = r.create("log.jsonl"); err != nil {
 		return nil, r.explain("log.jsonl", err)

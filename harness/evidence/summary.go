@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -37,6 +38,10 @@ type Summary struct {
 	NotRun []string `json:"not_run,omitempty"`
 	// Shard is the part of the selected cases that the run was asked for, "2/4"; empty for all of them.
 	Shard string `json:"shard,omitempty"`
+	// Pipeline identifies the CI pipeline of the run; see [Pipeline].
+	Pipeline string `json:"pipeline,omitempty"`
+	// Error is why a shard failed before it ran any case.
+	Error string `json:"error,omitempty"`
 	// Live is false if the recording stood in for the oracle.
 	Live bool `json:"live"`
 	// Pace is how many times as fast as the wall's the clock of the target's nodes ran at
@@ -241,7 +246,7 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 	}
 	return CaseEntry{
 		Again: again, Case: res.Case, About: about(res.CaseText), Scenario: res.Scenario, Contract: res.Contract, Mode: res.Mode, Seed: res.Seed,
-		Verdict: res.Verdict, Reason: res.Reason, Cause: res.Cause, EndedEarly: res.EndedEarly, DurationMS: millis(res.Duration),
+		Verdict: res.Verdict, Reason: res.Reason, Cause: safetext.Cut(res.Cause, 2*maxLineBytes), EndedEarly: res.EndedEarly, DurationMS: millis(res.Duration),
 		Profile: res.Profile, NotRun: res.NotRun, Blocked: res.Blocked(),
 		InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: artifacts, Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
@@ -271,9 +276,10 @@ func phases(steps []verdict.Step) []Phase {
 				p.Passed = append(p.Passed, brief(s))
 			}
 		} else {
+			at := focusOf(s)
 			p.Bad = append(p.Bad, StepEntry{
-				Line: s.Line, Text: s.Text, Verdict: s.Verdict, Want: nonNil(s.Want),
-				Oracle: answer(s.Oracle), Target: answer(s.Target),
+				Line: s.Line, Text: s.Text, Verdict: s.Verdict, Want: at.excerpt(s.Want, "repro.case"),
+				Oracle: answer(s.Oracle, at, "oracle.txt"), Target: answer(s.Target, at, "target.txt"),
 			})
 		}
 	}
@@ -282,13 +288,13 @@ func phases(steps []verdict.Step) []Phase {
 
 func good(s *verdict.Step) bool { return s.Verdict == verdict.Pass || s.Verdict == "" }
 
-func answer(a *verdict.Answer) *AnswerEntry {
+func answer(a *verdict.Answer, at focus, file string) *AnswerEntry {
 	if a == nil {
 		return nil
 	}
-	e := &AnswerEntry{Lines: nonNil(a.Lines), Masks: a.Masks}
+	e := &AnswerEntry{Lines: at.excerpt(a.Lines, file), Masks: a.Masks}
 	if f := a.Fault; f != nil {
-		e.Fault = fmt.Sprintf("%s: %s", f.Subject(), f.Detail)
+		e.Fault = fmt.Sprintf("%s: %s", f.Subject(), safetext.Cut(f.Detail, maxDetailBytes))
 	}
 	return e
 }

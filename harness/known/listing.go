@@ -40,6 +40,9 @@ const (
 
 var stepWord = regexp.MustCompile(`^([0-9a-f]{6})(?:=([0-9a-f]{8}))?$`)
 
+// listedName makes "./a.case" and "a.case" one name.
+func listedName(name string) string { return strings.TrimPrefix(name, "./") }
+
 // parseListed reads what follows the word "in".
 func parseListed(text string) (l Listed, err error) {
 	if quoted, err := strconv.QuotedPrefix(text); err == nil && text[0] == '"' {
@@ -51,6 +54,7 @@ func parseListed(text string) (l Listed, err error) {
 	if l.Case == "" {
 		return l, errors.New("want in CASE [STEP[=VALUE]...]")
 	}
+	l.Case = listedName(l.Case)
 	for word := range strings.FieldsSeq(text) {
 		m := stepWord.FindStringSubmatch(word)
 		if m == nil {

@@ -77,13 +77,14 @@ func (d *Differences) find(h *Hit) use {
 	if grave(h.Cause) {
 		return use{}
 	}
+	name := listedName(h.Case)
 	for i := range d.Entries {
 		e := &d.Entries[i]
 		if e.Listing == nil || e.Cause != h.Cause || e.Expired(h.At) || !e.applies(h) {
 			continue
 		}
 		for j := range e.Listing.Cases {
-			if l := &e.Listing.Cases[j]; l.Case == h.Case {
+			if l := &e.Listing.Cases[j]; l.Case == name {
 				if step, ok := l.accepts(h); ok {
 					return use{e, l, step}
 				}

@@ -56,7 +56,7 @@ func (s *Set) Mode() string { return s.mode }
 func (s *Set) Complete(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.complete[name] = true
+	s.complete[name], s.complete[listedName(name)] = true, true
 }
 
 // Skip returns why a case is not played; empty if it is.

@@ -50,7 +50,7 @@ func isInboundName(name string) bool {
 // queues each.
 func (l *link) read() {
 	r := bufio.NewReaderSize(l.conn, 32<<10)
-	for {
+	for unchecked := 0; ; {
 		frame, err := readFrame(r)
 		if len(frame) > 0 {
 			l.trace(TraceIn, frame)
@@ -64,7 +64,25 @@ func (l *link) read() {
 			frame = o.Apply(bytes.Clone(frame))
 		}
 		l.push(Event{Link: l.name, Inbound: l.inbound, Frame: frame})
+		if unchecked += len(frame); unchecked > maxQueued/8 {
+			if unchecked = 0; l.queuedBytes() > maxQueued {
+				l.end(nil, fmt.Errorf("more than %d MiB of packets were not read", maxQueued>>20))
+				return
+			}
+		}
 	}
+}
+
+// maxQueued limits the packets that a link holds unread, in bytes.
+const maxQueued = 128 << 20
+
+func (l *link) queuedBytes() (n int) {
+	l.puppet.mu.Lock()
+	defer l.puppet.mu.Unlock()
+	for i := range l.events {
+		n += len(l.events[i].Frame)
+	}
+	return n
 }
 
 // end closes the link and queues that as its last event.

@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/sergi/go-diff/diffmatchpatch"
+
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Kind says how a row of two texts differs.
@@ -210,4 +212,4 @@ func visible(s string) string {
 	return b.String()
 }
 
-func unprintable(r rune) bool { return r < 0x20 && r != '\t' || r >= 0x7f && r < 0xa0 }
+func unprintable(r rune) bool { return safetext.Control(r) }

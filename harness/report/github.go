@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // What GitHub keeps of the annotations of a step: ten, and of each so many characters. It drops the rest in silence.
@@ -22,9 +23,12 @@ type githubPrinter struct{ *terminal }
 
 // End prints the annotations, then what [terminal.End] prints.
 func (p *githubPrinter) End(s *evidence.Summary, dir string) error {
+	p.mu.Lock()
+	p.erase()
 	for _, a := range annotations(s, p.opts.RepoFile) {
-		p.Note(a)
+		fmt.Fprintln(p.raw, a) // terminal.End reports a broken output
 	}
+	p.mu.Unlock()
 	return p.terminal.End(s, dir)
 }
 
@@ -123,7 +127,7 @@ func cut(s string, n int) string {
 
 // message escapes the text of a workflow command.
 func message(s string) string {
-	return strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A").Replace(s)
+	return strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A").Replace(safetext.Defuse(s))
 }
 
 // property escapes a property of a workflow command.

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Format names a way of printing a run.
@@ -76,7 +77,7 @@ func (*jsonPrinter) Done(evidence.CaseEntry) {}
 func (*jsonPrinter) Count(int)               {}
 func (*jsonPrinter) Note(string)             {}
 func (p *jsonPrinter) End(s *evidence.Summary, _ string) error {
-	enc := json.NewEncoder(p.w)
+	enc := json.NewEncoder(safetext.JSONWriter{W: p.w})
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "  ")
 	return enc.Encode(s)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // Options say what the terminal can do.
@@ -69,7 +70,8 @@ var (
 // as it should be above it.
 type terminal struct {
 	opts Options
-	w    io.Writer // strips what the output cannot show
+	w    io.Writer // strips what the output cannot show, and defuses CI commands
+	raw  io.Writer // for CI commands of our own
 
 	mu       sync.Mutex
 	begun    time.Time
@@ -97,14 +99,16 @@ func newTerminal(w io.Writer, opts Options) *terminal {
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
-	return &terminal{opts: opts, seen: map[string]bool{}, pending: map[string]int{}, w: colorprofile.NewWriter(w, opts.Env)}
+	colours := colorprofile.NewWriter(w, opts.Env)
+	colours.Forward = defuser{w}
+	return &terminal{opts: opts, raw: w, seen: map[string]bool{}, pending: map[string]int{}, w: colours}
 }
 
 func (t *terminal) Begin(total int, headline string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.begun, t.total = t.opts.Now(), total
-	for line := range strings.SplitSeq(headline, "\n") { // rendered as one, short lines would be padded
+	for line := range strings.SplitSeq(safetext.Lines(safetext.Cut(headline, 8<<10)), "\n") { // rendered as one, short lines would be padded
 		t.say(bold.Render(line))
 	}
 	if t.stop != nil {
@@ -208,7 +212,7 @@ func (t *terminal) Count(n int) {
 func (t *terminal) Note(line string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.say(line)
+	t.say(safetext.Lines(line))
 	t.draw()
 }
 
@@ -238,7 +242,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	if dir != "" {
 		b.WriteString(faint.Render("report: "+path.Join(dir, "report.html")) + "\n")
 	}
-	_, err := io.WriteString(t.w, b.String())
+	_, err := io.WriteString(t.w, styledOnly(b.String()))
 	return err
 }
 
@@ -288,7 +292,7 @@ func caseLine(e *evidence.CaseEntry, told bool) string {
 // say prints a line above the progress.
 func (t *terminal) say(line string) {
 	t.erase()
-	_, _ = io.WriteString(t.w, line+"\n") // End reports a broken output
+	_, _ = io.WriteString(t.w, styledOnly(line)+"\n") // End reports a broken output
 }
 
 // erase removes the progress line.
@@ -305,7 +309,7 @@ func (t *terminal) draw() {
 		return
 	}
 	t.erase()
-	_, _ = io.WriteString(t.w, ansi.Truncate(t.progress(), t.opts.Width-1, "…"))
+	_, _ = io.WriteString(t.w, ansi.Truncate(styledOnly(t.progress()), t.opts.Width-1, "…"))
 	t.drawn = true
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // cause says in one line why a step is not a pass.
@@ -28,7 +29,7 @@ func cause(step *verdict.Step) string {
 			// The rest of the detail, often the end of a log, stands with the answer.
 			detail, _, _ := strings.Cut(w.a.Fault.Detail, "\n")
 			detail = strings.TrimPrefix(detail, fmt.Sprintf("line %d: ", step.Line))
-			return fmt.Sprintf("%s: %s: %s: %s", where, w.who, w.a.Fault.Subject(), detail)
+			return fmt.Sprintf("%s: %s: %s: %s", where, w.who, w.a.Fault.Subject(), short(detail))
 		}
 	}
 	want, got, who := step.Want, step.Target, "target"
@@ -44,16 +45,19 @@ func cause(step *verdict.Step) string {
 	return fmt.Sprintf("%s: %s %s", where, who, firstDifference(want, got.Lines))
 }
 
+// short cuts a line of an answer for a message.
+func short(line string) string { return safetext.Cut(line, 600) }
+
 // firstDifference says where two answers part.
 func firstDifference(want, got []string) string {
 	for i := range max(len(want), len(got)) {
 		switch {
 		case i >= len(got):
-			return fmt.Sprintf("ends where %q is wanted", want[i])
+			return fmt.Sprintf("ends where %q is wanted", short(want[i]))
 		case i >= len(want):
-			return fmt.Sprintf("goes on with %q", got[i])
+			return fmt.Sprintf("goes on with %q", short(got[i]))
 		case want[i] != got[i]:
-			return fmt.Sprintf("says %q, not %q", got[i], want[i])
+			return fmt.Sprintf("says %q, not %q", short(got[i]), short(want[i]))
 		}
 	}
 	return "agrees"

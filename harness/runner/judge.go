@@ -123,7 +123,7 @@ func deadly(step *verdict.Step) bool {
 	return t != nil && t.Fault != nil && (t.Fault.Kind == verdict.FaultCrash || t.Fault.Kind == verdict.FaultHang)
 }
 
-// judgeStep compares the witnesses of a step. The oracle is right by definition;
+// judgeStep compares the witnesses of a step. The oracle is right unless the target and the recording agree against it;
 // a broken oracle is a verdict of its own, and never the target's divergence.
 func judgeStep(step *verdict.Step) verdict.Verdict {
 	o, t := step.Oracle, step.Target
@@ -138,7 +138,7 @@ func judgeStep(step *verdict.Step) verdict.Verdict {
 		return verdict.Skip
 	case t != nil && t.Fault != nil:
 		return verdict.Unknown
-	case o != nil && t != nil && !slices.Equal(o.Lines, t.Lines):
+	case o != nil && t != nil && !slices.Equal(o.Lines, t.Lines) && !slices.Equal(t.Lines, step.Want):
 		return verdict.Fail
 	case o != nil && !slices.Equal(o.Lines, step.Want):
 		return verdict.Unknown

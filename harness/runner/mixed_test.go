@@ -101,7 +101,7 @@ func TestOtherMakeTakesThePlace(t *testing.T) {
 	c := parseCase(t, steps)
 	// On the oracle side it is a restart, where the fake node keeps its keys.
 	res := Run(t.Context(), c, Config{Oracle: redis, Target: ours, Seed: 1, Mode: "strict"})
-	if res.Verdict != verdict.Fail || !strings.Contains(res.Cause, `line 23: target says "$-1", not "\"bar\""`) {
+	if res.Verdict != verdict.Unknown || !strings.Contains(res.Cause, `line 23: oracle, against the recording, says "\"bar\"", not "$-1"`) {
 		t.Fatalf("verdict is %s: %s", res.Verdict, res.Cause)
 	}
 	const from = "a fake nodes.conf"

@@ -123,6 +123,10 @@ func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 	start := time.Now()
 	s.trace.step(st.Step)
 	out, err := s.execute(ctx, st)
+	if errors.Is(err, client.ErrTooLarge) && s.witness == verdict.Target { // from the oracle it leaves nothing to compare with
+		_, limit, _ := strings.Cut(err.Error(), client.ErrTooLarge.Error())
+		out, err = output{kind: out.kind, lines: []string{client.ErrTooLarge.Error() + limit}}, nil
+	}
 	a := s.canonical(out)
 	if err == nil {
 		err = s.checkInvariants(ctx, out)

@@ -125,12 +125,15 @@ func (op *ClientRecv) run(ctx context.Context, c *call) (output, error) {
 	out := output{kind: "recv"}
 	end := time.Now().Add(real)
 	for got := 0; got < op.Count; {
-		v, err := cn.Read(time.Until(end))
+		v, err := cn.ReadContext(ctx, time.Until(end))
 		if client.IsTimeout(err) {
 			if more := c.side.waiter.grant(ctx); more > 0 {
 				end = time.Now().Add(more)
-				v, err = cn.Read(more)
+				v, err = cn.ReadContext(ctx, more)
 			}
+		}
+		if client.IsTimeout(err) && ctx.Err() != nil { // the read was cut short, which shows nothing
+			return out, ctx.Err()
 		}
 		if err != nil {
 			return clientFate(out, err)

@@ -80,6 +80,9 @@ func (n *node) command(ctx context.Context, conn string, args, fields []string) 
 	return n.answer(ctx, c, args, fields)
 }
 
+// maxPushed limits the text of the push messages that come before one reply, in bytes.
+const maxPushed = 4 << 20
+
 // answer reads the reply to args, which were sent before.
 func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string) (output, error) {
 	out := output{kind: commandKind(args)}
@@ -87,13 +90,17 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 	if isPubSub(args[0]) {
 		replies = max(1, len(args)-1)
 	}
-	for replies > 0 {
-		v, err := c.Read(replyTimeout)
+	pushed := 0 // bytes of text
+	for end := time.Now().Add(replyTimeout); replies > 0; {
+		v, err := c.ReadContext(ctx, time.Until(end))
 		if err != nil {
 			return n.noReply(ctx, out, err)
 		}
 		if v.Kind != resp.Push || isPubSub(args[0]) {
 			replies--
+			end = time.Now().Add(replyTimeout)
+		} else if pushed += len(resp.Text(v)); pushed > maxPushed {
+			return out, c.Refuse(fmt.Sprintf("%d MiB of push messages", maxPushed>>20))
 		}
 		if v.IsError() {
 			out.errorReply = true
@@ -118,9 +125,13 @@ func (n *node) noReply(ctx context.Context, out output, err error) (output, erro
 	case errors.As(err, &malformed):
 		out.lines = append(out.lines, "malformed reply: "+malformed.Error())
 		return out, nil
+	case errors.Is(err, client.ErrTooLarge):
+		return out, err
 	case errors.Is(err, client.ErrClosed):
 		out.lines = append(out.lines, "closed")
 		return out, n.explain(ctx, nil)
+	case client.IsTimeout(err) && ctx.Err() != nil: // the read was cut short, which shows nothing
+		return out, ctx.Err()
 	case client.IsTimeout(err):
 		out.lines = append(out.lines, "nothing")
 		out.owed = true
@@ -274,11 +285,11 @@ func (op *Recv) run(ctx context.Context, c *call) (output, error) {
 	defer relax()
 	end := time.Now().Add(real)
 	for range op.Count {
-		v, err := conn.Read(time.Until(end))
+		v, err := conn.ReadContext(ctx, time.Until(end))
 		if client.IsTimeout(err) {
 			if more := c.side.waiter.grant(ctx); more > 0 {
 				end = time.Now().Add(more)
-				v, err = conn.Read(more)
+				v, err = conn.ReadContext(ctx, more)
 			}
 		}
 		if err != nil {

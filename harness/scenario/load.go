@@ -4,11 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/textfile"
 )
 
 // Load parses every .case file below the root of fsys, sorted by path. Mistakes
@@ -56,10 +57,13 @@ func load(fsys fs.FS, name string) *Case {
 	return parse(name, src)
 }
 
+// MaxSize is the size of the largest case file, in bytes.
+const MaxSize = 16 << 20
+
 // LoadFile parses one file of the operating system. The path of the case is the
 // file's as given, with slashes.
 func LoadFile(file string) (*Case, error) {
-	src, err := os.ReadFile(file)
+	src, err := textfile.ReadAtMost(file, MaxSize)
 	if err != nil {
 		return nil, fmt.Errorf("case: %w", err)
 	}

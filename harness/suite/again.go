@@ -162,6 +162,10 @@ func (s *suite) look(ctx context.Context, i, plays int) *verdict.Result {
 	if again.Plays == 0 {
 		return first
 	}
+	if again.Came > 0 && failed(first) && !first.TargetFailed() && (last.Verdict == verdict.Unknown || last.Verdict == verdict.OracleFault) {
+		last.Again = again // the retry was inconclusive, so it confirms nothing against the target
+		return last
+	}
 	if again.Came > 0 || again.Plays < plays || first.TargetFailed() {
 		first.Again = again
 		return first

@@ -147,6 +147,9 @@ feed:
 // nothing of the servers: what was not played to its end may look like anything but
 // a different answer.
 func cutShort(r *verdict.Result) bool {
+	if r.EndedEarly != "" && r.Verdict == verdict.Known { // after an accepted difference, a step that cannot run ends the case quietly
+		return true
+	}
 	if r.Verdict != verdict.Fail {
 		return r.NotRun && len(r.Steps) > 0 || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault
 	}

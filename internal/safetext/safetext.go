@@ -2,6 +2,7 @@
 package safetext
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"regexp"
@@ -21,7 +22,10 @@ var (
 func Line(s string) string { return Defuse(escape(s, false)) }
 
 // Lines is [Line] for text whose newlines are kept.
-func Lines(s string) string { return Defuse(escape(strings.ReplaceAll(s, "\r\n", "\n"), true)) }
+func Lines(s string) string { return Defuse(Escape(s)) }
+
+// Escape escapes the control characters in s, except newlines.
+func Escape(s string) string { return escape(strings.ReplaceAll(s, "\r\n", "\n"), true) }
 
 // Defuse puts a backslash into everything that a CI runner would take for a command.
 func Defuse(s string) string {
@@ -86,6 +90,16 @@ type Writer struct{ W io.Writer }
 
 func (w Writer) Write(p []byte) (int, error) {
 	if _, err := io.WriteString(w.W, Lines(string(p))); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// JSONWriter defuses the CI commands in JSON text without changing its meaning. Callers write whole values.
+type JSONWriter struct{ W io.Writer }
+
+func (w JSONWriter) Write(p []byte) (int, error) {
+	if _, err := w.W.Write(bytes.ReplaceAll(p, []byte("##"), []byte(`#\u0023`))); err != nil {
 		return 0, err
 	}
 	return len(p), nil

@@ -1,0 +1,28 @@
+package campaign
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+func TestNoFindingsIsNotAlwaysAPass(t *testing.T) {
+	for name, tc := range map[string]struct {
+		sum  Summary
+		want int
+	}{
+		"compared":           {Summary{Totals: Totals{Commands: 5, Flaky: 1}}, verdict.ExitOK},
+		"out of time":        {Summary{Totals: Totals{Commands: 5, Unconfirmed: 1}}, verdict.ExitUnknown},
+		"all input was held": {Summary{Totals: Totals{Episodes: 3}}, verdict.ExitUsage},
+		"ended by an error":  {Summary{Totals: Totals{Commands: 5}, Error: "disk full"}, verdict.ExitUsage},
+	} {
+		var text strings.Builder
+		if err := tc.sum.WriteText(&text); err != nil {
+			t.Fatal(err)
+		}
+		if code := exitCode(&tc.sum); code != tc.want || strings.Contains(text.String(), "nothing was found") != (code == verdict.ExitOK) {
+			t.Errorf("%s: exit code %d, want %d\n%s", name, code, tc.want, &text)
+		}
+	}
+}

@@ -1,0 +1,33 @@
+package report
+
+import (
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/safetext"
+)
+
+// styleCode matches the escape sequences that set colours and weights.
+var styleCode = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+
+// styledOnly escapes every control character but newlines and styles. It backs up the callers, which escape a server's text themselves.
+func styledOnly(s string) string {
+	var b strings.Builder
+	last := 0
+	for _, m := range styleCode.FindAllStringIndex(s, -1) {
+		b.WriteString(safetext.Escape(s[last:m[0]]) + s[m[0]:m[1]])
+		last = m[1]
+	}
+	return b.String() + safetext.Escape(s[last:])
+}
+
+// defuser defuses CI commands last of all, because removing styles can join their parts.
+type defuser struct{ w io.Writer }
+
+func (d defuser) Write(p []byte) (int, error) {
+	if _, err := io.WriteString(d.w, safetext.Defuse(string(p))); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
