@@ -155,8 +155,12 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 			byClock.Add(1)
 		}
 	})
-	checking, stop := withGrace(ctx)
-	defer stop()
+	checking := ctx
+	if len(slices.DeleteFunc(slices.Clone(causes), func(c []cause.Cause) bool { return !differs(c) })) <= 2*calm { // more would not fit
+		var stop context.CancelFunc
+		checking, stop = withGrace(ctx)
+		defer stop()
+	}
 	each(len(play), calm, func(i int) {
 		if !differs(causes[i]) {
 			return

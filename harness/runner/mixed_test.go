@@ -97,11 +97,11 @@ func TestMixedClusterNeedsTheOracle(t *testing.T) {
 
 func TestOtherMakeTakesThePlace(t *testing.T) {
 	redis, ours := newMixable(t, "redis", nil), newMixable(t, "slotnode", nil)
-	steps := "node a\n----\nok\n\na SET foo bar\n----\n+OK\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n$-1\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n$-1\n"
+	steps := "node a\n----\nok\n\na SET foo bar\n----\n+OK\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n\"bar\"\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n$-1\n"
 	c := parseCase(t, steps)
 	// On the oracle side it is a restart, where the fake node keeps its keys.
 	res := Run(t.Context(), c, Config{Oracle: redis, Target: ours, Seed: 1, Mode: "strict"})
-	if res.Verdict != verdict.Unknown || !strings.Contains(res.Cause, `line 23: oracle, against the recording, says "\"bar\"", not "$-1"`) {
+	if res.Verdict != verdict.Fail || !strings.Contains(res.Cause, `line 23: target says "$-1", not "\"bar\""`) {
 		t.Fatalf("verdict is %s: %s", res.Verdict, res.Cause)
 	}
 	const from = "a fake nodes.conf"
