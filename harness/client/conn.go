@@ -50,7 +50,7 @@ const (
 	maxWindow     = 512 << 20 // bytes of replies that are given out as they came
 )
 
-// ErrTooLarge says that a server has exceeded a limit. The connection is closed.
+// ErrTooLarge says that a server has exceeded a limit. The connection is closed, except after a [LongReply].
 var ErrTooLarge = errors.New("reply too large")
 
 // Refuse closes the connection and returns an [ErrTooLarge] that names the limit.
@@ -92,7 +92,9 @@ func Open(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.
 }
 
 // New speaks on a connection that is open.
-func New(nc net.Conn, timeout time.Duration) *Conn { return &Conn{Timeout: timeout, nc: nc} }
+func New(nc net.Conn, timeout time.Duration) *Conn {
+	return &Conn{Timeout: timeout, nc: nc, scan: resp.Scanner{Limits: replyLimits}}
+}
 
 // Close ends the connection. A nil one has ended.
 func (c *Conn) Close() {
@@ -159,9 +161,9 @@ func (c *Conn) value() (resp.Value, error) {
 	case err != nil:
 		return resp.Value{}, err
 	case end-c.start > maxReplyLines && bytes.Count(c.buf[c.start:end], []byte("\r\n")) > maxReplyLines:
-		return resp.Value{}, c.Refuse(fmt.Sprintf("%d lines", maxReplyLines))
+		return resp.Value{}, newLongReply(c.give(end))
 	}
-	v, _, err := resp.Parse(slices.Clone(c.give(end)))
+	v, _, err := resp.ParseLimited(slices.Clone(c.give(end)), replyLimits)
 	return v, err
 }
 

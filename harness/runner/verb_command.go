@@ -121,9 +121,13 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 // unless the node has crashed or hangs.
 func (n *node) noReply(ctx context.Context, out output, err error) (output, error) {
 	var malformed *resp.FormatError
+	var long *client.LongReply
 	switch {
 	case errors.As(err, &malformed):
 		out.lines = append(out.lines, "malformed reply: "+malformed.Error())
+		return out, nil
+	case errors.As(err, &long):
+		out.lines = append(out.lines, long.Error())
 		return out, nil
 	case errors.Is(err, client.ErrTooLarge):
 		return out, err
