@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -83,7 +84,8 @@ func startInside(ctx context.Context, specs []oracle.Spec) error {
 			err = c.Driver.Close()
 		}
 		if err != nil {
-			return fmt.Errorf("in a namespace, %w", err)
+			reason, _, _ := strings.Cut(err.Error(), "\n") // the server's log follows
+			return errors.New(reason)
 		}
 	}
 	return nil

@@ -7,4 +7,4 @@ package netns
 import "errors"
 
 // ErrUnavailable says that nothing was run, because no namespace could be made or the program declined to run in it.
-var ErrUnavailable = errors.New("no network namespace is available")
+var ErrUnavailable = errors.New("cannot run in a network namespace")
