@@ -35,6 +35,7 @@ func (w Wait) Await(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var reason atomic.Pointer[error]
+	reason.Store(&ErrNotListening)
 	result := make(chan error, 1)
 	go func() { result <- w.poll(ctx, &reason) }()
 	look := time.NewTimer(patience)
@@ -62,7 +63,6 @@ func (w Wait) Await(ctx context.Context) error {
 
 // poll pings the server until the outcome is final, and keeps the reason why it is not ready in reason.
 func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
-	reason.Store(&ErrNotListening)
 	likely := w.Likely
 	for pause := 4 * time.Millisecond; ; pause = min(pause*5/4, 50*time.Millisecond) {
 		select {
