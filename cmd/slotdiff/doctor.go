@@ -21,7 +21,8 @@ func doctorCommand() *cobra.Command {
 		Short: "Find out what the target supports, and what to run next",
 		Long: `Starts the target and probes it, as run does. Prints which features it has, how many
 cases each missing feature would unlock, and the next command to run. It needs no Redis,
-runs no case, and exits with 0 if the target could be probed.`,
+runs no case, and exits with 0 if the target could be probed. Like run, it resets a server
+that is given as addr:, and deletes its data.`,
 		Example: `slotdiff doctor --target "cmd:./my-server --port {port}"`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
