@@ -271,12 +271,12 @@ func (p *Puppet) find(name string) (*link, error) {
 	}
 	if newest == nil {
 		if name == "" {
-			return nil, p.errorf("", "there is no open link")
+			return nil, p.errorf("", "%w", ErrNoOpenLink)
 		}
 		if ended {
 			return nil, p.errorf(name, "%w", net.ErrClosed)
 		}
-		return nil, p.errorf(name, "there is no such link")
+		return nil, p.errorf(name, "%w", ErrNoLink)
 	}
 	return newest, nil
 }
@@ -368,6 +368,12 @@ func (p *Puppet) CloseLink(name string) error {
 	l.close()
 	return nil
 }
+
+// These errors say that a step named a link which nobody has opened.
+var (
+	ErrNoLink     = errors.New("there is no such link")
+	ErrNoOpenLink = errors.New("there is no open link")
+)
 
 func (p *Puppet) errorf(link, format string, args ...any) error {
 	where := "puppet " + p.cfg.Name

@@ -86,7 +86,7 @@ func (p *Puppet) Recv(ctx context.Context, f Filter) (Event, error) {
 		case closed:
 			return Event{}, p.errorf(f.Link, "%w", net.ErrClosed)
 		case !known:
-			return Event{}, p.errorf(f.Link, "there is no such link")
+			return Event{}, p.errorf(f.Link, "%w", ErrNoLink)
 		}
 		select {
 		case <-changed:

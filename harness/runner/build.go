@@ -27,6 +27,8 @@ type builder struct {
 	pending bool
 	// failure is why a topology was not built; it ends the case.
 	failure *topology.Error
+	// withoutEpochs is set once the server has refused to be given an epoch. The nodes then settle their epochs themselves.
+	withoutEpochs bool
 	// want is the expected block of the current step.
 	want []string
 }
@@ -96,6 +98,7 @@ func (b *builder) perform(ctx context.Context, c *call, step *planned) (out outp
 }
 
 // asWritten runs a step. If it is set-up and the server does not know its command in that form, an older form is tried.
+// An epoch is left out where clients cannot see it.
 func (b *builder) asWritten(ctx context.Context, c *call, step *planned) (output, error) {
 	out, err := c.Op.run(ctx, c)
 	if err != nil || !step.setup || step.role != roleAdmin || !out.errorReply || !unknownForm.MatchString(out.lines[0]) {
@@ -104,6 +107,10 @@ func (b *builder) asWritten(ctx context.Context, c *call, step *planned) (output
 	args, err := c.expandAll(c.Op.(*Command).Words)
 	if err != nil {
 		return output{}, err
+	}
+	if strings.EqualFold(args[1], "SET-CONFIG-EPOCH") && b.plan.portable {
+		b.withoutEpochs = true
+		return output{kind: "ok", lines: c.Step.Expect}, nil
 	}
 	older := olderForm(args)
 	if older == nil {

@@ -21,7 +21,7 @@ var (
 // mask hides what follows from the way in which the topology was built: epochs, the state of links, and whether a node has learned its
 // own IP address. A line that differs from the expected one in nothing else is replaced by it. used is set if any was.
 func (b *builder) mask(s *side, lines []string) (used bool) {
-	if b == nil || b.way == asWritten {
+	if b == nil || b.way == asWritten && !b.withoutEpochs {
 		return false
 	}
 	for i := range min(len(lines), len(b.want)) {

@@ -2,10 +2,14 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/feature"
@@ -74,6 +78,28 @@ func (r *run) judgeUnbuilt(step *verdict.Step) bool {
 	r.res.Causes = append(r.res.Causes, r.cfg.Probed.accept(r.c, cause))
 	r.notRun(step, b.failure.Error())
 	return true
+}
+
+// unfit reports whether a step could not be done because of the server: it has not opened a link, has not written a file, or has given a
+// reply that the step cannot use.
+func unfit(err error) bool {
+	_, refused := errors.AsType[*client.ReplyError](err)
+	return refused || slices.ContainsFunc([]error{puppet.ErrNoLink, puppet.ErrNoOpenLink, errNoFields, fs.ErrNotExist}, func(e error) bool { return errors.Is(err, e) })
+}
+
+// judgeFit judges a step. One that could not be done because of the target is a difference of the target, not an inconclusive result, and
+// ends the case.
+func (r *run) judgeFit(step *verdict.Step) {
+	t := step.Target
+	if r.cfg.Probed == nil || t == nil || !r.sides[len(r.sides)-1].unfit || r.res.Verdict != verdict.Pass {
+		r.judge(step)
+		return
+	}
+	why, _, _ := strings.Cut(strings.TrimPrefix(t.Fault.Detail, fmt.Sprintf("line %d: ", step.Line)), "\n")
+	t.Lines, t.Fault = []string{visible(why)}, nil
+	if r.judge(step); step.Verdict == verdict.Known {
+		r.end(step, why)
+	}
 }
 
 // judgeSetup ends the case if the target answered a set-up step differently: what follows would not test what the case is about.

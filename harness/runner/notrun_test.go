@@ -58,6 +58,18 @@ func TestSetUp(t *testing.T) {
 	}
 }
 
+func TestUnusableReplyIsADifference(t *testing.T) {
+	c := parseCase(t, "node a\n----\nok\n\na INFO stats | hits\n----\nhits:0\n\na PING\n----\n+PONG\n")
+	cfg := Config{Target: newFake(t, map[string]string{"INFO STATS": ":1\r\n"}), Probed: &Probed{Server: feature.Server{Lacks: feature.NodesConf}}}
+	if res := Run(t.Context(), c, cfg); res.Verdict != verdict.Fail || !strings.Contains(res.Cause, "a pipe takes") {
+		t.Errorf("%s: %s; want a failure that names the reply", res.Verdict, res.Cause)
+	}
+	cfg.Causes = acceptAll
+	if res := Run(t.Context(), c, cfg); res.Verdict != verdict.Known || res.EndedEarly == "" {
+		t.Errorf("accepted: %s, ended early %q; want known, ended early", res.Verdict, res.EndedEarly)
+	}
+}
+
 func TestMissingFeature(t *testing.T) {
 	c := parseCase(t, "node a\n----\nok\n\na FUNCTION FLUSH\n----\n+OK\n")
 	server := feature.Server{Lacks: feature.NodesConf | feature.Functions}

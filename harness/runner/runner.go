@@ -219,7 +219,7 @@ func (r *run) play(ctx context.Context) {
 		step := r.lockstep(ctx, phase, op)
 		r.leaveOut(op, step)
 		if !r.judgeUnbuilt(step) {
-			r.judge(step)
+			r.judgeFit(step)
 			r.judgeSetup(op, step)
 			r.judgeSilence(op, step)
 		}

@@ -52,6 +52,8 @@ type side struct {
 	successors successors
 	retired    map[string]string // logs of servers that another took the place of
 
+	// unfit is set if the last step failed because of what the server did; see [unfit].
+	unfit bool
 	// lastWords is the last line in the log of a server that refused to start.
 	lastWords string
 
@@ -138,6 +140,7 @@ func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 		a.Lacks = need.Lacks()
 	case err != nil:
 		a.Fault = s.fault(explainEnd(ctx, err))
+		s.unfit = a.Fault.Kind == verdict.FaultHarness && ctx.Err() == nil && unfit(err)
 	}
 	a.Duration = time.Since(start)
 	s.trace.answer(a)

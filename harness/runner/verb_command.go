@@ -161,6 +161,8 @@ func commandKind(args []string) string {
 	return kind
 }
 
+var errNoFields = errors.New("a pipe takes the fields of a text or of a list of maps")
+
 // keepFields reduces a text of field:value lines, or a list of maps, to the named ones.
 func keepFields(v resp.Value, fields []string) (resp.Value, error) {
 	if fields == nil || v.IsError() {
@@ -170,7 +172,7 @@ func keepFields(v resp.Value, fields []string) (resp.Value, error) {
 		return resp.Value{Kind: resp.Bulk, Str: []byte(strings.Join(lines, "\n"))}, nil
 	}
 	if v.Kind != resp.Bulk && v.Kind != resp.Verbatim {
-		return v, fmt.Errorf("the reply is a %s, and a pipe takes the fields of a text or of a list of maps", v.Kind)
+		return v, fmt.Errorf("the reply is a %s, and %w", v.Kind, errNoFields)
 	}
 	have := map[string]string{}
 	for line := range strings.Lines(string(v.Str)) {
