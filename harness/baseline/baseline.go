@@ -144,9 +144,7 @@ func (b *Baseline) Account(sum *evidence.Summary) {
 				b.Accept(key, c.Case)
 			}
 		}
-		if c.Verdict == verdict.Pass || c.Verdict == verdict.Known {
-			b.Complete(c.Case)
-		}
+		b.Ran(c.Case, c.Verdict == verdict.Pass || c.Verdict == verdict.Known)
 	}
 }
 

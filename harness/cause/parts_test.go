@@ -90,8 +90,20 @@ func TestPartsHideNothing(t *testing.T) {
 		line int
 		to   string
 	}{
-		{0, "*5"}, {1, "  -MOVED 362 $p.addr"}, {1, "  -MOVED 867 $p.addr"}, {1, "  -MOVED 866 $q.addr"}, {2, "  ~2"}, {3, "    :7"}, {4, "    :7"},
-		{6, "  | a:2"}, {6, "  | a:1\n  | e:1"}, {7, "  | b  c d"}, {7, "  | b c"}, {7, "  | b e d"}, {8, `  "y"`}, {8, "  $-1"},
+		{0, "*5"},
+		{1, "  -MOVED 362 $p.addr"},
+		{1, "  -MOVED 867 $p.addr"},
+		{1, "  -MOVED 866 $q.addr"},
+		{2, "  ~2"},
+		{3, "    :7"},
+		{4, "    :7"},
+		{6, "  | a:2"},
+		{6, "  | a:1\n  | e:1"},
+		{7, "  | b  c d"},
+		{7, "  | b c"},
+		{7, "  | b e d"},
+		{8, `  "y"`},
+		{8, "  $-1"},
 	}
 	seen := map[string]string{}
 	for _, a := range edits {

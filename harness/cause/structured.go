@@ -121,12 +121,10 @@ func (s *splitter) line(want, got string, path []int) {
 
 func (s *splitter) words(want, got string, path []int) {
 	w, g := words(want), words(got)
-	subject := ""
-	if len(w) > 2 && strings.HasPrefix(w[0], "id=") && strings.HasPrefix(w[1], "addr=") {
-		subject = "any client: " // CLIENT INFO, CLIENT LIST and others print this line
+	if len(w) > 2 && strings.HasPrefix(w[0], "id=") && strings.HasPrefix(w[1], "addr=") { // a line of CLIENT INFO or CLIENT LIST
 		var lacks, extra []string
 		w, g, lacks, extra = partition(w, g, key)
-		s.fields(nil, subject, lacks, extra)
+		s.fields(nil, "any client: ", lacks, extra)
 	}
 	node := len(w) >= len(nodeColumns)-1 && len(g) >= len(nodeColumns)-1 && strings.Contains(w[1], "@")
 	if last := len(nodeColumns) - 1; node { // the slots are one part, however many words they take

@@ -77,7 +77,8 @@ type caseKey struct {
 
 // Merge makes one run of several: shards of one selection, or runs of different cases, of one server. Of a case that several
 // have played the newest result counts, so a shard that was run again replaces what it did before. A shard that is missing
-// is said in the summary, whose exit code is then not 0. Results of another pipeline or build never count. Of opts the files, the folder and the clock are used.
+// is said in the summary, whose exit code is then not 0. Results of another pipeline or build never count.
+// Of opts the files, the folder and the clock are used.
 func Merge(dirs []string, opts Options) (dir string, s *Summary, err error) {
 	return MergeWith(dirs, opts, func(*Summary) {})
 }
@@ -161,16 +162,21 @@ func short(id *oracle.Identity) string {
 	return id.Short()
 }
 
-// chooseResults lets the newest result of each case count.
+// chooseResults lets the newest result of each case count. A case that a newer run was stopped before has none: a build that hangs
+// must not pass on the results of the one before it.
 func chooseResults(shards []*shard) {
 	chosen := map[caseKey]bool{}
+	unfinished := map[string]bool{}
 	for _, sh := range shards {
 		for i := range sh.Cases {
-			if key := keyOf(&sh.Cases[i]); !chosen[key] {
+			if key := keyOf(&sh.Cases[i]); !chosen[key] && !unfinished[key.name] {
 				sh.taken[key] = true
 			}
 		}
 		maps.Copy(chosen, sh.taken)
+		for _, name := range sh.NotRun {
+			unfinished[name] = true
+		}
 	}
 }
 

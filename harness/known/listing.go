@@ -71,11 +71,11 @@ func (l Listed) String() string {
 	if quoted := strconv.Quote(name); quoted != `"`+name+`"` || strings.Contains(name, " ") || safetext.Line(name) != name {
 		name = strings.ReplaceAll(quoted, "#", `\x23`)
 	}
-	line := "  " + listedWord + " " + name
+	words := []string{listedWord, name}
 	for _, s := range l.Steps {
-		line += " " + s.String()
+		words = append(words, s.String())
 	}
-	return line
+	return "  " + strings.Join(words, " ")
 }
 
 func (s Step) String() string {
@@ -83,11 +83,6 @@ func (s Step) String() string {
 		return s.ID
 	}
 	return s.ID + "=" + s.Value
-}
-
-// has reports whether a listing, which may be nil, has a case.
-func (l *Listing) has(name string) bool {
-	return l != nil && slices.ContainsFunc(l.Cases, func(c Listed) bool { return c.Case == name })
 }
 
 // accepts returns the index of the step that accepts a hit, or 0 if every step does.

@@ -48,8 +48,13 @@ func TestListingAcceptsOnlyItsEvidence(t *testing.T) {
 	if stale := s.Stale(d, false); stale != nil {
 		t.Errorf("no case is complete, but stale: %q", stale)
 	}
-	s.Complete("a/pinned")
-	s.Complete("a/whole")
+	s.Ran("a/pinned", false)
+	s.Ran("a/whole", false)
+	if stale := s.Stale(d, true); stale != nil {
+		t.Errorf("both cases were skipped, but stale: %q", stale)
+	}
+	s.Ran("a/pinned", true)
+	s.Ran("a/whole", true)
 	want := []string{
 		"b.txt:2: " + port + ": unused in a/pinned: delete 222222 if the difference is gone",
 		"b.txt:4: " + port + ": unused in a/whole: delete the line if the difference is gone",

@@ -20,7 +20,7 @@ type Set struct {
 
 	mu   sync.Mutex // guards what follows
 	used map[use]bool
-	// complete holds the cases that have shown all their differences.
+	// complete has the cases of the run, and says whether each has shown all its differences.
 	complete map[string]bool
 }
 
@@ -52,11 +52,13 @@ func (s *Set) AcceptHit(h Hit) (reason string, ends bool) {
 // Mode is the mode in which the server runs now.
 func (s *Set) Mode() string { return s.mode }
 
-// Complete records that a case has shown all its differences, so that what is listed for it and was not used is stale.
-func (s *Set) Complete(name string) {
+// Ran records a case of the run. If it is complete, it has shown all its differences, and what is listed for it but unused is stale.
+// One that was skipped or failed says nothing about its entries.
+func (s *Set) Ran(name string, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.complete[name], s.complete[listedName(name)] = true, true
+	name = listedName(name)
+	s.complete[name] = s.complete[name] || complete
 }
 
 // Skip returns why a case is not played; empty if it is.
@@ -118,10 +120,10 @@ func (s *Set) Stale(d *Differences, whole bool) []string {
 			why = "expired on " + e.Expires.Format(time.DateOnly)
 		case e.Listing != nil && len(e.Listing.Cases) == 0:
 			why = "it lists no case: delete it"
-		case e.Listing != nil && (s.used[use{entry: e}] || !whole):
-			out = append(out, s.staleListed(d, e)...)
+		case e.Listing != nil:
+			out = append(out, s.staleListed(d, e, whole)...)
 			continue
-		case s.used[use{entry: e}] || e.Case == Fuzzing || !whole && !s.complete[e.Case] || e.Listing.has(Fuzzing):
+		case s.used[use{entry: e}] || !s.wouldShow(e.Case, whole):
 			continue
 		case e.Skips:
 			why = "there is no such case"
@@ -142,8 +144,16 @@ func (s *Set) about(e *Difference) bool {
 	return server{e.Product, e.Version}.covers(s.product, s.version) && (e.Mode == "" || slices.Contains(s.modes, e.Mode))
 }
 
+// wouldShow reports whether the run would have shown a difference in a case, in those of a pattern, or in any if name is empty.
+func (s *Set) wouldShow(name string, whole bool) bool {
+	if complete, ran := s.complete[listedName(name)]; ran {
+		return complete
+	}
+	return whole && name != Fuzzing && !strings.HasSuffix(name, ".case") // a run of all cases has none of the user's files
+}
+
 // staleListed names the listed cases and steps of an entry that did not show its cause.
-func (s *Set) staleListed(d *Differences, e *Difference) (out []string) {
+func (s *Set) staleListed(d *Differences, e *Difference, whole bool) (out []string) {
 	for i := range e.Listing.Cases {
 		l := &e.Listing.Cases[i]
 		var unused []string
@@ -153,7 +163,7 @@ func (s *Set) staleListed(d *Differences, e *Difference) (out []string) {
 			}
 		}
 		switch {
-		case !s.complete[l.Case]:
+		case !s.wouldShow(l.Case, whole):
 		case len(unused) == len(l.Steps) && !s.used[use{e, l, 0}]:
 			out = append(out, fmt.Sprintf("%s:%d: %s: unused in %s: delete the line if the difference is gone", d.File, l.Line, e.Cause, l.Case))
 		case len(unused) > 0:

@@ -68,7 +68,7 @@ func CheckMode(mode, target string) error {
 		return fmt.Errorf("want %s, %s or %s", runner.Strict, runner.Hardened, Both)
 	}
 	if target != sides.DefaultTarget && !strings.HasPrefix(target, "cmd:") {
-		return errors.New("Redis has no such mode: the target must be bundled, or cmd:PROGRAM with a program that takes the directive `mode hardened`")
+		return errors.New("there is no such mode in Redis: the target must be bundled, or cmd:PROGRAM with a program that takes the directive `mode hardened`")
 	}
 	return nil
 }
