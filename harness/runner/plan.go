@@ -123,8 +123,9 @@ var (
 	showsTopology = regexp.MustCompile(`(?i)\bCLUSTER (INFO|NODES|SLOTS|SHARDS|SLOT-STATS)\b|\bsnapshot (\S+ )?(nodes|info|slots|shards|state|members)\b`)
 	clusterDown   = regexp.MustCompile(`CLUSTERDOWN`)
 
-	// These show what only puppets bring about: a peer that is silent, a master that sends no data, exact epochs and counts of packets.
-	askedOfPuppets = regexp.MustCompile(`(?i)\bCLUSTER (LINKS|FAILOVER|BUMPEPOCH|COUNT-FAILURE-REPORTS)\b|\blinks$|\|.*cluster_stats_|^\S+ CLUSTER INFO \|( \w+_epoch)+$`)
+	// These show what only puppets bring about: a peer that is silent, a master that sends no data, exact epochs, counts of packets, and
+	// the time of a pending ping, which a script compares with the clock.
+	askedOfPuppets = regexp.MustCompile(`(?i)\bCLUSTER (LINKS|FAILOVER|BUMPEPOCH|COUNT-FAILURE-REPORTS)\b|\blinks$|'time'.*'nodes'|\|.*cluster_stats_|^\S+ CLUSTER INFO \|( \w+_epoch)+$`)
 	shownByPuppets = regexp.MustCompile(`[ ,](fail\??|handshake|noaddr)[ ,]|_p?fail:[1-9]|master_link_status:down|MASTERDOWN|"(connect|connecting|loading|fail)"`)
 )
 
