@@ -30,9 +30,11 @@ func serversPage(b *bytes.Buffer) error {
 		}
 		all = append(all, o)
 	}
-	fmt.Fprintf(b, "# Servers against the contract\n\nEvery case was played with each server beside %s. `go run ./internal/gendocs -play` plays them again and writes this page.\n\n"+
-		"A cell has the cases that pass, of those that were played. *Known* are cases that only show differences which a "+
-		"[baseline](baseline.md) that comes with the tool accepts, with the reason below.\n\n| row | trigger |", all[0].Oracle)
+	fmt.Fprintf(b, "# Servers against the contract\n\nEach server is compared with %s on every case. `go run ./internal/gendocs -play` repeats the runs and "+
+		"writes this page.\n\n*Known* cases show only differences that the server's built-in [baseline](baseline.md) accepts; the reasons are below.\n", all[0].Oracle)
+	profileTable(b, all)
+	baselineTable(b, all)
+	b.WriteString("\n## Contract rows\n\nA cell gives the cases that pass, out of those that ran.\n\n| row | trigger |")
 	for _, o := range all {
 		fmt.Fprintf(b, " [%s](#%s) |", o.Server, anchor(o.Server))
 	}
@@ -86,7 +88,7 @@ func (o *outcome) cell(id string) string {
 	}
 	crashes := map[string]bool{}
 	for _, s := range o.Shown {
-		if s.Row == id && s.grave() {
+		if s.Row == id && isFatal(s.Cause) {
 			for _, c := range s.Cases {
 				crashes[c] = true
 			}
@@ -98,9 +100,9 @@ func (o *outcome) cell(id string) string {
 	return text
 }
 
-// grave reports whether the server failed, whatever it should have answered.
-func (s *shown) grave() bool {
-	return strings.HasPrefix(s.Cause, string(cause.TargetCrash)) || strings.HasPrefix(s.Cause, string(cause.TargetHang))
+// isFatal reports whether a cause is a crash or hang of the server.
+func isFatal(key string) bool {
+	return strings.HasPrefix(key, string(cause.TargetCrash)) || strings.HasPrefix(key, string(cause.TargetHang))
 }
 
 // findings lists what a server shows, by row: crashes first, then what nothing accepts, then what is known, by its reason.
@@ -117,11 +119,10 @@ func (o *outcome) findings(b *bytes.Buffer) {
 			}
 			list, text := &open, "`"+s.Cause+"`"
 			switch {
-			case s.grave():
+			case isFatal(s.Cause):
 				list, text = &grave, "**"+strings.ReplaceAll(s.Cause, "*", `\*`)+"**"
 			case s.Known != "":
-				reason, _, _ := strings.Cut(s.Known, " (fixtures/") // where its entry stands, which changes
-				list, text = &known, "known: "+reason
+				list, text = &known, "known: "+s.Known
 			}
 			if cases[text] == nil {
 				*list = append(*list, text)

@@ -2,12 +2,14 @@ package main
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -15,10 +17,13 @@ import (
 // What a run shows of a server is told by row, crashes first, and each finding leads to its cases.
 func TestDistil(t *testing.T) {
 	const moved, died = "divergence GET: -MOVED, not bulk", "target-crash * f.c:1"
+	list, err := known.Read("list.txt", []byte("ok case=a/2 | "+moved+" | on purpose\nok case=a/3* | "+moved+" | a mixed cluster\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	o := distil(&evidence.Summary{
 		Target: &oracle.Identity{Product: "valkey", Version: "9.1.2", Source: "debian"},
 		Oracle: &oracle.Identity{Product: "redis", Version: "8.6.3"},
-		Causes: []evidence.CauseEntry{{Cause: died}, {Cause: moved, Known: "on purpose (fixtures/versions/valkey-9.1.txt:7)"}},
 		Cases: []evidence.CaseEntry{
 			{Case: "a/1", Contract: "B01", Verdict: verdict.Pass},
 			{Case: "a/2", Contract: "B01", Verdict: verdict.Known, Causes: []string{moved}},
@@ -26,7 +31,7 @@ func TestDistil(t *testing.T) {
 			{Case: "a/4", Contract: "B01", Verdict: verdict.Skip, Cause: "needs a thing"},
 			{Case: "a/5", Verdict: verdict.Unknown, Cause: "who knows"},
 		},
-	})
+	}, list)
 	if got, want := o.cell("B01"), "1 of 3, 1 known, **1 crash or hang**"; got != want {
 		t.Errorf("the row is %q, want %q", got, want)
 	}
@@ -37,7 +42,8 @@ func TestDistil(t *testing.T) {
 
 - **target-crash \* f.c:1**: [a/3@oracle=b](../cases/a/3.case)
 - ` + "`skip needs a thing`" + `: [a/4](../cases/a/4.case)
-- known: on purpose: [a/2](../cases/a/2.case), [a/3@oracle=b](../cases/a/3.case)
+- known: a mixed cluster: [a/3@oracle=b](../cases/a/3.case)
+- known: on purpose: [a/2](../cases/a/2.case)
 
 ### Scenarios of no row
 
@@ -48,5 +54,31 @@ func TestDistil(t *testing.T) {
 	}
 	if got := links(strings.Fields("a/5 a/1 a/2 a/1 a/4")); !strings.HasSuffix(got, "[a/4](../cases/a/4.case) and 1 more") {
 		t.Errorf("links: %s", got)
+	}
+}
+
+// A baseline is complete unless a case fails, or is not run, for a cause that the baseline could accept.
+func TestBaselineState(t *testing.T) {
+	accepted := []evidence.CaseEntry{
+		{Case: "a/1", Verdict: verdict.Pass},
+		{Case: "a/2", Verdict: verdict.Known, Causes: []string{"divergence GET: -MOVED, not bulk"}},
+		{Case: "a/3", Verdict: verdict.Skip, NotRun: true, Causes: []string{"lacks DEBUG"}},
+		{Case: "a/4", Verdict: verdict.Fail, Causes: []string{"target-crash * f.c:1"}},
+	}
+	const incomplete = "incomplete, does not accept [b/1](../cases/b/1.case)"
+	for _, tc := range []struct {
+		extra evidence.CaseEntry
+		want  string
+	}{
+		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Pass}, "complete"},
+		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Fail, Causes: []string{"divergence SET: nil, not +OK"}}, incomplete},
+		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Skip, NotRun: true, Blocked: true, Causes: []string{"lacks ACL"}}, incomplete},
+		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Unknown}, incomplete},
+	} {
+		sum := &evidence.Summary{Target: &oracle.Identity{}, Oracle: &oracle.Identity{}, Cases: append(slices.Clip(accepted), tc.extra)}
+		o := distil(sum, new(known.Differences))
+		if got := o.baselineState(); got != tc.want || !slices.Equal(o.Crashed, []string{"a/4"}) {
+			t.Errorf("with %+v: state %q and crashes %q, want %q and a/4", tc.extra, got, o.Crashed, tc.want)
+		}
 	}
 }
