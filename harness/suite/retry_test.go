@@ -52,3 +52,19 @@ func TestRetriesShareTheMachineOnceTheSuiteHasFailed(t *testing.T) {
 		}
 	}
 }
+
+// A retry in which only the oracle goes wrong does not confirm a failure of the target.
+func TestInconclusiveRetryConfirmsNothing(t *testing.T) {
+	results := suite.Run(t.Context(), []*scenario.Case{parseCase(t, setGet)}, suite.Config{
+		Again: &suite.Again{Plays: 3},
+		Play: func(_ context.Context, _ *scenario.Case, _ suite.Gate, retry bool) *verdict.Result {
+			if retry {
+				return &verdict.Result{Verdict: verdict.OracleFault}
+			}
+			return &verdict.Result{Verdict: verdict.Fail}
+		},
+	})
+	if got := results[0].Verdict; got != verdict.OracleFault {
+		t.Errorf("verdict %s, want %s", got, verdict.OracleFault)
+	}
+}
