@@ -19,6 +19,7 @@ var tools = map[string]string{
 var documents = []string{"README.md", "CONTRIBUTING.md", "ARCHITECTURE.md"}
 
 var (
+	quoted = regexp.MustCompile(`"[^"]*"`) // such as a server's own flags
 	fence  = regexp.MustCompile("(?ms)^```[a-z]*\n(.*?)^```")
 	inline = regexp.MustCompile("`([^`\n]+)`")
 )
@@ -68,7 +69,7 @@ func TestDocumentedCommandsExist(t *testing.T) {
 			for start, pkg := range tools {
 				rest, ok := strings.CutPrefix(line, start+" ")
 				if ok && exists(pkg) {
-					checkCommand(t, doc, line, help(pkg), strings.Fields(rest))
+					checkCommand(t, doc, line, help(pkg), strings.Fields(quoted.ReplaceAllString(rest, "QUOTED")))
 				}
 			}
 		}
