@@ -50,7 +50,9 @@ func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats,
 			res.Verdict, res.Cause = verdict.Unknown, "no readable reply to "+oneLine(step.Text)
 			break
 		}
-		stats.Commands++
+		if !strings.HasSuffix(step.Text, recvReply) {
+			stats.Commands++
+		}
 	}
 	if res.Verdict == verdict.Unknown || res.Verdict == verdict.Skip {
 		e.opts.Progress(c.Comments[0] + " It ended early: " + oneLine(res.Cause))

@@ -203,17 +203,27 @@ func largeCase(seed uint64, has func(command string) bool) (*scenario.Case, []st
 	}, b.tokens
 }
 
-// say adds a step as a case file has it.
-func (b *largeBuilder) say(actor, text string) {
+func parseWords(text string) []scenario.Word {
 	words, _, err := scenario.ParseWords(text)
 	if err != nil {
 		panic("fuzz/commands: " + err.Error()) // our own text
 	}
-	b.steps = append(b.steps, scenario.Step{Actor: actor, Words: words})
+	return words
 }
 
-func (b *largeBuilder) do(node string, argv ...string) {
-	b.steps = append(b.steps, scenario.Step{Actor: node, Words: scenario.Words(argv...)})
+// say adds a step as a case file has it.
+func (b *largeBuilder) say(actor, text string) {
+	b.steps = append(b.steps, scenario.Step{Actor: actor, Words: parseWords(text)})
+}
+
+const recvReply = "recv within=60s"
+
+// do adds a command that may take longer than the five seconds that an ordinary step waits for its reply.
+func (b *largeBuilder) do(node string, argv ...string) { b.doWords(node, scenario.Words(argv...)) }
+
+func (b *largeBuilder) doWords(node string, words []scenario.Word) {
+	b.steps = append(b.steps, scenario.Step{Actor: node, Words: append(scenario.Words("send"), words...)})
+	b.say(node, recvReply)
 }
 
 func (b *largeBuilder) wait(node, question string, want ...string) {
@@ -287,9 +297,7 @@ func (b *largeBuilder) migrate() {
 	if b.data.write[0] == "MSET" {
 		keys = numbered(largeKey, len(b.data.write)/2)
 	}
-	b.say("a", "MIGRATE $b.ip $b.port")
-	last := &b.steps[len(b.steps)-1]
-	last.Words = append(last.Words, scenario.Words(append([]string{"", "0", "60000", "KEYS"}, keys...)...)...)
+	b.doWords("a", append(parseWords(`MIGRATE $b.ip $b.port "" 0 60000 KEYS`), scenario.Words(keys...)...))
 	b.say("b", "CLUSTER SETSLOT "+largeSlot()+" NODE $b.id")
 	b.readImported()
 }
