@@ -94,6 +94,7 @@ slows both servers in a round.`,
 	f.IntVar(&b.clients, "clients", b.clients, "connections")
 	f.IntSliceVar(&b.pipelines, "pipeline", b.pipelines, "pipeline depths to measure")
 	f.StringSliceVar(&b.commands, "commands", b.commands, "commands to measure")
+	f.Lookup("commands").DefValue = strings.Join(b.commands, ", ") // with blanks, so that the help can wrap it
 	f.IntVar(&b.rounds, "rounds", b.rounds, "number of rounds; the median is reported")
 	f.DurationVar(&b.time, "time", b.time, "how long each server is under load in a round")
 	f.IntVar(&b.keys, "keys", b.keys, "number of keys for the memory measurement; 0 skips it")
