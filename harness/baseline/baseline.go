@@ -117,6 +117,21 @@ func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.S
 	return found
 }
 
+// PredatesProbe reports whether the user's baselines come from a release that did not probe for features: they have entries, and none
+// of a form that only later releases write.
+func (b *Baseline) PredatesProbe() bool {
+	entries := 0
+	for _, d := range b.own {
+		entries += len(d.Entries)
+		if slices.ContainsFunc(d.Entries, func(e known.Difference) bool {
+			return e.Listing != nil || strings.HasPrefix(e.Cause, verdict.Lacks+" ")
+		}) {
+			return false
+		}
+	}
+	return entries > 0
+}
+
 // AcceptCause returns a cause of a case with the reason why it is accepted, if it is. A run that updates a baseline accepts what is new.
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {
 	v.Key = cause.Stable(v.Key)

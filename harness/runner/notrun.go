@@ -27,6 +27,8 @@ type Probed struct {
 	// TryAnyway runs a case whose missing commands are not accepted, and keeps the result if everything that it shows is accepted.
 	// A baseline may list the differences that a missing feature causes instead of the feature.
 	TryAnyway bool
+	// SkipDebug skips the cases that need a missing DEBUG, as the release did that wrote the baseline.
+	SkipDebug bool
 
 	waits waitRecord
 }
@@ -49,6 +51,10 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 	p := r.cfg.Probed
 	if r.missing == 0 || r.cfg.despiteMissing {
 		return nil
+	}
+	if p.SkipDebug && r.missing.Has(feature.Debug) {
+		r.res.Verdict, r.res.Cause = verdict.Skip, "needs DEBUG, which the target lacks; --update-baseline records that"
+		return r.finish()
 	}
 	var causes []verdict.Cause
 	for f := range r.missing.Each() {

@@ -27,8 +27,10 @@ func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*run
 		server.Lacks &^= theirs.Lacks & feature.Commands
 	}
 	server.Without(g.opts.Without, "left out with --without")
+	gating := len(g.opts.Baselines) > 0 && !g.opts.Update && g.opts.Without == 0
 	return &runner.Probed{
-		Server: *server, Hook: g.opts.TopologyHook, Accept: g.Baseline.AcceptCause, TryAnyway: len(g.opts.Baselines) > 0 && !g.opts.Update && g.opts.Without == 0,
+		Server: *server, Hook: g.opts.TopologyHook, Accept: g.Baseline.AcceptCause,
+		TryAnyway: gating, SkipDebug: gating && g.Baseline.PredatesProbe(),
 	}, nil
 }
 

@@ -87,6 +87,9 @@ func survey(ctx context.Context, a netip.AddrPort) (id oracle.Identity, caps ora
 		return id, 0, err
 	}
 	caps = oracle.CapDebug | oracle.CapConf
+	if v, err := launch.Ask(ctx, a, "DEBUG", "SLEEP", "0"); err != nil || v.IsError() {
+		caps &^= oracle.CapDebug // Redis has it off by default, and only a restart turns it on
+	}
 	if v, err := launch.Ask(ctx, a, "CONFIG", "GET", "cluster-node-timeout"); err != nil || v.IsError() {
 		caps &^= oracle.CapConf
 	}
