@@ -77,7 +77,7 @@ func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
 		switch {
 		case err == nil || errors.Is(err, ErrUnusable):
 			return err
-		case ctx.Err() != nil && !errors.Is(err, errSilent):
+		case errors.Is(err, errNoConnection) || ctx.Err() != nil && !errors.Is(err, errSilent): // it was cut short, and says nothing
 			reason.Store(before)
 		default:
 			reason.Store(&err)

@@ -56,6 +56,7 @@ func AddressInUse(output string) bool {
 var (
 	ErrNotListening = errors.New("nothing listens on 127.0.0.1:{port}")
 	errSilent       = errors.New("it accepts connections but does not answer PING")
+	errNoConnection = errors.New("no connection was made in time")
 	errCloses       = errors.New("it closes the connection instead of answering PING")
 	errLoading      = errors.New("it answers PING with LOADING")
 )
@@ -70,9 +71,12 @@ func Ping(ctx context.Context, addr netip.AddrPort, hasPassword bool) error {
 	if bad, ok := errors.AsType[*resp.FormatError](err); ok {
 		return fmt.Errorf("%w with something other than RESP: %s", ErrUnusable, bad.Reason)
 	}
+	op, failed := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return ErrNotListening
+	case failed && op.Op == "dial" && op.Timeout():
+		return errNoConnection
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
 		return errSilent
 	case err != nil:
