@@ -23,6 +23,9 @@ import (
 // waiting is how many candidates may wait to be worked on before the engine is made to wait.
 const waiting = 64
 
+// overtime is how long findings are still reduced after the campaign's time is up.
+const overtime = 2 * time.Second
+
 // runner is a campaign in progress.
 type runner struct {
 	eng   Engine
@@ -73,6 +76,9 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 		defer stop()
 	}
 	r.stop = stop
+	if r.opts.Duration > 0 {
+		defer time.AfterFunc(r.opts.Duration+overtime, r.tri.StopReducing).Stop()
+	}
 
 	jobs := make(chan job, waiting)
 	var workers sync.WaitGroup

@@ -52,7 +52,10 @@ func (t *Triage) reduce(ctx context.Context, f *finding) error {
 		opts.Budget = min(SmallBudget, cmp.Or(opts.Budget, reduce.DefaultBudget))
 	}
 
-	f.small, f.report = reduce.Case(ctx, short, opts, shows)
+	reducing, stop := context.WithCancel(ctx)
+	defer stop()
+	defer context.AfterFunc(t.reducing, stop)()
+	f.small, f.report = reduce.Case(reducing, short, opts, shows)
 	t.together(ctx, f, end)
 	if t.prove(ctx, f, end); f.sound() || ctx.Err() != nil {
 		return ctx.Err()
@@ -60,7 +63,7 @@ func (t *Triage) reduce(ctx context.Context, f *finding) error {
 	f.small = short
 	if t.prove(ctx, f, end); f.sound() && ctx.Err() == nil {
 		proven := *f
-		if f.small, f.report = reduce.Case(ctx, short, opts, strictly); ctx.Err() == nil {
+		if f.small, f.report = reduce.Case(reducing, short, opts, strictly); ctx.Err() == nil {
 			if t.prove(ctx, f, end); !f.sound() {
 				*f = proven
 			}

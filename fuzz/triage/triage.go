@@ -131,6 +131,9 @@ func (g *Group) Steady() bool {
 
 // Triage collects candidates into groups. It is safe for concurrent use.
 type Triage struct {
+	reducing     context.Context // ends with StopReducing
+	stopReducing context.CancelFunc
+
 	opts Options
 
 	mu     sync.Mutex
@@ -171,8 +174,13 @@ func New(opts Options) *Triage {
 	if opts.Times == 0 {
 		opts.Times = DefaultTimes
 	}
-	return &Triage{opts: opts, byKey: map[string]*Group{}, byNote: map[string]*seen{}, budget: opts.ReduceBudget}
+	t := &Triage{opts: opts, byKey: map[string]*Group{}, byNote: map[string]*seen{}, budget: opts.ReduceBudget}
+	t.reducing, t.stopReducing = context.WithCancel(context.Background())
+	return t
 }
+
+// StopReducing ends the reductions in progress and skips all later ones. Their cases are saved as small as they are by then.
+func (t *Triage) StopReducing() { t.stopReducing() }
 
 // Hurry gives reductions that begin from now on at most so much time.
 func (t *Triage) Hurry(budget time.Duration) {
