@@ -29,6 +29,12 @@ const ReasonNotAllowlisted = "cluster.hardened_nonallowlisted_rejected"
 // to no row: the recommendation card of the packet demands it.
 const ReasonBudgetExhausted = "cluster.hardened_budget_exhausted_failclosed"
 
+// ReasonGeneral is the reason code of a case that names no scenario: the target does not behave as the reference does.
+const ReasonGeneral = "cluster.behavior_mismatch"
+
+// NoScenario takes the place of the scenario id in the results of a case that names none.
+const NoScenario = Packet + "-E000"
+
 // Class is the path class of a row or a case.
 type Class string
 

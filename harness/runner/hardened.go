@@ -90,7 +90,7 @@ func (r *run) reason() string {
 	if r.cfg.Mode == Hardened && r.res.Verdict == verdict.Fail {
 		return contract.ReasonNotAllowlisted
 	}
-	return r.c.Header.Reason
+	return r.c.Reason()
 }
 
 // ledgerOf is the ledger of a node in hardened mode, nil: it has decided nothing.

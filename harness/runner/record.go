@@ -55,11 +55,8 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 	if err != nil || c.Header.Recorded == id.Short() {
 		return out, res, err
 	}
-	if c, err = scenario.Parse(path, out); err != nil {
-		return nil, res, err
-	}
-	c.Header.Recorded = id.Short()
-	return scenario.FormatLike(src, c), res, nil
+	out, err = scenario.SetRecorded(path, out, id.Short())
+	return out, res, err
 }
 
 // Witness plays cases on two instances of a server that is not the one they were recorded from. It gives each case's number and

@@ -8,6 +8,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -15,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/liar"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
@@ -142,8 +144,8 @@ func mayBeLateness(r *verdict.Result) bool {
 
 func newRun(c *scenario.Case, cfg Config) *run {
 	r := &run{cfg: cfg, own: !cfg.Explore && reference(c, cfg.Oracle), c: c, steps: readMasked(c), res: &verdict.Result{
-		Case: c.Name(), Scenario: c.Header.Scenario, Contract: c.Header.Contract, Mode: cfg.Mode, Seed: cfg.Seed,
-		Verdict: verdict.Pass, Started: time.Now(), CaseText: scenario.Format(c),
+		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
+		Mode: cfg.Mode, Seed: cfg.Seed, Verdict: verdict.Pass, Started: time.Now(), CaseText: scenario.Format(c),
 		Sides: map[verdict.Witness]*verdict.Side{},
 	}}
 	r.res.InputDigest = r.inputDigest()

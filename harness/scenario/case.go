@@ -7,6 +7,7 @@
 package scenario
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -48,16 +49,16 @@ type Case struct {
 	Sections []Section
 }
 
-// Header is the key: value block of a case.
+// Header is the key: value block of a case. Every key is optional, and so is the block.
 type Header struct {
 	// Scenario is the full scenario id, "FR-P2C-007-E003".
 	Scenario string
 	// Contract is the row, "B03". Empty for scenarios that no row owns (E013 and up).
 	Contract string
-	// Anchors are legacy anchors, "A03". At least one.
+	// Anchors are legacy anchors, "A03".
 	Anchors []string
 	Class   contract.Class
-	// Reason is the reason code that a failure of this case is logged with.
+	// Reason is the reason code that the header names; see [Case.Reason].
 	Reason string
 	// Source says where in the legacy source the behaviour comes from. Free text.
 	Source string
@@ -146,6 +147,12 @@ func (c *Case) Deadline() time.Duration {
 		return c.Header.Deadline
 	}
 	return DefaultDeadline
+}
+
+// Reason returns the reason code that a failure of the case is logged with: the header's, else its scenario's, else the general one.
+func (c *Case) Reason() string {
+	s, _ := contract.ScenarioByID(c.Header.Scenario)
+	return cmp.Or(c.Header.Reason, s.Reason, contract.ReasonGeneral)
 }
 
 // Steps returns every step of the case in order, with the title of its section.

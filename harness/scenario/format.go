@@ -21,30 +21,42 @@ func Format(c *Case) []byte {
 	for _, l := range c.Comments {
 		writeComment(&b, l)
 	}
-	if len(c.Comments) > 0 {
-		b.WriteByte('\n')
+	gap := func() {
+		if b.Len() > 0 {
+			b.WriteByte('\n')
+		}
 	}
+	var header []string
 	for _, k := range headerKeys {
 		if v := k.get(&c.Header); v != "" {
-			fmt.Fprintf(&b, "%-*s%s\n", headerColumn, k.name+":", v)
+			header = append(header, formatKey(k.name, v))
 		}
+	}
+	switch {
+	case len(header) > 0:
+		gap()
+		b.WriteString(strings.Join(header, "\n") + "\n")
+	case len(c.Comments) == 0 && len(c.Sections) > 0 && c.Sections[0].Title != "":
+		writeComment(&b, "") // or the title would read back as the comment
 	}
 	for i := range c.Sections {
 		sec := &c.Sections[i]
 		if sec.Title != "" {
-			b.WriteByte('\n')
+			gap()
 			writeComment(&b, sec.Title)
 			for _, n := range sec.Notes {
 				writeComment(&b, n)
 			}
 		}
 		for j := range sec.Steps {
-			b.WriteByte('\n')
+			gap()
 			writeStep(&b, &sec.Steps[j])
 		}
 	}
 	return b.Bytes()
 }
+
+func formatKey(key, value string) string { return fmt.Sprintf("%-*s%s", headerColumn, key+":", value) }
 
 // FormatLike is Format for a case that replaces src: the text is saved in the same form.
 func FormatLike(src []byte, c *Case) []byte {

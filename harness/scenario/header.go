@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,43 +13,42 @@ import (
 // headerKey is one key of the header: how it is read and written. The order of
 // the table is the canonical order of the keys.
 type headerKey struct {
-	name     string
-	required bool
-	set      func(p *parser, h *Header, value string, col int)
-	get      func(h *Header) string
+	name string
+	set  func(p *parser, h *Header, value string, col int)
+	get  func(h *Header) string
 }
 
 var headerKeys = []headerKey{
-	{"scenario", true, setScenario, func(h *Header) string { return h.Scenario }},
-	{"contract", false, setContract, func(h *Header) string { return h.Contract }},
-	{"anchors", true, setAnchors, func(h *Header) string { return strings.Join(h.Anchors, " ") }},
-	{"class", true, setClass, func(h *Header) string { return string(h.Class) }},
-	{"reason", true, setReason, func(h *Header) string { return h.Reason }},
+	{"scenario", setScenario, func(h *Header) string { return h.Scenario }},
+	{"contract", setContract, func(h *Header) string { return h.Contract }},
+	{"anchors", setAnchors, func(h *Header) string { return strings.Join(h.Anchors, " ") }},
+	{"class", setClass, func(h *Header) string { return string(h.Class) }},
+	{"reason", setReason, func(h *Header) string { return h.Reason }},
 	{
-		"source", true,
+		"source",
 		func(_ *parser, h *Header, v string, _ int) { h.Source = v },
 		func(h *Header) string { return h.Source },
 	},
-	{"needs", false, setNeeds, func(h *Header) string { return strings.Join(h.Needs, " ") }},
-	{"rules", false, setRules, func(h *Header) string { return strings.Join(h.Rules, " ") }},
-	{"mixes", false, setMixes, func(h *Header) string { return formatMixes(h.Mixes) }},
+	{"needs", setNeeds, func(h *Header) string { return strings.Join(h.Needs, " ") }},
+	{"rules", setRules, func(h *Header) string { return strings.Join(h.Rules, " ") }},
+	{"mixes", setMixes, func(h *Header) string { return formatMixes(h.Mixes) }},
 	{
-		"omit", false,
+		"omit",
 		func(_ *parser, h *Header, v string, _ int) { h.Omit = v },
 		func(h *Header) string { return h.Omit },
 	},
-	{"probe", false, setProbe, func(h *Header) string {
+	{"probe", setProbe, func(h *Header) string {
 		if h.ProbeAtEnd {
 			return "end"
 		}
 		return ""
 	}},
 	{
-		"recorded", false,
+		"recorded",
 		func(_ *parser, h *Header, v string, _ int) { h.Recorded = v },
 		func(h *Header) string { return h.Recorded },
 	},
-	{"deadline", false, setDeadline, func(h *Header) string {
+	{"deadline", setDeadline, func(h *Header) string {
 		if h.Deadline == 0 {
 			return ""
 		}
@@ -65,9 +65,11 @@ func HeaderKeys() []string {
 	return out
 }
 
-// header reads the key: value lines up to the blank line that ends them.
+// headerLine matches the start of a "key: value" line. No step starts like that.
+var headerLine = regexp.MustCompile(`^\s*[\w-]+\s*:`)
+
+// header reads the key: value lines up to the blank line that ends them. Every key is optional.
 func (p *parser) header() {
-	first := p.at + 1
 	seen := map[string]int{} // key -> line
 	for ; p.more() && p.cur() != ""; p.at++ {
 		line := p.cur()
@@ -96,11 +98,6 @@ func (p *parser) header() {
 			headerKeys[i].set(p, &p.c.Header, value, col)
 		}
 	}
-	for _, k := range headerKeys {
-		if k.required && seen[k.name] == 0 {
-			p.failAt(first, 0, "", "header key %q is missing", k.name)
-		}
-	}
 	p.checkContract(seen)
 }
 
@@ -108,7 +105,7 @@ func (p *parser) header() {
 func (p *parser) checkContract(seen map[string]int) {
 	h := &p.c.Header
 	s, ok := contract.ScenarioByID(h.Scenario)
-	if h.Reason != "" && !slices.Contains(contract.Reasons(), h.Reason) {
+	if h.Reason != "" && h.Reason != contract.ReasonGeneral && !slices.Contains(contract.Reasons(), h.Reason) {
 		hint := suggest.DidYouMean(h.Reason, contract.Reasons())
 		if ok {
 			hint = "reason: " + s.Reason
@@ -120,8 +117,8 @@ func (p *parser) checkContract(seen map[string]int) {
 		return
 	}
 	switch {
-	case s.Row != "" && seen["contract"] == 0:
-		p.failAt(seen["scenario"], 0, "contract: "+s.Row, "header key \"contract\" is missing")
+	case seen["contract"] == 0:
+		h.Contract = s.Row
 	case s.Row != h.Contract && h.Contract != "":
 		hint := "leave contract out"
 		if s.Row != "" {
@@ -129,7 +126,7 @@ func (p *parser) checkContract(seen map[string]int) {
 		}
 		p.failAt(seen["contract"], 0, hint, "scenario %s does not belong to row %s", h.Scenario, h.Contract)
 	}
-	if h.Reason == "" || h.Reason == s.Reason || s.Row == "B12" && h.Reason == contract.ReasonBudgetExhausted {
+	if h.Reason == "" || h.Reason == s.Reason || h.Reason == contract.ReasonGeneral || s.Row == "B12" && h.Reason == contract.ReasonBudgetExhausted {
 		return
 	}
 	p.failAt(seen["reason"], 0, "reason: "+s.Reason, "reason %q is not that of scenario %s", h.Reason, h.Scenario)

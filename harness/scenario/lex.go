@@ -18,7 +18,7 @@ func splitWords(line string, offset int) (words []Word, comment string, err erro
 		if i == len(line) {
 			return words, "", nil
 		}
-		if line[i] == '#' {
+		if line[i] == '#' && !hashIsArgument(line, i, words) {
 			return words, strings.TrimSpace(line[i+1:]), nil
 		}
 		w, n, err := lexWord(line[i:])

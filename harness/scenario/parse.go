@@ -54,8 +54,11 @@ func (p *parser) file(src []byte) {
 	}
 	text := strings.TrimSuffix(string(src), "\n")
 	p.lines = strings.Split(text, "\n")
-	p.comments()
-	p.header()
+	end, hasHeader := preamble(p.lines)
+	p.comments(end)
+	if hasHeader {
+		p.header()
+	}
 	p.sections()
 	p.checkMixes()
 }
@@ -107,24 +110,42 @@ func (p *parser) checkBytes(src []byte) bool {
 	return len(p.errs) == 0
 }
 
-// comments reads the comment before the header.
-func (p *parser) comments() {
-	gap := false
-	for ; p.more(); p.at++ {
-		line := p.cur()
-		switch {
-		case line == "":
-			gap = len(p.c.Comments) > 0
-		case line[0] == '#':
-			if gap {
-				p.c.Comments = append(p.c.Comments, "")
-			}
-			gap = false
-			p.c.Comments = append(p.c.Comments, commentText(line))
-		default:
-			p.c.Comments = trimEmpty(p.c.Comments)
-			return
+// preamble returns the index of the line after the leading comment, where the header starts or would start. Without a header, the last of
+// several comment blocks is the title of the first section.
+func preamble(lines []string) (end int, hasHeader bool) {
+	blocks, lastBlock, inBlock := 0, 0, false
+	for ; end < len(lines); end++ {
+		isComment := strings.HasPrefix(lines[end], "#")
+		if !isComment && strings.Trim(lines[end], " \t") != "" {
+			break
 		}
+		if isComment && !inBlock {
+			blocks, lastBlock = blocks+1, end
+		}
+		inBlock = isComment
+	}
+	switch {
+	case end < len(lines) && headerLine.MatchString(lines[end]):
+		return end, true
+	case blocks > 1:
+		return lastBlock, false
+	}
+	return end, false
+}
+
+// comments reads the leading comment, which ends before the line with index end.
+func (p *parser) comments(end int) {
+	gap := false
+	for ; p.at < end; p.at++ {
+		if p.cur() == "" {
+			gap = len(p.c.Comments) > 0
+			continue
+		}
+		if gap {
+			p.c.Comments = append(p.c.Comments, "")
+		}
+		gap = false
+		p.c.Comments = append(p.c.Comments, commentText(p.cur()))
 	}
 	p.c.Comments = trimEmpty(p.c.Comments)
 }

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
@@ -20,11 +21,7 @@ func Rewrite(path string, src []byte, expect map[int][]string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, form, err := textfile.Decode(src)
-	if err != nil {
-		panic(err) // Parse has read it
-	}
-	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+	lines, form := linesOf(src)
 	var out []string
 	next := 0 // index of the first line not yet copied
 	done := 0
@@ -52,6 +49,49 @@ func Rewrite(path string, src []byte, expect map[int][]string) ([]byte, error) {
 	}
 	out = append(out, lines[next:]...)
 	return form.Encode([]byte(strings.Join(out, "\n") + "\n")), nil
+}
+
+// SetRecorded returns src with the header key recorded set to server. It adds a header if there is none, and changes no other line.
+func SetRecorded(path string, src []byte, server string) ([]byte, error) {
+	if _, err := Parse(path, src); err != nil {
+		return nil, err
+	}
+	lines, form := linesOf(src)
+	at, hasHeader := preamble(lines)
+	added := []string{formatKey("recorded", server)}
+	if hasHeader {
+		end := at
+		for strings.TrimSpace(lines[end]) != "" {
+			end++
+		}
+		find := func(key string) int {
+			return slices.IndexFunc(lines[at:end], func(l string) bool { return strings.HasPrefix(l, key+":") })
+		}
+		switch old, deadline := find("recorded"), find("deadline"); {
+		case old >= 0:
+			at += old
+			lines = slices.Delete(lines, at, at+1)
+		case deadline >= 0:
+			at += deadline
+		default:
+			at = end
+		}
+	} else {
+		added = append(added, "")
+		if at > 0 && strings.TrimSpace(lines[at-1]) != "" {
+			added = slices.Insert(added, 0, "")
+		}
+	}
+	return form.Encode([]byte(strings.Join(slices.Insert(lines, at, added...), "\n") + "\n")), nil
+}
+
+// linesOf splits a file that Parse has accepted.
+func linesOf(src []byte) ([]string, textfile.Form) {
+	text, form, err := textfile.Decode(src)
+	if err != nil {
+		panic(err)
+	}
+	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n"), form
 }
 
 func hasStep(c *Case, line int) bool {

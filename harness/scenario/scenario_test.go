@@ -208,8 +208,6 @@ func TestMistakes(t *testing.T) {
 	for _, tc := range []struct{ name, src, want string }{
 		{"unknown key", strings.Replace(head, "class:", "clas:", 1), `x/y.case:4:1: unknown header key "clas" (did you mean "class"?)`},
 		{"unknown far key", strings.Replace(head, "class:", "colour:", 1), `4:1: unknown header key "colour" (keys: scenario contract`},
-		{"missing key", strings.Replace(head, "source:   cluster.c\n", "", 1), `:1: header key "source" is missing`},
-		{"missing row", strings.Replace(head, "contract: B03\n", "", 1), `:1: header key "contract" is missing (contract: B03)`},
 		{"no value", strings.Replace(head, "source:   cluster.c", "source:", 1), `:6:1: header key "source" has no value`},
 		{"twice", strings.Replace(head, "source:", "class: edge\nsource:", 1), `:6:1: header key "class" stands on line 4 already`},
 		{"no colon", strings.Replace(head, "class: ", "class ", 1), `:4:1: not a "key: value" line`},
@@ -449,7 +447,7 @@ func TestLoadAndSelect(t *testing.T) {
 	fsys["bus/worse.case"] = &fstest.MapFile{Data: []byte("b GET\n")}
 	cases, err = Load(fsys)
 	if len(cases) != 4 || err == nil || !strings.Contains(err.Error(), "bus/bad.case:1:8: unknown class") ||
-		!strings.Contains(err.Error(), "bus/worse.case:1:1: not a") {
+		!strings.Contains(err.Error(), `bus/worse.case:1:1: "b" is neither`) {
 		t.Errorf("%d cases, error %v", len(cases), err)
 	}
 }

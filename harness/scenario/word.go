@@ -122,7 +122,8 @@ func (w Word) String() string { return string(appendWord(nil, w)) }
 
 // ParseWords splits a line into words as the first line of a step is split:
 // blanks separate, "..." takes \xNN \n \r \t \a \b escapes and any other
-// escaped byte for itself, '...' is raw but for \', a bare # starts a comment.
+// escaped byte for itself, '...' is raw but for \', a bare # starts a comment unless
+// it follows one blank and ends the line, follows SORT's GET or starts a password hash.
 // $name.field is a reference outside of '...' and so is ${name.field}; \$ inside
 // of "..." is a dollar. It returns the comment without "# ".
 //
