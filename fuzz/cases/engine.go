@@ -85,7 +85,7 @@ func usable(c *scenario.Case) bool {
 		case "cut", "heal", "delay", "pause", "resume", "advance":
 			return false
 		}
-		if len(st.Conds) > 0 {
+		if len(st.Conds) > 0 || len(st.Words) > 0 && slices.Contains([]string{"disk", "exits"}, st.Words[0].String()) {
 			return false
 		}
 	}

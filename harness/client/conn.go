@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/tcpreset"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -102,6 +103,12 @@ func (c *Conn) Close() {
 		c.closed = true
 		_ = c.nc.Close() // nothing is buffered on our side
 	}
+}
+
+// Reset ends the connection with a TCP reset.
+func (c *Conn) Reset() {
+	tcpreset.Arm(c.nc)
+	c.Close()
 }
 
 // Closed reports whether either end is known to have ended the connection.

@@ -89,6 +89,9 @@ type told struct {
 	err error  // behind out
 }
 
+// NetConn returns the connection underneath.
+func (t *told) NetConn() net.Conn { return t.Conn }
+
 // read fills p. next returns the first piece of in as it is to be told, and its length in in; 0: there is no whole one.
 func (t *told) read(p []byte, next func(in []byte) (piece []byte, n int)) (int, error) {
 	if t.buf == nil {

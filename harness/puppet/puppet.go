@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/tcpreset"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -358,12 +359,20 @@ func (p *Puppet) Gone(name string) bool {
 
 // CloseLink closes a link. What had come in on it can still be received, then Closed. The name is
 // as for [Puppet.SendPieces].
-func (p *Puppet) CloseLink(name string) error {
+func (p *Puppet) CloseLink(name string) error { return p.closeLink(name, false) }
+
+// ResetLink is CloseLink with a TCP reset.
+func (p *Puppet) ResetLink(name string) error { return p.closeLink(name, true) }
+
+func (p *Puppet) closeLink(name string, reset bool) error {
 	p.mu.Lock()
 	l, err := p.find(name)
 	p.mu.Unlock()
 	if err != nil {
 		return err
+	}
+	if reset {
+		tcpreset.Arm(l.conn)
 	}
 	l.close()
 	return nil

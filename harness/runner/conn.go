@@ -18,6 +18,9 @@ type traced struct {
 	trace *trace
 }
 
+// NetConn returns the connection underneath.
+func (c traced) NetConn() net.Conn { return c.Conn }
+
 func (c traced) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	c.trace.frame(c.RemoteAddr().String(), c.LocalAddr().String(), false, p[:n])
@@ -31,5 +34,5 @@ func (c traced) Write(p []byte) (int, error) {
 
 // fresh is a connection of the harness's own to a node, of which no trace is kept.
 func (n *node) fresh(ctx context.Context) (*client.Conn, error) {
-	return client.Dial(ctx, n.live.Addr(), replyTimeout)
+	return client.Dial(ctx, n.listening().Addr(), replyTimeout)
 }

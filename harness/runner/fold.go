@@ -181,6 +181,10 @@ func (n *names) compiled() *folds {
 			f.ids[id] = taskName(a, i)
 		}
 	}
+	for name, port := range n.free {
+		f.ports[strconv.Itoa(int(port.Client()))] = name
+		f.ports[strconv.Itoa(int(port.Bus()))] = name + "+10000"
+	}
 	for _, a := range actors {
 		id := n.actors[a]
 		if len(id.id) == 40 {

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // names is one side's table of the values that a case calls by name: $a.id,
@@ -18,9 +19,10 @@ import (
 type names struct {
 	mu     sync.RWMutex
 	actors map[string]identity
-	anew   map[string][]string // actor -> the ids that it has been seen with since it was given its own, in order
-	tasks  map[string][]string // actor -> the slot migrations that it began, in order
-	folds  *folds              // nil after a change
+	anew   map[string][]string     // actor -> the ids that it has been seen with since it was given its own, in order
+	tasks  map[string][]string     // actor -> the slot migrations that it began, in order
+	free   map[string]*oracle.Port // by reference; nil in a rehearsal
+	folds  *folds                  // nil after a change
 }
 
 // identity is what the others know an actor by.
@@ -76,6 +78,9 @@ func (n *names) get(actor string) (identity, bool) {
 // lookup is the value of a reference. An actor that the side does not have, and
 // a field that an actor does not have, is an error.
 func (n *names) lookup(ref scenario.Ref) (string, error) {
+	if freePortField.MatchString(ref.Field) {
+		return n.freePort(ref)
+	}
 	id, ok := n.get(ref.Name)
 	if !ok {
 		return "", fmt.Errorf("%s: no actor %q has been started", ref, ref.Name)
@@ -98,5 +103,5 @@ func (n *names) lookup(ref scenario.Ref) (string, error) {
 	if id, ok := n.task(ref.Name, ref.Field); ok {
 		return id, nil
 	}
-	return "", fmt.Errorf("%s: no field %q; there are id addr port cport ip task", ref, ref.Field)
+	return "", fmt.Errorf("%s: no field %q; there are id addr port cport ip task freeport", ref, ref.Field)
 }

@@ -62,6 +62,9 @@ func Needs(c *scenario.Case) (oracle.Capabilities, error) {
 		if op, ok := st.Op.(*Command); ok && st.Conn == "" && strings.EqualFold(op.Words[0].String(), "DEBUG") {
 			needs |= oracle.CapDebug
 		}
+		if usesFreePort(st.Step) {
+			needs |= oracle.CapFresh
+		}
 		said := st.Step.Expect
 		if slices.ContainsFunc(said, neverExtended.MatchString) || neverReplicated.MatchString(strings.Join(said, "\n")) {
 			needs |= oracle.CapFresh

@@ -25,10 +25,14 @@ type node struct {
 	lie    *liar.Lie // nil: none
 	conns  map[string]*client.Conn
 	probe  *client.Conn // the harness's own, for invariants; nil until first used
-	down   bool         // a step killed it
+	down   bool         // a step killed it, or it may exit by itself
 	frozen bool         // a step paused it
 	auth   bool         // it asks for a password, so that the probe learns nothing
 	peer   bool         // it stands in for a puppet
+
+	movedTo    uint16   // the client port that CONFIG SET gave it; zero if it has its first
+	diskFull   bool     // its process has a limit on the size of files
+	unwritable []string // the files that a step has obstructed
 
 	missing   client.Missing // the commands that its server does not have
 	patient   bool           // a hang that ends is told from one that does not
@@ -45,7 +49,7 @@ func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {
 	if c := n.conns[name]; !c.Closed() {
 		return c, nil
 	}
-	nc, err := client.Open(ctx, n.live.Addr(), replyTimeout)
+	nc, err := client.Open(ctx, n.listening().Addr(), replyTimeout)
 	if err != nil {
 		return nil, n.explain(ctx, err)
 	}
@@ -98,7 +102,7 @@ func (n *node) crash() error {
 
 // ping returns a fault when the node has ended or hangs.
 func (n *node) ping(ctx context.Context) error {
-	err := client.Health(ctx, n.live)
+	err := client.Health(ctx, n.listening())
 	switch {
 	case errors.Is(err, client.ErrEnded):
 		return n.crash()
@@ -106,7 +110,7 @@ func (n *node) ping(ctx context.Context) error {
 		return err
 	}
 	hang := verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: err.Error()}
-	if n.patient && client.Ping(ctx, n.live.Addr(), lateAnswer) == nil {
+	if n.patient && client.Ping(ctx, n.listening().Addr(), lateAnswer) == nil {
 		hang.Timing = true
 		hang.Detail += "; it answered later"
 	}

@@ -18,12 +18,11 @@ const leastTimeout = 250 * time.Millisecond
 var nodeTimeout = regexp.MustCompile(`(?i)cluster-node-timeout[= ](\d+)`)
 
 // paceOf is how many times as fast as the wall's the clock of a case's nodes may run, at
-// most limit. It is the wall's own where a node is paused, which has a process and so a
-// clock of its own.
+// most limit. It is the wall's own where a node has a process, and so a clock, of its own.
 func paceOf(c *scenario.Case, limit int) int {
 	pace := max(1, limit)
 	for _, st := range c.Steps() {
-		if st.Actor == verbPause.Name {
+		if actsOnProcess(st) {
 			return 1
 		}
 		for _, m := range nodeTimeout.FindAllStringSubmatch(st.Text(), -1) {
@@ -33,6 +32,11 @@ func paceOf(c *scenario.Case, limit int) int {
 		}
 	}
 	return max(1, pace)
+}
+
+// actsOnProcess reports whether a step does something to a process, which its node therefore cannot share with others.
+func actsOnProcess(st *scenario.Step) bool {
+	return st.Actor == verbPause.Name || len(st.Words) > 1 && st.Words[0].String() == verbDisk.Name && st.Words[1].String() == "full"
 }
 
 // tempo makes the clock of a side's nodes run fast while a step waits for what their

@@ -90,6 +90,9 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 		if n.peer || n.missing&client.NoSaveConfig != 0 || n.driver == s.driver && s.server.Lacks.Has(feature.NodesConf) {
 			continue
 		}
+		if n.diskFull || len(n.unwritable) > 0 {
+			continue
+		}
 		if n.down || n.frozen || n.auth || !n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {
 			continue
 		}

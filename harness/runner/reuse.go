@@ -58,5 +58,6 @@ func reusable(c *scenario.Case) bool {
 var outlivesReset = regexp.MustCompile(`(?im)\b(` +
 	`p?sync|replconf|migration|syncslots|` + // replication offsets
 	`mflags|ext|meet \$a|` + // whether the node has seen packet extensions, its own included
+	`freeport\d?|disk|` + // the harness finds a server by its port and files
 	`function|script|evalsha|acl|pause|appendonly|bgsave|bgrewriteaof|shutdown|` +
 	`slowlog|latency|memory|monitor|client (list|kill))\b|^(\S{1,6} )?info\b`) // statistics; not CLUSTER INFO

@@ -23,23 +23,23 @@ import (
 // side is one started topology: nodes of one driver, and puppets beside them.
 // One goroutine uses it at a time.
 type side struct {
-	witness verdict.Witness
-	driver  oracle.Driver // of its nodes
-	oracle  oracle.Driver // of those with make=oracle; the same on the oracle side
-	seed    uint64
-	starts  suite.Gate
-	budget  *budget // of the case, or of its end
-	names   *names
-	nodes   map[string]*node
-	order   []string // nodes in the order of their start
-	puppets map[string]*actor
-	relays  relays
-	omit    string // from what puppets receive
-	pauses  bool   // a step of the case pauses a node
-	relapse bool   // the cluster goes down again after it was up
-	tempo   tempo  // of the nodes' clock
-	lag     lag
-	patient bool
+	witness    verdict.Witness
+	driver     oracle.Driver // of its nodes
+	oracle     oracle.Driver // of those with make=oracle; the same on the oracle side
+	seed       uint64
+	starts     suite.Gate
+	budget     *budget // of the case, or of its end
+	names      *names
+	nodes      map[string]*node
+	order      []string // nodes in the order of their start
+	puppets    map[string]*actor
+	relays     relays
+	omit       string // from what puppets receive
+	ownProcess bool   // a step of the case acts on the process of a node
+	relapse    bool   // the cluster goes down again after it was up
+	tempo      tempo  // of the nodes' clock
+	lag        lag
+	patient    bool
 	// hardened is the mode of the driver's own nodes.
 	hardened bool
 	proven   *Proven
@@ -49,6 +49,7 @@ type side struct {
 	waiter   *waiter // in the present step
 	lead     *lead   // in the present step
 
+	exitsAfter map[*Reading]string // see [exitsAfter]
 	successors successors
 	retired    map[string]string // logs of servers that another took the place of
 
@@ -72,8 +73,9 @@ func newSide(w verdict.Witness, d oracle.Driver, cfg Config, c *scenario.Case, s
 	s := &side{
 		witness: w, driver: d, lag: lag(cfg.Lag), proven: cfg.Proven, patient: cfg.Again != nil, oracle: cfg.Oracle, seed: cfg.Seed, starts: cfg.starts, names: newNames(),
 		nodes: map[string]*node{}, puppets: map[string]*actor{}, trace: newTrace(), tempo: tempo{times: 1},
-		successors: newSuccessors(steps), retired: map[string]string{},
+		successors: newSuccessors(steps), retired: map[string]string{}, exitsAfter: exitsAfter(steps),
 	}
+	s.names.free = map[string]*oracle.Port{}
 	s.hardened = w == verdict.Target && cfg.Mode == Hardened
 	s.relays = newRelays(steps, s.trace)
 	if w == verdict.Target {
@@ -87,7 +89,7 @@ func newSide(w verdict.Witness, d oracle.Driver, cfg Config, c *scenario.Case, s
 		s.probeAtEnd = c.Header.ProbeAtEnd
 		s.relapse = relapses(c)
 		for _, st := range c.Steps() {
-			s.pauses = s.pauses || st.Actor == "pause"
+			s.ownProcess = s.ownProcess || actsOnProcess(st)
 		}
 	}
 	return s
@@ -124,6 +126,9 @@ func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 	}
 	start := time.Now()
 	s.trace.step(st.Step)
+	if n := s.nodes[s.exitsAfter[st]]; n != nil {
+		n.down = true
+	}
 	out, err := s.execute(ctx, st)
 	if errors.Is(err, client.ErrTooLarge) && s.witness == verdict.Target { // from the oracle it leaves nothing to compare with
 		_, limit, _ := strings.Cut(err.Error(), client.ErrTooLarge.Error())
@@ -265,6 +270,9 @@ func (s *side) close() *verdict.Side {
 	}
 	for _, p := range s.puppets {
 		p.ports.Release()
+	}
+	for _, port := range s.names.free {
+		port.Release()
 	}
 	s.relays.release()
 	s.successors.release()

@@ -242,19 +242,26 @@ func (op *ClientAnswer) run(_ context.Context, c *call) (output, error) {
 }
 
 // ClientClose is the op of close on a connection to a puppet's client port.
-type ClientClose struct{}
+type ClientClose struct{ reset bool }
 
 var verbClientClose = &Verb{
 	Name: "close", Where: OnClient,
-	Usage: "PUPPET/CONN close",
-	Doc:   "Closes the connection from the puppet's end.",
-	read:  func(*reader) Op { return &ClientClose{} },
+	Usage: "PUPPET/CONN close [how=reset]",
+	Doc:   "Closes the connection from the puppet's end, with `how=reset` by a TCP reset.",
+	read: func(r *reader) Op {
+		r.options("how")
+		return &ClientClose{r.reset()}
+	},
 	fixed: 2,
 }
 
-func (*ClientClose) run(_ context.Context, c *call) (output, error) {
+func (op *ClientClose) run(_ context.Context, c *call) (output, error) {
 	cn, err := c.client()
-	if err == nil {
+	switch {
+	case err != nil:
+	case op.reset:
+		cn.Reset()
+	default:
 		cn.Close()
 	}
 	return ok, err

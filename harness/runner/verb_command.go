@@ -62,7 +62,9 @@ func (op *Command) run(ctx context.Context, c *call) (output, error) {
 		return output{lines: []string{"not sent"}, lacks: lacks}, nil
 	}
 	defer c.side.tempo.hurry(blocksFor)()
-	return n.command(ctx, c.Conn, args, op.Fields)
+	out, err := n.command(ctx, c.Conn, args, op.Fields)
+	n.followPort(args, out)
+	return out, err
 }
 
 // command sends args on a connection and returns the reply in text form.

@@ -34,7 +34,7 @@ type Directive struct {
 var verbNode = &Verb{
 	Name: "node", Where: OnLine,
 	Usage: "node NAME [make=oracle] [directive=value ...]\n[nodes.conf lines]\n[file NAME [commands|torn|quoted], then its lines ...]",
-	Doc:   "Starts a server in cluster mode with these configuration directives and waits until it accepts connections; the target's node starts after the oracle's. Input lines are the nodes.conf that it finds, up to a line `file NAME`: the lines after that one are a file in its directory. With `commands` each line is a command that the file holds in RESP, as in an append-only file; with `torn` the last line is cut off; with `quoted` each line is a Go string literal, written without an added newline. `cluster-port=free` picks an unused port. With `make=oracle` the node is the oracle's server on the target side, too; see Mixed clusters. If the server refuses to start, the answer is its error and the last line of its log.",
+	Doc:   "Starts a server in cluster mode with these configuration directives and waits until it accepts connections; the target's node starts after the oracle's. Input lines are the nodes.conf that it finds, up to a line `file NAME`: the lines after that one are a file in its directory. With `commands` each line is a command that the file holds in RESP, as in an append-only file; with `torn` the last line is cut off; with `quoted` each line is a Go string literal, written without an added newline. `cluster-port=free` picks an unused port. `cluster-enabled=no` starts it without cluster mode. With `make=oracle` the node is the oracle's server on the target side, too; see Mixed clusters. If the server refuses to start, the answer is its error and the last line of its log.",
 	read: func(r *reader) Op {
 		if len(r.words) == 0 {
 			r.fail("a name is missing")
@@ -97,7 +97,7 @@ func (op *StartNode) run(ctx context.Context, c *call) (output, error) {
 	if err := c.side.unused(op.Name); err != nil {
 		return output{}, err
 	}
-	spec := oracle.NodeSpec{Name: op.Name, Shared: !c.side.pauses, Relapses: c.side.relapse, Pace: c.side.tempo.now()}
+	spec := oracle.NodeSpec{Name: op.Name, Shared: !c.side.ownProcess, Relapses: c.side.relapse, Pace: c.side.tempo.now()}
 	driver := c.side.driver
 	if op.FromOracle {
 		driver = c.side.oracle
@@ -176,6 +176,22 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	if n.auth {
 		return ok, nil
 	}
+	if slices.Contains(spec.Directives, [2]string{"cluster-enabled", "no"}) {
+		return s.standalone(ctx, n)
+	}
+	return ok, s.learnID(ctx, n)
+}
+
+// standalone ends the start of a node without cluster mode. A server that ignores the directive cannot run the case.
+func (s *side) standalone(ctx context.Context, n *node) (output, error) {
+	c, err := n.prober(ctx)
+	if err != nil {
+		return output{}, err
+	}
+	if id, _ := nodeID(c, n.missing); id != "" && n.driver.Identity().How != oracle.Bundled { // an error is the right answer
+		return n.unlessUnsupported("a start without cluster mode", errors.ErrUnsupported)
+	}
+	n.missing |= client.NoClusterMyID | client.NoClusterNodes | client.NoSaveConfig
 	return ok, s.learnID(ctx, n)
 }
 

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -9,22 +10,42 @@ import (
 )
 
 // Kill is the op of kill.
-type Kill struct{ Node string }
+type Kill struct {
+	Node       string
+	onlyParent bool
+}
 
 var verbKill = &Verb{
-	Name: "kill", Where: OnLine, Usage: "kill NODE", fixed: -1,
-	Doc:  "Kills a node as SIGKILL does. Its connections are lost; its files and ports are kept for `restart`.",
-	read: func(r *reader) Op { return &Kill{r.node()} },
+	Name: "kill", Where: OnLine, Usage: "kill NODE [only=parent]", fixed: -1,
+	Doc: "Kills a node as SIGKILL does. Its connections are lost; its files and ports are kept for `restart`. " +
+		"With `only=parent`, a child that it has forked to save runs on. A container cannot do that, so there the case is skipped.",
+	read: func(r *reader) Op {
+		r.options("only")
+		only, given := r.text("only")
+		if given && only != "parent" {
+			r.fail("only=%s: want only=parent", only)
+		}
+		return &Kill{r.node(), given}
+	},
 }
 
 func (*Kill) needs() oracle.Capabilities { return oracle.CapKill }
 
 func (op *Kill) run(_ context.Context, c *call) (output, error) {
-	return c.onNode(op.Node, func(n *node) error {
-		n.down = true
-		n.closeConns()
-		return n.live.Kill()
-	})
+	n, err := c.side.node(op.Node)
+	if err != nil {
+		return output{}, err
+	}
+	n.down = true
+	n.closeConns()
+	kill := n.live.Kill
+	if op.onlyParent {
+		kill = func() error { return errors.ErrUnsupported }
+		if killer, can := n.live.(oracle.ParentKiller); can {
+			kill = killer.KillParent
+		}
+	}
+	return n.unlessUnsupported("children that outlive their server", kill())
 }
 
 // Restart is the op of restart.
@@ -69,7 +90,7 @@ func (op *Restart) run(ctx context.Context, c *call) (output, error) {
 			n.down = n.down || ctx.Err() != nil && n.live.Err() == nil
 			return crashAtStart(ctx, n.name, err)
 		}
-		n.down, n.frozen = false, false
+		n.down, n.frozen, n.diskFull, n.movedTo = false, false, false, 0
 		if n.auth {
 			return nil
 		}

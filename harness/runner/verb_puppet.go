@@ -472,29 +472,3 @@ func (op *Reply) run(ctx context.Context, c *call) (output, error) {
 	p.sent(ev.Link, frame, 1)
 	return linkAnswer(ok, p.Send(ctx, ev.Link, frame))
 }
-
-// CloseLink is the op of close on a puppet.
-type CloseLink struct{ Link word }
-
-var verbClose = &Verb{
-	Name: "close", Where: OnPuppet,
-	Usage: "PUPPET close [link=NAME]",
-	Doc:   "Closes a link from the puppet's end.",
-	read: func(r *reader) Op {
-		r.options("link")
-		return &CloseLink{r.opts["link"]}
-	},
-	fixed: 1,
-}
-
-func (op *CloseLink) run(ctx context.Context, c *call) (output, error) {
-	p, err := c.puppet()
-	if err != nil {
-		return output{}, err
-	}
-	link, err := c.link(ctx, op.Link)
-	if err != nil {
-		return output{}, err
-	}
-	return linkAnswer(ok, p.CloseLink(link))
-}

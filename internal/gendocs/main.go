@@ -67,6 +67,7 @@ func verbs(b *bytes.Buffer) error {
 	fmt.Fprint(b, "# Case verbs\n\nA step consists of a first line, optional input lines, `----` and the expected lines. Its first word is a statement, a node or a puppet.\n"+
 		"`$a.id $a.addr $a.port $a.cport $a.ip` expand to the values of a node or puppet. In answers, those values are replaced by these names.\n"+
 		"`$a.task` is the id of the first slot migration that node a started with CLUSTER MIGRATION IMPORT, `$a.task2` the second.\n"+
+		"`$a.freeport` is an unused port, and so are `$a.freeport2` to `$a.freeport9`. After `CONFIG SET port`, new connections go to the new port.\n"+
 		"After a hard reset, a node's new id is printed as `$a.newid` until it restarts; a second reset gives `$a.newid2`.\n")
 	for _, part := range []struct {
 		where runner.Where

@@ -32,6 +32,8 @@ type node struct {
 	releasePort func()
 
 	ops sync.Mutex // held by what changes the server's life: start, Kill, Restart, Pause, Resume, Stop
+	// limited is set once LimitFiles has changed the process, which the next node must not inherit. It is guarded by ops.
+	limited bool
 
 	mu      sync.Mutex
 	wanted  bool // the server's end was asked for
@@ -410,7 +412,7 @@ func (n *node) stop(reuse bool) error {
 	switch {
 	case n.box == nil:
 		release()
-	case reuse && !n.d.custom() && !paused && !n.lent && n.box.alive() && n.d.closing.Err() == nil && n.retire(release) == nil:
+	case reuse && !n.d.custom() && !paused && !n.lent && !n.limited && n.box.alive() && n.d.closing.Err() == nil && n.retire(release) == nil:
 		n.d.giveBack(n.box)
 	default:
 		err = n.box.remove()

@@ -40,6 +40,23 @@ type incarnation struct {
 	server   int            // the member of the family that answered; zero if unknown
 	err      error          // valid once done is closed
 	leftover error          // why a part of the family is left; valid once done is closed
+	// sparesChildren is set if the processes that the server has forked are to outlive it.
+	sparesChildren bool
+}
+
+func (inc *incarnation) hasEnded() bool {
+	select {
+	case <-inc.done:
+		return true
+	default:
+		return false
+	}
+}
+
+func (inc *incarnation) spares() bool {
+	inc.mu.Lock()
+	defer inc.mu.Unlock()
+	return inc.sparesChildren
 }
 
 func (inc *incarnation) serves(addr netip.AddrPort, pid int) {
@@ -56,7 +73,11 @@ func (inc *incarnation) reap(r *os.File, logDone <-chan struct{}) {
 	}
 	status := wait()
 	// Whatever holds the log's other end now is out of reach.
-	_ = r.SetReadDeadline(time.Now().Add(time.Second)) // a pipe has deadlines
+	grace := time.Second
+	if inc.spares() {
+		grace = 0
+	}
+	_ = r.SetReadDeadline(time.Now().Add(grace)) // a pipe has deadlines
 	<-logDone
 	inc.finish(status)
 }
@@ -78,11 +99,16 @@ func (inc *incarnation) waitGroup() string {
 	// That nobody else is left in the group is the common case, and an error.
 	killGroup := func() { _ = syscall.Kill(-inc.cmd.Process.Pid, syscall.SIGKILL) }
 	if !awaitExit(inc.cmd.Process.Pid) {
-		defer killGroup()
-		return inc.waitProcess()
+		status := inc.waitProcess()
+		if !inc.spares() {
+			killGroup()
+		}
+		return status
 	}
 	inc.mu.Lock()
-	killGroup() // the process is a zombie still, so the group's number is not anyone else's
+	if !inc.sparesChildren {
+		killGroup() // the process is a zombie still, so the group's number is not anyone else's
+	}
 	inc.reaped = true
 	inc.mu.Unlock()
 	return inc.waitProcess()
@@ -103,7 +129,7 @@ func (inc *incarnation) waitFamily() string {
 	inc.mu.Lock()
 	inc.over = true
 	inc.mu.Unlock()
-	if left {
+	if left && !inc.spares() {
 		inc.leftover = inc.family.End()
 	}
 	return status
@@ -162,6 +188,11 @@ func (inc *incarnation) kill() error {
 	default:
 		inc.signal(syscall.SIGKILL)
 	}
+	return inc.awaitEnd(timeout)
+}
+
+// awaitEnd waits for a server that was killed.
+func (inc *incarnation) awaitEnd(timeout time.Duration) error {
 	t := time.NewTimer(timeout)
 	defer t.Stop()
 	select {
@@ -186,10 +217,8 @@ func (inc *incarnation) signal(sig syscall.Signal) bool {
 // freeze stops or continues the server and waits until its state shows that.
 func (inc *incarnation) freeze(sig syscall.Signal) error {
 	stop := sig == syscall.SIGSTOP
-	select {
-	case <-inc.done:
+	if inc.hasEnded() {
 		return errNotRunning
-	default:
 	}
 	if inc.family != nil {
 		return inc.family.Freeze(stop)

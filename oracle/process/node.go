@@ -34,6 +34,8 @@ type node struct {
 	releasePort func()
 
 	ops sync.Mutex // held by what changes the incarnation: start, Kill, Restart, Pause, Resume, Stop
+	// hasOrphans is set once KillParent has spared the children of a server. It is guarded by ops.
+	hasOrphans bool
 
 	mu      sync.Mutex
 	inc     *incarnation // nil before the first launch
@@ -181,7 +183,7 @@ func (n *node) stop() error {
 	if was {
 		return nil
 	}
-	err := n.kill()
+	err := errors.Join(n.kill(), n.endOrphans())
 	if n.dir != "" {
 		err = errors.Join(err, n.d.run.Remove(n.dir))
 	}

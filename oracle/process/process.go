@@ -102,6 +102,7 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if opt.Binary.Env == nil {
 		opt.Binary.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C", "TZ=UTC"}
 	}
+	ignoreFileLimitSignal()
 	d := &Driver{opt: opt, nodes: map[*node]struct{}{}}
 	var err error
 	if opt.How == oracle.Command {

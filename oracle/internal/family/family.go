@@ -51,6 +51,9 @@ func Of(leader int, dir string) *Family {
 	return &Family{dir: dir, leader: leader, group: leader}
 }
 
+// In returns the processes that work in a node's directory as a family.
+func In(dir string) *Family { return &Family{dir: dir} }
+
 // Orphan is called when the leader has been reaped. It reports whether a process or a container may be left.
 func (f *Family) Orphan() bool {
 	leaders.Delete(f.leader)
@@ -133,6 +136,20 @@ func (f *Family) Kill() (killed []int, err error) {
 	return f.signal(syscall.SIGKILL, func(proc.Status) bool { return false })
 }
 
+// AwaitGone waits until processes that were killed have ended.
+func AwaitGone(processes []proc.Status) error {
+	deadline := time.Now().Add(signalTimeout)
+	for _, p := range processes {
+		for now, runs := proc.Get(p.PID); runs && now.Start == p.Start; now, runs = proc.Get(p.PID) {
+			if time.Now().After(deadline) {
+				return fmt.Errorf("process %d did not end within %v of SIGKILL", p.PID, signalTimeout)
+			}
+			time.Sleep(time.Millisecond)
+		}
+	}
+	return nil
+}
+
 // End kills every process and removes every container.
 func (f *Family) End() error {
 	_, err := f.Kill()
@@ -169,7 +186,7 @@ func (f *Family) Listeners() (addrs []netip.AddrPort, settled bool) {
 
 // Sweep ends what is left of all families whose nodes are in the run directory, and names it.
 func Sweep(run string) (swept []string, err error) {
-	killed, err := (&Family{dir: run}).Kill()
+	killed, err := In(run).Kill()
 	for _, pid := range killed {
 		swept = append(swept, fmt.Sprintf("process %d", pid))
 	}

@@ -1,0 +1,68 @@
+package runner
+
+import (
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// freePortField matches the fields of $a.freeport, $a.freeport2 and so on.
+var freePortField = regexp.MustCompile(`^freeport[2-9]?$`)
+
+// freePort is the value of such a reference. A side reserves the port at its first use; a rehearsal makes one up.
+func (n *names) freePort(ref scenario.Ref) (string, error) {
+	if n.free == nil {
+		return strconv.Itoa(oracle.PortMax), nil
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	name := "$" + ref.Name + "." + ref.Field
+	if n.free[name] == nil {
+		port, err := oracle.AcquirePort()
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", ref, err)
+		}
+		n.free[name], n.folds = port, nil
+	}
+	return strconv.Itoa(int(n.free[name].Client())), nil
+}
+
+// usesFreePort reports whether a step names a free port.
+func usesFreePort(st *scenario.Step) bool {
+	return slices.ContainsFunc(st.Words, func(w word) bool {
+		return slices.ContainsFunc(w.Parts, func(p scenario.Part) bool { return freePortField.MatchString(p.Ref.Field) })
+	})
+}
+
+// followPort makes new connections go to the port that a successful CONFIG SET has given the node.
+func (n *node) followPort(args []string, reply output) {
+	if reply.kind != "CONFIG SET" || !slices.Equal(reply.lines, []string{"+OK"}) {
+		return
+	}
+	for i := 2; i+1 < len(args); i += 2 {
+		if port, err := strconv.ParseUint(args[i+1], 10, 16); err == nil && port != 0 && strings.EqualFold(args[i], "port") {
+			n.movedTo = uint16(port)
+		}
+	}
+}
+
+// listening is the node's server at the address where it takes clients now.
+func (n *node) listening() oracle.Node {
+	if n.movedTo == 0 {
+		return n.live
+	}
+	return moved{n.live, n.movedTo}
+}
+
+type moved struct {
+	oracle.Node
+	port uint16
+}
+
+func (m moved) Addr() netip.AddrPort { return netip.AddrPortFrom(m.Node.Addr().Addr(), m.port) }

@@ -1,0 +1,78 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+)
+
+// reset reads the option how= of the verbs that close a connection.
+func (r *reader) reset() bool {
+	how, given := r.text("how")
+	if given && how != "reset" {
+		r.fail("how=%s: want how=reset", how)
+	}
+	return given
+}
+
+// closeConn is the op of close on a node.
+type closeConn struct{ reset bool }
+
+var verbCloseConn = &Verb{
+	Name: "close", Where: OnNode, Usage: "NODE[/CONN] close [how=reset]", fixed: 1,
+	Doc: "Closes a client's connection, with `how=reset` by a TCP reset. The next step that names it opens a new one. " +
+		"Between `pause` and `resume`, the node finds the connection gone before it has read what was sent.",
+	read: func(r *reader) Op {
+		r.options("how")
+		r.end()
+		return &closeConn{r.reset()}
+	},
+}
+
+func (op *closeConn) run(_ context.Context, c *call) (output, error) {
+	n, err := c.node()
+	if err != nil {
+		return output{}, err
+	}
+	switch conn := n.conns[c.Conn]; {
+	case conn == nil:
+		return output{}, fmt.Errorf("%s: no step has used this connection", c.Step.Actor)
+	case op.reset:
+		conn.Reset()
+	default:
+		conn.Close()
+	}
+	return ok, nil
+}
+
+// CloseLink is the op of close on a puppet.
+type CloseLink struct {
+	Link  word
+	reset bool
+}
+
+var verbClose = &Verb{
+	Name: "close", Where: OnPuppet,
+	Usage: "PUPPET close [link=NAME] [how=reset]",
+	Doc: "Closes a link from the puppet's end, with `how=reset` by a TCP reset. " +
+		"Between `pause` and `resume`, the node finds the link gone before it has read what was sent.",
+	read: func(r *reader) Op {
+		r.options("link", "how")
+		return &CloseLink{r.opts["link"], r.reset()}
+	},
+	fixed: 1,
+}
+
+func (op *CloseLink) run(ctx context.Context, c *call) (output, error) {
+	p, err := c.puppet()
+	if err != nil {
+		return output{}, err
+	}
+	link, err := c.link(ctx, op.Link)
+	if err != nil {
+		return output{}, err
+	}
+	if op.reset {
+		return linkAnswer(ok, p.ResetLink(link))
+	}
+	return linkAnswer(ok, p.CloseLink(link))
+}
