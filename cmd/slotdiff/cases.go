@@ -132,6 +132,13 @@ func matchingCases(patterns []string, mixes scenario.Mixes) ([]*scenario.Case, e
 	if err != nil {
 		return nil, err
 	}
+	if slices.ContainsFunc(plain, namesUnsafe) {
+		unsafe, err := unsafeProfile()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, unsafe...)
+	}
 	var found []*scenario.Case
 	if len(plain) > 0 || len(mixed) == 0 {
 		if found, err = scenario.Select(mixes.Of(all), plain); err != nil {

@@ -32,6 +32,9 @@ To gate a server that differs from Redis on purpose, run once with --baseline FI
 with 1 only for new differences. For a Redis fork, start with a built-in list: --baseline
 valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 
+--profile unsafe sends the packets that break Redis to the target alone, which must
+survive, keep answering and restart. A default run leaves these cases out.
+
 ` + patternHelp + selectionHelp,
 		Example: `slotdiff run 'redirect/*' --oracle process --target debian:redis@7.0
   slotdiff run --target "cmd:./my-server" --baseline baseline.txt`,
@@ -46,7 +49,7 @@ valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 			if m != scenario.MixesListed && m != scenario.MixesAll {
 				return fmt.Errorf("--mixes %s: want %s or %s", mixes, scenario.MixesListed, scenario.MixesAll)
 			}
-			cases, broken, err := playableCases(args, m)
+			cases, broken, err := playableCases(patternsFor(args, profiles), m)
 			if err != nil {
 				return err
 			}

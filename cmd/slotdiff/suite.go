@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,6 +50,9 @@ func (s *session) open(ctx context.Context) (*sides.Sides, error) {
 
 // play runs the cases and returns an exitError with the run's code, or nil.
 func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
+	if allTargetOnly(list) && !s.control {
+		s.oracle = string(oracle.SpecRecorded) // Redis is neither fetched nor started
+	}
 	ctx = isolate(ctx, list, s.stderr, s.oracle, s.target)
 	rules, err := gate.New(gate.Options{
 		Baselines: s.baseline.from, Update: s.baseline.update, Mode: s.mode, Retries: s.retry.retries, FailFlaky: s.retry.failFlaky,
@@ -83,15 +87,26 @@ func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
 	if s.verbose {
 		headline = sides.Details()
 	}
+	if allTargetOnly(list) {
+		headline = sides.Target.Identity().Short() + " alone: it must survive, keep answering and restart"
+	}
 	out.Begin(len(work), headline)
+	if s.whole {
+		out.Note(unsafeNote())
+	}
 	others := accepted.OtherServers(sides.Target.Identity())
 	for _, line := range others {
 		out.Note(line)
 	}
+	accepted.Hold(sides.Target.Identity(), rules.Modes()[0])
+	held, err := skipHeld(accepted.Set)
+	if err != nil {
+		return err
+	}
 	cfg := runner.Config{
 		Oracle: sides.Oracle, Target: sides.Target, Seed: s.seed, Pace: sides.Pace, Lag: s.lag,
 		FailFast: s.failFast, TrustRecording: true, Probed: probed,
-		Skip: func(c *scenario.Case) string { return s.tooLong(c, sides) },
+		Skip: func(c *scenario.Case) string { return cmp.Or(held(c), s.tooLong(c, sides)) },
 	}
 	var lost error // the first piece of evidence that could not be written
 	parallel := s.parallel

@@ -62,6 +62,7 @@ type Quirk struct {
 	Seen    string // what was seen
 	Safe    string // what a safe node does
 	terms   []term
+	bug     string // of a hold: the quirk that it names, if any
 }
 
 // List is a parsed file.

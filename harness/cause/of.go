@@ -32,7 +32,7 @@ func OfStep(c *scenario.Case, res *verdict.Result, step *verdict.Step) []Cause {
 		a *verdict.Answer
 	}{{verdict.Oracle, step.Oracle}, {verdict.Target, step.Target}} {
 		if side.a != nil && side.a.Fault != nil {
-			out = append(out, ofFault(c, res, step, side.w, side.a.Fault))
+			out = append(out, withRedisBug(ofFault(c, res, step, side.w, side.a.Fault), c, step, side.a.Fault))
 		}
 	}
 	if len(out) == 2 && out[0].Kind == OracleCorrupt && out[1].Kind == Invariant && out[0].Core == out[1].Core {

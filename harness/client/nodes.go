@@ -9,11 +9,19 @@ import (
 )
 
 // Broken says what a server shows that no cluster node may show, whatever it was told.
-type Broken struct{ What string }
+type Broken struct {
+	What string
+	// Announced is set if a node only shows the port 0 or the non-address that a peer announced, as Redis does.
+	Announced bool
+}
 
 func (b *Broken) Error() string { return b.What }
 
-func broken(format string, args ...any) error { return &Broken{fmt.Sprintf(format, args...)} }
+func broken(format string, args ...any) error { return &Broken{What: fmt.Sprintf(format, args...)} }
+
+func badAddress(announced bool, format string, args ...any) error {
+	return &Broken{What: fmt.Sprintf(format, args...), Announced: announced}
+}
 
 // Self is what CLUSTER NODES tells of the node that was asked.
 type Self struct {
@@ -85,7 +93,7 @@ func checkAddress(field string, flags []string) error {
 	}
 	hostport, cport, ok := strings.Cut(addr, "@")
 	if p, err := strconv.ParseUint(cport, 10, 16); !ok || err != nil || p == 0 && !slices.Contains(flags, "noaddr") {
-		return broken("CLUSTER NODES: bus port of %q is not a port", field)
+		return badAddress(cport == "0", "CLUSTER NODES: bus port of %q is not a port", field)
 	}
 	if slices.Contains(flags, "noaddr") {
 		return nil
@@ -96,13 +104,13 @@ func checkAddress(field string, flags []string) error {
 	}
 	ip, port := hostport[:i], hostport[i+1:]
 	if p, err := strconv.ParseUint(port, 10, 16); err != nil || p == 0 {
-		return broken("CLUSTER NODES: %q is not a port that can be dialled", port)
+		return badAddress(port == "0", "CLUSTER NODES: %q is not a port that can be dialled", port)
 	}
 	if ip == "" && slices.Contains(flags, "myself") {
 		return nil
 	}
 	if _, err := netip.ParseAddr(ip); err != nil {
-		return broken("CLUSTER NODES: %q is not an address that can be dialled", ip)
+		return badAddress(true, "CLUSTER NODES: %q is not an address that can be dialled", ip)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package known
 
 import (
 	"fmt"
+	"iter"
 	"path"
 	"slices"
 	"strings"
@@ -99,6 +100,19 @@ func (s *Set) Omit() (o bus.Omit) {
 		}
 	}
 	return o
+}
+
+// Holds yields the hold lines of the lists, each with the name of its file.
+func (s *Set) Holds() iter.Seq2[string, Hold] {
+	return func(yield func(string, Hold) bool) {
+		for _, d := range s.lists {
+			for _, h := range d.Holds {
+				if !yield(d.File, h) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // Stale says of each entry of a list that accepts nothing why: it has expired, is about what nothing accepts, or, in a

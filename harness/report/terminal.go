@@ -17,6 +17,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/profile"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
@@ -263,7 +264,8 @@ func Tally(s *evidence.Summary) string {
 		parts = []string{"no case ran"}
 	}
 	line := strings.Join(parts, ", ") + " in " + duration(time.Duration(s.DurationMS)*time.Millisecond)
-	if !s.Live {
+	compared := len(s.Cases) == 0 || slices.ContainsFunc(s.Cases, func(c evidence.CaseEntry) bool { return c.Profile != profile.Unsafe })
+	if !s.Live && compared {
 		line += ", against the recording"
 	}
 	if n := len(s.Unsteady); n > 0 {

@@ -138,6 +138,8 @@ func (p *plan) profile(c *scenario.Case, steps []*Reading) string {
 		needs |= p.asWritten
 	}
 	switch {
+	case c.Header.TargetOnly:
+		return profile.Unsafe
 	case inScenario(c, "E011", "E025") || needs.Has(feature.AtomicMigration):
 		return profile.Migration
 	case inScenario(c, "E010", "E018", "E019", "E023") || inScenario(c, "E026") && needs.Has(feature.Replication):

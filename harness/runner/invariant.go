@@ -77,6 +77,9 @@ func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 		id, locked, err = c.Check(n.missing)
 	}
 	if broken, ok := errors.AsType[*client.Broken](err); ok {
+		if broken.Announced && s.targetOnly {
+			return "", nil
+		}
 		return "", n.broken("%s", broken.What)
 	}
 	if err != nil {

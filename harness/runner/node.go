@@ -37,6 +37,7 @@ type node struct {
 	missing   client.Missing // the commands that its server does not have
 	patient   bool           // a hang that ends is told from one that does not
 	unprobed  bool           // its invariants and its health are checked only at the end of the case
+	uncounted bool           // it did not count the packet of a fence
 	owesFresh bool           // an error reply after which no fresh connection was tried
 }
 

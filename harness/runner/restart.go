@@ -88,6 +88,9 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 	for _, name := range s.order {
 		n := s.nodes[name]
 		if n.peer || n.missing&client.NoSaveConfig != 0 || n.driver == s.driver && s.server.Lacks.Has(feature.NodesConf) {
+			if err := s.restartInPlace(ctx, n); err != nil {
+				return nil, s.fault(err)
+			}
 			continue
 		}
 		if n.diskFull || len(n.unwritable) > 0 {

@@ -102,6 +102,7 @@ type run struct {
 	res     *verdict.Result
 	sides   []*side // oracle first, where there is one
 	over    bool    // a step has ended the case
+	unsent  int     // the line of the first packet that a target-only case could not send, or 0
 }
 
 // Run plays c and returns what it came to. It never fails: what goes wrong with
@@ -113,6 +114,9 @@ type run struct {
 // seconds of a fast clock. The result says so (Hurried). A server that crashed, hung or
 // broke an invariant did so whatever the clock, and is not asked again.
 func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
+	if c.Header.TargetOnly && cfg.Target != nil {
+		cfg.Oracle, cfg.Reused = nil, nil
+	}
 	if res := newRun(c, cfg).refused(ctx); res != nil {
 		return res
 	}
@@ -220,7 +224,9 @@ func (r *run) play(ctx context.Context) {
 		}
 		step := r.lockstep(ctx, phase, op)
 		r.leaveOut(op, step)
-		if !r.judgeUnbuilt(step) {
+		if r.c.Header.TargetOnly {
+			r.judgeSurvival(op, step)
+		} else if !r.judgeUnbuilt(step) {
 			r.judgeFit(step)
 			r.judgeSetup(op, step)
 			r.judgeSilence(op, step)
@@ -330,6 +336,7 @@ func (r *run) finish() *verdict.Result {
 	res.Duration = time.Since(res.Started)
 	res.OutputDigest = r.outputDigest()
 	r.nameFaults()
+	r.finishSurvival()
 	if res.Verdict == verdict.Fail || res.Verdict == verdict.Known || res.NotRun && len(res.Steps) > 0 {
 		res.Reason = r.reason()
 	}

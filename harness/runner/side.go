@@ -64,6 +64,7 @@ type side struct {
 	waits   *waitRecord // nil: no wait is cut short
 
 	probeAtEnd bool // see scenario.Header.ProbeAtEnd
+	targetOnly bool // see scenario.Header.TargetOnly
 	trusted    bool // see Config.TrustRecording
 }
 
@@ -87,6 +88,7 @@ func newSide(w verdict.Witness, d oracle.Driver, cfg Config, c *scenario.Case, s
 	if c != nil {
 		s.omit = c.Header.Omit
 		s.probeAtEnd = c.Header.ProbeAtEnd
+		s.targetOnly = c.Header.TargetOnly
 		s.relapse = relapses(c)
 		for _, st := range c.Steps() {
 			s.ownProcess = s.ownProcess || actsOnProcess(st)

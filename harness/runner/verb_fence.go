@@ -51,6 +51,9 @@ func (op *Fence) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
+	if c.side.targetOnly {
+		return c.raiseIfCounted(ctx, n, link, op.Within)
+	}
 	return c.raise(ctx, n, link, op.Within)
 }
 

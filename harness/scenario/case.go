@@ -77,6 +77,11 @@ type Header struct {
 	// ProbeAtEnd ("probe: end") keeps the harness from sending commands of its own between steps. It is for cases that stall a
 	// node on purpose, or that would see those commands.
 	ProbeAtEnd bool
+	// TargetOnly ("compare: none") runs the case on the target alone, because its input is unsafe for the reference. No answer is
+	// compared: the target must survive, keep answering and restart from its own state.
+	TargetOnly bool
+	// RedisBug ("redis-bug: own-master hang 8.6.3") is the known bug of Redis that the case triggers. The zero value is none.
+	RedisBug RedisBug
 	// Recorded is the server the expected blocks come from, "redis 8.6.3".
 	// Empty: not recorded yet.
 	Recorded string

@@ -43,6 +43,13 @@ var headerKeys = []headerKey{
 		}
 		return ""
 	}},
+	{"compare", setCompare, func(h *Header) string {
+		if h.TargetOnly {
+			return "none"
+		}
+		return ""
+	}},
+	{"redis-bug", setRedisBug, func(h *Header) string { return h.RedisBug.String() }},
 	{
 		"recorded",
 		func(_ *parser, h *Header, v string, _ int) { h.Recorded = v },
@@ -207,6 +214,33 @@ func setProbe(p *parser, h *Header, v string, col int) {
 	if h.ProbeAtEnd = v == "end"; !h.ProbeAtEnd {
 		p.fail(col, "write probe: end, or leave the key out", "bad probe %q", v)
 	}
+}
+
+func setCompare(p *parser, h *Header, v string, col int) {
+	if h.TargetOnly = v == "none"; !h.TargetOnly {
+		p.fail(col, "write compare: none, or leave the key out", "bad compare %q", v)
+	}
+}
+
+// RedisBug names an entry of fixtures/oracle_quirks.txt.
+type RedisBug struct {
+	Name    string
+	Effect  string // "crash", "hang" or "corrupt"
+	Version string // of Redis
+}
+
+// String is the value of the header key. It is empty for the zero value.
+func (b RedisBug) String() string {
+	return strings.TrimSpace(b.Name + " " + b.Effect + " " + b.Version)
+}
+
+func setRedisBug(p *parser, h *Header, v string, col int) {
+	f := strings.Fields(v)
+	if len(f) != 3 || !slices.Contains([]string{"crash", "hang", "corrupt"}, f[1]) {
+		p.fail(col, "write NAME crash|hang|corrupt VERSION", "bad redis-bug %q", v)
+		return
+	}
+	h.RedisBug = RedisBug{Name: f[0], Effect: f[1], Version: f[2]}
 }
 
 func setDeadline(p *parser, h *Header, v string, col int) {

@@ -77,7 +77,9 @@ func Write(w io.Writer, target oracle.Driver, probed *runner.Probed, cases []*sc
 	}
 	fmt.Fprint(tw, "\nprofile\tcases\tcan run\n")
 	for _, name := range profile.Names() {
-		fmt.Fprintf(tw, "%s\t%d\t%d\n", name, n.all[name], n.runnable[name])
+		if n.all[name] > 0 {
+			fmt.Fprintf(tw, "%s\t%d\t%d\n", name, n.all[name], n.runnable[name])
+		}
 	}
 	fmt.Fprintf(tw, "\nNext: %s\n", run(nextFlags(probed, &n)...))
 	return tw.Flush()

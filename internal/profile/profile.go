@@ -17,10 +17,12 @@ const (
 	Migration = "migration"
 	Failover  = "failover"
 	Bus       = "bus"
+	// Unsafe has the packets that break Redis. Its cases run on the target alone, and only if they are asked for.
+	Unsafe = "unsafe"
 )
 
 // Names lists the profiles in the order in which a new server is likely to reach them.
-func Names() []string { return []string{Routing, Server, Migration, Failover, Bus} }
+func Names() []string { return []string{Routing, Server, Migration, Failover, Bus, Unsafe} }
 
 // Check returns an error for the first name that is not a profile.
 func Check(names []string) error {

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/profile"
+)
+
+// unsafeProfile returns the cases of the unsafe profile. They are selected only by --profile unsafe or by a pattern below unsafe/.
+func unsafeProfile() ([]*scenario.Case, error) {
+	list, err := quirks.Load()
+	if err != nil {
+		return nil, err
+	}
+	return list.Cases()
+}
+
+func namesUnsafe(pattern string) bool {
+	return pattern == profile.Unsafe || strings.HasPrefix(pattern, profile.Unsafe+"/")
+}
+
+// patternsFor returns the patterns of a run. Without any, --profile unsafe adds its cases to all the others.
+func patternsFor(args, profiles []string) []string {
+	if len(args) == 0 && slices.Contains(profiles, profile.Unsafe) {
+		return []string{"**", profile.Unsafe}
+	}
+	return args
+}
+
+// unsafeNote says what a run of all cases leaves out.
+func unsafeNote() string {
+	cases, err := unsafeProfile()
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprintf("left out: %d cases with packets that break Redis; --profile unsafe sends them to the target alone", len(cases))
+}
+
+// allTargetOnly reports whether no case needs an oracle.
+func allTargetOnly(cases []*scenario.Case) bool {
+	return len(cases) > 0 && !slices.ContainsFunc(cases, func(c *scenario.Case) bool { return !c.Header.TargetOnly })
+}
+
+// skipHeld returns what says why a target-only case is skipped: a hold line of the baselines selects one of its packets.
+func skipHeld(set *known.Set) (func(*scenario.Case) string, error) {
+	var holds []*quirks.List
+	var reasons []string
+	for file, h := range set.Holds() {
+		list, err := new(quirks.List).With([]string{h.When})
+		if err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", file, h.Line, err)
+		}
+		holds, reasons = append(holds, list), append(reasons, fmt.Sprintf("held back: %s (%s:%d)", h.Reason, file, h.Line))
+	}
+	return func(c *scenario.Case) string {
+		for i, list := range holds {
+			if c.Header.TargetOnly && list.HeldBy(c) != "" {
+				return reasons[i]
+			}
+		}
+		return ""
+	}, nil
+}

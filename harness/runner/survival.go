@@ -1,0 +1,113 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// judgeSurvival judges a step of a target-only case. Any answer passes, and so does a step that the server made impossible, for
+// example by closing a link. Only a server that does not start, or a fault, ends the case.
+func (r *run) judgeSurvival(op *Reading, step *verdict.Step) {
+	a := step.Target
+	if a == nil {
+		a = step.Oracle
+	}
+	if _, isReply := op.Op.(*Reply); isReply && r.unsent == 0 && slices.Equal(a.Lines, []string{"nothing"}) {
+		r.unsent = step.Line
+	}
+	if a.Fault != nil && a.Fault.Kind == verdict.FaultHarness && r.sides[0].unfit {
+		a.Fault = nil
+	}
+	if step.Want = a.Lines; isStart(op) {
+		step.Want = ok.lines
+	}
+	r.judge(step)
+}
+
+func isStart(op *Reading) bool {
+	_, is := op.Op.(*StartNode)
+	return is
+}
+
+// finishSurvival keeps a target-only case from passing if the target never got its packets, and says if Redis has the bug that it shows.
+func (r *run) finishSurvival() {
+	switch res := r.res; {
+	case res.Verdict == verdict.Pass && r.unsent != 0:
+		res.Verdict = verdict.Skip
+		res.Cause = fmt.Sprintf("line %d: the target did not send the packet that the case has to answer", r.unsent)
+	case res.Verdict == verdict.Fail && len(res.Steps) > 0:
+		if step := &res.Steps[len(res.Steps)-1]; step.Target != nil && step.Target.Fault != nil {
+			if remark := RedisBugRemark(r.c, step, step.Target.Fault); remark != "" {
+				step.Target.Fault.Detail += "\n" + remark
+			}
+		}
+	}
+}
+
+// RedisBugRemark says how a fault in a case relates to the known bug of Redis that the case triggers. It is empty if there is none.
+func RedisBugRemark(c *scenario.Case, step *verdict.Step, f *verdict.Fault) string {
+	bug := c.Header.RedisBug
+	atRestart := step.Line == 0 || strings.HasPrefix(step.Text, "restart ")
+	switch {
+	case bug.Name == "" || f.Kind == verdict.FaultHarness:
+		return ""
+	case bug.Effect == string(f.Kind), bug.Effect == "corrupt" && (f.Kind == verdict.FaultInvariant || atRestart):
+		return fmt.Sprintf("Redis %s has the same bug: %s", bug.Version, bug.Name)
+	}
+	return fmt.Sprintf("Redis %s fails on this input in another way: %s (%s)", bug.Version, bug.Name, bug.Effect)
+}
+
+// countedWithin is how long a fence of a target-only case waits to be counted.
+const countedWithin = 300 * time.Millisecond
+
+// raiseIfCounted is the fence of a target-only case. For a server that does not count packets, it makes two round trips on a client's
+// connection instead: an event loop has then polled the link since the last write.
+func (c *call) raiseIfCounted(ctx context.Context, n *node, link string, within time.Duration) (output, error) {
+	if !n.uncounted && n.missing&client.NoClusterInfo == 0 {
+		out, err := c.raise(ctx, n, link, min(within, countedWithin))
+		if err == nil && slices.Equal(out.lines, []string{"nothing"}) {
+			var count uint64
+			count, err = n.counted(ctx)
+			n.uncounted = count == 0
+		}
+		return out, err
+	}
+	conn, err := n.prober(ctx)
+	if err != nil {
+		return output{}, err
+	}
+	for range 2 {
+		if _, err := conn.Do("PING"); err != nil {
+			conn.Close()
+			return output{}, n.explain(ctx, fmt.Errorf("fence: node %s: PING: %w", n.name, err))
+		}
+	}
+	return ok, nil
+}
+
+// restartInPlace kills a node of a target-only case and starts it in its own directory. It is for servers whose state cannot be copied
+// as a nodes.conf.
+func (s *side) restartInPlace(ctx context.Context, n *node) error {
+	if !s.targetOnly || n.down || n.frozen || !n.driver.Capabilities().Has(oracle.CapKill|oracle.CapRestart) {
+		return nil
+	}
+	n.closeConns()
+	n.down = true
+	err := n.live.Restart(ctx)
+	if se, ok := errors.AsType[*oracle.StartError](err); err == nil || ctx.Err() != nil || ok && !se.OfServer() {
+		return err
+	}
+	if crash := crashAtStart(ctx, n.name, err); crash != err {
+		return crash
+	}
+	return n.broken("it does not restart from its own state: %v", err)
+}
