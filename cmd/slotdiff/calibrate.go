@@ -43,8 +43,8 @@ func calibrateCommand() *cobra.Command {
 which mistakes were caught, which were missed, and whether the reason code names the right contract row. Exits with 1 if
 any were missed. Run it from the root of a checkout, with Go installed; Redis is not needed.
 
-A pattern is a mistake's name, a glob, a contract row (B03) or a scenario (E016). With --mutate, it is a file, a directory
-or a function. Without a pattern, everything is tried.`,
+A pattern is a mistake's name, a glob, a contract row (B03), a scenario (E016) or an origin (real-bug, model-written).
+With --mutate, it is a file, a directory or a function. Without a pattern, everything is tried.`,
 		Example: "slotdiff calibrate B10 'reports-*'",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var faults []calibrate.Fault
@@ -156,7 +156,11 @@ func listFaults(w io.Writer, faults []calibrate.Fault) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for i := range faults {
 		f := &faults[i]
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\n", f.Row(), f.State, f.Layer(), f.Name, f.Doc)
+		doc := f.Doc
+		if f.Origin == calibrate.RealBug {
+			doc += " (" + f.Reference + ")"
+		}
+		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\n", f.Row(), f.State, f.Layer(), f.Name, doc)
 	}
 	return tw.Flush()
 }

@@ -8,7 +8,6 @@ package calibrate
 import (
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
@@ -23,7 +22,16 @@ const (
 	S2 State = "S2" // unsafe: routing, state or failover diverge
 )
 
-// Fault is one mistake.
+// Origin says where a fault comes from.
+type Origin string
+
+// The origins. The faults of the relay have none.
+const (
+	ModelWritten Origin = "model-written" // a model made it up, perhaps prompted by a public report
+	RealBug      Origin = "real-bug"      // a server had this bug, and its public report or fix describes it
+)
+
+// Fault is one injected bug.
 type Fault struct {
 	Name string
 	Doc  string // one sentence: what the node does
@@ -31,6 +39,9 @@ type Fault struct {
 	Scenario string
 	State    State
 	Edits    []Edit
+	Origin   Origin
+	// Reference is a GitHub issue or pull request, "redis/redis#12325", or a commit, "redis/redis@3b1e3c7". Every real bug has one.
+	Reference string
 }
 
 // Edit replaces a text that stands once in a file of the module.
@@ -61,15 +72,7 @@ func (f *Fault) Reason() string {
 	return s.Reason
 }
 
-// Faults is the registry, by scenario.
-func Faults() []Fault {
-	all := slices.Concat(routing, cluster, messages, anchors, fuzzed, servers, contracted, migrations, hardened, reports, clients,
-		blind, unseen, holdout, sample, novel, draws)
-	slices.SortStableFunc(all, func(a, b Fault) int { return strings.Compare(a.Scenario, b.Scenario) })
-	return all
-}
-
-// Select returns the faults that any of the patterns matches: a name, a glob of names, a row or a scenario. Without a
+// Select returns the faults that any of the patterns matches: a name, a glob of names, a row, a scenario or an origin. Without a
 // pattern all are meant; one that matches nothing is an error.
 func Select(all []Fault, patterns []string) ([]Fault, error) {
 	if len(patterns) == 0 {
@@ -84,7 +87,7 @@ func Select(all []Fault, patterns []string) ([]Fault, error) {
 			if err != nil {
 				return nil, fmt.Errorf("pattern %q: %w", p, err)
 			}
-			if match || strings.EqualFold(p, f.Row()) || strings.EqualFold(p, f.Scenario) {
+			if match || strings.EqualFold(p, f.Row()) || strings.EqualFold(p, f.Scenario) || p == string(f.Origin) {
 				hit[i], found = true, true
 			}
 		}

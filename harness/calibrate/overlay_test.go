@@ -17,6 +17,7 @@ const root = "../.."
 // Every fault still applies: its texts stand once in the sources of today, and what comes out is Go.
 func TestFaultsApply(t *testing.T) {
 	name := regexp.MustCompile(`^[a-z][a-z-]*[a-z]$`)
+	reference := regexp.MustCompile(`^[\w-]+/[\w-]+(#\d+|@[0-9a-f]{9,40})$`)
 	seen := map[string]bool{}
 	for _, f := range Faults() {
 		if !name.MatchString(f.Name) || seen[f.Name] {
@@ -28,6 +29,12 @@ func TestFaultsApply(t *testing.T) {
 		}
 		if f.State != S1 && f.State != S2 {
 			t.Errorf("%s: state %q", f.Name, f.State)
+		}
+		if f.Origin != ModelWritten && f.Origin != RealBug || len(f.Edits) == 0 {
+			t.Errorf("%s: origin %q, %d edits", f.Name, f.Origin, len(f.Edits))
+		}
+		if (f.Origin == RealBug || f.Reference != "") && !reference.MatchString(f.Reference) {
+			t.Errorf("%s: %q is no public reference", f.Name, f.Reference)
 		}
 		if f.Doc == "" || f.Doc[len(f.Doc)-1] != '.' {
 			t.Errorf("%s: %q is no sentence", f.Name, f.Doc)
@@ -123,10 +130,10 @@ func Test(t *testing.T) {
 }
 
 func TestSelect(t *testing.T) {
-	all := []Fault{{Name: "a-one", Scenario: "E003"}, {Name: "a-two", Scenario: "E016"}, {Name: "b", Scenario: "E003"}}
+	all := []Fault{{Name: "a-one", Scenario: "E003"}, {Name: "a-two", Scenario: "E016"}, {Name: "b", Scenario: "E003", Origin: RealBug}}
 	for _, c := range []struct {
 		pattern, want string
-	}{{"a-*", "a-one a-two"}, {"B03", "a-one b"}, {"e016", "a-two"}, {"b", "b"}} {
+	}{{"a-*", "a-one a-two"}, {"B03", "a-one b"}, {"e016", "a-two"}, {"b", "b"}, {"real-bug", "b"}} {
 		got, err := Select(all, []string{c.pattern})
 		var names []string
 		for _, f := range got {
@@ -143,16 +150,18 @@ func TestSelect(t *testing.T) {
 
 func TestSummarize(t *testing.T) {
 	s := Summarize([]Outcome{
-		{Row: "B02", Case: "x", Reason: "r", Want: "r"}, {Row: "B01"}, {Row: "B02", Case: "y", Reason: "q", Want: "r"},
+		{Row: "B02", Case: "x", Reason: "r", Want: "r", Origin: RealBug}, {Row: "B01", Origin: RealBug},
+		{Row: "B02", Case: "y", Reason: "q", Want: "r"},
 	})
 	var b strings.Builder
 	if err := s.WriteText(&b); err != nil {
 		t.Fatal(err)
 	}
-	want := `  row  faults  detected  missed  false negatives  right reason
-  B01       1         0       1          100.0 %             -
-  B02       2         2       0            0.0 %        50.0 %
-  all       3         2       1           33.3 %        50.0 %
+	want := `       row  faults  detected  missed  false negatives  right reason
+       B01       1         0       1          100.0 %             -
+       B02       2         2       0            0.0 %        50.0 %
+  real-bug       2         1       1           50.0 %       100.0 %
+       all       3         2       1           33.3 %        50.0 %
 `
 	if b.String() != want {
 		t.Errorf("got\n%swant\n%s", b.String(), want)

@@ -10,16 +10,18 @@ import (
 
 // Outcome says what the cases made of a fault.
 type Outcome struct {
-	Fault  string `json:"fault"`
-	Doc    string `json:"doc"`
-	Row    string `json:"row"`
-	Layer  string `json:"layer"`
-	State  State  `json:"state"`
-	Want   string `json:"want_reason"`
-	Case   string `json:"case,omitempty"`   // that noticed it first; empty: it is missed
-	Reason string `json:"reason,omitempty"` // reason code of the first cause
-	Title  string `json:"title,omitempty"`  // that cause, for people
-	Played int    `json:"played"`           // cases
+	Fault     string `json:"fault"`
+	Doc       string `json:"doc"`
+	Row       string `json:"row"`
+	Layer     string `json:"layer"`
+	State     State  `json:"state"`
+	Origin    Origin `json:"origin,omitempty"`
+	Reference string `json:"reference,omitempty"`
+	Want      string `json:"want_reason"`
+	Case      string `json:"case,omitempty"`   // that noticed it first; empty: it is missed
+	Reason    string `json:"reason,omitempty"` // reason code of the first cause
+	Title     string `json:"title,omitempty"`  // that cause, for people
+	Played    int    `json:"played"`           // cases
 	// Failed are all cases that failed, where the whole run is asked for.
 	Failed []Failure `json:"failed,omitempty"`
 }
@@ -36,7 +38,7 @@ type Failure struct {
 
 // NewOutcome is that of a fault which nothing has noticed yet.
 func NewOutcome(f *Fault) Outcome {
-	return Outcome{Fault: f.Name, Doc: f.Doc, Row: f.Row(), Layer: f.Layer(), State: f.State, Want: f.Reason()}
+	return Outcome{Fault: f.Name, Doc: f.Doc, Row: f.Row(), Layer: f.Layer(), State: f.State, Origin: f.Origin, Reference: f.Reference, Want: f.Reason()}
 }
 
 // Detected reports whether a case noticed the fault.
@@ -68,33 +70,42 @@ func (c *Count) Missed() int { return c.Faults - c.Detected }
 
 // Summary is the outcome of a calibration.
 type Summary struct {
-	Total    Count     `json:"total"`
-	Rows     []Count   `json:"rows"`
+	Total Count   `json:"total"`
+	Rows  []Count `json:"rows"`
+	// Origins counts the faults of each origin. Row holds the origin.
+	Origins  []Count   `json:"origins,omitempty"`
 	Outcomes []Outcome `json:"outcomes"`
 }
 
-// Summarize counts outcomes, in all and by row.
+// Summarize counts outcomes, in all, by row and by origin.
 func Summarize(list []Outcome) *Summary {
 	s := &Summary{Total: Count{Row: "all"}, Outcomes: list}
 	for i := range list {
 		o := &list[i]
 		s.Total.add(o)
-		at := slices.IndexFunc(s.Rows, func(c Count) bool { return c.Row == o.Row })
-		if at < 0 {
-			at = len(s.Rows)
-			s.Rows = append(s.Rows, Count{Row: o.Row})
+		s.Rows = countUnder(s.Rows, o.Row, o)
+		if o.Origin != "" {
+			s.Origins = countUnder(s.Origins, string(o.Origin), o)
 		}
-		s.Rows[at].add(o)
 	}
-	slices.SortFunc(s.Rows, func(a, b Count) int { return cmp.Compare(a.Row, b.Row) })
 	return s
 }
 
-// WriteText prints the rates, by row and in all.
+// countUnder adds an outcome to the count with this label, and keeps the counts sorted.
+func countUnder(counts []Count, label string, o *Outcome) []Count {
+	at, found := slices.BinarySearchFunc(counts, label, func(c Count, label string) int { return cmp.Compare(c.Row, label) })
+	if !found {
+		counts = slices.Insert(counts, at, Count{Row: label})
+	}
+	counts[at].add(o)
+	return counts
+}
+
+// WriteText prints the rates, by row, by origin and in all.
 func (s *Summary) WriteText(w io.Writer) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(tw, "row\tfaults\tdetected\tmissed\tfalse negatives\tright reason\t")
-	for _, c := range append(slices.Clone(s.Rows), s.Total) {
+	for _, c := range slices.Concat(s.Rows, s.Origins, []Count{s.Total}) {
 		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%s\t%s\t\n", c.Row, c.Faults, c.Detected, c.Missed(), percent(c.Missed(), c.Faults), percent(c.Named, c.Detected))
 	}
 	return tw.Flush()

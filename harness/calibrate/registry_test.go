@@ -1,0 +1,40 @@
+package calibrate
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+func parseFaults(text string) ([]Fault, error) {
+	return readRegistry(fstest.MapFS{"faults/row.txt": {Data: []byte(text)}})
+}
+
+func TestRegistryFormat(t *testing.T) {
+	const text = "scenario: E003\n\n# a comment\nfault: one\ndoc: It fails: twice.\nstate: S2\norigin: real-bug\nreference: redis/redis#1\n" +
+		"edit: a.go\n- \tx := 1\n-\n+ y = $\nedit: b.go\n- gone()\n"
+	want := []Fault{{
+		Name: "one", Doc: "It fails: twice.", Scenario: "E003", State: S2, Origin: RealBug, Reference: "redis/redis#1",
+		Edits: []Edit{{"a.go", "\tx := 1\n", "y = "}, {"b.go", "gone()", ""}},
+	}}
+	for _, text := range []string{text, strings.ReplaceAll(text, "\n", "\r\n")} {
+		if got, err := parseFaults(text); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("got %q, %v\nwant %q", got, err, want)
+		}
+	}
+}
+
+func TestRegistryErrorsNameTheLine(t *testing.T) {
+	for text, want := range map[string]string{
+		"doc: x":                         "faults/row.txt:1: ",
+		"fault: a\n- x":                  "faults/row.txt:2: source text",
+		"fault: a\ncolour: red":          "faults/row.txt:2: \"colour: red\"",
+		"fault: a\nedit: a.go\n-x":       "faults/row.txt:3: want a space",
+		"fault: a\nedit: a.go\n+ y\n- x": "faults/row.txt:4: a - line",
+	} {
+		if _, err := parseFaults(text); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+}
