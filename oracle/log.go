@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/crash"
 )
 
 // LogBuffer keeps a server's log in memory. Beyond 2 MiB its middle is dropped.
@@ -65,9 +67,20 @@ func (l *LogBuffer) Mark() int {
 }
 
 // Since is the log from a mark on.
-func (l *LogBuffer) Since(mark int) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (l *LogBuffer) Since(mark int) string { return l.Tail(mark)() }
+
+// Tail returns a function that returns the log from a mark on, and at each later call what has been added since.
+func (l *LogBuffer) Tail(mark int) func() string {
+	return func() string {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		text := l.since(mark)
+		mark = len(l.head) + l.dropped + len(l.tail)
+		return text
+	}
+}
+
+func (l *LogBuffer) since(mark int) string {
 	var b strings.Builder
 	if mark < len(l.head) {
 		b.Write(l.head[mark:])
@@ -114,40 +127,30 @@ func (l *LogBuffer) Follow(r io.Reader, want string, seen chan<- struct{}) {
 	}
 }
 
-// crashMarks are what Redis, Valkey and a Go program log when they crash.
-var crashMarks = []string{
-	"BUG REPORT START", "ASSERTION FAILED", "crashed by signal", "Guru Meditation", "panic: ", "fatal error: ", "SIGABRT: abort",
+// Crashed reports whether the log has the report of a crash or a failed assertion.
+func Crashed(log string) bool { return isCrash(crash.Final(log)) }
+
+// isCrash leaves out uncaught errors and leaks: they are also what a program prints when it refuses its configuration and exits.
+func isCrash(r *crash.Report) bool {
+	return r != nil && (r.Class == crash.Fatal || r.Class == crash.Warning)
 }
 
-// Crashed reports whether the log tells of a crash or a failed assertion.
-func Crashed(log string) bool {
-	for _, m := range crashMarks {
-		if strings.Contains(log, m) {
-			return true
-		}
-	}
-	return false
-}
-
-// LogExcerpt is what a person wants of a log to see why a server ended: the first
-// lines of a crash report, else the last lines.
+// LogExcerpt returns the lines of a log that show why a server ended: the message and the top frames of a crash report, or else the
+// last lines.
 func LogExcerpt(log string) string {
-	const want = 15
-	lines := strings.Split(strings.TrimRight(log, "\n"), "\n")
-	if Crashed(log) {
-		for i, line := range lines {
-			if Crashed(line) {
-				return strings.Join(lines[i:min(i+want, len(lines))], "\n")
-			}
-		}
-	}
-	return strings.Join(lines[max(0, len(lines)-want):], "\n")
+	_, excerpt := crash.Explain(log)
+	return excerpt
 }
 
 // NewExitError describes an end that nobody asked for. log is the incarnation's.
 func NewExitError(node, status, log string) *ExitError {
-	crashed := Crashed(log) || strings.HasPrefix(status, "signal: segmentation") ||
+	report, excerpt := crash.Explain(log)
+	crashed := isCrash(report) || strings.HasPrefix(status, "signal: segmentation") ||
 		strings.HasPrefix(status, "signal: aborted") || strings.HasPrefix(status, "signal: bus error") ||
 		status == "exit status 134" || status == "exit status 139" // SIGABRT and SIGSEGV, as a shell or docker run reports them
-	return &ExitError{Node: node, Status: status, Crashed: crashed, Log: LogExcerpt(log)}
+	e := &ExitError{Node: node, Status: status, Crashed: crashed, Log: excerpt}
+	if report != nil {
+		e.Cause = report.Key()
+	}
+	return e
 }

@@ -232,7 +232,8 @@ type ExitError struct {
 	Node    string
 	Status  string // "exit status 1", "signal: segmentation fault (core dumped)"
 	Crashed bool   // the log has a crash report or a failed assertion, or the server died of a signal of its own making
-	Log     string // the last lines of the log, or the crash report's first
+	Log     string // the last lines of the log, or an excerpt of the crash report
+	Cause   string // what the report says: "heap-use-after-free in f < g"; empty without one
 }
 
 func (e *ExitError) Error() string {

@@ -94,16 +94,19 @@ func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdic
 	switch f.Kind {
 	case verdict.FaultCrash:
 		pick(OracleCrash, TargetCrash)
+		var log string
 		if side := res.Sides[w]; side != nil {
-			out.Core = Crash(side.NodeLogs[f.Node])
+			log = side.NodeLogs[f.Node]
 		}
-		if out.Core == "" { // a server that crashed as it started left no other log
-			out.Core = Crash(f.Detail)
-		}
-		if out.Core == "" {
+		report := crashReport(log, f.Detail) // a server that crashed as it started left no log but the detail
+		if report == nil {
 			out.Core, out.Trigger = Fold(first), trigger(c, step.Line)
-		} else { // the report says more than how the process ended
-			out.Title = fmt.Sprintf("%s: %s at %s: %s", w, f.Kind, describe(c, step), out.Core)
+			break
+		}
+		out.Core = report.Key()
+		out.Title = fmt.Sprintf("%s: %s at %s: %s", w, f.Kind, describe(c, step), out.Core)
+		if !report.Located() {
+			out.Trigger = trigger(c, step.Line)
 		}
 	case verdict.FaultHang:
 		pick(OracleHang, TargetHang)
@@ -114,6 +117,10 @@ func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdic
 		}
 	default:
 		pick(OracleCorrupt, Invariant)
+		if f.Report != "" {
+			out.Core = "logged " + f.Report
+			break
+		}
 		out.Core = invariant(f.Detail)
 		out.Trigger = trigger(c, step.Line)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/crash"
 )
 
 // checkInvariants holds every running node of the side against what must be true
@@ -41,6 +42,25 @@ func (s *side) checkInvariants(ctx context.Context, out output) error {
 				return err
 			}
 		}
+	}
+	return s.checkLogs()
+}
+
+// checkLogs fails if a node has logged a crash report and kept running.
+func (s *side) checkLogs() error {
+	for _, name := range s.order {
+		n := s.nodes[name]
+		if n.down || s.trusted {
+			continue
+		}
+		if r := crash.Survived(n.live); r != nil {
+			f := n.broken("it logged a crash report and kept running: %s\n%s", r.Key(), r.Excerpt())
+			f.Report = r.Key()
+			return f
+		}
+	}
+	if f := s.crashed(); f != nil { // the report was its last
+		return &faultError{*f}
 	}
 	return nil
 }
@@ -119,6 +139,9 @@ func (s *side) checkOwed(ctx context.Context) *verdict.Fault {
 		if err := n.checkFresh(ctx); err != nil {
 			return s.fault(err)
 		}
+	}
+	if err := s.checkLogs(); err != nil {
+		return s.fault(err)
 	}
 	return nil
 }

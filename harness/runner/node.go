@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"strings"
 	"time"
@@ -91,7 +92,11 @@ const graceOfDeath = 300 * time.Millisecond
 
 // end says how the server ended, and shows the end of its log.
 func (n *node) end() string {
-	if err := n.live.Err(); err != nil {
+	err := n.live.Err()
+	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && exit.Cause != "" {
+		return fmt.Sprintf("%s (%s)\n%s", exit.Cause, exit.Status, exit.Log)
+	}
+	if err != nil {
 		return strings.TrimPrefix(err.Error(), "node "+n.name+": ")
 	}
 	return "the process ended"

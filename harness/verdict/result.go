@@ -45,6 +45,7 @@ type Fault struct {
 	Kind   FaultKind
 	Node   string // the actor's name in the case
 	Detail string // one paragraph, folded
+	Report string // names the crash report that the server logged and survived; empty for any other fault
 	Timing bool   // that something took long is all there is: a busy machine may have been the cause
 }
 

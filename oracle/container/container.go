@@ -32,6 +32,7 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
+	"github.com/slotdiff/slotdiff/internal/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
@@ -267,6 +268,7 @@ func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
 		Cmd:    []string{mount + "/" + b.conf},
 		ConfigModifier: func(c *container.Config) {
 			c.User = ownUser()
+			c.Env = append(c.Env, crash.Env(d.image.env)...)
 			if cmd == nil || d.image.workDir == "" {
 				c.WorkingDir = mount
 			}

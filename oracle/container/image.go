@@ -30,6 +30,7 @@ type image struct {
 	// These are from its Dockerfile.
 	entrypoint, cmd []string
 	workDir         string
+	env             []string
 }
 
 // builtPrefix is the name of images built here. On "localhost" an accidental pull
@@ -91,6 +92,7 @@ func (e *engine) inspect(ctx context.Context, name string) (image, error) {
 		return img, nil
 	}
 	img.entrypoint, img.cmd, img.workDir = res.Config.Entrypoint, res.Config.Cmd, res.Config.WorkingDir
+	img.env = res.Config.Env
 	if res.Config.Labels[labelRoot] != "" && len(res.Config.Entrypoint) == 1 {
 		img.entry = res.Config.Entrypoint[0]
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
+	"github.com/slotdiff/slotdiff/internal/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -42,6 +43,8 @@ type node struct {
 	done    <-chan struct{} // of the present server
 	lastLog string          // once stopped
 	mark    int             // length of the log at the present start
+	started time.Time       // the present start
+	reports *crash.Watcher  // of the present server
 }
 
 // start tries several ports: that one is taken by a stranger between being
@@ -76,7 +79,7 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 	if err != nil {
 		return nil, &oracle.StartError{Node: spec.Name, Stage: stage, Cause: err}
 	}
-	n := &node{d: d, name: spec.Name, port: port, releasePort: release, lent: spec.Port != nil}
+	n := &node{d: d, name: spec.Name, port: port, releasePort: release, lent: spec.Port != nil, started: time.Now()}
 	n.ops.Lock()
 	defer n.ops.Unlock()
 	d.mu.Lock()
@@ -165,6 +168,7 @@ func (n *node) occupy(ctx context.Context, prepare func(*box) error) error {
 func (n *node) prove(ctx context.Context) error {
 	n.mu.Lock()
 	n.done = n.box.doneChan()
+	n.reports = crash.NewWatcher(n.box.tail(n.started), n.done)
 	n.mu.Unlock()
 	log := func() string {
 		log := n.box.log()
@@ -240,6 +244,9 @@ func (n *node) Log() string {
 	if n.stopped {
 		return n.lastLog
 	}
+	if !n.d.custom() && !n.wanted && !n.box.alive() {
+		return n.box.log() + n.box.tail(n.started)()
+	}
 	return n.box.log()
 }
 
@@ -280,7 +287,7 @@ func (n *node) Done() <-chan struct{} {
 func (n *node) Err() error {
 	n.mu.Lock()
 	quiet := n.wanted || n.stopped
-	mark := n.mark
+	mark, started := n.mark, n.started
 	n.mu.Unlock()
 	if quiet || n.box.alive() {
 		return nil
@@ -289,7 +296,11 @@ func (n *node) Err() error {
 	status := n.box.status
 	n.box.mu.Unlock()
 	log := n.box.log()
-	return oracle.NewExitError(n.name, status, log[min(mark, len(log)):])
+	log = log[min(mark, len(log)):]
+	if !n.d.custom() {
+		log += n.box.tail(started)()
+	}
+	return oracle.NewExitError(n.name, status, log)
 }
 
 func (n *node) Kill() error {
@@ -346,7 +357,7 @@ func (n *node) Restart(ctx context.Context) error {
 	defer context.AfterFunc(n.d.closing, cancel)()
 	n.mu.Lock()
 	n.wanted = false
-	n.mark = len(n.box.log())
+	n.mark, n.started = len(n.box.log()), time.Now()
 	n.mu.Unlock()
 	if err := n.box.start(ctx); err != nil {
 		return &oracle.StartError{Node: n.name, Stage: "start", Cause: err}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -118,6 +119,9 @@ type loan struct {
 func (n *loan) Name() string { return n.spec.Name }
 func (n *loan) Conf() string { return n.Node.Conf() + oracle.ConfText(nil, n.spec.Directives) }
 func (n *loan) Log() string  { return strings.TrimPrefix(n.Node.Log(), n.earlierLog) }
+
+// NextReport implements crash.Watched.
+func (n *loan) NextReport() *crash.Report { return crash.Survived(n.Node) }
 
 // Told implements oracle.Telling.
 func (n *loan) Told() <-chan struct{} {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/slotdiff/slotdiff/internal/crash"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 )
@@ -51,7 +52,7 @@ func newCommand(words, env []string) (*command, error) {
 	if first < 0 || words[first] == "{conf}" {
 		return nil, errors.New("no program follows the variables")
 	}
-	c := &command{env: slices.Clone(env), assigns: words[:first], argv: words[first:], here: here, inPlace: launch.Uses(words, "{dir}")}
+	c := &command{env: slices.Concat(env, crash.Env(env)), assigns: words[:first], argv: words[first:], here: here, inPlace: launch.Uses(words, "{dir}")}
 	c.name = programName(c.argv)
 	if c.argv[0], err = findProgram(c.argv[0]); err != nil {
 		return nil, err

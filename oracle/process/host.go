@@ -67,6 +67,7 @@ func (n *node) launchHosted(conf string) (inc *incarnation, mark int, err error)
 		inc = &incarnation{cmd: h.cmd, host: h, out: h.out, ready: make(chan struct{}), done: make(chan struct{})}
 		inc.hear = n.log.Listen(readyLine, inc.ready)
 		inc.exit = func(status string) error { return oracle.NewExitError(n.name, status, n.log.Since(mark)) }
+		n.watch(inc, mark)
 		if n.moveIn(h, inc, conf) {
 			return inc, mark, nil
 		}

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/crash"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
@@ -20,6 +21,8 @@ type incarnation struct {
 	out   *output       // of the process
 	ready chan struct{} // closed when the log says so
 	done  chan struct{} // closed when the process and its log have ended
+
+	reports *crash.Watcher
 
 	exit  func(status string) error // describes an end that nobody asked for
 	ended sync.Once

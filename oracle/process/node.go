@@ -11,6 +11,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/slotdiff/slotdiff/internal/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -68,6 +69,18 @@ func (n *node) Log() string {
 		inc.out.catchUp()
 	}
 	return n.log.String()
+}
+
+// NextReport implements crash.Watched.
+func (n *node) NextReport() *crash.Report { return n.current().reports.Next() }
+
+// watch makes inc look for reports in the log from a mark on.
+func (n *node) watch(inc *incarnation, mark int) {
+	tail := n.log.Tail(mark)
+	inc.reports = crash.NewWatcher(func() string {
+		inc.out.catchUp()
+		return tail()
+	}, inc.done)
 }
 
 // Told implements oracle.Telling.
@@ -219,6 +232,7 @@ func (n *node) launch(ctx context.Context) error {
 	inc.exit = func(status string) error {
 		return oracle.NewExitError(n.name, status, strings.ReplaceAll(n.log.Since(mark), n.dir, "{dir}"))
 	}
+	n.watch(inc, mark)
 	r, w, err := os.Pipe()
 	if err != nil {
 		return n.startError("start", err)

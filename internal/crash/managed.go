@@ -1,0 +1,119 @@
+package crash
+
+import (
+	"regexp"
+	"strings"
+)
+
+var (
+	javaHead  = regexp.MustCompile(`^Exception in thread ".*?" ([\w.$]+)`)
+	javaCause = regexp.MustCompile(`^Caused by: ([\w.$]+)`)
+	// javaFrame skips the class loader and the module, as in app//org.example.Bus.read or java.base/java.nio.Buffer.get.
+	javaFrame = regexp.MustCompile(`^\tat (?:[\w.@-]*/)*([\w.$<>]+)\(`)
+	jvmSignal = regexp.MustCompile(`^#\s+(SIG[A-Z]+|Internal Error)`)
+	jvmFrame  = regexp.MustCompile(`^# \w+ +(?:\[([^+\]]+).*?\] *([^+( ]*)|(?:\d+%? +)?(?:[cC]\d +)?([\w.$]+))`)
+
+	dotNetHead  = regexp.MustCompile(`^Unhandled [eE]xception[.:]\s*(.*)`)
+	dotNetType  = regexp.MustCompile(`(?:^|---> )([\w.+]+(?:Exception|Error))\b`)
+	dotNetFrame = regexp.MustCompile(`^ +at (?:\(wrapper [^)]*\) )?([^\s(\[]+)`)
+)
+
+// managedMessageLines is how many lines the message of an exception may have.
+const managedMessageLines = 10
+
+// readJava reads an uncaught exception, and names it by its root cause. One that the program caught and logged is not a report.
+func readJava(r *Report, lines []string) int {
+	m := javaHead.FindStringSubmatch(lines[0])
+	if m == nil {
+		return 0
+	}
+	r.Class, r.Kind = Uncaught, "uncaught "+m[1]
+	r.show(lines[0])
+	n, message := 1, true
+	for i := 1; i < len(lines) && !javaHead.MatchString(lines[i]); i++ {
+		line := lines[i]
+		if m := javaCause.FindStringSubmatch(line); m != nil {
+			r.Kind, r.Frames, r.excerpt = "uncaught "+m[1], nil, []string{lines[0], line}
+			n, message = i+1, true
+		} else if strings.HasPrefix(line, "\t") {
+			if m := javaFrame.FindStringSubmatch(line); m != nil && !hasAnyPrefix(m[1], "java.", "javax.", "jdk.", "sun.", "kotlin.", "scala.") {
+				r.addFrame(classAndMethod(m[1]), line)
+			}
+			n, message = i+1, false
+		} else if !message || i-n > managedMessageLines {
+			break
+		}
+	}
+	return n
+}
+
+// readJVM reads the summary that the Java virtual machine prints when it crashes.
+func readJVM(r *Report, lines []string) (n int) {
+	r.Kind = "JVM crash"
+	for ; n < len(lines) && strings.HasPrefix(lines[n], "#"); n++ {
+		if m := jvmSignal.FindStringSubmatch(lines[n]); m != nil {
+			r.Kind = "JVM crash: " + m[1]
+		} else if n > 0 && lines[n-1] == "# Problematic frame:" {
+			if m := jvmFrame.FindStringSubmatch(lines[n]); m != nil && m[2]+m[3] != "" {
+				r.Frames = []string{classAndMethod(m[2] + m[3])}
+			} else if m != nil {
+				r.Place = m[1]
+			}
+		} else if n > 0 && lines[n] != "# Problematic frame:" {
+			continue
+		}
+		r.show(lines[n])
+	}
+	return n
+}
+
+// readDotNet reads an unhandled exception of .NET or Mono. The innermost exception is named last, and its stack comes first.
+func readDotNet(r *Report, lines []string) int {
+	head := dotNetHead.FindStringSubmatch(lines[0])
+	if head == nil {
+		return 0
+	}
+	n, inStack := 0, false
+	for i, line := range lines {
+		if m := dotNetFrame.FindStringSubmatch(line); m != nil {
+			if !hasAnyPrefix(m[1], "System.", "Microsoft.", "Mono.") {
+				r.addFrame(classAndMethod(m[1]), line)
+			}
+			n, inStack = i+1, true
+			continue
+		}
+		if inStack && hasAnyPrefix(strings.TrimSpace(line), "--- End of", "[ERROR] FATAL UNHANDLED") {
+			n = i + 1
+			continue
+		}
+		if i-n > managedMessageLines || inStack && dotNetFrame.MatchString(lines[i-1]) {
+			break
+		}
+		if inStack {
+			continue
+		}
+		text := line
+		if i == 0 {
+			text = head[1]
+		}
+		types := dotNetType.FindAllStringSubmatch(text, -1)
+		if types != nil {
+			r.Kind = "uncaught " + types[len(types)-1][1]
+		}
+		if types != nil || i == 0 {
+			r.show(line)
+			n = i + 1
+		}
+	}
+	if r.Class = Uncaught; r.Kind == "" {
+		return 0
+	}
+	return n
+}
+
+// classAndMethod removes the package or namespace from a method's name.
+func classAndMethod(name string) string {
+	method := max(0, strings.LastIndexByte(name, '.'))
+	class := strings.LastIndexByte(strings.TrimSuffix(name[:method], "."), '.') // a constructor is Class..ctor
+	return name[class+1:]
+}

@@ -1,0 +1,48 @@
+package container
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/moby/moby/api/pkg/stdcopy"
+	"github.com/moby/moby/client"
+
+	"github.com/slotdiff/slotdiff/internal/crash"
+)
+
+// NextReport implements crash.Watched.
+func (n *node) NextReport() *crash.Report {
+	n.mu.Lock()
+	reports := n.reports
+	n.mu.Unlock()
+	return reports.Next()
+}
+
+// tail returns a function that returns the container's standard output and error from a moment on, and at each later call what has been
+// added since. Sanitizers and runtimes report there, also if the server has a log file.
+func (b *box) tail(since time.Time) func() string {
+	return func() string {
+		ctx, cancel := context.WithTimeout(context.Background(), answerTime)
+		defer cancel()
+		opt := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Since: since.Format(time.RFC3339Nano)}
+		res, err := b.d.eng.api.ContainerLogs(ctx, b.c.GetContainerID(), opt)
+		if err != nil {
+			return "" // the next call asks again
+		}
+		defer res.Close()
+		var stamped logWriter
+		_, _ = stdcopy.StdCopy(&stamped, &stamped, res) // the next call gets the rest
+		var out strings.Builder
+		for line := range strings.Lines(stamped.String()) {
+			stamp, text, _ := strings.Cut(line, " ")
+			if at, err := time.Parse(time.RFC3339Nano, stamp); err == nil {
+				out.WriteString(text)
+				if !at.Before(since) {
+					since = at.Add(time.Nanosecond)
+				}
+			}
+		}
+		return out.String()
+	}
+}
