@@ -72,7 +72,7 @@ func openSpec(t *testing.T, text string) (oracle.Driver, error) {
 	return c.Driver, nil
 }
 
-// checkLife pauses, kills and restarts a node, and then has it exit.
+// checkLife pauses, kills and restarts a node, and then has it log reports and exit.
 func checkLife(t *testing.T, d oracle.Driver) {
 	t.Helper()
 	n := oracletest.Start(t, d, oracle.NodeSpec{})
@@ -93,11 +93,7 @@ func checkLife(t *testing.T, d oracle.Driver) {
 	if err := n.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	do(t, n, "EXIT")
-	<-n.Done()
-	if _, ok := errors.AsType[*oracle.ExitError](n.Err()); !ok {
-		t.Errorf("after it exited: %v", n.Err())
-	}
+	toytest.CheckReports(t, n)
 }
 
 func TestCustomServer(t *testing.T) {

@@ -236,3 +236,8 @@ func TestServerBehindAWrapper(t *testing.T) {
 		})
 	}
 }
+
+func TestCrashReports(t *testing.T) {
+	t.Parallel()
+	toytest.CheckReports(t, oracletest.Start(t, openCommand(t, toytest.Build(t)+" -port {port}"), oracle.NodeSpec{}))
+}

@@ -1,4 +1,4 @@
-// Command toy is the server of package toytest. Its argument, if any, is a configuration file. It logs nothing.
+// Command toy is the server of package toytest. Its argument, if any, is a configuration file. It logs only what LOG sends.
 package main
 
 import (
@@ -114,6 +114,9 @@ func answer(command, last string) string {
 		return fmt.Sprint(":", child)
 	case "GETENV":
 		return "+" + os.Getenv(last)
+	case "LOG":
+		log.Print(last)
+		return "+OK"
 	case "EXIT":
 		os.Exit(3)
 	case "SET":
