@@ -22,6 +22,10 @@ func (o *baselineOptions) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.from, "baseline", nil, "accept the differences in this `file`, or in a built-in list such as valkey-9.1 (repeatable)")
 }
 
+func (o *baselineOptions) updateFlag(f *pflag.FlagSet) {
+	f.BoolVar(&o.update, "update-baseline", false, "add new differences to the last --baseline file for review")
+}
+
 func (o *baselineOptions) staleFlag(f *pflag.FlagSet) {
 	f.BoolVar(&o.failStale, "fail-stale", false, "exit with 1 if a baseline entry is unused or has expired")
 }

@@ -16,6 +16,10 @@ type featureOptions struct {
 
 func (o *featureOptions) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.hook, "topology-hook", "", "shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
+	o.withoutFlag(f)
+}
+
+func (o *featureOptions) withoutFlag(f *pflag.FlagSet) {
 	f.Func("without", "treat these `features` as missing, whatever the probe finds; slotdiff doctor lists their names", func(names string) error {
 		set, err := feature.Parse(strings.Split(names, ",")...)
 		o.without |= set

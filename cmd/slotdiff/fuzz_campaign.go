@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,13 +21,14 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/checkout"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -36,13 +38,17 @@ type campaignUse struct {
 	name, short, long, example string
 	// flags adds the engine's own. It may be nil.
 	flags func(*pflag.FlagSet)
+	// features are those that the engine tests. It leaves out what the target lacks, which fails the campaign unless it is accepted.
+	features feature.Set
+	// targetOnly is set for an engine that needs no oracle.
+	targetOnly bool
 	// engine makes the engine once the sides are open.
 	engine func(ctx context.Context, env campaign.Env) (campaign.Engine, error)
 }
 
 // campaignFlags are those that all campaigns share.
 type campaignFlags struct {
-	suiteOptions // of which only oracle, target, seed, format and out have flags here
+	suiteOptions // of which only oracle, target, baseline, features, seed, format and out have flags here
 	control      bool
 	duration     time.Duration
 	execs        uint64
@@ -62,9 +68,12 @@ of the same sequence, and --resume continues where a campaign stopped. Findings 
 confirmed on fresh servers, reduced, grouped by cause and saved as cases with a replay
 command. --control runs Redis against itself and must find nothing.
 
+--baseline and --update-baseline work as in run, on the same file. The target is probed
+first, and what it lacks is left out. The command ends within ten seconds of --duration.
+
 Exit codes:
-  0  no findings, or only known differences
-  1  a finding against the target
+  0  no findings, or only accepted differences
+  1  a finding against the target, or a missing feature that is not accepted
   2  only oracle faults, or differences that did not reproduce or were not
      confirmed in time
   3  usage error, or nothing was compared
@@ -78,9 +87,15 @@ func campaignCommand(use campaignUse) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd, use) },
 	}
 	fl := cmd.Flags()
-	fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+	if f.oracle = string(oracle.SpecRecorded); !use.targetOnly {
+		fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+		fl.BoolVar(&f.control, "control", false, "use a second instance of the oracle as the target")
+		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
+	}
 	fl.StringVar(&f.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
-	fl.BoolVar(&f.control, "control", false, "use a second instance of the oracle as the target")
+	f.baseline.flags(fl)
+	f.baseline.updateFlag(fl)
+	f.features.withoutFlag(fl)
 	fl.Uint64Var(&f.seed, "seed", 1, "random seed")
 	fl.DurationVar(&f.duration, "duration", 0, "stop after this time (10s if --execs is not given either)")
 	fl.Uint64Var(&f.execs, "execs", 0, "stop after this many episodes")
@@ -90,7 +105,6 @@ func campaignCommand(use campaignUse) *cobra.Command {
 	fl.StringVar(&f.corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
 	fl.DurationVar(&f.reduceBudget, "reduce-budget", reduce.DefaultBudget, "time limit for reducing one finding")
 	fl.IntVar(&f.workers, "workers", 2, "candidates to confirm and reduce in parallel")
-	fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
 	fl.StringVar(&f.format, "format", "text", "output format: text or json")
 	fl.StringVar(&f.out, "out", campaign.DefaultDir, "`folder` for campaigns")
 	if use.flags != nil {
@@ -115,6 +129,10 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 		return shard, errors.New("--control takes the oracle for the target: leave --target out")
 	case f.control && f.learn:
 		return shard, errors.New("--control has nothing to learn: leave --learn out")
+	case f.control && (f.baseline.from != nil || f.baseline.update || f.features.without != 0):
+		return shard, errors.New("--control must find nothing: leave out --baseline, --update-baseline and --without")
+	case f.learn && f.baseline.update:
+		return shard, errors.New("--learn and --update-baseline both write the new differences: choose one")
 	case f.learn && !checkout.Here():
 		return shard, errors.New("--learn adds to the lists of a checkout: start it at the root of one")
 	}
@@ -141,6 +159,10 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 			err = errors.Join(err, campaign.RecordFailure(f.out, use.name, shard, err))
 		}
 	}()
+	rules, err := gate.New(gate.Options{Baselines: f.baseline.from, Update: f.baseline.update, Without: f.features.without})
+	if err != nil {
+		return fmt.Errorf("fuzz %s: %w", use.name, err)
+	}
 	s := newSession(cmd, f.suiteOptions)
 	s.control = f.control
 	sides, err := s.open(ctx)
@@ -148,19 +170,16 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
 	defer func() { err = errors.Join(err, sides.Close()) }()
-	if sides.Oracle == nil {
+	opened := time.Now()
+	if sides.Oracle == nil && !use.targetOnly {
 		return fmt.Errorf("fuzz %s: needs a live oracle. %s", use.name, strings.Join(sides.Why, "\n"))
 	}
-	env, seeds, err := f.env(sides)
+	env, seeds, err := f.env(ctx, sides, rules)
 	if err != nil {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
-	lists, err := baseline.Brought()
-	if err != nil {
-		return fmt.Errorf("fuzz %s: %w", use.name, err)
-	}
-	opts := f.options(s, sides, env, lists) // with the faults of the oracle alone
-	less, err := env.Without(lists, sides.Target.Identity())
+	opts := f.options(s, env) // with the faults of the oracle alone
+	less, err := env.Without(rules.Baseline.Lists(), sides.Target.Identity())
 	if err != nil {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
@@ -171,22 +190,22 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	if c, ok := eng.(io.Closer); ok { // before the sides that its servers belong to
 		defer func() { err = errors.Join(err, c.Close()) }()
 	}
-	opts.Shard, opts.Corpus, opts.Own = shard, seeds.all, seeds.own
+	opts.Shard, opts.Corpus, opts.Own, opts.Lacks = shard, seeds.all, seeds.own, env.Lacking(use.features)
 	opts.Triage.AllowNet = loopback.In(ctx).Nets()
 	opts.Command = strings.Join(os.Args[min(1, len(os.Args)):], " ")
 	if f.format == "text" {
-		fmt.Fprintln(s.stdout, safetext.Lines(strings.Join(append([]string{sides.Details()}, less...), "\n")))
+		servers := sides.Details()
+		if use.targetOnly {
+			servers = "target " + sides.Target.Identity().String()
+		}
+		fmt.Fprintln(s.stdout, safetext.Lines(strings.Join(append([]string{servers}, less...), "\n")))
 	}
-	sum, err = campaign.Run(ctx, eng, opts)
+	opts.SetUp = time.Since(opened)
+	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
+		err = errors.Join(err, f.writeLists(s, rules.Baseline, sides.Target.Identity(), sum))
+	}
 	if err != nil {
 		return &exitError{verdict.ExitUsage, err}
-	}
-	if f.learn {
-		file, n, err := campaign.Learn(baseline.Dir, sides.Target.Identity(), sum.Findings)
-		if err != nil {
-			return err
-		}
-		fmt.Fprintf(s.stderr, "learnt %d differences into %s: review each, write down why it is right, and change new to ok\n", n, file)
 	}
 	if sum.ExitCode == verdict.ExitOK {
 		return nil
@@ -194,11 +213,26 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	return &exitError{code: sum.ExitCode}
 }
 
+// writeLists writes the new differences where --update-baseline or --learn says.
+func (f *campaignFlags) writeLists(s *session, b *baseline.Baseline, target oracle.Identity, sum *campaign.Summary) error {
+	note, err := b.WriteFindings()
+	if f.learn {
+		var file string
+		var n int
+		file, n, err = campaign.Learn(baseline.Dir, target, sum.Findings)
+		note = fmt.Sprintf("learnt %d differences into %s: review each, write down why it is right, and change new to ok", n, file)
+	}
+	if err == nil && note != "" {
+		fmt.Fprintln(s.stderr, note)
+	}
+	return err
+}
+
 // seeds are the digests of the cases that an engine begins from: of all, and of those that the user brought.
 type seeds struct{ all, own string }
 
-// env is what the engine is made with: the cases of the suite and those of the corpus.
-func (f *campaignFlags) env(sides *sides.Sides) (env campaign.Env, seeds seeds, err error) {
+// env is what the engine is made with: the cases of the suite and of the corpus, the baseline, and what the target lacks.
+func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate.Gate) (env campaign.Env, seeds seeds, err error) {
 	list, err := quirks.Load()
 	if err != nil {
 		return env, seeds, err
@@ -218,15 +252,28 @@ func (f *campaignFlags) env(sides *sides.Sides) (env campaign.Env, seeds seeds, 
 		}
 	}
 	seeds.all, seeds.own = corpus.Digest(cases), corpus.Digest(cases[ours:])
-	return campaign.Env{Oracle: sides.Oracle, Target: sides.Target, Quirks: list, Corpus: cases}, seeds, nil
+	env = campaign.Env{Oracle: sides.Oracle, Target: sides.Target, Quirks: list, Corpus: cases}
+	if f.control {
+		return env, seeds, nil
+	}
+	env.Baseline = rules.Baseline
+	env.Baseline.HoldForFuzzing(sides.Target.Identity())
+	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
+	probed, err := rules.Probe(ctx, sides.Oracle, sides.Target)
+	if err != nil {
+		return env, seeds, err
+	}
+	env.Server = probed.Server
+	return env, seeds, nil
 }
 
-func (f *campaignFlags) options(s *session, sides *sides.Sides, env campaign.Env, lists []*known.Differences) campaign.Options {
+func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 	opts := campaign.Options{
 		Seed: f.seed, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding,
 		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json",
 		Triage: triage.Options{
-			Oracle: sides.Oracle, Target: sides.Target, ReduceBudget: f.reduceBudget, Quirks: env.Quirks,
+			Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), Baseline: env.Baseline, Quirks: env.Quirks,
+			ReduceBudget: f.reduceBudget, Flags: f.features.words(),
 		},
 	}
 	if file, isFile := s.stdout.(*os.File); isFile {
@@ -240,10 +287,8 @@ func (f *campaignFlags) options(s *session, sides *sides.Sides, env campaign.Env
 	}
 	if f.control {
 		opts.Triage.Command = "control"
-	} else {
-		opts.Triage.Known = campaign.Known(lists)
 	}
-	for _, d := range []oracle.Driver{sides.Oracle, sides.Target} {
+	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
 		if _, limited := d.(oracle.Limited); limited {
 			opts.Serial, opts.Triage.Parallel = true, 1
 		}

@@ -78,7 +78,7 @@ survive, keep answering and restart. A default run leaves these cases out.
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	opt.baseline.flags(cmd.Flags())
 	opt.baseline.staleFlag(cmd.Flags())
-	cmd.Flags().BoolVar(&opt.baseline.update, "update-baseline", false, "add new differences to the last --baseline file for review")
+	opt.baseline.updateFlag(cmd.Flags())
 	opt.features.flags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")

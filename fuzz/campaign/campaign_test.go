@@ -137,7 +137,6 @@ func quiet() *bytes.Buffer { return &bytes.Buffer{} }
 // A resumed campaign goes on in the sequence, and ends with the same totals, stream and findings as one that was never
 // interrupted.
 func TestResume(t *testing.T) {
-	always := func(int) bool { return true }
 	o := options(t, quiet())
 	whole := &fake{t: t, finds: always}
 	want := run(t, whole, o)

@@ -14,7 +14,10 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	caserunner "github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -27,7 +30,7 @@ type Engine interface {
 	// the engine was made with, and on what the servers answered; on nothing else, so not on earlier episodes.
 	//
 	// Candidates need no Seed and Episode: the campaign fills them in. When ctx ends the episode ends
-	// soon, with what it has and ctx's error. Any other error ends the campaign: it is the harness's own.
+	// within a second, with what it has and ctx's error. Any other error ends the campaign: it is the harness's own.
 	Episode(ctx context.Context, seed uint64) (Stats, []triage.Candidate, error)
 }
 
@@ -43,6 +46,8 @@ type Stats struct {
 	Cut         uint64 // streams that ended early because both sides did what the engine had not foreseen
 	// Held counts inputs that were not sent because the oracle is known not to bear them, by quirk.
 	Held map[string]uint64
+	// Accepted counts the differences that the baseline accepts and that the engine did not hand over, by cause; see [triage.Judge].
+	Accepted map[string]uint64
 	// Tokens are the coverage tokens reached, each once: "rule:ext-padding", "route:moved", "command:GET".
 	Tokens []string
 	// Digest is SHA-256 of the bytes sent, the same for equal seeds. Zero: the engine has none.
@@ -73,8 +78,12 @@ func EpisodeSeed(seed, index uint64) uint64 {
 
 // Env is what an engine is made with.
 type Env struct {
-	// Oracle and Target start nodes. Under --control both are the same driver.
+	// Oracle and Target start nodes. Under --control both are the same driver. Oracle is nil for an engine that needs none.
 	Oracle, Target oracle.Driver
+	// Server is what the feature probe found out about the target. An engine leaves out what it lacks.
+	Server feature.Server
+	// Baseline holds the accepted differences. It is nil under --control.
+	Baseline *baseline.Baseline
 	// Quirks are the known faults of the oracle, and what the target's version is not to be sent; ask before every packet.
 	Quirks *quirks.List
 	// Corpus are cases to begin from: those that earlier campaigns kept and those of the suite. Their order is
@@ -85,4 +94,12 @@ type Env struct {
 	Omit bus.Omit
 	// Views are those of a node's state that are not compared, as the target's version differs in them nearly always.
 	Views []string
+}
+
+// Probed returns what runs cases on a target that lacks something, or nil if it lacks nothing.
+func (env *Env) Probed() *caserunner.Probed {
+	if s := env.Server; s.Lacks == 0 && s.Missing == 0 && s.Refused == nil {
+		return nil
+	}
+	return &caserunner.Probed{Server: env.Server}
 }

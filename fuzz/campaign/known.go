@@ -9,10 +9,14 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Known looks a cause up in the lists of the target's version.
+//
+// Deprecated: [triage.Options.Baseline] also knows the user's files, and each part of a difference.
 func Known(lists []*known.Differences) func(cause.Cause, oracle.Identity) (string, bool) {
 	return func(c cause.Cause, id oracle.Identity) (string, bool) {
 		for _, d := range lists {
@@ -57,6 +61,25 @@ func (env *Env) Without(lists []*known.Differences, id oracle.Identity) (lines [
 	return lines, nil
 }
 
+// Lack is a feature that the target does not have, and that the campaign therefore did not test.
+type Lack struct {
+	Cause    string `json:"cause"`    // as in a baseline: "lacks scripts"
+	Evidence string `json:"evidence"` // what the probe tried, and what came of it
+	Known    string `json:"known,omitempty"`
+}
+
+// Lacking lists those of the features that the target lacks, and adds them to a baseline that is being updated.
+func (env *Env) Lacking(features feature.Set) (out []Lack) {
+	for f := range (env.Server.Lacks & features).Each() {
+		l := Lack{Cause: verdict.Lacks + " " + f.Title(), Evidence: env.Server.Evidence[f]}
+		if env.Baseline != nil {
+			l.Known = env.Baseline.AddFinding(verdict.Cause{Key: l.Cause, Title: l.Evidence})
+		}
+		out = append(out, l)
+	}
+	return out
+}
+
 // Learn appends the confirmed differences of a campaign that no list has to the list of the target's version in dir. That a
 // target falls or hangs is reported each time.
 func Learn(dir string, id oracle.Identity, groups []*triage.Group) (file string, n int, err error) {
@@ -67,7 +90,7 @@ func Learn(dir string, id oracle.Identity, groups []*triage.Group) (file string,
 	file = fmt.Sprintf("%s/%s-%s.txt", dir, id.Product, version)
 	var entries []known.Difference
 	for _, g := range groups {
-		if g.Steady() && g.Noise == 0 && g.Known == "" && (g.Kind == cause.Divergence || g.Kind == cause.Invariant) {
+		if g.Learnable() && g.Known == "" {
 			entries = append(entries, known.Difference{Cause: g.Cause, Case: known.Fuzzing, Reason: g.Title})
 		}
 	}

@@ -51,7 +51,8 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	first := parts[0]
 	s := &Summary{
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Command: first.Command, Engine: first.Engine, Seed: first.Seed,
-		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Pipeline: first.Pipeline, Merged: len(parts), Shard: Shard{Count: 1},
+		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Pipeline: first.Pipeline, Lacks: first.Lacks,
+		Merged: len(parts), Shard: Shard{Count: 1},
 		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}, Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
 	}
 	if s.Dir, err = newDir(root, first.Engine, now); err != nil {
@@ -172,6 +173,7 @@ func (t *Totals) join(o *Totals) {
 	t.Flaky += o.Flaky
 	t.Unconfirmed += o.Unconfirmed
 	t.Cut += o.Cut
+	t.accept(o.Accepted)
 	for name, n := range o.Held {
 		t.Held[name] += n
 	}
@@ -311,6 +313,19 @@ func (s *Summary) asRun(parts []*part, lines []evidence.Line) *evidence.Summary 
 			})
 		}
 		run.Cases = append(run.Cases, c)
+	}
+	for _, l := range s.Lacks {
+		c := evidence.CaseEntry{
+			Case: fmt.Sprintf("fuzz %s, %s", s.Engine, l.Cause), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed, Verdict: verdict.Fail,
+			Cause: l.Evidence, Causes: []string{l.Cause}, ReplayCmd: s.Command, Artifacts: []string{}, Phases: []evidence.Phase{},
+		}
+		if l.Known != "" {
+			c.Verdict = verdict.Known
+		}
+		run.Cases = append(run.Cases, c)
+		run.Causes = append(run.Causes, evidence.CauseEntry{
+			Cause: l.Cause, Kind: verdict.Lacks, Title: l.Evidence, Count: 1, Case: c.Case, Known: l.Known, ReplayCmd: s.Command,
+		})
 	}
 	run.Causes = evidence.MergeCauses(run.Causes)
 	for i := range run.Cases {

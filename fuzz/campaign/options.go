@@ -23,6 +23,10 @@ type Options struct {
 	// lives. Zero: no such end; both zero: DefaultDuration.
 	Duration time.Duration
 	Execs    uint64
+	// SetUp is how long the caller took to prepare. It is taken from the few seconds after Duration in which findings are still confirmed.
+	SetUp time.Duration
+	// Lacks are the features that the engine leaves out. One that is not accepted fails the campaign.
+	Lacks []Lack
 	// UntilFinding ends the campaign at the first confirmed finding that is not known.
 	UntilFinding bool
 	Shard        Shard

@@ -23,18 +23,23 @@ import (
 // waiting is how many candidates may wait to be worked on before the engine is made to wait.
 const waiting = 64
 
-// overtime is how long findings are still reduced after the campaign's time is up.
-const overtime = 2 * time.Second
+// overtime is how long findings are still confirmed after the campaign's time is up. Reduction ends with the time.
+const overtime = 5 * time.Second
+
+// noOracle stands for the oracle of a campaign that has none.
+const noOracle = "none"
 
 // runner is a campaign in progress.
 type runner struct {
-	eng   Engine
-	opts  Options
-	dir   string
-	log   *os.File
-	tri   *triage.Triage
-	start time.Time
-	took  time.Duration // in earlier lives
+	eng  Engine
+	opts Options
+	dir  string
+	log  *os.File
+	tri  *triage.Triage
+	// witness names the oracle in log.jsonl.
+	witness string
+	start   time.Time
+	took    time.Duration // in earlier lives
 
 	mu      sync.Mutex
 	state   State
@@ -77,7 +82,8 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	}
 	r.stop = stop
 	if r.opts.Duration > 0 {
-		defer time.AfterFunc(r.opts.Duration+overtime, r.tri.StopReducing).Stop()
+		defer time.AfterFunc(r.opts.Duration, r.tri.StopReducing).Stop()
+		defer time.AfterFunc(r.opts.Duration+max(0, overtime-r.opts.SetUp), r.tri.Stop).Stop()
 	}
 
 	jobs := make(chan job, waiting)
@@ -112,11 +118,14 @@ func begin(eng Engine, opts Options) (*runner, error) {
 		opts.Duration = DefaultDuration
 	}
 	r := &runner{eng: eng, opts: opts, start: opts.Now(), pending: map[uint64]*episode{}, seen: map[string]bool{}}
-	oracleID, targetID := opts.Triage.Oracle.Identity(), opts.Triage.Target.Identity()
 	r.state = State{
 		SchemaVersion: stateVersion, Engine: eng.Name(), Seed: opts.Seed, Shard: opts.Shard, Corpus: opts.Corpus, Own: opts.Own,
-		Oracle: oracleID.String(), Target: targetID.String(),
+		Oracle: noOracle, Target: opts.Triage.Target.Identity().String(),
 		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}},
+	}
+	r.witness = noOracle
+	if o := opts.Triage.Oracle; o != nil {
+		r.state.Oracle, r.witness = o.Identity().String(), o.Identity().Short()
 	}
 	var err error
 	if opts.Resume != "" {
@@ -240,10 +249,11 @@ func (r *runner) played(i uint64, ep *episode, whole bool) {
 
 // file has a candidate worked on.
 func (r *runner) file(ctx context.Context, j job) {
+	var g *triage.Group
 	var err error
 	filed := ctx.Err() == nil || j.c.Again
 	if ctx.Err() == nil {
-		_, err = r.tri.Add(ctx, j.c)
+		g, err = r.tri.Add(ctx, j.c)
 	}
 	if err != nil && ctx.Err() == nil {
 		r.fail(err)
@@ -254,7 +264,8 @@ func (r *runner) file(ctx context.Context, j job) {
 	if ctx.Err() != nil && (!filed || err != nil) {
 		r.dropped++
 	}
-	if ep := r.pending[j.index]; ep != nil && ctx.Err() == nil {
+	late := g != nil && g.OutOfTime && g.Known == "" // a resumed campaign repeats its episode
+	if ep := r.pending[j.index]; ep != nil && ctx.Err() == nil && !late {
 		ep.left--
 		r.count()
 	}
@@ -339,7 +350,7 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 	for _, f := range files {
 		refs = append(refs, filepath.ToSlash(filepath.Join("findings", filepath.Base(g.Dir), f.Name())))
 	}
-	line := evidence.NewLine(&own, r.opts.Triage.Oracle.Identity().Short(), g.Replay, refs)
+	line := evidence.NewLine(&own, r.witness, g.Replay, refs)
 	_, werr := r.log.Write(line.Append(nil))
 	if err := errors.Join(err, werr); err != nil {
 		r.fail(fmt.Errorf("campaign: log.jsonl: %w", err))
@@ -370,8 +381,8 @@ func (r *runner) saveState(now bool) {
 	s := r.state
 	s.Totals = s.Totals.clone()
 	r.mu.Unlock()
-	s.Groups = r.tri.Groups()
-	if err := writeJSON(filepath.Join(r.dir, stateFile), &s); err != nil {
+	s.Groups = r.tri.Checkpoint(int(s.Next))
+	if err := errors.Join(writeJSON(filepath.Join(r.dir, stateFile), &s), r.tri.Flush()); err != nil {
 		r.fail(err)
 	}
 }

@@ -48,8 +48,9 @@ type Totals struct {
 	Flaky       uint64            `json:"flaky"`
 	Unconfirmed uint64            `json:"unconfirmed,omitempty"`
 	Cut         uint64            `json:"cut"`
-	Held        map[string]uint64 `json:"held"`   // inputs not sent because of a quirk, by quirk
-	Tokens      map[string]uint64 `json:"tokens"` // episodes that reached each
+	Held        map[string]uint64 `json:"held"`               // inputs not sent because of a quirk, by quirk
+	Accepted    map[string]uint64 `json:"accepted,omitempty"` // differences that the baseline accepts, by cause
+	Tokens      map[string]uint64 `json:"tokens"`             // episodes that reached each
 }
 
 func (t *Totals) add(s *Stats) (fresh bool) {
@@ -64,6 +65,7 @@ func (t *Totals) add(s *Stats) (fresh bool) {
 	for name, n := range s.Held {
 		t.Held[name] += n
 	}
+	t.accept(s.Accepted)
 	for _, token := range s.Tokens {
 		fresh = fresh || t.Tokens[token] == 0
 		t.Tokens[token]++
@@ -71,9 +73,18 @@ func (t *Totals) add(s *Stats) (fresh bool) {
 	return fresh
 }
 
+func (t *Totals) accept(hits map[string]uint64) {
+	for key, n := range hits {
+		if t.Accepted == nil {
+			t.Accepted = map[string]uint64{}
+		}
+		t.Accepted[key] += n
+	}
+}
+
 // clone copies the totals, whose maps go on being written to.
 func (t Totals) clone() Totals {
-	t.Held, t.Tokens = maps.Clone(t.Held), maps.Clone(t.Tokens)
+	t.Held, t.Accepted, t.Tokens = maps.Clone(t.Held), maps.Clone(t.Accepted), maps.Clone(t.Tokens)
 	return t
 }
 

@@ -45,6 +45,7 @@ type Summary struct {
 	Coverage      []Coverage      `json:"coverage"`
 	Kept          int             `json:"corpus_kept"` // cases of this life that reached something new, below Dir/corpus
 	Findings      []*triage.Group `json:"findings"`
+	Lacks         []Lack          `json:"lacks,omitempty"`
 	// ByKind counts groups, not hits.
 	ByKind   map[cause.Kind]int `json:"groups_by_kind"`
 	ExitCode int                `json:"exit_code"`
@@ -74,7 +75,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 		Engine: r.state.Engine, Seed: r.state.Seed, Shard: r.state.Shard, Corpus: r.state.Corpus,
 		Oracle: r.state.Oracle, Target: r.state.Target, TookMS: r.state.TookMS, Lives: r.state.Lives,
 		Interrupted: interrupted, Totals: totals, Partial: Partial{r.partial.Commands, r.partial.Packets}, Stream: r.state.Stream, Kept: r.kept,
-		Coverage: coverage(r.eng, totals.Tokens), Findings: groups, ByKind: map[cause.Kind]int{},
+		Coverage: coverage(r.eng, totals.Tokens), Findings: groups, Lacks: r.opts.Lacks, ByKind: map[cause.Kind]int{},
 	}
 	if s.Pipeline = evidence.Pipeline(); r.failed != nil {
 		s.Error = r.failed.Error()
@@ -106,9 +107,12 @@ func gravity(g *triage.Group) int {
 	return 1
 }
 
-// exitCode is that of the campaign: 1 for a finding against the target, 2 for faults of the oracle and what was not
+// exitCode is that of the campaign: 1 for a finding against the target or a missing feature, 2 for faults of the oracle and what was not
 // confirmed, 3 for a campaign that failed or compared nothing.
 func exitCode(s *Summary) int {
+	if s.lacksUnaccepted() {
+		return verdict.ExitDivergence
+	}
 	code := verdict.ExitOK
 	for _, g := range s.Findings {
 		switch gravity(g) {
@@ -127,6 +131,10 @@ func exitCode(s *Summary) int {
 		return verdict.ExitUsage
 	}
 	return code
+}
+
+func (s *Summary) lacksUnaccepted() bool {
+	return slices.ContainsFunc(s.Lacks, func(l Lack) bool { return l.Known == "" })
 }
 
 // inconclusive says why the absence of findings proves nothing, or is empty.
@@ -208,6 +216,7 @@ func (s *Summary) WriteText(w io.Writer) error {
 	for _, name := range slices.Sorted(maps.Keys(t.Held)) {
 		fmt.Fprintf(&b, "held back %d inputs: %s\n", t.Held[name], name)
 	}
+	writeAccepted(&b, t.Accepted)
 	for _, c := range s.Coverage {
 		if c.Total == 0 {
 			fmt.Fprintf(&b, "covered %d %s\n", c.Reached, c.Class)
@@ -233,9 +242,23 @@ func (s *Summary) WriteText(w io.Writer) error {
 	} else {
 		fmt.Fprintf(&b, "evidence: %s (--resume %s goes on with it)\n", s.Dir, s.Dir)
 	}
-	if why := t.inconclusive(); why != "" {
+	for _, l := range s.Lacks {
+		if l.Known != "" {
+			fmt.Fprintf(&b, "left out: the target %s; accepted: %s\n", l.Cause, l.Known)
+		} else {
+			fmt.Fprintf(&b, "LEFT OUT: the target %s (%s)\n", l.Cause, l.Evidence)
+		}
+	}
+	if s.lacksUnaccepted() {
+		b.WriteString("a missing feature fails the campaign until a baseline accepts it: use --baseline FILE --update-baseline\n")
+	}
+	switch why := t.inconclusive(); {
+	case why != "":
 		b.WriteString("inconclusive: " + why + "\n")
-	} else if len(s.Findings) == 0 && s.Error == "" {
+	case len(s.Findings) > 0 || s.Error != "":
+	case len(t.Accepted) > 0 || s.lacksUnaccepted():
+		b.WriteString("nothing else was found\n")
+	default:
 		b.WriteString("nothing was found\n")
 	}
 	for _, g := range s.Findings {
@@ -244,6 +267,20 @@ func (s *Summary) WriteText(w io.Writer) error {
 	}
 	_, err := io.WriteString(w, safetext.Lines(b.String()))
 	return err
+}
+
+// acceptedShown is how many accepted causes are printed. All are in summary.json.
+const acceptedShown = 10
+
+// writeAccepted lists the most frequent differences that the baseline accepted.
+func writeAccepted(b *strings.Builder, hits map[string]uint64) {
+	keys := slices.SortedFunc(maps.Keys(hits), func(x, y string) int { return cmp.Or(cmp.Compare(hits[y], hits[x]), cmp.Compare(x, y)) })
+	for _, key := range keys[:min(len(keys), acceptedShown)] {
+		fmt.Fprintf(b, "accepted %d times: %s\n", hits[key], key)
+	}
+	if more := len(keys) - acceptedShown; more > 0 {
+		fmt.Fprintf(b, "accepted %d more causes; see summary.json\n", more)
+	}
 }
 
 // maxShown is how many bytes of a title or a cause are printed. The finding's folder has the answers.
@@ -261,12 +298,15 @@ func writeGroup(b *strings.Builder, g *triage.Group) {
 	if g.Survival != "" {
 		fmt.Fprintf(b, "  target  %s\n", g.Survival)
 	}
-	if g.Confirmed > 0 {
+	switch {
+	case g.OutOfTime:
+		fmt.Fprintf(b, "  case    %d steps, not confirmed in time: replay it, or resume the campaign\n", g.Steps)
+	case g.Confirmed > 0:
 		fmt.Fprintf(b, "  case    %d steps, reproduced %d of %d\n", g.Steps, g.Confirmed, g.Times)
 		if !g.Steady() {
 			b.WriteString("  flaky   it depends on timing, on either side, and does not count against the target\n")
 		}
-	} else {
+	default:
 		fmt.Fprintf(b, "  case    %d steps, did not come again in %d plays\n", g.Steps, g.Times)
 	}
 	fmt.Fprintf(b, "  replay  %s\n", g.Replay)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
+	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -14,28 +16,46 @@ import (
 
 // finding is a candidate on its way to a group.
 type finding struct {
-	cause     cause.Cause
+	cause     named
 	candidate Candidate
 	whole     *scenario.Case
 	small     *scenario.Case
 	result    *verdict.Result // of the smallest case that was seen to show the cause
-	// recording is whose oracle answers fill the expected blocks; nil: result's.
-	recording *verdict.Result
 	report    reduce.Report
 	confirmed int
+	times     int // how many runs confirmed counts; zero means Options.Times
 	noise     int
+	late      bool // the time ran out before it was confirmed
 	alone     bool // the cause was seen on the oracle alone
 }
 
-// reduce makes the case of a finding small and plays the result Times times. A reduction that was lucky once, or that
-// ends in a case in which the oracle differs from itself, is done again with a stricter look, and at last given
-// up for the whole case.
-func (t *Triage) reduce(ctx context.Context, f *finding) error {
+// how is how the cases of a finding are run.
+func (f *finding) how(end bool) how {
+	return how{f.candidate.Seed, end, f.alone}
+}
+
+// shownBy returns the index of the finding's cause among causes, or -1.
+func (f *finding) shownBy(causes []named) int {
+	return slices.IndexFunc(causes, func(n named) bool { return n.Same(f.cause.Cause) })
+}
+
+// reduce confirms a finding, makes its case small and confirms that too. A reduction that was lucky once, or that ends in a case in which
+// the oracle differs from itself, is repeated with a stricter test. If that fails as well, or ctx ends, the unreduced case stands.
+func (t *Triage) reduce(ctx context.Context, f *finding) {
 	short, end := cut(f.whole, f.result)
 	took := waitsOf(f.result)
+	f.small = short
+	first, ok := t.prove(ctx, *f, end)
+	if !ok {
+		if f.late = f.cause.Kind == Divergence; !f.late { // one crash on fresh servers is proof enough
+			f.confirmed, f.times = 1, 1
+		}
+		return
+	}
+	*f = first
 	shows := func(ctx context.Context, c *scenario.Case) bool {
-		_, causes := t.play(ctx, took.limit(c), how{f.candidate.Seed, end, f.alone})
-		return slices.ContainsFunc(causes, f.cause.Same)
+		_, causes := t.play(ctx, took.limit(c), first.how(end))
+		return first.shownBy(causes) >= 0
 	}
 	strictly := func(ctx context.Context, c *scenario.Case) bool {
 		for range 2 {
@@ -43,7 +63,7 @@ func (t *Triage) reduce(ctx context.Context, f *finding) error {
 				return false
 			}
 		}
-		return !t.noisy(ctx, c, f)
+		return !t.noisy(ctx, c, &first)
 	}
 	t.mu.Lock()
 	opts := reduce.Options{Budget: t.budget, Parallel: t.opts.Parallel}
@@ -51,77 +71,89 @@ func (t *Triage) reduce(ctx context.Context, f *finding) error {
 	if f.candidate.Small {
 		opts.Budget = min(SmallBudget, cmp.Or(opts.Budget, reduce.DefaultBudget))
 	}
-
-	reducing, stop := context.WithCancel(ctx)
+	reducing, stop := until(ctx, t.reducing)
 	defer stop()
-	defer context.AfterFunc(t.reducing, stop)()
-	f.small, f.report = reduce.Case(reducing, short, opts, shows)
-	t.together(ctx, f, end)
-	if t.prove(ctx, f, end); f.sound() || ctx.Err() != nil {
-		return ctx.Err()
-	}
-	f.small = short
-	if t.prove(ctx, f, end); f.sound() && ctx.Err() == nil {
-		proven := *f
-		if f.small, f.report = reduce.Case(reducing, short, opts, strictly); ctx.Err() == nil {
-			if t.prove(ctx, f, end); !f.sound() {
-				*f = proven
-			}
+	for _, test := range []reduce.Shows{shows, strictly} {
+		if reducing.Err() != nil || f.candidate.Small && f.candidate.Result != nil {
+			break
 		}
-		return ctx.Err()
+		reduced := first
+		reduced.small, reduced.report = reduce.Case(reducing, short, opts, test)
+		t.together(ctx, &reduced, end)
+		if reduced, ok = t.prove(ctx, reduced, end); ok && reduced.sound() && (reduced.confirmed >= first.confirmed || f.cause.Kind != Divergence) {
+			*f = reduced
+			return
+		}
+		if !first.sound() {
+			break
+		}
 	}
-	if f.confirmed == 0 {
-		f.small = f.whole
-		t.prove(ctx, f, true)
+	if first.confirmed == 0 {
+		first.small = first.whole
+		if whole, ok := t.prove(ctx, first, true); ok {
+			*f = whole
+		}
 	}
-	return ctx.Err()
 }
 
 // together goes on with both sides, as whoever replays the case does, if what the oracle alone showed is seen there too.
 func (t *Triage) together(ctx context.Context, f *finding, end bool) {
 	if f.alone && ctx.Err() == nil {
-		_, causes := t.play(ctx, f.small, how{f.candidate.Seed, end, false})
-		f.alone = !slices.ContainsFunc(causes, f.cause.Same)
+		_, causes := t.play(ctx, f.small, how{seed: f.candidate.Seed, end: end})
+		f.alone = f.shownBy(causes) < 0
 	}
 }
 
 // sound reports whether the case of a finding shows its cause, and only against the target.
 func (f *finding) sound() bool { return f.confirmed > 0 && f.noise == 0 }
 
-// prove plays the case of a finding Times times on both sides and, where it shows a difference, on two instances of
-// the oracle.
-func (t *Triage) prove(ctx context.Context, f *finding, end bool) {
-	t.confirm(ctx, f, end)
-	f.noise = 0
-	if f.confirmed == 0 || f.cause.Kind != Divergence {
-		return
-	}
-	for range t.opts.Times {
-		if t.noisy(ctx, f.small, f) {
-			f.noise++
+// prove runs the case of a finding Times times on both sides and, if it shows a difference, on two instances of the oracle. It returns
+// the finding with the counts, and with the result and the cause of a run that showed it. ok is false if ctx ended first.
+func (t *Triage) prove(ctx context.Context, f finding, end bool) (_ finding, ok bool) {
+	results, causes := make([]*verdict.Result, t.opts.Times), make([][]named, t.opts.Times)
+	t.repeat(ctx, func(i int) { results[i], causes[i] = t.play(ctx, f.small, f.how(end)) })
+	f.confirmed, f.noise = 0, 0
+	for i := range results {
+		if at := f.shownBy(causes[i]); at >= 0 {
+			f.confirmed++
+			f.result, f.cause = results[i], causes[i][at]
 		}
 	}
+	if f.confirmed > 0 && f.cause.Kind == Divergence {
+		var noise atomic.Int32
+		t.repeat(ctx, func(int) {
+			if t.noisy(ctx, f.small, &f) {
+				noise.Add(1)
+			}
+		})
+		f.noise = int(noise.Load())
+	}
+	return f, ctx.Err() == nil
+}
+
+// repeat calls run Times times, in parallel as far as is allowed, unless ctx has ended.
+func (t *Triage) repeat(ctx context.Context, run func(i int)) {
+	var wg sync.WaitGroup
+	room := make(chan struct{}, cmp.Or(t.opts.Parallel, reduce.DefaultParallel))
+	for i := range t.opts.Times {
+		room <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-room }()
+			if ctx.Err() == nil {
+				run(i)
+			}
+		})
+	}
+	wg.Wait()
 }
 
 // noisy reports whether two instances of the oracle part in a case as the cause of a finding says, either way round.
 func (t *Triage) noisy(ctx context.Context, c *scenario.Case, f *finding) bool {
+	if c.Header.TargetOnly {
+		return false
+	}
 	res := runner.Run(ctx, c, runner.Config{
 		Oracle: t.opts.Oracle, Target: t.opts.Oracle, Seed: f.candidate.Seed, Mode: mode, Explore: true, SkipEnd: true,
 	})
-	return slices.ContainsFunc(cause.Of(c, res), f.cause.SameEitherWay)
-}
-
-// confirm counts how often the case of a finding shows its cause, and keeps the result and the cause of a play that does.
-func (t *Triage) confirm(ctx context.Context, f *finding, end bool) {
-	f.confirmed = 0
-	for range t.opts.Times {
-		res, causes := t.play(ctx, f.small, how{f.candidate.Seed, end, f.alone})
-		i := slices.IndexFunc(causes, f.cause.Same)
-		if i < 0 {
-			continue
-		}
-		if f.confirmed++; f.confirmed == 1 {
-			f.result, f.cause = res, causes[i]
-		}
-	}
+	return slices.ContainsFunc(cause.Of(c, res), f.cause.general.SameEitherWay)
 }

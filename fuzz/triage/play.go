@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -27,44 +25,21 @@ type how struct {
 }
 
 // play plays a case on both sides, judged by each other alone, or on the oracle alone.
-func (t *Triage) play(ctx context.Context, c *scenario.Case, h how) (*verdict.Result, []cause.Cause) {
+func (t *Triage) play(ctx context.Context, c *scenario.Case, h how) (*verdict.Result, []named) {
 	t.mu.Lock()
 	t.plays++
 	t.mu.Unlock()
-	cfg := runner.Config{Oracle: t.opts.Oracle, Target: t.opts.Target, Seed: h.seed, Mode: mode, Explore: true, SkipEnd: !h.end}
+	cfg := runner.Config{
+		Oracle: t.opts.Oracle, Target: t.opts.Target, Probed: t.opts.Probed, Seed: h.seed, Mode: mode, Explore: true, SkipEnd: !h.end,
+	}
 	if h.alone {
-		cfg.Target = nil
+		cfg.Target, cfg.Probed = nil, nil
 	}
 	res := runner.Run(ctx, c, cfg)
 	if ctx.Err() != nil {
 		return res, nil // what was cut short says nothing
 	}
-	return res, cause.Of(c, res)
-}
-
-// survives plays a case on the target alone and returns what it suffers: nothing if it lives, answers and can be
-// started again from what it wrote.
-func (t *Triage) survives(ctx context.Context, c *scenario.Case, seed uint64) (*verdict.Result, *cause.Cause) {
-	res := runner.Run(ctx, c, runner.Config{Oracle: t.opts.Target, Seed: seed, Mode: mode, Explore: true})
-	if ctx.Err() != nil {
-		return res, nil
-	}
-	causes := cause.Of(c, res)
-	// It stood in the oracle's place to be judged by nobody; what it said is the target's.
-	for i := range res.Steps {
-		st := &res.Steps[i]
-		if st.Target, st.Oracle = st.Oracle, nil; st.Verdict == verdict.OracleFault {
-			st.Verdict = verdict.Fail
-		}
-	}
-	res.Verdict, res.Reason = verdict.Fail, c.Header.Reason
-	res.Sides = map[verdict.Witness]*verdict.Side{verdict.Target: res.Sides[verdict.Oracle]}
-	for _, ca := range causes {
-		ca.Title = strings.Replace(ca.Title, string(verdict.Oracle), string(verdict.Target), 1)
-		ca.Kind = map[Kind]Kind{OracleCrash: TargetCrash, OracleHang: TargetHang, OracleCorrupt: Invariant}[ca.Kind]
-		return res, &ca
-	}
-	return res, nil
+	return res, name(t.opts.Baseline, c, res)
 }
 
 // prepare completes the header of a candidate's case, takes out recorded answers that are no conditions,
@@ -115,6 +90,26 @@ func reparse(c *scenario.Case) (*scenario.Case, error) {
 	return out, nil
 }
 
+// renumbered returns the result of one case as that of another, which has the same steps on other lines.
+func renumbered(res *verdict.Result, from, to *scenario.Case) *verdict.Result {
+	var lines []int
+	for _, st := range to.Steps() {
+		lines = append(lines, st.Line)
+	}
+	moved := map[int]int{}
+	for _, st := range from.Steps() {
+		if st.Line > 0 {
+			moved[st.Line] = lines[len(moved)]
+		}
+	}
+	out := *res
+	out.Steps = slices.Clone(res.Steps)
+	for i := range out.Steps {
+		out.Steps[i].Line = moved[out.Steps[i].Line]
+	}
+	return &out
+}
+
 // cut drops the steps behind the one that decided res. What only the end shows needs all.
 func cut(c *scenario.Case, res *verdict.Result) (out *scenario.Case, end bool) {
 	last := res.Steps[len(res.Steps)-1].Line
@@ -131,7 +126,7 @@ func cut(c *scenario.Case, res *verdict.Result) (out *scenario.Case, end bool) {
 }
 
 // record fills the expected blocks with what the oracle answered, as far as it did.
-func record(c *scenario.Case, res *verdict.Result, id oracle.Identity) (*scenario.Case, error) {
+func record(c *scenario.Case, res *verdict.Result, from oracle.Driver) (*scenario.Case, error) {
 	answers := map[int][]string{}
 	for i := range res.Steps {
 		if st := &res.Steps[i]; st.Oracle != nil && st.Oracle.Fault == nil && st.Line > 0 {
@@ -144,8 +139,8 @@ func record(c *scenario.Case, res *verdict.Result, id oracle.Identity) (*scenari
 			st.Expect = slices.Clone(lines)
 		}
 	}
-	if id.Product == "redis" {
-		out.Header.Recorded = id.Short()
+	if len(answers) > 0 && from.Identity().Product == "redis" {
+		out.Header.Recorded = from.Identity().Short()
 	}
 	return reparse(out)
 }

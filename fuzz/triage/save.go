@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -18,23 +21,12 @@ import (
 
 // save files a reduced finding: with the group of its cause, or in one of its own.
 func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
-	g, old := t.reserve(f.cause.Key())
+	g, old := t.reserve(f.cause.Key(), f.candidate.Episode)
 	if old {
 		return g, nil
 	}
-	full := Group{
-		Kind: f.cause.Kind, Cause: f.cause.Key(), Title: f.cause.Title, Confirmed: f.confirmed, Noise: f.noise, Times: t.opts.Times,
-		Digest: f.result.OutputDigest, Reduction: f.report.String(), Note: f.candidate.Note,
-		Seed: f.candidate.Seed, Episode: f.candidate.Episode,
-	}
-	if t.opts.Known != nil {
-		full.Known, _ = t.opts.Known(f.cause, t.opts.Target.Identity())
-	}
+	full := t.describe(f)
 	if full.Kind.OfOracle() {
-		id := t.opts.Oracle.Identity()
-		if q := t.opts.Quirks.MatchCase(id.Version, f.small); q != nil && full.Known == "" {
-			full.Known = fmt.Sprintf("%s (oracle_quirks.txt:%d)", q.Name, q.Line)
-		}
 		if err := t.judgeSurvival(ctx, &full, f); err != nil {
 			t.release(f.cause.Key())
 			return nil, err
@@ -43,74 +35,99 @@ func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
 	return g, t.publish(g, full, f)
 }
 
-// reserve finds the group of a key and counts a hit, or makes an empty one for the caller to publish.
-func (t *Triage) reserve(key string) (g *Group, old bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if g = t.byKey[key]; g != nil {
-		g.Count++
-		return g, true
+// describe returns the group of a finding, without its count and its files.
+func (t *Triage) describe(f *finding) Group {
+	g := Group{
+		Kind: f.cause.Kind, Cause: f.cause.Key(), Title: f.cause.Title, Confirmed: f.confirmed, Noise: f.noise,
+		Times: cmp.Or(f.times, t.opts.Times), OutOfTime: f.late, Digest: f.result.OutputDigest,
+		Note: f.candidate.Note, Seed: f.candidate.Seed, Episode: f.candidate.Episode,
 	}
-	g = &Group{Count: 1}
-	t.byKey[key] = g
-	return g, false
-}
-
-func (t *Triage) release(key string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	delete(t.byKey, key)
+	if f.report.Tries > 0 {
+		g.Reduction = f.report.String()
+	}
+	if general := f.cause.general; general.Kind != "" && general.Key() != f.cause.Key() {
+		g.General = general.Key()
+	}
+	if g.Learnable() {
+		f.cause.addTo(t.opts.Baseline)
+	}
+	g.Known = f.cause.accepted(t.opts.Baseline)
+	if g.Known == "" && t.opts.Known != nil {
+		g.Known, _ = t.opts.Known(f.cause.general, t.opts.Target.Identity())
+	}
+	if g.Known == "" && g.Kind.OfOracle() && (f.confirmed > 0 || f.late) {
+		if q := t.opts.Quirks.MatchCase(t.opts.Oracle.Identity().Version, f.small); q != nil {
+			g.Known = fmt.Sprintf("%s (oracle_quirks.txt:%d)", q.Name, q.Line)
+		}
+	}
+	return g
 }
 
 // judgeSurvival plays a case that the oracle does not bear on the target alone. What the target suffers is a
 // finding of its own, unless another case has shown it already, or it is the very thing that the oracle shows.
 func (t *Triage) judgeSurvival(ctx context.Context, g *Group, f *finding) error {
-	res, ca := t.survives(ctx, f.small, f.candidate.Seed)
-	if err := ctx.Err(); err != nil {
+	c := f.small.Clone()
+	c.Header.TargetOnly = true
+	c, err := reparse(c)
+	if err != nil {
 		return err
 	}
-	if ca == nil {
+	res, causes := t.play(ctx, c, how{seed: f.candidate.Seed, end: true})
+	switch {
+	case interrupted(ctx) != nil:
+		return ctx.Err()
+	case causes == nil && ctx.Err() != nil:
+		g.Survival = "not tried: the time ran out"
+	case causes == nil:
 		g.Survival = "lives"
-		return nil
-	}
-	if f.cause.Kind == OracleCorrupt && ca.Core == f.cause.Core {
+	case f.cause.Kind == OracleCorrupt && causes[0].Core == f.cause.Core:
 		g.Survival = "shows the same" // as strict mode has it: nothing is said against the target
-		return nil
+	default:
+		g.Survival = causes[0].Key()
+		own := *f
+		own.cause, own.small, own.result, own.confirmed, own.times = causes[0], c, res, 1, 1
+		_, err = t.save(ctx, &own)
 	}
-	g.Survival = ca.Key()
-	own := *f
-	own.cause, own.result, own.recording, own.confirmed = *ca, res, f.result, 1
-	_, err := t.save(ctx, &own)
 	return err
 }
 
-// unconfirmed files a candidate that no play has shown again. Its case is kept whole.
-func (t *Triage) unconfirmed(c Candidate, whole *scenario.Case, res *verdict.Result) (*Group, error) {
-	why := "it did not come again"
-	if failed, ok := cause.HarnessFailed(res); ok {
-		why = "the case can not be played: " + failed
-	} else if res.Verdict == verdict.Skip {
-		why = "the case can not be played: " + res.Cause
+// unconfirmed files a candidate that no run has shown again, or that there was no time to confirm.
+func (t *Triage) unconfirmed(f *finding) (*Group, error) {
+	c := f.candidate
+	if f.late {
+		for _, text := range []string{keyText(f.cause), noteKey(c.Kind, c.Note)} {
+			if g, counted := t.recount(text, c.Episode); counted {
+				return g, nil
+			}
+		}
 	}
-	ca := cause.Cause{Kind: c.Kind, Core: "unconfirmed " + cause.Fold(c.Note), Title: c.Note + " (" + why + ")"}
-	g, old := t.reserve(ca.Key())
+	if f.result == nil {
+		h := f.whole.Header
+		f.result = &verdict.Result{Scenario: h.Scenario, Contract: h.Contract, Mode: mode, Seed: c.Seed, Verdict: verdict.Unknown, Started: time.Now()}
+	}
+	if f.cause.Kind == "" {
+		f.cause.Cause = cause.Cause{Kind: c.Kind, Core: cause.Fold(strings.TrimPrefix(c.Note, string(c.Kind)+" ")), Title: c.Note}
+	}
+	f.cause.Core = "unconfirmed " + f.cause.Core
+	switch failed, ok := cause.HarnessFailed(f.result); {
+	case f.late:
+	case ok:
+		f.cause.Title += " (the case can not be played: " + failed + ")"
+	case f.result.Verdict == verdict.Skip:
+		f.cause.Title += " (the case can not be played: " + f.result.Cause + ")"
+	default:
+		f.cause.Title += " (it did not come again)"
+	}
+	g, old := t.reserve(f.cause.Key(), c.Episode)
 	if old {
 		return g, nil
 	}
-	f := &finding{cause: ca, candidate: c, whole: whole, small: whole, result: res}
-	return g, t.publish(g, Group{
-		Kind: c.Kind, Cause: ca.Key(), Title: ca.Title, Times: t.opts.Times, Digest: res.OutputDigest,
-		Note: c.Note, Seed: c.Seed, Episode: c.Episode,
-	}, f)
+	return g, t.publish(g, t.describe(f), f)
 }
 
 // publish writes the folder of a group, then shows the group, which was reserved, with all that is known of it.
 func (t *Triage) publish(g *Group, full Group, f *finding) error {
-	recording := f.recording
-	if recording == nil {
-		recording = f.result
-	}
-	small, err := record(f.small, recording, t.opts.Oracle.Identity())
+	small, err := record(f.small, f.result, t.opts.Oracle)
 	if err != nil {
 		return err
 	}
@@ -118,6 +135,7 @@ func (t *Triage) publish(g *Group, full Group, f *finding) error {
 		full.Steps++
 	}
 	small.Comments = comments(&full, f)
+	full.Count = t.copy(g).Count
 	if t.opts.Dir != "" {
 		if err := t.write(&full, f, small); err != nil {
 			return err
@@ -125,6 +143,7 @@ func (t *Triage) publish(g *Group, full Group, f *finding) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.saved[g] = full
 	full.Count = g.Count
 	*g = full
 	t.groups = append(t.groups, g)
@@ -161,11 +180,7 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) (err error) {
 		return fmt.Errorf("triage: %s: %w", g.Dir, err)
 	}
 	files = append(files, evidence.File{Name: "original" + scenario.Ext, Data: scenario.Format(f.whole)})
-	about, err := json.MarshalIndent(g, "", "  ")
-	if err != nil {
-		panic(err) // a group always marshals
-	}
-	files = append(files, evidence.File{Name: "finding.json", Data: append(about, '\n')})
+	files = append(files, evidence.File{Name: findingFile, Data: g.marshal()})
 
 	tmp, err := os.MkdirTemp(t.opts.Dir, ".partial-")
 	if err != nil {
@@ -193,11 +208,46 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) (err error) {
 	return nil
 }
 
-// replay is the command that plays a group's case. Where the oracle does not bear the case, the target's own
-// fault is seen against the recording.
+// findingFile holds the group of a finding, in its folder.
+const findingFile = "finding.json"
+
+func (g *Group) marshal() []byte {
+	text, err := json.MarshalIndent(g, "", "  ")
+	if err != nil {
+		panic(err) // a group always marshals
+	}
+	return append(text, '\n')
+}
+
+// Flush rewrites the finding.json of every group that has changed since it was saved, as its count does with every hit.
+func (t *Triage) Flush() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, g := range t.groups {
+		now := g.shown()
+		if t.opts.Dir == "" || t.saved[g] == now {
+			continue
+		}
+		file := filepath.Join(t.opts.Dir, filepath.Base(g.Dir), findingFile) // a resumed campaign may have moved
+		err := os.WriteFile(file+".partial", now.marshal(), 0o644)
+		if err == nil {
+			err = os.Rename(file+".partial", file)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the user may delete a finding
+			return fmt.Errorf("triage: %w", err)
+		}
+		t.saved[g] = now
+	}
+	return nil
+}
+
+// replay is the command that plays a group's case.
 func (t *Triage) replay(g *Group, f *finding) string {
-	r := evidence.Replay{Command: t.opts.Command, Case: filepath.ToSlash(g.Path), Mode: mode, Seed: g.Seed, Oracle: t.opts.OracleFlag, Target: t.opts.TargetFlag, Flags: evidence.Flags(nil, t.opts.AllowNet)}
-	if f.recording != nil {
+	r := evidence.Replay{
+		Command: t.opts.Command, Case: filepath.ToSlash(g.Path), Mode: mode, Seed: g.Seed, Oracle: t.opts.OracleFlag, Target: t.opts.TargetFlag,
+		Flags: evidence.Flags(nil, t.opts.AllowNet) + strings.TrimPrefix(evidence.CommandLine(t.opts.Flags...), evidence.CommandLine()),
+	}
+	if f.small.Header.TargetOnly && t.opts.Command == "" { // no Redis needs to be there
 		r.Oracle = string(oracle.SpecRecorded)
 	}
 	return evidence.ReplayCommand(r)

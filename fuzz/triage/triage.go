@@ -13,13 +13,16 @@ package triage
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -60,6 +63,8 @@ type Candidate struct {
 	Undefined bool
 	// Small says that the engine has made the case small: its reduction gets SmallBudget at most.
 	Small bool
+	// Result is what the engine saw when it ran this very case, or nil. It replaces the first run. A Small case with a Result is not reduced.
+	Result *verdict.Result
 }
 
 // SmallBudget bounds the reduction of a case that is small.
@@ -67,7 +72,10 @@ const SmallBudget = 8 * time.Second
 
 // Options say what a Triage works with.
 type Options struct {
+	// Oracle may be nil if every case is for the target alone.
 	Oracle, Target oracle.Driver
+	// Probed is what the target lacks. It is nil if it lacks nothing.
+	Probed *runner.Probed
 	// Dir is the folder for findings, one folder a group. Empty: nothing is saved.
 	Dir string
 	// ReduceBudget bounds the reduction of one finding. Zero: reduce.DefaultBudget.
@@ -80,9 +88,13 @@ type Options struct {
 	Quirks *quirks.List
 	// Known looks a cause up among the known differences. It may be nil.
 	Known func(c cause.Cause, target oracle.Identity) (reason string, ok bool)
+	// Baseline accepts differences, and takes the confirmed ones if it is being updated. With it, differences are named as a run of
+	// cases names them. It may be nil.
+	Baseline *baseline.Baseline
 	// OracleFlag and TargetFlag are repeated in replay commands; empty for the defaults.
 	OracleFlag, TargetFlag string
 	AllowNet               []string // repeated too
+	Flags                  []string // further words of replay commands
 	// Command is that of replay commands; empty: replay.
 	Command string
 	// OnGroup, if set, is told of every new group and of what its reduced case came to, one call at a time.
@@ -96,8 +108,10 @@ const DefaultTimes = 3
 type Group struct {
 	Kind  Kind   `json:"kind"`
 	Cause string `json:"cause"` // the key, see cause.Cause
-	Title string `json:"title"` // one line of the first hit
-	Count int    `json:"count"` // hits so far
+	// General is the key of the step as a whole, if Cause names one part of its answer.
+	General string `json:"general,omitempty"`
+	Title   string `json:"title"` // one line of the first hit
+	Count   int    `json:"count"` // hits so far
 	// Dir is the folder of the finding, Path its reduced case, Replay the command that plays that. Empty if nothing is saved.
 	Dir    string `json:"dir"`
 	Path   string `json:"path"`
@@ -108,6 +122,8 @@ type Group struct {
 	Confirmed int `json:"confirmed"`
 	Times     int `json:"times"`
 	Steps     int `json:"steps"` // of the reduced case
+	// OutOfTime is set if the campaign ended before the hit could be confirmed or dismissed.
+	OutOfTime bool `json:"not_confirmed_in_time,omitempty"`
 	// Reduction is one line on what the reduction did.
 	Reduction string `json:"reduction"`
 	// Survival says, of a fault of the oracle, how the target alone bore the same case: "lives", "shows the same", or its own cause.
@@ -129,10 +145,17 @@ func (g *Group) Steady() bool {
 	return g.Confirmed > 0 && (g.Kind != Divergence || g.Confirmed == g.Times)
 }
 
+// Learnable reports whether a baseline can accept the group: it is a confirmed difference of the target, and no crash or hang.
+func (g *Group) Learnable() bool {
+	return g.Steady() && g.Noise == 0 && (g.Kind == Divergence || g.Kind == Invariant)
+}
+
 // Triage collects candidates into groups. It is safe for concurrent use.
 type Triage struct {
 	reducing     context.Context // ends with StopReducing
 	stopReducing context.CancelFunc
+	running      context.Context // ends with Stop
+	stop         context.CancelFunc
 
 	opts Options
 
@@ -140,33 +163,10 @@ type Triage struct {
 	groups []*Group
 	byKey  map[string]*Group
 	byNote map[string]*seen
+	hits   map[*Group]map[int]int // since the start or Restore, by episode
+	saved  map[*Group]Group       // as finding.json has it
 	plays  int
 	budget time.Duration // of a reduction
-}
-
-// seen is what is known of a folded note or of a key before reduction.
-type seen struct {
-	group   *Group // nil while the first hit is being worked on
-	same    *seen  // the key that the first hit of a note came to, while that is being worked on
-	hits    int
-	waiting int // hits that the group, once it is there, has still to be told of
-}
-
-// end is what same leads to.
-func (s *seen) end() *seen {
-	for s.same != nil {
-		s = s.same
-	}
-	return s
-}
-
-// count adds hits to the group, or has them wait for it.
-func (s *seen) count(hits int) {
-	if s = s.end(); s.group != nil {
-		s.group.Count += hits
-	} else {
-		s.waiting += hits
-	}
 }
 
 // New makes an empty Triage.
@@ -174,45 +174,51 @@ func New(opts Options) *Triage {
 	if opts.Times == 0 {
 		opts.Times = DefaultTimes
 	}
-	t := &Triage{opts: opts, byKey: map[string]*Group{}, byNote: map[string]*seen{}, budget: opts.ReduceBudget}
-	t.reducing, t.stopReducing = context.WithCancel(context.Background())
+	t := &Triage{
+		opts: opts, budget: opts.ReduceBudget,
+		byKey: map[string]*Group{}, byNote: map[string]*seen{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
+	}
+	t.running, t.stop = context.WithCancel(context.Background())
+	t.reducing, t.stopReducing = context.WithCancel(t.running)
 	return t
 }
 
 // StopReducing ends the reductions in progress and skips all later ones. Their cases are saved as small as they are by then.
 func (t *Triage) StopReducing() { t.stopReducing() }
 
+// Stop ends every run in progress and starts no more. Add then returns at once: a finding that was confirmed is saved without its
+// reduction, and any other as [Group.OutOfTime].
+func (t *Triage) Stop() { t.stop() }
+
+// errStopped is the cause of a context that [until] ended.
+var errStopped = errors.New("the campaign's time is up")
+
+// until returns a context that also ends when limit does.
+func until(ctx, limit context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	if limit.Err() != nil {
+		cancel(errStopped)
+	}
+	release := context.AfterFunc(limit, func() { cancel(errStopped) })
+	return ctx, func() {
+		release()
+		cancel(nil)
+	}
+}
+
+// interrupted returns ctx's error, unless it is [Triage.Stop] that ended it.
+func interrupted(ctx context.Context) error {
+	if errors.Is(context.Cause(ctx), errStopped) {
+		return nil
+	}
+	return ctx.Err()
+}
+
 // Hurry gives reductions that begin from now on at most so much time.
 func (t *Triage) Hurry(budget time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.budget = min(budget, cmp.Or(t.budget, reduce.DefaultBudget))
-}
-
-// Restore takes up the groups of an earlier Triage, so that their further hits are counted with them.
-func (t *Triage) Restore(groups []*Group) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, g := range groups {
-		own := *g
-		t.groups = append(t.groups, &own)
-		t.byKey[own.Cause] = &own
-		if own.Note != "" {
-			t.byNote[noteKey(own.Kind, own.Note)] = &seen{group: &own, hits: 1}
-		}
-	}
-}
-
-// Groups returns a copy of all groups, in the order in which they were filed.
-func (t *Triage) Groups() []*Group {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	out := make([]*Group, len(t.groups))
-	for i, g := range t.groups {
-		copied := *g
-		out[i] = &copied
-	}
-	return out
 }
 
 // Plays is how often a case was played on both sides so far.
@@ -222,71 +228,6 @@ func (t *Triage) Plays() int {
 	return t.plays
 }
 
-// Hits is how many candidates came in so far.
-func (t *Triage) Hits() int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	n := 0
-	for _, g := range t.groups {
-		n += g.Count
-	}
-	return n
-}
-
-// worthPlaying reports whether the hit with that number of a note or key is played: the first, and one at every power of
-// four, because two faults may look alike until they are reduced.
-func worthPlaying(hit int) bool {
-	for hit > 1 {
-		if hit%4 != 0 {
-			return false
-		}
-		hit /= 4
-	}
-	return hit == 1
-}
-
-// note counts a hit of a folded text and reports whether that is all: the hit needs no playing. Its group is nil
-// while the first hit is still being worked on. A hit that comes again is never played.
-func (t *Triage) note(text string, again bool) (g *Group, counted bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s := t.byNote[text]
-	if s == nil {
-		s = &seen{}
-		t.byNote[text] = s
-	}
-	if again {
-		s.count(1)
-		return s.end().group, true
-	}
-	if s.hits++; worthPlaying(s.hits) {
-		return nil, false
-	}
-	s.count(1)
-	return s.end().group, true
-}
-
-// settle ties a text to the group that a hit of it came to, or, where that is still being worked on, to the text of its key.
-func (t *Triage) settle(text string, g *Group, key string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s := t.byNote[text]
-	if s == nil || s.group != nil || s.same != nil {
-		return
-	}
-	waiting := s.waiting
-	switch k := t.byNote[key]; {
-	case g != nil:
-		s.group = g
-	case k != nil && k.end() != s:
-		s.same = k
-	default:
-		return
-	}
-	s.waiting = 0
-	s.count(waiting)
-}
-
 // Add plays a candidate and files it. It takes as long as confirming and reducing take, unless its note says that its
 // fault is known already. The group is a copy; it is nil for a further hit of a fault that is still being worked on. The
 // error is a mistake in the candidate, or ctx's.
@@ -294,18 +235,18 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (*Group, error) {
 	text := ""
 	if c.Note != "" {
 		text = noteKey(c.Kind, c.Note)
-		if g, counted := t.note(text, c.Again); counted {
+		if g, counted := t.note(text, c.Again, c.Episode); counted {
 			return t.copy(g), nil
 		}
 	}
+	ctx, cancel := until(ctx, t.running)
+	defer cancel()
 	g, key, err := t.add(ctx, c)
 	if text != "" {
 		t.settle(text, g, key)
 	}
 	return t.copy(g), err
 }
-
-func noteKey(k Kind, note string) string { return "note " + string(k) + " " + cause.Fold(note) }
 
 // Reduce plays one candidate and makes its case small, without filing it. The case has the oracle's answers. A
 // case that shows no fault is an error.
@@ -329,10 +270,11 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 		return nil, nil, fmt.Errorf("reduce: %s shows no fault: %s", c.Case.Path, why)
 	}
 	f := finding{cause: causes[0], candidate: c, whole: whole, result: res, alone: alone}
-	if err := t.reduce(ctx, &f); err != nil {
+	t.reduce(ctx, &f)
+	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
-	small, err := record(f.small, f.result, t.opts.Oracle.Identity())
+	small, err := record(f.small, f.result, t.opts.Oracle)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -342,16 +284,6 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 	}, small, nil
 }
 
-func (t *Triage) copy(g *Group) *Group {
-	if g == nil {
-		return nil
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	out := *g
-	return &out
-}
-
 // add plays a candidate and files what it shows. key is the text of the first cause.
 func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, key string, err error) {
 	whole, err := prepare(c, fmt.Sprintf("slotdiff fuzz, seed %d, episode %d", c.Seed, c.Episode))
@@ -359,11 +291,11 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, key string
 		return nil, "", err
 	}
 	res, causes, alone := t.show(ctx, whole, c)
-	if err := ctx.Err(); err != nil {
+	if err := interrupted(ctx); err != nil {
 		return nil, "", err
 	}
 	if causes == nil {
-		first, err = t.unconfirmed(c, whole, res)
+		first, err = t.unconfirmed(&finding{candidate: c, whole: whole, small: whole, result: res, late: ctx.Err() != nil})
 		return first, "", err
 	}
 	for i, ca := range causes {
@@ -379,34 +311,57 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, key string
 }
 
 // keyText is what a cause before reduction is noted by.
-func keyText(c cause.Cause) string { return "key " + c.Key() }
+func keyText(c named) string { return "key " + c.Key() }
 
 // show plays a case until it shows something, a few times at most. What an engine takes for a fault of the oracle is looked for on the oracle
-// alone first, for a difference before it would end a play of both.
-func (t *Triage) show(ctx context.Context, whole *scenario.Case, c Candidate) (res *verdict.Result, causes []cause.Cause, alone bool) {
+// alone first, for a difference before it would end a play of both. res is nil if ctx ended first.
+func (t *Triage) show(ctx context.Context, whole *scenario.Case, c Candidate) (res *verdict.Result, causes []named, alone bool) {
+	if c.Result != nil {
+		res = renumbered(c.Result, c.Case, whole)
+		if causes = name(t.opts.Baseline, whole, res); causes != nil {
+			return res, causes, false
+		}
+	}
+	ofOracle := c.Kind.OfOracle()
 	for _, alone := range []bool{true, false} {
-		if alone && !c.Kind.OfOracle() || !alone && c.Kind.OfOracle() && c.Undefined {
+		if alone && !ofOracle || !alone && ofOracle && c.Undefined {
 			continue
 		}
 		for range t.opts.Times {
-			if res, causes = t.play(ctx, whole, how{c.Seed, true, alone}); causes != nil || ctx.Err() != nil {
+			if ctx.Err() != nil {
+				return nil, nil, false
+			}
+			if res, causes = t.play(ctx, whole, how{c.Seed, true, alone}); causes != nil {
 				return res, causes, alone
 			}
 		}
+	}
+	if ctx.Err() != nil {
+		return nil, nil, false
 	}
 	return res, nil, false
 }
 
 // file finds the group of a cause that a case was seen to show, or reduces the case and makes one.
-func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
+func (t *Triage) file(ctx context.Context, f *finding) (g *Group, err error) {
 	raw := keyText(f.cause)
-	if g, counted := t.note(raw, false); counted {
+	if g, counted := t.note(raw, false, f.candidate.Episode); counted {
 		return g, nil
 	}
-	if err := t.reduce(ctx, f); err != nil {
+	if f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" { // reduction could change only the trigger
+		f.small, _ = cut(f.whole, f.result)
+		f.confirmed, f.times = 1, 1
+	} else {
+		t.reduce(ctx, f)
+	}
+	if err := interrupted(ctx); err != nil {
 		return nil, err
 	}
-	g, err := t.save(ctx, f)
+	if f.late {
+		g, err = t.unconfirmed(f)
+	} else {
+		g, err = t.save(ctx, f)
+	}
 	t.settle(raw, g, "")
 	return g, err
 }

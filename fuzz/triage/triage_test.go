@@ -327,3 +327,70 @@ func TestSteady(t *testing.T) {
 		}
 	}
 }
+
+// gated is a driver that calls a function before each start.
+type gated struct {
+	oracle.Driver
+	before func(ctx context.Context, start int)
+	starts atomic.Int32
+}
+
+func (d *gated) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	d.before(ctx, int(d.starts.Add(1)))
+	return d.Driver.Start(ctx, spec)
+}
+
+// However early the time ends, the candidate is saved with what is known of it by then, and no run outlasts the end.
+func TestStop(t *testing.T) {
+	const shown, confirmed = 1, 1 + triage.DefaultTimes // starts of the target
+	for _, tc := range []struct {
+		what         string
+		answer       string
+		stop         func(*triage.Triage)
+		after        int
+		late, steady bool
+		steps        int
+	}{
+		{"before the first run", moved["GET FOO"], (*triage.Triage).Stop, 0, true, false, 4},
+		{"during the confirmation", moved["GET FOO"], (*triage.Triage).Stop, shown, true, false, 3},
+		{"during the confirmation of a crash", "die", (*triage.Triage).Stop, shown, false, true, 3},
+		{"during the reduction", moved["GET FOO"], (*triage.Triage).Stop, confirmed, false, true, 3},
+		{"only the reduction", moved["GET FOO"], (*triage.Triage).StopReducing, confirmed, false, true, 3},
+	} {
+		t.Run(tc.what, func(t *testing.T) {
+			target := &gated{Driver: faketest.New(map[string]string{"GET FOO": tc.answer})}
+			tri := newTriage(t, nil, nil, func(o *triage.Options) { o.Target, o.Parallel = target, 1 })
+			target.before = func(ctx context.Context, start int) {
+				if start == tc.after+1 {
+					tc.stop(tri)
+					<-ctx.Done()
+				}
+			}
+			c := triage.Candidate{Case: steps("node a", "a PING", "a GET foo", "a DBSIZE"), Kind: triage.Divergence, Note: "GET"}
+			g := add(t, tri, c)
+			if g.OutOfTime != tc.late || g.Steady() != tc.steady || g.Steps != tc.steps {
+				t.Errorf("%+v", g)
+			}
+			if _, err := scenario.LoadFile(g.Path); err != nil {
+				t.Error(err)
+			}
+			if kept := tri.Checkpoint(1); (len(kept) == 0) != tc.late {
+				t.Errorf("a resumed campaign would start with %d groups", len(kept))
+			}
+		})
+	}
+}
+
+// The result that an engine brings replaces the first run, although the saved case has other line numbers.
+func TestResultOfTheEngine(t *testing.T) {
+	c, err := runner.Sound(steps("node a", "a PING", "a GET foo", "a DBSIZE"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	res := runner.Run(t.Context(), c, runner.Config{Oracle: faketest.New(nil), Target: faketest.New(moved), Explore: true})
+	tri := newTriage(t, nil, moved, nil)
+	g := add(t, tri, triage.Candidate{Case: c, Result: res, Small: true})
+	if g.Cause != "divergence GET: -MOVED, not nil" || !g.Steady() || g.Steps != 3 || tri.Plays() != triage.DefaultTimes {
+		t.Errorf("%+v after %d runs", g, tri.Plays())
+	}
+}

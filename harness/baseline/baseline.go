@@ -27,12 +27,14 @@ import (
 type Baseline struct {
 	lists   []*known.Differences
 	own     []*known.Differences // those of the user
+	builtIn []*known.Differences // of other versions, whether they are in use or not
 	brought *known.Differences   // of the bundled node
 	file    string               // that is written to; empty for none
 	*known.Set
 
 	mu    sync.Mutex          // guards what follows
 	fresh map[string]*novelty // by cause
+	added []known.Difference  // by a campaign
 	rerun bool                // [Baseline.Confirm] is at work
 }
 
@@ -46,6 +48,7 @@ func Load(names []string, update bool) (*Baseline, error) {
 	if err != nil {
 		return nil, err
 	}
+	b.builtIn = brought
 	for _, from := range names {
 		text, err := textfile.ReadAtMost(from, known.MaxSize)
 		missing := errors.Is(err, fs.ErrNotExist)
@@ -138,10 +141,13 @@ func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause 
 	v.Known, v.Ends = b.AcceptHit(known.Hit{Cause: v.Key, Case: c.Name(), General: v.General, Step: v.Step, Value: v.Value})
 	if v.Known == "" && b.file != "" {
 		b.note(v, c.Name())
-		v.Known = "new, and written to " + b.file
+		v.Known = b.newReason()
 	}
 	return v
 }
+
+// newReason is why an update accepts a new cause.
+func (b *Baseline) newReason() string { return "new, and written to " + b.file }
 
 // Account records which entries the cases of a summary use. The summary may be that of merged shards.
 func (b *Baseline) Account(sum *evidence.Summary) {

@@ -178,23 +178,30 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 			entries = append(entries, n.entries(key, shown[key])...)
 		}
 	}
-	fresh, faults := len(entries), faulty(sum)
-	entries = append(entries, faults...)
-	_, missing := os.Stat(b.file)
-	if len(entries) > 0 || missing != nil {
-		if err := known.Update(b.file, baselineHead, entries, time.Now()); err != nil {
-			return nil, fmt.Errorf("--update-baseline: %w", err)
-		}
+	faults := faulty(sum)
+	note, err := b.write(append(entries, faults...), len(entries))
+	if err != nil {
+		return nil, err
 	}
-	if fresh > 0 {
-		notes = append(notes, fmt.Sprintf("%s in %s: review each, write down why it is right, and change new to ok", count(fresh, "new entry", "new entries"), b.file))
-	} else {
-		notes = append(notes, "nothing is new for "+b.file)
-	}
+	notes = append(notes, note)
 	if n := len(faults); n > 0 {
 		notes = append(notes, fmt.Sprintf("%s ended in a crash or a hang, which cannot be accepted; to skip a case, uncomment its line in %s", count(n, "case", "cases"), b.file))
 	}
 	return notes, nil
+}
+
+// write adds entries to the user's file, or creates it. fresh is how many of them are new causes.
+func (b *Baseline) write(entries []known.Difference, fresh int) (note string, err error) {
+	if _, missing := os.Stat(b.file); len(entries) > 0 || missing != nil {
+		if err := known.Update(b.file, baselineHead, entries, time.Now()); err != nil {
+			return "", fmt.Errorf("--update-baseline: %w", err)
+		}
+	}
+	if fresh == 0 {
+		return "nothing is new for " + b.file, nil
+	}
+	entered := count(fresh, "new entry", "new entries")
+	return fmt.Sprintf("%s in %s: review each, write down why it is right, and change new to ok", entered, b.file), nil
 }
 
 // entries returns the entry for a cause, and a second one for what only hardened mode shows.

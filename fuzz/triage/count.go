@@ -1,0 +1,196 @@
+package triage
+
+import "github.com/slotdiff/slotdiff/harness/cause"
+
+// seen is what is known of a folded note or of a key before reduction.
+type seen struct {
+	group   *Group // nil while the first hit is being worked on
+	same    *seen  // the key that the first hit of a note came to, while that is being worked on
+	hits    int
+	waiting []int // the episodes of the hits that wait for the group
+}
+
+// end is what same leads to.
+func (s *seen) end() *seen {
+	for s.same != nil {
+		s = s.same
+	}
+	return s
+}
+
+func noteKey(k Kind, note string) string { return "note " + string(k) + " " + cause.Fold(note) }
+
+// count adds one hit for each episode to the group of s, or has them wait for it. t.mu is held.
+func (t *Triage) count(s *seen, episodes ...int) {
+	if s = s.end(); s.group == nil {
+		s.waiting = append(s.waiting, episodes...)
+		return
+	}
+	for _, episode := range episodes {
+		t.hit(s.group, episode)
+	}
+}
+
+// hit adds one hit to a group. t.mu is held.
+func (t *Triage) hit(g *Group, episode int) {
+	if t.hits[g] == nil {
+		t.hits[g] = map[int]int{}
+	}
+	t.hits[g][episode]++
+	g.Count++
+}
+
+// worthPlaying reports whether the hit with that number of a note or key is played: the first, and one at every power of
+// four, because two faults may look alike until they are reduced.
+func worthPlaying(hit int) bool {
+	for hit > 1 {
+		if hit%4 != 0 {
+			return false
+		}
+		hit /= 4
+	}
+	return hit == 1
+}
+
+// note counts a hit of a folded text and reports whether that is all: the hit needs no playing. Its group is nil
+// while the first hit is still being worked on. A hit that comes again is never played, and once reduction has stopped only a first one is.
+func (t *Triage) note(text string, again bool, episode int) (g *Group, counted bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.byNote[text]
+	if s == nil {
+		s = &seen{}
+		t.byNote[text] = s
+	}
+	if !again {
+		if s.hits++; s.hits == 1 || worthPlaying(s.hits) && t.reducing.Err() == nil {
+			return nil, false
+		}
+	}
+	t.count(s, episode)
+	return s.end().group, true
+}
+
+// recount counts a hit that there was no time to confirm with the group of an earlier hit of its text, if there is one.
+func (t *Triage) recount(text string, episode int) (g *Group, counted bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.byNote[text]
+	if s == nil || s.end().group == nil {
+		return nil, false
+	}
+	t.count(s, episode)
+	return s.end().group, true
+}
+
+// settle ties a text to the group that a hit of it came to, or, where that is still being worked on, to the text of its key.
+func (t *Triage) settle(text string, g *Group, key string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.byNote[text]
+	if s == nil || s.group != nil || s.same != nil {
+		return
+	}
+	waiting := s.waiting
+	switch k := t.byNote[key]; {
+	case g != nil:
+		s.group = g
+	case k != nil && k.end() != s:
+		s.same = k
+	default:
+		return
+	}
+	s.waiting = nil
+	t.count(s, waiting...)
+}
+
+// reserve finds the group of a key and counts a hit, or makes an empty one for the caller to publish.
+func (t *Triage) reserve(key string, episode int) (g *Group, old bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if g, old = t.byKey[key]; !old {
+		g = &Group{}
+		t.byKey[key] = g
+	}
+	t.hit(g, episode)
+	return g, old
+}
+
+func (t *Triage) release(key string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.byKey, key)
+}
+
+// Restore takes up the groups of an earlier Triage, so that their further hits are counted with them.
+func (t *Triage) Restore(groups []*Group) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, g := range groups {
+		own := *g
+		t.rejudge(&own)
+		t.groups = append(t.groups, &own)
+		t.byKey[own.Cause] = &own
+		if own.Note != "" {
+			t.byNote[noteKey(own.Kind, own.Note)] = &seen{group: &own, hits: 1}
+		}
+	}
+}
+
+// shown is the group as users see it. One that was restored from a checkpoint may not have had its first hit again yet.
+func (g *Group) shown() Group {
+	out := *g
+	out.Count = max(1, out.Count)
+	return out
+}
+
+// Groups returns a copy of all groups, in the order in which they were filed.
+func (t *Triage) Groups() []*Group {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	out := make([]*Group, len(t.groups))
+	for i, g := range t.groups {
+		out[i] = new(g.shown())
+	}
+	return out
+}
+
+// Checkpoint returns the groups to restore in a campaign that resumes at an episode. It leaves out the hits of that episode and of later
+// ones, and what was not confirmed in time, because they will be found again.
+func (t *Triage) Checkpoint(next int) []*Group {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	out := []*Group{}
+	for _, g := range t.groups {
+		own := *g
+		for episode, n := range t.hits[g] {
+			if episode >= next {
+				own.Count -= n
+			}
+		}
+		if !own.OutOfTime {
+			out = append(out, &own)
+		}
+	}
+	return out
+}
+
+// Hits is how many candidates came in so far.
+func (t *Triage) Hits() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	n := 0
+	for _, g := range t.groups {
+		n += g.Count
+	}
+	return n
+}
+
+func (t *Triage) copy(g *Group) *Group {
+	if g == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return new(*g)
+}

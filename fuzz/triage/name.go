@@ -1,0 +1,86 @@
+package triage
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// named is a cause under the name that its finding gets.
+type named struct {
+	cause.Cause
+	// general names the step as a whole, by the first line in which the answers differ.
+	general cause.Cause
+	// parts are the causes that a baseline must accept. There are none for a crash, a hang or a fault of the oracle.
+	parts []verdict.Cause
+}
+
+// name returns what a result shows. With a baseline, a difference is named by the first of its parts that the files do not accept, so
+// that accepting the slot of a redirect does not hide its port, and a wrong slot is one finding for all commands.
+func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []named) {
+	for _, ca := range cause.Of(c, res) {
+		n := named{Cause: ca, general: ca}
+		if b != nil && (ca.Kind == Divergence || ca.Kind == Invariant) {
+			deciding := slices.IndexFunc(res.Steps, func(st verdict.Step) bool {
+				return st.Verdict == verdict.Fail || st.Verdict == verdict.OracleFault
+			})
+			n.parts = slices.DeleteFunc(cause.Parts(c, res, &res.Steps[deciding]), func(p verdict.Cause) bool { return p.Kind != string(ca.Kind) })
+		}
+		if ca.Kind == Divergence && n.parts != nil {
+			p := n.parts[max(0, slices.IndexFunc(n.parts, func(p verdict.Cause) bool { return b.Listed(p) == "" }))]
+			n.Cause = cause.Cause{Kind: Divergence, Core: strings.TrimPrefix(p.Key, string(Divergence)+" "), Title: p.Title}
+			if i := strings.LastIndex(n.Core, afterWord); i >= 0 {
+				n.Core, n.Trigger = n.Core[:i], n.Core[i+len(afterWord):]
+			}
+		}
+		out = append(out, n)
+	}
+	return out
+}
+
+// afterWord separates the core of a key from its trigger.
+const afterWord = " after "
+
+// accepted returns the reason why the baseline accepts every part, or "".
+func (n *named) accepted(b *baseline.Baseline) (reason string) {
+	for _, p := range slices.Backward(n.parts) {
+		if reason = b.AcceptFinding(p); reason == "" {
+			break
+		}
+	}
+	return reason
+}
+
+// addTo adds every part to a baseline that is being updated.
+func (n *named) addTo(b *baseline.Baseline) {
+	for _, p := range n.parts {
+		b.AddFinding(p)
+	}
+}
+
+// Judge returns the key of the first cause that a result shows, and whether the baseline accepts all that it shows. The key is empty if the
+// result shows nothing. b may be nil.
+func Judge(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (key string, accepted bool) {
+	causes := name(b, c, res)
+	if causes == nil {
+		return "", false
+	}
+	return causes[0].Key(), len(causes) == 1 && causes[0].accepted(b) != ""
+}
+
+// rejudge applies the present baseline to a group of an earlier run of the campaign.
+func (t *Triage) rejudge(g *Group) {
+	b := t.opts.Baseline
+	if b == nil || g.Kind != Divergence && g.Kind != Invariant {
+		return
+	}
+	v := verdict.Cause{Key: cause.Stable(g.Cause), General: g.General, Title: g.Title}
+	if g.Learnable() {
+		b.AddFinding(v)
+	}
+	g.Known = b.AcceptFinding(v)
+}

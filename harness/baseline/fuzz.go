@@ -1,0 +1,81 @@
+package baseline
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// HoldForFuzzing is [Baseline.Hold] for a campaign, which also uses the built-in lists of the target's version.
+func (b *Baseline) HoldForFuzzing(id oracle.Identity) {
+	for _, d := range b.builtIn {
+		if d.Covers(id.Product, id.Version) && !slices.Contains(b.lists, d) {
+			b.lists = append(b.lists, d)
+		}
+	}
+	b.Hold(id, runner.Strict)
+}
+
+// Lists returns the lists in use. Each covers any server, because a fork may name the list of the product that it was made from.
+func (b *Baseline) Lists() (out []*known.Differences) {
+	for _, d := range b.lists {
+		list := *d
+		list.Product, list.Version = "", ""
+		out = append(out, &list)
+	}
+	return out
+}
+
+// Listed returns the reason why the files accept a cause that a fuzzer found, or "". [Baseline.AddFinding] does not change the answer.
+func (b *Baseline) Listed(v verdict.Cause) string {
+	reason, _ := b.AcceptHit(known.Hit{Cause: v.Key, Case: known.Fuzzing, General: v.General})
+	return reason
+}
+
+// AcceptFinding is [Baseline.Listed], but also accepts what this campaign has added.
+func (b *Baseline) AcceptFinding(v verdict.Cause) string {
+	if reason := b.Listed(v); reason != "" {
+		return reason
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.addedReason(v.Key)
+}
+
+// AddFinding is [Baseline.AcceptFinding] for a confirmed difference or a missing feature, which an update accepts and later writes.
+func (b *Baseline) AddFinding(v verdict.Cause) string {
+	if reason := b.Listed(v); reason != "" || b.file == "" {
+		return reason
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.addedReason(v.Key) == "" {
+		e := known.Difference{Cause: v.Key, Case: known.Fuzzing, Reason: v.Title}
+		if known.OfServer(v.Key) {
+			e.Case = ""
+		}
+		b.added = append(b.added, e)
+	}
+	return b.addedReason(v.Key)
+}
+
+// addedReason requires b.mu.
+func (b *Baseline) addedReason(key string) string {
+	if slices.ContainsFunc(b.added, func(e known.Difference) bool { return e.Cause == key }) {
+		return b.newReason()
+	}
+	return ""
+}
+
+// WriteFindings adds what [Baseline.AddFinding] accepted to the user's file. The note is empty unless the baseline is being updated.
+func (b *Baseline) WriteFindings() (note string, err error) {
+	if b.file == "" {
+		return "", nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.write(b.added, len(b.added))
+}
