@@ -249,11 +249,10 @@ func (r *runner) played(i uint64, ep *episode, whole bool) {
 
 // file has a candidate worked on.
 func (r *runner) file(ctx context.Context, j job) {
-	var g *triage.Group
 	var err error
 	filed := ctx.Err() == nil || j.c.Again
 	if ctx.Err() == nil {
-		g, err = r.tri.Add(ctx, j.c)
+		_, err = r.tri.Add(ctx, j.c)
 	}
 	if err != nil && ctx.Err() == nil {
 		r.fail(err)
@@ -264,18 +263,20 @@ func (r *runner) file(ctx context.Context, j job) {
 	if ctx.Err() != nil && (!filed || err != nil) {
 		r.dropped++
 	}
-	late := g != nil && g.OutOfTime && g.Known == "" // a resumed campaign repeats its episode
-	if ep := r.pending[j.index]; ep != nil && ctx.Err() == nil && !late {
-		ep.left--
-		r.count()
+	if ctx.Err() != nil {
+		return
 	}
+	if ep := r.pending[j.index]; ep != nil {
+		ep.left--
+	}
+	r.count()
 }
 
 // count adds the episodes that are done to the totals, in order. r.mu is held.
 func (r *runner) count() {
 	for {
 		ep := r.pending[r.state.Next]
-		if ep == nil || ep.left > 0 {
+		if ep == nil || ep.left > 0 || !r.tri.Settled(int(r.state.Next)) {
 			return
 		}
 		delete(r.pending, r.state.Next)

@@ -1,6 +1,10 @@
 package triage
 
-import "github.com/slotdiff/slotdiff/harness/cause"
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+)
 
 // seen is what is known of a folded note or of a key before reduction.
 type seen struct {
@@ -119,6 +123,7 @@ func (t *Triage) reserve(key string, episode int) (g *Group, old bool) {
 func (t *Triage) release(key string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	delete(t.hits, t.byKey[key])
 	delete(t.byKey, key)
 }
 
@@ -173,6 +178,23 @@ func (t *Triage) Checkpoint(next int) []*Group {
 		}
 	}
 	return out
+}
+
+// Settled reports whether every hit of an episode that Add has returned from is in a group that a checkpoint keeps, or is accepted.
+func (t *Triage) Settled(episode int) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, s := range t.byNote {
+		if s.hits > 0 && slices.Contains(s.waiting, episode) {
+			return false
+		}
+	}
+	for g, hits := range t.hits {
+		if unpublished := g.Cause == ""; hits[episode] > 0 && (unpublished || g.OutOfTime && g.Known == "") {
+			return false
+		}
+	}
+	return true
 }
 
 // Hits is how many candidates came in so far.

@@ -141,12 +141,14 @@ func (t *Triage) publish(g *Group, full Group, f *finding) error {
 			return err
 		}
 	}
+	t.announcing.Lock()
+	defer t.announcing.Unlock()
 	t.mu.Lock()
-	defer t.mu.Unlock()
 	t.saved[g] = full
 	full.Count = g.Count
 	*g = full
 	t.groups = append(t.groups, g)
+	t.mu.Unlock()
 	if t.opts.OnGroup != nil {
 		t.opts.OnGroup(full, f.result)
 	}

@@ -159,6 +159,8 @@ type Triage struct {
 
 	opts Options
 
+	announcing sync.Mutex // orders the calls of OnGroup
+
 	mu     sync.Mutex
 	groups []*Group
 	byKey  map[string]*Group
