@@ -70,6 +70,27 @@ func (u *unknownCommand) note(op *Reading, a *verdict.Answer, id oracle.Identity
 	}
 }
 
+// outOfStep is the line at which the reference first sent a scripted master or source another command than the recorded one, or 0. From
+// there on the script's lines may be wrong for the reference, which then closes the connection.
+type outOfStep int
+
+// note ends the case at a write that finds such a connection closed on either side: a write races with the close, so its answer varies.
+func (o *outOfStep) note(op *Reading, step *verdict.Step, id oracle.Identity) {
+	differs := func(a *verdict.Answer) bool {
+		return a != nil && a.Fault == nil && !slices.Equal(a.Lines, op.Step.Expect)
+	}
+	switch op.Op.(type) {
+	case *ClientRecv:
+		if *o == 0 && differs(step.Oracle) {
+			*o = outOfStep(op.Step.Line)
+		}
+	case *ClientSend, *ClientAnswer:
+		if *o != 0 && !step.Faulty() && (differs(step.Oracle) || differs(step.Target)) {
+			step.Oracle.Lacks = fmt.Sprintf("the command at line %d, which %s does not send", *o, id.Short())
+		}
+	}
+}
+
 // slower is how much longer than its deadline a case may take with a reference of its own, which may come to none of
 // what the case waits for.
 const slower = 4

@@ -164,3 +164,29 @@ func TestSilentReference(t *testing.T) {
 		}
 	}
 }
+
+// A write to a connection that a server is closing succeeds or fails by chance. That is excused only after the reference left the script.
+func TestReferenceOutOfStep(t *testing.T) {
+	ops := Read(parseCase(t, "puppet p\n----\nok\n\np/m recv within=1s\n----\n*1\n  \"PSYNC\"\n\np/m send PING\n----\nok\n"))
+	recv, send := ops[1], ops[2]
+	for _, tc := range []struct {
+		name           string
+		received       []string
+		oracle, target string
+		want           verdict.Verdict
+	}{
+		{"in step, the target closes", recv.Step.Expect, "ok", "closed", verdict.Fail},
+		{"out of step, the target closes", []string{"nothing"}, "ok", "closed", verdict.Skip},
+		{"out of step, the reference closes", []string{"nothing"}, "closed", "ok", verdict.Skip},
+		{"out of step, both stay connected", []string{"nothing"}, "ok", "ok", verdict.Pass},
+	} {
+		var o outOfStep
+		valkey := oracle.Identity{Product: "valkey", Version: "9.1.2"}
+		o.note(recv, &verdict.Step{Oracle: &verdict.Answer{Lines: tc.received}, Target: &verdict.Answer{Lines: tc.received}}, valkey)
+		step := &verdict.Step{Want: []string{tc.oracle}, Oracle: &verdict.Answer{Lines: []string{tc.oracle}}, Target: &verdict.Answer{Lines: []string{tc.target}}}
+		o.note(send, step, valkey)
+		if got := judgeStep(step); got != tc.want {
+			t.Errorf("%s: got %s, want %s", tc.name, got, tc.want)
+		}
+	}
+}

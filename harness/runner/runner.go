@@ -92,17 +92,18 @@ type Config struct {
 
 // run is one case in progress.
 type run struct {
-	cfg     Config
-	own     bool // the oracle is a reference of its own
-	unknown unknownCommand
-	c       *scenario.Case
-	steps   []*Reading  // of c
-	plan    *plan       // nil unless the target was probed
-	missing feature.Set // what the case needs and the target lacks
-	res     *verdict.Result
-	sides   []*side // oracle first, where there is one
-	over    bool    // a step has ended the case
-	unsent  int     // the line of the first packet that a target-only case could not send, or 0
+	cfg       Config
+	own       bool // the oracle is a reference of its own
+	unknown   unknownCommand
+	outOfStep outOfStep
+	c         *scenario.Case
+	steps     []*Reading  // of c
+	plan      *plan       // nil unless the target was probed
+	missing   feature.Set // what the case needs and the target lacks
+	res       *verdict.Result
+	sides     []*side // oracle first, where there is one
+	over      bool    // a step has ended the case
+	unsent    int     // the line of the first packet that a target-only case could not send, or 0
 }
 
 // Run plays c and returns what it came to. It never fails: what goes wrong with
@@ -274,6 +275,7 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 		refusesToStart(st, step.Oracle, r.cfg.Oracle.Identity())
 		staysSilent(op, step.Oracle, r.cfg.Oracle.Identity())
 		r.unknown.note(op, step.Oracle, r.cfg.Oracle.Identity())
+		r.outOfStep.note(op, step, r.cfg.Oracle.Identity())
 	}
 	if step.Oracle != nil && step.Oracle.Lacks == "" && (r.own || r.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {
 		step.Want = step.Oracle.Lines

@@ -132,7 +132,7 @@ func TestCustomServerWithConf(t *testing.T) {
 func TestDockerRun(t *testing.T) {
 	begin(t)
 	if _, err := exec.LookPath("docker"); err != nil {
-		t.Skip(err)
+		oracletest.Unavailable(t, err)
 	}
 	run := "run --pull never --network host " + toyImage(t, "toy", `ENTRYPOINT ["/toy"]`)
 	script := filepath.Join(t.TempDir(), "start.sh")

@@ -32,6 +32,15 @@ func serve(t *testing.T, files fstest.MapFS) (url string, requests *atomic.Int32
 	return srv.URL, requests
 }
 
+// unavailable is oracletest.Unavailable, which this package cannot import.
+func unavailable(t *testing.T, err error) {
+	t.Helper()
+	if os.Getenv("SLOTDIFF_REQUIRE_ORACLE") == "1" {
+		t.Fatal(err)
+	}
+	t.Skip(err)
+}
+
 // onlyTools makes this a machine with an empty cache and only these programs.
 func onlyTools(t *testing.T, tools ...string) {
 	t.Helper()
@@ -39,7 +48,7 @@ func onlyTools(t *testing.T, tools ...string) {
 	for _, tool := range tools {
 		path, err := exec.LookPath(tool)
 		if err != nil {
-			t.Skip(err)
+			unavailable(t, err)
 		}
 		if err := os.Symlink(path, filepath.Join(dir, tool)); err != nil {
 			t.Fatal(err)
@@ -121,7 +130,7 @@ func TestReleaseArchive(t *testing.T) {
 func TestNamedMirrorWithoutApt(t *testing.T) {
 	host, err := Debian(t.Context(), Baseline, nil)
 	if err != nil {
-		t.Skip(err)
+		unavailable(t, err)
 	}
 	onlyTools(t)
 	content := t.TempDir()
