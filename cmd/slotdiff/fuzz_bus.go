@@ -2,28 +2,50 @@ package main
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/packets"
+	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
 func fuzzBusCommand() *cobra.Command {
-	lanes := 0
-	return campaignCommand(campaignUse{
+	return packetsCommand(campaignUse{
 		name:  "bus",
 		short: "Send mutated cluster-bus packets to both sides",
 		long: `Sends the same cluster-bus packets to Redis and to the target, with structure-aware
 mutations of every header field, gossip entry and extension. Packets come from every kind
 of sender, and are sent whole, split, concatenated or repeated. Compares which links stay
 open, the packets sent back, the cluster state, and whether each node can restart from its
-own nodes.conf.`,
-		example: "slotdiff fuzz bus --seed 1 --duration 60s",
-		flags: func(f *pflag.FlagSet) {
-			f.IntVar(&lanes, "lanes", packets.DefaultLanes, "node pairs to fuzz in parallel")
-		},
-		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) { return packets.New(env, lanes) },
+own nodes.conf.
+
+Packets that are unsafe for Redis go to the target alone, which must survive, keep
+answering and restart from its own state. A hold line in a baseline puts them aside, and
+--control holds them all back.`,
+		example:  "slotdiff fuzz bus --seed 1 --duration 60s",
+		features: feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
 	})
+}
+
+// packetsCommand is a campaign of the packet engine.
+func packetsCommand(use campaignUse) (cmd *cobra.Command) {
+	lanes := 0
+	use.flags = func(f *pflag.FlagSet) {
+		f.IntVar(&lanes, "lanes", packets.DefaultLanes, "servers of each side to fuzz in parallel")
+	}
+	use.engine = func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
+		e, err := packets.Open(ctx, env, lanes)
+		if err != nil {
+			return nil, err
+		}
+		for _, note := range e.Notes() {
+			fmt.Fprintln(cmd.ErrOrStderr(), note)
+		}
+		return e, nil
+	}
+	cmd = campaignCommand(use)
+	return cmd
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -110,7 +111,9 @@ func (ln *lane) compareAnswers(l Link) difference {
 		bo := o.blank(ln.omit.Apply(co.frame(i)))
 		bt := t.blank(ln.omit.Apply(ct.frame(i)))
 		if !bytes.Equal(bo, bt) {
-			return other("answers", firstDifference(bus.FrameText(bo), bus.FrameText(bt)))
+			d := other("answers", firstDifference(bus.FrameText(bo), bus.FrameText(bt)))
+			d.standing = standing(bo, bt)
+			return d
 		}
 	}
 	if no, nt := len(co.waiting), len(ct.waiting); no != nt {
@@ -120,6 +123,33 @@ func (ln *lane) compareAnswers(l Link) difference {
 		return other("is", fmt.Sprintf("%s, not %s", fate(co), fate(ct)))
 	}
 	return difference{}
+}
+
+// standing is what two packets differ in that says what their senders understand: message flags, the flags of nodes that say so, and
+// the types of extensions.
+func standing(a, b []byte) (o bus.Omit) {
+	pa, errA := bus.Parse(a)
+	pb, errB := bus.Parse(b)
+	if errA != nil || errB != nil || pa.Type != pb.Type {
+		return o
+	}
+	o.Flags = (pa.Flags ^ pb.Flags) &^ (bus.FlagExtensions - 1)
+	o.MFlags = bus.MFlags{(pa.MFlags[0] ^ pb.MFlags[0]) &^ (bus.MFlagExtData - 1), pa.MFlags[1] ^ pb.MFlags[1], pa.MFlags[2] ^ pb.MFlags[2]}
+	types := func(p *bus.Packet) (all []bus.ExtType) {
+		if ping, ok := p.Body.(*bus.Ping); ok {
+			for _, e := range ping.Exts {
+				all = append(all, e.Type)
+			}
+		}
+		return all
+	}
+	ta, tb := types(pa), types(pb)
+	for _, t := range slices.Concat(ta, tb) {
+		if slices.Contains(ta, t) != slices.Contains(tb, t) {
+			o = o.Join(bus.Omit{Exts: []bus.ExtType{t}})
+		}
+	}
+	return o
 }
 
 func fate(c *conn) string {

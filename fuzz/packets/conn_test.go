@@ -26,7 +26,7 @@ func TestAwaitEndsWithTheCampaign(t *testing.T) {
 		}
 	}
 	s := &side{came: make(chan struct{}), quit: quit}
-	if err := s.awaitDial(actorP, 1); err != errNoDial {
+	if err := s.awaitDial(actorP, 1, dialTime); err != errNoDial {
 		t.Errorf("a dial: %v", err)
 	}
 }

@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -21,20 +23,30 @@ import (
 // keep the processors busy.
 const DefaultLanes = 8
 
-// huntEvery is how many seeds of a campaign there are to one whose last episode is a hunt, which sends what leaves what Redis defines: a third of
-// the hunts find something, and to make that small takes as long as many episodes.
-const huntEvery = 4
+// huntsPerEpisode is how many hunts go with the subEpisodes that are compared.
+const huntsPerEpisode = 2
 
 // Engine is the campaign's engine of the bus.
 type Engine struct {
+	env    campaign.Env
 	lanes  []*lane
+	solos  []*solo
 	proven proven
 	quirks *quirks.List
-	hunts  bool
-	omit   bus.Omit
+	gaps   gaps
 	hidden hidden
+	notes  []string
+	seen   repeats
+	// parallel is how many servers of the target may run side by side for one purpose.
+	parallel int
+	// avoid is nil until the known bugs of Redis have been tried; see [Engine.tryKnownBugs].
+	avoid map[string]bool
 	// underway counts the packets of the episode that is being played.
 	underway atomic.Uint64
+
+	mu sync.Mutex
+	// omit is what packets are compared without: what the baselines say, and the standing differences that have been handed over.
+	omit bus.Omit
 }
 
 var (
@@ -43,39 +55,87 @@ var (
 	_ campaign.Underway = (*Engine)(nil)
 )
 
-// New makes an engine with as many lanes; 0: DefaultLanes. Servers start with the first episode.
-func New(env campaign.Env, lanes int) (*Engine, error) {
-	if lanes <= 0 {
-		lanes = DefaultLanes
-	}
-	// Where the target is real Redis too, nobody survives what a hunt sends.
-	known := env.Quirks.For(env.Oracle.Identity().Version)
-	e := &Engine{quirks: known, hunts: env.Oracle != env.Target, omit: env.Omit}
-	var err error
-	if e.hidden, err = hide(env.Views); err != nil {
-		return nil, fmt.Errorf("fuzz bus: %w", err)
-	}
-	for range lanes {
-		ln, err := newLane(env.Oracle, env.Target, &e.proven, known)
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("fuzz bus: %w", err), e.Close())
-		}
-		ln.omit, ln.hidden = env.Omit, e.hidden
-		e.lanes = append(e.lanes, ln)
+// New is [Open] without a context.
+func New(env campaign.Env, lanes int) (*Engine, error) { return Open(context.Background(), env, lanes) }
+
+// Open makes an engine with as many lanes; 0: DefaultLanes. Without an oracle it only hunts. If the oracle is also the target, it only
+// compares, because nothing would survive a hunt. Servers start with the first episode, except for one that is asked for its commands.
+func Open(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
+	e := &Engine{env: env, quirks: env.Quirks, omit: env.Omit, parallel: cmp.Or(max(lanes, 0), DefaultLanes)}
+	if err := e.open(ctx); err != nil {
+		return nil, errors.Join(fmt.Errorf("fuzz %s: %w", e.Name(), err), e.Close())
 	}
 	return e, nil
 }
+
+func (e *Engine) open(ctx context.Context) (err error) {
+	env := &e.env
+	if e.quirks == nil {
+		if e.quirks, err = quirks.Load(); err != nil {
+			return err
+		}
+	}
+	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
+		if _, limited := d.(oracle.Limited); limited {
+			e.parallel = 1
+		}
+	}
+	compares, hunters := env.Oracle != nil, 0
+	if env.Oracle != env.Target {
+		if e.gaps, err = survey(ctx, env.Target, env.Server); err != nil {
+			return err
+		}
+		hunters = e.parallel
+	}
+	if why := e.gaps.incomparable(); compares && why != "" {
+		compares, e.notes = false, []string{"nothing is compared, and the target only has to survive: " + why}
+	}
+	e.notes = append(e.notes, e.gaps.notes(compares)...)
+	if e.hidden, err = hide(slices.Concat(env.Views, e.gaps.views())); err != nil {
+		return err
+	}
+	if compares {
+		hunters = min(hunters, huntsPerEpisode)
+		for range e.parallel {
+			ln, err := newLane(env.Oracle, env.Target, &e.gaps, &e.proven, e.quirks)
+			if err != nil {
+				return err
+			}
+			ln.omit, ln.hidden = env.Omit, e.hidden
+			e.lanes = append(e.lanes, ln)
+		}
+	}
+	for range hunters {
+		ln, err := newSolo(env.Target, &e.gaps, &e.underway)
+		if err != nil {
+			return err
+		}
+		e.solos = append(e.solos, ln)
+	}
+	return nil
+}
+
+// Notes say what the engine leaves out because the target lacks it.
+func (e *Engine) Notes() []string { return e.notes }
 
 // Close ends all servers of the engine.
 func (e *Engine) Close() error {
 	for _, ln := range e.lanes {
 		ln.close()
 	}
+	for _, ln := range e.solos {
+		ln.close()
+	}
 	return nil
 }
 
-// Name is "bus".
-func (e *Engine) Name() string { return "bus" }
+// Name is "bus", or "garbage" without an oracle.
+func (e *Engine) Name() string {
+	if e.env.Oracle == nil {
+		return "garbage"
+	}
+	return "bus"
+}
 
 // subEpisodes is how many episodes one seed of a campaign makes, whatever the number of lanes: what is sent follows from
 // the seed alone.
@@ -83,37 +143,91 @@ const subEpisodes = 4 * DefaultLanes
 
 // Episode plays the episodes of a seed, as many at a time as there are lanes.
 func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
-	results := make([]result, subEpisodes)
-	next := make(chan int, subEpisodes)
-	for i := range subEpisodes {
-		next <- i
-	}
-	close(next)
+	defer e.underway.Store(0)
+	var hunted []result
 	var wg sync.WaitGroup
-	var first *Episode
-	for _, ln := range e.lanes {
+	wg.Go(func() { hunted = e.hunt(ctx, seed) })
+	if e.parallel == 1 {
+		wg.Wait()
+	}
+	results, first := e.compare(ctx, seed)
+	wg.Wait()
+	st, candidates, err := sum(ctx, append(hunted, results...))
+	if first != nil {
+		omit := e.omitted()
+		st.Case = func() *scenario.Case {
+			c := caseOf(first, nil, e.hidden, &e.gaps)
+			c.Header.Omit = omit.String()
+			return c
+		}
+	}
+	return st, candidates, err
+}
+
+// share calls do for every index below n, each time with one of the lanes that is free, until ctx ends.
+func share[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int)) {
+	var next atomic.Int64
+	var wg sync.WaitGroup
+	for _, ln := range lanes {
 		wg.Go(func() {
-			for i := range next {
-				if ctx.Err() != nil {
-					return
-				}
-				ep := Generate(campaign.EpisodeSeed(seed, uint64(i)), e.hunts && i == subEpisodes-1 && seed%huntEvery == 0, e.quirks)
-				results[i] = ln.episode(ctx, ep)
-				e.underway.Add(results[i].packets)
-				if i == 0 {
-					first = ep // it may become a case of the corpus; the memory of the others is used again
-				} else {
-					ep.mem.free()
-				}
+			for i := int(next.Add(1)) - 1; i < n && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
+				do(ln, i)
 			}
 		})
 	}
 	wg.Wait()
-	e.underway.Store(0)
+}
+
+// compare runs the episodes of a seed on both sides. The first may become a case of the corpus; the memory of the others is used again.
+func (e *Engine) compare(ctx context.Context, seed uint64) (results []result, first *Episode) {
+	results = make([]result, subEpisodes)
+	share(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
+		ep := options{quirks: e.quirks, gaps: &e.gaps}.episode(campaign.EpisodeSeed(seed, uint64(i)))
+		results[i] = e.compareOn(ctx, ln, ep)
+		e.underway.Add(results[i].packets)
+		if i == 0 {
+			first = ep
+		} else {
+			ep.mem.free()
+		}
+	})
+	if _, limited := e.env.Target.(oracle.Limited); limited && len(e.lanes) > 0 {
+		e.lanes[0].sides[1].stop() // the hunts and triage need the server
+	}
+	return results, first
+}
+
+// hunt sends the target what is unsafe for the oracle: the known bugs of Redis once, and the hunts of a seed. Every second hunt changes
+// bytes instead of fields.
+func (e *Engine) hunt(ctx context.Context, seed uint64) (results []result) {
+	if len(e.solos) == 0 {
+		return nil
+	}
+	if e.avoid == nil {
+		results, e.avoid = e.tryKnownBugs(ctx)
+		if slices.ContainsFunc(results, func(r result) bool { return r.candidate != nil }) {
+			return results // they are reported without waiting for the reductions of hunts
+		}
+	}
+	hunts := make([]result, huntsPerEpisode)
+	if len(e.lanes) == 0 {
+		hunts = make([]result, subEpisodes/2)
+	}
+	share(ctx, e.solos, len(hunts), func(ln *solo, i int) {
+		o := options{hunt: true, bytewise: i%2 == 1, avoid: e.avoid, quirks: e.quirks, gaps: &e.gaps}
+		ep := o.episode(campaign.EpisodeSeed(seed, uint64(subEpisodes+i)))
+		defer ep.mem.free()
+		hunts[i] = ln.episode(ctx, ep, &e.seen, e.quirks)
+	})
+	return append(results, hunts...)
+}
+
+// sum adds up the results of the episodes of a seed.
+func sum(ctx context.Context, results []result) (campaign.Stats, []triage.Candidate, error) {
 	st := campaign.Stats{Held: map[string]uint64{}}
 	tokens := map[string]bool{}
 	var candidates []triage.Candidate
-	var errs []error
+	var failure error
 	h := sha256.New()
 	for i := range results {
 		r := &results[i]
@@ -138,24 +252,19 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		if r.err == nil { // else it was not sent to its end
 			maps.Copy(tokens, r.tokens)
 		}
-		h.Write(r.digest[:])
+		if r.digest != [sha256.Size]byte{} { // the known bugs are tried again after a resume
+			h.Write(r.digest[:])
+		}
 		if r.candidate != nil {
 			candidates = append(candidates, *r.candidate)
 		}
-		if r.err != nil && ctx.Err() == nil {
-			errs = append(errs, r.err)
+		if ctx.Err() == nil {
+			failure = cmp.Or(failure, r.err) // the others are mostly the same
 		}
 	}
 	st.Tokens = slices.Sorted(maps.Keys(tokens))
 	h.Sum(st.Digest[:0])
-	if first != nil {
-		st.Case = func() *scenario.Case {
-			c := caseOf(first, nil, e.hidden)
-			c.Header.Omit = e.omit.String()
-			return c
-		}
-	}
-	return st, candidates, errors.Join(append(errs, ctx.Err())...)
+	return st, candidates, cmp.Or(failure, ctx.Err())
 }
 
 // result is what came of one episode.
@@ -174,27 +283,45 @@ type result struct {
 	err         error
 }
 
-// episode plays an episode. What it shows is played again, on the lane, before it is handed over.
-func (ln *lane) episode(ctx context.Context, e *Episode) (r result) {
-	r = result{played: true, digest: e.Digest(), held: e.Held, tokens: e.Tokens}
+// compareOn plays an episode on a lane. What it shows is played again there before it is handed over.
+func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result) {
+	r = result{played: true, digest: ep.Digest(), held: ep.Held, tokens: ep.Tokens}
 	started := ln.started
-	f, err := ln.play(ctx, e, false)
+	ln.omit = e.omitted()
+	f, err := ln.play(ctx, ep, false)
 	r.packets, r.segments, r.cut = ln.sent, ln.waited, ln.cut != ""
 	if err != nil {
-		r.err = fmt.Errorf("fuzz bus: seed %d: %w", e.Seed, err)
+		r.err = fmt.Errorf("seed %d: %w", ep.Seed, err)
 		return r
 	}
 	if f != nil {
-		small, last, again := ln.shrink(ctx, e, f)
-		r.flaky, r.unconfirmed = !again && ctx.Err() == nil, !again && ctx.Err() != nil
-		if again {
-			c := caseOf(small, last, ln.hidden)
+		r.candidate = e.seen.candidate(f.signature(), func() *triage.Candidate {
+			small, last, again := ln.shrink(ctx, ep, f)
+			if !again {
+				return nil
+			}
+			c := caseOf(small, last, ln.hidden, ln.gaps)
 			c.Header.Omit = ln.omit.String()
-			r.candidate = &triage.Candidate{Case: c, Kind: last.kind, Note: last.text, Undefined: e.Hunt}
-		}
+			e.leaveOut(last.standing)
+			return &triage.Candidate{Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")"}
+		})
+		r.flaky, r.unconfirmed = r.candidate == nil && ctx.Err() == nil, r.candidate == nil && ctx.Err() != nil
 	}
 	r.restarts = uint64(ln.started - started)
 	return r
+}
+
+func (e *Engine) omitted() bus.Omit {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.omit
+}
+
+// leaveOut stops comparing a standing difference that has been handed over. Accepted or not, it would end every episode at its first packet.
+func (e *Engine) leaveOut(o bus.Omit) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.omit = e.omit.Join(o)
 }
 
 // Underway is how many packets the episode that is being played has sent so far.

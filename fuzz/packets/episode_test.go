@@ -133,7 +133,7 @@ func TestEpisodesFindFaults(t *testing.T) {
 			defer e.Close()
 			ep := Generate(3, false, nil)
 			size := len(ep.Ops)
-			r := e.lanes[0].episode(t.Context(), ep)
+			r := e.compareOn(t.Context(), e.lanes[0], ep)
 			if r.err != nil || r.flaky || r.candidate == nil {
 				t.Fatalf("%v, did not come again: %v, %+v", r.err, r.flaky, r.candidate)
 			}

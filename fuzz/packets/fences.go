@@ -75,6 +75,10 @@ func (w *writer) fences(but Link, all bool) {
 			continue
 		}
 		w.unfenced &^= only(l)
+		if w.gaps.uncounted {
+			w.add("a PING", nil, nil) // an event loop has polled the link by then
+			continue
+		}
 		w.add(fmt.Sprintf("%s fence a within=5s link=%s", actorNames[l.Actor], l.Which), nil, nil)
 	}
 }

@@ -1,8 +1,11 @@
 package packets
 
 import (
+	"context"
 	"fmt"
 	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
 )
 
 // foresight is how long both sides may fail alike to show what a step foresees before the twin counts as wrong about both.
@@ -26,7 +29,12 @@ func (ln *lane) foreseen(st *step) (errs [2]error) {
 	}
 	for i, s := range ln.sides {
 		if errs[i] != nil && s.within > foresight {
-			await(i, s.within-foresight)
+			// A node that answers a client at once is not late: it will hardly send more.
+			if client.Ping(context.Background(), s.node.Addr(), tick) == nil {
+				await(i, foresight)
+			} else {
+				await(i, s.within-foresight)
+			}
 		}
 	}
 	return errs

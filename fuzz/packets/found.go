@@ -1,8 +1,12 @@
 package packets
 
 import (
+	"regexp"
+	"strings"
+
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // found is what an episode showed.
@@ -20,6 +24,8 @@ type difference struct {
 	view string
 	// about is what it is about, without what was seen: differences about one thing count as one fault.
 	about string
+	// standing is what the target says of itself in the header of a packet, unlike the oracle. It would differ in most packets.
+	standing bus.Omit
 	// text says all in words, for people.
 	text string
 }
@@ -31,6 +37,31 @@ func (f *found) isAbout(l Link) bool { return f != nil && f.answers != nil && *f
 
 // shows reports whether the fault was seen in a part of the state.
 func (f *found) shows(view string) bool { return f != nil && f.view == view }
+
+// signature is equal for most hits of one fault: it has the kind, the text without its values, and the fields that differ.
+func (f *found) signature() string {
+	if f.kind != triage.Divergence {
+		first, _, _ := strings.Cut(f.text, "\n")
+		return string(f.kind) + " " + cause.Fold(first)
+	}
+	var fields []string
+	if want, got, ok := strings.Cut(f.text, `", not "`); ok {
+		have := strings.Fields(got)
+		for i, word := range strings.Fields(want[strings.IndexByte(want, '"')+1:] + `"`) {
+			if i < len(have) && word == have[i] {
+				continue
+			}
+			name, _, named := strings.Cut(word, "=")
+			if !named {
+				name = "word " + string(rune('a'+min(i, 25))) // Fold hides numbers
+			}
+			fields = append(fields, name)
+		}
+	}
+	return strings.TrimSpace(cause.Fold(linkName.ReplaceAllString(f.text, "a link")) + " " + strings.Join(fields[:min(3, len(fields))], ","))
+}
+
+var linkName = regexp.MustCompile(`\b[pqru]/(out2?|in)\b`)
 
 // sameFault reports whether two findings are of one kind of fault.
 func sameFault(a, b *found) bool {

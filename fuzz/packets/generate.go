@@ -23,21 +23,40 @@ const rebuildMost = 200
 // lookEvery is after how many packets the state is compared.
 const lookEvery = 256
 
-// Generate makes the episode of a seed. hunt asks for inputs that leave what Redis defines, but for the faults that are known.
+// Generate makes the episode of a seed. A hunt also has the inputs that are unsafe for Redis, and is for the target alone.
 func Generate(seed uint64, hunt bool, known *quirks.List) *Episode {
-	e := generate(fromSeed(seed), hunt, MaxPackets, known)
-	e.Seed = seed
-	return e
+	return options{hunt: hunt, quirks: known, gaps: &gaps{}}.episode(seed)
 }
 
 // FromRecipe makes an episode of a compact recipe, a byte a choice: what `go test -fuzz` mutates.
 func FromRecipe(recipe []byte) *Episode {
-	return generate(fromRecipe(recipe), false, recipePackets, nil)
+	return generate(fromRecipe(recipe), recipePackets, options{gaps: &gaps{}})
 }
+
+// options say what an episode may have.
+type options struct {
+	hunt bool
+	// bytewise makes a hunt change single bytes instead of fields.
+	bytewise bool
+	// avoid are the rules that not even a hunt may break.
+	avoid  map[string]bool
+	quirks *quirks.List
+	gaps   *gaps
+}
+
+func (o options) episode(seed uint64) *Episode {
+	e := generate(fromSeed(seed), MaxPackets, o)
+	e.Seed = seed
+	return e
+}
+
+// bans reports whether no input of the episode may break a rule.
+func (o *options) bans(rule string) bool { return !o.hunt || rule == abroad || o.avoid[rule] }
 
 // generator makes one episode.
 type generator struct {
 	*chance
+	options
 	e    *Episode
 	cond *conductor
 	pkt  bus.Packet             // the one that is being made
@@ -52,15 +71,14 @@ type generator struct {
 	saved   []savepoint // of the episode so far, a few of the last
 	settled int
 	over    bool
-	quirks  *quirks.List
 }
 
-func generate(src *source, hunt bool, most int, known *quirks.List) *Episode {
+func generate(src *source, most int, o options) *Episode {
 	g := &generator{
-		chance: newChance(src), seen: map[plan]int{}, quirks: known,
-		e: &Episode{Hunt: hunt, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: newArena()},
+		chance: newChance(src), seen: map[plan]int{}, options: o,
+		e: &Episode{Hunt: o.hunt, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: newArena()},
 	}
-	g.safe = !hunt
+	g.safe = !o.hunt
 	g.e.Met = pick(g.chance, [][]int{{actorP}, {actorP, actorR}, {actorP, actorQ}, {actorP, actorQ, actorR}})
 	g.cond = newConductor(g.e.Met)
 	for a := range actorCount {
@@ -98,12 +116,14 @@ func (g *generator) fence() bool {
 
 // banned are those of the rules that no input of this episode may break.
 func (g *generator) banned(rules []string) []string {
-	return slices.DeleteFunc(rules, func(name string) bool { return g.e.Hunt && !fatal[name] })
+	return slices.DeleteFunc(rules, func(name string) bool { return !g.bans(name) })
 }
 
-// try performs an op and keeps it, unless it leaves what Redis defines and the episode is not a hunt, or it does what is known
-// to end real Redis.
+// try performs an op and keeps it, unless it breaks a banned rule, is held back, or needs something that the target lacks.
 func (g *generator) try(op Op) bool {
+	if op.Do == DoAdmin && g.gaps.lacks(op.Args...) || op.Link.Which == In && g.gaps.uncounted && !g.hunt {
+		return false
+	}
 	if op.Do == DoSend {
 		if !g.cond.open(op.Link) {
 			return false
@@ -119,7 +139,7 @@ func (g *generator) try(op Op) bool {
 		if !g.framed(op.Link, op.Frame) && !g.one(brokenEvery) {
 			return false
 		}
-		if name := g.cond.quirk(g.quirks, g.e.Hunt, op.Link, all); name != "" {
+		if name := g.cond.held(g.quirks, op.Link, all); name != "" {
 			g.e.Held["quirk:"+name]++
 			return false
 		}
@@ -217,7 +237,11 @@ func (g *generator) save() {
 // prelude makes the cluster that most episodes begin with.
 func (g *generator) prelude() {
 	if !g.one(8) {
-		g.try(Op{Do: DoAdmin, Args: []string{"CLUSTER", "ADDSLOTSRANGE", "0", "199"}})
+		args := []string{"CLUSTER", "ADDSLOTSRANGE", "0", "199"}
+		if g.gaps.lacks(args...) {
+			args = []string{"CLUSTER", "ADDSLOTS", "0", "1", "50", "99", "100", "199"}
+		}
+		g.try(Op{Do: DoAdmin, Args: args})
 	}
 	if g.one(3) {
 		g.try(Op{Do: DoAdmin, Args: []string{"CLUSTER", "BUMPEPOCH"}})
@@ -303,12 +327,23 @@ func (g *generator) round() int {
 			break
 		}
 		sent++
+		if g.hunt && g.one(32) {
+			g.try(g.overreach(l))
+			continue
+		}
 		// Of two, take the one whose kind has been used less.
 		p := g.plan()
 		if other := g.plan(); g.seen[other] < g.seen[p] {
 			p = other
 		}
-		if g.try(g.packet(l, p)) {
+		if g.bytewise {
+			p.field, p.disorder = noFields, -1
+		}
+		op := g.packet(l, p)
+		if g.bytewise {
+			g.corrupt(&op)
+		}
+		if g.try(op) {
 			g.seen[p]++
 		}
 	}

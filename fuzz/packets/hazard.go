@@ -9,26 +9,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// fatal are the rules that no packet may break, not even of a hunt: what is listed in fixtures/oracle_quirks.txt is known
-// by its packet, but these take more than one to tell.
-var fatal = map[string]bool{
-	"replica-circle": true,
-	"epoch-overflow": true,
-	"own-master":     true, // and slots of a replica
-	"lost-master":    true,
-	"unknown-master": true,
-	abroad:           true,
-}
-
-// quirk names the known fault of real Redis that the packets would show which a frame makes with what its link has of one; "": none. Only
-// hunts, which send what is unsafe, are asked for all faults, and for what every node shows as it is told: of the others the twin tells. What is held back from the target (quirks.List.With)
-// is named in any episode.
-func (c *conductor) quirk(known *quirks.List, hunt bool, l Link, frame []byte) string {
-	if known == nil {
-		return ""
-	}
+// held names the hold of a baseline that selects one of the packets which a frame completes on its link. It is empty if none does.
+func (c *conductor) held(known *quirks.List, l Link, frame []byte) string {
 	tl := c.links[l.index()]
-	if tl == nil || !hunt && !known.Holds() {
+	if tl == nil || !known.Holds() {
 		return ""
 	}
 	for b := c.withPending(l, frame); ; {
@@ -39,21 +23,8 @@ func (c *conductor) quirk(known *quirks.List, hunt bool, l Link, frame []byte) s
 		b = after
 		in := quirks.Input{Frame: frame, Subscribed: true} // every node has a listener
 		in.Look(c.n, tl.id)
-		q := known.MatchHold(&in)
-		if hunt && q == nil {
-			q = known.MatchOracle(&in)
-		}
-		if q != nil {
+		if q := known.MatchHold(&in); q != nil {
 			return q.Name
-		}
-		if hunt {
-			in.Met = make(map[bus.ID]bool, len(in.Peers))
-			for id := range in.Peers {
-				in.Met[id] = true
-			}
-			if name := in.Hazard(); name != "" {
-				return name
-			}
 		}
 	}
 }
@@ -92,23 +63,20 @@ func (g *generator) foreseen(l Link, b []byte) string {
 		if len(frame) >= bus.HeaderLen && bytes.Contains(bus.View(frame).SlotBytes(), nodeID[:bus.IDLen-len(mark)]) {
 			return idAsSlots
 		}
-		if g.e.Hunt && !hugeCount(frame) {
+		if g.hunt && len(g.avoid) == 0 {
 			continue
 		}
 		for u := range g.cond.n.Foresee(tl.id, frame).All() {
+			name := u.String()
 			if u == cluster.UnsafeFrame {
-				return bus.Check(frame).Rule.String()
-			} else if !g.e.Hunt {
-				return u.String()
+				name = bus.Check(frame).Rule.String()
+			}
+			if g.bans(name) {
+				return name
 			}
 		}
 	}
 	return ""
-}
-
-// hugeCount reports whether the counts reach so far beyond the packet that real Redis is known to die.
-func hugeCount(frame []byte) bool {
-	return len(frame) >= bus.HeaderLen && bus.View(frame).GossipEnd()-bus.HeaderLen > 64<<10
 }
 
 // idAsSlots names the rule by which the node's id, which is another on either side, is nowhere read as slots: as the rest of a packet

@@ -6,16 +6,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
 	"strings"
-	"sync"
-	"syscall"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -23,11 +20,8 @@ import (
 // lane plays episodes one after the other on one node of each side. The actors are shared: their ids and ports are the same
 // on both, so both get the same bytes.
 type lane struct {
-	sides   [2]*side // oracle, target
-	held    [actorCount]*oracle.Port
-	ports   ports
-	listen  [actorCount]net.Listener
-	wg      sync.WaitGroup
+	sides [2]*side // oracle, target
+	peers
 	started int
 	plays   uint32
 	// sent counts the packets of the last play, waited its windows; cut says why it ended before its end, "": it did not.
@@ -36,8 +30,6 @@ type lane struct {
 	messages     int // that the oracle's listener heard
 	// clean means that both nodes have been reset since the last play.
 	clean bool
-	// tainted means that the last play was a hunt: a server that lives on may have been corrupted in a way that no reset mends.
-	tainted bool
 	// linger is how long the end of an episode waits for a crash.
 	linger time.Duration
 	// settle is how long states may take to become equal; 0: settleTime.
@@ -46,85 +38,25 @@ type lane struct {
 	quirks *quirks.List
 	omit   bus.Omit // from what is compared
 	hidden hidden   // of the state
+	gaps   *gaps    // of the target
 }
 
 var sideNames = [2]string{"oracle", "target"}
 
-func newLane(o, t oracle.Driver, p *proven, known *quirks.List) (*lane, error) {
-	ln := &lane{proven: p, quirks: known}
+func newLane(o, t oracle.Driver, g *gaps, p *proven, known *quirks.List) (*lane, error) {
+	ln := &lane{proven: p, quirks: known, gaps: g}
 	for i, d := range []oracle.Driver{o, t} {
-		ln.sides[i] = &side{name: sideNames[i], driver: d, came: make(chan struct{}), terms: terms{ports: &ln.ports}}
+		ln.sides[i] = &side{name: sideNames[i], driver: d, gaps: g, came: make(chan struct{}), terms: terms{ports: &ln.ports}}
 	}
-	for a := range actorCount {
-		if err := ln.hold(a); err != nil {
-			ln.close()
-			return nil, err
-		}
+	if err := ln.open(ln.sides[:]...); err != nil {
+		ln.close()
+		return nil, err
 	}
 	return ln, nil
 }
 
-// hold takes a pair of ports for an actor and listens on its bus port.
-func (ln *lane) hold(a int) error {
-	for range 5 {
-		p, err := oracle.AcquirePort()
-		if err != nil {
-			return err
-		}
-		l, err := net.Listen("tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(p.Bus()))))
-		if errors.Is(err, syscall.EADDRINUSE) {
-			p.Release()
-			continue
-		} else if err != nil {
-			p.Release()
-			return err
-		}
-		ln.held[a], ln.ports[a], ln.listen[a] = p, p.Client(), l
-		ln.wg.Go(func() { ln.accept(a, l) })
-		return nil
-	}
-	return errors.New("fuzz bus: no free port for an actor")
-}
-
-// accept takes what nodes dial. The first frame tells which side it is.
-func (ln *lane) accept(a int, l net.Listener) {
-	for {
-		nc, err := l.Accept()
-		if err != nil {
-			return
-		}
-		ln.wg.Go(func() {
-			_ = nc.SetReadDeadline(time.Now().Add(replyTimeout))
-			c := &conn{nc: nc, in: true}
-			var err error
-			for len(c.buf) < 80 && err == nil {
-				err = c.fill()
-			}
-			if err == nil {
-				id := bus.ID(c.buf[40:80])
-				if ln.sides[0].accept(a, c, id) || ln.sides[1].accept(a, c, id) {
-					return
-				}
-			}
-			nc.Close()
-		})
-	}
-}
-
-func (ln *lane) close() {
-	for _, s := range ln.sides {
-		s.stop()
-	}
-	for a, l := range ln.listen {
-		if l != nil {
-			l.Close()
-		}
-		if ln.held[a] != nil {
-			ln.held[a].Release()
-		}
-	}
-	ln.wg.Wait()
-}
+// errNoHandshake means that new nodes did not get to know the actors, so that no episode can begin.
+var errNoHandshake = errors.New("a node does not complete a handshake")
 
 // play plays an episode. A nil found: nothing differs and everybody lives.
 func (ln *lane) play(ctx context.Context, e *Episode, fresh bool) (*found, error) {
@@ -135,7 +67,7 @@ func (ln *lane) play(ctx context.Context, e *Episode, fresh bool) (*found, error
 		return nil, err
 	}
 	ln.plays++
-	ln.sent, ln.waited, ln.cut, ln.tainted = 0, 0, "", e.Hunt
+	ln.sent, ln.waited, ln.cut = 0, 0, ""
 	for _, s := range ln.sides {
 		s.within, s.quit = replyTimeout, ctx.Done()
 		copy(s.mark[:], fmt.Sprintf("%0*x", len(mark), ln.plays))
@@ -145,14 +77,9 @@ func (ln *lane) play(ctx context.Context, e *Episode, fresh bool) (*found, error
 			return f, nil
 		}
 		if fresh {
-			return nil, fmt.Errorf("fuzz bus: %w", err)
+			return nil, fmt.Errorf("%w: %w", errNoHandshake, err)
 		}
 		return ln.play(ctx, e, true)
-	}
-	if e.Hunt {
-		for _, s := range ln.sides {
-			s.within = huntTimeout
-		}
 	}
 	sc := scriptOf(e)
 	dials := [actorCount]int{}
@@ -163,7 +90,7 @@ func (ln *lane) play(ctx context.Context, e *Episode, fresh bool) (*found, error
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		f, err := ln.perform(ctx, &sc.steps[i], &dials, e.Hunt)
+		f, err := ln.perform(ctx, &sc.steps[i], &dials)
 		if errors.Is(err, errNoDial) {
 			return nil, nil // how long a node takes to dial is nobody's promise
 		}
@@ -171,12 +98,12 @@ func (ln *lane) play(ctx context.Context, e *Episode, fresh bool) (*found, error
 			return f, err
 		}
 		if ln.cut != "" {
-			return ln.judge(ctx, e, sc.steps[i].op, 0, &dials)
+			return ln.judge(ctx, sc.steps[i].op, 0, &dials)
 		}
 	}
 	last := len(e.Ops) - 1
-	if f, err := ln.judge(ctx, e, last, sc.open, &dials); f != nil || err != nil || e.Hunt {
-		return f, err // nobody knows what state a hunt leaves
+	if f, err := ln.judge(ctx, last, sc.open, &dials); f != nil || err != nil {
+		return f, err
 	}
 	return ln.leave(last), nil
 }
@@ -188,7 +115,7 @@ func (ln *lane) flush() {
 }
 
 // perform does one step on both sides and compares what comes of it.
-func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int, hunt bool) (*found, error) {
+func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (*found, error) {
 	var d difference
 	if st.do != DoSend {
 		ln.flush()
@@ -217,15 +144,12 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int, h
 	case DoAdmin:
 		d = ln.command(st.args)
 	case DoLook:
-		if hunt {
-			return nil, nil
-		}
 		return ln.look(ctx, st.op)
 	case DoSettle:
 		for _, a := range st.dialled {
 			dials[a]++
 			for _, s := range ln.sides {
-				if err := s.awaitDial(a, dials[a]); err != nil {
+				if err := s.awaitDial(a, dials[a], dialTime); err != nil {
 					return ln.health(st.op, err.Error()), err
 				}
 			}
@@ -242,7 +166,7 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int, h
 		ln.waited++
 		errs := ln.foreseen(st)
 		d = unlike(st.link, errs)
-		if d.none() && errs[0] != nil && !hunt {
+		if d.none() && errs[0] != nil {
 			ln.cut = fmt.Sprintf("op %d: %s: %v", st.op, st.link, errs[0])
 			return nil, nil
 		}
@@ -262,7 +186,7 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int, h
 	if d.none() {
 		return nil, nil
 	}
-	if f := ln.health(st.op, d.text); f != nil || hunt {
+	if f := ln.health(st.op, d.text); f != nil {
 		return f, nil
 	}
 	return &found{triage.Divergence, d, st.op}, nil
@@ -289,7 +213,7 @@ func (ln *lane) command(args []string) difference {
 
 // health is a found crash or hang of either side, or nil.
 func (ln *lane) health(op int, note string) *found {
-	crash := [2]triage.Kind{triage.OracleCrash, triage.TargetCrash}
+	crashed := [2]triage.Kind{triage.OracleCrash, triage.TargetCrash}
 	hang := [2]triage.Kind{triage.OracleHang, triage.TargetHang}
 	for i, s := range ln.sides {
 		if over(s.quit) {
@@ -305,7 +229,7 @@ func (ln *lane) health(op int, note string) *found {
 			if err := s.node.Err(); err != nil {
 				detail = err.Error()
 			}
-			f = &found{crash[i], difference{about: "crash", text: fmt.Sprintf("%s: crash: %s", s.name, detail)}, op}
+			f = &found{crashed[i], difference{about: "crash", text: fmt.Sprintf("%s: crash: %s", s.name, detail)}, op}
 		}
 		s.stop()
 		return f
@@ -317,7 +241,7 @@ func (ln *lane) health(op int, note string) *found {
 const settleTime = 2 * time.Second
 
 // judge compares the state of both sides, what else has come on links, and whether they start again.
-func (ln *lane) judge(ctx context.Context, e *Episode, op int, open linkSet, dials *[actorCount]int) (*found, error) {
+func (ln *lane) judge(ctx context.Context, op int, open linkSet, dials *[actorCount]int) (*found, error) {
 	if ln.linger > 0 {
 		select {
 		case <-ln.sides[0].node.Done():
@@ -325,41 +249,50 @@ func (ln *lane) judge(ctx context.Context, e *Episode, op int, open linkSet, dia
 		case <-time.After(ln.linger):
 		}
 	}
-	d, err := ln.settled(ctx, e.Hunt)
+	d, err := ln.settled(ctx)
 	if f, err := ln.ailing(op, d.text, err); f != nil || err != nil {
 		return f, err
 	}
 	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
-		if s := ln.sides[i]; s.broken != nil {
+		s := ln.sides[i]
+		if report := crash.Survived(s.node); report != nil {
+			s.stop() // a process reports each place once
+			return &found{kind, difference{about: report.Key(), text: s.name + ": logged " + report.Key()}, op}, nil
+		}
+		if s.broken != nil {
 			return &found{kind, difference{about: "invariant", text: s.name + ": " + s.fold(s.broken.Error())}, op}, nil //nolint:nilerr // it is what was looked for
 		}
 	}
-	if !d.none() && !e.Hunt {
+	if !d.none() {
 		return &found{triage.Divergence, d, op}, nil
 	}
 	if d := ln.drain(open, dials); !d.none() {
 		if f := ln.health(op, d.text); f != nil {
 			return f, nil
 		}
-		if !e.Hunt {
-			return &found{triage.Divergence, d, op}, nil
-		}
+		return &found{triage.Divergence, d, op}, nil
 	}
 	return ln.restarts(ctx, op)
 }
 
 // settled compares the states, and once more as long as they differ and may still become equal.
-func (ln *lane) settled(ctx context.Context, hunt bool) (d difference, err error) {
-	d, err = ln.compareViews()
-	for deadline := time.Now().Add(cmp.Or(ln.settle, settleTime)); err == nil && !d.none() && !hunt && time.Now().Before(deadline) && ctx.Err() == nil; {
-		d, err = ln.compareViews()
+func (ln *lane) settled(ctx context.Context) (d difference, err error) {
+	deadline := time.Now().Add(cmp.Or(ln.settle, settleTime))
+	for pause := time.Millisecond; ; pause = min(2*pause, tick) {
+		if d, err = ln.compareViews(); err != nil || d.none() || time.Now().After(deadline) {
+			return d, err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return d, nil
+		}
 	}
-	return d, err
 }
 
 // look compares the states in the middle of an episode.
 func (ln *lane) look(ctx context.Context, op int) (*found, error) {
-	d, err := ln.settled(ctx, false)
+	d, err := ln.settled(ctx)
 	if f, err := ln.ailing(op, d.text, err); f != nil || err != nil || d.none() {
 		return f, err
 	}

@@ -14,6 +14,8 @@ type listener struct {
 	conn  *client.Conn
 	heard []string        // the messages of this play, and what became of subscriptions
 	shard map[string]bool // the channels of shards that the node has subscribed it to
+	// noShards is set if a server has no shard channels.
+	noShards bool
 	// fold hides the node's own id and ports, as they are when a message comes.
 	fold func(text string) string
 }
@@ -49,7 +51,7 @@ func (e *listener) follow() error {
 			b = resp.AppendCommandStrings(b, "SSUBSCRIBE", c)
 		}
 	}
-	if len(b) == 0 {
+	if len(b) == 0 || e.noShards || e.conn == nil {
 		return nil
 	}
 	if err := e.conn.Write(b); err != nil {
@@ -60,6 +62,9 @@ func (e *listener) follow() error {
 
 // listen takes the messages that have come: all that the node has published so far, since it answers in order.
 func (e *listener) listen() error {
+	if e.conn == nil {
+		return nil
+	}
 	if err := e.conn.Write(resp.AppendCommandStrings(nil, "PING")); err != nil {
 		return err
 	}
@@ -68,7 +73,7 @@ func (e *listener) listen() error {
 		if err != nil {
 			return fmt.Errorf("messages: %w", err)
 		}
-		if len(v.Elems) == 2 { // "pong"
+		if len(v.Elems) == 2 || string(v.Str) == "PONG" { // some servers answer a subscriber as they do any client
 			return nil
 		}
 		if len(v.Elems) == 3 {

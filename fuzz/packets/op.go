@@ -87,7 +87,7 @@ type Episode struct {
 	// Met are the actors that the node meets before the first op.
 	Met []int
 	Ops []Op
-	// Hunt means that inputs are sent that leave what Redis defines: only survival is judged.
+	// Hunt is set if the episode has inputs that are unsafe for Redis. It goes to the target alone, and only survival is judged.
 	Hunt bool
 	// Held counts the ops that were given up because of what they do to real Redis, by name.
 	Held map[string]uint64

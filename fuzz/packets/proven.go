@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // proven remembers from which shapes of nodes.conf a server has started again. A file is read field by field, so it is
@@ -96,7 +97,7 @@ func plainShape(s string) string {
 func (ln *lane) restarts(ctx context.Context, op int) (*found, error) {
 	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
 		s := ln.sides[i]
-		if !s.driver.Capabilities().Has(oracle.CapFiles | oracle.CapConf | oracle.CapFresh) {
+		if !s.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) || !ln.gaps.savesConf() {
 			continue
 		}
 		conf, err := s.node.ReadFile("nodes.conf")
@@ -124,7 +125,7 @@ func (s *side) startsFrom(ctx context.Context, conf []byte) (difference, error) 
 	wrong := func(format string, args ...any) difference {
 		return difference{about: "start from nodes.conf", text: s.name + " " + fmt.Sprintf(format, args...)}
 	}
-	n, err := s.driver.Start(ctx, oracle.NodeSpec{Name: restarted, Directives: directives(), Files: map[string][]byte{"nodes.conf": conf}})
+	n, err := s.driver.Start(ctx, oracle.NodeSpec{Name: restarted, Directives: s.directives(), Files: map[string][]byte{"nodes.conf": conf}})
 	if ctx.Err() != nil {
 		if err == nil {
 			_ = n.Stop() // the driver's Close tells what is left
@@ -139,7 +140,10 @@ func (s *side) startsFrom(ctx context.Context, conf []byte) (difference, error) 
 	}
 	again := &side{name: s.name, driver: s.driver, node: n, came: make(chan struct{})}
 	defer again.stop()
-	id, err := again.myID()
+	var id bus.ID
+	if err = again.connect(); err == nil {
+		id, err = again.myID()
+	}
 	switch {
 	case ctx.Err() != nil:
 		return difference{}, ctx.Err()
@@ -156,12 +160,12 @@ const restarted = "again"
 
 // myID asks a node that was just started who it is.
 func (s *side) myID() (bus.ID, error) {
-	if err := s.connect(); err != nil {
+	r, err := s.ask([]string{"CLUSTER", "MYID"})
+	if err != nil {
 		return bus.ID{}, err
 	}
-	r, err := s.ask([]string{"CLUSTER", "MYID"})
-	if err != nil || len(r[0].Str) != bus.IDLen {
-		return bus.ID{}, fmt.Errorf("%s: CLUSTER MYID: %w", s.name, err)
+	if len(r[0].Str) != bus.IDLen {
+		return bus.ID{}, fmt.Errorf("%s: CLUSTER MYID: %s is no node id", s.name, resp.Text(r[0]))
 	}
 	return bus.ID(r[0].Str), nil
 }

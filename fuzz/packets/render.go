@@ -7,28 +7,24 @@ import (
 	"unicode"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // Case is an episode as a case that starts from nothing and ends with the node's state. What the lane sends in windows, one link after
 // the other, stands between fences (fences.go).
-func Case(e *Episode) *scenario.Case { return caseOf(e, nil, nil) }
+func Case(e *Episode) *scenario.Case { return caseOf(e, nil, nil, &gaps{}) }
 
 // caseOf is Case with what was found: it asks for the answers on the link that differ, and shows of the state what differs, or all but
 // what is hidden.
-func caseOf(e *Episode, f *found, h hidden) *scenario.Case {
-	c := &scenario.Case{
-		Comments: []string{fmt.Sprintf("An episode of slotdiff fuzz bus, seed %d.", e.Seed)},
-		Header: scenario.Header{
-			Scenario: "FR-P2C-007-E009", Contract: "B09", Anchors: []string{"A12"}, Class: "adversarial",
-			Reason: "cluster.packet_parse_failclosed_violation", Source: "slotdiff fuzz bus",
-		},
-	}
+func caseOf(e *Episode, f *found, h hidden, g *gaps) *scenario.Case {
+	w := newWriter(e, g)
+	c := w.c
 	if f != nil {
 		note, _, _ := strings.Cut(f.text, "\n")
 		c.Comments = append(c.Comments, strings.Map(printable, strings.ToValidUTF8(note, "?")))
 	}
-	w := &writer{c: c, e: e, hidden: h, dialled: map[Link]bool{}, listens: f.shows("messages")}
+	w.hidden, w.listens = h, f.shows("messages")
 	w.begin(e)
 	c.Sections = append(c.Sections, scenario.Section{Title: "episode"})
 	sc := scriptOf(e)
@@ -59,7 +55,18 @@ type writer struct {
 	got     int // answers asked for on the link that matters
 	listens bool
 	hidden  hidden
+	gaps    *gaps
 	lines
+}
+
+func newWriter(e *Episode, g *gaps) *writer {
+	return &writer{e: e, gaps: g, dialled: map[Link]bool{}, c: &scenario.Case{
+		Comments: []string{fmt.Sprintf("An episode of slotdiff fuzz bus, seed %d.", e.Seed)},
+		Header: scenario.Header{
+			Scenario: "FR-P2C-007-E009", Contract: "B09", Anchors: []string{"A12"}, Class: "adversarial",
+			Reason: "cluster.packet_parse_failclosed_violation", Source: "slotdiff fuzz bus",
+		},
+	}}
 }
 
 func (w *writer) add(line string, input, expect []string) {
@@ -79,15 +86,40 @@ var okAnswer = []string{"ok"}
 
 // begin starts the node and the actors and lets them meet.
 func (w *writer) begin(e *Episode) {
-	line := []string{"node a"}
-	for _, d := range directives() {
-		line = append(line, d[0]+"="+d[1])
-	}
-	w.add(strings.Join(line, " "), nil, okAnswer)
+	w.start(e)
 	if w.listens {
 		w.add("a/ear HELLO 3", nil, nil)
 		w.add("a/ear PSUBSCRIBE *", nil, nil)
 	}
+	for _, a := range e.Met {
+		w.meet(a)
+	}
+	for _, a := range e.Met {
+		w.handshake(a, "MEET")
+	}
+}
+
+func (w *writer) meet(a int) {
+	w.add(fmt.Sprintf("a CLUSTER MEET 127.0.0.1 $%s.port", actorNames[a]), nil, []string{"+OK"})
+}
+
+// handshake answers the packet with which the node greets an actor.
+func (w *writer) handshake(a int, greeting string) {
+	w.add(fmt.Sprintf("%s reply %s PONG within=5s link=in", actorNames[a], greeting), nil, okAnswer)
+	w.add(actorNames[a]+" send PING link=in", nil, okAnswer)
+}
+
+// start starts the node and the actors that the episode uses.
+func (w *writer) start(e *Episode) {
+	line := []string{"node a"}
+	for _, d := range w.gaps.sharedDirectives() {
+		line = append(line, d[0]+"="+d[1])
+	}
+	var conf []string
+	if w.gaps.StartsFull && !w.gaps.Lacks.Has(feature.NodesConf) {
+		conf = textLines(emptyConf())
+	}
+	w.add(strings.Join(line, " "), conf, okAnswer)
 	used := map[int]bool{}
 	for _, a := range e.Met {
 		used[a] = true
@@ -111,15 +143,6 @@ func (w *writer) begin(e *Episode) {
 			}
 			w.add(fmt.Sprintf("puppet %s id=%s%s", actorNames[a], actorIDs[a], epochs), nil, okAnswer)
 		}
-	}
-	for _, a := range e.Met {
-		n := actorNames[a]
-		w.add(fmt.Sprintf("a CLUSTER MEET 127.0.0.1 $%s.port $%s.cport", n, n), nil, []string{"+OK"})
-	}
-	for _, a := range e.Met {
-		n := actorNames[a]
-		w.add(n+" reply MEET PONG within=5s link=in", nil, okAnswer)
-		w.add(n+" send PING link=in", nil, okAnswer)
 	}
 }
 
@@ -151,9 +174,16 @@ func (w *writer) end(f *found) {
 	case "conf":
 		w.conf()
 	case "nodes", "info", "links":
-		w.add("snapshot a state", nil, nil)
+		if !w.gaps.lacks("CLUSTER", "LINKS") {
+			view = "state"
+		}
+		w.add("snapshot a "+view, nil, nil)
 	default:
-		for _, v := range []string{"state", "slots", "shards"} {
+		views := []string{"state", "slots", "shards"}
+		if w.gaps.lacks("CLUSTER", "LINKS") {
+			views[0] = "nodes"
+		}
+		for _, v := range views {
 			if !w.hidden[v] {
 				w.add("snapshot a "+v, nil, nil)
 			}
@@ -190,7 +220,7 @@ func (w *writer) step(s *step, matters bool) {
 			args[i] = named(a)
 		}
 		w.add("a "+strings.Join(args, " "), nil, nil)
-		if w.listens {
+		if w.listens && !w.gaps.lacks("SSUBSCRIBE") {
 			for _, c := range shardChannels {
 				w.add(fmt.Sprintf("a/ear SSUBSCRIBE %q", c), nil, nil)
 			}

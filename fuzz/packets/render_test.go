@@ -88,7 +88,7 @@ func TestCaseShowsWhatDiffers(t *testing.T) {
 		{difference{answers: &link, text: "other answers"}, "link=out show=extensions\n", "a/ear"},
 		{difference{text: link.String() + " answers, says a server in its log"}, "snapshot a conf\n", "link=out show=extensions"},
 	} {
-		text := string(scenario.Format(caseOf(e, &found{triage.Divergence, tc.found, last}, nil)))
+		text := string(scenario.Format(caseOf(e, &found{triage.Divergence, tc.found, last}, nil, &gaps{})))
 		if !strings.Contains(text, tc.want) || strings.Contains(text, tc.not) {
 			t.Errorf("%+v: want %q and not %q in\n%s", tc.found, tc.want, tc.not, text)
 		}

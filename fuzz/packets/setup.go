@@ -3,16 +3,21 @@ package packets
 import (
 	"context"
 	"fmt"
-	"strconv"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // prepare gives both sides a node that knows only itself. Both are started anew when one has to be: what a reset leaves must
 // be the same on both.
 func (ln *lane) prepare(ctx context.Context, fresh bool) error {
-	fresh = fresh || ln.tainted
+	if !ln.gaps.resets() {
+		for i, s := range ln.sides {
+			if err := s.startAnew(ctx, fmt.Sprintf("bus%c%d", s.name[0], i)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
 	for _, s := range ln.sides {
 		fresh = fresh || s.node == nil || client.Ended(s.node) != nil || !ln.clean && s.reset() != nil
 	}
@@ -40,6 +45,9 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 // leave resets both nodes when a play is over: one that does not survive that, or the end of its links, is a finding of this play.
 func (ln *lane) leave(op int) *found {
 	ln.messages = len(ln.sides[0].ear.heard)
+	if !ln.gaps.resets() {
+		return nil
+	}
 	ln.clean = true
 	for _, s := range ln.sides {
 		if err := s.reset(); err != nil {
@@ -57,20 +65,16 @@ func (ln *lane) meet(actors []int) error {
 	for _, s := range ln.sides {
 		var cmds [][]string
 		for _, a := range actors {
-			cmds = append(cmds, []string{"CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(int(ln.ports[a])), strconv.Itoa(int(ln.ports[a]) + busOffset)})
+			cmds = append(cmds, ln.meetCommand(a))
 		}
 		if _, err := s.ask(cmds...); err != nil {
 			return err
 		}
 	}
 	for _, a := range actors {
-		l := Link{a, In}
-		h := template(a)
-		h.Type = bus.TypePong
-		pong := step{do: DoSend, link: l, frame: (&bus.Packet{Header: h}).Seal().Append(nil)}
-		greet := step{do: DoSend, link: l, frame: appendFence(nil, l, nil)}
+		pong, greet := handshake(a)
 		for _, s := range ln.sides {
-			if err := s.awaitDial(a, 1); err != nil {
+			if err := s.awaitDial(a, 1, dialTime); err != nil {
 				return fmt.Errorf("%s: actor %s: %w", s.name, actorNames[a], err)
 			}
 			s.queue(&pong)
@@ -88,6 +92,9 @@ func (ln *lane) meet(actors []int) error {
 			c.got = 0
 			c.forget()
 		}
+	}
+	if ln.gaps.uncounted {
+		return nil
 	}
 	for _, s := range ln.sides {
 		var err error

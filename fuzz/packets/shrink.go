@@ -83,24 +83,15 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *found) (*Episode, *fo
 	return &best, last, true
 }
 
-// strays reports whether an episode, made smaller, does what no episode of its kind may, or shows a fault that is known.
+// strays reports whether an episode, made smaller, is unsafe for the oracle or sends what a baseline holds back.
 func strays(e *Episode, known *quirks.List) bool {
 	c := newConductor(e.Met)
 	c.acts.deaf = true
 	for i := range e.Ops {
-		if op := &e.Ops[i]; op.Do == DoSend && c.open(op.Link) && c.quirk(known, e.Hunt, op.Link, c.stream(op)) != "" {
-			return true
-		}
-		for _, name := range c.perform(&e.Ops[i]).unsafe {
-			if !e.Hunt || fatal[name] {
-				return true
-			}
-		}
-	}
-	for _, name := range c.flush().unsafe {
-		if !e.Hunt || fatal[name] {
+		op := &e.Ops[i]
+		if op.Do == DoSend && c.open(op.Link) && c.held(known, op.Link, c.stream(op)) != "" || len(c.perform(op).unsafe) > 0 {
 			return true
 		}
 	}
-	return false
+	return len(c.flush().unsafe) > 0
 }

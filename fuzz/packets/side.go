@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -21,13 +22,11 @@ import (
 // something is wrong.
 const replyTimeout = 10 * time.Second
 
-// huntTimeout is that of a hunt, in which nobody knows what to wait for.
-const huntTimeout = 500 * time.Millisecond
-
 // side is one node with the connections that an episode has to it.
 type side struct {
 	name   string // "oracle" or "target"
 	driver oracle.Driver
+	gaps   *gaps // of the target, on both sides
 	node   oracle.Node
 	client *client.Conn
 	ear    listener
@@ -50,6 +49,10 @@ type side struct {
 	pristine string
 	// counted is how many packets the node had counted when it had met the actors.
 	counted uint64
+	// anyID takes every link that is dialled if the node does not say its id. It is for a lane with one side.
+	anyID bool
+	// adopted is the number of the link that is each actor's in link.
+	adopted [actorCount]int
 
 	mu      sync.Mutex      // also of the in links of links
 	inbound [actorCount]int // links that the node dialled in this episode
@@ -62,24 +65,61 @@ func directives() [][2]string {
 	return [][2]string{
 		{"cluster-node-timeout", fmt.Sprint(nodeTimeout)},
 		// A node that became a replica stays one: elections have timers.
-		{"cluster-replica-no-failover", "yes"},
+		{noFailover, "yes"},
 	}
 }
 
-func (s *side) start(ctx context.Context, name string) error {
+const noFailover = "cluster-replica-no-failover"
+
+// directives are those of the side's nodes. The oracle does without the flag nofailover if the target has to.
+func (s *side) directives() [][2]string {
+	if s.name == sideNames[1] {
+		return s.gaps.directives()
+	}
+	return s.gaps.sharedDirectives()
+}
+
+// launch starts a new node and connects to it.
+func (s *side) launch(ctx context.Context, name string) error {
 	s.stop()
-	n, err := s.driver.Start(ctx, oracle.NodeSpec{Name: name, Directives: directives()})
+	spec := oracle.NodeSpec{Name: name, Directives: s.directives()}
+	if s.gaps.StartsFull && !s.gaps.Lacks.Has(feature.NodesConf) && s.driver.Capabilities().Has(oracle.CapFiles) {
+		spec.Files = map[string][]byte{"nodes.conf": []byte(emptyConf())}
+	}
+	n, err := s.driver.Start(ctx, spec)
 	if err != nil {
 		return err
 	}
 	s.node, s.pristine, s.names = n, "", nil
 	s.port, s.cport = n.Addr().Port(), n.BusAddr().Port()
-	if err := s.connect(); err != nil {
+	return s.connect()
+}
+
+// start launches a node with its listener.
+func (s *side) start(ctx context.Context, name string) error {
+	if err := s.launch(ctx, name); err != nil || s.gaps.lacks("PSUBSCRIBE") {
 		return err
 	}
-	s.ear.fold = s.fold
-	return s.ear.open(n.Addr())
+	s.ear.fold, s.ear.noShards = s.fold, s.gaps.lacks("SSUBSCRIBE")
+	return s.ear.open(s.node.Addr())
 }
+
+// startAnew takes the place of a reset. It starts nodes until one has an id that [side.renew] would take, or it seems that none will.
+func (s *side) startAnew(ctx context.Context, name string) error {
+	for try := 1; ; try++ {
+		if err := s.start(ctx, name); err != nil {
+			return err
+		}
+		id, err := s.myID()
+		if err != nil || middling(id[:]) || try == 8 {
+			s.hangUp(id)
+			return err
+		}
+	}
+}
+
+// middling reports whether an id sorts among those of episodes as nodeID does.
+func middling(id []byte) bool { return '4' <= id[0] && id[0] <= 'e' }
 
 // connect opens the connection for commands.
 func (s *side) connect() (err error) {
@@ -114,7 +154,7 @@ func (s *side) hangUp(id bus.ID) {
 		if c := s.newest[a]; c != nil {
 			c.close()
 		}
-		s.newest[a], s.inbound[a] = nil, 0
+		s.newest[a], s.inbound[a], s.adopted[a] = nil, 0, 0
 	}
 }
 
@@ -196,7 +236,7 @@ func (s *side) renew() error {
 		switch {
 		case r[0].IsError() || len(id) != bus.IDLen:
 			return fmt.Errorf("%s: CLUSTER RESET HARD: %s, then the id is %q", s.name, resp.Text(r[0]), id)
-		case '4' <= id[0] && id[0] <= 'e':
+		case middling(id):
 			return nil
 		}
 	}
@@ -242,7 +282,7 @@ func (s *side) reset() error {
 func (s *side) accept(a int, c *conn, id bus.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.id != id {
+	if s.id != id && (!s.anyID || s.id != nodeID) {
 		return false
 	}
 	if old := s.newest[a]; old != nil && old != s.links[Link{a, In}.index()] {
@@ -261,8 +301,8 @@ const dialTime = 3 * time.Second
 var errNoDial = errors.New("the node does not dial")
 
 // awaitDial waits for the nth link that the node dials to an actor, and makes it the actor's in link.
-func (s *side) awaitDial(a, n int) error {
-	timeout := time.NewTimer(dialTime)
+func (s *side) awaitDial(a, n int, within time.Duration) error {
+	timeout := time.NewTimer(within)
 	defer timeout.Stop()
 	for {
 		s.mu.Lock()
@@ -274,7 +314,7 @@ func (s *side) awaitDial(a, n int) error {
 			if old := s.links[Link{a, In}.index()]; old != nil && old != c {
 				old.close()
 			}
-			s.links[Link{a, In}.index()] = c
+			s.links[Link{a, In}.index()], s.adopted[a] = c, have
 			return nil
 		}
 		select {
@@ -357,13 +397,15 @@ func (s *side) await(l Link, n int, gone bool, within time.Duration) error {
 	return fmt.Errorf("there is no link %s", l)
 }
 
+const receivedField = "cluster_stats_messages_received:"
+
 // received is how many packets the node says that it has counted.
 func (s *side) received() (uint64, error) {
 	r, err := s.ask([]string{"CLUSTER", "INFO"})
 	if err != nil {
 		return 0, err
 	}
-	_, after, _ := strings.Cut(string(r[0].Str), "cluster_stats_messages_received:")
+	_, after, _ := strings.Cut(string(r[0].Str), receivedField)
 	digits, _, _ := strings.Cut(after, "\r")
 	return strconv.ParseUint(digits, 10, 64)
 }

@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,10 +35,13 @@ func (s *side) views() ([]view, error) {
 		return nil, err
 	}
 	_, s.broken = client.ReadNodes(string(r[0].Str))
+	if broken, ok := errors.AsType[*client.Broken](s.broken); ok && broken.Announced {
+		s.broken = nil // Redis shows it too, so it is only compared
+	}
 	if err := s.ear.listen(); err != nil {
 		return nil, fmt.Errorf("%s: %w", s.name, err)
 	}
-	files, conf := s.driver.Capabilities().Has(oracle.CapFiles), []byte(nil)
+	files, conf := s.driver.Capabilities().Has(oracle.CapFiles) && s.gaps.savesConf(), []byte(nil)
 	if files {
 		if conf, err = s.node.ReadFile("nodes.conf"); err != nil {
 			return nil, fmt.Errorf("%s: nodes.conf: %w", s.name, err)

@@ -37,6 +37,14 @@ func (k *tokens) log(text string) {
 	}
 }
 
+// frame notes the rule that a frame meets, and its type.
+func (k *tokens) frame(b []byte) {
+	v := bus.Check(b)
+	if k.rule(v.Rule); len(b) >= bus.HeaderLen {
+		k.packet(bus.View(b).Type(), v.Action)
+	}
+}
+
 func (k *tokens) data(op cluster.DataOp) {
 	if !k.deaf {
 		k.add(strings.TrimPrefix(fmt.Sprintf("data:%T", op), "cluster."))

@@ -213,9 +213,29 @@ func (t *twin) recv(l *twinLink, frame []byte, eff *effect) {
 		}
 	}
 	t.stepInto(cluster.Recv{Link: l.id, Frame: frame}, eff)
+	if v.Action == bus.Accept && announcesNothing(frame) {
+		if name := fuzztwin.Misplaced(t.n); name != "" {
+			eff.unsafe = append(eff.unsafe, name)
+		}
+	}
 	if t.n.FailoverDue() {
 		eff.unsafe = append(eff.unsafe, byClock)
 	}
+}
+
+// announcesNothing reports whether a packet has a port 0, or gossip without an address. A node shows them as it was told.
+func announcesNothing(frame []byte) bool {
+	v := bus.View(frame)
+	if !v.Type().Gossips() {
+		return false
+	}
+	for i, ip := range bus.Addresses(frame) {
+		if i == bus.OfSender && (v.Port() == 0 || v.CPort() == 0) ||
+			i != bus.OfSender && (ip[0] == 0 || v.Entry(i).Port() == 0 || v.Entry(i).CPort() == 0) {
+			return true
+		}
+	}
+	return false
 }
 
 // oneRead is what is neither side's fault: what a packet does depends on whether it is read together with the one before.

@@ -56,7 +56,12 @@ func (n *node) misplaced() string {
 	if n.core == nil {
 		return ""
 	}
-	for p := range n.core.Places() {
+	return Misplaced(n.core)
+}
+
+// Misplaced returns [PortZero] or [NoAddress] if a core shows such an address, and otherwise "".
+func Misplaced(core *cluster.Node) string {
+	for p := range core.Places() {
 		switch {
 		case p.Flags.Any(bus.FlagNoAddr):
 		case p == (cluster.Place{Flags: p.Flags}) && !p.Flags.Any(bus.FlagMaster|bus.FlagReplica|bus.FlagHandshake): // one that only a nodes.conf names

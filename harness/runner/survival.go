@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -66,33 +65,31 @@ func RedisBugRemark(c *scenario.Case, step *verdict.Step, f *verdict.Fault) stri
 	return fmt.Sprintf("Redis %s fails on this input in another way: %s (%s)", bug.Version, bug.Name, bug.Effect)
 }
 
-// countedWithin is how long a fence of a target-only case waits to be counted.
-const countedWithin = 300 * time.Millisecond
-
 // raiseIfCounted is the fence of a target-only case. For a server that does not count packets, it makes two round trips on a client's
 // connection instead: an event loop has then polled the link since the last write.
 func (c *call) raiseIfCounted(ctx context.Context, n *node, link string, within time.Duration) (output, error) {
-	if !n.uncounted && n.missing&client.NoClusterInfo == 0 {
-		out, err := c.raise(ctx, n, link, min(within, countedWithin))
-		if err == nil && slices.Equal(out.lines, []string{"nothing"}) {
-			var count uint64
-			count, err = n.counted(ctx)
-			n.uncounted = count == 0
-		}
-		return out, err
-	}
 	conn, err := n.prober(ctx)
 	if err != nil {
 		return output{}, err
 	}
-	for range 2 {
-		if _, err := conn.Do("PING"); err != nil {
-			conn.Close()
-			return output{}, n.explain(ctx, fmt.Errorf("fence: node %s: PING: %w", n.name, err))
-		}
+	info, err := conn.Do("CLUSTER", "INFO")
+	if err == nil && !n.uncounted && strings.Contains(string(info.Str), "cluster_stats_messages_received:") {
+		out, err := c.raise(ctx, n, link, min(within, countedWithin))
+		n.uncounted = slices.Equal(out.lines, []string{"nothing"})
+		return out, err
+	}
+	if err == nil {
+		_, err = conn.Do("PING")
+	}
+	if err != nil {
+		conn.Close()
+		return output{}, n.explain(ctx, fmt.Errorf("fence: node %s: %w", n.name, err))
 	}
 	return ok, nil
 }
+
+// countedWithin is how long a fence of a target-only case waits to be counted. A server may count packets, but not those of a fence.
+const countedWithin = time.Second
 
 // restartInPlace kills a node of a target-only case and starts it in its own directory. It is for servers whose state cannot be copied
 // as a nodes.conf.

@@ -1,0 +1,148 @@
+package packets
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// gaps are what the target lacks of the things that episodes use. The zero value is a server that has everything.
+type gaps struct {
+	feature.Server
+	// commands are those that it does not know: "CLUSTER RESET", "PSUBSCRIBE".
+	commands map[string]bool
+	// uncounted is set if CLUSTER INFO does not count received packets. Then nothing can fence a link that the node dialled.
+	uncounted bool
+}
+
+// surveyed are examples of the commands that the feature probe does not tell apart. A node may refuse them, but not as unknown.
+var surveyed = [][]string{
+	{"CLUSTER", "SLOTS"}, {"CLUSTER", "SHARDS"}, {"CLUSTER", "LINKS"}, {"CLUSTER", "BUMPEPOCH"}, {"CLUSTER", "SAVECONFIG"},
+	{"CLUSTER", "ADDSLOTSRANGE", "1", "1"}, {"CLUSTER", "DELSLOTSRANGE", "1", "1"}, {"CLUSTER", "SETSLOT", "1", "STABLE"},
+	{"CLUSTER", "FORGET", string(otherIDs[0][:])}, {"CLUSTER", "COUNT-FAILURE-REPORTS", string(otherIDs[0][:])},
+	{"CLUSTER", "REPLICATE", string(otherIDs[0][:])}, {"CLUSTER", "SET-CONFIG-EPOCH", "1"}, {"CLUSTER", "FLUSHSLOTS"},
+	{"CLUSTER", "MEET", "127.0.0.1", "2", "2"}, {"CLUSTER", "RESET", "HARD"}, {"CONFIG", "SET", "cluster-announce-port", "0"},
+	{"SUBSCRIBE", "c"}, {"PSUBSCRIBE", "*"}, {"SSUBSCRIBE", "c"},
+}
+
+var unknownCommand = regexp.MustCompile(`(?i)unknown (\w+ )?(sub)?command|unsupported|not (yet )?(implemented|supported)|wrong number of arg|^NOPERM`)
+
+// commandName is "CLUSTER MEET" or "PSUBSCRIBE".
+func commandName(args []string) string {
+	if args[0] == "CLUSTER" || args[0] == "CONFIG" {
+		return args[0] + " " + args[1]
+	}
+	return args[0]
+}
+
+// survey starts a node and adds the commands that it lacks to what the probe found. As in the probe, a crash is no missing command.
+func survey(ctx context.Context, d oracle.Driver, probed feature.Server) (g gaps, err error) {
+	g = gaps{Server: probed, commands: map[string]bool{}}
+	n, err := d.Start(ctx, oracle.NodeSpec{Name: "survey", Shared: true, Directives: g.directives()})
+	if err != nil {
+		return g, err
+	}
+	defer func() { err = errors.Join(err, n.Stop()) }()
+	for _, args := range append([][]string{{"CLUSTER", "INFO"}}, surveyed...) {
+		c, err := client.Dial(ctx, n.Addr(), replyTimeout)
+		if err != nil {
+			return g, ctx.Err()
+		}
+		reply, err := c.Do(args...)
+		c.Close()
+		switch {
+		case err != nil:
+			return g, ctx.Err()
+		case commandName(args) == "CLUSTER INFO":
+			g.uncounted = !strings.Contains(string(reply.Str), receivedField)
+		case reply.IsError() && (unknownCommand.Match(reply.Str) || args[0] == "SUBSCRIBE" || args[0] == "PSUBSCRIBE"): // they need no slot
+			g.commands[commandName(args)] = true
+		}
+	}
+	return g, nil
+}
+
+// lacks reports whether a command must be left out.
+func (g *gaps) lacks(args ...string) bool {
+	name := commandName(args)
+	return g.commands[name] || g.Lacks&feature.OfCommand(args[0], strings.TrimPrefix(name, args[0]+" ")) != 0
+}
+
+// directives are those that the server takes.
+func (g *gaps) directives() [][2]string {
+	return slices.DeleteFunc(directives(), func(d [2]string) bool {
+		return g.Lacks.Has(feature.RedisConf) || slices.Contains(g.Refused, d[0])
+	})
+}
+
+// sharedDirectives are those of the oracle, and of cases, which leave out for the target what it refuses.
+func (g *gaps) sharedDirectives() [][2]string {
+	return slices.DeleteFunc(directives(), func(d [2]string) bool { return d[0] == noFailover && g.elects() })
+}
+
+// elects reports whether the server cannot be kept from elections, and so never has the flag nofailover.
+func (g *gaps) elects() bool {
+	return !slices.ContainsFunc(g.directives(), func(d [2]string) bool { return d[0] == noFailover })
+}
+
+// resets reports whether a node can be made new without a restart.
+func (g *gaps) resets() bool {
+	return !g.lacks("CLUSTER", "RESET") && !g.lacks("CONFIG", "SET") && !g.lacks("CLUSTER", "ADDSLOTSRANGE") && !g.lacks("CLUSTER", "SHARDS") &&
+		g.Missing&(client.NoRole|client.NoClusterInfo) == 0 && !g.elects() && !g.StartsFull
+}
+
+// savesConf reports whether the node writes a nodes.conf when it is asked to.
+func (g *gaps) savesConf() bool {
+	return !g.Lacks.Has(feature.NodesConf) && g.Missing&client.NoSaveConfig == 0
+}
+
+// views are those of a node's state that the server cannot show.
+func (g *gaps) views() (names []string) {
+	for name, missing := range map[string]bool{
+		"info": g.Missing&client.NoClusterInfo != 0, "slots": g.lacks("CLUSTER", "SLOTS"), "shards": g.lacks("CLUSTER", "SHARDS"),
+		"links": g.lacks("CLUSTER", "LINKS"), "role": g.Missing&client.NoRole != 0, "messages": g.lacks("PSUBSCRIBE"), "conf": !g.savesConf(),
+	} {
+		if missing {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// incomparable says why the server cannot be brought into the oracle's state. It is empty if it can.
+func (g *gaps) incomparable() string {
+	switch {
+	case g.Lacks&(feature.Bus|feature.Admin) != 0:
+		return "it lacks " + (g.Lacks & (feature.Bus | feature.Admin)).Title()
+	case g.Missing&(client.NoClusterMyID|client.NoClusterNodes) != 0:
+		return "it lacks " + (g.Missing & (client.NoClusterMyID | client.NoClusterNodes)).String()
+	case g.StartsFull && g.Lacks.Has(feature.NodesConf):
+		return "it starts with all slots and loads no nodes.conf"
+	}
+	return ""
+}
+
+// emptyConf is the nodes.conf of a node that knows only itself, for a server that takes all slots without one.
+func emptyConf() string {
+	return strings.Repeat("a", len(nodeID)) + " :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n"
+}
+
+// notes say what is left out because of the gaps.
+func (g *gaps) notes(compares bool) (lines []string) {
+	if len(g.commands) > 0 {
+		names := strings.Join(slices.Sorted(maps.Keys(g.commands)), ", ")
+		lines = append(lines, "left out, because the target refuses them: "+strings.Replace(names, "MEET", "MEET with a bus port", 1))
+	}
+	if views := g.views(); compares && len(views) > 0 {
+		lines = append(lines, "states are compared without "+strings.Join(views, ",")+", which the target cannot show")
+	}
+	return lines
+}

@@ -1,0 +1,93 @@
+package packets
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Redis without the commands that young servers lack is compared with Redis, on the lanes and as a case, and does not differ.
+func TestMissingCommandsAreLeftOut(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	const user = "default on nopass ~* &* +@all -psubscribe -debug -config -role -cluster|reset -cluster|links -cluster|shards " +
+		"-cluster|forget -cluster|addslotsrange -cluster|saveconfig"
+	target := &brokenDriver{redis, func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
+		spec.Directives = append(slices.Clip(spec.Directives), [2]string{"user", user})
+		return d.Start(ctx, spec)
+	}}
+	server, err := feature.Probe(t.Context(), target, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	env := campaign.Env{Oracle: redis, Target: target, Server: *server}
+	e, err := Open(t.Context(), env, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	if notes := strings.Join(e.Notes(), "\n"); !strings.Contains(notes, "CLUSTER RESET") || !strings.Contains(notes, "conf,links,messages,role,shards") {
+		t.Errorf("notes: %s", notes)
+	}
+	var packets uint64
+	for seed := range uint64(3) {
+		ep := options{gaps: &e.gaps}.episode(seed)
+		r := e.compareOn(t.Context(), e.lanes[0], ep)
+		if r.err != nil || r.candidate != nil {
+			t.Fatalf("seed %d: %v %+v", seed, r.err, r.candidate)
+		}
+		packets += r.packets
+	}
+	if packets < 500 {
+		t.Errorf("%d packets were compared", packets)
+	}
+	c, err := runner.Sound(caseOf(generate(fromSeed(1), minPackets+1, options{gaps: &e.gaps}), nil, e.hidden, &e.gaps))
+	if err != nil {
+		t.Fatal(err)
+	}
+	res := runner.Run(t.Context(), c, runner.Config{Oracle: redis, Target: target, Explore: true, Probed: env.Probed()})
+	if res.Verdict != verdict.Pass {
+		t.Errorf("as a case: %s: %s", res.Verdict, res.Cause)
+	}
+}
+
+// What Redis 7.0 says in every packet is handed over once, and does not end the episodes after it.
+func TestStandingDifferenceIsReportedOnce(t *testing.T) {
+	t.Parallel()
+	e, err := New(campaign.Env{Oracle: oracletest.Redis(t), Target: oracletest.Server(t, "redis", "7.0")}, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	ep := Generate(3, false, nil)
+	first := e.compareOn(t.Context(), e.lanes[0], ep)
+	if first.candidate == nil || first.candidate.Case.Header.Omit != "" || e.omitted().IsZero() {
+		t.Fatalf("%v, %+v, then without %q", first.err, first.candidate, e.omitted())
+	}
+	ln := e.lanes[0]
+	ln.omit, ln.settle = e.omitted(), settleAgain
+	if f, err := ln.play(t.Context(), ep, false); err != nil || ln.sent <= first.packets {
+		t.Errorf("%d packets, and %d without %q: %v, %v", first.packets, ln.sent, ln.omit, f, err)
+	}
+}
+
+// Redis shows a port 0 as it was told, which breaks an invariant of cases on both sides.
+func TestPortZeroIsNotCompared(t *testing.T) {
+	c, l := newConductor([]int{actorP}), Link{actorP, Out}
+	c.perform(&Op{Do: DoDial, Link: l})
+	frame := appendFence(nil, l, nil)
+	bus.View(frame).SetCPort(0)
+	if eff := c.perform(&Op{Do: DoSend, Link: l, Frame: frame}); !slices.Contains(eff.unsafe, twin.PortZero) {
+		t.Errorf("it breaks %v", eff.unsafe)
+	}
+}

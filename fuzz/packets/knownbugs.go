@@ -1,0 +1,75 @@
+package packets
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	fuzztwin "github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// tryKnownBugs runs the cases of the unsafe profile on the target, so that the known bugs of Redis are found by design and not by luck.
+// avoid are the rules of those that the target fails or a hold puts aside. Hunts leave them out, or they would end at the same bug
+// again and again.
+func (e *Engine) tryKnownBugs(ctx context.Context) (results []result, avoid map[string]bool) {
+	cases, err := e.quirks.Cases()
+	if err != nil {
+		return []result{{played: true, err: err}}, nil
+	}
+	// Hangs take longest to see, so they start first.
+	slices.SortStableFunc(cases, func(a, b *scenario.Case) int { return cmp.Compare(urgency(a), urgency(b)) })
+	results = make([]result, len(cases))
+	cfg := runner.Config{Target: e.env.Target, Seed: 1, Mode: runner.Strict, Probed: e.env.Probed(), Proven: new(runner.Proven)}
+	room := make(chan struct{}, e.parallel)
+	var wg sync.WaitGroup
+	for i, c := range cases {
+		room <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-room }()
+			results[i] = e.tryKnownBug(ctx, c, cfg)
+		})
+	}
+	wg.Wait()
+	avoid = map[string]bool{}
+	for i, r := range results {
+		if r.candidate != nil || r.held != nil {
+			avoid[fuzztwin.Judge(cases[i])] = true
+		}
+	}
+	return results, avoid
+}
+
+func urgency(c *scenario.Case) int {
+	return slices.Index([]string{"hang", "crash", "corrupt"}, c.Header.RedisBug.Effect)
+}
+
+func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.Config) (r result) {
+	if hold := e.quirks.HeldBy(c); hold != "" {
+		return result{played: true, held: map[string]uint64{"quirk:" + hold: 1}}
+	}
+	res := runner.Run(ctx, c, cfg)
+	causes := cause.Of(c, res)
+	if ctx.Err() != nil || res.Verdict != verdict.Pass && causes == nil {
+		return r
+	}
+	r = result{played: true, tokens: map[string]bool{}}
+	var reached tokens
+	for _, p := range runner.Packets(c) {
+		if slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == p.Step.Line }) {
+			reached.frame(p.Frame)
+			r.packets++
+		}
+	}
+	reached.into(r.tokens)
+	e.underway.Add(r.packets)
+	if causes != nil {
+		r.candidate = &triage.Candidate{Case: c, Kind: causes[0].Kind, Note: "known bug " + c.Header.RedisBug.Name, Small: true, Result: res}
+	}
+	return r
+}

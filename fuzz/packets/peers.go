@@ -1,0 +1,109 @@
+package packets
+
+import (
+	"errors"
+	"net"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// peers holds the ports of the actors, and gives each link that a node dials to that node's side.
+type peers struct {
+	held   [actorCount]*oracle.Port
+	ports  ports
+	listen [actorCount]net.Listener
+	wg     sync.WaitGroup
+	nodes  []*side
+}
+
+// open listens for every actor. The caller closes p, also after an error.
+func (p *peers) open(sides ...*side) error {
+	p.nodes = sides
+	for a := range actorCount {
+		if err := p.hold(a); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// hold takes a pair of ports for an actor and listens on its bus port.
+func (p *peers) hold(a int) error {
+	for range 5 {
+		port, err := oracle.AcquirePort()
+		if err != nil {
+			return err
+		}
+		l, err := net.Listen("tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port.Bus()))))
+		if errors.Is(err, syscall.EADDRINUSE) {
+			port.Release()
+			continue
+		} else if err != nil {
+			port.Release()
+			return err
+		}
+		p.held[a], p.ports[a], p.listen[a] = port, port.Client(), l
+		p.wg.Go(func() { p.accept(a, l) })
+		return nil
+	}
+	return errors.New("no free port for an actor")
+}
+
+// accept takes the links that nodes dial. The sender of the first frame says which side it is.
+func (p *peers) accept(a int, l net.Listener) {
+	const senderEnd = 80
+	for {
+		nc, err := l.Accept()
+		if err != nil {
+			return
+		}
+		p.wg.Go(func() {
+			_ = nc.SetReadDeadline(time.Now().Add(replyTimeout))
+			c := &conn{nc: nc, in: true}
+			var err error
+			for len(c.buf) < senderEnd && err == nil {
+				err = c.fill()
+			}
+			for _, s := range p.nodes {
+				if err == nil && s.accept(a, c, bus.View(c.buf).Sender()) {
+					return
+				}
+			}
+			nc.Close()
+		})
+	}
+}
+
+// close stops the nodes and releases the ports.
+func (p *peers) close() {
+	for _, s := range p.nodes {
+		s.stop()
+	}
+	for a, l := range p.listen {
+		if l != nil {
+			l.Close()
+		}
+		if p.held[a] != nil {
+			p.held[a].Release()
+		}
+	}
+	p.wg.Wait()
+}
+
+// meetCommand makes a node meet an actor. It leaves out the bus port, which is the default one, because some servers do not take it.
+func (p *peers) meetCommand(a int) []string {
+	return []string{"CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(int(p.ports[a]))}
+}
+
+// handshake returns what an actor says on the link that a node dialled to meet it: the answer, and a PING.
+func handshake(a int) (pong, ping step) {
+	l := Link{a, In}
+	h := template(a)
+	h.Type = bus.TypePong
+	return step{do: DoSend, link: l, frame: (&bus.Packet{Header: h}).Seal().Append(nil)}, step{do: DoSend, link: l, frame: appendFence(nil, l, nil)}
+}

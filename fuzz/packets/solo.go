@@ -1,0 +1,369 @@
+package packets
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/crash"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// solo runs episodes on the target alone, each on a new server. It expects no particular answer, so it works with any server that has
+// a bus port and answers PING.
+type solo struct {
+	peers
+	s *side
+	// ended is closed when the node has closed the link of that index.
+	ended [linkCount]chan struct{}
+	// pending is what each link has of a packet that is not complete.
+	pending [linkCount][]byte
+	// dials is set once the node has dialled an actor; silent once it has failed to, before that.
+	dials, silent bool
+	// hasty takes one missed PING for a hang. It is for reduction, whose result triage confirms.
+	hasty bool
+	// sent counts packets for the progress. It is nil during a reduction.
+	sent *atomic.Uint64
+}
+
+// trial is what a solo lane does with one server.
+type trial struct {
+	met   []int
+	steps []step
+	// end also checks the node's state and restarts it.
+	end bool
+}
+
+// outcome is what came of a trial.
+type outcome struct {
+	// trial is what was done until the fault, with the links that had to be dialled again.
+	trial
+	packets, windows uint64
+	reached          tokens
+	// kind is empty if there was no fault. signature is equal for hits of one fault.
+	kind      triage.Kind
+	signature string
+	// unanswered is set if the node never dialled the actors that it was to meet.
+	unanswered bool
+}
+
+const (
+	// windowPackets is how many well-formed packets are written before the node is asked whether it lives.
+	windowPackets = 32
+	// tick is a little more than the period of a node's cron, in which it dials and may crash of what it was told.
+	tick = 120 * time.Millisecond
+)
+
+func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) {
+	ln := &solo{sent: sent}
+	ln.s = &side{name: "target", driver: target, gaps: g, anyID: true, came: make(chan struct{}), terms: terms{ports: &ln.ports}}
+	copy(ln.s.mark[:], mark)
+	if err := ln.open(ln.s); err != nil {
+		ln.close()
+		return nil, err
+	}
+	return ln, nil
+}
+
+// run starts a server, does a trial and stops the server. An error is the harness's own, or ctx's.
+func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
+	s, out := ln.s, &outcome{trial: trial{met: t.met}}
+	defer s.stop()
+	if err := ln.begin(ctx); err != nil {
+		return out, err
+	}
+	node := s.node
+	defer context.AfterFunc(ctx, func() { _ = node.Kill() })() // it ends every wait; an external server cannot be killed
+	if s.gaps.Lacks.Has(feature.Admin) {
+		for _, a := range t.met {
+			meet := introduction(a)
+			if err := ln.send(&meet, &outcome{}); err != nil {
+				return out, err
+			}
+		}
+	}
+	alive := ln.meet(ctx, out)
+	unsynced := 0
+	for i := 0; alive && i < len(t.steps) && ctx.Err() == nil; i++ {
+		st := &t.steps[i]
+		if err := ln.perform(st, out); err != nil {
+			if ln.alive(ctx, out) {
+				return out, err
+			}
+			break
+		}
+		// A server may close the link for a malformed packet, and what is written behind it would be lost.
+		unsynced++
+		if next := i + 1; next == len(t.steps) || t.steps[next].do != DoSend || t.steps[next].link != st.link || st.do != DoSend ||
+			unsynced >= windowPackets || bus.Check(st.frame).Action != bus.Accept {
+			alive, unsynced = ln.alive(ctx, out), 0
+		}
+	}
+	if out.kind == "" && ctx.Err() == nil {
+		ln.finish(ctx, out, t.end)
+	}
+	return out, ctx.Err()
+}
+
+// begin starts the server, learns its id if it says it, and subscribes, because a node reads a PUBLISH only for a subscriber.
+func (ln *solo) begin(ctx context.Context) error {
+	s := ln.s
+	if err := s.launch(ctx, "unsafe"); err != nil {
+		return err
+	}
+	id := nodeID
+	if reply, err := s.client.Do("CLUSTER", "MYID"); err == nil && !reply.IsError() && len(reply.Str) == bus.IDLen {
+		id = bus.ID(reply.Str)
+	}
+	s.hangUp(id)
+	s.quit, ln.pending, ln.ended = ctx.Done(), [linkCount][]byte{}, [linkCount]chan struct{}{}
+	if s.gaps.lacks("SUBSCRIBE") {
+		return nil
+	}
+	var err error
+	if s.ear.conn, err = client.Dial(ctx, s.node.Addr(), replyTimeout); err != nil {
+		return err
+	}
+	_, _ = s.ear.conn.Do("SUBSCRIBE", "c") // a fault shows in the next PING
+	return nil
+}
+
+// introduction is the MEET with which an actor makes itself known to a server that has no CLUSTER MEET.
+func introduction(a int) step {
+	h := template(a)
+	h.Type = bus.TypeMeet
+	return step{op: -1, do: DoSend, link: Link{a, Out2}, frame: (&bus.Packet{Header: h}).Seal().Append(nil)}
+}
+
+// meet completes the handshakes of the actors, and reports whether the node lives.
+func (ln *solo) meet(ctx context.Context, out *outcome) bool {
+	s := ln.s
+	for _, a := range out.met {
+		if !s.gaps.Lacks.Has(feature.Admin) {
+			_, _ = s.client.Do(ln.meetCommand(a)...) // a fault shows in the next PING
+		}
+	}
+	for _, a := range out.met {
+		if ln.silent || !ln.adopt(a, 1, dialTime) {
+			ln.silent, out.unanswered = !ln.dials && ctx.Err() == nil, true
+			break
+		}
+		ln.dials = true
+		pong, ping := handshake(a)
+		s.queue(&pong)
+		s.queue(&ping)
+		s.flush()
+	}
+	return ln.alive(ctx, out)
+}
+
+// adopt makes the nth link that the node dials to an actor its in link, and reports whether that came in time.
+func (ln *solo) adopt(a, n int, within time.Duration) bool {
+	l := Link{a, In}
+	before := ln.s.links[l.index()]
+	if ln.s.awaitDial(a, n, within) != nil {
+		return false
+	}
+	if ln.s.links[l.index()] != before {
+		ln.discard(l)
+	}
+	return true
+}
+
+// discard reads and drops what comes on a link that was just opened, until the link ends.
+func (ln *solo) discard(l Link) {
+	nc, ended := ln.s.links[l.index()].nc, make(chan struct{})
+	ln.ended[l.index()], ln.pending[l.index()] = ended, nil
+	_ = nc.SetReadDeadline(time.Time{})
+	ln.wg.Go(func() {
+		defer close(ended)
+		_, _ = io.Copy(io.Discard, nc)
+	})
+}
+
+func (ln *solo) isOpen(l Link) bool {
+	return ln.s.links[l.index()] != nil && !over(ln.ended[l.index()])
+}
+
+// perform does a step and adds it to the outcome, unless it has become impossible.
+func (ln *solo) perform(st *step, out *outcome) error {
+	s := ln.s
+	switch st.do {
+	case DoSend:
+		return ln.send(st, out)
+	case DoDial:
+		if err := s.dial(st.link); err != nil {
+			return fmt.Errorf("the bus port of the target: %w", err)
+		}
+		ln.discard(st.link)
+	case DoClose:
+		if s.links[st.link.index()] == nil {
+			return nil
+		}
+		ln.hangUp(st.link)
+	case DoAdmin:
+		args := make([]string, len(st.args))
+		for i, a := range st.args {
+			args[i] = s.text(a)
+		}
+		if _, err := s.client.Do(args...); err != nil {
+			s.client.Close()
+		}
+	case DoSettle:
+		for _, a := range st.dialled {
+			if !ln.isOpen(Link{a, In}) && !ln.silent {
+				ln.adopt(a, s.adopted[a]+1, 2*tick)
+			}
+		}
+	case DoLook:
+		return nil
+	}
+	out.steps = append(out.steps, step{op: -1, do: st.do, link: st.link, args: st.args, dialled: st.dialled})
+	return nil
+}
+
+// send queues the packet of a step, on a new link if the node has closed the old one.
+func (ln *solo) send(st *step, out *outcome) error {
+	if len(st.frame) == 0 || st.link.Which == In && !ln.isOpen(st.link) {
+		return nil
+	}
+	if !ln.isOpen(st.link) {
+		if err := ln.perform(&step{do: DoDial, link: st.link}, out); err != nil {
+			return err
+		}
+	}
+	// Which bytes make a packet depends on what the link has carried, so the generator's own check is not enough.
+	left, reached := ln.pending[st.link.index()], out.reached
+	for range max(1, st.times) {
+		if len(left) == 0 {
+			left = st.frame
+		} else {
+			left = append(left[:len(left):len(left)], st.frame...)
+		}
+		for len(left) > 0 {
+			frame, after, err := bus.CutFrame(left)
+			if err != nil {
+				frame, after = left, nil
+			} else if frame == nil {
+				break
+			}
+			if !dialsNobody(frame) {
+				return nil
+			}
+			reached.frame(frame)
+			left = after
+		}
+	}
+	ln.pending[st.link.index()], out.reached = left, reached
+	ln.s.queue(st)
+	out.packets += st.packets()
+	if ln.sent != nil {
+		ln.sent.Add(st.packets())
+	}
+	out.steps = append(out.steps, step{op: -1, do: DoSend, link: st.link, frame: st.frame, cuts: st.cuts, times: st.times})
+	return nil
+}
+
+// hangUp closes a link when the node has read it to its end, or after a tick.
+func (ln *solo) hangUp(l Link) {
+	if c := ln.s.links[l.index()]; c != nil {
+		_ = c.nc.(*net.TCPConn).CloseWrite()
+		select {
+		case <-ln.ended[l.index()]:
+		case <-time.After(tick):
+		}
+		ln.s.hang(l)
+	}
+}
+
+// alive writes what is queued and reports whether the node still answers. Otherwise the outcome gets the fault. It asks twice, so that an
+// event loop has polled the links in between.
+func (ln *solo) alive(ctx context.Context, out *outcome) bool {
+	s := ln.s
+	s.flush()
+	out.windows++
+	ping := func() error {
+		if s.client.Closed() {
+			return net.ErrClosed
+		}
+		if err := s.client.Write([]byte("*1\r\n$4\r\nPING\r\n")); err != nil {
+			return err
+		}
+		_, err := s.client.Read(client.Pulse)
+		return err
+	}
+	err := ping()
+	if err == nil {
+		err = ping()
+	}
+	if err == nil {
+		return true
+	}
+	if !ln.hasty || !client.IsTimeout(err) {
+		s.client.Close()
+		if err = client.Health(ctx, s.node); err == nil && s.connect() == nil {
+			return true
+		}
+	}
+	switch {
+	case ctx.Err() != nil:
+	case client.Ended(s.node) != nil:
+		out.kind, out.signature = triage.TargetCrash, crashSignature(s.node.Err())
+	default:
+		out.kind, out.signature = triage.TargetHang, "no answer to PING"
+	}
+	return false
+}
+
+// crashSignature names a crash by its report, or else by how the server ended.
+func crashSignature(end error) string {
+	if exit, ok := errors.AsType[*oracle.ExitError](end); ok {
+		return cmp.Or(exit.Cause, exit.Status)
+	}
+	return "the server ended"
+}
+
+// finish lets the node read every link to its end and run its cron. With end it then checks the node's state and restarts it.
+func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
+	s := ln.s
+	select {
+	case <-s.node.Done():
+	case <-ctx.Done():
+	case <-time.After(tick):
+	}
+	if !ln.alive(ctx, out) {
+		return
+	}
+	if report := crash.Survived(s.node); report != nil {
+		out.kind, out.signature = triage.Invariant, "logged "+report.Key()
+		return
+	}
+	if out.end = end; !end {
+		return
+	}
+	_, _, err := s.client.Check(s.gaps.Missing)
+	if broken, ok := errors.AsType[*client.Broken](err); ok && !broken.Announced {
+		out.kind, out.signature = triage.Invariant, cause.Fold(broken.What)
+		return
+	}
+	if s.gaps.savesConf() {
+		_, _ = s.client.Do("CLUSTER", "SAVECONFIG") // a fault shows in the next PING
+	}
+	if !ln.alive(ctx, out) || !s.driver.Capabilities().Has(oracle.CapKill|oracle.CapRestart) {
+		return
+	}
+	err = s.node.Restart(ctx)
+	if se, ok := errors.AsType[*oracle.StartError](err); ok && se.OfServer() && ctx.Err() == nil {
+		out.kind, out.signature = triage.Invariant, "it does not restart from its own state: "+cause.Fold(refusal(err))
+	}
+}

@@ -1,0 +1,146 @@
+package packets
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// episode runs a hunt. A fault is reduced on the lane before it is handed over, unless it has been seen often.
+func (ln *solo) episode(ctx context.Context, e *Episode, seen *repeats, known *quirks.List) (r result) {
+	r = result{played: true, digest: e.Digest(), held: e.Held, tokens: map[string]bool{}}
+	out, err := ln.run(ctx, trial{met: e.Met, steps: scriptOf(e).steps, end: true})
+	r.packets, r.segments = out.packets, out.windows
+	out.reached.into(r.tokens)
+	if out.kind == "" {
+		if err != nil {
+			r.err = fmt.Errorf("seed %d: %w", e.Seed, err)
+		}
+		return r
+	}
+	r.restarts = 1
+	r.candidate = seen.candidate(string(out.kind)+" "+out.signature, func() *triage.Candidate {
+		small := ln.shrink(ctx, out)
+		c := soloCase(small, e.Seed, ln.s.gaps)
+		if len(small.steps) <= attributable {
+			if q := known.MatchCase(oracle.BaselineVersion, c); q != nil {
+				c.Header.RedisBug = q.Bug()
+			}
+		}
+		return &triage.Candidate{Case: c, Kind: small.kind, Note: "target: " + small.signature + lastPacket(small.steps), Small: true}
+	})
+	return r
+}
+
+// attributable is the most steps of which a known bug of Redis among them is taken for the cause of a fault.
+const attributable = 12
+
+// lastPacket names the last packet of some steps by its type and rule.
+func lastPacket(steps []step) string {
+	for _, st := range slices.Backward(steps) {
+		if st.do != DoSend {
+			continue
+		}
+		name := "a frame"
+		if v := bus.View(st.frame); v.Whole() {
+			name = typeToken(v.Type())
+		}
+		return fmt.Sprintf(" after %s, rule %s", name, bus.Check(st.frame).Rule)
+	}
+	return ""
+}
+
+// shrink drops the steps without which a fault still shows. It returns the smallest outcome that showed it.
+func (ln *solo) shrink(ctx context.Context, best *outcome) *outcome {
+	if _, limited := ln.s.driver.(oracle.Limited); limited {
+		return best // nothing starts a new server in the place of this one
+	}
+	ctx, cancel := context.WithTimeout(ctx, shrinkTime)
+	defer cancel()
+	progress := ln.sent
+	ln.hasty, ln.sent = best.kind == triage.TargetHang, nil
+	defer func() { ln.hasty, ln.sent = false, progress }()
+	try := func(met []int, steps []step) bool {
+		got, err := ln.run(ctx, trial{met, steps, best.end})
+		smaller := len(got.steps) < len(best.steps) || len(got.met) < len(best.met) // a dial that was dropped comes back
+		if err != nil || got.kind != best.kind || got.signature != best.signature || !smaller {
+			return false
+		}
+		best = got
+		return true
+	}
+	// Most faults of a parser need only the last packet.
+	for _, n := range []int{1, 2, windowPackets} {
+		if n < len(best.steps) && try(best.met, best.steps[len(best.steps)-n:]) {
+			break
+		}
+	}
+	for size := len(best.steps) / 2; size > 0; size /= 2 {
+		for end := len(best.steps); end > 0 && ctx.Err() == nil; end = min(end-size, len(best.steps)) {
+			if first := max(0, end-size); end-first > 1 || best.steps[first].do != DoDial {
+				try(best.met, slices.Delete(slices.Clone(best.steps), first, end))
+			}
+		}
+	}
+	for _, a := range slices.Clone(best.met) {
+		try(slices.DeleteFunc(slices.Clone(best.met), func(x int) bool { return x == a }), best.steps)
+	}
+	return best
+}
+
+// soloCase writes what was done as a case that runs on the target alone.
+func soloCase(out *outcome, seed uint64, g *gaps) *scenario.Case {
+	e := &Episode{Seed: seed, Met: out.met}
+	for _, st := range out.steps {
+		e.Ops = append(e.Ops, Op{Do: st.do, Link: st.link, Frame: st.frame, Args: st.args})
+	}
+	w := newWriter(e, g)
+	w.c.Header.TargetOnly, w.c.Header.ProbeAtEnd = true, true
+	w.c.Header.Deadline = scenario.DefaultDeadline + time.Duration(len(out.steps))*20*time.Millisecond
+	w.start(e)
+	if !g.lacks("SUBSCRIBE") {
+		w.add("a/ear SUBSCRIBE c", nil, nil)
+	}
+	greeting := "MEET"
+	for _, a := range out.met {
+		if !g.Lacks.Has(feature.Admin) {
+			w.meet(a)
+			continue
+		}
+		meet := introduction(a)
+		w.step(&step{do: DoDial, link: meet.link}, false)
+		w.send(&meet)
+		greeting = "PING"
+	}
+	for _, a := range out.met {
+		if !out.unanswered {
+			w.handshake(a, greeting)
+			w.wrote(&step{link: Link{a, In}})
+		}
+	}
+	w.c.Sections = append(w.c.Sections, scenario.Section{Title: "episode"})
+	for i := range out.steps {
+		st := &out.steps[i]
+		if w.fencesBefore(st); st.do == DoSettle {
+			w.hold(2 * tick)
+		} else {
+			w.step(st, false)
+		}
+	}
+	w.fences(Link{}, true)
+	w.hold(2 * tick)
+	return w.c
+}
+
+// hold lets the node run its cron.
+func (w *writer) hold(d time.Duration) {
+	w.add("hold a for="+d.String(), []string{"PING"}, []string{"+PONG"})
+}

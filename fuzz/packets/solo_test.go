@@ -1,0 +1,223 @@
+package packets
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// minimal is a driver of servers that have only PING and a bus port. They close a link for every malformed packet, and crash on one
+// that breaks the rule fatal.
+type minimal struct {
+	oracle.Driver
+	fatal bus.Rule
+}
+
+func (minimal) Identity() oracle.Identity         { return oracle.Identity{Product: "minimal"} }
+func (minimal) Capabilities() oracle.Capabilities { return oracle.CapFresh | oracle.CapMany | oracle.CapConf }
+
+type minimalNode struct {
+	oracle.Node
+	clients, links net.Listener
+	life           context.Context
+	end            context.CancelCauseFunc
+	wg             sync.WaitGroup
+}
+
+func (d minimal) Start(context.Context, oracle.NodeSpec) (_ oracle.Node, err error) {
+	n := &minimalNode{}
+	n.life, n.end = context.WithCancelCause(context.Background())
+	if n.clients, err = n.serve(answerPing); err != nil {
+		return nil, err
+	}
+	n.links, err = n.serve(func(c net.Conn) {
+		for r := bufio.NewReader(c); ; {
+			prefix, _ := r.Peek(bus.PrefixLen)
+			size, err := bus.FrameLen(prefix)
+			frame := make([]byte, min(size, 1<<20))
+			if _, short := io.ReadFull(r, frame); err != nil || short != nil || size == 0 {
+				return
+			}
+			if v := bus.Check(frame); v.Rule == d.fatal {
+				n.end(&oracle.ExitError{Status: "signal: aborted", Crashed: true})
+			} else if v.Action != bus.Accept {
+				return
+			}
+		}
+	})
+	return n, err
+}
+
+func answerPing(c net.Conn) {
+	for r := resp.NewReader(c, resp.Limits{}); ; {
+		v, err := r.Read()
+		if err != nil {
+			return
+		}
+		reply := "-ERR unknown command\r\n"
+		if string(v.Elems[0].Str) == "PING" {
+			reply = "+PONG\r\n"
+		}
+		_, _ = io.WriteString(c, reply)
+	}
+}
+
+func (n *minimalNode) serve(handle func(net.Conn)) (net.Listener, error) {
+	l, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(n.life, func() { l.Close() })
+	n.wg.Go(func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			context.AfterFunc(n.life, func() { c.Close() })
+			n.wg.Go(func() { handle(c); c.Close() })
+		}
+	})
+	return l, nil
+}
+
+func (n *minimalNode) Addr() netip.AddrPort            { return n.clients.Addr().(*net.TCPAddr).AddrPort() }
+func (n *minimalNode) BusAddr() netip.AddrPort         { return n.links.Addr().(*net.TCPAddr).AddrPort() }
+func (n *minimalNode) Done() <-chan struct{}           { return n.life.Done() }
+func (n *minimalNode) Log() string                     { return "" }
+func (n *minimalNode) ReadFile(string) ([]byte, error) { return nil, errors.ErrUnsupported }
+func (n *minimalNode) Kill() error                     { n.end(nil); return nil }
+func (n *minimalNode) Stop() error                     { n.end(nil); n.wg.Wait(); return nil }
+
+func (n *minimalNode) Err() error {
+	if exit, ok := errors.AsType[*oracle.ExitError](context.Cause(n.life)); ok {
+		return exit
+	}
+	return nil
+}
+
+func TestServerWithOnlyPingIsFuzzed(t *testing.T) {
+	t.Parallel()
+	d := minimal{fatal: bus.RuleModuleLengthWraps} // no known bug of Redis breaks it
+	server, err := feature.Probe(t.Context(), d, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	env := campaign.Env{Target: d, Server: *server}
+	e, err := Open(t.Context(), env, 16)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	for _, ln := range e.solos {
+		ln.silent = true // or each would wait to be dialled once
+	}
+	_, found, err := e.Episode(t.Context(), 1)
+	found = slices.DeleteFunc(found, func(c triage.Candidate) bool { return c.Again })
+	if err != nil || len(found) == 0 {
+		t.Fatalf("%d candidates, %v", len(found), err)
+	}
+	c, err := runner.Sound(found[0].Case)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if sent := runner.Packets(c); len(sent) != 1 || bus.Check(sent[0].Frame).Rule != d.fatal {
+		t.Errorf("want the fatal packet alone:\n%s", scenario.Format(c))
+	}
+	res := runner.Run(t.Context(), c, runner.Config{Target: d, Probed: env.Probed()})
+	if causes := cause.Of(c, res); len(causes) != 1 || causes[0].Kind != triage.TargetCrash {
+		t.Errorf("the case shows %v: %s %s\n%s", causes, res.Verdict, res.Cause, scenario.Format(c))
+	}
+}
+
+// Redis as the target fails the known bugs that no hold puts aside, each as its own cause, and hunts then leave them out.
+func TestKnownBugsGoToTheTarget(t *testing.T) {
+	t.Parallel()
+	wanted := []string{"wide-extension", "stale-lengths", "shard-id-short"}
+	list, err := quirks.Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var held []string
+	for _, q := range list.All() {
+		if !slices.Contains(append(wanted, "far-extension", "shard-id-malformed"), q.Name) { // their terms select the wanted ones too
+			held = append(held, q.Name)
+		}
+	}
+	if list, err = list.With([]string{"bug=" + strings.Join(held, ",")}); err != nil {
+		t.Fatal(err)
+	}
+	e, err := Open(t.Context(), campaign.Env{Target: oracletest.Redis(t), Quirks: list}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	stats, found, err := e.Episode(t.Context(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	causes := map[string]string{}
+	for _, c := range found {
+		ca := cause.Of(c.Case, c.Result)[0]
+		name := c.Case.Header.RedisBug.Name
+		if causes[ca.Key()] = name; slices.Contains(held, name) || !strings.HasSuffix(ca.Title, "Redis 8.6.3 has the same bug: "+name) {
+			t.Errorf("%s: %s", name, ca.Title)
+		}
+	}
+	for _, name := range wanted {
+		if !slices.ContainsFunc(found, func(c triage.Candidate) bool { return c.Case.Header.RedisBug.Name == name }) {
+			t.Errorf("%s was not found", name)
+		}
+	}
+	if len(causes) != len(found) || stats.Held["quirk:bug=own-master"] != 1 {
+		t.Errorf("%d candidates, causes %v, held %v", len(found), causes, stats.Held)
+	}
+	for seed := range uint64(4) {
+		for _, op := range (options{hunt: true, avoid: e.avoid, gaps: &e.gaps}).episode(seed).Ops {
+			if op.Do == DoSend && bus.Check(op.Frame).Rule == bus.RuleExtLengthWide {
+				t.Fatalf("seed %d sends a wide extension again", seed)
+			}
+		}
+	}
+}
+
+func TestControlSendsNothingUnsafe(t *testing.T) {
+	d := minimal{}
+	e, err := New(campaign.Env{Oracle: d, Target: d}, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	if results := e.hunt(t.Context(), 1); results != nil {
+		t.Errorf("%d hunts", len(results))
+	}
+}
+
+func TestHuntsReachEveryRule(t *testing.T) {
+	reached := map[string]bool{}
+	for seed := range uint64(16) {
+		for token := range (options{hunt: true, bytewise: seed%2 == 1, gaps: &gaps{}}).episode(seed).Tokens {
+			reached[token] = true
+		}
+	}
+	for _, token := range new(Engine).AllTokens() {
+		if strings.HasPrefix(token, "rule:") && !reached[token] {
+			t.Errorf("%s was not reached", token)
+		}
+	}
+}
