@@ -17,6 +17,9 @@
 // SHARDS, LINKS, ROLE, nodes.conf, and what a subscriber to all channels has heard. A server is started from every nodes.conf with
 // something new in it. What differs is played again on the same pair of nodes, made shorter there, and handed to package triage.
 //
+// What is unsafe for Redis goes to the target alone: first the known bugs of Redis (knownbugs.go), then hunts, each on a new server that only
+// has to survive (solo.go). Without an oracle, that is all the engine does. Whatever the target lacks is left out (gaps.go).
+//
 // Ports and the node's own id differ from run to run, so an episode is made of canonical frames that
 // name them by fixed values; what is sent has the real ones. Equal seeds give equal canonical frames. Ids of actors change
 // from play to play, because a node remembers for a minute whom it was told to forget.

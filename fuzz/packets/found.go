@@ -44,6 +44,9 @@ func (f *found) signature() string {
 		first, _, _ := strings.Cut(f.text, "\n")
 		return string(f.kind) + " " + cause.Fold(first)
 	}
+	if !f.standing.IsZero() {
+		return "a packet differs in " + f.standing.String()
+	}
 	var fields []string
 	if want, got, ok := strings.Cut(f.text, `", not "`); ok {
 		have := strings.Fields(got)
@@ -68,5 +71,5 @@ func sameFault(a, b *found) bool {
 	if a.kind == triage.OracleCrash || a.kind == triage.TargetCrash {
 		return a.kind == b.kind // the text has addresses and other things of chance
 	}
-	return a.kind == b.kind && (cause.Fold(a.text) == cause.Fold(b.text) || a.about == b.about)
+	return a.kind == b.kind && a.standing.String() == b.standing.String() && (cause.Fold(a.text) == cause.Fold(b.text) || a.about == b.about)
 }

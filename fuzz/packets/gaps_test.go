@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/twin"
+	fuzztwin "github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/feature"
@@ -87,7 +87,7 @@ func TestPortZeroIsNotCompared(t *testing.T) {
 	c.perform(&Op{Do: DoDial, Link: l})
 	frame := appendFence(nil, l, nil)
 	bus.View(frame).SetCPort(0)
-	if eff := c.perform(&Op{Do: DoSend, Link: l, Frame: frame}); !slices.Contains(eff.unsafe, twin.PortZero) {
+	if eff := c.perform(&Op{Do: DoSend, Link: l, Frame: frame}); !slices.Contains(eff.unsafe, fuzztwin.PortZero) {
 		t.Errorf("it breaks %v", eff.unsafe)
 	}
 }

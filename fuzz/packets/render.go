@@ -413,7 +413,7 @@ func patches(have, want []byte) (words []string) {
 			continue
 		}
 		end, last := i+1, i+1
-		for end < len(have) && end-last < 8 {
+		for end < len(have) && end-last < 8 && !(bus.IsAddress(end) && have[end] == want[end]) { // the puppet fills in its ports
 			if have[end] != want[end] {
 				last = end + 1
 			}

@@ -32,8 +32,10 @@ type minimal struct {
 	fatal bus.Rule
 }
 
-func (minimal) Identity() oracle.Identity         { return oracle.Identity{Product: "minimal"} }
-func (minimal) Capabilities() oracle.Capabilities { return oracle.CapFresh | oracle.CapMany | oracle.CapConf }
+func (minimal) Identity() oracle.Identity { return oracle.Identity{Product: "minimal"} }
+func (minimal) Capabilities() oracle.Capabilities {
+	return oracle.CapFresh | oracle.CapMany | oracle.CapConf
+}
 
 type minimalNode struct {
 	oracle.Node
@@ -136,6 +138,7 @@ func TestServerWithOnlyPingIsFuzzed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.Loose = true
 	if sent := runner.Packets(c); len(sent) != 1 || bus.Check(sent[0].Frame).Rule != d.fatal {
 		t.Errorf("want the fatal packet alone:\n%s", scenario.Format(c))
 	}

@@ -20,7 +20,7 @@ func (g *generator) overreach(l Link) Op {
 	be := binary.BigEndian
 	op := g.honest(l, bus.TypeAuthAck) // a header alone
 	t, body := bus.TypeModule, []byte(nil)
-	switch g.Intn(5) {
+	switch g.Intn(6) {
 	case 0:
 		t, body = pick(g.chance, []bus.Type{bus.TypePublish, bus.TypePublishShard}), make([]byte, g.Intn(publishLengthsEnd))
 	case 1:
@@ -33,6 +33,10 @@ func (g *generator) overreach(l Link) Op {
 	case 3:
 		body = make([]byte, moduleLengthEnd)
 		be.PutUint32(body[moduleLengthAt:], 1<<32-1)
+	case 4:
+		op.Frame = op.Frame[:bus.PrefixLen]
+		bus.View(op.Frame).SetTotLen(bus.PrefixLen)
+		return op
 	default:
 		t, body = pick(g.chance, []bus.Type{bus.TypeFail, bus.TypeUpdate}), make([]byte, g.Intn(bus.IDLen))
 	}

@@ -1,7 +1,6 @@
 // Package quirks knows the inputs that crash, hang or corrupt real Redis (fixtures/oracle_quirks.txt), each as terms on the
-// decoded packet, its sender and what the receiver knows, with the version it holds for. An engine asks before it
-// sends, so that a known fault is not found a thousand times; what is merely near one goes through. Hunts ask, which look for faults that are not
-// known, and whoever is not to send what a target does not survive. All others ask package twin.
+// decoded packet, its sender and what the receiver knows, with the version it holds for. The terms say
+// which known bug a finding is, and which packets a baseline holds back. What is unsafe for Redis in general, package twin says.
 //
 // It refuses to send anything and to say what is right.
 package quirks

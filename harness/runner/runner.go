@@ -169,6 +169,9 @@ func playOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result
 			r.res.Profile = r.plan.profile(c, r.steps)
 			var w way
 			w, r.missing = r.plan.choose(cfg.Probed.Server, cfg.Probed.Hook != "", canStartPeers(cfg.Target))
+			if c.Header.TargetOnly && c.Loose { // a finding was made on this target, whatever it lacks
+				w, r.missing = asWritten, 0
+			}
 			target.adapt(cfg, newBuilder(w, r.plan, cfg.Probed))
 		}
 		r.sides = append(r.sides, target)

@@ -136,6 +136,7 @@ func terms(b *bytes.Buffer) error {
 	for _, d := range quirks.Docs() {
 		fmt.Fprintf(b, "| `%s` | %s | `%s` |\n", cell(d.Form), cell(d.Holds), cell(d.Example))
 	}
+	fmt.Fprint(b, "\nIn a `hold` line, `bug=NAME,...` stands alone and selects the packets of these [bugs of Redis](unsafe-packets.md). `bug=all` selects all.\n")
 	return nil
 }
 

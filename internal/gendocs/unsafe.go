@@ -22,13 +22,14 @@ the id in a packet's header, so anyone can impersonate a known node. Those that 
 failover. The bundled node survives all of them, and the last column shows what it does in hardened mode. In strict mode it
 fails closed, except that it accepts an epoch overflow or a cycle of replicas as Redis does; see [modes.md](modes.md).
 
-Each packet has a self-contained case. To run one:
+Each packet has a self-contained case, which is built into slotdiff. A default run leaves them out.
 
-`+"```\nslotdiff run fixtures/findings/link_freed_by_gossip.case\n```"+`
+`+"```\nslotdiff run --profile unsafe --target \"cmd:./my-server\"\nslotdiff run unsafe/link_freed_by_gossip --target \"cmd:./my-server\"\n```"+`
 
-The verdict is `+"`oracle-fault`"+`, and the report shows the crash or the broken line; `+"`last_epoch` and `roleless_replica`"+` show how the two
-servers differ instead. These cases are not part of the suite, since they break the reference server, and the fuzzers do not
-send their packets.
+They run on the target alone, which must survive, keep answering and restart from its own state. `+"`fuzz bus` and `fuzz garbage`"+` begin
+with them too; [fuzzing.md](fuzzing.md#fuzz-a-bus-parser) also shows how to put a known bug aside. Redis itself passes
+`+"`last_epoch` and `roleless_replica`"+`, whose damage these checks do not see. Run as a file, such as
+`+"`slotdiff run fixtures/findings/last_epoch.case`"+`, a case goes to both sides and shows the fault of the oracle or the difference.
 
 In the tables, $a is the receiver, $p a master that it knows, $q a replica of $p and $u an unknown node. Packets use the syntax of a
 puppet's `+"`send`"+`, see [verbs.md](verbs.md). A PING, PONG or MEET has the same effect if its extensions are malformed in a
