@@ -14,11 +14,11 @@ import (
 	"github.com/aymanbagabas/go-udiff"
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/recording"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -30,12 +30,18 @@ func recordCommand() *cobra.Command {
 		parallel int
 		dry      bool
 		witness  string
+		times    int
+		mask     bool
 	}
 	cmd := &cobra.Command{
 		Use:   "record PATTERN...",
 		Short: "Rewrite expected blocks from real Redis",
 		Long: `Runs the cases on Redis alone, rewrites their expected blocks in place with its answers,
-and prints the diff for review. Run it in a checkout: built-in cases cannot be changed.
+and prints the diff for review. Steps and the conditions of waits are never changed.
+Built-in cases can only be recorded in a checkout.
+
+A case whose answers change is run several times. If Redis's answers vary, the file is
+left as it is, and record names each such step with the mask or wait that would help.
 
 With --witness the cases are left unchanged. The answers in which another server differs
 are saved in a separate folder, for run --oracle recorded:DIR. Each case runs on two
@@ -47,6 +53,9 @@ the bundled node.
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: completeCases,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if opt.times < 1 {
+				return fmt.Errorf("--times %d: want 1 or more", opt.times)
+			}
 			list, err := selectCases(args)
 			if err != nil {
 				return err
@@ -64,13 +73,18 @@ the bundled node.
 				w := witnessRecorder{server: d, seed: opt.seed, dir: opt.witness, dry: opt.dry, out: safetext.Writer{W: cmd.OutOrStdout()}}
 				return w.all(cmd.Context(), list, opt.parallel)
 			}
-			r := recorder{out: safetext.Writer{W: cmd.OutOrStdout()}, redis: d, seed: opt.seed, dry: opt.dry}
+			r := recorder{
+				Options: recording.Options{Redis: d, Seed: opt.seed, Times: opt.times, Mask: opt.mask},
+				out:     safetext.Writer{W: cmd.OutOrStdout()}, warn: lineWriter(cmd.ErrOrStderr()), dry: opt.dry,
+			}
 			return r.all(cmd.Context(), list, opt.parallel)
 		},
 	}
 	cmd.Flags().StringVar(&opt.oracle, "oracle", "auto", "the server to record from")
 	cmd.Flags().Uint64Var(&opt.seed, "seed", 1, "seed for puppet ids")
 	cmd.Flags().IntVar(&opt.parallel, "parallel", 0, "cases to record in parallel; 0 picks a number for the machine and the servers")
+	cmd.Flags().IntVar(&opt.times, "times", 5, "runs that must give the same answers")
+	cmd.Flags().BoolVar(&opt.mask, "mask", false, "write <number> or <any> in place of what varies")
 	cmd.Flags().BoolVar(&opt.dry, "dry-run", false, "print the diff without changing any file")
 	cmd.Flags().StringVar(&opt.witness, "witness", "", "save another server's answers in this `folder` and leave the cases unchanged")
 	return cmd
@@ -78,9 +92,9 @@ the bundled node.
 
 // recorder rewrites case files from one driver.
 type recorder struct {
-	redis oracle.Driver
-	seed  uint64
-	dry   bool
+	recording.Options
+	warn func(string)
+	dry  bool
 
 	mu                 sync.Mutex // guards what follows
 	out                io.Writer
@@ -91,7 +105,7 @@ type recorder struct {
 func (r *recorder) all(ctx context.Context, list []*scenario.Case, parallel int) error {
 	var wg sync.WaitGroup
 	if parallel < 1 {
-		parallel = suite.DefaultParallel(r.redis)
+		parallel = suite.DefaultParallel(r.Redis)
 	}
 	slots := make(chan struct{}, parallel)
 	for _, c := range scenario.Files(list) {
@@ -106,7 +120,7 @@ func (r *recorder) all(ctx context.Context, list []*scenario.Case, parallel int)
 		})
 	}
 	wg.Wait()
-	fmt.Fprintf(r.out, "recorded from %s: %d changed, %d unchanged, %d not recorded\n", r.redis.Identity(), r.changed, r.unchanged, len(r.errs))
+	fmt.Fprintf(r.out, "recorded from %s: %d changed, %d unchanged, %d not recorded\n", r.Redis.Identity(), r.changed, r.unchanged, len(r.errs))
 	if err := errors.Join(r.errs...); err != nil {
 		return &exitError{verdict.ExitUnknown, err}
 	}
@@ -117,14 +131,17 @@ func (r *recorder) all(ctx context.Context, list []*scenario.Case, parallel int)
 // old one whole.
 func (r *recorder) one(ctx context.Context, c *scenario.Case) error {
 	file := filepath.Join(caseRoot, filepath.FromSlash(c.Path))
-	if _, err := os.Stat(file); err != nil {
+	if _, err := os.Stat(file); c.Loose || err != nil {
 		file = filepath.FromSlash(c.Path) // a file named on the command line
 	}
 	before, err := os.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("record: %w", err)
 	}
-	after, _, err := runner.Record(ctx, c.Path, before, r.redis, r.seed)
+	for _, e := range scenario.AmbiguousComments(file, before) {
+		r.warn("warning: " + e.Error())
+	}
+	after, err := recording.Record(ctx, filepath.ToSlash(file), before, r.Options)
 	if err != nil {
 		return err
 	}

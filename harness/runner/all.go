@@ -27,7 +27,9 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 			own.Proven = new(Proven) // what the first play has proven may be what failed
 			own.Reused, own.retry = nil, true
 		}
-		return Run(ctx, c, own)
+		res := Run(ctx, c, own)
+		excuseVarying(ctx, c, own, res)
+		return res
 	}
 	return suite.Run(ctx, cases, suite.Config{
 		Play: play, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again, FailFast: cfg.FailFast, Events: suite.Events(ev),

@@ -18,7 +18,7 @@ var baseline = oracle.Identity{Product: oracle.BaselineProduct, Version: oracle.
 // Record plays the case in src on real Redis alone and returns src with every
 // expected block replaced by the answer it gave. It refuses a driver that is not
 // real Redis: nothing is ever recorded from our own node. An answer that came with
-// a fault is an error, and so is a step that was not reached.
+// a fault is an error, and so is a step that was not reached or a condition that was not met.
 func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, seed uint64) ([]byte, *verdict.Result, error) {
 	id := redis.Identity()
 	if !id.SameSeries(baseline) || id.How == oracle.Recorded || ownNode(id) {
@@ -47,8 +47,12 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 		}
 	}
 	for _, st := range readMasked(c) {
-		if answer, reached := answers[st.Step.Line]; reached && slices.Equal(answer, st.Step.Expect) {
+		switch answer, reached := answers[st.Step.Line]; {
+		case reached && slices.Equal(answer, st.Step.Expect):
 			delete(answers, st.Step.Line) // a new text with the same meaning would outdate witness sets
+		case reached && HasCondition(st.Step):
+			return nil, res, fmt.Errorf("%s:%d: Redis does not meet the condition of this %s: it %s; correct the expected block, "+
+				"or delete it to record the answer", path, st.Step.Line, st.Step.Actor, firstDifference(st.Step.Expect, answer))
 		}
 	}
 	out, err := scenario.Rewrite(path, src, answers)
@@ -57,6 +61,11 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 	}
 	out, err = scenario.SetRecorded(path, out, id.Short())
 	return out, res, err
+}
+
+// HasCondition reports whether a step polls for an expected block that it has. Recording does not replace such a block.
+func HasCondition(s *scenario.Step) bool {
+	return (s.Conditional() || s.Actor == verbAgree.Name) && s.Expect != nil
 }
 
 // Witness plays cases on two instances of a server that is not the one they were recorded from. It gives each case's number and

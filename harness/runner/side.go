@@ -40,6 +40,7 @@ type side struct {
 	tempo      tempo  // of the nodes' clock
 	lag        lag
 	patient    bool
+	expect     []string // the current step's block, for its placeholders
 	// hardened is the mode of the driver's own nodes.
 	hardened bool
 	proven   *Proven
@@ -108,6 +109,7 @@ func (s *side) adapt(cfg Config, b *builder) {
 // output is what a verb produced: canonical text before folding and masks, and
 // the kind of answer it is, by which masks are chosen.
 type output struct {
+	split bool // the nodes that agree asks gave different answers
 	kind  string
 	lines []string
 	// errorReply is set when a node answered with an error.
@@ -131,6 +133,7 @@ func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 	if n := s.nodes[s.exitsAfter[st]]; n != nil {
 		n.down = true
 	}
+	s.expect = st.Step.Expect
 	out, err := s.execute(ctx, st)
 	if errors.Is(err, client.ErrTooLarge) && s.witness == verdict.Target { // from the oracle it leaves nothing to compare with
 		_, limit, _ := strings.Cut(err.Error(), client.ErrTooLarge.Error())
@@ -189,6 +192,10 @@ func (s *side) canonical(out output) *verdict.Answer {
 	}
 	if s.builder.mask(s, masked) {
 		used = append(used, builtMask)
+	}
+	masked, hidden := mask.Placeholders(s.expect, masked)
+	if hidden {
+		used = append(used, "placeholder")
 	}
 	return &verdict.Answer{Lines: masked, Raw: folded, Masks: used}
 }

@@ -89,7 +89,7 @@ func (c *call) poll(ctx context.Context, names []string, asks []func(context.Con
 	if !slices.ContainsFunc(outs[1:], func(o output) bool { return !same(o, first) }) {
 		return first, nil
 	}
-	split := output{kind: "agree"}
+	split := output{kind: "agree", split: true}
 	for i := range outs {
 		if slices.ContainsFunc(outs[:i], func(o output) bool { return same(o, outs[i]) }) {
 			continue

@@ -179,7 +179,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node, lo
 		if over {
 			c.side.waits.note(c.Step, seen, false)
 		}
-		if goal.want == nil && time.Since(since) > time.Second || over || goal.lead == nil && c.side.waits.hopeless(c.Step, seen, time.Since(since)) {
+		if goal.want == nil && time.Since(since) > time.Second && !out.split || over || goal.lead == nil && c.side.waits.hopeless(c.Step, seen, time.Since(since)) {
 			return out, nil
 		}
 		if err := pause(ctx, min(interval, max(time.Until(end), pollMin)), told); err != nil {
