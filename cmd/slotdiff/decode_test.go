@@ -12,12 +12,13 @@ import (
 	fixture "github.com/slotdiff/slotdiff/fixtures/bus"
 	"github.com/slotdiff/slotdiff/harness/capture"
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/traffic"
 )
 
 func decoded(t *testing.T, input []byte) string {
 	t.Helper()
 	var out strings.Builder
-	if err := decode(&out, input); err != nil {
+	if err := decode(&out, input, &traffic.Printer{}, false); err != nil {
 		t.Fatalf("%v\n%.300s", err, input)
 	}
 	return out.String()
@@ -56,7 +57,7 @@ func TestDecodeWithoutPackets(t *testing.T) {
 	from, to := netip.MustParseAddrPort("127.0.0.1:40001"), netip.MustParseAddrPort("127.0.0.1:7000")
 	for sent, want := range map[string]string{
 		"":                        "no cluster-bus packet: the input has no TCP data",
-		"PING\r\n":                "no cluster-bus packet, only other traffic: 127.0.0.1:40001 -> 127.0.0.1:7000. The bus port",
+		"SSH-2.0-x\r\n":           "no cluster-bus packet and no command, only other traffic: 127.0.0.1:40001 -> 127.0.0.1:7000. The bus port",
 		"\x16\x03\x01 a greeting": "Some of it is encrypted by TLS",
 	} {
 		var file, out bytes.Buffer
@@ -73,7 +74,7 @@ func TestDecodeWithoutPackets(t *testing.T) {
 		if err := w.Flush(); err != nil {
 			t.Fatal(err)
 		}
-		if err := decode(&out, file.Bytes()); err == nil || !strings.Contains(err.Error(), want) || out.Len() > 0 {
+		if err := decode(&out, file.Bytes(), &traffic.Printer{}, false); err == nil || !strings.Contains(err.Error(), want) || out.Len() > 0 {
 			t.Errorf("%q: %v, want %s\n%s", sent, err, want, out.String())
 		}
 	}

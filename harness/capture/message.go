@@ -17,7 +17,7 @@ type Message struct {
 	Bus   bool
 	Bytes []byte
 	// Err says why a frame ends early: the link broke its framing, or bytes are missing in the file. [ErrLeftOut]
-	// stands for the rest of a frame whose beginning is missing.
+	// stands for the rest of a frame whose beginning is missing. Other traffic has an error if bytes are missing after it.
 	Err error
 
 	order int // of its last segment in the file, for equal times

@@ -54,6 +54,10 @@ type run struct {
 	missing  int64 // bytes between it and the next run, 0 behind the last
 }
 
+func (r *run) gap() error {
+	return fmt.Errorf("%d bytes that follow are missing in the file", r.missing)
+}
+
 // runs puts the segments in order, drops what came twice, and joins them up to each gap.
 func (s *stream) runs() []run {
 	slices.SortStableFunc(s.segments, func(a, b segment) int { return cmp.Compare(a.seq, b.seq) })
@@ -96,6 +100,9 @@ func (s *stream) messages() []Message {
 			out = append(out, s.cut(r)...)
 		} else {
 			out = append(out, s.plain(r, 0)...)
+			if r.missing > 0 {
+				out[len(out)-1].Err = r.gap()
+			}
 		}
 	}
 	return out
@@ -135,7 +142,7 @@ func (s *stream) cut(r run) []Message {
 		case n == 0 || n > len(rest):
 			err = io.ErrUnexpectedEOF
 			if r.missing > 0 {
-				err = fmt.Errorf("%d bytes that follow are missing in the file", r.missing)
+				err = r.gap()
 			}
 			last, end := r.segmentAt(len(r.data) - 1)
 			return append(out, s.message(last, first.note, r.data[at:end], true, err))

@@ -55,6 +55,15 @@ func parseManifest(text string) (manifest, error) {
 	return m, nil
 }
 
+// ManifestFiles returns the names of the files that a manifest lists, in the order of loading. The error begins with the line.
+func ManifestFiles(text string) (names []string, err error) {
+	m, err := parseManifest(text)
+	for _, p := range m.live() {
+		names = append(names, p.name)
+	}
+	return names, err
+}
+
 func parsePart(line string) (part, error) {
 	var p part
 	words, ok := resp.SplitArgs([]byte(strings.TrimSpace(line)))

@@ -1,0 +1,75 @@
+package traffic
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// fieldEnd is the offset after each header field of the text form, as in fixtures/bus/offsets.txt. Other fields need the complete header.
+var fieldEnd = map[string]int{
+	"ver": 10, "port": 12, "type": 14, "currentEpoch": 24, "configEpoch": 32, "offset": 40, "sender": 80, "slots": 2128, "replicaof": 2168, "ip": 2214,
+}
+
+// Has reports whether the event is a packet of which the capture has this header field.
+func (e *Event) Has(field string) bool {
+	end, listed := fieldEnd[field]
+	return e.Packet != nil && (len(e.Bytes) >= bus.HeaderLen || listed && len(e.Bytes) >= end)
+}
+
+// IsCut reports whether the event is a packet that is shorter than it announces.
+func (e *Event) IsCut() bool { return e.Packet != nil && len(e.Bytes) < int(e.Packet.TotLen) }
+
+// parsePacket is [bus.Parse], but of a packet that was cut short it returns the header and the complete gossip entries.
+func parsePacket(b []byte) *bus.Packet {
+	if p, err := bus.Parse(b); err == nil {
+		return p
+	}
+	announced, err := bus.FrameLen(b)
+	if err != nil || announced <= len(b) || len(b) < fieldEnd["type"] {
+		return nil
+	}
+	const lengthAt, typeAt, countAt, extensionsAt = 4, 12, 14, 2214
+	be := binary.BigEndian
+	frame := append(bytes.Clone(b), make([]byte, max(0, bus.HeaderLen-len(b)))...)
+	typ, entries := bus.Type(be.Uint16(frame[typeAt:])), 0
+	if typ.Gossips() {
+		entries = min(int(be.Uint16(frame[countAt:])), (len(frame)-bus.HeaderLen)/bus.GossipLen)
+	}
+	frame = frame[:bus.HeaderLen+entries*bus.GossipLen]
+	be.PutUint32(frame[lengthAt:], uint32(len(frame)))
+	be.PutUint16(frame[typeAt:], uint16(bus.TypePing))
+	be.PutUint16(frame[countAt:], uint16(entries))
+	be.PutUint16(frame[extensionsAt:], 0)
+	p, err := bus.Parse(frame)
+	if err != nil {
+		return nil
+	}
+	p.Type, p.TotLen = typ, uint32(announced)
+	return p
+}
+
+// cutText is the text form of a cut packet, without the fields that the capture lacks.
+func (e *Event) cutText() string {
+	p := *e.Packet
+	p.TotLen = uint32(p.Size())
+	text, _ := p.AppendText(nil)
+	var out strings.Builder
+	for line := range strings.Lines(string(text)) {
+		if len(e.Bytes) >= bus.HeaderLen {
+			out.WriteString(line)
+			continue
+		}
+		words := slices.DeleteFunc(strings.Fields(line), func(w string) bool {
+			key, _, isField := strings.Cut(w, "=")
+			return isField && !e.Has(key) || !isField && out.Len() > 0
+		})
+		if len(words) > 0 {
+			out.WriteString(line[:len(line)-len(strings.TrimLeft(line, " "))] + strings.Join(words, " ") + "\n")
+		}
+	}
+	return out.String()
+}

@@ -1,0 +1,82 @@
+package traffic
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+const redacted = "(redacted)"
+
+// passwordDirective matches the directives whose value is a password.
+var passwordDirective = regexp.MustCompile(`(?i)^(requirepass|masterauth|primaryauth|tls-(client-)?key-file-pass)$`)
+
+// passwordsIn returns the indexes of the arguments of a command that are passwords or their hashes.
+func passwordsIn(args []string) (at []int) {
+	is := func(i int, word string) bool { return i >= 0 && strings.EqualFold(args[i], word) }
+	for i := 1; i < len(args); i++ {
+		switch {
+		case is(0, "AUTH") && i == len(args)-1,
+			is(0, "HELLO") && is(i-2, "AUTH"),
+			is(0, "MIGRATE") && (is(i-1, "AUTH") || is(i-2, "AUTH2")),
+			is(0, "CONFIG") && is(1, "SET") && passwordDirective.MatchString(args[i-1]),
+			is(0, "ACL") && is(1, "SETUSER") && i > 2 && strings.IndexAny(args[i], "><#!") == 0:
+			at = append(at, i)
+		}
+	}
+	return at
+}
+
+func redactCommand(args []string) []string {
+	args = slices.Clone(args)
+	for _, i := range passwordsIn(args) {
+		args[i] = redacted
+	}
+	return args
+}
+
+// revealing matches the commands whose complete reply is hidden.
+var revealing = regexp.MustCompile(`(?i)^(ACL (LIST|GETUSER|GENPASS)|DEBUG INTERNAL_SECRET)$`)
+
+// redactReply hides passwords in a reply. It reports whether there were any.
+func redactReply(e *Event) (v resp.Value, found bool) {
+	hidden := resp.Value{Kind: resp.Bulk, Str: []byte(redacted)}
+	if e.Peer != nil && !e.Reply.IsError() && revealing.MatchString(strings.Join(e.Peer.Command[:min(2, len(e.Peer.Command))], " ")) {
+		return hidden, true
+	}
+	v = *e.Reply
+	v.Elems = slices.Clone(v.Elems)
+	for i := 1; i < len(v.Elems); i += 2 {
+		if passwordDirective.Match(v.Elems[i-1].Str) && len(v.Elems[i].Str) > 0 {
+			v.Elems[i], found = hidden, true
+		}
+	}
+	if v.IsError() && e.Peer != nil { // an error may quote the arguments
+		for _, i := range passwordsIn(e.Peer.Command) {
+			v.Str = bytes.ReplaceAll(v.Str, []byte("'"+e.Peer.Command[i]+"'"), []byte(redacted))
+		}
+	}
+	return v, found
+}
+
+// Lines of a packet's text that hold the internal secret, or bytes that may contain it.
+var (
+	secretLine = regexp.MustCompile(`(?m)^  ext secret .*$`)
+	rawLines   = regexp.MustCompile(`(?m)(^  raw [0-9a-f]+\n)+`)
+	rawPayload = regexp.MustCompile(`(?m)^(  ext \S+ payload=)[0-9a-f]+`)
+)
+
+func redactPacket(text string) string {
+	text = secretLine.ReplaceAllString(text, "  ext secret "+redacted)
+	text = rawLines.ReplaceAllString(text, "  raw "+redacted+"\n")
+	return rawPayload.ReplaceAllString(text, "${1}"+redacted)
+}
+
+// showsSecret reports whether the text of a packet has the internal secret, or raw bytes from where extensions are.
+func showsSecret(e *Event, text string) bool {
+	return secretLine.MatchString(text) || len(e.Bytes) > bus.HeaderLen && rawLines.MatchString(text)
+}
