@@ -136,7 +136,7 @@ Exit codes:
 	cmd.SetFlagErrorFunc(flagError)
 	cmd.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	cmd.Flags().Bool("version", false, "print the version") // cobra would take -v for it
-	cmd.AddCommand(allowNet(completeFlags(runCommand())), allowNet(completeFlags(controlCommand())), allowNet(completeFlags(replayCommand())), allowNet(completeFlags(recordCommand())), listCommand(), coverageCommand(), decodeCommand(), fuzzCommand(), reduceCommand(), oracleCommand(), reportCommand(), benchCommand())
+	cmd.AddCommand(allowNet(completeFlags(runCommand())), allowNet(completeFlags(controlCommand())), allowNet(completeFlags(replayCommand())), allowNet(completeFlags(recordCommand())), listCommand(), coverageCommand(), importCommand(), decodeCommand(), fuzzCommand(), reduceCommand(), oracleCommand(), reportCommand(), benchCommand())
 	cmd.AddCommand(allowNet(completeFlags(doctorCommand())), mergeCommand(), calibrateCommand(), leverCommand(), verifyPackCommand())
 	setHelp(cmd)
 	return cmd

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/kballard/go-shellquote"
+	"github.com/spf13/cobra"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/importer"
+)
+
+func importCommand() *cobra.Command {
+	var opt importer.Options
+	var output string
+	var force bool
+	cmd := &cobra.Command{
+		Use:   "import FILE|-",
+		Short: "Make a case from a transcript, a log or a capture",
+		Long: `Makes a case from what a bug report comes with. The input is one of:
+
+  a transcript   redis-cli prompts or shell lines, as pasted, with prose and Markdown around them
+  commands       one per line, as redis-cli reads them
+  a MONITOR log  each client keeps its connection
+  an AOF         a file, a manifest or an appendonlydir; also an RDB file
+  a capture      anything that decode reads; the peers of one node become puppets
+
+The case starts the cluster that the input implies. Ids and addresses become names, so it never
+connects to the hosts of the report. What was left out or guessed is listed on standard error.
+Read the case, then let slotdiff record fill in Redis's answers.`,
+		Example: "slotdiff import report.md -o bug.case\nslotdiff import capture.pcap --node 7001 -o failover.case",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if opt.Limit < 0 {
+				return fmt.Errorf("--limit %d: want 0 or more", opt.Limit)
+			}
+			if output != "" && !scenario.IsFile(output) {
+				return fmt.Errorf("--output %s: the name of a case must end in %s", output, scenario.Ext)
+			}
+			data, err := readImport(cmd, args[0])
+			if err != nil {
+				return fmt.Errorf("import: %w", err)
+			}
+			res, err := importer.Import(data, opt)
+			if err != nil {
+				return fmt.Errorf("import %s: %w", args[0], err)
+			}
+			if output == "" {
+				_, err = cmd.OutOrStdout().Write(res.Text)
+			} else {
+				err = writeCase(output, res.Text, force)
+			}
+			if err != nil {
+				return fmt.Errorf("import: %w", err)
+			}
+			say := lineWriter(cmd.ErrOrStderr())
+			for _, note := range res.Notes {
+				say("note: " + note)
+			}
+			say("imported " + res.Summary)
+			if output != "" {
+				say("next: slotdiff record " + shellquote.Join(output))
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVarP(&output, "output", "o", "", "write the case to this `file` instead of standard output")
+	cmd.Flags().BoolVar(&force, "force", false, "replace the output file if it exists")
+	cmd.Flags().IntVar(&opt.Limit, "limit", 1000, "import at most this many commands and packets; 0 imports all")
+	cmd.Flags().StringVar(&opt.Node, "node", "", "the `node` of a capture to test: id prefix, IP address, port or IP:PORT")
+	cmd.Flags().BoolVar(&opt.NoBus, "no-bus", false, "import only the client traffic of a capture, with all nodes real")
+	return cmd
+}
+
+func readImport(cmd *cobra.Command, name string) ([]byte, error) {
+	if info, err := os.Stat(name); name != "-" && err == nil && (info.IsDir() || strings.HasSuffix(name, ".manifest")) {
+		return importer.ReadMultiPart(name, maxInput)
+	}
+	return readInput(name, cmd.InOrStdin())
+}
+
+func writeCase(name string, text []byte, force bool) error {
+	mode := os.O_EXCL
+	if force {
+		mode = os.O_TRUNC
+	}
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|mode, 0o644)
+	if errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("%s exists; use another name, or --force to replace it", name)
+	}
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(text)
+	return errors.Join(err, f.Close())
+}

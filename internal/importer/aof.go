@@ -1,0 +1,135 @@
+package importer
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/node/aof"
+	"github.com/slotdiff/slotdiff/node/rdb"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+var (
+	rdbStart = regexp.MustCompile(`^(REDIS\d{4}|VALKEY\d{3})`)
+	aofStart = regexp.MustCompile(`^(#[^\n]*\r\n)*\*\d+\r?\n\$\d+\r?\n`)
+)
+
+func isAOF(data []byte) bool {
+	head := data[:min(len(data), 4096)]
+	return rdbStart.Match(head) || aofStart.Match(head)
+}
+
+// ReadMultiPart returns the parts of a multi-part append-only file, joined in the order of its manifest. path is the manifest or its
+// directory. limit is in bytes.
+func ReadMultiPart(path string, limit int64) ([]byte, error) {
+	if !strings.HasSuffix(path, ".manifest") {
+		found, _ := filepath.Glob(filepath.Join(path, "*.manifest"))
+		if len(found) != 1 {
+			return nil, fmt.Errorf("%s: a directory must have one manifest of an append-only file, and this has %d", path, len(found))
+		}
+		path = found[0]
+	}
+	text, err := textfile.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	names, err := aof.ManifestFiles(string(text))
+	if err != nil {
+		return nil, fmt.Errorf("%s:%w", path, err)
+	}
+	var data []byte
+	for _, name := range names {
+		part, err := textfile.ReadAtMost(filepath.Join(filepath.Dir(path), name), limit-int64(len(data)))
+		if err != nil {
+			return nil, err
+		}
+		data = append(data, part...)
+	}
+	return data, nil
+}
+
+// readAOF reads commands in RESP, after an RDB preamble if there is one.
+func (s *session) readAOF(data []byte) error {
+	s.format, s.showKeys = "an append-only file", true
+	start := 0
+	if rdbStart.Match(data) {
+		var err error
+		if start, err = s.readRDB(data); err != nil {
+			return fmt.Errorf("RDB: %w", err)
+		}
+	} else if !bytes.Contains(data, []byte("\r\n")) { // pasted as text
+		data = bytes.ReplaceAll(data, []byte("\n"), []byte("\r\n"))
+	}
+	r := resp.NewCommandReader(bytes.NewReader(data[start:]), resp.CommandLimits{})
+	for {
+		a := &action{where: fmt.Sprintf("offset %d", int64(start)+r.Offset())}
+		argv, err := r.ReadCommand()
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case errors.Is(err, io.ErrUnexpectedEOF):
+			s.note(a.where, "skipped: the file ends within this command")
+			return nil
+		case err != nil:
+			return fmt.Errorf("%s: %w", a.where, err)
+		case r.Inline() && bytes.HasPrefix(argv[0], []byte("#")): // an annotation
+			continue
+		case r.Inline():
+			return fmt.Errorf("%s: not a command in RESP; redis-check-aof --fix cuts off what is damaged", a.where)
+		}
+		for _, arg := range argv {
+			a.args = append(a.args, string(arg))
+		}
+		s.postponeExpiry(a)
+		s.add(a)
+	}
+}
+
+// readRDB turns the keys and functions of an RDB file into commands, and returns its length.
+func (s *session) readRDB(data []byte) (int, error) {
+	encoder := rdb.NewEncoder()
+	head, err := rdb.Read(bytes.NewReader(data), true, func(k rdb.Key) error {
+		if k.Value == nil {
+			return nil
+		}
+		a := &action{where: "RDB", args: []string{"RESTORE", string(k.Name), strconv.FormatInt(k.Expire, 10), string(encoder.AppendDump(nil, k.Value))}}
+		if k.Expire != 0 {
+			a.args = append(a.args, "ABSTTL")
+		}
+		s.postponeExpiry(a)
+		s.add(a)
+		return nil
+	})
+	for _, library := range head.Functions {
+		s.add(&action{where: "RDB", args: []string{"FUNCTION", "LOAD", string(library)}})
+	}
+	return int(head.Size), err
+}
+
+// century is 100 years in milliseconds.
+const century = 36525 * 24 * 3600 * 1000
+
+// postponeExpiry moves the absolute expiry time of a logged command. Otherwise the answers would depend on the day of the run, while the
+// log has a DEL for every key that did expire.
+func (s *session) postponeExpiry(a *action) {
+	at := 0
+	switch {
+	case a.is("PEXPIREAT", "HPEXPIREAT"), a.is("RESTORE") && a.arg(len(a.args)-1) == "ABSTTL":
+		at = 2
+	case a.is("SET") && a.arg(3) == "PXAT":
+		at = 4
+	case a.is("HSETEX") && a.arg(2) == "PXAT":
+		at = 3
+	}
+	if ms, err := strconv.ParseInt(a.arg(at), 10, 64); at > 0 && err == nil && ms > 0 && ms < century {
+		a.args[at] = strconv.FormatInt(ms+century, 10)
+		s.note(a.where, "the expiry time was moved by 100 years, so that the key is there whenever the case runs")
+	}
+}

@@ -1,0 +1,103 @@
+package importer
+
+import (
+	"html"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"github.com/charmbracelet/x/ansi"
+)
+
+// line is a line of text without the markup around it.
+type line struct {
+	number int
+	text   string
+	// block counts the Markdown code blocks from 1. It is 0 outside them.
+	block int
+	// quoted is set if the line began with "> ", which is a Markdown quote or a bare prompt.
+	quoted bool
+}
+
+var (
+	fence      = regexp.MustCompile("^(```+|~~~+)\\s*[\\w-]*$|^</?pre>(</?code>)?$")
+	quoteMarks = regexp.MustCompile(`^(>\s+)+|^>$`)
+	listMark   = regexp.MustCompile(`^([-*+]|\d+\.)\s+`)
+	inlineCode = regexp.MustCompile("^`+([^`]+)`+[.,;]?$")
+	escapedTag = regexp.MustCompile(`(?m)(\d|\]|\)|^)&gt; `)
+)
+
+// cleanLines undoes what terminals, browsers and Markdown add to pasted text.
+func cleanLines(text string) []line {
+	if escapedTag.MatchString(text) {
+		text = html.UnescapeString(text)
+	}
+	var lines []line
+	blocks, inBlock := 0, false
+	for i, raw := range strings.Split(text, "\n") {
+		if strings.Contains(raw, "\x1b") {
+			raw = ansi.Strip(raw)
+		}
+		l := line{number: i + 1, text: strings.Trim(plainPunctuation(raw), " \t\r")}
+		if marks := quoteMarks.FindString(l.text); marks != "" {
+			l.text, l.quoted = l.text[len(marks):], true
+		}
+		if fence.MatchString(l.text) {
+			if inBlock = !inBlock; inBlock {
+				blocks++
+			}
+			lines = append(lines, line{number: l.number, text: endOfBlock})
+			continue
+		}
+		if inBlock {
+			l.block = blocks
+		} else if l.text = listMark.ReplaceAllString(l.text, ""); strings.HasPrefix(l.text, "`") {
+			if m := inlineCode.FindStringSubmatch(l.text); m != nil {
+				blocks++
+				l.text, l.block = strings.TrimSpace(m[1]), blocks
+			} else if !strings.HasSuffix(l.text, "`") && strings.Count(l.text, "`") <= 3 && prompt.MatchString(strings.TrimLeft(l.text, "`")) {
+				l.text = strings.TrimLeft(l.text, "`") // inline code over several lines
+			}
+		}
+		lines = append(lines, l)
+	}
+	return lines
+}
+
+// endOfBlock is the text of a line that opens or closes a code block.
+const endOfBlock = "```"
+
+// typographic maps the quotes of word processors to ASCII.
+var typographic = map[rune]rune{'“': '"', '”': '"', '„': '"', '‘': '\'', '’': '\''}
+
+// plainPunctuation replaces typographic quotes around a word, and unusual spaces between words. Text in ASCII quotes stays as it is.
+func plainPunctuation(text string) string {
+	var b strings.Builder
+	var open rune // the ASCII quote that is open
+	smart, escaped, atStart := false, false, true
+	for i, r := range text {
+		plain, isTypographic := typographic[r]
+		switch {
+		case r == unicode.ReplacementChar && !strings.HasPrefix(text[i:], string(r)):
+			b.WriteByte(text[i]) // not UTF-8
+			escaped, atStart = false, false
+			continue
+		case escaped:
+		case open == 0 && (r == '\u200b' || r == '\ufeff'):
+			continue
+		case open == 0 && r > unicode.MaxASCII && unicode.IsSpace(r):
+			r = ' '
+		case open == 0 && isTypographic && atStart:
+			r, open, smart = plain, plain, true
+		case open == 0 && (r == '"' || r == '\''):
+			open, smart = r, false
+		case open != 0 && (r == open || smart && plain == open && endsWord(text[i+len(string(r)):])):
+			r, open = open, 0
+		}
+		escaped, atStart = !escaped && r == '\\', r == ' ' || r == '\t'
+		b.WriteRune(r)
+	}
+	return b.String()
+}
+
+func endsWord(rest string) bool { return rest == "" || strings.IndexFunc(rest, unicode.IsSpace) == 0 }

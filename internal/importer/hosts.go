@@ -1,0 +1,180 @@
+package importer
+
+import (
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+const loopbackIP = "127.0.0.1"
+
+// host is a node of the input, and a node or puppet of the case. The builder keeps its fields up to date as it writes steps.
+type host struct {
+	name   string
+	addr   address
+	hasID  bool
+	puppet bool
+
+	slots                slot.Set
+	master               *host // nil for a master
+	migrating, importing map[uint16]*host
+	group                int // hosts that have met are in one group
+	directives           [][2]string
+	down                 bool
+	// awaited is the size of its group when the case last waited for it to be ready, or 0.
+	awaited int
+}
+
+func (h *host) ref(field string) scenario.Word {
+	return scenario.Word{Parts: []scenario.Part{{Ref: scenario.Ref{Name: h.name, Field: field}}}}
+}
+
+// address is a client address as the input spells it. Neither part has to be valid.
+type address struct{ ip, port string }
+
+func parseAddress(text string) address {
+	a := address{ip: text}
+	if i := strings.LastIndexByte(text, ':'); i >= 0 {
+		a = address{strings.Trim(text[:i], "[]"), text[i+1:]}
+	}
+	if slices.Contains([]string{"", "localhost", "::1", "0.0.0.0"}, a.ip) {
+		a.ip = loopbackIP
+	}
+	return a
+}
+
+func (a address) String() string { return strings.TrimSuffix(a.ip+":"+a.port, ":") }
+
+// mayBe reports whether two addresses can be of one machine: one is loopback or a host name.
+func (a address) mayBe(other address) bool {
+	vague := func(a address) bool {
+		ip, err := netip.ParseAddr(a.ip)
+		return err != nil && a.ip != "" || ip == netip.MustParseAddr(loopbackIP)
+	}
+	return vague(a) != vague(other) || a.ip == loopbackIP || other.ip == loopbackIP
+}
+
+// directory finds the host behind an address or an id.
+type directory struct {
+	hosts  []*host
+	byAddr map[address]*host
+	byID   map[string]*host
+	// myself is the host that a listing marks as such, until a prompt is found to be it.
+	myself *host
+	// portsDiffer is set if the input has several ports. A port then identifies a node whose machine has several names.
+	portsDiffer bool
+}
+
+func newDirectory() directory {
+	return directory{byAddr: map[address]*host{}, byID: map[string]*host{}}
+}
+
+func (d *directory) newHost(a address) *host {
+	h := &host{addr: a, migrating: map[uint16]*host{}, importing: map[uint16]*host{}}
+	d.hosts = append(d.hosts, h)
+	if a != (address{}) && d.byAddr[a] == nil {
+		d.byAddr[a] = h
+	}
+	return h
+}
+
+// at returns the host with an address, and adds it if there is none. The empty address is the node that the input was taken from.
+func (d *directory) at(text string) *host {
+	var a address
+	if text != "" {
+		a = parseAddress(text)
+	}
+	if h := d.byAddr[a]; h != nil {
+		return h
+	}
+	samePort := slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.addr.port != a.port || !h.addr.mayBe(a) })
+	var h *host
+	switch {
+	case d.myself != nil && (a.port == "" || slices.Contains(samePort, d.myself)):
+		h, d.myself = d.myself, nil
+	case text == "" && len(d.hosts) > 0:
+		h = d.hosts[0]
+	case d.portsDiffer && len(samePort) == 1 && a.port != "":
+		h = samePort[0]
+	default:
+		h = d.newHost(a)
+	}
+	d.byAddr[a] = h
+	return h
+}
+
+func (d *directory) setID(h *host, id string) { d.byID[id], h.hasID = h, true }
+
+// nameHosts calls the nodes a, b, c and the puppets p, q, r.
+func (d *directory) nameHosts() {
+	count := map[bool]int{}
+	for _, h := range d.hosts {
+		letters := "abcdefghijklmno"
+		if h.puppet {
+			letters = "pqrstuvwxyz"
+		}
+		n := count[h.puppet]
+		if h.name = string(letters[n%len(letters)]); n >= len(letters) {
+			h.name += strconv.Itoa(n/len(letters) + 1)
+		}
+		count[h.puppet]++
+	}
+}
+
+// idOrAddress matches what may be a node's id or address within a text.
+var idOrAddress = regexp.MustCompile(`\b[0-9a-f]{40}\b|[\w.-]*:\d{2,5}\b`)
+
+// fold replaces the ids and addresses of hosts in a text with references.
+func (d *directory) fold(text string) (w scenario.Word) {
+	from := 0
+	for _, m := range idOrAddress.FindAllStringIndex(text, -1) {
+		h, field := d.byID[text[m[0]:m[1]]], "id"
+		if h == nil && text[m[0]] != ':' {
+			h, field = d.byAddr[parseAddress(text[m[0]:m[1]])], "addr"
+		}
+		if h != nil && h.name != "" {
+			w.Parts = slices.Concat(w.Parts, scenario.Lit(text[from:m[0]]).Parts, h.ref(field).Parts)
+			from = m[1]
+		}
+	}
+	w.Parts = append(w.Parts, scenario.Lit(text[from:]).Parts...)
+	return w
+}
+
+func (d *directory) group(of *host) []*host {
+	return slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.group != of.group })
+}
+
+// owner returns the host that has a slot, or nil.
+func (d *directory) owner(s uint16) *host {
+	if i := slices.IndexFunc(d.hosts, func(h *host) bool { return h.slots.Has(s) }); i >= 0 {
+		return d.hosts[i]
+	}
+	return nil
+}
+
+func (d *directory) assign(slots slot.Set, owner *host) {
+	for _, h := range d.hosts {
+		h.slots = h.slots.Minus(&slots)
+	}
+	if owner != nil {
+		owner.slots = owner.slots.Union(&slots)
+	}
+}
+
+// promote swaps a replica with its master.
+func (d *directory) promote(h *host) {
+	old := h.master
+	for _, other := range d.hosts {
+		if other == old || other.master == old {
+			other.master = h
+		}
+	}
+	h.master = nil
+	d.assign(old.slots, h)
+}
