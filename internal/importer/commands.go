@@ -159,7 +159,7 @@ func (b *builder) send(a *action, h *host) {
 	}
 	s := b.step(c.actor)
 	s.Words = words
-	if len(a.reply) > 0 && isReply(a.reply[0]) && a.reply[0] != "OK" && a.reply[0] != "QUEUED" {
+	if len(a.reply) > 0 && isReply(a.reply[0]) && !strings.HasPrefix(a.reply[0], "1) ") && a.reply[0] != "OK" && a.reply[0] != "QUEUED" {
 		s.Comment = "reported: " + commentText(b.foldText(a.reply[0]))
 	}
 	b.commands++

@@ -137,6 +137,25 @@ func (b *builder) infer() {
 	}
 	b.separate(base)
 	b.shrink()
+	b.partial = b.servesPartially()
+}
+
+// servesPartially reports whether a key was served although the session never assigns all slots.
+func (b *builder) servesPartially() bool {
+	var assigned slot.Set
+	for _, h := range b.hosts {
+		assigned = assigned.Union(&h.slots)
+	}
+	served := false
+	for _, a := range b.actions {
+		if a.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE") {
+			added := a.slotArguments()
+			assigned = assigned.Union(&added)
+		}
+		_, hasKeys := a.slot()
+		served = served || hasKeys && len(a.reply) > 0 && a.failure() == ""
+	}
+	return served && assigned.Len() < slotCount
 }
 
 // isInitial reports whether a listing shows the cluster before any command changed it.

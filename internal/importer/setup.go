@@ -16,6 +16,7 @@ type builder struct {
 	*session
 	directory
 	guesses  []guess
+	partial  bool    // the nodes serve keys without full coverage
 	slotless []*host // they become replicas, so they start without slots
 
 	sections          []scenario.Section
@@ -107,9 +108,13 @@ func (b *builder) startNode(h *host, replicates bool) {
 		}
 		break
 	}
-	if replicates && !slices.ContainsFunc(h.directives, func(d [2]string) bool { return d[0] == "repl-diskless-sync-delay" }) {
-		h.directives = append(h.directives, [2]string{"repl-diskless-sync-delay", "0"})
+	add := func(needed bool, name, value string) {
+		if needed && !slices.ContainsFunc(h.directives, func(d [2]string) bool { return d[0] == name }) {
+			h.directives = append(h.directives, [2]string{name, value})
+		}
 	}
+	add(replicates, "repl-diskless-sync-delay", "0")
+	add(b.partial, "cluster-require-full-coverage", "no")
 	s := b.step("node", h.name)
 	for _, d := range h.directives {
 		s.Words = append(s.Words, scenario.Lit(d[0]+"="+d[1]))
@@ -185,7 +190,7 @@ func (b *builder) settle() {
 		}
 		for _, h := range group {
 			switch {
-			case covered.Len() < slotCount:
+			case covered.Len() < slotCount && !b.partial, covered.Empty():
 				h.awaited = 0
 				continue
 			case h.awaited == len(group):

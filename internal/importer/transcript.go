@@ -103,8 +103,11 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 	case (plain || r.bare) && isCommand(l.text):
 		return r.command(l.text, false)
 	case r.last != nil && (len(r.last.reply) > 0 && !plain || isReply(l.text) || !plain && !isProse(l.text)):
-		r.last.blocked = elapsed.MatchString(l.text) || r.last.blocked && len(r.last.reply) == 0 && !isReply(l.text)
+		r.last.blocked = elapsed.MatchString(l.text) || r.last.blocked && !isReply(l.text)
 		r.last.reply = append(r.last.reply, l.text)
+	case strings.HasPrefix(l.text, "(error) ") && len(r.actions) > 0 && len(r.actions[len(r.actions)-1].reply) == 0:
+		a := r.actions[len(r.actions)-1] // a report's form has a section of its own for the result
+		a.reply, a.blocked = []string{l.text}, false
 	case plain && !strings.HasPrefix(l.text, "#") && !strings.HasPrefix(l.text, "//"):
 		r.note(r.where(), "skipped: not a command of Redis")
 	case isCommand(l.text) && l.block > 0:

@@ -50,6 +50,9 @@ func TestCases(t *testing.T) {
 			if len(c.Comments) == 0 {
 				t.Errorf("%s: no comment: a case states its one point before its header", c.Path)
 			}
+			if c.Header.Scenario == "" || len(c.Header.Anchors) == 0 || c.Header.Class == "" || c.Header.Source == "" {
+				t.Errorf("%s: a case of the suite needs scenario, anchors, class and source in its header (docs/tutorial.md)", c.Path)
+			}
 			if err := runner.Check(c); err != nil {
 				t.Error(err)
 			}

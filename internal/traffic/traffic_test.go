@@ -1,0 +1,131 @@
+package traffic
+
+import (
+	"bytes"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/capture"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+var (
+	idA, idB, idC = strings.Repeat("a", 40), strings.Repeat("b", 40), strings.Repeat("c", 40)
+	secret        = strings.Repeat("5", 40)
+)
+
+func packet(t *testing.T, words string, lines ...string) []byte {
+	t.Helper()
+	frame, err := bus.Build(bus.Header{}, strings.Fields(words), lines)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return frame
+}
+
+// failover is a capture in which b replaces c, while a client talks to a.
+func failover(t *testing.T) *Traffic {
+	t.Helper()
+	const a, b, client, server = "127.0.0.1:17000", "127.0.0.1:40001", "127.0.0.1:40002", "127.0.0.1:7000"
+	fromB := " port=7001 cport=17001 slots=10-20 sender=" + idB
+	var file bytes.Buffer
+	w, err := capture.NewWriter(&file, "", "lo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, m := range [][3]string{
+		{b, a, ""},
+		{client, server, ""},
+		{b, a, string(packet(t, "PING replicaof="+idC+fromB, "ext secret "+secret))},
+		{a, b, string(packet(t, "PONG port=7000 cport=17000 slots=0-9 sender="+idA))},
+		{client, server, "*2\r\n$4\r\nAUTH\r\n$7\r\nhunter2\r\n*2\r\n$3\r\nGET\r\n$3\r\nf"},
+		{client, server, "oo\r\n"},
+		{server, client, "+OK\r\n$3\r\nbar\r\n"},
+		{a, b, string(packet(t, "FAIL port=7000 cport=17000 slots=0-9 about="+idC+" sender="+idA))},
+		{b, a, string(packet(t, "PONG currentEpoch=4 configEpoch=4"+fromB))},
+	} {
+		ev := capture.Event{
+			Kind: capture.Data, At: time.Unix(int64(i), 0), Side: "lo",
+			From: netip.MustParseAddrPort(m[0]), To: netip.MustParseAddrPort(m[1]), Bytes: []byte(m[2]),
+		}
+		if m[2] == "" {
+			ev.Kind = capture.Open
+		}
+		if err := w.Write(ev); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	tr, err := Read(file.Bytes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tr
+}
+
+func TestPrint(t *testing.T) {
+	for _, tc := range []struct {
+		printer    Printer
+		has, lacks string // separated by commas
+		warns      bool
+	}{
+		{Printer{}, secret + ",AUTH hunter2,GET foo,\"bar\"", "redacted", true},
+		{Printer{Redact: true}, "ext secret (redacted),AUTH (redacted),GET foo", secret + ",hunter2", false},
+		{Printer{Filter: Filter{Types: []string{"fail", "get"}}}, "FAIL sender,GET foo,\"bar\"", "PING,AUTH,+OK", false},
+		{Printer{Filter: Filter{Nodes: []string{"bbbbbb"}, Types: []string{"PONG", "client"}}}, "PONG sender=a,PONG sender=b", "GET", false},
+	} {
+		var out strings.Builder
+		if err := tc.printer.Print(&out, failover(t)); err != nil {
+			t.Fatal(err)
+		}
+		for text := range strings.SplitSeq(tc.has, ",") {
+			if !strings.Contains(out.String(), text) {
+				t.Errorf("%+v lacks %q:\n%s", tc.printer, text, &out)
+			}
+		}
+		for text := range strings.SplitSeq(tc.lacks, ",") {
+			if strings.Contains(out.String(), text) {
+				t.Errorf("%+v shows %q", tc.printer, text)
+			}
+		}
+		if tc.printer.ShowedSecret != tc.warns || tc.printer.ShowedPassword != tc.warns {
+			t.Errorf("%+v: want warnings: %v", tc.printer, tc.warns)
+		}
+	}
+}
+
+func TestTimeline(t *testing.T) {
+	const want = `00:00:02.000000  bbbbbbbb 127.0.0.1:7001  is a replica of cccccccc and has configEpoch 0, currentEpoch 0
+00:00:03.000000  aaaaaaaa 127.0.0.1:7000  is a master and has configEpoch 0, currentEpoch 0, slots 0-9
+00:00:07.000000  aaaaaaaa 127.0.0.1:7000  marks cccccccc as FAIL
+00:00:08.000000  bbbbbbbb 127.0.0.1:7001  currentEpoch 0 -> 4
+00:00:08.000000  bbbbbbbb 127.0.0.1:7001  becomes a master
+00:00:08.000000  bbbbbbbb 127.0.0.1:7001  configEpoch 0 -> 4
+00:00:08.000000  bbbbbbbb 127.0.0.1:7001  claims slots 10-20
+`
+	var out strings.Builder
+	if err := new(Printer).Timeline(&out, failover(t)); err != nil || out.String() != want {
+		t.Errorf("%v\n%s", err, &out)
+	}
+}
+
+func TestCutPacketShowsOnlyCapturedFields(t *testing.T) {
+	frame := packet(t, "PONG port=7000 currentEpoch=7 configEpoch=3 slots=0-9 sender="+idA, "ext secret "+secret)
+	for n, want := range map[int]string{
+		30:             "PONG\n  ver=1 port=7000\n  currentEpoch=7\n",
+		1448:           "PONG sender=" + idA + "\n  ver=1 port=7000\n  currentEpoch=7 configEpoch=3 offset=0\n",
+		len(frame) - 1: "  slots=0-9 replicaof=-\n  flags=- state=ok mflags=040000\n",
+	} {
+		tr, err := Read(frame[:n])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := packetText(tr.Events[0]); !strings.HasSuffix(got, want) {
+			t.Errorf("%d bytes:\n%s", n, got)
+		}
+	}
+}
