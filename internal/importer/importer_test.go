@@ -3,8 +3,10 @@ package importer
 import (
 	"encoding/binary"
 	"flag"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -100,6 +102,35 @@ func TestPacketsBecomePuppets(t *testing.T) {
 		got := imported(t, f.Frame)
 		if !strings.Contains(got, "\np send ") || strings.Contains(got, string(f.Frame[40:80])) || strings.Contains(got, "secret") {
 			t.Errorf("%s:\n%s", f.Name, got)
+		}
+	}
+}
+
+// Damaged and shuffled reports give a valid case or an error about the input.
+func TestMutatedInputs(t *testing.T) {
+	var lines []string
+	for _, name := range []string{"report.md", "failover.sh", "monitor.log", "commands.txt"} {
+		text, err := os.ReadFile(filepath.Join("testdata", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines = append(lines, strings.Split(string(text), "\n")...)
+	}
+	lines = append(lines, "redis-cli --cluster create h:1 h:2 h:3 h:4 h:5 h:6 h:7 h:8 --cluster-replicas 1", "h:7> shutdown", "h:8> cluster failover",
+		"h:1> cluster migration import 0 5", "(error) ASK 5 h:3", "h:2> cluster setslot 1 node x", "h:3> cluster delslots 1", "h:1> cluster")
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 3000 {
+		var input []string
+		for range 1 + random.IntN(8) {
+			words := strings.Split(lines[random.IntN(len(lines))], " ")
+			if i := random.IntN(3 * len(words)); i < len(words) {
+				words = slices.Delete(words, i, i+1+random.IntN(len(words)-i))
+			}
+			input = append(input, strings.Join(words, " "))
+		}
+		text := strings.Join(input, "\n")
+		if _, err := Import([]byte(text), Options{}); err != nil && strings.Contains(err.Error(), "valid case") {
+			t.Fatalf("%v\n%s", err, text)
 		}
 	}
 }
