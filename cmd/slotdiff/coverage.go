@@ -30,7 +30,10 @@ planted faults were caught for each:
 If the calibration was sharded, pass the file of every shard.
 
 With --commands it lists every Redis command and subcommand instead, and shows whether the
-bundled node supports it and, if not, why.`,
+bundled node supports it and, if not, why.
+
+These figures count the labels of cases. slotdiff coverage redis measures which of Redis's
+code the cases really run.`,
 		Example: "slotdiff coverage --json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -68,6 +71,7 @@ bundled node supports it and, if not, why.`,
 			return err
 		},
 	}
+	cmd.AddCommand(coverageRedisCommand())
 	f := cmd.Flags()
 	f.BoolVar(&commands, "commands", false, "list the Redis commands that the bundled node supports and rejects")
 	f.BoolVar(&asJSON, "json", false, "print JSON")

@@ -159,15 +159,8 @@ func (r release) compile(ctx context.Context, archive string) (*Server, error) {
 		// The C library's allocator and no link-time optimization make the build several times as fast.
 		{"make", "-C", "src", "-j" + strconv.Itoa(runtime.NumCPU()), "MALLOC=libc", "OPTIMIZATION=-O2", builtName},
 	} {
-		cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
-		cmd.Dir, cmd.Env = dir, buildEnv(dir)
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-		cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-		cmd.WaitDelay = time.Second
-		if out, err := cmd.CombinedOutput(); ctx.Err() != nil {
-			return nil, ctx.Err()
-		} else if err != nil {
-			return nil, fmt.Errorf("%s: %w%s", argv[0], err, lastLines(out))
+		if err := buildStep(ctx, dir, argv...); err != nil {
+			return nil, err
 		}
 	}
 	s, err := At(ctx, filepath.Join(dir, "src", builtName))
@@ -175,6 +168,21 @@ func (r release) compile(ctx context.Context, archive string) (*Server, error) {
 		err = fmt.Errorf("the archive holds version %s", s.Version)
 	}
 	return s, err
+}
+
+// buildStep runs one command of a build in dir. When ctx ends, it kills all that the command has started.
+func buildStep(ctx context.Context, dir string, argv ...string) error {
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd.Dir, cmd.Env = dir, buildEnv(dir)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.WaitDelay = time.Second
+	if out, err := cmd.CombinedOutput(); ctx.Err() != nil {
+		return ctx.Err()
+	} else if err != nil {
+		return fmt.Errorf("%s: %w%s", argv[0], err, lastLines(out))
+	}
+	return nil
 }
 
 // buildEnv leaves out the flags that the user has set for a server of their own, such as CFLAGS and MAKEFLAGS.

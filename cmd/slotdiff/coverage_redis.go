@@ -1,0 +1,122 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/gcov"
+)
+
+// redisCoverage holds the flags of coverage redis.
+type redisCoverage struct {
+	suite                                   suiteOptions
+	dir                                     string
+	add, reportOnly, asJSON, verbose, check bool
+}
+
+func coverageRedisCommand() *cobra.Command {
+	c := redisCoverage{suite: suiteOptions{target: defaultTarget, mode: runner.Strict, seed: 1, format: "text", out: evidence.DefaultDir}}
+	cmd := &cobra.Command{
+		Use:   "redis [PATTERN...]",
+		Short: "Measure how much of Redis's cluster code the cases run",
+		Long: `Builds Debian's source package of ` + gcov.Redis.String() + ` with gcov, runs the matching cases
+with it as the oracle, and prints the lines, branches and functions that ran, by file and
+by anchor. The build is cached. It needs Linux, apt, gcc, g++ and make.
+
+The instrumented server stays in --dir, and counts whenever it runs. To measure a fuzzer,
+give it --oracle process:DIR/redis-server, then use --report-only.
+
+The exit code is that of the run.
+
+` + patternHelp,
+		Example: `slotdiff coverage redis
+  slotdiff coverage redis --add -v my.case`,
+		ValidArgsFunction: completeCases,
+		RunE:              c.run,
+	}
+	f := cmd.Flags()
+	f.StringVar(&c.dir, "dir", "artifacts/coverage", "`folder` for the instrumented server and its counters")
+	f.BoolVar(&c.add, "add", false, "add to the counters of the last measurement")
+	f.BoolVar(&c.reportOnly, "report-only", false, "report the counters without running any case")
+	f.BoolVar(&c.asJSON, "json", false, "print JSON")
+	f.BoolVarP(&c.verbose, "verbose", "v", false, "list the lines and branches that did not run")
+	f.BoolVar(&c.check, "check", false, "exit with 1 if a function that an anchor names did not run")
+	f.IntVar(&c.suite.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number")
+	f.StringVar(&c.suite.shard, "shard", "", "run shard `i/n` of the selected cases; combine them with --add")
+	c.suite.retry.flags(f)
+	return cmd
+}
+
+func (c *redisCoverage) run(cmd *cobra.Command, patterns []string) error {
+	dir := gcov.Dir(c.dir)
+	if c.reportOnly && len(patterns) > 0 {
+		return errors.New("--report-only runs no cases, so it takes no pattern")
+	}
+	if c.add || c.reportOnly {
+		if err := dir.Check(); err != nil {
+			return err
+		}
+	}
+	var outcome error
+	if !c.reportOnly {
+		// Differences do not make the counters wrong; a run that did not finish does.
+		if outcome = c.runCases(cmd, dir, patterns); exitCode(outcome) == verdict.ExitUsage {
+			return outcome
+		}
+	}
+	if err := c.report(cmd.Context(), cmd.OutOrStdout(), dir); err != nil {
+		return err
+	}
+	return outcome
+}
+
+// runCases prints the run on standard error, which leaves standard output to the report.
+func (c *redisCoverage) runCases(cmd *cobra.Command, dir gcov.Dir, patterns []string) error {
+	cases, err := selectCases(patterns)
+	if err != nil {
+		return err
+	}
+	c.suite.oracle = "process:" + dir.Server()
+	if err := c.suite.check(); err != nil {
+		return err
+	}
+	if !c.add {
+		build, err := gcov.Build(cmd.Context(), lineWriter(cmd.ErrOrStderr()))
+		if err != nil {
+			return err
+		}
+		if err := dir.Install(build); err != nil {
+			return fmt.Errorf("--dir: %w", err)
+		}
+	}
+	s := newSession(cmd, c.suite)
+	s.command, s.stdout = "run", s.stderr
+	return s.play(cmd.Context(), c.suite.part(cases))
+}
+
+func (c *redisCoverage) report(ctx context.Context, w io.Writer, dir gcov.Dir) error {
+	r, err := dir.Report(ctx)
+	if err != nil {
+		return err
+	}
+	if c.asJSON {
+		enc := json.NewEncoder(w)
+		enc.SetIndent("", "  ")
+		err = enc.Encode(r)
+	} else {
+		err = r.WriteText(w, c.verbose)
+	}
+	if idle := r.IdleAnchorFunctions(); err == nil && c.check && len(idle) > 0 {
+		return &exitError{verdict.ExitDivergence, fmt.Errorf("these functions never ran: %s", strings.Join(idle, ", "))}
+	}
+	return err
+}
