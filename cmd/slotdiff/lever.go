@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/checkout"
 	"github.com/slotdiff/slotdiff/internal/lever"
+	"github.com/slotdiff/slotdiff/internal/lever/basis"
 	"github.com/slotdiff/slotdiff/node/server"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
@@ -55,6 +56,13 @@ does not pay off, or off although it would.`,
 			cases = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return c.Mix != nil })
 			w := cmd.OutOrStdout()
 			r := &lever.Results{On: server.Remember}
+			root := ""
+			if checkout.Here() {
+				root = "."
+			}
+			if r.Basis, err = basis.Of(root, cases); err != nil {
+				return fmt.Errorf("lever: %w", err)
+			}
 			fmt.Fprintf(w, "%d random decisions ...\n", decisions)
 			if r.Decisions, err = lever.Compare(cmd.Context(), seed, decisions); err != nil {
 				return &exitError{verdict.ExitDivergence, err}

@@ -27,7 +27,9 @@ func verifyPackCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify-pack",
 		Short: "Verify and replay the contract's evidence pack",
-		Long: `Checks the files in ` + pack.Dir + `: their digests, their schemas, and whether they still match the source. Then runs the
+		Long: `Checks the files in ` + pack.Dir + `: their digests, their schemas, and whether they still match the source. The lever's
+measurements are stale once the route cache's code has changed, or the number of cases by
+more than a tenth. Then runs the
 contract's replay commands and checks in their logs that every unit test and scenario ran
 in both modes. Needs a checkout and the go command, but not Redis.`,
 		Example: "slotdiff verify-pack --replay=false",

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -13,6 +15,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/lever/basis"
 )
 
 //go:embed pack.schema.json
@@ -57,6 +61,15 @@ func Check(root string) (faults []string, err error) {
 			}
 		}
 	}
+	if have[profileFile] != nil && !changed[profileFile] {
+		reasons, err := staleLever(root, have[profileFile])
+		if err != nil {
+			return nil, err
+		}
+		if len(reasons) > 0 {
+			fault(profileFile, "the lever's files are stale: %s; run slotdiff lever, then go generate ./internal/genpack", strings.Join(reasons, "; "))
+		}
+	}
 	mod, err := readModule(root)
 	if err != nil {
 		return nil, err
@@ -67,6 +80,23 @@ func Check(root string) (faults []string, err error) {
 		}
 	}
 	return faults, nil
+}
+
+// staleLever returns the reasons why the measurement in a profile does not hold for the checkout in root.
+func staleLever(root string, profile []byte) ([]string, error) {
+	var measured struct{ Basis *basis.Basis }
+	if err := json.Unmarshal(profile, &measured); err != nil {
+		return nil, fmt.Errorf("%s: %w", profileFile, err)
+	}
+	if measured.Basis == nil {
+		return []string{"they do not say what was measured"}, nil
+	}
+	cases, err := scenario.Load(os.DirFS(filepath.Join(root, "cases")))
+	if err != nil {
+		return nil, err
+	}
+	now, err := basis.Of(root, cases)
+	return measured.Basis.Stale(now), err
 }
 
 // checkManifest compares the files with the manifest, and returns those that have changed.

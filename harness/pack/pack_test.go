@@ -2,13 +2,17 @@ package pack
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/lever/basis"
 )
 
 // checkout copies what a pack is made of.
@@ -21,15 +25,16 @@ func checkout(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
-	for _, name := range []string{"go.mod", "go.sum"} {
+	for _, name := range append([]string{"go.mod", "go.sum"}, basis.Sources...) {
 		b, err := os.ReadFile(filepath.Join(repo, name))
 		if err == nil {
-			err = os.WriteFile(filepath.Join(root, name), b, 0o644)
+			err = errors.Join(os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755), os.WriteFile(filepath.Join(root, name), b, 0o644))
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+	measureLever(t, root)
 	// The page of the repository may lack a module that is new there.
 	mod, err := readModule(root)
 	if err != nil {
@@ -43,6 +48,51 @@ func checkout(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return root
+}
+
+// measureLever gives the profile the basis that a measurement in root would have.
+func measureLever(t *testing.T, root string) {
+	t.Helper()
+	cases, err := scenario.Load(os.DirFS(filepath.Join(root, "cases")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	edit(t, filepath.Join(root, Dir, profileFile), func(b []byte) []byte {
+		var profile map[string]any
+		if err = json.Unmarshal(b, &profile); err == nil {
+			profile["basis"], err = basis.Of(root, cases)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text(profile)
+	})
+}
+
+func TestStaleLever(t *testing.T) {
+	for _, tc := range []struct {
+		name     string
+		newCases int
+		newCode  string
+		want     string // empty if the files are not stale
+	}{
+		{"a new case and a comment", 1, "// More.\n", ""},
+		{"many new cases", 30, "", "stale: it was measured on "},
+		{"new code", 0, "var more int\n", "stale: node/cluster/decisions.go has changed; run slotdiff lever"},
+	} {
+		root := checkout(t)
+		model, err := os.ReadFile(filepath.Join(root, "cases/redirect/moved_after_claim.case"))
+		for i := range tc.newCases {
+			err = errors.Join(err, os.WriteFile(filepath.Join(root, fmt.Sprintf("cases/redirect/new_%d.case", i)), model, 0o644))
+		}
+		edit(t, filepath.Join(root, "node/cluster/decisions.go"), func(b []byte) []byte { return append(b, tc.newCode...) })
+		if err := errors.Join(err, Write(root)); err != nil {
+			t.Fatal(err)
+		}
+		if faults := check(t, root); !strings.Contains(faults, tc.want) || tc.want == "" && faults != "" {
+			t.Errorf("%s: %q, want %q", tc.name, faults, tc.want)
+		}
+	}
 }
 
 func check(t *testing.T, root string) string {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/internal/lever/basis"
 )
 
 // ID is that of the lever in the packet.
@@ -20,6 +21,7 @@ type Results struct {
 	Cases     Cases
 	Speeds    []Speed
 	Nodes     map[Variant]*Profile
+	Basis     basis.Basis
 	On        bool // what nodes do, by their source
 }
 
@@ -53,6 +55,7 @@ type profileFile struct {
 	Variant       Variant `json:"variant"`
 	// Machine is what the figures are of: they are others elsewhere.
 	Machine machine      `json:"machine"`
+	Basis   basis.Basis  `json:"basis"`
 	Node    *Profile     `json:"node"`
 	Speeds  []speedEntry `json:"commands_without_sockets"`
 }
@@ -97,7 +100,7 @@ func (r *Results) Write(dir string) error {
 
 func (r *Results) profile(v Variant) ([]byte, error) {
 	f := profileFile{
-		SchemaVersion: 1, PacketID: contract.Packet, Lever: ID, Variant: v, Node: r.Nodes[v],
+		SchemaVersion: 1, PacketID: contract.Packet, Lever: ID, Variant: v, Node: r.Nodes[v], Basis: r.Basis,
 		Machine: machine{runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.Version()},
 	}
 	for _, s := range r.Speeds {
@@ -186,15 +189,17 @@ Seed %d gives the decisions with the SHA-256 %s.
 
 ## Cases
 
-Every case of the suite was played with the lever and without it, against the recording.
+The cases ran with the lever and without it, against the recording. Mixed cases need a live Redis and are left out.
 
 | | |
 |---|---:|
-| cases | %d |
+| cases selected | %d |
+| of these run | %d |
 | with different answers | %d |
 
 The SHA-256 of the digests of all answers is %s.
-`, ID, same, d.Histories, d.Events, d.Compared, d.Remembered, d.Served, d.Seed, "`"+d.Digest+"`", r.Cases.Played, len(r.Cases.Different), "`"+r.Cases.Digest+"`")
+`, ID, same, d.Histories, d.Events, d.Compared, d.Remembered, d.Served, d.Seed, "`"+d.Digest+"`",
+		r.Basis.Cases, r.Cases.Played, len(r.Cases.Different), "`"+r.Cases.Digest+"`")
 	for _, name := range r.Cases.Different {
 		fmt.Fprintf(&b, "\n- %s", name)
 	}
