@@ -29,7 +29,7 @@ func parseTask(text string) (*Task, bool) {
 	}
 	t.State, _ = parseState(f[4])
 	slots, err := slot.Parse(strings.ReplaceAll(f[5], " ", ","))
-	if err != nil || slots.Empty() {
+	if err != nil || slots.Empty() || strings.Count(f[5], "-") != strings.Count(f[5], " ")+1 { // every range has both ends
 		return nil, false
 	}
 	t.Slots = slots

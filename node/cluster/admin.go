@@ -31,6 +31,9 @@ func (n *Node) handleRequest(req Request) Answer {
 		n.persist, n.sync = true, true
 		n.todo &^= todoSave | todoSync
 		return ok
+	case Unfollowed:
+		n.follows = false
+		return ok
 	case Forget:
 		return n.handleForget(r)
 	case Replicate:

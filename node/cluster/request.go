@@ -65,6 +65,10 @@ type SetConfigEpoch struct{ Epoch int64 }
 // SaveConfig is CLUSTER SAVECONFIG. The Ready that answers it persists and syncs.
 type SaveConfig struct{}
 
+// Unfollowed reports that the data plane has left its master, as after PSYNC FAILOVER. The node's role in the cluster stays, so the next
+// tick makes it follow again.
+type Unfollowed struct{}
+
 // Forget is CLUSTER FORGET node.
 type Forget struct{ Node string }
 
@@ -139,6 +143,7 @@ func (SetSlot) request()             {}
 func (BumpEpoch) request()           {}
 func (SetConfigEpoch) request()      {}
 func (SaveConfig) request()          {}
+func (Unfollowed) request()          {}
 func (Forget) request()              {}
 func (Replicate) request()           {}
 func (CountFailureReports) request() {}

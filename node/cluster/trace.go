@@ -215,6 +215,7 @@ var requests = []Request{
 	KillLink{},
 	Claim{},
 	TakeSlots{},
+	Unfollowed{},
 }
 
 func parseRequest(name, args string) (Request, error) {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/asm"
+	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/rdb"
 	"github.com/slotdiff/slotdiff/node/store"
@@ -90,6 +91,9 @@ func (e *Engine) feedMoves(unit []byte) {
 			argv[i] = el.Str
 		}
 		if of, hasKeys := e.slotOfWrite(argv); hasKeys {
+			if of == asm.CrossSlot {
+				e.drift(cluster.DriftCrossSlotWrite)
+			}
 			e.moves.Feed(of, append([]byte(nil), unit[:n]...))
 		}
 		unit = unit[n:]

@@ -31,6 +31,9 @@ func (e *Engine) SourceLost(ch asm.Channel, why string) {
 // SourceHungry reports whether the driver may read on from the source.
 func (e *Engine) SourceHungry() bool { return e.moves.Hungry() }
 
+// errStrayMarker is an end marker in the wrong place. Redis closes the connection, which fails the attempt but not the task.
+var errStrayMarker = errors.New("unexpected end marker")
+
 // applySource runs commands of the source, one after another. They are no client's: they are not routed, and no key expires for them.
 func (e *Engine) applySource(ch asm.Channel, b []byte) {
 	if e.moves.inbox[ch] == nil {
@@ -55,6 +58,10 @@ func (e *Engine) applySource(ch asm.Channel, b []byte) {
 			if err == nil && !e.moves.Accepts() {
 				return // it is over, by what this command did
 			}
+		}
+		if errors.Is(err, errStrayMarker) {
+			e.moves.Lost(e.steady, ch, "Success")
+			return
 		}
 		if err != nil {
 			e.moves.Cancel(e.steady, id, "a command of the source: "+err.Error())
@@ -90,7 +97,7 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 			known = e.moves.StreamEnded(e.steady)
 		}
 		if !known {
-			return errors.New("it is not expected now")
+			return errStrayMarker
 		}
 		return nil
 	case word == "select", word == "ping":

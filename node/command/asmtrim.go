@@ -36,6 +36,12 @@ func (e *Engine) Snapshot() (s *store.Snapshot, left int) {
 	return s, e.DB.Len() - s.Keys
 }
 
+// awaitsTrim reports whether a key is about to go with its slot. Mirrors cluster_asm.c:asmIsKeyInTrimJob.
+func (e *Engine) awaitsTrim(key []byte) bool {
+	doomed := e.moves.Doomed()
+	return doomed.Has(slot.Of(key))
+}
+
 // repeatTrim makes the append-only file and the replicas delete the keys of slots, too. Mirrors cluster_asm.c:propagateTrimSlots.
 func (e *Engine) repeatTrim(slots *slot.Set) {
 	var bounds [][]byte

@@ -235,6 +235,7 @@ func (e *Engine) redirectBlocked(c *Client) {
 		Write:    b.write,
 	})
 	if r.Kind != cluster.RouteServe {
+		e.drift(e.Cluster.RedirectDrift(r))
 		e.unblock(c, func(c *Client) { c.err(r.Error()) })
 	}
 }

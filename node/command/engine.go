@@ -54,6 +54,7 @@ type Engine struct {
 	Facts   Facts
 	host    DataHost
 	rand    cluster.Random
+	onDrift func(cluster.Time, cluster.Drift) // may be nil
 
 	now        int64 // ms of Unix time
 	nowUS      int64 // microseconds
@@ -105,6 +106,7 @@ type Engine struct {
 	pause      pause
 	unpaused   bool        // a pause ended early: postponed commands run at the end of the turn
 	master     *masterLink // nil: this node is a master
+	promoted   bool        // by PSYNC FAILOVER, while the cluster core still has it as a replica
 	shutdown   bool
 	ending     *ending // nil: no shutdown waits
 	oom        bool    // out of memory when the running command began
@@ -190,12 +192,14 @@ type Options struct {
 	Rand    cluster.Random
 	// Standalone turns off routing and the cluster commands, and allows REPLICAOF. Cluster must then serve every slot.
 	Standalone bool
+	// OnDrift is called for every sign that routing has gone wrong. It may be nil.
+	OnDrift func(cluster.Time, cluster.Drift)
 }
 
 // New returns an engine without clients.
 func New(o Options) *Engine {
 	e := &Engine{
-		Cluster: o.Cluster, DB: o.DB, Config: o.Config, Facts: o.Facts, rand: o.Rand, standalone: o.Standalone,
+		Cluster: o.Cluster, DB: o.DB, Config: o.Config, Facts: o.Facts, rand: o.Rand, standalone: o.Standalone, onDrift: o.OnDrift,
 		users:      map[string]*acl.User{"default": acl.Default()},
 		scripts:    map[string]*cached{},
 		watchers:   map[string]map[*Client]bool{},

@@ -82,7 +82,7 @@ func (e *Engine) follow(host string, port int) {
 		e.cancelMoves("switching to replica")
 		e.moves.untold = nil
 	}
-	e.master = &masterLink{host, port}
+	e.master, e.promoted = &masterLink{host, port}, false
 	e.keepExpired()
 	e.CutStream()
 	e.follower.Follow(e.steady, host, port, e.FollowSettings())
@@ -100,6 +100,21 @@ func (e *Engine) unfollow() {
 	e.moves.Promoted(e.steady)
 	e.performMoves()
 	e.DetachReplicas()
+}
+
+// promote makes a replica a master at the request of PSYNC FAILOVER. In a cluster that lasts until the next tick of the core.
+// Mirrors cluster_legacy.c:clusterPromoteSelfToMaster.
+func (e *Engine) promote() {
+	if e.standalone {
+		e.setMaster(nil)
+		return
+	}
+	if _, err := e.Cluster.Do(e.steady, cluster.Unfollowed{}); err != nil {
+		panic(err) // the driver's time went backwards: our bug
+	}
+	e.commit()
+	e.promoted = true
+	e.unfollow()
 }
 
 // DetachReplicas makes the replicas of this node come back: only so do they learn that its stream has another id.
@@ -129,7 +144,6 @@ func (e *Engine) Replace(db *store.DB, h rdb.Head) {
 	e.slotUse, e.localExpiries = nil, nil
 	e.synced, e.follower.Synced = -1, -1 // the log on disk has the old keys
 	e.LoadHead(h)
-	e.moves.MasterTask(h.SlotTask)
 	e.performMoves()
 	e.journal.changed = false
 	e.CutStream()

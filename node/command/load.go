@@ -70,7 +70,10 @@ func (e *Engine) AddHead(h rdb.Head, merge bool) error {
 }
 
 // LoadHead keeps what a loaded file says besides its keys.
-func (e *Engine) LoadHead(h rdb.Head) { e.loadFunctions(h.Functions) }
+func (e *Engine) LoadHead(h rdb.Head) {
+	e.loadFunctions(h.Functions)
+	e.moves.MasterTask(h.SlotTask)
+}
 
 // Resume goes on at the place in a replication stream at which a file was made that was loaded whole: a replica asks its master for
 // what followed, and the replicas of a master may do so. Mirrors server.c:loadDataFromDisk.

@@ -87,7 +87,7 @@ func (e *Engine) run(c *Client) {
 	if e.history.Offset != offset {
 		c.wrote = e.history.Offset
 	}
-	if e.history.Offset != before {
+	if e.history.Offset != before && !e.repeats { // Redis propagates a woken command after it has forgotten the slot
 		e.countStream(c, e.history.Offset-before, selected)
 	}
 	if c.blocked == nil {

@@ -99,8 +99,8 @@ func psync(e *Engine, c *Client) {
 		case !table.IsOption(c.argv[1], e.history.ID):
 			c.err("ERR PSYNC FAILOVER replid must match my replid.")
 			return
-		case e.standalone && !c.Replica():
-			e.setMaster(nil)
+		case !c.Replica():
+			e.promote()
 			e.logf(cluster.LevelNotice, "MASTER MODE enabled (failover request from 'id=%d addr=%s')", c.ID, c.Peer)
 		}
 	}

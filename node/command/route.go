@@ -41,5 +41,16 @@ func (e *Engine) route(c *Client, cmd *table.Command, flags table.Flag, keys []t
 	}
 	q.Keys = refs
 	c.refs = refs[:0]
-	return e.Cluster.Route(q)
+	r := e.Cluster.Route(q)
+	if r.Kind != cluster.RouteServe {
+		e.drift(e.Cluster.RedirectDrift(r))
+	}
+	return r
+}
+
+// drift reports a sign that routing has gone wrong, unless d is zero.
+func (e *Engine) drift(d cluster.Drift) {
+	if d != "" && e.onDrift != nil {
+		e.onDrift(e.now, d)
+	}
 }

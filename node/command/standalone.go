@@ -14,7 +14,9 @@ func (e *Engine) Mode() string {
 }
 
 // IsReplica reports whether the node is a replica, in either mode.
-func (e *Engine) IsReplica() bool { return e.standalone && e.master != nil || e.Cluster.Replica() }
+func (e *Engine) IsReplica() bool {
+	return e.standalone && e.master != nil || e.Cluster.Replica() && !e.promoted
+}
 
 // standaloneHandlers replace those of byCommand in standalone mode, where they are not nil.
 var standaloneHandlers = make([]handler, table.IDs)

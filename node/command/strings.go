@@ -56,6 +56,9 @@ func (c *Client) checked(o *store.Object, kind store.Kind) (_ *store.Object, ok 
 // find is a look-up that counts as a hit or a miss.
 func (e *Engine) find(key []byte) *store.Object {
 	o := e.DB.Lookup(key, e.now)
+	if o != nil && e.moves.AnyTrim() && e.awaitsTrim(key) {
+		o = nil
+	}
 	if o == nil {
 		e.stats.misses++
 		e.event(missEvents, "keymiss", key)

@@ -19,6 +19,13 @@ var classNames = [classes]string{"", "BoundedParserDiagnostics", "MetadataSaniti
 // String is the class's name in the contract; "" for None.
 func (c Class) String() string { return classNames[c] }
 
+// drifts say what each sign of drift is evidence of. None has a defence.
+var drifts = map[cluster.Drift]Evidence{
+	cluster.DriftCrossSlotWrite:      CrossSlotDrift,
+	cluster.DriftRedirectToSelf:      RedirectDrift,
+	cluster.DriftRedirectToNoAddress: RedirectDrift,
+}
+
 // rules say what each rule of the core is evidence of, and which class its defence belongs to.
 var rules = map[cluster.Unsafe]struct {
 	evidence Evidence

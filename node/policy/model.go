@@ -46,7 +46,7 @@ const (
 	IdentityDrift                   // someone speaks in this node's own name
 	SlotOwnerDrift                  // a slot changes hands around an owner that is not known, or that may not follow
 	FailoverDrift                   // a role changes without an election, or is left without its master
-	CrossSlotDrift                  // keys of several slots were taken for one slot's, or the other way round
+	CrossSlotDrift                  // a write to keys of several slots got past routing
 	RedirectDrift                   // a client was sent elsewhere than the slot's owner is
 	kinds
 )

@@ -120,6 +120,17 @@ func (p *Policy) Decide(s *cluster.Suspect) cluster.Response {
 	return response
 }
 
+// Observe weighs a sign of drift. The node's reply is that of strict mode in any case, so all that can follow is the end of the defences.
+func (p *Policy) Observe(now cluster.Time, d cluster.Drift) {
+	if !p.Hardened() {
+		return
+	}
+	r := &Record{Time: now, Unsafe: []string{string(d)}, Window: p.window, suspect: &cluster.Suspect{}}
+	r.weigh([]Evidence{drifts[d]})
+	p.fallBack(r)
+	p.record(r)
+}
+
 // strict does what Redis does as long as that goes on.
 func strict(s *cluster.Suspect) cluster.Response {
 	if s.Unsafe.Survived() {
@@ -137,11 +148,16 @@ func (p *Policy) weigh(s *cluster.Suspect) *Record {
 		seen = append(seen, rule.evidence)
 		r.classes[rule.class] = true
 	}
+	r.weigh(seen)
+	return r
+}
+
+// weigh fills in the posterior of the evidence, and the action of the least expected loss.
+func (r *Record) weigh(seen []Evidence) {
 	r.evidence = seen
 	r.Posterior = Posterior(seen...)
 	r.ExpectedLoss = r.Posterior.Expected()
 	r.action = r.Posterior.Choose()
-	return r
 }
 
 // defend takes a defence from the budget of its class, or says why that is not to be had.

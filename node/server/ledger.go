@@ -61,6 +61,12 @@ func (s *server) newPolicy() *policy.Policy {
 	})
 }
 
+// observeDrift records a sign of drift before the client gets its reply.
+func (s *server) observeDrift(now cluster.Time, d cluster.Drift) {
+	s.policy.Observe(now, d)
+	s.writeLedger()
+}
+
 // writeLedger ends the defences where they cannot be recorded.
 func (s *server) writeLedger() {
 	if err := s.ledger.write(); err != nil {

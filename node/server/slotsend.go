@@ -49,10 +49,7 @@ func (s *server) writeSlots(nc net.Conn, sn *sending) error {
 
 func (s *server) handleSlotsSent(ev slotsSent) {
 	ev.sn.sn.keys.Close()
-	if s.sending[ev.c.client] != ev.sn && ev.err != nil {
-		return // the client is gone; one that has all keys may be gone too, and that is a success
-	}
-	delete(s.sending, ev.c.client)
+	delete(s.sending, ev.c.client) // the client may be gone, with all keys or without; the task needs the outcome either way
 	if ev.err != nil {
 		s.log.warning("Sending slots to %s failed: %v", ev.c.client.Peer, ev.err)
 	} else {

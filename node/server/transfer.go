@@ -40,6 +40,15 @@ func (t targets) close(now int64, all bool) {
 	}
 }
 
+// closeOne makes room for another connection. Like Redis, it picks one at random.
+func (t targets) closeOne() {
+	for addr, p := range t {
+		p.nc.Close()
+		delete(t, addr)
+		return
+	}
+}
+
 // Transfer implements command.Host. What nothing has answered yet is tried once more on a new connection, unless its time is over:
 // a kept one is often closed at the other end. Mirrors the second half of cluster.c:migrateCommand.
 func (h *host) Transfer(t *command.Transfer) (replies []string, err error) {
@@ -74,7 +83,7 @@ func (s *server) transfer(addr string, t *command.Transfer) (replies []string, l
 			return nil, false, command.ErrTransferConnect
 		}
 		if len(s.targets) >= maxTargets {
-			s.targets.close(0, true)
+			s.targets.closeOne()
 		}
 		p = &target{nc: nc, r: bufio.NewReader(nc), db: -1}
 		s.targets[addr] = p
