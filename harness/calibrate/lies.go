@@ -53,7 +53,7 @@ var lies = []Lie{
 
 	says("epoch-is-zero", "CLUSTER INFO does not know the epoch.", "E007", S1, "CLUSTER INFO", `cluster_my_epoch:\d+`, `cluster_my_epoch:0`),
 
-	says("every-migration-ends-well", "CLUSTER MIGRATION STATUS calls every task completed.", "E011", S2, "CLUSTER MIGRATION STATUS", `\$\d+\r\n(failed|canceled)\r\n`, "$$9\r\ncompleted\r\n"),
+	says("every-migration-ends-well", "CLUSTER MIGRATION STATUS calls every task completed.", "E030", S2, "CLUSTER MIGRATION STATUS", `\$\d+\r\n(failed|canceled)\r\n`, "$$9\r\ncompleted\r\n"),
 
 	says("nobody-has-slots", "CLUSTER SLOTS is empty.", "E013", S2, "CLUSTER SLOTS", `(?s)^\*[1-9].*`, "*0\r\n"),
 	says("health-is-unknown", "CLUSTER SHARDS calls every node online.", "E013", S1, "CLUSTER SHARDS", `\$4\r\nfail|\$7\r\nloading`, "$$6\r\nonline"),

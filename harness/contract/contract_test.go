@@ -95,7 +95,7 @@ func TestCoverage(t *testing.T) {
 		{Name: "a/one", Scenario: "E003", Row: "FR-P2C-007-B03", Anchors: []string{"A03"}, Class: Normal},
 		{Name: "s/slots", Scenario: "E013", Anchors: []string{"A06"}, Class: Normal},
 	})
-	if m.Summary.Rows != (Share{1, 12}) || m.Summary.Scenarios != (Share{2, 26}) || m.Summary.Anchors != (Share{3, 29}) {
+	if m.Summary.Rows != (Share{1, 12}) || m.Summary.Scenarios != (Share{2, len(scenarios)}) || m.Summary.Anchors != (Share{3, 29}) {
 		t.Errorf("summary %+v", m.Summary)
 	}
 	row := m.Rows[2]
@@ -103,7 +103,7 @@ func TestCoverage(t *testing.T) {
 		t.Errorf("B03: %+v", row)
 	}
 	missing := m.Uncovered()
-	if slices.Contains(missing, "A30") || slices.Contains(missing, "A06") || !slices.Contains(missing, "B01") || len(missing) != 11+24+26 {
+	if slices.Contains(missing, "A30") || slices.Contains(missing, "A06") || !slices.Contains(missing, "B01") || len(missing) != 11+len(scenarios)-2+26 {
 		t.Errorf("uncovered (%d): %v", len(missing), missing)
 	}
 

@@ -16,9 +16,9 @@ type Scenario struct {
 }
 
 // Scenarios E001-E012 are the packet's, with its reason codes. Those from E013
-// up are ours, for the anchors that no row covers; their reason codes follow
-// the packet's manner. A30 describes a code base without cluster support and
-// has no behaviour to check, so no scenario claims it.
+// up are ours, for the anchors and the failures that no row describes; their
+// reason codes follow the packet's manner. A30 describes a code base without
+// cluster support and has no behaviour to check, so no scenario claims it.
 var scenarios = []Scenario{
 	{"E001", "B01", "CLUSTER subcommands: routing, arity, validation", []string{"A01"}, "cluster.command_router_contract_violation"},
 	{"E002", "B02", "slot owner of a query, key extraction", []string{"A02", "A03"}, "cluster.slot_owner_query_violation"},
@@ -30,7 +30,7 @@ var scenarios = []Scenario{
 	{"E008", "B08", "cluster state, slot ownership", []string{"A21", "A22"}, "cluster.state_transition_contract_violation"},
 	{"E009", "B09", "malformed bus packets", []string{"A12"}, "cluster.packet_parse_failclosed_violation"},
 	{"E010", "B10", "failover election", []string{"A16"}, "cluster.failover_election_contract_violation"},
-	{"E011", "B11", "atomic slot migration and cross-slot commands", []string{"A29"}, "cluster.asm_crossslot_cancel_violation"},
+	{"E011", "B11", "a cross-slot command cancels an atomic slot migration", []string{"A29"}, "cluster.asm_crossslot_cancel_violation"},
 	{"E012", "B12", "hardened mode and its allowlist", []string{"A12"}, "cluster.hardened_nonallowlisted_rejected"},
 
 	{"E013", "", "CLUSTER SLOTS and SHARDS replies", []string{"A06"}, "cluster.slot_map_reply_contract_violation"},
@@ -47,4 +47,11 @@ var scenarios = []Scenario{
 	{"E024", "", "routing before dispatch: MULTI, scripts, blocked and admin paths", []string{"A26", "A28"}, "cluster.predispatch_gate_violation"},
 	{"E025", "", "values on their way between nodes: DUMP, RESTORE, MIGRATE", []string{"A03"}, "cluster.value_transfer_violation"},
 	{"E026", "", "data that is replicated, saved and loaded", []string{"A08", "A16"}, "cluster.replicated_data_violation"},
+	{"E027", "", "commands on data: replies and effects", []string{"A26"}, "cluster.data_command_violation"},
+	{"E028", "", "connections: users, tracking, limits, timeouts", []string{"A26", "A27"}, "cluster.client_connection_violation"},
+	{"E029", "", "scripts and functions", []string{"A26"}, "cluster.scripting_violation"},
+	{"E030", "", "atomic slot migration: handshake, snapshot, stream, handoff", []string{"A29"}, "cluster.asm_migration_violation"},
+	{"E031", "", "commands and events that cancel an atomic slot migration", []string{"A29"}, "cluster.asm_cancel_violation"},
+	{"E032", "", "trimming the keys of slots that a node does not own", []string{"A29"}, "cluster.asm_trim_violation"},
+	{"E033", "", "counters of CLUSTER SLOT-STATS", []string{"A01", "A21"}, "cluster.slot_stats_violation"},
 }

@@ -140,13 +140,13 @@ func (p *plan) profile(c *scenario.Case, steps []*Reading) string {
 	switch {
 	case c.Header.TargetOnly:
 		return profile.Unsafe
-	case inScenario(c, "E011", "E025") || needs.Has(feature.AtomicMigration):
+	case inScenario(c, "E011", "E025", "E030", "E031", "E032") || needs.Has(feature.AtomicMigration):
 		return profile.Migration
 	case inScenario(c, "E010", "E018", "E019", "E023") || inScenario(c, "E026") && needs.Has(feature.Replication):
 		return profile.Failover
 	case needs&(feature.Bus|feature.NodesConf) != 0:
 		return profile.Bus
-	case inScenario(c, "E006", "E026") || needs.Has(feature.Debug):
+	case inScenario(c, "E006", "E026", "E027") || needs.Has(feature.Debug):
 		return profile.Server
 	case !inScenario(c, clientScenarios...) && c.Header.Scenario != "":
 		return profile.Bus

@@ -66,10 +66,12 @@ func (p *planned) changes() bool {
 }
 
 // clientScenarios are those whose point clients can see. The others are about packets, files and timers.
-var clientScenarios = []string{"E001", "E002", "E003", "E004", "E005", "E008", "E013", "E017", "E022", "E024", "E025", "E026"}
+var clientScenarios = []string{
+	"E001", "E002", "E003", "E004", "E005", "E008", "E013", "E017", "E022", "E024", "E025", "E026", "E027", "E028", "E029", "E033",
+}
 
 // adminScenarios are those in which a CLUSTER command that changes the topology is the point, unless it comes before the cluster is formed.
-var adminScenarios = []string{"E001", "E008", "E022"}
+var adminScenarios = []string{"E001", "E008", "E022", "E033"}
 
 // inScenario reports whether a case belongs to one of these scenarios.
 func inScenario(c *scenario.Case, ids ...string) bool {

@@ -79,6 +79,7 @@ func onlyAllowedDefencesDeviate(x *trial) {
 			continue
 		}
 		after := string(node.Core.AppendConfig(nil))
+		x.got("%s changes nodes.conf: %v", o.name, before != after)
 		defended := false
 		for _, r := range records[known:] {
 			x.got("%s %v %s", r.Action, r.Classes, r.ReasonCode)

@@ -100,9 +100,11 @@ func unit(t *testing.T, row *contract.Row, m mode) {
 	start := time.Now()
 	input, output := sha256.New(), sha256.New()
 	var files []evidence.File
+	observed := false
 	for i := range p.trials {
 		x := newTrial(m, uint64(i))
 		text := x.run(&p)
+		observed = observed || x.output.Len() > 0
 		input.Write([]byte(x.input.String()))
 		output.Write([]byte(x.output.String()))
 		if text == "" {
@@ -113,6 +115,9 @@ func unit(t *testing.T, row *contract.Row, m mode) {
 		files = append(files, evidence.File{Name: row.Unit + "-" + string(m) + ".txt", Data: []byte(text)})
 		t.Errorf("%s\n%s\n%s", row.Reason, text, l.ReplayCmd)
 		break
+	}
+	if !observed && l.Outcome == verdict.Pass {
+		t.Error("no trial notes an output, so the output digest is the hash of nothing")
 	}
 	l.InputDigest, l.OutputDigest = hex.EncodeToString(input.Sum(nil)), hex.EncodeToString(output.Sum(nil))
 	kept.add(t, l, start, time.Since(start), files)
