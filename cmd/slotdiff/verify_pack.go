@@ -29,9 +29,10 @@ func verifyPackCommand() *cobra.Command {
 		Short: "Verify and replay the contract's evidence pack",
 		Long: `Checks the files in ` + pack.Dir + `: their digests, their schemas, and whether they still match the source. The lever's
 measurements are stale once the route cache's code has changed, or the number of cases by
-more than a tenth. Then runs the
-contract's replay commands and checks in their logs that every unit test and scenario ran
-in both modes. Needs a checkout and the go command, but not Redis.`,
+more than a tenth.
+
+It then runs the contract's replay commands and checks in their logs that every unit test
+and scenario ran in both modes. Needs a checkout and the go command, but not Redis.`,
 		Example: "slotdiff verify-pack --replay=false",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -53,21 +53,6 @@ func (c *Client) checked(o *store.Object, kind store.Kind) (_ *store.Object, ok 
 	return o, true
 }
 
-// find is a look-up that counts as a hit or a miss.
-func (e *Engine) find(key []byte) *store.Object {
-	o := e.DB.Lookup(key, e.now)
-	if o != nil && e.moves.AnyTrim() && e.awaitsTrim(key) {
-		o = nil
-	}
-	if o == nil {
-		e.stats.misses++
-		e.event(missEvents, "keymiss", key)
-	} else {
-		e.stats.hits++
-	}
-	return o
-}
-
 // target is lookup for a command that changes the value: it counts as neither hit nor miss. Mirrors db.c:lookupKeyWrite.
 func (e *Engine) target(c *Client, key []byte, kind store.Kind) (o *store.Object, ok bool) {
 	return c.checked(e.DB.Lookup(key, e.now), kind)
