@@ -30,8 +30,8 @@ func afterOneBlank(line string, i int) bool { return i >= 2 && line[i-1] == ' ' 
 // AmbiguousComments lists the comments of steps that may have been meant as arguments, because only one blank precedes them. It returns
 // nothing for a file that does not parse.
 func AmbiguousComments(path string, src []byte) Errors {
-	c, err := Parse(path, src)
-	if err != nil {
+	c, _ := Parse(path, src)
+	if c == nil {
 		return nil
 	}
 	lines, _ := linesOf(src)

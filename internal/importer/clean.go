@@ -55,7 +55,8 @@ func cleanLines(text string) []line {
 			if m := inlineCode.FindStringSubmatch(l.text); m != nil {
 				blocks++
 				l.text, l.block = strings.TrimSpace(m[1]), blocks
-			} else if !strings.HasSuffix(l.text, "`") && strings.Count(l.text, "`") <= 3 && prompt.MatchString(strings.TrimLeft(l.text, "`")) {
+			} else if !strings.HasSuffix(l.text, "`") && strings.Count(l.text, "`") <= 3 &&
+				prompt.MatchString(strings.TrimLeft(l.text, "`")) {
 				l.text = strings.TrimLeft(l.text, "`") // inline code over several lines
 			}
 		}

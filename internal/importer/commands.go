@@ -15,9 +15,8 @@ import (
 
 // connection is a client connection of the case.
 type connection struct {
-	host   *host
-	source string // the action's conn
-	actor  string // "a" or "a/c1"
+	host  *host
+	actor string // "a" or "a/c1"
 
 	inMulti, waiting bool
 	subscriptions    [][2]string // the command and its argument
@@ -38,29 +37,53 @@ func (a *action) hasState() bool {
 		a.is("MULTI", "WATCH", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "READONLY", "ASKING", "HELLO", "AUTH", "RESET", "QUIT")
 }
 
-// connection returns the connection for an action. Those of the input without any state share a node's default connection.
+// planConnections gives each connection of the input one of the case. Those without any state share a node's default connection.
+func (b *builder) planConnections() {
+	b.bySource = map[source]*connection{}
+	var all []*connection
+	stateful, count, busy := map[*connection]bool{}, map[*host]int{}, map[*host]bool{}
+	for _, a := range b.actions {
+		if a.directives != nil {
+			continue
+		}
+		h := b.at(a.addr)
+		c := b.bySource[source{h, a.conn}]
+		if c == nil {
+			c = &connection{host: h, actor: h.name}
+			b.bySource[source{h, a.conn}], all = c, append(all, c)
+			count[h]++
+		}
+		stateful[c] = stateful[c] || a.hasState()
+		busy[h] = busy[h] || a.blocked && a.mayBlock() || a.failure() == "" && strings.HasSuffix(a.name(), "SUBSCRIBE") || a.is("QUIT")
+	}
+	named := map[*host]int{}
+	for _, c := range all {
+		if !stateful[c] {
+			continue
+		}
+		if b.connections = append(b.connections, c); count[c.host] > 1 || busy[c.host] { // waits use the default connection
+			named[c.host]++
+			c.actor += "/c" + strconv.Itoa(named[c.host])
+		}
+	}
+}
+
+// source identifies a connection of the input.
+type source struct {
+	host *host
+	conn string
+}
+
+// connection returns the connection for an action. A redirect may lead to a node for which none was planned.
 func (b *builder) connection(a *action, h *host) *connection {
-	named := 0
-	for _, c := range b.connections {
-		if c.host == h && c.source == a.conn {
-			return c
-		}
-		if c.host == h && c.actor != h.name {
-			named++
-		}
-	}
-	c := &connection{host: h, source: a.conn, actor: h.name}
-	hasState, shared := false, false
-	for _, other := range b.actions {
-		if other.directives == nil && b.at(other.addr) == h {
-			hasState = hasState || other.conn == a.conn && other.hasState()
-			shared = shared || other.conn != a.conn || other.mayBlock() || strings.HasSuffix(other.name(), "SUBSCRIBE") || other.is("QUIT")
+	c := b.bySource[source{h, a.conn}]
+	if c == nil {
+		c = &connection{host: h, actor: h.name}
+		if b.bySource[source{h, a.conn}] = c; a.hasState() {
+			c.actor += "/r" + strconv.Itoa(len(b.connections)+1)
+			b.connections = append(b.connections, c)
 		}
 	}
-	if hasState && shared {
-		c.actor += "/c" + strconv.Itoa(named+1)
-	}
-	b.connections = append(b.connections, c)
 	return c
 }
 
@@ -251,7 +274,8 @@ func (b *builder) foldText(text string) string {
 // words returns a command with names for ids and addresses. ok is false if it could still make a server dial another machine.
 func (b *builder) words(a *action, h *host) (words []scenario.Word, ok bool) {
 	cmd, _ := a.command()
-	data := cmd != nil && cmd.HasKeys() || a.is("PUBLISH", "SUBSCRIBE", "SPUBLISH", "SSUBSCRIBE", "CLUSTER KEYSLOT") // a name would change a key's slot
+	// a name would change a key's slot
+	data := cmd != nil && cmd.HasKeys() || a.is("PUBLISH", "SUBSCRIBE", "SPUBLISH", "SSUBSCRIBE", "CLUSTER KEYSLOT")
 	for i, arg := range a.args {
 		switch named := b.byID[arg]; {
 		case i == 0, data:

@@ -184,7 +184,8 @@ func (s *session) noteLines() (lines []string) {
 		}
 	}
 	if s.dropped > 0 {
-		lines = append(lines, fmt.Sprintf("only the first %d commands and packets were imported, and %d left out; raise --limit", s.limit, s.dropped))
+		lines = append(lines, fmt.Sprintf("only the first %d commands and packets were imported, and %d left out; raise --limit",
+			s.limit, s.dropped))
 	}
 	return lines
 }

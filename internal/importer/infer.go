@@ -69,7 +69,8 @@ func (a *action) idArgument() int {
 	switch {
 	case a.is("CLUSTER SETSLOT") && len(a.args) > 4:
 		return 4
-	case a.is("CLUSTER REPLICATE", "CLUSTER FORGET", "CLUSTER REPLICAS", "CLUSTER SLAVES", "CLUSTER COUNT-FAILURE-REPORTS") && len(a.args) > 2:
+	case a.is("CLUSTER REPLICATE", "CLUSTER FORGET", "CLUSTER REPLICAS", "CLUSTER SLAVES", "CLUSTER COUNT-FAILURE-REPORTS") &&
+		len(a.args) > 2:
 		return 2
 	case a.is("DEBUG CLUSTERLINK") && len(a.args) > 4 && a.arg(4) != "ALL":
 		return 4
@@ -99,7 +100,8 @@ func (a *action) dialed() string {
 		return ""
 	}
 	port := a.args[at+1]
-	if n, err := strconv.ParseUint(port, 10, 16); (err != nil || n == 0) && !placeholder.MatchString(port) && !strings.HasPrefix(port, "$") {
+	if n, err := strconv.ParseUint(port, 10, 16); (err != nil || n == 0) && !placeholder.MatchString(port) &&
+		!strings.HasPrefix(port, "$") {
 		return ""
 	}
 	return a.args[at] + ":" + port
@@ -339,7 +341,8 @@ func (b *builder) inferSlots() {
 			fromScratch = true
 		case a.is("ASKING", "READONLY"):
 			relaxed[conn] = true
-		case hasKeys && !a.follows && !relaxed[conn] && !strings.HasPrefix(failure, "CLUSTERDOWN") && !fromScratch && !slices.Contains(b.slotless, h):
+		case hasKeys && !a.follows && !relaxed[conn] && !strings.HasPrefix(failure, "CLUSTERDOWN") && !fromScratch &&
+			!slices.Contains(b.slotless, h):
 			see(single(keySlot), h)
 		case failure != "":
 		case a.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"):

@@ -49,6 +49,7 @@ func (s *session) buildWithPuppets(t *traffic.Traffic, selected string) (*Result
 		return nil, errors.New("no packet is complete; capture with tcpdump -s 0, or import only client traffic with --no-bus")
 	}
 	r.nameHosts()
+	r.planConnections()
 	r.setUpPuppets()
 	r.section("the capture")
 	for _, e := range events {
@@ -354,7 +355,8 @@ func (r *replayer) bodyFields(p *bus.Packet) []string {
 	case *bus.Fail:
 		return []string{"about=" + r.idRef(body.About)}
 	case *bus.Update:
-		return []string{"about=" + r.idRef(body.Node), fmt.Sprint("about.configEpoch=", body.ConfigEpoch), "about.slots=" + slotList(body.Slots)}
+		return []string{"about=" + r.idRef(body.Node), fmt.Sprint("about.configEpoch=", body.ConfigEpoch),
+			"about.slots=" + slotList(body.Slots)}
 	case *bus.Publish:
 		return []string{text("channel", body.Channel), text("message", body.Message)}
 	case *bus.Module:

@@ -24,7 +24,8 @@ type builder struct {
 	slowSteps         int // steps that take a second or more
 	probeAtEnd        bool
 
-	connections []*connection
+	bySource    map[source]*connection
+	connections []*connection // those with a state
 	// unsettled holds the hosts whose topology has changed since the case last waited, and whether it must wait for their group to agree.
 	unsettled map[*host]bool
 	// diverged is set once nodes may disagree for good, so that nothing can be waited for.
@@ -45,6 +46,7 @@ func (s *session) build() (*Result, error) {
 	b := newBuilder(s)
 	b.infer()
 	b.nameHosts()
+	b.planConnections()
 	for _, g := range b.guesses {
 		b.note(g.where, "the input does not say whose id %.44s is; it was taken for that of node %s", g.id, g.host.name)
 	}
@@ -92,7 +94,8 @@ var behavior = regexp.MustCompile(`^(cluster-(allow-.*|require-full-coverage|nod
 	`notify-keyspace-events|repl-diskless-.*|lazyfree-.*|replica-(read-only|serve-stale-data)|min-replicas-.*)$`)
 
 // given matches the directives that the harness sets, so that leaving them out needs no note.
-var given = regexp.MustCompile(`^(port|bind|dir|save|daemonize|logfile|loglevel|pidfile|protected-mode|cluster-(enabled|config-file)|enable-.*)$`)
+var given = regexp.MustCompile(
+	`^(port|bind|dir|save|daemonize|logfile|loglevel|pidfile|protected-mode|cluster-(enabled|config-file)|enable-.*)$`)
 
 func (b *builder) startNode(h *host, replicates bool) {
 	for _, a := range b.actions {
@@ -197,7 +200,8 @@ func (b *builder) settle() {
 			case len(group) == 1:
 				b.wait(h, "CLUSTER INFO | cluster_state", "cluster_state:ok")
 			default:
-				b.wait(h, "CLUSTER INFO | cluster_state cluster_known_nodes", "cluster_state:ok", "cluster_known_nodes:"+strconv.Itoa(len(group)))
+				b.wait(h, "CLUSTER INFO | cluster_state cluster_known_nodes", "cluster_state:ok",
+					"cluster_known_nodes:"+strconv.Itoa(len(group)))
 			}
 			h.awaited = len(group)
 		}
@@ -219,19 +223,18 @@ func (b *builder) track(a *action, h *host) {
 	if at := a.idArgument(); at > 0 {
 		named = b.byID[a.args[at]]
 	}
-	changed := func(h *host, agree bool) { b.unsettled[h] = b.unsettled[h] || agree }
 	switch a.name() {
 	case "CLUSTER MEET":
 		if a.dialed() != "" {
 			for _, other := range b.group(b.at(a.dialed())) {
 				other.group = h.group
 			}
-			changed(h, true)
+			b.unsettled[h] = true
 		}
 	case "CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE", "CLUSTER MIGRATION":
 		if slots := a.slotArguments(); !slots.Empty() {
 			b.assign(slots, h)
-			changed(h, true)
+			b.unsettled[h] = true
 		}
 	case "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE":
 		if slots := a.slotArguments(); !slots.Empty() {
@@ -245,13 +248,13 @@ func (b *builder) track(a *action, h *host) {
 	case "CLUSTER REPLICATE":
 		if named != nil && named != h && h.slots.Empty() && named.master == nil && named.group == h.group {
 			h.master = named
-			changed(h, true)
+			b.unsettled[h] = true
 		}
 	case "CLUSTER FAILOVER":
 		if old := h.master; old != nil {
 			b.promote(h)
 			b.wait(h, "INFO replication | role", "role:master")
-			changed(old, true)
+			b.unsettled[old] = true
 		}
 	case "CLUSTER SETSLOT":
 		b.trackSlot(a, h, named)

@@ -17,7 +17,8 @@ var (
 	// program captures what precedes redis-cli or redis-server, which of the two it is, and its arguments.
 	program = regexp.MustCompile(`^(.*?)(?:[\w./~\\-]*[/\\])?\b(?:redis|valkey|keydb)-(cli|server)(?:\.exe)?(?:\s+(.*))?$`)
 	// launcher matches what may precede a program in a shell: a prompt, then commands that run another.
-	launcher = regexp.MustCompile(`^(?:.*[$#%>❯➜λ✗»]\s*(?:\S+\s+)?)?(?:(?:sudo|time|watch|do|exec|docker|podman|kubectl|oc|docker-compose)\s.*)?$`)
+	launcher = regexp.MustCompile(
+		`^(?:.*[$#%>❯➜λ✗»]\s*(?:\S+\s+)?)?(?:(?:sudo|time|watch|do|exec|docker|podman|kubectl|oc|docker-compose)\s.*)?$`)
 	// container captures the container or pod in which a program runs.
 	container  = regexp.MustCompile(`\bexec\s+(?:(?:-n|--namespace|-c|-u)\s+\S+\s+|-\S+\s+)*([\w][\w./-]*)`)
 	echoed     = regexp.MustCompile(`\b(?:echo(?:\s+-[en]+)?|printf)\s+(.*?)\s*\|\s*$`)
@@ -42,7 +43,8 @@ type invocation struct {
 
 // valued are the options of redis-cli that take a value and do not matter here.
 var valued = []string{
-	"-a", "--pass", "--user", "-n", "-i", "-d", "-D", "-t", "--cacert", "--cacertdir", "--cert", "--key", "--sni", "--name", "--show-pushes",
+	"-a", "--pass", "--user", "-n", "-i", "-d", "-D", "-t", "--cacert", "--cacertdir", "--cert", "--key", "--sni", "--name",
+	"--show-pushes",
 }
 
 // otherModes are the options with which redis-cli does not send the command of its line.
@@ -121,6 +123,9 @@ var placeholder = regexp.MustCompile(`^<[\w-]+>`)
 
 // cutProgram finds redis-cli or redis-server in a shell line.
 func cutProgram(text string) (before, name, arguments string, ok bool) {
+	if !strings.Contains(text, "-cli") && !strings.Contains(text, "-server") {
+		return "", "", "", false
+	}
 	m := program.FindStringSubmatch(text)
 	if m == nil || !launcher.MatchString(m[1]) && !echoed.MatchString(m[1]) {
 		return "", "", "", false
@@ -135,7 +140,8 @@ func hasCLICommand(text string) bool {
 		return false
 	}
 	args := parseInvocation(strings.Fields(arguments)).args
-	return echoed.MatchString(before) || len(args) > 0 && knownCommand(strings.Trim(args[0], `"'`)) && !strings.EqualFold(args[0], "monitor")
+	return echoed.MatchString(before) || len(args) > 0 && knownCommand(strings.Trim(args[0], `"'`)) &&
+		!strings.EqualFold(args[0], "monitor")
 }
 
 // expand replaces the shell variables that the text has set, and command substitutions that ask for a node's id.
@@ -190,7 +196,7 @@ func (r *textReader) shell() (bool, error) {
 		if err != nil && hasCLICommand(text) {
 			return true, fmt.Errorf("unbalanced quotes in %.60q", text)
 		}
-		if err != nil || !r.run(before, name, words) {
+		if prose := err != nil; prose || !r.run(before, name, words) {
 			return isShell, nil
 		}
 		text = strings.TrimLeft(rest, ";& ")

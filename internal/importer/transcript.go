@@ -15,16 +15,19 @@ import (
 
 var (
 	// prompt captures the node, the database, the mode and the command of a line that was typed into redis-cli.
-	prompt      = regexp.MustCompile(`^(?:(?:redis|valkey) )?(not connected|[\w.:/*<>\[\]%-]*?[\w>\]])(?:\[(\d+)\])?((?:\([\w ]+\))*) ?>(?:\s*(.*))$`)
+	prompt = regexp.MustCompile(
+		`^(?:(?:redis|valkey) )?(not connected|[\w.:/*<>\[\]%-]*?[\w>\]])(?:\[(\d+)\])?((?:\([\w ]+\))*) ?>(?:\s*(.*))$`)
 	hostAndPort = regexp.MustCompile(`^\S*:\d{1,5}$|^/\S+\.sock(et)?$`)
 	monitorLine = regexp.MustCompile(`^\+?\d{9,}\.\d+ (?:\[(\d+) (\S+)\] )?(".*)$`)
 	redirection = regexp.MustCompile(`^-> Redirected to slot \[(\d+)\] located at (\S+)`)
 	// errorReply captures the text of an error in either group.
 	errorReply = regexp.MustCompile(`^\(error\) (.*)|^-?((?:ERR|MOVED|ASK|CROSSSLOT|CLUSTERDOWN|TRYAGAIN|WRONGTYPE|EXECABORT|NO[A-Z]+) .*)`)
-	anyReply   = regexp.MustCompile(`^(\+?(OK|PONG|QUEUED|RESET)$|\((integer|nil|empty|error|double|true|false)|\d+[)#~] |".*"$|-?\d+$|BUMPED |STILL )`)
-	elapsed    = regexp.MustCompile(`^\(\d+\.\d+s\)$`)
+	anyReply   = regexp.MustCompile(
+		`^(\+?(OK|PONG|QUEUED|RESET)$|\((integer|nil|empty|error|double|true|false)|\d+[)#~] |".*"$|-?\d+$|BUMPED |STILL )`)
+	elapsed = regexp.MustCompile(`^\(\d+\.\d+s\)$`)
 	// terminal captures the label in a line that says which client types what follows.
-	terminal = regexp.MustCompile(`(?i)^\W*(?:(?:in|on|from|back in|then in) )?(?:client|terminal|session|connection|window|shell)[ _#-]*(\d+|[a-z])\b.{0,40}$`)
+	terminal = regexp.MustCompile(
+		`(?i)^\W*(?:(?:in|on|from|back in|then in) )?(?:client|terminal|session|connection|window|shell)[ _#-]*(\d+|[a-z])\b.{0,40}$`)
 	// remark matches what people write after a command, where it cannot be an argument.
 	remark = regexp.MustCompile(`\s+(<-+|<=+|←)\s.*$|\s+(#|//)\s+[^\s"'][^"']*$|\s\s+(#|//|--\s)[^"']+$`)
 )
@@ -149,7 +152,10 @@ type promptInfo struct {
 
 // cutPrompt splits a line that was typed into redis-cli. A prompt without an address only counts before a command.
 func cutPrompt(l line) (p promptInfo, rest string, ok bool) {
-	m := prompt.FindStringSubmatch(l.text)
+	var m []string
+	if strings.Contains(l.text, ">") {
+		m = prompt.FindStringSubmatch(l.text)
+	}
 	switch {
 	case m == nil:
 		return p, l.text, l.quoted && isCommand(l.text)
@@ -193,7 +199,8 @@ func (r *textReader) command(text string, subscribed bool) error {
 			r.note(r.where(), "skipped: redis-cli did not send it")
 			return nil
 		}
-		if _, _, isPrompt := cutPrompt(next); isPrompt || next.text == endOfBlock || isCommand(next.text) && !strings.Contains(next.text, "(") {
+		if _, _, isPrompt := cutPrompt(next); isPrompt || next.text == endOfBlock || isCommand(next.text) &&
+			!strings.Contains(next.text, "(") {
 			break
 		}
 		end, text = end+1, text+"\n"+next.text

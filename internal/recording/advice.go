@@ -24,7 +24,8 @@ const maxSteps, maxLines = 5, 20
 func (e *VariesError) Error() string {
 	var b strings.Builder
 	for _, v := range e.varying[:min(maxSteps, len(e.varying))] {
-		fmt.Fprintf(&b, "%s:%d: Redis's answer varies: %s\n", e.path, v.line, safetext.Cut(strings.ReplaceAll(v.step.Text(), "\n", " / "), 200))
+		fmt.Fprintf(&b, "%s:%d: Redis's answer varies: %s\n", e.path, v.line, safetext.Cut(strings.ReplaceAll(v.step.Text(), "\n",
+			" / "), 200))
 		v.writeAnswers(&b)
 		v.writeAdvice(&b)
 	}
@@ -83,7 +84,8 @@ func (v *variation) writeAdvice(b *strings.Builder) {
 	}
 	mentionsEpoch := func(l string) bool { return mask.HasPlaceholder(l) && strings.Contains(strings.ToLower(l), "epoch") }
 	if v.settled == nil && slices.ContainsFunc(masked, mentionsEpoch) {
-		b.WriteString("  Random node ids decide epoch collisions. To avoid them, use CLUSTER SET-CONFIG-EPOCH on each node before it meets others.\n")
+		b.WriteString(
+			"  Random node ids decide epoch collisions. To avoid them, use CLUSTER SET-CONFIG-EPOCH on each node before it meets others.\n")
 	}
 }
 
@@ -110,7 +112,8 @@ func queryOf(r *runner.Reading) query {
 
 // reports are the commands that change nothing although they lack the readonly flag.
 var reports = []string{
-	"info", "role", "cluster|info", "cluster|nodes", "cluster|slots", "cluster|shards", "cluster|links", "cluster|replicas", "cluster|slaves",
+	"info", "role", "cluster|info", "cluster|nodes", "cluster|slots", "cluster|shards", "cluster|links", "cluster|replicas",
+	"cluster|slaves",
 	"cluster|countkeysinslot", "cluster|getkeysinslot", "cluster|count-failure-reports", "cluster|slot-stats", "client|list", "config|get",
 	"pubsub|channels", "pubsub|numsub", "pubsub|shardchannels", "pubsub|shardnumsub",
 }

@@ -11,7 +11,8 @@ import (
 
 // fieldEnd is the offset after each header field of the text form, as in fixtures/bus/offsets.txt. Other fields need the complete header.
 var fieldEnd = map[string]int{
-	"ver": 10, "port": 12, "type": 14, "currentEpoch": 24, "configEpoch": 32, "offset": 40, "sender": 80, "slots": 2128, "replicaof": 2168, "ip": 2214,
+	"ver": 10, "port": 12, "type": 14, "currentEpoch": 24, "configEpoch": 32, "offset": 40, "sender": 80, "slots": 2128,
+	"replicaof": 2168, "ip": 2214,
 }
 
 // Has reports whether the event is a packet of which the capture has this header field.
