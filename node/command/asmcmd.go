@@ -211,6 +211,7 @@ func (e *Engine) reassign(c *Client, req cluster.Request, ranges []cluster.Range
 	for _, r := range ranges {
 		changed.AddRange(uint16(r.Start), uint16(r.End))
 	}
+	e.dropShardChannels(changed) // at once, so that the rest of a transaction no longer sees them
 	e.moves.CancelSlots(e.steady, &changed, "slots configuration updated")
 	e.performMoves()
 }

@@ -266,6 +266,7 @@ func clientKill(e *Engine, c *Client) {
 			continue
 		}
 		x.flags |= closeNow
+		e.unsubscribeAll(x) // Redis frees it at once, so the rest of a transaction no longer counts it
 		e.touch(x)
 	}
 	switch {

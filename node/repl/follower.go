@@ -369,6 +369,10 @@ func (f *Follower) handshake() {
 		f.left++
 		f.send("REPLCONF", "ip-address", f.set.IP)
 	}
+	if f.set.Diskless {
+		f.left++
+		f.send("REPLCONF", "rdb-no-compress", "1")
+	}
 	words := []string{"REPLCONF", "capa", "eof", "capa", "psync2"}
 	if f.set.Beside {
 		words = append(words, "capa", "rdb-channel-repl")
