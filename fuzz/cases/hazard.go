@@ -17,6 +17,9 @@ func hazard(c *scenario.Case) string {
 	if bareOfMasks(c) {
 		return maskedElsewhere
 	}
+	if name := commandBug(c); name != "" {
+		return name
+	}
 	return twin.Judge(c)
 }
 

@@ -1,0 +1,56 @@
+package cases
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// Bugs of Redis 8.6.3 that commands trigger; see docs/findings.md.
+const (
+	syncRetry     = "syncslots-retry-without-node-id"
+	slotOfAnother = "transaction-acts-on-another-slot"
+)
+
+var (
+	syncSlots = regexp.MustCompile(`(?i)\bSYNCSLOTS SYNC (\S+)`)
+	nodeID    = regexp.MustCompile(`(?i)\bSYNCSLOTS CONF\b.* NODE-ID\b`)
+
+	// In a transaction, Redis looks for what these commands reach in the transaction's own slot. The second pattern matches a step
+	// that gives them something to reach.
+	reachesOtherSlots = [][2]*regexp.Regexp{
+		{regexp.MustCompile(`(?i)\b(CLIENT KILL|ACL (DELUSER|SETUSER))\b`), regexp.MustCompile(`(?i)\bSSUBSCRIBE\b`)},
+		{regexp.MustCompile(`(?i)\bRANDOMKEY\b`), regexp.MustCompile(`(?i)\b(PX|PEXPIRE|PSETEX)\b`)},
+		{regexp.MustCompile(`(?i)\bFLUSH(ALL|DB)\b`), regexp.MustCompile(`(?i)\b(WATCH|XREADGROUP)\b`)},
+	}
+)
+
+// commandBug names the bug that a case could trigger, or returns "". It does not work out slots, so it also holds back some safe cases.
+func commandBug(c *scenario.Case) string {
+	inMulti, identified, tasks := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	var all, queued strings.Builder
+	for _, st := range c.Steps() {
+		text := st.Text()
+		all.WriteString(text + "\n")
+		identified[st.Actor] = identified[st.Actor] || nodeID.MatchString(text)
+		if m := syncSlots.FindStringSubmatch(text); m != nil {
+			if tasks[m[1]] && !identified[st.Actor] {
+				return syncRetry
+			}
+			tasks[m[1]] = true
+		}
+		switch command := strings.ToUpper(strings.TrimPrefix(text, st.Actor+" ")); {
+		case command == "MULTI" || command == "EXEC" || command == "DISCARD":
+			inMulti[st.Actor] = command == "MULTI"
+		case inMulti[st.Actor]:
+			queued.WriteString(text + "\n")
+		}
+	}
+	for _, pair := range reachesOtherSlots {
+		if pair[0].MatchString(queued.String()) && pair[1].MatchString(all.String()) {
+			return slotOfAnother
+		}
+	}
+	return ""
+}

@@ -1,0 +1,25 @@
+package cases
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+func TestCommandBugsAreHeld(t *testing.T) {
+	for file, want := range map[string]string{
+		"fixtures/command-findings/syncslots_retry":              syncRetry,
+		"fixtures/command-findings/client_kill_in_a_transaction": slotOfAnother,
+		"fixtures/command-findings/randomkey_in_a_transaction":   slotOfAnother,
+		"cases/asm/source_retries":                               "",
+		"cases/predispatch/transaction_reads_other_slots":        "",
+	} {
+		c, err := scenario.LoadFile("../../" + file + scenario.Ext)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := commandBug(c); got != want {
+			t.Errorf("%s: %q, want %q", file, got, want)
+		}
+	}
+}
