@@ -2,21 +2,24 @@ package main
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/internal/vectors"
 )
 
 func fuzzCorpusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "corpus",
-		Short:   "List, merge and minimise corpora of cases by coverage token",
+		Short:   "Manage corpora of cases, and export packets for other fuzzers",
 		Example: "slotdiff fuzz corpus minimise artifacts/corpus",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(
+		corpusExportCommand(),
 		&cobra.Command{
 			Use: "list FOLDER", Short: "Show every entry with the tokens that it reached",
 			Example: "slotdiff fuzz corpus list artifacts/corpus", Args: cobra.ExactArgs(1),
@@ -61,5 +64,38 @@ func fuzzCorpusCommand() *cobra.Command {
 			},
 		},
 	)
+	return cmd
+}
+
+func corpusExportCommand() *cobra.Command {
+	var format string
+	cmd := &cobra.Command{
+		Use:   "export PATH",
+		Short: "Write bus packets for in-process fuzzers and unit tests",
+		Long: `Writes valid, boundary and malformed cluster-bus packets. No server is needed. By default
+PATH becomes a directory with:
+
+  raw/           one packet a file, for libFuzzer, AFL++ and cargo-fuzz
+  go/            the same packets for a Go fuzz target that takes one []byte
+  bus.dict       a dictionary for libFuzzer, AFL++ and cargo-fuzz
+  vectors.json   test vectors: bytes, parsed fields, rule, Redis's reaction
+
+With --format, only that part is written, to PATH itself. Other files there are kept. To send
+a crashing input to a live server, use slotdiff replay.`,
+		Example: `slotdiff fuzz corpus export bus-corpus
+  slotdiff fuzz corpus export --format go testdata/fuzz/FuzzParse`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			written, err := vectors.Export(args[0], format)
+			for _, line := range written {
+				fmt.Fprintln(cmd.OutOrStdout(), line)
+			}
+			if err != nil {
+				return fmt.Errorf("export: %w", err)
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&format, "format", "all", "what to write: "+strings.Join(vectors.Formats(), ", "))
 	return cmd
 }

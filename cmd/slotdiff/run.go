@@ -121,36 +121,3 @@ is too short.
 	cmd.Flags().IntVar(&opt.times, "times", 1, "run every case `N` times")
 	return cmd
 }
-
-func replayCommand() *cobra.Command {
-	var opt suiteOptions
-	cmd := &cobra.Command{
-		Use:   "replay CASE",
-		Short: "Replay one case or finding",
-		Long: `Runs one case, given by name or as a .case file such as a finding's repro.case. The
-finding's replay_cmd supplies the original mode and seed. With --times it reports how
-often the finding reproduced. Exit codes are the same as for run.`,
-		Example:           "slotdiff replay redirect/moved_after_claim --mode strict --seed 1 --times 5",
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: completeCases,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			cases, err := selectCases(args)
-			if err != nil {
-				return err
-			}
-			if len(cases) != 1 {
-				return fmt.Errorf("replay: %s matches %d cases, want one", args[0], len(cases))
-			}
-			if err := opt.check(); err != nil {
-				return err
-			}
-			return newSession(cmd, opt).play(cmd.Context(), cases)
-		},
-	}
-	opt.flags(cmd.Flags())
-	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
-	opt.baseline.flags(cmd.Flags())
-	opt.features.flags(cmd.Flags())
-	cmd.Flags().IntVar(&opt.times, "times", 1, "run the case `N` times and report how often it reproduced")
-	return cmd
-}

@@ -272,8 +272,8 @@ func (s *Summary) adopt(g *triage.Group, p *part) (evidence.Line, error) {
 	if err := os.CopyFS(here, os.DirFS(there)); err != nil {
 		return line, fmt.Errorf("finding %s: %w", there, err)
 	}
-	was, is := filepath.ToSlash(g.Path), filepath.ToSlash(filepath.Join(here, filepath.Base(filepath.FromSlash(g.Path))))
-	g.Dir, g.Path, g.Replay = here, filepath.FromSlash(is), strings.ReplaceAll(g.Replay, was, is)
+	is := filepath.ToSlash(filepath.Join(here, filepath.Base(filepath.FromSlash(g.Path))))
+	g.Dir, g.Path, g.Replay = here, filepath.FromSlash(is), evidence.WithCase(g.Replay, evidence.Absolute(is))
 	line.Case, line.ReplayCmd = is, g.Replay
 	return line, writeJSON(filepath.Join(here, "finding.json"), g)
 }

@@ -246,7 +246,7 @@ func (t *Triage) Flush() error {
 // replay is the command that plays a group's case.
 func (t *Triage) replay(g *Group, f *finding) string {
 	r := evidence.Replay{
-		Command: t.opts.Command, Case: filepath.ToSlash(g.Path), Mode: mode, Seed: g.Seed, Oracle: t.opts.OracleFlag, Target: t.opts.TargetFlag,
+		Command: t.opts.Command, Case: evidence.Absolute(g.Path), Mode: mode, Seed: g.Seed, Oracle: t.opts.OracleFlag, Target: t.opts.TargetFlag,
 		Flags: evidence.Flags(nil, t.opts.AllowNet) + strings.TrimPrefix(evidence.CommandLine(t.opts.Flags...), evidence.CommandLine()),
 	}
 	if f.small.Header.TargetOnly && t.opts.Command == "" { // no Redis needs to be there

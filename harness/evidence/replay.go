@@ -2,6 +2,8 @@ package evidence
 
 import (
 	"fmt"
+	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/safetext"
@@ -42,6 +44,24 @@ func ReplayCommand(r Replay) string {
 	line := CommandLine(words...) + r.Flags
 	if r.Times > 1 {
 		line += fmt.Sprintf(" --times %d", r.Times)
+	}
+	return line
+}
+
+// Absolute returns the path of a saved case for a replay command that works in any directory.
+func Absolute(file string) string {
+	if abs, err := filepath.Abs(file); err == nil {
+		file = abs
+	}
+	return filepath.ToSlash(file)
+}
+
+var aroundCase = regexp.MustCompile(`^(.*? (?:replay|control) ).*?( --mode .*)$`)
+
+// WithCase returns a line of [ReplayCommand] with another case in it. Any other line is returned as it is.
+func WithCase(line, name string) string {
+	if m := aroundCase.FindStringSubmatch(line); m != nil {
+		return m[1] + quote(name) + m[2]
 	}
 	return line
 }

@@ -191,7 +191,7 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 
 // writeCase writes the folder of a case and returns the files in it.
 func (r *Run) writeCase(res *verdict.Result, entry *CaseEntry) []string {
-	folder := r.folder(path.Join("cases", safePath(res.Case), safeName(res.Mode)))
+	folder := r.folder(CaseFolder(res.Case, res.Mode))
 	refs := []string{}
 	files, err := CaseFiles(res, entry)
 	if err != nil {
@@ -205,6 +205,9 @@ func (r *Run) writeCase(res *verdict.Result, entry *CaseEntry) []string {
 	}
 	return refs
 }
+
+// CaseFolder is where a run keeps the files of a case, relative to its directory.
+func CaseFolder(name, mode string) string { return path.Join("cases", safePath(name), safeName(mode)) }
 
 // folder is the name for a case's folder, or that with a number where an earlier play has it.
 func (r *Run) folder(name string) string {

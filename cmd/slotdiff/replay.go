@@ -1,0 +1,265 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/replay"
+	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+func replayCommand() *cobra.Command {
+	var opt suiteOptions
+	cmd := &cobra.Command{
+		Use:   "replay CASE|DIR|INPUT [NAME]",
+		Short: "Replay one case, finding or crashing input",
+		Long: `Runs one case, which is given as:
+
+  CASE          its name, or a .case file
+  DIR           a finding's folder, or a run with one failure
+  DIR NAME      a run or campaign, and a case or finding in it
+  log.jsonl:N   line N of a run's log
+  [DIR] LINE    a line of log.jsonl, or - for standard input
+  INPUT         bus bytes from libFuzzer, AFL++, cargo-fuzz or go test -fuzz
+
+Directories may have been moved or downloaded. A directory or a line also supplies the
+mode, seed, servers and baselines of its run, unless you give those flags. This starts the
+command that the run used as its target, so pass --target for evidence that you do not
+trust.
+
+An INPUT goes to the target alone, from a stranger and then from a known node. The target
+must survive, keep answering and restart.
+
+With --times it reports how often the finding reproduced. Exit codes are the same as for
+run.`,
+		Example: `slotdiff replay redirect/moved_after_claim --times 5
+  slotdiff replay ~/Downloads/slotdiff-run redirect/moved_after_claim
+  slotdiff replay crash-5f1c --target "cmd:./my-server"`,
+		Args: cobra.RangeArgs(1, 2),
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			names, _ := completeCases(cmd, args, prefix)
+			return names, cobra.ShellCompDirectiveDefault
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			r := replayer{cmd: cmd, opt: &opt}
+			c, err := r.find(args)
+			if err != nil {
+				return err
+			}
+			if err := opt.check(); err != nil {
+				return r.explain(err)
+			}
+			s := newSession(cmd, opt)
+			if r.control {
+				s.command, s.control, s.target = "control", true, ""
+			}
+			return r.explain(s.play(cmd.Context(), []*scenario.Case{c}))
+		},
+	}
+	opt.flags(cmd.Flags())
+	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
+	opt.baseline.flags(cmd.Flags())
+	opt.features.flags(cmd.Flags())
+	cmd.Flags().IntVar(&opt.times, "times", 1, "run the case `N` times and report how often it reproduced")
+	return cmd
+}
+
+// replayer turns the arguments of replay into a case, and fills in the flags that were recorded with it.
+type replayer struct {
+	cmd     *cobra.Command
+	opt     *suiteOptions
+	control bool     // the case was recorded in a control run
+	servers []string // the recorded flags that name a server, as "--target"
+}
+
+func (r *replayer) note(format string, args ...any) {
+	fmt.Fprintln(r.cmd.ErrOrStderr(), safetext.Line(fmt.Sprintf(format, args...)))
+}
+
+func (r *replayer) find(args []string) (*scenario.Case, error) {
+	first, last := args[0], args[len(args)-1]
+	var record replay.Record
+	var err error
+	switch {
+	case last == "-" || replay.IsLine(last):
+		line, dir := []byte(last), "."
+		if len(args) == 2 {
+			dir = first
+		}
+		if last == "-" {
+			if line, err = readInput(last, r.cmd.InOrStdin()); err != nil {
+				return nil, err
+			}
+		}
+		record, err = replay.FindLine(line, dir)
+	case replay.IsEvidence(first):
+		record, err = replay.Find(first, strings.Join(args[1:], ""))
+		if errors.Is(err, replay.ErrNoEvidence) && len(args) == 1 {
+			if c, err := oneCase(first); err == nil { // a directory happens to have the name of a case
+				return c, nil
+			}
+		}
+	case len(args) == 2:
+		return nil, fmt.Errorf("replay: %s is not a directory or a log.jsonl, so it cannot be followed by a name", first)
+	default:
+		return r.findPlain(first)
+	}
+	if err == nil {
+		err = r.adopt(record)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("replay: %w", err)
+	}
+	return r.caseOf(record)
+}
+
+func oneCase(pattern string) (*scenario.Case, error) {
+	cases, err := selectCases([]string{pattern})
+	if err != nil {
+		return nil, err
+	}
+	if len(cases) != 1 {
+		return nil, fmt.Errorf("replay: %s matches %d cases, want one", pattern, len(cases))
+	}
+	return cases[0], nil
+}
+
+// findPlain returns the case for a name, a .case file or a raw input.
+func (r *replayer) findPlain(arg string) (*scenario.Case, error) {
+	file, _ := scenario.SplitMix(arg)
+	if _, err := os.Stat(arg); err == nil && !scenario.IsFile(file) {
+		return r.ofInput(arg)
+	}
+	c, err := oneCase(arg)
+	if _, statErr := os.Stat(file); err == nil || !errors.Is(statErr, fs.ErrNotExist) {
+		return c, err
+	}
+	moved, notFound := replay.Moved(arg, strings.Replace(r.opt.mode, "both", runner.Strict, 1), ".")
+	switch {
+	case notFound == nil:
+		r.note("%s is not here; replaying %s", arg, moved)
+		return r.caseOf(replay.Record{Name: arg, File: moved, Finding: filepath.Base(arg) == filepath.Base(moved)})
+	case scenario.IsFile(file):
+		return nil, fmt.Errorf("replay: %w", notFound)
+	case filepath.IsAbs(arg) || strings.HasPrefix(arg, "."):
+		return nil, fmt.Errorf("replay: %s does not exist", arg)
+	}
+	return nil, err
+}
+
+// caseOf loads the case of a record. The saved copy counts, because this version may have another case of that name, or none.
+func (r *replayer) caseOf(record replay.Record) (*scenario.Case, error) {
+	_, missing := os.Stat(record.File)
+	if record.Finding {
+		if missing != nil {
+			return nil, fmt.Errorf("replay: the case of the finding %s is missing: want %s", record.Name, record.File)
+		}
+		return oneCase(record.File)
+	}
+	named, err := oneCase(record.Name)
+	switch {
+	case missing != nil && err != nil && record.File == "":
+		return nil, fmt.Errorf("replay: the run saved no copy of %s, because it did not fail, and that case is not here", record.Name)
+	case missing != nil && err != nil:
+		return nil, fmt.Errorf("replay: %s is not here, and the run's copy of it is missing: want %s", record.Name, record.File)
+	case missing != nil:
+		return named, nil
+	}
+	saved := loadFile(record.File)
+	if err == nil && saved.Err == nil && slices.Equal(scenario.Format(saved), scenario.Format(named)) {
+		return named, nil
+	}
+	pattern := record.File
+	if _, mix := scenario.SplitMix(record.Name); mix != "" && len(saved.Header.Mixes) > 0 {
+		pattern += "@" + mix
+	}
+	if saved, err = oneCase(pattern); err != nil {
+		return nil, err
+	}
+	if len(r.opt.baseline.from) > 0 || strings.HasPrefix(r.opt.oracle, string(oracle.SpecRecorded)+":") {
+		// Baselines and recorded answers know the case by its old name.
+		name, _ := scenario.SplitMix(record.Name)
+		if saved.Path, saved.Loose = name, scenario.IsFile(name); !saved.Loose {
+			saved.Path += scenario.Ext
+		}
+	}
+	return saved, nil
+}
+
+// adopt sets the flags of a record that the user has not given.
+func (r *replayer) adopt(record replay.Record) error {
+	recorded, control, err := record.Flags()
+	if err != nil {
+		return err
+	}
+	flags := r.cmd.Flags()
+	r.control = control && !flags.Changed("target")
+	words := []string{"replay", cmp.Or(record.File, record.Name)}
+	for _, f := range slices.DeleteFunc(recorded, func(f replay.Flag) bool { return flags.Changed(f.Name) }) {
+		switch f.Name {
+		case "mode", "seed", "without", "topology-hook":
+		case "oracle", "target":
+			if spec, err := oracle.ParseSpec(f.Value); err == nil && spec.Kind == oracle.SpecAddr {
+				return fmt.Errorf("the run used --%s %s; pass that flag yourself, because slotdiff deletes the server's data", f.Name, f.Value)
+			}
+			r.servers = append(r.servers, "--"+f.Name)
+		case "baseline":
+			if _, err := baseline.Load([]string{f.Value}, false); err != nil {
+				r.note("the run's baseline is left out, so a difference that it accepts may come first: %v", err)
+				continue
+			}
+		default: // --allow-net too is only for the user to give
+			r.note("left out: the run's --%s %s", f.Name, f.Value)
+			continue
+		}
+		if err := flags.Set(f.Name, f.Value); err != nil {
+			return fmt.Errorf("replay_cmd: %w", err)
+		}
+		words = append(words, "--"+f.Name, f.Value)
+	}
+	if record.Command == "" {
+		r.note("no log.jsonl or finding.json is with %s, so the run's seed and servers are unknown", record.File)
+	} else {
+		r.note("as recorded: %s", strings.TrimPrefix(evidence.CommandLine(words...), evidence.Program()+" replay "))
+	}
+	return nil
+}
+
+// explain adds to an error that came before any verdict that the servers were not the user's choice.
+func (r *replayer) explain(err error) error {
+	if _, judged := errors.AsType[*exitError](err); err == nil || judged || r.servers == nil {
+		return err
+	}
+	return fmt.Errorf("%w\nthe servers are those of the recorded run; pass %s to name your own", err, strings.Join(r.servers, " or "))
+}
+
+var oddInName = regexp.MustCompile(`[^\w-]+`)
+
+// ofInput writes the case that sends a raw input, and returns it.
+func (r *replayer) ofInput(file string) (*scenario.Case, error) {
+	input, err := replay.ReadInput(file)
+	if err != nil {
+		return nil, fmt.Errorf("replay: %w", err)
+	}
+	name := filepath.Base(file)
+	saved := filepath.Join(r.opt.out, "inputs", oddInName.ReplaceAllString(name[:min(100, len(name))], "_")+scenario.Ext)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(saved), 0o755), os.WriteFile(saved, replay.InputCase(name, input), 0o644)); err != nil {
+		return nil, fmt.Errorf("--out: %w", err)
+	}
+	r.note("%s: %s; saved as %s", file, replay.Describe(input), saved)
+	return oneCase(saved)
+}
