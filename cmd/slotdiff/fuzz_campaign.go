@@ -40,6 +40,8 @@ type campaignUse struct {
 	flags func(*pflag.FlagSet)
 	// features are those that the engine tests. It leaves out what the target lacks, which fails the campaign unless it is accepted.
 	features feature.Set
+	// hook is set for an engine that can use --topology-hook.
+	hook bool
 	// targetOnly is set for an engine that needs no oracle.
 	targetOnly bool
 	// engine makes the engine once the sides are open.
@@ -95,7 +97,11 @@ func campaignCommand(use campaignUse) *cobra.Command {
 	fl.StringVar(&f.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	f.baseline.flags(fl)
 	f.baseline.updateFlag(fl)
-	f.features.withoutFlag(fl)
+	if use.hook {
+		f.features.flags(fl)
+	} else {
+		f.features.withoutFlag(fl)
+	}
 	fl.Uint64Var(&f.seed, "seed", 1, "random seed")
 	fl.DurationVar(&f.duration, "duration", 0, "stop after this time (10s if --execs is not given either)")
 	fl.Uint64Var(&f.execs, "execs", 0, "stop after this many episodes")
@@ -159,7 +165,9 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 			err = errors.Join(err, campaign.RecordFailure(f.out, use.name, shard, err))
 		}
 	}()
-	rules, err := gate.New(gate.Options{Baselines: f.baseline.from, Update: f.baseline.update, Without: f.features.without})
+	rules, err := gate.New(gate.Options{
+		Baselines: f.baseline.from, Update: f.baseline.update, Without: f.features.without, TopologyHook: f.features.hook,
+	})
 	if err != nil {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
@@ -263,7 +271,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	if err != nil {
 		return env, seeds, err
 	}
-	env.Server = probed.Server
+	env.Server, env.Hook = probed.Server, probed.Hook
 	return env, seeds, nil
 }
 

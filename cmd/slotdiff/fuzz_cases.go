@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
 func fuzzCasesCommand() *cobra.Command {
@@ -18,7 +19,9 @@ func fuzzCasesCommand() *cobra.Command {
 		long: `Mutates and splices the steps (commands, packets, fields, values) of cases from the suite
 and from a corpus, then runs the mutants on Redis and on the target. This explores states
 that a generator rarely reaches.`,
-		example: "slotdiff fuzz cases --seed 1 --duration 60s",
+		example:  "slotdiff fuzz cases --seed 1 --duration 60s",
+		features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
+		hook:     true,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants per episode")
 		},

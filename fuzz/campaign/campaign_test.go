@@ -342,7 +342,7 @@ func TestCutOff(t *testing.T) {
 	if c := sum.Coverage; len(c) != 1 || c[0].Reached != 1 {
 		t.Errorf("coverage %+v", c)
 	}
-	for _, want := range []string{"0 episodes, 7 commands, 9 packets", "of these, 7 commands and 9 packets are of an episode that was cut off"} {
+	for _, want := range []string{"0 episodes, 7 commands, 9 packets", "of these, 7 commands and 9 packets are of episodes that were cut off"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in\n%s", want, out.String())
 		}

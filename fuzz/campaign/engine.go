@@ -34,8 +34,32 @@ type Engine interface {
 	Episode(ctx context.Context, seed uint64) (Stats, []triage.Candidate, error)
 }
 
+// Overlapping is implemented by an engine whose episodes mostly wait, so that the next one should begin before the last has ended. Such an
+// engine also builds on the corpus that the campaign keeps.
+type Overlapping interface {
+	// Begin starts an episode, and returns when the engine has room for another. wait returns what [Engine.Episode] does, except for the
+	// candidates. What an episode sends may also depend on ep.Kept.
+	Begin(ctx context.Context, ep Episode) (wait func() (Stats, error))
+}
+
+// Episode is what an [Overlapping] engine is given.
+type Episode struct {
+	Seed uint64
+	// Kept are cases that earlier episodes of the shard have added to the corpus. They must not be changed.
+	Kept []*scenario.Case
+	// Report hands over a candidate. It may be called concurrently until wait returns, and blocks while too many are waiting.
+	Report func(triage.Candidate)
+}
+
+// Offer is a case for the corpus. It is kept if one of its tokens is new to the campaign.
+type Offer struct {
+	Case   *scenario.Case
+	Tokens []string
+}
+
 // Stats are what one episode did.
 type Stats struct {
+	Cases    uint64 // mutated cases that were run
 	Commands uint64 // command pairs compared
 	Packets  uint64 // packets sent to either side and compared
 	Windows  uint64 // windows compared
@@ -55,14 +79,16 @@ type Stats struct {
 	// Case, if not nil, gives the episode as a case for the corpus. It is called for an episode that reached a
 	// token that none before had.
 	Case func() *scenario.Case
+	// Offers take the place of Case for an episode that consists of many cases.
+	Offers []Offer
 }
 
 // Total is implemented by an engine that knows every token there is, for the summary to say what was
 // not covered.
 type Total interface{ AllTokens() []string }
 
-// Underway is implemented by an engine whose episodes are long, for the progress to show what the one that is being played has
-// compared so far. It is called while Episode runs, and tells zero between episodes.
+// Underway is implemented by an engine whose episodes are long, for the progress to show what those in progress have
+// compared so far. It is called while they run, and returns zero when there are none.
 type Underway interface {
 	Underway() (commands, packets uint64)
 }
@@ -82,6 +108,8 @@ type Env struct {
 	Oracle, Target oracle.Driver
 	// Server is what the feature probe found out about the target. An engine leaves out what it lacks.
 	Server feature.Server
+	// Hook is the shell command that gives the target a topology. It may be empty.
+	Hook string
 	// Baseline holds the accepted differences. It is nil under --control.
 	Baseline *baseline.Baseline
 	// Quirks are the known faults of the oracle, and what the target's version is not to be sent; ask before every packet.
@@ -101,5 +129,5 @@ func (env *Env) Probed() *caserunner.Probed {
 	if s := env.Server; s.Lacks == 0 && s.Missing == 0 && s.Refused == nil {
 		return nil
 	}
-	return &caserunner.Probed{Server: env.Server}
+	return &caserunner.Probed{Server: env.Server, Hook: env.Hook}
 }

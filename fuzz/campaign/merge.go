@@ -166,6 +166,7 @@ func (p *part) readLog() error {
 // join adds the totals of another shard.
 func (t *Totals) join(o *Totals) {
 	t.Episodes += o.Episodes
+	t.Cases += o.Cases
 	t.Commands += o.Commands
 	t.Packets += o.Packets
 	t.Windows += o.Windows

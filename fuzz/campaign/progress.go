@@ -52,6 +52,9 @@ func newProgress(o Options) *progress {
 	return p
 }
 
+// firstLine is when the first status is shown at the latest: just after a new Redis node begins to serve.
+const firstLine = 3 * time.Second
+
 // start shows the status again and again until the function that it returns is called.
 func (p *progress) start(r *runner) (end func()) {
 	p.lastAt = r.start
@@ -59,7 +62,7 @@ func (p *progress) start(r *runner) (end func()) {
 	done := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		tick := time.NewTicker(p.every)
+		tick := time.NewTicker(min(p.every, firstLine))
 		defer tick.Stop()
 		for {
 			select {
@@ -67,6 +70,7 @@ func (p *progress) start(r *runner) (end func()) {
 				return
 			case <-tick.C:
 				p.status(r.status())
+				tick.Reset(p.every)
 			}
 		}
 	})
@@ -80,7 +84,7 @@ func (r *runner) status() (Status, Totals) {
 	groups := r.tri.Groups()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := r.sofar()
+	t, _ := r.sofar()
 	s := Status{
 		Type: "progress", TookMS: (r.took + r.opts.Now().Sub(r.start)).Milliseconds(), Waiting: r.queued,
 		Findings: map[cause.Kind]int{},

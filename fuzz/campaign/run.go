@@ -3,8 +3,6 @@ package campaign
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -17,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
@@ -41,29 +40,20 @@ type runner struct {
 	start   time.Time
 	took    time.Duration // in earlier lives
 
+	saving sync.Mutex // one episode at a time writes the state
+
 	mu      sync.Mutex
 	state   State
-	pending map[uint64]*episode // played, not counted yet: by index
-	partial Stats               // of the episode that the end of this life cut off
-	seen    map[string]bool     // the tokens of all that was played
-	kept    int                 // cases put into the corpus
-	queued  int                 // candidates that are not filed yet
-	dropped uint64              // candidates that an interruption kept from being filed
-	failed  error               // the first error, which ends the campaign
-	stop    context.CancelFunc  // ends the playing of episodes
+	pending map[uint64]*episode       // begun, not counted yet: by index
+	counted chan struct{}             // signals that state.Next has grown
+	corpus  map[string]*scenario.Case // the cases of state.Kept, by name
+	seen    map[string]bool           // the tokens of all that was played
+	kept    int                       // cases put into the corpus
+	queued  int                       // candidates that are not filed yet
+	dropped uint64                    // candidates that an interruption kept from being filed
+	failed  error                     // the first error, which ends the campaign
+	stop    context.CancelFunc        // ends the playing of episodes
 	show    *progress
-}
-
-// episode is one that has been played and whose candidates are being filed.
-type episode struct {
-	stats Stats
-	left  int // candidates
-}
-
-// job is a candidate with the episode it is of.
-type job struct {
-	index uint64
-	c     triage.Candidate
 }
 
 // Run runs a campaign to its end and returns the summary, which has been written and printed. It is not nil unless nothing
@@ -117,7 +107,10 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	if opts.Duration == 0 && opts.Execs == 0 {
 		opts.Duration = DefaultDuration
 	}
-	r := &runner{eng: eng, opts: opts, start: opts.Now(), pending: map[uint64]*episode{}, seen: map[string]bool{}}
+	r := &runner{
+		eng: eng, opts: opts, start: opts.Now(), pending: map[uint64]*episode{}, seen: map[string]bool{},
+		counted: make(chan struct{}, 1), corpus: map[string]*scenario.Case{},
+	}
 	r.state = State{
 		SchemaVersion: stateVersion, Engine: eng.Name(), Seed: opts.Seed, Shard: opts.Shard, Corpus: opts.Corpus, Own: opts.Own,
 		Oracle: noOracle, Target: opts.Triage.Target.Identity().String(),
@@ -173,44 +166,19 @@ func (r *runner) resume() error {
 	}
 	s.Corpus, s.Own = r.state.Corpus, r.state.Own
 	r.dir, r.state, r.took = dir, *s, time.Duration(s.TookMS)*time.Millisecond
-	return nil
+	if len(s.Kept) == 0 {
+		return nil
+	}
+	entries, err := corpus.Read(filepath.Join(dir, "corpus"))
+	for _, e := range entries {
+		r.corpus[e.Name] = e.Case
+	}
+	return err
 }
 
 // onlyOursChanged reports whether a corpus may differ from that of an earlier life because this release has other cases.
 func (r *runner) onlyOursChanged(s *State) bool {
 	return r.state.Own != "" && (s.Own == "" || s.Own == r.state.Own)
-}
-
-// play plays episodes until ctx ends or enough are played. Candidates are filed under whole, which outlasts ctx.
-func (r *runner) play(ctx, whole context.Context, jobs chan<- job) {
-	shard := r.state.Shard
-	left := r.opts.Execs - min(r.opts.Execs, r.state.Totals.Episodes)
-	for i := r.state.Next; ctx.Err() == nil; i = shard.after(i + 1) {
-		if r.opts.Execs > 0 {
-			if left == 0 {
-				return
-			}
-			left--
-		}
-		stats, found, err := r.eng.Episode(ctx, EpisodeSeed(r.state.Seed, i))
-		if err != nil {
-			if ctx.Err() == nil {
-				r.fail(fmt.Errorf("%s: episode %d: %w", r.eng.Name(), i, err))
-				return
-			}
-			// The episode was cut short and is no episode of the sequence, but what it did and what it found are there.
-		}
-		r.played(i, &episode{stats: stats, left: len(found)}, err == nil)
-		for _, c := range found {
-			c.Seed, c.Episode = r.state.Seed, int(i)
-			if r.opts.Serial || c.Again { // which takes no time
-				r.file(whole, job{i, c})
-			} else {
-				jobs <- job{i, c}
-			}
-		}
-		r.saveState(false)
-	}
 }
 
 // hurry divides the time of two reductions among the candidates that wait when the playing is over.
@@ -222,103 +190,6 @@ func (r *runner) hurry() {
 		budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
 		r.tri.Hurry(2 * budget * time.Duration(r.opts.Workers) / time.Duration(waiting))
 	}
-}
-
-// played notes an episode and counts those whose candidates are all filed, in order.
-func (r *runner) played(i uint64, ep *episode, whole bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.queued += ep.left
-	if !whole {
-		r.partial = ep.stats
-		r.partial.Case = nil
-		return
-	}
-	fresh := false
-	for _, token := range ep.stats.Tokens {
-		if !r.seen[token] && r.state.Totals.Tokens[token] == 0 {
-			r.seen[token], fresh = true, true
-		}
-	}
-	if !fresh {
-		ep.stats.Case = nil // an episode that waits for its candidates, or for those of one before, holds no more memory than it must
-	}
-	r.pending[i] = ep
-	r.count()
-}
-
-// file has a candidate worked on.
-func (r *runner) file(ctx context.Context, j job) {
-	var err error
-	filed := ctx.Err() == nil || j.c.Again
-	if ctx.Err() == nil {
-		_, err = r.tri.Add(ctx, j.c)
-	}
-	if err != nil && ctx.Err() == nil {
-		r.fail(err)
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.queued--
-	if ctx.Err() != nil && (!filed || err != nil) {
-		r.dropped++
-	}
-	if ctx.Err() != nil {
-		return
-	}
-	if ep := r.pending[j.index]; ep != nil {
-		ep.left--
-	}
-	r.count()
-}
-
-// count adds the episodes that are done to the totals, in order. r.mu is held.
-func (r *runner) count() {
-	for {
-		ep := r.pending[r.state.Next]
-		if ep == nil || ep.left > 0 || !r.tri.Settled(int(r.state.Next)) {
-			return
-		}
-		delete(r.pending, r.state.Next)
-		r.state.Next = r.state.Shard.after(r.state.Next + 1)
-		fresh := r.state.Totals.add(&ep.stats)
-		if ep.stats.Digest != [sha256.Size]byte{} {
-			sum := sha256.Sum256(append([]byte(r.state.Stream), ep.stats.Digest[:]...))
-			r.state.Stream = hex.EncodeToString(sum[:])
-		}
-		if fresh && ep.stats.Case != nil {
-			if err := r.keep(&ep.stats); err != nil && r.failed == nil {
-				r.failed = err
-				r.stop()
-			}
-		}
-	}
-}
-
-// keep puts an episode into the campaign's own corpus. What this campaign is seeded with does not grow while it runs.
-func (r *runner) keep(s *Stats) error {
-	c := s.Case()
-	if c == nil {
-		return nil
-	}
-	e, err := corpus.New(c, s.Tokens)
-	if err != nil {
-		return err
-	}
-	r.kept++
-	return corpus.Write(filepath.Join(r.dir, "corpus"), e)
-}
-
-// sofar are the totals with what is played and not counted yet, and with what was done of an episode that was cut off, which is
-// none of the episodes. r.mu is held.
-func (r *runner) sofar() Totals {
-	t := r.state.Totals.clone()
-	for _, ep := range r.pending {
-		t.add(&ep.stats)
-	}
-	t.add(&r.partial)
-	t.Episodes--
-	return t
 }
 
 // fail ends the campaign.
@@ -372,6 +243,8 @@ const stateEvery = 5 * time.Second
 
 // saveState writes the state, now or if the last write is some time ago.
 func (r *runner) saveState(now bool) {
+	r.saving.Lock()
+	defer r.saving.Unlock()
 	r.mu.Lock()
 	took := r.took + r.opts.Now().Sub(r.start)
 	if !now && took.Milliseconds()-r.state.TookMS < stateEvery.Milliseconds() {

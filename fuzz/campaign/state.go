@@ -36,11 +36,20 @@ type State struct {
 	// Stream is a digest over the digests of all episodes that count, in order: equal for equal seeds, corpora and lengths.
 	Stream string          `json:"stream_digest"`
 	Groups []*triage.Group `json:"findings"`
+	// Kept are the cases of the campaign's corpus that later episodes are given, in the order in which they were added.
+	Kept []Kept `json:"corpus,omitempty"`
+}
+
+// Kept names a case of the campaign's corpus, and the episode that added it.
+type Kept struct {
+	Episode uint64 `json:"episode"`
+	Name    string `json:"name"`
 }
 
 // Totals sum up the episodes.
 type Totals struct {
 	Episodes    uint64            `json:"episodes"`
+	Cases       uint64            `json:"cases,omitempty"`
 	Commands    uint64            `json:"commands"`
 	Packets     uint64            `json:"packets"`
 	Windows     uint64            `json:"windows"`
@@ -53,8 +62,9 @@ type Totals struct {
 	Tokens      map[string]uint64 `json:"tokens"`             // episodes that reached each
 }
 
-func (t *Totals) add(s *Stats) (fresh bool) {
+func (t *Totals) add(s *Stats) {
 	t.Episodes++
+	t.Cases += s.Cases
 	t.Commands += s.Commands
 	t.Packets += s.Packets
 	t.Windows += s.Windows
@@ -67,10 +77,8 @@ func (t *Totals) add(s *Stats) (fresh bool) {
 	}
 	t.accept(s.Accepted)
 	for _, token := range s.Tokens {
-		fresh = fresh || t.Tokens[token] == 0
 		t.Tokens[token]++
 	}
-	return fresh
 }
 
 func (t *Totals) accept(hits map[string]uint64) {

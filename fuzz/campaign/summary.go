@@ -69,12 +69,12 @@ func (r *runner) summary(interrupted bool) *Summary {
 	groups := r.tri.Groups()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	totals := r.sofar()
+	totals, partial := r.sofar()
 	s := &Summary{
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Command: r.opts.Command, Dir: r.dir,
 		Engine: r.state.Engine, Seed: r.state.Seed, Shard: r.state.Shard, Corpus: r.state.Corpus,
 		Oracle: r.state.Oracle, Target: r.state.Target, TookMS: r.state.TookMS, Lives: r.state.Lives,
-		Interrupted: interrupted, Totals: totals, Partial: Partial{r.partial.Commands, r.partial.Packets}, Stream: r.state.Stream, Kept: r.kept,
+		Interrupted: interrupted, Totals: totals, Partial: partial, Stream: r.state.Stream, Kept: r.kept,
 		Coverage: coverage(r.eng, totals.Tokens), Findings: groups, Lacks: r.opts.Lacks, ByKind: map[cause.Kind]int{},
 	}
 	if s.Pipeline = evidence.Pipeline(); r.failed != nil {
@@ -202,7 +202,10 @@ func (s *Summary) WriteText(w io.Writer) error {
 	fmt.Fprintf(&b, "\n%s of %s: seed %d, shard %s, %d episodes, %d commands, %d packets, %d windows in %s\n",
 		s.Engine, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, t.Windows, took.Round(10*time.Millisecond))
 	if p := s.Partial; p.Commands+p.Packets > 0 {
-		fmt.Fprintf(&b, "of these, %d commands and %d packets are of an episode that was cut off\n", p.Commands, p.Packets)
+		fmt.Fprintf(&b, "of these, %d commands and %d packets are of episodes that were cut off\n", p.Commands, p.Packets)
+	}
+	if t.Cases > 0 && took > 0 {
+		fmt.Fprintf(&b, "ran %d mutated cases, %.0f a minute\n", t.Cases, float64(t.Cases)/took.Minutes())
 	}
 	if t.Restarts > 0 {
 		fmt.Fprintf(&b, "%d sides were started again\n", t.Restarts)

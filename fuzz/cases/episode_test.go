@@ -2,6 +2,7 @@ package cases_test
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -18,14 +19,14 @@ import (
 // episode plays eight mutants of a case with these steps.
 func episode(t *testing.T, seed uint64, steps string, env campaign.Env) (campaign.Stats, []triage.Candidate) {
 	t.Helper()
-	stats, found, err := engine(t, steps, env).Episode(t.Context(), seed)
+	stats, found, err := engine(t, steps, 8, env).Episode(t.Context(), seed)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return stats, found
 }
 
-func engine(t *testing.T, steps string, env campaign.Env) *cases.Engine {
+func engine(t *testing.T, steps string, batch int, env campaign.Env) *cases.Engine {
 	t.Helper()
 	c, err := scenario.Parse("x.case", []byte(`# A case.
 
@@ -44,7 +45,7 @@ source:   a test
 	if env.Quirks, err = quirks.Load(); err != nil {
 		t.Fatal(err)
 	}
-	e, err := cases.New(env, 8)
+	e, err := cases.New(env, batch)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,45 +86,53 @@ func (s *shaky) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, e
 	return s.Driver.Start(ctx, spec)
 }
 
+var gets = "node a\n----\n" + strings.Repeat("\na GET foo\n----\n", 8)
+
 // A difference that comes again each time is handed over, one that does not is counted.
 func TestDifferencesComeAgain(t *testing.T) {
-	const steps = "node a\n----\n\na GET foo\n----\n\na GET foo\n----\n\na GET foo\n----\n"
 	wrong := faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"})
-	stats, found := episode(t, 1, steps, campaign.Env{Oracle: faketest.New(nil), Target: wrong})
+	stats, found := episode(t, 1, gets, campaign.Env{Oracle: faketest.New(nil), Target: wrong})
 	if len(found) == 0 || stats.Flaky != 0 {
 		t.Errorf("a difference: %d candidates, %d flaky", len(found), stats.Flaky)
 	}
 	once := &shaky{Driver: faketest.New(nil), first: wrong}
-	once.left.Store(8)
-	stats, found = episode(t, 1, steps, campaign.Env{Oracle: faketest.New(nil), Target: once})
-	if len(found) != 0 || stats.Flaky == 0 {
+	once.left.Store(1)
+	stats, found, err := engine(t, gets, 1, campaign.Env{Oracle: faketest.New(nil), Target: once}).Episode(t.Context(), 1)
+	if err != nil || len(found) != 0 || stats.Flaky == 0 {
 		t.Errorf("a difference of the first play: %d candidates, %d flaky", len(found), stats.Flaky)
 	}
 }
 
-// interrupting cancels a context at its nth start.
+// interrupting cancels a context at its second start.
 type interrupting struct {
 	*faketest.Driver
-	left   atomic.Int32
+	starts atomic.Int32
 	cancel context.CancelFunc
 }
 
 func (d *interrupting) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	if spec.Files == nil && d.left.Add(-1) == 0 {
+	if d.starts.Add(1) == 2 {
 		d.cancel()
 	}
 	return d.Driver.Start(ctx, spec)
 }
 
-// A difference for which time runs out is unconfirmed, not flaky.
+// A difference for which time runs out is handed over, not dismissed.
 func TestOutOfTimeIsNotFlaky(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	target := &interrupting{Driver: faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"}), cancel: cancel}
-	target.left.Store(9) // the first start after those of the eight mutants
-	e := engine(t, "node a\n----\n\na GET foo\n----\n\na GET foo\n----\n\na GET foo\n----\n", campaign.Env{Oracle: faketest.New(nil), Target: target})
-	stats, _, err := e.Episode(ctx, 1)
-	if err == nil || stats.Unconfirmed == 0 || stats.Flaky != 0 {
-		t.Errorf("%v: %d unconfirmed, %d flaky", err, stats.Unconfirmed, stats.Flaky)
+	stats, found, _ := engine(t, gets, 1, campaign.Env{Oracle: faketest.New(nil), Target: target}).Episode(ctx, 1)
+	if len(found) != 1 || stats.Flaky != 0 {
+		t.Errorf("%d candidates, %d flaky", len(found), stats.Flaky)
+	}
+}
+
+// Mutants that change only plain commands share their servers.
+func TestChainsShareServers(t *testing.T) {
+	target := &interrupting{Driver: faketest.New(nil), cancel: func() {}}
+	stats, _, err := engine(t, gets, 24, campaign.Env{Oracle: faketest.New(nil), Target: target}).Episode(t.Context(), 1)
+	if starts := target.starts.Load(); err != nil || stats.Cases != 24 || starts > 12 {
+		t.Errorf("%d mutants with %d starts: %v", stats.Cases, starts, err)
 	}
 }

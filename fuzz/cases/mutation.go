@@ -10,35 +10,43 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
 // pool is what mutations take from other cases.
 type pool struct {
 	commands []scenario.Step // to nodes
+	plain    []scenario.Step // those of them that a tail may have
 	packets  []scenario.Step // that puppets send
 	lines    []string        // gossip and extensions
 	words    []string        // arguments of commands
 	fields   []string        // key=value of packets
 }
 
-func newPool(cases []*scenario.Case) *pool {
+// newPool collects the steps of cases, without those that need a missing feature.
+func newPool(cases []*scenario.Case, lacks feature.Set) *pool {
 	p := &pool{}
 	for _, c := range cases {
-		puppets := runner.Puppets(c)
-		for _, st := range c.Steps() {
-			actor, _ := st.Conn()
-			switch what := runner.Describe(c, st); {
-			case what != "" && what[0] >= 'A' && what[0] <= 'Z':
+		for _, read := range runner.Read(c) {
+			st := read.Step
+			switch op := read.Op.(type) {
+			case *runner.Command:
+				if words := append(slices.Clip(op.Words), scenario.Word{}); feature.OfCommand(words[0].String(), words[1].String())&lacks != 0 {
+					continue
+				}
 				p.commands = append(p.commands, *st)
+				if plain(read) {
+					p.plain = append(p.plain, *st)
+				}
 				for _, w := range st.Words[1:] {
 					if s, ok := w.Literal(); ok {
 						p.words = append(p.words, s)
 					}
 				}
-			case puppets[actor] && strings.HasPrefix(what, "send"):
+			case *runner.SendPacket:
 				p.packets = append(p.packets, *st)
 				p.lines = append(p.lines, st.Input...)
-				for _, w := range st.Words[2:] {
+				for _, w := range st.Words[min(2, len(st.Words)):] {
 					if _, _, ok := w.KeyValue(); ok {
 						p.fields = append(p.fields, w.String())
 					}
@@ -58,6 +66,8 @@ type mutation struct {
 	*rand.Rand
 	pool *pool
 	c    *scenario.Case
+	// keep is how many steps at the start must stay as they are. If it is not zero, all others must be plain commands.
+	keep int
 }
 
 // bare is a copy of a case to be mutated: in one section, and with no answers but the conditions of wait and hold.
@@ -88,7 +98,11 @@ func (m *mutation) apply() {
 		case 0, 1, 2:
 			m.insert(m.command())
 		case 3:
-			m.insert(m.packet())
+			if m.keep == 0 {
+				m.insert(m.packet())
+			} else {
+				m.change()
+			}
 		case 4:
 			if i := m.free(); i >= 0 { // drop
 				m.c.Sections[0].Steps = slices.Delete(steps, i, i+1)
@@ -112,8 +126,8 @@ func (m *mutation) steps() []scenario.Step { return m.c.Sections[0].Steps }
 // free is the place of a step that is neither the start of an actor nor a wait, or -1.
 func (m *mutation) free() int {
 	steps := m.steps()
-	for range 8 {
-		i := m.IntN(len(steps))
+	for try := 0; try < 8 && len(steps) > m.keep; try++ {
+		i := m.keep + m.IntN(len(steps)-m.keep)
 		switch steps[i].Actor {
 		case "node", "puppet", "wait", "hold", "kill", "restart":
 		default:
@@ -129,10 +143,10 @@ func (m *mutation) insert(st scenario.Step, ok bool) {
 		return
 	}
 	steps := m.steps()
-	first := 0
+	first := m.keep
 	for i := range steps {
 		if a := steps[i].Actor; a == "node" || a == "puppet" {
-			first = i + 1
+			first = max(first, i+1)
 		}
 	}
 	at := first + m.IntN(len(steps)-first+1)
@@ -141,11 +155,14 @@ func (m *mutation) insert(st scenario.Step, ok bool) {
 
 // command takes a command from any case, for a node of this one.
 func (m *mutation) command() (scenario.Step, bool) {
-	nodes := m.actors("node")
-	if len(m.pool.commands) == 0 || len(nodes) == 0 {
+	nodes, commands := m.actors("node"), m.pool.commands
+	if m.keep > 0 {
+		commands = m.pool.plain
+	}
+	if len(commands) == 0 || len(nodes) == 0 {
 		return scenario.Step{}, false
 	}
-	st := m.pool.commands[m.IntN(len(m.pool.commands))].Clone()
+	st := commands[m.IntN(len(commands))].Clone()
 	_, conn, named := strings.Cut(st.Actor, "/")
 	if st.Actor = nodes[m.IntN(len(nodes))]; named {
 		st.Actor += "/" + conn
@@ -314,6 +331,11 @@ func (m *mutation) finish() *scenario.Case {
 	out, err := runner.Sound(m.c)
 	if err != nil {
 		return nil
+	}
+	if m.keep > 0 {
+		if tail := runner.Read(out)[m.keep:]; len(tail) == 0 || slices.ContainsFunc(tail, func(st *runner.Reading) bool { return !plain(st) }) {
+			return nil
+		}
 	}
 	return out
 }

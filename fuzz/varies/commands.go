@@ -56,7 +56,7 @@ var entries = []entry{
 
 	// What is chance, or the server's own.
 	{"debug|internal_secret", Streams | Cases, "its answer is chance"},
-	{"acl|genpass", Streams, "its answer is chance"},
+	{"acl|genpass", Streams | Cases, "its answer is chance"},
 	{"lolwut", Streams, "its answer is chance"},
 	{"memory|usage", Streams, "bytes of an allocator"},
 	{"object|freq", Streams, "an estimate"},

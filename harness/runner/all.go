@@ -36,6 +36,12 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 	})
 }
 
+// StartingThrough returns cfg for a case whose servers start through a gate that it shares with other cases.
+func (cfg Config) StartingThrough(starts suite.Gate) Config {
+	cfg.starts = starts
+	return cfg
+}
+
 func (cfg Config) drivers() suite.Drivers {
 	return suite.Drivers{Oracle: cfg.Oracle, Target: cfg.Target}
 }

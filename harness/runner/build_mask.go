@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // builtMask is the name under which answers list what [builder.mask] hid.
@@ -31,6 +33,20 @@ func (b *builder) mask(s *side, lines []string) (used bool) {
 		}
 	}
 	return used
+}
+
+// align does for a case without expected blocks what the builder otherwise does with them: it takes the oracle's answer for a step that it
+// stood in for, and masks against that answer.
+func (b *builder) align(s *side, step *verdict.Step) {
+	if b == nil {
+		return
+	}
+	if b.want = step.Oracle.Lines; b.way != asWritten && len(step.Target.Lines) == 0 {
+		step.Target.Lines = slices.Clone(b.want)
+	}
+	if b.mask(s, step.Target.Lines) {
+		step.Target.Masks = append(step.Target.Masks, builtMask)
+	}
 }
 
 func withoutBuild(line string) string {

@@ -132,6 +132,12 @@ func (d Demand) Blocking(server feature.Server, hook bool, driver oracle.Driver)
 	return missing
 }
 
+// AsWritten reports whether a server is set up by the steps of the case themselves, and not with real nodes in place of its puppets.
+func (d Demand) AsWritten(server feature.Server, hook bool, driver oracle.Driver) bool {
+	w, _ := d.plan.choose(server, hook, canStartPeers(driver))
+	return w == asWritten
+}
+
 func (p *plan) profile(c *scenario.Case, steps []*Reading) string {
 	needs := p.needs
 	if !p.portable {

@@ -274,6 +274,9 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 			step.Target = answers[i]
 		}
 	}
+	if target := r.sides[len(r.sides)-1]; r.cfg.Explore && step.Oracle != nil {
+		target.builder.align(target, step)
+	}
 	if r.own {
 		refusesToStart(st, step.Oracle, r.cfg.Oracle.Identity())
 		staysSilent(op, step.Oracle, r.cfg.Oracle.Identity())

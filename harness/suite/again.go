@@ -150,7 +150,7 @@ func (s *suite) look(ctx context.Context, i, plays int) *verdict.Result {
 	again := &verdict.Again{}
 	var last *verdict.Result
 	for again.Plays < plays && again.Came == 0 {
-		last = s.Play(ctx, s.cases[i], s.starts, true)
+		last = s.Play(ctx, s.cases[i], s.admission.Starts(), true)
 		if ctx.Err() != nil || last.Verdict == verdict.Skip && !last.NotRun {
 			break // says nothing
 		}

@@ -58,9 +58,9 @@ type Config struct {
 // suite is one in progress.
 type suite struct {
 	Config
-	cases   []*scenario.Case
-	results []*verdict.Result // of cases; nil: none yet
-	starts  Gate
+	cases     []*scenario.Case
+	results   []*verdict.Result // of cases; nil: none yet
+	admission *Admission
 }
 
 // Run plays every case, at most cfg.Parallel at a time, fewer on a machine that is too busy
@@ -70,8 +70,7 @@ type suite struct {
 // the first failure does the same, once it has come again.
 func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Result {
 	begun := time.Now()
-	lazyTimers()
-	s := &suite{Config: cfg, cases: cases, results: make([]*verdict.Result, len(cases)), starts: newGate()}
+	s := &suite{Config: cfg, cases: cases, results: make([]*verdict.Result, len(cases)), admission: NewAdmission(cfg.Drivers)}
 	for todo := LongestFirst(cases); len(todo) > 0; {
 		s.settle(ctx, time.Since(begun), s.playAll(ctx, todo))
 		if ctx.Err() != nil || !cfg.FailFast || slices.ContainsFunc(s.results, failed) {
@@ -89,27 +88,23 @@ func failed(r *verdict.Result) bool { return r != nil && (r.Verdict == verdict.F
 func (s *suite) playAll(ctx context.Context, todo []int) (doubts []int) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	room := newCapacities(s.Drivers)
 	var (
 		wg   sync.WaitGroup
 		mu   sync.Mutex
 		next = make(chan int)
 	)
-	press := pressure{starts: s.starts}
-	go press.watch(ctx)
+	go s.admission.Watch(ctx)
 	for range max(1, min(s.Parallel, len(todo))) {
 		wg.Go(func() {
 			for i := range next {
-				press.begin(ctx)
-				give := room.take(ctx, s.cases[i])
+				leave := s.admission.Enter(ctx, s.cases[i])
 				if s.Events.Started != nil {
 					mu.Lock()
 					s.Events.Started(s.cases[i])
 					mu.Unlock()
 				}
-				res := s.Play(ctx, s.cases[i], s.starts, false)
-				give()
-				press.end()
+				res := s.Play(ctx, s.cases[i], s.admission.Starts(), false)
+				leave()
 				if ctx.Err() != nil && cutShort(res) {
 					continue
 				}

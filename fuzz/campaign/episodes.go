@@ -1,0 +1,248 @@
+package campaign
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// episode is one that has begun and does not count yet.
+type episode struct {
+	stats    Stats
+	complete bool // it has run to its end
+	cutOff   bool // the campaign ended first; a resumed one repeats it
+	left     int  // candidates that are not filed yet
+}
+
+// job is a candidate with the episode it is of.
+type job struct {
+	index uint64
+	c     triage.Candidate
+}
+
+// corpusLag is how many episodes of a shard lie between the one that adds a case to the corpus and the first that is given it. A fixed
+// distance makes what an episode sends independent of which one happens to end first. It also bounds how many overlap.
+const corpusLag = 16
+
+// play runs episodes until ctx ends or enough have run. Candidates are filed under whole, which outlasts ctx.
+func (r *runner) play(ctx, whole context.Context, jobs chan<- job) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	shard, first := r.state.Shard, r.state.Next
+	left := r.opts.Execs - min(r.opts.Execs, r.state.Totals.Episodes)
+	for i := first; ctx.Err() == nil; i = shard.after(i + 1) {
+		if r.opts.Execs > 0 {
+			if left == 0 {
+				return
+			}
+			left--
+		}
+		seed := EpisodeSeed(r.state.Seed, i)
+		report := func(c triage.Candidate) { r.report(whole, jobs, job{i, c}) }
+		eng, overlaps := r.eng.(Overlapping)
+		if !overlaps {
+			r.begin(i)
+			stats, found, err := r.eng.Episode(ctx, seed)
+			r.finish(ctx, i, stats, found, err, report)
+			continue
+		}
+		kept, ok := r.keptFor(ctx, i)
+		if !ok {
+			return
+		}
+		r.begin(i)
+		if r.opts.Serial {
+			stats, found, err := Collect(ctx, eng, seed, kept)
+			r.finish(ctx, i, stats, found, err, report)
+			continue
+		}
+		wait := eng.Begin(ctx, Episode{Seed: seed, Kept: kept, Report: report})
+		running.Go(func() {
+			stats, err := wait()
+			r.finish(ctx, i, stats, nil, err, report)
+		})
+	}
+}
+
+// Collect runs one episode to its end and returns its candidates, as [Engine.Episode] does.
+func Collect(ctx context.Context, eng Overlapping, seed uint64, kept []*scenario.Case) (Stats, []triage.Candidate, error) {
+	var mu sync.Mutex
+	var found []triage.Candidate
+	stats, err := eng.Begin(ctx, Episode{Seed: seed, Kept: kept, Report: func(c triage.Candidate) {
+		mu.Lock()
+		defer mu.Unlock()
+		found = append(found, c)
+	}})()
+	return stats, found, err
+}
+
+// keptFor waits until the episodes that episode i may build on count, and returns the cases that they kept. ok is false if ctx ended first.
+func (r *runner) keptFor(ctx context.Context, i uint64) (cases []*scenario.Case, ok bool) {
+	lag := corpusLag * max(1, r.state.Shard.Count)
+	for {
+		r.mu.Lock()
+		if r.state.Next+lag > i {
+			break
+		}
+		r.mu.Unlock()
+		select {
+		case <-r.counted:
+		case <-ctx.Done():
+			return nil, false
+		}
+	}
+	defer r.mu.Unlock()
+	for _, k := range r.state.Kept {
+		if c := r.corpus[k.Name]; c != nil && k.Episode+lag <= i {
+			cases = append(cases, c)
+		}
+	}
+	return cases, true
+}
+
+func (r *runner) begin(i uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.pending[i] = &episode{}
+}
+
+// report hands a candidate to a worker, or files it at once if that takes no time or no worker may start servers.
+func (r *runner) report(ctx context.Context, jobs chan<- job, j job) {
+	r.mu.Lock()
+	j.c.Seed, j.c.Episode = r.state.Seed, int(j.index)
+	r.queued++
+	r.pending[j.index].left++
+	r.mu.Unlock()
+	if r.opts.Serial || j.c.Again {
+		r.file(ctx, j)
+	} else {
+		jobs <- j
+	}
+}
+
+// finish takes what an episode came to. One that was cut off is no episode of the sequence, but what it did and found is reported.
+func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []triage.Candidate, err error, report func(triage.Candidate)) {
+	if err != nil && ctx.Err() == nil {
+		r.fail(fmt.Errorf("%s: episode %d: %w", r.eng.Name(), i, err))
+		return
+	}
+	r.mu.Lock()
+	ep := r.pending[i]
+	ep.stats, ep.complete, ep.cutOff = stats, err == nil, err != nil
+	ep.left++ // until every candidate is reported
+	fresh := false
+	for _, token := range stats.Tokens {
+		if !r.seen[token] && r.state.Totals.Tokens[token] == 0 {
+			r.seen[token], fresh = true, true
+		}
+	}
+	if !fresh {
+		ep.stats.Case = nil // an episode that waits for its candidates, or for those of one before, holds no more memory than it must
+	}
+	r.mu.Unlock()
+	for _, c := range found {
+		report(c)
+	}
+	r.mu.Lock()
+	ep.left--
+	r.count()
+	r.mu.Unlock()
+	r.saveState(false)
+}
+
+// file has a candidate worked on.
+func (r *runner) file(ctx context.Context, j job) {
+	var err error
+	filed := ctx.Err() == nil || j.c.Again
+	if ctx.Err() == nil {
+		_, err = r.tri.Add(ctx, j.c)
+	}
+	if err != nil && ctx.Err() == nil {
+		r.fail(err)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.queued--
+	if ctx.Err() == nil {
+		r.pending[j.index].left--
+		r.count()
+	} else if !filed || err != nil {
+		r.dropped++
+	}
+}
+
+// count adds the episodes that are done to the totals, in order. r.mu is held.
+func (r *runner) count() {
+	for {
+		i := r.state.Next
+		ep := r.pending[i]
+		if ep == nil || !ep.complete || ep.left > 0 || !r.tri.Settled(int(i)) {
+			return
+		}
+		delete(r.pending, i)
+		if err := r.keep(i, &ep.stats); err != nil && r.failed == nil {
+			r.failed = err
+			r.stop()
+		}
+		r.state.Next = r.state.Shard.after(i + 1)
+		r.state.Totals.add(&ep.stats)
+		if ep.stats.Digest != [sha256.Size]byte{} {
+			sum := sha256.Sum256(append([]byte(r.state.Stream), ep.stats.Digest[:]...))
+			r.state.Stream = hex.EncodeToString(sum[:])
+		}
+		select {
+		case r.counted <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// keep puts the cases of an episode that reach a token which no earlier episode reached into the campaign's corpus. r.mu is held.
+func (r *runner) keep(i uint64, s *Stats) error {
+	isNew := func(token string) bool { return r.state.Totals.Tokens[token] == 0 }
+	offers := s.Offers
+	if s.Case != nil && slices.ContainsFunc(s.Tokens, isNew) {
+		offers = append(offers, Offer{s.Case(), s.Tokens})
+	}
+	for _, o := range offers {
+		if o.Case == nil || !slices.ContainsFunc(o.Tokens, isNew) {
+			continue
+		}
+		e, err := corpus.New(o.Case, o.Tokens)
+		if err != nil {
+			return err
+		}
+		if err := corpus.Write(filepath.Join(r.dir, "corpus"), e); err != nil {
+			return err
+		}
+		r.kept++
+		if _, uses := r.eng.(Overlapping); uses {
+			r.corpus[e.Name] = e.Case
+			r.state.Kept = append(r.state.Kept, Kept{Episode: i, Name: e.Name})
+		}
+	}
+	return nil
+}
+
+// sofar returns the totals with the episodes that do not count yet, and the part of them that is of episodes that were cut off. r.mu is held.
+func (r *runner) sofar() (t Totals, p Partial) {
+	t = r.state.Totals.clone()
+	for _, ep := range r.pending {
+		if t.add(&ep.stats); !ep.complete {
+			t.Episodes--
+		}
+		if ep.cutOff {
+			p.Commands += ep.stats.Commands
+			p.Packets += ep.stats.Packets
+		}
+	}
+	return t, p
+}

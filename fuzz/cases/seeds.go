@@ -1,0 +1,116 @@
+package cases
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/fuzz/varies"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// maxNodes bounds the nodes of a case that is worth mutating: what more of them say to each other depends on time.
+const maxNodes = 2
+
+// usable reports whether mutants of the case can be compared.
+func usable(c *scenario.Case) bool {
+	if c.Header.ProbeAtEnd || c.Header.TargetOnly { // with the first, a mutant could leave the node stalled, which looks like a hang
+		return false
+	}
+	nodes := 0
+	for _, st := range c.Steps() {
+		switch st.Actor {
+		case "node":
+			nodes++
+			if varies.Setting(st.Text()) != "" {
+				return false
+			}
+		case "cut", "heal", "delay", "pause", "resume", "advance":
+			return false
+		}
+		if len(st.Conds) > 0 {
+			return false
+		}
+	}
+	return nodes > 0 && nodes <= maxNodes && !slices.Contains(c.Header.Needs, "sim")
+}
+
+// seed is a case to mutate. Its tail is the run of plain commands at its end, and its set-up is everything before that.
+type seed struct {
+	*scenario.Case
+	setup int    // steps
+	key   string // the text of the set-up; empty unless mutants of the tail can share their servers
+	// writes is set if the set-up stores keys, which must then stay from one mutant to the next.
+	writes bool
+}
+
+// leastTail is how many commands a tail needs to be worth mutating by itself.
+const leastTail = 2
+
+func newSeed(c *scenario.Case) *seed {
+	s := &seed{Case: c}
+	steps := runner.Read(c)
+	nodes := 0
+	for i, st := range steps {
+		if !plain(st) {
+			s.setup = i + 1
+		}
+		if st.Step.Actor == "node" {
+			nodes++
+		}
+	}
+	if nodes > 1 || len(steps)-s.setup < leastTail { // a second node would see the writes at its own time
+		return s
+	}
+	var key strings.Builder
+	key.WriteString(c.Header.Omit)
+	for _, st := range steps[:s.setup] {
+		key.WriteString("\n" + st.Step.Text() + "\n" + strings.Join(st.Step.Expect, "\n"))
+		if op, ok := st.Op.(*runner.Command); ok && hasFlag(op.Words, "write") {
+			s.writes = true
+		}
+	}
+	s.key = key.String()
+	return s
+}
+
+// commandFlags are the flags of Redis's commands, by their names in lower case.
+var commandFlags = sync.OnceValue(func() map[string][]string {
+	flags := map[string][]string{}
+	for _, c := range commands.Table() {
+		flags[strings.ToLower(c.Name)] = c.Flags
+	}
+	return flags
+})
+
+// lookup returns the name of the command that words begin with, as in "CLUSTER-INFO", and its flags. The name is empty if Redis has none.
+func lookup(words []scenario.Word) (name string, flags []string) {
+	names := []string{strings.ToLower(words[0].String())}
+	if len(words) > 1 {
+		names = append(names, names[0]+"|"+strings.ToLower(words[1].String()))
+	}
+	for _, name := range slices.Backward(names) {
+		if flags, ok := commandFlags()[name]; ok {
+			return strings.ToUpper(strings.ReplaceAll(name, "|", "-")), flags
+		}
+	}
+	return "", nil
+}
+
+// hasFlag reports whether the command that words begin with has one of the flags.
+func hasFlag(words []scenario.Word, wanted ...string) bool {
+	_, flags := lookup(words)
+	return slices.ContainsFunc(flags, func(f string) bool { return slices.Contains(wanted, f) })
+}
+
+// plain reports whether a step is a command that is answered at once and changes nothing but data and its own connection.
+func plain(st *runner.Reading) bool {
+	op, ok := st.Op.(*runner.Command)
+	if !ok || len(op.Words) == 0 || hasFlag(op.Words, "admin", "blocking") {
+		return false
+	}
+	name := strings.ToUpper(op.Words[0].String())
+	return name != "CLIENT" && !strings.HasSuffix(name, "SUBSCRIBE")
+}
