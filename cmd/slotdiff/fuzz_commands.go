@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
+	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
 func fuzzCommandsCommand() *cobra.Command {
@@ -30,6 +32,9 @@ of commands at a time. The state is compared after each window.`,
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
+			if missing := env.Server.Lacks & (feature.Bus | feature.Admin); missing != 0 {
+				return nil, fmt.Errorf("fuzz commands: the target lacks %s, which its scripted peers need; use fuzz cases", missing.Title())
+			}
 			opts.Oracle, opts.Target, opts.Corpus = env.Oracle, env.Target, env.Corpus
 			opts.Progress = lineWriter(os.Stderr)
 			return commands.New(opts), nil

@@ -163,7 +163,7 @@ func (e *Engine) window(n int) *window {
 // Episode implements campaign.Engine.
 func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
 	if err := e.prepare(ctx); err != nil {
-		return campaign.Stats{}, nil, err
+		return campaign.Stats{}, e.missing, err
 	}
 	if e.isLarge(seed) {
 		return e.largeEpisode(ctx, seed)
@@ -186,7 +186,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	d, err := ep.run(ctx)
 	stats := campaign.Stats{Commands: ep.p.pairs, Windows: ep.p.windows, Tokens: ep.p.tally.tokens(), Digest: ep.sum, Held: ep.gen.held, Case: e.keep(ep)}
 	if err != nil && ctx.Err() != nil {
-		return stats, nil, ctx.Err()
+		return stats, append(e.missing, e.unshortened(ep)...), ctx.Err()
 	}
 	if err != nil {
 		return stats, nil, fmt.Errorf("fuzz commands: seed %d: %w", seed, err)
@@ -216,7 +216,8 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	}
 	for i, d := range ep.fresh {
 		if i > 0 && ctx.Err() != nil {
-			return stats, found, ctx.Err() // the others come again when the episode is played whole
+			ep.fresh = ep.fresh[i:]
+			return stats, append(found, e.unshortened(ep)...), ctx.Err()
 		}
 		c, err := e.candidate(ctx, ep.seed, ep.topo, ep.ops(d), d)
 		if c != nil {
@@ -227,6 +228,18 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		}
 	}
 	return stats, found, nil
+}
+
+// unshortened returns the new differences of an episode that was cut off, each with the end of its stream.
+func (e *Engine) unshortened(ep *episode) (found []triage.Candidate) {
+	for _, d := range ep.fresh {
+		if !staleErrno(d) {
+			ops := ep.ops(d)
+			c := caseOf(ep.topo, ops[max(0, len(ops)-unshown):], d.note(), ep.seed)
+			found = append(found, triage.Candidate{Case: c, Kind: faultKinds[d.fault][d.side], Note: d.note()})
+		}
+	}
+	return found
 }
 
 // bury stops the side that has a fault, and the other if it has the same: under --control both are of one make.

@@ -200,12 +200,10 @@ func (e *Engine) probeWrites(ctx context.Context, know *knowledge, t *topology) 
 			if d == nil {
 				continue
 			}
-			found, err := e.candidate(ctx, 0, t, append(ops, d.after...), d)
-			if err != nil {
-				return err
-			}
-			if found != nil && !found.Again {
-				e.missing = append(e.missing, *found)
+			if e.known[d.cause()] == nil { // the case is short as it is, and shortening each would delay the first episode by minutes
+				k := &reduced{kind: faultKinds[d.fault][d.side], note: d.note(), c: caseOf(t, append(ops, d.after...), d.note(), 0)}
+				e.known[d.cause()] = k
+				e.missing = append(e.missing, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Small: true})
 			}
 		}
 		know.tell(c, calls)
@@ -229,6 +227,9 @@ func (k *knowledge) data(home *group) (out []op) {
 
 // trial plays ops and returns the first difference that leaves other data or connections behind, nil if there is none.
 func (e *Engine) trial(ctx context.Context, t *topology, ops []op) (*difference, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	p := &player{st: e.st, tally: newTally(), pass: func(d *difference) bool { return d.harmless }}
 	d, err := e.perform(ctx, p, t, ops)
 	if d != nil || err != nil || p.tainted {

@@ -46,7 +46,7 @@ func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *differenc
 
 // try plays ops and takes them if they show the difference.
 func (s *shrinking) try(t *topology, ops []op) bool {
-	if s.err != nil || time.Now().After(s.deadline) {
+	if s.err != nil || s.ctx.Err() != nil || time.Now().After(s.deadline) {
 		return false
 	}
 	got, err := s.e.replay(s.ctx, t, ops, s.like)

@@ -20,7 +20,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
 // Baseline is what a run accepts and what it learns.
@@ -37,6 +36,9 @@ type Baseline struct {
 	added []known.Difference  // by a campaign
 	rerun bool                // [Baseline.Confirm] is at work
 }
+
+// bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.
+const bundledProduct = "slotnode"
 
 // divergencesFile is the list of what is accepted of the bundled node, whatever the flags say.
 const divergencesFile = "fixtures/divergences.txt"
@@ -87,7 +89,7 @@ func Load(names []string, update bool) (*Baseline, error) {
 	}
 	for i := range b.brought.Entries {
 		if e := &b.brought.Entries[i]; e.Product == "" {
-			e.Product = bundled.Product
+			e.Product = bundledProduct
 		}
 	}
 	b.lists = append(b.lists, b.brought)
