@@ -38,8 +38,8 @@ func replayCommand() *cobra.Command {
 
 Directories may have been moved or downloaded. A directory or a line also supplies the
 mode, seed, servers and baselines of its run, unless you give those flags. This starts the
-command that the run used as its target, so pass --target for evidence that you do not
-trust.
+commands that the run recorded. For evidence that you do not trust, name its repro.case,
+which supplies no flags.
 
 An INPUT goes to the target alone, from a stranger and then from a known node. The target
 must survive, keep answering and restart.

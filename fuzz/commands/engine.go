@@ -191,7 +191,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	if err != nil {
 		return stats, nil, fmt.Errorf("fuzz commands: seed %d: %w", seed, err)
 	}
-	found := e.missing
+	found := append(e.missing, e.reported()...)
 	e.missing = nil
 	for _, cause := range slices.Sorted(maps.Keys(ep.met)) {
 		if k := e.known[cause]; k != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/crash"
 )
 
 // errLate is why a set-up failed where a side died of what was played before it: it answered all of that, and fell when its
@@ -58,4 +59,17 @@ func (e *Engine) late(side int, why string) {
 	e.missing = append(e.missing, triage.Candidate{
 		Case: caseOf(topo, ops[max(0, len(ops)-unshown):], note, 0), Kind: faultKinds[faultCrash][side], Note: note,
 	})
+}
+
+// reported makes a candidate of the stream that was just sent for each side that has logged a crash report and kept running.
+// The report does not say which command caused it, so the case has them all.
+func (e *Engine) reported() (found []triage.Candidate) {
+	for i, s := range e.st.sides {
+		if r := crash.Survived(s.node); r != nil {
+			topo, ops := e.before()
+			note := fmt.Sprintf("%s: logged %s", s.name, r.Key())
+			found = append(found, triage.Candidate{Case: caseOf(topo, ops, note, 0), Kind: faultKinds[faultInvariant][i], Note: note})
+		}
+	}
+	return found
 }
