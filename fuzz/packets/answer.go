@@ -125,14 +125,15 @@ func (ln *lane) compareAnswers(l Link) difference {
 	return difference{}
 }
 
-// standing is what two packets differ in that says what their senders understand: message flags, the flags of nodes that say so, and
-// the types of extensions.
+// standing is what two packets differ in that their senders say of themselves in any packet: the flags of what they understand, the types
+// of extensions, and their address.
 func standing(a, b []byte) (o bus.Omit) {
 	pa, errA := bus.Parse(a)
 	pb, errB := bus.Parse(b)
 	if errA != nil || errB != nil || pa.Type != pb.Type {
 		return o
 	}
+	o.IP = pa.IP != pb.IP
 	o.Flags = (pa.Flags ^ pb.Flags) &^ (bus.FlagExtensions - 1)
 	o.MFlags = bus.MFlags{(pa.MFlags[0] ^ pb.MFlags[0]) &^ (bus.MFlagExtData - 1), pa.MFlags[1] ^ pb.MFlags[1], pa.MFlags[2] ^ pb.MFlags[2]}
 	types := func(p *bus.Packet) (all []bus.ExtType) {

@@ -1,11 +1,10 @@
 package packets
 
-import "sync"
-
 // arenaChunk is how much memory for frames is taken at a time.
 const arenaChunk = 512 << 10
 
-var chunks = sync.Pool{New: func() any { return new([arenaChunk]byte) }}
+// chunks are free. A sync.Pool would lose them at every second collection, and new memory costs a page fault for every other packet.
+var chunks = make(chan *[arenaChunk]byte, 256)
 
 // arena is the memory of an episode's frames, which is used again when the episode is done with.
 type arena struct {
@@ -21,7 +20,12 @@ func (a *arena) take(n int) []byte {
 		return make([]byte, 0, n)
 	}
 	if n > len(a.rest) {
-		c := chunks.Get().(*[arenaChunk]byte)
+		var c *[arenaChunk]byte
+		select {
+		case c = <-chunks:
+		default:
+			c = new([arenaChunk]byte)
+		}
 		a.all = append(a.all, c)
 		a.rest = c[:]
 	}
@@ -33,7 +37,10 @@ func (a *arena) take(n int) []byte {
 // free gives the memory back. Nobody may have a frame of it any more.
 func (a *arena) free() {
 	for _, c := range a.all {
-		chunks.Put(c)
+		select {
+		case chunks <- c:
+		default:
+		}
 	}
 	a.all, a.rest = nil, nil
 }

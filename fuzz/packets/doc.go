@@ -14,8 +14,10 @@
 // Packets go out in windows of up to 128 on one link, with one write and one fence: a PING that repeats what the actor last
 // said, whose PONG proves that everything before it was processed. On a link that the node dialled, the node's own count of
 // packets is the fence. After each window the answers are compared; after 256 packets and at the end CLUSTER NODES, INFO, SLOTS,
-// SHARDS, LINKS, ROLE, nodes.conf, and what a subscriber to all channels has heard. A server is started from every nodes.conf with
-// something new in it. What differs is played again on the same pair of nodes, made shorter there, and handed to package triage.
+// LINKS, ROLE and what a subscriber to all channels has heard; at the end also SHARDS and nodes.conf. A server is started from every
+// nodes.conf with something new in it.
+//
+// What differs is played again on the same pair of nodes, made shorter there, and handed to package triage.
 //
 // What is unsafe for Redis goes to the target alone: first the known bugs of Redis (knownbugs.go), then hunts, each on a new server that only
 // has to survive (solo.go). Without an oracle, that is all the engine does. Whatever the target lacks is left out (gaps.go).

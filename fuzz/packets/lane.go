@@ -249,7 +249,7 @@ func (ln *lane) judge(ctx context.Context, op int, open linkSet, dials *[actorCo
 		case <-time.After(ln.linger):
 		}
 	}
-	d, err := ln.settled(ctx)
+	d, err := ln.settled(ctx, true)
 	if f, err := ln.ailing(op, d.text, err); f != nil || err != nil {
 		return f, err
 	}
@@ -276,10 +276,10 @@ func (ln *lane) judge(ctx context.Context, op int, open linkSet, dials *[actorCo
 }
 
 // settled compares the states, and once more as long as they differ and may still become equal.
-func (ln *lane) settled(ctx context.Context) (d difference, err error) {
+func (ln *lane) settled(ctx context.Context, last bool) (d difference, err error) {
 	deadline := time.Now().Add(cmp.Or(ln.settle, settleTime))
 	for pause := time.Millisecond; ; pause = min(2*pause, tick) {
-		if d, err = ln.compareViews(); err != nil || d.none() || time.Now().After(deadline) {
+		if d, err = ln.compareViews(last); err != nil || d.none() || time.Now().After(deadline) {
 			return d, err
 		}
 		select {
@@ -292,7 +292,7 @@ func (ln *lane) settled(ctx context.Context) (d difference, err error) {
 
 // look compares the states in the middle of an episode.
 func (ln *lane) look(ctx context.Context, op int) (*found, error) {
-	d, err := ln.settled(ctx)
+	d, err := ln.settled(ctx, false)
 	if f, err := ln.ailing(op, d.text, err); f != nil || err != nil || d.none() {
 		return f, err
 	}
@@ -314,11 +314,11 @@ func (ln *lane) ailing(op int, note string, err error) (*found, error) {
 	return nil, err
 }
 
-func (ln *lane) compareViews() (difference, error) {
+func (ln *lane) compareViews(last bool) (difference, error) {
 	var v [2][]view
 	for i, s := range ln.sides {
 		var err error
-		if v[i], err = s.views(); err != nil {
+		if v[i], err = s.views(last); err != nil {
 			return difference{}, err
 		}
 	}

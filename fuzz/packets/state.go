@@ -25,12 +25,14 @@ var infoFields = []string{
 	"cluster_known_nodes", "cluster_size", "cluster_current_epoch", "cluster_my_epoch",
 }
 
-// views asks for everything that is compared.
-func (s *side) views() ([]view, error) {
-	r, err := s.ask(
-		[]string{"CLUSTER", "NODES"}, []string{"CLUSTER", "INFO"}, []string{"CLUSTER", "SLOTS"}, []string{"CLUSTER", "SHARDS"},
-		[]string{"CLUSTER", "LINKS"}, []string{"ROLE"}, []string{"CLUSTER", "SAVECONFIG"},
-	)
+// views asks for what is compared. Only the last look of an episode has nodes.conf, which costs an fsync, and CLUSTER SHARDS, which
+// cannot be judged without it.
+func (s *side) views(last bool) ([]view, error) {
+	cmds := [][]string{{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}, {"CLUSTER", "SLOTS"}, {"CLUSTER", "LINKS"}, {"ROLE"}}
+	if last {
+		cmds = append(cmds, []string{"CLUSTER", "SHARDS"}, []string{"CLUSTER", "SAVECONFIG"})
+	}
+	r, err := s.ask(cmds...)
 	if err != nil {
 		return nil, err
 	}
@@ -41,34 +43,32 @@ func (s *side) views() ([]view, error) {
 	if err := s.ear.listen(); err != nil {
 		return nil, fmt.Errorf("%s: %w", s.name, err)
 	}
-	files, conf := s.driver.Capabilities().Has(oracle.CapFiles) && s.gaps.savesConf(), []byte(nil)
-	if files {
-		if conf, err = s.node.ReadFile("nodes.conf"); err != nil {
-			return nil, fmt.Errorf("%s: nodes.conf: %w", s.name, err)
-		}
-	}
-	shards := textLines(resp.Text(r[3]))
-	if files && (splitFamily(string(conf)) || followsInHandshake(string(r[0].Str))) {
-		shards = withoutSlots(shards)
-	}
 	out := []view{
-		{"nodes", s.canonical("CLUSTER NODES", textLines(string(r[0].Str)))},
+		{"nodes", hideLinkState(s.canonical("CLUSTER NODES", textLines(string(r[0].Str))))},
 		{"info", infoLines(string(r[1].Str))},
 		{"slots", s.canonical("CLUSTER SLOTS", textLines(resp.Text(r[2])))},
-		{"shards", s.canonical("CLUSTER SHARDS", shards)},
-		{"links", s.linkLines(r[4])},
-		{"role", roleLines(r[5])},
+		{"links", s.linkLines(r[3])},
+		{"role", roleLines(r[4])},
 		{"messages", s.ear.heard},
 	}
-	if files {
-		out = append(out, view{"conf", s.canonical("nodes.conf", textLines(string(conf)))})
+	if !last {
+		return out, nil
 	}
-	for i := range out {
-		if out[i].name == "nodes" || out[i].name == "conf" {
-			out[i].lines = hideLinkState(out[i].lines)
-		}
+	shards := textLines(resp.Text(r[5]))
+	if !s.driver.Capabilities().Has(oracle.CapFiles) || !s.gaps.savesConf() {
+		return append(out, view{"shards", s.canonical("CLUSTER SHARDS", shards)}), nil
 	}
-	return out, nil
+	conf, err := s.node.ReadFile("nodes.conf")
+	if err != nil {
+		return nil, fmt.Errorf("%s: nodes.conf: %w", s.name, err)
+	}
+	if splitFamily(string(conf)) || followsInHandshake(string(r[0].Str)) {
+		shards = withoutSlots(shards)
+	}
+	return append(out,
+		view{"shards", s.canonical("CLUSTER SHARDS", shards)},
+		view{"conf", hideLinkState(s.canonical("nodes.conf", textLines(string(conf))))},
+	), nil
 }
 
 // splitFamily reports whether a replica is in another shard than its master, or may be, as one in handshake is not saved. Then CLUSTER SHARDS shows the slots in that of the

@@ -13,6 +13,7 @@ type Omit struct {
 	Flags  NodeFlags // of the header
 	MFlags MFlags
 	Exts   []ExtType // in ascending order, each once
+	IP     bool      // the address that the sender announces
 }
 
 // omitKey is a word of the text form of an Omit.
@@ -44,6 +45,12 @@ var omitKeys = []omitKey{
 		o.Exts = slices.Compact(o.Exts)
 		return nil
 	}},
+	{"field", func(o *Omit, v string) error {
+		if o.IP = v == "ip"; !o.IP {
+			return fmt.Errorf("%q: want ip", v)
+		}
+		return nil
+	}},
 }
 
 // ParseOmit reads words such as "flags=extensions,0x1800 mflags=ext ext=shardid,6", each key once at most.
@@ -54,7 +61,7 @@ func ParseOmit(text string) (Omit, error) {
 		key, v, _ := strings.Cut(word, "=")
 		i := slices.IndexFunc(omitKeys, func(k omitKey) bool { return k.key == key })
 		if i < 0 || seen[key] {
-			return Omit{}, fmt.Errorf("%q: want flags=, mflags= and ext=, each once at most", word)
+			return Omit{}, fmt.Errorf("%q: want field=, flags=, mflags= and ext=, each once at most", word)
 		}
 		seen[key] = true
 		if err := omitKeys[i].parse(&o, v); err != nil {
@@ -80,15 +87,19 @@ func (o Omit) String() string {
 		}
 		words = append(words, "ext="+strings.Join(names, ","))
 	}
+	if o.IP {
+		words = append(words, "field=ip")
+	}
 	return strings.Join(words, " ")
 }
 
 // IsZero reports whether nothing is left out.
-func (o Omit) IsZero() bool { return o.Flags == 0 && o.MFlags == (MFlags{}) && len(o.Exts) == 0 }
+func (o Omit) IsZero() bool { return o.Flags == 0 && o.MFlags == (MFlags{}) && len(o.Exts) == 0 && !o.IP }
 
 // Join is what either leaves out.
 func (o Omit) Join(p Omit) Omit {
 	o.Flags |= p.Flags
+	o.IP = o.IP || p.IP
 	for i := range o.MFlags {
 		o.MFlags[i] |= p.MFlags[i]
 	}
@@ -105,6 +116,9 @@ func (o Omit) Apply(frame []byte) []byte {
 		return frame
 	}
 	frame = o.cutExts(frame)
+	if o.IP {
+		clear(frame[offIP : offIP+IPLen])
+	}
 	be := binary.BigEndian
 	be.PutUint16(frame[offFlags:], be.Uint16(frame[offFlags:])&^uint16(o.Flags))
 	ext := frame[offMFlags] & MFlagExtData
