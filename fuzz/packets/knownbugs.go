@@ -54,6 +54,9 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 		return result{played: true, held: map[string]uint64{"quirk:" + hold: 1}}
 	}
 	res := runner.Run(ctx, c, cfg)
+	if res.Verdict == verdict.Pass && c.Header.RedisBug.Effect == "crash" {
+		res = runner.Run(ctx, c, cfg) // whether a wild read crashes depends on the memory layout of the process
+	}
 	causes := cause.Of(c, res)
 	if ctx.Err() != nil || res.Verdict != verdict.Pass && causes == nil {
 		return r
