@@ -42,6 +42,12 @@ func (e *Engine) tryKnownBugs(ctx context.Context) (results []result, avoid map[
 			avoid[fuzztwin.Judge(cases[i])] = true
 		}
 	}
+	// Crashes are confirmed in a moment, so they are handed over before the hangs.
+	crashes := slices.IndexFunc(cases, func(c *scenario.Case) bool { return c.Header.RedisBug.Effect == "crash" })
+	rest := slices.IndexFunc(cases, func(c *scenario.Case) bool { return c.Header.RedisBug.Effect == "corrupt" })
+	if 0 <= crashes && crashes < rest {
+		results = slices.Concat(results[crashes:rest], results[:crashes], results[rest:])
+	}
 	return results, avoid
 }
 

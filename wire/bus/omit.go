@@ -94,7 +94,9 @@ func (o Omit) String() string {
 }
 
 // IsZero reports whether nothing is left out.
-func (o Omit) IsZero() bool { return o.Flags == 0 && o.MFlags == (MFlags{}) && len(o.Exts) == 0 && !o.IP }
+func (o Omit) IsZero() bool {
+	return o.Flags == 0 && o.MFlags == (MFlags{}) && len(o.Exts) == 0 && !o.IP
+}
 
 // Join is what either leaves out.
 func (o Omit) Join(p Omit) Omit {
