@@ -65,7 +65,9 @@ func commandsAlone(c *scenario.Case) bool {
 }
 
 // ofServers are commands for which an engine needs a process around it, or whose answers tell of its sockets.
-var ofServers = []string{"DEBUG RELOAD", "DEBUG LOADAOF", "CLUSTER RESET HARD", "CLUSTER NODES", "CLUSTER SHARDS", "CLIENT LIST", "CLIENT INFO", "DEBUG OBJECT"}
+var ofServers = []string{
+	"DEBUG RELOAD", "DEBUG LOADAOF", "CLUSTER RESET HARD", "CLUSTER NODES", "CLUSTER SHARDS", "CLIENT LIST", "CLIENT INFO", "DEBUG OBJECT", ".freeport",
+}
 
 // stage is the engine of one case.
 type stage struct {
