@@ -154,7 +154,7 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 }
 
 func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
-	ctx := cmd.Context()
+	ctx, began := cmd.Context(), time.Now()
 	shard, err := f.check()
 	if err != nil {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
@@ -178,7 +178,6 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
 	defer func() { err = errors.Join(err, sides.Close()) }()
-	opened := time.Now()
 	if sides.Oracle == nil && !use.targetOnly {
 		return fmt.Errorf("fuzz %s: needs a live oracle. %s", use.name, strings.Join(sides.Why, "\n"))
 	}
@@ -208,7 +207,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 		}
 		fmt.Fprintln(s.stdout, safetext.Lines(strings.Join(append([]string{servers}, less...), "\n")))
 	}
-	opts.SetUp = time.Since(opened)
+	opts.Duration, opts.SetUp = afterSetUp(f.duration, time.Since(began))
 	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
 		err = errors.Join(err, f.writeLists(s, rules.Baseline, sides.Target.Identity(), sum))
 	}
@@ -219,6 +218,13 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 		return nil
 	}
 	return &exitError{code: sum.ExitCode}
+}
+
+// afterSetUp charges a slow set-up to the campaign's duration, of which it leaves at least a third. It returns the rest of both.
+func afterSetUp(duration, setUp time.Duration) (time.Duration, time.Duration) {
+	const usual = 2 * time.Second
+	charged := min(max(0, setUp-usual), duration*2/3)
+	return duration - charged, setUp - charged
 }
 
 // writeLists writes the new differences where --update-baseline or --learn says.

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -77,6 +78,8 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 		s, asWritten := newSeed(c), e.asWritten(c)
 		if asWritten {
 			e.alone = append(e.alone, s)
+		} else if !strings.Contains(s.key, "cluster_state:ok") {
+			continue // the case may not care which slots are served, but a command that is added to it does
 		}
 		if s.key != "" {
 			e.tails, e.bySetup[s.key] = append(e.tails, s), append(e.bySetup[s.key], s)
