@@ -138,6 +138,12 @@ type Telling interface {
 	Told() <-chan struct{}
 }
 
+// Housed is implemented by a node whose working directory is on this machine.
+type Housed interface {
+	// Dir returns the directory. It exists until the node is stopped.
+	Dir() string
+}
+
 // NodeSpec is what a case wants of one node.
 type NodeSpec struct {
 	// Name is the actor's name in the case; it appears in errors and in the
@@ -158,6 +164,10 @@ type NodeSpec struct {
 	// Files are put into the node's directory before its first start, such as
 	// a nodes.conf to load.
 	Files map[string][]byte
+
+	// Inherit, if not empty, is the directory of an earlier node (see [Housed]). The node starts with a copy of all
+	// that is in it, but with its own configuration file. Only a driver with CapFiles takes it.
+	Inherit string
 
 	// Pace is that of the node's clock. Only a driver that is Paced knows another than
 	// the wall's.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,6 +45,10 @@ type campaignUse struct {
 	hook bool
 	// targetOnly is set for an engine that needs no oracle.
 	targetOnly bool
+	// help, if not empty, replaces campaignHelp.
+	help string
+	// adjust, if not nil, is called after engine and has the last word on the campaign's options.
+	adjust func(env campaign.Env, opts *campaign.Options)
 	// engine makes the engine once the sides are open.
 	engine func(ctx context.Context, env campaign.Env) (campaign.Engine, error)
 }
@@ -85,7 +90,7 @@ See docs/fuzzing.md.`
 func campaignCommand(use campaignUse) *cobra.Command {
 	var f campaignFlags
 	cmd := &cobra.Command{
-		Use: use.name, Short: use.short, Long: use.long + campaignHelp, Example: use.example, Args: cobra.NoArgs,
+		Use: use.name, Short: use.short, Long: use.long + cmp.Or(use.help, campaignHelp), Example: use.example, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd, use) },
 	}
 	fl := cmd.Flags()
@@ -200,6 +205,9 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	opts.Shard, opts.Corpus, opts.Own, opts.Lacks = shard, seeds.all, seeds.own, env.Lacking(use.features)
 	opts.Triage.AllowNet = loopback.In(ctx).Nets()
 	opts.Command = strings.Join(os.Args[min(1, len(os.Args)):], " ")
+	if use.adjust != nil {
+		use.adjust(env, &opts)
+	}
 	if f.format == "text" {
 		servers := sides.Details()
 		if use.targetOnly {

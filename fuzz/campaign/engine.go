@@ -72,6 +72,12 @@ type Stats struct {
 	Held map[string]uint64
 	// Accepted counts the differences that the baseline accepts and that the engine did not hand over, by cause; see [triage.Judge].
 	Accepted map[string]uint64
+	// Measures are figures of this episode, by a name that includes their unit. The summary gives the mean and the maximum of each.
+	Measures map[string]float64
+	// Remarks are things worth knowing that are no findings. The summary counts the episodes with each.
+	Remarks []string
+	// Timeline, if not nil, is a page that shows the episode. The campaign keeps the last one as timeline.html.
+	Timeline []byte
 	// Tokens are the coverage tokens reached, each once: "rule:ext-padding", "route:moved", "command:GET".
 	Tokens []string
 	// Digest is SHA-256 of the bytes sent, the same for equal seeds. Zero: the engine has none.

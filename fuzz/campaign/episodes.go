@@ -51,6 +51,7 @@ func (r *runner) play(ctx, whole context.Context, jobs chan<- job) {
 		if !overlaps {
 			r.begin(i)
 			stats, found, err := r.eng.Episode(ctx, seed)
+			r.keepTimeline(&stats)
 			r.finish(ctx, i, stats, found, err, report)
 			continue
 		}

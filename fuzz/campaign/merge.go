@@ -175,6 +175,7 @@ func (t *Totals) join(o *Totals) {
 	t.Unconfirmed += o.Unconfirmed
 	t.Cut += o.Cut
 	t.accept(o.Accepted)
+	t.joinMeasures(o.Measures, o.Remarks)
 	for name, n := range o.Held {
 		t.Held[name] += n
 	}

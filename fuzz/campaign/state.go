@@ -48,18 +48,20 @@ type Kept struct {
 
 // Totals sum up the episodes.
 type Totals struct {
-	Episodes    uint64            `json:"episodes"`
-	Cases       uint64            `json:"cases,omitempty"`
-	Commands    uint64            `json:"commands"`
-	Packets     uint64            `json:"packets"`
-	Windows     uint64            `json:"windows"`
-	Restarts    uint64            `json:"restarts"`
-	Flaky       uint64            `json:"flaky"`
-	Unconfirmed uint64            `json:"unconfirmed,omitempty"`
-	Cut         uint64            `json:"cut"`
-	Held        map[string]uint64 `json:"held"`               // inputs not sent because of a quirk, by quirk
-	Accepted    map[string]uint64 `json:"accepted,omitempty"` // differences that the baseline accepts, by cause
-	Tokens      map[string]uint64 `json:"tokens"`             // episodes that reached each
+	Episodes    uint64             `json:"episodes"`
+	Cases       uint64             `json:"cases,omitempty"`
+	Commands    uint64             `json:"commands"`
+	Packets     uint64             `json:"packets"`
+	Windows     uint64             `json:"windows"`
+	Restarts    uint64             `json:"restarts"`
+	Flaky       uint64             `json:"flaky"`
+	Unconfirmed uint64             `json:"unconfirmed,omitempty"`
+	Cut         uint64             `json:"cut"`
+	Held        map[string]uint64  `json:"held"`               // inputs not sent because of a quirk, by quirk
+	Accepted    map[string]uint64  `json:"accepted,omitempty"` // differences that the baseline accepts, by cause
+	Tokens      map[string]uint64  `json:"tokens"`             // episodes that reached each
+	Measures    map[string]Measure `json:"measures,omitempty"`
+	Remarks     map[string]uint64  `json:"remarks,omitempty"` // episodes with each
 }
 
 func (t *Totals) add(s *Stats) {
@@ -76,6 +78,7 @@ func (t *Totals) add(s *Stats) {
 		t.Held[name] += n
 	}
 	t.accept(s.Accepted)
+	t.measure(s)
 	for _, token := range s.Tokens {
 		t.Tokens[token]++
 	}
@@ -93,6 +96,7 @@ func (t *Totals) accept(hits map[string]uint64) {
 // clone copies the totals, whose maps go on being written to.
 func (t Totals) clone() Totals {
 	t.Held, t.Accepted, t.Tokens = maps.Clone(t.Held), maps.Clone(t.Accepted), maps.Clone(t.Tokens)
+	t.Measures, t.Remarks = maps.Clone(t.Measures), maps.Clone(t.Remarks)
 	return t
 }
 

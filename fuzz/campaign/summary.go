@@ -220,6 +220,7 @@ func (s *Summary) WriteText(w io.Writer) error {
 		fmt.Fprintf(&b, "held back %d inputs: %s\n", t.Held[name], name)
 	}
 	writeAccepted(&b, t.Accepted)
+	t.writeMeasures(&b)
 	for _, c := range s.Coverage {
 		if c.Total == 0 {
 			fmt.Fprintf(&b, "covered %d %s\n", c.Reached, c.Class)

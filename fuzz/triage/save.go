@@ -141,6 +141,12 @@ func (t *Triage) publish(g *Group, full Group, f *finding) error {
 			return err
 		}
 	}
+	t.announce(g, full, f.result)
+	return nil
+}
+
+// announce makes a reserved group visible.
+func (t *Triage) announce(g *Group, full Group, res *verdict.Result) {
 	t.announcing.Lock()
 	defer t.announcing.Unlock()
 	t.mu.Lock()
@@ -150,9 +156,8 @@ func (t *Triage) publish(g *Group, full Group, f *finding) error {
 	t.groups = append(t.groups, g)
 	t.mu.Unlock()
 	if t.opts.OnGroup != nil {
-		t.opts.OnGroup(full, f.result)
+		t.opts.OnGroup(full, res)
 	}
-	return nil
 }
 
 // comments state the one point of a finding, so that its case can be promoted as it is.
@@ -165,10 +170,7 @@ func comments(g *Group, f *finding) []string {
 }
 
 // write makes the folder of a finding, whole or not at all.
-func (t *Triage) write(g *Group, f *finding, small *scenario.Case) (err error) {
-	if err := os.MkdirAll(t.opts.Dir, 0o755); err != nil {
-		return fmt.Errorf("triage: %w", err)
-	}
+func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
 	g.Dir = filepath.Join(t.opts.Dir, f.cause.Slug())
 	g.Path = filepath.Join(g.Dir, "repro"+scenario.Ext)
 	g.Replay = t.replay(g, f)
@@ -182,8 +184,15 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) (err error) {
 		return fmt.Errorf("triage: %s: %w", g.Dir, err)
 	}
 	files = append(files, evidence.File{Name: "original" + scenario.Ext, Data: scenario.Format(f.whole)})
-	files = append(files, evidence.File{Name: findingFile, Data: g.marshal()})
+	return t.writeFolder(g, files)
+}
 
+// writeFolder writes the files of a group and its finding.json, all or none.
+func (t *Triage) writeFolder(g *Group, files []evidence.File) (err error) {
+	if err := os.MkdirAll(t.opts.Dir, 0o755); err != nil {
+		return fmt.Errorf("triage: %w", err)
+	}
+	files = append(files, evidence.File{Name: findingFile, Data: g.marshal()})
 	tmp, err := os.MkdirTemp(t.opts.Dir, ".partial-")
 	if err != nil {
 		return fmt.Errorf("triage: %w", err)

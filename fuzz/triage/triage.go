@@ -65,6 +65,8 @@ type Candidate struct {
 	Small bool
 	// Result is what the engine saw when it ran this very case, or nil. It replaces the first run. A Small case with a Result is not reduced.
 	Result *verdict.Result
+	// Subject, if not nil, is a candidate that is no case. Of the other fields only Seed and Episode are used then.
+	Subject Subject
 }
 
 // SmallBudget bounds the reduction of a case that is small.
@@ -124,6 +126,8 @@ type Group struct {
 	Steps     int `json:"steps"` // of the reduced case
 	// OutOfTime is set if the campaign ended before the hit could be confirmed or dismissed.
 	OutOfTime bool `json:"not_confirmed_in_time,omitempty"`
+	// Flaky is set if the fault came again too rarely to tell the target from the oracle.
+	Flaky bool `json:"flaky,omitempty"`
 	// Reduction is one line on what the reduction did.
 	Reduction string `json:"reduction"`
 	// Survival says, of a fault of the oracle, how the target alone bore the same case: "lives", "shows the same", or its own cause.
@@ -142,7 +146,7 @@ type Group struct {
 // Steady reports whether the fault came again, and, where it is a difference, every time: one that comes and goes is up to time, on either
 // side.
 func (g *Group) Steady() bool {
-	return g.Confirmed > 0 && (g.Kind != Divergence || g.Confirmed == g.Times)
+	return g.Confirmed > 0 && !g.Flaky && (g.Kind != Divergence || g.Confirmed == g.Times)
 }
 
 // Learnable reports whether a baseline can accept the group: it is a confirmed difference of the target, and no crash or hang.
@@ -234,6 +238,9 @@ func (t *Triage) Plays() int {
 // fault is known already. The group is a copy; it is nil for a further hit of a fault that is still being worked on. The
 // error is a mistake in the candidate, or ctx's.
 func (t *Triage) Add(ctx context.Context, c Candidate) (*Group, error) {
+	if c.Subject != nil {
+		return t.addSubject(ctx, c)
+	}
 	text := ""
 	if c.Note != "" {
 		text = noteKey(c.Kind, c.Note)

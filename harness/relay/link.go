@@ -97,26 +97,42 @@ func (l *link) end() {
 func (l *link) direction(forth bool) direction {
 	l.net.mu.Lock()
 	defer l.net.mu.Unlock()
-	d := direction{l.net.names[l.dialler], l.relay.name}
+	d := direction{l.diallerName(), l.relay.name}
 	if !forth {
 		d.from, d.to = d.to, d.from
 	}
 	return d
 }
 
+// diallerName is empty for a stranger. net.mu is held.
+func (l *link) diallerName() string {
+	if name, ok := l.net.sources[addrPort(l.front.RemoteAddr()).Addr()]; ok {
+		return name
+	}
+	return l.net.names[l.dialler]
+}
+
 // read takes frames from c, notes when each is due and queues it.
 func (l *link) read(c *net.TCPConn, forth bool, queue chan<- item) {
 	defer close(queue)
 	r := bufio.NewReaderSize(c, strayLen)
+	next := readFrame
+	if l.net.cfg.Stream {
+		next = readChunk
+	}
 	for {
-		frame, err := readFrame(r)
-		if forth && len(frame) >= bus.HeaderLen {
+		frame, err := next(r)
+		if forth && !l.net.cfg.Stream && len(frame) >= bus.HeaderLen {
 			l.net.mu.Lock()
 			l.dialler = bus.View(frame).Sender()
 			l.net.mu.Unlock()
 		}
 		now, _ := l.net.look(l.direction(forth))
 		it := item{due: time.Now().Add(now.delay), bytes: frame, last: err != nil}
+		if err != nil && forth && now.how == Silence && l.net.cfg.DropUnopened && l.unopened() {
+			l.end()
+			return
+		}
 		select {
 		case queue <- it:
 		case <-l.ctx.Done():
@@ -126,6 +142,13 @@ func (l *link) read(c *net.TCPConn, forth bool, queue chan<- item) {
 			return
 		}
 	}
+}
+
+// unopened reports whether nothing of the link has reached the node.
+func (l *link) unopened() bool {
+	l.net.mu.Lock()
+	defer l.net.mu.Unlock()
+	return l.back == nil
 }
 
 // write delivers, holds back or refuses the queued frames, each when it is due.
@@ -265,11 +288,19 @@ func readFrame(r *bufio.Reader) ([]byte, error) {
 	}
 	n, err := bus.FrameLen(prefix)
 	if err != nil || n > maxFrame {
-		b := make([]byte, max(r.Buffered(), 1))
-		k, err := r.Read(b)
-		return b[:k], err
+		return readChunk(r)
 	}
 	b := make([]byte, n)
 	k, err := io.ReadFull(r, b)
 	return b[:k], err
+}
+
+// readChunk waits for bytes and reads those that have arrived.
+func readChunk(r *bufio.Reader) ([]byte, error) {
+	if _, err := r.Peek(1); err != nil {
+		return nil, err
+	}
+	b := make([]byte, r.Buffered())
+	_, err := io.ReadFull(r, b)
+	return b, err
 }

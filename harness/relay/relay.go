@@ -6,8 +6,10 @@
 // It moves whole frames and looks at no more of them than their length and their
 // sender, by which it knows the pair that a link belongs to. It never changes, makes
 // or reorders a packet, has no opinion on clusters, touches loopback only and must
-// never import node/: the tester does not lean on the tested. Client and replication
-// connections do not pass here and are never cut.
+// never import node/: the tester does not lean on the tested.
+//
+// With [Config].Stream the relays carry any protocol, such as replication, and know a
+// dialler by its source address.
 package relay
 
 import (
@@ -61,6 +63,12 @@ type Config struct {
 	// Trace, if set, is told of every frame. It is called from several goroutines at
 	// once and must not call the network.
 	Trace func(TraceEvent)
+	// Stream passes bytes on as they come instead of looking for bus frames. The dialler
+	// must speak first, and has a name only through [Net.KnowSource].
+	Stream bool
+	// DropUnopened discards a link that its dialler opens and closes again while the direction is silent.
+	// On a real network that connection would never have been made.
+	DropUnopened bool
 }
 
 // direction is an ordered pair of names.
@@ -80,7 +88,8 @@ type Net struct {
 
 	mu      sync.Mutex
 	relays  map[string]*relay
-	names   map[bus.ID]string // every id a node was ever known by
+	names   map[bus.ID]string     // every id a node was ever known by
+	sources map[netip.Addr]string // the address that each node dials from
 	rules   map[direction]rule
 	changed chan struct{} // closed and replaced when a rule changes
 	links   map[*link]struct{}
@@ -98,7 +107,7 @@ type relay struct {
 func New(cfg Config) *Net {
 	return &Net{
 		cfg: cfg, relays: map[string]*relay{}, names: map[bus.ID]string{}, rules: map[direction]rule{},
-		changed: make(chan struct{}), links: map[*link]struct{}{},
+		changed: make(chan struct{}), links: map[*link]struct{}{}, sources: map[netip.Addr]string{},
 	}
 }
 
@@ -148,6 +157,13 @@ func (n *Net) Know(name string, id bus.ID) {
 	n.names[id] = name
 }
 
+// KnowSource says that all links from an address are those of one node, whatever their frames say.
+func (n *Net) KnowSource(name string, source netip.Addr) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.sources[source] = name
+}
+
 // Cut stops what from sends to to from now on; the other direction is as it was. A
 // frame whose writing has begun may still arrive. With [Reset] the links between the
 // two are gone when Cut returns, whoever opened them.
@@ -189,7 +205,7 @@ func (n *Net) change(from, to string, set func(*rule)) error {
 		return nil
 	}
 	for l := range n.links {
-		if dialler := n.names[l.dialler]; dialler == from && l.relay.name == to || dialler == to && l.relay.name == from {
+		if dialler := l.diallerName(); dialler == from && l.relay.name == to || dialler == to && l.relay.name == from {
 			l.reset()
 		}
 	}

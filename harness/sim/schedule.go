@@ -28,6 +28,7 @@ func Ops() []Op {
 		&Failover{}, &ForceFailover{}, &Takeover{}, &Bump{}, &Move{}, &Import{}, &Replicate{},
 		&Forget{}, &Reset{}, &Join{}, &Wait{},
 		&Converge{}, &Switch{},
+		&CutBus{}, &Remove{}, &Upgrade{}, &Downgrade{},
 	}
 }
 
@@ -181,6 +182,7 @@ func (s *Setup) fields() []setupField {
 		{"validity", intText(&s.Validity), setInt(&s.Validity)},
 		{"barrier", intText(&s.Barrier), setInt(&s.Barrier)},
 		{"meet", func() string { return strconv.FormatBool(s.Meet) }, func(t string) (err error) { s.Meet, err = strconv.ParseBool(t); return }},
+		{"config", func() string { return s.Config }, func(t string) error { s.Config = t; return nil }},
 	}
 }
 
@@ -205,7 +207,9 @@ func setInt(p *int) func(text string) error {
 func (s *Schedule) MarshalText() ([]byte, error) {
 	b := []byte("cluster")
 	for _, f := range s.fields() {
-		b = fmt.Appendf(b, " %s=%s", f.name, f.text())
+		if text := f.text(); text != "" {
+			b = fmt.Appendf(b, " %s=%s", f.name, text)
+		}
 	}
 	b = append(b, '\n')
 	for _, ev := range s.Events {

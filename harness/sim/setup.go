@@ -31,6 +31,9 @@ type Setup struct {
 	// Meet lets the hosts find each other by CLUSTER MEET; else they begin with a saved
 	// configuration, as after a restart.
 	Meet bool
+	// Config lists further directives for real servers, as "appendonly:yes,repl-diskless-load:swapdb".
+	// The simulator has nothing that they would change.
+	Config string
 }
 
 // DefaultSetup is a cluster of seven nodes, three of them masters.

@@ -9,18 +9,14 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/internal/writeledger"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // tags are hash tags of slots 0 and up.
 var tags = func() (list [100]string) {
-	for i, left := 0, len(list); left > 0; i++ {
-		tag := fmt.Sprintf("{%d}", i)
-		if s := slot.Of([]byte(tag)); int(s) < len(list) && list[s] == "" {
-			list[s] = tag
-			left--
-		}
+	for s := range list {
+		list[s] = writeledger.Tag(uint16(s))
 	}
 	return list
 }()
@@ -31,30 +27,18 @@ type writer struct {
 	rand  *rand.Rand
 	addr  string // of who owns the slots, as far as it knows
 	conns map[string]*client
-	want  map[string][]string // by key: what is added to it, in order
+	want  writeledger.Ledger
 	done  int
 }
 
 // write changes a key and notes what it was told.
 func (w *writer) write() error {
 	n := w.rand.IntN(40)
-	kind := n % 5
+	kind := writeledger.Kind(n) % writeledger.Kinds
 	key := fmt.Sprintf("%s%s:%d", tags[w.rand.IntN(len(tags))], w.name, n)
 	value := fmt.Sprint(w.done)
-	var words []string
-	switch kind {
-	case 0:
-		words = []string{"RPUSH", key, value}
-	case 1:
-		words = []string{"SADD", key, value}
-	case 2:
-		words = []string{"HSET", key, value, value}
-	case 3:
-		words = []string{"ZADD", key, value, value}
-	case 4:
-		words = []string{"APPEND", key, value + " "}
-	}
-	if len(w.want[key]) > 0 && w.rand.IntN(50) == 0 {
+	words := kind.Add(key, value)
+	if len(w.want[key].Values) > 0 && w.rand.IntN(50) == 0 {
 		words, value = []string{"DEL", key}, ""
 	}
 	v, err := w.send(words)
@@ -68,7 +52,7 @@ func (w *writer) write() error {
 	if value == "" {
 		delete(w.want, key)
 	} else {
-		w.want[key] = append(w.want[key], value)
+		w.want.Add(key, kind, value)
 	}
 	return nil
 }
@@ -105,7 +89,7 @@ type load struct {
 func startLoad(t testing.TB, addr string, writers int) *load {
 	l := &load{}
 	for i := range writers {
-		w := &writer{name: fmt.Sprint("w", i), rand: rand.New(rand.NewPCG(1, uint64(i))), addr: addr, conns: map[string]*client{}, want: map[string][]string{}}
+		w := &writer{name: fmt.Sprint("w", i), rand: rand.New(rand.NewPCG(1, uint64(i))), addr: addr, conns: map[string]*client{}, want: writeledger.Ledger{}}
 		l.writers = append(l.writers, w)
 		l.wg.Go(func() {
 			for !l.stop.Load() {
@@ -139,8 +123,9 @@ func (l *load) check(t testing.TB, s *server) {
 	for _, w := range l.writers {
 		for key, want := range w.want {
 			keys++
-			if got := content(s, key); !slices.Equal(got, want) {
-				t.Errorf("%s has %d elements in %s, want %d; the last ones are %q, want %q", s.Name(), len(got), key, len(want), last(got), last(want))
+			if got := want.Kind.Values(s.ask(want.Kind.Read(key)...)); !slices.Equal(got, want.Values) {
+				t.Errorf("%s has %d elements in %s, want %d; the last ones are %q, want %q",
+					s.Name(), len(got), key, len(want.Values), last(got), last(want.Values))
 			}
 		}
 	}
@@ -150,32 +135,6 @@ func (l *load) check(t testing.TB, s *server) {
 }
 
 func last(list []string) []string { return list[max(0, len(list)-3):] }
-
-// content is what was added to a key, in order.
-func content(s *server, key string) (list []string) {
-	var words []string
-	switch s.text("TYPE", key) {
-	case "list":
-		words = []string{"LRANGE", key, "0", "-1"}
-	case "set":
-		words = []string{"SMEMBERS", key}
-	case "hash":
-		words = []string{"HKEYS", key}
-	case "zset":
-		words = []string{"ZRANGE", key, "0", "-1"}
-	case "string":
-		return strings.Fields(s.text("GET", key))
-	default:
-		return nil
-	}
-	for _, e := range s.ask(words...).Elems {
-		list = append(list, string(e.Str))
-	}
-	if words[0] == "SMEMBERS" || words[0] == "HKEYS" { // in no order
-		slices.SortFunc(list, func(a, b string) int { return len(a) - len(b) + 2*strings.Compare(a, b)*b2i(len(a) == len(b)) })
-	}
-	return list
-}
 
 func b2i(b bool) int {
 	if b {

@@ -111,6 +111,9 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 		if err := b.clear(); err != nil {
 			return err
 		}
+		if err := launch.Inherit(b.dir, spec.Inherit, logName, b.conf); err != nil {
+			return err
+		}
 		for name, data := range spec.Files {
 			if err := checkName(name); err != nil {
 				return err
@@ -237,6 +240,9 @@ func (n *node) BusAddr() netip.AddrPort {
 }
 
 func (n *node) Conf() string { return n.conf }
+
+// Dir implements oracle.Housed.
+func (n *node) Dir() string { return n.box.dir }
 
 func (n *node) Log() string {
 	n.mu.Lock()

@@ -60,6 +60,9 @@ func (n *node) BusAddr() netip.AddrPort {
 
 func (n *node) Conf() string { return n.conf }
 
+// Dir implements oracle.Housed.
+func (n *node) Dir() string { return n.dir }
+
 // Log is complete up to the last answer of the server.
 func (n *node) Log() string {
 	n.mu.Lock()

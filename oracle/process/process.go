@@ -244,6 +244,9 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 		return nil, fail("reserve ports", err)
 	}
 	n.conf = d.defaults.Conf(port, n.dir, "", n.directives)
+	if err := launch.Inherit(n.dir, spec.Inherit); err != nil {
+		return nil, fail("copy the files of the earlier node", err)
+	}
 	for name, data := range spec.Files {
 		if err := n.WriteFile(name, data); err != nil {
 			return nil, fail("write "+name, err)

@@ -1,0 +1,176 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz/plan"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/safetext"
+)
+
+// clusterFuzz are the flags of fuzz cluster, and what it has opened.
+type clusterFuzz struct {
+	cmd                         *cobra.Command
+	opts                        clusterfuzz.Options
+	faults, upgradeFrom, replay string
+	engine                      *clusterfuzz.Engine
+}
+
+// Defaults that differ from those of other campaigns, because an episode takes about ten seconds.
+const (
+	clusterDuration     = 2 * time.Minute
+	clusterReduceBudget = 3 * time.Minute
+	// clusterReplays is how often --replay runs a schedule that shows nothing.
+	clusterReplays = 3
+)
+
+func fuzzClusterCommand() *cobra.Command {
+	c := &clusterFuzz{}
+	c.cmd = campaignCommand(campaignUse{
+		name:  "cluster",
+		short: "Inject faults into real clusters of the target, under writes",
+		long: `Starts a cluster of the target and one of Redis, and runs the same seeded schedule on both
+while clients write: kills, pauses, partitions, delays, failovers, slot migrations and
+membership changes. Checks epochs, votes, convergence, replicas, restarts and the clients'
+history. A violation counts only if it reproduces and Redis does not show it. It is
+reduced and saved with a replay command and a timeline.
+
+With --upgrade-from, each episode is a rolling upgrade to the target.`,
+		help: `
+
+--shard, --resume, --baseline and the exit codes work as for the other fuzzers.
+See docs/cluster.md.`,
+		example: `slotdiff fuzz cluster --target "cmd:./my-server" --duration 10m
+slotdiff fuzz cluster --target cmd:./new --upgrade-from cmd:./old --faults none --execs 1`,
+		hook: true, flags: c.flags, engine: c.newEngine, adjust: c.adjust,
+	})
+	run := c.cmd.RunE
+	c.cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		if err := c.prepare(cmd.Context()); err != nil {
+			return fmt.Errorf("fuzz cluster: %w", err)
+		}
+		if c.opts.Old != nil {
+			defer func() { err = errors.Join(err, c.opts.Old.Close()) }()
+		}
+		return run(cmd, args)
+	}
+	return c.cmd
+}
+
+func (c *clusterFuzz) flags(fl *pflag.FlagSet) {
+	fl.IntVar(&c.opts.Plan.Shards, "masters", plan.MinShards, fmt.Sprintf("masters in each cluster, %d to %d", plan.MinShards, plan.MaxShards))
+	fl.IntVar(&c.opts.Plan.Replicas, "replicas", 0, fmt.Sprintf("replicas of each master, 0 to %d (default: each seed draws 1 or 2)", plan.MaxReplicas))
+	fl.StringVar(&c.faults, "faults", "all", "`kinds` of fault: all, none, or some of "+strings.ReplaceAll(plan.All.String(), ",", ", "))
+	fl.StringVar(&c.upgradeFrom, "upgrade-from", "", "start every node as this `server`, then replace them one at a time by the target")
+	fl.BoolVar(&c.opts.Plan.Rollback, "rollback", false, "with --upgrade-from: go back to the old version afterwards")
+	fl.StringVar(&c.replay, "replay", "", "run only the schedule in this `file`")
+	fl.Lookup("duration").Usage = "stop after this time (2m if --execs is not given either)"
+	budget := fl.Lookup("reduce-budget")
+	budget.DefValue = clusterReduceBudget.String()
+	err := budget.Value.Set(budget.DefValue)
+	for _, unused := range []string{"corpus", "workers", "learn"} {
+		err = errors.Join(err, fl.MarkHidden(unused))
+	}
+	if err != nil {
+		panic(err) // campaignCommand has defined these flags
+	}
+}
+
+// prepare checks the flags, reads the schedule and opens the old version.
+func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
+	fl, p := c.cmd.Flags(), &c.opts.Plan
+	switch {
+	case p.Shards < plan.MinShards || p.Shards > plan.MaxShards:
+		return fmt.Errorf("--masters %d: want %d to %d", p.Shards, plan.MinShards, plan.MaxShards)
+	case p.Replicas < 0 || p.Replicas > plan.MaxReplicas:
+		return fmt.Errorf("--replicas %d: want 0 to %d", p.Replicas, plan.MaxReplicas)
+	case p.Rollback && c.upgradeFrom == "":
+		return errors.New("--rollback needs --upgrade-from")
+	case fl.Changed("corpus") || fl.Changed("workers"):
+		return errors.New("--corpus and --workers do not apply to clusters")
+	case !fl.Changed("replicas"):
+		p.Replicas = -1
+	}
+	if p.Faults, err = plan.ParseFaults(c.faults); err != nil {
+		return fmt.Errorf("--faults: %w", err)
+	}
+	if c.replay != "" {
+		if c.opts.Schedule, err = readClusterSchedule(c.replay); err != nil {
+			return err
+		}
+	}
+	if c.upgradeFrom == "" {
+		return nil
+	}
+	old, err := sides.OpenSpec(ctx, "--upgrade-from", c.upgradeFrom, lineWriter(c.cmd.ErrOrStderr()))
+	if err == nil && old.Recorded() {
+		return errors.New("--upgrade-from: a recording cannot be upgraded; name a server")
+	} else if err == nil {
+		c.opts.Old = old.Driver
+	}
+	return err
+}
+
+func readClusterSchedule(file string) (*sim.Schedule, error) {
+	text, err := textfile.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	s := new(sim.Schedule)
+	if err = s.UnmarshalText(text); err == nil {
+		err = plan.Validate(s, plan.All)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return s, nil
+}
+
+func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+	fl := c.cmd.Flags()
+	c.opts.Hook = fl.Lookup("topology-hook").Value.String()
+	if c.engine, err = clusterfuzz.New(ctx, env, c.opts); err != nil {
+		return nil, fmt.Errorf("fuzz cluster: %w", err)
+	}
+	for _, line := range c.engine.LeftOut {
+		if fl.Changed("faults") && c.faults != "all" {
+			return nil, fmt.Errorf("fuzz cluster: --faults %s: %s", c.faults, line)
+		}
+		fmt.Fprintln(c.cmd.ErrOrStderr(), safetext.Line(line))
+	}
+	return c.engine, nil
+}
+
+func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
+	opts.Serial, opts.Corpus, opts.Own = true, c.engine.Digest(), ""
+	opts.Lacks = env.Lacking(feature.Transactions | feature.Scripts | feature.PubSub | c.opts.Plan.Faults.Features())
+	switch {
+	case opts.Duration > 0 || opts.Execs > 0:
+	case c.replay != "":
+		opts.Execs, opts.UntilFinding = clusterReplays, true
+	default:
+		opts.Duration = clusterDuration
+	}
+	words := opts.Triage.Flags
+	for _, name := range []string{"oracle", "target", "upgrade-from", "control"} {
+		if f := c.cmd.Flags().Lookup(name); f.Changed {
+			words = append(words, "--"+name+"="+f.Value.String())
+		}
+	}
+	c.engine.Replay = func(path string) string {
+		return evidence.CommandLine(append([]string{"fuzz", "cluster", "--replay", path}, words...)...)
+	}
+}

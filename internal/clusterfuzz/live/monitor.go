@@ -1,0 +1,178 @@
+package live
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz/plan"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/feature"
+)
+
+const (
+	// pollInterval is the pause between two polls of a cluster of six nodes.
+	pollInterval = 100 * time.Millisecond
+	// hangLimit is how long a node may fail to answer.
+	hangLimit = 20 * time.Second
+)
+
+func (c *cluster) interval() time.Duration {
+	return pollInterval * time.Duration(1+len(c.members)/12)
+}
+
+// await polls until check finds nothing, and otherwise returns its last violation. A poll counts as one interval however long it takes,
+// so the limit stretches on a busy machine.
+func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *record.Violation) error {
+	for spent := time.Duration(0); ; spent += c.interval() {
+		v := check()
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case v == nil:
+			return nil
+		case spent >= limit:
+			return v
+		}
+		sleep(ctx, c.interval())
+	}
+}
+
+// monitor polls a node until the run ends.
+func (c *cluster) monitor(ctx context.Context, m *member) {
+	var silence time.Duration
+	for sleep(ctx, c.interval()) {
+		_, err := c.poll(ctx, m)
+		switch {
+		case err == nil || isSkip(err):
+			silence = 0
+		case client.IsTimeout(err):
+			silence += replyTimeout
+		default:
+			silence += c.interval()
+		}
+		if silence > hangLimit {
+			c.fail(ctx, record.Violated(record.Hang, "a node stops answering", "%s: %v", m.name, err))
+		}
+	}
+}
+
+// poll returns a node's view, after checking it and drawing conclusions from it.
+func (c *cluster) poll(ctx context.Context, m *member) (*view, error) {
+	m.polling.Lock() // so that views are observed in the order in which they were taken
+	defer m.polling.Unlock()
+	c.mu.Lock()
+	life, id, idle := m.life, m.id, m.down || m.paused
+	c.mu.Unlock()
+	if idle {
+		return nil, skip(m.name + " is not running")
+	}
+	voted := c.votes.lastVote(id)
+	v, err := m.look(ctx)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if m.life != life || m.paused {
+		return nil, skip(m.name + " is not running")
+	}
+	if err != nil {
+		return nil, err
+	}
+	v.life = life
+	if v.self.Name == m.id {
+		if !c.Lacks().Has(feature.Bus) {
+			c.violate(checkEpochs(m.name, m.seen, v, voted))
+		}
+		c.observe(m, v)
+	}
+	return v, nil
+}
+
+// checkEpochs compares two views of one node. voted is an epoch in which the node had voted before the second was taken.
+//
+// Redis does not save an epoch that it has only heard of, so the current epoch may fall in a restart, but not below a vote.
+func checkEpochs(name string, before, now *view, voted uint64) *record.Violation {
+	current, err := strconv.ParseUint(field(now.info, "cluster_current_epoch"), 10, 64)
+	if err == nil && current < voted {
+		return record.Violated(record.EpochsRise, "a node forgets an epoch in which it voted", "%s voted in %d and is at %d", name, voted, current)
+	}
+	if before == nil {
+		return nil
+	}
+	if was, _ := strconv.ParseUint(field(before.info, "cluster_current_epoch"), 10, 64); err == nil && before.life == now.life && current < was {
+		return record.Violated(record.EpochsRise, "the current epoch falls", "%s: from %d to %d", name, was, current)
+	}
+	if !before.self.Slots.Empty() && !now.self.Slots.Empty() && now.self.Epoch < before.self.Epoch {
+		return record.Violated(record.EpochsRise, "the config epoch of a master falls", "%s: from %d to %d", name, before.self.Epoch, now.self.Epoch)
+	}
+	return nil
+}
+
+// observe records the roles in a view. c.mu is held.
+func (c *cluster) observe(m *member, v *view) {
+	before := m.seen
+	m.seen, m.lane.View = v, v.text
+	for _, line := range v.lines {
+		if failed := c.byID(line.Name); failed != nil && c.faults == 0 && slices.Contains(line.Flags, "fail") {
+			c.fault() // the machine has starved it
+		}
+	}
+	if master := c.byID(v.self.Master); v.self.Master != "" {
+		change := record.Change{State: record.Replica, Of: "?"}
+		if m.copied = true; master != nil {
+			change.Of = master.name
+			if master.shard != m.shard {
+				m.shard, m.stale, c.exposure.reshuffled = master.shard, true, true
+			}
+		}
+		c.show(m, change)
+	} else {
+		c.show(m, record.Change{State: record.Master, Epoch: v.self.Epoch})
+	}
+	for shard := range c.masters {
+		_, anchor := plan.Share(&c.setup, shard)
+		line := v.owner(anchor)
+		if line == nil {
+			continue
+		}
+		// Other nodes may have seen a master that is gone before its own next poll. Their views can be old, so they only count once.
+		if owner := c.byID(line.Name); owner == m && before != nil && before.self.Master != "" && c.masters[shard] != m {
+			c.promote(shard, m, line.Epoch)
+		} else if owner != nil && !c.everMasters[owner] {
+			c.promote(shard, owner, line.Epoch)
+		}
+	}
+}
+
+// promote records the new master of a shard. c.mu is held.
+func (c *cluster) promote(shard int, m *member, epoch uint64) {
+	coordinated := m.invited && c.faults == 0 && c.timeout >= plan.CalmTimeout*time.Millisecond
+	c.exposure.promoted(shard, coordinated, m.stale)
+	c.masters[shard], c.everMasters[m], m.invited = m, true, false
+	if coordinated {
+		c.tokens["event:manual-failover"] = true
+	} else {
+		c.tokens["event:failover"] = true
+	}
+	if !c.unelected {
+		c.violate(c.votes.checkWin(m.name, epoch, c.setup.Masters/2+1))
+	}
+}
+
+// fault records a kill, a pause or a cut. c.mu is held.
+func (c *cluster) fault() {
+	c.faults++
+	c.exposure.fault()
+}
+
+// show adds a change to a node's lane, if it is one. c.mu is held.
+func (c *cluster) show(m *member, change record.Change) {
+	if n := len(m.lane.Changes); n > 0 {
+		if change.At = m.lane.Changes[n-1].At; change == m.lane.Changes[n-1] {
+			return
+		}
+	}
+	change.At = c.now()
+	m.lane.Changes = append(m.lane.Changes, change)
+}

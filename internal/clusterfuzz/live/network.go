@@ -1,0 +1,102 @@
+package live
+
+import (
+	"errors"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/relay"
+)
+
+// sourceOf returns the loopback address that a node dials from, by which the relays know it.
+func sourceOf(node int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 1, byte(1 + node)}) }
+
+// path is the state of the way from one node to another.
+type path struct {
+	cut, busCut bool
+	delay       time.Duration
+}
+
+// network leads the nodes' links through relays: bus packets through one net, replication and atomic migration through another.
+// Either may be nil. Clients connect to the nodes directly.
+type network struct {
+	bus, data *relay.Net
+	names     []string
+
+	mu    sync.Mutex
+	paths [][]path // by sender and receiver
+	lags  []int    // how many lags hold back what each node receives through data
+}
+
+func newNetwork(names []string) *network {
+	n := &network{names: names, lags: make([]int, len(names))}
+	for range names {
+		n.paths = append(n.paths, make([]path, len(names)))
+	}
+	return n
+}
+
+// change edits every path that selects accepts.
+func (n *network) change(selects func(from, to int) bool, edit func(*path)) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for from := range n.paths {
+		for to := range n.paths {
+			if from != to && selects(from, to) {
+				edit(&n.paths[from][to])
+				n.apply(from, to)
+			}
+		}
+	}
+}
+
+// apply gives the relays the state of a path. n.mu is held.
+func (n *network) apply(from, to int) {
+	p := n.paths[from][to]
+	for net, cut := range map[*relay.Net]bool{n.bus: p.cut || p.busCut, n.data: p.cut || n.lags[to] > 0} {
+		if net == nil {
+			continue
+		}
+		how := relay.None
+		if cut {
+			how = relay.Silence
+		}
+		must(errors.Join(net.Cut(n.names[from], n.names[to], how), net.Delay(n.names[from], n.names[to], p.delay)))
+	}
+}
+
+// lag adds delta to the lags of a node.
+func (n *network) lag(node, delta int) {
+	n.mu.Lock()
+	n.lags[node] += delta
+	n.mu.Unlock()
+	n.change(func(_, to int) bool { return to == node }, func(*path) {})
+}
+
+// sever resets the connections between two nodes.
+func (n *network) sever(a, b int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, net := range []*relay.Net{n.bus, n.data} {
+		if net != nil {
+			must(net.Cut(n.names[a], n.names[b], relay.Reset))
+		}
+	}
+	n.apply(a, b)
+}
+
+func (n *network) close() {
+	for _, net := range []*relay.Net{n.bus, n.data} {
+		if net != nil {
+			_ = net.Close() // a listener that fails to close has nothing to lose
+		}
+	}
+}
+
+// must is for errors that only a wrong name can cause.
+func must(err error) {
+	if err != nil {
+		panic("live: " + err.Error())
+	}
+}

@@ -1,0 +1,112 @@
+// Measure injects faults into the bundled node and reports which of them `slotdiff fuzz cluster` finds. Run it at the root of a checkout:
+//
+//	go run ./internal/clusterfuzz/measure [-draw 20] [-seed 1] [-limit 5m] [FAULT...]
+//
+// Without names it draws among the registry's S2 faults in epochs, failover and migration.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"os"
+	"os/signal"
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/calibrate"
+	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz/plan"
+	"github.com/slotdiff/slotdiff/oracle/bundled"
+)
+
+var (
+	draw  = flag.Int("draw", 20, "how many faults to draw")
+	seed  = flag.Uint64("seed", 1, "the seed of the draw and of the campaigns")
+	limit = flag.Duration("limit", 5*time.Minute, "the time for each fault")
+)
+
+func main() {
+	flag.Parse()
+	if err := run(); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func choose() ([]calibrate.Fault, error) {
+	if flag.NArg() > 0 {
+		return calibrate.Select(calibrate.Faults(), flag.Args())
+	}
+	faults, err := calibrate.Select(calibrate.Faults(), []string{"E007", "E010", "E011", "E019", "E023"})
+	faults = slices.DeleteFunc(faults, func(f calibrate.Fault) bool { return f.State != calibrate.S2 })
+	rand.New(rand.NewPCG(*seed, 0)).Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
+	return faults[:min(max(*draw, 0), len(faults))], err
+}
+
+func run() (err error) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	faults, err := choose()
+	if err != nil {
+		return err
+	}
+	overlay, err := calibrate.Combine(".", faults)
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "slotdiff-measure-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	exe, err := overlay.Build(ctx, dir)
+	if err != nil {
+		return err
+	}
+	redis, err := sides.OpenSpec(ctx, "oracle", "process", nil)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, redis.Driver.Close()) }()
+	for i := 0; i < len(faults) && ctx.Err() == nil; i++ {
+		target, err := bundled.OpenProgram(ctx, exe, planted.Choose(i+1), nil)
+		if err != nil {
+			return err
+		}
+		result, err := hunt(ctx, campaign.Env{Oracle: redis.Driver, Target: target}, dir)
+		if err = errors.Join(err, target.Close()); err != nil {
+			return err
+		}
+		fmt.Printf("%s: %s\n", faults[i].Name, result)
+	}
+	return ctx.Err()
+}
+
+// hunt runs a campaign until its first confirmed finding, which it does not reduce.
+func hunt(ctx context.Context, env campaign.Env, dir string) (string, error) {
+	engine, err := clusterfuzz.New(ctx, env, clusterfuzz.Options{Plan: plan.Options{Shards: plan.MinShards, Replicas: -1, Faults: plan.All}})
+	if err != nil {
+		return "", err
+	}
+	engine.Replay = func(string) string { return "" }
+	sum, err := campaign.Run(ctx, engine, campaign.Options{
+		Seed: *seed, Duration: *limit, UntilFinding: true, Serial: true, Dir: dir,
+		Triage: triage.Options{Oracle: env.Oracle, Target: env.Target, ReduceBudget: time.Nanosecond},
+	})
+	if err != nil {
+		return "", err
+	}
+	for _, g := range sum.Findings {
+		if g.Steady() && g.Noise == 0 && !g.Kind.OfOracle() {
+			return fmt.Sprintf("found in %d s, reproduced %d of %d: %s", sum.TookMS/1000, g.Confirmed, g.Times, g.Cause), nil
+		}
+	}
+	return fmt.Sprintf("missed in %d episodes, with %d unconfirmed violations", sum.Totals.Episodes, len(sum.Findings)), nil
+}

@@ -1,0 +1,354 @@
+package plan
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/sim"
+)
+
+// Options say what schedules are drawn.
+type Options struct {
+	Shards int
+	// Replicas is the number for each master. If it is negative, each seed draws one or two.
+	Replicas int
+	Faults   Faults
+	// Upgrade makes every schedule a rolling upgrade, and Rollback undoes it afterwards.
+	Upgrade, Rollback bool
+}
+
+// Node timeouts, in milliseconds.
+const (
+	shortTimeout = 1000
+	// CalmTimeout is so long that a busy machine causes no failover.
+	CalmTimeout = 5000
+)
+
+// Patience is how long a cluster has to converge, in milliseconds, beyond what its node timeout explains.
+const Patience = 15_000
+
+type generator struct {
+	*rand.Rand
+	Options
+	sim.Schedule
+}
+
+// choice is one way to go on. It is drawn in proportion to its weight, if its faults are enabled.
+type choice struct {
+	needs  Faults
+	weight int
+	add    func()
+}
+
+// Generate returns the schedule of a seed. The same arguments give the same schedule.
+func Generate(seed uint64, opts Options) *sim.Schedule {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0x636c7573746572)), Options: opts}
+	if g.Replicas < 0 {
+		g.Replicas = 1 + g.IntN(3)/2
+	}
+	g.Setup = sim.Setup{
+		Seed: seed, Nodes: g.Shards * (1 + g.Replicas), Masters: g.Shards, Timeout: shortTimeout, Validity: 10 * g.IntN(2), Barrier: 1, Meet: true,
+	}
+	var config []string
+	for _, s := range Settings {
+		config = append(config, s.Name+":"+s.Values[g.IntN(len(s.Values))])
+	}
+	g.Config = strings.Join(config, ",")
+	if g.Replicas == 0 {
+		g.Faults &^= Failover | Lag
+	}
+	if g.Upgrade {
+		g.upgrade()
+	} else if !g.pick(g.themes()) {
+		g.add(1000, &sim.Wait{})
+	}
+	return &g.Schedule
+}
+
+// themes keep most schedules within what Redis promises something for. After arbitrary faults it promises little.
+func (g *generator) themes() []choice {
+	weightIf := func(faults Faults, weight int) int {
+		if g.Faults&faults == 0 {
+			return 0
+		}
+		return weight
+	}
+	return []choice{
+		{0, weightIf(Failover|Migrate|AtomicMigrate|Membership, 8), g.maintenance},
+		{Kill, 4, g.loseMaster},
+		{Partition, 2, g.isolateMaster},
+		{0, weightIf(All, 6), g.chaos},
+	}
+}
+
+func (g *generator) pick(choices []choice) bool {
+	choices = slices.DeleteFunc(slices.Clone(choices), func(c choice) bool { return !g.Faults.Has(c.needs) })
+	total := 0
+	for _, c := range choices {
+		total += c.weight
+	}
+	if total == 0 {
+		return false
+	}
+	n := g.IntN(total)
+	for _, c := range choices {
+		if n -= c.weight; n < 0 {
+			c.add()
+			break
+		}
+	}
+	return true
+}
+
+// add appends an op, unless its kind of fault is disabled.
+func (g *generator) add(after int, op sim.Op) {
+	if need, _ := Needs(op); g.Faults.Has(need) {
+		g.Events = append(g.Events, sim.Event{After: int64(after), Op: op})
+	}
+}
+
+func (g *generator) converge(after int)     { g.add(after, &sim.Converge{Within: Patience}) }
+func (g *generator) between(lo, hi int) int { return lo + g.IntN(hi-lo+1) }
+func (g *generator) millis(lo, hi int) sim.Millis {
+	return sim.Millis(g.between(lo, hi))
+}
+func (g *generator) host() sim.Host { return sim.Host(g.IntN(g.Nodes)) }
+
+func (g *generator) pair() (from, to sim.Host) {
+	from = g.host()
+	return from, (from + sim.Host(g.between(1, g.Nodes-1))) % sim.Host(g.Nodes)
+}
+
+// members returns the hosts that a shard starts with, the master first.
+func (g *generator) members(shard int) (hosts []sim.Host) {
+	for h := shard; h < g.Nodes; h += g.Shards {
+		hosts = append(hosts, sim.Host(h))
+	}
+	return hosts
+}
+
+// replica returns a host that starts as a replica in a shard, or the master if there is none.
+func (g *generator) replica(shard int) sim.Host {
+	return g.members(shard)[min(g.Replicas, 1)+g.IntN(max(g.Replicas, 1))]
+}
+
+func (g *generator) anchor(shard int) int {
+	_, hi := Share(&g.Setup, shard)
+	return int(hi)
+}
+
+// migration returns an op that moves hot slots of a shard to a host.
+func (g *generator) migration(atomic bool, from int, to sim.Host) sim.Op {
+	first, _ := Share(&g.Setup, from)
+	lo := int(first) + g.IntN(hotPerShard)
+	hi := lo + g.IntN(3)
+	if atomic {
+		return &sim.Import{Lo: lo, Hi: hi, To: to}
+	}
+	return &sim.Move{Lo: lo, Hi: hi, To: to}
+}
+
+func (g *generator) otherShard(shard int) int { return (shard + g.between(1, g.Shards-1)) % g.Shards }
+
+// slow delays the links between two shards, or within one, which widens the windows of a handoff.
+func (g *generator) slow(a, b int) {
+	if g.IntN(3) == 0 {
+		return
+	}
+	ms := g.millis(30, 150)
+	for _, from := range g.members(a) {
+		for _, to := range g.members(b) {
+			if from != to {
+				g.add(0, &sim.Delay{From: from, To: to, Ms: ms})
+			}
+		}
+	}
+}
+
+// maintenance is what operators do to a healthy cluster. No write may be lost.
+func (g *generator) maintenance() {
+	g.Timeout = CalmTimeout
+	migrate := func(atomic bool) func() {
+		return func() {
+			from := g.IntN(g.Shards)
+			to := g.otherShard(from)
+			g.slow(from, to)
+			g.add(g.between(0, 200), g.migration(atomic, from, sim.Host(to)))
+			if g.IntN(4) == 0 {
+				g.add(g.between(0, 300), &sim.Sever{From: sim.Host(from), To: sim.Host(to)})
+			}
+		}
+	}
+	steps := []choice{
+		{Migrate, 4, migrate(false)},
+		{AtomicMigrate, 5, migrate(true)},
+		{Failover, 5, func() {
+			shard := g.IntN(g.Shards)
+			if g.IntN(2) == 0 {
+				g.slow(shard, shard)
+			} else {
+				for _, h := range g.members(shard) {
+					g.add(0, &sim.Lag{Host: h, Ms: g.millis(600, 1500)})
+				}
+			}
+			g.add(g.between(100, 400), &sim.Switch{Slot: g.anchor(shard)})
+		}},
+		{Membership, 2, g.rejoin},
+		{Partition | Lag, 2, func() { // a partial resynchronization, with writes that the replica has missed
+			shard := g.IntN(g.Shards)
+			h := g.replica(shard)
+			g.add(0, &sim.Lag{Host: h, Ms: g.millis(300, 900)})
+			g.add(g.between(100, 300), &sim.Sever{From: sim.Host(shard), To: h})
+		}},
+		{Kill, 2, func() {
+			h := g.host()
+			g.add(0, &sim.Kill{Host: h})
+			g.add(g.between(0, 500), &sim.Start{Host: h})
+		}},
+	}
+	for range g.between(2, 3) {
+		g.add(g.between(100, 400), &sim.Wait{})
+		g.pick(steps)
+		g.converge(100)
+	}
+}
+
+// rejoin takes a replica out of the cluster and adds it again, as a replica or as a master with some slots.
+func (g *generator) rejoin() {
+	shard := g.IntN(g.Shards)
+	h := g.replica(shard)
+	if g.IntN(2) == 0 {
+		g.add(0, &sim.Remove{Host: h})
+	} else {
+		g.add(0, &sim.Reset{Host: h, Hard: g.IntN(2) == 0})
+	}
+	g.add(g.between(0, 300), &sim.Join{})
+	g.converge(0)
+	if g.IntN(2) == 0 {
+		g.add(0, g.migration(g.Faults.Has(AtomicMigrate) && g.IntN(2) == 0, shard, h))
+	} else {
+		g.add(0, &sim.Replicate{Host: h, Of: sim.Host(g.IntN(g.Shards))})
+	}
+}
+
+// loseMaster kills a master, whose replica must take over. Sometimes slots have just arrived there, or a second master follows.
+func (g *generator) loseMaster() {
+	shard := g.IntN(g.Shards)
+	if g.IntN(4) == 0 {
+		g.add(200, g.migration(g.Faults.Has(AtomicMigrate) && g.IntN(2) == 0, g.otherShard(shard), sim.Host(shard)))
+		g.converge(0)
+	}
+	for range 1 + g.IntN(3)/2 {
+		if g.IntN(3) > 0 {
+			g.add(300, &sim.Lag{Host: g.replica(shard), Ms: g.millis(600, 1500)})
+		}
+		if g.IntN(3) == 0 {
+			g.add(g.between(100, 400), &sim.Sever{From: sim.Host(shard), To: g.replica(shard)})
+		}
+		g.add(g.between(200, 500), &sim.Behead{Slot: g.anchor(shard)})
+		g.converge(0)
+		g.add(g.between(0, 500), &sim.StartAll{})
+		g.converge(0)
+		shard = g.IntN(g.Shards)
+	}
+}
+
+// isolateMaster cuts a master off for so long that it must stop taking writes.
+func (g *generator) isolateMaster() {
+	shard := g.IntN(g.Shards)
+	side := sim.Hosts{sim.Host(shard)}
+	if other := g.replica(g.IntN(g.Shards)); g.IntN(3) == 0 && other != side[0] {
+		side = append(side, other)
+	}
+	g.add(g.between(200, 600), &sim.Split{Side: side})
+	g.add(g.between(4200, 5000), &sim.Heal{})
+}
+
+// chaos is any faults at any times. Each seed has its own weights, so that some schedules dwell on few kinds.
+func (g *generator) chaos() {
+	steps := g.faults()
+	for range g.between(3, 7) {
+		g.pick(steps)
+	}
+	g.add(g.between(1000, 2500), &sim.Heal{})
+}
+
+func (g *generator) gap() int { return []int{0, g.IntN(100), g.IntN(800), g.IntN(2000)}[g.IntN(4)] }
+
+func (g *generator) faults() []choice {
+	one := func(op func() sim.Op) func() { return func() { g.add(g.gap(), op()) } }
+	link := func(op func(from, to sim.Host) sim.Op) func() { return func() { g.add(g.gap(), op(g.pair())) } }
+	migrate := func(atomic bool) func() {
+		return func() {
+			from := g.IntN(g.Shards)
+			g.add(g.gap(), g.migration(atomic, from, sim.Host(g.otherShard(from))))
+		}
+	}
+	steps := []choice{
+		{Kill, 3, one(func() sim.Op { return &sim.Kill{Host: g.host()} })},
+		{Kill, 3, one(func() sim.Op { return &sim.Behead{Slot: g.anchor(g.IntN(g.Shards))} })},
+		{Kill, 3, func() {
+			h := g.host()
+			g.add(g.gap(), &sim.Kill{Host: h})
+			g.add(g.gap(), &sim.Start{Host: h})
+		}},
+		{Kill, 2, one(func() sim.Op { return &sim.StartAll{} })},
+		{Pause, 4, one(func() sim.Op { return &sim.Pause{Host: g.host(), Ms: g.millis(200, 3000)} })},
+		{Partition, 4, one(func() sim.Op {
+			var side sim.Hosts
+			for _, h := range g.Perm(g.Nodes)[:g.between(1, g.Nodes/2)] {
+				side = append(side, sim.Host(h))
+			}
+			return &sim.Split{Side: side}
+		})},
+		{Partition, 3, link(func(from, to sim.Host) sim.Op { return &sim.Cut{From: from, To: to} })},
+		{Partition, 2, link(func(from, to sim.Host) sim.Op { return &sim.CutBus{From: from, To: to} })},
+		{Partition, 2, link(func(from, to sim.Host) sim.Op { return &sim.Sever{From: from, To: to} })},
+		{Partition, 1, link(func(from, to sim.Host) sim.Op { return &sim.Mend{From: from, To: to} })},
+		{Partition, 2, one(func() sim.Op { return &sim.Heal{} })},
+		{Delay, 3, link(func(from, to sim.Host) sim.Op { return &sim.Delay{From: from, To: to, Ms: g.millis(20, 1500)} })},
+		{Lag, 3, one(func() sim.Op { return &sim.Lag{Host: g.host(), Ms: g.millis(200, 2500)} })},
+		{Failover, 3, one(func() sim.Op { return &sim.Failover{Host: g.host()} })},
+		{Failover, 2, one(func() sim.Op { return &sim.ForceFailover{Host: g.host()} })},
+		{Failover, 2, func() { // two candidates at once, so that they ask for votes in one epoch
+			shard := g.IntN(g.Shards)
+			g.add(g.gap(), &sim.ForceFailover{Host: g.replica(shard)})
+			g.add(0, &sim.ForceFailover{Host: g.replica(g.otherShard(shard))})
+		}},
+		{Failover, 1, one(func() sim.Op { return &sim.Takeover{Host: g.host()} })},
+		{Migrate, 2, migrate(false)},
+		{AtomicMigrate, 2, migrate(true)},
+		{Membership, 1, one(func() sim.Op { return &sim.Bump{Host: g.host()} })},
+	}
+	for i := range steps {
+		steps[i].weight *= []int{1, 1, 4, 16}[g.IntN(4)]
+	}
+	return steps
+}
+
+// upgrade replaces the replicas and then the masters. With faults enabled, some of them strike while the versions are mixed.
+func (g *generator) upgrade() {
+	if g.Faults == 0 {
+		g.Timeout = CalmTimeout
+	}
+	steps := g.faults()
+	replace := func(hosts []sim.Host, op func(sim.Host) sim.Op) {
+		for _, h := range hosts {
+			g.add(100, op(h))
+			if g.IntN(4) == 0 && g.pick(steps) {
+				g.add(g.between(500, 2500), &sim.Heal{})
+			}
+			g.converge(0)
+		}
+	}
+	hosts := make([]sim.Host, g.Nodes)
+	for i := range hosts {
+		hosts[i] = sim.Host(g.Nodes - 1 - i)
+	}
+	replace(hosts, func(h sim.Host) sim.Op { return &sim.Upgrade{Host: h} })
+	if g.Rollback {
+		slices.Reverse(hosts) // the first masters are replicas by now
+		replace(hosts, func(h sim.Host) sim.Op { return &sim.Downgrade{Host: h} })
+	}
+}

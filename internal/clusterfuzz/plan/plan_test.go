@@ -1,0 +1,45 @@
+package plan
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/sim"
+)
+
+// Every schedule follows from its seed, keeps to the enabled faults and survives its text form.
+func TestGenerate(t *testing.T) {
+	for seed := range uint64(600) {
+		opts := Options{Shards: MinShards + int(seed%14), Replicas: int(seed%5) - 1, Faults: All &^ Faults(seed), Upgrade: seed%7 == 0}
+		text, _ := Generate(seed, opts).MarshalText()
+		if again, _ := Generate(seed, opts).MarshalText(); !bytes.Equal(text, again) {
+			t.Fatalf("seed %d gives two schedules", seed)
+		}
+		var s sim.Schedule
+		err := s.UnmarshalText(text)
+		if err == nil {
+			err = Validate(&s, opts.Faults)
+		}
+		if err != nil || Upgrades(&s) != opts.Upgrade {
+			t.Fatalf("%v\n%s", err, text)
+		}
+	}
+}
+
+func TestValidateRefuses(t *testing.T) {
+	for _, text := range []string{
+		"cluster nodes=7 masters=3",
+		"cluster nodes=6 masters=3 config=cluster-announce-ip:127.0.0.9",
+		"cluster nodes=6 masters=3\n+0 skew host=n0 rate=900",
+		"cluster nodes=6 masters=3\n+0 move lo=5460 hi=5460 to=n1",
+		"cluster nodes=6 masters=3\n+0 kill host=n0",
+	} {
+		var s sim.Schedule
+		if err := s.UnmarshalText([]byte(text)); err != nil {
+			t.Fatal(err)
+		}
+		if Validate(&s, All&^Kill) == nil {
+			t.Errorf("accepted: %s", text)
+		}
+	}
+}
