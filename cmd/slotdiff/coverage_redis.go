@@ -38,7 +38,7 @@ give it --oracle process:DIR/redis-server, then use --report-only.
 The exit code is that of the run.
 
 ` + patternHelp,
-		Example: `slotdiff coverage redis
+		Example: `slotdiff coverage redis --check
   slotdiff coverage redis --add -v my.case`,
 		ValidArgsFunction: completeCases,
 		RunE:              c.run,

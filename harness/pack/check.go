@@ -67,7 +67,8 @@ func Check(root string) (faults []string, err error) {
 			return nil, err
 		}
 		if len(reasons) > 0 {
-			fault(profileFile, "the lever's files are stale: %s; run slotdiff lever, then go generate ./internal/genpack", strings.Join(reasons, "; "))
+			fault(profileFile, "the lever's files are stale: %s; run slotdiff lever, then go generate ./internal/genpack",
+				strings.Join(reasons, "; "))
 		}
 	}
 	mod, err := readModule(root)

@@ -32,7 +32,8 @@ var anchorFunctions = map[string][]string{
 	"A27": {"serverCron", "beforeSleep"},
 	"A28": {"unblockClient"},
 	"A29": {
-		"asmNotifyReplicasStateChange", "asmDumpActiveImportTask", "asmFeedMigrationClient", "asmBeforeSleep", "asmCron", "clusterAsmProcess",
+		"asmNotifyReplicasStateChange", "asmDumpActiveImportTask", "asmFeedMigrationClient",
+		"asmBeforeSleep", "asmCron", "clusterAsmProcess",
 	},
 }
 

@@ -45,7 +45,8 @@ func TestCountersSurviveKill(t *testing.T) {
 	dir := t.TempDir()
 	build := filepath.Join(dir, "build")
 	err := errors.Join(os.CopyFS(dir, buildFiles),
-		os.WriteFile(filepath.Join(build, "toy.c"), []byte(toy), 0o644), os.WriteFile(filepath.Join(build, "Makefile"), []byte(toyMakefile), 0o644))
+		os.WriteFile(filepath.Join(build, "toy.c"), []byte(toy), 0o644),
+		os.WriteFile(filepath.Join(build, "Makefile"), []byte(toyMakefile), 0o644))
 	if err != nil {
 		t.Fatal(err)
 	}
