@@ -95,12 +95,15 @@ func answersOf(r *verdict.Result) (answers map[int][]string, without string) {
 	switch r.Verdict {
 	case verdict.Pass:
 	case verdict.Skip:
+		if strings.HasSuffix(r.Cause, inconsistent) { // an earlier recording found that, and one that agrees by chance does not refute it
+			return nil, inconsistent
+		}
 		return nil, "it " + r.Cause
 	case verdict.OracleFault:
 		_, fault, _ := strings.Cut(r.Cause, "oracle: ")
 		return nil, fault
 	default:
-		return nil, "two of its nodes do not agree"
+		return nil, inconsistent
 	}
 	answers = map[int][]string{}
 	for _, st := range r.Steps {

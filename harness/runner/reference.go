@@ -24,8 +24,14 @@ func reference(c *scenario.Case, d oracle.Driver) bool {
 	return !d.Identity().SameSeries(baseline) || c.Header.Recorded != "" && !oracle.ParseShort(c.Header.Recorded).SameSeries(baseline)
 }
 
+// inconsistent is why a set of recorded answers has none for a case in which the server differs from itself. Users' files hold the text.
+const inconsistent = "two of its nodes do not agree"
+
 // beyondReference returns what a case needs that a reference of its own does not have, or "".
 func beyondReference(c *scenario.Case, id oracle.Identity) string {
+	if strings.HasSuffix(c.Unrecorded, inconsistent) {
+		return "the same answers in every run, which " + id.Short() + " does not give: " + inconsistent
+	}
 	for _, st := range c.Steps() {
 		// Valkey reads this extension's number as another, and tells the secret as the sender's address.
 		if id.Product == "valkey" && slices.ContainsFunc(st.Input, func(l string) bool { return strings.HasPrefix(l, "ext secret ") }) {
@@ -70,8 +76,8 @@ func (u *unknownCommand) note(op *Reading, a *verdict.Answer, id oracle.Identity
 	}
 }
 
-// outOfStep is the line at which the reference first sent a scripted master or source another command than the recorded one, or 0. From
-// there on the script's lines may be wrong for the reference, which then closes the connection.
+// outOfStep is the line at which the reference first sent a scripted master or source nothing, or another command than the recorded one.
+// It is 0 until then. From there on the script's lines may be wrong for the reference, which then closes the connection.
 type outOfStep int
 
 // note ends the case at a write that finds such a connection closed on either side: a write races with the close, so its answer varies.
@@ -81,7 +87,8 @@ func (o *outOfStep) note(op *Reading, step *verdict.Step, id oracle.Identity) {
 	}
 	switch op.Op.(type) {
 	case *ClientRecv:
-		if *o == 0 && differs(step.Oracle) {
+		// The expected block may be the reference's own recorded answer, so silence counts even if it is expected.
+		if *o == 0 && (differs(step.Oracle) || slices.Equal(step.Oracle.Lines, []string{"nothing"})) {
 			*o = outOfStep(op.Step.Line)
 		}
 	case *ClientSend, *ClientAnswer:

@@ -154,6 +154,21 @@ func TestWitness(t *testing.T) {
 	}
 }
 
+// A case in which the reference is known to differ from itself cannot judge a target, and recording it again keeps that knowledge.
+func TestInconsistentReference(t *testing.T) {
+	c := parseCase(t, "node a\n----\nok\n")
+	valkey := oracle.Identity{Product: "valkey", Version: "9.1.2"}
+	c.Unrecorded = "it was not recorded from valkey 9.1.2"
+	if need := beyondReference(c, valkey); need != "" {
+		t.Errorf("a new case needs %s", need)
+	}
+	c.Unrecorded = "valkey 9.1.2 gave none: two of its nodes do not agree"
+	need := beyondReference(c, valkey)
+	if _, without := answersOf(&verdict.Result{Verdict: verdict.Skip, Cause: "needs " + need}); without != "two of its nodes do not agree" {
+		t.Errorf("it needs %q and is recorded as %q", need, without)
+	}
+}
+
 func TestSilentReference(t *testing.T) {
 	for recorded, want := range map[string]verdict.Verdict{"+PONG": verdict.Skip, "nothing": verdict.Pass} {
 		op := Read(parseCase(t, "node a\n----\nok\n\na PING\n----\n"+recorded+"\n"))[1]
@@ -178,6 +193,7 @@ func TestReferenceOutOfStep(t *testing.T) {
 		{"in step, the target closes", recv.Step.Expect, "ok", "closed", verdict.Fail},
 		{"out of step, the target closes", []string{"nothing"}, "ok", "closed", verdict.Skip},
 		{"out of step, the reference closes", []string{"nothing"}, "closed", "ok", verdict.Skip},
+		{"another command, the target closes", []string{"*1", `  "SYNC"`}, "ok", "closed", verdict.Skip},
 		{"out of step, both stay connected", []string{"nothing"}, "ok", "ok", verdict.Pass},
 	} {
 		var o outOfStep

@@ -95,7 +95,7 @@ func (s *Set) Put(c *scenario.Case, answers map[int][]string, without string) (d
 }
 
 // Lay returns the case with the set's answers in the place of the recorded ones. A case that the set does not have, or
-// not as it is, says so in Unrecorded; beside a live server that is no harm.
+// not as it is, says so in Unrecorded. With a live server it still runs, unless that server is known to vary in it.
 func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	if oracle.ParseShort(c.Header.Recorded).SameSeries(oracle.ParseShort(s.Server)) {
