@@ -192,9 +192,9 @@ func functionLoad(e *Engine, c *Client) {
 
 // libraryName is the name in a well-formed first line, else "".
 func libraryName(source []byte) string {
-	line, _, _ := strings.Cut(string(source), "\n")
+	line, _, terminated := strings.Cut(string(source), "\n")
 	words, ok := resp.SplitArgs([]byte(line))
-	if !ok || len(words) != 2 || !strings.EqualFold(string(words[0]), "#!lua") || !strings.HasPrefix(strings.ToLower(string(words[1])), "name=") {
+	if !terminated || !ok || len(words) != 2 || !strings.EqualFold(string(words[0]), "#!lua") || !strings.HasPrefix(strings.ToLower(string(words[1])), "name=") {
 		return ""
 	}
 	return string(words[1][len("name="):])
