@@ -54,7 +54,7 @@ With --upgrade-from, each episode is a rolling upgrade to the target.`,
 --shard, --resume, --baseline and the exit codes work as for the other fuzzers.
 See docs/cluster.md.`,
 		example: `slotdiff fuzz cluster --target "cmd:./my-server" --duration 10m
-slotdiff fuzz cluster --target cmd:./new --upgrade-from cmd:./old --faults none --execs 1`,
+slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
 		hook: true, flags: c.flags, engine: c.newEngine, adjust: c.adjust,
 	})
 	run := c.cmd.RunE

@@ -39,7 +39,8 @@ func TestNotSent(t *testing.T) {
 		{"info", CasesWhole, false},
 		{"info", Cases, true},
 		{"get", Streams, true},
-		{"acl|genpass", Cases, true},
+		{"acl|genpass", Cases, false},
+		{"lolwut", Cases, true},
 	} {
 		if why := NotSent(tc.engine, tc.name); (why == "") != tc.sent {
 			t.Errorf("%s by %d: %q", tc.name, tc.engine, why)
