@@ -169,6 +169,23 @@ func TestInconsistentReference(t *testing.T) {
 	}
 }
 
+// Both sides get the same commands unless the oracle is the Redis that the cases were recorded from.
+func TestOnlyRedisIsTrusted(t *testing.T) {
+	for _, tc := range []struct {
+		id   oracle.Identity
+		want bool
+	}{
+		{oracle.Identity{Product: "redis", Version: "8.6.3"}, true},
+		{oracle.Identity{Product: "valkey", Version: "9.1.2"}, false},
+	} {
+		c := parseCase(t, "node a\n----\nok\n")
+		c.Header.Recorded, c.Loose = tc.id.Short(), false
+		if got := (Config{TrustRecording: true}).trusts(c, versioned{nil, tc.id}); got != tc.want {
+			t.Errorf("%s: trusted is %v", tc.id.Short(), got)
+		}
+	}
+}
+
 func TestSilentReference(t *testing.T) {
 	for recorded, want := range map[string]verdict.Verdict{"+PONG": verdict.Skip, "nothing": verdict.Pass} {
 		op := Read(parseCase(t, "node a\n----\nok\n\na PING\n----\n"+recorded+"\n"))[1]

@@ -333,9 +333,10 @@ func (r *run) close(ctx context.Context) {
 	}
 }
 
-// trusts reports whether [Config.TrustRecording] applies to an oracle.
+// trusts reports whether [Config.TrustRecording] applies to an oracle. Another reference than Redis 8.6 gets the same checks as the target,
+// because their commands can change its answers: Valkey lists slots twice in the first CLUSTER NODES after CLUSTER SHARDS.
 func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
-	return cfg.TrustRecording && !c.Loose && c.Header.Recorded == d.Identity().Short()
+	return cfg.TrustRecording && !c.Loose && c.Header.Recorded == d.Identity().Short() && !reference(c, d)
 }
 
 // finish closes the books: reason code, known divergences, digest and duration.

@@ -66,7 +66,8 @@ func commandsAlone(c *scenario.Case) bool {
 
 // ofServers are commands for which an engine needs a process around it, or whose answers tell of its sockets.
 var ofServers = []string{
-	"DEBUG RELOAD", "DEBUG LOADAOF", "CLUSTER RESET HARD", "CLUSTER NODES", "CLUSTER SHARDS", "CLIENT LIST", "CLIENT INFO", "DEBUG OBJECT", ".freeport",
+	"DEBUG RELOAD", "DEBUG LOADAOF", "CLUSTER RESET HARD", "CLUSTER NODES", "CLUSTER SHARDS", "CLUSTER SLOTS",
+	"CLIENT LIST", "CLIENT INFO", "DEBUG OBJECT", ".freeport",
 }
 
 // stage is the engine of one case.
