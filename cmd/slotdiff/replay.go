@@ -177,7 +177,7 @@ func (r *replayer) caseOf(record replay.Record) (*scenario.Case, error) {
 	case missing != nil && err != nil:
 		return nil, fmt.Errorf("replay: %s is not here, and the run's copy of it is missing: want %s", record.Name, record.File)
 	case missing != nil:
-		return named, nil
+		return named, nil //nolint:nilerr // without a saved copy, the case of that name is used
 	}
 	saved := loadFile(record.File)
 	if err == nil && saved.Err == nil && slices.Equal(scenario.Format(saved), scenario.Format(named)) {

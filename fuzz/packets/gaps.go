@@ -24,12 +24,25 @@ type gaps struct {
 
 // surveyed are examples of the commands that the feature probe does not tell apart. A node may refuse them, but not as unknown.
 var surveyed = [][]string{
-	{"CLUSTER", "SLOTS"}, {"CLUSTER", "SHARDS"}, {"CLUSTER", "LINKS"}, {"CLUSTER", "BUMPEPOCH"}, {"CLUSTER", "SAVECONFIG"},
-	{"CLUSTER", "ADDSLOTSRANGE", "1", "1"}, {"CLUSTER", "DELSLOTSRANGE", "1", "1"}, {"CLUSTER", "SETSLOT", "1", "STABLE"},
-	{"CLUSTER", "FORGET", string(otherIDs[0][:])}, {"CLUSTER", "COUNT-FAILURE-REPORTS", string(otherIDs[0][:])},
-	{"CLUSTER", "REPLICATE", string(otherIDs[0][:])}, {"CLUSTER", "SET-CONFIG-EPOCH", "1"}, {"CLUSTER", "FLUSHSLOTS"},
-	{"CLUSTER", "MEET", "127.0.0.1", "2", "2"}, {"CLUSTER", "RESET", "HARD"}, {"CONFIG", "SET", "cluster-announce-port", "0"},
-	{"SUBSCRIBE", "c"}, {"PSUBSCRIBE", "*"}, {"SSUBSCRIBE", "c"},
+	{"CLUSTER", "SLOTS"},
+	{"CLUSTER", "SHARDS"},
+	{"CLUSTER", "LINKS"},
+	{"CLUSTER", "BUMPEPOCH"},
+	{"CLUSTER", "SAVECONFIG"},
+	{"CLUSTER", "ADDSLOTSRANGE", "1", "1"},
+	{"CLUSTER", "DELSLOTSRANGE", "1", "1"},
+	{"CLUSTER", "SETSLOT", "1", "STABLE"},
+	{"CLUSTER", "FORGET", string(otherIDs[0][:])},
+	{"CLUSTER", "COUNT-FAILURE-REPORTS", string(otherIDs[0][:])},
+	{"CLUSTER", "REPLICATE", string(otherIDs[0][:])},
+	{"CLUSTER", "SET-CONFIG-EPOCH", "1"},
+	{"CLUSTER", "FLUSHSLOTS"},
+	{"CLUSTER", "MEET", "127.0.0.1", "2", "2"},
+	{"CLUSTER", "RESET", "HARD"},
+	{"CONFIG", "SET", "cluster-announce-port", "0"},
+	{"SUBSCRIBE", "c"},
+	{"PSUBSCRIBE", "*"},
+	{"SSUBSCRIBE", "c"},
 }
 
 var unknownCommand = regexp.MustCompile(`(?i)unknown (\w+ )?(sub)?command|unsupported|not (yet )?(implemented|supported)|wrong number of arg|^NOPERM`)

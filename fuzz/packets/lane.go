@@ -168,7 +168,7 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (
 		d = unlike(st.link, errs)
 		if d.none() && errs[0] != nil {
 			ln.cut = fmt.Sprintf("op %d: %s: %v", st.op, st.link, errs[0])
-			return nil, nil
+			return nil, nil //nolint:nilerr // both sides failed alike, which ends the episode without a finding
 		}
 		if st.gone {
 			// What was still to be written when the node closed the link may be lost, or not.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -248,7 +249,7 @@ func (ln *solo) send(st *step, out *outcome) error {
 		if len(left) == 0 {
 			left = st.frame
 		} else {
-			left = append(left[:len(left):len(left)], st.frame...)
+			left = append(slices.Clip(left), st.frame...)
 		}
 		for len(left) > 0 {
 			frame, after, err := bus.CutFrame(left)

@@ -98,7 +98,8 @@ func (n *minimalNode) serve(handle func(net.Conn)) (net.Listener, error) {
 	return l, nil
 }
 
-func (n *minimalNode) Addr() netip.AddrPort            { return n.clients.Addr().(*net.TCPAddr).AddrPort() }
+func (n *minimalNode) Addr() netip.AddrPort { return n.clients.Addr().(*net.TCPAddr).AddrPort() }
+
 func (n *minimalNode) BusAddr() netip.AddrPort         { return n.links.Addr().(*net.TCPAddr).AddrPort() }
 func (n *minimalNode) Done() <-chan struct{}           { return n.life.Done() }
 func (n *minimalNode) Log() string                     { return "" }

@@ -19,7 +19,8 @@ const (
 func (g *generator) overreach(l Link) Op {
 	be := binary.BigEndian
 	op := g.honest(l, bus.TypeAuthAck) // a header alone
-	t, body := bus.TypeModule, []byte(nil)
+	t := bus.TypeModule
+	var body []byte
 	switch g.Intn(6) {
 	case 0:
 		t, body = pick(g.chance, []bus.Type{bus.TypePublish, bus.TypePublishShard}), make([]byte, g.Intn(publishLengthsEnd))

@@ -150,7 +150,8 @@ func TestSelect(t *testing.T) {
 
 func TestSummarize(t *testing.T) {
 	s := Summarize([]Outcome{
-		{Row: "B02", Case: "x", Reason: "r", Want: "r", Origin: RealBug}, {Row: "B01", Origin: RealBug},
+		{Row: "B02", Case: "x", Reason: "r", Want: "r", Origin: RealBug},
+		{Row: "B01", Origin: RealBug},
 		{Row: "B02", Case: "y", Reason: "q", Want: "r"},
 	})
 	var b strings.Builder

@@ -99,8 +99,10 @@ func (s *session) readRDB(data []byte) (int, error) {
 		if k.Value == nil {
 			return nil
 		}
-		a := &action{where: "RDB", args: []string{"RESTORE", string(k.Name), strconv.FormatInt(k.Expire, 10),
-			string(encoder.AppendDump(nil, k.Value))}}
+		a := &action{where: "RDB", args: []string{
+			"RESTORE", string(k.Name), strconv.FormatInt(k.Expire, 10),
+			string(encoder.AppendDump(nil, k.Value)),
+		}}
 		if k.Expire != 0 {
 			a.args = append(a.args, "ABSTTL")
 		}

@@ -355,8 +355,10 @@ func (r *replayer) bodyFields(p *bus.Packet) []string {
 	case *bus.Fail:
 		return []string{"about=" + r.idRef(body.About)}
 	case *bus.Update:
-		return []string{"about=" + r.idRef(body.Node), fmt.Sprint("about.configEpoch=", body.ConfigEpoch),
-			"about.slots=" + slotList(body.Slots)}
+		return []string{
+			"about=" + r.idRef(body.Node), fmt.Sprint("about.configEpoch=", body.ConfigEpoch),
+			"about.slots=" + slotList(body.Slots),
+		}
 	case *bus.Publish:
 		return []string{text("channel", body.Channel), text("message", body.Message)}
 	case *bus.Module:

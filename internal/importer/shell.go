@@ -197,7 +197,7 @@ func (r *textReader) shell() (bool, error) {
 			return true, fmt.Errorf("unbalanced quotes in %.60q", text)
 		}
 		if prose := err != nil; prose || !r.run(before, name, words) {
-			return isShell, nil
+			return isShell, nil //nolint:nilerr // text with an unbalanced quote is prose
 		}
 		text = strings.TrimLeft(rest, ";& ")
 	}

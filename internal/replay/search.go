@@ -23,7 +23,7 @@ var notEvidence = []string{"node_modules", "vendor", "proc", "sys"}
 func search(root string, match func(file string) bool) (files []string) {
 	abs, _ := filepath.Abs(root) // if this fails, match sees a relative path
 	queue := []string{"."}
-	for i := 0; i < min(len(queue), maxDirs); i++ {
+	for i := 0; i < len(queue) && i < maxDirs; i++ {
 		entries, _ := os.ReadDir(filepath.Join(root, queue[i])) // what cannot be read has nothing to offer
 		for _, e := range entries {
 			rel := filepath.Join(queue[i], e.Name())

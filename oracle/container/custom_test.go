@@ -72,8 +72,8 @@ func openSpec(t *testing.T, text string) (oracle.Driver, error) {
 	return c.Driver, nil
 }
 
-// checkLife pauses, kills and restarts a node, and then has it log reports and exit.
-func checkLife(t *testing.T, d oracle.Driver) {
+// checkLife pauses, kills and restarts a node, and returns it running.
+func checkLife(t *testing.T, d oracle.Driver) oracle.Node {
 	t.Helper()
 	n := oracletest.Start(t, d, oracle.NodeSpec{})
 	if err := n.Pause(); err != nil {
@@ -93,7 +93,7 @@ func checkLife(t *testing.T, d oracle.Driver) {
 	if err := n.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	toytest.CheckReports(t, n)
+	return n
 }
 
 func TestCustomServer(t *testing.T) {
@@ -105,7 +105,7 @@ func TestCustomServer(t *testing.T) {
 	if id := d.Identity(); id.Short() != "slotdiff-toy" || !slices.Equal(id.Argv, []string{"./toy", "-port", "{port}"}) || d.(oracle.Configurable).TakesConf() {
 		t.Errorf("identity: %+v", id)
 	}
-	checkLife(t, d)
+	toytest.CheckReports(t, checkLife(t, d))
 }
 
 func TestCustomServerWithConf(t *testing.T) {
@@ -134,7 +134,7 @@ func TestDockerRun(t *testing.T) {
 	if _, err := exec.LookPath("docker"); err != nil {
 		oracletest.Unavailable(t, err)
 	}
-	run := "run --pull never --network host " + toyImage(t, "toy", `ENTRYPOINT ["/toy"]`)
+	run := "run --pull never --network host -e RUST_BACKTRACE " + toyImage(t, "toy", `ENTRYPOINT ["/toy"]`)
 	script := filepath.Join(t.TempDir(), "start.sh")
 	if err := os.WriteFile(script, []byte("docker container "+strings.Replace(run, "run", "run --rm --detach", 1)+" -port $1\n"), 0o644); err != nil {
 		t.Fatal(err)
@@ -144,6 +144,15 @@ func TestDockerRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		checkLife(t, d)
+		n := checkLife(t, d)
+		if strings.HasPrefix(line, "docker ") {
+			toytest.CheckReports(t, n)
+			continue
+		}
+		do(t, n, "EXIT") // the output of a detached container stays with the engine, so it has no reports to check
+		<-n.Done()
+		if _, ok := errors.AsType[*oracle.ExitError](n.Err()); !ok {
+			t.Errorf("after it exited: %v", n.Err())
+		}
 	}
 }

@@ -18,7 +18,7 @@ func (c *cluster) launch(ctx context.Context, m *member, s *Server, inherit stri
 	spec.Inherit = inherit
 	n, err := s.Driver.Start(ctx, spec)
 	if err != nil {
-		return startFailure(m, inherit != "", err)
+		return startFailure(inherit != "", err)
 	}
 	var old oracle.Node
 	c.locked(func() { old, m.node, m.server = m.node, n, s })
@@ -33,7 +33,7 @@ func (c *cluster) launch(ctx context.Context, m *member, s *Server, inherit stri
 }
 
 // startFailure blames the server only if it exited. A start that takes too long may be the machine's fault.
-func startFailure(m *member, onFiles bool, err error) error {
+func startFailure(onFiles bool, err error) error {
 	exit, exited := errors.AsType[*oracle.ExitError](err)
 	switch {
 	case exited && exit.Crashed:
@@ -184,7 +184,7 @@ func (c *cluster) start(ctx context.Context, m *member, s *Server) error {
 	}
 	if same {
 		if err := n.Restart(ctx); err != nil {
-			return startFailure(m, true, err)
+			return startFailure(true, err)
 		}
 		return c.started(ctx, m, n)
 	}

@@ -95,7 +95,7 @@ func (c *cluster) exercise(ctx context.Context, events []sim.Event, opts Options
 	c.fail(ctx, err) // which also ends the operations in flight
 	h := c.history(load.Close(), load.Keys(), data)
 	if ctx.Err() != nil {
-		return nil
+		return nil //nolint:nilerr // c.fail has recorded why the run ended
 	}
 	result := h.Check()
 	c.locked(func() {
@@ -108,7 +108,7 @@ func (c *cluster) exercise(ctx context.Context, events []sim.Event, opts Options
 		}
 	})
 	if ctx.Err() != nil || opts.NoRestart {
-		return nil
+		return nil //nolint:nilerr // a violation has ended the run, and is recorded
 	}
 	return c.step(RestartStep, func() ([]*member, error) { return nil, c.restartAll(ctx, keys, data) })
 }

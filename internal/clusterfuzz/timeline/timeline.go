@@ -85,7 +85,8 @@ func draw(side string, run *record.Run, span time.Duration) *chart {
 	for _, v := range run.Violations {
 		c.Violations = append(c.Violations, record.Violation{Check: v.Check, Cause: safetext.Line(v.Cause), Detail: safetext.Lines(v.Detail)})
 	}
-	for at := time.Duration(0); at <= span; at += time.Second * (1 + span/(24*time.Second)) {
+	tick := time.Second + (span / 24).Truncate(time.Second)
+	for at := time.Duration(0); at <= span; at += tick {
 		c.Ticks = append(c.Ticks, box{X: c.x(at), Text: fmt.Sprintf("%.0f s", at.Seconds())})
 	}
 	c.Labels = []box{{Y: stepsY + 12, Text: "steps"}, {Y: errorsY - 4, Text: "client errors"}, {Y: lostY + 11, Text: "lost writes"}}

@@ -75,7 +75,7 @@ func (c *client) route(ctx context.Context, s uint16) int {
 		return node
 	}
 	c.asked = (c.asked + 1) % len(c.conns)
-	ranges, err := c.conn(c.asked).ClusterSlots(ctx).Result()
+	ranges, err := c.conn(c.asked).ClusterSlots(ctx).Result() //nolint:staticcheck // young servers lack CLUSTER SHARDS
 	if err != nil {
 		c.disconnect(c.asked)
 	}

@@ -27,7 +27,7 @@ func CheckReports(t *testing.T, n oracle.Node) {
 		r = crash.Survived(n)
 	}
 	if r == nil || r.Key() != "undefined behavior: division by zero in divide" {
-		t.Errorf("the survived report is %+v", r)
+		t.Fatalf("the survived report is %+v", r)
 	}
 	if r := crash.Survived(n); r != nil {
 		t.Errorf("a second report: %s", r.Key())
