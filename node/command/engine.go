@@ -192,14 +192,15 @@ type Options struct {
 	Rand    cluster.Random
 	// Standalone turns off routing and the cluster commands, and allows REPLICAOF. Cluster must then serve every slot.
 	Standalone bool
-	// OnDrift is called for every sign that routing has gone wrong. It may be nil.
-	OnDrift func(cluster.Time, cluster.Drift)
 }
+
+// OnDrift sets the function that is called for every sign that routing has gone wrong.
+func (e *Engine) OnDrift(observe func(cluster.Time, cluster.Drift)) { e.onDrift = observe }
 
 // New returns an engine without clients.
 func New(o Options) *Engine {
 	e := &Engine{
-		Cluster: o.Cluster, DB: o.DB, Config: o.Config, Facts: o.Facts, rand: o.Rand, standalone: o.Standalone, onDrift: o.OnDrift,
+		Cluster: o.Cluster, DB: o.DB, Config: o.Config, Facts: o.Facts, rand: o.Rand, standalone: o.Standalone,
 		users:      map[string]*acl.User{"default": acl.Default()},
 		scripts:    map[string]*cached{},
 		watchers:   map[string]map[*Client]bool{},

@@ -246,8 +246,8 @@ func (s *server) start() error {
 	db.Limits.ChunkLists = true
 	s.engine = command.New(command.Options{
 		Cluster: s.core, DB: db, Config: cfg, Facts: f, Host: (*host)(s), Rand: chance, Standalone: !cfg.Bool("cluster-enabled"),
-		OnDrift: s.observeDrift,
 	})
+	s.engine.OnDrift(s.observeDrift)
 	s.engine.SetOwnHeap(s.alone)
 	s.setNow()
 	if err := s.engine.StartUsers(); err != nil {
