@@ -2,6 +2,7 @@ package topology
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -239,8 +240,18 @@ func (c *cluster) awaitMembers(ctx context.Context, m *member) error {
 	})
 }
 
-// claim makes a master take the slots that it does not have yet. For a slot with another owner it needs the highest epoch.
+// claim makes a master take the slots that it does not have yet. A new node may learn a slot's owner between reading its view and
+// ADDSLOTS, which it then refuses, so a refusal is retried once with a fresh view.
 func (c *cluster) claim(ctx context.Context, m *member) error {
+	err := c.claimOnce(ctx, m)
+	if _, refused := errors.AsType[*Error](err); refused {
+		err = c.claimOnce(ctx, m)
+	}
+	return err
+}
+
+// claimOnce claims by the node's present view. For a slot with another owner it needs the highest epoch.
+func (c *cluster) claimOnce(ctx context.Context, m *member) error {
 	v, self, err := m.look()
 	if err != nil {
 		return err
