@@ -1,4 +1,6 @@
 // Package cases holds the scenario files of the suite, as data.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package cases
 
 import "embed"

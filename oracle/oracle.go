@@ -9,6 +9,8 @@
 //
 // It refuses to start anything itself and links no client, engine or driver, so
 // that harness/runner can depend on it and on nothing heavier.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package oracle
 
 import (

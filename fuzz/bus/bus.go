@@ -1,5 +1,7 @@
 // Package bus is the former home of package fuzz/packets, for programs that import it from here.
 //
+// This package is an implementation detail of slotdiff and is not meant for import.
+//
 // Deprecated: import github.com/slotdiff/slotdiff/fuzz/packets.
 package bus
 

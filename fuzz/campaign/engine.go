@@ -6,6 +6,8 @@
 // campaign split one sequence between them, and a resumed campaign goes on in it.
 //
 // It refuses to know what an engine does.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package campaign
 
 import (

@@ -3,6 +3,8 @@
 //
 // Recordings stand at places that are hard to reach for a generator; this one looks around them. It refuses to know what
 // is right.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package cases
 
 import (

@@ -20,4 +20,6 @@
 //
 // It refuses to confirm, group or save what it finds: that is package triage's, which gets complete cases. It knows
 // nothing of the bundled node beyond the words of its refusal.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package commands

@@ -2,6 +2,8 @@
 // merges and minimises such folders by token.
 //
 // It refuses to run a case, and to say what a token means.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package corpus
 
 import (

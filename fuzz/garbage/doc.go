@@ -2,6 +2,8 @@
 // socket, and watches what the process holds meanwhile: it must not panic, send what is not legal, or grow.
 //
 // It refuses to know what the right answer to a packet is: `slotdiff fuzz bus` asks real Redis.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package garbage
 
 // Options say how much garbage there is.

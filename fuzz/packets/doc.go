@@ -29,4 +29,6 @@
 // A case writes each packet by itself, so a fault that needs two packets read in one go does not come again from a case.
 //
 // It refuses to say why two sides differ: package triage plays, reduces and groups what is found.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package packets

@@ -3,6 +3,8 @@
 // which known bug a finding is, and which packets a baseline holds back. What is unsafe for Redis in general, package twin says.
 //
 // It refuses to send anything and to say what is right.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package quirks
 
 import (

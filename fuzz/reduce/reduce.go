@@ -3,6 +3,8 @@
 // values and bytes, and renames keys to short ones.
 //
 // It refuses to know what the fault is: the caller says whether a case still shows it.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package reduce
 
 import (

@@ -2,6 +2,8 @@
 // those that break an invariant to the events that it takes.
 //
 // It refuses to know what is right: harness/sim plays a schedule and judges it.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package schedule
 
 import (

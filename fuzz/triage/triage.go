@@ -8,6 +8,8 @@
 // as `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always played.
 //
 // It refuses to generate anything, and to judge: package runner does.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package triage
 
 import (

@@ -5,4 +5,6 @@
 // wait ends at once, and once it takes all its time.
 //
 // It refuses to say what is right. The core predicts what a packet does; servers are judged over the wire.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package twin

@@ -2,6 +2,8 @@
 // each with its reason. The engines that send commands read it: what one of them has learnt, the others know.
 //
 // What a mask hides stands in package harness/mask.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package varies
 
 // Engine is a set of engines.

@@ -1,5 +1,7 @@
 // Package baseline is what a run accepts of the server under test, and what it learns: the lists of known differences that the tool
 // brings, and those of the user.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package baseline
 
 import (

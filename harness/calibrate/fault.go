@@ -3,6 +3,8 @@
 //
 // The faults follow the rows of the contract and what went wrong in other servers, not the cases: a registry written
 // from the cases would prove nothing. It plays no case itself; cmd/slotdiff does.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package calibrate
 
 import (

@@ -4,6 +4,8 @@
 // The harness plays both ends of nothing it captures, so the file is a reconstruction: the bytes and their order
 // in each direction are those that were read and written, the TCP and IP headers around them are made up. The
 // package opens no socket and sniffs no network.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package capture
 
 import (

@@ -3,6 +3,8 @@
 // invariant, or the crashed function and its assertion. Numbers, keys and names are folded away.
 //
 // It refuses to judge: a result comes in that the runner has judged.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package cause
 
 import (

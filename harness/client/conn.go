@@ -2,6 +2,8 @@
 // bytes are what is compared. It also says whether a server is well, and what any cluster node must show.
 //
 // It refuses to know what a right reply is, and to dial what the context does not allow.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package client
 
 import (

@@ -4,6 +4,8 @@
 // against the cases that exercise them.
 //
 // It decides nothing and knows neither files nor execution.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package contract
 
 import (

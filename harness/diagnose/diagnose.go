@@ -2,6 +2,8 @@
 //
 // It is a fault dictionary: harness/calibrate plants each mistake, and fixtures/symptoms.jsonl records which cases fail and how.
 // A match only orders and explains failures. It never changes a verdict.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package diagnose
 
 import (

@@ -2,6 +2,8 @@
 //
 // It compares lines exactly. What may differ must have been masked before: there is no
 // tolerance in here, and no opinion on which side is right.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package diff
 
 import (

@@ -8,6 +8,8 @@
 // stays under the temporary name, and the error says so.
 //
 // It refuses to judge: verdicts come in, files go out.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package evidence
 
 import (

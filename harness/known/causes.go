@@ -2,6 +2,8 @@
 // the tool brings for versions of Redis and Valkey. All have one format, and an entry is a cause, as package cause names it.
 //
 // It refuses to accept a crash or a hang of the server under test.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package known
 
 import (

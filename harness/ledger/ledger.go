@@ -2,6 +2,8 @@
 // The node leaves the file in its directory, and says each number in its log too.
 //
 // It refuses to judge a difference: what a record backs is the runner's to say.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package ledger
 
 import (

@@ -3,6 +3,8 @@
 // does not pass here.
 //
 // It changes whole replies and whole packets. It makes, drops and reorders none, and does not know what is right.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package liar
 
 import (

@@ -7,6 +7,8 @@
 //
 // Two things are not seen through: a script that puts the words of a command together as it runs, and a command
 // that a server was configured to call by another name.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package loopback
 
 import (

@@ -5,6 +5,8 @@
 // its reason. Masks work on canonical text: the lines of a view, a packet or a reply in
 // its text form, in which node ids and ports are already folded to names. They refuse to
 // touch what is deterministic: epochs, flags, slots, states, error texts.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package mask
 
 import (

@@ -3,6 +3,8 @@
 //
 // What it makes follows from the files of a checkout alone, so that it is the same wherever it is made. Facts of a machine are those of
 // the machine on which slotdiff lever measured, as its committed profile has them.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package pack
 
 import (

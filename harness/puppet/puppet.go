@@ -6,6 +6,8 @@
 // own, except that with auto=pong it answers PING and MEET. It dials loopback addresses only, and sends no packet
 // that would have a node dial others. It knows the wire format from wire/bus and must never import node/: the tester
 // does not lean on the tested.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package puppet
 
 import (

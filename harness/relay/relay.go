@@ -10,6 +10,8 @@
 //
 // With [Config].Stream the relays carry any protocol, such as replication, and know a
 // dialler by its source address.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package relay
 
 import (

@@ -4,6 +4,8 @@
 // Data in, bytes out: it knows what a run came to (package evidence) and nothing
 // of how it came about. It starts no process and reads no file but the summary of
 // a finished run.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package report
 
 import (

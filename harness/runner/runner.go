@@ -5,6 +5,8 @@
 // It knows servers only through package oracle's interfaces and peers only
 // through package puppet. It refuses to know what a right answer is: that is
 // what the oracle said, live or recorded.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package runner
 
 import (

@@ -4,6 +4,8 @@
 // header keys, the ids of contract FR-P2C-007 and that a step speaks to
 // something the case has declared. It knows nothing of execution: no verb has a
 // meaning here, no value is expanded, no time passes.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package scenario
 
 import (

@@ -1,4 +1,6 @@
 // Package sides opens the two servers of a run as its flags name them.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package sides
 
 import (

@@ -13,4 +13,6 @@
 // It refuses to judge the core by its tables: everything that it checks is seen from outside, as
 // frames that are sent, files that are written, and the views that operators get. Of the
 // data plane there are only replication offsets, and the keys of slots that migrate atomically, to which clients write.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package sim

@@ -1,5 +1,7 @@
 // Package suite plays many cases: which begins when, how many servers run and start at once on this machine, what is played
 // again, and what ends it all. How one case is played is its caller's business.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package suite
 
 import (

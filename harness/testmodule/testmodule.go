@@ -1,5 +1,7 @@
 // Package testmodule builds slotdiff.so, a module for real Redis that does what clients cannot: it replicates a command without running it.
 // Cases load it with loadmodule=./slotdiff.so. It needs a C compiler; the bundled node has the module's command built in.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package testmodule
 
 import (

@@ -2,6 +2,8 @@
 // ends of Windows or of old Macs. Every reader of text that a user hands over begins here.
 //
 // It refuses to guess code pages: bytes that are no UTF-8 stay as they are, for a reader that knows the place to name.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package textfile
 
 import (

@@ -1,6 +1,8 @@
 // Package verdict holds what a case comes to: the six verdicts, the exit codes
 // they map to, and the result record that the runner produces and that evidence
 // and report consume. It refuses to decide anything: it is data.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package verdict
 
 // Verdict is what one case comes to.

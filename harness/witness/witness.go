@@ -3,6 +3,8 @@
 //
 // A set is a folder with a file for each folder of cases. It has only the answers that differ from the recorded ones,
 // and a digest of each case, so that one that was changed since counts as not recorded. Nothing is played here.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package witness
 
 import (

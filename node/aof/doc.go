@@ -7,4 +7,6 @@
 //
 // It knows commands as lists of words and gives them no meaning. It has no clock: when to sync
 // is its owner's business. It is not safe for concurrent use.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package aof

@@ -12,4 +12,6 @@
 // A [Manager] has no socket, clock, goroutine or keys. Events come in as calls with the time; effects go out with [Manager.Effects], to
 // be performed in order, and what the machine must know of the node around it, it asks of a [Node]. States, texts and time limits are
 // those of cluster_asm.c of Redis 8.6.3, and comments name the functions that the code mirrors.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package asm

@@ -22,4 +22,6 @@
 //
 // It refuses to hold keys: facts of the keyspace come in with requests and [Report], effects on
 // it go out as [DataOp]. It refuses to know sockets: links are numbers, and frames are bytes.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package cluster

@@ -9,4 +9,6 @@
 //
 // Package table underneath it knows what each command is; package config holds
 // the directives.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package command

@@ -1,5 +1,7 @@
 // Package geo finds places on the globe by the hashes that Redis keeps as the scores of a sorted set, and measures how far they are
 // from each other, to the last digit that Redis shows.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package geo
 
 import "math"

@@ -3,6 +3,8 @@
 //
 // A string has a header of 16 bytes: "HYLL", the encoding, three bytes of nothing, and the last estimate, whose highest bit says that
 // it is out of date. Behind it a dense string has 6 bits for each register; a sparse one has runs of equal registers.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package hyperloglog
 
 import (

@@ -2,6 +2,8 @@
 // streams. Mirrors listpack.c.
 //
 // It knows nothing of what the elements mean.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package listpack
 
 import (

@@ -7,4 +7,6 @@
 //
 // It opens no file and gives lines no meaning beyond their form: which node owns what is the
 // business of node/cluster.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package nodesconf

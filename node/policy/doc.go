@@ -9,4 +9,6 @@
 // (P(S2) of [FallbackAt] or more), and two windows in a row in which too many such inputs were let through.
 //
 // Every decision of hardened mode is a [Record]. The package keeps no file and no clock: records and times are its caller's.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package policy

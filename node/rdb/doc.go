@@ -4,4 +4,6 @@
 // It refuses what belongs to modules, by the module's name.
 //
 // It has no file, socket or clock. Facts are those of rdb.c, listpack.c, ziplist.c, zipmap.c and intset.c of 8.6.3.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package rdb

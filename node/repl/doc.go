@@ -3,4 +3,6 @@
 // to its master, from the handshake to the stream.
 //
 // It has no socket, file, clock or goroutine, and gives commands no meaning. Facts are those of replication.c of 8.6.3.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package repl

@@ -5,6 +5,8 @@
 // in internal/lualib.
 //
 // It knows nothing of commands, keys, users, clusters or the cache of scripts.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package script
 
 import "github.com/slotdiff/slotdiff/node/script/internal/lualib"

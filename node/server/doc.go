@@ -9,4 +9,6 @@
 //
 // It decides nothing about commands (node/command) or the cluster
 // (node/cluster).
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package server

@@ -3,6 +3,8 @@
 // milliseconds of Unix time.
 //
 // It is not safe for concurrent use, knows no replies and redirects nobody.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package store
 
 import (

@@ -2,6 +2,8 @@
 // them, in nodes that are listpacks, since clients see where a node ends: trimming with ~ removes whole ones.
 //
 // It knows no commands, keys or clients. Time is an argument, in ms of Unix time.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package stream
 
 import (

@@ -5,6 +5,8 @@
 // the program it is the process driver.
 //
 // It does not import the node: a program that can be one says so by calling Main.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package bundled
 
 import (

@@ -3,6 +3,8 @@
 //
 // It refuses to fall back from what was asked for by name: only "auto" has a second
 // choice.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package choose
 
 import (

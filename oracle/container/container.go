@@ -17,6 +17,8 @@
 // The package refuses engines on other machines or in other network namespaces.
 // It uses no reaper: it removes what
 // it made, and what killed runs left is found by label and removed by the next.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package container
 
 import (

@@ -5,6 +5,8 @@
 // It refuses addresses that are not on loopback, and servers that hold keys when a
 // run begins: slotdiff empties what it tests. Of a server reached by address it
 // claims nothing that it cannot do, so that a case that needs more is skipped.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package external
 
 import (

@@ -2,6 +2,8 @@
 // answers of a test's choice on top, to break each of them in turn.
 //
 // It refuses to be a cluster: no bus, one node a driver, every slot its own.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package faketest
 
 import (

@@ -4,6 +4,8 @@
 //
 // Where no server can be had a test is skipped with the reason; with
 // SLOTDIFF_REQUIRE_ORACLE=1 it fails instead.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package oracletest
 
 import (

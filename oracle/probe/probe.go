@@ -1,5 +1,7 @@
 // Package probe asks a running server what it is, through go-redis, the ordinary
 // client. It refuses to ask anything that changes the server.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package probe
 
 import (

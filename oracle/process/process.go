@@ -8,6 +8,8 @@
 // run finds its record and ends it. The package refuses to signal a process that it
 // did not start. Redis is up when its own log says so and the server behind the port has
 // the child's process number. A user's command (oracle.Command) is up when it answers PING.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package process
 
 import (

@@ -5,6 +5,8 @@
 //
 // It refuses to touch the host's package state: apt works on lists, caches and a
 // configuration of its own. It starts no server beyond asking one for its version.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package provision
 
 import (

@@ -5,6 +5,8 @@
 // It refuses to guess: a process is only signalled when its number, its start time
 // and its command line are those that were recorded, or when it belongs to the family of
 // a user's command that ran there.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package rundir
 
 import (

@@ -1,5 +1,7 @@
 // Package planted says which of the faults of a build a process has. Only source that harness/calibrate has patched asks it: no
 // file of the node does.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package planted
 
 import (

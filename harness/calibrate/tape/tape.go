@@ -2,6 +2,8 @@
 // effects with a fault as without cannot notice it, and a tape takes a thousandth of the time of the case.
 //
 // Only source that harness/calibrate has patched links it.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package tape
 
 import (

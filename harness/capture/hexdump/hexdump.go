@@ -2,6 +2,8 @@
 // or without separators, arrays and strings of source code.
 //
 // It refuses to lose anything: what it cannot read is an error with its place, and offsets are held against what precedes them.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package hexdump
 
 import (

@@ -1,6 +1,8 @@
 // Package acl is the access control list: its users, the rules that make them, and what they may do with a command.
 //
 // It keeps no connection and reads no file: it turns text into users and users into text.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package acl
 
 import (

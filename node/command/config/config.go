@@ -4,6 +4,8 @@
 //
 // It opens no file and has no effect of its own: who changes a directive acts
 // on the names that Set returns.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package config
 
 import (

@@ -1,6 +1,8 @@
 // Package glob is Redis's pattern matching (util.c:stringmatchlen). It is not
 // path/filepath's: "*" crosses every byte, "[^" negates, and a class that is
 // never closed still matches.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package glob
 
 // Match reports whether s matches the pattern; fold ignores ASCII case.

@@ -4,6 +4,8 @@
 // recorded (fixtures/commands); what COMMAND hides stands in hidden.go.
 //
 // It executes nothing and decides no routing.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package table
 
 import (
