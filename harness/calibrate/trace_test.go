@@ -38,7 +38,7 @@ func f(n int) {
 
 func TestTraceTrustsTapesOnlyInTheCore(t *testing.T) {
 	core := Edit{"node/cluster/vote.go", "sender.isMaster() && sender.numSlots > 0", "true"}
-	server := Edit{"node/server/ready.go", "s.refusal = err", ""}
+	server := Edit{"node/server/effects.go", "s.saveErr = err", ""}
 	_, inCore, err := Trace(root, []Fault{{Edits: []Edit{core}}, {Edits: []Edit{server}}, {Edits: []Edit{core, server}}})
 	if want := []bool{true, false, false}; err != nil || !slices.Equal(inCore, want) {
 		t.Errorf("got %v, %v; want %v", inCore, err, want)

@@ -1,8 +1,7 @@
-// Package repl is replication as a state machine: bytes and the time come in, bytes and effects go out. [History] is the stream
-// that a server writes, with the part of it that is kept for replicas that come back; [Follower] is a replica's side of the link
-// to its master, from the handshake to the stream.
+// Package repl implements replication as state machines: bytes and the time go in, bytes and effects come out. [Backlog] holds a server's
+// replication ID, offset and backlog. [Replica] is a replica's side of the link to its master, from the handshake to the command stream.
 //
-// It has no socket, file, clock or goroutine, and gives commands no meaning. Facts are those of replication.c of 8.6.3.
+// The package has no sockets, files, clock or goroutines, and does not interpret commands. It follows replication.c of Redis 8.6.3.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package repl

@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-// aclFile is the path of the file that the directive aclfile names.
+// aclFile returns the path named by the aclfile directive.
 func (h *host) aclFile() string {
 	return (*server)(h).inDir(h.cfg.Text("aclfile"))
 }
@@ -14,7 +14,7 @@ func (h *host) aclFile() string {
 func (h *host) ReadUsers() (string, error) {
 	text, err := os.ReadFile(h.aclFile())
 	if err != nil {
-		return "", fmt.Errorf("Error loading ACLs, opening file '%s': %s", h.cfg.Text("aclfile"), capital(reason(err)))
+		return "", fmt.Errorf("Error loading ACLs, opening file '%s': %s", h.cfg.Text("aclfile"), capitalize(reason(err)))
 	}
 	return string(text), nil
 }

@@ -115,12 +115,12 @@ func TestConnectionFacts(t *testing.T) {
 		}
 		return string(v.Str)
 	}
-	number := func(text, name string) int {
+	errno := func(text, name string) int {
 		_, rest, _ := strings.Cut(text, name)
 		v, _ := strconv.Atoi(regexp.MustCompile(`^\d+`).FindString(rest))
 		return v
 	}
-	peer, err := syscall.Getpeername(number(ask("CLIENT", "INFO"), " fd=")) // the node runs in this process
+	peer, err := syscall.Getpeername(errno(ask("CLIENT", "INFO"), " fd=")) // the node runs in this process
 	if addr, is := peer.(*syscall.SockaddrInet4); err != nil || !is || addr.Port != c.LocalAddr().(*net.TCPAddr).Port {
 		t.Errorf("the descriptor is connected to %v, not to %s: %v", peer, c.LocalAddr(), err)
 	}
@@ -131,7 +131,7 @@ func TestConnectionFacts(t *testing.T) {
 		"client_recent_max_input_buffer:": 100_000, "client_recent_max_output_buffer:": 100_000, "total_reads_processed:": 2,
 		"total_writes_processed:": 2, "reply_buffer_shrinks:": 1, "reply_buffer_expands:": 1, "eventloop_duration_sum:": 1,
 	} {
-		if got := number(info, name); got < least {
+		if got := errno(info, name); got < least {
 			t.Errorf("%s%d, want at least %d", name, got, least)
 		}
 	}

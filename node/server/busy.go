@@ -1,30 +1,30 @@
 package server
 
-// Attend implements command.Attendant: clients and other nodes get their answers, everything else waits for the end of the command.
-// Mirrors networking.c:processEventsWhileBlocked.
+// Attend implements command.Attendant. It serves clients and the cluster bus during a long command, and postpones all other events until
+// the command ends. Mirrors networking.c:processEventsWhileBlocked.
 func (h *host) Attend() {
 	s := (*server)(h)
 	s.setNow()
 	s.attendSockets()
 	for n := len(s.events); n > 0; n-- {
 		switch ev := (<-s.events).(type) {
-		case heard, accepted, hungUp, frames, busAccepted, dialled, linkLost:
+		case clientData, accepted, clientClosed, frames, busAccepted, dialed, linkLost:
 			s.handle(ev)
 		default:
 			s.postponed = append(s.postponed, ev)
 		}
 	}
 	s.performReady()
-	s.writeLog()
+	s.flushAOF()
 	if s.fatal != nil {
-		return // nobody is told what is not on disk
+		return // do not acknowledge writes that are not on disk
 	}
 	for _, cl := range s.engine.TakeDirty() {
 		s.flush(cl)
 	}
 }
 
-// handlePostponed takes the events that waited for the end of a command.
+// handlePostponed handles the events that were postponed during a long command.
 func (s *server) handlePostponed() {
 	events := s.postponed
 	s.postponed = nil
@@ -33,16 +33,17 @@ func (s *server) handlePostponed() {
 	}
 }
 
-// attendSockets lets clients speak whose sockets the owner polls. The command that runs keeps what its client has sent.
+// attendSockets serves the polled client sockets during a long command. It reads into a spare buffer, because the arguments of the running
+// command still point into the main one.
 func (s *server) attendSockets() {
 	if s.sockets == nil {
 		return
 	}
-	outer := s.read
-	if s.spare == nil {
-		s.spare = make([]byte, readAtOnce)
+	outer := s.readBuf
+	if s.spareBuf == nil {
+		s.spareBuf = make([]byte, readAtOnce)
 	}
-	s.read = s.spare
+	s.readBuf = s.spareBuf
 	s.sockets.attend(s)
-	s.read = outer
+	s.readBuf = outer
 }

@@ -6,30 +6,28 @@ import (
 	"time"
 )
 
-// clock is wall time that never falls: the wall clock of the start, carried on by the
-// monotonic clock. A host's input can make it run at another pace, so that the delays of
-// the cluster, seconds long, pass sooner for a test that waits for them; nodes that talk
-// to each other must be told alike.
+// clock is Unix time that never goes backward: the real time at startup plus the monotonic time since. In hosted mode it can run faster, so
+// that tests need not wait seconds for cluster timeouts. Nodes of one cluster must use the same rate.
 type clock struct {
 	start   time.Time
-	unix    func() int64 // the machine's clock, which may be set, in microseconds
-	step    int64        // how far it was set ahead since the start, as the owner saw it last
+	unix    func() int64 // the system clock, which may be stepped, in microseconds
+	step    int64        // the last result of stepped
 	rate    atomic.Pointer[rate]
-	last    atomic.Int64  // what it showed last
-	changed chan struct{} // has an item when the pace has changed
+	last    atomic.Int64  // the last value returned
+	changed chan struct{} // signaled when the rate changes
 }
 
-// rate says that a clock shows shows at the wall's moment at, both in microseconds of
-// Unix time, and runs times times as fast.
+// rate maps real time to clock time: at real time at, the clock reads shows, and it runs times times faster than real time. Both instants
+// are in microseconds of Unix time.
 type rate struct{ times, at, shows int64 }
 
-// wallRate is that of the wall's clock.
-var wallRate = rate{times: 1}
+// realTimeRate makes a clock follow real time.
+var realTimeRate = rate{times: 1}
 
-// parseRate reads "TIMES@AT=SHOWS", or "-" for the wall's.
+// parseRate parses "TIMES@AT=SHOWS", or "-" for real time.
 func parseRate(text string) (r rate, ok bool) {
 	if text == "-" {
-		return wallRate, true
+		return realTimeRate, true
 	}
 	n, _ := fmt.Sscanf(text, "%d@%d=%d", &r.times, &r.at, &r.shows)
 	return r, n == 3 && r.times > 0 && r.String() == text
@@ -43,22 +41,22 @@ func newClock(r rate) *clock {
 	return c
 }
 
-// set changes the pace.
+// set changes the rate.
 func (c *clock) set(r rate) {
 	c.rate.Store(&r)
 	select {
 	case c.changed <- struct{}{}:
-	default: // it has an item
+	default: // already signaled
 	}
 }
 
-// micros is now in microseconds of Unix time.
+// micros returns the current time in microseconds of Unix time.
 func (c *clock) micros() int64 {
 	r := c.rate.Load()
 	wall := c.start.UnixMicro() + time.Since(c.start).Microseconds()
 	us := r.shows + (wall-r.at)*r.times
 	for {
-		// A pace that was set late, and slower, begins in the past of what was shown.
+		// A slower rate that was set late yields times before those already returned.
 		last := c.last.Load()
 		if us <= last {
 			return last
@@ -69,10 +67,12 @@ func (c *clock) micros() int64 {
 	}
 }
 
-// smallestStep is the difference, in microseconds, from which on the machine's clock was set: it is read twice, at two moments.
+// smallestStep is the smallest change, in microseconds, that counts as a step of the system clock. Smaller differences arise because the
+// two clocks are read at different moments.
 const smallestStep = 10_000
 
-// stepped is how far the machine's clock was set ahead since the start, or a suspended machine slept, in microseconds. Of the owner.
+// stepped returns how far the system clock has been stepped forward since startup, in microseconds, including time spent suspended. Only
+// the event loop may call it.
 func (c *clock) stepped() int64 {
 	ahead := c.unix() - c.start.UnixMicro() - time.Since(c.start).Microseconds()
 	if d := ahead - c.step; d > smallestStep || d < -smallestStep {
@@ -81,8 +81,7 @@ func (c *clock) stepped() int64 {
 	return c.step
 }
 
-// wall is how long the wall's clock takes for some microseconds of this one, at the
-// present pace.
-func (c *clock) wall(us int64) time.Duration {
+// realDuration converts microseconds of this clock to real time, at the current rate.
+func (c *clock) realDuration(us int64) time.Duration {
 	return time.Duration(us) * time.Microsecond / time.Duration(c.rate.Load().times)
 }

@@ -28,7 +28,7 @@ func TestPace(t *testing.T) {
 			t.Errorf("ahead of the wall by %d us", ahead)
 		}
 	}
-	if got := a.wall(5_000_000); got != 500*time.Millisecond {
+	if got := a.realDuration(5_000_000); got != 500*time.Millisecond {
 		t.Errorf("5 s of the clock are %v of the wall's", got)
 	}
 
@@ -47,7 +47,7 @@ func TestPace(t *testing.T) {
 }
 
 func TestParseRate(t *testing.T) {
-	if r, ok := parseRate("-"); !ok || r != wallRate {
+	if r, ok := parseRate("-"); !ok || r != realTimeRate {
 		t.Errorf("-: %v %t", r, ok)
 	}
 	want := rate{times: 7, at: 12, shows: 1300}
@@ -65,7 +65,7 @@ func TestParseRate(t *testing.T) {
 func TestClockIsSet(t *testing.T) {
 	t.Parallel()
 	var step atomic.Int64 // microseconds
-	c := newClock(wallRate)
+	c := newClock(realTimeRate)
 	c.unix = func() int64 { return time.Now().UnixMicro() + step.Load() }
 	n := startAs(t, func(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		cfg, file, err := loadConfig(args)

@@ -10,29 +10,28 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// conn is the connection of a client. All of it is the owner's.
+// conn is a client connection. Only the event loop accesses it.
 type conn struct {
 	stream
-	client  *command.Client
-	in      *resp.CommandReader
-	dropped bool
-	running bool  // its command goes on, and others are attended to
-	over    int64 // since when more than the soft limit of output waits, ms; 0: it does not
-	weight  int64 // see weigh
-	replies int   // the capacity of its reply buffer after the last write
+	client        *command.Client
+	in            *resp.CommandReader
+	dropped       bool
+	running       bool  // its command is executing; set so that Attend does not read from it
+	overSoftSince int64 // when its output exceeded the soft limit, in ms; zero while below it
+	memory        int64 // bytes counted toward maxmemory-clients
+	replyCap      int   // the capacity of its reply buffer after the last write
 }
 
-// The events of clients.
+// Client events.
 type (
-	accepted struct{ nc net.Conn }
-	hungUp   struct{ c *conn }
+	accepted     struct{ nc net.Conn }
+	clientClosed struct{ c *conn }
 )
 
-// readAtOnce is how much is read from a client before others have their turn, in bytes.
+// readAtOnce is the most bytes read from one client before the others get their turn.
 const readAtOnce = 64 << 10
 
-// handleAccepted takes in a new client or turns it away.
-// Mirrors networking.c:acceptCommonHandler and clientAcceptHandler.
+// handleAccepted registers or rejects a new client. Mirrors networking.c:acceptCommonHandler and clientAcceptHandler.
 func (s *server) handleAccepted(nc net.Conn) {
 	peer, local := nc.RemoteAddr(), nc.LocalAddr()
 	if tcp, is := nc.(*net.TCPConn); is {
@@ -53,8 +52,8 @@ func (s *server) handleAccepted(nc net.Conn) {
 			nc.Close()
 			return
 		}
-		e := &ear{outbox: out, done: make(chan struct{}, 1)}
-		c.stream, listen = e, func() { s.spawn(func() { e.listen(s, c) }) }
+		e := &clientReader{outbox: out, done: make(chan struct{}, 1)}
+		c.stream, listen = e, func() { s.spawn(func() { e.readLoop(s, c) }) }
 	}
 	if int64(s.engine.Connections()) >= s.cfg.Int("maxclients") {
 		what := "clients + cluster connections"
@@ -67,7 +66,8 @@ func (s *server) handleAccepted(nc net.Conn) {
 		return
 	}
 	if tcp, is := peer.(*net.TCPAddr); is && s.cfg.Bool("protected-mode") && s.engine.NeedsNoPassword() && !tcp.IP.IsLoopback() {
-		c.write([]byte("-DENIED Redis is running in protected mode because protected mode is enabled and no password is set for the default user.\r\n"))
+		c.write([]byte("-DENIED Redis is running in protected mode because protected mode is enabled " +
+			"and no password is set for the default user.\r\n"))
 		s.engine.Rejected()
 		c.end(false)
 		return
@@ -96,16 +96,16 @@ func descriptor(nc net.Conn) int {
 	return fd
 }
 
-// hear takes what has come from a client, and executes it.
-func (s *server) hear(c *conn) {
+// readClient reads from a client and executes the commands that are complete. Mirrors networking.c:readQueryFromClient.
+func (s *server) readClient(c *conn) {
 	if c.dropped || c.running || c.client.Closing() {
 		return
 	}
 	before := c.in.Offset() + int64(len(c.in.Buffered()))
 	c.in.Unauthenticated = s.engine.Unauthenticated(c.client)
 	c.in.Kept = c.client.Held()
-	err := c.in.FillIn(s.read[:s.readSize(c)])
-	if err == errNothing {
+	err := c.in.FillIn(s.readBuf[:s.readSize(c)])
+	if err == errWouldBlock {
 		c.in.Leave()
 		return
 	}
@@ -114,29 +114,30 @@ func (s *server) hear(c *conn) {
 	s.traffic.Reads++
 	s.input.note(s.now, int64(len(c.in.Buffered())))
 	c.client.BytesIn += n
-	if err != nil { // the end, or the query buffer limit: no word is said
+	if err != nil { // EOF or the query buffer limit: close without a reply
 		if errors.Is(err, resp.ErrQueryBufferLimit) {
 			s.engine.QueryLimitReached(c.client, c.in.Buffered())
 		}
-		s.hangUp(c)
+		s.closeClient(c)
 		return
 	}
-	s.proceed(c)
+	s.processInput(c)
 }
 
-// proceed executes what a client has sent, up to a command that blocks it. A protocol error is answered once all before it was.
-func (s *server) proceed(c *conn) {
+// processInput executes a client's buffered commands until one blocks it. A protocol error is reported after the replies to all earlier
+// commands.
+func (s *server) processInput(c *conn) {
 	c.running = true
 	defer func() { c.running = false }()
 	for !c.client.Blocked() && !c.client.Closing() {
-		if c.in.Unauthenticated = s.engine.Unauthenticated(c.client); !c.in.Unauthenticated { // the command before may have changed it
-			s.foresee(c)
+		if c.in.Unauthenticated = s.engine.Unauthenticated(c.client); !c.in.Unauthenticated { // the previous command may have changed it
+			s.prefetch(c)
 		}
 		args, ok, err := c.in.Next()
 		if err != nil {
 			wrong, is := errors.AsType[*resp.ProtocolError](err)
 			if !is {
-				s.hangUp(c)
+				s.closeClient(c)
 				return
 			}
 			s.engine.ProtocolError(c.client, wrong.Reply(nil))
@@ -148,17 +149,18 @@ func (s *server) proceed(c *conn) {
 		c.client.Inline = c.in.Inline()
 		s.engine.Keep(c.in.Large(args))
 		s.engine.Execute(c.client, args)
-		if len(c.client.Out) > freeReplies && s.overLimit(c) {
-			s.cut(c)
+		if len(c.client.Out) > uncheckedOutput && s.overLimit(c) {
+			s.closeOverLimit(c)
 			return
 		}
 	}
 	c.in.Leave()
-	s.weigh(c)
+	s.updateMemory(c)
 }
 
-// foresee prepares the keyspace for the next commands of a pipeline. Most have one key, their first argument.
-func (s *server) foresee(c *conn) {
+// prefetch warms the CPU cache for the next commands of a pipeline. It assumes that the first argument is a key, as it is for most
+// commands.
+func (s *server) prefetch(c *conn) {
 	s.ahead = c.in.Ahead(s.ahead[:0], store.Foreseen)
 	if len(s.ahead) < 2 {
 		return
@@ -172,13 +174,13 @@ func (s *server) foresee(c *conn) {
 	s.engine.DB.Foresee(s.keys)
 }
 
-// hangUp ends a connection that the other end has ended, or that cannot go on.
-func (s *server) hangUp(c *conn) {
+// closeClient closes a connection immediately, discarding pending output.
+func (s *server) closeClient(c *conn) {
 	c.end(true)
 	s.drop(c)
 }
 
-// flush writes the output of a client and ends it if it is closing.
+// flush writes a client's output, and closes the connection if the client is closing or over its limit.
 func (s *server) flush(cl *command.Client) {
 	c := s.conns[cl]
 	if c == nil {
@@ -193,7 +195,7 @@ func (s *server) flush(cl *command.Client) {
 		if keep {
 			c.write(cl.Out)
 		} else {
-			c.give(cl.Out)
+			c.writeOwned(cl.Out)
 		}
 		cl.BytesOut += int64(len(cl.Out))
 		if cl.Replica() {
@@ -202,38 +204,38 @@ func (s *server) flush(cl *command.Client) {
 			s.traffic.Sent += int64(len(cl.Out))
 		}
 	}
-	if cap(cl.Out) > c.replies {
+	if cap(cl.Out) > c.replyCap {
 		s.traffic.RepliesGrown++
 	}
 	if cl.Out = cl.Out[:0]; !keep {
 		cl.Out = nil
 		s.traffic.RepliesShrunk++
 	}
-	c.replies = cap(cl.Out)
+	c.replyCap = cap(cl.Out)
 	s.startSending(c)
 	switch {
 	case cl.Closing():
 		c.end(now)
 		s.drop(c)
 	case over:
-		s.cut(c)
+		s.closeOverLimit(c)
 	default:
-		s.weigh(c)
+		s.updateMemory(c)
 	}
 }
 
-// drop forgets a client.
+// drop releases the state of a client whose connection has been closed.
 func (s *server) drop(c *conn) {
 	if c.dropped {
 		return
 	}
 	c.dropped = true
 	delete(s.conns, c.client)
-	s.endLag(c)
-	s.weigh(c)
+	s.clearSoftLimit(c)
+	s.updateMemory(c)
 	s.stopSending(c.client)
 	s.engine.Disconnect(c.client)
 }
 
-// maxKeptReply is the largest reply buffer that a client keeps.
+// maxKeptReply is the capacity, in bytes, above which a client's reply buffer is freed after a write.
 const maxKeptReply = 64 << 10

@@ -7,8 +7,8 @@ import (
 )
 
 // startCore creates the cluster core, from nodes.conf in cluster mode.
-func (s *server) startCore(chance cluster.Random) (err error) {
-	c := cluster.Config{Now: s.clock.micros() / 1000, Rand: chance, Settings: command.Settings(s.cfg), LogLevel: level(s.cfg), Judge: s.policy}
+func (s *server) startCore(random cluster.Random) (err error) {
+	c := cluster.Config{Now: s.clock.micros() / 1000, Rand: random, Settings: command.Settings(s.cfg), LogLevel: level(s.cfg), Judge: s.policy}
 	if !s.cfg.Bool("cluster-enabled") {
 		s.log.notice("slotnode has one database: SELECT accepts only 0")
 		s.core, err = standaloneCore(c)
@@ -16,10 +16,10 @@ func (s *server) startCore(chance cluster.Random) (err error) {
 	}
 	name := s.cfg.Text("cluster-config-file")
 	if s.nodes, c.Saved, err = openNodes(s.inDir(name)); err != nil {
-		return s.refuseNodes(name, err)
+		return s.nodesError(name, err)
 	}
-	if s.nodes.cut {
-		s.log.warning("%s does not end with its line of variables: slots and nodes may be missing", name)
+	if s.nodes.truncated {
+		s.log.warning("%s does not end with its vars line and may be truncated: slots and nodes may be missing", name)
 	}
 	if s.core, err = cluster.New(c); err != nil {
 		s.nodes.close()

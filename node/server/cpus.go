@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// maxCPU is more than the number of any processor.
+// maxCPU is the exclusive upper bound of a CPU number.
 const maxCPU = 1024
 
-// parseCPUs reads a list like "0,2-3" or "0-20:2", in which :2 leaves out every other one; nil: it is none.
-// Mirrors setcpuaffinity.c:setcpuaffinity.
+// parseCPUs parses a list such as "0,2-3" or "0-20:2", where :2 is a stride. It returns nil for a malformed list. Mirrors
+// setcpuaffinity.c:setcpuaffinity.
 func parseCPUs(list string) []int {
 	var cpus []int
 	for part := range strings.SplitSeq(list, ",") {

@@ -12,17 +12,17 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/config"
 )
 
-// inBackground marks the process that daemonize has started.
+// inBackground is the environment variable that marks the process started by daemonize.
 const inBackground = "SLOTNODE_IN_BACKGROUND"
 
-// daemonize starts the program again, in a session of its own and without a terminal, and says whether this process has nothing more to
-// do. Redis forks, which a program with several threads cannot. Mirrors server.c:daemonize.
+// daemonize re-executes the program in a new session without a terminal, and reports whether this process should exit. Redis forks instead,
+// which a multithreaded program cannot do. Mirrors server.c:daemonize.
 func daemonize(cfg *config.Config, args []string) (done bool, err error) {
 	if !cfg.Bool("daemonize") || os.Getenv(inBackground) != "" || supervisor(cfg) != "" {
 		return false, os.Unsetenv(inBackground)
 	}
 	if slices.Contains(args, "-") {
-		return true, errors.New("daemonize: a process in the background cannot read its configuration from stdin")
+		return true, errors.New("daemonize: a daemon cannot read its configuration from stdin; pass a file")
 	}
 	exe, err := os.Executable()
 	if err != nil {
@@ -37,11 +37,11 @@ func daemonize(cfg *config.Config, args []string) (done bool, err error) {
 	return true, cmd.Process.Release()
 }
 
-// defaultPIDFile is that of a server in the background whose configuration names none (server.h:CONFIG_DEFAULT_PID_FILE).
+// defaultPIDFile is used by a daemon that has no pidfile directive (server.h:CONFIG_DEFAULT_PID_FILE).
 const defaultPIDFile = "/var/run/redis.pid"
 
-// writePIDFile writes the process number to the file of the directive pidfile, and returns what removes it. A file that cannot be written
-// is no reason not to start. Mirrors server.c:createPidFile.
+// writePIDFile writes the pid file and returns a function that removes it. A failure is logged and does not prevent startup. Mirrors
+// server.c:createPidFile.
 func (s *server) writePIDFile() (remove func()) {
 	name := s.cfg.Text("pidfile")
 	if name == "" && s.cfg.Bool("daemonize") && supervisor(s.cfg) == "" {

@@ -226,7 +226,7 @@ func TestSyslog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	log.logToSystem(cfg, func(as syslog.Priority, ident string) (*syslog.Writer, error) {
+	log.enableSyslog(cfg, func(as syslog.Priority, ident string) (*syslog.Writer, error) {
 		return syslog.Dial("unixgram", filepath.Join(dir, "s"), as, ident)
 	})
 	log.warning("hello %d", 1)

@@ -1,14 +1,11 @@
-// Package server runs a node as a process: it is the only package under node/
-// with sockets, goroutines, files and a clock.
+// Package server runs a node: it provides the sockets, goroutines, files and clock that the engine and the cluster core lack.
 //
-// One goroutine, the owner, executes commands and steps the cluster core, one
-// event after the other. A process with one node on Linux polls the sockets of
-// its clients in the owner itself; elsewhere each client has a goroutine that
-// hands over what came, and waits until the owner is done with it. Other nodes
-// always have goroutines. The owner never waits for a write.
+// One goroutine, the event loop, executes commands and steps the cluster core, one event at a time. On Linux, a node that has the process
+// to itself polls its client sockets in the event loop. Otherwise each client has a reader goroutine, which passes its data to the loop and
+// waits until the loop has consumed it. Connections to other nodes always have reader goroutines. The event loop never waits for a socket
+// to become writable, except in MIGRATE.
 //
-// It decides nothing about commands (node/command) or the cluster
-// (node/cluster).
+// Commands are implemented in node/command and the cluster protocol in node/cluster.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package server

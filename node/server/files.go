@@ -13,15 +13,14 @@ import (
 
 func itoa(n int) string { return strconv.Itoa(n) }
 
-// address is one word of the bind directive.
+// address is one argument of the bind directive.
 type address struct {
-	name          string // as it is written, without "-"
+	name          string // as written, without a leading "-"
 	network, host string
-	optional      bool // written with "-": its absence is no error
+	optional      bool // written with "-": an unavailable address is skipped
 }
 
-// bindAddresses reads the bind directive; "*" is every IPv4 address and "::*"
-// every IPv6 address. Without a word there is none.
+// bindAddresses parses the bind directive. "*" is every IPv4 address and "::*" every IPv6 address. An empty directive yields none.
 func bindAddresses(bind string) []address {
 	var out []address
 	for w := range strings.FieldsSeq(bind) {
@@ -41,14 +40,13 @@ func bindAddresses(bind string) []address {
 	return out
 }
 
-// checkDir reports whether a directory can be entered.
+// checkDir returns an error if dir cannot be read.
 func checkDir(dir string) error {
 	_, err := os.ReadDir(dir)
 	return err
 }
 
-// rewrite is CONFIG REWRITE: directives that the file names get their present
-// value, and those that differ from their default are added at the end.
+// rewrite implements CONFIG REWRITE. Directives already in the file get their current values, and other non-default ones are appended.
 func rewrite(file string, cfg *config.Config) error {
 	old, err := os.ReadFile(file)
 	if err != nil {
@@ -61,7 +59,7 @@ func rewrite(file string, cfg *config.Config) error {
 	return replaceFile(file, text)
 }
 
-// replaceFile puts a text in the place of what a file has: all of it or nothing.
+// replaceFile replaces the contents of a file atomically.
 func replaceFile(file, text string) error {
 	tmp, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".tmp-*")
 	if err != nil {

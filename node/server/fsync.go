@@ -3,33 +3,33 @@ package server
 // fsync is the state of appendfsync everysec. The disk is synced in the background, so that no client waits for it.
 type fsync struct {
 	running bool
-	stale   bool  // the log was replaced since the running one began, so its offset means nothing
-	began   int64 // ms
-	err     error // of the last one; writes are refused until one succeeds
+	stale   bool  // the AOF was replaced since the running fsync began, so its offset is meaningless
+	began   int64 // when the last fsync began, in ms
+	err     error // the result of the last fsync; writes are rejected until one succeeds
 }
 
-// fsynced is the end of an fsync in the background.
+// fsynced is the event that a background fsync has finished.
 type fsynced struct {
-	offset int64 // of the replication stream when it began
+	offset int64 // the replication offset when it began
 	done   func()
 	err    error
 }
 
-// maybeSync begins an fsync if one is due. All changes must have been appended. Mirrors aof.c:aof_background_fsync.
+// maybeSync starts a background fsync if one is due. All writes must have been appended. Mirrors aof.c:aof_background_fsync.
 func (s *server) maybeSync() {
 	f := &s.fsync
-	if f.running || !s.data.Unsynced() || s.now-f.began < 1000 || s.leavesDisk() || s.cfg.Text("appendfsync") != "everysec" && f.err == nil {
+	if f.running || !s.aof.Unsynced() || s.now-f.began < 1000 || s.fsyncSuspended() || s.cfg.Text("appendfsync") != "everysec" && f.err == nil {
 		return
 	}
-	f.running, f.stale, f.began = true, s.data.Aside(), s.now
-	run, done := s.data.BeginSync()
+	f.running, f.stale, f.began = true, s.aof.Aside(), s.now
+	run, done := s.aof.BeginSync()
 	offset := s.engine.ReplOffset()
 	s.spawn(func() { s.send(fsynced{offset, done, run()}) })
 }
 
 func (s *server) handleFsynced(ev fsynced) {
 	s.fsync.running = false
-	if s.data == nil {
+	if s.aof == nil {
 		return
 	}
 	if s.fsync.err = ev.err; ev.err != nil {
@@ -37,7 +37,7 @@ func (s *server) handleFsynced(ev fsynced) {
 		return
 	}
 	ev.done()
-	if !s.fsync.stale && s.data.Unsynced() { // otherwise writeLog reports a later offset
+	if !s.fsync.stale && s.aof.Unsynced() { // otherwise flushAOF reports a later offset
 		s.engine.LogSynced(ev.offset)
 	}
 }

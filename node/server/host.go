@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/config"
 )
 
-// host is what the engine sees of the server.
+// host is the server as the engine sees it.
 type host server
 
 // The engine finds these by type assertion, so a changed signature would silently turn a feature off.
@@ -34,10 +34,10 @@ func (h *host) Sleep(us int64) {
 		if left <= 0 {
 			return
 		}
-		t := time.NewTimer(h.clock.wall(left))
+		t := time.NewTimer(h.clock.realDuration(left))
 		select {
 		case <-t.C:
-		case <-h.clock.changed: // the owner, who sleeps, looks at its timer when it has slept
+		case <-h.clock.changed: // consuming the signal is safe: the event loop resets its timer after the sleep
 		case <-h.ctx.Done():
 			t.Stop()
 			return
@@ -51,11 +51,11 @@ func (h *host) Apply(directive string) error {
 	case "dir":
 		return h.chdir(h.cfg.Text("dir"))
 	case "appendonly":
-		return (*server)(h).switchLog(h.cfg.Bool("appendonly"))
+		return (*server)(h).setAppendOnly(h.cfg.Bool("appendonly"))
 	case "aof-disable-auto-gc":
-		if h.data != nil {
-			h.data.KeepHistory = h.cfg.Bool(directive)
-			return h.data.DropHistory()
+		if h.aof != nil {
+			h.aof.KeepHistory = h.cfg.Bool(directive)
+			return h.aof.DropHistory()
 		}
 	case "proto-max-bulk-len", "client-query-buffer-limit":
 		for _, c := range h.conns {
@@ -79,7 +79,7 @@ func (h *host) Apply(directive string) error {
 	return nil
 }
 
-// inDir is the path of a file that a directive names.
+// inDir resolves a file name relative to the dir directive.
 func (s *server) inDir(name string) string {
 	if filepath.IsAbs(name) {
 		return name
@@ -87,8 +87,8 @@ func (s *server) inDir(name string) string {
 	return filepath.Join(s.dir, name)
 }
 
-// chdir changes the directory that relative paths start from, including that of nodes.conf. The log stays where it was opened.
-// The process keeps its working directory, because several nodes may live in it.
+// chdir changes the directory that relative paths start from, including that of nodes.conf. The log stays where it was opened. The process
+// keeps its working directory, because several nodes may share it.
 func (h *host) chdir(dir string) error {
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(h.dir, dir)
@@ -98,7 +98,7 @@ func (h *host) chdir(dir string) error {
 		err = h.nodes.move(filepath.Join(dir, name))
 	}
 	if err == nil {
-		err = (*server)(h).enter(dir)
+		err = (*server)(h).openDataDir(dir)
 	}
 	if err != nil {
 		return errors.New(reason(err))

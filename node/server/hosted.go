@@ -12,58 +12,56 @@ import (
 	"sync"
 )
 
-// HostedFlag is the first argument of Main in a process that is a host: it runs many
-// nodes at once, as lines on its standard input say. A test harness starts and stops
-// hundreds of nodes, and starting a process, its scheduler and its collector are most
-// of what a short life costs. What follows the flag is ignored: it marks the process.
+// HostedFlag, as the first argument of Main, selects hosted mode: one process runs many nodes, controlled by lines on its standard input. A
+// test harness starts and stops hundreds of short-lived nodes, and most of their cost would be starting a process and its runtime. Further
+// arguments are ignored; they only label the process.
 //
-//	start KEY PACE FILE   run a node with this configuration file and pace of its clock:
-//	                      "-" is the wall's, TIMES@AT=SHOWS says that it shows SHOWS at
-//	                      the wall's moment AT, both in microseconds of Unix time, and
-//	                      runs TIMES times as fast
-//	pace KEY PACE         change that
-//	kill KEY              end it as SIGKILL does: it says and saves nothing more
+//	start KEY PACE FILE   run a node with this clock rate and configuration file.
+//	                      PACE is "-" for real time, or TIMES@AT=SHOWS: the clock
+//	                      reads SHOWS at real time AT, both in microseconds of
+//	                      Unix time, and runs TIMES times faster
+//	pace KEY PACE         change the node's clock rate
+//	kill KEY              stop the node as SIGKILL would: it sends and saves nothing more
 //
-// On standard output a line "KEY text" is text of that node's log, and "KEY! CODE" says
-// that it has ended, with the code a process of its own would have exited with.
+// On standard output, "KEY text" is a line of that node's log, and "KEY! CODE" reports that the node has stopped, with the exit code that a
+// separate process would have had.
 //
-// Nodes share nothing but the process. A panic is the end of its node alone and stands
-// in that node's log as a crash; what the runtime cannot recover from ends the host,
-// and so does the end of its input.
+// Nodes share nothing but the process. A panic stops only its own node, and appears in that node's log as a crash. The process exits on a
+// fatal runtime error and at the end of its input.
 const HostedFlag = "--hosted"
 
-// hostedGC is the GOGC of a host. Its nodes hold little and make much garbage while
-// they start, so a larger heap is a fair price for fewer collections.
+// hostedGC is GOGC in hosted mode. The nodes hold little data and make much garbage at startup, so a larger heap is a fair price for fewer
+// collections.
 const hostedGC = 400
 
-// errKilled is the cause with which the context of a killed node ends.
+// errKilled is the cancellation cause of a killed node's context.
 var errKilled = errors.New("killed")
 
-// nodeHost is the state of a host.
+// nodeHost runs the nodes of a process in hosted mode.
 type nodeHost struct {
 	ctx    context.Context
 	stdout io.Writer
 
-	out sync.Mutex // held for a line of stdout
+	out sync.Mutex // held while a line is written to stdout
 
 	mu    sync.Mutex
-	nodes map[string]*guest
+	nodes map[string]*hostedNode
 }
 
-// guest is a node of a host.
-type guest struct {
+type hostedNode struct {
 	clock *clock
 	end   context.CancelCauseFunc
 }
 
-// hosted serves the lines of stdin and returns the exit code.
+// hosted executes the control lines on stdin and returns the exit code.
 func hosted(ctx context.Context, stdin io.Reader, stdout, stderr io.Writer) int {
 	debug.SetGCPercent(hostedGC)
-	h := &nodeHost{ctx: ctx, stdout: stdout, nodes: map[string]*guest{}}
+	h := &nodeHost{ctx: ctx, stdout: stdout, nodes: map[string]*hostedNode{}}
 	in := bufio.NewScanner(stdin)
 	for in.Scan() {
-		if !h.obey(in.Text()) {
-			fmt.Fprintf(stderr, "slotnode: %q: want start KEY PACE FILE with a new key, pace KEY PACE, or kill KEY\n", in.Text())
+		if !h.execute(in.Text()) {
+			fmt.Fprintf(stderr, "slotnode: invalid control line %q: want start KEY PACE FILE (with a new key), pace KEY PACE or kill KEY\n",
+				in.Text())
 			return 1
 		}
 	}
@@ -74,8 +72,8 @@ func hosted(ctx context.Context, stdin io.Reader, stdout, stderr io.Writer) int 
 	return 0
 }
 
-// obey does what a line of input says; false if it says nothing that there is.
-func (h *nodeHost) obey(line string) bool {
+// execute runs one control line and reports whether it was valid.
+func (h *nodeHost) execute(line string) bool {
 	verb, rest, _ := strings.Cut(line, " ")
 	key, rest, _ := strings.Cut(rest, " ")
 	pace, file, _ := strings.Cut(rest, " ")
@@ -86,7 +84,7 @@ func (h *nodeHost) obey(line string) bool {
 	case "pace":
 		r, ok := parseRate(pace)
 		if ok {
-			h.pace(key, r)
+			h.setRate(key, r)
 		}
 		return ok
 	case "kill":
@@ -96,7 +94,7 @@ func (h *nodeHost) obey(line string) bool {
 	return false
 }
 
-// start runs a node in the background; false if one of that key runs.
+// start runs a node in the background. It returns false if the key is in use.
 func (h *nodeHost) start(key string, c *clock, file string) bool {
 	ctx, cancel := context.WithCancelCause(h.ctx)
 	h.mu.Lock()
@@ -105,10 +103,10 @@ func (h *nodeHost) start(key string, c *clock, file string) bool {
 		cancel(nil)
 		return false
 	}
-	h.nodes[key] = &guest{clock: c, end: cancel}
+	h.nodes[key] = &hostedNode{clock: c, end: cancel}
 	go func() {
 		defer cancel(nil)
-		out := &keyed{h: h, key: key}
+		out := &prefixWriter{h: h, key: key}
 		code := runHosted(ctx, c, file, out)
 		out.flush()
 		h.mu.Lock()
@@ -119,7 +117,7 @@ func (h *nodeHost) start(key string, c *clock, file string) bool {
 	return true
 }
 
-// kill ends a node. That it has ended by itself in the meantime is no error.
+// kill stops a node. It does nothing if the node has already stopped.
 func (h *nodeHost) kill(key string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -128,9 +126,8 @@ func (h *nodeHost) kill(key string) {
 	}
 }
 
-// pace changes the pace of a node's clock. That the node has ended by itself in the
-// meantime is no error.
-func (h *nodeHost) pace(key string, r rate) {
+// setRate changes a node's clock rate. It does nothing if the node has already stopped.
+func (h *nodeHost) setRate(key string, r rate) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if g := h.nodes[key]; g != nil {
@@ -138,9 +135,9 @@ func (h *nodeHost) pace(key string, r rate) {
 	}
 }
 
-// runHosted is Main for a node of a host.
+// runHosted is Main for a node in hosted mode.
 func runHosted(ctx context.Context, c *clock, file string, out io.Writer) (code int) {
-	defer func() { // Run reports what happens while the node runs; this is its start
+	defer func() { // the event loop recovers its own panics; this covers startup
 		if p := recover(); p != nil {
 			fmt.Fprintf(out, "panic: %v\n%s", p, debug.Stack())
 			code = 2
@@ -160,19 +157,19 @@ func runHosted(ctx context.Context, c *clock, file string, out io.Writer) (code 
 func (h *nodeHost) writeLine(b []byte) {
 	h.out.Lock()
 	defer h.out.Unlock()
-	_, _ = h.stdout.Write(b) // who does not listen is about to end the host
+	_, _ = h.stdout.Write(b) // a parent that has stopped reading is about to end this process
 }
 
-// keyed writes lines to the host's output, each after the node's key.
-type keyed struct {
+// prefixWriter writes lines to the host's output, each prefixed with a node's key.
+type prefixWriter struct {
 	h   *nodeHost
 	key string
 
 	mu   sync.Mutex
-	line []byte // the key and what came of a line so far
+	line []byte // the key and the incomplete line so far
 }
 
-func (k *keyed) Write(p []byte) (int, error) {
+func (k *prefixWriter) Write(p []byte) (int, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for rest := p; len(rest) > 0; {
@@ -191,8 +188,8 @@ func (k *keyed) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// flush ends a line that was begun.
-func (k *keyed) flush() {
+// flush terminates and writes an incomplete line.
+func (k *prefixWriter) flush() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if len(k.line) > 0 {

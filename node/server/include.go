@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// include reads what an include directive names: a file, or all that match a pattern, in the order of their names. A pattern may match
-// none. Mirrors config.c:loadServerConfig.
+// include reads the file that an include directive names, or all files that match its pattern, in name order. A pattern may match nothing.
+// Mirrors config.c:loadServerConfig.
 func include(path string) (string, error) {
 	files := []string{path}
 	if strings.ContainsAny(path, "*?[") {
 		var err error
 		if files, err = filepath.Glob(path); err != nil {
-			return "", fmt.Errorf("can't read the pattern '%s': %w", path, err)
+			return "", fmt.Errorf("invalid include pattern '%s': %w", path, err)
 		}
 	}
 	var b strings.Builder

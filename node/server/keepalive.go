@@ -5,14 +5,13 @@ import (
 	"time"
 )
 
-// keepAlive makes the kernel notice a peer that is gone without a word, within
-// about twice as many seconds; 0 does nothing. Over loopback no peer can be, and the
-// four system calls are not spent. Mirrors anet.c:anetKeepAlive.
+// keepAlive enables TCP keepalive, so that a dead peer is detected within about twice the given seconds. Zero disables it. A loopback peer
+// cannot vanish silently, so the four system calls are saved there. Mirrors anet.c:anetKeepAlive.
 func keepAlive(nc *net.TCPConn, seconds int64) {
 	if seconds <= 0 || nc.RemoteAddr().(*net.TCPAddr).IP.IsLoopback() {
 		return
 	}
-	// A connection that refuses is about to fail at its reader.
+	// If this fails, the connection is broken and the next read reports it.
 	_ = nc.SetKeepAliveConfig(net.KeepAliveConfig{
 		Enable: true, Idle: time.Duration(seconds) * time.Second, Interval: time.Duration(max(seconds/3, 1)) * time.Second, Count: 3,
 	})

@@ -9,13 +9,13 @@ import (
 	"github.com/slotdiff/slotdiff/node/policy"
 )
 
-// ledger keeps the decisions of hardened mode: a line each, in a file that is made with the first. A line is written before anything that
-// the decision allows leaves the node.
+// ledger records the decisions of hardened mode, one per line, in a file that is created on the first decision. A line is written before
+// any effect of its decision leaves the node.
 type ledger struct {
-	path string
-	file *os.File // nil: there was no decision yet
-	due  []byte
-	log  *logger
+	path    string
+	file    *os.File // nil until the first decision
+	pending []byte
+	log     *logger
 }
 
 func (l *ledger) add(r *policy.Record) {
@@ -24,12 +24,12 @@ func (l *ledger) add(r *policy.Record) {
 		level = cluster.LevelWarning
 	}
 	l.log.Log(level, r.String())
-	l.due = r.AppendLine(l.due)
+	l.pending = r.AppendLine(l.pending)
 }
 
-// write writes what is due.
+// write appends the pending lines to the file.
 func (l *ledger) write() (err error) {
-	if len(l.due) == 0 {
+	if len(l.pending) == 0 {
 		return nil
 	}
 	if l.file == nil {
@@ -37,8 +37,8 @@ func (l *ledger) write() (err error) {
 			return err
 		}
 	}
-	_, err = l.file.Write(l.due)
-	l.due = l.due[:0]
+	_, err = l.file.Write(l.pending)
+	l.pending = l.pending[:0]
 	return err
 }
 
@@ -49,7 +49,7 @@ func (l *ledger) close() error {
 	return errors.Join(l.write(), l.file.Close())
 }
 
-// newPolicy makes the policy that the mode directive asks for.
+// newPolicy creates the policy selected by the mode directive.
 func (s *server) newPolicy() *policy.Policy {
 	path := s.cfg.Text("hardened-ledger")
 	if !filepath.IsAbs(path) {
@@ -67,10 +67,10 @@ func (s *server) observeDrift(now cluster.Time, d cluster.Drift) {
 	s.writeLedger()
 }
 
-// writeLedger ends the defences where they cannot be recorded.
+// writeLedger writes pending decisions. If that fails, the node falls back to strict mode, so that no defense goes unrecorded.
 func (s *server) writeLedger() {
 	if err := s.ledger.write(); err != nil {
-		s.log.warning("Strict mode from here on: can't write the ledger: %v", err)
+		s.log.warning("Falling back to strict mode: can't write the hardened-ledger file: %v", err)
 		s.policy.End("the ledger cannot be written")
 	}
 }

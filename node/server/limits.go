@@ -10,18 +10,18 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// limits are the directives about what clients may take up, as they were when the configuration changed last.
+// limits caches the directives that limit client memory. It is rebuilt when the configuration changes.
 type limits struct {
 	changes uint64
-	output  map[string]config.OutputLimit // by class
-	clients int64                         // bytes of all together, 0: any
+	output  map[string]config.OutputLimit // by client class
+	clients int64                         // maxmemory-clients in bytes; zero means no limit
 }
 
-// leastForClients is what clients may take up together however little maxmemory-clients says.
-const leastForClients = 128 << 10
+// minClientsLimit is the lower bound of maxmemory-clients, in bytes.
+const minClientsLimit = 128 << 10
 
-// limitsNow returns them as they are now.
-func (s *server) limitsNow() *limits {
+// currentLimits returns the limits, rebuilding them if the configuration has changed.
+func (s *server) currentLimits() *limits {
 	l := &s.limits
 	if l.changes == s.cfg.Changes() {
 		return l
@@ -30,7 +30,7 @@ func (s *server) limitsNow() *limits {
 	for _, class := range []string{"normal", "replica", "pubsub"} {
 		l.output[class] = s.cfg.OutputLimit(class)
 	}
-	if r := l.output["replica"]; r.Hard > 0 { // no less than it could ask for again
+	if r := l.output["replica"]; r.Hard > 0 { // a partial resync may send the whole backlog at once
 		r.Hard = max(r.Hard, s.cfg.Int("repl-backlog-size"))
 		l.output["replica"] = r
 	}
@@ -38,120 +38,120 @@ func (s *server) limitsNow() *limits {
 	return l
 }
 
-// clientsLimit reads maxmemory-clients: bytes, or a part of maxmemory. Mirrors networking.c:getClientEvictionLimit.
+// clientsLimit parses maxmemory-clients: bytes, or a percentage of maxmemory. Mirrors networking.c:getClientEvictionLimit.
 func clientsLimit(value string, maxMemory int64) int64 {
 	percent, isPart := strings.CutSuffix(value, "%")
-	n, _ := strconv.ParseInt(percent, 10, 64) // it was a number when it was set
+	n, _ := strconv.ParseInt(percent, 10, 64) // validated when it was set
 	if isPart {
 		n = int64(float64(maxMemory) * float64(n) / 100)
 	}
 	if n == 0 {
 		return 0
 	}
-	return max(n, leastForClients)
+	return max(n, minClientsLimit)
 }
 
-// What waits for a client may always be that much, in bytes. The second is for one that still has to say who it is.
+// Up to uncheckedOutput bytes of pending output are always allowed. Beyond that, unauthenticatedOutput limits a client that has not
+// authenticated.
 const (
-	freeReplies  = 16 << 10
-	openingBytes = 1 << 10
+	uncheckedOutput       = 16 << 10
+	unauthenticatedOutput = 1 << 10
 )
 
-// overLimit reports whether more output waits for a client than it may. Mirrors networking.c:checkClientOutputBufferLimits.
+// overLimit reports whether a client's pending output exceeds its limit. Mirrors networking.c:checkClientOutputBufferLimits.
 func (s *server) overLimit(c *conn) bool {
 	n := c.queued() + int64(len(c.client.Out)) + c.client.Pending()
-	if n <= freeReplies {
-		s.endLag(c)
+	if n <= uncheckedOutput {
+		s.clearSoftLimit(c)
 		return false
 	}
 	class := c.client.OutputClass()
 	if class != "replica" {
 		n = command.ReplyMemory(n)
 	}
-	if n > openingBytes && s.engine.Unauthenticated(c.client) {
+	if n > unauthenticatedOutput && s.engine.Unauthenticated(c.client) {
 		return true
 	}
-	l := s.limitsNow().output[class]
+	l := s.currentLimits().output[class]
 	if l.Soft == 0 || n < l.Soft {
-		s.endLag(c)
-	} else if c.over == 0 {
-		c.over = s.now
-		s.lagging[c] = true
+		s.clearSoftLimit(c)
+	} else if c.overSoftSince == 0 {
+		c.overSoftSince = s.now
+		s.overSoftLimit[c] = true
 	}
-	return l.Hard > 0 && n >= l.Hard || c.over != 0 && s.now-c.over > l.Seconds*1000
+	return l.Hard > 0 && n >= l.Hard || c.overSoftSince != 0 && s.now-c.overSoftSince > l.Seconds*1000
 }
 
-func (s *server) endLag(c *conn) {
-	if c.over != 0 {
-		c.over = 0
-		delete(s.lagging, c)
+func (s *server) clearSoftLimit(c *conn) {
+	if c.overSoftSince != 0 {
+		c.overSoftSince = 0
+		delete(s.overSoftLimit, c)
 	}
 }
 
-// cut ends a client for which too much output waits.
-func (s *server) cut(c *conn) {
+// closeOverLimit closes a client that has exceeded its output buffer limit.
+func (s *server) closeOverLimit(c *conn) {
 	s.engine.OutputLimitReached(c.client)
-	s.hangUp(c)
+	s.closeClient(c)
 }
 
-// cutLagging ends the clients that have been over their soft limit for too long, though nothing more was sent to them.
-func (s *server) cutLagging() {
-	for c := range s.lagging {
+// checkSoftLimits closes the clients that have been over their soft limit for too long, even if they have had no new output.
+func (s *server) checkSoftLimits() {
+	for c := range s.overSoftLimit {
 		if s.overLimit(c) {
-			s.cut(c)
+			s.closeOverLimit(c)
 		}
 	}
 }
 
-// queryLimits are the directives about what a client may send.
+// queryLimits returns the directives that limit what a client may send.
 func (s *server) queryLimits() resp.CommandLimits {
 	return resp.CommandLimits{MaxBulk: s.cfg.Int("proto-max-bulk-len"), MaxQueryBuffer: s.cfg.Int("client-query-buffer-limit")}
 }
 
-// readSize is how much of a client's commands is executed before their replies are on their way. Where replies have a limit it is as little
-// as with Redis (PROTO_IOBUF_LEN), which a client is used to that reads them.
+// readSize returns how many bytes of commands are executed before their replies are flushed. A client with an output limit gets Redis's
+// PROTO_IOBUF_LEN, so that a pipeline that stays within the limit on Redis does so here.
 func (s *server) readSize(c *conn) int {
-	if l := s.limitsNow().output[c.client.OutputClass()]; c.in.Unauthenticated || l.Hard > 0 || l.Soft > 0 {
+	if l := s.currentLimits().output[c.client.OutputClass()]; c.in.Unauthenticated || l.Hard > 0 || l.Soft > 0 {
 		return 16 << 10
 	}
 	return readAtOnce
 }
 
-// weigh notes what a client takes up, as far as maxmemory-clients counts it. Mirrors server.c:updateClientMemUsageAndBucket.
-func (s *server) weigh(c *conn) {
-	limited, weight := s.limitsNow().clients != 0, int64(0)
-	if !limited && c.weight == 0 {
+// updateMemory updates a client's share of the memory that maxmemory-clients limits. Mirrors server.c:updateClientMemUsageAndBucket.
+func (s *server) updateMemory(c *conn) {
+	limited, weight := s.currentLimits().clients != 0, int64(0)
+	if !limited && c.memory == 0 {
 		return
 	}
 	if limited && !c.dropped && c.client.Evictable() {
 		weight = s.engine.MemoryOf(c.client)
 	}
-	s.weight += weight - c.weight
-	c.weight = weight
+	s.clientMemory += weight - c.memory
+	c.memory = weight
 }
 
-// evictClients ends the clients that take up most, until all together take up no more than maxmemory-clients. Mirrors
-// networking.c:evictClients.
+// evictClients closes the largest clients until the total is below maxmemory-clients. Mirrors networking.c:evictClients.
 func (s *server) evictClients() {
-	limit := s.limitsNow().clients
-	if limit != s.weighed || limit != 0 && s.weight >= limit { // what a client takes up changes while it does nothing
-		s.weighed = limit
+	limit := s.currentLimits().clients
+	if limit != s.measuredLimit || limit != 0 && s.clientMemory >= limit { // an idle client's memory can change too, so measure all again
+		s.measuredLimit = limit
 		for _, c := range s.conns {
-			s.weigh(c)
+			s.updateMemory(c)
 		}
 	}
-	for limit != 0 && s.weight >= limit {
+	for limit != 0 && s.clientMemory >= limit {
 		var largest *conn
 		most := int64(math.MinInt64)
 		for _, c := range s.conns {
-			if c.weight > most && c.weight > 0 {
-				largest, most = c, c.weight
+			if c.memory > most && c.memory > 0 {
+				largest, most = c, c.memory
 			}
 		}
 		if largest == nil {
 			return
 		}
 		s.engine.Evicted(largest.client)
-		s.hangUp(largest)
+		s.closeClient(largest)
 	}
 }

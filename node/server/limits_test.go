@@ -137,7 +137,7 @@ func TestClientsLimit(t *testing.T) {
 		value     string
 		maxMemory int64
 		want      int64
-	}{{"0", 0, 0}, {"5%", 0, 0}, {"5%", 100 << 20, 5 << 20}, {"1", 0, leastForClients}, {"1000000", 5, 1000000}} {
+	}{{"0", 0, 0}, {"5%", 0, 0}, {"5%", 100 << 20, 5 << 20}, {"1", 0, minClientsLimit}, {"1000000", 5, 1000000}} {
 		if got := clientsLimit(tc.value, tc.maxMemory); got != tc.want {
 			t.Errorf("%s of %d: %d, want %d", tc.value, tc.maxMemory, got, tc.want)
 		}

@@ -15,20 +15,20 @@ import (
 
 // link is a connection of the cluster bus.
 type link struct {
-	id    cluster.LinkID
-	out   *outbox  // nil while it is being dialled
-	gone  bool     // the core closed it or knows that it is down
-	early [][]byte // frames sent while it is being dialled
-	held  int64    // bytes of early
-	done  chan struct{}
+	id         cluster.LinkID
+	out        *outbox  // nil while connecting
+	closed     bool     // the core has closed it or knows that it is down
+	early      [][]byte // frames queued while connecting
+	earlyBytes int64    // total length of early
+	done       chan struct{}
 }
 
-// The events of links.
+// Cluster bus events.
 type (
 	busAccepted struct{ nc *net.TCPConn }
-	dialled     struct {
+	dialed      struct {
 		l   *link
-		nc  *net.TCPConn // nil: failed
+		nc  *net.TCPConn // nil on failure
 		err error
 	}
 	frames struct {
@@ -55,7 +55,7 @@ func (s *server) dial(d cluster.Dial) {
 	timeout := max(time.Duration(s.cfg.Int("cluster-node-timeout"))*time.Millisecond, time.Second)
 	dialer := s.dialer(timeout)
 	s.spawn(func() {
-		ev := dialled{l: l}
+		ev := dialed{l: l}
 		ev.nc, ev.err = s.dialFrom(dialer, net.JoinHostPort(d.Host, strconv.Itoa(d.Port)))
 		if !s.send(ev) && ev.nc != nil {
 			ev.nc.Close()
@@ -63,7 +63,7 @@ func (s *server) dial(d cluster.Dial) {
 	})
 }
 
-// dialer connects from bind-source-addr.
+// dialer returns a dialer that binds to bind-source-addr.
 func (s *server) dialer(timeout time.Duration) net.Dialer {
 	d := net.Dialer{Timeout: timeout, KeepAlive: -1}
 	if ip := net.ParseIP(s.cfg.Text("bind-source-addr")); ip != nil {
@@ -72,11 +72,11 @@ func (s *server) dialer(timeout time.Duration) net.Dialer {
 	return d
 }
 
-// dialFrom connects; from an address that cannot be bound it does so without it (anet.c, ANET_CONNECT_BE_BINDING): this machine does not
-// have it, or it is one of IPv6 and the other end's is not.
+// dialFrom connects to addr. If the source address cannot be bound, because this machine lacks it or it is of the other IP family, dialFrom
+// retries without it (anet.c, ANET_CONNECT_BE_BINDING).
 func (s *server) dialFrom(dialer net.Dialer, addr string) (*net.TCPConn, error) {
 	nc, err := dialer.DialContext(s.ctx, "tcp", addr)
-	if dialer.LocalAddr != nil && err != nil && !tried(err) {
+	if dialer.LocalAddr != nil && err != nil && !isConnectError(err) {
 		dialer.LocalAddr = nil
 		nc, err = dialer.DialContext(s.ctx, "tcp", addr)
 	}
@@ -86,8 +86,8 @@ func (s *server) dialFrom(dialer net.Dialer, addr string) (*net.TCPConn, error) 
 	return nc.(*net.TCPConn), nil
 }
 
-// tried reports whether an error of dialling is that of the connection, not of what comes before it.
-func tried(err error) bool {
+// isConnectError reports whether a dial failed in connect, rather than in an earlier step such as bind.
+func isConnectError(err error) bool {
 	if op, ok := errors.AsType[net.Error](err); ok && op.Timeout() {
 		return true
 	}
@@ -95,24 +95,24 @@ func tried(err error) bool {
 	return ok && call.Syscall == "connect" && !errors.Is(err, syscall.EADDRNOTAVAIL)
 }
 
-func (s *server) handleDialled(ev dialled) {
+func (s *server) handleDialed(ev dialed) {
 	switch {
-	case ev.l.gone && ev.nc != nil:
+	case ev.l.closed && ev.nc != nil:
 		ev.nc.Close()
-	case ev.l.gone:
+	case ev.l.closed:
 	case ev.nc == nil:
-		s.lose(ev.l, ev.err.Error())
+		s.linkDown(ev.l, ev.err.Error())
 	default:
 		s.linkUp(ev.l, ev.nc)
 	}
 }
 
-// linkUp takes a connected link in and starts its reader.
+// linkUp registers a connected link and starts its reader.
 func (s *server) linkUp(l *link, nc *net.TCPConn) {
 	out, err := s.newOutbox(nc)
 	if err != nil {
 		nc.Close()
-		s.lose(l, err.Error())
+		s.linkDown(l, err.Error())
 		return
 	}
 	keepAlive(nc, s.cfg.Int("cluster-node-timeout")/1000*2)
@@ -122,16 +122,16 @@ func (s *server) linkUp(l *link, nc *net.TCPConn) {
 	for _, f := range l.early {
 		out.write(f)
 	}
-	l.early, l.held = nil, 0
+	l.early, l.earlyBytes = nil, 0
 	s.spawn(func() { s.readFrames(l, nc) })
 }
 
-// lose tells the core that a link is down.
-func (s *server) lose(l *link, reason string) {
-	if l.gone {
+// linkDown closes a link and notifies the core.
+func (s *server) linkDown(l *link, reason string) {
+	if l.closed {
 		return
 	}
-	l.gone = true
+	l.closed = true
 	delete(s.links, l.id)
 	if l.out != nil {
 		l.out.end(true)
@@ -139,20 +139,20 @@ func (s *server) lose(l *link, reason string) {
 	s.step(cluster.LinkDown{Link: l.id, Reason: reason})
 }
 
-// closeLink closes a link at the core's wish.
+// closeLink closes a link at the core's request.
 func (s *server) closeLink(id cluster.LinkID) {
 	l := s.links[id]
 	if l == nil {
 		return
 	}
-	l.gone = true
+	l.closed = true
 	delete(s.links, id)
 	if l.out != nil {
 		l.out.end(true)
 	}
 }
 
-// sendFrames writes frames, those in a row to one link at once.
+// sendFrames writes frames. Consecutive frames for one link go out in a single write.
 func (s *server) sendFrames(list []cluster.Send) {
 	for len(list) > 0 {
 		id, n := list[0].Link, 1
@@ -167,7 +167,7 @@ func (s *server) sendFrames(list []cluster.Send) {
 		case l.out == nil:
 			for _, f := range row {
 				l.early = append(l.early, append([]byte(nil), f.Frame...))
-				l.held += int64(len(f.Frame))
+				l.earlyBytes += int64(len(f.Frame))
 			}
 		case n == 1:
 			l.out.write(row[0].Frame)
@@ -182,13 +182,13 @@ func (s *server) sendFrames(list []cluster.Send) {
 }
 
 func (s *server) handleFrames(ev frames) {
-	if s.engine.ReplOffset() != s.offset {
-		// The answer to an MFSTART carries the offset of now. With that of the last tick a replica would wait
-		// for an offset that it has passed, and the manual failover would time out.
+	if s.engine.ReplOffset() != s.reportedOffset {
+		// The reply to MFSTART must carry the current offset. With the offset of the last tick, a replica would wait for an offset that it
+		// has already passed, and the manual failover would time out.
 		s.report()
 	}
 	for _, f := range ev.list {
-		if ev.l.gone {
+		if ev.l.closed {
 			break
 		}
 		s.step(cluster.Recv{Link: ev.l.id, Frame: f})
@@ -196,7 +196,7 @@ func (s *server) handleFrames(ev frames) {
 	ev.l.done <- struct{}{}
 }
 
-// readFrames is the goroutine of a link.
+// readFrames is a link's reader goroutine.
 func (s *server) readFrames(l *link, nc *net.TCPConn) {
 	r := frameReader{}
 	for {
@@ -222,20 +222,20 @@ func (s *server) readFrames(l *link, nc *net.TCPConn) {
 	}
 }
 
-// frameReader cuts a stream into frames. Its buffer grows as bytes arrive, never
-// ahead of them: the length that a frame announces is not believed.
+// frameReader splits a stream into frames. Its buffer grows only as bytes arrive, because the length that a frame announces cannot be
+// trusted.
 type frameReader struct {
 	buf        []byte
-	start, end int  // of the bytes not yet handed out
-	filled     bool // the last read took all the room there was
+	start, end int  // bounds of the bytes not yet returned
+	filled     bool // the last read filled the buffer
 	list       [][]byte
 }
 
-// Sizes of a link's buffer: at first, and up to which it grows where more comes than it takes, so that a turn has as many packets as
-// were there.
+// A link's buffer starts at linkBuffer bytes. While reads keep filling it, it grows up to busyLinkBuffer, so that one iteration of the
+// event loop handles all the packets that were waiting.
 const (
-	linkBuffer = 16 << 10
-	fastBuffer = 256 << 10
+	linkBuffer     = 16 << 10
+	busyLinkBuffer = 256 << 10
 )
 
 func (r *frameReader) fill(nc net.Conn) error {
@@ -246,7 +246,7 @@ func (r *frameReader) fill(nc net.Conn) error {
 			r.buf = nil
 		}
 	}
-	if r.end == len(r.buf) || r.filled && len(r.buf) < fastBuffer {
+	if r.end == len(r.buf) || r.filled && len(r.buf) < busyLinkBuffer {
 		// Double under a megabyte, then grow by one, as clusterReadHandler does.
 		grown := make([]byte, max(linkBuffer, len(r.buf)+min(len(r.buf), 1<<20)))
 		copy(grown, r.buf)
@@ -258,9 +258,8 @@ func (r *frameReader) fill(nc net.Conn) error {
 	return err
 }
 
-// frames returns the whole frames in the buffer, valid until the next fill. After
-// bytes that begin no frame, whose first eight are then the last frame, bad is
-// true and the stream is worth nothing.
+// frames returns the complete frames in the buffer, which are valid until the next fill. If the input does not start a valid frame, its
+// first eight bytes are returned as the last frame and bad is true; the rest of the stream is then unusable.
 func (r *frameReader) frames() (list [][]byte, bad bool) {
 	list = r.list[:0]
 	for r.end-r.start >= bus.PrefixLen {

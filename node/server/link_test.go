@@ -43,7 +43,7 @@ func frame(n int, fill byte) []byte {
 // A turn takes what is there: the buffer grows where a read fills it, up to its bound, and stays as it is for a quiet link.
 func TestFrameReaderGrowsWithWhatComes(t *testing.T) {
 	one := frame(bus.HeaderLen, 1)
-	for _, tc := range []struct{ frames, want int }{{1, linkBuffer}, {4 * fastBuffer / bus.HeaderLen, fastBuffer}} {
+	for _, tc := range []struct{ frames, want int }{{1, linkBuffer}, {4 * busyLinkBuffer / bus.HeaderLen, busyLinkBuffer}} {
 		r := frameReader{}
 		c := &chunked{data: bytes.Repeat(one, tc.frames), n: 1 << 30}
 		got := 0
@@ -134,12 +134,12 @@ func TestDialFromNowhere(t *testing.T) {
 // Frames for a link that is being dialled count as its queue, as cluster-link-sendbuf-limit wants.
 func TestHeldFramesCount(t *testing.T) {
 	l := &link{id: 2}
-	s := &server{links: map[cluster.LinkID]*link{2: l}}
+	s := &server{busState: busState{links: map[cluster.LinkID]*link{2: l}}}
 	for range 3 {
 		s.sendFrames([]cluster.Send{{Link: 2, Frame: frame(bus.HeaderLen, 1)}})
 	}
-	if l.held != 3*bus.HeaderLen || len(l.early) != 3 {
-		t.Errorf("%d bytes of %d frames", l.held, len(l.early))
+	if l.earlyBytes != 3*bus.HeaderLen || len(l.early) != 3 {
+		t.Errorf("%d bytes of %d frames", l.earlyBytes, len(l.early))
 	}
 }
 

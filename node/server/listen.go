@@ -14,9 +14,9 @@ import (
 // busOffset is how far the bus port is above the client port (CLUSTER_PORT_INCR).
 const busOffset = 10000
 
-// checkPlaces refuses what no cluster node can listen on. It comes after nodes.conf is made, and
-// before anything is opened. Mirrors the end of cluster_legacy.c:clusterInit.
-func (s *server) checkPlaces() error {
+// checkPorts rejects ports and addresses that a cluster node cannot listen on. It runs after nodes.conf is created and before any socket is
+// opened. Mirrors the end of cluster_legacy.c:clusterInit.
+func (s *server) checkPorts() error {
 	set := command.Settings(s.cfg)
 	port := set.Port
 	if set.TLSCluster {
@@ -25,15 +25,16 @@ func (s *server) checkPlaces() error {
 	switch {
 	case s.engine.Standalone():
 	case set.BusPort == 0 && port > 65535-busOffset:
-		return refusal("Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. Your Redis port number must be 55535 or less.")
+		return startupError("Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. " +
+			"Your Redis port number must be 55535 or less.")
 	case len(bindAddresses(s.cfg.Text("bind"))) == 0:
-		return refusal("No bind address is configured, but it is required for the Cluster bus.")
+		return startupError("No bind address is configured, but it is required for the Cluster bus.")
 	}
 	return nil
 }
 
-// listen opens both ports, that for clients as s.clients, and accepts on them. Mirrors server.c:initListeners and
-// cluster_legacy.c:clusterInitLast.
+// listen opens the client port and the bus port and starts accepting. It returns the bus listeners, and stores the others in s.listeners.
+// Mirrors server.c:initListeners and cluster_legacy.c:clusterInitLast.
 func (s *server) listen() (ls []net.Listener, err error) {
 	set := command.Settings(s.cfg)
 	busPort := set.BusPort
@@ -42,21 +43,21 @@ func (s *server) listen() (ls []net.Listener, err error) {
 	}
 	switch {
 	case set.TLSPort != 0 || set.TLSCluster || set.TLSReplication:
-		s.log.warning("slotnode speaks no TLS")
-		err = refusal("Failed to configure TLS. Check logs for more info.")
+		s.log.warning("slotnode does not support TLS: remove tls-port, tls-cluster and tls-replication")
+		err = startupError("Failed to configure TLS. Check logs for more info.")
 	case set.Port == 0 && (!s.engine.Standalone() || s.cfg.Text("unixsocket") == ""):
-		return nil, refusal("Configured to not listen anywhere, exiting.")
-	case set.Port != 0 && !s.listenOn(&s.clients, set.Port, acceptClient):
-		err = refuse("Failed listening on port %d (tcp), aborting.", set.Port)
+		return nil, startupError("Configured to not listen anywhere, exiting.")
+	case set.Port != 0 && !s.listenOn(&s.listeners, set.Port, acceptClient):
+		err = startupErrorf("Failed listening on port %d (tcp), aborting.", set.Port)
 	case !s.engine.Standalone() && !s.listenOn(&ls, busPort, func(nc net.Conn) any { return busAccepted{nc.(*net.TCPConn)} }):
-		err = refuse("Failed listening on port %d (cluster), aborting.", busPort)
+		err = startupErrorf("Failed listening on port %d (cluster), aborting.", busPort)
 	default:
 		if err = s.listenUnix(); err == nil {
 			return ls, nil
 		}
 	}
 	closeAll(ls)
-	closeAll(s.clients)
+	closeAll(s.listeners)
 	return nil, err
 }
 
@@ -68,34 +69,33 @@ func closeAll(ls []net.Listener) {
 	}
 }
 
-// relisten opens the port for clients anew, where port or bind have changed; connections stay. If it cannot, it goes on with the old
-// places. The bus keeps its own. Mirrors config.c:updatePort and applyBind.
+// relisten reopens the client port after port or bind has changed. On failure it restores the old listeners. Existing connections and the
+// bus listeners are not affected. Mirrors config.c:updatePort and applyBind.
 func (s *server) relisten(failure string) error {
-	old := s.clients
-	s.clients = nil
-	closeAll(old) // the new places may be some of the old ones
-	if s.listenOn(&s.clients, int(s.cfg.Int("port")), acceptClient) {
+	old := s.listeners
+	s.listeners = nil
+	closeAll(old) // the new addresses may overlap the old ones
+	if s.listenOn(&s.listeners, int(s.cfg.Int("port")), acceptClient) {
 		return nil
 	}
-	closeAll(s.clients)
-	s.clients = nil
+	closeAll(s.listeners)
+	s.listeners = nil
 	for _, l := range old {
 		again, err := (&net.ListenConfig{KeepAlive: -1, Control: s.mark}).Listen(s.ctx, "tcp", l.Addr().String())
 		if err != nil {
 			s.log.warning("Could not listen on %s again: %v", l.Addr(), err)
 			continue
 		}
-		s.clients = append(s.clients, again)
+		s.listeners = append(s.listeners, again)
 		s.spawn(func() { s.accept(again, acceptClient) })
 	}
 	return errors.New(failure)
 }
 
-// listenOn opens a port on every address of the bind directive. An optional address that the
-// machine does not have is passed over, as is a protocol that it does not speak; any other
-// failure is logged and reported. Mirrors server.c:listenToPort.
+// listenOn opens a port on every address of the bind directive. It skips an optional address that the machine lacks, and an unsupported
+// protocol. It logs any other failure and returns false. Mirrors server.c:listenToPort.
 func (s *server) listenOn(ls *[]net.Listener, port int, accept func(nc net.Conn) any) bool {
-	lc := net.ListenConfig{KeepAlive: -1, Control: s.mark} // see keepAlive
+	lc := net.ListenConfig{KeepAlive: -1, Control: s.mark} // keepAlive configures each accepted connection
 	for _, a := range bindAddresses(s.cfg.Text("bind")) {
 		l, err := lc.Listen(s.ctx, a.network, net.JoinHostPort(a.host, itoa(port)))
 		if err != nil {
@@ -112,7 +112,7 @@ func (s *server) listenOn(ls *[]net.Listener, port int, accept func(nc net.Conn)
 	return true
 }
 
-// mark marks a socket that is going to listen, by the directive socket-mark-id.
+// mark applies socket-mark-id to a socket that is about to listen.
 func (s *server) mark(_, address string, c syscall.RawConn) error {
 	id := s.cfg.Int("socket-mark-id")
 	if id == 0 {
@@ -123,20 +123,22 @@ func (s *server) mark(_, address string, c syscall.RawConn) error {
 		return failed
 	}
 	if err != nil {
-		s.log.warning("The socket %s is not marked: %v", address, err)
+		s.log.warning("Can't apply socket-mark-id to %s: %v", address, err)
 	}
 	return nil
 }
 
-// setBacklog says how many connections may wait to be accepted: the runtime has asked for as many as the system allows.
+// setBacklog applies tcp-backlog. The Go runtime has listened with the system's maximum.
 func setBacklog(l net.Listener, n int) {
 	if raw, err := l.(*net.TCPListener).SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { _ = syscall.Listen(int(fd), n) }) // it listens already
+		_ = raw.Control(func(fd uintptr) { _ = syscall.Listen(int(fd), n) }) // on failure the socket keeps its old backlog
 	}
 }
 
 func noProtocol(err error) bool {
-	for _, no := range []syscall.Errno{syscall.ENOPROTOOPT, syscall.EPROTONOSUPPORT, syscall.ESOCKTNOSUPPORT, syscall.EPFNOSUPPORT, syscall.EAFNOSUPPORT} {
+	for _, no := range []syscall.Errno{
+		syscall.ENOPROTOOPT, syscall.EPROTONOSUPPORT, syscall.ESOCKTNOSUPPORT, syscall.EPFNOSUPPORT, syscall.EAFNOSUPPORT,
+	} {
 		if errors.Is(err, no) {
 			return true
 		}
@@ -144,15 +146,15 @@ func noProtocol(err error) bool {
 	return false
 }
 
-// listenCause is what anet.c says: the call that failed and the error number's text.
+// listenCause formats an error as anet.c does: the failed call and the errno text.
 func listenCause(err error) string {
 	if se, ok := errors.AsType[*os.SyscallError](err); ok {
-		return se.Syscall + ": " + capital(se.Err.Error())
+		return se.Syscall + ": " + capitalize(se.Err.Error())
 	}
 	return err.Error()
 }
 
-// accept hands the connections of a listener to the owner until it is closed.
+// accept passes a listener's connections to the event loop until the listener is closed.
 func (s *server) accept(l net.Listener, wrap func(nc net.Conn) any) {
 	for {
 		nc, err := l.Accept()
@@ -172,7 +174,7 @@ func (s *server) accept(l net.Listener, wrap func(nc net.Conn) any) {
 	}
 }
 
-// pauseAccept waits a moment when the process has no file descriptor left.
+// pauseAccept backs off after an accept error, such as running out of file descriptors. It returns false if the node has stopped.
 func (s *server) pauseAccept() bool {
 	t := time.NewTimer(10 * time.Millisecond)
 	defer t.Stop()
@@ -184,8 +186,8 @@ func (s *server) pauseAccept() bool {
 	}
 }
 
-// warnOfOpenDoors logs who may connect without a password. Mirrors server.c:warnAboutInsecureConfig.
-func (s *server) warnOfOpenDoors() {
+// warnIfInsecure logs who may connect without a password. Mirrors server.c:warnAboutInsecureConfig.
+func (s *server) warnIfInsecure() {
 	if s.engine.Unauthenticated(&command.Client{}) {
 		return
 	}

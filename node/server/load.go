@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/node/rdb"
 )
 
-// load fills the keyspace from the append-only file, if that is on, else from the RDB file, brings it and the slot table
-// together, and begins to log. Mirrors server.c:loadDataFromDisk and what follows it in main.
+// load fills the keyspace from the AOF if that is on, and otherwise from the RDB file. It then reconciles the keys with the slot table and
+// starts appending to the AOF. Mirrors server.c:loadDataFromDisk and what follows it in main.
 func (s *server) load() error {
 	s.engine.SetLoading(true)
 	s.loadDelay.Store(s.cfg.Int("key-load-delay"))
@@ -24,13 +24,13 @@ func (s *server) load() error {
 			return err
 		}
 	} else {
-		if err := s.loadLog(); err != nil {
+		if err := s.loadAOF(); err != nil {
 			return err
 		}
-		s.engine.ResumeOffset(s.data.LastOffset())
-		s.data.EmptyBase = s.emptyBase()
-		if err := s.data.Start(); err != nil {
-			return refuse("Can't open the append-only file: %v", err)
+		s.engine.ResumeOffset(s.aof.LastOffset())
+		s.aof.EmptyBase = s.emptyBase()
+		if err := s.aof.Start(); err != nil {
+			return startupErrorf("Can't open the append-only file: %v", err)
 		}
 		s.engine.SetJournal(true)
 	}
@@ -41,10 +41,10 @@ func (s *server) load() error {
 	if s.fatal != nil {
 		return s.fatal
 	}
-	return s.switchLog(s.cfg.Bool("appendonly")) // CONFIG SET may have changed it meanwhile
+	return s.setAppendOnly(s.cfg.Bool("appendonly")) // CONFIG SET may have changed it while loading
 }
 
-// emptyBase is the base of a new append-only file.
+// emptyBase returns the contents of a new AOF's base file.
 func (s *server) emptyBase() []byte {
 	if !s.cfg.Bool("aof-use-rdb-preamble") {
 		return nil
@@ -52,11 +52,11 @@ func (s *server) emptyBase() []byte {
 	var b bytes.Buffer
 	w := rdb.NewWriter(&b)
 	w.Start(rdb.Head{RedisVersion: command.Version, Created: s.now / 1000, AOFBase: true}, 0, 0)
-	_, _ = w.End() // a buffer takes every write
+	_, _ = w.End() // writes to a buffer cannot fail
 	return b.Bytes()
 }
 
-func (s *server) openLog() (*aof.Log, error) {
+func (s *server) openAOF() (*aof.Log, error) {
 	log, err := aof.Open(s.dir, s.cfg.Text("appenddirname"), s.cfg.Text("appendfilename"))
 	if err == nil {
 		log.KeepHistory = s.cfg.Bool("aof-disable-auto-gc")
@@ -65,16 +65,16 @@ func (s *server) openLog() (*aof.Log, error) {
 	return log, err
 }
 
-// loadLog says what Redis says of a log that it cannot read; scripts look for it.
-func (s *server) loadLog() (err error) {
+// loadAOF loads the append-only file. Its errors have Redis's wording, because scripts look for it.
+func (s *server) loadAOF() (err error) {
 	start := time.Now()
-	if s.data, err = s.openLog(); err != nil {
+	if s.aof, err = s.openAOF(); err != nil {
 		return err
 	}
-	s.data.CorruptTail = s.cfg.Int("aof-load-corrupt-tail-max-size")
-	commands, total := 0, s.data.Size()
-	s.progress = func() (int64, int64) { return s.data.Progress(), total }
-	found, err := s.data.LoadInto(s.cfg.Bool("aof-load-truncated"), aof.Into{
+	s.aof.CorruptTail = s.cfg.Int("aof-load-corrupt-tail-max-size")
+	commands, total := 0, s.aof.Size()
+	s.progress = func() (int64, int64) { return s.aof.Progress(), total }
+	found, err := s.aof.LoadInto(s.cfg.Bool("aof-load-truncated"), aof.Into{
 		Run: func(argv [][]byte) error {
 			s.delayLoad()
 			if commands++; commands%commandsAtOnce == 0 {
@@ -98,30 +98,34 @@ func (s *server) loadLog() (err error) {
 			s.cfg.Text("appendfilename"), s.cfg.Text("appenddirname"))
 	}
 	if found.Cut != nil {
-		s.logCut(found.Cut)
+		s.logTruncation(found.Cut)
 	}
 	if path, ok := errors.AsType[*os.PathError](err); ok && path.Op == "open" {
-		return refuse("Fatal error: can't open the append log file %s for reading: %s. Check %s.manifest.",
-			filepath.Base(path.Path), capital(path.Err.Error()), s.cfg.Text("appendfilename"))
+		return startupErrorf("Fatal error: can't open the append log file %s for reading: %s. Check %s.manifest.",
+			filepath.Base(path.Path), capitalize(path.Err.Error()), s.cfg.Text("appendfilename"))
 	}
 	if format, ok := errors.AsType[*aof.FormatError](err); ok {
 		path := filepath.Join(s.cfg.Text("appenddirname"), format.File)
 		size := int64(0)
-		if fi, err := os.Stat(filepath.Join(s.data.Dir(), format.File)); err == nil {
+		if fi, err := os.Stat(filepath.Join(s.aof.Dir(), format.File)); err == nil {
 			size = fi.Size()
 		}
-		return refuse("Bad file format reading the append only file %s at offset %d.          make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>.          Alternatively you can set the 'aof-load-corrupt-tail-max-size' configuration option to %d and restart the server.",
+		return startupErrorf("Bad file format reading the append only file %s at offset %d.          "+
+			"make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>.          "+
+			"Alternatively you can set the 'aof-load-corrupt-tail-max-size' configuration option to %d and restart the server.",
 			path, format.Offset, size-format.Offset)
 	}
-	if short, ok := errors.AsType[*aof.ShortError](err); ok && len(found.Files) < s.data.Files()-1 {
-		return refuse("Fatal error: the truncated file is not the last file: %s", short.File)
+	if short, ok := errors.AsType[*aof.ShortError](err); ok && len(found.Files) < s.aof.Files()-1 {
+		return startupErrorf("Fatal error: the truncated file is not the last file: %s", short.File)
 	} else if ok {
-		return refuse("Unexpected end of file reading the append only file %s. You can: 1) Make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.",
+		return startupErrorf("Unexpected end of file reading the append only file %s. "+
+			"You can: 1) Make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>. "+
+			"2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.",
 			short.File)
 	}
 	if run, ok := errors.AsType[*aof.RunError](err); ok {
 		if unknown, ok := errors.AsType[command.UnknownReplay](err); ok {
-			return refuse("Unknown command '%s' reading the append only file %s", string(unknown), run.File)
+			return startupErrorf("Unknown command '%s' reading the append only file %s", string(unknown), run.File)
 		}
 	}
 	if err != nil {
@@ -133,7 +137,7 @@ func (s *server) loadLog() (err error) {
 	return nil
 }
 
-func (s *server) logCut(cut *aof.ShortError) {
+func (s *server) logTruncation(cut *aof.ShortError) {
 	if cut.Multi {
 		s.log.warning("Revert incomplete MULTI/EXEC transaction in AOF file %s", cut.File)
 	}
@@ -171,13 +175,13 @@ func (s *server) loadDump() error {
 	}
 	if err != nil {
 		s.log.warning("%s: %v", s.cfg.Text("dbfilename"), err)
-		return refuse("Fatal error loading the DB, check server logs. Exiting.")
+		return startupErrorf("Fatal error loading the DB, check server logs. Exiting.")
 	}
 	s.log.notice("DB loaded from disk: %.3f seconds", time.Since(start).Seconds())
 	return nil
 }
 
-// readRDB reads a file into the keyspace, and returns the keys that had expired. It may have read on behind the end of the file.
+// readRDB reads an RDB file into the keyspace and returns the keys that had expired. It may read past the end of the RDB data.
 func (s *server) readRDB(from io.Reader, expire bool) (head rdb.Head, expired [][]byte, err error) {
 	loaded, empty := 0, 0
 	file := &meter{Reader: from, every: s.cfg.Int("loading-process-events-interval-bytes")}

@@ -6,22 +6,22 @@ import (
 	"os"
 )
 
-// commandsAtOnce is how many commands of the append-only file are loaded before clients get an answer.
+// commandsAtOnce is how many AOF commands are loaded between two rounds of serving clients.
 const commandsAtOnce = 1024
 
 var errLoadingEnded = errors.New("shut down while loading")
 
-// answerWhileLoading serves the clients of a node that is starting; most get -LOADING. The bus waits, because a packet may delete keys.
+// answerWhileLoading serves clients during startup; most commands get -LOADING. Bus events are postponed, because a packet may delete keys.
 // Mirrors rdb.c:rdbLoadProgressCallback.
 func (s *server) answerWhileLoading() error {
-	if s.serves.Load() { // DEBUG LOADAOF
+	if s.loaded.Load() { // DEBUG LOADAOF
 		return nil
 	}
 	s.setNow()
 	s.engine.SetLoadProgress(s.progress())
 	for n := len(s.events); n > 0; n-- {
 		switch ev := (<-s.events).(type) {
-		case heard, accepted, hungUp:
+		case clientData, accepted, clientClosed:
 			s.handle(ev)
 		default:
 			s.postponed = append(s.postponed, ev)
@@ -37,14 +37,14 @@ func (s *server) answerWhileLoading() error {
 	return nil
 }
 
-// delayLoad follows key-load-delay, with which tests keep a node loading.
+// delayLoad applies key-load-delay, which tests use to keep a node loading.
 func (s *server) delayLoad() {
 	if us := s.cfg.Int("key-load-delay"); us > 0 {
-		s.loadPacer.wait(s.clock.wall(us), s.ctx.Done())
+		s.loadThrottle.wait(s.clock.realDuration(us), s.ctx.Done())
 	}
 }
 
-// fileProgress reports how far a file has been read.
+// fileProgress returns a function that reports how much of f has been read.
 func fileProgress(f *os.File) func() (read, total int64) {
 	return func() (read, total int64) {
 		if info, err := f.Stat(); err == nil {
@@ -55,7 +55,7 @@ func fileProgress(f *os.File) func() (read, total int64) {
 	}
 }
 
-// meter counts the bytes of a file that is being loaded.
+// meter counts the bytes read from a file that is being loaded.
 type meter struct {
 	io.Reader
 	every, read int64
@@ -67,7 +67,7 @@ func (m *meter) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// due reports whether that many bytes were read since it last said so.
+// due reports whether m.every bytes have been read since it last returned true.
 func (m *meter) due() bool {
 	if m.read < m.every {
 		return false

@@ -15,18 +15,18 @@ import (
 // logger writes lines in the format of redis-server:
 // "pid:M 02 Jan 2006 15:04:05.000 * text".
 type logger struct {
-	mu    sync.Mutex
-	w     io.Writer
-	close func() error
-	least cluster.Level
-	role  byte // 'M' master, 'S' replica
+	mu       sync.Mutex
+	w        io.Writer
+	close    func() error
+	minLevel cluster.Level
+	role     byte // 'M' master, 'S' replica
 
-	system *syslog.Writer // nil: the system's log gets nothing
+	syslog *syslog.Writer // nil unless syslog is enabled
 }
 
-// newLogger writes to the file, or to w if it is empty.
+// newLogger returns a logger that writes to file, or to w if file is empty.
 func newLogger(file string, w io.Writer, least cluster.Level) (*logger, error) {
-	l := &logger{w: w, least: least, role: 'M', close: func() error { return nil }}
+	l := &logger{w: w, minLevel: least, role: 'M', close: func() error { return nil }}
 	if file != "" {
 		f, err := openLogFile(file)
 		if err != nil {
@@ -37,7 +37,7 @@ func newLogger(file string, w io.Writer, least cluster.Level) (*logger, error) {
 	return l, nil
 }
 
-// Log writes one line; line breaks in text would forge others and are escaped.
+// Log writes one line. It escapes line breaks, which could otherwise forge log lines.
 func (l *logger) Log(level cluster.Level, text string) {
 	if strings.ContainsAny(text, "\r\n") {
 		text = strings.NewReplacer("\r", `\r`, "\n", `\n`).Replace(text)
@@ -45,20 +45,20 @@ func (l *logger) Log(level cluster.Level, text string) {
 	l.write(level, text)
 }
 
-// write is Log for text that comes from nobody outside: its line breaks stay.
+// write is Log without the escaping, for trusted text.
 func (l *logger) write(level cluster.Level, text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if level < l.least {
+	if level < l.minLevel {
 		return
 	}
-	if l.system != nil {
-		toSystem(l.system, level, text)
+	if l.syslog != nil {
+		writeSyslog(l.syslog, level, text)
 	}
 	fmt.Fprintf(l.w, "%d:%c %s %c %s\n", pid, l.role, time.Now().Format("02 Jan 2006 15:04:05.000"), ".-*#"[level], text)
 }
 
-// pid is the process number: asking for it is a system call, and every log line has it.
+// pid caches the process id, which every log line has and which costs a system call.
 var pid = os.Getpid()
 
 func (l *logger) notice(format string, args ...any) {
@@ -69,12 +69,12 @@ func (l *logger) warning(format string, args ...any) {
 	l.Log(cluster.LevelWarning, fmt.Sprintf(format, args...))
 }
 
-// moved says that the node's directory has another name.
-func (l *logger) moved(from, to string) {
+// dirRenamed updates the log file's path after the node's directory has been renamed.
+func (l *logger) dirRenamed(from, to string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if f, is := l.w.(*logFile); is {
-		f.path = moved(f.path, from, to)
+		f.path = rebase(f.path, from, to)
 	}
 }
 
@@ -89,6 +89,6 @@ func (l *logger) setReplica(replica bool) {
 
 func (l *logger) setLevel(least cluster.Level) {
 	l.mu.Lock()
-	l.least = least
+	l.minLevel = least
 	l.mu.Unlock()
 }

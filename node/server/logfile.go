@@ -5,11 +5,11 @@ import (
 	"os"
 )
 
-// logFile is a file that others may rename or delete while it is written: what comes then is in a new one of its name.
+// logFile is a log file that survives rotation: after it is renamed or deleted, writes go to a new file at the same path.
 type logFile struct {
 	path string
 	*os.File
-	is os.FileInfo
+	info os.FileInfo
 }
 
 func openLogFile(path string) (*logFile, error) {
@@ -26,16 +26,16 @@ func (f *logFile) open() error {
 		return err
 	}
 	if f.File != nil {
-		f.File.Close() // it is complete
+		f.File.Close() // nothing is buffered
 	}
 	f.File = file
-	f.is, err = file.Stat()
+	f.info, err = file.Stat()
 	return err
 }
 
-// Write goes on with the old file where there can be no new one.
+// Write keeps using the old file if a new one cannot be created.
 func (f *logFile) Write(b []byte) (int, error) {
-	if now, err := os.Stat(f.path); err != nil || !os.SameFile(now, f.is) {
+	if now, err := os.Stat(f.path); err != nil || !os.SameFile(now, f.info) {
 		_ = f.open()
 	}
 	return f.File.Write(b)

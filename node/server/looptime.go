@@ -2,9 +2,9 @@ package server
 
 import "runtime"
 
-// loopTime is the processor time of the event loop, in microseconds. The system counts time by thread, so the loop is locked to one,
-// except while it yields: a locked goroutine would pay two context switches for that.
-type loopTime struct{ user, system int64 } // while the loop is locked, less what its thread had used before
+// loopTime is the CPU time of the event loop, in microseconds. The system counts time by thread, so the loop is locked to one, except while
+// it yields: a locked goroutine would pay two context switches for that.
+type loopTime struct{ user, system int64 } // while locked, minus the thread's total at the time of locking
 
 func (t *loopTime) lock() {
 	runtime.LockOSThread()
@@ -17,7 +17,7 @@ func (t *loopTime) unlock() {
 	runtime.UnlockOSThread()
 }
 
-// read must be called between lock and unlock. It is not ok where the system does not count time by thread.
+// read must be called between lock and unlock. ok is false if the system does not count time by thread.
 func (t *loopTime) read() (user, system int64, ok bool) {
 	user, system, ok = threadCPU()
 	return t.user + user, t.system + system, ok

@@ -26,10 +26,10 @@ A Redis Cluster node. It takes the configuration file and the options of
 redis-server. Without --cluster-enabled yes it runs standalone, with one database.
 
   --mode strict|hardened  strict, the default, answers as Redis does and fails
-                          closed where Redis crashes. hardened defends itself
-                          there and records each defence
-  --hardened-budget N     how often each class of defences is used (1000)
-  --hardened-ledger FILE  where they are recorded (hardened.jsonl)
+                          closed where Redis crashes. hardened defends against
+                          those inputs and records each defense
+  --hardened-budget N     maximum uses of each class of defense (1000)
+  --hardened-ledger FILE  file that records the defenses (hardened.jsonl)
 
 Examples:
        slotnode /etc/redis/7000.conf
@@ -37,9 +37,8 @@ Examples:
        slotnode /etc/redis/7000.conf --mode hardened
 `
 
-// Main runs a node until ctx ends, a signal arrives or SHUTDOWN is executed.
-// args are the arguments without the program's name. It returns the exit code: 0
-// after an orderly end, 1 otherwise.
+// Main runs a node until ctx ends, a signal arrives or SHUTDOWN is executed. args are the arguments without the program's name. It returns
+// the exit code: 0 after a clean shutdown, 1 otherwise.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 {
 		switch args[0] {
@@ -47,16 +46,17 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			fmt.Fprintf(stdout, "Redis server v=%s sha=00000000:0 malloc=go bits=64 build=slotnode\n", command.Version)
 			return 0
 		case "-h", "--help":
-			_, _ = io.WriteString(stdout, usage) // help that nobody reads is no failure
+			_, _ = io.WriteString(stdout, usage) // a closed stdout is not a failure
 			return 0
 		}
 	}
 	if len(args) > 0 && args[0] == HostedFlag {
 		return hosted(ctx, os.Stdin, stdout, stderr)
 	}
-	own := len(args) > 0 && len(os.Args) > 1 && &args[0] == &os.Args[1] // else the process is more than this node
+	// The title may be changed only if args is the process's own command line; otherwise the node is embedded in another program.
+	own := len(args) > 0 && len(os.Args) > 1 && &args[0] == &os.Args[1]
 	if own {
-		takeTitle() // before anybody keeps an argument
+		initTitle() // must come before anything keeps a reference to an argument
 	}
 	cfg, file, err := loadConfig(args)
 	if err != nil {
@@ -69,11 +69,10 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		showTitle(cfg, file)
 		pinProcess(cfg.Text("server-cpulist"))
 	}
-	return exitCode(stderr, run(ctx, cfg, file, stdout, newClock(wallRate), true))
+	return exitCode(stderr, run(ctx, cfg, file, stdout, newClock(realTimeRate), true))
 }
 
-// configError prints what is wrong with a configuration as redis-server does and
-// returns the exit code.
+// configError prints a configuration error as redis-server does, and returns the exit code.
 func configError(stderr io.Writer, err error) int {
 	if _, ok := errors.AsType[*config.LineError](err); ok {
 		fmt.Fprintf(stderr, "\n*** FATAL CONFIG FILE ERROR (Redis %s) ***\n%s\n", command.Version, err)
@@ -133,7 +132,7 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// facts collects what INFO shows of this process.
+// facts collects what INFO reports about this process.
 func facts(cfg *config.Config, file string, start time.Time) command.Facts {
 	var id [20]byte
 	rand.Read(id[:])
@@ -147,7 +146,7 @@ func facts(cfg *config.Config, file string, start time.Time) command.Facts {
 	}
 }
 
-// level turns the loglevel directive into the least important level shown.
+// level returns the lowest level that the loglevel directive shows.
 func level(cfg *config.Config) cluster.Level {
 	switch cfg.Text("loglevel") {
 	case "debug":

@@ -10,58 +10,57 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// masterLink is a connection to the master: that of the stream, or one beside it that brings the snapshot. What comes is the business of
-// repl.Follower.
+// masterLink is a connection to the master: the main connection or the RDB channel. repl.Replica interprets its data.
 type masterLink struct {
-	beside      bool
-	out         *outbox // nil while it is being dialled
-	in          *intake // of the snapshot that comes, of the one for the stream; nil: none
-	peer, local string
-	fd          int
-	client      *command.Client // nil until the stream arrives
-	gone        bool
-	held        bool // its reader waits until there is room for more
-	done        chan struct{}
-	ended       chan struct{} // closed by end, which stops a loader
+	isRDBChannel bool
+	out          *outbox      // nil while connecting
+	receiver     *rdbReceiver // the snapshot in transfer, if any; set only on the main connection
+	peer, local  string
+	fd           int
+	client       *command.Client // nil until the command stream starts
+	closed       bool
+	paused       bool // its reader is waiting for resume
+	done         chan struct{}
+	ended        chan struct{} // closed by end, which stops a loader
 }
 
-// end closes it.
+// end closes the connection and discards an incomplete snapshot. m may be nil.
 func (m *masterLink) end() {
 	if m == nil {
 		return
 	}
-	m.gone = true
+	m.closed = true
 	close(m.ended)
 	if m.out != nil {
 		m.out.end(true)
 	}
-	m.release()
-	m.in.end()
-	m.in = nil
+	m.resume()
+	m.receiver.end()
+	m.receiver = nil
 }
 
-// release lets the reader go on.
-func (m *masterLink) release() {
-	if m.held {
-		m.held = false
+// resume lets a paused reader continue.
+func (m *masterLink) resume() {
+	if m.paused {
+		m.paused = false
 		m.done <- struct{}{}
 	}
 }
 
-// The events of the connection to the master.
+// Events of the connections to the master.
 type (
-	masterDialled struct {
+	masterDialed struct {
 		m   *masterLink
-		nc  *net.TCPConn // nil: failed
+		nc  *net.TCPConn // nil on failure
 		err error
 	}
 	masterData struct {
 		m *masterLink
 		b []byte
 	}
-	// masterRoom says that a snapshot can go on.
-	masterRoom struct{ m *masterLink }
-	masterLost struct {
+	// masterDrained is the event that a diskless load can accept more data.
+	masterDrained struct{ m *masterLink }
+	masterLost    struct {
 		m   *masterLink
 		err error
 	}
@@ -73,9 +72,9 @@ type (
 	}
 )
 
-// followMaster does what the follower asks for. Every event of a link calls it first, because a command earlier in the turn may have
-// given that link up.
-func (s *server) followMaster() {
+// driveReplica performs the pending effects of repl.Replica. Every master link event calls it first, because a command earlier in the same
+// iteration may have closed that link.
+func (s *server) driveReplica() {
 	f := s.engine.Follower()
 	if m := s.master; m != nil && m.client != nil && m.client.Closing() && s.engine.MasterLinkUp() {
 		f.Lost(s.now, "closed by CLIENT KILL")
@@ -105,19 +104,19 @@ func (s *server) followMaster() {
 			s.master = s.dialMaster(f.Host, f.Port, false)
 		}
 		if r.CloseBeside {
-			s.beside.end()
-			s.beside = nil
+			s.rdbChannel.end()
+			s.rdbChannel = nil
 		}
 		if r.DialBeside {
-			s.beside = s.dialMaster(f.Host, f.Port, true)
+			s.rdbChannel = s.dialMaster(f.Host, f.Port, true)
 		}
 		if len(r.Send) > 0 && s.master != nil && s.master.out != nil {
 			s.master.out.write(r.Send)
 		}
-		if len(r.SendBeside) > 0 && s.beside != nil && s.beside.out != nil {
-			s.beside.out.write(r.SendBeside)
+		if len(r.SendBeside) > 0 && s.rdbChannel != nil && s.rdbChannel.out != nil {
+			s.rdbChannel.out.write(r.SendBeside)
 		}
-		if err := s.takeSnapshot(r.Snapshot, r.Whole); err != nil {
+		if err := s.receiveRDB(r.Snapshot, r.Whole); err != nil {
 			f.Lost(s.now, err.Error())
 			continue
 		}
@@ -134,30 +133,30 @@ func (s *server) followMaster() {
 			}
 		}
 	}
-	if s.master != nil && !f.Full() && (s.beside != nil || !s.master.in.full()) {
-		s.master.release()
+	if s.master != nil && !f.Full() && (s.rdbChannel != nil || !s.master.receiver.full()) {
+		s.master.resume()
 	}
-	if s.core.FailoverDue() && s.engine.ReplOffset() != s.offset {
+	if s.core.FailoverDue() && s.engine.ReplOffset() != s.reportedOffset {
 		s.report()
 		s.performReady()
 	}
 }
 
-// dropMaster closes the connections and forgets what came of a snapshot.
+// dropMaster closes both connections to the master and discards an incomplete snapshot.
 func (s *server) dropMaster() {
 	if s.master != nil && s.master.client != nil {
 		s.engine.Disconnect(s.master.client)
 	}
 	s.master.end()
-	s.beside.end()
-	s.master, s.beside = nil, nil
+	s.rdbChannel.end()
+	s.master, s.rdbChannel = nil, nil
 }
 
-func (s *server) dialMaster(host string, port int, beside bool) *masterLink {
-	m := &masterLink{beside: beside, done: make(chan struct{}, 1), ended: make(chan struct{})}
-	dialer := s.dialer(s.clock.wall(s.cfg.Int("repl-timeout") * 1e6))
+func (s *server) dialMaster(host string, port int, isRDBChannel bool) *masterLink {
+	m := &masterLink{isRDBChannel: isRDBChannel, done: make(chan struct{}, 1), ended: make(chan struct{})}
+	dialer := s.dialer(s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6))
 	s.spawn(func() {
-		ev := masterDialled{m: m}
+		ev := masterDialed{m: m}
 		ev.nc, ev.err = s.dialFrom(dialer, net.JoinHostPort(host, strconv.Itoa(port)))
 		if !s.send(ev) && ev.nc != nil {
 			ev.nc.Close()
@@ -166,28 +165,28 @@ func (s *server) dialMaster(host string, port int, beside bool) *masterLink {
 	return m
 }
 
-func (s *server) handleMasterDialled(ev masterDialled) {
-	s.followMaster()
+func (s *server) handleMasterDialed(ev masterDialed) {
+	s.driveReplica()
 	if ev.nc == nil {
 		s.handleMasterLost(ev.m, ev.err.Error())
 		return
 	}
 	out, err := s.newOutbox(ev.nc)
-	if err != nil || ev.m.gone {
+	if err != nil || ev.m.closed {
 		ev.nc.Close()
 		return
 	}
 	ev.m.out, ev.m.peer, ev.m.local = out, ev.nc.RemoteAddr().String(), ev.nc.LocalAddr().String()
 	ev.m.fd = descriptor(ev.nc)
-	if ev.m.beside {
-		s.engine.Follower().DialledBeside(s.now)
+	if ev.m.isRDBChannel {
+		s.engine.Follower().RDBChannelDialed(s.now)
 	} else {
-		s.engine.Follower().Dialled(s.now)
+		s.engine.Follower().Dialed(s.now)
 	}
 	s.spawn(func() { s.readMaster(ev.m, ev.nc) })
 }
 
-// readMaster is the goroutine of the connection.
+// readMaster is the reader goroutine of a master link.
 func (s *server) readMaster(m *masterLink, nc net.Conn) {
 	b := make([]byte, 64<<10)
 	for {
@@ -210,54 +209,54 @@ func (s *server) readMaster(m *masterLink, nc net.Conn) {
 }
 
 func (s *server) handleMasterData(ev masterData) {
-	s.followMaster()
+	s.driveReplica()
 	s.traffic.MasterIn += int64(len(ev.b))
-	ev.m.held = true
+	ev.m.paused = true
 	f := s.engine.Follower()
 	switch {
-	case ev.m.gone:
-	case ev.m.beside:
-		f.RecvBeside(s.now, ev.b)
-		s.followMaster()
-		if s.master != nil && s.master.in.full() {
+	case ev.m.closed:
+	case ev.m.isRDBChannel:
+		f.RecvRDBChannel(s.now, ev.b)
+		s.driveReplica()
+		if s.master != nil && s.master.receiver.full() {
 			return
 		}
 	default:
 		f.Recv(s.now, ev.b)
-		s.followMaster() // which reads on, unless too much waits for the snapshot
+		s.driveReplica() // resumes the reader, unless too much is buffered
 		return
 	}
-	ev.m.release()
+	ev.m.resume()
 }
 
-func (s *server) handleMasterRoom(m *masterLink) {
+func (s *server) handleMasterDrained(m *masterLink) {
 	if m == s.master {
-		if s.beside != nil {
-			s.beside.release()
+		if s.rdbChannel != nil {
+			s.rdbChannel.resume()
 		} else if !s.engine.Follower().Full() {
-			m.release()
+			m.resume()
 		}
 	}
 }
 
 func (s *server) handleMasterLost(m *masterLink, why string) {
-	s.followMaster()
-	if !m.gone {
+	s.driveReplica()
+	if !m.closed {
 		s.engine.Follower().Disconnected(s.now, why)
 	}
 }
 
 func (s *server) handleMasterLoaded(ev masterLoaded) {
-	s.followMaster()
+	s.driveReplica()
 	switch {
-	case ev.m.gone:
+	case ev.m.closed:
 	case ev.err != nil:
-		s.engine.Follower().Lost(s.now, "the snapshot cannot be read: "+ev.err.Error())
+		s.engine.Follower().Lost(s.now, "can't load the master's snapshot: "+ev.err.Error())
 	default:
 		s.engine.Replace(ev.db, ev.head)
 		s.engine.Loaded(ev.db.Len(), 0)
-		if s.data != nil {
-			if err := s.renewLog(); err != nil {
+		if s.aof != nil {
+			if err := s.restartAOF(); err != nil {
 				s.fatal = err
 			}
 		}

@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// oomScore is how soon the kernel ends the process when memory runs out.
+// oomScore is the state of the process's OOM killer adjustment.
 type oomScore struct {
-	changed bool // by the directive oom-score-adj
-	base    int  // before that
-	replica bool // it is set for a replica
+	changed bool // oom-score-adj has modified the score
+	base    int  // the score before that
+	replica bool // the score was set for the replica role
 }
 
 const oomFile = "/proc/self/oom_score_adj"
 
-var errOOMScore = errors.New("Failed to set current oom_score_adj. Check server logs.") //nolint:staticcheck,revive // the words of Redis
+var errOOMScore = errors.New("Failed to set current oom_score_adj. Check server logs.") //nolint:staticcheck,revive // Redis's wording
 
-// adjustOOM sets the score by the directives oom-score-adj and oom-score-adj-values. Mirrors server.c:setOOMScoreAdj.
+// adjustOOM applies oom-score-adj and oom-score-adj-values. Mirrors server.c:setOOMScoreAdj.
 func (s *server) adjustOOM() error {
 	how, o := s.cfg.Text("oom-score-adj"), &s.oom
 	o.replica = s.engine.IsReplica()
@@ -52,9 +52,9 @@ func (s *server) adjustOOM() error {
 	return nil
 }
 
-// followRole sets the score anew where the node has become a master or a replica.
-func (s *server) followRole() {
+// adjustOOMForRole updates the score after the node has changed between master and replica.
+func (s *server) adjustOOMForRole() {
 	if s.oom.changed && s.oom.replica != s.engine.IsReplica() {
-		_ = s.adjustOOM() // the log says why not
+		_ = s.adjustOOM() // it logs its errors
 	}
 }

@@ -8,19 +8,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pin keeps the running goroutine, which must not do anything afterwards, on some processors.
+// pin binds the calling goroutine's thread to a list of CPUs. The goroutine must exit when its job is done.
 func (s *server) pin(cpus string) {
 	set := cpuSet(cpus)
 	if set == nil {
 		return
 	}
-	runtime.LockOSThread() // for good: the thread ends with the goroutine
+	runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 	if err := unix.SchedSetaffinity(0, set); err != nil {
-		s.log.warning("Can't run on the processors %s: %v", cpus, err)
+		s.log.warning("Can't set the CPU affinity to %s: %v", cpus, err)
 	}
 }
 
-// pinProcess keeps the threads that there are, and those that they begin, on some processors.
+// pinProcess binds all current threads, and so all future ones, to a list of CPUs.
 func pinProcess(cpus string) {
 	set := cpuSet(cpus)
 	if set == nil {
@@ -33,7 +33,7 @@ func pinProcess(cpus string) {
 			if id, _ := strconv.Atoi(t.Name()); id != 0 && !done[id] {
 				done[id] = true
 				fresh++
-				_ = unix.SchedSetaffinity(id, set) // it is gone, or no such processor is there: as Redis, which goes on where it is
+				_ = unix.SchedSetaffinity(id, set) // the thread has exited or the CPU does not exist; Redis ignores that too
 			}
 		}
 		if fresh == 0 {
@@ -42,7 +42,7 @@ func pinProcess(cpus string) {
 	}
 }
 
-// cpuSet is nil where the list names none, or is no list.
+// cpuSet returns nil for an empty or malformed list.
 func cpuSet(list string) *unix.CPUSet {
 	cpus := parseCPUs(list)
 	if len(cpus) == 0 {
@@ -55,12 +55,12 @@ func cpuSet(list string) *unix.CPUSet {
 	return &set
 }
 
-// markSocket puts the mark on a socket by which a firewall knows it. Mirrors anet.c:anetSetSockMarkId.
+// markSocket sets SO_MARK, which firewall rules can match. Mirrors anet.c:anetSetSockMarkId.
 func markSocket(fd uintptr, mark int64) error {
 	return os.NewSyscallError("setsockopt", unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_MARK, int(mark)))
 }
 
-// threadCPU returns the processor time of the calling thread, in microseconds.
+// threadCPU returns the CPU time of the calling thread, in microseconds.
 func threadCPU() (user, system int64, ok bool) {
 	var r unix.Rusage
 	err := unix.Getrusage(unix.RUSAGE_THREAD, &r)

@@ -7,8 +7,7 @@ import (
 	"syscall"
 )
 
-// outbox writes to a connection without ever blocking the owner: it tries the
-// kernel first, and what the kernel does not take is written by a goroutine.
+// outbox writes to a connection without ever blocking the event loop. It tries a nonblocking write first, and a goroutine writes the rest.
 type outbox struct {
 	s   *server
 	nc  net.Conn
@@ -30,7 +29,7 @@ func (s *server) newOutbox(nc net.Conn) (*outbox, error) {
 	return &outbox{s: s, nc: nc, raw: raw}, nil
 }
 
-// write queues b, which is not kept. Errors show at the reader.
+// write queues a copy of b. Errors surface at the reader.
 func (o *outbox) write(b []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -59,7 +58,7 @@ func (o *outbox) write(b []byte) {
 	o.pending = append(o.pending, b...)
 }
 
-// run writes until nothing is pending, at most as long as the node lives.
+// run writes until nothing is pending or the node stops.
 func (o *outbox) run() {
 	defer context.AfterFunc(o.s.ctx, func() { o.nc.Close() })()
 	for {
@@ -91,15 +90,15 @@ func (o *outbox) run() {
 	}
 }
 
-// queued is how many bytes wait, or were taken up by a write that is not done yet.
+// queued returns the number of bytes that are pending or being written.
 func (o *outbox) queued() int64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return int64(len(o.pending) + o.writing)
 }
 
-// end closes the connection after what was written; now closes it at once.
-func (o *outbox) end(now bool) { //nolint:unparam // as every stream has it
+// end closes the connection after the pending output, or immediately if now is true.
+func (o *outbox) end(now bool) { //nolint:unparam // the stream interface requires it
 	o.mu.Lock()
 	wait := o.running && !now
 	o.ending = true

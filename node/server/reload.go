@@ -43,8 +43,8 @@ func (h *host) Reload(merge bool) error {
 // ReloadLog implements command.Reloader.
 func (h *host) ReloadLog() error {
 	s := (*server)(h)
-	s.writeLog()
-	log, err := s.openLog()
+	s.flushAOF()
+	log, err := s.openAOF()
 	if err != nil {
 		return err
 	}

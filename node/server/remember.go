@@ -2,11 +2,10 @@ package server
 
 import "os"
 
-// RememberEnv is the variable of the environment that says whether nodes which start remember where commands run, "on" or "off":
-// slotdiff lever measures both.
+// RememberEnv is the environment variable that turns the route cache "on" or "off" when a node starts. slotdiff lever measures both.
 const RememberEnv = "SLOTNODE_REMEMBER"
 
-// Remember is what nodes do unless RememberEnv says otherwise. slotdiff lever says what it should be, and why.
+// Remember is whether the route cache is on by default. slotdiff lever checks that this agrees with its measurement.
 const Remember = true
 
 func remembers() bool {

@@ -14,24 +14,24 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// sending is a snapshot on its way to a replica, straight to its connection.
-type sending struct {
-	sn      *snapshot
-	eof     bool   // the replica understands a snapshot whose end is marked
-	dir     string // for one that does not
+// snapshotSend is a snapshot that is written directly to the connection of a replica, or of a node that imports slots.
+type snapshotSend struct {
+	snap    *snapshot
+	eof     bool   // the replica supports EOF-marked snapshots
+	dir     string // where to write a temporary file if it does not
 	started bool
-	slots   *command.SlotSnapshot // nil: the whole keyspace, to a replica
-	timeout time.Duration         // how long the other end may take nothing
+	slots   *command.SlotSnapshot // nil for a full sync
+	timeout time.Duration         // how long a write may make no progress
 }
 
-// sent is the end of it.
-type sent struct {
-	c   *conn
-	sn  *sending
-	err error
+// snapshotSent is the event that a full sync's snapshot was sent, or failed.
+type snapshotSent struct {
+	c    *conn
+	send *snapshotSend
+	err  error
 }
 
-// SendSnapshot implements command.DataHost. The keys are those of this moment; sending begins when the replies before it are written.
+// SendSnapshot implements command.DataHost. The snapshot is taken now; sending starts once earlier replies have been written.
 func (h *host) SendSnapshot(c *command.Client, want command.Snapshot) {
 	s := (*server)(h)
 	head := s.engine.SaveHead()
@@ -45,11 +45,11 @@ func (h *host) SendSnapshot(c *command.Client, want command.Snapshot) {
 		sn.keys = store.New().Snapshot()
 	}
 	sn.w.Compress = sn.w.Compress && !want.Plain
-	s.sending[c] = &sending{sn: sn, eof: want.EOF, dir: s.dir, timeout: s.clock.wall(s.cfg.Int("repl-timeout") * 1e6)}
+	s.sending[c] = &snapshotSend{snap: sn, eof: want.EOF, dir: s.dir, timeout: s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6)}
 }
 
-// startSending lets a goroutine write a snapshot to the connection, if there is one to send and all before it is written. Nothing else is
-// written meanwhile.
+// startSending starts the goroutine that writes a client's pending snapshot, once all earlier output has been written. Nothing else is
+// written to the connection meanwhile.
 func (s *server) startSending(c *conn) {
 	sn := s.sending[c.client]
 	if sn == nil || sn.started || len(c.client.Out) > 0 || c.queued() > 0 {
@@ -58,11 +58,11 @@ func (s *server) startSending(c *conn) {
 	nc, giveBack, err := c.borrow()
 	if err != nil {
 		s.log.warning("Sending to %s failed: %v", c.client.Peer, err)
-		s.hangUp(c)
+		s.closeClient(c)
 		return
 	}
 	if tcp, is := nc.(*net.TCPConn); is && s.cfg.Bool("repl-disable-tcp-nodelay") {
-		_ = tcp.SetNoDelay(false) // what fails shows at the next write
+		_ = tcp.SetNoDelay(false) // a failure surfaces at the next write
 	}
 	sn.started = true
 	s.spawn(func() {
@@ -72,34 +72,34 @@ func (s *server) startSending(c *conn) {
 			s.send(slotsSent{c, sn, s.writeSlots(nc, sn)})
 			return
 		}
-		s.send(sent{c, sn, s.sendSnapshot(nc, sn)})
+		s.send(snapshotSent{c, sn, s.sendSnapshot(nc, sn)})
 	})
 }
 
-// alive is a connection whose other end must take something all the time.
-type alive struct {
+// deadlineConn is a connection whose writes fail if they make no progress within timeout.
+type deadlineConn struct {
 	net.Conn
 	timeout time.Duration
 }
 
-func (a alive) Write(b []byte) (n int, err error) {
-	const part = 1 << 20 // else a long write to a slow reader would count as none
+func (c deadlineConn) Write(b []byte) (n int, err error) {
+	const part = 1 << 20 // renew the deadline per part, or a slow but live reader would time out
 	for len(b) > 0 && err == nil {
-		if err = a.SetWriteDeadline(time.Now().Add(a.timeout)); err != nil {
+		if err = c.SetWriteDeadline(time.Now().Add(c.timeout)); err != nil {
 			break
 		}
 		var m int
-		m, err = a.Conn.Write(b[:min(len(b), part)])
+		m, err = c.Conn.Write(b[:min(len(b), part)])
 		b = b[m:]
 		n += m
 	}
-	_ = a.SetWriteDeadline(time.Time{}) // the stream may follow on this connection; it fails only if that is closed
+	_ = c.SetWriteDeadline(time.Time{}) // the command stream may follow; this fails only on a closed connection
 	return n, err
 }
 
-func (s *server) sendSnapshot(nc net.Conn, sn *sending) error {
-	to := alive{nc, sn.timeout}
-	more := func() ([]slotKeys, error) { return s.ask(sn.sn) }
+func (s *server) sendSnapshot(nc net.Conn, sn *snapshotSend) error {
+	to := deadlineConn{nc, sn.timeout}
+	more := func() ([]slotKeys, error) { return s.requestKeys(sn.snap) }
 	if !sn.eof {
 		return sn.sendFile(to, more)
 	}
@@ -109,16 +109,16 @@ func (s *server) sendSnapshot(nc net.Conn, sn *sending) error {
 	if _, err := fmt.Fprintf(to, "$EOF:%s\r\n", mark); err != nil {
 		return err
 	}
-	sn.sn.w.SetOutput(to)
-	if _, err := sn.sn.write(more); err != nil {
+	sn.snap.w.SetOutput(to)
+	if _, err := sn.snap.write(more); err != nil {
 		return err
 	}
 	_, err := io.WriteString(to, mark)
 	return err
 }
 
-// sendFile is for an old client, which wants the length first: all is written to a file that has no name.
-func (sn *sending) sendFile(to io.Writer, more func() ([]slotKeys, error)) error {
+// sendFile serves an old replica, which needs the length first, by writing the snapshot to an unlinked temporary file.
+func (sn *snapshotSend) sendFile(to io.Writer, more func() ([]slotKeys, error)) error {
 	tmp, err := os.CreateTemp(sn.dir, fmt.Sprintf("temp-%d-*.rdb", pid))
 	if err != nil {
 		return err
@@ -127,8 +127,8 @@ func (sn *sending) sendFile(to io.Writer, more func() ([]slotKeys, error)) error
 	if err := os.Remove(tmp.Name()); err != nil {
 		return err
 	}
-	sn.sn.w.SetOutput(tmp)
-	size, err := sn.sn.write(more)
+	sn.snap.w.SetOutput(tmp)
+	size, err := sn.snap.write(more)
 	if err == nil {
 		_, err = tmp.Seek(0, io.SeekStart)
 	}
@@ -141,9 +141,9 @@ func (sn *sending) sendFile(to io.Writer, more func() ([]slotKeys, error)) error
 	return err
 }
 
-func (s *server) handleSent(ev sent) {
-	ev.sn.sn.keys.Close()
-	if s.sending[ev.c.client] != ev.sn {
+func (s *server) handleSnapshotSent(ev snapshotSent) {
+	ev.send.snap.keys.Close()
+	if s.sending[ev.c.client] != ev.send {
 		return // the replica is gone
 	}
 	if ev.err != nil {
@@ -157,15 +157,15 @@ func (s *server) handleSent(ev sent) {
 	s.engine.SnapshotSent(ev.c.client)
 }
 
-// stopSending gives up what is sent to a client that is gone.
+// stopSending aborts the snapshot for a client that has disconnected.
 func (s *server) stopSending(cl *command.Client) {
 	if sn := s.sending[cl]; sn != nil {
-		if sn.slots == nil && sn.sn.written.Load() < int64(sn.sn.keys.Keys) {
+		if sn.slots == nil && sn.snap.written.Load() < int64(sn.snap.keys.Keys) {
 			s.log.warning("Background transfer error: the connection to %s has ended", cl.Peer)
 		}
-		sn.sn.giveUp()
+		sn.snap.abort()
 		if !sn.started {
-			sn.sn.keys.Close() // no goroutine will
+			sn.snap.keys.Close() // no goroutine will close it
 		}
 		delete(s.sending, cl)
 	}

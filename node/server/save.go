@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// saved is the end of a save in the background.
+// saved is the event that a background save has finished.
 type saved struct {
 	sn  *snapshot
 	err error
@@ -18,7 +18,7 @@ type saved struct {
 
 func (s *server) dumpFile() string { return filepath.Join(s.dir, s.cfg.Text("dbfilename")) }
 
-// startSave opens a temporary file beside the real one and begins a snapshot to it.
+// startSave opens a temporary file in the data directory and takes a snapshot to write to it.
 func (s *server) startSave() (sn *snapshot, tmp *os.File, err error) {
 	s.followDir()
 	tmp, err = os.OpenFile(s.inDir(fmt.Sprintf("temp-%d.rdb", pid)), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -32,7 +32,7 @@ func (s *server) startSave() (sn *snapshot, tmp *os.File, err error) {
 	return s.newSnapshot(s.engine.SaveHead(), s.syncing(tmp, "rdb-save-incremental-fsync")), tmp, nil
 }
 
-// finishSave writes a snapshot and puts it in the place of the file, durably. Mirrors rdb.c:rdbSave.
+// finishSave writes the snapshot and durably replaces the RDB file with it. Mirrors rdb.c:rdbSave.
 func finishSave(sn *snapshot, tmp, home *os.File, name string, next func() ([]slotKeys, error)) error {
 	defer runtime.KeepAlive(home)
 	var err error
@@ -44,8 +44,8 @@ func finishSave(sn *snapshot, tmp, home *os.File, name string, next func() ([]sl
 		err = tmp.Sync()
 	}
 	err = errors.Join(err, tmp.Close())
-	if err == nil && !sn.unlessGone(func() { err = replaceIn(home, filepath.Base(tmp.Name()), name) }) {
-		err = errGivenUp
+	if err == nil && !sn.unlessAborted(func() { err = renameIn(home, filepath.Base(tmp.Name()), name) }) {
+		err = errAborted
 	}
 	if err != nil {
 		return errors.Join(err, unix.Unlinkat(int(home.Fd()), filepath.Base(tmp.Name()), 0))
@@ -72,7 +72,7 @@ func (h *host) Save() error {
 	path := tmp.Name()
 	s.savingTo.Store(&path)
 	defer s.savingTo.Store(nil)
-	err = finishSave(sn, tmp, s.home, s.cfg.Text("dbfilename"), func() ([]slotKeys, error) { return sn.take(), nil })
+	err = finishSave(sn, tmp, s.dirFile, s.cfg.Text("dbfilename"), func() ([]slotKeys, error) { return sn.nextBatch(), nil })
 	s.logSaved(sn, err)
 	return err
 }
@@ -82,7 +82,7 @@ func (s *server) logSaved(sn *snapshot, err error) {
 		sn.keys.Close()
 		s.log.warning("Error saving DB to disk: %v", err)
 	} else {
-		s.log.notice("BGSAVE done, %d keys saved, %d keys skipped, %d bytes written.", sn.keys.Keys, sn.left, sn.size)
+		s.log.notice("BGSAVE done, %d keys saved, %d keys skipped, %d bytes written.", sn.keys.Keys, sn.skipped, sn.size)
 		s.log.notice("DB saved on disk")
 	}
 }
@@ -92,15 +92,15 @@ func (h *host) SaveInBackground() {
 	s := (*server)(h)
 	sn, tmp, err := s.startSave()
 	if err != nil {
-		s.spawn(func() { s.send(saved{nil, err}) }) // the engine hears of it when its command has ended
+		s.spawn(func() { s.send(saved{nil, err}) }) // the engine gets the error after the current command has finished
 		return
 	}
 	s.log.notice("Background saving started by pid %d", pid)
 	s.saving = sn
-	home, name, cpus := s.home, s.cfg.Text("dbfilename"), s.cfg.Text("bgsave-cpulist")
+	home, name, cpus := s.dirFile, s.cfg.Text("dbfilename"), s.cfg.Text("bgsave-cpulist")
 	s.spawn(func() {
 		s.pin(cpus)
-		err := finishSave(sn, tmp, home, name, func() ([]slotKeys, error) { return s.ask(sn) })
+		err := finishSave(sn, tmp, home, name, func() ([]slotKeys, error) { return s.requestKeys(sn) })
 		s.send(saved{sn, err})
 	})
 }
@@ -108,10 +108,10 @@ func (h *host) SaveInBackground() {
 // StopSaving implements command.DataHost.
 func (h *host) StopSaving() { (*server)(h).stopSaving() }
 
-// stopSaving gives up the save that runs in the background.
+// stopSaving aborts the background save, if any.
 func (s *server) stopSaving() {
 	if s.saving != nil {
-		s.saving.giveUp()
+		s.saving.abort()
 		s.saving = nil
 	}
 }
@@ -121,7 +121,7 @@ func (s *server) handleSaved(ev saved) {
 		ev.sn.keys.Close()
 	}
 	if ev.sn != s.saving {
-		return // it was given up
+		return // it was aborted
 	}
 	s.saving = nil
 	if ev.sn != nil {

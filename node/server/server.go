@@ -13,10 +13,8 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/node/aof"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/node/command/config"
@@ -24,85 +22,42 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// server is a running node. All fields below the line belong to the owner.
+// server is a running node. Other goroutines may use the first group of fields and the atomic ones. Only the event loop accesses the rest.
 type server struct {
-	ctx     context.Context
-	alone   bool // the process is this node's own
-	log     *logger
-	clock   *clock
-	events  chan any
-	stopped chan struct{} // closed when the owner is gone
-	wg      sync.WaitGroup
+	ctx         context.Context
+	ownsProcess bool // the node has the process to itself
+	log         *logger
+	clock       *clock
+	events      chan any
+	stopped     chan struct{} // closed when the event loop has ended
+	wg          sync.WaitGroup
+	sockets     *sockets // nil if each client has a reader goroutine
 
-	sockets *sockets // nil: goroutines listen to the clients
+	cfg     *config.Config
+	file    string   // the configuration file, or "" if there is none
+	dir     string   // the dir directive, as an absolute path
+	dirFile *os.File // an open handle of dir, which survives a rename
+	engine  *command.Engine
+	core    *cluster.Node
+	policy  *policy.Policy
+	ledger  *ledger
+	gc      gcTuner
+	oom     oomScore
 
-	// ---
-	cpu           loopTime // measured only if alone
-	garbage       collecting
-	watchdog      watchdog
-	read          []byte     // what came last, see hear
-	spare         []byte     // for that, while a command runs that takes long
-	ahead         [][][]byte // commands and
-	keys          [][]byte   // keys, see foresee
-	cfg           *config.Config
-	file          string
-	dir           string   // the dir directive, absolute
-	home          *os.File // the directory itself, see followDir
-	engine        *command.Engine
-	core          *cluster.Node
-	policy        *policy.Policy
-	ledger        *ledger
-	nodes         *nodesFile // nil in standalone mode
-	data          *aof.Log   // nil: appendonly is off
-	text          []byte     // that writeLog has still to write
-	fsync         fsync
-	logError      error         // why the log could not be written last, nil: it could
-	tried         int64         // when that was
-	traffic       command.Usage // counters
-	input, output recentPeak    // of the bytes that wait for one client
-	woke          int64         // when the last wait for events ended, see host.Micros
-	refusal       error         // why nodes.conf could not be saved for CLUSTER SAVECONFIG
-	mayFail       bool          // to save nodes.conf
-	conns         map[*command.Client]*conn
-	limits        limits
-	lagging       map[*conn]bool // over the soft limit of their output
-	weight        int64          // of all clients, see weigh
-	weighed       int64          // the limit when all were weighed
-	links         map[cluster.LinkID]*link
-	clients       []net.Listener // of the port for clients
-	unix          net.Listener   // nil: none
-	oom           oomScore
-	targets       targets
-	saving        *snapshot // to the RDB file, in the background
-	sending       map[*command.Client]*sending
-	master        *masterLink // nil: there is no connection to a master
-	beside        *masterLink // nil: there is no other connection to it
-	sources       sources     // connections to the node that slots are imported from
-	accepts       uint64
-
-	postponed []any  // events, see Attend
-	queued    bool   // the last Report named a send queue
-	joined    []byte // frames to one link, on their way
-	offset    int64  // the last Report's ReplOffset
-	heard     int64  // and its MasterSeen
-	now       int64
-	yielded   int64 // see yieldEvery
-	fatal     error
-
-	serves        atomic.Bool                // it has loaded its data
-	progress      func() (read, total int64) // bytes of the files being loaded at startup; nil afterwards
-	loadDelay     atomic.Int64               // key-load-delay, for loaders in the background
-	loadPacer     pacer
-	savingTo      atomic.Pointer[string] // the temporary file of a save in the foreground
-	rewriting     *snapshot              // to the base of the log, in the background
-	rewriteFailed int64                  // when, 0: never
+	loopState
+	clientState
+	busState
+	aofState
+	rdbState
+	loadState
+	transferState
 }
 
 // Run runs a node until ctx ends or SHUTDOWN is executed. file is the path of the
 // configuration file, empty if there is none; log lines go to stdout unless the
 // logfile directive names a file.
 func Run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer) error {
-	return run(ctx, cfg, file, stdout, newClock(wallRate), false)
+	return run(ctx, cfg, file, stdout, newClock(realTimeRate), false)
 }
 
 func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer, c *clock, alone bool) (err error) {
@@ -111,7 +66,7 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 		if sockets, err = newSockets(); err != nil {
 			return err
 		}
-		defer sockets.close() // when no goroutine is left
+		defer sockets.close() // runs after all goroutines have ended
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -123,21 +78,23 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 	if err != nil {
 		return err
 	}
-	defer func() { _ = log.close() }() // where it cannot be written there is nobody to tell
-	log.logToSystem(cfg, syslog.New)
+	defer func() { _ = log.close() }() // there is nowhere left to report an error
+	log.enableSyslog(cfg, syslog.New)
 	s := &server{
-		ctx: ctx, alone: alone, log: log, clock: c, sockets: sockets, cfg: cfg, file: file, read: make([]byte, readAtOnce), garbage: newCollecting(alone),
+		ctx: ctx, ownsProcess: alone, log: log, clock: c, sockets: sockets, cfg: cfg, file: file,
+		gc:     newGCTuner(alone),
 		events: make(chan any, 256), stopped: make(chan struct{}),
-		lagging: map[*conn]bool{},
-		conns:   map[*command.Client]*conn{}, links: map[cluster.LinkID]*link{}, targets: targets{}, sending: map[*command.Client]*sending{},
+		clientState:   clientState{conns: map[*command.Client]*conn{}, overSoftLimit: map[*conn]bool{}, readBuf: make([]byte, readAtOnce)},
+		busState:      busState{links: map[cluster.LinkID]*link{}},
+		transferState: transferState{migrateSockets: migrateSockets{}, sending: map[*command.Client]*snapshotSend{}},
 	}
-	if err := s.enter(cfg.Text("dir")); err != nil {
+	if err := s.openDataDir(cfg.Text("dir")); err != nil {
 		log.warning("%v", err)
 		return err
 	}
-	defer func() { err = errors.Join(err, s.home.Close()) }()
+	defer func() { err = errors.Join(err, s.dirFile.Close()) }()
 	if alone {
-		defer s.hearSignals()()
+		defer s.watchSignals()()
 		s.cpu.lock()
 		defer s.cpu.unlock()
 	}
@@ -149,7 +106,7 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 	}
 	defer s.nodes.close()
 	defer func() { err = errors.Join(err, s.ledger.close()) }()
-	err = s.checkPlaces()
+	err = s.checkPorts()
 	var listeners []net.Listener
 	if err == nil {
 		listeners, err = s.listen()
@@ -159,31 +116,31 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 		return err
 	}
 	defer s.writePIDFile()()
-	_ = s.adjustOOM() // the log says why not
+	_ = s.adjustOOM() // it logs its errors
 	log.notice("Server initialized")
 	if err = s.load(); s.engine.ShuttingDown() {
 		err = nil
 	} else if err != nil {
 		log.warning("%v", err)
 	} else {
-		s.serves.Store(true)
+		s.loaded.Store(true)
 		log.notice("Ready to accept connections tcp")
 		if s.unix != nil {
 			log.notice("Ready to accept connections unix")
 		}
-		s.warnOfOpenDoors()
-		s.tellSupervisor(ready)
-		err = s.own()
-		s.tellSupervisor(stopping)
+		s.warnIfInsecure()
+		s.notifySupervisor(ready)
+		err = s.eventLoop()
+		s.notifySupervisor(stopping)
 	}
-	if s.data != nil {
-		if err == nil && s.data.Aside() { // without a base nothing of it would be there
-			err = s.data.Renew(s.engine.AppendState(nil))
+	if s.aof != nil {
+		if err == nil && s.aof.Aside() { // without a base, the AOF would be lost
+			err = s.aof.Renew(s.engine.AppendState(nil))
 		}
-		err = errors.Join(err, s.closeLog())
+		err = errors.Join(err, s.closeAOF())
 	}
 	closeAll(listeners)
-	closeAll(s.clients)
+	closeAll(s.listeners)
 	if s.unix != nil {
 		log.notice("Removing the unix socket file.")
 		s.unix.Close()
@@ -196,7 +153,7 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 			l.out.end(true)
 		}
 	}
-	s.targets.close(0, true)
+	s.migrateSockets.close(0, true)
 	s.dropMaster()
 	s.sources.close()
 	cancel()
@@ -209,12 +166,12 @@ func run(ctx context.Context, cfg *config.Config, file string, stdout io.Writer,
 	return err
 }
 
-// start makes the core and the engine. Mirrors the order of server.c:main.
+// start creates the core and the engine. Mirrors the order of server.c:main.
 func (s *server) start() error {
 	cfg := s.cfg
 	s.log.notice("oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo")
 	f := facts(cfg, s.file, s.clock.start)
-	if s.alone {
+	if s.ownsProcess {
 		f.Supervisor = supervisor(cfg)
 	}
 	s.log.notice("Redis version=%s, bits=64, commit=00000000, modified=0, pid=%d, just started", command.Version, f.PID)
@@ -232,34 +189,34 @@ func (s *server) start() error {
 		s.log.notice("Running mode=%s, port=%d.", mode, f.TCPPort)
 	}
 	if s.cfg.Text("mode") == "hardened" {
-		s.log.notice("Hardened mode: what Redis does not survive is defended against, with a ledger in %s", s.cfg.Text("hardened-ledger"))
+		s.log.notice("Hardened mode is on; decisions are logged to %s", s.cfg.Text("hardened-ledger"))
 	}
 	var seed [32]byte
 	cryptorand.Read(seed[:])
-	chance := rand.NewChaCha8(seed)
+	random := rand.NewChaCha8(seed)
 	s.policy = s.newPolicy()
-	if err := s.startCore(chance); err != nil {
+	if err := s.startCore(random); err != nil {
 		return err
 	}
 	s.core.SetRemember(remembers())
 	db := store.New()
 	db.Limits.ChunkLists = true
 	s.engine = command.New(command.Options{
-		Cluster: s.core, DB: db, Config: cfg, Facts: f, Host: (*host)(s), Rand: chance, Standalone: !cfg.Bool("cluster-enabled"),
+		Cluster: s.core, DB: db, Config: cfg, Facts: f, Host: (*host)(s), Rand: random, Standalone: !cfg.Bool("cluster-enabled"),
 	})
 	s.engine.OnDrift(s.observeDrift)
-	s.engine.SetOwnHeap(s.alone)
+	s.engine.SetOwnHeap(s.ownsProcess)
 	s.setNow()
 	if err := s.engine.StartUsers(); err != nil {
 		s.nodes.close()
-		return refuse("Aborting Redis startup because of ACL errors: %v", err)
+		return startupErrorf("Aborting Redis startup because of ACL errors: %v", err)
 	}
 	s.engine.FollowConfigured()
 	s.performReady()
 	return s.fatal
 }
 
-// send hands an event to the owner; false when it is gone.
+// send passes an event to the event loop. It returns false if the loop has stopped.
 func (s *server) send(ev any) bool {
 	select {
 	case s.events <- ev:
@@ -270,7 +227,7 @@ func (s *server) send(ev any) bool {
 	}
 }
 
-// discardEvents closes the connections that nobody took in any more.
+// discardEvents closes the connections in events that were never handled.
 func (s *server) discardEvents() {
 	for n := len(s.events); n > 0; n-- {
 		s.postponed = append(s.postponed, <-s.events)
@@ -281,7 +238,7 @@ func (s *server) discardEvents() {
 			ev.nc.Close()
 		case busAccepted:
 			ev.nc.Close()
-		case dialled:
+		case dialed:
 			if ev.nc != nil {
 				ev.nc.Close()
 			}
@@ -296,9 +253,9 @@ func (s *server) setNow() {
 	s.engine.SetNow(us)
 }
 
-// own is the owner's loop. A panic is a bug of ours: it is logged where scripts
-// look for a crash of redis-server, and ends the node with an error.
-func (s *server) own() (err error) {
+// eventLoop runs until the node stops. A panic is a bug in the node: it is logged in the form in which scripts look for a crash of
+// redis-server, and returned as an error.
+func (s *server) eventLoop() (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			c, is := p.(panicked)
@@ -315,32 +272,31 @@ func (s *server) own() (err error) {
 	}()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	take := func() error { return s.takeEvents(timer) }
+	take := func() error { return s.waitEvents(timer) }
 	if s.sockets != nil {
-		take = s.takeSockets
+		take = s.waitSockets
 		defer context.AfterFunc(s.ctx, s.sockets.wake)()
 	}
 	s.setWatchdog()
-	defer func() { s.watchdog.period = 0; s.calmWatchdog() }()
+	defer func() { s.watchdog.period = 0; s.resetWatchdog() }()
 	for s.fatal == nil && !s.engine.ShuttingDown() {
-		s.calmWatchdog()
+		s.resetWatchdog()
 		if err := take(); err != nil {
 			return err
 		}
 		if s.ctx.Err() != nil {
-			return s.end()
+			return s.shutdown()
 		}
-		s.turn()
+		s.beforeSleep()
 		s.traffic.Busy += (*host)(s).Micros() - s.woke
 	}
 	return s.fatal
 }
 
-// handle takes one event.
 func (s *server) handle(ev any) {
 	switch ev := ev.(type) {
-	case heard:
-		s.handleHeard(ev)
+	case clientData:
+		s.handleClientData(ev)
 	case frames:
 		s.handleFrames(ev)
 	case accepted:
@@ -349,20 +305,20 @@ func (s *server) handle(ev any) {
 		s.handleBusAccepted(ev.nc)
 	case wantKeys:
 		s.handleWantKeys(ev.sn)
-	case sent:
-		s.handleSent(ev)
-	case masterDialled:
-		s.handleMasterDialled(ev)
+	case snapshotSent:
+		s.handleSnapshotSent(ev)
+	case masterDialed:
+		s.handleMasterDialed(ev)
 	case masterData:
 		s.handleMasterData(ev)
-	case masterRoom:
-		s.handleMasterRoom(ev.m)
+	case masterDrained:
+		s.handleMasterDrained(ev.m)
 	case masterLost:
 		s.handleMasterLost(ev.m, ev.err.Error())
 	case masterLoaded:
 		s.handleMasterLoaded(ev)
-	case sourceDialled:
-		s.handleSourceDialled(ev)
+	case sourceDialed:
+		s.handleSourceDialed(ev)
 	case sourceData:
 		s.handleSourceData(ev)
 	case sourceLost:
@@ -375,13 +331,13 @@ func (s *server) handle(ev any) {
 		s.handleFsynced(ev)
 	case saved:
 		s.handleSaved(ev)
-	case dialled:
-		s.handleDialled(ev)
+	case dialed:
+		s.handleDialed(ev)
 	case linkLost:
-		s.lose(ev.l, ev.reason)
-	case hungUp:
-		s.hangUp(ev.c)
-	case signalled:
+		s.linkDown(ev.l, ev.reason)
+	case clientClosed:
+		s.closeClient(ev.c)
+	case signaled:
 		s.handleSignal(ev.Signal)
 	case panicked:
 		panic(ev)
@@ -390,11 +346,11 @@ func (s *server) handle(ev any) {
 	}
 }
 
-// turn does what is due after the events that were there: it is the beforeSleep
-// of Redis. Replies are written last, so that what they rest on is durable.
-func (s *server) turn() {
+// beforeSleep does the work that is due after a batch of events, like its namesake in Redis, and runs the crons. Replies are written last,
+// so that the state they depend on is durable.
+func (s *server) beforeSleep() {
 	s.handlePostponed()
-	s.performReady() // in Redis a packet has had its effects, on blocked clients too, before a cron looks
+	s.performReady() // as in Redis, a packet takes effect, even on blocked clients, before any cron runs
 	if s.engine.CronPaused() {
 		s.engine.Tick()
 	} else if s.now >= s.core.NextTick() {
@@ -405,15 +361,15 @@ func (s *server) turn() {
 		s.engine.MigrationCron()
 		s.maybeRewrite()
 		s.engine.Follower().Tick(s.now, s.engine.FollowSettings())
-		s.targets.close(s.now, false)
-		s.cutLagging()
-		s.garbage.tend(s.now)
+		s.migrateSockets.close(s.now, false)
+		s.checkSoftLimits()
+		s.gc.tick(s.now)
 	} else if wake := s.engine.NextWake(); wake != 0 && s.now >= wake {
 		s.engine.Tick()
 	}
 	s.performReady()
 	s.engine.BeforeSleep()
-	s.feedSources()
+	s.resumeSources()
 	s.performReady()
 	for {
 		ready := s.engine.TakeUnblocked()
@@ -422,53 +378,53 @@ func (s *server) turn() {
 		}
 		for _, cl := range ready {
 			if c := s.conns[cl]; c != nil {
-				s.proceed(c)
+				s.processInput(c)
 			}
 		}
 		s.performReady()
 	}
-	s.followMaster()
-	s.writeLog()
+	s.driveReplica()
+	s.flushAOF()
 	if s.fatal != nil {
-		return // nobody is told what is not on disk
+		return // do not acknowledge writes that are not on disk
 	}
 	for _, cl := range s.engine.TakeDirty() {
 		s.flush(cl)
 	}
 	s.evictClients()
 	s.log.setReplica(s.engine.IsReplica())
-	s.followRole()
+	s.adjustOOMForRole()
 }
 
-// pausedTurn is how often a node looks at its blocked clients that does nothing else because of the time alone, in ms.
-const pausedTurn = 100
+// pausedTick is how often blocked clients are checked for timeouts while the cron is paused, in ms.
+const pausedTick = 100
 
 func (s *server) untilNextTick() time.Duration {
 	next := s.core.NextTick()
 	if s.engine.CronPaused() {
-		next = max(next, s.now+pausedTurn)
+		next = max(next, s.now+pausedTick)
 	}
 	if wake := s.engine.NextWake(); wake != 0 {
 		next = min(next, wake)
 	}
-	return max(s.clock.wall(next*1000-s.clock.micros()), 0)
+	return max(s.clock.realDuration(next*1000-s.clock.micros()), 0)
 }
 
-// step feeds the core.
+// step passes an event to the core.
 func (s *server) step(ev cluster.Event) {
 	if err := s.core.Step(s.now, ev); err != nil {
-		panic(err) // the time never falls: our bug
+		panic(err) // our bug: the clock never goes backward
 	}
 }
 
-// report tells the core what it cannot see of the data plane, if that changed.
+// report sends the replication state and the lengths of the send queues to the core, if they have changed.
 func (s *server) report() {
 	r := cluster.Report{ReplOffset: s.engine.ReplOffset(), MasterLinkUp: s.engine.MasterLinkUp(), MasterSeen: s.engine.MasterSeen()}
 	if s.engine.Resyncing() {
 		r.ReplOffset = 0
 	}
 	for id, l := range s.links {
-		n := l.held
+		n := l.earlyBytes
 		if l.out != nil {
 			n = l.out.queued()
 		}
@@ -476,8 +432,8 @@ func (s *server) report() {
 			r.SendQueues = append(r.SendQueues, cluster.SendQueue{Link: id, Bytes: n})
 		}
 	}
-	if len(r.SendQueues) > 0 || s.queued || r.ReplOffset != s.offset || r.MasterSeen != s.heard {
-		s.queued, s.offset, s.heard = len(r.SendQueues) > 0, r.ReplOffset, r.MasterSeen
+	if len(r.SendQueues) > 0 || s.reportedQueues || r.ReplOffset != s.reportedOffset || r.MasterSeen != s.reportedMasterSeen {
+		s.reportedQueues, s.reportedOffset, s.reportedMasterSeen = len(r.SendQueues) > 0, r.ReplOffset, r.MasterSeen
 		s.step(r)
 	}
 }

@@ -9,12 +9,12 @@ import (
 	"syscall"
 )
 
-// signalled is the event of a signal that asks the node to end.
-type signalled struct{ os.Signal }
+// signaled is the event that a shutdown signal has arrived.
+type signaled struct{ os.Signal }
 
-// hearSignals lets SIGINT and SIGTERM end the node, until stop is called. While it loads, and after a second SIGINT, it ends at once.
-// Mirrors server.c:sigShutdownHandler.
-func (s *server) hearSignals() (stop func()) {
+// watchSignals shuts the node down on SIGINT and SIGTERM, until stop is called. While loading, and on a second SIGINT, the process exits
+// immediately. Mirrors server.c:sigShutdownHandler.
+func (s *server) watchSignals() (stop func()) {
 	got, done := make(chan os.Signal, 1), make(chan struct{})
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // the node outlives its terminal and the reader of its log
 	signal.Notify(got, syscall.SIGINT, syscall.SIGTERM)
@@ -30,12 +30,12 @@ func (s *server) hearSignals() (stop func()) {
 						os.Remove(*path)
 					}
 					os.Exit(1)
-				case !s.serves.Load():
+				case !s.loaded.Load():
 					s.log.warning("Received shutdown signal during loading, exiting now.")
 					os.Exit(0)
 				}
 				interrupted = interrupted || sig == os.Interrupt
-				s.send(signalled{sig})
+				s.send(signaled{sig})
 			case <-done:
 				return
 			}
@@ -53,8 +53,8 @@ func (s *server) handleSignal(sig os.Signal) {
 	s.engine.Shutdown(strings.Fields(s.cfg.Text(directive))...)
 }
 
-// end saves what is to be saved when the program that holds the node ends it.
-func (s *server) end() error {
+// shutdown does the final save after the embedding program has canceled the context. A killed node saves nothing.
+func (s *server) shutdown() error {
 	if cause := context.Cause(s.ctx); errors.Is(cause, errKilled) {
 		return cause
 	}

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// slotBuffer is how much of the keys is written at a time, in bytes.
+// slotBuffer is how many bytes of a slot snapshot are written at a time.
 const slotBuffer = 256 << 10
 
-// writeSlots writes the keys of a snapshot of slots as commands. The other end must take some all the time.
-func (s *server) writeSlots(nc net.Conn, sn *sending) error {
+// writeSlots writes the keys of a slot snapshot as commands. It fails if a write makes no progress within the timeout.
+func (s *server) writeSlots(nc net.Conn, sn *snapshotSend) error {
 	b := sn.slots.Head
 	flush := func() error {
 		if err := nc.SetWriteDeadline(time.Now().Add(sn.timeout)); err != nil {
@@ -20,7 +20,7 @@ func (s *server) writeSlots(nc net.Conn, sn *sending) error {
 		return err
 	}
 	for {
-		batch, err := s.ask(sn.sn)
+		batch, err := s.requestKeys(sn.snap)
 		if err != nil {
 			return err
 		}
@@ -36,7 +36,7 @@ func (s *server) writeSlots(nc net.Conn, sn *sending) error {
 					if err := flush(); err != nil {
 						return err
 					}
-					sn.sn.wroteKey()
+					sn.snap.wroteKey()
 				} else if len(b) >= slotBuffer {
 					if err := flush(); err != nil {
 						return err
@@ -48,8 +48,8 @@ func (s *server) writeSlots(nc net.Conn, sn *sending) error {
 }
 
 func (s *server) handleSlotsSent(ev slotsSent) {
-	ev.sn.sn.keys.Close()
-	delete(s.sending, ev.c.client) // the client may be gone, with all keys or without; the task needs the outcome either way
+	ev.send.snap.keys.Close()
+	delete(s.sending, ev.c.client) // the client may have disconnected, even after the last key; the task still needs the result
 	if ev.err != nil {
 		s.log.warning("Sending slots to %s failed: %v", ev.c.client.Peer, ev.err)
 	} else {

@@ -12,24 +12,24 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// snapshot is the keyspace on its way out, in RDB. The owner makes it and gives out the keys, a few thousand at a time; another
-// goroutine writes them, so that clients wait for neither.
+// snapshot is a point-in-time copy of the keyspace that is being written out. The event loop hands out the keys a few thousand at a time
+// and another goroutine writes them, so clients wait for neither.
 type snapshot struct {
-	keys *store.Snapshot
-	head rdb.Head
-	w    *rdb.Writer
-	more chan []slotKeys // answers wantKeys; empty: that was all
-	left int             // keys that are not in it: they are about to go with their slots
-	size int64           // bytes written
+	keys    *store.Snapshot
+	head    rdb.Head
+	w       *rdb.Writer
+	more    chan []slotKeys // the replies to wantKeys; an empty batch is the end
+	skipped int             // keys left out because their slots are about to be trimmed
+	size    int64           // bytes written
 
-	written atomic.Int64 // keys so far
-	pacer   pacer
-	delay   time.Duration   // after each key: rdb-key-save-delay
-	wanted  context.Context // ends the delays; nil if there are none
-	cancel  func()
+	written  atomic.Int64 // keys so far
+	throttle throttle
+	delay    time.Duration   // after each key: rdb-key-save-delay
+	ctx      context.Context // canceled to end the delays; nil if there are none
+	cancel   func()
 
-	mu   sync.Mutex
-	gone bool // given up
+	mu      sync.Mutex
+	aborted bool
 }
 
 // slotKeys are the keys of one slot.
@@ -38,25 +38,25 @@ type slotKeys struct {
 	keys []*store.Object
 }
 
-// wantKeys asks the owner for the next keys of a snapshot.
+// wantKeys is the event that a snapshot's writer needs the next batch.
 type wantKeys struct{ sn *snapshot }
 
-// keysAtOnce is about how many keys the owner gives out at a time.
+// keysAtOnce is the approximate number of keys in a batch.
 const keysAtOnce = 2000
 
 func (s *server) newSnapshot(head rdb.Head, to io.Writer) *snapshot {
 	sn := &snapshot{head: head, w: rdb.NewWriter(to), more: make(chan []slotKeys, 1)}
-	sn.keys, sn.left = s.engine.Snapshot()
+	sn.keys, sn.skipped = s.engine.Snapshot()
 	s.engine.SaveSettings(sn.w)
 	s.slowDown(sn, s.cfg.Int("rdb-key-save-delay"))
 	return sn
 }
 
-// slowDown makes a snapshot wait us microseconds after each key, until it is given up.
+// slowDown makes a snapshot wait us microseconds after each key, until it is aborted.
 func (s *server) slowDown(sn *snapshot, us int64) {
 	if us > 0 {
-		sn.delay = s.clock.wall(us)
-		sn.wanted, sn.cancel = context.WithCancel(s.ctx)
+		sn.delay = s.clock.realDuration(us)
+		sn.ctx, sn.cancel = context.WithCancel(s.ctx)
 	}
 }
 
@@ -64,12 +64,13 @@ func (s *server) slowDown(sn *snapshot, us int64) {
 func (sn *snapshot) wroteKey() {
 	sn.written.Add(1)
 	if sn.delay > 0 {
-		sn.pacer.wait(sn.delay, sn.wanted.Done())
+		sn.throttle.wait(sn.delay, sn.ctx.Done())
 	}
 }
 
-// take gives out the next keys. That there are none says that all before are written: only then may values change in place again.
-func (sn *snapshot) take() []slotKeys {
+// nextBatch returns the next keys. An empty batch means that all earlier ones have been written; only then may values be modified in place
+// again.
+func (sn *snapshot) nextBatch() []slotKeys {
 	var out []slotKeys
 	for n := 0; n < keysAtOnce; {
 		of, keys := sn.keys.Next()
@@ -86,52 +87,51 @@ func (sn *snapshot) take() []slotKeys {
 }
 
 func (s *server) handleWantKeys(sn *snapshot) {
-	if !sn.unlessGone(func() { sn.more <- sn.take() }) {
+	if !sn.unlessAborted(func() { sn.more <- sn.nextBatch() }) {
 		sn.keys.Close()
 		close(sn.more)
 	}
 }
 
-// unlessGone does something if the snapshot is not given up, and not before that is done.
-func (sn *snapshot) unlessGone(do func()) bool {
+// unlessAborted calls do unless the snapshot has been aborted, and reports whether it did. An abort waits until do returns.
+func (sn *snapshot) unlessAborted(do func()) bool {
 	sn.mu.Lock()
 	defer sn.mu.Unlock()
-	if !sn.gone {
+	if !sn.aborted {
 		do()
 	}
-	return !sn.gone
+	return !sn.aborted
 }
 
-// giveUp ends a snapshot that nobody wants any more. Its keys stay as they are until the goroutine that writes them asks for more, or
-// says that it has ended.
-func (sn *snapshot) giveUp() {
+// abort cancels a snapshot. Its keys stay frozen until the writer goroutine asks for another batch or reports that it has ended.
+func (sn *snapshot) abort() {
 	sn.mu.Lock()
-	sn.gone = true
+	sn.aborted = true
 	sn.mu.Unlock()
 	if sn.cancel != nil {
 		sn.cancel()
 	}
 }
 
-var errGivenUp = errors.New("given up")
+var errAborted = errors.New("aborted")
 
-// ask gets the next keys from the owner, in another goroutine.
-func (s *server) ask(sn *snapshot) ([]slotKeys, error) {
+// requestKeys gets the next batch from the event loop. It must be called from another goroutine.
+func (s *server) requestKeys(sn *snapshot) ([]slotKeys, error) {
 	if !s.send(wantKeys{sn}) {
-		return nil, errGivenUp
+		return nil, errAborted
 	}
 	select {
 	case keys, ok := <-sn.more:
 		if !ok {
-			return nil, errGivenUp
+			return nil, errAborted
 		}
 		return keys, nil
 	case <-s.stopped:
-		return nil, errGivenUp
+		return nil, errAborted
 	}
 }
 
-// write writes all; next says what comes.
+// write writes the snapshot in RDB format, getting each batch from next.
 func (sn *snapshot) write(next func() ([]slotKeys, error)) (size int64, err error) {
 	sn.w.Start(sn.head, sn.keys.Keys, sn.keys.Expires)
 	for {

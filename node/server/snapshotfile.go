@@ -7,11 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/node/command"
 )
 
-// syncEvery is after how many bytes a file is synced that is being written, so that the disk never has all of it to do at once
-// (rio.h:REDIS_AUTOSYNC_BYTES).
+// syncEvery is the number of bytes between incremental fsyncs, which spare the disk one large burst (rio.h:REDIS_AUTOSYNC_BYTES).
 const syncEvery = 4 << 20
 
-// syncingFile is such a file.
+// syncingFile is a file that is fsynced every syncEvery bytes.
 type syncingFile struct {
 	*os.File
 	unsynced int
@@ -26,7 +25,7 @@ func (f *syncingFile) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// syncing returns what writes to a file as the directive says.
+// syncing wraps f for incremental fsync if the directive is on.
 func (s *server) syncing(f *os.File, directive string) io.Writer {
 	if s.cfg.Bool(directive) {
 		return &syncingFile{File: f}
@@ -34,8 +33,7 @@ func (s *server) syncing(f *os.File, directive string) io.Writer {
 	return f
 }
 
-// writeCommands writes all as the commands that make it, as an append-only file has it without aof-use-rdb-preamble.
-// Mirrors aof.c:rewriteAppendOnlyFileRio.
+// writeCommands writes the snapshot as commands, for an AOF without aof-use-rdb-preamble. Mirrors aof.c:rewriteAppendOnlyFileRio.
 func (sn *snapshot) writeCommands(to io.Writer, stamp []byte, next func() ([]slotKeys, error)) error {
 	b := command.AppendLibraries(stamp, sn.head.Functions)
 	for {
@@ -46,7 +44,7 @@ func (sn *snapshot) writeCommands(to io.Writer, stamp []byte, next func() ([]slo
 		for _, sk := range batch {
 			for _, o := range sk.keys {
 				sn.wroteKey()
-				if b = command.AppendObject(b, o); len(b) < maxKeptLog {
+				if b = command.AppendObject(b, o); len(b) < maxKeptAOFBuffer {
 					continue
 				}
 				if _, err := to.Write(b); err != nil {

@@ -14,36 +14,36 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sockets are the connections of clients that the owner polls itself. Only wake may be called by others.
+// sockets is the set of client connections that the event loop polls itself. Other goroutines may call only wake.
 type sockets struct {
-	poll, alarm int // descriptors of epoll and of an eventfd
-	asleep      atomic.Bool
-	byFD        []*socket
-	ready       []unix.EpollEvent
+	poll, wakeFD int // descriptors of epoll and of an eventfd
+	asleep       atomic.Bool
+	byFD         []*socket
+	ready        []unix.EpollEvent
 }
 
-// socket is one of them.
+// socket is a polled client connection.
 type socket struct {
-	of      *sockets
-	fd      int
-	c       *conn // nil: it was turned away
-	pending []byte
-	written int  // of pending
-	lent    bool // others may have a descriptor of the same connection
-	ending  bool
-	closed  bool
-	broken  bool // nothing can be written any more
+	poller   *sockets
+	fd       int
+	c        *conn // nil if the client was rejected
+	pending  []byte
+	written  int  // bytes of pending already written
+	borrowed bool // borrow has duplicated the descriptor
+	ending   bool
+	closed   bool
+	broken   bool // a write has failed
 }
 
-// newSockets returns nil where a system has no such thing.
+// newSockets creates the poller. On systems other than Linux it returns nil.
 func newSockets() (*sockets, error) {
 	p := &sockets{ready: make([]unix.EpollEvent, 512)}
 	var err error
 	if p.poll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
 		return nil, os.NewSyscallError("epoll_create1", err)
 	}
-	if p.alarm, err = unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK); err == nil {
-		err = unix.EpollCtl(p.poll, unix.EPOLL_CTL_ADD, p.alarm, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(p.alarm)})
+	if p.wakeFD, err = unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK); err == nil {
+		err = unix.EpollCtl(p.poll, unix.EPOLL_CTL_ADD, p.wakeFD, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(p.wakeFD)})
 	}
 	if err != nil {
 		_ = unix.Close(p.poll)
@@ -52,7 +52,7 @@ func newSockets() (*sockets, error) {
 	return p, nil
 }
 
-// close ends all connections. Nobody may call wake any more.
+// close closes all connections. wake must not be called afterward.
 func (p *sockets) close() {
 	if p == nil {
 		return
@@ -62,22 +62,22 @@ func (p *sockets) close() {
 			s.close()
 		}
 	}
-	_ = unix.Close(p.alarm)
+	_ = unix.Close(p.wakeFD)
 	_ = unix.Close(p.poll)
 }
 
-// wake ends a wait that goes on or is about to begin. The owner looks at its events after it said that it sleeps.
+// wake interrupts a wait that is running or about to start. No wakeup is lost, because wait checks for events after it sets asleep.
 func (p *sockets) wake() {
 	if p != nil && p.asleep.CompareAndSwap(true, false) {
-		_, _ = unix.Write(p.alarm, []byte{1, 0, 0, 0, 0, 0, 0, 0}) // it is full only if it was not heard yet
+		_, _ = unix.Write(p.wakeFD, []byte{1, 0, 0, 0, 0, 0, 0, 0}) // fails only if a wakeup is already pending
 	}
 }
 
-// wait waits until something can be read or written, for at most some time, and not at all if others have something for the owner.
-func (p *sockets) wait(most time.Duration, others func() bool) (ready int, err error) {
-	ms := int((most + time.Millisecond - 1) / time.Millisecond)
+// wait blocks until a socket is ready or the timeout has passed. It does not block if hasEvents returns true.
+func (p *sockets) wait(timeout time.Duration, hasEvents func() bool) (ready int, err error) {
+	ms := int((timeout + time.Millisecond - 1) / time.Millisecond)
 	p.asleep.Store(true)
-	if others() {
+	if hasEvents() {
 		ms = 0
 	}
 	n, err := unix.EpollWait(p.poll, p.ready, ms)
@@ -88,17 +88,17 @@ func (p *sockets) wait(most time.Duration, others func() bool) (ready int, err e
 	return max(n, 0), os.NewSyscallError("epoll_wait", err)
 }
 
-// serve does what the last wait has found.
+// serve handles the sockets that the last wait found ready.
 func (p *sockets) serve(s *server, ready int) {
 	for _, ev := range p.ready[:ready] {
-		if int(ev.Fd) == p.alarm {
+		if int(ev.Fd) == p.wakeFD {
 			var b [8]byte
-			_, _ = unix.Read(p.alarm, b[:])
+			_, _ = unix.Read(p.wakeFD, b[:])
 			continue
 		}
 		so := p.byFD[ev.Fd]
 		if so == nil {
-			continue // what came before it has closed it
+			continue // closed while an earlier socket was handled
 		}
 		if ev.Events&unix.EPOLLOUT != 0 {
 			so.drain(s)
@@ -107,14 +107,14 @@ func (p *sockets) serve(s *server, ready int) {
 			continue
 		}
 		if so.ending || so.c == nil {
-			so.close() // the other end is gone
+			so.close() // the peer has disconnected
 		} else {
-			s.hear(so.c)
+			s.readClient(so.c)
 		}
 	}
 }
 
-// attend serves what is there now, within a call of serve.
+// attend handles the sockets that are ready now, from within a call of serve.
 func (p *sockets) attend(s *server) {
 	outer := p.ready
 	p.ready = make([]unix.EpollEvent, 16)
@@ -124,7 +124,7 @@ func (p *sockets) attend(s *server) {
 	p.ready = outer
 }
 
-// adopt takes a connection away from the runtime's poller, which every packet would wake as well.
+// adopt takes a connection over from the Go runtime's poller, which would otherwise also wake up for every packet.
 func (p *sockets) adopt(nc net.Conn) (s *socket, err error) {
 	defer nc.Close()
 	raw, err := nc.(syscall.Conn).SyscallConn()
@@ -139,7 +139,7 @@ func (p *sockets) adopt(nc net.Conn) (s *socket, err error) {
 	if err := unix.EpollCtl(p.poll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)}); err != nil {
 		return nil, errors.Join(os.NewSyscallError("epoll_ctl", err), unix.Close(fd))
 	}
-	s = &socket{of: p, fd: fd}
+	s = &socket{poller: p, fd: fd}
 	if fd >= len(p.byFD) {
 		p.byFD = append(p.byFD, make([]*socket, fd+1-len(p.byFD))...)
 	}
@@ -148,10 +148,10 @@ func (p *sockets) adopt(nc net.Conn) (s *socket, err error) {
 }
 
 func (s *socket) Read(b []byte) (int, error) {
-	n, err := transfer(unix.SYS_RECVFROM, s.fd, b)
+	n, err := socketIO(unix.SYS_RECVFROM, s.fd, b)
 	switch {
 	case err == unix.EAGAIN || err == unix.EINTR:
-		return 0, errNothing
+		return 0, errWouldBlock
 	case err != nil:
 		return 0, err
 	case n == 0:
@@ -170,14 +170,15 @@ func (s *socket) write(b []byte) {
 		}
 		s.watch(unix.EPOLLIN | unix.EPOLLOUT)
 	}
-	if s.written > len(s.pending)/2 { // who never reads all must not keep what was written; others may read the same memory
+	// Compact, so that a client that never catches up does not retain written bytes. Copy, because the memory may be shared.
+	if s.written > len(s.pending)/2 {
 		s.pending, s.written = slices.Concat(s.pending[s.written:], b), 0
 		return
 	}
 	s.pending = append(s.pending, b...)
 }
 
-func (s *socket) give(b []byte) {
+func (s *socket) writeOwned(b []byte) {
 	if s.closed || s.ending || s.broken || len(s.pending) > 0 {
 		s.write(b)
 		return
@@ -188,9 +189,9 @@ func (s *socket) give(b []byte) {
 	}
 }
 
-// put gives the kernel what it takes.
+// put writes as much of b as the kernel accepts, and returns that length.
 func (s *socket) put(b []byte) int {
-	n, err := transfer(unix.SYS_SENDTO, s.fd, b)
+	n, err := socketIO(unix.SYS_SENDTO, s.fd, b)
 	if err != nil {
 		s.broken = err != unix.EAGAIN && err != unix.EINTR
 		return 0
@@ -198,7 +199,7 @@ func (s *socket) put(b []byte) int {
 	return n
 }
 
-// drain writes what waits. A snapshot may wait for the end of it.
+// drain writes pending output. When none is left, a waiting snapshot can start.
 func (s *socket) drain(of *server) {
 	s.written += s.put(s.pending[s.written:])
 	switch {
@@ -214,25 +215,25 @@ func (s *socket) drain(of *server) {
 	}
 }
 
-// transfer calls recvfrom or sendto, which skip the file layer that read and write pass through. The socket never waits, so the runtime
-// need not know that the thread might, unless there is much to copy.
-func transfer(call uintptr, fd int, b []byte) (int, error) {
+// socketIO calls recvfrom or sendto, which skip the file layer that read and write pass through. The socket is nonblocking, so the
+// scheduler need not be notified unless there is much to copy.
+func socketIO(call uintptr, fd int, b []byte) (int, error) {
 	var n uintptr
-	var number syscall.Errno
+	var errno syscall.Errno
 	if len(b) <= readAtOnce {
-		n, _, number = syscall.RawSyscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)), 0, 0, 0)
+		n, _, errno = syscall.RawSyscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)), 0, 0, 0)
 	} else {
-		n, _, number = syscall.Syscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)), 0, 0, 0)
+		n, _, errno = syscall.Syscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)), 0, 0, 0)
 	}
-	if number != 0 {
-		return 0, number
+	if errno != 0 {
+		return 0, errno
 	}
 	return int(n), nil
 }
 
-// watch changes what the socket is polled for. Only a descriptor that is not there can fail it: our bug.
+// watch changes the events that the socket is polled for. It can fail only for a bad descriptor, which is our bug.
 func (s *socket) watch(events uint32) {
-	if err := unix.EpollCtl(s.of.poll, unix.EPOLL_CTL_MOD, s.fd, &unix.EpollEvent{Events: events, Fd: int32(s.fd)}); err != nil {
+	if err := unix.EpollCtl(s.poller.poll, unix.EPOLL_CTL_MOD, s.fd, &unix.EpollEvent{Events: events, Fd: int32(s.fd)}); err != nil {
 		panic(os.NewSyscallError("epoll_ctl", err))
 	}
 }
@@ -255,15 +256,15 @@ func (s *socket) close() {
 		return
 	}
 	s.closed, s.pending, s.written = true, nil, 0
-	s.of.byFD[s.fd] = nil
-	if s.lent { // the descriptor of another is the same connection
-		_ = unix.EpollCtl(s.of.poll, unix.EPOLL_CTL_DEL, s.fd, nil)
+	s.poller.byFD[s.fd] = nil
+	if s.borrowed { // a duplicate descriptor would keep the connection open
+		_ = unix.EpollCtl(s.poller.poll, unix.EPOLL_CTL_DEL, s.fd, nil)
 		_ = unix.Shutdown(s.fd, unix.SHUT_RDWR)
 	}
-	_ = unix.Close(s.fd) // what was not written is lost either way
+	_ = unix.Close(s.fd) // unwritten data is lost either way
 }
 
-// borrow gives out a descriptor of its own, which the runtime polls.
+// borrow returns a duplicate of the connection, which the Go runtime polls.
 func (s *socket) borrow() (net.Conn, func(), error) {
 	fd, err := unix.FcntlInt(uintptr(s.fd), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
@@ -271,10 +272,10 @@ func (s *socket) borrow() (net.Conn, func(), error) {
 	}
 	f := os.NewFile(uintptr(fd), "client")
 	defer f.Close()
-	nc, err := net.FileConn(f) // which makes one more
+	nc, err := net.FileConn(f) // duplicates the descriptor again
 	if err != nil {
 		return nil, nil, err
 	}
-	s.lent = true
+	s.borrowed = true
 	return nc, func() { nc.Close() }, nil
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// sockets are there on Linux alone.
+// sockets is a stub: the event loop polls sockets only on Linux.
 type sockets struct{}
 
 type socket struct {

@@ -12,16 +12,16 @@ import (
 	"github.com/slotdiff/slotdiff/node/command"
 )
 
-// sourceLink is a connection to the node that slots are imported from. What is said there is the business of node/asm.
+// sourceLink is a connection to the source of a slot import. node/asm interprets its data.
 type sourceLink struct {
-	ch   asm.Channel
-	out  *outbox // nil while it is being dialled
-	gone bool
-	held bool // its reader waits until there is room for more
-	done chan struct{}
+	ch     asm.Channel
+	out    *outbox // nil while connecting
+	closed bool
+	paused bool // its reader is waiting for resume
+	done   chan struct{}
 }
 
-// sources are these connections, by channel; nil: there is none.
+// sources holds the connections to the source, by channel. A nil entry is not connected.
 type sources [2]*sourceLink
 
 func (s *sources) close() {
@@ -32,27 +32,27 @@ func (s *sources) close() {
 
 func (l *sourceLink) end() {
 	if l != nil {
-		l.gone = true
+		l.closed = true
 		if l.out != nil {
 			l.out.end(true)
 		}
-		l.release()
+		l.resume()
 	}
 }
 
-// release lets the reader go on.
-func (l *sourceLink) release() {
-	if l.held {
-		l.held = false
+// resume lets a paused reader continue.
+func (l *sourceLink) resume() {
+	if l.paused {
+		l.paused = false
 		l.done <- struct{}{}
 	}
 }
 
-// The events of these connections.
+// Events of the connections to the source.
 type (
-	sourceDialled struct {
+	sourceDialed struct {
 		l   *sourceLink
-		nc  *net.TCPConn // nil: failed
+		nc  *net.TCPConn // nil on failure
 		err error
 	}
 	sourceData struct {
@@ -70,9 +70,9 @@ func (h *host) DialSource(ch asm.Channel, to string, port int) {
 	s := (*server)(h)
 	l := &sourceLink{ch: ch, done: make(chan struct{}, 1)}
 	s.sources[ch] = l
-	timeout := s.clock.wall(s.cfg.Int("repl-timeout") * 1e6)
+	timeout := s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6)
 	s.spawn(func() {
-		ev := sourceDialled{l: l}
+		ev := sourceDialed{l: l}
 		ev.nc, ev.err = s.dialFrom(net.Dialer{Timeout: timeout, KeepAlive: -1}, net.JoinHostPort(to, strconv.Itoa(port)))
 		if !s.send(ev) && ev.nc != nil {
 			ev.nc.Close()
@@ -93,9 +93,9 @@ func (h *host) HangUpSource(ch asm.Channel) {
 	h.sources[ch] = nil
 }
 
-func (s *server) handleSourceDialled(ev sourceDialled) {
+func (s *server) handleSourceDialed(ev sourceDialed) {
 	l := ev.l
-	if l.gone {
+	if l.closed {
 		if ev.nc != nil {
 			ev.nc.Close()
 		}
@@ -112,7 +112,7 @@ func (s *server) handleSourceDialled(ev sourceDialled) {
 	s.spawn(func() { s.readSource(l, ev.nc) })
 }
 
-// readSource is the goroutine of the connection.
+// readSource is the reader goroutine of a source link.
 func (s *server) readSource(l *sourceLink, nc net.Conn) {
 	b := make([]byte, 256<<10)
 	for {
@@ -135,67 +135,67 @@ func (s *server) readSource(l *sourceLink, nc net.Conn) {
 }
 
 func (s *server) handleSourceData(ev sourceData) {
-	if !ev.l.gone {
+	if !ev.l.closed {
 		s.engine.SourceData(ev.l.ch, ev.b)
 	}
-	ev.l.held = true
-	if ev.l.gone || ev.l.ch == asm.Snapshot || s.engine.SourceHungry() {
-		ev.l.release()
+	ev.l.paused = true
+	if ev.l.closed || ev.l.ch == asm.Snapshot || s.engine.SourceHungry() {
+		ev.l.resume()
 	}
 }
 
-// feedSources lets a reader go on that had to wait.
-func (s *server) feedSources() {
-	if l := s.sources[asm.Main]; l != nil && l.held && s.engine.SourceHungry() {
-		l.release()
+// resumeSources resumes the main channel's reader once the import can accept more data.
+func (s *server) resumeSources() {
+	if l := s.sources[asm.Main]; l != nil && l.paused && s.engine.SourceHungry() {
+		l.resume()
 	}
 }
 
 func (s *server) handleSourceLost(l *sourceLink, err error) {
-	if l.gone {
+	if l.closed {
 		return
 	}
-	why := "Success" // as the C library words that there was no error
-	if number, ok := errors.AsType[syscall.Errno](err); ok {
-		why = capital(number.Error())
+	why := "Success" // libc's text for errno 0, which Redis reports at EOF
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		why = capitalize(errno.Error())
 	} else if !errors.Is(err, io.EOF) {
 		why = err.Error()
 	}
 	s.engine.SourceLost(l.ch, why)
 }
 
-// slotsSent is the end of a snapshot of slots.
+// slotsSent is the event that a slot snapshot was sent, or failed.
 type slotsSent struct {
-	c   *conn
-	sn  *sending
-	err error
+	c    *conn
+	send *snapshotSend
+	err  error
 }
 
-// SendSlots implements command.SlotHost. The keys are those of this moment; sending begins when the replies before it are written.
+// SendSlots implements command.SlotHost. The snapshot is taken now; sending starts once earlier replies have been written.
 func (h *host) SendSlots(c *command.Client, snap *command.SlotSnapshot) {
 	s := (*server)(h)
 	sn := &snapshot{keys: snap.Keys, more: make(chan []slotKeys, 1)}
 	s.slowDown(sn, snap.Delay)
-	s.sending[c] = &sending{sn: sn, slots: snap, timeout: s.clock.wall(s.cfg.Int("repl-timeout") * 1e6)}
+	s.sending[c] = &snapshotSend{snap: sn, slots: snap, timeout: s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6)}
 }
 
 // StopProcess implements command.Stopper.
 func (h *host) StopProcess() bool {
-	if !h.alone {
+	if !h.ownsProcess {
 		return false
 	}
 	h.log.notice("Process is about to stop.")
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
-		h.log.warning("The process cannot stop itself: %v", err)
+		h.log.warning("Can't send SIGSTOP to this process: %v", err)
 		return false
 	}
-	time.Sleep(100 * time.Millisecond) // any thread may take the signal, and this one runs on until then
+	time.Sleep(100 * time.Millisecond) // any thread may take the signal, and this one keeps running until then
 	h.log.notice("Process has been continued.")
 	return true
 }
 
 // WriteJournal implements command.Recorder.
-func (h *host) WriteJournal() { (*server)(h).writeLog() }
+func (h *host) WriteJournal() { (*server)(h).flushAOF() }
 
 // Written implements command.SlotHost.
 func (h *host) Written(cl *command.Client) (taken, waiting int64) {

@@ -6,67 +6,66 @@ import (
 	"net"
 )
 
-// stream is the connection of a client as the owner uses it. No method waits.
+// stream is a client connection as the event loop uses it. No method blocks.
 //
-// There are two kinds. A process with one node on Linux polls its sockets itself ([socket]): a command costs no change of goroutines.
-// Elsewhere a goroutine listens to each client ([ear]), so that a process can hold many nodes.
+// There are two implementations. On Linux, a node that has the process to itself polls its sockets ([socket]), so that a command costs no
+// goroutine switch. Otherwise each client has a reader goroutine ([clientReader]), so that a process can hold many nodes.
 type stream interface {
-	// Read takes what has come, errNothing if nothing has.
+	// Read returns errWouldBlock if no data is available.
 	io.Reader
-	// write queues b, which is not kept. Errors show at Read.
+	// write queues a copy of b. Errors surface at Read.
 	write(b []byte)
-	// give is write for memory that the caller does not need any more.
-	give(b []byte)
-	// queued is how many bytes wait to be written.
+	// writeOwned is like write, but may keep b. The caller must not reuse it.
+	writeOwned(b []byte)
+	// queued returns the number of bytes waiting to be written.
 	queued() int64
-	// end closes the connection after what was written; now closes it at once.
+	// end closes the connection after the pending output, or immediately if now is true.
 	end(now bool)
-	// borrow lets a goroutine write to the connection, until it gives it back. The owner writes nothing meanwhile.
+	// borrow lends the connection to a goroutine for writing, until giveBack is called. The event loop writes nothing meanwhile.
 	borrow() (nc net.Conn, giveBack func(), err error)
 }
 
-var errNothing = errors.New("nothing has come")
+var errWouldBlock = errors.New("no data available")
 
-// ear is a connection to which a goroutine listens.
-type ear struct {
+// clientReader is a client connection that has a reader goroutine.
+type clientReader struct {
 	*outbox
-	heard []byte        // that the owner has not read yet
-	done  chan struct{} // has an item when the owner has read all
+	unread []byte        // received, and not yet consumed by the event loop
+	done   chan struct{} // signaled when the event loop has consumed everything
 }
 
-// heard is the event that bytes have come.
-type heard struct {
+// clientData is the event that bytes have arrived from a client.
+type clientData struct {
 	c *conn
-	e *ear
+	e *clientReader
 	b []byte
 }
 
-// Sizes of what an ear reads at once, in bytes.
+// Bounds of a clientReader's buffer, in bytes.
 const (
-	leastHeard = 16 << 10
-	mostHeard  = 256 << 10
+	minReadBuffer = 16 << 10
+	maxReadBuffer = 256 << 10
 )
 
-func (e *ear) Read(p []byte) (int, error) {
-	if len(e.heard) == 0 {
-		return 0, errNothing
+func (e *clientReader) Read(p []byte) (int, error) {
+	if len(e.unread) == 0 {
+		return 0, errWouldBlock
 	}
-	n := copy(p, e.heard)
-	e.heard = e.heard[n:]
+	n := copy(p, e.unread)
+	e.unread = e.unread[n:]
 	return n, nil
 }
 
-func (e *ear) give(b []byte) { e.write(b) }
+func (e *clientReader) writeOwned(b []byte) { e.write(b) }
 
-func (e *ear) borrow() (net.Conn, func(), error) { return e.nc, func() {}, nil }
+func (e *clientReader) borrow() (net.Conn, func(), error) { return e.nc, func() {}, nil }
 
-// listen is the goroutine.
-func (e *ear) listen(s *server, c *conn) {
-	b := make([]byte, leastHeard)
+func (e *clientReader) readLoop(s *server, c *conn) {
+	b := make([]byte, minReadBuffer)
 	for {
 		n, err := e.nc.Read(b)
 		if n > 0 {
-			if !s.send(heard{c, e, b[:n]}) {
+			if !s.send(clientData{c, e, b[:n]}) {
 				return
 			}
 			select {
@@ -76,20 +75,20 @@ func (e *ear) listen(s *server, c *conn) {
 			}
 		}
 		if err != nil {
-			s.send(hungUp{c})
+			s.send(clientClosed{c})
 			return
 		}
-		if n == len(b) && n < mostHeard {
+		if n == len(b) && n < maxReadBuffer {
 			b = make([]byte, 2*n)
 		}
 	}
 }
 
-func (s *server) handleHeard(ev heard) {
-	ev.e.heard = ev.b
-	for len(ev.e.heard) > 0 && !ev.c.dropped && !ev.c.client.Closing() {
-		s.hear(ev.c)
+func (s *server) handleClientData(ev clientData) {
+	ev.e.unread = ev.b
+	for len(ev.e.unread) > 0 && !ev.c.dropped && !ev.c.client.Closing() {
+		s.readClient(ev.c)
 	}
-	ev.e.heard = nil
+	ev.e.unread = nil
 	ev.e.done <- struct{}{}
 }

@@ -8,8 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/config"
 )
 
-// supervisor is what looks after the process, by the directive supervised: systemd, upstart or "", nobody.
-// Mirrors server.c:redisIsSupervised.
+// supervisor returns "systemd", "upstart" or "", from the supervised directive and the environment. Mirrors server.c:redisIsSupervised.
 func supervisor(cfg *config.Config) string {
 	mode := cfg.Text("supervised")
 	if (mode == "auto" || mode == "upstart") && os.Getenv("UPSTART_JOB") != "" {
@@ -21,9 +20,9 @@ func supervisor(cfg *config.Config) string {
 	return ""
 }
 
-// tellSupervisor says how the server is: to systemd as lines of text, to upstart by stopping until it lets the process go on.
-func (s *server) tellSupervisor(state string) {
-	if !s.alone {
+// notifySupervisor reports a state to systemd. Under upstart, the process signals readiness by stopping itself until upstart continues it.
+func (s *server) notifySupervisor(state string) {
+	if !s.ownsProcess {
 		return
 	}
 	switch supervisor(s.cfg) {

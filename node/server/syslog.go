@@ -7,12 +7,12 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/config"
 )
 
-// dialSyslog opens the log of the system.
+// dialSyslog opens the system log.
 type dialSyslog func(as syslog.Priority, ident string) (*syslog.Writer, error)
 
-// logToSystem makes every line go to the system's log as well, if the directives want it. Where it cannot be reached, the node's own log
-// says so once and has everything, as with Redis. Mirrors that part of server.c:initServer.
-func (l *logger) logToSystem(cfg *config.Config, dial dialSyslog) {
+// enableSyslog copies every line to syslog if syslog-enabled is on. If syslog is unreachable, that is logged once, and the node's own log
+// still has every line, as in Redis. Mirrors that part of server.c:initServer.
+func (l *logger) enableSyslog(cfg *config.Config, dial dialSyslog) {
 	if !cfg.Bool("syslog-enabled") {
 		return
 	}
@@ -22,16 +22,16 @@ func (l *logger) logToSystem(cfg *config.Config, dial dialSyslog) {
 	}
 	system, err := dial(facility|syslog.LOG_NOTICE, cfg.Text("syslog-ident"))
 	if err != nil {
-		l.warning("The system's log cannot be reached: %v", err)
+		l.warning("Can't connect to syslog: %v", err)
 		return
 	}
 	l.mu.Lock()
-	l.system = system
+	l.syslog = system
 	l.mu.Unlock()
 }
 
-// toSystem writes a line to the system's log. What it does not take is in the node's own.
-func toSystem(w *syslog.Writer, level cluster.Level, text string) {
+// writeSyslog ignores errors, because the line is also in the node's own log.
+func writeSyslog(w *syslog.Writer, level cluster.Level, text string) {
 	switch level {
 	case cluster.LevelDebug:
 		_ = w.Debug(text)

@@ -8,23 +8,22 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/config"
 )
 
-// titleMemory is where the system reads the command line of this process; nil: the process is not that of one node.
+// titleMemory is the memory from which the system reads this process's command line. It is nil if the node is embedded or hosted.
 var titleMemory []byte
 
-// program is with what the process was started.
+// program is the original os.Args[0].
 var program string
 
-// takeTitle makes room for a title: all arguments, and the environment, which lies behind them, move to other memory. Who has read them
-// before has what the title says.
-// Mirrors setproctitle.c:spt_init.
-func takeTitle() {
+// initTitle makes room for a process title by copying the arguments, and the environment that follows them, to other memory. Any string
+// taken from them before this call will be overwritten by the title. Mirrors setproctitle.c:spt_init.
+func initTitle() {
 	program = strings.Clone(os.Args[0])
 	area := unsafe.StringData(os.Args[0])
 	size := uintptr(0)
 	environ := os.Environ()
 	for _, s := range append(append([]string{}, os.Args...), environ...) {
 		if len(s) == 0 || unsafe.StringData(s) != (*byte)(unsafe.Add(unsafe.Pointer(area), size)) {
-			break // it was changed already, and lies elsewhere
+			break // already replaced, so no longer in the original area
 		}
 		size += uintptr(len(s)) + 1
 	}
@@ -37,7 +36,7 @@ func takeTitle() {
 	os.Clearenv()
 	for _, s := range environ {
 		if name, value, ok := strings.Cut(s[1:], "="); ok { // a name may begin with =
-			_ = os.Setenv(s[:1]+name, value) // it was one before
+			_ = os.Setenv(s[:1]+name, value) // it was a valid variable before
 		}
 	}
 	if size > 0 {
@@ -45,7 +44,7 @@ func takeTitle() {
 	}
 }
 
-// showTitle makes ps show the node by the directive proc-title-template. Mirrors server.c:redisSetProcTitle.
+// showTitle sets the title that ps shows, from proc-title-template. Mirrors server.c:redisSetProcTitle.
 func showTitle(cfg *config.Config, file string) {
 	if titleMemory == nil || !cfg.Bool("set-proc-title") {
 		return

@@ -6,24 +6,24 @@ import (
 	"strconv"
 )
 
-// listenUnix opens the socket of the directive unixsocket, if there is one. Mirrors unix.c:connUnixListen.
+// listenUnix opens the Unix socket, if unixsocket is set. Mirrors unix.c:connUnixListen.
 func (s *server) listenUnix() error {
 	name := s.cfg.Text("unixsocket")
 	if name == "" {
 		return nil
 	}
 	path := s.inDir(name)
-	_ = os.Remove(path) // what another server has left
+	_ = os.Remove(path) // a stale socket from an earlier server
 	l, err := net.Listen("unix", path)
 	if err != nil {
 		s.log.warning("Failed opening Unix socket: %s: %s", "bind", listenCause(err))
-		return refuse("Failed listening on port 0 (unix), aborting.")
+		return startupErrorf("Failed listening on port 0 (unix), aborting.")
 	}
 	if perm, err := strconv.ParseUint(s.cfg.Text("unixsocketperm"), 8, 32); err == nil && perm != 0 {
 		if err := os.Chmod(path, os.FileMode(perm)); err != nil {
 			s.log.warning("Failed opening Unix socket: chmod: %s", reason(err))
 			l.Close()
-			return refuse("Failed listening on port 0 (unix), aborting.")
+			return startupErrorf("Failed listening on port 0 (unix), aborting.")
 		}
 	}
 	s.unix = l

@@ -16,7 +16,7 @@ import (
 // Micros implements command.Gauges.
 func (h *host) Micros() int64 { return time.Since(h.clock.start).Microseconds() }
 
-// Usage implements command.Gauges. What a system does not tell is 0.
+// Usage implements command.Gauges. Values that the system does not provide are zero.
 func (h *host) Usage() command.Usage {
 	u := h.Traffic()
 	var r unix.Rusage
@@ -24,7 +24,7 @@ func (h *host) Usage() command.Usage {
 		u.UserCPU = r.Utime.Nano() / 1000
 		u.SystemCPU = r.Stime.Nano() / 1000
 	}
-	if h.alone {
+	if h.ownsProcess {
 		u.ThreadUserCPU, u.ThreadSystemCPU, u.OwnThread = h.cpu.read()
 	}
 	if text, err := os.ReadFile("/proc/self/statm"); err == nil {
@@ -46,14 +46,14 @@ func (h *host) Usage() command.Usage {
 func (h *host) Traffic() command.Usage {
 	u := h.traffic
 	u.RecentInput, u.RecentOutput = h.input.value(h.now), h.output.value(h.now)
-	u.MigrateSockets = len(h.targets)
+	u.MigrateSockets = len(h.migrateSockets)
 	if sn := cmp.Or(h.saving, h.rewriting); sn != nil {
 		u.KeysToSave, u.KeysSaved = int64(sn.keys.Keys), sn.written.Load()
 	}
 	return u
 }
 
-// system is the name, release and machine of the operating system, as INFO has it.
+// system returns the name, release and machine of the operating system, as INFO reports them.
 func system() string {
 	var u unix.Utsname
 	if unix.Uname(&u) != nil {

@@ -8,14 +8,14 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
-// watchdog logs what the owner does when it attends to nothing else for longer than the directive watchdog-period. Mirrors debug.c:sigalrmSignalHandler
-// and what is around it.
+// watchdog logs the event loop's stack when one iteration takes longer than watchdog-period. Mirrors debug.c:sigalrmSignalHandler and its
+// setup.
 type watchdog struct {
-	timer  *time.Timer // nil: it was never set
+	timer  *time.Timer // nil until the watchdog is first enabled
 	period time.Duration
 }
 
-// setWatchdog puts the directive into effect. A period that is too short for the turns of an idle node becomes a longer one.
+// setWatchdog applies watchdog-period. It raises a period so short that an idle node would trigger it.
 func (s *server) setWatchdog() {
 	ms := s.cfg.Int("watchdog-period")
 	if least := 1000 / s.cfg.Int("hz") * 2; ms != 0 && ms < least {
@@ -24,13 +24,15 @@ func (s *server) setWatchdog() {
 	}
 	s.watchdog.period = time.Duration(ms) * time.Millisecond
 	if s.watchdog.timer == nil && ms != 0 {
-		s.watchdog.timer = time.AfterFunc(s.watchdog.period, func() { s.log.write(cluster.LevelWarning, "--- WATCHDOG TIMER EXPIRED ---\n"+ownerStacks()+"--------") })
+		s.watchdog.timer = time.AfterFunc(s.watchdog.period, func() {
+			s.log.write(cluster.LevelWarning, "--- WATCHDOG TIMER EXPIRED ---\n"+eventLoopStacks()+"--------")
+		})
 	}
-	s.calmWatchdog()
+	s.resetWatchdog()
 }
 
-// calmWatchdog begins the period anew; with none the watchdog sleeps.
-func (s *server) calmWatchdog() {
+// resetWatchdog restarts the period, or stops the timer if the period is zero.
+func (s *server) resetWatchdog() {
 	switch w := &s.watchdog; {
 	case w.timer == nil:
 	case w.period == 0:
@@ -40,12 +42,12 @@ func (s *server) calmWatchdog() {
 	}
 }
 
-// ownerStacks is what the owners of the nodes in this process do.
-func ownerStacks() string {
+// eventLoopStacks returns the stacks of all event loops in this process.
+func eventLoopStacks() string {
 	b := make([]byte, 1<<20)
 	var out strings.Builder
 	for stack := range strings.SplitSeq(string(b[:runtime.Stack(b, true)]), "\n\n") {
-		if strings.Contains(stack, "node/server.(*server).own(") {
+		if strings.Contains(stack, "node/server.(*server).eventLoop(") {
 			out.WriteString(stack + "\n")
 		}
 	}

@@ -9,16 +9,16 @@ import (
 // play is a follower with its master played by the test.
 type play struct {
 	t                    *testing.T
-	f                    *Follower
-	h                    *History
+	f                    *Replica
+	h                    *Backlog
 	now                  int64
 	got                  struct{ sent, snapshot, stream string }
 	dials, closes, loads int
 }
 
 func newPlay(t *testing.T) *play {
-	h := NewHistory(strings.Repeat("a", 40))
-	return &play{t: t, f: NewFollower(h), h: h, now: 1000}
+	h := NewBacklog(strings.Repeat("a", 40))
+	return &play{t: t, f: NewReplica(h), h: h, now: 1000}
 }
 
 // take performs what is due; a snapshot is loaded at once, if load says so.
@@ -58,7 +58,7 @@ func TestFullSync(t *testing.T) {
 		for _, size := range []int{1, 2, 7, 39, 41, 1000} {
 			p := newPlay(t)
 			p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Port: 7001, Timeout: 60_000, Password: "secret"})
-			p.f.Dialled(p.now)
+			p.f.Dialed(p.now)
 			text := "+PONG\r\n+OK\r\n+OK\r\n+OK\r\n\n\n+FULLRESYNC " + theirs + " 700\r\n\n" + body
 			for len(text) > 0 {
 				n := min(size, len(text))
@@ -86,10 +86,10 @@ func TestFullSync(t *testing.T) {
 // A replica that was away goes on where it was, under the new id of its master.
 func TestPartialSync(t *testing.T) {
 	p := newPlay(t)
-	p.h.Keep(100)
+	p.h.Resize(100)
 	p.h.Adopt(theirs, 50)
 	p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Timeout: 60_000})
-	p.f.Dialled(p.now)
+	p.f.Dialed(p.now)
 	p.f.Recv(p.now, []byte("+PONG\r\n+OK\r\n+OK\r\n+CONTINUE "+mark+"\r\nstream"))
 	p.take(true)
 	if !strings.Contains(p.got.sent, "PSYNC $40 "+theirs+" $2 51") || p.got.stream != "stream" || p.f.State() != Connected {
@@ -137,7 +137,7 @@ func TestRefusals(t *testing.T) {
 		p := newPlay(t)
 		p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Timeout: 60_000})
 		p.take(true)
-		p.f.Dialled(p.now)
+		p.f.Dialed(p.now)
 		p.f.Recv(p.now, []byte(text))
 		p.take(true)
 		if p.f.State() != Connect || p.closes != 1 || p.h.Offset != 0 {
@@ -160,7 +160,7 @@ func FuzzRecv(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte, size uint8) {
 		p := newPlay(t)
 		p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Timeout: 60_000})
-		p.f.Dialled(p.now)
+		p.f.Dialed(p.now)
 		total := len(b)
 		for len(b) > 0 {
 			n := min(int(size)+1, len(b))

@@ -17,11 +17,11 @@ import (
 // nodesFile is nodes.conf. It is locked as long as the node runs, so that no two
 // nodes share one.
 type nodesFile struct {
-	path  string
-	dir   int // file descriptor of its directory
-	lock  int // of the file that stands at path, locked
-	saves int
-	cut   bool // what was read may be a part of what was saved
+	path      string
+	dir       int // a file descriptor of its directory
+	lock      int // a locked file descriptor of the file at path
+	saves     int
+	truncated bool // the file that was read may be incomplete
 }
 
 var errInUse = errors.New("already used by a different Redis Cluster node")
@@ -53,7 +53,7 @@ func openNodes(path string) (f *nodesFile, saved *nodesconf.File, err error) {
 	if saved, err = nodesconf.Parse(text); err != nil {
 		return f, nil, err
 	}
-	f.cut = !nodesconf.Whole(text)
+	f.truncated = !nodesconf.Whole(text)
 	return f, saved, nil
 }
 
@@ -65,7 +65,7 @@ func openDir(path string) (int, error) {
 	return fd, nil
 }
 
-// move makes later saves go to another path. The old file stays, and is locked until the next save.
+// move redirects later saves to another path. The old file remains, and stays locked until the next save.
 func (f *nodesFile) move(path string) error {
 	dir, err := openDir(filepath.Dir(path))
 	if err != nil {
@@ -76,10 +76,9 @@ func (f *nodesFile) move(path string) error {
 	return nil
 }
 
-// refuseNodes logs why nodes.conf cannot be used, last in the words of Redis, which scripts look
-// for; name is that of the directive. Mirrors cluster_legacy.c:clusterLockConfig and
-// clusterLoadConfig.
-func (s *server) refuseNodes(name string, err error) error {
+// nodesError logs why nodes.conf cannot be used. The last line has Redis's wording, because scripts look for it. name is the value of
+// cluster-config-file. Mirrors cluster_legacy.c:clusterLockConfig and clusterLoadConfig.
+func (s *server) nodesError(name string, err error) error {
 	damage, isDamage := errors.AsType[*nodesconf.Error](err)
 	pathError, isPath := errors.AsType[*os.PathError](err)
 	switch {
@@ -90,27 +89,29 @@ func (s *server) refuseNodes(name string, err error) error {
 		s.log.warning("Sorry, the cluster configuration file %s is already used by a different Redis Cluster node. "+
 			"Please make sure that different nodes use different cluster configuration files.", name)
 	case isPath:
-		s.log.warning("Can't open %s in order to acquire a lock: %s", name, capital(pathError.Err.Error()))
+		s.log.warning("Can't open %s in order to acquire a lock: %s", name, capitalize(pathError.Err.Error()))
 	default:
 		s.log.warning("Impossible to lock %s: %v", name, err)
 	}
 	return errLogged{fmt.Errorf("%s: %w", name, err)}
 }
 
-// refusal is why a node does not start, in the words of Redis, which scripts look for.
-type refusal string
+// startupError is why a node does not start. It has Redis's wording, because scripts look for it.
+type startupError string
 
-func (r refusal) Error() string { return string(r) }
+func (r startupError) Error() string { return string(r) }
 
-func refuse(format string, args ...any) error { return refusal(fmt.Sprintf(format, args...)) }
+func startupErrorf(format string, args ...any) error {
+	return startupError(fmt.Sprintf(format, args...))
+}
 
-// errLogged is an error that the log has already.
+// errLogged wraps an error that has already been logged.
 type errLogged struct{ error }
 
 func (e errLogged) Unwrap() error { return e.error }
 
-// capital is how libc begins the text of an error number.
-func capital(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+// capitalize turns Go's text for an errno into libc's.
+func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
 func flock(fd int) error {
 	err := syscall.Flock(fd, syscall.LOCK_EX|syscall.LOCK_NB)
@@ -120,9 +121,8 @@ func flock(fd int) error {
 	return err
 }
 
-// save replaces the file atomically, also in a directory that has another name by now; with sync it is on disk, directory too,
-// when save returns. It asks the kernel directly: nodes.conf is saved at every turn of the
-// cluster, and an os.File costs more than the save. Mirrors
+// save replaces the file atomically, even if its directory has been renamed. With sync, the file and the directory are on disk when it
+// returns. It uses raw system calls, because nodes.conf is saved on every cluster change and an os.File costs more than the save. Mirrors
 // cluster_legacy.c:clusterSaveConfig.
 func (f *nodesFile) save(text []byte, sync bool) (err error) {
 	if f == nil { // standalone
@@ -136,7 +136,7 @@ func (f *nodesFile) save(text []byte, sync bool) (err error) {
 	if err != nil {
 		return fmt.Errorf("create %s: %w", name, err)
 	}
-	if err = fill(fd, text, sync); err == nil {
+	if err = writeAndLock(fd, text, sync); err == nil {
 		if err = unix.Renameat(f.dir, name, f.dir, base); err != nil {
 			err = fmt.Errorf("rename to %s: %w", f.path, err)
 		}
@@ -153,8 +153,8 @@ func (f *nodesFile) save(text []byte, sync bool) (err error) {
 	return nil
 }
 
-// fill writes a new file and locks it.
-func fill(fd int, text []byte, sync bool) error {
+// writeAndLock fills a new file and locks it.
+func writeAndLock(fd int, text []byte, sync bool) error {
 	for len(text) > 0 {
 		n, err := syscall.Write(fd, text)
 		if err == syscall.EINTR {

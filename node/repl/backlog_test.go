@@ -11,12 +11,12 @@ import (
 func TestHistorySince(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	a, b := strings.Repeat("a", 40), strings.Repeat("b", 40)
-	h := NewHistory(a)
+	h := NewBacklog(a)
 	var all []byte
 	h.Append([]byte("before"))
 	all = append(all, "before"...)
 	size := 50
-	h.Keep(size)
+	h.Resize(size)
 	kept := 0
 	for i := range 3000 {
 		text := bytes.Repeat([]byte{byte(i)}, r.IntN(20)*r.IntN(5))
@@ -25,7 +25,7 @@ func TestHistorySince(t *testing.T) {
 		kept = min(size, kept+len(text))
 		if r.IntN(50) == 0 {
 			size = 20 + r.IntN(60)
-			h.Keep(size)
+			h.Resize(size)
 			kept = min(size, kept)
 		}
 		from := len(all) - r.IntN(size+5)
@@ -41,7 +41,7 @@ func TestHistorySince(t *testing.T) {
 		t.Error("bytes of the future are known")
 	}
 
-	h.Lead(b)
+	h.ShiftID(b)
 	end := h.Offset
 	h.Append([]byte("new"))
 	if got, ok := h.Since(a, end); !ok || string(got) != "new" {

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// yieldEvery is how often, in ms, the owner lets other goroutines run while it polls sockets. If a goroutine never does for 10 ms, the
-// runtime's monitor takes its processor away during a system call, and looks for the next such case every 20 µs.
+// yieldEvery is how often, in ms, the event loop yields to other goroutines while it polls sockets. If a goroutine does not yield for 10
+// ms, the runtime's monitor takes its processor away during a system call, and then checks again every 20 µs.
 const yieldEvery = 4
 
-// takeEvents waits for an event or the next tick, and takes all events that are there.
-func (s *server) takeEvents(timer *time.Timer) error {
+// waitEvents waits for an event or the next tick, and handles all pending events.
+func (s *server) waitEvents(timer *time.Timer) error {
 	timer.Reset(s.untilNextTick())
 	select {
 	case ev := <-s.events:
@@ -26,8 +26,8 @@ func (s *server) takeEvents(timer *time.Timer) error {
 	return nil
 }
 
-// takeSockets is takeEvents where the owner polls the sockets of clients.
-func (s *server) takeSockets() error {
+// waitSockets is waitEvents for an event loop that polls the client sockets itself.
+func (s *server) waitSockets() error {
 	if s.now >= s.yielded+yieldEvery {
 		s.yielded = s.now
 		s.cpu.unlock()
@@ -41,13 +41,13 @@ func (s *server) takeSockets() error {
 	return err
 }
 
-// wake begins a turn of the event loop.
+// wake begins an iteration of the event loop.
 func (s *server) wake() {
 	s.woke = (*host)(s).Micros()
 	s.setNow()
 }
 
-// handleRest takes the events that are there.
+// handleRest handles the events that are already queued.
 func (s *server) handleRest() {
 	for n := len(s.events); n > 0; n-- {
 		s.handle(<-s.events)

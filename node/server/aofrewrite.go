@@ -10,27 +10,27 @@ import (
 	"github.com/slotdiff/slotdiff/node/command"
 )
 
-// rewritten is the end of a snapshot that shall be the base of the log.
+// rewritten is the event that an AOF rewrite has written its base file, or failed.
 type rewritten struct {
 	sn    *snapshot
 	log   *aof.Log
 	path  string
-	plain bool // it consists of commands
+	plain bool // the base consists of commands, not RDB
 	err   error
 }
 
-// RewriteLog implements command.DataHost: the log goes on with a new file while a snapshot of all before is written. With appendonly off
-// there is only the snapshot.
+// RewriteLog implements command.DataHost. New writes go to a new incremental file while a snapshot is written as the base. With appendonly
+// off, only the base is written.
 func (h *host) RewriteLog() (err error) {
 	s := (*server)(h)
 	s.followDir()
-	log := s.data
+	log := s.aof
 	if log != nil {
-		s.writeLog() // the snapshot has what is in it
-		if err = s.logError; err == nil {
+		s.flushAOF() // the snapshot includes these writes, so they belong in the old file
+		if err = s.aofWriteErr; err == nil {
 			err = log.BeginRewrite()
 		}
-	} else if log, err = s.openLog(); err == nil {
+	} else if log, err = s.openAOF(); err == nil {
 		err = log.BeginBase()
 	}
 	if err == nil {
@@ -42,29 +42,29 @@ func (h *host) RewriteLog() (err error) {
 	return err
 }
 
-// renewLog begins the log anew with the keyspace as it is now. Until that is on disk, the log stays what it was.
-func (s *server) renewLog() error {
+// restartAOF starts a new AOF from the current keyspace. The old AOF stays valid until the new base is on disk.
+func (s *server) restartAOF() error {
 	s.stopRewriting() // its snapshot is out of date
 	s.fsync.stale = true
-	if err := s.data.BeginAnew(); err != nil {
+	if err := s.aof.BeginAnew(); err != nil {
 		return err
 	}
 	s.engine.SetJournal(true)
-	s.text = nil
+	s.aofBuf = nil
 	return s.engine.RewriteLog()
 }
 
-// stopRewriting gives up a rewrite that is running or scheduled.
+// stopRewriting aborts a rewrite that is running or scheduled.
 func (s *server) stopRewriting() {
 	if s.rewriting != nil {
 		s.log.notice("Stopping the running AOF rewrite")
-		s.rewriting.giveUp()
+		s.rewriting.abort()
 		s.rewriting = nil
 	}
 	s.engine.RewriteGivenUp()
 }
 
-// writeBase writes the keyspace to a file that shall be the base of a log.
+// writeBase starts writing the keyspace to a temporary file that will become the AOF's base.
 func (s *server) writeBase(log *aof.Log) error {
 	tmp, err := os.CreateTemp(log.Dir(), fmt.Sprintf("temp-rewriteaof-bg-%d-*.aof", pid))
 	if err != nil {
@@ -79,7 +79,7 @@ func (s *server) writeBase(log *aof.Log) error {
 	stamp, cpus := s.engine.TimeStamp(), s.cfg.Text("aof-rewrite-cpulist")
 	s.spawn(func() {
 		s.pin(cpus)
-		next := func() ([]slotKeys, error) { return s.ask(end.sn) }
+		next := func() ([]slotKeys, error) { return s.requestKeys(end.sn) }
 		var err error
 		if end.plain {
 			err = end.sn.writeCommands(to, stamp, next)
@@ -103,18 +103,18 @@ func (s *server) handleRewritten(ev rewritten) {
 	ev.sn.keys.Close()
 	err := ev.err
 	if ev.sn != s.rewriting {
-		err = errGivenUp
+		err = errAborted
 	}
 	switch {
 	case err != nil:
 		err = errors.Join(err, os.Remove(ev.path))
-	case ev.log != s.data && s.data != nil:
+	case ev.log != s.aof && s.aof != nil:
 	case ev.plain:
 		err = ev.log.FinishPlainRewrite(ev.path)
 	default:
 		err = ev.log.FinishRewrite(ev.path)
 	}
-	if ev.log != s.data {
+	if ev.log != s.aof {
 		err = errors.Join(err, ev.log.Close())
 	}
 	if ev.sn != s.rewriting {
@@ -128,26 +128,26 @@ func (s *server) handleRewritten(ev rewritten) {
 		s.log.warning("Background AOF rewrite terminated with error: %v", err)
 		return
 	}
-	s.log.notice("AOF rewrite done, %d keys saved, %d keys skipped.", ev.sn.keys.Keys, ev.sn.left)
+	s.log.notice("AOF rewrite done, %d keys saved, %d keys skipped.", ev.sn.keys.Keys, ev.sn.skipped)
 	s.log.notice("Background AOF rewrite finished successfully")
 }
 
-// retryRewrite is how long to wait after a failed rewrite, in ms. Every failure leaves one more file, so from the third on the
-// wait doubles from a minute up to an hour. Mirrors aof.c:aofRewriteLimited.
+// retryRewrite returns how long to wait after a failed rewrite, in ms. Every failure leaves one more file, so from the third on the wait
+// doubles from a minute up to an hour. Mirrors aof.c:aofRewriteLimited.
 func retryRewrite(files int) int64 {
-	failures := files - 2 // a log has a base and one increment
+	failures := files - 2 // an AOF normally has a base and one incremental file
 	if failures < 3 {
 		return 5000
 	}
 	return min(int64(1)<<min(failures-3, 6), 60) * 60_000
 }
 
-// maybeRewrite begins a rewrite where the log has grown enough, or is no log yet. Mirrors that part of server.c:serverCron.
+// maybeRewrite starts a rewrite if the AOF has grown enough or has no base yet. Mirrors that part of server.c:serverCron.
 func (s *server) maybeRewrite() {
-	if s.data == nil || s.engine.Rewriting() || s.rewriteFailed != 0 && s.now-s.rewriteFailed < retryRewrite(s.data.Files()) {
+	if s.aof == nil || s.engine.Rewriting() || s.rewriteFailed != 0 && s.now-s.rewriteFailed < retryRewrite(s.aof.Files()) {
 		return
 	}
-	if s.data.Aside() || s.data.Grown(s.cfg.Int("auto-aof-rewrite-min-size"), s.cfg.Int("auto-aof-rewrite-percentage")) {
+	if s.aof.Aside() || s.aof.Grown(s.cfg.Int("auto-aof-rewrite-min-size"), s.cfg.Int("auto-aof-rewrite-percentage")) {
 		s.log.notice("Starting automatic rewriting of AOF")
 		if s.engine.RewriteLog() != nil {
 			s.rewriteFailed = s.now
@@ -157,5 +157,7 @@ func (s *server) maybeRewrite() {
 
 // LogState implements command.DataHost.
 func (h *host) LogState() command.LogState {
-	return command.LogState{Size: h.data.Size(), BaseSize: h.data.BaseSize(), Unwritten: len(h.text), Syncing: h.fsync.running, Initial: h.data.Aside()}
+	return command.LogState{
+		Size: h.aof.Size(), BaseSize: h.aof.BaseSize(), Unwritten: len(h.aofBuf), Syncing: h.fsync.running, Initial: h.aof.Aside(),
+	}
 }

@@ -14,26 +14,26 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// targets are the connections that MIGRATE keeps for the next time, by address. Mirrors cluster.c:migrateGetSocket.
-type targets map[string]*target
+// migrateSockets caches the connections of MIGRATE, by address. Mirrors cluster.c:migrateGetSocket.
+type migrateSockets map[string]*migrateSocket
 
-type target struct {
+type migrateSocket struct {
 	nc   net.Conn
 	r    *bufio.Reader
-	db   int64 // that is selected, -1: unknown
-	used int64 // when, ms
+	db   int64 // the selected database, or -1 if unknown
+	used int64 // when it was last used, in ms
 }
 
-// Limits of the connections that are kept (MIGRATE_SOCKET_CACHE_*).
+// Limits of the cache (MIGRATE_SOCKET_CACHE_*).
 const (
-	maxTargets  = 64
-	keepTargets = 10_000 // ms
+	maxMigrateSockets = 64
+	migrateSocketTTL  = 10_000 // ms
 )
 
-// close ends the connections that nothing used for a while, or all.
-func (t targets) close(now int64, all bool) {
+// close closes the connections that have been idle too long, or all of them.
+func (t migrateSockets) close(now int64, all bool) {
 	for addr, p := range t {
-		if all || now-p.used > keepTargets {
+		if all || now-p.used > migrateSocketTTL {
 			p.nc.Close()
 			delete(t, addr)
 		}
@@ -41,7 +41,7 @@ func (t targets) close(now int64, all bool) {
 }
 
 // closeOne makes room for another connection. Like Redis, it picks one at random.
-func (t targets) closeOne() {
+func (t migrateSockets) closeOne() {
 	for addr, p := range t {
 		p.nc.Close()
 		delete(t, addr)
@@ -49,31 +49,31 @@ func (t targets) closeOne() {
 	}
 }
 
-// Transfer implements command.Host. What nothing has answered yet is tried once more on a new connection, unless its time is over:
-// a kept one is often closed at the other end. Mirrors the second half of cluster.c:migrateCommand.
+// Transfer implements command.Host. If it fails before any reply and has not timed out, it retries once on a new connection, because the
+// peer has often closed a cached one. Mirrors the second half of cluster.c:migrateCommand.
 func (h *host) Transfer(t *command.Transfer) (replies []string, err error) {
 	s := (*server)(h)
 	addr := net.JoinHostPort(t.Host, t.Port)
 	for range 2 {
-		var late bool
-		replies, late, err = s.transfer(addr, t)
+		var timedOut bool
+		replies, timedOut, err = s.transfer(addr, t)
 		if err == nil {
 			return replies, nil
 		}
-		if p := s.targets[addr]; p != nil {
+		if p := s.migrateSockets[addr]; p != nil {
 			p.nc.Close()
-			delete(s.targets, addr)
+			delete(s.migrateSockets, addr)
 		}
-		if late || len(replies) > 0 || errors.Is(err, command.ErrTransferConnect) {
+		if timedOut || len(replies) > 0 || errors.Is(err, command.ErrTransferConnect) {
 			break
 		}
 	}
 	return replies, err
 }
 
-func (s *server) transfer(addr string, t *command.Transfer) (replies []string, late bool, err error) {
-	wait := s.clock.wall(t.Timeout * 1000)
-	p := s.targets[addr]
+func (s *server) transfer(addr string, t *command.Transfer) (replies []string, timedOut bool, err error) {
+	wait := s.clock.realDuration(t.Timeout * 1000)
+	p := s.migrateSockets[addr]
 	if p == nil {
 		nc, err := (&net.Dialer{Timeout: wait, KeepAlive: -1}).DialContext(s.ctx, "tcp", addr)
 		if errors.Is(err, syscall.ECONNREFUSED) {
@@ -82,11 +82,11 @@ func (s *server) transfer(addr string, t *command.Transfer) (replies []string, l
 		if err != nil {
 			return nil, false, command.ErrTransferConnect
 		}
-		if len(s.targets) >= maxTargets {
-			s.targets.closeOne()
+		if len(s.migrateSockets) >= maxMigrateSockets {
+			s.migrateSockets.closeOne()
 		}
-		p = &target{nc: nc, r: bufio.NewReader(nc), db: -1}
-		s.targets[addr] = p
+		p = &migrateSocket{nc: nc, r: bufio.NewReader(nc), db: -1}
+		s.migrateSockets[addr] = p
 	}
 	p.used = s.now
 	head, before := t.Auth, 0
@@ -116,11 +116,11 @@ func (s *server) transfer(addr string, t *command.Transfer) (replies []string, l
 		}
 		line = strings.TrimRight(line, "\r\n")
 		if line == "" {
-			return replies, true, command.ErrTransferRead // no reply of a server
+			return replies, true, command.ErrTransferRead // not a valid reply
 		}
 		switch {
 		case i >= before && refusal != "":
-			replies = append(replies, refusal) // as Redis has it: what was done without the right to is not believed
+			replies = append(replies, refusal) // as in Redis, a failed AUTH or SELECT overrides the later replies
 		case i >= before:
 			replies = append(replies, line)
 		case line[0] == '-' && refusal == "":

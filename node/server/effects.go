@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
-// performReady performs the effects of the core in their order.
+// performReady performs the core's pending effects in order.
 func (s *server) performReady() {
 	for s.core.HasReady() && s.fatal == nil {
 		rd := s.core.Ready()
@@ -20,8 +20,8 @@ func (s *server) performReady() {
 		}
 		s.writeLedger()
 		if rd.Persist != nil {
-			if err := s.nodes.save(rd.Persist, rd.Sync); err != nil && s.mayFail {
-				s.refusal = err
+			if err := s.nodes.save(rd.Persist, rd.Sync); err != nil && s.saveMayFail {
+				s.saveErr = err
 			} else if err != nil {
 				s.log.warning("Could not save the cluster config file: %v", err)
 				s.log.warning("Fatal: can't update cluster config file.")
@@ -45,11 +45,11 @@ func (s *server) performReady() {
 // SaveNodes implements command.Host.
 func (h *host) SaveNodes() error {
 	s := (*server)(h)
-	s.mayFail, s.refusal = true, nil
+	s.saveMayFail, s.saveErr = true, nil
 	s.performReady()
-	s.mayFail = false
-	if number, ok := errors.AsType[syscall.Errno](s.refusal); ok {
-		return errors.New(capital(number.Error()))
+	s.saveMayFail = false
+	if errno, ok := errors.AsType[syscall.Errno](s.saveErr); ok {
+		return errors.New(capitalize(errno.Error()))
 	}
-	return s.refusal
+	return s.saveErr
 }
