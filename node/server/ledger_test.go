@@ -67,7 +67,7 @@ func TestModes(t *testing.T) {
 		{"strict", nil, []bool{false}, "unsafe name, failed closed", nil},
 		{"hardened", []string{"--mode", "hardened"}, []bool{true}, "unsafe name, defended", []string{"A1"}},
 		{"budget", []string{"--mode", "hardened", "--hardened-budget", "1"}, []bool{true, false}, policy.ReasonBudgetExhausted, []string{"A1", "A2"}},
-		{"no ledger", []string{"--mode", "hardened", "--hardened-ledger", "/dev/full"}, []bool{true, false}, "can't write the ledger", nil},
+		{"no ledger", []string{"--mode", "hardened", "--hardened-ledger", "/dev/full"}, []bool{true, false}, "can't write the hardened-ledger file", nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -300,19 +300,19 @@ func TestReplicaThatReadsNoSnapshot(t *testing.T) {
 	}
 }
 
-// deadlineConn notes its write deadline.
-type deadlineConn struct {
+// deadlineRecorder notes its write deadline.
+type deadlineRecorder struct {
 	net.Conn
 	deadline time.Time
 }
 
-func (c *deadlineConn) SetWriteDeadline(t time.Time) error { c.deadline = t; return nil }
-func (c *deadlineConn) Write(b []byte) (int, error)        { return len(b), nil }
+func (c *deadlineRecorder) SetWriteDeadline(t time.Time) error { c.deadline = t; return nil }
+func (c *deadlineRecorder) Write(b []byte) (int, error)        { return len(b), nil }
 
 // A deadline that outlived the snapshot would cut the replica off repl-timeout later.
 func TestSnapshotLeavesNoDeadline(t *testing.T) {
-	c := &deadlineConn{}
-	if _, err := (alive{c, time.Minute}).Write([]byte("REDIS")); err != nil || !c.deadline.IsZero() {
+	c := &deadlineRecorder{}
+	if _, err := (deadlineConn{c, time.Minute}).Write([]byte("REDIS")); err != nil || !c.deadline.IsZero() {
 		t.Errorf("error %v, deadline %v", err, c.deadline)
 	}
 }
