@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 )
 
-// allowNet gives a command that starts servers the flag by which they may be told of addresses beyond loopback.
+// allowNet adds --allow-net to a command that starts servers.
 func allowNet(cmd *cobra.Command) *cobra.Command {
 	var allowed []net.IPNet
 	cmd.Flags().IPNetSliceVar(&allowed, "allow-net", nil, "also let servers connect to this network, such as 10.1.0.0/16 (repeatable); by default only loopback is allowed")

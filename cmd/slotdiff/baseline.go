@@ -2,19 +2,14 @@ package main
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/spf13/pflag"
-
-	"github.com/slotdiff/slotdiff/harness/baseline"
-	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // baselineOptions name the differences that a run accepts.
 type baselineOptions struct {
-	from      []string // files, or lists that the tool brings
-	update    bool     // write what is new into the last file
+	from      []string // files, or names of built-in lists
+	update    bool     // add new differences to the last file
 	failStale bool
 }
 
@@ -36,21 +31,3 @@ func (o *baselineOptions) check() error {
 	}
 	return nil
 }
-
-// checkStale applies --fail-stale to a summary that accepted has accounted for, and returns the error that says why it fails.
-func (o *baselineOptions) checkStale(accepted *baseline.Baseline, sum *evidence.Summary, whole bool) error {
-	if !o.failStale {
-		return nil
-	}
-	n := accepted.StaleCount(whole)
-	if n == 0 {
-		return nil
-	}
-	if sum.ExitCode == verdict.ExitOK {
-		sum.ExitCode = verdict.ExitDivergence
-	}
-	return fmt.Errorf("--fail-stale: stale baseline entries: %d", n)
-}
-
-// load reads the lists, before anything is started.
-func (o *baselineOptions) load() (*baseline.Baseline, error) { return baseline.Load(o.from, o.update) }

@@ -42,15 +42,16 @@ func benchCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "bench [NAME...]",
-		Short: "Measure the fuzzers against the raw speed of the servers",
+		Short: "Measure the speed of the fuzzers and the bundled node",
 		Long: "Runs a fuzzer, then sends the same bytes over plain sockets, without generation or analysis. Reports the fuzzer's rate as a " +
-			"fraction of that ceiling. The two measurements alternate, so a busy machine slows both. Benchmarks: " + strings.Join(names, " ") + ". To measure the bundled node, use bench node.",
+			"fraction of that ceiling. The two measurements alternate, so a busy machine slows both. Benchmarks: " +
+			strings.Join(names, " ") + ". To measure the bundled node, use bench node.",
 		Example: "slotdiff bench commands",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s.stdout, s.stderr = safetext.Writer{W: cmd.OutOrStdout()}, cmd.ErrOrStderr()
 			for _, a := range args {
 				if !slices.Contains(names, a) {
-					return fmt.Errorf("bench: %q: there are %s", a, strings.Join(names, " "))
+					return fmt.Errorf("bench: unknown benchmark %q; want one of: %s", a, strings.Join(names, " "))
 				}
 			}
 			return bench(cmd.Context(), &s, args, rounds, check)
@@ -66,14 +67,11 @@ func benchCommand() *cobra.Command {
 }
 
 func bench(ctx context.Context, s *session, names []string, rounds int, check bool) (err error) {
-	sd, err := s.open(ctx)
+	sd, err := s.openLive(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("bench: %w", err)
 	}
 	defer func() { err = errors.Join(err, sd.Close()) }()
-	if sd.Oracle == nil {
-		return errors.New("bench: needs a live oracle. " + strings.Join(sd.Why, "\n"))
-	}
 	fmt.Fprintln(s.stdout, sd.Details())
 	missed := false
 	for _, b := range benchmarks {

@@ -11,38 +11,52 @@ import (
 	"github.com/slotdiff/slotdiff/harness/report"
 )
 
-// writable makes the folders that a file or folder of a flag needs and tries to write there, so that a run whose
-// result could not be kept does not begin.
+// writable creates the directories for a flag's path and tries to write there, so that a run does not begin if its result would be lost.
 func writable(flag, path string, isDir bool) error {
-	folder := path
+	dir := path
 	if !isDir {
-		folder = filepath.Dir(path)
+		dir = filepath.Dir(path)
 	}
-	err := os.MkdirAll(folder, 0o755)
+	err := os.MkdirAll(dir, 0o755)
 	if err == nil && !isDir {
 		if info, serr := os.Stat(path); serr == nil && info.IsDir() {
-			err = &fs.PathError{Op: "open", Path: path, Err: errors.New("is a folder")}
+			err = &fs.PathError{Op: "open", Path: path, Err: errors.New("is a directory")}
 		} else if serr == nil {
-			return try(flag, path, os.O_WRONLY)
+			return canOpen(flag, path)
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", flag, err)
 	}
-	f, err := os.CreateTemp(folder, ".slotdiff-")
+	f, err := os.CreateTemp(dir, ".slotdiff-")
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", flag, path, err)
 	}
 	return errors.Join(f.Close(), os.Remove(f.Name()))
 }
 
-// try opens a file that is there.
-func try(flag, path string, how int) error {
-	f, err := os.OpenFile(path, how, 0)
+func canOpen(flag, path string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return fmt.Errorf("%s: %w", flag, err)
 	}
 	return f.Close()
+}
+
+// writeForCI writes the JUnit report, unless junit is empty, and the job summary.
+func writeForCI(junit string, sum *evidence.Summary) (err error) {
+	if junit != "" {
+		err = writeJUnit(junit, sum)
+	}
+	return errors.Join(err, writeStepSummary(sum))
+}
+
+func writeJUnit(file string, sum *evidence.Summary) error {
+	f, err := os.Create(file)
+	if err != nil {
+		return fmt.Errorf("--junit: %w", err)
+	}
+	return errors.Join(evidence.WriteJUnit(f, sum), f.Close())
 }
 
 // stepSummary is the variable that names the file whose Markdown GitHub shows on the page of a job.
@@ -66,7 +80,7 @@ func writeStepSummary(sum *evidence.Summary) error {
 	return errors.Join(err, f.Close())
 }
 
-// repoFile is the path of a file in the repository that GitHub has checked out; empty if it is not in there.
+// repoFile returns the path of a file in the repository that GitHub has checked out, or "" if it is not there.
 func repoFile(file string) string {
 	abs, err := filepath.Abs(file)
 	if err != nil {

@@ -1,17 +1,15 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/calibrate"
 )
 
 func coverageCommand() *cobra.Command {
@@ -22,7 +20,7 @@ func coverageCommand() *cobra.Command {
 		Short: "Show which contract rows and anchors the cases exercise",
 		Long: `Prints the contract's rows, scenarios, anchors and unit tests with the cases and tests
 that exercise them, and lists the gaps. Given calibration results, it also shows how many
-planted faults were caught for each:
+injected faults were caught for each:
 
   slotdiff calibrate --json > calibration.json
   slotdiff coverage --calibration calibration.json
@@ -49,16 +47,16 @@ code the cases really run.`,
 				tags = append(tags, c.Tags())
 			}
 			m := contract.Coverage(tags)
-			var mistakes []contract.Mistake
+			var faults []contract.Mistake
 			for _, name := range calibrations {
-				some, err := readCalibration(name)
+				some, err := calibrate.ReadResults(name)
 				if err != nil {
 					return fmt.Errorf("--calibration: %w", err)
 				}
-				mistakes = append(mistakes, some...)
+				faults = append(faults, some...)
 			}
-			if len(mistakes) > 0 {
-				m.Calibrate(mistakes)
+			if len(faults) > 0 {
+				m.Calibrate(faults)
 			}
 			if asJSON {
 				err = m.WriteJSON(cmd.OutOrStdout())
@@ -79,36 +77,4 @@ code the cases really run.`,
 	f.BoolVar(&check, "check", false, "exit with 1 if anything is not covered")
 	f.StringArrayVar(&calibrations, "calibration", nil, "`file` with the output of slotdiff calibrate --json (repeatable)")
 	return cmd
-}
-
-// readCalibration reads which mistakes were caught.
-func readCalibration(name string) ([]contract.Mistake, error) {
-	text, err := os.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-	var sum calibrate.Summary
-	if err := json.Unmarshal(text, &sum); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	if len(sum.Outcomes) == 0 {
-		return nil, fmt.Errorf("%s: it has no outcomes; want what slotdiff calibrate --json prints", name)
-	}
-	scenarios := map[string]string{} // by mistake
-	for _, f := range calibrate.Faults() {
-		scenarios[f.Name] = f.Scenario
-	}
-	for _, l := range calibrate.Lies() {
-		scenarios[l.Name] = l.Scenario
-	}
-	var out []contract.Mistake
-	for i := range sum.Outcomes {
-		o := &sum.Outcomes[i]
-		s, ok := scenarios[o.Fault]
-		if !ok {
-			return nil, fmt.Errorf("%s: there is no mistake %q any more: calibrate again", name, o.Fault)
-		}
-		out = append(out, contract.Mistake{Scenario: s, Caught: o.Detected()})
-	}
-	return out, nil
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"text/tabwriter"
@@ -9,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command"
 )
 
-// writeCommands prints what the bundled node does with every command of Redis's table, from the node's own.
+// writeCommands prints for every command of Redis whether the bundled node runs or refuses it.
 func writeCommands(w io.Writer, asJSON bool) error {
 	list := command.Supported()
 	if asJSON {
@@ -21,9 +20,7 @@ func writeCommands(w io.Writer, asJSON bool) error {
 		for i, s := range list {
 			out[i] = entry(s)
 		}
-		e := json.NewEncoder(w)
-		e.SetIndent("", "  ")
-		return e.Encode(out)
+		return printJSON(w, out)
 	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	refused := 0

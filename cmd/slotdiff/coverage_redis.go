@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -44,7 +43,7 @@ The exit code is that of the run.
 		RunE:              c.run,
 	}
 	f := cmd.Flags()
-	f.StringVar(&c.dir, "dir", "artifacts/coverage", "`folder` for the instrumented server and its counters")
+	f.StringVar(&c.dir, "dir", "artifacts/coverage", "`directory` for the instrumented server and its counters")
 	f.BoolVar(&c.add, "add", false, "add to the counters of the last measurement")
 	f.BoolVar(&c.reportOnly, "report-only", false, "report the counters without running any case")
 	f.BoolVar(&c.asJSON, "json", false, "print JSON")
@@ -100,7 +99,7 @@ func (c *redisCoverage) runCases(cmd *cobra.Command, dir gcov.Dir, patterns []st
 	}
 	s := newSession(cmd, c.suite)
 	s.command, s.stdout = "run", s.stderr
-	return s.play(cmd.Context(), c.suite.part(cases))
+	return s.run(cmd.Context(), c.suite.ofShard(cases))
 }
 
 func (c *redisCoverage) report(ctx context.Context, w io.Writer, dir gcov.Dir) error {
@@ -109,9 +108,7 @@ func (c *redisCoverage) report(ctx context.Context, w io.Writer, dir gcov.Dir) e
 		return err
 	}
 	if c.asJSON {
-		enc := json.NewEncoder(w)
-		enc.SetIndent("", "  ")
-		err = enc.Encode(r)
+		err = printJSON(w, r)
 	} else {
 		err = r.WriteText(w, c.verbose)
 	}

@@ -26,7 +26,7 @@ that is given as addr:, and deletes its data.`,
 		Example: `slotdiff doctor --target "cmd:./my-server --port {port}"`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			cases, _, err := playableCases(nil, scenario.MixesListed)
+			cases, _, err := validCases(nil, scenario.MixesListed)
 			if err != nil {
 				return err
 			}
@@ -34,20 +34,16 @@ that is given as addr:, and deletes its data.`,
 			if err != nil {
 				return err
 			}
-			opened, err := sides.Open(cmd.Context(), sides.Options{Oracle: "recorded", Target: target, Progress: lineWriter(cmd.ErrOrStderr())})
+			s, err := rules.Open(cmd.Context(), sides.Options{Oracle: gate.Recorded, Target: target, Progress: lineWriter(cmd.ErrOrStderr())})
 			if err != nil {
 				return err
 			}
-			defer func() { err = errors.Join(err, opened.Close()) }()
-			probed, err := rules.Probe(cmd.Context(), nil, opened.Target)
-			if err != nil {
-				return err
-			}
+			defer func() { err = errors.Join(err, s.Close()) }()
 			run := func(flags ...string) string {
 				words := append([]string{"run", "--target", target}, features.words()...)
 				return evidence.CommandLine(append(words, flags...)...)
 			}
-			return doctor.Write(safetext.Writer{W: cmd.OutOrStdout()}, opened.Target, probed, cases, run)
+			return doctor.Write(safetext.Writer{W: cmd.OutOrStdout()}, s.Target, s.Probed, cases, run)
 		},
 	}
 	cmd.Flags().StringVar(&target, "target", defaultTarget, "the server under test")

@@ -27,6 +27,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/catalog"
 	"github.com/slotdiff/slotdiff/internal/checkout"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/gate"
@@ -259,7 +260,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	if err != nil {
 		return env, seeds, err
 	}
-	cases, err := scenario.Load(caseFS())
+	cases, err := scenario.Load(catalog.FS())
 	if err != nil {
 		return env, seeds, err
 	}

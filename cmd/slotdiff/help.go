@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// Widths of the help in columns: what is printed to a file, and the most that reads well.
+// The help is helpWidth columns wide in a file or pipe, and at most helpMaxWidth in a terminal.
 const (
 	helpWidth    = 80
 	helpMaxWidth = 100
@@ -33,13 +33,13 @@ const usageTemplate = `Usage:
 Example:
   {{.Example}}
 {{- end}}
-{{- if .HasAvailableSubCommands}}
+{{- if .HasAvailableSubCommands}}{{$commands := .Commands}}{{range $group := groups .}}
 
-Commands:
-{{- range .Commands}}{{if or .IsAvailableCommand (eq .Name "help")}}
+{{.Title}}:
+{{- range $commands}}{{if and (eq .GroupID $group.ID) (or .IsAvailableCommand (eq .Name "help"))}}
   {{rpad .Name .NamePadding}} {{.Short}}
 {{- end}}{{end}}
-{{- end}}
+{{- end}}{{end}}
 {{- if .HasAvailableLocalFlags}}
 
 Flags:
@@ -63,8 +63,7 @@ const helpTemplate = `{{with (or .Long .Short)}}{{wrap .}}
 // entry is a line of a table in a help text: indented, with a blank column between its two cells.
 var entry = regexp.MustCompile(`^( +\S.*? {2,})(\S.*)$`)
 
-// wrap breaks a help text to the width of the terminal. Lines of a paragraph flow; an indented line stays one, and what does not
-// fit goes on below its last cell.
+// wrap fills the paragraphs of a help text to the width of the terminal. A table entry that does not fit continues below its last cell.
 func wrap(text string) string {
 	var out, paragraph []string
 	flow := func() {
@@ -89,7 +88,7 @@ func wrap(text string) string {
 	return strings.Join(out, "\n")
 }
 
-// fill breaks a text at its blanks, never within a flag or a file name.
+// fill breaks a text at spaces, never within a flag or a file name.
 func fill(text string, width int) string {
 	var b strings.Builder
 	at := 0
@@ -110,11 +109,28 @@ func fill(text string, width int) string {
 	return b.String()
 }
 
-// setHelp gives a command and those below it their help, and the hidden command that prints the manual page.
+func init() { cobra.EnableCommandSorting = false }
+
+// addGroup adds commands, which the help lists under one title and in this order.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+	}
+	root.AddCommand(commands...)
+}
+
+// setHelp installs the help templates, and the hidden command that prints the manual page.
 func setHelp(root *cobra.Command) {
 	cobra.AddTemplateFunc("flags", func(f *pflag.FlagSet) string { return f.FlagUsagesWrapped(columns()) })
 	cobra.AddTemplateFunc("wrap", wrap)
 	cobra.AddTemplateFunc("takesNames", func(cmd *cobra.Command) bool { return strings.Contains(cmd.Use, " ") })
+	cobra.AddTemplateFunc("groups", func(cmd *cobra.Command) []*cobra.Group {
+		if groups := cmd.Groups(); groups != nil {
+			return groups
+		}
+		return []*cobra.Group{{Title: "Commands"}}
+	})
 	root.SetUsageTemplate(usageTemplate)
 	root.SetHelpTemplate(helpTemplate)
 	root.AddCommand(&cobra.Command{

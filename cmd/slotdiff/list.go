@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -20,11 +19,11 @@ func listCommand() *cobra.Command {
 		Long:    "Lists the cases that a pattern matches, with their scenario, contract row and anchors.\n\n" + patternHelp,
 		Example: "slotdiff list E003 'bus/*'",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			list, broken, err := playableCases(args, scenario.MixesListed)
+			list, invalid, err := validCases(args, scenario.MixesListed)
 			if err != nil {
 				return err
 			}
-			return withBroken(printList(cmd.OutOrStdout(), list, asJSON), broken)
+			return withInvalid(printList(cmd.OutOrStdout(), list, asJSON), invalid)
 		},
 		ValidArgsFunction: completeCases,
 	}
@@ -35,7 +34,7 @@ func listCommand() *cobra.Command {
 // listed is one case in the JSON form of list.
 type listed struct {
 	Case     string   `json:"case"`
-	Mix      []string `json:"mix,omitempty"` // nodes that the oracle's server plays on both sides
+	Mix      []string `json:"mix,omitempty"` // nodes that run the oracle's server on both sides
 	Scenario string   `json:"scenario"`
 	Contract string   `json:"contract,omitempty"`
 	Anchors  []string `json:"anchors"`
@@ -56,9 +55,7 @@ func printList(w io.Writer, list []*scenario.Case, asJSON bool) error {
 		}
 	}
 	if asJSON {
-		enc := json.NewEncoder(w)
-		enc.SetIndent("", "  ")
-		return enc.Encode(rows)
+		return printJSON(w, rows)
 	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, r := range rows {

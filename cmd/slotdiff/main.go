@@ -1,5 +1,5 @@
-// Command slotdiff proves on the wire that a Redis Cluster implementation behaves
-// like legacy Redis. See the README for a tour and `slotdiff --help` for the verbs.
+// Command slotdiff tests on the wire whether a Redis Cluster server behaves like Redis. This package parses flags and prints results.
+// See the README for a tour, and `slotdiff --help` for the commands.
 package main
 
 import (
@@ -32,12 +32,11 @@ func main() {
 		return server.Main(context.Background(), args, os.Stdout, os.Stderr)
 	})
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400) // a run makes much garbage and holds little: see node/server's hostedGC
+		debug.SetGCPercent(400) // a run allocates much and retains little
 	}
-	// The first signal ends the run in order; a second one ends the program at once,
-	// and the next run removes what that leaves. A closed terminal is no reason to leave
-	// anything either. A reader of standard output that has gone is an error of that
-	// write: notified of, the signal would come for every socket that a server closes.
+	// The first signal stops the run cleanly. A second one kills the program, and the next run removes what it leaves behind.
+	// SIGPIPE is ignored, not handled, because it also arrives for every socket that a server closes; a closed standard output
+	// then shows as a write error.
 	signal.Ignore(syscall.SIGPIPE)
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // as it is under nohup
@@ -59,7 +58,7 @@ func main() {
 	os.Exit(exitCode(err))
 }
 
-// exitError carries the exit code of a verb that has already said what it had to say.
+// exitError carries the exit code of a command that has already printed its result.
 type exitError struct {
 	code int
 	err  error // may be nil
@@ -74,19 +73,38 @@ func (e *exitError) Error() string {
 
 func (e *exitError) Unwrap() error { return e.err }
 
+// exitWith returns the error that carries an exit code. If err is not nil, success becomes a usage error.
+func exitWith(code int, err error) error {
+	switch {
+	case code != verdict.ExitOK:
+		return &exitError{code, err}
+	case err != nil:
+		return &exitError{verdict.ExitUsage, err}
+	}
+	return nil
+}
+
+// prefixed puts the name of a command before its error, which may be nil.
+func prefixed(command string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", command, err)
+}
+
 // maxError is how many bytes of an error are printed. It may quote a server.
 const maxError = 32 << 10
 
-// printError prints an error as one message, in lines as they are: they hold places and commands that people copy.
+// printError does not wrap lines, because they hold paths and commands that people copy.
 func printError(w io.Writer, err error) {
 	var e *exitError
 	if errors.As(err, &e) && e.err == nil {
-		return // what failed has been printed, last of all
+		return // the command has reported what failed
 	}
 	fmt.Fprintln(w, "slotdiff:", safetext.Lines(safetext.Cut(err.Error(), maxError)))
 }
 
-// exitCode is that of an exitError, and usage for any other error.
+// exitCode treats any error but an exitError as a usage error.
 func exitCode(err error) int {
 	var e *exitError
 	switch {
@@ -99,7 +117,7 @@ func exitCode(err error) int {
 	}
 }
 
-// flagError proposes what a mistyped flag may have meant.
+// flagError suggests a correction for a mistyped flag.
 func flagError(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
@@ -112,6 +130,8 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 	return fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())
 }
+
+const setUpGroup = "Set up"
 
 func root() *cobra.Command {
 	info, _ := debug.ReadBuildInfo()
@@ -136,8 +156,14 @@ Exit codes:
 	cmd.SetFlagErrorFunc(flagError)
 	cmd.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	cmd.Flags().Bool("version", false, "print the version") // cobra would take -v for it
-	cmd.AddCommand(allowNet(completeFlags(runCommand())), allowNet(completeFlags(controlCommand())), allowNet(completeFlags(replayCommand())), allowNet(completeFlags(recordCommand())), listCommand(), coverageCommand(), importCommand(), decodeCommand(), fuzzCommand(), reduceCommand(), oracleCommand(), reportCommand(), benchCommand())
-	cmd.AddCommand(allowNet(completeFlags(doctorCommand())), mergeCommand(), calibrateCommand(), leverCommand(), verifyPackCommand())
+	starts := func(c *cobra.Command) *cobra.Command { return allowNet(completeFlags(c)) }
+	addGroup(cmd, "Test a server", starts(doctorCommand()), starts(runCommand()), starts(replayCommand()), fuzzCommand())
+	addGroup(cmd, "Read the results", mergeCommand(), reportCommand(), decodeCommand(), reduceCommand())
+	addGroup(cmd, "Find and write cases", listCommand(), coverageCommand(), importCommand(), starts(recordCommand()), starts(controlCommand()))
+	addGroup(cmd, setUpGroup, oracleCommand())
+	addGroup(cmd, "Develop slotdiff", calibrateCommand(), benchCommand(), leverCommand(), verifyPackCommand())
+	cmd.SetHelpCommandGroupID(setUpGroup)
+	cmd.SetCompletionCommandGroupID(setUpGroup)
 	setHelp(cmd)
 	return cmd
 }

@@ -8,25 +8,23 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// merging are the flags of merge.
+// merging holds the flags of merge.
 type merging struct {
 	out, junit, format string
 	baseline           baselineOptions
-	accepted           *baseline.Baseline
+	rules              *gate.Gate
 
 	stdout io.Writer
 }
@@ -40,7 +38,7 @@ func mergeCommand() *cobra.Command {
 summary.md, junit.xml and report.html. Causes are counted across all shards. The exit code
 is the same as for an unsharded run.
 
-Each DIR is a run directory or a folder that contains run directories, such as downloaded
+Each DIR is a run directory or a directory that contains run directories, such as downloaded
 CI artifacts. The newest result of each case wins, so you can rerun a shard. If a shard is
 missing, the exit code is nonzero.
 
@@ -54,7 +52,7 @@ A single shard cannot tell whether a baseline entry is still needed. Pass the sa
 		},
 	}
 	fl := cmd.Flags()
-	fl.StringVar(&m.out, "out", "", "`folder` for the result (default \""+evidence.DefaultDir+"\", for campaigns \""+campaign.DefaultDir+"\")")
+	fl.StringVar(&m.out, "out", "", "`directory` for the result (default \""+evidence.DefaultDir+"\", for campaigns \""+campaign.DefaultDir+"\")")
 	fl.StringVar(&m.junit, "junit", "", "also write the JUnit report to this `file`")
 	fl.StringVar(&m.format, "format", "text", "output format: text, json or github")
 	fl.StringArrayVar(&m.baseline.from, "baseline", nil, "list the unused entries of this `file` (repeatable)")
@@ -80,7 +78,7 @@ func (m *merging) merge(args []string) error {
 		}
 	}
 	if campaigns > 0 && campaigns < len(dirs) {
-		return errors.New("merge: some folders are of run and some of fuzz: merge each by itself")
+		return errors.New("merge: the directories hold both runs and fuzz campaigns; merge them separately")
 	}
 	if m.out == "" {
 		m.out = evidence.DefaultDir
@@ -88,7 +86,7 @@ func (m *merging) merge(args []string) error {
 			m.out = campaign.DefaultDir
 		}
 	}
-	if m.accepted, err = m.baseline.load(); err != nil {
+	if m.rules, err = gate.New(gate.Options{Baselines: m.baseline.from, FailStale: m.baseline.failStale}); err != nil {
 		return err
 	}
 	if m.junit != "" {
@@ -116,23 +114,16 @@ func (m *merging) runs(dirs []string) error {
 	return m.end(sum, errors.Join(err, stale, m.print(sum, dir, notes...)))
 }
 
-// stale reports the entries of the baseline that no shard used. An entry for any case counts only if the shards ran every case.
+// stale reports the entries of the baselines that no shard used.
 func (m *merging) stale(sum *evidence.Summary) ([]string, error) {
 	if len(m.baseline.from) == 0 || sum.Target == nil {
 		return nil, nil
 	}
-	all, _, err := playableCases(nil, scenario.MixesListed)
+	all, _, err := validCases(nil, scenario.MixesListed)
 	if err != nil {
 		return nil, err
 	}
-	m.accepted.Hold(*sum.Target, "strict")
-	m.accepted.Account(sum)
-	ran := map[string]bool{}
-	for i := range sum.Cases {
-		ran[sum.Cases[i].Case] = true
-	}
-	whole := !sum.Interrupted && !slices.ContainsFunc(all, func(c *scenario.Case) bool { return !ran[c.Name()] })
-	return m.accepted.Notes(whole), m.baseline.checkStale(m.accepted, sum, whole)
+	return m.rules.CheckMerged(sum, all)
 }
 
 func (m *merging) campaigns(dirs []string) error {
@@ -166,37 +157,22 @@ func (m *merging) campaigns(dirs []string) error {
 
 // print shows a merged run as run does at its end.
 func (m *merging) print(sum *evidence.Summary, dir string, notes ...string) error {
-	opts := report.Options{}
-	if f, isFile := m.stdout.(*os.File); isFile {
-		opts = report.Terminal(f)
-	}
-	opts.RepoFile = repoFile
-	out := report.New(report.Format(m.format), m.stdout, opts)
+	out := newPrinter(m.stdout, m.format, false)
 	for _, note := range notes {
 		out.Note(note)
 	}
 	return out.End(sum, dir)
 }
 
-// end writes what was asked for beside the folder, and returns the error that carries the exit code.
+// end writes the reports for CI, and returns the error that carries the exit code.
 func (m *merging) end(sum *evidence.Summary, err error) error {
-	if m.junit != "" {
-		err = errors.Join(err, writeJUnit(m.junit, sum))
-	}
-	err = errors.Join(err, writeStepSummary(sum))
+	err = errors.Join(err, writeForCI(m.junit, sum))
 	if sum.Interrupted {
 		why := cmp.Or(sum.Stopped, "interrupted")
 		if len(sum.NotRun) > 0 {
-			why += "; " + notPlayed(sum.NotRun)
+			why += "; " + gate.NotRunText(sum.NotRun)
 		}
 		err = errors.Join(err, errors.New("merge: "+why))
 	}
-	code := sum.ExitCode
-	if err != nil && code == verdict.ExitOK {
-		code = verdict.ExitUsage
-	}
-	if code == verdict.ExitOK {
-		return nil
-	}
-	return &exitError{code, err}
+	return exitWith(sum.ExitCode, err)
 }

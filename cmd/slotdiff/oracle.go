@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -25,17 +24,6 @@ func oracleCommand() *cobra.Command {
 	return cmd
 }
 
-// warn prints a warning about the oracle, if there is one, as the last line of a run.
-func (s *session) warn(text string) {
-	switch {
-	case text == "":
-	case s.format == "github":
-		fmt.Fprintf(s.stderr, "::warning title=slotdiff::%s\n", text)
-	default:
-		fmt.Fprintln(s.stderr, "warning:", text)
-	}
-}
-
 // specHelp lists every way of naming a server.
 func specHelp() string {
 	var b strings.Builder
@@ -56,9 +44,7 @@ func oracleListCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			offers := choose.List(cmd.Context())
 			if asJSON {
-				enc := json.NewEncoder(cmd.OutOrStdout())
-				enc.SetIndent("", "  ")
-				return enc.Encode(offers)
+				return printJSON(cmd.OutOrStdout(), offers)
 			}
 			tw := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 			for _, o := range offers {

@@ -23,7 +23,7 @@ func reduceCommand() *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "reduce CASE",
-		Short: "Shrink a case while it still shows the same fault",
+		Short: "Shrink a case while it still shows the same difference",
 		Long: `Runs a case, given by name or as a .case file, on both sides and shrinks it as long as the
 same cause reproduces. Removes unneeded steps, arguments, packets and fields, and shortens
 slot ranges, numbers and names. The expected blocks of the result are the oracle's
@@ -41,7 +41,7 @@ answers.`,
 			}
 			opt.format, opt.parallel = "text", 1
 			if opt.mode != runner.Strict {
-				return fmt.Errorf("--mode %s: want %s, the mode in which findings are reduced", opt.mode, runner.Strict)
+				return fmt.Errorf("--mode %s: findings are reduced only in %s mode", opt.mode, runner.Strict)
 			}
 			if err := opt.check(); err != nil {
 				return err
@@ -61,14 +61,11 @@ answers.`,
 }
 
 func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Duration, output string) (err error) {
-	sides, err := s.open(ctx)
+	sides, err := s.openLive(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("reduce: %w", err)
 	}
 	defer func() { err = errors.Join(err, sides.Close()) }()
-	if sides.Oracle == nil {
-		return errors.New("reduce: needs a live oracle. " + strings.Join(sides.Why, "\n"))
-	}
 	if output == "" {
 		output = strings.TrimSuffix(c.Path, scenario.Ext) + ".reduced" + scenario.Ext
 		if !c.Loose {

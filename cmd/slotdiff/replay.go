@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/catalog"
 	"github.com/slotdiff/slotdiff/internal/replay"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -67,7 +68,7 @@ run.`,
 			if r.control {
 				s.command, s.control, s.target = "control", true, ""
 			}
-			return r.explain(s.play(cmd.Context(), []*scenario.Case{c}))
+			return r.explain(s.run(cmd.Context(), []*scenario.Case{c}))
 		},
 	}
 	opt.flags(cmd.Flags())
@@ -179,7 +180,7 @@ func (r *replayer) caseOf(record replay.Record) (*scenario.Case, error) {
 	case missing != nil:
 		return named, nil //nolint:nilerr // without a saved copy, the case of that name is used
 	}
-	saved := loadFile(record.File)
+	saved := catalog.LoadFile(record.File)
 	if err == nil && saved.Err == nil && slices.Equal(scenario.Format(saved), scenario.Format(named)) {
 		return named, nil
 	}

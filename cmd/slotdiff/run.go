@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/gate"
+	"github.com/slotdiff/slotdiff/internal/catalog"
 	"github.com/slotdiff/slotdiff/internal/profile"
 )
 
@@ -49,27 +49,27 @@ survive, keep answering and restart. A default run leaves these cases out.
 			if m != scenario.MixesListed && m != scenario.MixesAll {
 				return fmt.Errorf("--mixes %s: want %s or %s", mixes, scenario.MixesListed, scenario.MixesAll)
 			}
-			cases, broken, err := playableCases(patternsFor(args, profiles), m)
+			cases, invalid, err := validCases(patternsFor(args, profiles), m)
 			if err != nil {
 				return err
 			}
 			if err := opt.selection.check(); err != nil {
 				return err
 			}
-			if cases, err = gate.InProfiles(cases, profiles); err != nil {
+			if cases, err = catalog.InProfiles(cases, profiles); err != nil {
 				return fmt.Errorf("--profile: %w", err)
 			}
-			cases = opt.part(cases)
+			cases = opt.ofShard(cases)
 			if list {
-				return withBroken(printList(cmd.OutOrStdout(), cases, false), broken)
+				return withInvalid(printList(cmd.OutOrStdout(), cases, false), invalid)
 			}
 			if err := opt.check(); err != nil {
 				return err
 			}
 			s := newSession(cmd, opt)
-			s.unnamed, s.incomplete = len(args) == 0, broken != nil
-			s.whole = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && m == scenario.MixesListed && broken == nil
-			return withBroken(opt.recordFailure(cmd.Name(), s.play(cmd.Context(), cases)), broken)
+			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
+			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && m == scenario.MixesListed && invalid == nil
+			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
 		},
 	}
 	opt.flags(cmd.Flags())
@@ -100,20 +100,20 @@ is too short.
 		ValidArgsFunction: completeCases,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			defer func() { err = opt.recordFailure(cmd.Name(), err) }()
-			cases, broken, err := playableCases(args, scenario.MixesListed)
+			cases, invalid, err := validCases(args, scenario.MixesListed)
 			if err != nil {
 				return err
 			}
-			cases = scenario.Files(cases) // real Redis alone is the same in every mix
+			cases = scenario.Files(cases) // without a target, all mixes of a case are the same
 			opt.target = ""
 			if err := opt.check(); err != nil {
 				return err
 			}
-			cases = opt.part(cases)
+			cases = opt.ofShard(cases)
 			s := newSession(cmd, opt)
-			s.unnamed, s.incomplete = len(args) == 0, broken != nil
+			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
 			s.control = true
-			return withBroken(opt.recordFailure(cmd.Name(), s.play(cmd.Context(), cases)), broken)
+			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
 		},
 	}
 	opt.flags(cmd.Flags())

@@ -8,7 +8,7 @@ import (
 	"io"
 	"os"
 	"slices"
-	"time"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,25 +16,22 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/report"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/checkout"
 	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/external"
 )
 
-// session is one run of cases on two sides, with its evidence and its report.
+// session is one run of cases, with its run directory and its report.
 type session struct {
 	suiteOptions
 	command    string
 	control    bool // the target is a second oracle
-	whole      bool // every case was selected
+	allCases   bool // every case was selected
 	unnamed    bool // the cases were selected without a name or pattern
-	incomplete bool // some selected files were left out because they have mistakes
+	incomplete bool // some selected files were left out because they have errors
 	stdout     io.Writer
 	stderr     io.Writer
 }
@@ -43,197 +40,153 @@ func newSession(cmd *cobra.Command, o suiteOptions) *session {
 	return &session{suiteOptions: o, command: cmd.Name(), stdout: cmd.OutOrStdout(), stderr: cmd.ErrOrStderr()}
 }
 
-// open starts what the flags name.
-func (s *session) open(ctx context.Context) (*sides.Sides, error) {
-	return sides.Open(ctx, sides.Options{Oracle: s.oracle, Target: s.target, Control: s.control, Pace: s.pace, Progress: lineWriter(s.stderr)})
+func (s *session) sides() sides.Options {
+	return sides.Options{Oracle: s.oracle, Target: s.target, Control: s.control, Pace: s.pace, Progress: lineWriter(s.stderr)}
 }
 
-// play runs the cases and returns an exitError with the run's code, or nil.
-func (s *session) play(ctx context.Context, list []*scenario.Case) (err error) {
+// open starts the two sides, for a command that runs no suite on them.
+func (s *session) open(ctx context.Context) (*sides.Sides, error) { return sides.Open(ctx, s.sides()) }
+
+// openLive is open for a command that cannot use the recording as its oracle.
+func (s *session) openLive(ctx context.Context) (*sides.Sides, error) {
+	opened, err := s.open(ctx)
+	if err == nil && opened.Oracle == nil {
+		return nil, errors.Join(errors.New("needs a live oracle. "+strings.Join(opened.Why, "\n")), opened.Close())
+	}
+	return opened, err
+}
+
+// run runs the cases and returns an exitError with the run's code, or nil.
+func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if allTargetOnly(list) && !s.control {
-		s.oracle = string(oracle.SpecRecorded) // Redis is neither fetched nor started
+		s.oracle = gate.Recorded // Redis is neither fetched nor started
 	}
 	ctx = isolate(ctx, list, s.stderr, s.oracle, s.target)
 	rules, err := gate.New(gate.Options{
-		Baselines: s.baseline.from, Update: s.baseline.update, Mode: s.mode, Retries: s.retry.retries, FailFlaky: s.retry.failFlaky,
-		TopologyHook: s.features.hook, Without: s.features.without,
+		Baselines: s.baseline.from, Update: s.baseline.update, FailStale: s.baseline.failStale, Mode: s.mode,
+		Retries: s.retry.retries, FailFlaky: s.retry.failFlaky, TopologyHook: s.features.hook, Without: s.features.without,
 	})
 	if err != nil {
 		return err
 	}
-	accepted := rules.Baseline
-	sides, err := s.open(ctx)
+	suite, err := rules.Open(ctx, s.sides())
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, sides.Close()) }()
-	var probed *runner.Probed
-	if !s.control {
-		if probed, err = rules.Probe(ctx, sides.Oracle, sides.Target); err != nil {
-			return err
-		}
-	}
-	opt := s.evidenceOptions(sides)
-	opt.TargetFlags = s.features.words()
-	opt.AllowNet, opt.Baseline = loopback.In(ctx).Nets(), s.baseline.from
-	ev, err := evidence.Create(opt)
+	defer func() { err = errors.Join(err, suite.Close()) }()
+	held, err := skipHeld(rules.Baseline.Set)
 	if err != nil {
 		return err
 	}
-	once := repeat(sides.Lay(list), s.times)
-	work := repeat(once, len(rules.Modes()))
-	out := s.printer()
-	headline := sides.Headline(s.oracle)
-	if s.verbose {
-		headline = sides.Details()
-	}
-	if allTargetOnly(list) {
-		headline = sides.Target.Identity().Short() + " alone: it must survive, keep answering and restart"
-	}
-	out.Begin(len(work), headline)
-	if s.whole {
-		out.Note(unsafeNote())
-	}
-	others := accepted.OtherServers(sides.Target.Identity())
-	for _, line := range others {
-		out.Note(line)
-	}
-	accepted.Hold(sides.Target.Identity(), rules.Modes()[0])
-	held, err := skipHeld(accepted.Set)
+	dir, err := evidence.Create(s.evidenceOptions(ctx, suite.Sides))
 	if err != nil {
 		return err
 	}
-	cfg := runner.Config{
-		Oracle: sides.Oracle, Target: sides.Target, Seed: s.seed, Pace: sides.Pace, Lag: s.lag,
-		FailFast: s.failFast, TrustRecording: true, Probed: probed,
-		Skip: func(c *scenario.Case) string { return cmp.Or(held(c), s.tooLong(c, sides)) },
-	}
-	var lost error // the first piece of evidence that could not be written
-	parallel := s.parallel
-	if parallel == 0 {
-		parallel = suite.DefaultParallel(sides.Oracle)
-	}
-	if o := sides.Oracle; o != nil && o.Capabilities().Has(oracle.CapFresh) && len(work) > parallel {
-		cfg.Reused = external.NewPool(o)
-		defer cfg.Reused.Close()
-	}
-	doubted := map[string]bool{}
-	playing, done := s.bound(ctx)
-	defer done()
-	events := gate.Events{
-		Note:    out.Note,
-		Started: func(c *scenario.Case, mode string) { out.Running(c.Name(), mode) },
-		Pending: func(_ *scenario.Case, r *verdict.Result) {
-			report.Pending(out, r.Case, r.Mode)
-			key := cause.Shown(r)
-			if doubted[key] || len(doubted) >= maxRetryNotes {
-				return // a line a cause
-			}
-			doubted[key] = true
-			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried", "retry", r.Case, r.Mode))
-		},
-		Finished: func(_ *scenario.Case, r *verdict.Result) {
-			entry, err := ev.Add(r)
-			if err != nil && lost == nil {
-				lost = err
+	list = slices.Repeat(list, max(1, s.times))
+	out := s.begin(suite, list)
+	var writeErr error // is the first error in writing the run directory
+	outcome := suite.Run(ctx, list, gate.Run{
+		Seed: s.seed, Parallel: s.parallel, Lag: s.lag, FailFast: s.failFast, MaxTime: s.maxTime, SkipSlow: s.unnamed, Skip: held,
+		Note: out.Note, Started: out.Running, Pending: announceRetries(out),
+		Finished: func(r *verdict.Result) {
+			entry, err := dir.Add(r)
+			if err != nil && writeErr == nil {
+				writeErr = err
 				out.Note(err.Error())
 			}
 			out.Done(entry)
 		},
-	}
-	results := rules.Run(playing, once, cfg, parallel, events)
-	whole := s.whole && !slices.Contains(results, nil)
-	problems, idle := s.problems(results, sides, accepted)
-	dir, sum, err := ev.Finish(func(sum *evidence.Summary) {
-		sum.IdleMasks, sum.OtherServers = idle, others
-		sum.Hurried = hurried(results)
-		if sides.Pace > 1 {
-			sum.Pace = sides.Pace
+	})
+	fullRun := s.allCases && outcome.NotRun == nil
+	var problems error
+	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
+		if sum.Shard = s.shard; len(list) == 0 && s.shard != "" {
+			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
-		if err := s.account(playing, sum, work, results); err != nil {
-			problems = append(problems, err)
-		}
-		sum.ExitCode = rules.ExitCode(sum.ExitCode, results)
-		accepted.Account(sum)
-		if err := s.baseline.checkStale(accepted, sum, whole); err != nil {
-			problems = append(problems, err)
-		}
-		if (len(problems) > 0 || lost != nil || s.incomplete) && sum.ExitCode == verdict.ExitOK {
+		problems = suite.Summarize(sum, outcome, fullRun)
+		if (problems != nil || writeErr != nil || s.incomplete) && sum.ExitCode == verdict.ExitOK {
 			sum.ExitCode = verdict.ExitUsage
 		}
 	})
-	if err != nil && lost == nil {
-		lost = err
+	writeErr = errors.Join(cmp.Or(writeErr, err), writeForCI(s.junit, sum))
+	notes, err := rules.Baseline.Write(sum)
+	if notes = append(notes, suite.Notes(outcome, fullRun)...); s.times > 1 {
+		notes = append(notes, reproduced(outcome.Results))
 	}
-	if s.junit != "" {
-		lost = errors.Join(lost, writeJUnit(s.junit, sum))
-	}
-	written, err := accepted.Write(sum)
-	lost = errors.Join(lost, err)
-	for _, note := range written {
+	for _, note := range notes {
 		out.Note(note)
 	}
-	for _, note := range accepted.Notes(whole) {
-		out.Note(note)
-	}
-	lost = errors.Join(lost, writeStepSummary(sum))
-	if s.times > 1 {
-		out.Note(timesNote(results))
-	}
-	if n := endedEarly(results); n > 0 {
-		out.Note(fmt.Sprintf("%d of %d cases ended before the last step because of a known difference; see ended_early in summary.json", n, len(results)))
-	}
-	if note := rules.NotRetried(results); note != "" {
-		out.Note(note)
-	}
-	if err := out.End(sum, dir); err != nil {
-		lost = errors.Join(lost, fmt.Errorf("print: %w", err))
-	}
-	s.warn(sides.Fallback(s.oracle))
-	return s.verdict(sum, errors.Join(append(problems, lost)...))
+	err = errors.Join(problems, writeErr, err, prefixed("print", out.End(sum, path)))
+	s.warn(suite.Fallback(s.oracle))
+	return exitWith(sum.ExitCode, err)
 }
 
-// maxRetryNotes is how many causes are announced before they are retried. The end of the run lists them all.
-const maxRetryNotes = 5
-
-// longWait is how long a case may wait for the clocks of live servers in a run of everything.
-const longWait = 30 * time.Second
-
-// tooLong says why a case is left out of a run of everything, "" if it is not: one minute of waiting would double the time of all.
-func (s *session) tooLong(c *scenario.Case, sides *sides.Sides) string {
-	if !s.unnamed || sides.Oracle == nil || suite.Waits(c) <= longWait {
-		return ""
+// begin prints the head of the report.
+func (s *session) begin(suite *gate.Suite, list []*scenario.Case) report.Printer {
+	headline := suite.Headline(s.oracle)
+	if allTargetOnly(list) {
+		headline = suite.Target.Identity().Short() + " alone: it must survive, keep answering and restart"
+	} else if s.verbose {
+		headline = suite.Details()
 	}
-	return fmt.Sprintf("more than %s on a live server: name the case to run it, or use --oracle recorded", longWait)
+	out := newPrinter(s.stdout, s.format, s.verbose)
+	out.Begin(len(list)*len(suite.Modes()), headline)
+	if s.allCases {
+		out.Note(unsafeNote())
+	}
+	for _, line := range suite.Baseline.OtherServers(suite.Target.Identity()) {
+		out.Note(line)
+	}
+	return out
 }
 
-// verdict is the error that carries the run's exit code.
-func (s *session) verdict(sum *evidence.Summary, err error) error {
-	code := sum.ExitCode
-	if err != nil && code == verdict.ExitOK {
-		code = verdict.ExitUsage
-	}
-	if code == verdict.ExitOK {
-		return nil
-	}
-	return &exitError{code, err}
-}
-
-func (s *session) evidenceOptions(sides *sides.Sides) evidence.Options {
-	opt := evidence.Options{
-		Dir: s.out, Command: s.command, Args: os.Args[1:], Seed: s.seed, BuiltIn: !checkout.Here(),
-		Recorded: sides.Recorded(), Render: report.HTML, Markdown: report.Markdown,
-	}
-	if sides.Oracle != nil {
-		id := sides.Oracle.Identity()
-		opt.Oracle = &id
-	}
-	if sides.Target != nil {
-		id := sides.Target.Identity()
-		if id.How == oracle.Command && id.Digest == "" {
-			id.Digest = commandDigest(id.Argv)
+// announceRetries returns a callback that prints one line for each of the first few causes. The end of the run lists them all.
+func announceRetries(out report.Printer) func(*verdict.Result) {
+	const maxLines = 5
+	announced := map[string]bool{}
+	return func(r *verdict.Result) {
+		report.Pending(out, r.Case, r.Mode)
+		if key := cause.Shown(r); !announced[key] && len(announced) < maxLines {
+			announced[key] = true
+			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried", "retry", r.Case, r.Mode))
 		}
-		opt.Target = &id
+	}
+}
+
+// reproduced says how many of the runs of --times showed a difference or a fault.
+func reproduced(results []*verdict.Result) string {
+	n := 0
+	for _, r := range results {
+		if r.Verdict != verdict.Pass && r.Verdict != verdict.Skip {
+			n++
+		}
+	}
+	return fmt.Sprintf("reproduced %d of %d", n, len(results))
+}
+
+// warn prints a warning, if there is one, as the last line of a run.
+func (s *session) warn(text string) {
+	switch {
+	case text == "":
+	case s.format == "github":
+		fmt.Fprintf(s.stderr, "::warning title=slotdiff::%s\n", text)
+	default:
+		fmt.Fprintln(s.stderr, "warning:", text)
+	}
+}
+
+func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evidence.Options {
+	target := opened.Target.Identity()
+	if target.How == oracle.Command && target.Digest == "" {
+		target.Digest = commandDigest(target.Argv)
+	}
+	opt := evidence.Options{
+		Dir: s.out, Command: s.command, Args: os.Args[1:], Seed: s.seed, BuiltIn: !checkout.Here(), Recorded: opened.Recorded(),
+		Target: &target, TargetFlags: s.features.words(), AllowNet: loopback.In(ctx).Nets(), Baseline: s.baseline.from,
+		Render: report.HTML, Markdown: report.Markdown,
+	}
+	if opened.Oracle != nil {
+		opt.Oracle = new(opened.Oracle.Identity())
 	}
 	if s.oracle != defaultOracle {
 		opt.OracleFlag = s.oracle
@@ -242,31 +195,4 @@ func (s *session) evidenceOptions(sides *sides.Sides) evidence.Options {
 		opt.TargetFlag = s.target
 	}
 	return opt
-}
-
-// printer shows the run on standard output.
-func (s *session) printer() report.Printer {
-	opts := report.Options{}
-	if f, isFile := s.stdout.(*os.File); isFile {
-		opts = report.Terminal(f)
-	}
-	opts.Verbose = s.verbose
-	opts.RepoFile = repoFile
-	return report.New(report.Format(s.format), s.stdout, opts)
-}
-
-func writeJUnit(file string, sum *evidence.Summary) error {
-	f, err := os.Create(file)
-	if err != nil {
-		return fmt.Errorf("--junit: %w", err)
-	}
-	return errors.Join(evidence.WriteJUnit(f, sum), f.Close())
-}
-
-func repeat(list []*scenario.Case, times int) []*scenario.Case {
-	var out []*scenario.Case
-	for range max(1, times) {
-		out = append(out, list...)
-	}
-	return out
 }

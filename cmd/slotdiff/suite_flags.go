@@ -28,7 +28,7 @@ type suiteOptions struct {
 	format         string
 	out            string
 	verbose        bool
-	retry          retryOptions    // of run alone
+	retry          retryOptions    // zero except for run
 	baseline       baselineOptions // empty for control
 	features       featureOptions  // empty for control
 	lag            time.Duration
@@ -38,12 +38,11 @@ type suiteOptions struct {
 const (
 	defaultOracle = sides.DefaultOracle
 	defaultTarget = sides.DefaultTarget
-	defaultPace   = sides.DefaultPace
 )
 
 func (o *suiteOptions) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&o.mode, "mode", runner.Strict, "strict: the target must match Redis byte for byte; hardened: it may differ where its ledger records an allowed defence; both: strict, then hardened")
+	f.StringVar(&o.mode, "mode", runner.Strict, "strict: the target must match Redis byte for byte; hardened: it may differ where its ledger records an allowed defense; both: strict, then hardened")
 	f.Uint64Var(&o.seed, "seed", 1, "random seed")
 	f.IntVar(&o.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number for the machine and the servers")
 	f.IntVar(&o.pace, "pace", 0, "speed up the bundled node's clock `N` times while a step waits; needs the recorded oracle. 0 means 10 with that oracle, otherwise 1")
@@ -51,10 +50,10 @@ func (o *suiteOptions) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.junit, "junit", "", "also write the JUnit report to this `file`")
 	f.StringVar(&o.format, "format", "text", "output format: text, json or github")
 	f.BoolVarP(&o.verbose, "verbose", "v", false, "show how the servers were chosen, and print a line for every case")
-	f.StringVar(&o.out, "out", evidence.DefaultDir, "`folder` for the run's evidence")
+	f.StringVar(&o.out, "out", evidence.DefaultDir, "`directory` that holds the run directories")
 }
 
-// check finds mistakes in flags before anything is started.
+// check finds errors in the flags before anything is started.
 func (o *suiteOptions) check() error {
 	if err := gate.CheckMode(o.mode, o.target); err != nil {
 		return fmt.Errorf("--mode %s: %w", o.mode, err)
@@ -87,7 +86,7 @@ func (o *suiteOptions) check() error {
 			return err
 		}
 	}
-	if o.out == "" { // reduce writes beside its case
+	if o.out == "" { // reduce has no run directory
 		return nil
 	}
 	return writable("--out", o.out, true)

@@ -98,10 +98,13 @@ func Load(names []string, update bool) (*Baseline, error) {
 	return b, nil
 }
 
-// Hold makes the set for the server under test.
-func (b *Baseline) Hold(id oracle.Identity, mode string) {
+// Bind applies the lists to the server under test. It must be called before any method of the embedded set.
+func (b *Baseline) Bind(id oracle.Identity, mode string) {
 	b.Set = known.NewSet(b.lists, id.Product, id.Version, mode, time.Now())
 }
+
+// Deprecated: Use [Baseline.Bind].
+func (b *Baseline) Hold(id oracle.Identity, mode string) { b.Bind(id, mode) }
 
 // OtherServers says of each list that the tool brings and the user has named that it is about another server than the one under test.
 func (b *Baseline) OtherServers(id oracle.Identity) (out []string) {
@@ -158,7 +161,7 @@ func (b *Baseline) Account(sum *evidence.Summary) {
 	for i := range sum.Cases {
 		c := &sum.Cases[i]
 		if c.Mode != b.Mode() {
-			b.Turn(c.Mode)
+			b.SetMode(c.Mode)
 		}
 		b.Skip(c.Case)
 		for _, d := range c.Differences {

@@ -9,14 +9,14 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// HoldForFuzzing is [Baseline.Hold] for a campaign, which also uses the built-in lists of the target's version.
+// HoldForFuzzing is [Baseline.Bind] for a campaign, which also uses the built-in lists of the target's version.
 func (b *Baseline) HoldForFuzzing(id oracle.Identity) {
 	for _, d := range b.builtIn {
 		if d.Covers(id.Product, id.Version) && !slices.Contains(b.lists, d) {
 			b.lists = append(b.lists, d)
 		}
 	}
-	b.Hold(id, runner.Strict)
+	b.Bind(id, runner.Strict)
 }
 
 // Lists returns the lists in use. Each covers any server, because a fork may name the list of the product that it was made from.

@@ -80,6 +80,9 @@ const samples = 2
 
 // Confirm runs a few cases of each new cause again, the quickest first. Only causes that reproduce are written.
 func (b *Baseline) Confirm(ctx context.Context, list []*scenario.Case, cfg runner.Config, parallel int) (note string) {
+	if b.file == "" {
+		return ""
+	}
 	sample, causes := b.sample(list)
 	if sample == nil || ctx.Err() != nil {
 		return ""

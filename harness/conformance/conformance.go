@@ -15,16 +15,15 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/catalog"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/internal/safetext"
-	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/choose"
 )
 
 // Options say what is tested, and against what.
@@ -62,117 +61,67 @@ type Options struct {
 // -run` selects among them by their names: -run 'TestMyServer/redirect/'. If every selected case is skipped, t fails.
 func Run(t *testing.T, o Options) {
 	t.Helper()
-	list, err := load(o.Cases)
-	if err != nil {
+	list, invalid, err := catalog.Select(o.Cases, scenario.MixesListed)
+	if err = errors.Join(err, invalid); err != nil {
 		t.Fatalf("conformance: %v", err)
 	}
-	if list, err = gate.InProfiles(list, o.Profiles); err != nil {
+	if list, err = catalog.InProfiles(list, o.Profiles); err != nil {
 		t.Fatalf("conformance: Options.Profiles: %v", err)
 	}
-	s := &session{seed: max(o.Seed, 1), results: map[*scenario.Case]chan *verdict.Result{}}
-	if err := s.open(t, o); err != nil {
+	s := &session{results: map[string]chan *verdict.Result{}}
+	if s.suite, err = open(t, o); err != nil {
 		t.Fatalf("conformance: %s", safetext.Lines(err.Error()))
 	}
 	var selected []*scenario.Case
 	for _, c := range list {
+		if s.results[c.Name()] != nil {
+			continue // a file was named twice
+		}
 		t.Run(c.Name(), func(t *testing.T) {
 			selected = append(selected, c)
-			results := make(chan *verdict.Result, len(s.gate.Modes()))
-			s.results[c] = results
+			results := make(chan *verdict.Result, len(s.suite.Modes()))
+			s.results[c.Name()] = results
 			t.Parallel() // waits here until Run has returned
 			s.judge(t, c, results)
 		})
 	}
-	s.run(t, selected)
+	s.run(t, selected, max(o.Seed, 1))
 }
 
-// load finds the cases that patterns name.
-func load(patterns []string) ([]*scenario.Case, error) {
-	var list []*scenario.Case
-	var named []string
-	for _, p := range patterns {
-		if !strings.HasSuffix(p, scenario.Ext) {
-			named = append(named, p)
-			continue
-		}
-		c, err := scenario.LoadFile(p)
-		if err != nil {
-			return nil, err
-		}
-		c.Loose = true
-		list = append(list, c)
-	}
-	if len(named) > 0 || len(list) == 0 {
-		all, err := scenario.Load(cases.FS)
-		if err != nil {
-			return nil, err
-		}
-		found, err := scenario.Select(scenario.MixesListed.Of(all), named)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, found...)
-	}
-	var errs []error
-	for _, c := range list {
-		errs = append(errs, runner.Check(c))
-	}
-	return list, errors.Join(errs...)
-}
-
-// session is the cases of one call of Run.
+// session is one call of Run.
 type session struct {
-	oracle, target oracle.Driver // oracle is nil where the recording stands in
-	seed           uint64
-	gate           *gate.Gate
-	probed         *runner.Probed
-	results        map[*scenario.Case]chan *verdict.Result // one result for each mode
-	compared       atomic.Bool                             // a case was not skipped
+	suite    *gate.Suite
+	results  map[string]chan *verdict.Result // by case name, with one result for each mode
+	compared atomic.Bool                     // a case was not skipped
 }
 
 // open reads the baselines and opens both sides, until the end of t.
-func (s *session) open(t *testing.T, o Options) error {
+func open(t *testing.T, o Options) (*gate.Suite, error) {
 	if o.Target == "" {
-		return errors.New("Options.Target is empty: name the server under test, such as cmd:./my-server")
+		return nil, errors.New("Options.Target is empty: name the server under test, such as cmd:./my-server")
 	}
-	var err error
-	if s.gate, err = rules(o); err != nil {
-		return err
+	g, err := rules(o)
+	if err != nil {
+		return nil, err
 	}
-	driver := func(spec string) (oracle.Driver, error) {
-		parsed, err := oracle.ParseSpec(spec)
-		if err != nil {
-			return nil, err
+	s, err := g.Open(t.Context(), sides.Options{Oracle: cmp.Or(o.Oracle, gate.Recorded), Target: o.Target, Progress: func(line string) { t.Log(line) }})
+	if err != nil {
+		for flag, option := range map[string]string{"--oracle": "Options.Oracle", "--target": "Options.Target"} {
+			if rest, ok := strings.CutPrefix(err.Error(), flag); ok {
+				return nil, errors.New(option + rest)
+			}
 		}
-		c, err := choose.Open(t.Context(), parsed, func(line string) { t.Log(line) })
-		if err != nil {
-			return nil, err
+		return nil, err
+	}
+	t.Cleanup(func() {
+		if err := s.Close(); err != nil {
+			t.Errorf("conformance: %v", err)
 		}
-		if c.Driver != nil {
-			t.Cleanup(func() {
-				if err := c.Driver.Close(); err != nil {
-					t.Errorf("conformance: %v", err)
-				}
-			})
-		}
-		return c.Driver, nil
-	}
-	if o.Oracle != "" {
-		if s.oracle, err = driver(o.Oracle); err != nil {
-			return fmt.Errorf("Options.Oracle: %w", err)
-		}
-	}
-	if s.target, err = driver(o.Target); err != nil {
-		return fmt.Errorf("Options.Target: %w", err)
-	}
-	if s.target == nil {
-		return fmt.Errorf("Options.Target: %s is no server", o.Target)
-	}
-	for _, line := range s.gate.Baseline.OtherServers(s.target.Identity()) {
+	})
+	for _, line := range g.Baseline.OtherServers(s.Target.Identity()) {
 		t.Log(line)
 	}
-	s.probed, err = s.gate.Probe(t.Context(), s.oracle, s.target)
-	return err
+	return s, nil
 }
 
 // rules translates the options for package gate.
@@ -202,13 +151,13 @@ func rules(o Options) (*gate.Gate, error) {
 }
 
 // run runs cases in the background, until the subtests that wait for the results have ended.
-func (s *session) run(t *testing.T, list []*scenario.Case) {
+func (s *session) run(t *testing.T, list []*scenario.Case, seed uint64) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	over := make(chan struct{})
 	t.Cleanup(func() {
 		cancel()
 		<-over
-		for _, note := range s.gate.Baseline.Notes(false) {
+		for _, note := range s.suite.Baseline.Notes(false) {
 			t.Log(note)
 		}
 		if len(list) > 0 && !s.compared.Load() {
@@ -217,9 +166,7 @@ func (s *session) run(t *testing.T, list []*scenario.Case) {
 	})
 	go func() {
 		defer close(over)
-		s.gate.Run(ctx, list, runner.Config{Oracle: s.oracle, Target: s.target, Seed: s.seed, Probed: s.probed}, 0, gate.Events{
-			Finished: func(c *scenario.Case, r *verdict.Result) { s.results[c] <- r },
-		})
+		s.suite.Run(ctx, list, gate.Run{Seed: seed, Finished: func(r *verdict.Result) { s.results[r.Case] <- r }})
 	}()
 }
 
@@ -234,7 +181,7 @@ func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.
 				fmt.Printf("conformance: %s is flaky [%s]: %s\n", t.Name(), r.Mode, why) //nolint:forbidigo // it must be seen without -v
 			}
 		}
-		switch r = s.gate.Decisive(r); r.Verdict {
+		switch r = s.suite.Decisive(r); r.Verdict {
 		case verdict.Pass:
 		case verdict.Skip:
 			if r.Blocked() {

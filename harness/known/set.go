@@ -30,8 +30,11 @@ func NewSet(lists []*Differences, product, version, mode string, now time.Time) 
 	return &Set{lists: lists, product: product, version: version, mode: mode, modes: []string{mode}, now: now, used: map[use]bool{}, complete: map[string]bool{}}
 }
 
-// Turn goes on with the same server in another mode. No play is under way.
-func (s *Set) Turn(mode string) { s.mode, s.modes = mode, append(s.modes, mode) }
+// SetMode continues with the same server in another mode. No case may be running.
+func (s *Set) SetMode(mode string) { s.mode, s.modes = mode, append(s.modes, mode) }
+
+// Deprecated: Use [Set.SetMode].
+func (s *Set) Turn(mode string) { s.SetMode(mode) }
 
 // Accept returns why a cause is known that came in a case, and whether the case ends with it. The reason is empty if nothing
 // accepts it.

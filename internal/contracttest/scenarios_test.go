@@ -10,17 +10,12 @@ import (
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
-
-// pace is how many times as fast as the wall's the node's clock runs while a step waits: only a recording stands beside it.
-const pace = 10
 
 // scenarios plays the cases of every scenario of the packet's rows that -run selects on the bundled node, all at once, against the
 // recording. The subtests wait for their results when it has returned.
@@ -59,6 +54,11 @@ func scenarios(t *testing.T, m mode) {
 			close(came)
 		}
 	}
+	rules, err := gate.New(gate.Options{Mode: string(m), Retries: gate.DefaultRetries})
+	if err != nil {
+		end()
+		t.Fatal(err)
+	}
 	target, err := bundled.Open(t.Context(), nil)
 	if err != nil {
 		end()
@@ -73,26 +73,16 @@ func scenarios(t *testing.T, m mode) {
 			t.Error(err)
 		}
 	})
-	cfg := settings(t, m, target)
 	go func() {
 		defer close(over)
 		defer end()
-		runner.RunAll(ctx, selected, cfg, suite.DefaultParallel(nil), runner.Events{Finished: func(c *scenario.Case, r *verdict.Result) {
-			results[contract.Short(c.Header.Scenario)] <- r
+		rules.On(target).Run(ctx, selected, gate.Run{Seed: *seed, Finished: func(r *verdict.Result) {
+			results[contract.Short(r.Scenario)] <- r
 		}})
 	}()
 }
 
 const witness = "recorded " + oracle.BaselineProduct + " " + oracle.BaselineVersion
-
-// settings accept what is known of the bundled node, as slotdiff run does.
-func settings(t *testing.T, m mode, target oracle.Driver) runner.Config {
-	rules, err := gate.New(gate.Options{Mode: string(m), Retries: gate.DefaultRetries})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return rules.Configure(runner.Config{Target: target, Seed: *seed, Pace: pace})
-}
 
 // judge records a result, and makes it that of the test.
 func judge(t *testing.T, r *verdict.Result) {

@@ -16,14 +16,14 @@ func (g *Gate) Decisive(r *verdict.Result) *verdict.Result {
 	return r
 }
 
-// ExitCode returns the exit code of a run once its flaky cases are counted. code is the exit code without them.
-func (g *Gate) ExitCode(code int, results []*verdict.Result) int {
+// exitCode returns the exit code of a run once its flaky cases are counted. code is the exit code without them.
+func (g *Gate) exitCode(code int, results []*verdict.Result) int {
 	if code == verdict.ExitDivergence || code == verdict.ExitUsage {
 		return code
 	}
 	counts := map[verdict.Verdict]int{}
 	for _, r := range results {
-		if r != nil && g.Decisive(r) != r {
+		if g.Decisive(r) != r {
 			if g.Decisive(r).Blocked() {
 				return verdict.ExitDivergence
 			}
@@ -36,8 +36,8 @@ func (g *Gate) ExitCode(code int, results []*verdict.Result) int {
 	return verdict.ExitCode(counts)
 }
 
-// NotRetried says how many cases did not pass and were not retried, and why. It is empty if there are none.
-func (g *Gate) NotRetried(results []*verdict.Result) string {
+// notRetried says how many cases did not pass and were not retried, and why. It is empty if there are none.
+func (g *Gate) notRetried(results []*verdict.Result) string {
 	if g.opts.Retries == 0 {
 		return ""
 	}
@@ -45,7 +45,7 @@ func (g *Gate) NotRetried(results []*verdict.Result) string {
 	var left []string
 	for _, r := range results {
 		switch {
-		case r == nil || r.Verdict != verdict.Fail && r.Verdict != verdict.Unknown && r.Verdict != verdict.OracleFault:
+		case r.Verdict != verdict.Fail && r.Verdict != verdict.Unknown && r.Verdict != verdict.OracleFault:
 		case r.Again == nil:
 			left = append(left, cause.Shown(r))
 		case r.Again.Came > 0:

@@ -27,7 +27,7 @@ type Results struct {
 
 // Cases is what came of playing cases with the lever and without it.
 type Cases struct {
-	Played    int
+	Ran       int
 	Different []string // whose answers differ
 	Digest    string   // of the digests of all answers
 }
@@ -199,7 +199,7 @@ The cases ran with the lever and without it, against the recording. Mixed cases 
 
 The SHA-256 of the digests of all answers is %s.
 `, ID, same, d.Histories, d.Events, d.Compared, d.Remembered, d.Served, d.Seed, "`"+d.Digest+"`",
-		r.Basis.Cases, r.Cases.Played, len(r.Cases.Different), "`"+r.Cases.Digest+"`")
+		r.Basis.Cases, r.Cases.Ran, len(r.Cases.Different), "`"+r.Cases.Digest+"`")
 	for _, name := range r.Cases.Different {
 		fmt.Fprintf(&b, "\n- %s", name)
 	}

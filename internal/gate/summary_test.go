@@ -1,4 +1,4 @@
-package main
+package gate
 
 import (
 	"os"
@@ -8,16 +8,18 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/catalog"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Only all shards together can tell that an entry of a baseline is of no use any more.
+// Only all shards together can tell that an entry of a baseline is stale.
 func TestMergeNamesStaleEntries(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "baseline.txt")
-	if err := os.WriteFile(file, []byte("ok | divergence GET: :1, not $-1 | ours counts\nok | divergence SET: :1, not +OK | mended\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("ok | divergence GET: :1, not $-1 | ours counts\nok | divergence SET: :1, not +OK | fixed\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	all, err := selectCases(nil)
+	all, _, err := catalog.Select([]string{"redirect/*"}, scenario.MixesListed)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,13 +35,13 @@ func TestMergeNamesStaleEntries(t *testing.T) {
 		{sum.Cases, "baseline.txt:2: divergence SET: :1, not +OK: unused in this run"},
 		{sum.Cases[1:], ""},
 	} {
-		m := merging{baseline: baselineOptions{from: []string{file}}}
-		if m.accepted, err = m.baseline.load(); err != nil {
+		g, err := New(Options{Baselines: []string{file}})
+		if err != nil {
 			t.Fatal(err)
 		}
 		part := *sum
 		part.Cases = tc.cases
-		notes, err := m.stale(&part)
+		notes, err := g.CheckMerged(&part, all)
 		notes = slices.DeleteFunc(notes, func(note string) bool { return strings.Contains(note, "2 wide entries") })
 		if got := strings.Join(notes, "\n"); err != nil || !strings.Contains(got, tc.want) || tc.want == "" && got != "" || strings.Contains(got, "GET") {
 			t.Errorf("%d cases: %q, %v; want %q", len(tc.cases), notes, err, tc.want)

@@ -1,4 +1,4 @@
-package main
+package calibrate
 
 import (
 	"context"
@@ -12,16 +12,16 @@ import (
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 )
 
-// player plays tapes on cores with a fault, in a process that it starts when it is asked. See harness/calibrate/tape.
-type player struct {
+// replayer replays tapes on a faulty core, in a process that it starts on demand. See harness/calibrate/tape.
+type replayer struct {
 	exe     string
-	mu      sync.Mutex // one question is asked at a time
-	cmd     *exec.Cmd  // nil: none runs
+	mu      sync.Mutex // serializes compare
+	cmd     *exec.Cmd  // nil while no process runs
 	in      io.WriteCloser
 	answers chan []tapeDifference // closed when the process has ended
 }
 
-// tapeDifference is a tape.Difference: 0 is none, and the greater it is, the more likely a case notices it.
+// tapeDifference mirrors tape.Difference. Zero is none, and a greater one is more likely to fail a case.
 type tapeDifference int
 
 const (
@@ -30,10 +30,10 @@ const (
 	replyDiffers                            // tape.Asked
 )
 
-// playerPatience is how long the tapes of some cases may take. They need about a millisecond each.
-const playerPatience = 20 * time.Second
+// replayTimeout limits one batch of tapes, each of which takes about a millisecond.
+const replayTimeout = 20 * time.Second
 
-func (p *player) start() error {
+func (p *replayer) start() error {
 	cmd := exec.Command(p.exe)
 	cmd.Env = append(os.Environ(), planted.PlayEnv+"=1")
 	in, err := cmd.StdinPipe()
@@ -62,8 +62,8 @@ func (p *player) start() error {
 	return nil
 }
 
-// ask returns how much the tapes of each folder show a fault. Without an error and an answer, the fault ended the process or held it up.
-func (p *player) ask(ctx context.Context, fault int, folders []string) ([]tapeDifference, error) {
+// compare returns how much a fault changes the tapes in each directory. It returns nil, nil if the fault crashes or hangs the process.
+func (p *replayer) compare(ctx context.Context, fault int, dirs []string) ([]tapeDifference, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.cmd == nil {
@@ -71,33 +71,32 @@ func (p *player) ask(ctx context.Context, fault int, folders []string) ([]tapeDi
 			return nil, err
 		}
 	}
-	question := struct {
+	request := struct {
 		Fault   int
 		Folders []string
-	}{fault, folders}
-	if json.NewEncoder(p.in).Encode(question) == nil {
-		late := time.NewTimer(playerPatience)
-		defer late.Stop()
+	}{fault, dirs}
+	if json.NewEncoder(p.in).Encode(request) == nil {
+		timeout := time.NewTimer(replayTimeout)
+		defer timeout.Stop()
 		select {
 		case differ, ok := <-p.answers:
 			if ok {
 				return differ, nil
 			}
-		case <-late.C:
+		case <-timeout.C:
 		case <-ctx.Done():
 		}
 	}
-	p.close()
+	p.stop()
 	return nil, ctx.Err()
 }
 
-// close ends the process.
-func (p *player) close() {
+func (p *replayer) stop() {
 	if p.cmd == nil {
 		return
 	}
 	_ = p.cmd.Process.Kill() // it may have ended by itself
-	for range p.answers {    // one that comes too late
+	for range p.answers {    // drops a late answer
 	}
 	_ = p.cmd.Wait() // it was killed
 	p.cmd = nil

@@ -12,7 +12,7 @@ func TestLies(t *testing.T) {
 	for _, f := range Faults() {
 		seen[f.Name] = true
 	}
-	for _, l := range Lies() {
+	for _, l := range RelayFaults() {
 		if err := l.Told.Check(); err != nil || seen[l.Name] {
 			t.Errorf("%s: %v, or the name is taken", l.Name, err)
 		}
@@ -31,7 +31,7 @@ func TestLiesAreReplies(t *testing.T) {
 		"-ASK 866 127.0.0.1:7000\r\n", "-TRYAGAIN Multiple keys\r\n", "-CLUSTERDOWN Hash slot not served\r\n", "-EXECABORT Transaction discarded\r\n",
 		"+OK\r\n", ":866\r\n", "*2\r\n$4\r\nfail\r\n$8\r\ncanceled\r\n", "$3\r\nfoo\r\n",
 	} {
-		for _, l := range lies {
+		for _, l := range relayFaults {
 			if l.Told.Reply == nil || !l.Told.Reply.MatchString(reply) {
 				continue
 			}
@@ -43,6 +43,6 @@ func TestLiesAreReplies(t *testing.T) {
 		}
 	}
 	if len(told) < 15 {
-		t.Errorf("only %d lies are about one of the samples", len(told))
+		t.Errorf("only %d relayFaults are about one of the samples", len(told))
 	}
 }

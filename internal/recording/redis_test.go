@@ -1,4 +1,4 @@
-package main
+package recording_test
 
 import (
 	"os"
@@ -50,7 +50,7 @@ func TestRecordOnRedis(t *testing.T) {
 	})
 	t.Run("an imported report", func(t *testing.T) {
 		t.Parallel()
-		report, err := os.ReadFile(filepath.Join("..", "..", "internal", "importer", "testdata", "report.md"))
+		report, err := os.ReadFile(filepath.Join("..", "importer", "testdata", "report.md"))
 		if err != nil {
 			t.Fatal(err)
 		}

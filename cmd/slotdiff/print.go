@@ -1,0 +1,37 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/internal/safetext"
+)
+
+func newPrinter(w io.Writer, format string, verbose bool) report.Printer {
+	opts := report.Options{}
+	if f, isFile := w.(*os.File); isFile {
+		opts = report.Terminal(f)
+	}
+	opts.Verbose, opts.RepoFile = verbose, repoFile
+	return report.New(report.Format(format), w, opts)
+}
+
+func printJSON(w io.Writer, v any) error {
+	enc := json.NewEncoder(w)
+	enc.SetIndent("", "  ")
+	return enc.Encode(v)
+}
+
+// lineWriter returns a function that prints progress lines. It is safe for concurrent use.
+func lineWriter(w io.Writer) func(string) {
+	var mu sync.Mutex
+	return func(line string) {
+		mu.Lock()
+		defer mu.Unlock()
+		fmt.Fprintln(w, safetext.Lines(line))
+	}
+}

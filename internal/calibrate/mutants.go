@@ -1,0 +1,280 @@
+package calibrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	registry "github.com/slotdiff/slotdiff/harness/calibrate"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Mutation selects mutants, and limits the work on each.
+type Mutation struct {
+	// Patterns are files, directories and functions. None selects all.
+	Patterns []string
+	Shard    campaign.Shard
+	// Record is the file that keeps the verdicts, so that a later run can resume.
+	Record string
+	// Limit is how many cases run for each mutant at most. A negative one is no limit.
+	Limit int
+}
+
+// selectMutants returns all mutants, their overlay, and the numbers of the selected ones.
+func (m Mutation) selectMutants() (overlay *registry.Overlay, all []registry.Mutant, numbers []int, err error) {
+	if overlay, all, err = registry.Mutate(".", registry.Mutated); err == nil {
+		numbers, err = registry.SelectMutants(all, m.Patterns)
+	}
+	return overlay, all, OfShard(numbers, m.Shard), err
+}
+
+// List returns the selected mutants.
+func (m Mutation) List() (out []registry.Mutant, err error) {
+	_, all, numbers, err := m.selectMutants()
+	for _, n := range numbers {
+		out = append(out, all[n-1])
+	}
+	return out, err
+}
+
+// mutator is the state of one call of [Mutants].
+type mutator struct {
+	*engine
+	limit int
+
+	mu sync.Mutex // guards killers, the record and Progress
+	// killers has for each function the cases that have killed one of its mutants. They are the most likely to kill the next.
+	killers map[string]map[string]bool
+}
+
+// Mutants tries the selected mutants and returns their verdicts, including those of earlier runs that still hold.
+func Mutants(ctx context.Context, o Options, selection Mutation) (_ []registry.Trial, err error) {
+	e, err := newEngine(o)
+	if err != nil {
+		return nil, err
+	}
+	overlay, all, numbers, err := selection.selectMutants()
+	if err == nil {
+		err = errors.Join(overlay.Tape(), e.cacheIn(filepath.Join(filepath.Dir(selection.Record), "mutants")))
+	}
+	if err != nil {
+		return nil, err
+	}
+	record, err := registry.OpenTrials(selection.Record, digestOfCases(o.Cases...))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, record.Close()) }()
+	closeAll, err := e.build(ctx, overlay)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, closeAll()) }()
+	m := &mutator{engine: e, limit: selection.Limit, killers: map[string]map[string]bool{}}
+	trials := make([]*registry.Trial, len(numbers))
+	var untried []int // indexes of numbers
+	for i, number := range numbers {
+		mutant := &all[number-1]
+		if _, ok := registry.WithoutEffect(mutant); ok {
+			trials[i] = &registry.Trial{Mutant: *mutant, Verdict: registry.NoEffect}
+		} else if t, known := record.Get(mutant); known && t.Verdict != registry.Undecided {
+			trials[i] = &t
+			m.note(&t)
+		} else {
+			untried = append(untried, i)
+		}
+	}
+	if len(untried) > 0 {
+		if err := e.traceCases(ctx, len(all)+1); err != nil {
+			return present(trials), err
+		}
+	}
+	group, trying := errgroup.WithContext(ctx)
+	group.SetLimit(m.atOnce())
+	for _, i := range untried {
+		if trying.Err() != nil {
+			break
+		}
+		group.Go(func() error {
+			t, err := m.try(trying, &all[numbers[i]-1], numbers[i])
+			if err != nil {
+				return err
+			}
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			trials[i] = &t
+			m.note(&t)
+			return record.Put(t)
+		})
+	}
+	if err = group.Wait(); err == nil {
+		err = ctx.Err()
+	}
+	return present(trials), err
+}
+
+// atOnce is how many mutants are tried at a time. With a limit, it is as many as fit into Parallel.
+func (m *mutator) atOnce() int {
+	n := 3 * runtime.NumCPU()
+	if m.limit > 0 {
+		n = max(n, min(m.Parallel/m.limit, 16*runtime.NumCPU()))
+	}
+	return n
+}
+
+// note remembers the case that killed a mutant, or prints a mutant that none did.
+func (m *mutator) note(t *registry.Trial) {
+	function := t.File + " " + t.Func
+	switch {
+	case t.Case != "" && m.killers[function] == nil:
+		m.killers[function] = map[string]bool{t.Case: true}
+	case t.Case != "":
+		m.killers[function][t.Case] = true
+	case t.Verdict != registry.Killed && (t.Verdict != registry.Undecided || t.Played > 0):
+		fmt.Fprintf(m.Progress, "%-9s %s\n", t.Verdict, &t.Mutant)
+	}
+}
+
+// try runs the cases that reach a mutant until one kills it.
+func (m *mutator) try(ctx context.Context, mutant *registry.Mutant, number int) (t registry.Trial, err error) {
+	t = registry.Trial{Mutant: *mutant, Verdict: registry.Unreached}
+	cases, _ := partition(shortestFirst(m.Cases), func(c *scenario.Case) bool { return m.traces[c.Name()].sites[mutant.Site] != 0 })
+	if len(cases) == 0 {
+		return t, nil
+	}
+	m.mu.Lock()
+	killers := m.killers[mutant.File+" "+mutant.Func]
+	likely, others := partition(cases, func(c *scenario.Case) bool { return killers[c.Name()] })
+	m.mu.Unlock()
+	t.Verdict = registry.Survived
+	left := m.limit
+	if left < 0 {
+		left = len(cases)
+	}
+	for batch, err := range m.candidates(ctx, mutant, number, append(likely, others...)) {
+		if err != nil {
+			return t, err
+		}
+		n := min(len(batch), left)
+		left -= n
+		if err := m.runBatch(ctx, &t, number, batch[:n]); err != nil || t.Verdict == registry.Killed {
+			return t, err
+		}
+		if n < len(batch) {
+			t.Verdict = registry.Undecided
+			break
+		}
+	}
+	return t, nil
+}
+
+// runBatch runs cases on a mutant until one fails, and adds the result to t.
+func (m *mutator) runBatch(ctx context.Context, t *registry.Trial, number int, cases []*scenario.Case) (err error) {
+	if len(cases) == 0 {
+		return nil
+	}
+	node, err := m.startMutant(ctx, t, number)
+	if node == nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, node.Close()) }()
+	var o registry.Outcome
+	if err := m.search(ctx, &o, subject{Driver: node}, cases); err != nil {
+		return err
+	}
+	t.Played += o.Played
+	if o.Detected() {
+		t.Verdict, t.Case, t.Title = registry.Killed, o.Case, o.Title
+	}
+	return nil
+}
+
+// startMutant opens the node with a mutant. A mutant that does not start is killed, and the driver is nil. That takes two failures, each
+// followed by a successful start without the mutant: otherwise the machine is at fault, which is an error.
+func (m *mutator) startMutant(ctx context.Context, t *registry.Trial, number int) (oracle.Driver, error) {
+	var failure error
+	for range 2 {
+		node, err := m.start(ctx, number)
+		if failure = err; err == nil {
+			return node, nil
+		}
+		control, err := m.start(ctx, 0)
+		if err == nil {
+			err = control.Close()
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: no verdict, because the node does not start without this mutant either: %w", &t.Mutant, err)
+		}
+	}
+	t.Verdict, t.Title = registry.Killed, failure.Error()
+	return nil, nil
+}
+
+// candidates yields, in batches, the cases that might kill a mutant. Cases in which it changes a reply to a client are yielded as
+// soon as they are found, so most mutants are killed after a few tapes. Cases in which it changes nothing are left out.
+func (m *mutator) candidates(ctx context.Context, mutant *registry.Mutant, number int, cases []*scenario.Case) iter.Seq2[[]*scenario.Case, error] {
+	return func(yield func([]*scenario.Case, error) bool) {
+		if !mutant.InCore() {
+			yield(cases, nil)
+			return
+		}
+		var by [replyDiffers + 1][]*scenario.Case
+		for rest, size := cases, 4; len(rest) > 0; size = min(2*size, 64) {
+			dirs := make([]string, min(size, len(rest)))
+			for i := range dirs {
+				dirs[i] = m.traces[rest[i].Name()].dir
+			}
+			differ, err := m.replayer.compare(ctx, number, dirs)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if differ == nil { // the mutant crashes or hangs the replayer
+				by[replyDiffers], rest = rest, nil
+			}
+			for i, d := range differ {
+				by[d] = append(by[d], rest[i])
+			}
+			if !yield(by[replyDiffers], nil) {
+				return
+			}
+			by[replyDiffers], rest = nil, rest[len(differ):]
+			if m.limit >= 0 && len(by[actionDiffers])+len(by[timesDiffer]) > 32*m.limit {
+				break // far more than may run; a better candidate is not worth the search
+			}
+		}
+		likely, others := partition(append(by[actionDiffers], by[timesDiffer]...), seesMoreThanReplies)
+		yield(append(likely, others...), nil)
+	}
+}
+
+// seesMoreThanReplies reports whether a case waits for packets or pushes, or reads nodes.conf.
+func seesMoreThanReplies(c *scenario.Case) bool {
+	for _, st := range c.Steps() {
+		if text := st.Text(); strings.Contains(text, " recv ") || strings.HasSuffix(text, " conf") {
+			return true
+		}
+	}
+	return false
+}
+
+// partition keeps the order of the cases in both results.
+func partition(cases []*scenario.Case, match func(*scenario.Case) bool) (matching, others []*scenario.Case) {
+	for _, c := range cases {
+		if match(c) {
+			matching = append(matching, c)
+		} else {
+			others = append(others, c)
+		}
+	}
+	return matching, others
+}

@@ -1,0 +1,36 @@
+package calibrate
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+
+	registry "github.com/slotdiff/slotdiff/harness/calibrate"
+	"github.com/slotdiff/slotdiff/harness/contract"
+)
+
+// ReadResults reads the output of calibrate --json, and returns for each fault its scenario and whether it was caught.
+func ReadResults(file string) (out []contract.Mistake, err error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	var sum registry.Summary
+	if err := json.Unmarshal(text, &sum); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	if len(sum.Outcomes) == 0 {
+		return nil, fmt.Errorf("%s has no outcomes; want the output of slotdiff calibrate --json", file)
+	}
+	scenarios := map[string]string{}
+	for _, f := range append(registry.Faults(), RelayFaults()...) {
+		scenarios[f.Name] = f.Scenario
+	}
+	for _, o := range sum.Outcomes {
+		if scenarios[o.Fault] == "" {
+			return nil, fmt.Errorf("%s: the fault %q no longer exists; run slotdiff calibrate again", file, o.Fault)
+		}
+		out = append(out, contract.Mistake{Scenario: scenarios[o.Fault], Caught: o.Detected()})
+	}
+	return out, nil
+}

@@ -1,0 +1,122 @@
+package gate
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// Summarize adds to a run's summary what does not follow from its single results, and returns what is wrong with the run as a whole.
+// fullRun means that every case was selected and has finished, so that whatever was not used is not needed.
+func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) error {
+	var errs []error
+	sum.OtherServers = s.Baseline.OtherServers(s.Target.Identity())
+	if s.Pace > 1 {
+		sum.Pace = s.Pace
+	}
+	sum.Hurried = map[string]string{}
+	for _, r := range out.Results {
+		if r.Hurried != "" {
+			sum.Hurried[r.Case] = r.Hurried
+		}
+	}
+	if out.NotRun != nil {
+		sum.NotRun, sum.Interrupted, sum.Stopped = out.NotRun, true, out.StoppedBy
+		errs = append(errs, fmt.Errorf("%s: %d of %d cases finished; %s",
+			cmp.Or(out.StoppedBy, "interrupted"), len(out.Results), len(out.Results)+len(out.NotRun), NotRunText(out.NotRun)))
+	} else if s.Target != s.Oracle {
+		for _, stale := range s.Baseline.StaleOfNode(fullRun) {
+			errs = append(errs, errors.New(stale))
+		}
+		if fullRun && s.Oracle != nil {
+			sum.IdleMasks = unusedMasks(out.Results)
+		}
+	}
+	sum.ExitCode = s.exitCode(sum.ExitCode, out.Results)
+	return errors.Join(append(errs, s.checkBaseline(sum, fullRun))...)
+}
+
+// Notes returns the lines that end a run's report. fullRun is as for [Suite.Summarize].
+func (s *Suite) Notes(out Outcome, fullRun bool) []string {
+	notes := s.Baseline.Notes(fullRun)
+	early := 0
+	for _, r := range out.Results {
+		if r.EndedEarly != "" {
+			early++
+		}
+	}
+	if early > 0 {
+		notes = append(notes, fmt.Sprintf("%d of %d cases ended before the last step because of a known difference; see ended_early in summary.json",
+			early, len(out.Results)+len(out.NotRun)))
+	}
+	if note := s.notRetried(out.Results); note != "" {
+		notes = append(notes, note)
+	}
+	return notes
+}
+
+// CheckMerged applies the baselines to the summary of merged shards, and returns notes on their stale entries. An entry that names no case
+// is stale only if the shards ran all cases.
+func (g *Gate) CheckMerged(sum *evidence.Summary, all []*scenario.Case) (notes []string, err error) {
+	g.Baseline.Bind(*sum.Target, runner.Strict)
+	ran := map[string]bool{}
+	for i := range sum.Cases {
+		ran[sum.Cases[i].Case] = true
+	}
+	fullRun := !sum.Interrupted && !slices.ContainsFunc(all, func(c *scenario.Case) bool { return !ran[c.Name()] })
+	err = g.checkBaseline(sum, fullRun)
+	return g.Baseline.Notes(fullRun), err
+}
+
+// checkBaseline records which entries the summary uses, and applies FailStale.
+func (g *Gate) checkBaseline(sum *evidence.Summary, fullRun bool) error {
+	g.Baseline.Account(sum)
+	n := g.Baseline.StaleCount(fullRun)
+	if !g.opts.FailStale || n == 0 {
+		return nil
+	}
+	if sum.ExitCode == verdict.ExitOK {
+		sum.ExitCode = verdict.ExitDivergence
+	}
+	return fmt.Errorf("--fail-stale: stale baseline entries: %d", n)
+}
+
+// NotRunText names the first few cases that did not run.
+func NotRunText(names []string) string {
+	const shown = 5
+	text := "not run: " + strings.Join(names[:min(shown, len(names))], ", ")
+	if more := len(names) - shown; more > 0 {
+		text += fmt.Sprintf(" and %d more; see not_run in summary.json", more)
+	}
+	return text
+}
+
+func unusedMasks(results []*verdict.Result) (unused []string) {
+	used := map[string]bool{}
+	for _, r := range results {
+		for i := range r.Steps {
+			for _, a := range []*verdict.Answer{r.Steps[i].Oracle, r.Steps[i].Target} {
+				if a == nil {
+					continue
+				}
+				for _, m := range a.Masks {
+					used[m] = true
+				}
+			}
+		}
+	}
+	for _, m := range mask.All() {
+		if !used[m.Name] {
+			unused = append(unused, m.Name)
+		}
+	}
+	return unused
+}

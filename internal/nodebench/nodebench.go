@@ -1,0 +1,214 @@
+// Package nodebench compares the throughput, latency and memory of two servers under the same load, which harness/load generates.
+package nodebench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/load"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Options describe the load.
+type Options struct {
+	Clients, Rounds int
+	// Keys is how many keys the memory measurement writes. Zero skips it.
+	Keys      int
+	Pipelines []int
+	Commands  []string
+	// Time is how long each server is under load in a round.
+	Time time.Duration
+}
+
+// Figures are the results.
+type Figures struct {
+	Machine string          `json:"machine"`
+	Oracle  oracle.Identity `json:"oracle"`
+	Target  oracle.Identity `json:"target"`
+	Clients int             `json:"clients"`
+	Rounds  int             `json:"rounds"`
+	Speeds  []comparison    `json:"speeds"`
+	Memory  *memoryFigures  `json:"memory,omitempty"`
+}
+
+// comparison is one command at one pipeline depth. Ratio (of throughput), P99 and CPU (time per command) are the medians of the
+// rounds' ratios, target to oracle.
+type comparison struct {
+	Command  string     `json:"command"`
+	Pipeline int        `json:"pipeline"`
+	Ratio    float64    `json:"ratio"`
+	P99      float64    `json:"p99_ratio"`
+	CPU      float64    `json:"cpu_ratio"`
+	Oracle   load.Speed `json:"oracle"`
+	Target   load.Speed `json:"target"`
+}
+
+// memoryFigures are bytes of resident memory for each key.
+type memoryFigures struct {
+	Keys   int     `json:"keys"`
+	Ratio  float64 `json:"ratio"`
+	Oracle float64 `json:"oracle"`
+	Target float64 `json:"target"`
+}
+
+func command(name string) *load.Command {
+	if i := slices.IndexFunc(load.Commands, func(c load.Command) bool { return strings.EqualFold(c.Name, name) }); i >= 0 {
+		return &load.Commands[i]
+	}
+	return nil
+}
+
+// Check reports an error in the options, by the name of its flag.
+func (b Options) Check() error {
+	for _, name := range b.Commands {
+		if command(name) == nil {
+			return fmt.Errorf("--commands: %q cannot be measured; --help lists those that can", name)
+		}
+	}
+	if b.Clients < 1 || b.Rounds < 1 || b.Keys < 0 || b.Time <= 0 || slices.ContainsFunc(b.Pipelines, func(n int) bool { return n < 1 }) {
+		return errors.New("--clients, --rounds, --time and --pipeline must be positive; --keys must not be negative")
+	}
+	return nil
+}
+
+// Run starts one node of each driver and measures both. The options must have passed Check. Closing the drivers stops the nodes.
+func (b Options) Run(ctx context.Context, reference, target oracle.Driver) (f *Figures, err error) {
+	f = &Figures{Machine: machine(), Oracle: reference.Identity(), Target: target.Identity(), Clients: b.Clients, Rounds: b.Rounds}
+	var nodes [2]oracle.Node
+	for i, d := range []oracle.Driver{reference, target} {
+		if !d.Capabilities().Has(oracle.CapFresh) {
+			return nil, fmt.Errorf("%s is already running and would lose its data; name a server that slotdiff can start", d.Identity())
+		}
+		// The slow log is on by default, although slotdiff's other runs turn it off.
+		nodes[i], err = d.Start(ctx, oracle.NodeSpec{Name: "bench", Directives: [][2]string{{"slowlog-log-slower-than", "10000"}}})
+		if err != nil {
+			return nil, err
+		}
+		if err := load.Prepare(ctx, nodes[i]); err != nil {
+			return nil, fmt.Errorf("%s: %w", d.Identity().Short(), err)
+		}
+	}
+	if b.Keys > 0 {
+		if f.Memory, err = b.memory(ctx, nodes); err != nil {
+			return nil, err
+		}
+	}
+	for _, pipeline := range b.Pipelines {
+		for _, name := range b.Commands {
+			c := *command(name)
+			got, err := b.compare(ctx, nodes, load.Load{Command: c, Clients: b.Clients, Pipeline: pipeline, Time: b.Time})
+			if err != nil {
+				return nil, fmt.Errorf("%s at pipeline %d: %w", c.Name, pipeline, err)
+			}
+			f.Speeds = append(f.Speeds, got)
+		}
+	}
+	return f, nil
+}
+
+func (b Options) memory(ctx context.Context, nodes [2]oracle.Node) (m *memoryFigures, err error) {
+	m = &memoryFigures{Keys: b.Keys}
+	if m.Oracle, err = load.Memory(ctx, nodes[0], b.Keys); err != nil {
+		return nil, err
+	}
+	if m.Target, err = load.Memory(ctx, nodes[1], b.Keys); err != nil {
+		return nil, err
+	}
+	m.Ratio = m.Target / m.Oracle
+	return m, nil
+}
+
+// compare runs all rounds of one load. The servers take turns going first.
+func (b Options) compare(ctx context.Context, nodes [2]oracle.Node, l load.Load) (c comparison, err error) {
+	for _, n := range nodes {
+		if err := load.Reset(ctx, n); err != nil {
+			return c, err
+		}
+	}
+	var speeds [2][]load.Speed
+	var ratios, p99, cpu []float64
+	for round := range b.Rounds {
+		for i := range nodes {
+			side := (round + i) % 2
+			got, err := load.Run(ctx, nodes[side].Addr(), l)
+			if err != nil {
+				return c, err
+			}
+			speeds[side] = append(speeds[side], got)
+		}
+		o, t := speeds[0][round], speeds[1][round]
+		ratios = append(ratios, t.Rate/o.Rate)
+		p99 = append(p99, float64(t.P99)/float64(o.P99))
+		cpu = append(cpu, float64(t.CPU)/float64(max(o.CPU, 1)))
+	}
+	return comparison{
+		Command: l.Command.Name, Pipeline: l.Pipeline, Ratio: median(ratios), P99: median(p99), CPU: median(cpu),
+		Oracle: medians(speeds[0]), Target: medians(speeds[1]),
+	}, nil
+}
+
+func median(list []float64) float64 {
+	slices.Sort(list)
+	return list[len(list)/2]
+}
+
+// medians returns the median of each figure.
+func medians(list []load.Speed) load.Speed {
+	of := func(f func(load.Speed) float64) float64 {
+		var values []float64
+		for _, s := range list {
+			values = append(values, f(s))
+		}
+		return median(values)
+	}
+	return load.Speed{
+		Rate: of(func(s load.Speed) float64 { return s.Rate }),
+		P50:  time.Duration(of(func(s load.Speed) float64 { return float64(s.P50) })),
+		P99:  time.Duration(of(func(s load.Speed) float64 { return float64(s.P99) })),
+		CPU:  time.Duration(of(func(s load.Speed) float64 { return float64(s.CPU) })),
+	}
+}
+
+// WriteText prints a table of the figures.
+func (f *Figures) WriteText(w io.Writer) error {
+	fmt.Fprintf(w, "%s and %s, alternating, on %s\n", f.Oracle, f.Target, f.Machine)
+	fmt.Fprintf(w, "%d connections, medians of %d rounds: commands per second, latency in ms, CPU time in µs per command\n\n", f.Clients, f.Rounds)
+	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(tw, "command\tpipeline\trate\t\tratio\tp50\t\tp99\t\tratio\tcpu\t\tratio\t")
+	for _, c := range f.Speeds {
+		o, t := c.Oracle, c.Target
+		fmt.Fprintf(tw, "%s\t%d\t%.0f\t%.0f\t%.2f\t%s\t%s\t%s\t%s\t%.2f\t%.2f\t%.2f\t%.2f\t\n", c.Command, c.Pipeline, o.Rate, t.Rate, c.Ratio,
+			ms(o.P50), ms(t.P50), ms(o.P99), ms(t.P99), c.P99, float64(o.CPU)/1e3, float64(t.CPU)/1e3, c.CPU)
+	}
+	if err := tw.Flush(); err != nil {
+		return err
+	}
+	if m := f.Memory; m != nil {
+		fmt.Fprintf(w, "\nresident memory for each of %d keys: %.0f and %.0f bytes, ratio %.2f\n", m.Keys, m.Oracle, m.Target, m.Ratio)
+	}
+	return nil
+}
+
+func ms(d time.Duration) string { return fmt.Sprintf("%.2f", float64(d)/1e6) }
+
+// machine names the processor, if the system reports it.
+func machine() string {
+	text := fmt.Sprintf("%d cores, %s/%s", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH)
+	info, err := os.ReadFile("/proc/cpuinfo")
+	if err != nil {
+		return text
+	}
+	if _, after, found := strings.Cut(string(info), "model name\t: "); found {
+		model, _, _ := strings.Cut(after, "\n")
+		text += ", " + model
+	}
+	return text
+}
