@@ -1,0 +1,58 @@
+package main
+
+import (
+	"flag"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+var freeze = flag.Bool("freeze", false, "add the current commands and flags to testdata/flags.txt, before a release")
+
+// Scripts that were written against a release keep working: each of its commands and flags is still accepted, with or without a value.
+func TestReleasedFlags(t *testing.T) {
+	const golden = "testdata/flags.txt"
+	text, err := os.ReadFile(golden)
+	if err != nil {
+		t.Fatal(err)
+	}
+	accepted := map[string]bool{}
+	addUsages(accepted, "slotdiff", root())
+	for line := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n") {
+		if !accepted[line] {
+			t.Errorf("%q is no longer accepted", line)
+		}
+	}
+	if *freeze && !t.Failed() {
+		if err := os.WriteFile(golden, []byte(strings.Join(slices.Sorted(maps.Keys(accepted)), "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// addUsages adds one line for the command, for each of its flags and shorthands, and likewise for its subcommands and their aliases.
+func addUsages(usages map[string]bool, path string, cmd *cobra.Command) {
+	usages[path] = true
+	add := func(f *pflag.Flag) {
+		value := " VALUE"
+		if f.NoOptDefVal != "" {
+			value = ""
+		}
+		usages[path+" --"+f.Name+value] = true
+		if f.Shorthand != "" {
+			usages[path+" -"+f.Shorthand+value] = true
+		}
+	}
+	cmd.LocalFlags().VisitAll(add)
+	cmd.InheritedFlags().VisitAll(add)
+	for _, sub := range cmd.Commands() {
+		for _, name := range append([]string{sub.Name()}, sub.Aliases...) {
+			addUsages(usages, path+" "+name, sub)
+		}
+	}
+}
