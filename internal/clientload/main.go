@@ -3,7 +3,8 @@
 //
 //	clientload -client rueidis -tags a,b,c 127.0.0.1:7000 127.0.0.1:7001
 //
-// Each line that it reads names a phase. At the end of its input it stops, reads every key and prints a [Report] as JSON.
+// Each line that it reads names a phase. It prints the name as a JSON string once it has finished 500 more calls.
+// At the end of its input it stops, reads every key and prints a [Report] as JSON.
 package main
 
 import (
@@ -75,8 +76,12 @@ func run(name string, tags []string, workers int, addrs []string) error {
 		all = append(all, w)
 		wg.Go(func() { w.run(ctx) })
 	}
+	out := json.NewEncoder(os.Stdout)
 	for in := bufio.NewScanner(os.Stdin); in.Scan(); {
-		notes.enter(in.Text())
+		<-notes.enter(in.Text())
+		if err := out.Encode(in.Text()); err != nil {
+			return err
+		}
 	}
 	stop()
 	wg.Wait()
@@ -85,5 +90,5 @@ func run(name string, tags []string, workers int, addrs []string) error {
 	}
 	wg.Go(ear.check)
 	wg.Wait()
-	return json.NewEncoder(os.Stdout).Encode(notes.report)
+	return out.Encode(notes.report)
 }

@@ -17,18 +17,26 @@ type notes struct {
 	mu     sync.Mutex
 	phase  string
 	report Report
+	// remaining is how many more calls must finish before progress is closed.
+	remaining int
+	progress  chan struct{}
 }
 
-func (n *notes) enter(phase string) {
+// enter starts a phase. The channel is closed when 500 calls have finished in it, with or without an error.
+func (n *notes) enter(phase string) <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.phase = phase
+	n.phase, n.remaining, n.progress = phase, 500, make(chan struct{})
+	return n.progress
 }
 
 // add notes a call and reports whether it succeeded.
 func (n *notes) add(what string, err error) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.remaining--; n.remaining == 0 {
+		close(n.progress)
+	}
 	if err == nil {
 		n.report.Done[what]++
 		return true

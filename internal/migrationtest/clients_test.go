@@ -30,9 +30,6 @@ var (
 // clientErrors has the errors that clients gave on Redis, "PHASE: WHAT: ERROR", one a line. Which of them come in one run is chance.
 const clientErrors = "testdata/client-errors.txt"
 
-// settle is how long clients go on after each event.
-const settle = 400 * time.Millisecond
-
 // Clients at their default settings see no error that they would not see with Redis, and find all that was acknowledged, while slots move and
 // masters fail over.
 func TestClients(t *testing.T) {
@@ -108,29 +105,34 @@ func playClients(t *testing.T, program string, d oracle.Driver) map[string]int {
 		clients = append(clients, startClient(t, program, name, shards))
 	}
 	began := time.Now()
-	enter := func(phase string) {
+	// work returns when each client has finished some more calls, which count toward the phase.
+	work := func(phase string) {
 		t.Logf("%v: %s", time.Since(began).Round(time.Millisecond), phase)
 		for _, c := range clients {
 			if _, err := fmt.Fprintln(c.phases, phase); err != nil {
 				t.Fatalf("%s has ended: %v", c.name, err)
 			}
 		}
+		for _, c := range clients {
+			if err := c.out.Decode(new(string)); err != nil {
+				t.Fatalf("%s has ended: %v", c.name, err)
+			}
+		}
 	}
 	a, b := shards[0], shards[1]
 	for range *rounds {
-		enter("planned")
-		<-time.After(settle)
+		work("planned")
 		moveSlots(a.nodes[a.master], b.nodes[b.master], 0, 19)
-		<-time.After(settle)
+		work("planned")
 		importSlots(b.nodes[b.master], 20, 49)
-		<-time.After(settle)
+		work("planned")
 		a.failOver()
-		<-time.After(settle)
-		enter("killed") // and what clients still believe after it
+		work("planned")
+		work("killed") // the phase includes errors from stale slot maps after the kill
 		b.killSynced(t, shards)
-		<-time.After(settle)
+		work("killed")
 		importSlots(a.nodes[a.master], 0, 49)
-		<-time.After(settle)
+		work("killed")
 	}
 	t.Logf("%v: the end", time.Since(began).Round(time.Millisecond))
 	for _, c := range clients {

@@ -48,7 +48,7 @@ func TestKills(t *testing.T) {
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	var writers []*confirmed
-	total := &pace{began: time.Now()}
+	total := &load{began: time.Now(), turns: time.Tick(batchSize * time.Second / writeRate)}
 	for i := range 4 * len(shards) {
 		w := &confirmed{t: t, shard: shards[i%len(shards)], total: total}
 		w.name(i)
@@ -108,7 +108,7 @@ type confirmed struct {
 	t     *testing.T
 	shard *shard
 	keys  [batchSize]string
-	total *pace
+	total *load
 
 	c          *client
 	at         int // the node of the shard that it asks
@@ -120,11 +120,9 @@ type confirmed struct {
 
 const batchSize = 50
 
-// retry is how long a writer leaves a node alone that did not take its writes.
-const retry = 5 * time.Millisecond
-
-// pace keeps all writers together at writeRate: where a master is dead, the others get more.
-type pace struct {
+// load is shared by all writers. Each batch takes a turn, which limits them to writeRate in all.
+type load struct {
+	turns  <-chan time.Time
 	began  time.Time
 	writes atomic.Int64
 }
@@ -132,13 +130,12 @@ type pace struct {
 // batch writes to every key once and waits for a replica. The reply to a write is the number before, which may not be less than one
 // that was replicated.
 func (w *confirmed) batch() {
-	<-time.After(time.Until(w.total.began.Add(time.Duration(w.total.writes.Load()) * time.Second / writeRate)))
+	<-w.total.turns
 	if w.c == nil {
 		w.at++
 		var err error
 		if w.c, err = dial(w.shard.nodes[w.at%2].Addr().String()); err != nil {
 			w.c = nil
-			<-time.After(retry)
 			return
 		}
 	}
@@ -189,7 +186,6 @@ func (w *confirmed) name(writer int) {
 }
 
 func (w *confirmed) hangUp() {
-	<-time.After(retry)
 	w.c.nc.Close()
 	w.c = nil
 }

@@ -108,7 +108,9 @@ func (m *moment) enter(p *killPair, from, to int) {
 	}
 	if m.let {
 		p.gateways[from].set()
-		<-time.After(time.Duration(p.rand.IntN(3000)) * time.Microsecond)
+		for range p.rand.IntN(30) { // the migration advances by a random number of turns of the event loop
+			dest.ask("PING")
+		}
 	}
 }
 

@@ -205,8 +205,9 @@ func (w *changer) run(stop *atomic.Bool) error {
 	}
 	defer func() { c.nc.Close() }()
 	const least, most = 12, 1000 // at once: more when the server was slow
+	turns := time.Tick(least * 4 * time.Second / writeRate)
 	for began, sent := time.Now(), 0; !stop.Load(); {
-		<-time.After(time.Until(began.Add(time.Duration(sent+least) * 4 * time.Second / writeRate)))
+		<-turns
 		left := make([][]string, min(int(time.Since(began)*writeRate/4/time.Second)-sent, most))
 		sent += len(left)
 		for i := range left {

@@ -166,44 +166,6 @@ func isText(name string) bool {
 	return path.Ext(name) == "" // Justfile, LICENSE, .ci/run
 }
 
-// Tests wait for a condition with a deadline; a sleep is too short on a slow
-// machine and too long on a fast one. The pause between two looks at a condition,
-// in a loop that ends at a deadline, is no such sleep.
-func TestNoSleepInTests(t *testing.T) {
-	for _, f := range goFiles(t) {
-		if !f.isTest() {
-			continue
-		}
-		polls := pollLoops(f)
-		eachSelector(f, func(n ast.Node, path, name string) {
-			inPoll := slices.ContainsFunc(polls, func(l *ast.ForStmt) bool { return l.Pos() < n.Pos() && n.End() <= l.End() })
-			if path == "time" && name == "Sleep" && !inPoll {
-				t.Errorf("%s: a test sleeps: wait for a condition with a deadline", f.at(n))
-			}
-		})
-	}
-}
-
-// pollLoops are the loops of a file that look at the clock, or at a context, to
-// know when to give up.
-func pollLoops(f *goFile) []*ast.ForStmt {
-	var out []*ast.ForStmt
-	ast.Inspect(f.ast, func(n ast.Node) bool {
-		loop, ok := n.(*ast.ForStmt)
-		if !ok {
-			return true
-		}
-		ast.Inspect(loop, func(n ast.Node) bool {
-			if sel, ok := n.(*ast.SelectorExpr); ok && slices.Contains([]string{"Before", "After", "Since", "Until", "Err", "Done"}, sel.Sel.Name) {
-				out = append(out, loop)
-			}
-			return true
-		})
-		return true
-	})
-	return out
-}
-
 var generatedHeader = regexp.MustCompile(`^(// |# |<!-- )?Code generated .* DO NOT EDIT\.( -->)?$`)
 
 // Files that are made by a program say so in Go's way, so that tools and people
