@@ -1,12 +1,16 @@
-# Each recipe is one command that the README names; nothing is hidden here.
+# Each recipe is a single command that also works without just.
 
 # The main job: every case on real Redis and on the bundled node.
 run *ARGS:
     go run ./cmd/slotdiff run {{ARGS}}
 
-# Every test. SLOTDIFF_REQUIRE_ORACLE=1 makes a missing real Redis a failure.
+# The tests. SLOTDIFF_REQUIRE_ORACLE=1 makes a missing real Redis a failure.
 test:
     go test ./...
+
+# The same with the long tests: campaigns, client libraries under failover, reproducible releases.
+test-long:
+    SLOTDIFF_LONG=1 go test -timeout 60m ./...
 
 race:
     go test -race ./...

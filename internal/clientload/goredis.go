@@ -55,11 +55,11 @@ func (g goRedis) publish(ctx context.Context, channel, message string) error {
 	return g.c.Publish(ctx, channel, message).Err()
 }
 
-func (g goRedis) listen(ctx context.Context, channel string, heard func(string), _ func(error)) {
+func (g goRedis) listen(ctx context.Context, channel string, received func(string), _ func(error)) {
 	sub := g.c.Subscribe(ctx, channel) // it subscribes again by itself
 	defer sub.Close()
 	for m := range sub.Channel() {
-		heard(m.Payload)
+		received(m.Payload)
 	}
 }
 

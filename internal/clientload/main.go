@@ -27,8 +27,8 @@ type caller interface {
 	transaction(ctx context.Context, keys []string, value string) error
 	script(ctx context.Context, key, value string) (string, error)
 	publish(ctx context.Context, channel, message string) error
-	// listen tells of every message until the context ends, and of the errors that end a subscription.
-	listen(ctx context.Context, channel string, heard func(message string), failed func(error))
+	// listen reports every message until the context ends, and the errors that end a subscription.
+	listen(ctx context.Context, channel string, received func(message string), failed func(error))
 	close()
 }
 
@@ -68,11 +68,11 @@ func run(name string, tags []string, workers int, addrs []string) error {
 	notes := &notes{phase: "start", report: Report{Done: map[string]int{}, Errors: map[string]int{}}}
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	ear := listen(ctx, c, name, notes)
+	subscriber := listen(ctx, c, name, notes)
 	var wg sync.WaitGroup
 	var all []*worker
 	for i := range workers {
-		w := newWorker(c, notes, fmt.Sprintf("%s:%d", name, i), tags, ear.channel)
+		w := newWorker(c, notes, fmt.Sprintf("%s:%d", name, i), tags, subscriber.channel)
 		all = append(all, w)
 		wg.Go(func() { w.run(ctx) })
 	}
@@ -88,7 +88,7 @@ func run(name string, tags []string, workers int, addrs []string) error {
 	for _, w := range all {
 		wg.Go(w.check)
 	}
-	wg.Go(ear.check)
+	wg.Go(subscriber.check)
 	wg.Wait()
 	return out.Encode(notes.report)
 }

@@ -63,7 +63,7 @@ func (r radixCaller) publish(ctx context.Context, channel, message string) error
 	return r.c.Do(ctx, radix.Cmd(nil, "PUBLISH", channel, message))
 }
 
-func (r radixCaller) listen(ctx context.Context, channel string, heard func(string), failed func(error)) {
+func (r radixCaller) listen(ctx context.Context, channel string, received func(string), failed func(error)) {
 	anyNode := func() (network, addr string, err error) {
 		nodes := r.c.Topo()
 		return "tcp", nodes[rand.IntN(len(nodes))].Addr, nil
@@ -78,7 +78,7 @@ func (r radixCaller) listen(ctx context.Context, channel string, heard func(stri
 			for err == nil {
 				var m radix.PubSubMessage
 				if m, err = sub.Next(ctx); err == nil {
-					heard(string(m.Message))
+					received(string(m.Message))
 				}
 			}
 		}

@@ -67,9 +67,9 @@ func (r rueidisCaller) publish(ctx context.Context, channel, message string) err
 	return r.c.Do(ctx, r.c.B().Publish().Channel(channel).Message(message).Build()).Error()
 }
 
-func (r rueidisCaller) listen(ctx context.Context, channel string, heard func(string), failed func(error)) {
+func (r rueidisCaller) listen(ctx context.Context, channel string, received func(string), failed func(error)) {
 	for ctx.Err() == nil {
-		err := r.c.Receive(ctx, r.c.B().Subscribe().Channel(channel).Build(), func(m rueidis.PubSubMessage) { heard(m.Message) })
+		err := r.c.Receive(ctx, r.c.B().Subscribe().Channel(channel).Build(), func(m rueidis.PubSubMessage) { received(m.Message) })
 		if err != nil {
 			failed(err)
 		}

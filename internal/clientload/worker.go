@@ -144,20 +144,20 @@ func (w *worker) check() {
 	}
 }
 
-// ear is a subscription.
-type ear struct {
-	c       caller
-	notes   *notes
-	channel string
-	heard   chan string
+// subscriber is a subscription.
+type subscriber struct {
+	c        caller
+	notes    *notes
+	channel  string
+	received chan string
 }
 
-func listen(ctx context.Context, c caller, name string, n *notes) *ear {
-	e := &ear{c: c, notes: n, channel: "news:" + name, heard: make(chan string, 1)}
+func listen(ctx context.Context, c caller, name string, n *notes) *subscriber {
+	e := &subscriber{c: c, notes: n, channel: "news:" + name, received: make(chan string, 1)}
 	go c.listen(context.WithoutCancel(ctx), e.channel, func(message string) {
 		n.add("message", nil)
 		select {
-		case e.heard <- message:
+		case e.received <- message:
 		default: // only the end asks
 		}
 	}, func(err error) { n.add("subscription", err) })
@@ -165,13 +165,13 @@ func listen(ctx context.Context, c caller, name string, n *notes) *ear {
 }
 
 // check publishes until the subscriber hears it: it must have found its way back after whatever happened.
-func (e *ear) check() {
+func (e *subscriber) check() {
 	deadline := time.After(waitLimit)
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		select {
-		case m := <-e.heard:
+		case m := <-e.received:
 			if m == "end" {
 				return
 			}

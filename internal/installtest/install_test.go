@@ -13,6 +13,8 @@ import (
 
 	"golang.org/x/mod/module"
 	modzip "golang.org/x/mod/zip"
+
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 // root is the root of the repository, relative to this package.
@@ -107,8 +109,8 @@ func fileURL(dir string) string {
 	return "file://" + slashed
 }
 
-// goEnv has go install write to folders of the test alone, and take the modules that this one needs from the cache of the
-// machine, which the build of this test has filled, before it asks elsewhere.
+// goEnv confines go install to the test's directories. Dependencies come from the machine's module cache, which the build of this
+// test has filled, before any proxy is asked.
 func goEnv(t *testing.T, bin string, proxies ...string) []string {
 	t.Helper()
 	known := strings.Split(strings.TrimSpace(run(t, root, nil, "go", "env", "GOMODCACHE", "GOPROXY")), "\n")
@@ -120,7 +122,7 @@ func goEnv(t *testing.T, bin string, proxies ...string) []string {
 	}
 }
 
-// The main job runs where nothing but the program is.
+// The installed binary runs cases without a checkout.
 func TestInstallFromProxy(t *testing.T) {
 	packed := moduleZip(t)
 	proxy, bin, empty := t.TempDir(), t.TempDir(), t.TempDir()
@@ -151,8 +153,9 @@ func TestInstallFromProxy(t *testing.T) {
 	}
 }
 
-// A repository gives the same, by a tag.
+// go install also works from a tag of the repository, without a proxy.
 func TestInstallFromRepository(t *testing.T) {
+	longtest.Skip(t)
 	repo, bin, empty := t.TempDir(), t.TempDir(), t.TempDir()
 	unpack(t, moduleZip(t), repo)
 	commit(t, repo)
@@ -179,6 +182,7 @@ func commit(t *testing.T, dir string) {
 
 // The same commit gives the same bytes, wherever it is built.
 func TestReleaseIsReproducible(t *testing.T) {
+	longtest.Skip(t)
 	packed := moduleZip(t)
 	platform := runtime.GOOS + "/" + runtime.GOARCH
 	var sums [2]string

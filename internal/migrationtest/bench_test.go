@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-// writeRate is how much clients write to the slots meanwhile, in commands a second.
+// writeRate is the rate at which clients write during a test, in commands per second.
 const writeRate = 5000
 
-// BenchmarkMigration does what TestSmallKeys does, often. The metrics are how long a migration takes from Redis to Redis, and those in which
-// slotnode takes part, as parts of that.
+// BenchmarkMigration repeats TestSmallKeys. It reports the duration of a migration from Redis to Redis, and the migrations in which
+// slotnode takes part as ratios to it.
 //
 //	go test ./internal/migrationtest -run '^$' -bench Migration -benchtime 5x -args -keys 200000
 func BenchmarkMigration(b *testing.B) {

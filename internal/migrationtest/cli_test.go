@@ -54,7 +54,7 @@ func TestRedisCLI(t *testing.T) {
 			}
 			c.run("del-node", "", n[0].Addr().String(), n[4].id)
 
-			// A move that stopped half-way, and a slot of nobody.
+			// Leave a migration half done, and a slot without an owner.
 			half := c.keysOf(n[2])[0]
 			of := fmt.Sprint(slot.Of([]byte(half)))
 			n[0].ask("CLUSTER", "SETSLOT", of, "IMPORTING", n[2].id)
@@ -83,7 +83,7 @@ func TestRedisCLI(t *testing.T) {
 	}
 }
 
-// newCLI returns the command that starts the redis-cli which came with the baseline's server.
+// newCLI returns the command that starts the redis-cli that came with the reference server.
 func newCLI(t *testing.T) []string {
 	t.Helper()
 	argv := slices.Clone(oracletest.Binary(t).Argv)

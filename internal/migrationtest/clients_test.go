@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -24,15 +25,16 @@ import (
 var (
 	rounds   = flag.Int("rounds", 1, "how often TestClients moves slots and fails masters over")
 	learn    = flag.Bool("learn", false, "TestClients adds what clients say of Redis to testdata/client-errors.txt, and leaves slotnode out")
-	slotnode = flag.String("slotnode", "", "a program of the node that TestClients plays, such as one built with -race")
+	slotnode = flag.String("slotnode", "", "a program of the node for TestClients to run, such as one built with -race")
 )
 
-// clientErrors has the errors that clients gave on Redis, "PHASE: WHAT: ERROR", one a line. Which of them come in one run is chance.
+// clientErrors has the errors that clients gave on Redis, "PHASE: WHAT: ERROR", one a line. A single run shows only some of them.
 const clientErrors = "testdata/client-errors.txt"
 
 // Clients at their default settings see no error that they would not see with Redis, and find all that was acknowledged, while slots move and
 // masters fail over.
 func TestClients(t *testing.T) {
+	longtest.Skip(t)
 	program := filepath.Join(t.TempDir(), "clientload")
 	build := exec.Command("go", "build", "-o", program, ".")
 	build.Dir = "../clientload" // a module of its own
@@ -49,7 +51,7 @@ func TestClients(t *testing.T) {
 		allowed[line] = true
 	}
 	t.Run("redis", func(t *testing.T) {
-		for e := range playClients(t, program, oracletest.Redis(t)) {
+		for e := range runClients(t, program, oracletest.Redis(t)) {
 			allowed[e] = true
 		}
 	})
@@ -61,7 +63,7 @@ func TestClients(t *testing.T) {
 		return
 	}
 	t.Run("slotnode", func(t *testing.T) {
-		for e, times := range playClients(t, program, ours(t)) {
+		for e, times := range runClients(t, program, ours(t)) {
 			before := "planned" + strings.TrimPrefix(e, "killed") // slots move after a kill too
 			if !allowed[e] && !allowed[before] {
 				t.Errorf("not with Redis: %s (%d times)", e, times)
@@ -94,11 +96,11 @@ type runningClient struct {
 	phases io.WriteCloser
 	out    *json.Decoder
 	cmd    *exec.Cmd
-	said   bytes.Buffer // go-redis tells of every connection that it loses
+	stderr bytes.Buffer // go-redis logs every connection that it loses
 }
 
-// playClients runs every client on a new cluster and returns their errors.
-func playClients(t *testing.T, program string, d oracle.Driver) map[string]int {
+// runClients runs every client on a new cluster and returns their errors.
+func runClients(t *testing.T, program string, d oracle.Driver) map[string]int {
 	shards := startShards(t, d)
 	var clients []*runningClient
 	for _, name := range []string{"go-redis", "rueidis", "radix"} {
@@ -195,7 +197,7 @@ func startClient(t *testing.T, program, name string, shards []*shard) *runningCl
 		args = append(args, s.nodes[0].Addr().String())
 	}
 	c := &runningClient{name: name, cmd: exec.CommandContext(t.Context(), program, args...)}
-	c.cmd.Stderr = &c.said
+	c.cmd.Stderr = &c.stderr
 	out, err := c.cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -210,13 +212,13 @@ func startClient(t *testing.T, program, name string, shards []*shard) *runningCl
 	return c
 }
 
-// end is what a client has to say that was told to stop.
+// end returns the report of a client whose input was closed.
 func (c *runningClient) end(t *testing.T) (r loadReport) {
 	if err := c.out.Decode(&r); err != nil {
 		t.Errorf("%s: %v", c.name, err)
 	}
 	if err := c.cmd.Wait(); err != nil {
-		t.Errorf("%s: %v\n%s", c.name, err, c.said.String())
+		t.Errorf("%s: %v\n%s", c.name, err, c.stderr.String())
 	}
 	return r
 }
@@ -243,15 +245,15 @@ func moveSlots(from, to *server, first, last int) {
 	}
 }
 
-// importSlots moves slots by CLUSTER MIGRATION. Their owner may not yet know of an owner before it.
+// importSlots moves slots by CLUSTER MIGRATION. It returns when the destination has completed the import.
 func importSlots(to *server, first, last int) {
 	to.t.Helper()
 	id := to.text("CLUSTER", "MIGRATION", "IMPORT", fmt.Sprint(first), fmt.Sprint(last))
 	to.until("CLUSTER MIGRATION STATUS ID "+id, "completed")
 }
 
-// failOver has the replica take over with the consent of its master. Redis gives up where an election before it has just expired, and says
-// so after five seconds.
+// failOver has the replica take over with the consent of its master. If an earlier election has just expired, Redis gives up after
+// five seconds, so the command is repeated.
 func (s *shard) failOver() {
 	next := s.nodes[1-s.master]
 	for began := time.Now(); !next.leads() && time.Since(began) < waitLimit; {

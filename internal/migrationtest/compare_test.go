@@ -19,7 +19,7 @@ func sides(b *testing.B) map[string]oracle.Driver {
 	return map[string]oracle.Driver{"redis": oracletest.Redis(b), "slotnode": oracletest.Bundled(b)}
 }
 
-// BenchmarkFailover says how long a replica takes to replace its master with default settings: when it is told to, and when the master is
+// BenchmarkFailover measures how long a replica takes to replace its master with default settings: on command, and when the master is
 // killed. Both clusters run at once.
 func BenchmarkFailover(b *testing.B) {
 	for b.Loop() {
@@ -62,7 +62,7 @@ func BenchmarkFailover(b *testing.B) {
 	}
 }
 
-// BenchmarkIdleClients says how much memory a client takes that says nothing, and how long one among them waits for an answer.
+// BenchmarkIdleClients measures the memory of an idle client, and the latency of an active one among them.
 func BenchmarkIdleClients(b *testing.B) {
 	for b.Loop() {
 		for name, d := range sides(b) {

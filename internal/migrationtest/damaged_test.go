@@ -20,14 +20,14 @@ import (
 var damages = flag.Int("damages", 4, "from how many damaged files of each kind TestDamagedFiles starts Redis and slotnode")
 
 // A node that finds a file cut anywhere, or with one byte changed, has the same keys and slots afterwards as Redis, or refuses to start and
-// names the file. It may be stricter than Redis, which takes some damage for data, and crashes of other.
+// names the file. It may be stricter than Redis, which loads some damaged files and crashes on others.
 func TestDamagedFiles(t *testing.T) {
 	redis, ours := oracletest.Redis(t), oracletest.Bundled(t)
 	for _, kind := range damageable(t) {
 		t.Run(kind.name, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(1, uint64(len(kind.name))))
 			for i := range *damages + 1 {
-				files, what := maps.Clone(kind.files), "whole"
+				files, what := maps.Clone(kind.files), "intact"
 				if i > 0 {
 					files[kind.file], what = damage(r, files[kind.file])
 				}
@@ -51,7 +51,7 @@ func TestDamagedFiles(t *testing.T) {
 
 type damaged struct {
 	name  string
-	file  string // that is damaged
+	file  string // the file to damage
 	files map[string][]byte
 	set   [][2]string
 }
@@ -80,7 +80,7 @@ func damageable(t *testing.T) []damaged {
 		}
 		log = resp.AppendCommandStrings(log, words...)
 	}
-	// The node knows itself alone: an address that is changed is dialled by nobody.
+	// The node has no peers, so it never dials a damaged address.
 	nodes := []byte(strings.Repeat("a", 40) + " 127.0.0.1:7000@17000,host,tls-port=0,nodename=n,shard-id=" + strings.Repeat("1", 40) +
 		" myself,master - 0 0 1 connected 0-9 10 11-16383\nvars currentEpoch 2 lastVoteEpoch 1\n")
 	const base, incr, manifest = "appendonly.aof.1.base.rdb", "appendonly.aof.1.incr.aof", "appendonly.aof.manifest"
@@ -101,21 +101,21 @@ func damageable(t *testing.T) []damaged {
 }
 
 // damage cuts a file or changes one byte, and says what it did.
-func damage(r *rand.Rand, whole []byte) (bad []byte, what string) {
-	at := r.IntN(len(whole))
+func damage(r *rand.Rand, intact []byte) (bad []byte, what string) {
+	at := r.IntN(len(intact))
 	if r.IntN(2) == 0 {
-		return whole[:at], fmt.Sprintf("cut at %d", at)
+		return intact[:at], fmt.Sprintf("cut at %d", at)
 	}
-	bad = slices.Clone(whole)
+	bad = slices.Clone(intact)
 	bad[at] ^= byte(1 + r.IntN(255))
-	return bad, fmt.Sprintf("%q for %q at %d", bad[at], whole[at], at)
+	return bad, fmt.Sprintf("%q for %q at %d", bad[at], intact[at], at)
 }
 
 // outcome is what became of a start.
 type outcome struct {
-	status string // how the server ended, "": it runs
+	status string // how the server exited; empty if it is running
 	log    string // if it ended
-	data   string // what it has
+	data   string // a description of its keys and slots
 }
 
 func startFrom(t *testing.T, d oracle.Driver, files map[string][]byte, set [][2]string) (o outcome) {
@@ -138,7 +138,7 @@ func startFrom(t *testing.T, d oracle.Driver, files map[string][]byte, set [][2]
 	defer c.nc.Close()
 	for _, words := range [][]string{{"DBSIZE"}, {"DEBUG", "DIGEST"}, {"CLUSTER", "NODES"}} {
 		v, err := c.do(words...)
-		if err != nil { // Redis crashes of some data when it looks at them
+		if err != nil { // Redis crashes when it reads some damaged values
 			return outcome{status: err.Error(), log: n.Log()}
 		}
 		o.data += resp.Text(v) + "\n"

@@ -1,6 +1,6 @@
-// Package migrationtest moves data between real Redis and the bundled node, in every way there is: slots, replicas, redis-cli. Meanwhile
-// clients write, masters are killed, disks are full and replicas slow. Then every key is compared with what the clients were told. The
-// package has nothing for others to import.
+// Package migrationtest moves data between real Redis and the bundled node by slot migration, replication and redis-cli. Meanwhile
+// clients write, masters are killed, disks fill up and replicas stall. Then every key is compared with the acknowledged writes.
+// The package has only tests. The longer ones need SLOTDIFF_LONG=1, and flags scale them up:
 //
 //	go test ./internal/migrationtest -run SmallKeys -v -timeout 30m -args -keys 1000000
 //	go test ./internal/migrationtest -run Ends -v -timeout 30m -args -ends 0

@@ -13,10 +13,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-var ends = flag.Int("ends", 1, "how many ends of a side in a migration TestEnds plays for each pair and direction; 0: all, which takes five minutes")
+var ends = flag.Int("ends", 1, "at how many points of a migration TestEnds kills a side, for each pair and direction; 0: all, which takes five minutes")
 
-// Whichever side of a migration is killed, and whenever: when it is back, the slots have one owner, and that has every write that a client
-// was told of.
+// Either side of a migration may be killed at any time. After its restart the slots have one owner, which has every acknowledged write.
 func TestEnds(t *testing.T) {
 	ours, redis := processes(t), oracletest.Redis(t)
 	for i, test := range []struct {
@@ -47,7 +46,7 @@ func TestEnds(t *testing.T) {
 				}
 				e := left[from][0]
 				left[from] = left[from][1:]
-				p.play(e, from)
+				p.run(e, from)
 				if t.Failed() {
 					return
 				}
@@ -56,13 +55,13 @@ func TestEnds(t *testing.T) {
 	}
 }
 
-// end is the end of one side at a moment.
+// end says which side is killed, and at which moment.
 type end struct {
 	*moment
-	source bool // it is the source's
+	source bool // the source is killed, not the destination
 }
 
-// killPair is two nodes that keep their data in a log, each behind a gateway.
+// killPair is two nodes with append-only files, each behind a gateway.
 type killPair struct {
 	t        *testing.T
 	nodes    [2]*server
@@ -73,7 +72,7 @@ type killPair struct {
 }
 
 func newKillPair(t *testing.T, drivers [2]oracle.Driver, seed uint64) *killPair {
-	p := &killPair{t: t, rand: rand.New(rand.NewPCG(1, seed)), w: &counter{told: map[string]int{}, sent: map[string]int{}}}
+	p := &killPair{t: t, rand: rand.New(rand.NewPCG(1, seed)), w: &counter{acked: map[string]int{}, sent: map[string]int{}}}
 	for i, d := range drivers {
 		g := newGateway(t)
 		p.gateways[i] = g
@@ -87,8 +86,8 @@ func newKillPair(t *testing.T, drivers [2]oracle.Driver, seed uint64) *killPair 
 	return p
 }
 
-// play ends one side and compares everything when it is back.
-func (p *killPair) play(e end, from int) {
+// run kills one side and compares every key after its restart.
+func (p *killPair) run(e end, from int) {
 	p.t.Helper()
 	source, dest := p.nodes[from], p.nodes[1-from]
 	victim := dest
@@ -142,15 +141,15 @@ func (p *killPair) settle() {
 	}
 }
 
-// compare compares the keys of the owner with what the client was told. The other node has none.
+// compare compares the keys of the owner with the acknowledged writes. The other node has none.
 func (p *killPair) compare() {
 	p.t.Helper()
 	for _, key := range tagged {
 		got, _ := strconv.Atoi(string(p.nodes[p.owner].ask("GET", key).Str))
-		if got < p.w.told[key] || got > p.w.sent[key] {
-			p.t.Errorf("%s is %d, want %d to %d", key, got, p.w.told[key], p.w.sent[key])
+		if got < p.w.acked[key] || got > p.w.sent[key] {
+			p.t.Errorf("%s is %d, want %d to %d", key, got, p.w.acked[key], p.w.sent[key])
 		}
-		p.w.told[key], p.w.sent[key] = got, got
+		p.w.acked[key], p.w.sent[key] = got, got
 	}
 	p.nodes[1-p.owner].until("DBSIZE", ":0")
 }

@@ -86,7 +86,7 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// saveOnFullDisk checks that files which cannot be replaced stay as they are, and what the clients are told.
+// saveOnFullDisk checks that files which cannot be replaced stay as they are, and checks the errors that clients get.
 func saveOnFullDisk(t *testing.T, dir string, s *server) {
 	s.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	s.until("CLUSTER INFO", "cluster_state:ok")

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/asm"
 )
 
-// gateway is where a node says that it listens for clients. It passes on what comes, and holds a migration up at a [gate].
+// gateway is a proxy at the client port that a node announces. It can stall a migration at a [gate].
 type gateway struct {
 	t  testing.TB
 	l  net.Listener
@@ -22,11 +22,11 @@ type gateway struct {
 	conns    map[net.Conn]bool
 }
 
-// gate is a place in what two nodes say to each other in a migration.
+// gate is a position in the byte stream of a migration.
 type gate struct {
 	channel  asm.Channel
 	toSource bool
-	before   string // these bytes; they and all behind them wait
+	before   string // the first bytes that are held back
 	full     bool   // the sender's buffers fill behind it
 	opened   chan struct{}
 }
@@ -59,7 +59,7 @@ func newGateway(t testing.TB) *gateway {
 	return g
 }
 
-// set opens all gates and makes others.
+// set opens the current gates and installs new ones.
 func (g *gateway) set(gates ...*gate) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -119,7 +119,7 @@ func (g *gateway) serve(client net.Conn) {
 		g.channels++
 		g.mu.Unlock()
 	}
-	gone := make(chan struct{}) // either end is
+	gone := make(chan struct{}) // closed when either end has disconnected
 	var once sync.Once
 	end := func() { once.Do(func() { close(gone); client.Close(); node.Close() }) }
 	var both sync.WaitGroup
@@ -128,8 +128,7 @@ func (g *gateway) serve(client net.Conn) {
 	both.Wait()
 }
 
-// pass copies what is said until there is no more or nobody to hear it. What waits at a gate still arrives when who said it is gone, as it
-// does on a network.
+// pass copies bytes until either end disconnects. Bytes held at a gate still arrive after their sender has died, as they would on a network.
 func pass(from, to net.Conn, said []byte, gates []*gate, gone chan struct{}) {
 	more, quit, ended := make(chan []byte), make(chan struct{}), make(chan struct{})
 	go func() {
@@ -157,15 +156,15 @@ func pass(from, to net.Conn, said []byte, gates []*gate, gone chan struct{}) {
 		free, in := len(said), more
 		var opened chan struct{}
 		for _, gt := range gates {
-			at, whole := find(said, gt.before)
+			at, complete := find(said, gt.before)
 			if at >= free || gt.isOpen() {
 				continue
 			}
 			free = at
-			if whole {
+			if complete {
 				opened = gt.opened
 			}
-			if whole && gt.full {
+			if complete && gt.full {
 				in = nil
 			}
 		}
@@ -191,7 +190,7 @@ func pass(from, to net.Conn, said []byte, gates []*gate, gone chan struct{}) {
 }
 
 // find is where a text begins in what came, and whether all of it is there; the length of what came if there is nothing of it.
-func find(came []byte, text string) (at int, whole bool) {
+func find(came []byte, text string) (at int, complete bool) {
 	if at = bytes.Index(came, []byte(text)); at >= 0 {
 		return at, true
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/slot"
@@ -18,8 +19,9 @@ import (
 
 var kills = flag.Int("kills", 3, "how many masters TestKills kills; 100 take about ten minutes")
 
-// No write that a replica has confirmed is lost when its master is killed, whoever plays the two. Writers send 5,000 writes a second.
+// No write that a replica has confirmed is lost when its master is killed, with Redis and slotnode in either role. Writers send 5,000 writes a second.
 func TestKills(t *testing.T) {
+	longtest.Skip(t)
 	ours, redis := oracletest.Bundled(t), oracletest.Redis(t)
 	var shards []*shard
 	for i, drivers := range [][2]oracle.Driver{{ours, redis}, {redis, ours}, {ours, ours}} {
@@ -48,7 +50,7 @@ func TestKills(t *testing.T) {
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	var writers []*confirmed
-	total := &load{began: time.Now(), turns: time.Tick(batchSize * time.Second / writeRate)}
+	total := &throttle{began: time.Now(), turns: time.Tick(batchSize * time.Second / writeRate)}
 	for i := range 4 * len(shards) {
 		w := &confirmed{t: t, shard: shards[i%len(shards)], total: total}
 		w.name(i)
@@ -108,7 +110,7 @@ type confirmed struct {
 	t     *testing.T
 	shard *shard
 	keys  [batchSize]string
-	total *load
+	total *throttle
 
 	c          *client
 	at         int // the node of the shard that it asks
@@ -120,8 +122,8 @@ type confirmed struct {
 
 const batchSize = 50
 
-// load is shared by all writers. Each batch takes a turn, which limits them to writeRate in all.
-type load struct {
+// throttle is shared by all writers. Each batch takes a turn, which limits them to writeRate in all.
+type throttle struct {
 	turns  <-chan time.Time
 	began  time.Time
 	writes atomic.Int64

@@ -25,13 +25,13 @@ var tags = func() (list [100]string) {
 type writer struct {
 	name  string
 	rand  *rand.Rand
-	addr  string // of who owns the slots, as far as it knows
+	addr  string // the last known owner of the slots
 	conns map[string]*client
 	want  writeledger.Ledger
 	done  int
 }
 
-// write changes a key and notes what it was told.
+// write changes a key and records the reply.
 func (w *writer) write() error {
 	n := w.rand.IntN(40)
 	kind := writeledger.Kind(n) % writeledger.Kinds
@@ -79,7 +79,7 @@ func (w *writer) send(words []string) (v resp.Value, err error) {
 	return v, fmt.Errorf("%q is sent from one node to the other", words)
 }
 
-// load is some writers that go on until they are told to stop.
+// load is a group of writers that run until they are stopped.
 type load struct {
 	writers []*writer
 	stop    atomic.Bool

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// Slots that clients write to go to another node and back, whoever plays the two, and no write is lost or done twice.
+// Slots that clients write to go to another node and back, with Redis and slotnode in either role, and no write is lost or done twice.
 func TestUnderLoad(t *testing.T) {
 	for _, test := range []struct {
 		name         string

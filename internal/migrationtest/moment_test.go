@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/slotdiff/slotdiff/node/asm"
 )
@@ -20,10 +19,10 @@ type moment struct {
 	unset        [2][]string // those that end that
 	logged       string      // by the destination, where it does not answer in this state
 	large        bool        // much is written that the destination does not get
-	let          bool        // it goes on just before one side ends
+	let          bool        // the migration resumes just before the kill
 }
 
-// Commands by which gates are known.
+// Gates are placed before these commands.
 var (
 	auth        = "*3\r\n$4\r\nAUTH\r\n"
 	conf        = "*5\r\n$7\r\nCLUSTER\r\n$9\r\nSYNCSLOTS\r\n$4\r\nCONF\r\n$7\r\nNODE-ID\r\n"
@@ -38,8 +37,8 @@ func failPoint(channel, state string) []string {
 	return []string{"DEBUG", "ASM-FAILPOINT", channel, state}
 }
 
-// moments are all in which both servers can be held. The others pass within one turn of a server; "takeover" and "completed" end a side
-// while it is in them, or close to.
+// moments lists the states in which both servers can be held. The others pass within one turn of the event loop; "takeover" and
+// "completed" kill a side in or near those.
 var moments = []moment{
 	{name: "auth-reply", dest: "auth-reply", gates: []gate{{toSource: true, before: auth}}},
 	{name: "handshake-reply", dest: "handshake-reply", gates: []gate{{toSource: true, before: conf}}},
@@ -145,12 +144,12 @@ var tagged = func() (list []string) {
 
 // counter is a client that writes rising numbers to all keys in turn, one at a time.
 type counter struct {
-	conns      [2]*client     // to the source and the destination
-	told, sent map[string]int // what was acknowledged last, and what was sent last
-	wg         sync.WaitGroup
+	conns       [2]*client     // to the source and the destination
+	acked, sent map[string]int // what was acknowledged last, and what was sent last
+	wg          sync.WaitGroup
 }
 
-// begin writes until end, at first to the source, then to who has the slots.
+// begin writes until end, at first to the source, then to the owner of the slots.
 func (w *counter) begin(t testing.TB, nodes ...*server) {
 	t.Helper()
 	for i, s := range nodes {
@@ -168,7 +167,7 @@ func (w *counter) begin(t testing.TB, nodes ...*server) {
 			case err != nil:
 				return
 			case !v.IsError():
-				w.told[key] = w.sent[key]
+				w.acked[key] = w.sent[key]
 			case strings.HasPrefix(string(v.Str), "MOVED "):
 				at = 1 - at
 			}
@@ -176,7 +175,7 @@ func (w *counter) begin(t testing.TB, nodes ...*server) {
 	})
 }
 
-// end stops the client where it is. Of its last write nobody knows whether it was done.
+// end stops the client where it is. The outcome of its last write is unknown.
 func (w *counter) end() {
 	for _, c := range w.conns {
 		c.nc.Close()

@@ -20,7 +20,7 @@ var elements = flag.Int("elements", 200_000, "how many elements each value of Be
 
 // TestScale compares replies and data for values that have outgrown their compact encodings. The fuzzers rarely build those.
 func TestScale(t *testing.T) {
-	playScale(t, 3000, func(string, float64) {})
+	runScale(t, 3000, func(string, float64) {})
 }
 
 // BenchmarkScale prints each command's median round trip as a multiple of Redis's. A command that walks a whole value where Redis does
@@ -28,7 +28,7 @@ func TestScale(t *testing.T) {
 func BenchmarkScale(b *testing.B) {
 	for b.Loop() {
 		worst := 0.0
-		playScale(b, *elements, func(line string, ratio float64) {
+		runScale(b, *elements, func(line string, ratio float64) {
 			fmt.Printf("%8.1f  %s\n", ratio, line)
 			worst = max(worst, ratio)
 		})
@@ -36,8 +36,8 @@ func BenchmarkScale(b *testing.B) {
 	}
 }
 
-// playScale sends the lines of testdata/scale.txt to both servers in turn.
-func playScale(t testing.TB, size int, report func(line string, ratio float64)) {
+// runScale sends the lines of testdata/scale.txt to both servers in turn.
+func runScale(t testing.TB, size int, report func(line string, ratio float64)) {
 	const repetitions = 41
 	text, err := os.ReadFile("testdata/scale.txt")
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/process"
@@ -23,9 +24,10 @@ import (
 
 var smallKeys = flag.Int("keys", 20_000, "how many keys TestSmallKeys and BenchmarkMigration move; a million take two minutes")
 
-// Many small keys move from one node to the other and back while clients change them, whoever plays the two, and every key has what the
-// clients were told.
+// Many small keys move from one node to the other and back while clients change them, and no acknowledged write is lost.
+// Redis and slotnode take both roles.
 func TestSmallKeys(t *testing.T) {
+	longtest.Skip(t)
 	took := moveSmallKeys(t, 1)
 	base := medians(took["redis to redis"])
 	for _, way := range []string{"redis to redis", "ours to redis", "redis to ours", "ours to ours"} {
@@ -35,7 +37,7 @@ func TestSmallKeys(t *testing.T) {
 	}
 }
 
-// span is how long a migration took: on the clock, and on the processors for both nodes, which other work on the machine changes little.
+// span is the duration of a migration, and the CPU time of both nodes, which depends less on other load.
 type span struct{ wall, cpu time.Duration }
 
 func medians(list []span) span {
@@ -192,8 +194,8 @@ func firstValue(key string) string {
 type changer struct {
 	number int
 	rand   *rand.Rand
-	addr   string            // of who owns the slots, as far as it knows
-	want   map[string]string // what it has changed; "": there is no such key
+	addr   string            // the last known owner of the slots
+	want   map[string]string // a description of its keys and slots changed; "": there is no such key
 	done   int
 }
 
@@ -204,7 +206,7 @@ func (w *changer) run(stop *atomic.Bool) error {
 		return err
 	}
 	defer func() { c.nc.Close() }()
-	const least, most = 12, 1000 // at once: more when the server was slow
+	const least, most = 12, 1000 // writes per batch; more when the server was slow
 	turns := time.Tick(least * 4 * time.Second / writeRate)
 	for began, sent := time.Now(), 0; !stop.Load(); {
 		<-turns

@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// A replica that joins while clients write, loses its link and comes back has every write in the end, whoever plays the two and whether
-// the snapshot comes over a connection of its own.
+// A replica that joins while clients write, loses its link and comes back has every write in the end, with or without the RDB channel.
+// Redis and slotnode take both roles.
 func TestSyncUnderLoad(t *testing.T) {
 	for _, test := range []struct {
 		name            string
@@ -19,9 +19,9 @@ func TestSyncUnderLoad(t *testing.T) {
 		{"RedisToOurs", oracletest.Redis, oracletest.Bundled},
 		{"OursToRedis", oracletest.Bundled, oracletest.Redis},
 	} {
-		for _, beside := range []string{"yes", "no"} {
-			t.Run(test.name+"/"+beside, func(t *testing.T) {
-				set := [][2]string{{"repl-diskless-sync-delay", "0"}, {"repl-rdb-channel", beside}, {"repl-backlog-size", "64mb"}}
+		for _, rdbChannel := range []string{"yes", "no"} {
+			t.Run(test.name+"/"+rdbChannel, func(t *testing.T) {
+				set := [][2]string{{"repl-diskless-sync-delay", "0"}, {"repl-rdb-channel", rdbChannel}, {"repl-backlog-size", "64mb"}}
 				a, b := start(t, test.master(t), "master", set...), start(t, test.replica(t), "replica", set...)
 				a.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 				join(t, a, b)
@@ -29,7 +29,7 @@ func TestSyncUnderLoad(t *testing.T) {
 				a.until("CLUSTER COUNTKEYSINSLOT 5", ":4")
 				b.ask("CLUSTER", "REPLICATE", a.id)
 				b.until("INFO replication", "master_link_status:up")
-				if got, want := strings.Contains(a.Log(), "dedicated rdb channel"), beside == "yes"; got != want {
+				if got, want := strings.Contains(a.Log(), "dedicated rdb channel"), rdbChannel == "yes"; got != want {
 					t.Errorf("the snapshot came over a connection of its own: %v, want %v\n%s", got, want, a.Log())
 				}
 				a.ask("CLIENT", "KILL", "TYPE", "replica")

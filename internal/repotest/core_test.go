@@ -18,8 +18,8 @@ import (
 // pure are the packages whose every run must be a function of their input.
 var pure = []string{"node/cluster", "node/asm", "node/nodesconf"}
 
-// timeOfTheWall are the identifiers of package time that look at a clock or wait.
-var timeOfTheWall = map[string]bool{
+// clockFuncs are the identifiers of package time that look at a clock or wait.
+var clockFuncs = map[string]bool{
 	"Now": true, "Since": true, "Until": true, "Sleep": true, "After": true, "AfterFunc": true,
 	"Tick": true, "NewTicker": true, "NewTimer": true,
 }
@@ -32,7 +32,7 @@ func TestClockAndGoroutinesOfTheNode(t *testing.T) {
 			continue
 		}
 		eachSelector(f, func(n ast.Node, path, name string) {
-			if path == "time" && timeOfTheWall[name] {
+			if path == "time" && clockFuncs[name] {
 				t.Errorf("%s: time.%s: the clock belongs to node/server; elsewhere time is an argument", f.at(n), name)
 			}
 		})
@@ -45,7 +45,7 @@ func TestClockAndGoroutinesOfTheNode(t *testing.T) {
 	}
 }
 
-// The core takes chance from its configuration: a source of its own would make
+// The core takes its random source from its configuration: one of its own would make
 // two runs of the same events differ.
 func TestCoreHasNoChanceOfItsOwn(t *testing.T) {
 	for _, f := range goFiles(t) {
@@ -59,7 +59,7 @@ func TestCoreHasNoChanceOfItsOwn(t *testing.T) {
 			switch name {
 			case "Rand", "Source", "New": // the type, and a generator over a given source
 			default:
-				t.Errorf("%s: rand.%s: Config.Rand is the core's only source of chance", f.at(n), name)
+				t.Errorf("%s: rand.%s: Config.Rand is the core's only random source", f.at(n), name)
 			}
 		})
 	}
@@ -69,7 +69,7 @@ func TestCoreHasNoChanceOfItsOwn(t *testing.T) {
 // range or the line above it, with the reason.
 const orderFree = "order-free:"
 
-// The order of a map is chance. In the core a range over one must not reach an
+// The order of a map is random. In the core a range over one must not reach an
 // effect; one that does not says why.
 func TestCoreRangesOverNoMap(t *testing.T) {
 	var patterns []string
@@ -106,7 +106,7 @@ func TestCoreRangesOverNoMap(t *testing.T) {
 		for _, f := range syntax {
 			files++
 			for _, at := range mapRanges(fset, info, f) {
-				t.Errorf("%s: range over a map: its order is chance and would reach an effect; keep a sorted list, or say why not with \"// %s reason\"", at, orderFree)
+				t.Errorf("%s: range over a map: its order is random and would reach an effect; keep a sorted list, or say why not with \"// %s reason\"", at, orderFree)
 			}
 		}
 	}
@@ -149,7 +149,7 @@ func mapRanges(fset *token.FileSet, info *types.Info, f *ast.File) (at []token.P
 		switch n := n.(type) {
 		case *ast.RangeStmt:
 			over = n.X
-		case *ast.CallExpr: // maps.Keys and its like: the same chance as an iterator
+		case *ast.CallExpr: // maps.Keys and its like: iterators have the same random order
 			sel, ok := n.Fun.(*ast.SelectorExpr)
 			if !ok || len(n.Args) != 1 {
 				break

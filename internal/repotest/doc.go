@@ -3,7 +3,7 @@
 // cases, masks, packet rules, fuzz targets, generated pages and the README are
 // what they claim to be. Every message gives the reason of the rule it enforces.
 //
-// It has no code of its own and tests nobody's behaviour: only what can be read
+// It has no code of its own and tests no behavior: only what can be read
 // off the files. A rule about a folder that does not exist yet passes, and holds
 // from the day the folder is there.
 package repotest

@@ -45,7 +45,7 @@ var importRules = []importRule{
 		// nodesconf is text and back, as pure as the core whose snapshot it writes.
 		From: []string{"node/cluster", "node/asm", "node/nodesconf"}, Ours: []string{"slot", "wire/bus", "node/cluster", "node/asm", "node/nodesconf"},
 		NotDirectly: clockSocketLockLogChance, But: []string{"net/netip"},
-		Reason: "the core is a deterministic state machine: events in, effects out; a clock, socket, lock, log or chance of its own cannot be simulated",
+		Reason: "the core is a deterministic state machine: events in, effects out; a clock, socket, lock, log or random source of its own cannot be simulated",
 	},
 	{
 		From: []string{"node/policy"}, Ours: []string{"node/cluster"}, NotDirectly: clockSocketLockLogChance,
@@ -88,7 +88,7 @@ var importRules = []importRule{
 	},
 	{
 		From: []string{"harness/suite"}, Ours: []string{"harness/scenario", "harness/verdict", "oracle"},
-		Reason: "it knows when a case is played, not how",
+		Reason: "it decides when a case runs, not how",
 	},
 	{
 		From: []string{"harness/contract", "harness/verdict", "harness/textfile"}, Ours: []string{},
@@ -119,7 +119,7 @@ var importRules = []importRule{
 		From: []string{"harness/sim"}, Ours: []string{"slot", "wire/bus", "node/asm", "node/cluster", "node/nodesconf"},
 		NotDirectly: []string{"net", "net/", "os", "os/", "sync", "sync/", "time", "math/rand", "crypto/rand", "context", "runtime", "testing"},
 		But:         []string{"net/netip", "math/rand/v2"},
-		Reason:      "a simulated world has no clock, socket, file or chance but its own: it is the cores, and what its seed makes",
+		Reason:      "a simulation depends only on the cores and its seed, so it uses no real clock, socket, file or random source",
 	},
 	{
 		From: []string{"oracle"}, Exact: true,

@@ -44,7 +44,7 @@ func commandsOf(text string) []string {
 	return out
 }
 
-// What a document tells people to type exists: subcommands, their flags, recipes
+// Every command in the docs exists: subcommands, their flags, recipes
 // of the Justfile, folders given to go.
 func TestDocumentedCommandsExist(t *testing.T) {
 	help := helpOf(t)

@@ -143,7 +143,7 @@ func TestGofmt(t *testing.T) {
 // together so that this file does not match itself.
 var unfinished = regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|XX` + `X|HA` + `CK)\b|(?i)not\s+(yet\s+)?implem` + `ented`)
 
-// Nothing is put off: what is missing is an issue, not a comment.
+// Unfinished work belongs in the bug tracker, not in comments.
 func TestNothingUnfinished(t *testing.T) {
 	for _, name := range allFiles(t) {
 		if !isText(name) || below(name, "fixtures", "internal/repotest") || strings.Contains("/"+name, "/testdata/") || name == "go.sum" {
@@ -151,7 +151,7 @@ func TestNothingUnfinished(t *testing.T) {
 		}
 		for i, l := range strings.Split(read(t, name), "\n") {
 			if m := unfinished.FindString(l); m != "" {
-				t.Errorf("%s:%d: %q: what is missing is an issue, not a comment", name, i+1, m)
+				t.Errorf("%s:%d: %q: finish it, or move the note to the bug tracker", name, i+1, m)
 			}
 		}
 	}
