@@ -47,7 +47,7 @@ func (ch *chain) join() (*joined, error) {
 		c.Sections = append(c.Sections, sec)
 	}
 	var err error
-	if j.Case, err = runner.Sound(c); err != nil {
+	if j.Case, err = runner.Validate(c); err != nil {
 		return nil, fmt.Errorf("joining mutants: %w", err)
 	}
 	for _, sec := range j.Sections[1:] {

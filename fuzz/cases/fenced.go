@@ -48,7 +48,7 @@ func fenced(c *scenario.Case) *scenario.Case {
 	if fences == 0 {
 		return nil
 	}
-	sound, err := runner.Sound(&out)
+	sound, err := runner.Validate(&out)
 	if err != nil {
 		return nil
 	}

@@ -328,7 +328,7 @@ func (m *mutation) finish() *scenario.Case {
 		}
 		hurry(st)
 	}
-	out, err := runner.Sound(m.c)
+	out, err := runner.Validate(m.c)
 	if err != nil {
 		return nil
 	}

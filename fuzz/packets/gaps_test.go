@@ -51,7 +51,7 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 	if packets < 500 {
 		t.Errorf("%d packets were compared", packets)
 	}
-	c, err := runner.Sound(caseOf(generate(fromSeed(1), minPackets+1, options{gaps: &e.gaps}), nil, e.hidden, &e.gaps))
+	c, err := runner.Validate(caseOf(generate(fromSeed(1), minPackets+1, options{gaps: &e.gaps}), nil, e.hidden, &e.gaps))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -135,7 +135,7 @@ func TestServerWithOnlyPingIsFuzzed(t *testing.T) {
 	if err != nil || len(found) == 0 {
 		t.Fatalf("%d candidates, %v", len(found), err)
 	}
-	c, err := runner.Sound(found[0].Case)
+	c, err := runner.Validate(found[0].Case)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -65,7 +65,7 @@ func Case(ctx context.Context, c *scenario.Case, opts Options, shows Shows) (*sc
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, opts.Budget)
 	defer cancel()
-	best, err := runner.Sound(c)
+	best, err := runner.Validate(c)
 	if err != nil {
 		best = c.Clone()
 	}

@@ -28,7 +28,7 @@ func (r *reducer) try(candidates []*scenario.Case) []int {
 		if c == nil || r.ctx.Err() != nil {
 			continue
 		}
-		parsed, err := runner.Sound(c)
+		parsed, err := runner.Validate(c)
 		if err != nil {
 			continue
 		}

@@ -83,7 +83,7 @@ func prepare(c Candidate, source string) (*scenario.Case, error) {
 
 // reparse gives a case as its text has it.
 func reparse(c *scenario.Case) (*scenario.Case, error) {
-	out, err := runner.Sound(c)
+	out, err := runner.Validate(c)
 	if err != nil {
 		return nil, fmt.Errorf("triage: %w", err)
 	}

@@ -383,7 +383,7 @@ func TestStop(t *testing.T) {
 
 // The result that an engine brings replaces the first run, although the saved case has other line numbers.
 func TestResultOfTheEngine(t *testing.T) {
-	c, err := runner.Sound(steps("node a", "a PING", "a GET foo", "a DBSIZE"))
+	c, err := runner.Validate(steps("node a", "a PING", "a GET foo", "a DBSIZE"))
 	if err != nil {
 		t.Fatal(err)
 	}

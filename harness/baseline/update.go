@@ -249,7 +249,7 @@ func (n *novelty) entries(key string, shown map[place]bool) (out []known.Differe
 func faulty(sum *evidence.Summary) (out []known.Difference) {
 	titles, seen := map[string]string{}, map[string]bool{}
 	for i := range sum.Causes {
-		if e := &sum.Causes[i]; e.Rank() == evidence.Grave {
+		if e := &sum.Causes[i]; e.Rank() == evidence.Fatal {
 			titles[e.Cause] = e.Title
 		}
 	}

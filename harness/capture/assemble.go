@@ -11,18 +11,18 @@ import (
 	"github.com/gopacket/gopacket/layers"
 )
 
-// assembler sorts packets by the TCP connections that they belong to.
+// assembler groups packets by TCP connection.
 type assembler struct {
 	streams map[flow]*stream
 	order   []*stream
 	count   int
 }
 
-// add takes one packet. What is not TCP is passed over; the error is about a kind of network that cannot be read.
+// add processes one packet. It ignores anything but TCP, and returns an error for an unsupported link type.
 func (a *assembler) add(p packet) error {
 	dec := decoder(p.link)
 	if dec == nil {
-		return fmt.Errorf("link type %d cannot be read: capture on loopback or Ethernet", p.link)
+		return fmt.Errorf("unsupported link type %d; capture on loopback or Ethernet", p.link)
 	}
 	f, tcp := tcpOf(gopacket.NewPacket(p.data, dec, gopacket.NoCopy))
 	if tcp != nil {
@@ -34,7 +34,7 @@ func (a *assembler) add(p packet) error {
 func (a *assembler) tcp(f flow, tcp *layers.TCP, p packet) {
 	f.side = p.side
 	s := a.streams[f]
-	if s == nil || tcp.SYN { // the same ports may be used again
+	if s == nil || tcp.SYN { // a SYN starts a new connection on the same ports
 		s = &stream{flow: f}
 		if a.streams == nil {
 			a.streams = map[flow]*stream{}
@@ -50,7 +50,7 @@ func (a *assembler) tcp(f flow, tcp *layers.TCP, p packet) {
 	s.add(segment{order: a.count, at: p.at, seq: s.extend(tcp.Seq), data: bytes.Clone(tcp.Payload), note: p.note})
 }
 
-// messages gives what all connections carried, in the order of time.
+// messages returns the content of all connections in time order.
 func (a *assembler) messages() []Message {
 	var all []Message
 	for _, s := range a.order {
@@ -60,7 +60,7 @@ func (a *assembler) messages() []Message {
 	return all
 }
 
-// Types of links that carry IP packets without a header of their own, as pcap numbers them.
+// These pcap link types carry raw IP packets, without a link header.
 const (
 	linkRawBSD     = 12
 	linkRawOpenBSD = 14
@@ -68,7 +68,7 @@ const (
 	linkIPv6       = 229
 )
 
-// decoder reads the packets of a type of link, nil if nothing here does.
+// decoder returns the decoder for a link type, or nil if there is none.
 func decoder(link layers.LinkType) gopacket.Decoder {
 	switch link {
 	case linkRawBSD, linkRawOpenBSD, linkIPv4, linkIPv6:
@@ -80,7 +80,7 @@ func decoder(link layers.LinkType) gopacket.Decoder {
 	return link
 }
 
-// tcpOf is the flow and the TCP layer of a packet, nil if it has none.
+// tcpOf returns the flow and the TCP layer of a packet. The layer is nil if there is none.
 func tcpOf(p gopacket.Packet) (flow, *layers.TCP) {
 	tcp, ok := p.Layer(layers.LayerTypeTCP).(*layers.TCP)
 	if !ok || p.NetworkLayer() == nil {
@@ -94,8 +94,8 @@ func tcpOf(p gopacket.Packet) (flow, *layers.TCP) {
 	return flow{from: netip.AddrPortFrom(src, uint16(tcp.SrcPort)), to: netip.AddrPortFrom(dst, uint16(tcp.DstPort))}, tcp
 }
 
-// Frames reads packets that were captured without a file around them, such as tcpdump and Wireshark print them, each
-// from its Ethernet or IP header on. ok is false if the first of them is no such packet.
+// Frames reads packets without a capture file around them, as tcpdump and Wireshark print them. Each starts at its Ethernet or IP header.
+// ok is false if the first is not such a packet.
 func Frames(frames [][]byte) (messages []Message, ok bool) {
 	var a assembler
 	for i, f := range frames {
@@ -104,13 +104,13 @@ func Frames(frames [][]byte) (messages []Message, ok bool) {
 			return nil, false
 		}
 		if err := a.add(packet{data: f, link: link}); err != nil {
-			panic(err) // guess knows what can be read
+			panic(err) // guess returns only supported link types
 		}
 	}
 	return a.messages(), true
 }
 
-// guess finds the type of link in whose packets the bytes are a whole TCP packet.
+// guess finds the link type under which frame parses as a TCP packet.
 func guess(frame []byte) (layers.LinkType, bool) {
 	for _, link := range []layers.LinkType{layers.LinkTypeRaw, layers.LinkTypeEthernet, layers.LinkTypeLinuxSLL, layers.LinkTypeLinuxSLL2, layers.LinkTypeNull} {
 		if _, tcp := tcpOf(gopacket.NewPacket(frame, link, gopacket.NoCopy)); tcp != nil {

@@ -8,19 +8,19 @@ import (
 
 // Message is one cluster-bus packet of a file, or a run of other bytes.
 type Message struct {
-	At   time.Time // of its last byte
-	Side string    // name of the interface
+	At   time.Time // when its last byte arrived
+	Side string    // the name of the capture interface
 	From netip.AddrPort
 	To   netip.AddrPort
-	Note string // comment of the packet it began in
-	// Bus tells that Bytes are one frame of the cluster bus, or with Err a part of one.
+	Note string // the comment of the packet in which it began
+	// Bus is set if Bytes is one cluster-bus frame or, with Err, part of one.
 	Bus   bool
 	Bytes []byte
-	// Err says why a frame ends early: the link broke its framing, or bytes are missing in the file. [ErrLeftOut]
-	// stands for the rest of a frame whose beginning is missing. Other traffic has an error if bytes are missing after it.
+	// Err says why a frame is incomplete: the framing is invalid, or bytes are missing from the file. It is [ErrLeftOut] for the rest of a
+	// frame whose beginning is missing. Other traffic has an error if bytes are missing after it.
 	Err error
 
-	order int // of its last segment in the file, for equal times
+	order int // the position of its last segment in the file; it breaks ties in At
 }
 
 // ErrLeftOut is the error of bytes that belong to a frame whose beginning the file does not have.

@@ -27,10 +27,9 @@ type packet struct {
 	note string
 }
 
-// Read takes a capture, of a Writer or captured on a network, as pcapng or pcap, compressed by gzip or not, and gives
-// what its TCP connections carried, in the order of time. A direction of the cluster bus is cut into frames, from the first on whose beginning the
-// file has; of any other each segment is a message. Segments that came twice or out of order are put right. With an
-// error, what could be read before it is returned too.
+// Read parses a pcapng or pcap file, optionally gzipped, and returns the content of its TCP connections in time order. Cluster-bus traffic
+// is split into frames, starting with the first whose beginning was captured. In other traffic, each segment is a message. Duplicate and
+// reordered segments are repaired. On an error, it also returns what it read before.
 func Read(r io.Reader) ([]Message, error) {
 	br := bufio.NewReader(r)
 	if magic, _ := br.Peek(2); bytes.Equal(magic, gzipMagic) {
@@ -62,13 +61,13 @@ func Read(r io.Reader) ([]Message, error) {
 
 var (
 	gzipMagic = []byte{0x1f, 0x8b}
-	// pcapngMagic is the type of the block with which every pcapng file begins.
+	// pcapngMagic is the type of the first block of every pcapng file.
 	pcapngMagic = []byte{0x0a, 0x0d, 0x0d, 0x0a}
-	// pcapMagics are those of microseconds and nanoseconds, in both orders of bytes.
+	// pcapMagics are the magic numbers for microsecond and nanosecond timestamps, in both byte orders.
 	pcapMagics = [][]byte{{0xd4, 0xc3, 0xb2, 0xa1}, {0xa1, 0xb2, 0xc3, 0xd4}, {0x4d, 0x3c, 0xb2, 0xa1}, {0xa1, 0xb2, 0x3c, 0x4d}}
 )
 
-// Is reports whether b begins as a file does that Read takes.
+// Is reports whether b starts like a file that Read accepts.
 func Is(b []byte) bool {
 	return bytes.HasPrefix(b, pcapngMagic) || bytes.HasPrefix(b, gzipMagic) ||
 		slices.ContainsFunc(pcapMagics, func(m []byte) bool { return bytes.HasPrefix(b, m) })

@@ -14,15 +14,15 @@ import (
 // segment is the payload of one TCP packet.
 type segment struct {
 	at   time.Time
-	seq  int64 // of its first byte, counted on where the protocol's number wraps
+	seq  int64 // the sequence number of its first byte, extended so that it does not wrap
 	data []byte
 	note string
 	// order counts the packets of the file.
 	order int
 }
 
-// stream is one direction of a connection. Its segments are put in order when all are there: those of a capture come
-// twice, late, cut short or not at all.
+// stream is one direction of a connection. Its segments are sorted only once all are read, because captured segments may be duplicated,
+// late, truncated or missing.
 type stream struct {
 	flow
 	segments []segment
@@ -31,7 +31,7 @@ type stream struct {
 	known    bool  // next is set
 }
 
-// extend counts a sequence number on from the last one.
+// extend converts a 32-bit sequence number to 64 bits, relative to the last one.
 func (s *stream) extend(seq uint32) int64 {
 	if !s.known {
 		return int64(seq)
@@ -47,18 +47,18 @@ func (s *stream) add(seg segment) {
 	s.next, s.known = seg.seq+int64(len(seg.data)), true
 }
 
-// run is what a direction has without a gap.
+// run is a part of a stream without gaps.
 type run struct {
 	segments []segment
 	data     []byte
-	missing  int64 // bytes between it and the next run, 0 behind the last
+	missing  int64 // the bytes between it and the next run; 0 for the last
 }
 
 func (r *run) gap() error {
-	return fmt.Errorf("%d bytes that follow are missing in the file", r.missing)
+	return fmt.Errorf("the next %d bytes are missing from the capture", r.missing)
 }
 
-// runs puts the segments in order, drops what came twice, and joins them up to each gap.
+// runs sorts the segments, drops duplicates, and joins them up to each gap.
 func (s *stream) runs() []run {
 	slices.SortStableFunc(s.segments, func(a, b segment) int { return cmp.Compare(a.seq, b.seq) })
 	var out []run
@@ -84,14 +84,14 @@ func (s *stream) runs() []run {
 	return out
 }
 
-// messages cuts the stream into the frames of the cluster bus, where it is one, else into its segments.
+// messages splits the stream into frames if it is a cluster-bus link, and otherwise into its segments.
 func (s *stream) messages() []Message {
 	runs := s.runs()
 	if len(runs) == 0 {
 		return nil
 	}
 	isBus := startsFrame(runs[0].data)
-	if !isBus && !s.opened { // the capture joined a link that was there
+	if !isBus && !s.opened { // the capture started after the link was opened
 		isBus = slices.ContainsFunc(runs, func(r run) bool { return firstFrame(r.data) < len(r.data) })
 	}
 	var out []Message
@@ -108,7 +108,7 @@ func (s *stream) messages() []Message {
 	return out
 }
 
-// plain gives the bytes of a run from an offset on, a message a segment.
+// plain returns the bytes of a run from an offset on, one message per segment.
 func (s *stream) plain(r run, from int) []Message {
 	var out []Message
 	at := 0
@@ -121,7 +121,7 @@ func (s *stream) plain(r run, from int) []Message {
 	return out
 }
 
-// cut gives the frames of a run. It begins at the first that is whole from its start on.
+// cut returns the frames of a run, starting with the first whose beginning it has.
 func (s *stream) cut(r run) []Message {
 	var out []Message
 	at := firstFrame(r.data)
@@ -135,7 +135,7 @@ func (s *stream) cut(r run) []Message {
 		first, _ := r.segmentAt(at)
 		n, err := bus.FrameLen(rest)
 		switch {
-		case err != nil: // the link ends here; what was sent after it is no packet
+		case err != nil: // a node would close the link here, so the rest is not framed
 			last, end := r.segmentAt(at + bus.PrefixLen - 1)
 			out = append(out, s.message(last, first.note, r.data[at:end], true, err))
 			return append(out, s.plain(r, end)...)
@@ -154,7 +154,7 @@ func (s *stream) cut(r run) []Message {
 	return out
 }
 
-// segmentAt is the segment that holds a byte of the run, and where it ends.
+// segmentAt returns the segment that holds a byte of the run, and the offset of its end.
 func (r *run) segmentAt(offset int) (segment, int) {
 	i, _ := slices.BinarySearchFunc(r.segments, r.segments[0].seq+int64(offset), func(s segment, seq int64) int {
 		if s.seq+int64(len(s.data)) <= seq {
@@ -172,13 +172,13 @@ func (s *stream) message(last segment, note string, b []byte, isBus bool, err er
 
 var signature = []byte(bus.Signature)
 
-// startsFrame reports whether b begins as a frame does, as far as it goes.
+// startsFrame reports whether b could be the start of a frame.
 func startsFrame(b []byte) bool {
 	return bytes.HasPrefix(b, signature) || bytes.HasPrefix(signature, b)
 }
 
-// firstFrame is where the first frame of b begins, len(b) if none does. Text inside of a packet may look like the
-// beginning of one; behind a real one the next begins, or nothing is left.
+// firstFrame returns the offset of the first frame in b, or len(b) if there is none. A payload may contain the signature, so it prefers a
+// frame that is followed by another or by the end of b.
 func firstFrame(b []byte) int {
 	if startsFrame(b) {
 		return 0
@@ -202,14 +202,14 @@ func firstFrame(b []byte) int {
 	return maybe
 }
 
-// Cut gives the cluster-bus packets of bytes that were taken from one link.
+// Cut splits the bytes of one link into cluster-bus packets.
 func Cut(b []byte) []Message {
 	if len(b) == 0 {
 		return nil
 	}
 	s := &stream{}
 	r := run{segments: []segment{{data: b}}, data: b}
-	if firstFrame(b) == len(b) { // whatever it is, it is shown
+	if firstFrame(b) == len(b) { // no frame: return the bytes with an error
 		_, err := bus.FrameLen(b)
 		if err == nil {
 			err = io.ErrUnexpectedEOF

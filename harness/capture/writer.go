@@ -1,8 +1,6 @@
-// Package capture keeps what went over the links of a run as a pcapng file, which Wireshark, tcpdump and
-// slotdiff decode read.
+// Package capture reads packet captures, and writes the traffic of a run as a pcapng file for Wireshark, tcpdump and slotdiff decode.
 //
-// The harness plays both ends of nothing it captures, so the file is a reconstruction: the bytes and their order
-// in each direction are those that were read and written, the TCP and IP headers around them are made up. The
+// A written file is a reconstruction. The bytes and their order in each direction are real, but the TCP and IP headers are synthetic. The
 // package opens no socket and sniffs no network.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
@@ -28,7 +26,7 @@ type Kind uint8
 const (
 	Open  Kind = iota // From has connected to To
 	Data              // From has sent Bytes to To
-	Close             // From has closed; or To has, which is not told apart
+	Close             // either end has closed the connection
 )
 
 // Event is one thing that happened on a connection.
@@ -42,7 +40,7 @@ type Event struct {
 	Note  string // kept as the comment of the first packet; may be empty
 }
 
-// maxSegment is how many bytes one made-up segment carries: with its headers it fits an IP packet.
+// maxSegment is the payload limit of a synthetic segment, so that it fits in an IP packet with its headers.
 const maxSegment = 32 << 10
 
 // Writer writes one file. Its methods may be called from several goroutines.
@@ -68,8 +66,7 @@ type flowState struct {
 	open bool
 }
 
-// NewWriter starts a file. Each side becomes an interface of that name; there must be at least one. The comment
-// goes into the file's head.
+// NewWriter starts a file with an interface for each side. There must be at least one. The comment goes into the file header.
 func NewWriter(w io.Writer, comment string, sides ...string) (*Writer, error) {
 	if len(sides) == 0 {
 		return nil, fmt.Errorf("capture: no side given")
@@ -96,8 +93,7 @@ func NewWriter(w io.Writer, comment string, sides ...string) (*Writer, error) {
 	return c, nil
 }
 
-// Write adds an event. Data on a connection that was not opened opens it. The first error that writing meets is
-// kept and comes from every later Write and Flush.
+// Write adds an event. Data on an unopened connection opens it. The first write error is sticky: every later Write and Flush returns it.
 func (w *Writer) Write(ev Event) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -152,7 +148,7 @@ func (w *Writer) write(ev Event) error {
 	}
 }
 
-// open writes the three packets by which a connection begins.
+// open writes the three-way handshake.
 func (w *Writer) open(f flow, ev Event) error {
 	r := f.reverse()
 	w.flows[f] = &flowState{open: true}
@@ -169,7 +165,7 @@ func (w *Writer) open(f flow, ev Event) error {
 	return w.segment(f, ev, layers.TCP{ACK: true}, nil)
 }
 
-// close writes the packets by which a connection ends; a second close writes nothing.
+// close writes the closing handshake. A second close writes nothing.
 func (w *Writer) close(f flow, ev Event) error {
 	r := f.reverse()
 	if w.flows[f] == nil || !w.flows[f].open {

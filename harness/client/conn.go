@@ -1,7 +1,7 @@
-// Package client is the harness's client of a server under test: it sends commands as they are and gives back replies as they came, since
-// bytes are what is compared. It also says whether a server is well, and what any cluster node must show.
+// Package client is the harness's client for servers under test. It sends commands and returns replies unchanged, because bytes are what is
+// compared. It also checks a server's health and the invariants of a cluster node.
 //
-// It refuses to know what a right reply is, and to dial what the context does not allow.
+// It does not judge replies, and dials only the addresses that the context allows.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package client
@@ -24,33 +24,33 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Conn is one connection to a server. One goroutine uses it at a time.
+// Conn is one connection to a server. Only one goroutine may use it at a time.
 //
-// Single replies are read with Read, Do and Pipeline, and are the caller's to keep. Frames, Replies and Same give out a whole
-// window as it came, which is good until the next Begin.
+// Read, Do and Pipeline return parsed replies that the caller owns. Frames, Replies and Same consume raw bytes in the connection's buffer,
+// which are valid until the next Begin.
 type Conn struct {
-	// Timeout is how long a server may take to read what is written, and for each reply of Do and Pipeline.
+	// Timeout limits each write, and each reply of Do and Pipeline.
 	Timeout time.Duration
 
 	nc     net.Conn
 	scan   resp.Scanner
 	buf    []byte
-	start  int   // of what has not been given out
-	offset int64 // in the stream, of buf[0]
+	start  int   // the first byte of buf that has not been consumed
+	offset int64 // the stream offset of buf[0]
 	closed bool
 }
 
-// buffer is how much a connection reads at first.
+// buffer is the initial size of the read buffer.
 const buffer = 16 << 10
 
-// ErrClosed says that the server has ended the connection.
+// ErrClosed means that the server closed the connection.
 var ErrClosed = errors.New("connection closed by the server")
 
 // Limits on what a server can make a connection hold.
 const (
 	MaxReply      = 32 << 20  // bytes of one reply that is parsed
-	maxReplyLines = 1 << 20   // of such a reply on the wire
-	maxWindow     = 512 << 20 // bytes of replies that are given out as they came
+	maxReplyLines = 1 << 20   // lines of one such reply on the wire
+	maxWindow     = 512 << 20 // bytes of raw replies held at once
 )
 
 // ErrTooLarge says that a server has exceeded a limit. The connection is closed, except after a [LongReply].
@@ -63,15 +63,15 @@ func (c *Conn) Refuse(limit string) error {
 	return fmt.Errorf("%w: more than %s", ErrTooLarge, limit)
 }
 
-// IsTimeout reports whether a server said nothing in time.
+// IsTimeout reports whether err is an I/O timeout.
 func IsTimeout(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }
 
-// ReplyError is an error reply where a text was wanted.
+// ReplyError is an error reply to a command that should return a string.
 type ReplyError struct{ Text string }
 
 func (e *ReplyError) Error() string { return "reply: -" + e.Text }
 
-// Dial opens a connection, within the timeout that it will have.
+// Dial opens a connection. timeout limits the dial and becomes [Conn.Timeout].
 func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (*Conn, error) {
 	nc, err := Open(ctx, addr, timeout)
 	if err != nil {
@@ -83,9 +83,9 @@ func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (*Con
 // Open dials a server.
 func Open(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.Conn, error) {
 	if !loopback.In(ctx).Host([]byte(addr.Addr().String())) {
-		return nil, fmt.Errorf("dial: %s is not on loopback, nor in a network that is allowed", addr)
+		return nil, fmt.Errorf("dial: %s is not on loopback or in an allowed network", addr)
 	}
-	// Over loopback nobody is gone without a word, and a keep-alive costs four system calls.
+	// On loopback a peer cannot vanish silently, and a keep-alive costs four system calls.
 	d := net.Dialer{Timeout: timeout, KeepAlive: -1}
 	nc, err := d.DialContext(ctx, "tcp", addr.String())
 	if err != nil {
@@ -94,12 +94,12 @@ func Open(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.
 	return nc, nil
 }
 
-// New speaks on a connection that is open.
+// New wraps an open connection.
 func New(nc net.Conn, timeout time.Duration) *Conn {
 	return &Conn{Timeout: timeout, nc: nc, scan: resp.Scanner{Limits: replyLimits}}
 }
 
-// Close ends the connection. A nil one has ended.
+// Close closes the connection. It does nothing if c is nil.
 func (c *Conn) Close() {
 	if c != nil {
 		c.closed = true
@@ -116,20 +116,20 @@ func (c *Conn) Reset() {
 // Closed reports whether either end is known to have ended the connection.
 func (c *Conn) Closed() bool { return c == nil || c.closed }
 
-// Write sends raw bytes, and gives the server Timeout for what is read next.
+// Write sends raw bytes, and sets the deadline of the following reads to Timeout.
 func (c *Conn) Write(b []byte) error {
 	if err := c.Wait(c.Timeout); err != nil {
 		return err
 	}
 	_, err := c.nc.Write(b)
-	return c.mind(err)
+	return c.translate(err)
 }
 
-// Wait gives the server time for what is read next.
+// Wait sets the connection's deadline to d from now.
 func (c *Conn) Wait(d time.Duration) error { return c.nc.SetDeadline(time.Now().Add(d)) }
 
-// mind translates the ways in which a peer can be gone into ErrClosed.
-func (c *Conn) mind(err error) error {
+// translate maps the errors that mean that the peer is gone to ErrClosed.
+func (c *Conn) translate(err error) error {
 	switch {
 	case err == nil:
 		return nil
@@ -140,8 +140,8 @@ func (c *Conn) mind(err error) error {
 	return err
 }
 
-// Read returns the next value that comes within d. Its error is a timeout (see IsTimeout), ErrClosed, ErrTooLarge or a *resp.FormatError,
-// behind which nothing can be read.
+// Read returns the next value that arrives within d. Its error is a timeout (see IsTimeout), ErrClosed, ErrTooLarge, or a
+// *resp.FormatError, after which nothing more can be read.
 func (c *Conn) Read(d time.Duration) (resp.Value, error) {
 	return c.ReadContext(context.Background(), d)
 }
@@ -150,7 +150,7 @@ func (c *Conn) Read(d time.Duration) (resp.Value, error) {
 func (c *Conn) ReadContext(ctx context.Context, d time.Duration) (resp.Value, error) {
 	if _, err := c.scan.Scan(c.buf[c.start:]); errors.Is(err, resp.ErrIncomplete) {
 		if err := c.nc.SetReadDeadline(time.Now().Add(d)); err != nil {
-			return resp.Value{}, c.mind(err)
+			return resp.Value{}, c.translate(err)
 		}
 		if ctx.Done() != nil {
 			defer context.AfterFunc(ctx, func() { _ = c.nc.SetReadDeadline(time.Now()) })() // it fails only if the read has failed
@@ -170,9 +170,9 @@ func (c *Conn) value() (resp.Value, error) {
 	case err != nil:
 		return resp.Value{}, err
 	case end-c.start > maxReplyLines && bytes.Count(c.buf[c.start:end], []byte("\r\n")) > maxReplyLines:
-		return resp.Value{}, newLongReply(c.give(end))
+		return resp.Value{}, newLongReply(c.consume(end))
 	}
-	v, _, err := resp.ParseLimited(slices.Clone(c.give(end)), replyLimits)
+	v, _, err := resp.ParseLimited(slices.Clone(c.consume(end)), replyLimits)
 	return v, err
 }
 
@@ -216,12 +216,12 @@ func (c *Conn) Pipeline(cmds ...[]string) ([]resp.Value, error) {
 	return out, nil
 }
 
-// Reserve makes room for replies of n bytes at once.
+// Reserve grows the buffer by n bytes.
 func (c *Conn) Reserve(n int) {
 	c.buf = slices.Grow(c.buf, n)
 }
 
-// Begin forgets what was given out.
+// Begin discards the bytes that have been consumed.
 func (c *Conn) Begin() {
 	if c.start == 0 {
 		return
@@ -231,7 +231,7 @@ func (c *Conn) Begin() {
 	c.buf, c.start = c.buf[:n], 0
 }
 
-// fill reads some more.
+// fill reads more bytes into the buffer.
 func (c *Conn) fill() error {
 	if len(c.buf) == cap(c.buf) {
 		grown := make([]byte, len(c.buf), max(buffer, 2*cap(c.buf)))
@@ -246,10 +246,10 @@ func (c *Conn) fill() error {
 	if err == nil {
 		err = io.ErrNoProgress
 	}
-	return c.mind(err)
+	return c.translate(err)
 }
 
-// next is where the value that begins at an index of buf ends. It holds at most limit bytes that were not given out.
+// next returns the end of the value that starts at buf[at]. It buffers at most limit unconsumed bytes.
 func (c *Conn) next(at, limit int) (end int, err error) {
 	for {
 		size, err := c.scan.Scan(c.buf[at:])
@@ -272,20 +272,20 @@ func (c *Conn) next(at, limit int) (end int, err error) {
 	}
 }
 
-func (c *Conn) give(end int) []byte {
+func (c *Conn) consume(end int) []byte {
 	b := c.buf[c.start:end]
 	c.start = end
 	return b
 }
 
-// Frames reads until n replies are there, push messages not counted, or, with a mark, until the reply that ends in
-// it. It returns the bytes and appends the end of each frame to ends. On an error they are what was framed before it.
+// Frames reads n replies, not counting push messages, or, if mark is set, up to the reply that ends with mark. It returns the bytes and
+// appends the end of each frame to ends. On an error it returns the complete frames so far.
 func (c *Conn) Frames(n int, mark []byte, ends []int) ([]byte, []int, error) {
 	at := c.start
 	for replies := 0; mark != nil || replies < n; {
 		end, err := c.next(at, maxWindow)
 		if err != nil {
-			return c.give(at), ends, err
+			return c.consume(at), ends, err
 		}
 		frame := c.buf[at:end]
 		at = end
@@ -297,7 +297,7 @@ func (c *Conn) Frames(n int, mark []byte, ends []int) ([]byte, []int, error) {
 			}
 		}
 	}
-	return c.give(at), ends, nil
+	return c.consume(at), ends, nil
 }
 
 // Replies reads n replies, push messages not counted, and returns their bytes.
@@ -313,11 +313,11 @@ func (c *Conn) Replies(n int) ([]byte, error) {
 		}
 		at = end
 	}
-	return c.give(at), nil
+	return c.consume(at), nil
 }
 
-// Same reads as many bytes as want has and reports whether they are equal; if not, or if the connection ends,
-// nothing is given out and Frames may look at the bytes once more.
+// Same reads len(want) bytes and reports whether they equal want. If they do not, or the connection ends, nothing is consumed, so Frames
+// can read them.
 func (c *Conn) Same(want []byte) bool {
 	for len(c.buf)-c.start < len(want) {
 		have := c.buf[c.start:]
@@ -332,7 +332,7 @@ func (c *Conn) Same(want []byte) bool {
 	return true
 }
 
-// Waiting reports whether some reply has come in, without waiting for one.
+// Waiting reports whether any reply data has arrived. It does not block.
 func (c *Conn) Waiting() bool {
 	if len(c.buf) > c.start {
 		return true

@@ -9,30 +9,30 @@ import (
 	"time"
 )
 
-// Server is as much of a server as its health shows in. Every oracle.Node is one.
+// Server is the part of a server that health checks need. Every oracle.Node implements it.
 type Server interface {
 	Addr() netip.AddrPort
-	// Done is closed when the server has ended, and Err says how.
+	// Done is closed when the server has exited, and Err says how.
 	Done() <-chan struct{}
 	Err() error
 }
 
-// A healthy server answers PING on a fresh connection within Pulse. One that misses it three times in a row hangs.
+// A healthy server answers PING on a new connection within Pulse. One that misses three in a row hangs.
 const (
 	Pulse = time.Second
 	tries = 3
 )
 
-// lastWords is how long a server may go on after it has stopped answering: real Redis writes a report of its crash.
-const lastWords = 3 * time.Second
+// crashReportTime is how long a server may live on after it stops answering. Redis uses it to write a crash report.
+const crashReportTime = 3 * time.Second
 
-// What Health finds.
+// Health returns these errors.
 var (
 	ErrEnded = errors.New("the server has ended")
 	ErrHangs = errors.New("no answer to PING")
 )
 
-// Ended returns how a server has ended, nil while it runs.
+// Ended returns how a server exited, or nil while it runs.
 func Ended(s Server) error {
 	select {
 	case <-s.Done():
@@ -45,8 +45,8 @@ func Ended(s Server) error {
 	return ErrEnded
 }
 
-// Health returns nil if a server answers, with whatever, and else ErrEnded or ErrHangs with more to say. The error of ctx, which
-// ended first, says nothing of the server.
+// Health returns nil if a server gives any answer to PING, and otherwise wraps ErrEnded or ErrHangs. If ctx ends first, it returns ctx's
+// error, which says nothing about the server.
 func Health(ctx context.Context, s Server) error {
 	var last error
 	for range tries {
@@ -57,7 +57,7 @@ func Health(ctx context.Context, s Server) error {
 			return ctx.Err()
 		}
 		if !IsTimeout(last) {
-			break // it hung up, or does not listen any more
+			break // it closed the connection or no longer listens
 		}
 	}
 	select {
@@ -65,7 +65,7 @@ func Health(ctx context.Context, s Server) error {
 		return Ended(s)
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(lastWords):
+	case <-time.After(crashReportTime):
 	}
 	if !IsTimeout(last) {
 		if last = Ping(ctx, s.Addr(), Pulse); last == nil {
@@ -88,7 +88,7 @@ func Ping(ctx context.Context, addr netip.AddrPort, within time.Duration) error 
 	return err
 }
 
-// bare strips the addresses from an error of package net: one port of them is another in every run.
+// bare strips the addresses from a net error, because the local port differs in every run.
 func bare(err error) error {
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return fmt.Errorf("%s: %w", op.Op, op.Err)

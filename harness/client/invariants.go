@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Invariants holds what a node says against itself: its view of the cluster, its role and the index of its keys. It returns the node's id, ""
-// where the node asks for a password and says nothing. The error is a *Broken where an invariant is.
+// Invariants checks that a node's view of the cluster, its role and its key index are consistent. It returns the node's id, or "" if the
+// node requires a password. A violation is returned as a *Broken.
 func (c *Conn) Invariants() (id string, err error) {
 	id, _, err = c.Check(0)
 	return id, err
@@ -47,18 +47,18 @@ func (c *Conn) Check(missing Missing) (id string, locked bool, err error) {
 
 // checkRole compares the role in CLUSTER NODES with the replies to ROLE and INFO replication.
 func checkRole(self Self, missing Missing, role resp.Value, info string) error {
-	said := ""
+	reported := ""
 	if len(role.Elems) > 0 {
-		said = string(role.Elems[0].Str)
+		reported = string(role.Elems[0].Str)
 	}
 	infoSays := func(role string) bool { return strings.Contains("\n"+info, "\nrole:"+role+"\r\n") }
 	// A restarted replica starts replication only once its master has an address (cluster_legacy.c:clusterCron).
 	// Until then, ROLE and INFO call it a master.
-	if self.MasterNoAddr && (said == "master" || missing&NoRole != 0 && infoSays("master")) {
+	if self.MasterNoAddr && (reported == "master" || missing&NoRole != 0 && infoSays("master")) {
 		self.Role = "master"
 	}
 	switch {
-	case missing&NoRole == 0 && said != self.Role:
+	case missing&NoRole == 0 && reported != self.Role:
 		return broken("ROLE says %q, CLUSTER NODES says %s", resp.Text(role), self.Role)
 	case missing&NoInfoReplication != 0 || infoSays(self.Role):
 		return nil
@@ -84,7 +84,7 @@ type Key struct {
 	Name string
 }
 
-// Keys returns every key, by slot and name: the order of KEYS is nobody's promise.
+// Keys returns every key, sorted by slot and name, because the order of KEYS is unspecified.
 func (c *Conn) Keys() ([]Key, error) {
 	v, err := c.Do("KEYS", "*")
 	if err != nil {
@@ -98,22 +98,20 @@ func (c *Conn) Keys() ([]Key, error) {
 	return out, nil
 }
 
-// checkKeys holds the per-slot index against the keyspace: each slot lists exactly
-// the keys that hash to it, and the counts add up to DBSIZE. Redis 8.6 lists and
-// counts only the keys of slots that it or its master owns or that it imports
-// (cluster.c:clusterCanAccessKeysInSlot), while DBSIZE counts all: unless all slots
-// are owned (whole), DBSIZE may be more.
+// checkKeys compares the per-slot index with the keyspace: each slot lists exactly the keys that hash to it, and the counts add up to
+// DBSIZE. Redis 8.6 lists and counts only the keys of slots that it or its master owns or that it imports
+// (cluster.c:clusterCanAccessKeysInSlot), while DBSIZE counts all. So DBSIZE may be larger unless allSlots is set.
 //
-// A replica gets keys between two questions: what is not so when it is asked again is no fault.
-func (c *Conn) checkKeys(whole bool) error {
-	err := c.compareKeys(whole)
+// A replica can receive keys between two queries, so only a mismatch that persists is a fault.
+func (c *Conn) checkKeys(allSlots bool) error {
+	err := c.compareKeys(allSlots)
 	for try := 1; try < 4 && errors.As(err, new(*Broken)); try++ {
-		err = c.compareKeys(whole)
+		err = c.compareKeys(allSlots)
 	}
 	return err
 }
 
-func (c *Conn) compareKeys(whole bool) error {
+func (c *Conn) compareKeys(allSlots bool) error {
 	keys, err := c.Keys()
 	if err != nil {
 		return err
@@ -146,16 +144,16 @@ func (c *Conn) compareKeys(whole bool) error {
 			return broken("COUNTKEYSINSLOT %d is %d, GETKEYSINSLOT lists %d", s, count.Int, len(list.Elems))
 		}
 	}
-	// Keys that expired between the two pipelines are gone from both counts. One whose time is over and that is still there is hidden from
-	// KEYS, and so is its slot here, if it has no other.
-	if r[0].Int < sum || whole && r[0].Int > sum+timed(string(r[1].Str)) {
+	// Keys that expired between the two pipelines are gone from both counts. An expired key that is not yet deleted is hidden from KEYS,
+	// and so is its slot here, unless the slot has another key.
+	if r[0].Int < sum || allSlots && r[0].Int > sum+volatileKeys(string(r[1].Str)) {
 		return broken("DBSIZE is %d, the slots of all keys hold %d", r[0].Int, sum)
 	}
 	return nil
 }
 
-// timed is how many keys have a time, of INFO keyspace.
-func timed(keyspace string) (n int64) {
+// volatileKeys returns the number of keys with an expiry, from INFO keyspace.
+func volatileKeys(keyspace string) (n int64) {
 	for line := range strings.Lines(keyspace) {
 		_, after, _ := strings.Cut(line, "expires=")
 		digits, _, _ := strings.Cut(after, ",")
@@ -166,8 +164,8 @@ func timed(keyspace string) (n int64) {
 	return n
 }
 
-// Serves shows that a fresh connection is served: it gets an answer to PING, GET and a script, one that only reads: what may write waits while a
-// manual failover pauses clients.
+// Serves checks that the connection gets answers to PING, GET and a script. The script is read-only, because writes block while a manual
+// failover pauses clients.
 func (c *Conn) Serves() error {
 	_, err := c.Pipeline([]string{"PING"}, []string{"GET", "slotdiff:invariant"}, []string{"EVAL_RO", "return 1", "0"})
 	return err

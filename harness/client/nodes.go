@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// Broken says what a server shows that no cluster node may show, whatever it was told.
+// Broken is a violation of an invariant that every cluster node must keep, whatever its input. Its texts become causes in users' baselines,
+// so they must not change.
 type Broken struct {
 	What string
 	// Announced is set if a node only shows the port 0 or the non-address that a peer announced, as Redis does.
@@ -23,7 +24,7 @@ func badAddress(announced bool, format string, args ...any) error {
 	return &Broken{What: fmt.Sprintf(format, args...), Announced: announced}
 }
 
-// Self is what CLUSTER NODES tells of the node that was asked.
+// Self is what CLUSTER NODES says about the node that was asked.
 type Self struct {
 	ID   string
 	Role string // "master" or "slave"
@@ -83,9 +84,8 @@ func ReadNodes(text string) (self Self, err error) {
 	return self, nil
 }
 
-// checkAddress reads "ip:port@cport[,hostname...]". A node without address (flag
-// noaddr), one that nodes.conf only names, which has no role (noflags, then fail? or fail), and oneself
-// before the first MEET may have none.
+// checkAddress validates "ip:port@cport[,hostname...]". The address may be absent for a node with the noaddr flag, for one that nodes.conf
+// only mentions and that has no role (noflags, later fail? or fail), and for myself before the first MEET.
 func checkAddress(field string, flags []string) error {
 	addr, _, _ := strings.Cut(field, ",")
 	if named := []string{"noflags", "fail?", "fail"}; addr == ":0@0" && !slices.ContainsFunc(flags, func(f string) bool { return !slices.Contains(named, f) }) {
@@ -115,7 +115,7 @@ func checkAddress(field string, flags []string) error {
 	return nil
 }
 
-// isID reports whether Redis takes a text for the id of a node (cluster_legacy.c:verifyClusterNodeId), which need not be hex.
+// isID reports whether Redis accepts s as a node id (cluster_legacy.c:verifyClusterNodeId). It need not be hex.
 func isID(s string) bool {
 	if len(s) != 40 {
 		return false

@@ -175,7 +175,7 @@ func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.
 	var skips []string
 	for range cap(results) {
 		r := <-results
-		if why := safetext.Line(r.Unsteady()); why != "" {
+		if why := safetext.Line(r.Flaky()); why != "" {
 			t.Logf("flaky [%s]: %s", r.Mode, why)
 			if !testing.Verbose() { // the log of a test that passes is dropped
 				fmt.Printf("conformance: %s is flaky [%s]: %s\n", t.Name(), r.Mode, why) //nolint:forbidigo // it must be seen without -v

@@ -1,13 +1,13 @@
 package contract
 
-// Anchor is a place in the legacy source and the behaviour extracted from it.
+// Anchor is a place in Redis's source and the behavior extracted from it.
 type Anchor struct {
 	// ID is "A01" to "A30".
 	ID string
-	// Sources are file:line ranges of the legacy tree. A30 alone points into the
-	// tree the contract was first written for, which is not legacy Redis.
+	// Sources are file:line ranges in Redis's source. Only A30 points elsewhere: into the code base that the contract was first written
+	// for.
 	Sources []string
-	// Contract is the behaviour, one sentence.
+	// Contract is the behavior, in one sentence.
 	Contract string
 }
 

@@ -1,6 +1,7 @@
 package contract
 
-// Card is the packet's recommendation card with what else it fixes as a whole: losses, log fields, the lever and the files of its evidence.
+// Card is the contract's recommendation card, with its other global parameters: losses, log fields, the optimization lever and the evidence
+// files.
 type Card struct {
 	SchemaVersion int    `json:"schema_version"`
 	PacketID      string `json:"packet_id"`
@@ -13,7 +14,7 @@ type Card struct {
 	Score      float64  `json:"ev_score"`
 	Tier       string   `json:"priority_tier"`
 	Wedge      string   `json:"adoption_wedge"`
-	// Defaults are those of the modes.
+	// Defaults are the default behaviors of the modes.
 	Defaults   map[string]string `json:"budgeted_mode_defaults"`
 	Exhaustion Exhaustion        `json:"exhaustion"`
 	// Loss is what an action costs in a state.
@@ -33,7 +34,7 @@ type Exhaustion struct {
 	Reason    string `json:"reason_code"`
 }
 
-// Calibration says how well the adversarial suite must notice, and what happens if it does not.
+// Calibration is the detection rate that the adversarial suite must reach, and the fallback if it does not.
 type Calibration struct {
 	MissedBelow float64 `json:"false_negatives_below"`
 	Windows     int     `json:"fallback_after_breached_windows"`
@@ -49,7 +50,7 @@ type CardRow struct {
 	Reason   string `json:"reason_code"`
 }
 
-// PackFiles are the files of the evidence that the packet asks for, and the card.
+// PackFiles returns the evidence files that the contract requires, and the card.
 func PackFiles() []string {
 	return []string{
 		"LEGAL.md", "baseline_profile.json", "contract_card.json", "env.json", "isomorphism_report.md", "lever_selection.md",
@@ -65,14 +66,14 @@ func LogFields() []string {
 	}
 }
 
-// ReplayCommands run the unit tests and scenarios of the packet: of both modes, and of each.
+// ReplayCommands returns the commands that run the contract's unit tests and scenarios: in both modes, and in each.
 func ReplayCommands() []string {
 	return []string{
 		"go test ./... -run FR_P2C_007", "go test ./... -run FR_P2C_007_STRICT", "go test ./... -run FR_P2C_007_HARDENED",
 	}
 }
 
-// NewCard returns the card of the packet.
+// NewCard returns the contract's card.
 func NewCard() Card {
 	c := Card{
 		SchemaVersion: 1, PacketID: Packet, ClaimID: Packet + "-CLAIM-01", EvidenceID: Packet + "-EVID-LEGACY-CLUSTER-001",

@@ -1,9 +1,8 @@
-// Package contract holds packet FR-P2C-007 as data: its anchors A01-A30, its
-// rows B01-B12 with their test ids and reason codes, the scenarios that this
-// project adds for anchors no row covers, and the matrix of all of these
-// against the cases that exercise them.
+// Package contract holds the specification FR-P2C-007 as data: its anchors A01-A30, its rows B01-B12 with their test ids and reason codes,
+// the scenarios that this project adds for anchors that no row covers, and the coverage of all of these by cases. The specification calls
+// itself a "packet", which has nothing to do with bus packets.
 //
-// It decides nothing and knows neither files nor execution.
+// The package does no I/O and runs nothing.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package contract
@@ -24,11 +23,10 @@ const (
 	SuiteE2E = "fr_runtime_phase2c_packet_007"
 )
 
-// ReasonNotAllowlisted is that of row B12: hardened mode deviates, and no record of an allowed defence backs it.
+// ReasonNotAllowlisted is the reason code of row B12: hardened mode deviates without a record of an allowed defense.
 const ReasonNotAllowlisted = "cluster.hardened_nonallowlisted_rejected"
 
-// ReasonBudgetExhausted is emitted when a hardened budget is used up. It belongs
-// to no row: the recommendation card of the packet demands it.
+// ReasonBudgetExhausted is emitted when a hardened budget is used up. It belongs to no row; the recommendation card requires it.
 const ReasonBudgetExhausted = "cluster.hardened_budget_exhausted_failclosed"
 
 // ReasonGeneral is the reason code of a case that names no scenario: the target does not behave as the reference does.
@@ -47,7 +45,7 @@ const (
 	Adversarial Class = "adversarial"
 )
 
-// Classes lists the path classes in the order of the packet.
+// Classes lists the path classes in the contract's order.
 func Classes() []Class { return []Class{Normal, Edge, Adversarial} }
 
 // Valid reports whether c is one of [Classes].
@@ -77,11 +75,10 @@ func ScenarioByID(id string) (Scenario, bool) {
 	return find(scenarios, id, func(s Scenario) string { return s.ID })
 }
 
-// Short strips the packet from a full id: "FR-P2C-007-E003" becomes "E003". Any
-// other text is returned as it is.
+// Short strips the prefix from a full id: "FR-P2C-007-E003" becomes "E003". Any other text is returned unchanged.
 func Short(id string) string { return strings.TrimPrefix(id, Packet+"-") }
 
-// Full is the inverse of [Short]. An id that is full already stays.
+// Full is the inverse of [Short]. A full id is returned unchanged.
 func Full(id string) string {
 	if id == "" || strings.HasPrefix(id, Packet+"-") {
 		return id

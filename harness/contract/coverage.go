@@ -12,29 +12,29 @@ import (
 type Tags struct {
 	Name     string   // "redirect/moved_after_claim"
 	Scenario string   // full or short id
-	Row      string   // full or short id; empty: none
+	Row      string   // full or short id; empty if none
 	Anchors  []string // full or short ids
 	Class    Class
-	Mixes    int // mixed clusters it is played in; 0 for a case that is no mix
+	Mixes    int // the number of mixed clusters it runs in; 0 if it is not a mixed case
 }
 
-// Mistake is one that a node was given on purpose, for cases to notice.
+// Mistake is a fault that was injected into a node to see whether the cases catch it.
 type Mistake struct {
-	Scenario string // whose cases must notice
+	Scenario string // the scenario whose cases should catch it
 	Caught   bool
 }
 
-// Matrix is the contract against the cases that exercise it.
+// Matrix is the coverage of the contract by cases.
 type Matrix struct {
 	SchemaVersion int     `json:"schema_version"`
 	Packet        string  `json:"packet_id"`
 	Cases         int     `json:"cases"`
-	Mixed         int     `json:"mixed"` // cases that are played in mixed clusters,
-	Mixes         int     `json:"mixes"` // and the number of those
+	Mixed         int     `json:"mixed"` // cases that run in mixed clusters
+	Mixes         int     `json:"mixes"` // the total number of their mixes
 	Rows          []Line  `json:"rows"`
 	Scenarios     []Line  `json:"scenarios"`
 	Anchors       []Line  `json:"anchors"`
-	Units         []Line  `json:"units"` // Cases are tests
+	Units         []Line  `json:"units"` // here Line.Cases lists tests
 	Summary       Summary `json:"summary"`
 }
 
@@ -42,12 +42,12 @@ type Matrix struct {
 type Line struct {
 	ID   string `json:"id"`
 	Text string `json:"text"`
-	// Testable is false where the contract describes no behaviour (A30).
+	// Testable is false if the contract describes no behavior (A30).
 	Testable bool     `json:"testable"`
 	Cases    []string `json:"cases"`
 	// ByClass counts the cases by path class.
 	ByClass map[Class]int `json:"by_class"`
-	// Mistakes says how many mistakes of a node were caught of those that belong to the line; nil where that is not known.
+	// Mistakes counts the injected faults of this line that were caught. It is nil if there was no calibration.
 	Mistakes *Share `json:"mistakes,omitempty"`
 }
 
@@ -59,17 +59,16 @@ type Summary struct {
 	Units     Share `json:"units"`
 }
 
-// Share is a part of a whole.
+// Share is a count out of a total.
 type Share struct {
 	Covered int `json:"covered"`
 	Of      int `json:"of"`
 }
 
-// untestable are anchors that describe no behaviour of a cluster node.
+// untestable are the anchors that describe no behavior of a cluster node.
 var untestable = []string{"A30"}
 
-// Coverage sets the contract against cases. Ids that the contract does not have
-// are ignored: the case parser has refused them already.
+// Coverage counts the cases for each part of the contract. It ignores unknown ids, which the case parser has already rejected.
 func Coverage(cases []Tags) Matrix {
 	m := Matrix{SchemaVersion: 1, Packet: Packet, Cases: len(cases)}
 	for _, t := range cases {
@@ -97,7 +96,7 @@ func Coverage(cases []Tags) Matrix {
 	return m
 }
 
-// Calibrate notes which mistakes the cases caught. One belongs to its scenario, to the row of that, and to its anchors.
+// Calibrate records which injected faults the cases caught. A fault counts for its scenario, and for that scenario's row and anchors.
 func (m Matrix) Calibrate(mistakes []Mistake) {
 	count := func(lines []Line, belongs func(s *Scenario, id string) bool) {
 		for i := range lines {
@@ -130,8 +129,7 @@ func (m Matrix) Uncovered() []string {
 	return out
 }
 
-// WriteText writes the matrix for people: a line for each id with its count of
-// cases by class; with verbose the names of the cases below it.
+// WriteText writes the matrix as a table with a line for each id and its case counts by class. With verbose it also lists the cases.
 func (m Matrix) WriteText(w io.Writer, verbose bool) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %d cases", m.Packet, m.Cases)
@@ -145,12 +143,12 @@ func (m Matrix) WriteText(w io.Writer, verbose bool) error {
 			mark := ""
 			switch {
 			case !l.Testable:
-				mark = "  no behaviour to check"
+				mark = "  no behavior to check"
 			case len(l.Cases) == 0:
 				mark = "  NOT COVERED"
 			}
 			if l.Mistakes != nil && l.Mistakes.Of > 0 {
-				mark += fmt.Sprintf("  %d of %d mistakes caught", l.Mistakes.Covered, l.Mistakes.Of)
+				mark += fmt.Sprintf("  %d of %d faults caught", l.Mistakes.Covered, l.Mistakes.Of)
 			}
 			fmt.Fprintf(&b, "%-9s  %5d  %6d  %4d  %11d  %s%s\n", l.ID, len(l.Cases),
 				l.ByClass[Normal], l.ByClass[Edge], l.ByClass[Adversarial], clip(l.Text, 70), mark)

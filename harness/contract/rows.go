@@ -1,6 +1,6 @@
 package contract
 
-// Row is a row of the behaviour ledger of packet FR-P2C-007.
+// Row is a row of the behavior ledger of FR-P2C-007.
 type Row struct {
 	// ID is "B01" to "B12".
 	ID    string

@@ -8,17 +8,15 @@ type Scenario struct {
 	Row string
 	// Title says in a few words what it is about.
 	Title string
-	// Anchors are the legacy anchors whose behaviour the scenario is there for.
-	// The packet does not name them: this assignment is ours.
+	// Anchors are the anchors whose behavior the scenario tests. This mapping is ours, not the contract's.
 	Anchors []string
 	// Reason is the reason code that a failure is logged with.
 	Reason string
 }
 
-// Scenarios E001-E012 are the packet's, with its reason codes. Those from E013
-// up are ours, for the anchors and the failures that no row describes; their
-// reason codes follow the packet's manner. A30 describes a code base without
-// cluster support and has no behaviour to check, so no scenario claims it.
+// Scenarios E001-E012 and their reason codes are the contract's. Those from E013 up are ours, for anchors and failures that no row
+// describes, with reason codes in the same style. A30 describes a code base without cluster support and has no behavior to check, so no
+// scenario claims it.
 var scenarios = []Scenario{
 	{"E001", "B01", "CLUSTER subcommands: routing, arity, validation", []string{"A01"}, "cluster.command_router_contract_violation"},
 	{"E002", "B02", "slot owner of a query, key extraction", []string{"A02", "A03"}, "cluster.slot_owner_query_violation"},

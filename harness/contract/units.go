@@ -2,7 +2,7 @@ package contract
 
 import "slices"
 
-// Unit is a unit test of the packet: a property of the node's code, tried with random input in both modes.
+// Unit is a unit test of the contract: a property of the node's code, checked with random input in both modes.
 type Unit struct {
 	// ID is "U001" to "U012".
 	ID string
@@ -11,18 +11,18 @@ type Unit struct {
 }
 
 var units = []Unit{
-	{"U001", "an unsupported CLUSTER command is refused by name, changes nothing, and gets the same answer everywhere"},
-	{"U002", "a query goes to the owner of its slot, and a command is looked at for all of its keys"},
-	{"U003", "a redirection is the contract's to the byte"},
-	{"U004", "ASKING lasts for one command, READONLY until READWRITE or RESET, and neither for another client"},
-	{"U005", "nobody waits for a slot that is served elsewhere, and nobody else is sent away"},
-	{"U006", "after a start the keys and the slot table agree, and nothing else is lost"},
-	{"U007", "config epochs end up distinct, never fall, are saved before they are told, and the greatest id keeps its own"},
-	{"U008", "a node is up exactly while slots are covered and a majority is reachable, but for its delays"},
+	{"U001", "an unsupported CLUSTER command is rejected by name, changes nothing, and gets the same reply on every node"},
+	{"U002", "a command is routed to the owner of its slot, and all of its keys are considered"},
+	{"U003", "redirect replies match the contract byte for byte"},
+	{"U004", "ASKING lasts for one command, READONLY until READWRITE or RESET, and neither affects another client"},
+	{"U005", "clients blocked on a slot that moved are redirected, and no others are"},
+	{"U006", "after startup the keys and the slot table agree, and nothing else is lost"},
+	{"U007", "config epochs end up distinct, never decrease and are saved before they are sent; the greatest id keeps its epoch"},
+	{"U008", "apart from its delays, a node is up exactly while slots are covered and a majority is reachable"},
 	{"U009", "a packet with a wrong type, length or version changes nothing"},
 	{"U010", "a replica needs fresh data and a majority, and a master votes once"},
-	{"U011", "a write of several slots ends a migration, and only before the node sleeps"},
-	{"U012", "only a recorded defence that is allowed and within its budget deviates from strict mode"},
+	{"U011", "a cross-slot write cancels a migration, and only in beforeSleep"},
+	{"U012", "only a recorded defense that is allowed and within its budget deviates from strict mode"},
 }
 
 // Units returns U001-U012 in order. The caller owns the slice.

@@ -1,7 +1,6 @@
-// Package diff compares two canonical texts and shows a person where they part.
+// Package diff compares two canonical texts and formats their differences.
 //
-// It compares lines exactly. What may differ must have been masked before: there is no
-// tolerance in here, and no opinion on which side is right.
+// It compares lines exactly. Anything that may vary must already be masked, and neither side is assumed to be right.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package diff
@@ -28,11 +27,10 @@ func Compare(want, got []string) *Diff {
 // First is the first line in which d's texts differ.
 func (d *Diff) First() Difference { return First(d.want, d.got) }
 
-// Difference is one line that is not the same in two texts.
+// Difference is one line in which two texts differ.
 type Difference struct {
-	Line int // from 1; 0 when the texts are equal
-	// Want and Got are the two lines, with unprintable bytes as \xNN. A text that has
-	// ended before this line has no line here.
+	Line int // 1-based; 0 if the texts are equal
+	// Want and Got are the two lines, with unprintable bytes as \xNN. HasWant or HasGot is false if that text ends earlier.
 	Want, Got       string
 	HasWant, HasGot bool
 }
@@ -56,11 +54,10 @@ func First(want, got []string) Difference {
 	return Difference{}
 }
 
-// shownLength bounds how much of a line the summary shows: it stands on one line itself.
+// shownLength limits how much of a line the one-line summary shows.
 const shownLength = 72
 
-// String says the difference in one line. Of long lines it shows the part around the
-// first byte that differs.
+// String describes the difference in one line. For long lines it shows the part around the first differing byte.
 func (d Difference) String() string {
 	switch {
 	case d.Line == 0:
@@ -78,7 +75,7 @@ func (d Difference) String() string {
 	return fmt.Sprintf("line %d: want %s, got %s", d.Line, excerpt(d.Want, at), excerpt(d.Got, at))
 }
 
-// excerpt cuts line to shownLength bytes such that the byte at is among them.
+// excerpt cuts line to shownLength bytes that include the index at.
 func excerpt(line string, at int) string {
 	if line == "" {
 		return "an empty line"
@@ -108,9 +105,8 @@ func commonPrefix(a, b string) int {
 	return n
 }
 
-// escaper returns how lines of these texts are shown: as they are when all of them are
-// printable ASCII, otherwise with \xNN for every other byte and \\ for a backslash, so that
-// lines that differ never look the same.
+// escaper returns the function that formats lines of these texts. If all are printable ASCII they stay as they are. Otherwise other bytes
+// become \xNN and a backslash becomes \\, so that different lines never look the same.
 func escaper(texts ...[]string) func(string) string {
 	for _, text := range texts {
 		for _, line := range text {

@@ -18,16 +18,16 @@ func (d *Diff) Unified(wantName, gotName string) string {
 // Style is how a terminal shows the parts of a diff. A nil function leaves text as it is.
 type Style struct {
 	Want, Got         func(string) string // a line of one side
-	WantMark, GotMark func(string) string // what changed inside such a line
-	Faint             func(string) string // lines that are equal, and gaps
-	// Carets underlines changes in a line of its own below: for places without colour.
+	WantMark, GotMark func(string) string // the changed part of such a line
+	Faint             func(string) string // equal lines and gaps
+	// Carets underlines changes with a line of carets, for output without color.
 	Carets bool
 }
 
-// Plain shows a diff without colour.
+// Plain shows a diff without color.
 var Plain = Style{Carets: true}
 
-// Colour shows a diff with the escape sequences that every terminal knows.
+// Colour shows a diff with basic ANSI colors.
 var Colour = Style{
 	Want: sgr("31"), WantMark: sgr("1;7;31"),
 	Got: sgr("32"), GotMark: sgr("1;7;32"),
@@ -38,8 +38,8 @@ func sgr(code string) func(string) string {
 	return func(text string) string { return "\x1b[" + code + "m" + text + "\x1b[0m" }
 }
 
-// Render shows d for a person: a line that is only wanted begins with "- ", one that
-// only came with "+ ", an equal one with two spaces. Every line ends with a line end.
+// Render formats d. A line only in want starts with "- ", one only in got with "+ ", and an equal line with two spaces. Every line ends
+// with a newline.
 func (d *Diff) Render(style Style) string {
 	var b strings.Builder
 	for _, r := range d.Rows(Context) {

@@ -14,15 +14,15 @@ type Side int
 // The sides of a row.
 const (
 	Both Side = iota // the line is in both texts
-	Want             // only in the text that was wanted
-	Got              // only in the text that came
-	Gap              // lines of both texts are left out here
+	Want             // only in the expected text
+	Got              // only in the actual text
+	Gap              // omitted lines of both texts
 )
 
 // Row is one line of a shown diff.
 type Row struct {
 	Side  Side
-	Line  int // number in its own text, from 1; that of want for Both and Gap
+	Line  int // 1-based, in its own text; in want for Both and Gap
 	Spans []Span
 }
 
@@ -41,8 +41,7 @@ func (r Row) Text() string {
 	return b.String()
 }
 
-// Rows lists what differs with up to context lines of both texts around it, and marks
-// inside the lines that replace one another what changed.
+// Rows returns the differences with up to context equal lines around them. Changes within replaced lines are marked.
 func (d *Diff) Rows(context int) []Row {
 	var rows []Row
 	for i, h := range d.hunks(context) {
@@ -78,12 +77,12 @@ func (d *Diff) hunks(context int) []*udiff.Hunk {
 	want, got := join(escapeAll(esc, d.want)), join(escapeAll(esc, d.got))
 	u, err := udiff.ToUnifiedDiff("want", "got", want, udiff.Lines(want, got), context)
 	if err != nil {
-		panic("diff: the edits of a text do not fit it: " + err.Error())
+		panic("diff: the edits do not apply to their text: " + err.Error())
 	}
 	return u.Hunks
 }
 
-// join ends every line, so that no text ends without a line end.
+// join terminates every line with a newline.
 func join(lines []string) string {
 	if len(lines) == 0 {
 		return ""
@@ -91,9 +90,8 @@ func join(lines []string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// replaced pairs the lines that went with those that came, in order. All that went stands
-// before all that came unless there are equally many: then each stands above its
-// replacement.
+// replaced pairs removed and added lines in order. If there are equally many, each removed line is directly above its replacement.
+// Otherwise all removed lines come first.
 func replaced(gone, come []string, from, to int) []Row {
 	wants, gots := make([]Row, len(gone)), make([]Row, len(come))
 	for i, line := range gone {
@@ -115,11 +113,10 @@ func replaced(gone, come []string, from, to int) []Row {
 	return rows
 }
 
-// Lines longer than this are compared by their ends only: the exact way is quadratic.
+// longLine is the length above which only a common prefix and suffix are found, because the exact diff is quadratic.
 const longLine = 4096
 
-// inside marks what changed between two lines. When they have too little in common for
-// the marks to help, neither has any.
+// markChanges marks what changed between two lines. It marks nothing if they have too little in common for marks to help.
 func inside(want, got string) (wants, gots []Span) {
 	var parts []diffmatchpatch.Diff
 	if len(want) > longLine || len(got) > longLine {
@@ -147,7 +144,7 @@ func inside(want, got string) (wants, gots []Span) {
 	return wants, gots
 }
 
-// byEnds takes what lies between the common prefix and the common suffix as changed.
+// byEnds treats everything between the common prefix and the common suffix as changed.
 func byEnds(want, got string) (parts []diffmatchpatch.Diff) {
 	head := commonPrefix(want, got)
 	tail := 0

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// Brief is a step that passed, in short: what it asked and the first line of the answer.
+// Brief summarizes a step that passed: its request and the first line of its answer.
 type Brief struct {
 	Line   int    `json:"line"`
 	Text   string `json:"text"`
@@ -17,7 +17,7 @@ type Brief struct {
 // maxBrief is how many characters a line of a [Brief] has at most.
 const maxBrief = 200
 
-// brief shortens a step to its first line. A step that repeats a question keeps the question too.
+// brief shortens a step to its first line, plus the query if the step polls.
 func brief(s *verdict.Step) Brief {
 	first, input, _ := strings.Cut(s.Text, "\n")
 	b := Brief{Line: s.Line, Text: cut(first)}
@@ -42,7 +42,7 @@ func cut(line string) string {
 	return line
 }
 
-// about is what a case says of itself: the first paragraph of the comment at its top.
+// about returns the first paragraph of the comment at the top of a case.
 func about(caseText []byte) string {
 	var lines []string
 	for line := range strings.Lines(string(caseText)) {

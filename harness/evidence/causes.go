@@ -9,22 +9,27 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Rank orders causes by what a reader has to know first: the lower, the sooner.
+// Rank orders causes by severity. A lower rank is listed first.
 type Rank int
 
-// The ranks.
+// The ranks, from most to least severe.
 const (
-	Grave      Rank = iota // the target crashed or hung, which nothing accepts
-	New                    // a difference that nothing accepts
-	OfOracle               // a fault of the oracle, which says nothing against the target
+	Fatal      Rank = iota // the target crashed or hung, which cannot be accepted
+	New                    // a difference that is not accepted
+	OfOracle               // a fault of the oracle, which does not count against the target
 	KnownCause             // accepted
 )
 
-// Rank says where the cause stands among others.
+// Grave is the old name of [Fatal].
+//
+// Deprecated: Use Fatal.
+const Grave = Fatal
+
+// Rank returns the severity of the cause.
 func (c *CauseEntry) Rank() Rank {
 	switch {
 	case c.Kind == "target-crash" || c.Kind == "target-hang":
-		return Grave
+		return Fatal
 	case strings.HasPrefix(c.Kind, "oracle-"):
 		return OfOracle
 	case c.Known != "":
@@ -34,7 +39,7 @@ func (c *CauseEntry) Rank() Rank {
 	}
 }
 
-// causes are what cases show, each cause once a case. The zero value is ready for use.
+// causes has one entry per cause and case. The zero value is ready for use.
 type causes []CauseEntry
 
 // add notes the causes of one case and returns their keys.
@@ -51,8 +56,8 @@ func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 	return keys
 }
 
-// Rank makes one entry of all that have one cause, and lists them: the gravest first, then those of the row that is suspected most, then the
-// most frequent. The first case by name stands for all, one of the suspected row before others.
+// Rank merges the entries of each cause and sorts them by severity, then by how suspect their contract row is, then by frequency. A cause
+// is represented by a case of the suspected row if there is one, and otherwise by its first case by name.
 func (s Suspicion) Rank(list []CauseEntry) []CauseEntry {
 	byCause := map[string]CauseEntry{}
 	for _, e := range list {
@@ -79,7 +84,7 @@ func lacksFirst(a, b CauseEntry) int {
 	return 1
 }
 
-// merge makes one entry of two of one cause. What nothing accepts stands before what is accepted.
+// merge combines two entries of one cause. An entry that is not accepted takes precedence.
 func (s Suspicion) merge(a, b CauseEntry) CauseEntry {
 	first := a
 	if cmp.Or(cmp.Compare(min(len(b.Known), 1), min(len(a.Known), 1)), cmp.Compare(s[a.Reason], s[b.Reason]), cmp.Compare(b.Case, a.Case)) < 0 {
@@ -89,7 +94,7 @@ func (s Suspicion) merge(a, b CauseEntry) CauseEntry {
 	return first
 }
 
-// MergeCauses makes one list of those of several runs of which no results are known.
+// MergeCauses merges the causes of several runs whose case results are not available.
 func MergeCauses(lists ...[]CauseEntry) []CauseEntry {
 	return Suspicion(nil).Rank(slices.Concat(lists...))
 }

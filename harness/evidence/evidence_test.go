@@ -341,7 +341,7 @@ func TestRecordedAndControl(t *testing.T) {
 	opts := options(t)
 	opts.Oracle, opts.Recorded = nil, "redis 8.6.3"
 	dir, s := finished(t, opts)
-	if s.Live || !strings.Contains(s.Meaning, "no live oracle") {
+	if s.Live || !strings.Contains(s.Meaning, "without a live oracle") {
 		t.Errorf("live %v, %q", s.Live, s.Meaning)
 	}
 	for l := range strings.Lines(string(read(t, dir, "log.jsonl"))) {
@@ -352,7 +352,7 @@ func TestRecordedAndControl(t *testing.T) {
 	opts = options(t)
 	opts.Command = "control"
 	_, s = finished(t, opts)
-	if !strings.Contains(s.Meaning, "harness's own fault") || !strings.Contains(s.Cases[0].ReplayCmd, "slotdiff control ") {
+	if !strings.Contains(s.Meaning, "a bug in the harness") || !strings.Contains(s.Cases[0].ReplayCmd, "slotdiff control ") {
 		t.Errorf("control: %q, %q", s.Meaning, s.Cases[0].ReplayCmd)
 	}
 }
@@ -382,8 +382,8 @@ func TestDiskFull(t *testing.T) {
 	if !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("error %v", err)
 	}
-	want := "evidence: cases/redirect/x/strict/oracle.txt: no space left on device; what could be written is kept in " + dir +
-		" (free some space, or choose another place with --out)"
+	want := "evidence: cases/redirect/x/strict/oracle.txt: no space left on device; the partial results are in " + dir +
+		" (free some space, or choose another directory with --out)"
 	if err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}

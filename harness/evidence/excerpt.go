@@ -8,19 +8,19 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// Limits on what a summary, and so every report, holds of one answer. The transcripts in the case's folder have all of it.
+// These limit how much of one answer a summary, and so every report, holds. The transcripts in the case's directory are complete.
 const (
 	maxLineBytes   = 1000
 	maxAnswerLines = 400
 	maxAnswerBytes = 32 << 10
-	maxDetailBytes = 8 << 10 // of a fault, which may quote a log
-	linesBefore    = 10      // the first difference, in an answer that is cut
+	maxDetailBytes = 8 << 10 // for a fault, which may quote a log
+	linesBefore    = 10      // context before the first difference of a truncated answer
 )
 
 // focus is where the answers to a step first differ. Cutting keeps that place, so the excerpts differ too.
 type focus struct {
 	line, column int
-	far          bool // too much comes before it to keep it all
+	far          bool // the lines before it do not all fit
 }
 
 func focusOf(s *verdict.Step) (f focus) {

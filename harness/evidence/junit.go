@@ -13,13 +13,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// WriteJUnit writes a run as JUnit XML: a suite for the packet, a test case for
-// each case and mode. A fail is a failure; unknown and oracle-fault are errors, for
-// they say nothing about the target; skip is skipped; known passes, and says so.
-// The suite's output lists the causes, and the cases that were not played.
+// WriteJUnit writes a run as JUnit XML, with one suite and a test case for each case and mode. A fail is a failure. Unknown and
+// oracle-fault are errors, because they say nothing about the target. Known passes with a note. The suite's output lists the causes and the
+// cases that were not run.
 //
-// It keeps to what the strictest reader takes, junit-10.xsd of Jenkins' xUnit plugin, which knows
-// no status of a test case and no count of skipped ones over all suites.
+// The output conforms to the strictest schema, junit-10.xsd of Jenkins' xUnit plugin, which has no status attribute for a test case and no
+// total of skipped cases.
 func WriteJUnit(w io.Writer, s *Summary) error {
 	suite := junit.Testsuite{Name: s.SuiteID, Time: seconds(s.DurationMS), Timestamp: s.StartedUTC}
 	suite.AddProperty("packet_id", contract.Packet)
@@ -88,7 +87,7 @@ func shortDiff(c *CaseEntry) string {
 	return safetext.Prefix(text, maxJUnitDiff) + "\n… (the rest is in diff.txt in the run directory)\n"
 }
 
-// overview lists the causes of a run with their replay lines, and what was not played.
+// overview lists the causes of a run with their replay commands, and the cases that were not run.
 func overview(s *Summary) string {
 	var b strings.Builder
 	for i := range s.Causes {
@@ -100,7 +99,7 @@ func overview(s *Summary) string {
 		fmt.Fprintf(&b, "  replay  %s\n", c.ReplayCmd)
 	}
 	if len(s.NotRun) > 0 {
-		fmt.Fprintf(&b, "%s not played: %s\n", plural(len(s.NotRun), "case"), strings.Join(s.NotRun, " "))
+		fmt.Fprintf(&b, "%s not run: %s\n", plural(len(s.NotRun), "case"), strings.Join(s.NotRun, " "))
 	}
 	return b.String()
 }

@@ -9,9 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Line is one line of log.jsonl. The first thirteen fields are those of packet
-// FR-P2C-007; the last two say which of several cases of a scenario it was and
-// what stood in for the right answer.
+// Line is one line of log.jsonl. The first thirteen fields are those of contract FR-P2C-007. The last two name the case within its scenario
+// and the source of the expected answers.
 type Line struct {
 	TSUTC            string          `json:"ts_utc"`
 	SuiteID          string          `json:"suite_id"`
@@ -33,8 +32,8 @@ type Line struct {
 // timeFormat is RFC 3339 in UTC with milliseconds.
 const timeFormat = "2006-01-02T15:04:05.000Z"
 
-// NewLine makes the log line of a result. witness is what the right answers came from, as "redis 8.6.3".
-func NewLine(res *verdict.Result, witness, replay string, refs []string) Line {
+// NewLine makes the log line of a result. reference is the source of the expected answers, such as "redis 8.6.3".
+func NewLine(res *verdict.Result, reference, replay string, refs []string) Line {
 	if refs == nil {
 		refs = []string{}
 	}
@@ -53,17 +52,16 @@ func NewLine(res *verdict.Result, witness, replay string, refs []string) Line {
 		ReplayCmd:        replay,
 		ArtifactRefs:     refs,
 		Case:             res.Case,
-		Witness:          witness,
+		Witness:          reference,
 	}
 }
 
-// Append adds the line as JSON with a line end.
+// Append appends the line as JSON, with a newline.
 func (l Line) Append(b []byte) []byte {
 	return append(b, marshal(l, "")...)
 }
 
-// marshal writes JSON with a line end and with <, > and & as they are: these
-// files are read by people and contain masks like <ms>.
+// marshal returns JSON with a trailing newline. It does not escape <, > and &, because people read these files and masks look like <ms>.
 func marshal(v any, indent string) []byte {
 	var buf bytes.Buffer
 	enc := json.NewEncoder(&buf)

@@ -20,8 +20,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// FindRuns lists the run directories that are meant by paths: each itself, or those below it, as CI systems
-// hand them on. A run that is there twice, as "latest" is where a copy has lost its links, counts once.
+// FindRuns returns the run directories at or below paths, which is how CI systems deliver artifacts. Duplicates count once, such as a
+// "latest" link that was copied as a directory.
 func FindRuns(paths ...string) ([]string, error) {
 	var out []string
 	seen := map[string]bool{}
@@ -55,7 +55,7 @@ func FindRuns(paths ...string) ([]string, error) {
 			return nil, err
 		}
 		if n == 0 {
-			return nil, fmt.Errorf("%s: neither it nor a folder below it has a summary.json", root)
+			return nil, fmt.Errorf("%s: no summary.json in or below this directory", root)
 		}
 	}
 	return out, nil
@@ -65,20 +65,19 @@ func FindRuns(paths ...string) ([]string, error) {
 type shard struct {
 	*Summary
 	dir     string
-	folders map[string]string // of a case's artifacts: here -> in the result
+	folders map[string]string // a case's artifact directory in the shard -> in the merged run
 	taken   map[caseKey]bool  // the cases whose results count
 }
 
-// caseKey is what tells the results of one case from those of others.
+// caseKey identifies the result of one case.
 type caseKey struct {
 	name, mode string
 	seed       uint64
 }
 
-// Merge makes one run of several: shards of one selection, or runs of different cases, of one server. Of a case that several
-// have played the newest result counts, so a shard that was run again replaces what it did before. A shard that is missing
-// is said in the summary, whose exit code is then not 0. Results of another pipeline or build never count.
-// Of opts the files, the folder and the clock are used.
+// Merge combines runs against one server: shards of one selection, or runs of different cases. If several have a case, the newest result
+// counts, so a retried shard replaces its earlier attempt. A missing shard is reported in the summary and makes the exit code nonzero.
+// Results of another pipeline or build never count. Only the renderers, the directory and the clock of opts are used.
 func Merge(dirs []string, opts Options) (dir string, s *Summary, err error) {
 	return MergeWith(dirs, opts, func(*Summary) {})
 }
@@ -112,7 +111,7 @@ func MergeWith(dirs []string, opts Options, extra func(*Summary)) (dir string, s
 	})
 }
 
-// readShards reads the runs, the newest first, and refuses what cannot be one result.
+// readShards reads the runs, the newest first, and rejects runs that cannot be merged.
 func readShards(dirs []string) ([]*shard, error) {
 	var shards []*shard
 	for _, dir := range dirs {
@@ -123,7 +122,7 @@ func readShards(dirs []string) ([]*shard, error) {
 		shards = append(shards, &shard{Summary: s, dir: dir, folders: map[string]string{}, taken: map[caseKey]bool{}})
 	}
 	if len(shards) == 0 {
-		return nil, errors.New("no run is named")
+		return nil, errors.New("no run directory given")
 	}
 	slices.SortStableFunc(shards, func(a, b *shard) int {
 		return cmp.Or(strings.Compare(b.StartedUTC, a.StartedUTC), strings.Compare(b.RunID, a.RunID))
@@ -136,7 +135,7 @@ func readShards(dirs []string) ([]*shard, error) {
 		return nil, err
 	}
 	chooseResults(shards)
-	shards = slices.DeleteFunc(shards, func(sh *shard) bool { return len(sh.taken) == 0 && len(sh.Cases) > 0 }) // all was run again
+	shards = slices.DeleteFunc(shards, func(sh *shard) bool { return len(sh.taken) == 0 && len(sh.Cases) > 0 }) // fully superseded
 	first := shards[0]
 	for _, sh := range shards[1:] {
 		for _, same := range []struct{ what, a, b string }{
@@ -145,7 +144,7 @@ func readShards(dirs []string) ([]*shard, error) {
 			{"reference", first.Witness, sh.Witness},
 		} {
 			if same.a != same.b && (same.what != "reference" || first.Live == sh.Live) { // a shard may have had no live oracle
-				return nil, fmt.Errorf("the %s of %s is %s, that of %s is %s: merge each by itself", same.what, first.dir, same.a, sh.dir, same.b)
+				return nil, fmt.Errorf("the %s of %s is %s, but that of %s is %s; merge them separately", same.what, first.dir, same.a, sh.dir, same.b)
 			}
 		}
 		if err := sameBuild(first, sh); err != nil && len(sh.Cases) > 0 {
@@ -162,8 +161,8 @@ func short(id *oracle.Identity) string {
 	return id.Short()
 }
 
-// chooseResults lets the newest result of each case count. A case that a newer run was stopped before has none: a build that hangs
-// must not pass on the results of the one before it.
+// chooseResults selects the newest result of each case. A case that a newer run did not reach has none: a build that hangs must not pass on
+// the results of the previous build.
 func chooseResults(shards []*shard) {
 	chosen := map[caseKey]bool{}
 	unfinished := map[string]bool{}
@@ -182,7 +181,7 @@ func chooseResults(shards []*shard) {
 
 func keyOf(c *CaseEntry) caseKey { return caseKey{c.Case, c.Mode, c.Seed} }
 
-// take copies what counts of a shard: log lines, entries, artifacts and what is known of its machine.
+// take copies a shard's selected results: log lines, entries and artifacts, along with its environment.
 func (r *Run) take(sh *shard, n int) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -215,7 +214,7 @@ func (r *Run) take(sh *shard, n int) error {
 	return nil
 }
 
-// adopt copies artifacts and returns their names in the result. What a shard has not handed on is left out.
+// adopt copies artifacts and returns their names in the merged run. Files that the shard did not upload are skipped.
 func (r *Run) adopt(sh *shard, refs []string) []string {
 	out := []string{}
 	for _, ref := range refs {
@@ -229,7 +228,7 @@ func (r *Run) adopt(sh *shard, refs []string) []string {
 		from := path.Dir(ref)
 		folder := sh.folders[from]
 		if folder == "" {
-			folder = r.folder(from)
+			folder = r.caseDir(from)
 			sh.folders[from] = folder
 		}
 		if name := path.Join(folder, path.Base(ref)); r.write(name, data) {
@@ -269,11 +268,11 @@ func (r *Run) takeLog(sh *shard) error {
 	return nil
 }
 
-// sumUp fills in what the entries of a merged summary do not say.
+// sumUp fills in the run-level fields of a merged summary.
 func sumUp(s *Summary, shards []*shard) {
-	played := map[string]bool{}
+	finished := map[string]bool{}
 	for i := range s.Cases {
-		played[s.Cases[i].Case] = true
+		finished[s.Cases[i].Case] = true
 	}
 	s.DurationMS, s.Live, s.Pipeline = 0, true, shards[0].Pipeline
 	var stopped, parts []string
@@ -281,23 +280,23 @@ func sumUp(s *Summary, shards []*shard) {
 	codes := []int{s.ExitCode}
 	for _, sh := range shards {
 		s.StartedUTC = min(s.StartedUTC, sh.StartedUTC)
-		s.DurationMS = max(s.DurationMS, sh.DurationMS) // shards run at once
+		s.DurationMS = max(s.DurationMS, sh.DurationMS) // shards run in parallel
 		s.Pace = max(s.Pace, sh.Pace)
 		s.Live = s.Live && sh.Live
 		causes = append(causes, sh.causes()...)
 		s.Unsteady = sh.add(s.Unsteady, sh.Summary.Unsteady)
 		s.Hurried = sh.add(s.Hurried, sh.Summary.Hurried)
 		parts = append(parts, sh.Shard)
-		if sh.Interrupted && (len(sh.NotRun) == 0 || slices.ContainsFunc(sh.NotRun, func(name string) bool { return !played[name] })) {
+		if sh.Interrupted && (len(sh.NotRun) == 0 || slices.ContainsFunc(sh.NotRun, func(name string) bool { return !finished[name] })) {
 			s.Interrupted = true
 			stopped = append(stopped, sh.Stopped)
 			for _, name := range sh.NotRun {
-				if !played[name] {
+				if !finished[name] {
 					s.NotRun = append(s.NotRun, name)
 				}
 			}
 		}
-		if !sh.Interrupted && sh.ExitCode != sh.exitCode() { // for another reason than its verdicts
+		if !sh.Interrupted && sh.ExitCode != sh.exitCode() { // it failed for a reason other than its verdicts
 			codes = append(codes, sh.ExitCode)
 		}
 	}
@@ -313,24 +312,24 @@ func sumUp(s *Summary, shards []*shard) {
 	slices.Sort(stopped)
 	s.Stopped = strings.Join(slices.DeleteFunc(slices.Compact(stopped), func(why string) bool { return why == "" }), ", ")
 	s.Causes = Suspect(s.Cases).Rank(causes)
-	s.ExitCode = gravestCode(codes)
+	s.ExitCode = worstCode(codes)
 }
 
-// add copies what is said of the shard's cases that count.
+// add copies the entries of from that are about the shard's selected cases.
 func (sh *shard) add(to, from map[string]string) map[string]string {
 	for i := range sh.Cases {
 		c := &sh.Cases[i]
-		if said := from[c.Case]; said != "" && sh.taken[keyOf(c)] {
+		if text := from[c.Case]; text != "" && sh.taken[keyOf(c)] {
 			if to == nil {
 				to = map[string]string{}
 			}
-			to[c.Case] = said
+			to[c.Case] = text
 		}
 	}
 	return to
 }
 
-// causes are those of a shard that its results which count still show.
+// causes returns the shard's causes that still occur in its selected results.
 func (sh *shard) causes() []CauseEntry {
 	var out []CauseEntry
 	for _, e := range sh.Causes {
@@ -362,26 +361,24 @@ func (sh *shard) causes() []CauseEntry {
 	return out
 }
 
-// MissingShards names the parts of a selection that are not among those that were played: "3/4". The first that is a part
-// says how many there are.
-func MissingShards(played []string) (missing []string) {
+// MissingShards returns the shards, such as "3/4", that are not in finished. The first shard name gives the total.
+func MissingShards(finished []string) (missing []string) {
 	total := 0
-	for _, name := range played {
+	for _, name := range finished {
 		if _, of, ok := strings.Cut(name, "/"); ok && total == 0 {
 			total, _ = strconv.Atoi(of)
 		}
 	}
 	for i := 1; i <= total; i++ {
-		if name := fmt.Sprintf("%d/%d", i, total); !slices.Contains(played, name) {
+		if name := fmt.Sprintf("%d/%d", i, total); !slices.Contains(finished, name) {
 			missing = append(missing, name)
 		}
 	}
 	return missing
 }
 
-// gravestCode is the exit code of a whole whose parts have these: a divergence counts more than what is unknown, and
-// that more than an error.
-func gravestCode(codes []int) int {
+// worstCode combines the exit codes of shards: a divergence wins over unknown, and unknown over an error.
+func worstCode(codes []int) int {
 	for _, code := range []int{verdict.ExitDivergence, verdict.ExitUnknown, verdict.ExitUsage} {
 		if slices.Contains(codes, code) {
 			return code

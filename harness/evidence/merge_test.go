@@ -204,7 +204,7 @@ func TestFindRuns(t *testing.T) {
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("%q, %v; want %q", got, err, want)
 	}
-	if _, err := FindRuns(filepath.Join(root, "none")); err == nil || !strings.Contains(err.Error(), "none: neither it nor") {
+	if _, err := FindRuns(filepath.Join(root, "none")); err == nil || !strings.Contains(err.Error(), "none: no summary.json") {
 		t.Errorf("no run: %v", err)
 	}
 	if _, err := FindRuns(filepath.Join(root, "absent")); err == nil {

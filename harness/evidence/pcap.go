@@ -9,13 +9,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Capture writes the traffic of the sides as a pcapng file, an interface a side;
-// see package capture. Without any frame it returns nil.
+// Capture returns the traffic of the sides as a pcapng file with one interface per side; see package capture. It returns nil if there is no
+// traffic.
 func Capture(sides map[verdict.Witness]*verdict.Side) ([]byte, error) {
 	var names []string
-	for _, witness := range []verdict.Witness{verdict.Oracle, verdict.Target} {
-		if side := sides[witness]; side != nil && len(side.Frames) > 0 {
-			names = append(names, string(witness))
+	for _, role := range []verdict.Witness{verdict.Oracle, verdict.Target} {
+		if side := sides[role]; side != nil && len(side.Frames) > 0 {
+			names = append(names, string(role))
 		}
 	}
 	if len(names) == 0 {

@@ -24,8 +24,8 @@ func Pipeline() string {
 // count only if no result names one and the pipeline was not set explicitly: earlier releases wrote such results.
 func OfPipeline[T any](results []T, pipelineOf func(T) string) ([]T, error) {
 	own := Pipeline()
-	labelled := slices.ContainsFunc(results, func(r T) bool { return pipelineOf(r) != "" })
-	if own == "" || !labelled && os.Getenv(PipelineVariable) == "" {
+	labeled := slices.ContainsFunc(results, func(r T) bool { return pipelineOf(r) != "" })
+	if own == "" || !labeled && os.Getenv(PipelineVariable) == "" {
 		return results, nil
 	}
 	kept := slices.DeleteFunc(slices.Clone(results), func(r T) bool { return pipelineOf(r) != own })
@@ -75,13 +75,13 @@ func sameBuild(a, b *shard) error {
 
 // unfinished reports an error if a run was killed next to the finished ones and none began after it. Its predecessor must not stand in for it.
 func unfinished(shards []*shard) error {
-	newest := map[string]string{} // run id by folder
+	newest := map[string]string{} // the newest run id by directory
 	for _, sh := range shards {
 		folder := filepath.Dir(sh.dir)
 		newest[folder] = max(newest[folder], sh.RunID)
 	}
 	for _, folder := range sortedKeys(newest) {
-		entries, _ := os.ReadDir(folder) // a folder that cannot be listed shows nothing
+		entries, _ := os.ReadDir(folder) // an unreadable directory has no entries
 		for _, e := range entries {
 			id, partial := strings.CutPrefix(e.Name(), partialPrefix)
 			began, rest, _ := strings.Cut(id, "-")

@@ -9,14 +9,14 @@ import (
 	"sync"
 )
 
-// module is that of the tool, tool the folder of its command in it.
+// module is this module's path, and tool is the directory of its main command.
 const (
 	module = "github.com/slotdiff/slotdiff"
 	tool   = "cmd/slotdiff"
 )
 
-// Program is how this process was started, as the first words of a command that starts it again from
-// the same folder: "slotdiff", "./bin/slotdiff", "go run ./cmd/slotdiff". In a test it is "slotdiff".
+// Program returns the words that start this program again from the same directory: "slotdiff", "./bin/slotdiff" or "go run ./cmd/slotdiff".
+// In a test it is "slotdiff".
 var Program = sync.OnceValue(func() string {
 	exe, err := os.Executable()
 	if err != nil {
@@ -33,10 +33,10 @@ var Program = sync.OnceValue(func() string {
 	return program(os.Args[0], exe, folder, version)
 })
 
-// goRun matches where go run puts a program: a folder for one build, or Go's build cache.
+// goRun matches the paths where go run puts a program: a temporary build directory, or Go's build cache.
 var goRun = regexp.MustCompile(`/go-build[0-9]+/b[0-9]+/exe/[^/]+$|/[0-9a-f]{2}/[0-9a-f]{64}-d/[^/]+$`)
 
-// program says how a process with these arguments, executable, folder and version of its module was started.
+// program infers how a process was started from its argv[0], executable, working directory and module version.
 func program(argv0, exe, folder, version string) string {
 	if !goRun.MatchString(filepath.ToSlash(exe)) {
 		if name := strings.TrimSuffix(filepath.Base(argv0), ".exe"); strings.HasSuffix(name, ".test") {
@@ -53,7 +53,7 @@ func program(argv0, exe, folder, version string) string {
 	return "go run " + module + "/" + tool + "@" + version
 }
 
-// toolFrom is the way from a folder of a checkout to the command, as go run takes it; empty elsewhere.
+// toolFrom returns the relative path from a directory of a checkout to the command, for go run. Outside a checkout it returns "".
 func toolFrom(folder string) string {
 	for root := folder; root != ""; root = filepath.Dir(root) {
 		mod, err := os.ReadFile(filepath.Join(root, "go.mod"))

@@ -18,8 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Env is the content of env.json: the machine and the tool, without names of
-// people, hosts or folders.
+// Env is the content of env.json. It describes the machine and the tool, without user names, host names or paths.
 type Env struct {
 	SchemaVersion int              `json:"schema_version"`
 	PacketID      string           `json:"packet_id"`
@@ -34,12 +33,12 @@ type Env struct {
 	Oracle        *oracle.Identity `json:"oracle"`
 	Target        *oracle.Identity `json:"target"`
 	Witness       string           `json:"witness"`
-	// Variables are those of the environment that change what the tool does.
+	// Variables are the environment variables that affect the tool.
 	Variables map[string]string `json:"variables"`
 }
 
-// Lock is the content of repro.lock: what has to be the same for a run to give
-// the same digests. It holds no times, so equal runs have equal locks.
+// Lock is the content of repro.lock: everything that must be the same for a run to give the same digests. It has no timestamps, so equal
+// runs have equal locks.
 type Lock struct {
 	SchemaVersion int               `json:"schema_version"`
 	PacketID      string            `json:"packet_id"`
@@ -69,14 +68,14 @@ type FileInfo struct {
 	SHA256 string `json:"sha256"`
 }
 
-// variables that change what the tool does and say nothing of the machine's owner.
+// envVariables affect the tool and reveal nothing about the user.
 var envVariables = []string{"CI", "NO_COLOR", "GOMAXPROCS", "GODEBUG"}
 
 func environment(o Options) Env {
 	e := Env{
 		SchemaVersion: SchemaVersion, PacketID: contract.Packet, Args: nonNil(o.Args),
 		OS: runtime.GOOS, Arch: runtime.GOARCH, Kernel: kernel(), CPUs: runtime.NumCPU(), Go: runtime.Version(),
-		Oracle: o.Oracle, Target: o.Target, Witness: witness(o), Variables: map[string]string{},
+		Oracle: o.Oracle, Target: o.Target, Witness: referenceName(o), Variables: map[string]string{},
 	}
 	e.Revision, e.Modified = revision()
 	for _, kv := range os.Environ() {
@@ -116,7 +115,7 @@ func revision() (rev string, modified bool) {
 func (r *Run) lock() Lock {
 	l := Lock{
 		SchemaVersion: SchemaVersion, PacketID: contract.Packet, Seed: r.opts.Seed, Modes: []string{},
-		Oracle: r.opts.Oracle, Target: r.opts.Target, Witness: witness(r.opts), Go: runtime.Version(),
+		Oracle: r.opts.Oracle, Target: r.opts.Target, Witness: referenceName(r.opts), Go: runtime.Version(),
 		Modules: map[string]string{}, Cases: maps.Clone(r.inputs),
 	}
 	for i := range r.summary.Cases {
@@ -133,7 +132,7 @@ func (r *Run) lock() Lock {
 	return l
 }
 
-// writeManifest lists what is on disk, not what was meant to be.
+// writeManifest lists the files that are actually on disk.
 func (r *Run) writeManifest() {
 	m := Manifest{SchemaVersion: SchemaVersion, PacketID: contract.Packet, RunID: r.id, Files: []FileInfo{}}
 	err := filepath.WalkDir(r.dir, func(file string, d fs.DirEntry, err error) error {

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// Replay says what to run again.
+// Replay describes a command that reruns a case.
 type Replay struct {
 	// Command is the subcommand, "replay" if empty. A control run is replayed with "control".
 	Command string
@@ -31,7 +31,7 @@ func ReplayCommand(r Replay) string {
 	if cmd == "" {
 		cmd = "replay"
 	}
-	if strings.HasPrefix(r.Case, "-") { // it would be taken for a flag
+	if strings.HasPrefix(r.Case, "-") { // it would be parsed as a flag
 		r.Case = "./" + r.Case
 	}
 	words := []string{cmd, r.Case, "--mode", r.Mode, "--seed", fmt.Sprint(r.Seed)}
@@ -66,8 +66,8 @@ func WithCase(line, name string) string {
 	return line
 }
 
-// Flags joins what a replay needs besides: the lists of what the run accepts, without which a case ends at the first
-// difference, and the networks beyond loopback that servers may be told of.
+// Flags joins the other flags that a replay needs: the baselines, without which a case ends at its first accepted difference, and the
+// networks allowed besides loopback.
 func Flags(baselines, allowed []string) string {
 	var b strings.Builder
 	for _, l := range baselines {
@@ -79,7 +79,7 @@ func Flags(baselines, allowed []string) string {
 	return b.String()
 }
 
-// quoteAll returns shell words, each after a blank.
+// quoteAll quotes words for the shell and puts a space before each.
 func quoteAll(words []string) string {
 	var b strings.Builder
 	for _, w := range words {
@@ -105,7 +105,7 @@ func quote(s string) string {
 	if s != "" && strings.IndexFunc(s, func(r rune) bool { return !harmless(r) }) < 0 {
 		return s
 	}
-	if safetext.Line(s) != s { // printed as it is, it would be escaped and no longer work
+	if safetext.Line(s) != s { // unprintable bytes would be escaped on output, which would break the command
 		var format strings.Builder
 		for _, c := range []byte(s) {
 			if harmless(rune(c)) && c != '%' && c != '-' {

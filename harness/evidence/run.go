@@ -1,13 +1,10 @@
-// Package evidence writes what a run leaves behind: the run directory with its
-// JSONL log, summary, JUnit file, provenance (env.json, manifest.json, repro.lock)
-// and, for each case that did not pass, the case, the diff, the transcripts, the
-// traffic and the files of every node.
+// Package evidence writes the run directory: the JSONL log, the summary, the JUnit file, provenance (env.json, manifest.json, repro.lock)
+// and, for each case that did not pass, the case, the diff, the transcripts, the traffic and every node's files.
 //
-// A run directory is written whole or not at all: under a temporary name, which
-// is given up for the real one as the last act. What a run could not finish
-// stays under the temporary name, and the error says so.
+// A run directory appears atomically: it is written under a temporary name and renamed last. If that fails, the partial directory keeps its
+// temporary name, and the error says so.
 //
-// It refuses to judge: verdicts come in, files go out.
+// The package makes no judgments: it takes verdicts and writes files.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package evidence
@@ -37,14 +34,13 @@ const partialPrefix = ".partial-"
 
 // Options describe a run before it starts.
 type Options struct {
-	// Dir holds the run directories. Empty: [DefaultDir].
+	// Dir holds the run directories. The default is [DefaultDir].
 	Dir string
 	// Command is the subcommand that runs: run, control, replay, fuzz-bus ...
 	Command string
 	// Args are the arguments of the tool, for env.json.
 	Args []string
-	// Oracle is nil if the recording stands in for real Redis; Recorded is then
-	// what the recording was made from ("redis 8.6.3").
+	// Oracle is nil if the recording replaces real Redis. Recorded then names the server that was recorded ("redis 8.6.3").
 	Oracle   *oracle.Identity
 	Target   *oracle.Identity
 	Recorded string
@@ -52,15 +48,15 @@ type Options struct {
 	OracleFlag, TargetFlag string
 	// TargetFlags are further words of the command line that describe the target, such as its topology hook.
 	TargetFlags        []string
-	AllowNet, Baseline []string // repeated too
+	AllowNet, Baseline []string // also repeated in replay commands
 	Seed               uint64
-	// BuiltIn means that the cases of the suite are those inside of the tool: messages name no files of them.
+	// BuiltIn is set if the cases are embedded in the tool, so messages must not name their files.
 	BuiltIn bool
-	// Render makes report.html from the summary. Nil: there is no report.
+	// Render makes report.html from the summary. If it is nil, there is no report.
 	Render func(*Summary) ([]byte, error)
-	// Markdown makes summary.md from the summary. Nil: there is none.
+	// Markdown makes summary.md from the summary. It may be nil.
 	Markdown func(*Summary) ([]byte, error)
-	// Now is the clock. Nil: time.Now.
+	// Now is the clock. Nil means time.Now.
 	Now func() time.Time
 }
 
@@ -75,7 +71,7 @@ type Run struct {
 	summary Summary
 	causes  causes
 	inputs  map[string]string // case -> SHA-256 of its text
-	folders map[string]int    // how often a case's folder was written
+	folders map[string]int    // how often each case directory has been written
 	log     io.WriteCloser
 	create  func(name string) (io.WriteCloser, error) // below dir; replaced by tests
 	failed  error                                     // the first failure
@@ -90,13 +86,13 @@ func Create(opts Options) (*Run, error) {
 		opts.Now = time.Now
 	}
 	if err := os.MkdirAll(opts.Dir, 0o755); err != nil {
-		return nil, fmt.Errorf("evidence: %w (choose another place with --out)", err)
+		return nil, fmt.Errorf("evidence: %w (choose another directory with --out)", err)
 	}
 	started := opts.Now().UTC()
 	id := started.Format("20060102T150405Z") + "-" + opts.Command
 	dir, err := os.MkdirTemp(opts.Dir, partialPrefix+id+"-")
 	if err != nil {
-		return nil, fmt.Errorf("evidence: %w (choose another place with --out)", err)
+		return nil, fmt.Errorf("evidence: %w (choose another directory with --out)", err)
 	}
 	if err := os.Chmod(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
@@ -106,7 +102,7 @@ func Create(opts Options) (*Run, error) {
 	r.summary = Summary{
 		SchemaVersion: SchemaVersion, PacketID: contract.Packet, SuiteID: contract.SuiteE2E,
 		RunID: id, Command: opts.Command, Meaning: meaning(opts), StartedUTC: started.Format(timeFormat),
-		Live: opts.Oracle != nil, Witness: witness(opts),
+		Live: opts.Oracle != nil, Witness: referenceName(opts),
 		Oracle: opts.Oracle, Target: opts.Target, Cases: []CaseEntry{}, Pipeline: Pipeline(),
 	}
 	if r.log, err = r.create("log.jsonl"); err != nil {
@@ -115,8 +111,8 @@ func Create(opts Options) (*Run, error) {
 	return r, nil
 }
 
-// witness is what every log line says of where the right answers came from.
-func witness(o Options) string {
+// referenceName names the source of the expected answers in log lines.
+func referenceName(o Options) string {
 	switch {
 	case o.Oracle != nil:
 		return o.Oracle.Short()
@@ -134,9 +130,9 @@ func meaning(o Options) string {
 	}
 	switch {
 	case o.Command == "control":
-		return "A second oracle plays the target: whatever differs is the harness's own fault, not a divergence."
+		return "A second oracle acts as the target, so any difference is a bug in the harness or the case."
 	case o.Oracle == nil:
-		return fmt.Sprintf("%s against recorded answers (%s): no live oracle could be had.", target, witness(o))
+		return fmt.Sprintf("%s against recorded answers (%s), without a live oracle.", target, referenceName(o))
 	default:
 		return fmt.Sprintf("%s against %s, live, and the recording.", target, o.Oracle.Short())
 	}
@@ -159,9 +155,9 @@ func (r *Run) Replay(name, mode string, seed uint64) string {
 	})
 }
 
-// Add writes what a case left: its log line and, unless it passed or was
-// skipped, its folder. Of an unsteady case that is what came first. A failure to write is returned once, by the call that met
-// it, and again by [Run.Finish]; the entry counts in the summary either way.
+// Add writes a case's log line and, unless it passed or was skipped, its directory. For a flaky case, the directory holds the first
+// attempt. A write error is returned by the first call that meets it, and again by [Run.Finish]. The entry counts in the summary either
+// way.
 func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	entry := Entry(res, r.Replay(res.Case, res.Mode, res.Seed), nil)
 	entry.BuiltIn = r.opts.BuiltIn && !isFile(res.Case)
@@ -169,7 +165,7 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	defer r.mu.Unlock()
 	before := r.failed
 	entry.Causes = r.causes.add(res, entry.ReplayCmd)
-	if why := res.Unsteady(); why != "" {
+	if why := res.Flaky(); why != "" {
 		if r.summary.Unsteady == nil {
 			r.summary.Unsteady = map[string]string{}
 		}
@@ -191,9 +187,9 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	return entry, nil
 }
 
-// writeCase writes the folder of a case and returns the files in it.
+// writeCase writes the directory of a case and returns the files in it.
 func (r *Run) writeCase(res *verdict.Result, entry *CaseEntry) []string {
-	folder := r.folder(CaseFolder(res.Case, res.Mode))
+	folder := r.caseDir(CaseFolder(res.Case, res.Mode))
 	refs := []string{}
 	files, err := CaseFiles(res, entry)
 	if err != nil {
@@ -211,8 +207,8 @@ func (r *Run) writeCase(res *verdict.Result, entry *CaseEntry) []string {
 // CaseFolder is where a run keeps the files of a case, relative to its directory.
 func CaseFolder(name, mode string) string { return path.Join("cases", safePath(name), safeName(mode)) }
 
-// folder is the name for a case's folder, or that with a number where an earlier play has it.
-func (r *Run) folder(name string) string {
+// caseDir returns the name for a case's directory, numbered if an earlier result has used it.
+func (r *Run) caseDir(name string) string {
 	if r.folders[name]++; r.folders[name] > 1 {
 		return fmt.Sprintf("%s-%d", name, r.folders[name])
 	}
@@ -221,12 +217,12 @@ func (r *Run) folder(name string) string {
 
 // File is a piece of evidence.
 type File struct {
-	Name string // without a folder
+	Name string // without a directory
 	Data []byte
 }
 
-// CaseFiles returns the files that a case leaves: the case, the diff, the transcripts, the logs and nodes.conf of
-// every node, and the traffic. Empty ones are left out. The error is of the traffic alone; the others are there.
+// CaseFiles returns the nonempty artifacts of a case: the case, the diff, the transcripts, every node's log and nodes.conf, and the
+// traffic. An error concerns only the traffic; the other files are still returned.
 func CaseFiles(res *verdict.Result, entry *CaseEntry) ([]File, error) {
 	var out []File
 	add := func(name string, data []byte) {
@@ -257,10 +253,10 @@ func CaseFiles(res *verdict.Result, entry *CaseEntry) ([]File, error) {
 	return out, err
 }
 
-// WriteFile adds a file to the run directory. name has slashes and stays inside.
+// WriteFile adds a file to the run directory. name is a slash-separated path inside it.
 func (r *Run) WriteFile(name string, data []byte) error {
 	if !filepath.IsLocal(filepath.FromSlash(name)) {
-		return fmt.Errorf("evidence: %q is no name inside of a run directory", name)
+		return fmt.Errorf("evidence: %q is not a path inside the run directory", name)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -323,7 +319,7 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 	return final, s, nil
 }
 
-// render writes a page that is made from the summary, if there is something to make it.
+// render writes a page made from the summary, unless page is nil.
 func (r *Run) render(name string, page func(*Summary) ([]byte, error)) {
 	if page == nil {
 		return
@@ -352,7 +348,7 @@ func (r *Run) finalName() (string, error) {
 	}
 }
 
-// pointLatest replaces the link in one step.
+// pointLatest replaces the "latest" link atomically.
 func pointLatest(dir, id string) error {
 	tmp := filepath.Join(dir, ".latest-"+id)
 	if err := os.Symlink(id, tmp); err != nil {
@@ -364,8 +360,7 @@ func pointLatest(dir, id string) error {
 	return nil
 }
 
-// write writes one file and reports whether that worked. It goes on after a
-// failure: a file that is smaller than the one that did not fit may still fit.
+// write writes one file and reports whether it succeeded. It tries even after a failure, because a smaller file may still fit on the disk.
 func (r *Run) write(name string, data []byte) bool {
 	f, err := r.create(name)
 	if err == nil {
@@ -391,7 +386,7 @@ func (r *Run) writeJSON(name string, v any) {
 	r.write(name, marshal(v, "  "))
 }
 
-// fail keeps the first failure. Those that follow are mostly the same one again.
+// fail keeps the first error. Later ones are usually repeats.
 func (r *Run) fail(name string, err error) {
 	if r.failed == nil {
 		r.failed = r.explain(name, err)
@@ -399,15 +394,14 @@ func (r *Run) fail(name string, err error) {
 }
 
 func (r *Run) explain(name string, err error) error {
-	hint := "choose another place with --out"
+	hint := "choose another directory with --out"
 	if errors.Is(err, syscall.ENOSPC) {
 		hint = "free some space, or " + hint
 	}
-	return fmt.Errorf("evidence: %s: %w; what could be written is kept in %s (%s)", name, cause(err), r.dir, hint)
+	return fmt.Errorf("evidence: %s: %w; the partial results are in %s (%s)", name, cause(err), r.dir, hint)
 }
 
-// cause strips the operation and the path from an error of package os: the text
-// around it has both.
+// cause strips the operation and the path from an os error, because the surrounding message has both.
 func cause(err error) error {
 	if pe, ok := errors.AsType[*os.PathError](err); ok {
 		return pe.Err
@@ -418,7 +412,7 @@ func cause(err error) error {
 	return err
 }
 
-// safePath keeps a case name inside of the run directory, whatever it was loaded from.
+// safePath makes a case name safe as a path inside the run directory, wherever the case was loaded from.
 func safePath(name string) string {
 	name = strings.TrimSuffix(name, ".case")
 	parts := strings.FieldsFunc(name, func(r rune) bool { return r == '/' || r == '\\' })

@@ -67,7 +67,7 @@ func (s *Score) add(c *CaseEntry) {
 	}
 }
 
-// CountNotRun returns how many cases were not run because of the target, and for how many of them nothing accepts the cause.
+// CountNotRun returns how many cases were not run because of the target, and how many of those have a cause that is not accepted.
 func (s *Summary) CountNotRun() (all, blocked int) {
 	for i := range s.Cases {
 		if s.Cases[i].NotRun {

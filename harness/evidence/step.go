@@ -22,8 +22,8 @@ func stepDuration(s *verdict.Step) time.Duration {
 	return d
 }
 
-// DiffText is the content of diff.txt: every step of the case that did not pass,
-// with its place, its phase and a unified diff of what was expected and what came.
+// DiffText returns the content of diff.txt: every step that did not pass, with its location, its phase and a unified diff of the expected
+// and actual answers.
 func DiffText(c *CaseEntry) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s  %s  %s  mode %s  seed %d\n", c.Case, c.Scenario, c.Verdict, c.Mode, c.Seed)
@@ -41,7 +41,7 @@ func DiffText(c *CaseEntry) string {
 			}
 			diff := udiff.Unified(wantName, gotName, join(want), join(got))
 			if diff == "" {
-				diff = fmt.Sprintf("(%s and %s say the same)\n", wantName, gotName)
+				diff = fmt.Sprintf("(%s and %s are identical)\n", wantName, gotName)
 			}
 			b.WriteString(diff)
 		}
@@ -49,8 +49,7 @@ func DiffText(c *CaseEntry) string {
 	return b.String()
 }
 
-// CaseFile is the file of a case, whatever its mix: below cases/ by its name, or the path that a
-// case from elsewhere has for a name.
+// CaseFile returns the file of a case, ignoring its mix: a path below cases/, or the name itself for a case loaded from elsewhere.
 func CaseFile(name string) string {
 	name, _ = scenario.SplitMix(name)
 	if isFile(name) {
@@ -59,14 +58,13 @@ func CaseFile(name string) string {
 	return "cases/" + name + ".case"
 }
 
-// isFile tells the name of a case from elsewhere, which is its path.
+// isFile reports whether a case name is the path of a file outside the suite.
 func isFile(name string) bool {
 	name, _ = scenario.SplitMix(name)
 	return scenario.IsFile(name)
 }
 
-// Place names a step of the case for people, as the function of that name does; where the user has no file of the case it is
-// "redirect/moved:53, MOVED names the owner".
+// Place is like the function [Place], but omits the file name of a built-in case: "redirect/moved:53, MOVED names the owner".
 func (c *CaseEntry) Place(line int, phase string) string {
 	place := Place(c.Case, line, phase)
 	if c.BuiltIn {
@@ -76,7 +74,7 @@ func (c *CaseEntry) Place(line int, phase string) string {
 	return place
 }
 
-// Place names a step for people: "cases/redirect/moved.case:53, MOVED names the owner".
+// Place describes the location of a step: "cases/redirect/moved.case:53, MOVED names the owner".
 func Place(name string, line int, phase string) string {
 	s := CaseFile(name)
 	if line > 0 {

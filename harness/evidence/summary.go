@@ -14,12 +14,11 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// SchemaVersion is that of summary.json, env.json, manifest.json and repro.lock.
-// It rises when a field changes its meaning or goes away.
+// SchemaVersion is the version of summary.json, env.json, manifest.json and repro.lock. It increases when a field changes its meaning or is
+// removed.
 const SchemaVersion = 1
 
-// Summary is a whole run, the content of summary.json. Reports are made from it
-// and from nothing else.
+// Summary is the content of summary.json. Reports are made from it alone.
 type Summary struct {
 	SchemaVersion int    `json:"schema_version"`
 	PacketID      string `json:"packet_id"`
@@ -36,7 +35,7 @@ type Summary struct {
 	Stopped string `json:"stopped,omitempty"`
 	// NotRun names the selected cases that have no result.
 	NotRun []string `json:"not_run,omitempty"`
-	// Shard is the part of the selected cases that the run was asked for, "2/4"; empty for all of them.
+	// Shard is the run's share of the selected cases, such as "2/4". It is empty for an unsharded run.
 	Shard string `json:"shard,omitempty"`
 	// Pipeline identifies the CI pipeline of the run; see [Pipeline].
 	Pipeline string `json:"pipeline,omitempty"`
@@ -44,8 +43,8 @@ type Summary struct {
 	Error string `json:"error,omitempty"`
 	// Live is false if the recording stood in for the oracle.
 	Live bool `json:"live"`
-	// Pace is how many times as fast as the wall's the clock of the target's nodes ran at
-	// most; left out where it was the wall's. Durations are the wall's.
+	// Pace is the maximum speed of the target's clock, as a multiple of real time. It is omitted for real time. Durations are always in
+	// real time.
 	Pace     int                     `json:"pace,omitempty"`
 	Witness  string                  `json:"witness"`
 	Oracle   *oracle.Identity        `json:"oracle"`
@@ -55,36 +54,33 @@ type Summary struct {
 	// Profiles is the score of each profile that has cases in the run.
 	Profiles []Score     `json:"profiles,omitempty"`
 	Cases    []CaseEntry `json:"cases"`
-	// Causes groups what the cases show by its cause, the gravest first: crashes and hangs of the target, then
-	// differences that nothing accepts, then what is known. 473 failures of one cause are one entry.
+	// Causes has one entry per cause, however many cases show it. Crashes and hangs of the target come first, then new differences, then
+	// accepted ones.
 	Causes []CauseEntry `json:"causes,omitempty"`
-	// IdleMasks are the masks that changed nothing in a run of every case: they can
-	// be deleted, or lack a case.
+	// IdleMasks are the masks that changed nothing in a full run. Each is either obsolete or lacks a case.
 	IdleMasks []string `json:"idle_masks,omitempty"`
-	// Hurried are the cases that did not pass while the clock ran fast and were played
-	// again with the wall's, with what came of them then.
+	// Hurried maps the cases that were rerun in real time to their result with the accelerated clock.
 	Hurried map[string]string `json:"hurried,omitempty"`
-	// Unsteady are the cases that did not pass at first and passed whenever they were played again, alone: what came
-	// first, and how often it came again. They count as what came in the end.
+	// Unsteady maps the flaky cases, which failed and then passed every retry, to their first result and the number of retries. Their last
+	// result counts.
 	Unsteady map[string]string `json:"unsteady,omitempty"`
-	// OtherServers are the lists of known differences that were asked for and are about another server than the target, each
-	// in a sentence.
+	// OtherServers has one warning for each baseline that was written for a server other than the target.
 	OtherServers []string `json:"other_servers,omitempty"`
 }
 
 // CauseEntry is one cause with all cases that show it.
 type CauseEntry struct {
-	// Cause is the key by which a list of known differences names it: "divergence GET: -MOVED, not bulk".
+	// Cause is its key in a baseline: "divergence GET: -MOVED, not bulk".
 	Cause string `json:"cause"`
 	Kind  string `json:"kind"` // the first word of Cause: divergence, target-crash, target-hang ...
-	// Title is a line for people, from the first case: numbers and names are not folded away.
+	// Title is a readable line from the first case, with its numbers and names intact.
 	Title string `json:"title"`
-	Count int    `json:"count"` // of cases
-	Case  string `json:"case"`  // the first that shows it
-	Line  int    `json:"line"`  // of the step in that case; 0 for what is checked after the last step
+	Count int    `json:"count"` // the number of cases
+	Case  string `json:"case"`  // the first case that shows it
+	Line  int    `json:"line"`  // the step's line in that case; 0 for the check after the last step
 	// Reason is the reason_code of the first case.
 	Reason string `json:"reason_code,omitempty"`
-	// Known is why the cause is accepted; empty if nothing accepts it.
+	// Known is the reason why the cause is accepted, or empty if it is not.
 	Known     string `json:"known"`
 	ReplayCmd string `json:"replay_cmd"`
 }
@@ -93,15 +89,15 @@ type CauseEntry struct {
 type CaseEntry struct {
 	Case     string          `json:"case"`
 	About    string          `json:"about,omitempty"`    // what it tests, from the comment at the top of its file
-	BuiltIn  bool            `json:"built_in,omitempty"` // the user has no file of it
+	BuiltIn  bool            `json:"built_in,omitempty"` // the case is embedded in the tool
 	Scenario string          `json:"scenario"`
 	Contract string          `json:"contract,omitempty"`
 	Mode     string          `json:"mode"`
 	Seed     uint64          `json:"seed"`
 	Verdict  verdict.Verdict `json:"verdict"`
 	Profile  string          `json:"profile,omitempty"`
-	// NotRun marks a skip that is the target's doing: it lacks a feature that the case needs, or the set-up failed. Blocked is set if
-	// nothing accepts that, which fails the run.
+	// NotRun marks a skip caused by the target: it lacks a feature that the case needs, or the set-up failed. Blocked is set if that is not
+	// accepted, which fails the run.
 	NotRun  bool   `json:"not_run,omitempty"`
 	Blocked bool   `json:"blocked,omitempty"`
 	Reason  string `json:"reason_code,omitempty"`
@@ -110,17 +106,16 @@ type CaseEntry struct {
 	Causes []string `json:"causes,omitempty"`
 	// Differences has every hit of those causes, with what a baseline needs to match it.
 	Differences []Difference `json:"differences,omitempty"`
-	// EndedEarly says why the case ended before its last step although all that it showed is known.
+	// EndedEarly says why the case ended before its last step although all its differences are accepted.
 	EndedEarly   string `json:"ended_early,omitempty"`
 	DurationMS   int64  `json:"duration_ms"`
 	InputDigest  string `json:"input_digest"`
 	OutputDigest string `json:"output_digest"`
-	// Again is how often what did not pass came again, as "1 of 2" plays of the case alone; left out where it was not played again.
+	// Again is how many retries also failed, such as "1 of 2". It is omitted if there were no retries.
 	Again     string   `json:"again,omitempty"`
 	ReplayCmd string   `json:"replay_cmd"`
 	Artifacts []string `json:"artifacts"` // relative to the run directory
-	// Makes says which server played each node of the target side; absent unless the
-	// oracle's played one.
+	// Makes maps each node of the target side to the server that it ran. It is omitted unless the cluster was mixed.
 	Makes  map[string]string `json:"makes,omitempty"`
 	Phases []Phase           `json:"phases"`
 }
@@ -151,17 +146,17 @@ func differences(causes []verdict.Cause) (out []Difference) {
 // Phase is a section of a case. The steps that passed are only counted.
 type Phase struct {
 	Title      string          `json:"title"`
-	Verdict    verdict.Verdict `json:"verdict"` // of its gravest step
+	Verdict    verdict.Verdict `json:"verdict"` // the most severe of its steps
 	Steps      int             `json:"steps"`
 	DurationMS int64           `json:"duration_ms"`
 	Bad        []StepEntry     `json:"bad,omitempty"`
-	// Passed are the steps that passed before the last one of the case that did not.
+	// Passed are the steps that passed before the case's last bad step.
 	Passed []Brief `json:"passed,omitempty"`
 }
 
-// StepEntry is a step that did not pass, with what every witness said.
+// StepEntry is a step that did not pass, with the recorded, the oracle's and the target's answer.
 type StepEntry struct {
-	Line    int             `json:"line"` // in the case file; 0 for what is checked after the last step
+	Line    int             `json:"line"` // in the case file; 0 for the check after the last step
 	Text    string          `json:"text"`
 	Verdict verdict.Verdict `json:"verdict"`
 	Want    []string        `json:"want"` // the recording
@@ -169,17 +164,15 @@ type StepEntry struct {
 	Target  *AnswerEntry    `json:"target,omitempty"`
 }
 
-// AnswerEntry is what one side said.
+// AnswerEntry is one side's answer.
 type AnswerEntry struct {
 	Lines []string `json:"lines"`
 	Masks []string `json:"masks,omitempty"`
 	Fault string   `json:"fault,omitempty"` // "crash of a: ..."
 }
 
-// Sides returns the two texts that decide the step, each with its name: what was
-// expected and what came. Where the oracle disagrees with its own recording they
-// are the recording and the oracle; else the oracle, or the recording in its
-// stead, and the target.
+// Sides returns the expected and actual texts that decide the step, with their names. If the oracle disagrees with its recording, they are
+// the recording and the oracle. Otherwise they are the oracle, or the recording if there is none, and the target.
 func (s *StepEntry) Sides() (wantName, gotName string, want, got []string) {
 	if s.Oracle == nil && s.Target != nil {
 		return "recorded", "target", s.Want, s.Target.text()
@@ -191,7 +184,7 @@ func (s *StepEntry) Sides() (wantName, gotName string, want, got []string) {
 	return "oracle", "target", s.Oracle.text(), s.Target.text()
 }
 
-// text is the lines of an answer, with its fault as the last.
+// text returns the lines of an answer, followed by its fault.
 func (a *AnswerEntry) text() []string {
 	if a == nil {
 		return []string{"(no answer)"}
@@ -253,7 +246,7 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 	}
 }
 
-// phases folds consecutive steps of one title.
+// phases groups consecutive steps with the same title.
 func phases(steps []verdict.Step) []Phase {
 	out := []Phase{}
 	lastBad := len(steps) - 1
@@ -268,7 +261,7 @@ func phases(steps []verdict.Step) []Phase {
 		p := &out[len(out)-1]
 		p.Steps++
 		p.DurationMS += millis(stepDuration(s))
-		if gravity(s.Verdict) > gravity(p.Verdict) {
+		if severity(s.Verdict) > severity(p.Verdict) {
 			p.Verdict = s.Verdict
 		}
 		if good(s) {
@@ -299,8 +292,8 @@ func answer(a *verdict.Answer, at focus, file string) *AnswerEntry {
 	return e
 }
 
-// gravity ranks verdicts as package verdict declares them.
-func gravity(v verdict.Verdict) int {
+// severity ranks verdicts in the order in which package verdict declares them.
+func severity(v verdict.Verdict) int {
 	return slices.Index([]verdict.Verdict{verdict.Pass, verdict.Known, verdict.Skip, verdict.Fail, verdict.Unknown, verdict.OracleFault}, v)
 }
 
@@ -316,8 +309,7 @@ func (s *Summary) count() {
 	s.ExitCode, s.Profiles = s.exitCode(), scores(s.Cases)
 }
 
-// sort puts the cases into the order of their names and modes, whatever order
-// they ended in.
+// sort orders the cases by name and mode, independently of when they finished.
 func (s *Summary) sort() {
 	slices.SortFunc(s.Cases, func(a, b CaseEntry) int {
 		if c := strings.Compare(a.Case, b.Case); c != 0 {
@@ -338,7 +330,7 @@ func ReadSummary(dir string) (*Summary, error) {
 		return nil, fmt.Errorf("run directory %s: summary.json: %w", dir, err)
 	}
 	if s.SchemaVersion != SchemaVersion || s.PacketID != contract.Packet {
-		return nil, fmt.Errorf("run directory %s: summary.json: packet %q, schema version %d; this tool reads %s, %d",
+		return nil, fmt.Errorf("run directory %s: summary.json has packet_id %q and schema version %d; this tool reads %s, version %d",
 			dir, s.PacketID, s.SchemaVersion, contract.Packet, SchemaVersion)
 	}
 	return &s, nil

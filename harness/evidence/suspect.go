@@ -8,18 +8,18 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Suspicion is how much the results of a run speak against each reason code.
+// Suspicion scores each reason code by how strongly the results of a run implicate it.
 type Suspicion map[string]float64
 
-// Suspect estimates which contract row is broken. One bug fails cases of many rows, so it weighs two things: which row fails more than
-// its share, and the rows of the known mistakes that fail the same cases.
+// Suspect estimates which contract row is broken. One bug fails cases of many rows, so it weighs two things: which row fails more than its
+// share, and the rows of the known faults that fail the same cases.
 func Suspect(cases []CaseEntry) Suspicion { return suspect(cases, matches(cases)) }
 
 func suspect(cases []CaseEntry, matches []diagnose.Match) Suspicion {
-	played, s := map[string]float64{}, Suspicion{}
+	ran, s := map[string]float64{}, Suspicion{}
 	for i := range cases {
 		if sc, ok := contract.ScenarioByID(contract.Short(cases[i].Scenario)); ok {
-			played[sc.Reason]++
+			ran[sc.Reason]++
 			if cases[i].differs() {
 				s[sc.Reason]++
 			}
@@ -27,7 +27,7 @@ func suspect(cases []CaseEntry, matches []diagnose.Match) Suspicion {
 	}
 	top := 0.0
 	for reason := range s {
-		s[reason] /= math.Sqrt(played[reason])
+		s[reason] /= math.Sqrt(ran[reason])
 		top = max(top, s[reason])
 	}
 	for reason := range s {
@@ -40,16 +40,16 @@ func suspect(cases []CaseEntry, matches []diagnose.Match) Suspicion {
 	return s
 }
 
-// differs reports whether the target gave an answer that nothing accepts, in the set-up of the case or after it.
+// differs reports whether the target gave an answer that is not accepted, in the set-up of the case or after it.
 func (c *CaseEntry) differs() bool {
 	return c.Verdict == verdict.Fail || c.Blocked && len(c.Phases) > 0
 }
 
-// weight is what a known mistake adds to its row; the row that fails most starts at 1. A close match outweighs many loose ones.
+// weight is what a known fault adds to the score of its row; the row that fails most starts at 1. A close match outweighs many loose ones.
 // TestFirstCauseNamesTheRow measures the effect of the constants.
 func weight(similarity float64) float64 { return 4*similarity + 20*math.Pow(similarity, 4) }
 
-// Resembles returns a sentence about the known mistake that fails nearly the same cases in the same way, or "" if there is none.
+// Resembles describes the known fault that fails nearly the same cases in the same way, or returns "" if there is none.
 func (s *Summary) Resembles() string {
 	const alike = 0.7
 	list := matches(s.Cases)
@@ -59,7 +59,7 @@ func (s *Summary) Resembles() string {
 	return list[0].Doc
 }
 
-// firstGeneral is the general key of the first cause, by which the dictionary knows a failure.
+// firstGeneral returns the general key of the first cause, which identifies a failure in the fault dictionary.
 func (c *CaseEntry) firstGeneral() string {
 	if len(c.Differences) > 0 && c.Differences[0].General != "" {
 		return c.Differences[0].General

@@ -11,7 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Replays the recorded failures of every known mistake. "unknown" hides the mistake's own entry, which estimates the rate for a new bug.
+// This is a leave-one-out test: it replays the failures of each known fault with that fault removed from the dictionary, as a new bug
+// would be. The constants of weight were chosen on these faults, so the rates guard against regressions and are not unbiased estimates.
 func TestFirstCauseNamesTheRow(t *testing.T) {
 	all, err := scenario.Load(cases.FS)
 	if err != nil {
@@ -34,15 +35,14 @@ func TestFirstCauseNamesTheRow(t *testing.T) {
 			t.Fatalf("fixtures/symptoms.jsonl: %s lists a case that does not exist", m.Name)
 		}
 		want, _ := contract.ScenarioByID(m.Scenario)
-		known := dictionary.Matches(run)
-		others := slices.DeleteFunc(slices.Clone(known), func(o diagnose.Match) bool { return o.Name == m.Name })
-		for kind, matches := range map[string][]diagnose.Match{"known": known, "unknown": others, "no dictionary": nil} {
+		others := slices.DeleteFunc(dictionary.Matches(run), func(o diagnose.Match) bool { return o.Name == m.Name })
+		for kind, matches := range map[string][]diagnose.Match{"other faults": others, "no dictionary": nil} {
 			if suspect(entries, matches).Rank(causes)[0].Reason == want.Reason {
 				right[kind]++
 			}
 		}
 	}
-	for kind, percent := range map[string]int{"known": 95, "unknown": 80, "no dictionary": 65} {
+	for kind, percent := range map[string]int{"other faults": 80, "no dictionary": 65} {
 		t.Logf("%s: %d of %d", kind, right[kind], len(dictionary))
 		if 100*right[kind] <= percent*len(dictionary) {
 			t.Errorf("%s: want more than %d %%", kind, percent)

@@ -1,7 +1,7 @@
-// Package ledger reads what a node in hardened mode has recorded: a line of JSON for each decision about an input that Redis does not survive.
-// The node leaves the file in its directory, and says each number in its log too.
+// Package ledger reads the records of a node in hardened mode: a line of JSON for each decision about an input that breaks Redis. The node
+// writes the file to its directory, and also logs each decision's number.
 //
-// It refuses to judge a difference: what a record backs is the runner's to say.
+// The runner decides which differences a record justifies.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package ledger
@@ -19,33 +19,33 @@ import (
 // File is the ledger's name in the directory of a node.
 const File = "hardened.jsonl"
 
-// classes are the defences that the contract allows.
+// classes are the defenses that the contract allows.
 var classes = []string{"BoundedParserDiagnostics", "MetadataSanitization", "ResourceClamp"}
 
-// Record is one decision. Fields that nobody here needs are left out.
+// Record is one decision. It has only the fields that the harness needs.
 type Record struct {
-	Seq        uint64     `json:"seq"` // from 1 in each life of the node
+	Seq        uint64     `json:"seq"` // restarts at 1 with the node
 	Unsafe     []string   `json:"unsafe"`
 	Packet     string     `json:"packet"`
 	Evidence   []string   `json:"evidence"`
-	Posterior  [3]float64 `json:"posterior"` // of the states S0, S1 and S2
+	Posterior  [3]float64 `json:"posterior"` // the probabilities of the states S0, S1 and S2
 	Action     string     `json:"action"`    // A0, A1 or A2
-	Classes    []string   `json:"classes"`   // of the defence
+	Classes    []string   `json:"classes"`   // the classes of the defense
 	BudgetLeft int        `json:"budget_left"`
 	ReasonCode string     `json:"reason_code"`
 	Late       bool       `json:"late"`
 	Window     Window     `json:"window"`
-	Fallback   string     `json:"fallback"` // why the defences end with it
+	Fallback   string     `json:"fallback"` // why this decision ended hardened mode, if it did
 }
 
-// Window counts the inputs that were defended against, and those of them that did something unsafe all the same.
+// Window counts the inputs that were defended against, and those that had an unsafe effect anyway.
 type Window struct {
 	Number   int `json:"number"`
 	Defended int `json:"defended"`
 	Missed   int `json:"missed"`
 }
 
-// Defends reports whether the record is of a defence, and each of its classes is allowed.
+// Defends reports whether the record is a defense whose classes are all allowed.
 func (r *Record) Defends() bool {
 	return r.Action == "A1" && len(r.Classes) > 0 && !slices.ContainsFunc(r.Classes, func(c string) bool { return !slices.Contains(classes, c) })
 }
@@ -73,9 +73,14 @@ func Parse(text []byte) ([]Record, error) {
 
 var decision = regexp.MustCompile(`hardened mode, decision (\d+):`)
 
-// Whole returns an error that names a record which is missing: numbers follow each other in each life of the node, and the log has no
-// decision that the ledger has not.
-func Whole(records []Record, log string) error {
+// Whole is the old name of [CheckComplete].
+//
+// Deprecated: Use CheckComplete.
+func Whole(records []Record, log string) error { return CheckComplete(records, log) }
+
+// CheckComplete returns an error that names a missing record. Numbers must be consecutive between restarts of the node, and every decision
+// in the log must be in the ledger.
+func CheckComplete(records []Record, log string) error {
 	last := uint64(0)
 	for _, r := range records {
 		if r.Seq != last+1 && r.Seq != 1 {
@@ -85,7 +90,7 @@ func Whole(records []Record, log string) error {
 	}
 	at := 0
 	for _, m := range decision.FindAllStringSubmatch(log, -1) {
-		n, _ := strconv.ParseUint(m[1], 10, 64) // what does not fit is no record's number
+		n, _ := strconv.ParseUint(m[1], 10, 64) // a number that overflows matches no record
 		i := slices.IndexFunc(records[at:], func(r Record) bool { return r.Seq == n })
 		if i < 0 {
 			return fmt.Errorf("%s has no record of decision %d, which the log has", File, n)

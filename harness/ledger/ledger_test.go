@@ -28,7 +28,7 @@ func TestWhole(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = Whole(records, tc.log)
+		err = CheckComplete(records, tc.log)
 		if err == nil && tc.want != "" || err != nil && (tc.want == "" || !strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("%q beside %q: %v, want %q", tc.text, tc.log, err, tc.want)
 		}

@@ -7,10 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Keys is how many keys the commands use that have one of their own.
+// Keys is the size of the keyspace for commands that pick a key.
 const Keys = 100_000
 
-// Command is what clients send over and over. Its replies begin with the same byte, and are as many lines each.
+// Command is a request that clients send repeatedly. All its replies have the same first byte and number of lines.
 type Command struct {
 	Name  string
 	args  func(i uint64) []string // i is any number
@@ -18,7 +18,7 @@ type Command struct {
 	lines int
 }
 
-// Commands are those that can be measured.
+// Commands are the commands that can be measured.
 var Commands = []Command{
 	{"SET", func(i uint64) []string { return []string{"SET", Key(i), Value} }, '+', 1},
 	{"GET", func(i uint64) []string { return []string{"GET", Key(i)} }, '$', 2},
@@ -58,7 +58,7 @@ return sum`)
 // Key is a key of 16 bytes.
 func Key(i uint64) string { return fmt.Sprintf("key:%012d", i%Keys) }
 
-// Value is what all of them have.
+// Value is the value of every key.
 const Value = "xxx"
 
 // mset sets ten keys of one slot.
@@ -70,7 +70,7 @@ func mset(i uint64) []string {
 	return args
 }
 
-// batch is some commands as they are sent.
+// batch returns one pipeline of commands in RESP.
 func (c *Command) batch(pipeline int, next func() uint64) (b []byte) {
 	for range pipeline {
 		b = resp.AppendCommandStrings(b, c.args(next())...)

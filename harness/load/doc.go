@@ -1,7 +1,7 @@
-// Package load puts a server under load and says how many commands a second it answers, and how late. One thread serves all
-// connections, so that on a small machine most of the time is left to the server.
+// Package load is a load generator that measures a server's throughput and latency. One thread serves all connections, which leaves most of
+// a small machine to the server.
 //
-// It does not look at replies beyond their first byte: what is right is the business of others.
+// It checks only the first byte of replies; it is not a correctness test.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package load

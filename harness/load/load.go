@@ -16,34 +16,34 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 )
 
-// Load is what a server has to bear.
+// Load describes a workload.
 type Load struct {
 	Command  Command
 	Clients  int
-	Pipeline int // commands that a client sends at once, before it waits for their replies
+	Pipeline int // commands that a client sends before it waits for their replies
 	Time     time.Duration
 }
 
-// Speed is how a server has borne it.
+// Speed is a server's performance under a load.
 type Speed struct {
-	Rate float64       `json:"rate"` // commands a second
+	Rate float64       `json:"rate"` // commands per second
 	P50  time.Duration `json:"p50_ns"`
 	P99  time.Duration `json:"p99_ns"`
-	CPU  time.Duration `json:"cpu_ns"` // processor time that the server took for each command
+	CPU  time.Duration `json:"cpu_ns"` // the server's CPU time per command
 }
 
-// timeout is how long a server may say nothing at all.
+// timeout is how long a server may stay silent.
 const timeout = time.Minute
 
-// batches is how many different pipelines are sent. They are made before, so that sending costs nothing.
+// batches is the number of distinct pipelines. They are built in advance, so that sending is cheap.
 const batches = 256
 
 // sender is one connection.
 type sender struct {
 	fd    int
-	rest  []byte // of the pipeline, what the kernel has not taken
+	rest  []byte // the part of the pipeline that is not written yet
 	sent  time.Time
-	lines int // of replies that are still to come
+	lines int // reply lines still expected
 }
 
 // Run puts a server under load.
@@ -78,7 +78,7 @@ func (l *Load) run(ctx context.Context, addr netip.AddrPort) (_ Speed, done int,
 	open := 0
 	defer func() {
 		for i := range open {
-			_ = unix.Close(senders[i].fd) // all that was wanted of it has come
+			_ = unix.Close(senders[i].fd) // the measurement is over
 		}
 	}()
 	for i := range senders {
@@ -191,7 +191,7 @@ func (s *sender) write() error {
 	return nil
 }
 
-// read takes what has come. A reply may come in pieces, but an error is always the first of its line.
+// read consumes the available replies. A reply may arrive in pieces, but an error always starts its line.
 func (s *sender) read(buf []byte, first byte) error {
 	n, err := unix.Read(s.fd, buf)
 	switch {
@@ -204,7 +204,7 @@ func (s *sender) read(buf []byte, first byte) error {
 	}
 	got := buf[:n]
 	if got[0] == '-' && first != '-' {
-		return fmt.Errorf("the server refuses: %s", bytes.TrimSpace(got[:min(n, 200)]))
+		return fmt.Errorf("the server returned an error: %s", bytes.TrimSpace(got[:min(n, 200)]))
 	}
 	s.lines -= bytes.Count(got, []byte{'\n'})
 	if s.lines < 0 {

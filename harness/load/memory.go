@@ -13,13 +13,13 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// window is how many commands are sent at once where speed does not count.
+// window is the pipeline depth outside measurements.
 const window = 1000
 
-// settle is how long a server has to count its memory anew: Redis does so ten times a second.
+// settle is how long a server gets to update its memory statistics. Redis does that ten times a second.
 const settle = 300 * time.Millisecond
 
-// Prepare gives a node that was just started all slots and waits until it serves them.
+// Prepare assigns all slots to a new node and waits until it serves them.
 func Prepare(ctx context.Context, n oracle.Node) error {
 	c, err := client.Dial(ctx, n.Addr(), timeout)
 	if err != nil {
@@ -35,7 +35,7 @@ func Prepare(ctx context.Context, n oracle.Node) error {
 			return err
 		}
 		if time.Now().After(deadline) {
-			return errors.New("the cluster does not come up")
+			return errors.New("timed out waiting for cluster_state:ok")
 		}
 		if err := pause(ctx, 10*time.Millisecond); err != nil {
 			return err
@@ -54,7 +54,7 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Memory is by how many bytes a process grows for each of so many small keys, which it holds afterwards.
+// Memory writes that many small keys and returns the growth of the process's resident memory per key. The keys are left in place.
 func Memory(ctx context.Context, n oracle.Node, keys int) (perKey float64, err error) {
 	c, err := client.Dial(ctx, n.Addr(), timeout)
 	if err != nil {
@@ -72,7 +72,7 @@ func Memory(ctx context.Context, n oracle.Node, keys int) (perKey float64, err e
 	return float64(after-before) / float64(keys), err
 }
 
-// Reset leaves the keys that GET reads, and no other. It loads the scripts of Commands.
+// Reset replaces all keys with those that GET reads, and loads the scripts of Commands.
 func Reset(ctx context.Context, n oracle.Node) error {
 	c, err := client.Dial(ctx, n.Addr(), timeout)
 	if err != nil {
@@ -114,7 +114,7 @@ func fill(c *client.Conn, keys int) error {
 	return nil
 }
 
-// resident is the memory that the process takes of its machine.
+// resident returns the server's resident set size.
 func resident(ctx context.Context, c *client.Conn) (int64, error) {
 	if err := pause(ctx, settle); err != nil {
 		return 0, err
@@ -123,7 +123,7 @@ func resident(ctx context.Context, c *client.Conn) (int64, error) {
 	return int64(n), err
 }
 
-// processorTime is what the process took since it began, in its own code and in the kernel's.
+// cpuTime returns the user and system time of the server since it started.
 func processorTime(c *client.Conn) (time.Duration, error) {
 	user, err := gauge(c, "cpu", "used_cpu_user")
 	if err != nil {
@@ -133,7 +133,7 @@ func processorTime(c *client.Conn) (time.Duration, error) {
 	return time.Duration((user + sys) * float64(time.Second)), err
 }
 
-// gauge is a number of INFO.
+// gauge returns a numeric field of INFO.
 func gauge(c *client.Conn, section, field string) (float64, error) {
 	info, err := c.Text("INFO", section)
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Start returns an error for a configuration, or for the files that a server finds when it starts, if they name an
-// address which it may not dial.
+// Start returns an error if a server's configuration or initial files name an address that it may not dial.
 func (g Guard) Start(conf [][2]string, files map[string][]byte) error {
 	for _, d := range conf {
 		if err := g.Directive(d[0], d[1]); err != nil {
@@ -26,8 +25,8 @@ func (g Guard) Start(conf [][2]string, files map[string][]byte) error {
 	return nil
 }
 
-// File reads a file for what a server takes from it: lines of nodes.conf, whatever its name, and commands in RESP, as an
-// append-only file has them. A node without an address (noaddr) counts: CLUSTER REPLICATE dials it where it was last.
+// File checks a file, whatever its name, for nodes.conf lines and for RESP commands, as in an append-only file. A node with the noaddr flag
+// counts too, because CLUSTER REPLICATE dials its last address.
 func (g Guard) File(name string, content []byte) error {
 	for line := 1; len(content) > 0; line++ {
 		if content[0] == '*' {

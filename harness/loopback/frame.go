@@ -6,9 +6,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Frame returns an error for a cluster-bus packet that names an address which its receiver could dial: that of the
-// sender, or of a node in its gossip. Whether the receiver would take the packet does not matter, since no two
-// servers agree on that. It allocates nothing unless it refuses.
+// Frame returns an error if a cluster-bus packet names a forbidden address, either the sender's or one in its gossip. It does not matter
+// whether the receiver would accept the packet, because servers differ in that. Frame allocates only on an error.
 func (g Guard) Frame(frame []byte) error {
 	for i, ip := range bus.Addresses(frame) {
 		if !g.Host(ip) {
@@ -21,18 +20,18 @@ func (g Guard) Frame(frame []byte) error {
 	return nil
 }
 
-// reach is how many bytes of a packet can hold addresses.
+// reach is the length of the packet prefix that can hold addresses.
 const reach = bus.HeaderLen + 0xffff*bus.GossipLen
 
-// Stream follows the bytes of one link of the bus as its receiver frames them: a packet may come in pieces, and the
-// rest of one that was cut short is read from what is sent next. The zero value is a new link.
+// Stream frames the bytes of one bus link as the receiver does: a packet may arrive in pieces, and a truncated one is completed by whatever
+// is sent next. The zero value is a new link.
 type Stream struct {
-	part []byte // of the packet that is not whole yet, as far as addresses reach
-	left int    // bytes that are still to come of it; 0: its length is not known
+	part []byte // the incomplete packet, up to reach bytes
+	left int    // its missing bytes; 0 if its length is not known yet
 	dead bool   // the receiver reads no further
 }
 
-// Next returns an error if b makes a packet whole that [Guard.Frame] refuses. Then b must not be sent.
+// Next returns an error if b completes a packet that [Guard.Frame] rejects. In that case b must not be sent.
 func (s *Stream) Next(g Guard, b []byte) error {
 	for len(b) > 0 && !s.dead {
 		if len(s.part) == 0 {
@@ -55,7 +54,7 @@ func (s *Stream) Next(g Guard, b []byte) error {
 	return nil
 }
 
-// gather takes as much of b as belongs to the packet that is not whole, and returns the rest.
+// gather consumes the part of b that belongs to the incomplete packet, and returns the rest.
 func (s *Stream) gather(b []byte) []byte {
 	if len(s.part) < bus.PrefixLen {
 		n := min(len(b), bus.PrefixLen-len(s.part))

@@ -1,12 +1,11 @@
-// Package loopback keeps the servers under test on this machine. A Redis Cluster node dials every address that a
-// command, a configuration, a file or a packet names, so whatever is handed to a server is read here first, as the
-// server would read it, and refused if it names a place beyond 127.0.0.0/8 and ::1.
+// Package loopback keeps the servers under test from connecting to other machines. A Redis Cluster node dials every address that a command,
+// a configuration, a file or a packet names. So every input is first parsed here as the server would parse it, and rejected if it names an
+// address outside 127.0.0.0/8 and ::1.
 //
-// A host name is looked up by the server that dials it, which leaves the machine too: only localhost is allowed.
-// Other networks have to be allowed by prefix, for a whole run, in its context; see [Allow] and [Isolated].
+// A server resolves host names, which also sends traffic off the machine, so localhost is the only name allowed. Other networks must be
+// allowed by prefix in the context of a run; see [Allow] and [Isolated].
 //
-// Two things are not seen through: a script that puts the words of a command together as it runs, and a command
-// that a server was configured to call by another name.
+// The guard cannot detect two things: a script that builds a command at run time, and a command that the server's configuration renames.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package loopback
@@ -20,31 +19,31 @@ import (
 	"strings"
 )
 
-// Guard says which addresses servers may be told of. The zero value allows loopback alone.
+// Guard decides which addresses may be given to servers. The zero value allows only loopback.
 type Guard struct {
 	nets     []netip.Prefix
 	isolated bool // the servers can reach only loopback, so everything is allowed
 }
 
-// Held names, among the inputs that a fuzzer did not send, those that a server would have dialled beyond loopback for.
+// Held is the reason under which a fuzzer counts the inputs that it withheld because a server would have dialed beyond loopback.
 const Held = "dials-abroad"
 
 type contextKey struct{}
 
-// Allow returns a context in which servers may also be told of addresses in nets.
+// Allow returns a context in which servers may also be given addresses in nets.
 func Allow(ctx context.Context, nets ...netip.Prefix) context.Context {
 	g := In(ctx)
 	g.nets = slices.Concat(g.nets, nets)
 	return context.WithValue(ctx, contextKey{}, g)
 }
 
-// Isolated returns a context in which servers may be told of any address. The caller has made sure that it and all its
-// servers are in a network namespace that has only loopback.
+// Isolated returns a context in which servers may be given any address. The caller must ensure that it and all its servers are in a network
+// namespace that has only loopback.
 func Isolated(ctx context.Context) context.Context {
 	return context.WithValue(ctx, contextKey{}, Guard{isolated: true})
 }
 
-// In is the guard of what is done in ctx.
+// In returns the guard of ctx.
 func In(ctx context.Context) Guard {
 	g, _ := ctx.Value(contextKey{}).(Guard)
 	return g
@@ -59,7 +58,7 @@ func (g Guard) Nets() []string {
 	return out
 }
 
-// Error says where an address stands that a server must not be told of.
+// Error locates a forbidden address.
 type Error struct {
 	Where string // "CLUSTER MEET", "nodes.conf line 2", "packet gossip entry 0"
 	Host  string
@@ -74,8 +73,8 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s: a server could dial %q, which is not on loopback (%s)", e.Where, e.Host, allow)
 }
 
-// Host reports whether a server may be told to dial host, which ends at its first NUL. No host at all is allowed:
-// nobody is dialled, or the peer that says so. It allocates nothing for what is written as usual.
+// Host reports whether a server may dial host, which ends at its first NUL. An empty host is allowed: the server then dials nobody, or the
+// sending peer. Host does not allocate for the usual spellings.
 func (g Guard) Host(host []byte) bool {
 	if g.isolated || bytes.HasPrefix(host, usual) {
 		return true
@@ -86,11 +85,11 @@ func (g Guard) Host(host []byte) bool {
 	return len(host) == 0 || local4(host) || local6(host) || g.parsed(string(host))
 }
 
-// usual is how nearly every packet begins the address of a node.
+// usual is the address field of nearly every packet.
 var usual = []byte("127.0.0.1\x00")
 
-// local4 reports whether host is an address in 127.0.0.0/8 in its usual form. A number that begins with 0 is read
-// as octal by some, and as part of a name by others.
+// local4 reports whether host is an address in 127.0.0.0/8 in dotted-decimal form. It rejects leading zeros, which some parsers read as
+// octal and others as part of a name.
 func local4(host []byte) bool {
 	rest, ok := bytes.CutPrefix(host, []byte("127."))
 	for part := range 3 {
@@ -114,8 +113,7 @@ func local4(host []byte) bool {
 	return ok && len(rest) == 0
 }
 
-// local6 reports whether host is ::1, with any zone: a zone that does not exist is refused by the resolver before
-// it would ask anybody.
+// local6 reports whether host is ::1, with any zone. The resolver rejects an unknown zone without sending a query.
 func local6(host []byte) bool {
 	rest, ok := bytes.CutPrefix(host, []byte("::1"))
 	return ok && (len(rest) == 0 || rest[0] == '%')
@@ -124,7 +122,7 @@ func local6(host []byte) bool {
 func (g Guard) parsed(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	if err != nil {
-		return len(host) == len(localhost) && strings.EqualFold(host, localhost) // of ASCII alone
+		return len(host) == len(localhost) && strings.EqualFold(host, localhost) // the length check excludes non-ASCII case folding
 	}
 	ip = ip.Unmap().WithZone("")
 	return ip.IsLoopback() || slices.ContainsFunc(g.nets, func(n netip.Prefix) bool { return n.Contains(ip) })

@@ -7,21 +7,21 @@ import (
 	"strings"
 )
 
-// hosts maps the commands that make a server dial to the place of the host among their words.
+// hosts maps each command that makes a server dial to the index of its host argument.
 var hosts = map[string]int{"cluster meet": 2, "migrate": 1, "replicaof": 1, "slaveof": 1, "failover to": 2, "replconf ip-address": 2}
 
-// directives are those whose first word is an address that a server dials, dials from, or tells others to dial.
+// directives are the settings whose first word is an address that a server dials, dials from, or announces.
 var directives = map[string]bool{
 	"cluster-announce-ip": true, "replica-announce-ip": true, "slave-announce-ip": true, "bind-source-addr": true,
 	"replicaof": true, "slaveof": true,
 }
 
-// scripts are the commands that run, or keep, a script.
+// scripts are the commands that run or store a script.
 var scripts = map[string]bool{
 	"eval": true, "eval_ro": true, "evalsha": true, "evalsha_ro": true, "fcall": true, "fcall_ro": true, "script": true, "function": true,
 }
 
-// Command returns an error for a command that makes a server dial an address which it may not, or tell others to.
+// Command returns an error for a command that makes a server dial or announce a forbidden address.
 func (g Guard) Command(args ...string) error {
 	if len(args) == 0 || g.isolated {
 		return nil
@@ -52,15 +52,15 @@ func (g Guard) Command(args ...string) error {
 	return g.check(strings.ToUpper(name), []byte(args[at]))
 }
 
-// misspelt reports whether host is ::1, or an address in 127.0.0.0/8, with a slip: "127.0.0.256", "[::1]". Redis looks up
-// nothing that CLUSTER MEET names, and one that does finds nobody there: no domain is a number.
+// misspelled reports whether host is a malformed loopback address, such as "127.0.0.256" or "[::1]". Redis does not resolve the host of
+// CLUSTER MEET, and a server that does finds nothing, because no domain is numeric.
 func misspelt(host string) bool {
 	core := strings.Trim(host, "[]: ")
 	return core == "1" && strings.Contains(host, "::1") || strings.HasPrefix(core, "127.") && strings.Trim(core, "0123456789.") == ""
 }
 
-// MayDial reports whether [Guard.Command] looks at the arguments of a command that is no script. It is for streams of millions, and
-// allocates nothing.
+// MayDial reports whether [Guard.Command] inspects the arguments of a command other than a script. It does not allocate, so it suits
+// streams of millions of commands.
 func MayDial(name []byte) bool {
 	switch len(name) {
 	case 6:
@@ -75,7 +75,7 @@ func MayDial(name []byte) bool {
 	return false
 }
 
-// Directive is [Guard.Command] of a setting, in a command, a file or on a server's command line.
+// Directive is [Guard.Command] for a setting, whether in a command, in a file or on a server's command line.
 func (g Guard) Directive(name, value string) error {
 	name = lower(name)
 	if !directives[name] {
@@ -85,25 +85,26 @@ func (g Guard) Directive(name, value string) error {
 	return g.check(name, []byte(host))
 }
 
-// lower is a word as a server compares it: without case, up to a NUL.
+// lower normalizes a word as a server compares it: case-insensitively, and up to the first NUL.
 func lower(word string) string {
 	word, _, _ = strings.Cut(word, "\x00")
 	return strings.ToLower(word)
 }
 
-// dialling finds the words in a script after which a host follows, and the host where it is a string.
+// dialing matches the words in a script that are followed by a host, and captures the host if it is a string literal.
 var dialling = regexp.MustCompile(`(?i)["'](meet|migrate|replicaof|slaveof|[a-z-]+-announce-ip|bind-source-addr)["']\s*,\s*(?:"([^"]*)"|'([^']*)'|\S)`)
 
-// calling finds a call of a command that the script does not name itself.
+// calling matches a call whose command name is not a literal.
 var calling = regexp.MustCompile(`call\s*\(\s*[^"'\s]`)
 
-// script reads the calls of a script, which is one of args. Where it calls what its arguments name, they are read as a command.
+// script checks the calls of a script, which is one of args. If it can call a command that its arguments name, they are checked as
+// commands.
 func (g Guard) script(args []string) error {
 	for i, text := range args {
 		for _, m := range dialling.FindAllStringSubmatch(text, -1) {
 			where := "script: " + strings.ToUpper(m[1])
 			if !strings.HasSuffix(m[0], `"`) && !strings.HasSuffix(m[0], `'`) {
-				return fmt.Errorf("%s: the host is put together as the script runs: write it as a string, so that it can be seen where a server dials", where)
+				return fmt.Errorf("%s: the host is computed at run time; write it as a string literal, so that slotdiff can check it", where)
 			}
 			if err := g.check(where, []byte(m[2]+m[3])); err != nil {
 				return err

@@ -10,7 +10,7 @@ const (
 	ofProduct = "The name of the product is not behavior."
 	ofVersion = "The version is not behavior."
 	ofModules = "Which modules are loaded depends on the build and its configuration."
-	ofTLS     = "A build without TLS refuses in other words than a build with TLS and no certificate."
+	ofTLS     = "Builds with and without TLS support give different errors when there is no certificate."
 
 	noTLS = "<TLS is unavailable>"
 )
@@ -168,12 +168,12 @@ func hideModules(list *block) {
 	if count, ok := strings.CutPrefix(list.head(), "*"); !ok || !isNumber(count) {
 		return
 	}
-	for _, module := range list.kids {
+	for _, module := range list.children {
 		name, ver := module.member("name"), module.member("ver")
 		if name == nil || ver == nil || !strings.HasPrefix(name.head(), `"`) || !isInteger(ver.head()) {
 			return
 		}
 	}
 	list.replace("*<modules>")
-	list.kids = nil
+	list.children = nil
 }

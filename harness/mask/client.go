@@ -58,7 +58,7 @@ func clientLine(name, value string) string {
 	return strings.Join(append(words, name+"="+value), " ")
 }
 
-// isClientLine tells a line of CLIENT LIST by the words that every one has.
+// isClientLine recognizes a line of CLIENT LIST by the fields that every client has.
 func isClientLine(words []string) bool {
 	has := map[string]bool{}
 	for _, word := range words {

@@ -4,9 +4,9 @@ import "strings"
 
 // varying is a field of an INFO-like text: "name:value" on a line of its own.
 type varying struct {
-	name   string // a * at its end stands for any rest
-	hidden string // what is put in place of the value
-	sample string // a value
+	name   string // a trailing * matches any suffix
+	hidden string // the placeholder for the value
+	sample string // an example value
 	reason string
 }
 
@@ -68,7 +68,7 @@ var infoFields = []varying{
 
 // infoWords are words inside a field whose value is a list, "name:key=value,key=value".
 var infoWords = []struct {
-	field string // how the field's name begins
+	field string // the prefix of the field's name
 	varying
 }{
 	{"cmdstat_", varying{"usec", "<us>", "49", ofCPU}},
@@ -77,7 +77,7 @@ var infoWords = []struct {
 	{"slave", varying{"lag", "<s>", "1", ofTime}},
 }
 
-// offsetFields are replication offsets; see the mask packet-offset. A 0 stays.
+// offsetFields are replication offsets; see the mask packet-offset. Zero is not masked.
 var offsetFields = []string{"master_repl_offset", "slave_repl_offset", "slave_read_repl_offset", "second_repl_offset", "repl_backlog_first_byte_offset", "repl_backlog_histlen"}
 
 var infoMasks = func() (masks []Mask) {
@@ -105,7 +105,7 @@ var infoMasks = func() (masks []Mask) {
 	return append(masks, messagesMask)
 }()
 
-// messagesMask hides how many messages went over the bus. Those of PUBLISH and SPUBLISH follow the commands alone.
+// messagesMask hides the counts of bus messages, except those of PUBLISH and SPUBLISH, which depend only on the commands.
 var messagesMask = func() Mask {
 	const start = "cluster_stats_messages_"
 	return Mask{

@@ -1,10 +1,9 @@
 // Package mask hides what differs between two runs or two builds of a server, so that
 // everything else can be compared exactly.
 //
-// A mask is a named normaliser of one nondeterministic field in one kind of answer, with
-// its reason. Masks work on canonical text: the lines of a view, a packet or a reply in
-// its text form, in which node ids and ports are already folded to names. They refuse to
-// touch what is deterministic: epochs, flags, slots, states, error texts.
+// A mask normalizes one nondeterministic field in one kind of answer, and has a name and a reason. Masks work on canonical text: the lines
+// of a view, a packet or a reply, with node ids and ports already folded to names. They never change deterministic values: epochs, flags,
+// slots, states and error texts.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package mask
@@ -25,11 +24,11 @@ type Context struct {
 // Mask is one entry of the registry.
 type Mask struct {
 	Name   string   // unique, in kebab-case: area and field
-	Field  string   // what it hides, for people
+	Field  string   // what it hides, for the documentation
 	Reason string   // why that differs from run to run
-	Kinds  []string // the kinds of answer in which it is looked for
-	// Before and After are an example of what it does; Leaves is the text nearest to it
-	// that it must not change. The documentation shows them and a test runs them.
+	Kinds  []string // the kinds of answer to which it applies
+	// Before and After are an example. Leaves is a similar text that the mask must not change. The documentation shows them and a test runs
+	// them.
 	Before, After, Leaves string
 
 	apply func(lines []string) []string // may change lines in place
@@ -72,7 +71,7 @@ func Apply(ctx Context, lines []string) (out []string, used []string) {
 	return out, used
 }
 
-// ForKind returns the masks that are looked for in answers of a kind, in order.
+// ForKind returns the masks that apply to a kind of answer, in order.
 func ForKind(kind string) []Mask {
 	var masks []Mask
 	for _, m := range byKind[kind] {
@@ -81,8 +80,7 @@ func ForKind(kind string) []Mask {
 	return masks
 }
 
-// eachText makes a mask of a function on one text line, in whatever form it stands: bare
-// in a view, after "| " in a multi-line string, or quoted.
+// eachText makes a mask from a function on one line of text, whether it is bare in a view, after "| " in a multi-line string, or quoted.
 func eachText(f func(text string) string) func([]string) []string {
 	return func(lines []string) []string {
 		for i, line := range lines {
@@ -133,7 +131,7 @@ func isNumber(s string) bool {
 	return s != ""
 }
 
-// isHexID reports whether s is 40 lower-case hex digits: an id that no name was found for.
+// isHexID reports whether s is 40 lower-case hex digits: an id that was not folded to a name.
 func isHexID(s string) bool {
 	for i := range len(s) {
 		if (s[i] < '0' || s[i] > '9') && (s[i] < 'a' || s[i] > 'f') {

@@ -124,8 +124,8 @@ func TestTally(t *testing.T) {
 		wg.Go(func() { tally.Note(Context{"LASTSAVE"}, nil) })
 	}
 	wg.Wait()
-	if looked, acted := tally.Count("time"); looked != 4 || acted != 4 {
-		t.Errorf("time was looked for %d times and acted %d times, want 4 and 4", looked, acted)
+	if tried, changed := tally.Count("time"); tried != 4 || changed != 4 {
+		t.Errorf("time was looked for %d times and acted %d times, want 4 and 4", tried, changed)
 	}
 	if got := tally.Stale(4); !slices.Equal(got, []string{"lastsave"}) {
 		t.Errorf("Stale(4) = %q, want lastsave", got)

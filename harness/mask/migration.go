@@ -25,7 +25,7 @@ var migrationMasks = []Mask{
 	taskNumber("write_pause_ms", "The length of the pause depends on the machine."),
 }
 
-// taskNumber hides a number of a slot migration. -1, which says that the moment has not come, stays.
+// taskNumber hides a time in the status of a slot migration. It keeps -1, which means "not yet".
 func taskNumber(key, reason string) Mask {
 	const placeholder = ":<ms>"
 	return Mask{

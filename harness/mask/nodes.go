@@ -56,7 +56,7 @@ var nodesMasks = []Mask{
 	},
 }
 
-// nodesOrder stands apart: orders come after all values.
+// nodesOrder is separate because order masks run after all value masks.
 var nodesOrder = Mask{
 	Name: "nodes-order", Field: "the order of lines",
 	Reason: "A server lists its nodes in the order of a hash table with a random seed. Here myself comes first, then the others by id.",
@@ -94,7 +94,7 @@ var nodesShardID = Mask{
 	},
 }
 
-// stamp hides a time or its absence.
+// stamp hides a timestamp, including 0.
 func stamp(value string) string {
 	if isNumber(value) {
 		return "<ms>"

@@ -1,6 +1,6 @@
 package mask
 
-// orderMasks come last: they compare texts whose varying values are hidden already.
+// orderMasks run last, so that they sort texts whose varying values are already hidden.
 var orderMasks = []Mask{
 	nodesOrder,
 	nodesShardID,
@@ -13,9 +13,9 @@ var orderMasks = []Mask{
 		After:  "*1\n  %1\n    \"nodes\"\n    *2\n      %1\n        \"id\"\n        \"$a.id\"\n      %1\n        \"id\"\n        \"$b.id\"",
 		Leaves: "*1\n  %1\n    \"slots\"\n    *2\n      :9\n      :1",
 		apply: eachTree(func(reply *block) {
-			for _, shard := range reply.kids {
+			for _, shard := range reply.children {
 				if nodes := shard.member("nodes"); nodes != nil {
-					sortKids(nodes, 0)
+					sortChildren(nodes, 0)
 				}
 			}
 		}),
@@ -27,7 +27,7 @@ var orderMasks = []Mask{
 		Before: "*2\n  %1\n    \"slots\"\n    *1\n      :9\n  %1\n    \"slots\"\n    *1\n      :1",
 		After:  "*2\n  %1\n    \"slots\"\n    *1\n      :1\n  %1\n    \"slots\"\n    *1\n      :9",
 		Leaves: "-ERR unknown",
-		apply:  eachTree(func(reply *block) { sortKids(reply, 0) }),
+		apply:  eachTree(func(reply *block) { sortChildren(reply, 0) }),
 	},
 	{
 		Name: "links-order", Field: "the order of links",
@@ -36,7 +36,7 @@ var orderMasks = []Mask{
 		Before: "*2\n  %1\n    \"node\"\n    \"$c.id\"\n  %1\n    \"node\"\n    \"$b.id\"",
 		After:  "*2\n  %1\n    \"node\"\n    \"$b.id\"\n  %1\n    \"node\"\n    \"$c.id\"",
 		Leaves: "*1\n  %2\n    \"node\"\n    \"$c.id\"\n    \"direction\"\n    \"to\"",
-		apply:  eachTree(func(reply *block) { sortKids(reply, 0) }),
+		apply:  eachTree(func(reply *block) { sortChildren(reply, 0) }),
 	},
 	{
 		Name: "slots-replica-order", Field: "the order of the replicas of a slot range",
@@ -46,8 +46,8 @@ var orderMasks = []Mask{
 		After:  "*1\n  *5\n    :0\n    :5\n    *1\n      \"$z.id\"\n    *1\n      \"$b.id\"\n    *1\n      \"$c.id\"",
 		Leaves: "*2\n  *3\n    :8\n    :9\n    *1\n      \"$z.id\"\n  *3\n    :0\n    :5\n    *1\n      \"$a.id\"",
 		apply: eachTree(func(reply *block) {
-			for _, slots := range reply.kids {
-				sortKids(slots, 3) // after the first slot, the last slot and the master
+			for _, slots := range reply.children {
+				sortChildren(slots, 3) // after the first slot, the last slot and the master
 			}
 		}),
 	},
@@ -59,8 +59,8 @@ var orderMasks = []Mask{
 		After:  "*3\n  \"master\"\n  :0\n  *2\n    *1\n      \"$b.port\"\n    *1\n      \"$c.port\"",
 		Leaves: "*5\n  \"slave\"\n  \"127.0.0.1\"\n  :1\n  \"connect\"\n  :0",
 		apply: eachTree(func(reply *block) {
-			if len(reply.kids) == 3 {
-				sortKids(reply.kids[2], 0)
+			if len(reply.children) == 3 {
+				sortChildren(reply.children[2], 0)
 			}
 		}),
 	},
@@ -78,8 +78,8 @@ var orderMasks = []Mask{
 		After:  "*2\n  \"0\"\n  *2\n    \"a\"\n    \"b\"",
 		Leaves: "*2\n  \"9\"\n  *0",
 		apply: eachTree(func(reply *block) {
-			if len(reply.kids) == 2 {
-				sortKids(reply.kids[1], 0)
+			if len(reply.children) == 2 {
+				sortChildren(reply.children[1], 0)
 			}
 		}),
 	},
@@ -95,7 +95,7 @@ func hashOrder(name, kind, what string) Mask {
 		Kinds:  []string{kind},
 		Before: "*2\n  \"b\"\n  \"a\"", After: "*2\n  \"a\"\n  \"b\"",
 		Leaves: "*1\n  *2\n    \"b\"\n    \"a\"",
-		apply:  eachTree(func(reply *block) { sortKids(reply, 0) }),
+		apply:  eachTree(func(reply *block) { sortChildren(reply, 0) }),
 	}
 }
 

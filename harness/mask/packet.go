@@ -72,8 +72,7 @@ var packetGossipOrder = Mask{
 	apply:  sortRuns("  gossip "),
 }
 
-// packetWord hides the number of the word key=N in lines that begin with start. An
-// offset of 0 stays: it says that there is no replication at all.
+// packetWord hides the number in key=N on lines that begin with start. It keeps an offset of 0, which means that there is no replication.
 func packetWord(start, key, placeholder string) func([]string) []string {
 	return func(lines []string) []string {
 		for i, line := range lines {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Placeholders are masks of one step. They stand in its expected block, in place of what varies.
+// Placeholders mask one step only. They appear in its expected block, in place of what varies.
 const (
 	// Number matches a run of digits.
 	Number = "<number>"

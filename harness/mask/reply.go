@@ -67,7 +67,7 @@ var replyMasks = []Mask{
 		After:  "*1\n  %1\n    \"id\"\n    \"<shard>\"",
 		Leaves: "*1\n  %1\n    \"nodes\"\n    *1\n      %1\n        \"id\"\n        \"b163fce296d71a41200493dd63889602e6fde57a\"",
 		apply: eachTree(func(reply *block) {
-			for _, shard := range reply.kids {
+			for _, shard := range reply.children {
 				if id := shard.member("id"); id != nil && isHexID(strings.Trim(id.head(), `"`)) {
 					id.replace(`"<shard>"`)
 				}
@@ -104,9 +104,9 @@ var replyMasks = []Mask{
 		After:  "*2\n  \"<time>\"\n  \"<time>\"",
 		Leaves: "-ERR wrong number of arguments for 'time' command",
 		apply: eachTree(func(reply *block) {
-			for _, kid := range reply.kids {
-				if isNumber(strings.Trim(kid.head(), `"`)) {
-					kid.replace(`"<time>"`)
+			for _, child := range reply.children {
+				if isNumber(strings.Trim(child.head(), `"`)) {
+					child.replace(`"<time>"`)
 				}
 			}
 		}),
@@ -116,8 +116,7 @@ var replyMasks = []Mask{
 	debugObjectMask("idle", "lru_seconds_idle:75", "lru_seconds_idle:<s>", ofTime),
 }
 
-// memberNumber hides the integer under a key, wherever it stands in a reply. A
-// replication offset of 0 stays, see packetWord.
+// memberNumber hides the integer under a key, anywhere in a reply. It keeps a replication offset of 0; see packetWord.
 func memberNumber(key, placeholder string) func([]string) []string {
 	return eachTree(func(reply *block) {
 		reply.each(func(b *block) {
@@ -133,9 +132,9 @@ func memberNumber(key, placeholder string) func([]string) []string {
 // isInteger reports whether head is an integer that is not negative.
 func isInteger(head string) bool { return strings.HasPrefix(head, ":") && isNumber(head[1:]) }
 
-// maskRoleOffsets knows the two long replies of replication.c:roleCommand.
+// maskRoleOffsets handles the master's and the replica's reply of replication.c:roleCommand.
 func maskRoleOffsets(reply *block) {
-	if len(reply.kids) == 0 {
+	if len(reply.children) == 0 {
 		return
 	}
 	hide := func(b *block) {
@@ -148,20 +147,19 @@ func maskRoleOffsets(reply *block) {
 		}
 	}
 	switch {
-	case reply.kids[0].head() == `"master"` && len(reply.kids) == 3:
-		hide(reply.kids[1])
-		for _, replica := range reply.kids[2].kids {
-			if len(replica.kids) == 3 {
-				hide(replica.kids[2])
+	case reply.children[0].head() == `"master"` && len(reply.children) == 3:
+		hide(reply.children[1])
+		for _, replica := range reply.children[2].children {
+			if len(replica.children) == 3 {
+				hide(replica.children[2])
 			}
 		}
-	case reply.kids[0].head() == `"slave"` && len(reply.kids) == 5:
-		hide(reply.kids[4])
+	case reply.children[0].head() == `"slave"` && len(reply.children) == 5:
+		hide(reply.children[4])
 	}
 }
 
-// scalarMask hides the whole of a one-line reply that looks like before: a number, a
-// shard id or any string, by the placeholder after.
+// scalarMask replaces a one-line reply with after if it has the same shape as before: an integer, a shard id or any string.
 func scalarMask(name, kind, field, reason, before, after, leaves string) Mask {
 	alike := func(line string) bool {
 		switch {

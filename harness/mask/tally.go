@@ -5,44 +5,43 @@ import (
 	"sync"
 )
 
-// Tally counts over a run how often each mask had its kind of answer before it, and how
-// often it changed one. The zero value is ready. It may be used by many goroutines.
+// Tally counts, over a run, how often each mask was tried and how often it changed an answer. The zero value is ready to use, and it is
+// safe for concurrent use.
 type Tally struct {
-	mu            sync.Mutex
-	looked, acted map[string]int
+	mu             sync.Mutex
+	tried, changed map[string]int
 }
 
 // Note adds one call of Apply: its context and the names it returned.
 func (t *Tally) Note(ctx Context, used []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.looked == nil {
-		t.looked, t.acted = map[string]int{}, map[string]int{}
+	if t.tried == nil {
+		t.tried, t.changed = map[string]int{}, map[string]int{}
 	}
 	for _, m := range byKind[ctx.Kind] {
-		t.looked[m.Name]++
+		t.tried[m.Name]++
 	}
 	for _, name := range used {
-		t.acted[name]++
+		t.changed[name]++
 	}
 }
 
-// Count says in how many answers the mask was looked for, and in how many it acted.
-func (t *Tally) Count(name string) (looked, acted int) {
+// Count returns how many answers the mask was tried on, and how many it changed.
+func (t *Tally) Count(name string) (tried, changed int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.looked[name], t.acted[name]
+	return t.tried[name], t.changed[name]
 }
 
-// Stale returns the names of the masks that had answers of their kind before them in at
-// least enough cases and never changed one, sorted: either the field is gone or the
-// mask no longer finds it.
+// Stale returns the sorted names of the masks that were tried at least enough times and never changed anything. Either the field is gone or
+// the mask no longer finds it.
 func (t *Tally) Stale(enough int) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var names []string
-	for name, n := range t.looked {
-		if n >= enough && t.acted[name] == 0 {
+	for name, n := range t.tried {
+		if n >= enough && t.changed[name] == 0 {
 			names = append(names, name)
 		}
 	}

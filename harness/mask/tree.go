@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// block is a line of a reply's text form with the lines that stand under it.
+// block is a line of a reply's text form, with the lines nested under it.
 type block struct {
-	lines []string // its own line, and the lines of a multi-line string
-	kids  []*block // the members of an aggregate
+	lines    []string // its own line, and the lines of a multi-line string
+	children []*block // the members of an aggregate
 }
 
 // parseBlocks builds the trees of lines by their indentation.
 func parseBlocks(lines []string) []*block {
 	root := &block{}
-	path := []*block{root} // path[d] is the block under which lines of depth d stand
+	path := []*block{root} // path[d] is the parent of lines at depth d
 	var last *block
 	for _, line := range lines {
 		body := strings.TrimLeft(line, " ")
@@ -24,10 +24,10 @@ func parseBlocks(lines []string) []*block {
 		}
 		depth := min((len(line)-len(body))/2, len(path)-1)
 		last = &block{lines: []string{line}}
-		path[depth].kids = append(path[depth].kids, last)
+		path[depth].children = append(path[depth].children, last)
 		path = append(path[:depth+1], last)
 	}
-	return root.kids
+	return root.children
 }
 
 func isStringLine(body string) bool {
@@ -48,13 +48,13 @@ func (b *block) head() string { return strings.TrimLeft(b.lines[0], " ") }
 
 func (b *block) append(lines []string) []string {
 	lines = append(lines, b.lines...)
-	for _, kid := range b.kids {
-		lines = kid.append(lines)
+	for _, child := range b.children {
+		lines = child.append(lines)
 	}
 	return lines
 }
 
-// eachTree makes a mask of a function on every reply of an answer.
+// eachTree makes a mask from a function that is applied to every reply of an answer.
 func eachTree(f func(reply *block)) func([]string) []string {
 	return func(lines []string) []string {
 		blocks := parseBlocks(lines)
@@ -67,52 +67,52 @@ func eachTree(f func(reply *block)) func([]string) []string {
 	}
 }
 
-// key is what b is sorted by: its text, but with the header of an aggregate at the end,
-// because a member more or less must not move the whole.
+// key returns the sort key of b: its text, with the header of an aggregate moved to the end, so that the member count does not decide the
+// order.
 func (b *block) key() string {
 	text := b.text()
-	if len(b.kids) == 0 {
+	if len(b.children) == 0 {
 		return text
 	}
 	head, members, _ := strings.Cut(text, "\n")
 	return members + "\n" + head
 }
 
-// sortKids sorts the members of b from the given index on by their keys.
-func sortKids(b *block, from int) {
-	if from >= len(b.kids) {
+// sortChildren sorts the members of b from the given index on by their keys.
+func sortChildren(b *block, from int) {
+	if from >= len(b.children) {
 		return
 	}
-	slices.SortStableFunc(b.kids[from:], func(x, y *block) int { return strings.Compare(x.key(), y.key()) })
+	slices.SortStableFunc(b.children[from:], func(x, y *block) int { return strings.Compare(x.key(), y.key()) })
 }
 
-// sortPairs sorts the entries of a map, or of an array that stands for one, by key.
+// sortPairs sorts the entries of a map, or of a flat array of pairs, by key.
 func sortPairs(b *block) {
-	if len(b.kids)%2 != 0 {
+	if len(b.children)%2 != 0 {
 		return
 	}
 	type pair struct{ key, value *block }
 	var pairs []pair
-	for i := 0; i < len(b.kids); i += 2 {
-		pairs = append(pairs, pair{b.kids[i], b.kids[i+1]})
+	for i := 0; i < len(b.children); i += 2 {
+		pairs = append(pairs, pair{b.children[i], b.children[i+1]})
 	}
 	slices.SortStableFunc(pairs, func(x, y pair) int { return strings.Compare(x.key.key(), y.key.key()) })
 	for i, p := range pairs {
-		b.kids[2*i], b.kids[2*i+1] = p.key, p.value
+		b.children[2*i], b.children[2*i+1] = p.key, p.value
 	}
 }
 
-// member returns the value under a key of a map, or of an array that stands for one.
+// member returns the value under a key of a map or of a flat array of pairs.
 func (b *block) member(key string) *block {
-	for i := 0; i+1 < len(b.kids); i += 2 {
-		if b.kids[i].head() == `"`+key+`"` {
-			return b.kids[i+1]
+	for i := 0; i+1 < len(b.children); i += 2 {
+		if b.children[i].head() == `"`+key+`"` {
+			return b.children[i+1]
 		}
 	}
 	return nil
 }
 
-// replace puts body in the place of b's one line.
+// replace replaces the text of b's line and keeps its indent.
 func (b *block) replace(body string) {
 	line := b.lines[0]
 	b.lines[0] = line[:len(line)-len(b.head())] + body
@@ -121,8 +121,8 @@ func (b *block) replace(body string) {
 // each calls f for b and every block under it.
 func (b *block) each(f func(*block)) {
 	f(b)
-	for _, kid := range b.kids {
-		kid.each(f)
+	for _, child := range b.children {
+		child.each(f)
 	}
 }
 

@@ -25,7 +25,7 @@ var schema []byte
 // Schema returns the JSON Schema of the pack's JSON files: $defs has one for each, by its name.
 func Schema() []byte { return schema }
 
-// Check says what is wrong with the pack of the checkout in root, a line for each fault with the file first. The error is that of a
+// Check validates the pack of the checkout in root. It returns one line per problem, starting with the file name. The error is for a
 // checkout that cannot be read.
 func Check(root string) (faults []string, err error) {
 	files, err := readFiles(root)
@@ -47,7 +47,7 @@ func Check(root string) (faults []string, err error) {
 	changed := checkManifest(have, fault)
 	for _, f := range files {
 		if err := validate(f.name, f.text); err != nil {
-			fault(f.name, "is not as its schema has it: %s", strings.ReplaceAll(err.Error(), "\n", " "))
+			fault(f.name, "does not match its schema: %s", strings.ReplaceAll(err.Error(), "\n", " "))
 		}
 	}
 	made, err := derive(root)
@@ -57,7 +57,7 @@ func Check(root string) (faults []string, err error) {
 	for _, name := range slices.Sorted(maps.Keys(made)) {
 		if have[name] != nil && !changed[name] {
 			if at := firstDifference(have[name], made[name]); at != "" {
-				fault(name, "the source has changed since the pack was made: %s; make it again with go generate ./internal/genpack", at)
+				fault(name, "is out of date: %s; regenerate it with go generate ./internal/genpack", at)
 			}
 		}
 	}
@@ -77,7 +77,7 @@ func Check(root string) (faults []string, err error) {
 	}
 	for _, path := range slices.Sorted(maps.Keys(mod.sums)) {
 		if !bytes.Contains(have[legalFile], []byte("| "+path+" |")) {
-			fault(legalFile, "does not name the licence of %s", path)
+			fault(legalFile, "does not name the license of %s", path)
 		}
 	}
 	return faults, nil
@@ -132,7 +132,7 @@ func checkManifest(have map[string][]byte, fault func(name, format string, args 
 			fault(name, "is not in %s", manifestFile)
 		}
 	}
-	if len(asListed) == len(m.Files) { // else it says another thing of some file, and rightly so
+	if len(asListed) == len(m.Files) { // otherwise a changed file already explains the difference
 		if at := firstDifference(text, manifest(asListed)); at != "" {
 			fault(manifestFile, "has changed: %s", at)
 		}
@@ -140,7 +140,7 @@ func checkManifest(have map[string][]byte, fault func(name, format string, args 
 	return changed
 }
 
-// validate holds a JSON file against its schema.
+// validate checks a JSON file against its schema.
 func validate(name string, text []byte) error {
 	if !strings.HasSuffix(name, ".json") && name != "repro.lock" {
 		return nil
@@ -181,5 +181,5 @@ func firstDifference(have, want []byte) string {
 			return fmt.Sprintf("line %d is %s, want %s", i+1, line(a), line(b))
 		}
 	}
-	return "the ends of lines differ"
+	return "the line endings differ"
 }

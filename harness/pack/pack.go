@@ -1,8 +1,8 @@
-// Package pack makes and checks the provenance pack of packet FR-P2C-007: what a stranger needs to repeat its evidence and to see that it is
-// whole.
+// Package pack builds and verifies the provenance pack of contract FR-P2C-007: what an outsider needs to reproduce its evidence and to
+// check that it is complete.
 //
-// What it makes follows from the files of a checkout alone, so that it is the same wherever it is made. Facts of a machine are those of
-// the machine on which slotdiff lever measured, as its committed profile has them.
+// The pack depends only on the files of a checkout, so it is the same on every machine. Its machine details come from the committed profile
+// of slotdiff lever.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package pack
@@ -33,7 +33,7 @@ const (
 	legalFile    = "LEGAL.md"
 )
 
-// Write writes what follows from the rest of the checkout in root, and the manifest over all files.
+// Write writes the generated files of the pack in root, and the manifest of all its files.
 func Write(root string) error {
 	made, err := derive(root)
 	if err != nil {
@@ -54,7 +54,7 @@ func Write(root string) error {
 	return write(manifestFile, manifest(files))
 }
 
-// derive makes the files that follow from the rest of the checkout, by their names.
+// derive returns the generated files of the pack, by name.
 func derive(root string) (map[string][]byte, error) {
 	mod, err := readModule(root)
 	if err != nil {
@@ -123,7 +123,7 @@ func readModule(root string) (*module, error) {
 	return m, nil
 }
 
-// digests are those of the cases in canonical form. recorded is the server that they were recorded from.
+// digests returns the digest of each case in canonical form, and the server that the cases were recorded from.
 func digests(dir string) (cases map[string]string, recorded string, err error) {
 	list, err := scenario.Load(os.DirFS(dir))
 	if err != nil {
@@ -177,7 +177,7 @@ func digest(b []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// text is the JSON of a file, with <, > and & as they are.
+// text returns the JSON for a file, without escaping <, > and &.
 func text(v any) []byte {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)

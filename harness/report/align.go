@@ -11,37 +11,35 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// Kind says how a row of two texts differs.
+// Kind says how the two sides of a row differ.
 type Kind string
 
 // The kinds of rows.
 const (
 	Same    Kind = "same"
 	Changed Kind = "changed"
-	Missing Kind = "missing" // only in what was wanted
-	Extra   Kind = "extra"   // only in what came
+	Missing Kind = "missing" // only in the expected text
+	Extra   Kind = "extra"   // only in the actual text
 )
 
 // Row is one line of two texts side by side.
 type Row struct {
 	Kind Kind
-	// WantLine and GotLine are 1-based; zero where that side has no line.
+	// WantLine and GotLine are 1-based. They are zero if that side has no line.
 	WantLine, GotLine int
 	Want, Got         []Span
 }
 
-// Span is a piece of a line; Mark is set where the other side says something else.
+// Span is a piece of a line. Mark is set if the other side differs there.
 type Span struct {
 	Text string
 	Mark bool
 }
 
-// maxTable bounds the work of aligning: texts with more pairs of lines are
-// compared line by line instead.
+// maxTable bounds the work of aligning. Texts with more pairs of lines are compared line by line instead.
 const maxTable = 4 << 20
 
-// Align puts two texts side by side: the lines they have in common, in order, and
-// between them what was changed, is missing or is extra.
+// Align puts two texts side by side: their common lines in order, and between them the changed, missing and extra lines.
 func Align(want, got []string) []Row {
 	var rows []Row
 	i, j := 0, 0
@@ -104,11 +102,10 @@ func common(a, b []string) [][2]int {
 	return out
 }
 
-// maxMarked bounds the work of comparing two lines word by word. What longer ones
-// have in common is looked for at their ends only.
+// maxMarked bounds the work of comparing two lines word by word. For longer lines, only a common prefix and suffix are found.
 const maxMarked = 16 << 10
 
-// marks finds the words that changed inside of a line.
+// marks finds the words that changed within a line.
 func marks(want, got string) (a, b []Span) {
 	want, got = visible(want), visible(got)
 	if len(want)+len(got) > maxMarked {
@@ -132,16 +129,16 @@ func marks(want, got string) (a, b []Span) {
 	return a, b
 }
 
-// word is what a line is compared by: letters and digits together, all else alone.
+// word matches the unit of comparison: a run of letters and digits, or any other single character.
 var word = regexp.MustCompile(`\\x[0-9a-f]{2}|[\pL\pN_$.]+|(?s:.)`)
 
-// tokens writes every word as one character, which is what go-diff compares.
+// tokens encodes each word as one rune, because go-diff compares runes.
 type tokens struct {
 	words []string
 	index map[string]rune
 }
 
-// firstToken is the start of the private use area: no surrogate comes after it.
+// firstToken is the start of the private use area, above the surrogates.
 const firstToken = 0xe000
 
 func (t *tokens) runes(s string) []rune {
@@ -169,7 +166,7 @@ func (t *tokens) text(s string) string {
 	return b.String()
 }
 
-// ends marks all between the first and the last character that differ.
+// ends marks everything from the first differing character to the last.
 func ends(want, got string) (a, b []Span) {
 	w, g := []rune(want), []rune(got)
 	head, tail := 0, 0
@@ -190,8 +187,7 @@ func ends(want, got string) (a, b []Span) {
 	return cut(w), cut(g)
 }
 
-// visible writes bytes that are no text as escapes: go-diff takes all of them for
-// equal, terminals act on them and XML refuses them.
+// visible escapes unprintable bytes: go-diff treats them all as equal, terminals interpret them, and XML rejects them.
 func visible(s string) string {
 	clean := utf8.ValidString(s) && strings.IndexFunc(s, unprintable) < 0
 	if clean {

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// maxFull is up to how many findings each is shown with what was wanted and what came; more take a few lines each.
+// maxFull is the most findings for which the expected and actual answers are printed. With more, each gets a few lines.
 const maxFull = 5
 
 // maxShown is how many findings End shows.
@@ -21,24 +21,24 @@ const maxShown = 20
 // maxTitle is how many columns of a title a short block shows.
 const maxTitle = 160
 
-// finding is what takes one block at the end of a run: a cause with all its cases, or a case that is not right and has none.
+// finding is one block at the end of a run: a cause with all its cases, or a case that did not pass and has no cause.
 type finding struct {
 	label string
 	class verdict.Verdict // fail, oracle-fault or unknown
-	grave bool            // a crash or hang of the target
+	fatal bool            // a crash or hang of the target
 	title string
-	count int // of cases
+	count int // the number of cases
 	first *evidence.CaseEntry
-	line  int    // of the step in the first; 0 where the case says it
-	known string // the reason, of one that is accepted
+	line  int    // the step's line in the first case; 0 means its first bad step
+	known string // the reason why it is accepted, if it is
 
 	notRun   bool   // its cases were not run
-	evidence string // what the probe saw, of a missing feature
+	evidence string // for a missing feature, what the probe saw
 
-	causes  []string // the keys of what is one finding
+	causes  []string // the keys of the causes grouped into this finding
 	fault   string   // see sameFault
-	command string   // that shows it
-	also    []string // other commands that do
+	command string   // the command that shows it
+	also    []string // other commands that show it
 }
 
 // firstCase returns the result in which a cause was seen first, nil if there is none. A case has several results if it ran in both modes.
@@ -53,7 +53,7 @@ func firstCase(s *evidence.Summary, e *evidence.CauseEntry) (first *evidence.Cas
 	return first
 }
 
-// findings lists what needs attention, the gravest first. What is known is left out.
+// findings lists what needs attention, the most severe first. Accepted causes are omitted.
 func findings(s *evidence.Summary) []finding {
 	var out []finding
 	for i := range s.Causes {
@@ -63,8 +63,8 @@ func findings(s *evidence.Summary) []finding {
 		switch e.Rank() {
 		case evidence.KnownCause:
 			continue
-		case evidence.Grave:
-			f.label, f.grave = strings.ToUpper(strings.TrimPrefix(e.Kind, "target-")), true
+		case evidence.Fatal:
+			f.label, f.fatal = strings.ToUpper(strings.TrimPrefix(e.Kind, "target-")), true
 		case evidence.OfOracle:
 			f.label, f.class = "ORACLE-FAULT", verdict.OracleFault
 		}
@@ -101,7 +101,7 @@ func writeFindings(b *strings.Builder, all []finding, dir string) {
 	}
 }
 
-// short is a finding in a few lines.
+// short formats a finding in a few lines.
 func (f *finding) short() string {
 	also := ""
 	if a := f.alike(); a != "" {
@@ -111,7 +111,7 @@ func (f *finding) short() string {
 		also, "at", f.place(), "replay", f.first.ReplayCmd)
 }
 
-// step finds the step that shows the finding, with its phase; nil if the case was not played.
+// step returns the step that shows the finding, and its phase. They are nil if the case did not run.
 func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 	for i := range f.first.Phases {
 		p := &f.first.Phases[i]
@@ -124,7 +124,7 @@ func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 	return f.first.FirstBad()
 }
 
-// place says where it came first, and how often it came.
+// place says where the finding first occurred, and in how many cases.
 func (f *finding) place() string {
 	line := f.line
 	if _, step := f.step(); step != nil {
@@ -137,15 +137,15 @@ func (f *finding) place() string {
 	return at
 }
 
-// hint names the known mistake that the failures of a run resemble, if any.
+// hint names the known bug that the failures of a run resemble, if any.
 func hint(s *evidence.Summary) string {
 	if doc := s.Resembles(); doc != "" && s.Command == "run" {
-		return "These failures resemble a known mistake: " + doc
+		return "These failures resemble a known bug: " + doc
 	}
 	return ""
 }
 
-// advice says what can be done about what run has found.
+// advice says what the user can do about the findings.
 func advice(s *evidence.Summary, list []finding) string {
 	var b strings.Builder
 	for _, line := range s.OtherServers {
@@ -160,26 +160,26 @@ func advice(s *evidence.Summary, list []finding) string {
 	if slices.ContainsFunc(list, func(f finding) bool { return f.evidence != "" }) {
 		b.WriteString("slotdiff doctor shows which cases each missing feature would unlock. A baseline accepts a missing feature like a difference.\n")
 	}
-	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.grave }) {
+	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.fatal }) {
 		b.WriteString("To accept differences, run again with --baseline FILE --update-baseline, then review the new entries in FILE.\n")
 	}
-	if slices.ContainsFunc(list, func(f finding) bool { return f.grave }) {
+	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal }) {
 		b.WriteString("A baseline cannot accept a crash or a hang. To leave a case out, add the line \"skip | CASE | REASON\".\n")
 	}
 	return b.String()
 }
 
-// closing is the word on a run that is not right: what was found, and in how many cases.
-func closing(s *evidence.Summary, list []finding) string {
+// conclusion sums up a run that did not pass: what was found, and in how many cases.
+func conclusion(s *evidence.Summary, list []finding) string {
 	var parts []string
 	for _, k := range []struct {
 		one, more string
 		is        func(f *finding) bool
 	}{
-		{"crash or hang of the target", "crashes and hangs of the target", func(f *finding) bool { return f.grave }},
+		{"crash or hang of the target", "crashes and hangs of the target", func(f *finding) bool { return f.fatal }},
 		{"missing feature", "missing features", func(f *finding) bool { return f.evidence != "" }},
 		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" }},
-		{"new difference", "new differences", func(f *finding) bool { return f.class == verdict.Fail && !f.grave && !f.notRun }},
+		{"new difference", "new differences", func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && !f.notRun }},
 		{"fault of the oracle", "faults of the oracle", func(f *finding) bool { return f.class == verdict.OracleFault }},
 		{"inconclusive case", "inconclusive cases", func(f *finding) bool { return f.class == verdict.Unknown }},
 	} {

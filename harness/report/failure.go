@@ -11,21 +11,20 @@ import (
 // maxDiffLines is how much of a long difference is shown.
 const maxDiffLines = 40
 
-// longLine is from how many columns on a changed line is cut to what changed;
-// around is how much of what did not change stays next to it.
+// A changed line of more than longLine columns is cut down to the changes, with around columns of context.
 const (
 	longLine = 120
 	around   = 24
 )
 
-// Failure shows a case that is not right: what and where, the phase, what was
-// wanted and what came, and as its last line the command that replays it.
+// Failure formats a case that did not pass: the location, the phase, the expected and actual answers, and on the last line the command that
+// replays it.
 func Failure(c *evidence.CaseEntry) string {
 	f := finding{label: strings.ToUpper(string(c.Verdict)), class: c.Verdict, count: 1, first: c}
 	return f.full()
 }
 
-// full shows a finding by its first case.
+// full formats a finding with the details of its first case.
 func (f *finding) full() string {
 	var b strings.Builder
 	c := f.first
@@ -62,7 +61,7 @@ func (f *finding) full() string {
 	return b.String()
 }
 
-// difference shows want and got: as two lines where each is one, else as a diff.
+// difference formats want and got: as two lines if each is one line, and otherwise as a diff.
 func difference(step *evidence.StepEntry) string {
 	var b strings.Builder
 	wantName, gotName, want, got := step.Sides()
@@ -102,7 +101,7 @@ func difference(step *evidence.StepEntry) string {
 	return b.String()
 }
 
-// near reports whether a row that is not the same stands within n rows of row i.
+// near reports whether a differing row is within n rows of row i.
 func near(rows []Row, i, n int) bool {
 	for j := max(0, i-n); j < min(len(rows), i+n+1); j++ {
 		if rows[j].Kind != Same {
@@ -124,8 +123,7 @@ func spans(list []Span) string {
 	return b.String()
 }
 
-// cause is the cause of a case, unless it only repeats a difference that is shown
-// next to it: where two answers differ, the answers are the cause.
+// cause returns the cause of a case, or "" if it would only repeat the difference that is shown next to it.
 func cause(c *evidence.CaseEntry) string {
 	_, step := c.FirstBad()
 	if step == nil || c.Verdict == verdict.Known || c.NotRun || faulty(step) {
@@ -139,8 +137,7 @@ func faulty(s *evidence.StepEntry) bool {
 	return s.Oracle != nil && s.Oracle.Fault != "" || s.Target != nil && s.Target.Fault != ""
 }
 
-// shorten cuts the middle out of what did not change in a long line. Both sides
-// of a row have the same unchanged pieces, so they stay comparable.
+// shorten abbreviates the unchanged spans of a long line. Both sides of a row have the same unchanged spans, so they stay comparable.
 func shorten(list []Span) []Span {
 	total := 0
 	for _, s := range list {

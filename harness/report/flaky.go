@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// flaky names the cases that did not pass at first and did not fail again, each with the command that replays it.
+// flaky lists the cases that failed and then passed their retries, each with the command that replays it.
 func flaky(s *evidence.Summary) string {
 	var b strings.Builder
 	for i := range s.Cases {

@@ -10,15 +10,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// What GitHub keeps of the annotations of a step: ten, and of each so many characters. It drops the rest in silence.
+// GitHub keeps ten annotations per step and limits their length. It silently drops the rest.
 const (
 	maxAnnotations = 10
 	maxMessage     = 4096
 	maxHeadline    = 200 // more than its pages show
 )
 
-// githubPrinter prints as the terminal does, and before the final word one workflow command a cause,
-// which GitHub shows on the page of the run and, where there is a file, at its line.
+// githubPrinter prints like the terminal, and adds one workflow command per cause before the summary. GitHub shows these on the run's page
+// and, if there is a file, at its line.
 type githubPrinter struct{ *terminal }
 
 // End prints the annotations, then what [terminal.End] prints.
@@ -32,12 +32,11 @@ func (p *githubPrinter) End(s *evidence.Summary, dir string) error {
 	return p.terminal.End(s, dir)
 }
 
-// annotations are the workflow commands of a run, the gravest first. Where GitHub would drop some, the last one says how
-// many there are.
+// annotations returns the workflow commands of a run, the most severe first. If GitHub would drop some, the last one says how many.
 func annotations(s *evidence.Summary, repoFile func(string) string) []string {
 	var out []string
-	if text := unplayed(s); text != "" {
-		out = append(out, annotation("error", text, "title=not every case was played"))
+	if text := unfinished(s); text != "" {
+		out = append(out, annotation("error", text, "title=not every case was run"))
 	}
 	for _, f := range findings(s) {
 		out = append(out, f.annotation(repoFile))
@@ -74,7 +73,7 @@ func (f *finding) level() string {
 	}
 }
 
-// annotation is the workflow command of a finding. The replay line comes first, for the end may be cut off.
+// annotation returns the workflow command of a finding. The replay line comes first, because the end may be cut off.
 func (f *finding) annotation(repoFile func(string) string) string {
 	phase, step := f.step()
 	line := 0
@@ -101,7 +100,7 @@ func (f *finding) annotation(repoFile func(string) string) string {
 	return annotation(f.level(), visibleLines(strings.Join(lines, "\n")), props...)
 }
 
-// fileOf are the properties that put an annotation at a line of the user's repository; none where that lacks the case.
+// fileOf returns the properties that attach an annotation to a line in the user's repository, or nil if the case is not there.
 func fileOf(c *evidence.CaseEntry, line int, repoFile func(string) string) []string {
 	if repoFile == nil {
 		return nil
@@ -117,7 +116,7 @@ func fileOf(c *evidence.CaseEntry, line int, repoFile func(string) string) []str
 	}
 }
 
-// cut shortens a text to so many characters.
+// cut truncates s to n characters.
 func cut(s string, n int) string {
 	if utf8.RuneCountInString(s) <= n {
 		return s

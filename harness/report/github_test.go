@@ -67,7 +67,7 @@ func TestGitHubLimits(t *testing.T) {
 	if len(got) != maxAnnotations {
 		t.Errorf("%d annotations", len(got))
 	}
-	if want := "::error title=not every case was played::--max-time 10m0s: 1 case not played: a/b"; got[0] != want {
+	if want := "::error title=not every case was run::--max-time 10m0s: 1 case not run: a/b"; got[0] != want {
 		t.Errorf("first %q", got[0])
 	}
 	if last := got[len(got)-1]; !strings.HasPrefix(last, "::warning title=27 more::") {

@@ -21,7 +21,7 @@ func TestHint(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, text := range []string{advice(s, nil), string(markdown), newPage(s).Hint} {
-			if got := strings.Contains(text, "known mistake: CLUSTER RESET"); got != want {
+			if got := strings.Contains(text, "known bug: CLUSTER RESET"); got != want {
 				t.Errorf("%s: want a hint: %v, got %q", cause, want, text)
 			}
 		}

@@ -18,7 +18,7 @@ var page = template.Must(template.New("page.tmpl").Funcs(template.FuncMap{
 	"script": func() template.JS { return template.JS(pageFile("page.js")) },
 }).ParseFS(pageFiles, "page/*.tmpl"))
 
-// pageFile is a file of the page that goes into it as it is.
+// pageFile returns an embedded file that is included in the page verbatim.
 func pageFile(name string) string {
 	b, err := pageFiles.ReadFile("page/" + name)
 	if err != nil {
@@ -27,10 +27,9 @@ func pageFile(name string) string {
 	return string(b)
 }
 
-// HTML renders a run as one page: the verdict, a table of the areas, the causes, and
-// every case, closed until it is opened. Each cause and case has an address that opens
-// it. The page refers to nothing outside of the run directory, and needs its script only
-// for the search field and the copy buttons.
+// HTML renders a run as one page: the verdict, a table of the areas, the causes, and every case, collapsed. Each cause and case has a URL
+// fragment that expands it. The page refers to nothing outside the run directory, and needs JavaScript only for search and the copy
+// buttons.
 func HTML(s *evidence.Summary) ([]byte, error) {
 	var b bytes.Buffer
 	if err := page.Execute(&b, newPage(s)); err != nil {

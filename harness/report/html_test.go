@@ -145,10 +145,10 @@ func TestHTMLOfNothing(t *testing.T) {
 // What did not come again is named, and what did says how often.
 func TestHTMLOfUnsteadyCases(t *testing.T) {
 	s := sample()
-	s.Unsteady = map[string]string{"redirect/pass": "fail: line 9; came again in 0 of 2 plays of the case alone"}
+	s.Unsteady = map[string]string{"redirect/pass": "fail: line 9; reproduced in 0 of 2 retries"}
 	s.Cases[1].Again = "2 of 2"
 	got := pageOf(t, s)
-	for _, want := range []string{`1 flaky`, `<a href="#redirect/pass">redirect/pass</a> fail: line 9`, "came again in 2 of 2 plays"} {
+	for _, want := range []string{`1 flaky`, `<a href="#redirect/pass">redirect/pass</a> fail: line 9`, "failed 2 of 2 retries"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("page lacks %q", want)
 		}

@@ -13,15 +13,15 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// How much of a run the Markdown summary shows. GitHub refuses a summary of more than a megabyte.
+// These limit the Markdown summary. GitHub rejects a summary of more than a megabyte.
 const (
-	maxListed  = 50  // causes of each sort
+	maxListed  = 50  // causes per list
 	maxCode    = 300 // characters of a line
 	maxChanged = 10  // lines of a difference
 )
 
-// Markdown is a run as the job summary of a CI system: what came of it, then each cause with its count, its first
-// case, what differs there and the line that replays it. What is known is folded away.
+// Markdown renders a run as a CI job summary: the result, then each cause with its count, first case, diff and replay command. Accepted
+// causes are collapsed.
 func Markdown(s *evidence.Summary) ([]byte, error) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## slotdiff %s: %s\n\n%s\n\n%s\n", s.Command, summaryTitle(s), prose(s.Meaning), ansi.Strip(Tally(s)))
@@ -29,7 +29,7 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	if s.Shard != "" {
 		fmt.Fprintf(&b, "\nShard %s.\n", s.Shard)
 	}
-	if left := unplayed(s); left != "" {
+	if left := unfinished(s); left != "" {
 		fmt.Fprintf(&b, "\n**%s**\n", prose(left))
 	}
 	for _, line := range s.OtherServers {
@@ -58,7 +58,7 @@ func summaryTitle(s *evidence.Summary) string {
 	list := findings(s)
 	switch {
 	case len(list) > 0:
-		return closing(s, list)
+		return conclusion(s, list)
 	case s.ExitCode == verdict.ExitOK:
 		return "passed"
 	case s.Interrupted:
@@ -92,7 +92,7 @@ func list(b *strings.Builder, all []finding) {
 	}
 }
 
-// changed are the lines in which the sides of a step differ, as a diff.
+// changed returns the lines in which the sides of a step differ, as a diff.
 func changed(step *evidence.StepEntry) []string {
 	wantName, gotName, want, got := step.Sides()
 	out := []string{"--- " + wantName, "+++ " + gotName}
@@ -121,7 +121,7 @@ func plain(list []Span) string {
 	return b.String()
 }
 
-// block writes a fenced block inside of a list entry.
+// block writes a fenced code block inside a list item.
 func block(b *strings.Builder, indent, language string, lines []string) {
 	fence := strings.Repeat("`", max(3, longestRun(strings.Join(lines, "\n"))+1))
 	fmt.Fprintf(b, "\n%s%s%s\n", indent, fence, language)
@@ -133,7 +133,7 @@ func block(b *strings.Builder, indent, language string, lines []string) {
 	fmt.Fprintf(b, "%s%s\n", indent, fence)
 }
 
-// code shows a line as it is, whatever it holds.
+// code formats a line as inline code, whatever it contains.
 func code(s string) string {
 	s = cut(visible(firstLine(s)), maxCode)
 	fence := strings.Repeat("`", longestRun(s)+1)
@@ -157,7 +157,7 @@ func longestRun(s string) int {
 	return longest
 }
 
-// prose shows words of people, in which nothing is markup.
+// prose escapes free text so that none of it is markup.
 func prose(s string) string {
 	s = html.EscapeString(visible(strings.Join(strings.Fields(s), " ")))
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "_", `\_`, "`", "\\`", "[", `\[`, "]", `\]`, "|", `\|`).Replace(s)

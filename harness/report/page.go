@@ -17,23 +17,23 @@ type pageData struct {
 	Headline string
 	Hint     string
 	Took     string
-	Outcome  verdict.Verdict // colours the headline
+	Outcome  verdict.Verdict // colors the headline
 	Target   string
 	Against  string
 	Facts    []fact
 	Verdicts []verdict.Verdict // those that occur
-	Causes   []causeView       // the gravest first
-	More     []causeView       // those that the first screen has no place for
-	Accepted []causeView       // what is known
-	Unsteady []flakyView
+	Causes   []causeView       // the most severe first
+	More     []causeView       // causes that do not fit on the first screen
+	Accepted []causeView
+	Flaky    []flakyView
 	Areas    []areaView
-	Rows     []tally // of the contract
+	Rows     []tally // the contract's rows
 }
 
-// flakyView is a case that did not pass at first and passed when it was played again.
+// flakyView is a case that failed and then passed its retries.
 type flakyView struct {
 	*caseView
-	Came string
+	First string
 }
 
 type fact struct{ Name, Value string }
@@ -54,11 +54,11 @@ func (t *tally) count(v verdict.Verdict) {
 	t.Total++
 }
 
-// areaView is a folder of cases.
+// areaView is a directory of cases.
 type areaView struct {
 	tally
 	Cases []*caseView
-	rows  []string // of the contract, or the scenarios that no row owns
+	rows  []string // the contract's rows, or the scenarios that have no row
 }
 
 // Contract names the rows of an area that has one or two.
@@ -69,7 +69,7 @@ func (a areaView) Contract() string {
 	return strings.Join(a.rows, " ")
 }
 
-// Open reports whether a case of the area is shown at once.
+// Open reports whether a case of the area starts expanded.
 func (a areaView) Open() bool {
 	return slices.ContainsFunc(a.Cases, func(c *caseView) bool { return c.Open })
 }
@@ -105,18 +105,18 @@ func newPage(s *evidence.Summary) *pageData {
 			p.More = append(p.More, *c)
 		}
 	}
-	if len(p.Causes) == 1 && p.Causes[0].First != nil { // nothing has to be chosen
+	if len(p.Causes) == 1 && p.Causes[0].First != nil { // expand the only cause
 		p.Causes[0].Open, p.Causes[0].First.Open = true, true
 	}
 	for _, c := range cases {
-		if came := s.Unsteady[c.Case]; came != "" {
-			p.Unsteady = append(p.Unsteady, flakyView{c, visible(came)})
+		if first := s.Unsteady[c.Case]; first != "" {
+			p.Flaky = append(p.Flaky, flakyView{c, visible(first)})
 		}
 	}
 	return p
 }
 
-// areas puts the cases into their folders; in each, what needs attention comes first.
+// areas groups the cases by directory, with those that need attention first.
 func areas(cases []*caseView, ids anchors) []areaView {
 	var out []areaView
 	index := map[string]int{}

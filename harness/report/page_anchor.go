@@ -7,17 +7,17 @@ import (
 	"unicode"
 )
 
-// anchors gives out the ids of a page, each once.
+// anchors allocates unique element ids for a page.
 type anchors map[string]bool
 
-// anchor is the id of an element. Name is what comes after # in its address.
+// anchor is the id of an element. Name is its URL fragment.
 type anchor struct{ Name string }
 
 // Href is a link to the element.
 func (a anchor) Href() template.URL { return template.URL("#" + a.Name) }
 
-// add makes an id of the parts, which it keeps readable: "redirect/moved_after_claim".
-// Equal parts give equal ids in every run, unless one page needs them twice.
+// add makes a readable id from the parts: "redirect/moved_after_claim". The same parts give the same id in every run, unless a page needs
+// them twice.
 func (s anchors) add(parts ...string) anchor {
 	clean := strings.Map(func(r rune) rune {
 		if r < 0x80 && (unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("/_-.@=,", r)) {

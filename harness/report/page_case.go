@@ -15,7 +15,7 @@ type caseView struct {
 	Anchor   anchor
 	Name     string // without the area
 	Took     string
-	Why      string // where no difference says it
+	Why      string // the cause, if no diff shows it
 	Shows    []*causeView
 	Sequence sequence
 	Steps    []stepView
@@ -59,7 +59,7 @@ func newCase(c *evidence.CaseEntry, ids anchors, who map[string]string) *caseVie
 // artifact is a file of the run directory.
 type artifact struct{ Name, Path string }
 
-// Files are what the case left.
+// Files returns the case's artifacts.
 func (c *caseView) Files() []artifact {
 	out := make([]artifact, len(c.Artifacts))
 	for i, p := range c.Artifacts {
@@ -70,7 +70,7 @@ func (c *caseView) Files() []artifact {
 
 func took(ms int64) string { return duration(time.Duration(ms) * time.Millisecond) }
 
-// Search is what the search field looks at.
+// Search returns the text that the search field matches against.
 func (c *caseView) Search() string {
 	return strings.ToLower(strings.Join([]string{c.Case, c.Scenario, c.Contract, c.Mode, string(c.Verdict), c.Reason, c.About, strings.Join(c.Causes, " ")}, " "))
 }

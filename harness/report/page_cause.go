@@ -13,31 +13,31 @@ import (
 type causeView struct {
 	evidence.CauseEntry
 	Anchor anchor
-	Mark   string // "crash", "hang": what nothing accepts
+	Mark   string // "crash", "hang" and other kinds that cannot be accepted
 	Title  string
-	Where  string // a crash happened, by the server's own account
-	Short  short  // the first difference of the first case, where there is one
-	Key    string // by which a list of known differences names it; empty for what none can
+	Where  string // the location of a crash, from the server's report
+	Short  short  // the first difference of the first case, if any
+	Key    string // its key in a baseline; empty if it cannot be accepted
 	First  *caseView
 	Cases  []*caseView
-	Open   bool // its details are shown at once
+	Open   bool // it starts expanded
 }
 
-// kindMarks are the kinds of causes that are no mere difference.
+// kindMarks labels the kinds of cause that are worse than a difference.
 var kindMarks = map[string]string{
 	"target-crash": "crash", "target-hang": "hang", "invariant": "broken state",
 	"oracle-crash": "oracle crash", "oracle-hang": "oracle hang", "oracle-corrupt": "oracle broken state",
 }
 
-// causes are the causes of the run, the gravest first, each with its cases. Bad cases
-// without a cause, as in older summaries, are grouped by what they show.
+// causes returns the causes of the run, the most severe first, each with its cases. Failed cases without a cause, as in older summaries,
+// are grouped by their output.
 func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	var out []*causeView
 	byKey := map[string]*causeView{}
 	add := func(key string, e evidence.CauseEntry) *causeView {
 		c := &causeView{CauseEntry: e, Anchor: ids.add("cause", slug(key)), Mark: kindMarks[e.Kind], Title: visible(e.Title)}
 		if c.Mark != "" {
-			// "target: crash at SPUBLISH: server crashed": the mark says the first words.
+			// In "target: crash at SPUBLISH: server crashed", the mark already says the first words.
 			if _, at, ok := strings.Cut(c.Title, " at "); ok {
 				c.Title = at
 			}
@@ -61,7 +61,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	for _, c := range cases {
 		keys := c.Causes
 		if len(keys) == 0 && c.Bad() {
-			e := shownBy(c)
+			e := derivedCause(c)
 			keys = []string{e.Cause}
 			if byKey[e.Cause] == nil {
 				add(e.Cause, e)
@@ -70,7 +70,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		for _, key := range keys {
 			v := byKey[key]
 			if v == nil {
-				continue // a summary that was cut by hand
+				continue // the summary was edited by hand
 			}
 			v.Cases, c.Shows = append(v.Cases, c), append(c.Shows, v)
 			if v.First == nil || c.Case == v.Case && v.First.Case != v.Case {
@@ -82,7 +82,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		c.Count = max(c.Count, len(c.Cases))
 	}
 	slices.SortStableFunc(out, func(a, b *causeView) int {
-		if len(s.Causes) > 0 { // the summary has ordered them
+		if len(s.Causes) > 0 { // already sorted in the summary
 			return cmp.Compare(a.Rank(), b.Rank())
 		}
 		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(b.Count, a.Count))
@@ -104,8 +104,8 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	return out
 }
 
-// shownBy makes a cause of what a case shows.
-func shownBy(c *caseView) evidence.CauseEntry {
+// derivedCause derives a cause from a case's first bad step.
+func derivedCause(c *caseView) evidence.CauseEntry {
 	e := evidence.CauseEntry{
 		Cause: c.Cause, Kind: string(c.Verdict), Title: cmp.Or(c.Cause, c.Case), Case: c.Case, Reason: c.Reason, ReplayCmd: c.ReplayCmd,
 	}

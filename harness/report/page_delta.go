@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// kept is how many equal lines stay around a difference, maxRows how many rows it has at most.
-	kept    = 3
-	maxRows = 80
+	// contextLines is the number of equal lines kept around a difference. maxRows limits the rows of a diff.
+	contextLines = 3
+	maxRows      = 80
 	// maxSpan is how many characters of a piece of text the page shows.
 	maxSpan = 400
 )
@@ -20,10 +20,10 @@ type diffRow struct {
 	Row
 	Label   string // the field of a packet
 	Meaning string // what the field is
-	Equal   int    // stands for so many equal lines
+	Equal   int    // the number of equal lines that this row replaces
 }
 
-// delta is what a step should have answered against what it did answer.
+// delta is the difference between the expected and the actual answer of a step.
 type delta struct {
 	WantName, GotName string
 	Packet            string // its type, if both answers are packets
@@ -38,7 +38,7 @@ type delta struct {
 // newDelta compares the answers that decide a step. who names the sides.
 func newDelta(s *evidence.StepEntry, who map[string]string) delta {
 	wantName, gotName, _, _ := s.Sides()
-	want, got := said(s, wantName), said(s, gotName)
+	want, got := answerOf(s, wantName), answerOf(s, gotName)
 	d := delta{WantName: who[wantName], GotName: who[gotName]}
 	for _, a := range []*evidence.AnswerEntry{s.Oracle, s.Target} {
 		if a != nil {
@@ -73,10 +73,10 @@ func newDelta(s *evidence.StepEntry, who map[string]string) delta {
 	return d
 }
 
-// said is the answer of a witness without its fault.
-func said(s *evidence.StepEntry, witness string) []string {
+// answerOf returns the lines of the recording's, the oracle's or the target's answer, without any fault.
+func answerOf(s *evidence.StepEntry, source string) []string {
 	a := s.Target
-	switch witness {
+	switch source {
 	case "recorded":
 		return s.Want
 	case "oracle":
@@ -88,11 +88,11 @@ func said(s *evidence.StepEntry, witness string) []string {
 	return a.Lines
 }
 
-// fold puts one row in the place of equal lines that are far from any difference.
+// fold collapses equal lines that are far from any difference into one row.
 func fold(rows []Row) []diffRow {
 	var out []diffRow
 	for i, r := range rows {
-		if r.Kind != Same || near(rows, i, kept) {
+		if r.Kind != Same || near(rows, i, contextLines) {
 			out = append(out, diffRow{Row: r})
 			continue
 		}
@@ -118,8 +118,7 @@ func clip(list []Span, limit int) []Span {
 	return out
 }
 
-// short is the first difference of a step in a line: the field, if a packet differs in
-// one, and what was expected and what came, cut to what differs.
+// short is a one-line form of a step's first difference: the packet field, if any, and excerpts of the expected and actual text.
 type short struct {
 	Label     string
 	Want, Got []Span

@@ -76,10 +76,10 @@ func TestLongDelta(t *testing.T) {
 	got = append(got, want...)
 	got[250] = strings.Repeat("x", 5000)
 	d := newDelta(stepOf(want, got), who)
-	if len(d.Rows) != 1+2*kept+1+1 || d.Rows[0].Equal != 250-kept || d.Rows[len(d.Rows)-1].Equal != 249-kept {
+	if len(d.Rows) != 1+2*contextLines+1+1 || d.Rows[0].Equal != 250-contextLines || d.Rows[len(d.Rows)-1].Equal != 249-contextLines {
 		t.Errorf("%d rows, %+v", len(d.Rows), d.Rows[0])
 	}
-	if n := len(text(d.Rows[1+kept].Got)); n > maxSpan+10 {
+	if n := len(text(d.Rows[1+contextLines].Got)); n > maxSpan+10 {
 		t.Errorf("a line of %d characters", n)
 	}
 	for i := range got {

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// sides names who was compared.
+// sides names the two servers that were compared.
 func sides(s *evidence.Summary) (target, against string) {
 	name := func(id *oracle.Identity, none string) string {
 		if id == nil || id.Short() == "" {
@@ -25,7 +25,7 @@ func sides(s *evidence.Summary) (target, against string) {
 	return target, against
 }
 
-// outcome is the gravest verdict of the run.
+// outcome is the most severe verdict of the run.
 func outcome(s *evidence.Summary) verdict.Verdict {
 	if _, blocked := s.CountNotRun(); blocked > 0 {
 		return verdict.Fail
@@ -71,7 +71,7 @@ func headline(s *evidence.Summary) string {
 	return fmt.Sprintf("%d of %d cases pass", n[verdict.Pass], all)
 }
 
-// Unfinished says why cases have no result, if some have none.
+// Unfinished says why some cases have no result, or returns "".
 func (p *pageData) Unfinished() string {
 	if !p.Interrupted {
 		return ""
@@ -83,7 +83,7 @@ func (p *pageData) Unfinished() string {
 	return out
 }
 
-// facts are what one looks up: when, how and with what.
+// facts are the details of the run: when it ran, how, and against what.
 func facts(s *evidence.Summary) []fact {
 	out := []fact{{"compares", s.Meaning}, {"run", s.RunID}, {"started", s.StartedUTC}}
 	if s.Target != nil {
@@ -95,7 +95,7 @@ func facts(s *evidence.Summary) []fact {
 		out = append(out, fact{"oracle", s.Witness + " (none live)"})
 	}
 	if s.Pace > 1 {
-		out = append(out, fact{"clock", fmt.Sprintf("up to %d times as fast as the wall's", s.Pace)})
+		out = append(out, fact{"clock", fmt.Sprintf("up to %d times real time", s.Pace)})
 	}
 	if s.Shard != "" {
 		out = append(out, fact{"shard", s.Shard})

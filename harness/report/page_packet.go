@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// packetLine begins the text form of a packet.
+// packetLine matches the first line of a packet's text form.
 var packetLine = regexp.MustCompile(`^[A-Z_]+[0-9]* sender=`)
 
 // isPacket reports whether an answer is the text form of a packet.
@@ -16,7 +16,7 @@ func isPacket(lines []string) bool { return len(lines) > 0 && packetLine.MatchSt
 // field is a word of a packet's header, or a line of its body.
 type field struct{ name, value string }
 
-// fields takes the text form of a packet apart.
+// fields splits the text form of a packet.
 func fields(lines []string) (header, body []field) {
 	for i, line := range lines {
 		words := strings.Fields(line)
@@ -38,8 +38,7 @@ func fields(lines []string) (header, body []field) {
 	return header, body
 }
 
-// packetRows compares two packets field by field. The fields that are equal come back
-// as one text.
+// packetRows compares two packets field by field. The equal fields are returned as one string.
 func packetRows(want, got []string) (rows []diffRow, same string) {
 	wantHeader, wantBody := fields(want)
 	gotHeader, gotBody := fields(got)
@@ -52,7 +51,7 @@ func packetRows(want, got []string) (rows []diffRow, same string) {
 		case w == nil:
 			r.Kind, r.Got = Extra, []Span{{Text: visible(g.value), Mark: true}}
 		case w.value == g.value:
-			if name != "type" { // which the head of the table says
+			if name != "type" { // the table heading shows the type
 				equal = append(equal, visible(name+"="+w.value))
 			}
 			return

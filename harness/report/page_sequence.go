@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 )
 
-// sequence is the diagram of a case: who said what to whom, up to the difference. Each
-// actor has a lane; a message is an arrow from lane to lane, with its text beside it.
+// sequence is the sequence diagram of a case, up to the difference. Each actor has a lane, and each message is a labeled arrow between
+// lanes.
 type sequence struct {
 	Lanes []string
 	Rows  []event
@@ -18,9 +18,9 @@ type sequence struct {
 
 // event is a row of a sequence.
 type event struct {
-	Phase  string // a title; nothing else is set then
-	Who    string // "client to a", for who cannot see the arrow
-	Path   string // of the arrow, or of the mark of something that an actor does alone
+	Phase  string // a title; if set, no other field is
+	Who    string // "client to a", for screen readers
+	Path   string // the SVG path of the arrow, or of the mark for a local action
 	Text   string
 	Answer string
 	Packet bool // cluster bus, not a command
@@ -28,10 +28,10 @@ type event struct {
 	Wrong string
 }
 
-// The client is the harness, which sends the commands.
+// client is the lane of the harness, which sends the commands.
 const client = "client"
 
-// laneWidth is the distance between lanes, midRow the height of an arrow in its row.
+// laneWidth is the distance between lanes, and midRow the vertical offset of an arrow in its row.
 const (
 	laneWidth = 40
 	midRow    = 10
@@ -49,11 +49,11 @@ func newSequence(c *evidence.CaseEntry) sequence {
 	if steps == 0 {
 		return sequence{}
 	}
-	if !slices.ContainsFunc(d.moves, func(m move) bool { return m.from == client || m.to == client }) {
+	if !slices.ContainsFunc(d.messages, func(m diagramMessage) bool { return m.from == client || m.to == client }) {
 		d.lanes = d.lanes[1:]
 	}
 	s := sequence{Lanes: d.lanes}
-	for _, m := range d.moves {
+	for _, m := range d.messages {
 		m.Path = arrow(slices.Index(d.lanes, m.from), slices.Index(d.lanes, m.to))
 		if m.Who = m.from; m.from != m.to {
 			m.Who += " to " + m.to
@@ -78,15 +78,15 @@ func arrow(from, to int) string {
 	}
 }
 
-// drawing collects lanes and moves from the words of the steps.
+// drawing collects lanes and messages from the text of the steps.
 type drawing struct {
-	lanes  []string
-	puppet map[string]bool   // every actor that was started, and whether it is one
-	links  map[string]string // puppet and link: the node at the other end
-	moves  []move
+	lanes    []string
+	puppet   map[string]bool   // has every started actor; true for puppets
+	links    map[string]string // "puppet link" -> the node at the other end
+	messages []diagramMessage
 }
 
-type move struct {
+type diagramMessage struct {
 	event
 	from, to string
 }
@@ -96,11 +96,11 @@ func (d *drawing) phase(p *evidence.Phase) {
 		return
 	}
 	if p.Title != "" {
-		d.moves = append(d.moves, move{event: event{Phase: visible(p.Title)}})
+		d.messages = append(d.messages, diagramMessage{event: event{Phase: visible(p.Title)}})
 	}
 	passed, bad := p.Passed, p.Bad
 	for len(passed)+len(bad) > 0 {
-		// Line 0 stands for what is checked after the last step.
+		// Line 0 is the check after the last step.
 		if len(bad) == 0 || len(passed) > 0 && (bad[0].Line == 0 || passed[0].Line < bad[0].Line) {
 			d.step(passed[0].Text, event{Answer: passed[0].Answer})
 			passed = passed[1:]
@@ -108,7 +108,7 @@ func (d *drawing) phase(p *evidence.Phase) {
 		}
 		_, name, _, _ := bad[0].Sides()
 		e := event{Wrong: "differs"}
-		if answer := said(&bad[0], name); len(answer) > 0 {
+		if answer := answerOf(&bad[0], name); len(answer) > 0 {
 			e.Answer = answer[0]
 		}
 		for _, a := range []*evidence.AnswerEntry{bad[0].Oracle, bad[0].Target} {
@@ -121,13 +121,13 @@ func (d *drawing) phase(p *evidence.Phase) {
 	}
 }
 
-// within is the time limit of a step, which says nothing of what happened.
+// within matches the timeout of a step, which the diagram omits.
 var within = regexp.MustCompile(` within=\S+`)
 
-// sentBy finds who sent a packet in the first line of its text form.
+// sentBy extracts the sender from the first line of a packet's text form.
 var sentBy = regexp.MustCompile(`^[A-Z_]+[0-9]* sender=\$(\w+)\.`)
 
-// step draws one step. What it does not know it draws as a mark of the client.
+// step draws one step. An unknown step becomes a mark on the client's lane.
 func (d *drawing) step(text string, e event) {
 	first, input, _ := strings.Cut(text, "\n")
 	words := strings.Fields(first)
@@ -135,7 +135,7 @@ func (d *drawing) step(text string, e event) {
 		words = words[1:]
 	}
 	e.Text = first
-	m := move{from: client, to: client, event: e}
+	m := diagramMessage{from: client, to: client, event: e}
 	if len(words) >= 2 {
 		d.draw(&m, words, input)
 	}
@@ -148,10 +148,10 @@ func (d *drawing) step(text string, e event) {
 		m.Answer = ""
 	}
 	m.Text, m.Answer, m.Wrong = visible(within.ReplaceAllString(m.Text, "")), visible(m.Answer), visible(m.Wrong)
-	d.moves = append(d.moves, m)
+	d.messages = append(d.messages, m)
 }
 
-func (d *drawing) draw(m *move, words []string, input string) {
+func (d *drawing) draw(m *diagramMessage, words []string, input string) {
 	actor, _, _ := strings.Cut(words[1], "/")
 	question, _, _ := strings.Cut(input, "\n")
 	switch words[0] {
@@ -184,7 +184,7 @@ func (d *drawing) draw(m *move, words []string, input string) {
 }
 
 // packet draws what a puppet does.
-func (d *drawing) packet(m *move, puppet string, words []string) {
+func (d *drawing) packet(m *diagramMessage, puppet string, words []string) {
 	m.from, m.to, m.Packet = puppet, puppet, true
 	link := "out"
 	for _, w := range words {
@@ -218,7 +218,7 @@ func (d *drawing) packet(m *move, puppet string, words []string) {
 	}
 }
 
-// peer is the node at the other end of a puppet's link, as far as the steps tell.
+// peer returns the node at the other end of a puppet's link, as far as the steps show.
 func (d *drawing) peer(puppet, link string) string {
 	for _, l := range []string{link, "in", "out"} {
 		if node := d.links[puppet+" "+l]; node != "" {

@@ -1,9 +1,7 @@
-// Package report shows runs to people and to CI: lines and live progress on a
-// terminal, JSON, GitHub annotations, and one HTML file without outside parts.
+// Package report presents runs to people and to CI: lines and live progress on a terminal, JSON, GitHub annotations, and a self-contained
+// HTML file.
 //
-// Data in, bytes out: it knows what a run came to (package evidence) and nothing
-// of how it came about. It starts no process and reads no file but the summary of
-// a finished run.
+// It only formats the results in package evidence. It starts no process, and reads no file except the summary of a finished run.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package report
@@ -40,20 +38,19 @@ func ParseFormat(s string) (Format, error) {
 	return Format(s), nil
 }
 
-// Printer shows a run as it goes. It is safe for concurrent use.
+// Printer shows a run in progress. It is safe for concurrent use.
 type Printer interface {
-	// Begin says what is about to run. total is the number of cases times modes,
-	// zero where it is not known (fuzzing).
+	// Begin announces the run. total is the number of cases times modes, or zero if that is unknown (fuzzing).
 	Begin(total int, headline string)
 	// Running says that a case has started.
 	Running(name, mode string)
 	// Done says that a case has ended.
 	Done(e evidence.CaseEntry)
-	// Count adds executions that are no cases (fuzzing).
+	// Count adds executions that are not cases (fuzzing).
 	Count(n int)
-	// Note prints a line for people, above any progress.
+	// Note prints a message above the progress line.
 	Note(line string)
-	// End prints what the run came to. dir is the run directory, empty if there is none.
+	// End prints the result of the run. dir is the run directory, or "" if there is none.
 	End(s *evidence.Summary, dir string) error
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// styleCode matches the escape sequences that set colours and weights.
+// styleCode matches the escape sequences that set colors and weights.
 var styleCode = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 
 // styledOnly escapes every control character but newlines and styles. It backs up the callers, which escape a server's text themselves.

@@ -66,9 +66,9 @@ func (p *pageData) Scores() (rows []scoreView) {
 	return rows
 }
 
-// markNotRun words a finding whose first case was not run because of it.
+// markNotRun relabels a finding that kept its first case from running.
 func (f *finding) markNotRun(e *evidence.CauseEntry) {
-	if f.first == nil || !f.first.NotRun || f.grave {
+	if f.first == nil || !f.first.NotRun || f.fatal {
 		return
 	}
 	if f.notRun, f.fault = true, ""; f.known == "" {

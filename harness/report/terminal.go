@@ -30,14 +30,13 @@ type Options struct {
 	Width int
 	// Verbose prints a line for every case even with Live.
 	Verbose bool
-	// Env is the environment that colours are chosen by (NO_COLOR, TERM ...). Nil: os.Environ.
+	// Env is the environment that selects colors (NO_COLOR, TERM ...). Nil means os.Environ.
 	Env []string
 	// Deadline ends a run without a total (fuzzing); zero if there is none.
 	Deadline time.Time
-	// Now is the clock. Nil: time.Now.
+	// Now is the clock. Nil means time.Now.
 	Now func() time.Time
-	// RepoFile gives the path that a file has in the user's repository, for annotations at its lines; empty where the
-	// repository lacks it. Nil: it lacks all.
+	// RepoFile returns a file's path in the user's repository, for annotations, or "" if it is not there. If RepoFile is nil, no file is.
 	RepoFile func(file string) string
 }
 
@@ -47,7 +46,7 @@ func Terminal(f *os.File) Options {
 	return Options{Live: err == nil && term.IsTerminal(f.Fd()), Width: width}
 }
 
-// plainPeriod is how often a log is told how far a run is: CI systems end a job that says nothing for some minutes.
+// plainPeriod is how often progress is written to a log. CI systems kill a job that is silent for a few minutes.
 const plainPeriod = 30 * time.Second
 
 // maxCause is how many columns of a cause the line of a case shows.
@@ -67,8 +66,7 @@ var (
 	}
 )
 
-// terminal prints plain lines, or progress that is redrawn and only what is not
-// as it should be above it.
+// terminal prints a plain line per case or, in live mode, a redrawn progress line with only the failures above it.
 type terminal struct {
 	opts Options
 	w    io.Writer // strips what the output cannot show, and defuses CI commands
@@ -84,7 +82,7 @@ type terminal struct {
 	running  []string
 	pending  map[string]int  // cases that did not pass and wait for their cause to be confirmed
 	waiting  int             // the sum of pending
-	seen     map[string]bool // causes that a line has told of
+	seen     map[string]bool // causes that have been printed
 	drawn    bool            // a progress line is on the screen
 	stop     chan struct{}
 	finished sync.WaitGroup
@@ -100,24 +98,25 @@ func newTerminal(w io.Writer, opts Options) *terminal {
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
-	colours := colorprofile.NewWriter(w, opts.Env)
-	colours.Forward = defuser{w}
-	return &terminal{opts: opts, raw: w, seen: map[string]bool{}, pending: map[string]int{}, w: colours}
+	colors := colorprofile.NewWriter(w, opts.Env)
+	colors.Forward = defuser{w}
+	return &terminal{opts: opts, raw: w, seen: map[string]bool{}, pending: map[string]int{}, w: colors}
 }
 
 func (t *terminal) Begin(total int, headline string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.begun, t.total = t.opts.Now(), total
-	for line := range strings.SplitSeq(safetext.Lines(safetext.Cut(headline, 8<<10)), "\n") { // rendered as one, short lines would be padded
-		t.say(bold.Render(line))
+	// rendered together, short lines would be padded
+	for line := range strings.SplitSeq(safetext.Lines(safetext.Cut(headline, 8<<10)), "\n") {
+		t.println(bold.Render(line))
 	}
 	if t.stop != nil {
 		return
 	}
 	period, show := 200*time.Millisecond, t.draw
 	if !t.opts.Live {
-		period, show = plainPeriod, func() { t.say(ansi.Truncate(t.progress(), t.opts.Width, "…")) }
+		period, show = plainPeriod, func() { t.println(ansi.Truncate(t.progress(), t.opts.Width, "…")) }
 	}
 	t.stop = make(chan struct{})
 	t.finished.Go(func() {
@@ -162,10 +161,10 @@ func (t *terminal) Done(e evidence.CaseEntry) {
 	} else if e.Bad() {
 		t.bad++
 	}
-	told := t.told(&e)
-	quiet := e.NotRun && (told || len(e.Phases) == 0) // End lists the missing features
-	if t.opts.Verbose || !quiet && (!t.opts.Live || e.Bad() && !told) {
-		t.say(caseLine(&e, told))
+	reported := t.reported(&e)
+	quiet := e.NotRun && (reported || len(e.Phases) == 0) // End lists the missing features
+	if t.opts.Verbose || !quiet && (!t.opts.Live || e.Bad() && !reported) {
+		t.println(caseLine(&e, reported))
 	}
 	t.draw()
 }
@@ -194,8 +193,8 @@ func (t *terminal) stopped(key string) {
 	}
 }
 
-// told reports whether lines before have said all that a case shows, and notes what it shows.
-func (t *terminal) told(e *evidence.CaseEntry) bool {
+// reported reports whether earlier lines showed all causes of a case, and marks them as shown.
+func (t *terminal) reported(e *evidence.CaseEntry) bool {
 	all := len(e.Causes) > 0
 	for _, c := range e.Causes {
 		all = all && t.seen[c]
@@ -213,12 +212,11 @@ func (t *terminal) Count(n int) {
 func (t *terminal) Note(line string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.say(safetext.Lines(line))
+	t.println(safetext.Lines(line))
 	t.draw()
 }
 
-// End prints what is not right, a block a cause, the gravest first; then what can be done about it, the counts, the word on the
-// whole, and last the path of the report, beside which the rest of the evidence is.
+// End prints one block per cause, the most severe first. Advice, the counts, the conclusion and the path of the report follow.
 func (t *terminal) End(s *evidence.Summary, dir string) error {
 	if t.stop != nil {
 		close(t.stop)
@@ -238,7 +236,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	}
 	b.WriteString(scoreText(s) + Tally(s) + "\n")
 	if len(list) > 0 {
-		b.WriteString(closing(s, list) + "\n")
+		b.WriteString(conclusion(s, list) + "\n")
 	}
 	if dir != "" {
 		b.WriteString(faint.Render("report: "+path.Join(dir, "report.html")) + "\n")
@@ -277,22 +275,22 @@ func Tally(s *evidence.Summary) string {
 	return line
 }
 
-// caseLine is one line for a case, without its cause if that was told.
-func caseLine(e *evidence.CaseEntry, told bool) string {
+// caseLine is the line for one case. It omits a cause that has already been reported.
+func caseLine(e *evidence.CaseEntry, reported bool) string {
 	label := string(e.Verdict)
 	if e.NotRun {
 		label = "not run"
 	}
 	line := fmt.Sprintf("%s %s [%s]  %s", style[e.Verdict].Render(fmt.Sprintf("%-12s", label)), e.Case, e.Mode,
 		faint.Render(duration(time.Duration(e.DurationMS)*time.Millisecond)))
-	if e.Verdict != verdict.Pass && e.Cause != "" && !told {
+	if e.Verdict != verdict.Pass && e.Cause != "" && !reported {
 		line += "  " + ansi.Truncate(visible(firstLine(e.Cause)), maxCause, "…")
 	}
 	return line
 }
 
-// say prints a line above the progress.
-func (t *terminal) say(line string) {
+// println prints a line above the progress.
+func (t *terminal) println(line string) {
 	t.erase()
 	_, _ = io.WriteString(t.w, styledOnly(line)+"\n") // End reports a broken output
 }
@@ -315,9 +313,9 @@ func (t *terminal) draw() {
 	t.drawn = true
 }
 
-// sound reports whether what is done tells how long the rest takes. Cases that wait long begin first and end late, so the first
-// seconds promise too much, and a few cases tell nothing.
-func (t *terminal) sound(elapsed time.Duration) bool {
+// canEstimate reports whether the remaining time can be estimated. Cases with long waits start first and finish late, so the first seconds
+// are misleading, and so are a few cases.
+func (t *terminal) canEstimate(elapsed time.Duration) bool {
 	return elapsed >= 5*time.Second && t.done*5 >= t.total
 }
 
@@ -334,7 +332,7 @@ func (t *terminal) progress() string {
 	}
 	if rate := float64(t.done) / elapsed.Seconds(); elapsed > 0 && t.done > 0 {
 		parts = append(parts, fmt.Sprintf("%.3g/s", rate))
-		if t.total > t.done && t.sound(elapsed) {
+		if t.total > t.done && t.canEstimate(elapsed) {
 			parts = append(parts, duration(time.Duration(float64(t.total-t.done)/rate*float64(time.Second)).Round(time.Second))+" left")
 		}
 	}

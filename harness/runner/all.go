@@ -9,22 +9,22 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Events are told of a suite's progress, one call at a time. Any may be nil.
+// Events are callbacks for a suite's progress. They are called one at a time, and any may be nil.
 type Events suite.Events
 
 // DefaultParallel is [suite.DefaultParallel].
 func DefaultParallel(o oracle.Driver) int { return suite.DefaultParallel(o) }
 
-// RunAll plays every case with cfg, at most parallel at a time, as [suite.Run] does.
+// RunAll runs every case with cfg, at most parallel at a time, as [suite.Run] does.
 func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int, ev Events) []*verdict.Result {
 	if cfg.Proven == nil {
 		cfg.Proven = new(Proven)
 	}
-	play := func(ctx context.Context, c *scenario.Case, starts suite.Gate, again bool) *verdict.Result {
+	attempt := func(ctx context.Context, c *scenario.Case, starts suite.Gate, retry bool) *verdict.Result {
 		own := cfg
 		own.starts = starts
-		if again {
-			own.Proven = new(Proven) // what the first play has proven may be what failed
+		if retry {
+			own.Proven = new(Proven) // the first attempt may have cached the very check that failed
 			own.Reused, own.retry = nil, true
 		}
 		res := Run(ctx, c, own)
@@ -32,11 +32,11 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 		return res
 	}
 	return suite.Run(ctx, cases, suite.Config{
-		Play: play, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again, FailFast: cfg.FailFast, Events: suite.Events(ev),
+		Play: attempt, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again, FailFast: cfg.FailFast, Events: suite.Events(ev),
 	})
 }
 
-// StartingThrough returns cfg for a case whose servers start through a gate that it shares with other cases.
+// StartingThrough returns a copy of cfg whose servers start through a gate shared with other cases.
 func (cfg Config) StartingThrough(starts suite.Gate) Config {
 	cfg.starts = starts
 	return cfg

@@ -7,30 +7,29 @@ import (
 	"time"
 )
 
-// budget is the time that a case may take. It does not run down while the case
-// queues for its turn to start a server: how long that takes is the other cases'
-// doing. The nil budget has no end.
+// budget is the time that a case may take. It is paused while the case queues to start a server, because that wait depends on other cases.
+// A nil budget is unlimited.
 type budget struct {
 	mu      sync.Mutex
 	timer   *time.Timer
 	left    time.Duration
-	since   time.Time // when the clock was last set going
-	waiting int       // sides that queue; while there are any, the clock stands
+	since   time.Time // when the timer was last resumed
+	waiting int       // queued sides; the timer is paused while there are any
 }
 
-// withBudget returns a context that ends when d is spent. Its cause then says so.
+// withBudget returns a context that is canceled, with a cause that says so, when d is spent.
 func withBudget(ctx context.Context, d time.Duration) (context.Context, *budget, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	b := &budget{left: d, since: time.Now()}
-	b.timer = time.AfterFunc(d, func() { cancel(fmt.Errorf("its deadline of %v has passed", d)) })
+	b.timer = time.AfterFunc(d, func() { cancel(fmt.Errorf("the case exceeded its deadline of %v", d)) })
 	return ctx, b, func() {
-		b.stop()
+		b.pause()
 		cancel(nil)
 	}
 }
 
-// stop lets the clock stand until as many calls of proceed.
-func (b *budget) stop() {
+// pause stops the timer until resume has been called as many times.
+func (b *budget) pause() {
 	if b == nil {
 		return
 	}
@@ -42,8 +41,7 @@ func (b *budget) stop() {
 	}
 }
 
-// proceed undoes one stop.
-func (b *budget) proceed() {
+func (b *budget) resume() {
 	if b == nil {
 		return
 	}

@@ -20,18 +20,18 @@ func TestBudgetEndsWithItsCause(t *testing.T) {
 func TestBudgetStandsWhileQueueing(t *testing.T) {
 	queueing, b, cancel := withBudget(t.Context(), time.Hour)
 	defer cancel()
-	b.stop()
-	b.stop()
+	b.pause()
+	b.pause()
 	b.mu.Lock()
 	b.left = time.Millisecond
 	b.mu.Unlock()
-	b.proceed() // one side still queues
+	b.resume() // one side still queues
 	other, _, cancelOther := withBudget(t.Context(), 20*time.Millisecond)
 	defer cancelOther()
 	<-other.Done()
 	if queueing.Err() != nil {
 		t.Fatal("the clock ran while a side was queueing")
 	}
-	b.proceed()
+	b.resume()
 	<-queueing.Done() // or the test times out
 }

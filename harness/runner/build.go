@@ -16,10 +16,9 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// builder runs the set-up of a case in a way that the target allows. Unless its way is asWritten, real nodes of the target take the
-// place of the puppets.
+// builder sets up a case in a way that the target supports. Unless its method is asWritten, real nodes of the target replace the puppets.
 type builder struct {
-	way    way
+	method setupMethod
 	plan   *plan
 	probed *Probed
 	build  topology.Builder // nil if there is nothing to build
@@ -33,8 +32,8 @@ type builder struct {
 	want []string
 }
 
-func newBuilder(w way, p *plan, probed *Probed) *builder {
-	b := &builder{way: w, plan: p, probed: probed}
+func newBuilder(w setupMethod, p *plan, probed *Probed) *builder {
+	b := &builder{method: w, plan: p, probed: probed}
 	switch {
 	case w == withHook:
 		b.build = &topology.Hook{Command: probed.Hook}
@@ -57,16 +56,16 @@ func (b *builder) run(ctx context.Context, c *call) (output, error) {
 
 func (b *builder) perform(ctx context.Context, c *call, step *planned) (out output, err error) {
 	node, _ := c.Op.(*StartNode)
-	external := b.way == withHook || b.way == asItIs
-	out = output{kind: "ok", lines: c.Step.Expect} // of a step that the builder stands in for
+	external := b.method == withHook || b.method == asStarted
+	out = output{kind: "ok", lines: c.Step.Expect} // the answer to a step that the builder replaces
 	switch {
 	case step.role == roleReady && b.probed.Missing&step.asks != 0:
 		return out, nil
-	case b.way == asWritten:
+	case b.method == asWritten:
 		if out, err = b.asWritten(ctx, c, step); err != nil || b.build == nil || node == nil || len(node.Lines) > 0 || node.FromOracle || !slices.Equal(out.lines, ok.lines) {
 			return out, err
 		}
-		return out, b.apply(ctx, c.side, topology.Topology{{Name: node.Name}}) // takes away the slots that it starts with
+		return out, b.apply(ctx, c.side, topology.Topology{{Name: node.Name}}) // remove the slots that the server starts with
 	case step.role == roleNode:
 		bare := *node
 		bare.Lines = nil
@@ -97,8 +96,8 @@ func (b *builder) perform(ctx context.Context, c *call, step *planned) (out outp
 	return out, b.apply(ctx, c.side, step.after)
 }
 
-// asWritten runs a step. If it is set-up and the server does not know its command in that form, an older form is tried.
-// An epoch is left out where clients cannot see it.
+// asWritten runs a step. If it is a set-up command that the server rejects in this form, an older form is tried. SET-CONFIG-EPOCH is
+// skipped if clients cannot see the epoch.
 func (b *builder) asWritten(ctx context.Context, c *call, step *planned) (output, error) {
 	out, err := c.Op.run(ctx, c)
 	if err != nil || !step.setup || step.role != roleAdmin || !out.errorReply || !unknownForm.MatchString(out.lines[0]) {
@@ -125,11 +124,11 @@ func (b *builder) asWritten(ctx context.Context, c *call, step *planned) (output
 
 var unknownForm = regexp.MustCompile(`(?i)unknown|unsupported|not supported|number of arguments|syntax`)
 
-// olderForm returns a CLUSTER command as Redis 3 took it, or nil if it has no other form: without ranges, and without the bus port.
+// olderForm returns a CLUSTER command in the syntax of Redis 3, which has no ranges and no bus port, or nil if there is no such form.
 func olderForm(args []string) []string {
 	switch sub := strings.ToUpper(args[1]); {
 	case strings.HasSuffix(sub, "RANGE"):
-		slots, _ := slotArguments(args[2:], true) // the plan has read them
+		slots, _ := slotArguments(args[2:], true) // already validated by the plan
 		older := []string{args[0], strings.TrimSuffix(sub, "RANGE")}
 		for s := range slots.All() {
 			older = append(older, strconv.Itoa(int(s)))
@@ -150,7 +149,7 @@ func (b *builder) startPeer(ctx context.Context, s *side, name string) (output, 
 	if err := s.unused(name); err != nil {
 		return output{}, err
 	}
-	out, err := s.startNode(ctx, s.driver, oracle.NodeSpec{Name: name, Shared: true, Directives: peerDirectives, Pace: s.tempo.now()})
+	out, err := s.startNode(ctx, s.driver, oracle.NodeSpec{Name: name, Shared: true, Directives: peerDirectives, Pace: s.clock.now()})
 	if n := s.nodes[name]; n != nil {
 		n.peer = true
 	}
@@ -175,7 +174,7 @@ func (b *builder) command(ctx context.Context, c *call, step *planned) (output, 
 
 // apply gives the running nodes a topology. The time that this takes is not charged to the case.
 func (b *builder) apply(ctx context.Context, s *side, t topology.Topology) error {
-	if b.pending = false; b.build == nil || b.way != withHook && !b.probed.StartsFull && len(t) == 1 && isEmpty(t[0]) {
+	if b.pending = false; b.build == nil || b.method != withHook && !b.probed.StartsFull && len(t) == 1 && isEmpty(t[0]) {
 		return nil
 	}
 	t = t.Clone()
@@ -186,15 +185,15 @@ func (b *builder) apply(ctx context.Context, s *side, t topology.Topology) error
 		}
 		t[i].ID, t[i].Addr, t[i].Bus = id.id, id.addr, id.bus
 	}
-	s.budget.stop()
-	defer s.budget.proceed()
+	s.budget.pause()
+	defer s.budget.resume()
 	s.trace.note("building the topology " + describeTopology(t))
 	if err := b.build.Build(ctx, t); err != nil {
 		b.pending = true
 		return b.explain(ctx, s, t, err)
 	}
 	for _, n := range t {
-		if b.way != withHook || n.Master == "" {
+		if b.method != withHook || n.Master == "" {
 			continue
 		}
 		if err := b.awaitSync(ctx, s, n.Name); err != nil {
@@ -224,8 +223,8 @@ func (b *builder) awaitSync(ctx context.Context, s *side, replica string) error 
 	if err != nil {
 		return err
 	}
-	s.budget.stop()
-	defer s.budget.proceed()
+	s.budget.pause()
+	defer s.budget.resume()
 	return topology.AwaitSync(ctx, conn)
 }
 

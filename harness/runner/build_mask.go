@@ -20,10 +20,10 @@ var (
 	portLine   = regexp.MustCompile(`^ *:\$(\w+)\.port$`)
 )
 
-// mask hides what follows from the way in which the topology was built: epochs, the state of links, and whether a node has learned its
-// own IP address. A line that differs from the expected one in nothing else is replaced by it. used is set if any was.
+// mask hides what depends on how the topology was built: epochs, link states, and whether a node has learned its own IP address. A line
+// that differs from the expected one only in these is replaced by it. used reports whether any line was replaced.
 func (b *builder) mask(s *side, lines []string) (used bool) {
-	if b == nil || b.way == asWritten && !b.withoutEpochs {
+	if b == nil || b.method == asWritten && !b.withoutEpochs {
 		return false
 	}
 	for i := range min(len(lines), len(b.want)) {
@@ -35,13 +35,13 @@ func (b *builder) mask(s *side, lines []string) (used bool) {
 	return used
 }
 
-// align does for a case without expected blocks what the builder otherwise does with them: it takes the oracle's answer for a step that it
-// stood in for, and masks against that answer.
+// align uses the oracle's answer as the expected block, for a case that has none. The target gets that answer for a step that the builder
+// replaced, and is masked against it.
 func (b *builder) align(s *side, step *verdict.Step) {
 	if b == nil {
 		return
 	}
-	if b.want = step.Oracle.Lines; b.way != asWritten && len(step.Target.Lines) == 0 {
+	if b.want = step.Oracle.Lines; b.method != asWritten && len(step.Target.Lines) == 0 {
 		step.Target.Lines = slices.Clone(b.want)
 	}
 	if b.mask(s, step.Target.Lines) {
@@ -63,7 +63,7 @@ func withoutBuild(line string) string {
 
 // isOwnIP reports whether one line is an empty string and the other the address of all nodes.
 func isOwnIP(a, b string) bool {
-	return strings.Replace(a, `"`+home+`"`, `""`, 1) == strings.Replace(b, `"`+home+`"`, `""`, 1) && strings.HasSuffix(a, `"`)
+	return strings.Replace(a, `"`+recordedHost+`"`, `""`, 1) == strings.Replace(b, `"`+recordedHost+`"`, `""`, 1) && strings.HasSuffix(a, `"`)
 }
 
 // aboutCaseNode reports whether line i of the expected block belongs to a node of the case, not to a peer. The port follows the address

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// cause says in one line why a step is not a pass.
+// cause explains in one line why a step did not pass.
 func cause(step *verdict.Step) string {
 	var place []string
 	if step.Phase != "" {
@@ -26,7 +26,7 @@ func cause(step *verdict.Step) string {
 		a   *verdict.Answer
 	}{{"oracle", step.Oracle}, {"target", step.Target}} {
 		if w.a != nil && w.a.Fault != nil {
-			// The rest of the detail, often the end of a log, stands with the answer.
+			// The rest of the detail, often a log tail, is shown with the answer.
 			detail, _, _ := strings.Cut(w.a.Fault.Detail, "\n")
 			detail = strings.TrimPrefix(detail, fmt.Sprintf("line %d: ", step.Line))
 			return fmt.Sprintf("%s: %s: %s: %s", where, w.who, w.a.Fault.Subject(), short(detail))
@@ -36,7 +36,7 @@ func cause(step *verdict.Step) string {
 	if step.Oracle != nil {
 		want = step.Oracle.Lines
 		if step.Verdict == verdict.Unknown {
-			want, got, who = step.Want, step.Oracle, "oracle, against the recording,"
+			want, got, who = step.Want, step.Oracle, "oracle differs from the recording: it"
 		}
 	}
 	if got == nil {
@@ -45,17 +45,17 @@ func cause(step *verdict.Step) string {
 	return fmt.Sprintf("%s: %s %s", where, who, firstDifference(want, got.Lines))
 }
 
-// short cuts a line of an answer for a message.
+// short truncates a line of an answer for a message.
 func short(line string) string { return safetext.Cut(line, 600) }
 
-// firstDifference says where two answers part.
+// firstDifference describes the first line in which two answers differ.
 func firstDifference(want, got []string) string {
 	for i := range max(len(want), len(got)) {
 		switch {
 		case i >= len(got):
-			return fmt.Sprintf("ends where %q is wanted", short(want[i]))
+			return fmt.Sprintf("ends before the expected line %q", short(want[i]))
 		case i >= len(want):
-			return fmt.Sprintf("goes on with %q", short(got[i]))
+			return fmt.Sprintf("has the extra line %q", short(got[i]))
 		case want[i] != got[i]:
 			return fmt.Sprintf("says %q, not %q", short(got[i]), short(want[i]))
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// hint proposes what is near a word among others, with a blank before it, or nothing.
+// hint returns " (did you mean ...)" if got is close to one of the space-separated names, and "" otherwise.
 func hint(got, names string) string {
 	if near := suggest.DidYouMean(got, strings.Fields(names)); near != "" {
 		return " (" + near + ")"
@@ -19,9 +19,9 @@ func hint(got, names string) string {
 	return ""
 }
 
-// Check finds what is wrong with a case without running it: unknown verbs, views,
-// conditions and needs, words and input lines that a verb does not take. Each error begins with the file and the line. That every
-// actor is declared before it is used, package scenario has checked.
+// Check validates a case without running it. It reports unknown verbs, views, conditions and needs, and arguments or input lines that a
+// verb does not take. Each error starts with the file and line. Package scenario has already checked that every actor is declared before
+// use.
 func Check(c *scenario.Case) error {
 	var errs []error
 	at := func(line int, format string, args ...any) {
@@ -34,7 +34,7 @@ func Check(c *scenario.Case) error {
 		at(1, "omit: %v", err)
 	}
 	steps := Read(c)
-	r := newRehearsal(steps)
+	r := newDryRun(steps)
 	behind := relayed(steps)
 	started := map[string]bool{}
 	for _, st := range steps {
@@ -56,8 +56,8 @@ func Check(c *scenario.Case) error {
 	return errors.Join(errs...)
 }
 
-// Sound gives an edited case as its text has it, with lines; the error is what is wrong with it.
-func Sound(c *scenario.Case) (*scenario.Case, error) {
+// Validate formats and reparses an edited case, which gives its steps line numbers, and then checks it.
+func Validate(c *scenario.Case) (*scenario.Case, error) {
 	out, err := c.Reparse()
 	if err != nil {
 		return nil, err
@@ -68,12 +68,17 @@ func Sound(c *scenario.Case) (*scenario.Case, error) {
 	return out, nil
 }
 
-// check finds what is wrong with a step that could be read. started are the actors that there are by then, behind those with a relay.
-func (r *rehearsal) check(st *Reading, started, behind map[string]bool) error {
+// Sound is the old name of [Validate].
+//
+// Deprecated: Use Validate.
+func Sound(c *scenario.Case) (*scenario.Case, error) { return Validate(c) }
+
+// check validates a parsed step. started holds the actors started so far, and relayed those behind a relay.
+func (r *dryRun) check(st *Reading, started, relayed map[string]bool) error {
 	if _, err := r.names.expandAll(st.Step.Words); err != nil {
 		return err
 	}
-	if op, ok := st.Op.(checking); ok {
+	if op, ok := st.Op.(checker); ok {
 		if err := op.check(r, st.Actor); err != nil {
 			return err
 		}
@@ -82,15 +87,15 @@ func (r *rehearsal) check(st *Reading, started, behind map[string]bool) error {
 	case *StartPuppet:
 		started[op.Name] = true
 	case *Dial:
-		if !started[op.To] { // a puppet may be dialled, too
+		if !started[op.To] { // a puppet may be dialed too
 			return fmt.Errorf("no actor %q is started by this case", op.To)
 		}
 	case *StartNode:
 		started[op.Name] = true
-		if behind[op.Name] && slices.ContainsFunc(op.Directives, func(d Directive) bool { return d.Key == announceBusPort }) {
-			return fmt.Errorf("%s: %s is taken by its relay, which the case's cut, heal or delay asks for", op.Name, announceBusPort)
+		if relayed[op.Name] && slices.ContainsFunc(op.Directives, func(d Directive) bool { return d.Key == announceBusPort }) {
+			return fmt.Errorf("%s: cannot set %s: cut, heal and delay put a relay in front of this node, which needs that directive", op.Name, announceBusPort)
 		}
-	case naming:
+	case namer:
 		for _, name := range op.names() {
 			if !started[name] || r.puppets[name] != nil {
 				return fmt.Errorf("no node %q is started by this case", name)

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 )
 
-// newConn is a client's connection that leaves a trace of its bytes.
+// newConn returns a client connection whose traffic is traced.
 func newConn(nc net.Conn, t *trace) *client.Conn {
 	return client.New(traced{nc, t}, replyTimeout)
 }
@@ -18,7 +18,7 @@ type traced struct {
 	trace *trace
 }
 
-// NetConn returns the connection underneath.
+// NetConn returns the underlying connection.
 func (c traced) NetConn() net.Conn { return c.Conn }
 
 func (c traced) Read(p []byte) (int, error) {
@@ -32,7 +32,7 @@ func (c traced) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// fresh is a connection of the harness's own to a node, of which no trace is kept.
-func (n *node) fresh(ctx context.Context) (*client.Conn, error) {
+// dialUntraced opens a connection for the harness's own checks.
+func (n *node) dialUntraced(ctx context.Context) (*client.Conn, error) {
 	return client.Dial(ctx, n.listening().Addr(), replyTimeout)
 }

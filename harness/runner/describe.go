@@ -20,7 +20,7 @@ func Describe(c *scenario.Case, st *scenario.Step) string {
 	if _, isRecv := r.Op.(*Recv); isRecv {
 		return verbRecv.Name + pending(c, st)
 	}
-	if op, ok := r.Op.(described); ok {
+	if op, ok := r.Op.(describer); ok {
 		return op.describe()
 	}
 	if r.Verb == nil {
@@ -29,7 +29,7 @@ func Describe(c *scenario.Case, st *scenario.Step) string {
 	return r.Verb.Name
 }
 
-// commandName is the command of words, with its subcommand where it has those.
+// commandName returns the name of a command, including the subcommand if it is a container command.
 func commandName(words []scenario.Word) string {
 	var args []string
 	for _, w := range words[:min(2, len(words))] {
@@ -41,7 +41,7 @@ func commandName(words []scenario.Word) string {
 	return commandKind(args)
 }
 
-// pending names the command that was sent last on the connection of a recv.
+// pending names the last command sent on the connection that a recv step reads.
 func pending(c *scenario.Case, recv *scenario.Step) string {
 	name := ""
 	for _, st := range Read(c) {
@@ -59,23 +59,22 @@ func pending(c *scenario.Case, recv *scenario.Step) string {
 type Sent struct {
 	Step   *scenario.Step
 	Puppet string
-	// Frame has made-up ids and ports in the place of those that a run will have.
+	// Frame has placeholder ids and ports instead of those of a real run.
 	Frame []byte
 }
 
-// Packets returns every packet that the puppets of a case send of their own accord or as scripted answers, in
-// order. A step whose packet cannot be built is left out.
+// Packets returns, in order, every packet that the puppets of a case send with send or reply. Packets that cannot be built are omitted.
 func Packets(c *scenario.Case) []Sent {
 	var out []Sent
 	steps := Read(c)
-	r := newRehearsal(steps)
+	r := newDryRun(steps)
 	for _, st := range steps {
 		var p *Packet
 		switch op := st.Op.(type) {
 		case *StartPuppet:
-			_ = r.say(op.Name, op.Fields) // [Check] tells of it
+			_ = r.setFields(op.Name, op.Fields) // [Check] reports the error
 		case *Set:
-			_ = r.say(st.Actor, op.Fields)
+			_ = r.setFields(st.Actor, op.Fields)
 		case *SendPacket:
 			p = &op.Packet
 		case *Reply:

@@ -7,8 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// readMasked reads the steps of a case for a run: their expected blocks no longer depend on the build that they were recorded from.
-// The case itself stays as it is, because witness sets refer to its text.
+// readMasked parses the steps of a case and masks what their expected blocks say about the build they were recorded from. The case itself
+// is not changed, because answer sets refer to its text.
 func readMasked(c *scenario.Case) []*Reading {
 	steps := Read(c)
 	for _, st := range steps {

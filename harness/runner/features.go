@@ -111,7 +111,7 @@ func scenarioFeatures(c *scenario.Case, m *model) feature.Set {
 	return 0
 }
 
-// Demand is what a case asks of a server.
+// Demand is what a case requires of a server.
 type Demand struct {
 	// Profile is the one profile that the case belongs to: routing, server, migration, failover or bus.
 	Profile string

@@ -10,22 +10,21 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// folds holds the replacements by which one side's output names its actors.
+// folds maps one side's ids, ports and hosts to the symbolic names of its actors.
 type folds struct {
 	ids   map[string]string // id -> $a.id
 	ports map[string]string // decimal port -> $a.port or $a.cport
-	hosts []string          // addresses of actors that are not at home
+	hosts []string          // actors' addresses other than recordedHost
 }
 
-// home is the address in recorded answers.
-const home = "127.0.0.1"
+// recordedHost is the IP address in recorded answers.
+const recordedHost = "127.0.0.1"
 
 // fold replaces every id, address and port of the side's actors by its name, in one line.
 func (n *names) fold(line string) string { return n.foldLines([]string{line})[0] }
 
-// foldLines folds the lines of one answer. A port is told from a slot, an epoch or any other
-// number by where it stands: behind a host, behind the word "port", or beside the host or
-// the node id of its entry in a reply.
+// foldLines folds the lines of one answer. A port is distinguished from a slot, an epoch or another number by its context: it follows a
+// host or the word "port", or is next to the host or node id of its entry in a reply.
 func (n *names) foldLines(lines []string) []string {
 	f := n.compiled()
 	out := make([]string, len(lines))
@@ -38,7 +37,7 @@ func (n *names) foldLines(lines []string) []string {
 	for i, l := range out {
 		if m := scalar.FindStringSubmatchIndex(l); m != nil {
 			port := l[m[4]:m[5]]
-			if name, ok := f.ports[port]; ok && (besideNode(out, i) || !strings.HasSuffix(l[:m[4]], ":") && above16383(port)) {
+			if name, ok := f.ports[port]; ok && (isNodePort(out, i) || !strings.HasSuffix(l[:m[4]], ":") && above16383(port)) {
 				out[i] = l[:m[4]] + name + l[m[5]:]
 			}
 			continue
@@ -51,34 +50,34 @@ func (n *names) foldLines(lines []string) []string {
 var (
 	idRun  = regexp.MustCompile(`[0-9a-z]{40,}`)
 	number = regexp.MustCompile(`\d+`)
-	// scalar is a number that is the whole of a line: of a reply, of a member of one, or of a text.
+	// scalar matches a line that is only a number: a reply, an element of one, or a line of a text.
 	scalar = regexp.MustCompile(`^ *(:|\+|"|\| )?(\d{1,5})"?$`)
-	// atPort is what stands before a port.
+	// atPort matches the text that precedes a port.
 	atPort = regexp.MustCompile(`(?:` +
 		`\d\.\d+:` + // 127.0.0.1:7000
 		`|@` + // :7000@17000
 		`|(?i:port)(?:=|: ?| )` + // port=7000, tcp_port:7000, on port 7000
 		`|(?:MOVED|ASK) \S+ \S*:` + // -MOVED 866 a.example:7000
 		`)$`)
-	// hostLine and idLine are members of a reply that stand before and behind a port.
+	// hostLine and idLine match the reply elements before and after a port.
 	hostLine = regexp.MustCompile(`^ *"(?:\d+\.\d+\.\d+\.\d+|[\w-]*port)"$`)
 	idLine   = regexp.MustCompile(`^ *"(?:\$\w+\.\w+|[0-9a-f]{40})"$`)
 )
 
-// besideNode reports whether line i, a number, is the port of a node in a reply.
-func besideNode(lines []string, i int) bool {
+// isNodePort reports whether the number on line i is the port of a node in a reply.
+func isNodePort(lines []string, i int) bool {
 	return i > 0 && hostLine.MatchString(lines[i-1]) || i+1 < len(lines) && idLine.MatchString(lines[i+1])
 }
 
-// above16383 reports whether a number is too high for a slot. Such a port is folded where it is all there is of a
-// string too: a case may have stored it.
+// above16383 reports whether a number is too high for a slot. A string that consists of such a port is also folded, because a case may have
+// stored the port as a value.
 func above16383(port string) bool {
 	n, err := strconv.Atoi(port)
 	return err == nil && n >= slot.Count
 }
 
-// portLike returns the numbers of a case that would be folded if an actor had them as a port. It stops at a few hundred, so that a case
-// full of numbers leaves ports to give out.
+// portLike returns the numbers in a case that would be folded if an actor had them as its port. It returns at most 256, so that a case full
+// of numbers does not exhaust the ports.
 func portLike(text []byte) (numbers []int) {
 	const most = 256
 	for digits := range strings.FieldsFuncSeq(string(text), func(r rune) bool { return r < '0' || r > '9' }) {
@@ -89,8 +88,7 @@ func portLike(text []byte) (numbers []int) {
 	return numbers
 }
 
-// foldIDs replaces the ids inside one run of id characters. A run can be longer
-// than an id: an escape such as \n may stand right before it.
+// foldIDs replaces the ids in a run of id characters. The run can be longer than an id, because an escape sequence may precede it.
 func (f *folds) foldIDs(run string) string {
 	for i := 0; i+40 <= len(run); i++ {
 		if name, ok := f.ids[run[i:i+40]]; ok {
@@ -113,8 +111,8 @@ func (f *folds) foldPorts(s string) string {
 		if !atPort.MatchString(s[:m[0]]) && !(strings.HasSuffix(before, ":") && strings.HasPrefix(s[m[1]:], "@")) {
 			continue
 		}
-		if actor, isClient := strings.CutSuffix(name, ".port"); isClient && strings.HasSuffix(before, home+":") {
-			before, name = strings.TrimSuffix(before, home+":"), actor+".addr"
+		if actor, isClient := strings.CutSuffix(name, ".port"); isClient && strings.HasSuffix(before, recordedHost+":") {
+			before, name = strings.TrimSuffix(before, recordedHost+":"), actor+".addr"
 		}
 		b.WriteString(before)
 		b.WriteString(name)
@@ -124,8 +122,7 @@ func (f *folds) foldPorts(s string) string {
 	return b.String()
 }
 
-// wordByte reports whether s[i] would make a number beside it part of a longer
-// word. An escape such as \n ends in a letter, but its backslash tells it apart.
+// wordByte reports whether s[i] would make an adjacent number part of a longer word. The letter of an escape sequence does not.
 func wordByte(s string, i int) bool {
 	if i < 0 || i >= len(s) {
 		return false
@@ -138,7 +135,7 @@ func wordByte(s string, i int) bool {
 	return letter
 }
 
-// replaceHost puts home in the place of another host, where that is a word of its own.
+// replaceHost replaces host with recordedHost wherever it is a separate word.
 func replaceHost(s, host string) string {
 	for from := 0; ; {
 		i := strings.Index(s[from:], host)
@@ -148,7 +145,7 @@ func replaceHost(s, host string) string {
 		i += from
 		from = i + len(host)
 		if !wordByte(s, i-1) && !wordByte(s, from) {
-			s, from = s[:i]+home+s[from:], i+len(home)
+			s, from = s[:i]+recordedHost+s[from:], i+len(recordedHost)
 		}
 	}
 }
@@ -168,7 +165,7 @@ func (n *names) compiled() *folds {
 		actors = append(actors, a)
 	}
 	sort.Strings(actors)
-	for a, ids := range n.anew {
+	for a, ids := range n.laterIDs {
 		for i, id := range ids {
 			f.ids[id] = "$" + a + ".newid"
 			if i > 0 {
@@ -192,7 +189,7 @@ func (n *names) compiled() *folds {
 		}
 		f.ports[strconv.Itoa(int(id.addr.Port()))] = "$" + a + ".port"
 		f.ports[strconv.Itoa(int(id.bus.Port()))] = "$" + a + ".cport"
-		if host := id.addr.Addr().String(); host != home && id.addr.IsValid() && !slices.Contains(f.hosts, host) {
+		if host := id.addr.Addr().String(); host != recordedHost && id.addr.IsValid() && !slices.Contains(f.hosts, host) {
 			f.hosts = append(f.hosts, host)
 		}
 		if id.hidden.IsValid() {

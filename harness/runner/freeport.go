@@ -15,7 +15,7 @@ import (
 // freePortField matches the fields of $a.freeport, $a.freeport2 and so on.
 var freePortField = regexp.MustCompile(`^freeport[2-9]?$`)
 
-// freePort is the value of such a reference. A side reserves the port at its first use; a rehearsal makes one up.
+// freePort returns the value of such a reference. A side reserves the port on first use; a dry run returns a placeholder.
 func (n *names) freePort(ref scenario.Ref) (string, error) {
 	if n.free == nil {
 		return strconv.Itoa(oracle.PortMax), nil
@@ -52,7 +52,7 @@ func (n *node) followPort(args []string, reply output) {
 	}
 }
 
-// listening is the node's server at the address where it takes clients now.
+// listening returns the node's server with its current client address.
 func (n *node) listening() oracle.Node {
 	if n.movedTo == 0 {
 		return n.live

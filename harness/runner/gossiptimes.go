@@ -7,10 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// toldByPuppets bounds the times that puppets gossip in cases and that nodes tell on.
-const toldByPuppets = 1_000_000
+// maxPuppetTime bounds the timestamps that puppets gossip in cases. Nodes pass them on, so they are not checked.
+const maxPuppetTime = 1_000_000
 
-// checkTimes holds the times of a gossip section against the clock. Masks hide them, so a wrong unit would show nowhere else.
+// checkTimes compares the timestamps of a gossip section with the clock. Masks hide them, so nothing else would catch a wrong unit.
 func (s *side) checkTimes(ev puppet.Event, now time.Time) error {
 	sender, ping := pingOf(ev)
 	if ping == nil {
@@ -18,11 +18,11 @@ func (s *side) checkTimes(ev puppet.Event, now time.Time) error {
 	}
 	for _, g := range ping.Gossip {
 		for _, at := range []uint32{g.PingSent, g.PongReceived} {
-			if at <= toldByPuppets || time.Unix(int64(at), 0).Sub(now).Abs() < 24*time.Hour {
+			if at <= maxPuppetTime || time.Unix(int64(at), 0).Sub(now).Abs() < 24*time.Hour {
 				continue
 			}
 			for _, name := range s.order {
-				if s.names.present(name) == sender.String() {
+				if s.names.currentID(name) == sender.String() {
 					return s.nodes[name].broken("gossip gives a time as %d, which is no second of the Unix time of today", at)
 				}
 			}
@@ -31,7 +31,7 @@ func (s *side) checkTimes(ev puppet.Event, now time.Time) error {
 	return nil
 }
 
-// pingOf is the body of a packet with gossip, and who sent it; nil for anything else, which is shown as it is.
+// pingOf returns the sender and body of a PING, PONG or MEET. The body is nil for anything else.
 func pingOf(ev puppet.Event) (bus.ID, *bus.Ping) {
 	if ev.Closed || len(ev.Frame) < bus.HeaderLen {
 		return bus.ID{}, nil

@@ -43,7 +43,7 @@ func TestHangThatEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer live.Stop()
-	n := &node{name: "a", patient: true, live: late{live, netip.MustParseAddrPort(l.Addr().String())}}
+	n := &node{name: "a", retryPing: true, live: late{live, netip.MustParseAddrPort(l.Addr().String())}}
 	var fault *faultError
 	if err := n.ping(t.Context()); !errors.As(err, &fault) || fault.Kind != verdict.FaultHang || !fault.Timing {
 		t.Errorf("%+v", err)

@@ -18,7 +18,7 @@ const (
 	Hardened = "hardened"
 )
 
-// inMode returns a node's directives for the driver that starts it. Only the side's own server is hardened: Redis refuses the directive.
+// inMode returns a node's directives for the driver that starts it. Only the target is hardened, because Redis rejects the directive.
 func (s *side) inMode(directives [][2]string, d oracle.Driver) [][2]string {
 	if !s.hardened {
 		return directives
@@ -31,13 +31,13 @@ func (s *side) inMode(directives [][2]string, d oracle.Driver) [][2]string {
 	return directives
 }
 
-// back accepts the differences of a step that a hardened node has a record for: of a defence that the contract allows, in a ledger that is
-// whole. What a node answers to commands on data, and where it sends clients, no defence may change.
-func (r *run) back(step *verdict.Step, causes []verdict.Cause) {
+// acceptDefended accepts the differences of a step if a hardened node has a complete ledger that records a defense allowed by the contract.
+// No defense may change the replies to data commands or the redirects.
+func (r *run) acceptDefended(step *verdict.Step, causes []verdict.Cause) {
 	if r.cfg.Mode != Hardened || step.Faulty() || !r.showsCluster(step) {
 		return
 	}
-	why := r.defence()
+	why := r.defense()
 	if why == "" {
 		return
 	}
@@ -48,17 +48,17 @@ func (r *run) back(step *verdict.Step, causes []verdict.Cause) {
 	}
 }
 
-// defence is the last one that a node of the target has a record of; "": none has.
-func (r *run) defence() (why string) {
+// defense describes the last defense that a target node has recorded, or returns "" if there is none.
+func (r *run) defense() (why string) {
 	for _, s := range r.sides {
-		if s.witness != verdict.Target {
+		if s.role != verdict.Target {
 			continue
 		}
 		for _, name := range s.order {
 			n := s.nodes[name]
 			records, err := ledger.Parse(s.ledgerOf(n))
-			if err != nil || ledger.Whole(records, n.live.Log()) != nil {
-				return "" // the end of the case tells of it
+			if err != nil || ledger.CheckComplete(records, n.live.Log()) != nil {
+				return "" // reported at the end of the case
 			}
 			for i := range slices.Backward(records) {
 				if records[i].Defends() {
@@ -71,7 +71,7 @@ func (r *run) defence() (why string) {
 	return why
 }
 
-// showsCluster reports whether a step shows what a node thinks of its cluster: a CLUSTER command, a view or a packet.
+// showsCluster reports whether a step shows a node's view of the cluster: a CLUSTER command, a snapshot or a packet.
 func (r *run) showsCluster(step *verdict.Step) bool {
 	what := ""
 	for _, st := range r.c.Steps() {
@@ -85,7 +85,7 @@ func (r *run) showsCluster(step *verdict.Step) bool {
 	return strings.HasPrefix(what, "CLUSTER ") || strings.HasPrefix(what, "snapshot") || strings.HasPrefix(what, "recv") || strings.HasPrefix(what, "reply")
 }
 
-// reason is the code of a case that did not pass. What only hardened mode shows is a deviation that nothing allows.
+// reason returns the reason code of a case that did not pass. In hardened mode, a failure is a deviation that is not on the allowlist.
 func (r *run) reason() string {
 	if r.cfg.Mode == Hardened && r.res.Verdict == verdict.Fail {
 		return contract.ReasonNotAllowlisted
@@ -93,24 +93,24 @@ func (r *run) reason() string {
 	return r.c.Reason()
 }
 
-// ledgerOf is the ledger of a node in hardened mode, nil: it has decided nothing.
+// ledgerOf returns the ledger of a node in hardened mode, or nil if the node has made no decision.
 func (s *side) ledgerOf(n *node) []byte {
 	if !s.hardened || n.driver != s.driver {
 		return nil
 	}
 	text, err := n.live.ReadFile(ledger.File)
 	if err != nil {
-		return nil // there is none
+		return nil // no ledger file
 	}
 	return text
 }
 
-// ledgersWhole returns a fault where a node has decided what its ledger does not have.
-func ledgersWhole(side *verdict.Side) *verdict.Fault {
+// checkLedgers returns a fault if a node's log shows a decision that is missing from its ledger.
+func checkLedgers(side *verdict.Side) *verdict.Fault {
 	for _, name := range slices.Sorted(maps.Keys(side.NodeLogs)) {
 		records, err := ledger.Parse(side.Ledgers[name])
 		if err == nil {
-			err = ledger.Whole(records, side.NodeLogs[name])
+			err = ledger.CheckComplete(records, side.NodeLogs[name])
 		}
 		if err != nil {
 			return &verdict.Fault{Kind: verdict.FaultInvariant, Node: name, Detail: err.Error()}

@@ -9,11 +9,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// refusedForGood matches the errors that no amount of waiting changes.
-var refusedForGood = regexp.MustCompile(`(?i)^-(ERR unknown (sub)?command|ERR unsupported|NOPERM )`)
+// permanentError matches the errors that do not go away with time.
+var permanentError = regexp.MustCompile(`(?i)^-(ERR unknown (sub)?command|ERR unsupported|NOPERM )`)
 
-// waitRecord remembers how the waits of a run have ended, so that the run need not sit out the same hopeless wait in hundreds of cases.
-// It is safe for concurrent use.
+// waitRecord remembers how the waits of a run ended, so that hundreds of cases need not time out on the same hopeless wait. It is safe for
+// concurrent use.
 type waitRecord struct {
 	mu sync.Mutex
 	// met holds the conditions that the target has ever reached. timeouts counts the waits that ran out, by condition and last answer.
@@ -22,10 +22,10 @@ type waitRecord struct {
 }
 
 const (
-	// enoughTimeouts is how often a wait must run out with the same answer before others are cut short.
+	// enoughTimeouts is how often a wait must time out with the same answer before others are cut short.
 	enoughTimeouts = 3
-	// leastWait is how long an answer must stay the same even then. It exceeds the two seconds for which a new Redis master is down.
-	leastWait = 3 * time.Second
+	// minWait is how long an answer must stay the same even then. It exceeds the two seconds for which a new Redis master is down.
+	minWait = 3 * time.Second
 )
 
 func condition(st *scenario.Step) string {
@@ -49,16 +49,16 @@ func (w *waitRecord) note(st *scenario.Step, seen []string, met bool) {
 	}
 }
 
-// hopeless reports whether a wait can end now: the server refuses its query, or has never reached its condition and has given this very
-// answer to the end of several other waits. unchanged is how long the answer has been the same.
+// hopeless reports whether a wait can end early: the server rejects its query, or has never met its condition and gave this same answer
+// when several other waits timed out. unchanged is how long the answer has been the same.
 func (w *waitRecord) hopeless(st *scenario.Step, seen []string, unchanged time.Duration) bool {
 	if w == nil {
 		return false
 	}
-	if len(seen) == 1 && refusedForGood.MatchString(seen[0]) {
+	if len(seen) == 1 && permanentError.MatchString(seen[0]) {
 		return true
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return unchanged > leastWait && !w.met[condition(st)] && w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}] >= enoughTimeouts
+	return unchanged > minWait && !w.met[condition(st)] && w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}] >= enoughTimeouts
 }

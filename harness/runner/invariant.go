@@ -11,9 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/crash"
 )
 
-// checkInvariants holds every running node of the side against what must be true
-// of any cluster node at any time, whatever the case checks. What is
-// broken is a fault of the server.
+// checkInvariants checks every running node of the side for what must always be true of a cluster node, whatever the case is about. A
+// violation is a fault of the server.
 func (s *side) checkInvariants(ctx context.Context, out output) error {
 	if f := s.crashed(); f != nil {
 		return &faultError{*f}
@@ -24,7 +23,7 @@ func (s *side) checkInvariants(ctx context.Context, out output) error {
 			continue
 		}
 		if n.unprobed = s.probeAtEnd; n.unprobed {
-			n.owesFresh = true
+			n.freshCheckDue = true
 			if !n.probe.Closed() {
 				n.probe.Close() // an idle timeout could close it unnoticed
 			}
@@ -59,7 +58,7 @@ func (s *side) checkLogs() error {
 			return f
 		}
 	}
-	if f := s.crashed(); f != nil { // the report was its last
+	if f := s.crashed(); f != nil { // the node exited after logging the report
 		return &faultError{*f}
 	}
 	return nil
@@ -74,7 +73,7 @@ func (n *node) prober(ctx context.Context) (*client.Conn, error) {
 	if !n.probe.Closed() {
 		return n.probe, nil
 	}
-	c, err := n.fresh(ctx)
+	c, err := n.dialUntraced(ctx)
 	if err != nil {
 		return nil, n.explain(ctx, err)
 	}
@@ -109,26 +108,26 @@ func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 		}
 		return "", n.broken("an idle connection did not answer PING, CLUSTER NODES, ROLE, INFO and DBSIZE: %v", err).after(err)
 	}
-	n.auth = locked // requirepass was set by the case: the probe can't look any more
+	n.auth = locked // the case set requirepass, which locks the probe out
 	return id, nil
 }
 
-// checkAfterError is checkFresh, unless the same error of the same command has left such a server working before in this
-// run. Then the node owes it to the end of the case.
+// checkAfterError runs checkFresh, unless this server has already survived the same error from the same command in this run. In that case
+// the check is deferred to the end of the case.
 func (s *side) checkAfterError(ctx context.Context, n *node, out output) error {
-	n.owesFresh = true
+	n.freshCheckDue = true
 	code, _, _ := strings.Cut(out.lines[len(out.lines)-1], " ")
-	return s.proven.prove(ctx, s.budget, stateOf(s.witness, n.driver, "after "+code+" of "+out.kind), func() error {
-		n.owesFresh = false
+	return s.proven.prove(ctx, s.budget, stateOf(s.role, n.driver, "after "+code+" of "+out.kind), func() error {
+		n.freshCheckDue = false
 		return n.checkFresh(ctx)
 	})
 }
 
-// checkOwed makes up for the checks that were put off.
-func (s *side) checkOwed(ctx context.Context) *verdict.Fault {
+// checkDeferred runs the checks that were deferred to the end of the case.
+func (s *side) checkDeferred(ctx context.Context) *verdict.Fault {
 	for _, name := range s.order {
 		n := s.nodes[name]
-		if !n.owesFresh || n.down || n.frozen || n.auth {
+		if !n.freshCheckDue || n.down || n.frozen || n.auth {
 			continue
 		}
 		if n.unprobed {
@@ -146,10 +145,9 @@ func (s *side) checkOwed(ctx context.Context) *verdict.Fault {
 	return nil
 }
 
-// checkFresh shows that an error reply left the node working: a fresh connection
-// is served.
+// checkFresh verifies that a node still serves a new connection after an error reply.
 func (n *node) checkFresh(ctx context.Context) error {
-	c, err := n.fresh(ctx)
+	c, err := n.dialUntraced(ctx)
 	if err != nil {
 		return n.explain(ctx, err)
 	}

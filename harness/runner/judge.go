@@ -8,11 +8,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// judge gives a step its verdict, and the case its own where the step decides it.
+// judge sets the verdict of a step, and that of the case if the step decides it.
 func (r *run) judge(step *verdict.Step) {
 	step.Verdict = judgeStep(step)
 	if r.cfg.Explore && step.Verdict == verdict.Fail && !step.Faulty() && step.Oracle != nil && !slices.Equal(step.Oracle.Lines, step.Want) {
-		step.Verdict = verdict.Unknown // the condition of a wait or hold that the oracle does not come to
+		step.Verdict = verdict.Unknown // the oracle did not meet the condition of a wait or hold
 	}
 	r.over = r.over || step.Verdict == verdict.Fail || step.Verdict == verdict.Skip || step.Faulty() || r.cfg.Explore && step.Verdict == verdict.Unknown
 	if r.cfg.Causes != nil {
@@ -21,25 +21,25 @@ func (r *run) judge(step *verdict.Step) {
 	if step.Verdict == verdict.Pass {
 		return
 	}
-	// What ends a case counts more than what came before it, and what says nothing more than what is known.
+	// A verdict that ends the case overrides earlier ones, and unknown overrides known.
 	before := r.res.Verdict
 	if before == verdict.Pass || step.Verdict != verdict.Unknown && step.Verdict != verdict.Known || before == verdict.Known && step.Verdict == verdict.Unknown {
 		r.res.Verdict = step.Verdict
 		r.res.Cause = cause(step)
 		if step.Verdict == verdict.Known {
-			r.res.Cause = r.res.Causes[0].Known // nothing else has come so far
+			r.res.Cause = r.res.Causes[0].Known // all causes so far are accepted
 		}
 	}
 }
 
-// accept makes a step known of which every difference is, and lets the case go on. Faults of the oracle, crashes and hangs
-// are named once the logs of the servers are there; nothing accepts them.
+// accept marks a step as known if all its differences are accepted, and lets the case continue. Crashes, hangs and faults of the oracle are
+// never accepted; nameFaults names them once the servers' logs are available.
 func (r *run) accept(step *verdict.Step) {
-	if deadly(step) || step.Verdict != verdict.Fail && step.Verdict != verdict.Unknown {
+	if fatal(step) || step.Verdict != verdict.Fail && step.Verdict != verdict.Unknown {
 		return
 	}
 	if r.res.Verdict == verdict.Known {
-		if why := adrift(step); why != "" {
+		if why := derailed(step); why != "" {
 			r.end(step, why)
 			return
 		}
@@ -48,7 +48,7 @@ func (r *run) accept(step *verdict.Step) {
 		return
 	}
 	causes := r.cfg.Causes(r.c, r.res, step)
-	if known(causes) && step.Faulty() { // a broken invariant, which must not hide another answer
+	if known(causes) && step.Faulty() { // an accepted invariant violation must not hide a different answer
 		answers := *step
 		target := *step.Target
 		target.Fault, answers.Target = nil, &target
@@ -56,7 +56,7 @@ func (r *run) accept(step *verdict.Step) {
 			causes = append(causes, r.cfg.Causes(r.c, r.res, &answers)...)
 		}
 	}
-	r.back(step, causes)
+	r.acceptDefended(step, causes)
 	r.res.Causes = append(r.res.Causes, causes...)
 	if !known(causes) {
 		return
@@ -67,10 +67,10 @@ func (r *run) accept(step *verdict.Step) {
 	}
 }
 
-// end ends the case with a step behind which there is nothing to see.
+// end ends the case at a step after which there is nothing more to learn.
 func (r *run) end(step *verdict.Step, why string) {
 	step.Verdict, r.over = verdict.Known, true
-	if step.Line > 0 { // else the case is through
+	if step.Line > 0 { // line 0 is the final check, after the last step
 		r.res.EndedEarly = fmt.Sprintf("line %d: %s", step.Line, why)
 	}
 }
@@ -80,32 +80,32 @@ func known(causes []verdict.Cause) bool {
 	return len(causes) > 0 && !slices.ContainsFunc(causes, func(c verdict.Cause) bool { return c.Known == "" })
 }
 
-// adrift says why a step says nothing after a known difference; empty if that has nothing to do with it. A node is not there
-// on the target, or a link is closed; or the oracle, which had to wait for the target, is no longer where the recording is.
-func adrift(step *verdict.Step) string {
+// derailed explains why a step is meaningless after an accepted difference, or returns "" if it is not. The target may lack a node or a
+// link, or the oracle may have diverged from the recording while it waited for the target.
+func derailed(step *verdict.Step) string {
 	o, t := step.Oracle, step.Target
 	switch {
 	case o != nil && o.Fault != nil:
 		return ""
 	case t != nil && t.Fault != nil && t.Fault.Kind == verdict.FaultHarness:
 		first, _, _ := strings.Cut(t.Fault.Detail, "\n")
-		return "after what is known the target cannot play it: " + first
-	case t != nil && t.Fault != nil: // a broken invariant
+		return "the target cannot run this step after an accepted difference: " + first
+	case t != nil && t.Fault != nil: // an invariant violation
 		return ""
 	case o != nil && !slices.Equal(o.Lines, step.Want):
-		return "after what is known the oracle is not where the recording is"
+		return "the oracle no longer matches the recording after an accepted difference"
 	}
 	return ""
 }
 
-// nameFaults names what [run.accept] had to leave.
+// nameFaults adds the causes of the faults that [run.accept] skipped.
 func (r *run) nameFaults() {
 	if r.cfg.Causes == nil {
 		return
 	}
 	for i := range r.res.Steps {
 		step := &r.res.Steps[i]
-		if step.Verdict != verdict.OracleFault && !(step.Verdict == verdict.Fail && deadly(step)) {
+		if step.Verdict != verdict.OracleFault && !(step.Verdict == verdict.Fail && fatal(step)) {
 			continue
 		}
 		for _, c := range r.cfg.Causes(r.c, r.res, step) {
@@ -117,14 +117,14 @@ func (r *run) nameFaults() {
 	}
 }
 
-// deadly reports whether the target has crashed or hangs.
-func deadly(step *verdict.Step) bool {
+// fatal reports whether the target crashed or hung.
+func fatal(step *verdict.Step) bool {
 	t := step.Target
 	return t != nil && t.Fault != nil && (t.Fault.Kind == verdict.FaultCrash || t.Fault.Kind == verdict.FaultHang)
 }
 
-// judgeStep compares the witnesses of a step. The oracle is right unless the target and the recording agree against it;
-// a broken oracle is a verdict of its own, and never the target's divergence.
+// judgeStep compares the oracle, the target and the recording. The oracle is right unless the other two agree against it. A fault of the
+// oracle has its own verdict and never counts against the target.
 func judgeStep(step *verdict.Step) verdict.Verdict {
 	o, t := step.Oracle, step.Target
 	switch {
@@ -134,7 +134,7 @@ func judgeStep(step *verdict.Step) verdict.Verdict {
 		return verdict.OracleFault
 	case t != nil && t.Fault != nil && t.Fault.Kind != verdict.FaultHarness:
 		return verdict.Fail
-	case lacking(step) != "" && !unanimous(step):
+	case lacking(step) != "" && !matchesRecording(step):
 		return verdict.Skip
 	case t != nil && t.Fault != nil:
 		return verdict.Unknown
@@ -149,7 +149,7 @@ func judgeStep(step *verdict.Step) verdict.Verdict {
 	}
 }
 
-// lacking returns what the first side that lacks something for the step lacks, or "".
+// lacking returns what the first side that cannot run the step lacks, or "".
 func lacking(step *verdict.Step) string {
 	for _, a := range []*verdict.Answer{step.Oracle, step.Target} {
 		if a != nil && a.Lacks != "" {
@@ -159,8 +159,8 @@ func lacking(step *verdict.Step) string {
 	return ""
 }
 
-// unanimous reports whether every side answered as the recording has it.
-func unanimous(step *verdict.Step) bool {
+// matchesRecording reports whether every side gave the recorded answer.
+func matchesRecording(step *verdict.Step) bool {
 	for _, a := range []*verdict.Answer{step.Oracle, step.Target} {
 		if a != nil && !slices.Equal(a.Lines, step.Want) {
 			return false

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// lag makes a side late by chance, as a busy machine does: some steps begin late, what a puppet sends arrives late, and
-// a step that waits ends the moment it may. It is the longest delay; zero is never late.
+// lag is the longest random delay of a side; zero means none. It imitates a busy machine: some steps start late, puppets' packets arrive
+// late, and a wait ends as early as it can.
 type lag time.Duration
 
-// step is how late the next step begins. Three of four are in time.
+// step returns the delay before the next step. Three steps in four have none.
 func (l lag) step() time.Duration {
 	if l <= 0 || rand.N(4) > 0 {
 		return 0

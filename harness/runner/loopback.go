@@ -9,19 +9,19 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// StaysLocal returns an error for the first step of a case that would tell a server of an address which the guard does
-// not allow. What follows only from how packets meet on a link, the puppet that sends them sees.
+// StaysLocal returns an error for the first step of a case that would give a server an address that the guard forbids. Addresses that arise
+// only from adjacent packets on a link are caught by the sending puppet.
 func StaysLocal(c *scenario.Case, g loopback.Guard) error {
-	st, err := straying(c, g)
+	st, err := firstForbidden(c, g)
 	if err != nil {
 		return fmt.Errorf("%s:%d: %w", c.Path, st.Line, err)
 	}
 	return nil
 }
 
-// refused is the result of a case that is not played, for the reason that [StaysLocal] gives; nil: it may be.
+// refused returns the result of a case that [StaysLocal] rejects, or nil if the case may run.
 func (r *run) refused(ctx context.Context) *verdict.Result {
-	st, err := straying(r.c, loopback.In(ctx))
+	st, err := firstForbidden(r.c, loopback.In(ctx))
 	if err != nil {
 		step := &verdict.Step{Line: st.Line, Text: st.Text(), Want: st.Expect}
 		fault := &verdict.Answer{Fault: &verdict.Fault{Kind: verdict.FaultHarness, Detail: err.Error()}}
@@ -35,12 +35,12 @@ func (r *run) refused(ctx context.Context) *verdict.Result {
 	return nil
 }
 
-// straying finds the step that [StaysLocal] tells of. Words that no verb takes reach no server: [Check] tells of them.
-func straying(c *scenario.Case, g loopback.Guard) (*scenario.Step, error) {
+// firstForbidden finds the step that [StaysLocal] reports. It skips invalid steps, which never reach a server; [Check] reports those.
+func firstForbidden(c *scenario.Case, g loopback.Guard) (*scenario.Step, error) {
 	steps := Read(c)
-	r := newRehearsal(steps)
+	r := newDryRun(steps)
 	for _, st := range steps {
-		if op, ok := st.Op.(telling); ok {
+		if op, ok := st.Op.(guarded); ok {
 			if err := op.allowed(r, st.Actor, g); err != nil {
 				return st.Step, err
 			}

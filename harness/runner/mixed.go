@@ -9,11 +9,10 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// A mixed cluster is a target side on which the oracle's server plays some of the
-// nodes. The oracle side of the same case is real Redis alone, so that whatever the
-// mix makes different shows as a divergence.
+// In a mixed cluster, some nodes of the target side run the oracle's server. The oracle side of the same case is all Redis, so any effect
+// of the mix shows up as a difference.
 
-// MixedDoc is what the documentation of the verbs says of mixed clusters.
+// MixedDoc is the section on mixed clusters in docs/verbs.md.
 const MixedDoc = "With `node NAME make=oracle`, that node runs the oracle's server on the target side too, so both implementations are members " +
 	"of one cluster. On the oracle side, and in a recording, all nodes are Redis. Both sides must give the same answers.\n\n" +
 	"Most cases omit `make=` and list mixes in the header instead:\n\n" +
@@ -27,7 +26,7 @@ const MixedDoc = "With `node NAME make=oracle`, that node runs the oracle's serv
 	"node is Redis. In the run directory, the log and nodes.conf of a node that does not run the target are named after its server" +
 	" (`target-a.redis-8.6.3.log`). `makes` in summary.json gives the server of each node."
 
-// mixed reports whether some node of the target side is the oracle's server, now or later.
+// mixed reports whether a node of the target side ever runs the oracle's server.
 func mixed(steps []*Reading) bool {
 	return slices.ContainsFunc(steps, func(st *Reading) bool {
 		node, isNode := st.Op.(*StartNode)
@@ -36,8 +35,7 @@ func mixed(steps []*Reading) bool {
 	})
 }
 
-// successors holds the ports of those nodes whose place another server takes: a
-// driver's own would be gone with its server.
+// successors holds the ports of nodes that another server will replace. A port allocated by the driver would be released with its server.
 type successors struct {
 	wanted map[string]bool
 	ports  []*oracle.Port
@@ -53,7 +51,7 @@ func newSuccessors(steps []*Reading) successors {
 	return s
 }
 
-// port returns what the node is to use, nil where that is its driver's business.
+// port returns the port for a node, or nil if the driver is to choose it.
 func (s *successors) port(name string) (*oracle.Port, error) {
 	if !s.wanted[name] {
 		return nil, nil
@@ -72,8 +70,7 @@ func (s *successors) release() {
 	}
 }
 
-// replace kills a node and starts the other of the side's two servers in its place.
-// What the one wrote to nodes.conf the other must be able to read.
+// replace kills a node and starts the side's other server in its place. Each server must be able to read the other's nodes.conf.
 func (s *side) replace(ctx context.Context, n *node) error {
 	next := s.driver
 	if n.driver == s.driver {
@@ -109,7 +106,7 @@ func (s *side) replace(ctx context.Context, n *node) error {
 	return nil
 }
 
-// fileName is how the evidence calls a node: by its make too, where that is not the side's.
+// fileName is a node's name in the run directory. It includes the server's name if that is not the side's own server.
 func (s *side) fileName(n *node) string {
 	if n.driver == s.driver {
 		return n.name
@@ -117,8 +114,8 @@ func (s *side) fileName(n *node) string {
 	return n.name + "." + strings.ReplaceAll(n.driver.Identity().Short(), " ", "-")
 }
 
-// makes lists which server plays each node, or nil if all are the side's own.
-func (s *side) makes() map[string]string {
+// servers returns the server that each node runs, or nil if all run the side's own.
+func (s *side) servers() map[string]string {
 	out := map[string]string{}
 	foreign := false
 	for _, name := range s.order {

@@ -89,7 +89,7 @@ func TestMixedCluster(t *testing.T) {
 func TestMixedClusterNeedsTheOracle(t *testing.T) {
 	for _, steps := range []string{mixedCase, "node a\n----\nok\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n$-1\n"} {
 		res := Run(t.Context(), parseCase(t, steps), Config{Target: newFake(t, nil), Seed: 1, Mode: "strict"})
-		if res.Verdict != verdict.Skip || !strings.Contains(res.Cause, "needs real Redis beside the target") {
+		if res.Verdict != verdict.Skip || !strings.Contains(res.Cause, "needs a live oracle, because the case mixes") {
 			t.Errorf("without an oracle: %s (%s)", res.Verdict, res.Cause)
 		}
 	}
@@ -129,7 +129,7 @@ func TestCheckOfMakes(t *testing.T) {
 		"restart a make=own\n----\n":          "make=own: want make=other",
 		"agree a\nGET x\n----\n":              "within= is missing",
 		"agree within=1s\n----\n":             "want one input line",
-		"agree within=1s\nsnapshot x\n----\n": `no view "x"`,
+		"agree within=1s\nsnapshot x\n----\n": `unknown view "x"`,
 	} {
 		if err := Check(parseCase(t, twoNodes+steps)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error is %v, want %q", steps, err, want)

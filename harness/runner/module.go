@@ -29,7 +29,7 @@ func addModule(ctx context.Context, driver oracle.Driver, spec *oracle.NodeSpec)
 	return err
 }
 
-// moduleRefused says why a server ended that could not load the module, "": that was not why.
+// moduleRefused returns the log message of a server that exited because it could not load the module, or "".
 func moduleRefused(log string) string {
 	for _, l := range splitLines(log) {
 		if m := logMessage(l); strings.Contains(m, testmodule.Name) && strings.Contains(m, "failed to load") {

@@ -11,58 +11,57 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// names is one side's table of the values that a case calls by name: $a.id,
-// $a.addr, $a.port, $a.cport, $a.ip. Expanding and folding are inverse, so that
-// both sides print the same text although every address and id differs.
+// names is one side's table of the values that a case refers to by name: $a.id, $a.addr, $a.port, $a.cport and $a.ip. Folding is the
+// inverse of expanding, so both sides print the same text although all their addresses and ids differ.
 //
 // Invariant: every id, port and bus port belongs to one actor of the side.
 type names struct {
-	mu     sync.RWMutex
-	actors map[string]identity
-	anew   map[string][]string     // actor -> the ids that it has been seen with since it was given its own, in order
-	tasks  map[string][]string     // actor -> the slot migrations that it began, in order
-	free   map[string]*oracle.Port // by reference; nil in a rehearsal
-	folds  *folds                  // nil after a change
+	mu       sync.RWMutex
+	actors   map[string]identity
+	laterIDs map[string][]string     // actor -> the ids it has had since its first, in order
+	tasks    map[string][]string     // actor -> the slot migrations it started, in order
+	free     map[string]*oracle.Port // keyed by reference; nil in a dry run
+	folds    *folds                  // nil after a change
 }
 
-// identity is what the others know an actor by.
+// identity is how the other actors know an actor.
 type identity struct {
 	id   string // 40 characters; empty until known
 	addr netip.AddrPort
 	bus  netip.AddrPort
-	// hidden is a node's own bus port behind its relay, for logs; invalid without relay.
+	// hidden is the bus address of a node behind a relay, which appears in its log. It is invalid if there is no relay.
 	hidden netip.AddrPort
 }
 
 func newNames() *names {
-	return &names{actors: map[string]identity{}, anew: map[string][]string{}, tasks: map[string][]string{}}
+	return &names{actors: map[string]identity{}, laterIDs: map[string][]string{}, tasks: map[string][]string{}}
 }
 
 func (n *names) set(actor string, id identity) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.actors[actor] = id
-	delete(n.anew, actor)
+	delete(n.laterIDs, actor)
 	n.folds = nil
 }
 
-// rename notes that an actor is seen with another id than its own, as a node is after a hard reset. $a.id stays what it was until the
-// node is started again; the other id is printed as $a.newid, and the next as $a.newid2, which are no references.
+// rename records that an actor has a new id, as a node does after a hard reset. $a.id keeps its value until the node restarts. The new id
+// is printed as $a.newid and the next as $a.newid2; a case cannot refer to those.
 func (n *names) rename(actor, id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if known := n.actors[actor].id; known == "" || known == id || slices.Contains(n.anew[actor], id) {
+	if known := n.actors[actor].id; known == "" || known == id || slices.Contains(n.laterIDs[actor], id) {
 		return
 	}
-	n.anew[actor] = append(n.anew[actor], id)
+	n.laterIDs[actor] = append(n.laterIDs[actor], id)
 	n.folds = nil
 }
 
-// present is the id that an actor was seen with last.
-func (n *names) present(actor string) string {
+// currentID returns the last id seen for an actor.
+func (n *names) currentID(actor string) string {
 	n.mu.RLock()
 	defer n.mu.RUnlock()
-	if ids := n.anew[actor]; len(ids) > 0 {
+	if ids := n.laterIDs[actor]; len(ids) > 0 {
 		return ids[len(ids)-1]
 	}
 	return n.actors[actor].id
@@ -75,8 +74,7 @@ func (n *names) get(actor string) (identity, bool) {
 	return id, ok
 }
 
-// lookup is the value of a reference. An actor that the side does not have, and
-// a field that an actor does not have, is an error.
+// lookup returns the value of a reference, or an error if the actor or the field does not exist.
 func (n *names) lookup(ref scenario.Ref) (string, error) {
 	if freePortField.MatchString(ref.Field) {
 		return n.freePort(ref)
@@ -103,5 +101,5 @@ func (n *names) lookup(ref scenario.Ref) (string, error) {
 	if id, ok := n.task(ref.Name, ref.Field); ok {
 		return id, nil
 	}
-	return "", fmt.Errorf("%s: no field %q; there are id addr port cport ip task freeport", ref, ref.Field)
+	return "", fmt.Errorf("%s: unknown field %q; want id, addr, port, cport, ip, task or freeport", ref, ref.Field)
 }

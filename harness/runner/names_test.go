@@ -92,7 +92,7 @@ func TestRename(t *testing.T) {
 	if got, want := n.fold(now+" "+next), "$a.newid $a.newid2"; got != want {
 		t.Errorf("folded to %q, want %q", got, want)
 	}
-	if got := n.present("a"); got != next {
+	if got := n.currentID("a"); got != next {
 		t.Errorf("now its id is %q", got)
 	}
 	known, _ := n.get("a")
@@ -119,7 +119,7 @@ func TestFoldUndoesLookup(t *testing.T) {
 	}
 	for ref, want := range map[scenario.Ref]string{
 		{Name: "q", Field: "id"}:   `no actor "q"`,
-		{Name: "a", Field: "size"}: `no field "size"`,
+		{Name: "a", Field: "size"}: `unknown field "size"`,
 	} {
 		if _, err := n.lookup(ref); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", ref, err, want)

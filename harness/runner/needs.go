@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// unmetNeed returns what the case needs and a side lacks, in words, or "". What a
-// verb implies (kill needs a process of our own) need not stand in the header.
+// unmetNeed describes what the case needs and a side lacks, or returns "". Needs that a verb implies (kill needs a process that we own) do
+// not have to be in the header.
 func (r *run) unmetNeed() string {
 	needs, err := Needs(r.c)
 	if err != nil {
@@ -22,12 +22,12 @@ func (r *run) unmetNeed() string {
 		return many
 	}
 	if r.cfg.Oracle == nil && mixed(r.steps) {
-		return "real Redis beside the target: the cluster is a mixed one, and no live oracle is there"
+		return "a live oracle, because the case mixes Redis and the target in one cluster"
 	}
 	if r.cfg.Oracle == nil && r.c.Unrecorded != "" {
 		return "recorded answers: " + r.c.Unrecorded
 	}
-	if r.own {
+	if r.foreign {
 		if beyond := beyondReference(r.c, r.cfg.Oracle.Identity()); beyond != "" {
 			return beyond
 		}
@@ -40,8 +40,7 @@ func (r *run) unmetNeed() string {
 	return ""
 }
 
-// Needs are the capabilities that a case asks of a driver: those of its header and
-// those that its verbs imply.
+// Needs returns the capabilities that a case requires of a driver: those in its header and those that its verbs imply.
 func Needs(c *scenario.Case) (oracle.Capabilities, error) {
 	var needs oracle.Capabilities
 	for _, name := range c.Header.Needs {
@@ -56,7 +55,7 @@ func Needs(c *scenario.Case) (oracle.Capabilities, error) {
 		if _, isNode := st.Op.(*StartNode); isNode {
 			nodes++
 		}
-		if op, ok := st.Op.(needing); ok {
+		if op, ok := st.Op.(needer); ok {
 			needs |= op.needs()
 		}
 		if op, ok := st.Op.(*Command); ok && st.Conn == "" && strings.EqualFold(op.Words[0].String(), "DEBUG") {
@@ -65,8 +64,8 @@ func Needs(c *scenario.Case) (oracle.Capabilities, error) {
 		if usesFreePort(st.Step) {
 			needs |= oracle.CapFresh
 		}
-		said := st.Step.Expect
-		if slices.ContainsFunc(said, neverExtended.MatchString) || neverReplicated.MatchString(strings.Join(said, "\n")) {
+		recorded := st.Step.Expect
+		if slices.ContainsFunc(recorded, neverExtended.MatchString) || neverReplicated.MatchString(strings.Join(recorded, "\n")) {
 			needs |= oracle.CapFresh
 		}
 	}
@@ -92,7 +91,7 @@ func (r *run) holds(conds []scenario.Cond) bool {
 	for _, c := range conds {
 		need, f, err := parseNeed(c.Name)
 		if err != nil {
-			return false // Check has refused the case before
+			return false // Check has already rejected the case
 		}
 		all := true
 		for _, s := range r.sides {
@@ -105,23 +104,22 @@ func (r *run) holds(conds []scenario.Cond) bool {
 	return true
 }
 
-// neverExtended matches the flags of a packet whose sender has never met a peer that
-// knows extensions. Once it has, Redis sets the flag until it ends; CLUSTER RESET does
-// not clear it (cluster_legacy.c:clusterProcessPingExtensions).
+// neverExtended matches the flags of a packet whose sender has never met a peer that supports extensions. Once it has, Redis sets the flag
+// until it exits; CLUSTER RESET does not clear it (cluster_legacy.c:clusterProcessPingExtensions).
 var neverExtended = regexp.MustCompile(`^  flags=master,myself state=`)
 
-// neverReplicated matches the replication offset of a server that never had a replica: it is never set back to 0.
+// neverReplicated matches the replication offset of a server that never had a replica. The offset is never reset to 0.
 var neverReplicated = regexp.MustCompile(`"replication-offset"\n *:0(?m:$)|_repl_offset:0(?m:$)`)
 
-// relapses reports whether the cluster of a case goes down, or loses a slot, after it was up.
-func relapses(c *scenario.Case) bool {
+// goesDownAgain reports whether the cluster of a case goes down, or loses a slot, after it was up.
+func goesDownAgain(c *scenario.Case) bool {
 	up := false
 	for _, st := range c.Steps() {
-		said := strings.Join(st.Expect, "\n")
-		if up && (losesSlots.MatchString(st.Text()) || strings.Contains(said, "CLUSTERDOWN") || strings.Contains(said, "cluster_state:fail")) {
+		recorded := strings.Join(st.Expect, "\n")
+		if up && (losesSlots.MatchString(st.Text()) || strings.Contains(recorded, "CLUSTERDOWN") || strings.Contains(recorded, "cluster_state:fail")) {
 			return true
 		}
-		up = up || strings.Contains(said, "cluster_state:ok")
+		up = up || strings.Contains(recorded, "cluster_state:ok")
 	}
 	return false
 }

@@ -16,37 +16,36 @@ import (
 
 // node is a started server with the connections the case has opened to it.
 type node struct {
-	name   string
-	spec   oracle.NodeSpec // what it was started with
-	driver oracle.Driver   // of the server that plays it now
-	live   oracle.Node
-	front  netip.AddrPort // of its relay; invalid where it has none
-	names  *names         // of its side
-	trace  *trace
-	lie    *liar.Lie // nil: none
-	conns  map[string]*client.Conn
-	probe  *client.Conn // the harness's own, for invariants; nil until first used
-	down   bool         // a step killed it, or it may exit by itself
-	frozen bool         // a step paused it
-	auth   bool         // it asks for a password, so that the probe learns nothing
-	peer   bool         // it stands in for a puppet
+	name     string
+	spec     oracle.NodeSpec
+	driver   oracle.Driver // the driver of its current server
+	live     oracle.Node
+	front    netip.AddrPort // the address of its relay; invalid if it has none
+	names    *names         // shared with its side
+	trace    *trace
+	injected *liar.Lie // the fault injected into its replies, or nil
+	conns    map[string]*client.Conn
+	probe    *client.Conn // the harness's own, for invariants; nil until first used
+	down     bool         // a step killed it, or it may exit by itself
+	frozen   bool         // a step paused it
+	auth     bool         // it requires a password, so it cannot be probed
+	peer     bool         // it stands in for a puppet
 
-	movedTo    uint16   // the client port that CONFIG SET gave it; zero if it has its first
-	diskFull   bool     // its process has a limit on the size of files
+	movedTo    uint16   // the client port from CONFIG SET; zero if unchanged
+	diskFull   bool     // its process has a file size limit
 	unwritable []string // the files that a step has obstructed
 
-	missing   client.Missing // the commands that its server does not have
-	patient   bool           // a hang that ends is told from one that does not
-	unprobed  bool           // its invariants and its health are checked only at the end of the case
-	uncounted bool           // it did not count the packet of a fence
-	owesFresh bool           // an error reply after which no fresh connection was tried
+	missing       client.Missing // the commands that its server does not have
+	retryPing     bool           // a node that hangs is pinged once more; see lateAnswer
+	unprobed      bool           // its invariants and its health are checked only at the end of the case
+	uncounted     bool           // it did not count the packet of a fence
+	freshCheckDue bool           // checkFresh has been deferred
 }
 
-// replyTimeout bounds one reply to a command that is not expected to block. A
-// server that is alive and does not answer within it has not answered.
+// replyTimeout is how long to wait for the reply to a command that should not block. After that, the answer is "nothing".
 const replyTimeout = 5 * time.Second
 
-// conn returns the connection of that name, dialling it at first use.
+// conn returns the named connection, dialing it on first use.
 func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {
 	if c := n.conns[name]; !c.Closed() {
 		return c, nil
@@ -55,7 +54,7 @@ func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {
 	if err != nil {
 		return nil, n.explain(ctx, err)
 	}
-	c := newConn(n.lie.Client(nc), n.trace)
+	c := newConn(n.injected.Client(nc), n.trace)
 	n.conns[name] = c
 	return c, nil
 }
@@ -68,7 +67,7 @@ func (n *node) closeConns() {
 	n.probe = nil
 }
 
-// explain tells a dead node and a hanging one from a connection that merely failed.
+// explain returns the node's fault if it has crashed or hangs, and otherwise err.
 func (n *node) explain(ctx context.Context, err error) error {
 	if n.down || n.frozen {
 		return err
@@ -76,7 +75,7 @@ func (n *node) explain(ctx context.Context, err error) error {
 	select {
 	case <-n.live.Done():
 		return n.crash()
-	case <-time.After(graceOfDeath):
+	case <-time.After(exitGrace):
 	case <-ctx.Done():
 		return err
 	}
@@ -86,12 +85,11 @@ func (n *node) explain(ctx context.Context, err error) error {
 	return err
 }
 
-// graceOfDeath is how long a process may take to be seen as ended after its
-// sockets were closed.
-const graceOfDeath = 300 * time.Millisecond
+// exitGrace is how long after a process's sockets close its exit may become visible.
+const exitGrace = 300 * time.Millisecond
 
-// end says how the server ended, and shows the end of its log.
-func (n *node) end() string {
+// describeExit says how the server exited, with the tail of its log.
+func (n *node) describeExit() string {
 	err := n.live.Err()
 	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && exit.Cause != "" {
 		return fmt.Sprintf("%s (%s)\n%s", exit.Cause, exit.Status, exit.Log)
@@ -103,10 +101,10 @@ func (n *node) end() string {
 }
 
 func (n *node) crash() error {
-	return &faultError{verdict.Fault{Kind: verdict.FaultCrash, Node: n.name, Detail: n.end()}}
+	return &faultError{verdict.Fault{Kind: verdict.FaultCrash, Node: n.name, Detail: n.describeExit()}}
 }
 
-// ping returns a fault when the node has ended or hangs.
+// ping returns a fault if the node has exited or hangs.
 func (n *node) ping(ctx context.Context) error {
 	err := client.Health(ctx, n.listening())
 	switch {
@@ -116,13 +114,13 @@ func (n *node) ping(ctx context.Context) error {
 		return err
 	}
 	hang := verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: err.Error()}
-	if n.patient && client.Ping(ctx, n.listening().Addr(), lateAnswer) == nil {
+	if n.retryPing && client.Ping(ctx, n.listening().Addr(), lateAnswer) == nil {
 		hang.Timing = true
 		hang.Detail += "; it answered later"
 	}
 	return &faultError{hang}
 }
 
-// lateAnswer is how long a node that hangs is asked once more, where a case is played again if it answers: then it may be
-// the machine that was late.
+// lateAnswer is the timeout of a second PING to a node that hangs. If the node answers, the machine may merely have been slow, and the case
+// is retried.
 const lateAnswer = 10 * time.Second

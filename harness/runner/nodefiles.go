@@ -9,15 +9,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// nodeFiles reads the input lines of the node verb: the lines of nodes.conf, then those of
-// other files, each below a line "file NAME" with the form of what follows. A file that
-// stands twice is an error, as is one without a line.
+// nodeFiles parses the input lines of the node verb. They are the lines of nodes.conf, followed by other files, each after a line "file
+// NAME [FORMAT]". Duplicate and empty files are errors.
 func nodeFiles(lines []string, lookup func(scenario.Ref) (string, error)) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	name, form := "nodes.conf", ""
 	end := func() error {
 		if files[name] == nil {
-			return fmt.Errorf("file %s has no line", name)
+			return fmt.Errorf("file %s has no lines", name)
 		}
 		if form == "torn" {
 			files[name] = files[name][:len(files[name])-1]
@@ -36,7 +35,7 @@ func nodeFiles(lines []string, lookup func(scenario.Ref) (string, error)) (map[s
 				return nil, fmt.Errorf("%q: want file NAME [commands|torn|quoted]", line)
 			}
 			if files[name] != nil {
-				return nil, fmt.Errorf("file %s stands twice", name)
+				return nil, fmt.Errorf("file %s is given twice", name)
 			}
 			continue
 		}
@@ -68,7 +67,7 @@ func nodeFiles(lines []string, lookup func(scenario.Ref) (string, error)) (map[s
 	return files, end()
 }
 
-// commandLine reads a line of words, such as a step's first line has them.
+// commandLine splits a line into words, with the syntax of a step's first line, and expands them.
 func commandLine(line string, lookup func(scenario.Ref) (string, error)) ([]string, error) {
 	words, _, err := scenario.ParseWords(line)
 	if err != nil {

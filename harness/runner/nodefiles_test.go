@@ -43,7 +43,7 @@ func TestNodeFiles(t *testing.T) {
 		"vars\nfile x\nfile y\nz":    "file x has no line",
 		"file x gzip\ny":             "want file NAME [commands|torn|quoted]",
 		"file x quoted\ny":           "not a quoted string",
-		"file x\ny\nfile x torn\nz":  "file x stands twice",
+		"file x\ny\nfile x torn\nz":  "file x is given twice",
 		"file x commands\nSET \"a b": "unterminated",
 	} {
 		if _, err := nodeFiles(strings.Split(lines, "\n"), lookup); err == nil || !strings.Contains(err.Error(), want) {

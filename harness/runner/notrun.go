@@ -27,7 +27,7 @@ type Probed struct {
 	// TryAnyway runs a case whose missing commands are not accepted, and keeps the result if everything that it shows is accepted.
 	// A baseline may list the differences that a missing feature causes instead of the feature.
 	TryAnyway bool
-	// SkipDebug skips the cases that need a missing DEBUG, as the release did that wrote the baseline.
+	// SkipDebug skips the cases that need DEBUG if the target lacks it, as the release that wrote the baseline did.
 	SkipDebug bool
 
 	waits waitRecord
@@ -64,7 +64,7 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 	if p.TryAnyway && !known(causes) && feature.Commands.Has(r.missing) {
 		cfg := r.cfg
 		cfg.despiteMissing = true
-		if res := playOnce(ctx, r.c, cfg); !res.Blocked() && (res.Verdict != verdict.Fail || res.TargetFailed()) {
+		if res := runOnce(ctx, r.c, cfg); !res.Blocked() && (res.Verdict != verdict.Fail || res.TargetFailed()) {
 			return res
 		}
 	}
@@ -86,18 +86,16 @@ func (r *run) judgeUnbuilt(step *verdict.Step) bool {
 	return true
 }
 
-// unfit reports whether a step could not be done because of the server: it has not opened a link, has not written a file, or has given a
-// reply that the step cannot use.
-func unfit(err error) bool {
+// causedByServer reports whether a step failed because the server did not open a link, did not write a file, or gave an unusable reply.
+func causedByServer(err error) bool {
 	_, refused := errors.AsType[*client.ReplyError](err)
 	return refused || slices.ContainsFunc([]error{puppet.ErrNoLink, puppet.ErrNoOpenLink, errNoFields, fs.ErrNotExist}, func(e error) bool { return errors.Is(err, e) })
 }
 
-// judgeFit judges a step. One that could not be done because of the target is a difference of the target, not an inconclusive result, and
-// ends the case.
-func (r *run) judgeFit(step *verdict.Step) {
+// judgeBlocked judges a step. If the target made it impossible, that is a difference rather than an inconclusive result, and ends the case.
+func (r *run) judgeBlocked(step *verdict.Step) {
 	t := step.Target
-	if r.cfg.Probed == nil || t == nil || !r.sides[len(r.sides)-1].unfit || r.res.Verdict != verdict.Pass {
+	if r.cfg.Probed == nil || t == nil || !r.sides[len(r.sides)-1].blocked || r.res.Verdict != verdict.Pass {
 		r.judge(step)
 		return
 	}
@@ -112,13 +110,13 @@ func (r *run) judgeFit(step *verdict.Step) {
 // The step keeps its causes. A crash or a hang remains a failure.
 func (r *run) judgeSetup(st *Reading, step *verdict.Step) {
 	t := step.Target
-	if r.cfg.Probed == nil || !r.plan.steps[st].setup || t == nil || deadly(step) || slices.Equal(t.Lines, step.Want) ||
+	if r.cfg.Probed == nil || !r.plan.steps[st].setup || t == nil || fatal(step) || slices.Equal(t.Lines, step.Want) ||
 		step.Verdict != verdict.Fail && step.Verdict != verdict.Known {
 		return
 	}
 	r.res.EndedEarly = ""
 	why := st.name() + " " + firstDifference(step.Want, t.Lines)
-	if last := r.sides[len(r.sides)-1].lastWords; last != "" {
+	if last := r.sides[len(r.sides)-1].lastLogLine; last != "" {
 		why += ": " + last
 		for i := range r.res.Causes {
 			if c := &r.res.Causes[i]; c.Line == step.Line {

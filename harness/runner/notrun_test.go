@@ -142,7 +142,7 @@ func TestBuiltTopologyMask(t *testing.T) {
 		{"  \"\"\n  :$a.port", "  \"127.0.0.1\"\n  :$a.port", true},
 		{"  \"127.0.0.1\"\n  :$p.port", "  \"\"\n  :$p.port", false},
 	} {
-		b := &builder{way: withCommands, want: strings.Split(tc.want, "\n")}
+		b := &builder{method: withCommands, want: strings.Split(tc.want, "\n")}
 		got := strings.Split(tc.got, "\n")
 		if b.mask(s, got); slices.Equal(got, b.want) != tc.same {
 			t.Errorf("%q against %q: same is %v", tc.got, tc.want, !tc.same)

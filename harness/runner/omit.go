@@ -9,9 +9,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// leaveOut takes what is not compared out of a step that shows a packet: of every witness, so that they stay comparable.
-// The packets themselves stay whole, for a case may look for just that.
-func (r *run) leaveOut(st *Reading, step *verdict.Step) {
+// applyOmit removes the omitted fields from the text of a received packet, in all three answers, so that they stay comparable. The packets
+// themselves are not changed, because a case may filter on those fields.
+func (r *run) applyOmit(st *Reading, step *verdict.Step) {
 	if _, ok := st.Op.(*RecvPacket); !ok || r.cfg.Omit.IsZero() {
 		return
 	}
@@ -41,7 +41,7 @@ func omitText(o bus.Omit, lines []string) []string {
 	return out
 }
 
-// omitWords does it for a line of the header, or for the short form that tells what sections there are.
+// omitWords is omitText for a header line, or for the output of show=sections.
 func omitWords(o bus.Omit, line string) string {
 	words := strings.Split(line, " ")
 	for i, w := range words {

@@ -13,42 +13,42 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Op is what a step does, with its numbers, times and options read. Words that may hold references stay words until the step runs.
-// Ops are pointers to the types beside the verbs.
+// Op is a parsed step. Words that may contain references are expanded only when the step runs. Each Op is a pointer to a type declared next
+// to its verb.
 //
-// An op that has more to say than how it runs implements some of the interfaces below.
+// An op may also implement the optional interfaces below.
 type Op interface {
 	run(ctx context.Context, c *call) (output, error)
 }
 
 type (
-	// naming ops are about actors.
-	naming interface{ names() []string }
-	// checking ops have words that can be wrong in their meaning; see rehearsal.
-	checking interface {
-		check(r *rehearsal, actor string) error
+	// A namer refers to actors by name.
+	namer interface{ names() []string }
+	// A checker has arguments that can be validated only in a dry run.
+	checker interface {
+		check(r *dryRun, actor string) error
 	}
-	// needing ops need something of a server that not every one has.
-	needing interface{ needs() oracle.Capabilities }
-	// described ops are known by more than the name of their verb.
-	described interface{ describe() string }
-	// telling ops tell nodes something, which the guard must allow; see straying.
-	telling interface {
-		allowed(r *rehearsal, actor string, g loopback.Guard) error
+	// A needer requires capabilities that not every driver has.
+	needer interface{ needs() oracle.Capabilities }
+	// A describer has a more specific name than its verb.
+	describer interface{ describe() string }
+	// A guarded op sends nodes data that the loopback guard must allow; see firstForbidden.
+	guarded interface {
+		allowed(r *dryRun, actor string, g loopback.Guard) error
 	}
 )
 
-// Reading is a step that has been read.
+// Reading is a parsed step.
 type Reading struct {
 	Step *scenario.Step
-	// Actor is the first word of the step without its connection: whom it speaks to, or the verb.
+	// Actor is the node or puppet that the step addresses, or the verb of a statement. Conn is the connection name after the slash.
 	Actor, Conn string
-	Verb        *Verb // nil: there is none of that name
-	Op          Op    // nil: Err says why
-	Err         error // begins with the step's verb
+	Verb        *Verb // nil if the verb is unknown
+	Op          Op    // nil if Err is set
+	Err         error // starts with the step's verb
 }
 
-// Read reads every step of a case.
+// Read parses every step of a case.
 func Read(c *scenario.Case) []*Reading {
 	puppets := map[string]bool{}
 	var out []*Reading
@@ -73,7 +73,7 @@ func readStep(st *scenario.Step, puppets map[string]bool) *Reading {
 	switch {
 	case slices.Contains(scenario.Keywords(), st.Actor):
 		if out.Verb = findVerb(OnLine, st.Actor); out.Verb == nil {
-			out.Err = fmt.Errorf("%s: not a verb of live nodes; there are %s", st.Actor, verbNames(OnLine))
+			out.Err = fmt.Errorf("%s: this verb cannot be used with real nodes; want one of: %s", st.Actor, verbNames(OnLine))
 			return out
 		}
 	case puppets[out.Actor]:
@@ -82,7 +82,7 @@ func readStep(st *scenario.Step, puppets map[string]bool) *Reading {
 			place = OnClient
 		}
 		if out.Verb = findVerb(place, first); out.Verb == nil {
-			out.Err = fmt.Errorf("puppet %s: unknown verb %q%s; there are %s", out.Actor, first, hint(first, verbNames(place)), verbNames(place))
+			out.Err = fmt.Errorf("puppet %s: unknown verb %q%s; want one of: %s", out.Actor, first, hint(first, verbNames(place)), verbNames(place))
 			return out
 		}
 		r.words = st.Words[1:]
@@ -94,7 +94,7 @@ func readStep(st *scenario.Step, puppets map[string]bool) *Reading {
 		}
 	}
 	if len(st.Input) > 0 && !out.Verb.lines {
-		r.fail("it takes no input lines, the first is %q", st.Input[0])
+		r.fail("takes no input lines, but found %q", st.Input[0])
 	}
 	op := out.Verb.read(r)
 	if r.err != nil {
@@ -105,7 +105,7 @@ func readStep(st *scenario.Step, puppets map[string]bool) *Reading {
 	return out
 }
 
-// name is how errors call the step: by its verb, and its actor where it has one.
+// name identifies the step in errors: its actor, if it has one, and its verb.
 func (r *Reading) name() string {
 	switch {
 	case r.Verb == verbCommand:
@@ -117,7 +117,7 @@ func (r *Reading) name() string {
 	}
 }
 
-// Fixed is how many words of the step, from the first, say what it does: it is no such step without them.
+// Fixed returns how many leading words of the step are essential: without them it would be a different kind of step.
 func (r *Reading) Fixed() int {
 	if r.Verb == nil || r.Verb.fixed < 0 {
 		return len(r.Step.Words)
@@ -125,9 +125,9 @@ func (r *Reading) Fixed() int {
 	return r.Verb.fixed
 }
 
-// Mentions reports whether the step speaks to an actor or of it.
+// Mentions reports whether the step addresses an actor or refers to it.
 func (r *Reading) Mentions(name string) bool {
-	if n, ok := r.Op.(naming); ok && slices.Contains(n.names(), name) || r.Actor == name {
+	if n, ok := r.Op.(namer); ok && slices.Contains(n.names(), name) || r.Actor == name {
 		return true
 	}
 	for _, w := range r.Step.Words {
@@ -140,7 +140,7 @@ func (r *Reading) Mentions(name string) bool {
 	})
 }
 
-// reader takes the words behind a verb apart. The first mistake is kept, and what is read after it means nothing.
+// reader parses the arguments of a verb. It keeps the first error, after which its results are meaningless.
 type reader struct {
 	step  *scenario.Step
 	words []word
@@ -154,7 +154,7 @@ func (r *reader) fail(format string, args ...any) {
 	}
 }
 
-// options takes the options with these keys out of the words. A word key=value with another key stays.
+// options moves the key=value words with these keys from r.words to r.opts.
 func (r *reader) options(keys ...string) {
 	r.opts = map[string]word{}
 	var plain []word
@@ -172,13 +172,13 @@ func (r *reader) options(keys ...string) {
 	r.words = plain
 }
 
-// text is an option that has no references; given is false where it is absent.
+// text returns an option that takes no references, and whether it was given.
 func (r *reader) text(key string) (text string, given bool) {
 	w, given := r.opts[key]
 	return w.String(), given
 }
 
-// duration is an option such as within=2s, which must be there.
+// duration returns a required option such as within=2s.
 func (r *reader) duration(key string) time.Duration {
 	s, given := r.text(key)
 	if !given {
@@ -192,7 +192,7 @@ func (r *reader) duration(key string) time.Duration {
 	return d
 }
 
-// count is an option such as times=3, at least 1, which is 1 where it is absent.
+// count returns a positive option such as times=3. The default is 1.
 func (r *reader) count(key string) int {
 	s, given := r.text(key)
 	if !given {
@@ -200,28 +200,28 @@ func (r *reader) count(key string) int {
 	}
 	n, err := strconv.Atoi(s)
 	if err != nil || n < 1 {
-		r.fail("%s=%s: not a whole number above 0", key, s)
+		r.fail("%s=%s: not a positive integer", key, s)
 	}
 	return n
 }
 
-// end demands that no word is left.
+// end fails if any word is left.
 func (r *reader) end() {
 	if len(r.words) > 0 {
 		r.fail("unexpected word %q", r.words[0].String())
 	}
 }
 
-// node is the only word that is left, which names a node.
+// node returns the one remaining word, which names a node.
 func (r *reader) node() string {
 	if len(r.words) != 1 {
-		r.fail("want one node, have %d words", len(r.words))
+		r.fail("want one node, got %d words", len(r.words))
 		return ""
 	}
 	return r.words[0].String()
 }
 
-// commands are the words and the input lines as one command each.
+// commands returns the remaining words as one command, followed by one for each input line.
 func (r *reader) commands() [][]word {
 	if len(r.words) == 0 {
 		r.fail("a command is missing")
@@ -249,10 +249,8 @@ type call struct {
 // expand replaces the references of one word.
 func (c *call) expand(w word) (string, error) { return w.Expand(c.side.names.lookup) }
 
-// expandAll expands every word.
 func (c *call) expandAll(words []word) ([]string, error) { return c.side.names.expandAll(words) }
 
-// expandAll expands every word.
 func (n *names) expandAll(words []word) ([]string, error) {
 	out := make([]string, len(words))
 	for i, w := range words {
@@ -265,8 +263,8 @@ func (n *names) expandAll(words []word) ([]string, error) {
 	return out, nil
 }
 
-// node is the started node that the step speaks to.
+// node returns the node that the step addresses.
 func (c *call) node() (*node, error) { return c.side.node(c.Actor) }
 
-// ok is the answer of a step that has nothing to tell but that it was done.
+// ok is the answer of a step that succeeded and has no output.
 var ok = output{kind: "ok", lines: []string{"ok"}}

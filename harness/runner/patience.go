@@ -10,43 +10,43 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// peers tell the sides of a step whether another one has come to what the step waits for. A side that has not, in the same time, is late
-// or will never come to it: it gets more time, once. Nil peers grant nothing.
-type peers struct {
+// rendezvous lets each side of a step see whether another has got what the step waits for. A side that then times out is either slow or
+// wrong, so it gets more time, once. A nil rendezvous grants none.
+type rendezvous struct {
 	patience time.Duration
-	want     []string // of a wait; nil: anything
+	want     []string // the condition of a wait; nil accepts any answer
 
 	mu      sync.Mutex
-	running int           // sides that neither have an answer nor ran out of time
-	met     bool          // one has come to it
+	running int           // sides that have neither answered nor timed out
+	met     bool          // some side got what it waited for
 	changed chan struct{} // closed at the next change
 }
 
-func newPeers(cfg Config, sides int, st *scenario.Step) *peers {
+func newRendezvous(cfg Config, sides int, st *scenario.Step) *rendezvous {
 	if !cfg.Explore || cfg.Patience <= 0 || sides < 2 {
 		return nil
 	}
-	p := &peers{patience: cfg.Patience, running: sides, changed: make(chan struct{})}
+	p := &rendezvous{patience: cfg.Patience, running: sides, changed: make(chan struct{})}
 	if st.Actor == verbWait.Name {
 		p.want = st.Expect
 	}
 	return p
 }
 
-// waiter is one side's part in it.
+// waiter is one side's handle on a rendezvous.
 type waiter struct {
-	*peers
+	*rendezvous
 	late bool
 }
 
-func (p *peers) waiter() *waiter {
+func (p *rendezvous) waiter() *waiter {
 	if p == nil {
 		return nil
 	}
-	return &waiter{peers: p}
+	return &waiter{rendezvous: p}
 }
 
-// answer notes what a side came to.
+// answer records a side's answer.
 func (w *waiter) answer(a *verdict.Answer) {
 	if w == nil {
 		return
@@ -70,8 +70,7 @@ func (w *waiter) note(met bool) {
 	w.changed = make(chan struct{})
 }
 
-// grant returns how much longer a side may take whose time is over, as soon as another has come to what is waited for, or all are
-// through or out of time as well.
+// grant returns the extra time for a side that has timed out. It blocks until another side succeeds, or all have finished or timed out.
 func (w *waiter) grant(ctx context.Context) time.Duration {
 	if w == nil || w.late {
 		return 0

@@ -16,7 +16,7 @@ func TestPatience(t *testing.T) {
 	wait := &scenario.Step{Actor: "wait", Expect: []string{"x"}}
 	said := func(lines ...string) *verdict.Answer { return &verdict.Answer{Lines: lines} }
 	sides := func(st *scenario.Step) (*waiter, *waiter) {
-		p := newPeers(Config{Explore: true, Patience: much}, 2, st)
+		p := newRendezvous(Config{Explore: true, Patience: much}, 2, st)
 		return p.waiter(), p.waiter()
 	}
 	for _, tc := range []struct {
@@ -66,12 +66,12 @@ func TestPatience(t *testing.T) {
 		t.Error("granted though the case is over")
 	}
 	for _, cfg := range []Config{{Patience: much}, {Explore: true}} {
-		w := newPeers(cfg, 2, recv).waiter()
+		w := newRendezvous(cfg, 2, recv).waiter()
 		if w.answer(said("x")); w.grant(t.Context()) != 0 {
 			t.Errorf("granted with %+v", cfg)
 		}
 	}
-	if newPeers(Config{Explore: true, Patience: much}, 1, recv) != nil {
+	if newRendezvous(Config{Explore: true, Patience: much}, 1, recv) != nil {
 		t.Error("one side has peers")
 	}
 }

@@ -164,18 +164,18 @@ func (p *plan) markSetup(c *scenario.Case, steps []*Reading) {
 	}
 }
 
-// way is how the topology of a case comes about on the target.
-type way int
+// setupMethod is how the topology of a case is built on the target.
+type setupMethod int
 
 const (
-	asWritten    way = iota // with the puppets, files and commands of the case
-	withCommands            // with real nodes and Redis's CLUSTER commands
-	withHook                // with real nodes and the user's hook
-	asItIs                  // the server's only topology is the one that the case wants
+	asWritten    setupMethod = iota // with the puppets, files and commands of the case
+	withCommands                    // with real nodes and Redis's CLUSTER commands
+	withHook                        // with real nodes and the user's hook
+	asStarted                       // the server's only topology is the one that the case wants
 )
 
-// choose returns the way that a target allows, and the features that keep it from running the case.
-func (p *plan) choose(t feature.Server, hook, canStartPeers bool) (way, feature.Set) {
+// choose returns the method that a target supports, and the missing features that keep it from running the case.
+func (p *plan) choose(t feature.Server, hook, canStartPeers bool) (setupMethod, feature.Set) {
 	missing, written := p.needs&t.Lacks, p.asWritten&t.Lacks
 	noAdmin := t.Lacks.Has(feature.Admin)
 	buildable := p.portable && (canStartPeers || !p.peers)
@@ -189,9 +189,9 @@ func (p *plan) choose(t feature.Server, hook, canStartPeers bool) (way, feature.
 	case buildable && !noAdmin:
 		return withCommands, missing
 	case t.StartsFull && p.hookable && p.oneFullNode && !p.peers:
-		return asItIs, missing
+		return asStarted, missing
 	case buildable:
-		return asWritten, missing | feature.Admin // it alone would do
+		return asWritten, missing | feature.Admin // this feature alone would suffice
 	default:
 		return asWritten, missing | written
 	}

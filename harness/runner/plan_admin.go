@@ -98,7 +98,7 @@ func (m *model) setSlot(self *topology.Node, args []string) (followed bool) {
 	case state == "NODE":
 		owner := m.current.Owner(s)
 		imported := other == self && self.Importing[s] != ""
-		// A real owner would claim the slot again, unless it has only been told of it.
+		// A real owner would claim the slot again, unless it was only assigned the slot by a command.
 		m.exact = m.exact || owner != nil && owner != other && m.peers[owner.Name] != nil && m.peers[owner.Name].slots.Has(s) && !imported
 		if imported {
 			delete(self.Importing, s)
@@ -128,7 +128,7 @@ func (m *model) meet(node string, args []string) (puppet string, followed bool) 
 		return "", false
 	}
 	name := strings.TrimSuffix(args[1][1:], ".port")
-	plain := args[0] == "$"+name+".ip" || args[0] == home
+	plain := args[0] == "$"+name+".ip" || args[0] == recordedHost
 	plain = plain && (len(args) == 2 || len(args) == 3 && args[2] == "$"+name+".cport") && name != node
 	a := m.peers[name]
 	switch {

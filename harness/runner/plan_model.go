@@ -22,7 +22,7 @@ type model struct {
 	apart map[string]bool
 	// formed is set for the steps at which all nodes of the case are in one cluster.
 	formed map[*Reading]bool
-	// exact is set once a step needs the very puppets and files of the case.
+	// exact is set once a step needs the case's own puppets and files.
 	exact bool
 	// adminOnly is set once a step does what only Redis's CLUSTER commands can do. current may be wrong from then on.
 	adminOnly bool
@@ -32,7 +32,7 @@ type model struct {
 	hasReplica bool
 }
 
-// announcement is what a puppet says of itself.
+// announcement is what a puppet announces about itself.
 type announcement struct {
 	slots    slot.Set
 	epoch    uint64

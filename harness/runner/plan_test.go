@@ -27,7 +27,7 @@ func TestChoose(t *testing.T) {
 		name    string
 		server  feature.Server
 		hook    bool
-		way     way
+		way     setupMethod
 		missing feature.Set
 	}{
 		{"redirect/moved_slot_numbers", feature.Server{}, true, asWritten, 0},
@@ -45,7 +45,7 @@ func TestChoose(t *testing.T) {
 		// A hook must not answer for the very command that a case is about.
 		{"cluster/addslotsrange", feature.Server{Lacks: fixed}, true, asWritten, feature.Admin},
 		// A server with one fixed topology.
-		{"data/geo", feature.Server{Lacks: fixed, StartsFull: true}, false, asItIs, 0},
+		{"data/geo", feature.Server{Lacks: fixed, StartsFull: true}, false, asStarted, 0},
 		{"data/geo", feature.Server{Lacks: fixed}, false, asWritten, feature.Admin},
 		{"cluster/keyslot", feature.Server{Lacks: fixed, StartsFull: true}, false, asWritten, 0},
 		{"cluster/info_of_a_fresh_node", feature.Server{Lacks: fixed, StartsFull: true}, false, asWritten, feature.Admin},

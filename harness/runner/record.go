@@ -12,17 +12,15 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// baseline is the server that cases are recorded from.
-var baseline = oracle.Identity{Product: oracle.BaselineProduct, Version: oracle.BaselineVersion}
+// referenceVersion is the server that cases are recorded from.
+var referenceVersion = oracle.Identity{Product: oracle.BaselineProduct, Version: oracle.BaselineVersion}
 
-// Record plays the case in src on real Redis alone and returns src with every
-// expected block replaced by the answer it gave. It refuses a driver that is not
-// real Redis: nothing is ever recorded from our own node. An answer that came with
-// a fault is an error, and so is a step that was not reached or a condition that was not met.
+// Record runs the case in src on real Redis alone, and returns src with every expected block replaced by Redis's answer. It rejects any
+// other driver: nothing is ever recorded from the bundled node. A fault, an unreached step and an unmet condition are errors.
 func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, seed uint64) ([]byte, *verdict.Result, error) {
 	id := redis.Identity()
-	if !id.SameSeries(baseline) || id.How == oracle.Recorded || ownNode(id) {
-		return nil, nil, fmt.Errorf("%s: cases are recorded from %s, not from %s", path, baseline.Short(), id)
+	if !id.SameSeries(referenceVersion) || id.How == oracle.Recorded || isBundled(id) {
+		return nil, nil, fmt.Errorf("%s: cases are recorded from %s, not from %s", path, referenceVersion.Short(), id)
 	}
 	c, err := scenario.Parse(path, src)
 	if err != nil {
@@ -49,7 +47,7 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 	for _, st := range readMasked(c) {
 		switch answer, reached := answers[st.Step.Line]; {
 		case reached && slices.Equal(answer, st.Step.Expect):
-			delete(answers, st.Step.Line) // a new text with the same meaning would outdate witness sets
+			delete(answers, st.Step.Line) // a new text with the same meaning would outdate the answer sets
 		case reached && HasCondition(st.Step):
 			return nil, res, fmt.Errorf("%s:%d: Redis does not meet the condition of this %s: it %s; correct the expected block, "+
 				"or delete it to record the answer", path, st.Step.Line, st.Step.Actor, firstDifference(st.Step.Expect, answer))
@@ -68,11 +66,12 @@ func HasCondition(s *scenario.Step) bool {
 	return (s.Conditional() || s.Actor == verbAgree.Name) && s.Expect != nil
 }
 
-// Witness plays cases on two instances of a server that is not the one they were recorded from. It gives each case's number and
-// answers, by line, to done; or why it has none: the server failed, or the two did not agree. It refuses our own node.
-func Witness(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int, done func(i int, answers map[int][]string, without string)) error {
-	if id := server.Identity(); id.How == oracle.Recorded || ownNode(id) {
-		return fmt.Errorf("nothing is recorded from %s", id)
+// RecordAnswers runs cases on two instances of a server other than the one they were recorded from. For each case it calls done with the
+// case's index and either its answers by line or the reason why it has none: the server failed, or the two instances disagreed. It rejects
+// the bundled node.
+func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int, done func(i int, answers map[int][]string, without string)) error {
+	if id := server.Identity(); id.How == oracle.Recorded || isBundled(id) {
+		return fmt.Errorf("cannot record answers from %s; use a live server other than the bundled node", id)
 	}
 	results := RunAll(ctx, cases, Config{Oracle: server, Target: server, Seed: seed, Mode: "strict", Again: &suite.Again{Plays: 2}}, parallel, Events{})
 	if ctx.Err() != nil {
@@ -85,8 +84,17 @@ func Witness(ctx context.Context, cases []*scenario.Case, server oracle.Driver, 
 	return nil
 }
 
-// ownNode reports whether a server is the bundled node, however it was started: it says so in INFO.
-func ownNode(id oracle.Identity) bool {
+// Witness is the old name of [RecordAnswers].
+//
+// Deprecated: Use RecordAnswers.
+func Witness(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int,
+	done func(i int, answers map[int][]string, without string),
+) error {
+	return RecordAnswers(ctx, cases, server, seed, parallel, done)
+}
+
+// isBundled reports whether a server is the bundled node, however it was started. INFO identifies it.
+func isBundled(id oracle.Identity) bool {
 	const name = "slotnode"
 	return id.How == oracle.Bundled || id.Product == name || id.BuildID == name
 }
@@ -95,7 +103,7 @@ func answersOf(r *verdict.Result) (answers map[int][]string, without string) {
 	switch r.Verdict {
 	case verdict.Pass:
 	case verdict.Skip:
-		if strings.HasSuffix(r.Cause, inconsistent) { // an earlier recording found that, and one that agrees by chance does not refute it
+		if strings.HasSuffix(r.Cause, inconsistent) { // found by an earlier recording; one run that happens to agree does not refute it
 			return nil, inconsistent
 		}
 		return nil, "it " + r.Cause

@@ -12,28 +12,28 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Cases are recorded from Redis 8.6, and where that is the oracle the recording is a witness. Any other oracle is a reference of its own:
-// the target is held against it alone. What is recorded only tells wait when to look no further; where the reference does not come to
-// that, its last answer is what the target must come to.
+// Cases are recorded from Redis 8.6. If that is the oracle, the recording is compared too. Any other oracle is a foreign reference, and the
+// target is compared with it alone. The recording then only lets a wait end early; if the reference never gives the recorded answer, the
+// target must reach the reference's last answer.
 
-// reference reports whether a driver is such an oracle for a case.
-func reference(c *scenario.Case, d oracle.Driver) bool {
+// isForeign reports whether a driver is a foreign reference for a case.
+func isForeign(c *scenario.Case, d oracle.Driver) bool {
 	if d == nil {
 		return false
 	}
-	return !d.Identity().SameSeries(baseline) || c.Header.Recorded != "" && !oracle.ParseShort(c.Header.Recorded).SameSeries(baseline)
+	return !d.Identity().SameSeries(referenceVersion) || c.Header.Recorded != "" && !oracle.ParseShort(c.Header.Recorded).SameSeries(referenceVersion)
 }
 
 // inconsistent is why a set of recorded answers has none for a case in which the server differs from itself. Users' files hold the text.
 const inconsistent = "two of its nodes do not agree"
 
-// beyondReference returns what a case needs that a reference of its own does not have, or "".
+// beyondReference returns what a case needs that a foreign reference lacks, or "".
 func beyondReference(c *scenario.Case, id oracle.Identity) string {
 	if strings.HasSuffix(c.Unrecorded, inconsistent) {
 		return "the same answers in every run, which " + id.Short() + " does not give: " + inconsistent
 	}
 	for _, st := range c.Steps() {
-		// Valkey reads this extension's number as another, and tells the secret as the sender's address.
+		// Valkey uses this extension's number for another purpose, and reports the secret as the sender's address.
 		if id.Product == "valkey" && slices.ContainsFunc(st.Input, func(l string) bool { return strings.HasPrefix(l, "ext secret ") }) {
 			return "a reference that knows the internal secret in packets, which " + id.Short() + " does not"
 		}
@@ -41,7 +41,7 @@ func beyondReference(c *scenario.Case, id oracle.Identity) string {
 	return ""
 }
 
-// refusesToStart notes that the reference refused to start a node that the case goes on with.
+// refusesToStart notes that the reference refused to start a node that the case needs.
 func refusesToStart(st *scenario.Step, a *verdict.Answer, id oracle.Identity) {
 	if st.Actor == verbNode.Name && slices.Equal(st.Expect, ok.lines) && a.Fault == nil && !slices.Equal(a.Lines, ok.lines) {
 		a.Lacks = "a node that " + id.Short() + " " + strings.Join(a.Lines, ": ")
@@ -57,11 +57,11 @@ func staysSilent(op *Reading, a *verdict.Answer, id oracle.Identity) {
 	}
 }
 
-// unknownCommand is the first command of a case that the reference does not know, though what was recorded of it is no error; "" if there is
-// none. What the case waits for later may never come then.
+// unknownCommand is the first command of a case that the reference does not know although its recorded reply is not an error. It is "" if
+// there is none. After such a command, later waits may never be satisfied.
 type unknownCommand string
 
-// note notes the reference's answer to a step.
+// note inspects the reference's answer to a step.
 func (u *unknownCommand) note(op *Reading, a *verdict.Answer, id oracle.Identity) {
 	st := op.Step
 	if c, is := op.Op.(*Command); is && *u == "" && len(a.Lines) > 0 && strings.HasPrefix(a.Lines[0], "-ERR unknown ") && (len(st.Expect) == 0 || !strings.HasPrefix(st.Expect[0], "-")) {
@@ -98,17 +98,16 @@ func (o *outOfStep) note(op *Reading, step *verdict.Step, id oracle.Identity) {
 	}
 }
 
-// slower is how much longer than its deadline a case may take with a reference of its own, which may come to none of
-// what the case waits for.
-const slower = 4
+// foreignSlowdown multiplies a case's deadline with a foreign reference, on which every wait may time out.
+const foreignSlowdown = 4
 
-// following is how much longer the target may take to come to the last answer of a reference that never came to the recorded one.
-const following = 2 * time.Second
+// catchUpTime is the extra time that the target gets to reach the last answer of a reference that never gave the recorded one.
+const catchUpTime = 2 * time.Second
 
-// lead is what the reference comes to in one step. A nil lead is that of an oracle that the case was recorded from.
+// lead is a foreign reference's answer to one step. It is nil if the case was recorded from the oracle.
 type lead struct {
 	done  chan struct{}
-	lines []string // once done is closed
+	lines []string // valid once done is closed
 }
 
 func newLead(of bool) *lead {
@@ -118,7 +117,7 @@ func newLead(of bool) *lead {
 	return &lead{done: make(chan struct{})}
 }
 
-// settle notes the answer of the reference.
+// settle publishes the reference's answer.
 func (l *lead) settle(w verdict.Witness, a *verdict.Answer) {
 	if l != nil && w == verdict.Oracle {
 		l.lines = a.Lines
@@ -128,21 +127,21 @@ func (l *lead) settle(w verdict.Witness, a *verdict.Answer) {
 
 // goal is what a side waits for in a step.
 type goal struct {
-	*lead          // nil: the recording alone says it
-	want  []string // nil: whatever does not change
+	*lead          // nil if only the recording defines the goal
+	want  []string // nil accepts any stable answer
 	final bool     // want is the reference's answer
 }
 
 func (s *side) goal(st *scenario.Step) *goal {
 	g := &goal{want: st.Expect}
-	if s.witness != verdict.Oracle {
+	if s.role != verdict.Oracle {
 		g.lead = s.lead
 	}
 	return g
 }
 
-// met reports whether what was seen ends the wait. What is recorded does once the reference has come to it too; else
-// more is how much longer the wait may take.
+// met reports whether seen ends the wait. The recorded answer does so only if the reference gave it too. Otherwise more is the extra time
+// that the wait gets.
 func (g *goal) met(ctx context.Context, seen []string) (met bool, more time.Duration) {
 	if g.want == nil || !slices.Equal(seen, g.want) {
 		return false, 0
@@ -151,8 +150,7 @@ func (g *goal) met(ctx context.Context, seen []string) (met bool, more time.Dura
 	return slices.Equal(seen, g.want), more
 }
 
-// follow waits for the reference's answer, which is the goal from then on, and returns how much longer that may take. It
-// returns 0 where that was known before.
+// follow waits for the reference's answer, makes it the goal, and returns the extra time to reach it. Later calls return 0.
 func (g *goal) follow(ctx context.Context) time.Duration {
 	if g.lead == nil || g.final {
 		return 0
@@ -160,7 +158,7 @@ func (g *goal) follow(ctx context.Context) time.Duration {
 	select {
 	case <-g.done:
 		g.want, g.final = g.lines, true
-		return following
+		return catchUpTime
 	case <-ctx.Done():
 		return 0
 	}

@@ -109,11 +109,11 @@ func TestReference(t *testing.T) {
 		c := parseCase(t, "node a\n----\nok\n")
 		c.Header.Recorded = tc.recorded
 		d := versioned{newFake(t, nil), oracle.Identity{Product: tc.product, Version: tc.version}}
-		if got := reference(c, d); got != tc.want {
+		if got := isForeign(c, d); got != tc.want {
 			t.Errorf("%s %s, case of %q: %v", tc.product, tc.version, tc.recorded, got)
 		}
 	}
-	if reference(parseCase(t, "node a\n----\nok\n"), nil) {
+	if isForeign(parseCase(t, "node a\n----\nok\n"), nil) {
 		t.Error("no oracle is a reference")
 	}
 }
@@ -130,7 +130,7 @@ func TestWitness(t *testing.T) {
 	t.Parallel()
 	const text = "node a\n----\nok\n\na GET x\n----\n\"recorded\"\n"
 	play := func(d oracle.Driver) (answers map[int][]string, without string, err error) {
-		err = Witness(t.Context(), []*scenario.Case{parseCase(t, text)}, d, 1, 1, func(_ int, a map[int][]string, w string) { answers, without = a, w })
+		err = RecordAnswers(t.Context(), []*scenario.Case{parseCase(t, text)}, d, 1, 1, func(_ int, a map[int][]string, w string) { answers, without = a, w })
 		return answers, without, err
 	}
 	valkey := newFake(t, map[string]string{"GET X": "$5\r\nother\r\n"})

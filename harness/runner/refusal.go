@@ -8,9 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// refusal is the answer of a server that ended at its start: with the directive it
-// ended at, where it says so, else with the last message of its log. A directive that it does not know is something that it
-// lacks; only the bundled node must know all that Redis knows.
+// refusal is the answer for a server that exited at startup. It names the offending directive if the log does, and otherwise has the last
+// log message. An unknown directive counts as a missing feature, except on the bundled node, which must know all of Redis's.
 func refusal(id oracle.Identity, log string) output {
 	out := output{kind: "start", lines: []string{"refused to start"}, lacks: moduleRefused(log)}
 	lines := splitLines(strings.TrimSpace(log))
@@ -36,8 +35,7 @@ func refusal(id oracle.Identity, log string) output {
 	return out
 }
 
-// unknownDirective is what Redis up to 7, Valkey and Redis 8 say of a directive that
-// they do not know.
+// unknownDirective matches the message for an unknown directive in Redis 7 and earlier, Valkey, and Redis 8.
 var unknownDirective = regexp.MustCompile("^(Bad directive or wrong number of arguments|Module Configuration detected without loadmodule)")
 
 // logStamp is what precedes a message in a log: process, role, time and level.

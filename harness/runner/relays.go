@@ -13,17 +13,16 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// announceBusPort is the directive by which a node sends its peers to its relay.
+// announceBusPort is the directive that points a node's peers at its relay.
 const announceBusPort = "cluster-announce-bus-port"
 
-// relays is what a side has between the bus ports of those of its nodes that the case
-// cuts or delays, so that every link to such a node can be taken apart.
+// relays holds a side's relays. One sits in front of the bus port of each node that the case cuts or delays, so that every link to that
+// node can be controlled.
 //
-// Invariant: the names table holds the relay's address as the node's bus address:
-// that is where everybody reaches it, puppets too.
+// Invariant: the names table has the relay's address as the node's bus address, because all peers, including puppets, connect to it.
 type relays struct {
 	wanted map[string]bool // the nodes that the case names, known before any starts
-	net    *relay.Net      // nil where wanted is empty
+	net    *relay.Net      // nil if wanted is empty
 	ports  []*oracle.Port
 }
 
@@ -58,8 +57,7 @@ func newRelays(steps []*Reading, t *trace) relays {
 	return r
 }
 
-// front opens a relay before a node that wants one and returns the node's spec with
-// the directive that sends its peers there.
+// front opens a relay for a node that needs one, and returns the node's spec with the directive that announces the relay's port.
 func (r *relays) front(spec oracle.NodeSpec) (oracle.NodeSpec, netip.AddrPort, error) {
 	if !r.wanted[spec.Name] {
 		return spec, netip.AddrPort{}, nil
@@ -83,14 +81,14 @@ func (r *relays) front(spec oracle.NodeSpec) (oracle.NodeSpec, netip.AddrPort, e
 	}
 }
 
-// know tells the relays the id of a node.
-func (r *relays) know(name, id string) {
+// register gives the relays a node's id.
+func (r *relays) register(name, id string) {
 	if r.wanted[name] {
 		r.net.Know(name, bus.IDFrom(id))
 	}
 }
 
-// stop ends the relays, before the nodes behind them end.
+// stop closes the relays. It must be called before their nodes stop.
 func (r *relays) stop() error {
 	if r.net == nil {
 		return nil
@@ -98,7 +96,7 @@ func (r *relays) stop() error {
 	return r.net.Close()
 }
 
-// release gives the ports back, when the peers that may still dial them are gone.
+// release frees the ports. It must be called after all peers that might dial them are gone.
 func (r *relays) release() {
 	for _, p := range r.ports {
 		p.Release()

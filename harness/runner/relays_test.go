@@ -49,11 +49,11 @@ func TestReadPartition(t *testing.T) {
 
 func TestCheckOfPartitions(t *testing.T) {
 	for steps, want := range map[string]string{
-		"cut a\n----\n":                                               "want a node and those it is parted from",
+		"cut a\n----\n":                                               "want at least two nodes",
 		"cut a b way=up\n----\n":                                      "way=up is not one of",
 		"delay a b by=soon\n----\n":                                   "not a positive duration",
 		"puppet p\n----\nok\n\ncut a p\n----\n":                       "p is a puppet",
-		"node d cluster-announce-bus-port=1\n----\n\ncut a d\n----\n": "is taken by its relay",
+		"node d cluster-announce-bus-port=1\n----\n\ncut a d\n----\n": "put a relay in front of this node",
 	} {
 		err := Check(parseCase(t, twoNodes+steps))
 		if err == nil || !strings.Contains(err.Error(), want) {

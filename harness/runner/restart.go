@@ -14,26 +14,26 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Proven remembers the states from which servers have started again. The zero
-// value is ready; it is safe for concurrent use.
+// Proven caches the end-of-case checks that have passed, such as a restart from a given nodes.conf. The zero value is ready to use, and it
+// is safe for concurrent use.
 type Proven struct {
 	mu     sync.Mutex
 	proofs map[string]*proof
 }
 
-// proof is an attempt to start a server from a state.
+// proof is one attempt at such a check.
 type proof struct {
-	over chan struct{} // closed when the attempt is
-	good bool          // that it started; to be read when the attempt is over
+	over chan struct{} // closed when the attempt ends
+	good bool          // it succeeded; valid once over is closed
 }
 
-// stateOf names a state by its side, the server that wrote it and the shape of its nodes.conf.
+// stateOf returns the cache key for a side, its server and the shape of a nodes.conf.
 func stateOf(w verdict.Witness, d oracle.Driver, shape string) string {
 	return string(w) + "\n" + d.Identity().String() + "\n" + shape
 }
 
-// prove starts a server from a state, unless one has started from it already. One attempt is made at a time: who comes
-// meanwhile waits, which is not charged to b, and makes his own if it fails, for only a start that went well proves anything.
+// prove calls start, unless it has already succeeded for this state. Only one attempt runs at a time. Other callers wait, which is not
+// charged to b, and try themselves if it fails, because only success is cached.
 func (p *Proven) prove(ctx context.Context, b *budget, state string, start func() error) error {
 	if p == nil {
 		return start()
@@ -60,25 +60,24 @@ func (p *Proven) prove(ctx context.Context, b *budget, state string, start func(
 			close(mine.over)
 			return err
 		}
-		b.stop()
+		b.pause()
 		select {
 		case <-other.over:
 		case <-ctx.Done():
 		}
-		b.proceed()
+		b.resume()
 		if err := ctx.Err(); err != nil || other.good {
 			return err
 		}
 	}
 }
 
-// saved is a node's state as it wrote it itself.
+// saved is a nodes.conf that a node wrote.
 type saved struct {
 	node *node
 	id   string
 	conf []byte
-	// state is what [Proven] knows the file by: one that differs from another in nothing but ids, ports and numbers
-	// proves nothing new.
+	// state is the key in [Proven]. Files that differ only in ids, ports and numbers have the same key.
 	state string
 }
 
@@ -106,15 +105,14 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 		if err != nil {
 			return nil, s.fault(n.broken("after SAVECONFIG its nodes.conf cannot be read: %v", err))
 		}
-		out = append(out, saved{n, s.names.present(name), conf, stateOf(s.witness, n.driver, s.sameConf(conf))})
+		out = append(out, saved{n, s.names.currentID(name), conf, stateOf(s.role, n.driver, s.confShape(conf))})
 	}
 	return out, nil
 }
 
-// startSaved starts a server from each saved nodes.conf that is not proven, when everything else of the
-// case is gone: what a node writes it must be able to read. The peers that the file
-// names are dead, or reset and of another id (oracle/container), and the caller keeps their
-// ports, so no stranger hears from it.
+// startSaved starts a server from each saved nodes.conf that has not been checked yet: a node must be able to read what it writes. It runs
+// after the rest of the case has stopped. The peers in the file are dead, or reset with a new id (oracle/container), and the caller keeps
+// their ports reserved, so the server contacts no unrelated process.
 func (s *side) startSaved(ctx context.Context, files []saved, proven *Proven) *verdict.Fault {
 	for _, f := range files {
 		if err := proven.prove(ctx, s.budget, f.state, func() error { return s.startFrom(ctx, f) }); err != nil {
@@ -128,7 +126,7 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 	spec := f.node.spec
 	spec.Files = map[string][]byte{"nodes.conf": f.conf}
 	spec.Shared = true
-	spec.Port = nil // it is another's by now
+	spec.Port = nil // the port may have been reused
 	if err := addModule(ctx, f.node.driver, &spec); err != nil {
 		return err
 	}
@@ -142,7 +140,7 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 	err := start()
 	_, ended := errors.AsType[*oracle.ExitError](err)
 	if err != nil && !ended && ctx.Err() == nil {
-		err = start() // a busy machine may have been late; what does not come up twice hangs
+		err = start() // the machine may have been busy; a second timeout counts as a hang
 		_, ended = errors.AsType[*oracle.ExitError](err)
 	}
 	if err != nil {
@@ -156,7 +154,7 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 		fault.Timing = !ended
 		return fault
 	}
-	defer func() { _ = live.Stop() }() // the driver's Close tells what is left
+	defer func() { _ = live.Stop() }() // the driver's Close reports leftovers
 	c, err := client.Dial(ctx, live.Addr(), replyTimeout)
 	if err != nil {
 		return err
@@ -172,12 +170,10 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 	return nil
 }
 
-// digits is a number in a nodes.conf.
 var digits = regexp.MustCompile(`\d+`)
 
-// sameConf is the shape of a nodes.conf: its lines, fields, flags and marks without
-// the numbers, which a server that reads one reads alike.
-func (s *side) sameConf(conf []byte) string {
+// confShape returns a nodes.conf without its numbers. A server that can read one file of a shape can read them all.
+func (s *side) confShape(conf []byte) string {
 	lines := splitLines(string(conf))
 	for i, l := range lines {
 		lines[i] = s.names.fold(l)

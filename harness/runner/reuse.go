@@ -10,40 +10,40 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// playReusing plays a case with [Config.Reused] as the oracle. It returns nil if the case must be played on a fresh oracle.
-func playReusing(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
-	if cfg.Reused == nil || cfg.Target == nil || cfg.Explore || !cfg.trusts(c, cfg.Reused) || reference(c, cfg.Reused) || !reusable(c) {
+// runReusing runs a case with [Config.Reused] as the oracle. It returns nil if the case must run on a fresh oracle.
+func runReusing(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
+	if cfg.Reused == nil || cfg.Target == nil || cfg.Explore || !cfg.trusts(c, cfg.Reused) || isForeign(c, cfg.Reused) || !reusable(c) {
 		return nil
 	}
 	cfg.Oracle = cfg.Reused
-	res := playOnce(ctx, c, cfg)
-	if ctx.Err() == nil && !res.TargetFailed() && slices.ContainsFunc(res.Steps, strays) {
+	res := runOnce(ctx, c, cfg)
+	if ctx.Err() == nil && !res.TargetFailed() && slices.ContainsFunc(res.Steps, offRecording) {
 		return nil
 	}
 	return res
 }
 
-// strays reports whether the oracle did not answer as recorded.
-func strays(step verdict.Step) bool {
+// offRecording reports whether the oracle did not answer as recorded.
+func offRecording(step verdict.Step) bool {
 	o := step.Oracle
 	return o != nil && (o.Fault != nil || !slices.Equal(o.Lines, step.Want))
 }
 
-// discardStrays keeps the reused servers of a side from later cases if they did not answer as recorded.
-func (r *run) discardStrays(s *side) {
-	if s.witness != verdict.Oracle || s.driver != r.cfg.Reused || !slices.ContainsFunc(r.res.Steps, strays) {
+// discardSuspect keeps a side's reused servers from later cases if they did not answer as recorded.
+func (r *run) discardSuspect(s *side) {
+	if s.role != verdict.Oracle || s.driver != r.cfg.Reused || !slices.ContainsFunc(r.res.Steps, offRecording) {
 		return
 	}
 	for _, n := range s.nodes {
-		_ = n.live.Kill() // closing the side reports a server that does not end
+		_ = n.live.Kill() // closing the side reports a server that does not exit
 	}
 }
 
-// reusable reports whether a case has one node, and is unlikely to read or leave anything that outlives a reset.
-// A wrong guess costs a second play, not a wrong verdict.
+// reusable reports whether a case has one node, and is unlikely to read or leave anything that outlives a reset. A wrong guess costs a
+// second run, not a wrong verdict.
 func reusable(c *scenario.Case) bool {
 	needs, err := Needs(c)
-	if err != nil || len(c.Header.Needs) > 0 || needs&^(oracle.CapConf|oracle.CapFresh) != 0 || relapses(c) || mixed(Read(c)) {
+	if err != nil || len(c.Header.Needs) > 0 || needs&^(oracle.CapConf|oracle.CapFresh) != 0 || goesDownAgain(c) || mixed(Read(c)) {
 		return false
 	}
 	for _, st := range c.Steps() {

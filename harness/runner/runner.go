@@ -1,10 +1,9 @@
-// Package runner plays a case on the sides of a run in lockstep: every step is
-// executed by the oracle and the target at the same time, their answers are
-// folded, masked and compared, and the next step starts when both are done.
+// Package runner runs a case on the oracle and the target in lockstep. Both sides execute each step at the same time, their answers are
+// folded, masked and compared, and the next step starts when both are done. To fold is to replace ids, addresses and ports with symbolic
+// names such as $a.id.
 //
-// It knows servers only through package oracle's interfaces and peers only
-// through package puppet. It refuses to know what a right answer is: that is
-// what the oracle said, live or recorded.
+// It uses servers only through the interfaces of package oracle, and peers only through package puppet. It has no notion of a right answer
+// other than the oracle's, live or recorded.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package runner
@@ -30,57 +29,55 @@ import (
 
 // Config says what a case is run against.
 type Config struct {
-	// Oracle starts real Redis. Nil: the recorded blocks stand in for it.
+	// Oracle starts real Redis. If it is nil, the recorded answers are used instead.
 	Oracle oracle.Driver
-	// Target starts the server under test. Nil only for recording.
+	// Target starts the server under test. It is nil only when recording.
 	Target oracle.Driver
-	// Seed determines the ids of puppets. Equal seeds give equal streams.
+	// Seed determines the ids of puppets. Equal seeds give equal traffic.
 	Seed uint64
-	// Mode is strict or hardened; it is part of the digests. The target's nodes are started with the directive `mode hardened` for the latter,
-	// and may then differ where their ledger says why.
+	// Mode is strict or hardened, and is part of the digests. In hardened mode the target's nodes start with the directive `mode hardened`,
+	// and may differ from the oracle where their ledger gives a reason.
 	Mode string
-	// Pace is how many times as fast as the wall's the clock of the target's nodes may
-	// run while a step waits, where its driver can; 0 is 1. Real Redis has the wall's
-	// clock: with an oracle it must be 1.
+	// Pace is how many times faster than real time the target's clock may run while a step waits, if its driver supports that. Zero means
+	// 1. It must be 1 with a live oracle, because Redis runs in real time.
 	Pace int
-	// Known accepts a failed case whole, whatever it shows. It may be nil.
+	// Known accepts a failed case entirely, whatever its differences. It may be nil.
 	//
-	// Deprecated: Causes accepts one difference and not what else a case shows.
+	// Deprecated: Use Causes, which accepts one difference without hiding the others.
 	Known func(c *scenario.Case, target oracle.Identity, mode string) (reason string, ok bool)
-	// Causes names what a step shows that is no pass, and says of each cause why it is known. A difference of which all
-	// is known does not end the case: the case goes on to what it is about. Nil: nothing is named, and all ends the case.
+	// Causes names the differences of a step that did not pass, each with the reason why it is accepted, if it is. The case continues after
+	// a step whose differences are all accepted. If Causes is nil, nothing is named and any failure ends the case.
 	Causes func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause
-	// Skip says why a case is not played; empty if it is. Nil: all are.
+	// Skip returns the reason to skip a case, or "" to run it. If Skip is nil, all cases run.
 	Skip func(c *scenario.Case) string
-	// Omit is left out of the packets that puppets receive before answers are compared.
+	// Omit is removed from the packets that puppets receive before answers are compared.
 	Omit bus.Omit
-	// Proven remembers which nodes.conf a server has already started from, so that
-	// cases which end in the same state do not prove it again. Nil: each case does.
+	// Proven caches the nodes.conf files that a server has already started from, so that cases which end in the same state skip that check.
+	// If it is nil, every case makes the check.
 	Proven *Proven
 	// TrustRecording skips what recording has already proven about an oracle of the recorded version: its invariants, the restart from
 	// its last nodes.conf and most polls of a hold. Its answers are still compared. It does not apply to loose files, which may be
 	// findings of exactly these faults.
 	TrustRecording bool
-	// Reused, if set, has servers of the oracle's kind that earlier cases may have used. Where TrustRecording applies, it stands in for Oracle
-	// in simple cases. If it does not answer as recorded, the case is played again with Oracle. The target is always fresh.
+	// Reused, if set, has servers of the oracle's kind that earlier cases may have used. Where TrustRecording applies, it replaces Oracle
+	// in simple cases. If it does not answer as recorded, the case is rerun with Oracle. The target is always fresh.
 	Reused oracle.Driver
-	// Explore holds the target against the oracle alone: no answer is held against the expected blocks, which only
-	// tell wait and hold what to look for. Where the oracle itself does not come to what a wait or hold looks for, what
-	// follows depends on time, and the case ends as unknown. Without a live oracle it has no meaning.
+	// Explore compares the target with the oracle alone. Expected blocks then serve only as the conditions of wait and hold. If the oracle
+	// itself does not meet such a condition, later steps depend on timing, and the case ends as unknown. Explore needs a live oracle.
 	Explore bool
-	// Patience is how much longer a side may take to come to what a wait looks for, or to receive anything, once another has. It has no
-	// meaning but with Explore.
+	// Patience is the extra time that a side gets to meet a wait's condition, or to receive anything, once the other side has. It applies
+	// only with Explore.
 	Patience time.Duration
-	// Lag makes each side late by chance, by as much as this: steps that read what they have not waited for then read
-	// it too early, and those that count on a quick harness fail. It finds races of cases, not of servers.
+	// Lag delays each side at random by up to this much. Steps that read state without waiting for it, or that rely on a fast harness, then
+	// fail. It finds races in cases, not in servers.
 	Lag time.Duration
-	// Lie changes what the target's nodes say to clients and puppets: a fault on purpose. Nil: nothing.
+	// Lie injects a fault into what the target's nodes send to clients and puppets. It may be nil.
 	Lie *liar.Lie
-	// SkipEnd leaves out the invariants of the end, which start every node once more.
+	// SkipEnd skips the end-of-case invariants, which restart every node.
 	SkipEnd bool
-	// Again says how RunAll plays those cases again that did not pass. Nil: it does not.
+	// Again configures how RunAll retries the cases that did not pass. If it is nil, there are no retries.
 	Again *suite.Again
-	// FailFast ends RunAll with the first failure that comes again, or with the first where nothing is played again.
+	// FailFast stops RunAll at the first failure that reproduces, or at the first failure if there are no retries.
 	FailFast bool
 	// Probed is what is known about the target. If it is nil, the target is taken to have everything, and set-up steps are like any other.
 	Probed *Probed
@@ -88,34 +85,32 @@ type Config struct {
 	OnStep func(*verdict.Step)
 
 	starts         suite.Gate
-	retry          bool // the case did not pass before, so no wait is cut short on the word of other cases
+	retry          bool // this is a retry, so no wait is cut short because of other cases
 	despiteMissing bool // see [Probed.TryAnyway]
 }
 
 // run is one case in progress.
 type run struct {
 	cfg       Config
-	own       bool // the oracle is a reference of its own
+	foreign   bool // the oracle is a foreign reference
 	unknown   unknownCommand
 	outOfStep outOfStep
 	c         *scenario.Case
-	steps     []*Reading  // of c
+	steps     []*Reading
 	plan      *plan       // nil unless the target was probed
 	missing   feature.Set // what the case needs and the target lacks
 	res       *verdict.Result
-	sides     []*side // oracle first, where there is one
+	sides     []*side // the oracle first, if there is one
 	over      bool    // a step has ended the case
 	unsent    int     // the line of the first packet that a target-only case could not send, or 0
 }
 
-// Run plays c and returns what it came to. It never fails: what goes wrong with
-// the case, a server or the harness is a verdict with its cause. Everything it
-// started is gone when it returns.
+// Run runs c and returns its result. It has no error: any problem with the case, a server or the harness becomes a verdict with a cause.
+// Everything that it started has stopped when it returns.
 //
-// What did not pass while the clock ran fast is played once more with the wall's, and
-// that counts: a machine that is late by so little that nobody notices is late by
-// seconds of a fast clock. The result says so (Hurried). A server that crashed, hung or
-// broke an invariant did so whatever the clock, and is not asked again.
+// A case that does not pass with an accelerated clock is rerun in real time, and that result counts, because a short delay of the machine
+// is seconds on a fast clock. Result.Hurried records this. A crash, hang or broken invariant does not depend on the clock, and is not
+// rerun.
 func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 	if c.Header.TargetOnly && cfg.Target != nil {
 		cfg.Oracle, cfg.Reused = nil, nil
@@ -123,21 +118,21 @@ func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 	if res := newRun(c, cfg).refused(ctx); res != nil {
 		return res
 	}
-	if res := playReusing(ctx, c, cfg); res != nil {
+	if res := runReusing(ctx, c, cfg); res != nil {
 		return res
 	}
-	res := playOnce(ctx, c, cfg)
-	if cfg.Pace <= 1 || ctx.Err() != nil || !mayBeLateness(res) {
+	res := runOnce(ctx, c, cfg)
+	if cfg.Pace <= 1 || ctx.Err() != nil || !mayBeTiming(res) {
 		return res
 	}
 	cfg.Pace = 1
-	again := playOnce(ctx, c, cfg)
-	again.Hurried = string(res.Verdict) + ": " + res.Cause
-	return again
+	rerun := runOnce(ctx, c, cfg)
+	rerun.Hurried = string(res.Verdict) + ": " + res.Cause
+	return rerun
 }
 
-// mayBeLateness reports whether a result may come of a clock that ran fast.
-func mayBeLateness(r *verdict.Result) bool {
+// mayBeTiming reports whether an accelerated clock could have caused a result.
+func mayBeTiming(r *verdict.Result) bool {
 	if r.Verdict == verdict.Pass || r.Verdict == verdict.Skip && !(r.NotRun && len(r.Steps) > 0) {
 		return false
 	}
@@ -150,7 +145,7 @@ func mayBeLateness(r *verdict.Result) bool {
 }
 
 func newRun(c *scenario.Case, cfg Config) *run {
-	r := &run{cfg: cfg, own: !cfg.Explore && reference(c, cfg.Oracle), c: c, steps: readMasked(c), res: &verdict.Result{
+	r := &run{cfg: cfg, foreign: !cfg.Explore && isForeign(c, cfg.Oracle), c: c, steps: readMasked(c), res: &verdict.Result{
 		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
 		Mode: cfg.Mode, Seed: cfg.Seed, Verdict: verdict.Pass, Started: time.Now(), CaseText: scenario.Format(c),
 		Sides: map[verdict.Witness]*verdict.Side{},
@@ -159,7 +154,7 @@ func newRun(c *scenario.Case, cfg Config) *run {
 	return r
 }
 
-func playOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
+func runOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 	r := newRun(c, cfg)
 	if cfg.Oracle != nil {
 		r.sides = append(r.sides, newSide(verdict.Oracle, cfg.Oracle, cfg, c, r.steps))
@@ -169,7 +164,7 @@ func playOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result
 		if cfg.Probed != nil {
 			r.plan = newPlan(c, r.steps)
 			r.res.Profile = r.plan.profile(c, r.steps)
-			var w way
+			var w setupMethod
 			w, r.missing = r.plan.choose(cfg.Probed.Server, cfg.Probed.Hook != "", canStartPeers(cfg.Target))
 			if c.Header.TargetOnly && c.Loose { // a finding was made on this target, whatever it lacks
 				w, r.missing = asWritten, 0
@@ -195,16 +190,16 @@ func playOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result
 		return res
 	}
 	defer oracle.AvoidPorts(portLike(r.res.CaseText)...)()
-	r.play(ctx)
+	r.runSteps(ctx)
 	r.close(ctx)
 	return r.finish()
 }
 
-// endAllowance is how long the invariants at the end of a case may take. They have
-// nothing to do with the case's own deadline, which may be all but spent by then. It has room for a start that fails late, and another.
+// endAllowance is how long the end-of-case invariants may take. It is separate from the case's deadline, which may be nearly spent, and has
+// room for one start that times out and a second attempt.
 const endAllowance = 60 * time.Second
 
-// within starts the clock of the case's next part.
+// within starts the time budget for the next part of the case.
 func (r *run) within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, b, cancel := withBudget(ctx, d)
 	for _, s := range r.sides {
@@ -213,11 +208,11 @@ func (r *run) within(ctx context.Context, d time.Duration) (context.Context, con
 	return ctx, cancel
 }
 
-// play executes the steps until the first that ends the case.
-func (r *run) play(ctx context.Context) {
+// runSteps executes the steps until one ends the case.
+func (r *run) runSteps(ctx context.Context) {
 	deadline := r.c.Deadline()
-	if r.own {
-		deadline *= slower
+	if r.foreign {
+		deadline *= foreignSlowdown
 	}
 	ctx, cancel := r.within(ctx, deadline)
 	defer cancel()
@@ -229,11 +224,11 @@ func (r *run) play(ctx context.Context) {
 			continue
 		}
 		step := r.lockstep(ctx, phase, op)
-		r.leaveOut(op, step)
+		r.applyOmit(op, step)
 		if r.c.Header.TargetOnly {
 			r.judgeSurvival(op, step)
 		} else if !r.judgeUnbuilt(step) {
-			r.judgeFit(step)
+			r.judgeBlocked(step)
 			r.judgeSetup(op, step)
 			r.judgeSilence(op, step)
 		}
@@ -247,15 +242,14 @@ func (r *run) play(ctx context.Context) {
 	}
 }
 
-// lockstep runs one step on every side at the same time and waits for all. Only servers
-// are started in turn, see turn.
+// lockstep runs one step on all sides concurrently and waits for them. Only server starts are sequential; see turn.
 func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.Step {
 	st := op.Step
 	step := &verdict.Step{Line: st.Line, Phase: phase, Text: st.Text(), Want: st.Expect}
 	answers := make([]*verdict.Answer, len(r.sides))
 	var wg sync.WaitGroup
 	var last *turn
-	together, lead := newPeers(r.cfg, len(r.sides), st), newLead(r.own)
+	together, lead := newRendezvous(r.cfg, len(r.sides), st), newLead(r.foreign)
 	for i, s := range r.sides {
 		s.turn = newTurn(last)
 		last = s.turn
@@ -264,13 +258,13 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 			defer s.turn.end()
 			answers[i] = s.perform(ctx, op)
 			s.waiter.answer(answers[i])
-			lead.settle(s.witness, answers[i])
+			lead.settle(s.role, answers[i])
 		})
 	}
 	wg.Wait()
 	last.leave()
 	for i, s := range r.sides {
-		if s.witness == verdict.Oracle {
+		if s.role == verdict.Oracle {
 			step.Oracle = answers[i]
 		} else {
 			step.Target = answers[i]
@@ -279,23 +273,23 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 	if target := r.sides[len(r.sides)-1]; r.cfg.Explore && step.Oracle != nil {
 		target.builder.align(target, step)
 	}
-	if r.own {
+	if r.foreign {
 		refusesToStart(st, step.Oracle, r.cfg.Oracle.Identity())
 		staysSilent(op, step.Oracle, r.cfg.Oracle.Identity())
 		r.unknown.note(op, step.Oracle, r.cfg.Oracle.Identity())
 		r.outOfStep.note(op, step, r.cfg.Oracle.Identity())
 	}
-	if step.Oracle != nil && step.Oracle.Lacks == "" && (r.own || r.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {
+	if step.Oracle != nil && step.Oracle.Lacks == "" && (r.foreign || r.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {
 		step.Want = step.Oracle.Lines
 	}
 	return step
 }
 
-// close ends the sides, after the invariants that only the end of a case can check.
+// close checks the end-of-case invariants and stops the sides.
 func (r *run) close(ctx context.Context) {
 	ctx, cancel := r.within(ctx, endAllowance)
 	defer cancel()
-	defer oracle.KeepPorts()() // what startSaved starts dials the ports of those who are gone
+	defer oracle.KeepPorts()() // servers started by startSaved dial the ports of their dead peers
 	var wg sync.WaitGroup
 	evidence := make([]*verdict.Side, len(r.sides))
 	faults := make([]*verdict.Fault, len(r.sides))
@@ -303,27 +297,27 @@ func (r *run) close(ctx context.Context) {
 		wg.Go(func() {
 			var files []saved
 			if (r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known) && !r.over && !r.cfg.SkipEnd {
-				faults[i] = s.checkOwed(ctx)
+				faults[i] = s.checkDeferred(ctx)
 				if faults[i] == nil && !s.trusted {
 					files, faults[i] = s.saveAll(ctx)
 				}
 			}
-			r.discardStrays(s)
+			r.discardSuspect(s)
 			evidence[i] = s.close()
 			if faults[i] == nil {
 				faults[i] = s.startSaved(ctx, files, r.cfg.Proven)
 			}
 			if faults[i] == nil {
-				faults[i] = ledgersWhole(evidence[i])
+				faults[i] = checkLedgers(evidence[i])
 			}
 		})
 	}
 	wg.Wait()
 	step := &verdict.Step{Phase: "invariants at the end", Text: "every node serves a new client, and starts again from the nodes.conf it wrote"}
 	for i, s := range r.sides {
-		r.res.Sides[s.witness] = evidence[i]
+		r.res.Sides[s.role] = evidence[i]
 		a := &verdict.Answer{Fault: faults[i]}
-		if s.witness == verdict.Oracle {
+		if s.role == verdict.Oracle {
 			step.Oracle = a
 		} else {
 			step.Target = a
@@ -338,10 +332,10 @@ func (r *run) close(ctx context.Context) {
 // trusts reports whether [Config.TrustRecording] applies to an oracle. Another reference than Redis 8.6 gets the same checks as the target,
 // because their commands can change its answers: Valkey lists slots twice in the first CLUSTER NODES after CLUSTER SHARDS.
 func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
-	return cfg.TrustRecording && !c.Loose && c.Header.Recorded == d.Identity().Short() && !reference(c, d)
+	return cfg.TrustRecording && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)
 }
 
-// finish closes the books: reason code, known divergences, digest and duration.
+// finish fills in the duration, digest, reason code and accepted differences.
 func (r *run) finish() *verdict.Result {
 	res := r.res
 	res.Duration = time.Since(res.Started)

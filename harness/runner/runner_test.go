@@ -358,7 +358,7 @@ func TestMayBeLateness(t *testing.T) {
 		{verdict.Fail, fault(verdict.FaultHang), false},
 		{verdict.Fail, fault(verdict.FaultInvariant), false},
 	} {
-		if got := mayBeLateness(&verdict.Result{Verdict: tc.verdict, Steps: tc.steps}); got != tc.want {
+		if got := mayBeTiming(&verdict.Result{Verdict: tc.verdict, Steps: tc.steps}); got != tc.want {
 			t.Errorf("%s %v: %t", tc.verdict, tc.steps, got)
 		}
 	}

@@ -20,77 +20,76 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// side is one started topology: nodes of one driver, and puppets beside them.
-// One goroutine uses it at a time.
+// side is the nodes of one driver and their puppets. Only one goroutine uses it at a time.
 type side struct {
-	witness    verdict.Witness
-	driver     oracle.Driver // of its nodes
-	oracle     oracle.Driver // of those with make=oracle; the same on the oracle side
-	seed       uint64
-	starts     suite.Gate
-	budget     *budget // of the case, or of its end
-	names      *names
-	nodes      map[string]*node
-	order      []string // nodes in the order of their start
-	puppets    map[string]*actor
-	relays     relays
-	omit       string // from what puppets receive
-	ownProcess bool   // a step of the case acts on the process of a node
-	relapse    bool   // the cluster goes down again after it was up
-	tempo      tempo  // of the nodes' clock
-	lag        lag
-	patient    bool
-	expect     []string // the current step's block, for its placeholders
-	// hardened is the mode of the driver's own nodes.
+	role          verdict.Witness
+	driver        oracle.Driver // starts its nodes
+	oracle        oracle.Driver // starts nodes with make=oracle; equals driver on the oracle side
+	seed          uint64
+	starts        suite.Gate
+	budget        *budget // for the steps, and then for the end-of-case checks
+	names         *names
+	nodes         map[string]*node
+	order         []string // node names in start order
+	puppets       map[string]*actor
+	relays        relays
+	omit          string // the omit header, applied to what puppets receive
+	ownProcess    bool   // a step of the case acts on the process of a node
+	goesDownAgain bool   // the cluster goes down again after it was up
+	clock         fastClock
+	lag           lag
+	retryPing     bool
+	expect        []string // the current step's block, for its placeholders
+	// hardened is set if the driver's own nodes run in hardened mode.
 	hardened bool
 	proven   *Proven
-	lie      *liar.Lie // told by the nodes, nil: none
+	injected *liar.Lie // the fault injected into the nodes' output, or nil
 	trace    *trace
-	turn     *turn   // of the present step
-	waiter   *waiter // in the present step
-	lead     *lead   // in the present step
+	// These belong to the current step.
+	turn   *turn
+	waiter *waiter
+	lead   *lead
 
 	exitsAfter map[*Reading]string // see [exitsAfter]
 	successors successors
-	retired    map[string]string // logs of servers that another took the place of
+	retired    map[string]string // the logs of servers that were replaced
 
-	// unfit is set if the last step failed because of what the server did; see [unfit].
-	unfit bool
-	// lastWords is the last line in the log of a server that refused to start.
-	lastWords string
+	// blocked is set if the last step failed because of the server; see [causedByServer].
+	blocked bool
+	// lastLogLine is the last line in the log of a server that refused to start.
+	lastLogLine string
 
 	// These are set on a target that was probed.
 	server  feature.Server
-	builder *builder    // nil: the steps run as written
-	waits   *waitRecord // nil: no wait is cut short
+	builder *builder    // nil if the steps run as written
+	waits   *waitRecord // nil if no wait is cut short
 
 	probeAtEnd bool // see scenario.Header.ProbeAtEnd
 	targetOnly bool // see scenario.Header.TargetOnly
 	trusted    bool // see Config.TrustRecording
 }
 
-// newSide makes a side on which nothing has started. The case, which may be nil, says
-// before which nodes relays will stand.
+// newSide returns a side on which nothing has started. c may be nil. The steps determine which nodes get relays.
 func newSide(w verdict.Witness, d oracle.Driver, cfg Config, c *scenario.Case, steps []*Reading) *side {
 	s := &side{
-		witness: w, driver: d, lag: lag(cfg.Lag), proven: cfg.Proven, patient: cfg.Again != nil, oracle: cfg.Oracle, seed: cfg.Seed, starts: cfg.starts, names: newNames(),
-		nodes: map[string]*node{}, puppets: map[string]*actor{}, trace: newTrace(), tempo: tempo{times: 1},
+		role: w, driver: d, lag: lag(cfg.Lag), proven: cfg.Proven, retryPing: cfg.Again != nil, oracle: cfg.Oracle, seed: cfg.Seed, starts: cfg.starts, names: newNames(),
+		nodes: map[string]*node{}, puppets: map[string]*actor{}, trace: newTrace(), clock: fastClock{speed: 1},
 		successors: newSuccessors(steps), retired: map[string]string{}, exitsAfter: exitsAfter(steps),
 	}
 	s.names.free = map[string]*oracle.Port{}
 	s.hardened = w == verdict.Target && cfg.Mode == Hardened
 	s.relays = newRelays(steps, s.trace)
 	if w == verdict.Target {
-		s.lie = cfg.Lie
+		s.injected = cfg.Lie
 	}
 	if p, ok := d.(oracle.Paced); ok && p.Paced() && c != nil {
-		s.tempo.times = paceOf(c, cfg.Pace)
+		s.clock.speed = maxSpeed(c, cfg.Pace)
 	}
 	if c != nil {
 		s.omit = c.Header.Omit
 		s.probeAtEnd = c.Header.ProbeAtEnd
 		s.targetOnly = c.Header.TargetOnly
-		s.relapse = relapses(c)
+		s.goesDownAgain = goesDownAgain(c)
 		for _, st := range c.Steps() {
 			s.ownProcess = s.ownProcess || actsOnProcess(st)
 		}
@@ -98,7 +97,7 @@ func newSide(w verdict.Witness, d oracle.Driver, cfg Config, c *scenario.Case, s
 	return s
 }
 
-// adapt fits a side to a target that was probed.
+// adapt configures a side for a probed target.
 func (s *side) adapt(cfg Config, b *builder) {
 	s.server, s.builder, s.waits = cfg.Probed.Server, b, &cfg.Probed.waits
 	if cfg.retry {
@@ -106,27 +105,25 @@ func (s *side) adapt(cfg Config, b *builder) {
 	}
 }
 
-// output is what a verb produced: canonical text before folding and masks, and
-// the kind of answer it is, by which masks are chosen.
+// output is a verb's result before folding and masking. Its kind selects the masks.
 type output struct {
-	split bool // the nodes that agree asks gave different answers
+	split bool // the nodes that agree polled gave different answers
 	kind  string
 	lines []string
 	// errorReply is set when a node answered with an error.
 	errorReply bool
-	// owed is set when a reply did not come in time: it may still come.
-	owed bool
+	// replyPending is set when a reply timed out and may still arrive.
+	replyPending bool
 	// lacks is what the server does not have that the step needs.
 	lacks string
-	// exact is what nodes that agree have in common beyond what the lines show.
+	// exact holds values that the lines do not show but on which nodes must also agree.
 	exact string
 }
 
-// perform executes one step and returns the side's answer to it. Whatever goes
-// wrong is in the answer.
+// perform executes one step and returns the side's answer, which includes any fault.
 func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 	if late := s.lag.step(); late > 0 {
-		_ = pause(ctx, late, nil) // the step says that ctx has ended
+		_ = pause(ctx, late, nil) // the step reports a canceled ctx
 	}
 	start := time.Now()
 	s.trace.step(st.Step)
@@ -135,7 +132,8 @@ func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 	}
 	s.expect = st.Step.Expect
 	out, err := s.execute(ctx, st)
-	if errors.Is(err, client.ErrTooLarge) && s.witness == verdict.Target { // from the oracle it leaves nothing to compare with
+	// from the oracle it is a fault: there is nothing to compare with
+	if errors.Is(err, client.ErrTooLarge) && s.role == verdict.Target {
 		_, limit, _ := strings.Cut(err.Error(), client.ErrTooLarge.Error())
 		out, err = output{kind: out.kind, lines: []string{client.ErrTooLarge.Error() + limit}}, nil
 	}
@@ -149,23 +147,23 @@ func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 	case errors.As(err, &need):
 		a.Lacks = need.Lacks()
 	case err != nil:
-		a.Fault = s.fault(explainEnd(ctx, err))
-		s.unfit = a.Fault.Kind == verdict.FaultHarness && ctx.Err() == nil && unfit(err)
+		a.Fault = s.fault(withCause(ctx, err))
+		s.blocked = a.Fault.Kind == verdict.FaultHarness && ctx.Err() == nil && causedByServer(err)
 	}
 	a.Duration = time.Since(start)
 	s.trace.answer(a)
 	return a
 }
 
-// explainEnd adds to err why ctx has ended, where that is more than err says.
-func explainEnd(ctx context.Context, err error) error {
+// withCause adds the cause of ctx's cancellation to err, if it has a specific one.
+func withCause(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil && cause != ctx.Err() {
 		return fmt.Errorf("%w: %w", err, cause)
 	}
 	return err
 }
 
-// execute runs a step, none once ctx has ended: a case that was cut short between two steps has not passed.
+// execute runs a step. It fails if ctx is done, so that a case interrupted between two steps does not pass.
 func (s *side) execute(ctx context.Context, st *Reading) (out output, err error) {
 	switch err = cmp.Or(st.Err, ctx.Err()); {
 	case err != nil:
@@ -200,7 +198,7 @@ func (s *side) canonical(out output) *verdict.Answer {
 	return &verdict.Answer{Lines: masked, Raw: folded, Masks: used}
 }
 
-// visible quotes a line that a case could not hold: one that ends with a blank or contains a control character.
+// visible quotes a line that a case file cannot hold: one that ends with a blank or contains a control character.
 func visible(line string) string {
 	control := func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
 	if !strings.HasSuffix(line, " ") && !strings.HasSuffix(line, "\t") && !strings.ContainsFunc(line, control) {
@@ -216,14 +214,13 @@ func (f *faultError) Error() string {
 	return fmt.Sprintf("node %s: %s: %s", f.Node, f.Kind, f.Detail)
 }
 
-// after notes whether nothing but the end of its time, err, shows the fault.
+// after marks the fault as a matter of timing if err is a timeout.
 func (f *faultError) after(err error) *faultError {
 	f.Timing = client.IsTimeout(err)
 	return f
 }
 
-// fault turns an error into the fault it stands for. An error of the harness on
-// a side whose node has died is the node's fault.
+// fault converts an error to a fault. If a node of the side has died, that crash takes precedence.
 func (s *side) fault(err error) *verdict.Fault {
 	if dead := s.crashed(); dead != nil {
 		return dead
@@ -235,7 +232,7 @@ func (s *side) fault(err error) *verdict.Fault {
 	return &verdict.Fault{Kind: verdict.FaultHarness, Detail: s.names.fold(err.Error())}
 }
 
-// crashed reports the first node that ended although no step ended it.
+// crashed returns the fault of the first node that exited unexpectedly, or nil.
 func (s *side) crashed() *verdict.Fault {
 	for _, name := range s.order {
 		n := s.nodes[name]
@@ -244,7 +241,7 @@ func (s *side) crashed() *verdict.Fault {
 		}
 		select {
 		case <-n.live.Done():
-			return &verdict.Fault{Kind: verdict.FaultCrash, Node: name, Detail: s.names.fold(n.end())}
+			return &verdict.Fault{Kind: verdict.FaultCrash, Node: name, Detail: s.names.fold(n.describeExit())}
 		default:
 		}
 	}
@@ -253,7 +250,7 @@ func (s *side) crashed() *verdict.Fault {
 
 // close stops everything and returns the evidence.
 func (s *side) close() *verdict.Side {
-	ev := &verdict.Side{NodeLogs: s.retired, NodesConf: map[string][]byte{}, Ledgers: map[string][]byte{}, Makes: s.makes()}
+	ev := &verdict.Side{NodeLogs: s.retired, NodesConf: map[string][]byte{}, Ledgers: map[string][]byte{}, Makes: s.servers()}
 	for _, p := range s.puppets {
 		p.close()
 	}
@@ -272,7 +269,7 @@ func (s *side) close() *verdict.Side {
 			ev.Ledgers[s.fileName(n)] = text
 		}
 	}
-	for _, name := range s.order { // the end of one is news to the others
+	for _, name := range s.order { // only now, because stopping one node changes the others' logs and files
 		if err := s.nodes[name].live.Stop(); err != nil {
 			s.trace.note("node " + name + ": " + err.Error())
 		}

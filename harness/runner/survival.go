@@ -23,7 +23,7 @@ func (r *run) judgeSurvival(op *Reading, step *verdict.Step) {
 	if _, isReply := op.Op.(*Reply); isReply && r.unsent == 0 && slices.Equal(a.Lines, []string{"nothing"}) {
 		r.unsent = step.Line
 	}
-	if a.Fault != nil && a.Fault.Kind == verdict.FaultHarness && r.sides[0].unfit {
+	if a.Fault != nil && a.Fault.Kind == verdict.FaultHarness && r.sides[0].blocked {
 		a.Fault = nil
 	}
 	if step.Want = a.Lines; isStart(op) {
@@ -65,16 +65,16 @@ func RedisBugRemark(c *scenario.Case, step *verdict.Step, f *verdict.Fault) stri
 	return fmt.Sprintf("Redis %s fails on this input in another way: %s (%s)", bug.Version, bug.Name, bug.Effect)
 }
 
-// raiseIfCounted is the fence of a target-only case. For a server that does not count packets, it makes two round trips on a client's
-// connection instead: an event loop has then polled the link since the last write.
-func (c *call) raiseIfCounted(ctx context.Context, n *node, link string, within time.Duration) (output, error) {
+// fenceOrPing is the fence of a target-only case. For a server that does not count packets, it makes two round trips on a client connection
+// instead: by then an event loop has polled the link since the last write.
+func (c *call) fenceOrPing(ctx context.Context, n *node, link string, within time.Duration) (output, error) {
 	conn, err := n.prober(ctx)
 	if err != nil {
 		return output{}, err
 	}
 	info, err := conn.Do("CLUSTER", "INFO")
 	if err == nil && !n.uncounted && strings.Contains(string(info.Str), "cluster_stats_messages_received:") {
-		out, err := c.raise(ctx, n, link, min(within, countedWithin))
+		out, err := c.fence(ctx, n, link, min(within, countedWithin))
 		n.uncounted = slices.Equal(out.lines, []string{"nothing"})
 		return out, err
 	}

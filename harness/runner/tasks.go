@@ -7,11 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// noTask stands for a task that was never begun, so that a case can ask for one.
+// noTask is the id of a task that was never started, so that a case can ask about one.
 const noTask = "0000000000000000000000000000000000000000"
 
-// noteTask remembers the id that CLUSTER MIGRATION IMPORT answers: $a.task is the first slot migration that node a began, $a.task2 the
-// next. The id is the same at the other end of the migration, so that answers show who takes part.
+// noteTask records the id that CLUSTER MIGRATION IMPORT returns. $a.task is the first slot migration that node a started, and $a.task2 the
+// second. Both ends of a migration use the same id, so answers show which nodes take part.
 func (n *names) noteTask(actor string, args []string, v resp.Value) {
 	if len(args) < 3 || !strings.EqualFold(args[0], "cluster") || !strings.EqualFold(args[1], "migration") || !strings.EqualFold(args[2], "import") ||
 		v.Kind != resp.Bulk || len(v.Str) != len(noTask) {
@@ -41,7 +41,7 @@ func (n *names) task(actor, field string) (id string, ok bool) {
 	return noTask, isTask
 }
 
-// taskName is how the ith task of an actor is printed, from 0.
+// taskName returns the printed name of an actor's task i, counted from 0.
 func taskName(actor string, i int) string {
 	if i == 0 {
 		return "$" + actor + ".task"
@@ -49,8 +49,8 @@ func taskName(actor string, i int) string {
 	return "$" + actor + ".task" + strconv.Itoa(i+1)
 }
 
-// keepMembers reduces a list of maps, such as that of slot migrations, to lines name:value of the named members, map by map; false: v is
-// no such list.
+// keepMembers reduces a list of maps, such as the list of slot migrations, to name:value lines for the named fields, map by map. ok is
+// false if v is not a list of maps.
 func keepMembers(v resp.Value, fields []string) (lines []string, ok bool) {
 	if v.Kind != resp.Array {
 		return nil, false

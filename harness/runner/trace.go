@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// trace collects what a side leaves as evidence: a transcript for people and the
-// traffic for packet tools. It is safe for concurrent use; a nil trace drops all.
+// trace collects a side's evidence: a readable transcript, and the traffic for packet tools. It is safe for concurrent use. A nil trace
+// discards everything.
 type trace struct {
 	mu     sync.Mutex
 	start  time.Time
@@ -20,8 +20,7 @@ type trace struct {
 	size   int // bytes held in frames
 }
 
-// traceLimit bounds the traffic kept of one side of one case, in bytes. What is
-// over it is counted in the transcript, not kept.
+// traceLimit bounds the traffic kept for one side of one case, in bytes. The transcript notes when it is exceeded.
 const traceLimit = 16 << 20
 
 func newTrace() *trace { return &trace{start: time.Now()} }
@@ -49,7 +48,7 @@ func (t *trace) answer(a *verdict.Answer) {
 	}
 }
 
-// note writes a line of the harness's own into the transcript.
+// note adds a remark from the harness to the transcript.
 func (t *trace) note(text string) {
 	if t == nil {
 		return
@@ -68,7 +67,7 @@ func (t *trace) frame(src, dst string, bus bool, data []byte) {
 	defer t.mu.Unlock()
 	if t.size+len(data) > traceLimit {
 		if t.size <= traceLimit {
-			fmt.Fprintf(&t.text, "%8.3fs traffic over %d bytes is not kept from here on\n", time.Since(t.start).Seconds(), traceLimit)
+			fmt.Fprintf(&t.text, "%8.3fs traffic exceeds %d bytes; the rest is not captured\n", time.Since(t.start).Seconds(), traceLimit)
 			t.size = traceLimit + 1
 		}
 		return

@@ -5,16 +5,14 @@ import (
 	"sync"
 )
 
-// turn orders the starts of one step: a side starts its server when that of the side
-// before it is up, and needs no room of its own. A server counts its delays from its own
-// start, and how long a start takes, and waits for room, differs by seconds between a
-// process and a container of a busy machine: started together, one would be through with a
-// delay while the other's has just begun.
+// turn orders the server starts of one step. A side starts its server once the previous side's is up, and shares that side's place in the
+// start gate. A server's timers run from its own start, and on a busy machine a process and a container can take seconds apart to start. If
+// they started together, a timer could expire on one side just as it begins on the other.
 type turn struct {
-	before *turn // nil for the first
-	over   chan struct{}
-	once   sync.Once
-	room   func() // gives back what the step has of the gate, nil if nothing; set before over is closed
+	before  *turn // nil for the first side
+	over    chan struct{}
+	once    sync.Once
+	release func() // leaves the gate; nil if this side did not enter it; set before over is closed
 }
 
 func newTurn(before *turn) *turn { return &turn{before: before, over: make(chan struct{})} }
@@ -26,27 +24,26 @@ func (t *turn) end() {
 	}
 }
 
-// leave gives back the room of a step that all sides are through with; t is the last
-// side's.
+// leave releases the step's place in the gate once all sides are done. t is the last side's turn.
 func (t *turn) leave() {
 	for ; t != nil; t = t.before {
-		if t.room != nil {
-			t.room()
+		if t.release != nil {
+			t.release()
 		}
 	}
 }
 
-// hasRoom reports whether a side before has entered the gate for the step.
-func (t *turn) hasRoom() bool {
+// inGate reports whether an earlier side has entered the gate for this step.
+func (t *turn) inGate() bool {
 	for t = t.before; t != nil; t = t.before {
-		if t.room != nil {
+		if t.release != nil {
 			return true
 		}
 	}
 	return false
 }
 
-// inTurn starts a server: after the side before, and when there is room.
+// inTurn starts a server after the previous side's, once the gate admits it.
 func (s *side) inTurn(ctx context.Context, start func() error) error {
 	t := s.turn
 	if t == nil {
@@ -60,16 +57,16 @@ func (s *side) inTurn(ctx context.Context, start func() error) error {
 			return ctx.Err()
 		}
 	}
-	if s.starts != nil && t.room == nil && !t.hasRoom() {
+	if s.starts != nil && t.release == nil && !t.inGate() {
 		if err := s.enterGate(ctx); err != nil {
 			return err
 		}
-		t.room = s.starts.Leave
+		t.release = s.starts.Leave
 	}
 	return start()
 }
 
-// throughGate starts a server when there is room.
+// throughGate starts a server once the gate admits it.
 func (s *side) throughGate(ctx context.Context, start func() error) error {
 	if err := s.enterGate(ctx); err != nil {
 		return err
@@ -78,9 +75,9 @@ func (s *side) throughGate(ctx context.Context, start func() error) error {
 	return start()
 }
 
-// enterGate waits for room, which is not charged to the case.
+// enterGate waits for the gate. The wait is not charged to the case.
 func (s *side) enterGate(ctx context.Context) error {
-	s.budget.stop()
-	defer s.budget.proceed()
+	s.budget.pause()
+	defer s.budget.resume()
 	return s.starts.Enter(ctx)
 }

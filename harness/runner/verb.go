@@ -2,10 +2,10 @@ package runner
 
 import "strings"
 
-// Where says what stands first in a step of a verb.
+// Where is the kind of subject that a verb follows in a step.
 type Where string
 
-// The places of a verb.
+// These are the positions of a verb.
 const (
 	OnLine   Where = "statement" // the verb itself: "wait a within=2s"
 	OnNode   Where = "node"      // a node: "a/x recv within=1s"
@@ -21,8 +21,8 @@ type Verb struct {
 	Doc   string
 
 	read  func(r *reader) Op
-	lines bool // it takes input lines
-	fixed int  // see [Reading.Fixed]; -1: all words
+	lines bool // the verb takes input lines
+	fixed int  // see [Reading.Fixed]; -1 means all words
 }
 
 // Verbs lists every verb in the order of the documentation.
@@ -37,7 +37,7 @@ func Verbs() []*Verb {
 	}
 }
 
-// findVerb finds a verb by the word that stands for it; a bare command has none.
+// findVerb looks up a verb by its keyword. A bare command has none.
 func findVerb(where Where, name string) *Verb {
 	for _, v := range Verbs() {
 		if v.Where == where && v.Name == name && v != verbCommand {
@@ -47,7 +47,7 @@ func findVerb(where Where, name string) *Verb {
 	return nil
 }
 
-// names of all verbs at a place, for error messages.
+// verbNames lists the verbs of a position, for error messages.
 func verbNames(where Where) string {
 	var names []string
 	for _, v := range Verbs() {

@@ -10,7 +10,7 @@ import (
 
 // Agree is the op of agree.
 type Agree struct {
-	Nodes  []string // none: every one that runs
+	Nodes  []string // empty means all running nodes
 	Within time.Duration
 	Question
 }
@@ -40,7 +40,7 @@ func (op *Agree) run(ctx context.Context, c *call) (output, error) {
 		names = c.side.running()
 	}
 	if len(names) == 0 {
-		return output{}, fmt.Errorf("agree: no node runs")
+		return output{}, fmt.Errorf("agree: no node is running")
 	}
 	asks := make([]func(context.Context) (output, error), len(names))
 	for i, name := range names {
@@ -48,7 +48,7 @@ func (op *Agree) run(ctx context.Context, c *call) (output, error) {
 		if err != nil {
 			return output{}, err
 		}
-		if asks[i], err = c.asking(op.Question, n, ""); err != nil {
+		if asks[i], err = c.query(op.Question, n, ""); err != nil {
 			return output{}, err
 		}
 	}
@@ -57,7 +57,7 @@ func (op *Agree) run(ctx context.Context, c *call) (output, error) {
 	})
 }
 
-// running are the nodes that run.
+// running returns the case's nodes that are neither down nor paused.
 func (s *side) running() (names []string) {
 	for _, name := range s.order {
 		if n := s.nodes[name]; !n.down && !n.frozen && !n.peer {
@@ -67,10 +67,9 @@ func (s *side) running() (names []string) {
 	return names
 }
 
-// poll asks every node. Its output is the common answer; else, if whole is set, the
-// answers, each under the names of those who gave it. Without it the first answer that
-// is not the wanted one ends the round.
-func (c *call) poll(ctx context.Context, names []string, asks []func(context.Context) (output, error), whole bool) (output, error) {
+// poll queries every node and returns their common answer. If they disagree, it returns each distinct answer under the names of the nodes
+// that gave it. Unless queryAll is set, it returns at the first answer that is not the expected one.
+func (c *call) poll(ctx context.Context, names []string, asks []func(context.Context) (output, error), queryAll bool) (output, error) {
 	want := c.Step.Expect
 	outs := make([]output, len(names))
 	for i, ask := range asks {
@@ -80,7 +79,7 @@ func (c *call) poll(ctx context.Context, names []string, asks []func(context.Con
 		}
 		out.lines = c.side.canonical(out).Lines
 		outs[i] = out
-		if !whole && want != nil && !slices.Equal(out.lines, want) {
+		if !queryAll && want != nil && !slices.Equal(out.lines, want) {
 			return out, nil
 		}
 	}

@@ -51,8 +51,8 @@ func (op *Accept) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	real, relax := c.allow(op.Within)
-	defer relax()
+	real, restore := c.allow(op.Within)
+	defer restore()
 	nc, err := a.accept(ctx, real)
 	if errors.Is(err, context.DeadlineExceeded) {
 		if more := c.side.waiter.grant(ctx); more > 0 {
@@ -81,7 +81,7 @@ func (a *actor) accept(ctx context.Context, d time.Duration) (net.Conn, error) {
 	return a.Accept(ctx)
 }
 
-// client is the accepted connection that the step speaks on.
+// client returns the accepted connection that the step uses.
 func (c *call) client() (*client.Conn, error) {
 	a, err := c.puppet()
 	if err != nil {
@@ -120,8 +120,8 @@ func (op *ClientRecv) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	real, relax := c.allow(op.Within)
-	defer relax()
+	real, restore := c.allow(op.Within)
+	defer restore()
 	out := output{kind: "recv"}
 	end := time.Now().Add(real)
 	for got := 0; got < op.Count; {
@@ -132,11 +132,11 @@ func (op *ClientRecv) run(ctx context.Context, c *call) (output, error) {
 				v, err = cn.ReadContext(ctx, more)
 			}
 		}
-		if client.IsTimeout(err) && ctx.Err() != nil { // the read was cut short, which shows nothing
+		if client.IsTimeout(err) && ctx.Err() != nil { // the read was canceled, so it proves nothing
 			return out, ctx.Err()
 		}
 		if err != nil {
-			return clientFate(out, err)
+			return endOfInput(out, err)
 		}
 		if with == "" || slices.ContainsFunc(v.Elems, func(e resp.Value) bool { return string(e.Str) == with }) {
 			out.lines = append(out.lines, valueLines(v, nil)...)
@@ -146,8 +146,8 @@ func (op *ClientRecv) run(ctx context.Context, c *call) (output, error) {
 	return out, nil
 }
 
-// clientFate adds to an answer why no more came.
-func clientFate(out output, err error) (output, error) {
+// endOfInput appends to an answer the reason why nothing more was read.
+func endOfInput(out output, err error) (output, error) {
 	var malformed *resp.FormatError
 	switch {
 	case errors.Is(err, client.ErrClosed):
@@ -185,7 +185,7 @@ func (op *ClientSend) run(_ context.Context, c *call) (output, error) {
 		return output{}, err
 	}
 	if err := cn.Write(b); err != nil {
-		return clientFate(output{kind: "send"}, err)
+		return endOfInput(output{kind: "send"}, err)
 	}
 	return ok, nil
 }
@@ -209,12 +209,12 @@ var verbClientAnswer = &Verb{
 
 var errAnswer = errors.New("want one line of RESP such as +OK or \"-ERR no\"")
 
-func (op *ClientAnswer) check(r *rehearsal, _ string) error {
+func (op *ClientAnswer) check(r *dryRun, _ string) error {
 	_, err := op.text(r.names)
 	return err
 }
 
-// text is the line that is sent. One that a node could take for a command is none.
+// text returns the line to send. It rejects a line that a node could take for a command.
 func (op *ClientAnswer) text(n *names) (string, error) {
 	text, err := op.Text.Expand(n.lookup)
 	if err == nil && (strings.ContainsAny(text, "\r\n") || text != "" && !strings.ContainsAny(text[:1], "+-:$")) {
@@ -236,7 +236,7 @@ func (op *ClientAnswer) run(_ context.Context, c *call) (output, error) {
 		text += "\r"
 	}
 	if err := cn.Write([]byte(text + "\n")); err != nil {
-		return clientFate(output{kind: "send"}, err)
+		return endOfInput(output{kind: "send"}, err)
 	}
 	return ok, nil
 }
@@ -267,17 +267,17 @@ func (op *ClientClose) run(_ context.Context, c *call) (output, error) {
 	return ok, err
 }
 
-// awaitedClient reads the options of a verb that waits on a connection.
+// awaitedClient parses the options of a verb that waits on a connection.
 func (r *reader) awaitedClient() (within time.Duration, count int, with word) {
 	r.options("within", "count", "with")
 	r.end()
 	return r.duration("within"), r.count("count"), r.opts["with"]
 }
 
-// close ends the puppet with the connections to its client port.
+// close stops the puppet and closes the connections to its client port.
 func (a *actor) close() {
 	for _, cn := range a.conns {
 		cn.Close()
 	}
-	_ = a.Puppet.Close() // what fails here has nothing left to lose
+	_ = a.Puppet.Close() // the case is over, so an error no longer matters
 }

@@ -63,11 +63,7 @@ var verbClose = &Verb{
 }
 
 func (op *CloseLink) run(ctx context.Context, c *call) (output, error) {
-	p, err := c.puppet()
-	if err != nil {
-		return output{}, err
-	}
-	link, err := c.link(ctx, op.Link)
+	p, link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}

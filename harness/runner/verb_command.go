@@ -14,10 +14,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Command is the op of a command that a node is given and whose reply is read.
+// Command is the op that sends a command to a node and reads the reply.
 type Command struct {
 	Words  []word
-	Fields []string // of the reply that count; nil: all
+	Fields []string // the fields of the reply to keep; nil keeps all
 }
 
 var verbCommand = &Verb{
@@ -31,7 +31,7 @@ var verbCommand = &Verb{
 	fixed: 1,
 }
 
-// pipe splits words at a pipe, which wants a command before it and a field behind.
+// pipe splits words at "|", which needs a command before it and a field after it.
 func (r *reader) pipe(words []word) (command []word, fields []string) {
 	command, fields = scenario.SplitPipe(words)
 	switch {
@@ -45,7 +45,7 @@ func (r *reader) pipe(words []word) (command []word, fields []string) {
 
 func (op *Command) describe() string { return commandName(op.Words) }
 
-func (op *Command) allowed(r *rehearsal, _ string, g loopback.Guard) error {
+func (op *Command) allowed(r *dryRun, _ string, g loopback.Guard) error {
 	return r.command(g, op.Words)
 }
 
@@ -61,7 +61,7 @@ func (op *Command) run(ctx context.Context, c *call) (output, error) {
 	if lacks := n.lacksTLS(ctx, args); lacks != "" {
 		return output{lines: []string{"not sent"}, lacks: lacks}, nil
 	}
-	defer c.side.tempo.hurry(blocksFor)()
+	defer c.side.clock.accelerate(blockThreshold)()
 	out, err := n.command(ctx, c.Conn, args, op.Fields)
 	n.followPort(args, out)
 	return out, err
@@ -85,7 +85,7 @@ func (n *node) command(ctx context.Context, conn string, args, fields []string) 
 // maxPushed limits the text of the push messages that come before one reply, in bytes.
 const maxPushed = 4 << 20
 
-// answer reads the reply to args, which were sent before.
+// answer reads the reply to a command that has already been sent.
 func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string) (output, error) {
 	out := output{kind: commandKind(args)}
 	replies := 1
@@ -113,14 +113,13 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 		}
 		out.lines = append(out.lines, valueLines(v, fields)...)
 		if v.IsError() {
-			break // SUBSCRIBE and the like answer an error once
+			break // SUBSCRIBE and its relatives send only one error
 		}
 	}
 	return out, nil
 }
 
-// noReply is what a step answers when there is no reply: the connection's fate,
-// unless the node has crashed or hangs.
+// noReply returns the answer for a missing reply: what happened to the connection, or the fault if the node has crashed or hangs.
 func (n *node) noReply(ctx context.Context, out output, err error) (output, error) {
 	var malformed *resp.FormatError
 	var long *client.LongReply
@@ -136,11 +135,11 @@ func (n *node) noReply(ctx context.Context, out output, err error) (output, erro
 	case errors.Is(err, client.ErrClosed):
 		out.lines = append(out.lines, "closed")
 		return out, n.explain(ctx, nil)
-	case client.IsTimeout(err) && ctx.Err() != nil: // the read was cut short, which shows nothing
+	case client.IsTimeout(err) && ctx.Err() != nil: // the read was canceled, so it proves nothing
 		return out, ctx.Err()
 	case client.IsTimeout(err):
 		out.lines = append(out.lines, "nothing")
-		out.owed = true
+		out.replyPending = true
 		if n.down || n.frozen || n.unprobed {
 			return out, nil
 		}
@@ -150,8 +149,7 @@ func (n *node) noReply(ctx context.Context, out output, err error) (output, erro
 	}
 }
 
-// commandKind is the name by which masks know a reply: the command, and the
-// subcommand of a container command.
+// commandKind returns the name that selects the masks for a reply: the command, plus the subcommand of a container command.
 func commandKind(args []string) string {
 	kind := strings.ToUpper(args[0])
 	switch kind {
@@ -195,7 +193,7 @@ func keepFields(v resp.Value, fields []string) (resp.Value, error) {
 	return v, nil
 }
 
-// valueLines is the text form of a reply, one line an element. Kept fields stand bare.
+// valueLines returns a reply as text, one element per line. Fields selected with a pipe are not quoted.
 func valueLines(v resp.Value, fields []string) []string {
 	if fields != nil && !v.IsError() {
 		return strings.Split(string(v.Str), "\n")
@@ -216,11 +214,11 @@ var verbSend = &Verb{
 
 func (op *Send) describe() string { return "send " + commandName(op.Commands[0]) }
 
-func (op *Send) allowed(r *rehearsal, _ string, g loopback.Guard) error {
+func (op *Send) allowed(r *dryRun, _ string, g loopback.Guard) error {
 	return r.command(g, op.Commands...)
 }
 
-// bytes are the commands as they are sent.
+// bytes returns the commands in RESP.
 func (op *Send) bytes(c *call) (b []byte, err error) {
 	for _, words := range op.Commands {
 		args, err := c.expandAll(words)
@@ -251,14 +249,13 @@ func (op *Send) run(ctx context.Context, c *call) (output, error) {
 	return ok, nil
 }
 
-// allow is how long to wait for what shall come within d, with the nodes' clock
-// hurrying until relax is called: where nothing shall come, d of their clock is enough;
-// else it is a bound for a slow machine.
-func (c *call) allow(d time.Duration) (real time.Duration, relax func()) {
+// allow returns the real time to wait for something due within d, and accelerates the nodes' clock until restore is called. If the step
+// expects nothing, d on the nodes' clock is enough. Otherwise d is a real-time limit, which allows for a slow machine.
+func (c *call) allow(d time.Duration) (real time.Duration, restore func()) {
 	if slices.Contains(c.Step.Expect, "nothing") {
-		return c.side.tempo.real(d), c.side.tempo.hurry(0)
+		return c.side.clock.real(d), c.side.clock.accelerate(0)
 	}
-	return d, c.side.tempo.hurry(waitsFor)
+	return d, c.side.clock.accelerate(waitThreshold)
 }
 
 // Recv is the op of recv on a node.
@@ -289,8 +286,8 @@ func (op *Recv) run(ctx context.Context, c *call) (output, error) {
 		return output{}, err
 	}
 	out := output{kind: "recv"}
-	real, relax := c.allow(op.Within)
-	defer relax()
+	real, restore := c.allow(op.Within)
+	defer restore()
 	end := time.Now().Add(real)
 	for range op.Count {
 		v, err := conn.ReadContext(ctx, time.Until(end))
@@ -309,7 +306,7 @@ func (op *Recv) run(ctx context.Context, c *call) (output, error) {
 	return out, nil
 }
 
-// isPubSub reports whether a command is answered by one confirmation a channel.
+// isPubSub reports whether a command gets one confirmation per channel.
 func isPubSub(cmd string) bool {
 	switch strings.ToUpper(cmd) {
 	case "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE":

@@ -13,13 +13,13 @@ import (
 type Partition struct {
 	From string
 	To   []string
-	// Both is false for way=out: only what From sends is concerned.
+	// Both is false for way=out, which affects only what From sends.
 	Both bool
 	How  relay.How
-	By   time.Duration // of delay; 0 for the others, unless it is given
+	By   time.Duration // the delay; 0 if by= is absent
 }
 
-// partition reads the words of a verb that needs relays.
+// partition parses the arguments of cut, heal and delay.
 func (r *reader) partition() *Partition {
 	p, err := readPartition(r.words)
 	if err != nil {
@@ -60,13 +60,13 @@ func readPartition(words []word) (Partition, error) {
 		}
 	}
 	if len(names) < 2 {
-		return p, fmt.Errorf("want a node and those it is parted from")
+		return p, fmt.Errorf("want at least two nodes")
 	}
 	p.From, p.To = names[0], names[1:]
 	return p, nil
 }
 
-// each calls do for every direction that is concerned.
+// each calls do for every affected direction.
 func (p *Partition) each(do func(from, to string) error) error {
 	for _, to := range p.To {
 		if err := do(p.From, to); err != nil {
@@ -86,10 +86,10 @@ func (p *Partition) names() []string { return append([]string{p.From}, p.To...) 
 
 func (*Partition) needs() oracle.Capabilities { return oracle.CapConf }
 
-func (p *Partition) check(r *rehearsal, _ string) error {
+func (p *Partition) check(r *dryRun, _ string) error {
 	for _, name := range p.names() {
 		if r.puppets[name] != nil {
-			return fmt.Errorf("%s is a puppet, whose links it closes and whose answers it holds back itself", name)
+			return fmt.Errorf("%s is a puppet; use close or set auto=off instead", name)
 		}
 	}
 	return nil
@@ -104,7 +104,7 @@ func (p *Partition) run(ctx context.Context, c *call) (output, error) {
 		if n.down || n.frozen || n.auth {
 			continue
 		}
-		// The case may have given it a new id since.
+		// The case may have changed its id.
 		if err := c.side.learnID(ctx, n); err != nil {
 			return output{}, err
 		}
@@ -117,7 +117,7 @@ func (p *Partition) run(ctx context.Context, c *call) (output, error) {
 		case verbHeal:
 			return net.Heal(from, to)
 		default:
-			return net.Delay(from, to, c.side.tempo.real(p.By)) // relays have the wall's clock
+			return net.Delay(from, to, c.side.clock.real(p.By)) // relays run in real time
 		}
 	})
 }

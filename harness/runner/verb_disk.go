@@ -15,8 +15,8 @@ import (
 // diskFault is the op of disk.
 type diskFault struct {
 	state string // full, unwritable or ok
-	at    int64  // of full: the size in bytes that files can reach
-	file  string // of unwritable
+	at    int64  // for full: the file size limit in bytes
+	file  string // for unwritable
 }
 
 var verbDisk = &Verb{
@@ -88,7 +88,7 @@ func (n *node) repairDisk(disk oracle.Disk) (err error) {
 	return err
 }
 
-// unlessUnsupported is the answer of a step that only some drivers can do. With the others the case is skipped for want of what.
+// unlessUnsupported returns the answer of a step that only some drivers support. On the others the case is skipped; what names the need.
 func (n *node) unlessUnsupported(what string, err error) (output, error) {
 	if !errors.Is(err, errors.ErrUnsupported) {
 		return ok, err

@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// The packet of a fence. A node counts every packet by its type before it looks at the version, and drops one of another version without
-// asking who sent it (cluster_legacy.c:clusterProcessPacket), so that nothing but the count changes.
+// A fence is a packet with an invalid version. A node counts every packet by type before it checks the version, and then drops it without
+// looking up the sender (cluster_legacy.c:clusterProcessPacket), so only the counter changes.
 const (
 	fenceType    = bus.TypeMFStart
 	fenceVersion = "65535"
@@ -47,19 +47,19 @@ func (op *Fence) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, fmt.Errorf("fence: %w", err)
 	}
-	link, err := c.link(ctx, op.Link)
+	_, link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}
 	if c.side.targetOnly {
-		return c.raiseIfCounted(ctx, n, link, op.Within)
+		return c.fenceOrPing(ctx, n, link, op.Within)
 	}
-	return c.raise(ctx, n, link, op.Within)
+	return c.fence(ctx, n, link, op.Within)
 }
 
-// raise sends the packet of a fence and waits for its being counted. Of packets of that type which may not have been counted yet, on
-// whatever link, there can be as many as were sent: so many and one more are sent.
-func (c *call) raise(ctx context.Context, n *node, link string, within time.Duration) (output, error) {
+// fence sends fence packets and waits until the node has counted them. Earlier packets of the same type, on any link, may still be
+// uncounted, so it sends one more than there are of those.
+func (c *call) fence(ctx context.Context, n *node, link string, within time.Duration) (output, error) {
 	a, err := c.puppet()
 	if err != nil {
 		return output{}, err
@@ -78,8 +78,8 @@ func (c *call) raise(ctx context.Context, n *node, link string, within time.Dura
 	if err != nil {
 		return output{}, err
 	}
-	real, relax := c.allow(within)
-	defer relax()
+	real, restore := c.allow(within)
+	defer restore()
 	end := time.Now().Add(real)
 	err = a.Flood(ctx, link, frame, count)
 	if out, err := linkAnswer(ok, err); err != nil || out.lines[0] != ok.lines[0] {
@@ -96,7 +96,7 @@ func (c *call) raise(ctx context.Context, n *node, link string, within time.Dura
 		case a.Gone(link):
 			return output{kind: "packet", lines: []string{"closed"}}, nil
 		case time.Now().After(end):
-			a.owes(link, fenceType, count)
+			a.addUncounted(link, fenceType, count)
 			return output{kind: "packet", lines: []string{"nothing"}}, nil
 		}
 		if err := pause(ctx, interval, nil); err != nil {
@@ -105,7 +105,7 @@ func (c *call) raise(ctx context.Context, n *node, link string, within time.Dura
 	}
 }
 
-// counted is how many packets of a fence's type the node says that it has received.
+// counted returns how many packets of the fence's type the node reports having received.
 func (n *node) counted(ctx context.Context) (uint64, error) {
 	c, err := n.prober(ctx)
 	if err != nil {
@@ -128,7 +128,7 @@ func (n *node) counted(ctx context.Context) (uint64, error) {
 	return count, nil
 }
 
-// linkKey is how sent packets are kept by link: "" is mostly puppet.Out, and where it is not there is one packet more than need be.
+// linkKey returns the key for counting sent packets. The default link "" is usually puppet.Out; if not, a fence sends a spare packet.
 func linkKey(link string) string {
 	if link == "" {
 		return puppet.Out
@@ -136,14 +136,14 @@ func linkKey(link string) string {
 	return link
 }
 
-// sent notes what a puppet sends that counts as a fence does.
+// sent records a packet that the node will count like a fence.
 func (a *actor) sent(link string, frame []byte, times int) {
 	if len(frame) >= bus.HeaderLen {
-		a.owes(link, bus.View(frame).Type(), times)
+		a.addUncounted(link, bus.View(frame).Type(), times)
 	}
 }
 
-func (a *actor) owes(link string, t bus.Type, times int) {
+func (a *actor) addUncounted(link string, t bus.Type, times int) {
 	if t != fenceType {
 		return
 	}

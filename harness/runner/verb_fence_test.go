@@ -11,8 +11,8 @@ import (
 func TestFenceErrors(t *testing.T) {
 	const actors = "node a\n----\nok\n\npuppet p\n----\nok\n\n"
 	for words, want := range map[string]string{
-		"p fence within=1s":                `test/case.case:19: p fence: want one node, have 0 words`,
-		"p fence a p within=1s":            `test/case.case:19: p fence: want one node, have 2 words`,
+		"p fence within=1s":                `test/case.case:19: p fence: want one node, got 0 words`,
+		"p fence a p within=1s":            `test/case.case:19: p fence: want one node, got 2 words`,
 		"p fence b within=1s":              `test/case.case:19: p fence: no node "b" is started by this case`,
 		"p fence p within=1s":              `test/case.case:19: p fence: no node "p" is started by this case`,
 		"p fence a":                        `test/case.case:19: p fence: within= is missing`,

@@ -20,12 +20,12 @@ import (
 // StartNode is the op of node.
 type StartNode struct {
 	Name       string
-	FromOracle bool // it is the oracle's server on every side
+	FromOracle bool // it runs the oracle's server on both sides
 	Directives []Directive
-	Lines      []string // of its files, see nodeFiles
+	Lines      []string // the contents of its files; see nodeFiles
 }
 
-// Directive is a directive of a node's configuration.
+// Directive is a setting in a node's configuration.
 type Directive struct {
 	Key   string
 	Value word
@@ -71,13 +71,13 @@ func (op *StartNode) needs() (needs oracle.Capabilities) {
 	return needs
 }
 
-func (op *StartNode) check(r *rehearsal, _ string) error {
+func (op *StartNode) check(r *dryRun, _ string) error {
 	_, err := nodeFiles(op.Lines, r.names.lookup)
 	return err
 }
 
-func (op *StartNode) allowed(r *rehearsal, _ string, g loopback.Guard) error {
-	conf, _ := op.directives(r.names) // what cannot be read is not started
+func (op *StartNode) allowed(r *dryRun, _ string, g loopback.Guard) error {
+	conf, _ := op.directives(r.names) // a node with invalid arguments is never started
 	files, _ := nodeFiles(op.Lines, r.names.lookup)
 	return g.Start(conf, files)
 }
@@ -97,7 +97,7 @@ func (op *StartNode) run(ctx context.Context, c *call) (output, error) {
 	if err := c.side.unused(op.Name); err != nil {
 		return output{}, err
 	}
-	spec := oracle.NodeSpec{Name: op.Name, Shared: !c.side.ownProcess, Relapses: c.side.relapse, Pace: c.side.tempo.now()}
+	spec := oracle.NodeSpec{Name: op.Name, Shared: !c.side.ownProcess, Relapses: c.side.goesDownAgain, Pace: c.side.clock.now()}
 	driver := c.side.driver
 	if op.FromOracle {
 		driver = c.side.oracle
@@ -115,8 +115,7 @@ func (op *StartNode) run(ctx context.Context, c *call) (output, error) {
 	return c.side.startNode(ctx, driver, spec)
 }
 
-// startNode starts a server and learns its id. A server that refuses to start is
-// an answer: its identity is what the case is about.
+// startNode starts a server and learns its id. A refusal to start is an answer, not an error, because a case may be testing for it.
 func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.NodeSpec) (output, error) {
 	if driver == s.driver {
 		spec.Directives = s.accepted(spec.Directives)
@@ -142,7 +141,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 				s.trace.note(err.Error())
 				s.names.set(spec.Name, identity{addr: se.Addr, bus: se.Bus})
 				if lines := splitLines(strings.TrimSpace(exit.Log)); len(lines) > 0 {
-					s.lastWords = s.names.fold(logMessage(lines[len(lines)-1]))
+					s.lastLogLine = s.names.fold(logMessage(lines[len(lines)-1]))
 				}
 				return refusal(driver.Identity(), exit.Log), nil
 			}
@@ -156,7 +155,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	}
 	n := &node{
 		name: spec.Name, spec: spec, driver: driver, live: live, front: front,
-		names: s.names, trace: s.trace, lie: s.lie, conns: map[string]*client.Conn{}, patient: s.patient,
+		names: s.names, trace: s.trace, injected: s.injected, conns: map[string]*client.Conn{}, retryPing: s.retryPing,
 	}
 	if driver == s.driver {
 		n.missing = s.server.Missing
@@ -165,7 +164,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	}
 	n.auth = slices.ContainsFunc(spec.Directives, func(d [2]string) bool { return d[0] == "requirepass" && d[1] != "" })
 	s.nodes[spec.Name] = n
-	s.tempo.join(live)
+	s.clock.join(live)
 	s.order = append(s.order, spec.Name)
 	s.names.set(spec.Name, n.identity(""))
 	if front.IsValid() {
@@ -197,7 +196,7 @@ func (s *side) standalone(ctx context.Context, n *node) (output, error) {
 
 // accepted leaves out the tuning directives that the server refuses, and adds the one that lets a real peer sync from it at once.
 func (s *side) accepted(directives [][2]string) [][2]string {
-	if s.builder != nil && s.builder.way != asWritten {
+	if s.builder != nil && s.builder.method != asWritten {
 		directives = append([][2]string{{"repl-diskless-sync-delay", "0"}}, directives...)
 	}
 	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool {
@@ -205,7 +204,7 @@ func (s *side) accepted(directives [][2]string) [][2]string {
 	})
 }
 
-// crashAtStart makes the server's fault of an error if it is one.
+// crashAtStart returns a crash fault if err says that the server crashed, and otherwise err.
 func crashAtStart(ctx context.Context, node string, err error) error {
 	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && exit.Crashed && ctx.Err() == nil {
 		return &faultError{verdict.Fault{Kind: verdict.FaultCrash, Node: node, Detail: err.Error()}}
@@ -213,7 +212,7 @@ func crashAtStart(ctx context.Context, node string, err error) error {
 	return err
 }
 
-// learnID asks a node for its id, so that it can be called by name.
+// learnID asks a node for its id, so that the case can refer to it.
 func (s *side) learnID(ctx context.Context, n *node) error {
 	c, err := n.prober(ctx)
 	if err != nil {
@@ -227,7 +226,7 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 		id = puppet.ID(s.seed, n.name).String() // a topology hook may give it to the node
 	}
 	s.names.set(n.name, n.identity(id))
-	s.relays.know(n.name, id)
+	s.relays.register(n.name, id)
 	return nil
 }
 
@@ -248,8 +247,7 @@ func nodeID(c *client.Conn, missing client.Missing) (string, error) {
 	return "", err
 }
 
-// identity is what the others know the node by. Its bus is reached at its relay, if it
-// has one.
+// identity returns how the other actors know the node. Its bus address is that of its relay, if it has one.
 func (n *node) identity(id string) identity {
 	out := identity{id: id, addr: n.live.Addr(), bus: n.live.BusAddr()}
 	if n.front.IsValid() {
@@ -258,10 +256,10 @@ func (n *node) identity(id string) identity {
 	return out
 }
 
-// unused returns an error when an actor of that name exists.
+// unused returns an error if an actor of that name exists.
 func (s *side) unused(name string) error {
 	if _, taken := s.names.get(name); taken {
-		return fmt.Errorf("%s: an actor of that name exists", name)
+		return fmt.Errorf("%s: this name is already in use", name)
 	}
 	return nil
 }

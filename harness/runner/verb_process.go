@@ -51,11 +51,11 @@ func (op *Kill) run(_ context.Context, c *call) (output, error) {
 // Restart is the op of restart.
 type Restart struct {
 	Node string
-	// Other says that the other server of a mixed cluster takes the node's place.
+	// Other replaces the node with the other server of a mixed cluster.
 	Other bool
 }
 
-// makeOther is the value of make= by which restart asks for the other server.
+// makeOther is the value of make= that selects the other server.
 const makeOther = "other"
 
 var verbRestart = &Verb{
@@ -81,12 +81,12 @@ func (op *Restart) needs() oracle.Capabilities {
 func (op *Restart) run(ctx context.Context, c *call) (output, error) {
 	return c.onNode(op.Node, func(n *node) error {
 		n.closeConns()
-		again := func() error { return n.live.Restart(ctx) }
+		restart := func() error { return n.live.Restart(ctx) }
 		if op.Other {
-			again = func() error { return c.side.replace(ctx, n) }
+			restart = func() error { return c.side.replace(ctx, n) }
 		}
-		if err := c.side.inTurn(ctx, again); err != nil {
-			// It was killed, and the time of the case was over before it was up again: that is no crash.
+		if err := c.side.inTurn(ctx, restart); err != nil {
+			// The case timed out between the kill and the start, which is not a crash.
 			n.down = n.down || ctx.Err() != nil && n.live.Err() == nil
 			return crashAtStart(ctx, n.name, err)
 		}
@@ -142,7 +142,7 @@ func (op *Restart) names() []string { return []string{op.Node} }
 func (op *Pause) names() []string   { return []string{op.Node} }
 func (op *Resume) names() []string  { return []string{op.Node} }
 
-// onNode does something to a started node.
+// onNode applies do to a started node.
 func (c *call) onNode(name string, do func(*node) error) (output, error) {
 	n, err := c.side.node(name)
 	if err != nil {

@@ -23,9 +23,9 @@ import (
 type actor struct {
 	*puppet.Puppet
 	ports *oracle.Port
-	// uncounted is, by link, how many packets of the type of a fence were sent since the last one there.
+	// uncounted is the number of packets of the fence's type sent on each link since its last fence.
 	uncounted map[string]int
-	conns     map[string]*client.Conn // to its client port, by name
+	conns     map[string]*client.Conn // the accepted client connections, by name
 }
 
 // StartPuppet is the op of puppet.
@@ -50,9 +50,9 @@ var verbPuppet = &Verb{
 
 func (op *StartPuppet) names() []string { return []string{op.Name} }
 
-func (op *StartPuppet) check(r *rehearsal, _ string) error { return r.say(op.Name, op.Fields) }
+func (op *StartPuppet) check(r *dryRun, _ string) error { return r.setFields(op.Name, op.Fields) }
 
-func (op *StartPuppet) allowed(r *rehearsal, _ string, g loopback.Guard) error {
+func (op *StartPuppet) allowed(r *dryRun, _ string, g loopback.Guard) error {
 	return r.header(g, op.Name, op.Fields)
 }
 
@@ -67,7 +67,7 @@ func (op *StartPuppet) run(ctx context.Context, c *call) (output, error) {
 	return c.side.startPuppet(op.Name, words, loopback.In(ctx))
 }
 
-// puppet is the puppet that the step speaks to.
+// puppet returns the puppet that the step addresses.
 func (c *call) puppet() (*actor, error) {
 	if a := c.side.puppets[c.Actor]; a != nil {
 		return a, nil
@@ -75,8 +75,8 @@ func (c *call) puppet() (*actor, error) {
 	return nil, fmt.Errorf("no puppet %q has been started", c.Actor)
 }
 
-// startPuppet listens on a reserved pair of ports. Reserved means that no other
-// slotdiff takes it; should a stranger have done so, another pair is tried.
+// startPuppet listens on a reserved pair of ports. The reservation binds only other slotdiff processes; if an unrelated process has the
+// ports, another pair is tried.
 func (s *side) startPuppet(name string, words []string, guard loopback.Guard) (output, error) {
 	omit, err := bus.ParseOmit(s.omit)
 	if err != nil {
@@ -88,7 +88,7 @@ func (s *side) startPuppet(name string, words []string, guard loopback.Guard) (o
 			return output{}, fmt.Errorf("puppet %s: %w", name, err)
 		}
 		p, err := puppet.New(puppet.Config{
-			Name: name, Seed: s.seed, Port: port.Client(), Words: words, Omit: omit, Guard: guard, Lag: s.lag.packets(), Relay: s.lie.Peer, Trace: s.tracePuppet,
+			Name: name, Seed: s.seed, Port: port.Client(), Words: words, Omit: omit, Guard: guard, Lag: s.lag.packets(), Relay: s.injected.Peer, Trace: s.tracePuppet,
 		})
 		if err == nil {
 			s.puppets[name] = &actor{Puppet: p, ports: port}
@@ -102,7 +102,7 @@ func (s *side) startPuppet(name string, words []string, guard loopback.Guard) (o
 	}
 }
 
-// tracePuppet keeps the traffic of a puppet's links.
+// tracePuppet records the traffic on a puppet's links.
 func (s *side) tracePuppet(ev puppet.TraceEvent) {
 	switch ev.Kind {
 	case puppet.TraceIn:
@@ -125,9 +125,9 @@ var verbSet = &Verb{
 
 func (*Set) describe() string { return verbSet.Name }
 
-func (op *Set) check(r *rehearsal, actor string) error { return r.say(actor, op.Fields) }
+func (op *Set) check(r *dryRun, actor string) error { return r.setFields(actor, op.Fields) }
 
-func (op *Set) allowed(r *rehearsal, actor string, g loopback.Guard) error {
+func (op *Set) allowed(r *dryRun, actor string, g loopback.Guard) error {
 	return r.header(g, actor, op.Fields)
 }
 
@@ -190,7 +190,7 @@ func (op *Dial) run(ctx context.Context, c *call) (output, error) {
 	return ok, nil
 }
 
-// Packet is what a puppet is to make a packet of, beside what it says of itself.
+// Packet describes a packet to build. Its fields override those that the puppet announces.
 type Packet struct {
 	Type   word
 	Fields []word
@@ -199,7 +199,7 @@ type Packet struct {
 
 func (p *Packet) describe() string { return p.Type.String() }
 
-// build expands the words of a packet and makes it.
+// build expands the packet's words and encodes it.
 func (p *Packet) build(n *names, build func(words, lines []string) ([]byte, error)) ([]byte, error) {
 	args, err := n.expandAll(append([]word{p.Type}, p.Fields...))
 	if err != nil {
@@ -214,17 +214,17 @@ func (p *Packet) build(n *names, build func(words, lines []string) ([]byte, erro
 	return build(args, lines)
 }
 
-func (p *Packet) check(r *rehearsal, actor string) error {
+func (p *Packet) check(r *dryRun, actor string) error {
 	_, err := r.frame(actor, p)
 	return err
 }
 
-func (p *Packet) allowed(r *rehearsal, actor string, g loopback.Guard) error {
-	frame, _ := r.frame(actor, p) // what cannot be built is not sent
+func (p *Packet) allowed(r *dryRun, actor string, g loopback.Guard) error {
+	frame, _ := r.frame(actor, p) // a packet that cannot be built is never sent
 	return g.Frame(frame)
 }
 
-// packet is what the words behind the first n and the input lines say.
+// packet parses a packet from the words after the first n and from the input lines.
 func (r *reader) packet(n int) Packet {
 	if len(r.words) <= n {
 		r.fail("a packet type is missing")
@@ -237,7 +237,7 @@ func (r *reader) packet(n int) Packet {
 type SendPacket struct {
 	Packet
 	Link  word
-	Cuts  []int // where its writes end
+	Cuts  []int // the offsets at which it is split into writes
 	Times int
 }
 
@@ -265,15 +265,11 @@ var verbPuppetSend = &Verb{
 func (op *SendPacket) describe() string { return verbPuppetSend.Name + " " + op.Packet.describe() }
 
 func (op *SendPacket) run(ctx context.Context, c *call) (output, error) {
-	p, err := c.puppet()
+	p, link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}
 	frame, err := op.build(c.side.names, p.Build)
-	if err != nil {
-		return output{}, err
-	}
-	link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}
@@ -306,7 +302,7 @@ var verbPuppetRecv = &Verb{
 	read: func(r *reader) Op {
 		op := &RecvPacket{r.awaited()}
 		if len(r.words) > 1 {
-			r.fail("want one packet type, have %d words", len(r.words))
+			r.fail("want one packet type, got %d words", len(r.words))
 		}
 		if len(r.words) > 0 {
 			op.ofType(r, r.words[0])
@@ -342,8 +338,7 @@ func (op *RecvPacket) run(ctx context.Context, c *call) (output, error) {
 	return output{kind: "packet", lines: lines}, nil
 }
 
-// sections shortens a packet's text to its type and what follows its header: the number
-// of gossip entries and the kinds of extensions, in their order.
+// sections shortens a packet's text to its type, the number of gossip entries, and the extension types in order.
 func sections(lines []string) []string {
 	gossip := 0
 	var exts []string
@@ -365,15 +360,15 @@ func sections(lines []string) []string {
 
 // Awaited is a packet that a puppet waits for.
 type Awaited struct {
-	Type   *bus.Type // nil: any
-	name   string    // of the type, as the case has it
+	Type   *bus.Type // nil matches any type
+	name   string    // the type as the case spells it
 	Link   word
 	Within time.Duration
-	With   word   // text that it must have
-	Show   string // what of it is printed; empty: all
+	With   word   // text that the packet must contain
+	Show   string // the part to print; empty prints all
 }
 
-// awaited reads the options of a verb that waits for a packet.
+// awaited parses the options of a verb that waits for a packet.
 func (r *reader) awaited() Awaited {
 	r.options("within", "link", "with", "show")
 	show, given := r.text("show")
@@ -383,7 +378,7 @@ func (r *reader) awaited() Awaited {
 	return Awaited{Link: r.opts["link"], Within: r.duration("within"), With: r.opts["with"], Show: show}
 }
 
-// ofType reads the type that is waited for.
+// ofType parses the awaited packet type.
 func (w *Awaited) ofType(r *reader, name word) {
 	t, err := bus.ParseType(name.String())
 	if err != nil {
@@ -392,7 +387,7 @@ func (w *Awaited) ofType(r *reader, name word) {
 	w.Type, w.name = &t, name.String()
 }
 
-// recv waits for a packet. Without one in time the output says so.
+// recv waits for a packet. On timeout the output is "nothing".
 func (c *call) recv(ctx context.Context, w *Awaited) (puppet.Event, output, error) {
 	p, err := c.puppet()
 	if err != nil {
@@ -405,8 +400,8 @@ func (c *call) recv(ctx context.Context, w *Awaited) (puppet.Event, output, erro
 	if err != nil {
 		return puppet.Event{}, output{}, err
 	}
-	real, relax := c.allow(w.Within)
-	defer relax()
+	real, restore := c.allow(w.Within)
+	defer restore()
 	ev, err := recvWithin(ctx, p.Puppet, real, f)
 	if errors.Is(err, context.DeadlineExceeded) {
 		if more := c.side.waiter.grant(ctx); more > 0 {

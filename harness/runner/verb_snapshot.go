@@ -46,7 +46,7 @@ func (op *Snapshot) run(ctx context.Context, c *call) (output, error) {
 type view struct {
 	name   string
 	take   func(ctx context.Context, n *node) (output, error)
-	ofFile bool // of the node's
+	ofFile bool // it reads one of the node's files
 }
 
 func views() []view {
@@ -64,7 +64,7 @@ func views() []view {
 	}
 }
 
-// needs are the capabilities that a view asks for.
+// needs returns the capabilities that a view requires.
 func (v *view) needs() oracle.Capabilities {
 	if v.ofFile {
 		return oracle.CapFiles
@@ -72,7 +72,7 @@ func (v *view) needs() oracle.Capabilities {
 	return 0
 }
 
-// view is the view that a word names.
+// view looks up a view by name.
 func (r *reader) view(w word) view {
 	name := w.String()
 	for _, v := range views() {
@@ -80,7 +80,7 @@ func (r *reader) view(w word) view {
 			return v
 		}
 	}
-	r.fail("no view %q%s; there are %s", name, hint(name, viewNames()), viewNames())
+	r.fail("unknown view %q%s; want one of: %s", name, hint(name, viewNames()), viewNames())
 	return view{}
 }
 
@@ -92,7 +92,7 @@ func viewNames() string {
 	return strings.Join(names, " ")
 }
 
-// textView prints the lines of a text reply bare.
+// textView prints the lines of a text reply without quotes.
 func textView(args ...string) func(context.Context, *node) (output, error) {
 	return func(ctx context.Context, n *node) (output, error) {
 		text, err := n.ask(ctx, args...)
@@ -116,7 +116,7 @@ func confView(_ context.Context, n *node) (output, error) {
 	return output{kind: "nodes.conf", lines: splitLines(string(b))}, nil
 }
 
-// keysView lists keys by slot and name: the order of KEYS is nobody's promise.
+// keysView sorts keys by slot and name, because the order of KEYS is unspecified.
 func keysView(ctx context.Context, n *node) (output, error) {
 	c, err := n.prober(ctx)
 	if err != nil {

@@ -12,31 +12,29 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// The pause between two looks at a condition begins at pollMin and doubles, up to waitMax
-// while it is waited for and to holdMax while it must hold. For wait it bounds how late a
-// condition is seen, never whether it is; many cases wait at once, so a look every few
-// milliseconds would be what they spend their time on. A node logs most of what is waited
-// for, and what it logs ends the pause.
+// The interval between polls starts at pollMin and doubles, up to waitMax for wait and holdMax for hold. It affects how late a wait sees
+// its condition, never whether it does. Many cases wait at once, so polling every few milliseconds would dominate their CPU time. A node
+// logs most of the events that are waited for, and a new log line triggers a poll at once.
 const (
-	pollMin = 2 * time.Millisecond
-	waitMax = 160 * time.Millisecond
-	toldMax = 400 * time.Millisecond // of a node whose log says that its state has changed
-	holdMax = 50 * time.Millisecond
+	pollMin   = 2 * time.Millisecond
+	waitMax   = 160 * time.Millisecond
+	loggedMax = 400 * time.Millisecond // replaces waitMax if the node's log can be watched
+	holdMax   = 50 * time.Millisecond
 
-	trustedPoll = 400 * time.Millisecond // of a hold, see Config.TrustRecording
+	trustedPoll = 400 * time.Millisecond // for a hold; see Config.TrustRecording
 )
 
-// Question is the input line of wait, hold and agree: a command with the fields of its reply that count, or a view.
+// Question is the query of wait, hold and agree: a command with the fields to keep, or a view.
 type Question struct {
 	Words  []word
-	Fields []string // nil: all of the reply
-	view   *view    // nil: a command
+	Fields []string // nil keeps the entire reply
+	view   *view    // nil for a command
 }
 
-// question reads the input line.
+// question parses the input line.
 func (r *reader) question() (q Question) {
 	if len(r.step.Input) != 1 {
-		r.fail("want one input line, the question, have %d", len(r.step.Input))
+		r.fail("want one input line with the query, got %d", len(r.step.Input))
 		return q
 	}
 	words, _, err := scenario.ParseWords(r.step.Input[0])
@@ -64,7 +62,6 @@ func (q *Question) needs() oracle.Capabilities {
 	return q.view.needs()
 }
 
-// describe is what is asked for.
 func (q *Question) describe() string {
 	if q.view != nil {
 		return "snapshot " + q.view.name
@@ -72,25 +69,25 @@ func (q *Question) describe() string {
 	return commandName(q.Words)
 }
 
-func (q *Question) check(r *rehearsal, _ string) error {
+func (q *Question) check(r *dryRun, _ string) error {
 	_, err := r.names.expandAll(q.Words)
 	return err
 }
 
-func (q *Question) allowed(r *rehearsal, _ string, g loopback.Guard) error {
+func (q *Question) allowed(r *dryRun, _ string, g loopback.Guard) error {
 	return r.command(g, q.Words)
 }
 
 // Wait is the op of wait, and of hold.
 type Wait struct {
 	Node, Conn string
-	For        time.Duration // at most for wait, at least for hold
+	For        time.Duration // the timeout of wait, or the duration of hold
 	Question
 	always bool
 }
 
-// asked reads the words of wait and hold: the node that is asked, and how long.
-func (r *reader) asked(option string) *Wait {
+// waitArgs parses the arguments of wait and hold: the node and the duration.
+func (r *reader) waitArgs(option string) *Wait {
 	r.options(option)
 	if len(r.words) > 1 {
 		r.fail("unexpected word %q, want one node and %s=", r.words[1].String(), option)
@@ -116,7 +113,7 @@ func (op *Wait) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	ask, err := c.asking(op.Question, n, op.Conn)
+	ask, err := c.query(op.Question, n, op.Conn)
 	if err != nil {
 		return output{}, err
 	}
@@ -130,21 +127,21 @@ var verbWait = &Verb{
 	Name: "wait", Where: OnLine,
 	Usage: "wait NODE[/CONN] within=D\nCOMMAND [| FIELD ...]   or   snapshot VIEW",
 	Doc:   "Polls with the query on its input line until the answer matches the expected block, for at most D. A failure shows the last answer. When recording a step without an expected block, it takes the answer once that has been stable for a second.",
-	read:  func(r *reader) Op { return r.asked("within") },
+	read:  func(r *reader) Op { return r.waitArgs("within") },
 	lines: true, fixed: -1,
 }
 
-// eventually repeats look until it sees the expected block, at most for within, and at
-// once when the node, which may be nil, logs something. The last look is told that it is.
+// eventually calls look until it returns the expected block, for at most within. It polls at once when n, which may be nil, logs something.
+// last is true for the final call.
 func (c *call) eventually(ctx context.Context, within time.Duration, n *node, look func(ctx context.Context, last bool) (output, error)) (output, error) {
 	goal := c.side.goal(c.Step)
 	end := time.Now().Add(within)
-	defer c.side.tempo.hurry(waitsFor)()
+	defer c.side.clock.accelerate(waitThreshold)()
 	most := waitMax
-	if n.told() != nil {
-		most = toldMax
+	if n.logged() != nil {
+		most = loggedMax
 	}
-	most = c.side.tempo.real(most)
+	most = c.side.clock.real(most)
 	if c.side.lag > 0 {
 		most = pollMin
 	}
@@ -159,7 +156,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node, lo
 			}
 			over = time.Now().After(end)
 		}
-		told := n.told()
+		logged := n.logged()
 		out, err := look(ctx, over || goal.final)
 		if err != nil {
 			return out, err
@@ -182,7 +179,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node, lo
 		if goal.want == nil && time.Since(since) > time.Second && !out.split || over || goal.lead == nil && c.side.waits.hopeless(c.Step, seen, time.Since(since)) {
 			return out, nil
 		}
-		if err := pause(ctx, min(interval, max(time.Until(end), pollMin)), told); err != nil {
+		if err := pause(ctx, min(interval, max(time.Until(end), pollMin)), logged); err != nil {
 			return out, fmt.Errorf("%s: the case's deadline passed; last seen %q", c.Step.Actor, seen)
 		}
 	}
@@ -193,22 +190,22 @@ var verbHold = &Verb{
 	Usage: "hold NODE[/CONN] for=D\nCOMMAND [| FIELD ...]   or   snapshot VIEW",
 	Doc:   "Repeats the query on its input line for D. Every answer must match the expected block; the first mismatch becomes the step's answer. When recording a step without an expected block, every answer must equal the first.",
 	read: func(r *reader) Op {
-		op := r.asked("for")
+		op := r.waitArgs("for")
 		op.always = true
 		return op
 	},
 	lines: true, fixed: -1,
 }
 
-// always repeats a question for as long as it is to hold, and returns the first answer that is not as it must be, else the last.
+// always repeats a query for the given duration. It returns the first unexpected answer, or else the last answer.
 func (c *call) always(ctx context.Context, long time.Duration, ask func(context.Context) (output, error)) (output, error) {
 	want := c.Step.Expect
 	if c.side.lead != nil {
-		want = nil // the reference may say something else, but must go on saying it
+		want = nil // a foreign reference may give another answer, but must keep giving it
 	}
-	defer c.side.tempo.hurry(0)()
-	end := time.Now().Add(c.side.tempo.real(long))
-	least, most := pollMin, c.side.tempo.real(holdMax)
+	defer c.side.clock.accelerate(0)()
+	end := time.Now().Add(c.side.clock.real(long))
+	least, most := pollMin, c.side.clock.real(holdMax)
 	if c.side.trusted {
 		least, most = trustedPoll, trustedPoll
 	}
@@ -230,8 +227,8 @@ func (c *call) always(ctx context.Context, long time.Duration, ask func(context.
 	}
 }
 
-// asking puts a question to a node.
-func (c *call) asking(q Question, n *node, conn string) (ask func(context.Context) (output, error), err error) {
+// query returns a function that asks a node q.
+func (c *call) query(q Question, n *node, conn string) (ask func(context.Context) (output, error), err error) {
 	if q.view != nil {
 		return func(ctx context.Context) (output, error) { return q.view.take(ctx, n) }, nil
 	}
@@ -239,27 +236,27 @@ func (c *call) asking(q Question, n *node, conn string) (ask func(context.Contex
 	if err != nil {
 		return nil, err
 	}
-	// A question whose answer did not come in time is not asked again before it has come: each answer
-	// would be taken for that to the question after it, in this step and in those that follow.
-	var owed bool
+	// After a timeout, the query is not sent again until its reply has arrived. Otherwise every later reply on the connection would be
+	// matched with the wrong command.
+	var replyPending bool
 	return func(ctx context.Context) (out output, err error) {
-		if owed {
+		if replyPending {
 			c, err := n.conn(ctx, conn)
 			if err != nil {
 				return output{}, err
 			}
 			out, err = n.answer(ctx, c, args, q.Fields)
-			owed = out.owed
+			replyPending = out.replyPending
 			return out, err
 		}
 		out, err = n.command(ctx, conn, args, q.Fields)
-		owed = out.owed
+		replyPending = out.replyPending
 		return out, err
 	}, nil
 }
 
-// told is closed when the node next logs something; nil where its log cannot be heard.
-func (n *node) told() <-chan struct{} {
+// logged returns a channel that is closed when the node next logs something, or nil if its log cannot be watched.
+func (n *node) logged() <-chan struct{} {
 	if n == nil {
 		return nil
 	}
@@ -269,7 +266,7 @@ func (n *node) told() <-chan struct{} {
 	return nil
 }
 
-// pause waits for d, less when early is closed, or when ctx ends, which is its error.
+// pause waits for d, or until early is closed. It returns ctx's error if ctx ends first.
 func pause(ctx context.Context, d time.Duration, early <-chan struct{}) error {
 	t := time.NewTimer(d)
 	defer t.Stop()

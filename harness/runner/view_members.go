@@ -8,10 +8,8 @@ import (
 	"strings"
 )
 
-// memberView is a node's table of the cluster as far as every node must come to the same
-// one: CLUSTER NODES without its times, links, marks and "myself". Config epochs stand
-// as their rank, since an election that is held twice takes two; the numbers
-// themselves and the current epoch are in what nodes must have in common.
+// memberView is the part of CLUSTER NODES on which all nodes must converge: it has no times, link states, open slots or "myself". Config
+// epochs are shown by rank, because a repeated election uses two. The epochs themselves and the current epoch go into output.exact.
 func memberView(ctx context.Context, n *node) (output, error) {
 	text, err := n.ask(ctx, "CLUSTER", "NODES")
 	if err != nil {
@@ -38,8 +36,7 @@ func memberView(ctx context.Context, n *node) (output, error) {
 	return out, nil
 }
 
-// memberRows reads CLUSTER NODES: id, address, flags, master, config epoch and slots of
-// each node, and the rank of each epoch, from 1.
+// memberRows parses CLUSTER NODES into the id, address, flags, master, config epoch and slots of each node, and ranks the epochs from 1.
 func memberRows(text string) (rows [][]string, rank map[string]int) {
 	var seen []string
 	for _, line := range splitLines(text) {
@@ -50,7 +47,7 @@ func memberRows(text string) (rows [][]string, rank map[string]int) {
 		flags := slices.DeleteFunc(strings.Split(f[2], ","), func(s string) bool { return s == "myself" })
 		row := []string{f[0], f[1], strings.Join(flags, ","), f[3], f[6]}
 		for _, s := range f[8:] {
-			if s[0] != '[' { // an open slot is between the two nodes alone
+			if s[0] != '[' { // only the two nodes involved know of an open slot
 				row = append(row, s)
 			}
 		}
@@ -70,8 +67,7 @@ func memberRows(text string) (rows [][]string, rank map[string]int) {
 	return rows, rank
 }
 
-// shardView names for each node the first one of its shard, in the order of names, as
-// nodes.conf has them. The ids themselves are in what nodes must have in common.
+// shardView lists each node in nodes.conf with the first node of its shard, by name. The shard ids themselves go into output.exact.
 func shardView(ctx context.Context, n *node) (output, error) {
 	if err := n.save(ctx); err != nil {
 		return output{}, err

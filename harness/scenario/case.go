@@ -1,9 +1,7 @@
-// Package scenario reads and writes .case files: text in, Case out, and back.
+// Package scenario parses, formats and edits .case files.
 //
-// It checks what can be checked without running anything: the grammar, the
-// header keys, the ids of contract FR-P2C-007 and that a step speaks to
-// something the case has declared. It knows nothing of execution: no verb has a
-// meaning here, no value is expanded, no time passes.
+// It checks what it can without running anything: the grammar, the header keys, the ids of contract FR-P2C-007, and that every actor is
+// declared. It does not interpret verbs or expand references.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package scenario
@@ -19,8 +17,7 @@ import (
 // Ext is the file name extension of a case, with its dot.
 const Ext = ".case"
 
-// DefaultDeadline is the time a case may take on one side when its header
-// names none.
+// DefaultDeadline is the time limit of a case whose header sets none.
 const DefaultDeadline = 30 * time.Second
 
 // Case is one scenario file.
@@ -29,25 +26,21 @@ type Case struct {
 	// the case root ("redirect/moved_after_claim.case"). It is not part of the
 	// text.
 	Path string
-	// Loose says that the case is a file outside of the case root: its name is its
-	// path, extension and all, so that it can be found again.
+	// Loose is set for a file outside the case root. Its name is then its full path with the extension, so that it can be found again.
 	Loose bool
-	// Err is what is wrong with the file, of a case that [LoadAll] gives to be named and
-	// not to be played: it holds what could be read.
+	// Err is the parse error of a case returned by [LoadAll]. Such a case holds what could be parsed; it can be listed but not run.
 	Err error
 	// Comments holds the lines of the comment before the header, without "# ".
 	// An empty element separates paragraphs.
 	Comments []string
 	Header   Header
-	// Mix names the nodes that the oracle's server plays on the target side too,
-	// where the case is one of several that [Case.Variants] made. It is not part of
-	// the text: the steps that start those nodes say so.
+	// Mix names the nodes that run the oracle's server on the target side too, if [Case.Variants] made this case. It is not part of the
+	// text, where the steps that start those nodes carry make=oracle.
 	Mix []string
-	// Unrecorded says why the expected blocks cannot stand in for an oracle; empty where they can. It is not part of the text.
+	// Unrecorded says why the expected blocks cannot replace a live oracle, or is empty if they can. It is not part of the text.
 	Unrecorded string
-	file       *Case // of a variant: the case it was made from
-	// Sections in file order. Only the first may have an empty title: it holds
-	// the steps that precede every title.
+	file       *Case // for a variant, the case it was made from
+	// Sections are in file order. Only the first may have an empty title: it holds the steps before the first title.
 	Sections []Section
 }
 
@@ -62,19 +55,17 @@ type Header struct {
 	Class   contract.Class
 	// Reason is the reason code that the header names; see [Case.Reason].
 	Reason string
-	// Source says where in the legacy source the behaviour comes from. Free text.
+	// Source is free text that says where in Redis's source the behavior comes from.
 	Source string
-	// Needs are what a server or a machine must have for the case to run
-	// ("debug", "sim"); a need that is not met makes the verdict skip.
+	// Needs are what a server or a machine must have for the case to run ("debug", "sim"). An unmet need skips the case.
 	Needs []string
 	// Rules names the reject rules of wire/bus that the case hits.
 	Rules []string
-	// Mixes are the mixed clusters that the case is played in: each lists the nodes
-	// that the oracle's server plays on the target side too, in the order of their
-	// start. Empty: the target plays every node whose step does not say otherwise.
+	// Mixes are the mixed clusters that the case runs in. Each lists, in start order, the nodes that run the oracle's server on the target
+	// side too. If it is empty, every node runs the target unless its step says otherwise.
 	Mixes [][]string
-	// Omit is what the packets that puppets receive are shown without: what servers of one version say in nearly every
-	// packet and those of another never, so that a case can ask for the rest: "flags=0x1800 mflags=ext ext=shardid".
+	// Omit lists what is removed from the packets that puppets receive: "flags=0x1800 mflags=ext ext=shardid". It is for fields that one
+	// version sends in nearly every packet and another never does, so that a case can check the rest.
 	Omit string
 	// ProbeAtEnd ("probe: end") keeps the harness from sending commands of its own between steps. It is for cases that stall a
 	// node on purpose, or that would see those commands.
@@ -84,11 +75,9 @@ type Header struct {
 	TargetOnly bool
 	// RedisBug ("redis-bug: own-master hang 8.6.3") is the known bug of Redis that the case triggers. The zero value is none.
 	RedisBug RedisBug
-	// Recorded is the server the expected blocks come from, "redis 8.6.3".
-	// Empty: not recorded yet.
+	// Recorded is the server that the expected blocks come from, such as "redis 8.6.3". It is empty until the case is recorded.
 	Recorded string
-	// Deadline is the header's deadline. Zero: the header has none, see
-	// [Case.Deadline].
+	// Deadline is zero if the header sets none; see [Case.Deadline].
 	Deadline time.Duration
 }
 
@@ -116,8 +105,8 @@ type Step struct {
 	Comment string
 	// Input holds the lines between the first line and "----", as written.
 	Input []string
-	// Expect holds the lines after "----", without the blanks that editors leave at
-	// their ends: an answer that ends in one is written in quotes. Nil when the block is empty.
+	// Expect holds the lines after "----", without trailing blanks; an answer that ends in a blank is written in quotes. It is nil if the
+	// block is empty.
 	Expect []string
 }
 
@@ -135,9 +124,8 @@ func (c Cond) String() string {
 	return "[" + c.Name + "]"
 }
 
-// Name returns the path without the extension: "redirect/moved_after_claim". That
-// of a loose case is its whole path. A variant's is followed by its mix:
-// "mixed/meet@oracle=a,c".
+// Name returns the path without the extension: "redirect/moved_after_claim". A loose case keeps its extension, and a variant's name ends
+// with its mix: "mixed/meet@oracle=a,c".
 func (c *Case) Name() string { return c.fileName() + c.mixName() }
 
 // fileName is the name without a mix.

@@ -2,7 +2,7 @@ package scenario
 
 import "slices"
 
-// Clone copies a case so deep that its steps can be edited: no step, word or line is shared with c.
+// Clone returns a copy whose steps can be edited without changing c.
 func (c *Case) Clone() *Case {
 	out := *c
 	out.Sections = slices.Clone(c.Sections)
@@ -16,13 +16,13 @@ func (c *Case) Clone() *Case {
 	return &out
 }
 
-// Clone copies a step so deep that it can be edited.
+// Clone returns a copy that can be edited without changing s.
 func (s Step) Clone() Step {
 	s.Words, s.Input, s.Expect = slices.Clone(s.Words), slices.Clone(s.Input), slices.Clone(s.Expect)
 	return s
 }
 
-// Keep drops the steps that keep does not want, and the sections that have none left. i counts the steps of the case from 0.
+// Keep removes the steps for which keep returns false, and any sections left empty. i counts the steps of the case from 0.
 func (c *Case) Keep(keep func(i int, s *Step) bool) {
 	i := -1
 	for k := range c.Sections {
@@ -35,7 +35,7 @@ func (c *Case) Keep(keep func(i int, s *Step) bool) {
 	c.Sections = slices.DeleteFunc(c.Sections, func(s Section) bool { return len(s.Steps) == 0 })
 }
 
-// Reparse gives an edited case as its text has it, with lines.
+// Reparse formats and parses an edited case, which gives its steps line numbers.
 func (c *Case) Reparse() (*Case, error) {
 	out, err := Parse(c.Path, Format(c))
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *Case) Reparse() (*Case, error) {
 // Conditional reports whether the expected block of the step is what it waits for, and not only an answer.
 func (s *Step) Conditional() bool { return s.Actor == "wait" || s.Actor == "hold" }
 
-// Option is the value of a word key=value of the step; false: it has none.
+// Option returns the value of the step's word key=value, and whether there is one.
 func (s *Step) Option(key string) (Word, bool) {
 	for _, w := range s.Words {
 		if k, v, ok := w.KeyValue(); ok && k == key {

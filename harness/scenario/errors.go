@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// Error is one mistake in a case file.
+// Error is one error in a case file.
 type Error struct {
 	Path string
 	// Line and Col are 1-based; Col counts bytes. Zero means the whole file or line.
 	Line, Col int
 	Msg       string
-	// Hint says what to do about it, often with a near name. May be empty.
+	// Hint suggests a fix, often a similar name. It may be empty.
 	Hint string
 }
 
@@ -37,19 +37,18 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Errors is every mistake found in one file, in file order.
+// Errors is every error found in one file, in file order.
 type Errors []*Error
 
-// maxShown is how many mistakes of one file are told: a file that is no case at all
-// has one in every line.
+// maxShown limits the errors printed for one file. A file that is not a case at all has one on every line.
 const maxShown = 10
 
-// Error returns one mistake a line, and how many more there are.
+// Error returns one error per line, and the number of those omitted.
 func (l Errors) Error() string {
 	lines := make([]string, 0, maxShown+1)
 	for i, e := range l {
 		if i == maxShown {
-			lines = append(lines, (&Error{Path: e.Path, Msg: fmt.Sprintf("and %d more mistakes", len(l)-i)}).Error())
+			lines = append(lines, (&Error{Path: e.Path, Msg: fmt.Sprintf("and %d more errors", len(l)-i)}).Error())
 			break
 		}
 		lines = append(lines, e.Error())
@@ -57,7 +56,7 @@ func (l Errors) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Unwrap gives errors.As access to each mistake.
+// Unwrap gives errors.As access to each error.
 func (l Errors) Unwrap() []error {
 	out := make([]error, len(l))
 	for i, e := range l {

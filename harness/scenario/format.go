@@ -58,9 +58,9 @@ func Format(c *Case) []byte {
 
 func formatKey(key, value string) string { return fmt.Sprintf("%-*s%s", headerColumn, key+":", value) }
 
-// FormatLike is Format for a case that replaces src: the text is saved in the same form.
+// FormatLike is Format for a case that replaces src. It keeps the encoding and line endings of src.
 func FormatLike(src []byte, c *Case) []byte {
-	_, form, _ := textfile.Decode(src) // of what cannot be read the form is known too
+	_, form, _ := textfile.Decode(src) // the form is valid even if decoding fails
 	return form.Encode(Format(c))
 }
 

@@ -8,9 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 )
 
-// Generate returns a well-formed case made from chance alone: it parses, and it
-// uses every part of the grammar, but it is no test of anything. It exists to
-// hold parser and formatter against each other.
+// Generate returns a random well-formed case. It uses every part of the grammar but tests nothing; it is for round-trip tests of the parser
+// and the formatter.
 func Generate(r *rand.Rand) *Case {
 	g := generator{r}
 	c := &Case{Comments: g.comment(), Header: g.header()}

@@ -96,7 +96,7 @@ func (p *parser) header() {
 			}
 			p.fail(1, hint, "unknown header key %q", key)
 		case seen[key] > 0:
-			p.fail(1, "", "header key %q stands on line %d already", key, seen[key])
+			p.fail(1, "", "header key %q is already set on line %d", key, seen[key])
 		case value == "":
 			p.fail(1, "leave the key out if it has no value", "header key %q has no value", key)
 			seen[key] = p.at + 1
@@ -108,7 +108,7 @@ func (p *parser) header() {
 	p.checkContract(seen)
 }
 
-// checkContract holds scenario, row and reason against each other.
+// checkContract verifies that scenario, row and reason are consistent.
 func (p *parser) checkContract(seen map[string]int) {
 	h := &p.c.Header
 	s, ok := contract.ScenarioByID(h.Scenario)
@@ -136,7 +136,7 @@ func (p *parser) checkContract(seen map[string]int) {
 	if h.Reason == "" || h.Reason == s.Reason || h.Reason == contract.ReasonGeneral || s.Row == "B12" && h.Reason == contract.ReasonBudgetExhausted {
 		return
 	}
-	p.failAt(seen["reason"], 0, "reason: "+s.Reason, "reason %q is not that of scenario %s", h.Reason, h.Scenario)
+	p.failAt(seen["reason"], 0, "reason: "+s.Reason, "reason %q does not belong to scenario %s", h.Reason, h.Scenario)
 }
 
 func setScenario(p *parser, h *Header, v string, col int) {
@@ -170,7 +170,7 @@ func setAnchors(p *parser, h *Header, v string, col int) {
 		case !ok || a.ID != id:
 			p.fail(col, "anchors: A01 to A30, separated by blanks", "unknown anchor %q", id)
 		case slices.Contains(h.Anchors, id):
-			p.fail(col, "", "anchor %s stands twice", id)
+			p.fail(col, "", "anchor %s is listed twice", id)
 		default:
 			h.Anchors = append(h.Anchors, id)
 		}
@@ -183,7 +183,7 @@ func setClass(p *parser, h *Header, v string, col int) {
 	}
 }
 
-// setReason leaves it to checkContract, which knows the scenario, to say what is right.
+// setReason does not validate; checkContract does, because it knows the scenario.
 func setReason(p *parser, h *Header, v string, col int) { h.Reason, p.reasonCol = v, col }
 
 func setNeeds(p *parser, h *Header, v string, col int) {
@@ -194,7 +194,7 @@ func setRules(p *parser, h *Header, v string, col int) {
 	h.Rules = p.nameList(v, col, "rule")
 }
 
-// nameList splits a list of condition-like names and refuses doubles.
+// nameList splits a list of condition-like names and rejects duplicates.
 func (p *parser) nameList(v string, col int, what string) []string {
 	var out []string
 	for n := range strings.FieldsSeq(v) {
@@ -202,7 +202,7 @@ func (p *parser) nameList(v string, col int, what string) []string {
 		case !isCondName(n):
 			p.fail(col, "", "bad %s %q", what, n)
 		case slices.Contains(out, n):
-			p.fail(col, "", "%s %s stands twice", what, n)
+			p.fail(col, "", "%s %s is listed twice", what, n)
 		default:
 			out = append(out, n)
 		}

@@ -4,8 +4,7 @@ import (
 	"slices"
 )
 
-// operands says what the words after a keyword are, as far as a name must have
-// been declared.
+// operands says which words after a keyword must be declared names.
 type operands int
 
 const (
@@ -15,8 +14,7 @@ const (
 	all               // every word without "=" is a declared name
 )
 
-// keywords are first words that are no actor. A verb of the runner that is no
-// puppet verb must stand here.
+// keywords are the first words of a step that are not actors. Every statement verb of the runner must be listed here.
 var keywords = map[string]operands{
 	"node":     declares,
 	"puppet":   declares,
@@ -34,8 +32,7 @@ var keywords = map[string]operands{
 	"advance":  none,
 }
 
-// Keywords returns the first words that are no actor, sorted. They cannot be
-// names of nodes or puppets.
+// Keywords returns the first words of a step that are not actors, sorted. They cannot be names of nodes or puppets.
 func Keywords() []string {
 	out := make([]string, 0, len(keywords))
 	for k := range keywords {

@@ -91,8 +91,9 @@ func lexWord(s string) (w Word, n int, err *Error) {
 				i += n
 				continue
 			}
-			if r, n := utf8.DecodeRuneInString(s[i:]); r >= utf8.RuneSelf && unicode.IsSpace(r) { // of a web page or a word processor
-				return Word{}, 0, &Error{Col: i + 1, Msg: fmt.Sprintf("blank of another kind (%U): type an ordinary one, or %s", r, appendWord(nil, Lit(s[i:i+n])))}
+			// pasted from a web page or a word processor
+			if r, n := utf8.DecodeRuneInString(s[i:]); r >= utf8.RuneSelf && unicode.IsSpace(r) {
+				return Word{}, 0, &Error{Col: i + 1, Msg: fmt.Sprintf("non-ASCII space (%U): use an ordinary space, or write %s", r, appendWord(nil, Lit(s[i:i+n])))}
 			}
 			lit = append(lit, s[i])
 			i++
@@ -105,9 +106,8 @@ func lexWord(s string) (w Word, n int, err *Error) {
 	return w, i, nil
 }
 
-// unescape reads one byte of a "..." word, which may be an escape sequence.
-// A lone backslash at the end stands for itself; the missing quote is then found
-// by the caller.
+// unescape reads one byte of a "..." word, which may be an escape sequence. A trailing backslash is literal; the caller then reports the
+// missing quote.
 func unescape(s string) (b byte, n int) {
 	if s[0] != '\\' || len(s) == 1 {
 		return s[0], 1

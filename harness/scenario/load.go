@@ -12,8 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/textfile"
 )
 
-// Load parses every .case file below the root of fsys, sorted by path. Mistakes
-// of all files are joined; the cases that parsed are returned with them.
+// Load parses every .case file below the root of fsys, sorted by path. It returns the cases that parsed, and the joined errors of the rest.
 func Load(fsys fs.FS) ([]*Case, error) {
 	all, err := LoadAll(fsys)
 	var cases []*Case
@@ -28,8 +27,7 @@ func Load(fsys fs.FS) ([]*Case, error) {
 	return cases, errors.Join(append(errs, err)...)
 }
 
-// LoadAll is Load for those who go on where a file has mistakes: it is among the cases,
-// with [Case.Err]. The error is about the folder.
+// LoadAll is like Load, but also returns the files that do not parse, with [Case.Err] set. Its error is about the directory.
 func LoadAll(fsys fs.FS) ([]*Case, error) {
 	var cases []*Case
 	err := fs.WalkDir(fsys, ".", func(name string, d fs.DirEntry, err error) error {
@@ -60,8 +58,7 @@ func load(fsys fs.FS, name string) *Case {
 // MaxSize is the size of the largest case file, in bytes.
 const MaxSize = 16 << 20
 
-// LoadFile parses one file of the operating system. The path of the case is the
-// file's as given, with slashes.
+// LoadFile parses one file on disk. The case's path is the given one, with forward slashes.
 func LoadFile(file string) (*Case, error) {
 	src, err := textfile.ReadAtMost(file, MaxSize)
 	if err != nil {
@@ -70,6 +67,5 @@ func LoadFile(file string) (*Case, error) {
 	return Parse(filepath.ToSlash(file), src)
 }
 
-// IsFile reports whether a word of the command line names a file of a case: what it
-// is called tells, in letters of any size.
+// IsFile reports whether a command-line argument names a case file, judging by its extension, case-insensitively.
 func IsFile(name string) bool { return strings.EqualFold(path.Ext(filepath.ToSlash(name)), Ext) }

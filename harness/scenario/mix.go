@@ -6,18 +6,17 @@ import (
 	"strings"
 )
 
-// The word of a node step that says whose server plays the node on the target side.
+// make=oracle in a node step selects the server that the node runs on the target side.
 const (
 	MakeKey = "make"
-	// MakeOracle is its only value: the server that the oracle side is made of.
+	// MakeOracle is the only value: the oracle's server.
 	MakeOracle = "oracle"
 )
 
-// mixMark stands between the name of a file and the mix of a variant.
+// mixMark separates the file name from the mix in the name of a variant.
 const mixMark = "@oracle="
 
-// SplitMix splits the name of a case into that of its file and its mix, which is
-// empty where the name has none.
+// SplitMix splits a case name into its file name and its mix, which may be empty.
 func SplitMix(name string) (file, mix string) {
 	file, mix, _ = strings.Cut(name, mixMark)
 	return file, mix
@@ -30,9 +29,8 @@ func (c *Case) mixName() string {
 	return mixMark + strings.Join(c.Mix, ",")
 }
 
-// Variants returns a case for each mix that the header names, or c alone where it
-// names none. A variant says make=oracle where it starts the nodes of its mix and
-// has no header key mixes, so that its text stands for itself; its steps keep their lines.
+// Variants returns a case for each mix in the header, or just c if there are none. A variant is self-contained: it has make=oracle on the
+// nodes of its mix and no mixes key. Its steps keep their line numbers.
 func (c *Case) Variants() []*Case {
 	if len(c.Header.Mixes) == 0 || c.Err != nil {
 		return []*Case{c}
@@ -44,8 +42,8 @@ func (c *Case) Variants() []*Case {
 	return out
 }
 
-// EveryVariant is Variants with every mix there is: the fewer nodes of the oracle's in
-// it, the earlier. Where the header names none it is c alone.
+// EveryVariant is like Variants, but returns every possible mix, those with the fewest oracle nodes first. It returns just c if the header
+// has no mixes.
 func (c *Case) EveryVariant() []*Case {
 	if len(c.Header.Mixes) == 0 || c.Err != nil {
 		return []*Case{c}
@@ -77,7 +75,7 @@ func (c *Case) variant(mix []string) *Case {
 	return v
 }
 
-// nodes are the names of the nodes in the order of their start.
+// nodes returns the names of the nodes in start order.
 func (c *Case) nodes() []string {
 	var out []string
 	for _, s := range c.Steps() {
@@ -88,13 +86,13 @@ func (c *Case) nodes() []string {
 	return out
 }
 
-// Mixes says in which mixed clusters cases are played.
+// Mixes selects the mixed clusters in which cases run.
 type Mixes string
 
 // The choices of mixes.
 const (
-	MixesListed Mixes = "listed" // those that headers name
-	MixesAll    Mixes = "all"    // every assignment of makes to the nodes, of the cases whose headers name any
+	MixesListed Mixes = "listed" // the mixes in each header
+	MixesAll    Mixes = "all"    // every assignment of servers to nodes, for cases that have mixes
 )
 
 // Of returns the variants of every case, in the order of cases.
@@ -110,8 +108,7 @@ func (m Mixes) Of(cases []*Case) []*Case {
 	return out
 }
 
-// Files returns the cases as their files have them, in place of any of their variants:
-// each once, in the order of the first.
+// Files replaces variants with the cases they were made from. Each appears once, in order of first appearance.
 func Files(cases []*Case) []*Case {
 	var out []*Case
 	for _, c := range cases {
@@ -125,8 +122,7 @@ func Files(cases []*Case) []*Case {
 	return out
 }
 
-// FromOracle reports whether the step starts a node that the oracle's server plays on
-// every side.
+// FromOracle reports whether the step starts a node that runs the oracle's server on both sides.
 func (s *Step) FromOracle() bool {
 	if _, ok := s.startsNode(); !ok {
 		return false
@@ -160,8 +156,8 @@ func formatMixes(mixes [][]string) string {
 	return strings.Join(words, " ")
 }
 
-// checkMixes holds the mixes against the nodes of the case, when all are known. Each
-// mix has one way to be written, so that names of variants are unique and stay.
+// checkMixes validates the mixes once all nodes of the case are known. Each mix has only one spelling, so that the names of variants are
+// unique and stable.
 func (p *parser) checkMixes() {
 	if p.mixesAt == 0 {
 		return
@@ -170,7 +166,7 @@ func (p *parser) checkMixes() {
 	for _, s := range p.c.Steps() {
 		if s.FromOracle() {
 			name, _ := s.startsNode()
-			p.failAt(s.Line, 1, "", "node %s: %s= and the header key mixes exclude each other", name, MakeKey)
+			p.failAt(s.Line, 1, "", "node %s: %s= cannot be combined with the header key mixes", name, MakeKey)
 		}
 	}
 	seen := map[string]bool{}
@@ -185,11 +181,11 @@ func (p *parser) checkMixes() {
 		at := func(a string) int { return slices.Index(nodes, a) }
 		switch {
 		case seen[word]:
-			p.failAt(p.mixesAt, 0, "", "mix %s stands twice", word)
+			p.failAt(p.mixesAt, 0, "", "mix %s is listed twice", word)
 		case !slices.IsSortedFunc(mix, func(a, b string) int { return at(a) - at(b) }):
-			p.failAt(p.mixesAt, 0, "", "mix %s: the nodes of a mix stand in the order in which they start", word)
+			p.failAt(p.mixesAt, 0, "", "mix %s: list the nodes in the order in which they start", word)
 		case len(slices.Compact(slices.Clone(mix))) < len(mix):
-			p.failAt(p.mixesAt, 0, "", "mix %s: a node stands twice", word)
+			p.failAt(p.mixesAt, 0, "", "mix %s: a node is listed twice", word)
 		case len(mix) == len(nodes):
 			p.failAt(p.mixesAt, 0, "", "mix %s leaves no node to the target", word)
 		}

@@ -89,9 +89,9 @@ func TestMistakesOfMixes(t *testing.T) {
 		"a,d":     `mix a,d: the case starts no node "d" (nodes: a b c)`,
 		"p":       `mix p: the case starts no node "p"`,
 		"a,":      `mix a,: the case starts no node ""`,
-		"a b a":   "mix a stands twice",
-		"a,c,b":   "mix a,c,b: the nodes of a mix stand in the order in which they start",
-		"a,a":     "mix a,a: a node stands twice",
+		"a b a":   "mix a is listed twice",
+		"a,c,b":   "mix a,c,b: list the nodes in the order in which they start",
+		"a,a":     "mix a,a: a node is listed twice",
 		"b a,b,c": "mix a,b,c leaves no node to the target",
 	} {
 		_, err := Parse("x/y.case", []byte(withMixes(mixes)))
@@ -100,7 +100,7 @@ func TestMistakesOfMixes(t *testing.T) {
 		}
 	}
 	src := strings.Replace(withMixes("a"), "node b", "node b make=oracle", 1)
-	if _, err := Parse("x/y.case", []byte(src)); err == nil || !strings.Contains(err.Error(), "node b: make= and the header key mixes exclude each other") {
+	if _, err := Parse("x/y.case", []byte(src)); err == nil || !strings.Contains(err.Error(), "node b: make= cannot be combined with the header key mixes") {
 		t.Errorf("mixes beside make=: %v", err)
 	}
 	if !slices.Contains(HeaderKeys(), "mixes") {

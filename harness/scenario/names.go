@@ -7,8 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/suggest"
 )
 
-// checkNames makes sure that a step speaks to and of what the case has declared
-// by then.
+// checkNames verifies that a step uses only actors that are already declared.
 func (p *parser) checkNames(s *Step, col int) {
 	actor, conn, named := strings.Cut(s.Actor, "/")
 	kind, isKeyword := keywords[s.Actor]
@@ -20,7 +19,7 @@ func (p *parser) checkNames(s *Step, col int) {
 	case !p.declared[actor]:
 		p.fail(col, p.nameHint(actor, true), "%q is neither a keyword nor declared here", actor)
 	case len(s.Words) == 0:
-		p.fail(col, "", "%s has nothing to do", s.Actor)
+		p.fail(col, "", "%s needs a command or a verb", s.Actor)
 	}
 	for _, w := range s.Words {
 		for _, part := range w.Parts {
@@ -82,13 +81,13 @@ func (p *parser) checkRefs(line string) {
 	}
 }
 
-// nameHint proposes a near name, else lists what is declared.
+// nameHint suggests a similar name, or else lists the declared ones.
 func (p *parser) nameHint(got string, orKeyword bool) string {
 	names := p.names
 	if orKeyword {
 		names = append(Keywords(), names...)
 	}
-	// A name of one letter is near every other; the list helps more.
+	// Every one-letter name is close to every other, so the list helps more.
 	if hint := suggest.DidYouMean(got, names); hint != "" && len(got) > 1 {
 		return hint
 	}

@@ -12,13 +12,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/textfile"
 )
 
-// separator stands between a step and its expected block.
+// separator is the line between a step and its expected block.
 const separator = "----"
 
-// Parse reads one case. path is kept as [Case.Path] and stands in errors; it is
-// not opened. The error, if any, is of type [Errors] and holds every mistake
-// that could be found without guessing; the case is then nil. src may have any form
-// that package textfile reads.
+// Parse parses one case. path is stored as [Case.Path] and used in errors; it is not opened. On failure the case is nil, and the error is
+// an [Errors] with every error that could be found without guessing. src may have any encoding that package textfile reads.
 func Parse(path string, src []byte) (*Case, error) {
 	c := parse(path, src)
 	if c.Err != nil {
@@ -27,7 +25,7 @@ func Parse(path string, src []byte) (*Case, error) {
 	return c, nil
 }
 
-// parse is Parse, but gives what could be read of a case that has mistakes.
+// parse is like Parse, but also returns what it could read of an invalid case.
 func parse(path string, src []byte) *Case {
 	p := &parser{c: &Case{Path: path}, declared: map[string]bool{}}
 	p.file(src)
@@ -81,7 +79,7 @@ func (p *parser) more() bool { return p.at < len(p.lines) }
 // cur is the current line without trailing blanks.
 func (p *parser) cur() string { return strings.TrimRight(p.lines[p.at], " \t") }
 
-// fail notes a mistake on the current line.
+// fail records an error on the current line.
 func (p *parser) fail(col int, hint, format string, args ...any) {
 	p.failAt(p.at+1, col, hint, format, args...)
 }
@@ -90,8 +88,7 @@ func (p *parser) failAt(line, col int, hint, format string, args ...any) {
 	p.errs = append(p.errs, &Error{Path: p.c.Path, Line: line, Col: col, Msg: fmt.Sprintf(format, args...), Hint: hint})
 }
 
-// checkBytes refuses what no line of a case may hold: control characters but tab,
-// bytes that are no UTF-8.
+// checkBytes rejects invalid UTF-8, and control characters other than tab.
 func (p *parser) checkBytes(src []byte) bool {
 	for i, line := range bytes.Split(src, []byte("\n")) {
 		for col := 0; col < len(line); {
@@ -100,7 +97,7 @@ func (p *parser) checkBytes(src []byte) bool {
 			case r == '\r':
 				p.failAt(i+1, col+1, `write it as \r in "..."`, "carriage return within a line")
 			case r == utf8.RuneError && n <= 1:
-				p.failAt(i+1, col+1, fmt.Sprintf(`save the file as UTF-8; a byte that is meant is \x%02x in "..."`, line[col]), "byte 0x%02x is not UTF-8", line[col])
+				p.failAt(i+1, col+1, fmt.Sprintf(`save the file as UTF-8, or write the byte as \x%02x in "..."`, line[col]), "byte 0x%02x is not UTF-8", line[col])
 			case unicode.IsControl(r) && r != '\t':
 				p.failAt(i+1, col+1, `write it as an escape in "..."`, "control character %U", r)
 			}
@@ -274,8 +271,7 @@ func (p *parser) firstLine(s *Step) {
 	p.checkNames(s, i+1)
 }
 
-// isCondName allows what names a need: letters, digits and ".", "-", "_", "=",
-// "<", ">", ":", "@", "/".
+// isCondName reports whether s can name a need: it has only letters, digits and ".", "-", "_", "=", "<", ">", ":", "@", "/".
 func isCondName(s string) bool {
 	for _, r := range s {
 		if !(unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune(".-_=<>:@/", r)) {

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/suggest"
 )
 
-// idPattern matches a short or full id of the contract, in any case of letters.
+// idPattern matches a short or full contract id, case-insensitively.
 var idPattern = regexp.MustCompile(`^(?i:` + contract.Packet + `-)?([abeuABEU][0-9]{2,3})$`)
 
 // Select returns the cases that any of the patterns matches, in their order. No
@@ -24,10 +24,9 @@ var idPattern = regexp.MustCompile(`^(?i:` + contract.Packet + `-)?([abeuABEU][0
 //	redirect/*  **/moved*   a path glob: * does not cross "/", ** does
 //	moved_after_claim       a file name, if no folder is given
 //
-// and what selects a case selects all its variants, of which a name with a mix,
-// mixed/meet@oracle=a, selects one.
+// A pattern that selects a case selects all its variants. A name with a mix, such as mixed/meet@oracle=a, selects one.
 //
-// A pattern that matches nothing is an error that proposes near names.
+// A pattern that matches nothing is an error that suggests similar names.
 func Select(cases []*Case, patterns []string) ([]*Case, error) {
 	var all []string
 	for _, p := range patterns {
@@ -78,7 +77,7 @@ func matcher(pattern string) (func(*Case) bool, error) {
 			id = "E" + id[1:]
 		}
 		return func(c *Case) bool {
-			unreadable := c.Err != nil && (c.Header.Scenario == "" || len(c.Header.Anchors) == 0) // may be meant
+			unreadable := c.Err != nil && (c.Header.Scenario == "" || len(c.Header.Anchors) == 0) // it might match
 			return tagged(c) || unreadable
 		}, nil
 	}
@@ -131,7 +130,7 @@ func globRegexp(glob string) (*regexp.Regexp, error) {
 	return regexp.Compile(b.String() + "$")
 }
 
-// missing says that a pattern matches nothing, and what is near it.
+// missing explains that a pattern matches nothing, and suggests similar names.
 func missing(pattern string, cases []*Case) string {
 	var names []string
 	seen := map[string]bool{}

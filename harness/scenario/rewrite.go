@@ -8,14 +8,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/textfile"
 )
 
-// Rewrite returns src with expected blocks replaced: expect maps the line of a
-// step ([Step.Line]) to its new block. Everything else, down to blanks and
-// comments, stays as it is, and so does the form in which the file is saved; blocks
-// that are not named stay too. A block of no lines makes the block empty.
+// Rewrite returns src with expected blocks replaced. expect maps the line of a step ([Step.Line]) to its new block, which may be empty.
+// Everything else is preserved, including whitespace, comments, the encoding and the other blocks.
 //
-// It is an error if src does not parse, if a line is not that of a step, or if a
-// new line is blank, is the separator, ends with a blank or holds a line end, for it
-// would not read back.
+// It is an error if src does not parse, or if a line number is not that of a step. So is a new line that would not parse back: one that is
+// blank, is the separator, ends with a blank or contains a newline.
 func Rewrite(path string, src []byte, expect map[int][]string) ([]byte, error) {
 	c, err := Parse(path, src)
 	if err != nil {
@@ -33,7 +30,7 @@ func Rewrite(path string, src []byte, expect map[int][]string) ([]byte, error) {
 		done++
 		for _, l := range block {
 			if trimmed := strings.TrimRight(l, " \t"); trimmed == "" || trimmed == separator || trimmed != l || strings.ContainsAny(l, "\r\n") {
-				return nil, &Error{Path: path, Line: s.Line, Msg: fmt.Sprintf("expected line %q would not read back", l)}
+				return nil, &Error{Path: path, Line: s.Line, Msg: fmt.Sprintf("expected line %q cannot be stored in a case file", l)}
 			}
 		}
 		start := s.Line + len(s.Input) + 1 // after first line, input lines and separator

@@ -95,7 +95,7 @@ func (r *retries) confirm(ctx context.Context, group []int) {
 			if confirmed && failed(res) {
 				r.failed.Store(true)
 			}
-			if res.Unsteady() != "" {
+			if res.Flaky() != "" {
 				flaky++
 			}
 		}

@@ -76,8 +76,8 @@ func TestAgain(t *testing.T) {
 			if r.Again != nil {
 				again = r.Again.String()
 			}
-			if r.Verdict != tc.want || again != tc.again || r.Unsteady() != tc.unsteady || d.starts != tc.starts {
-				t.Errorf("%s, again %q, unsteady %q, %d starts; want %s, %q, %q, %d", r.Verdict, again, r.Unsteady(), d.starts, tc.want, tc.again, tc.unsteady, tc.starts)
+			if r.Verdict != tc.want || again != tc.again || r.Flaky() != tc.unsteady || d.starts != tc.starts {
+				t.Errorf("%s, again %q, unsteady %q, %d starts; want %s, %q, %q, %d", r.Verdict, again, r.Flaky(), d.starts, tc.want, tc.again, tc.unsteady, tc.starts)
 			}
 			want := []string{"finished " + string(tc.want)}
 			if tc.again != "" {
@@ -161,7 +161,7 @@ func TestAgainKnowsChance(t *testing.T) {
 	cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Again{Plays: 3, Cause: func(*scenario.Case, *verdict.Result) string { return "one" }}}
 	plays := 0
 	for i, r := range runner.RunAll(t.Context(), cases, cfg, 1, runner.Events{}) {
-		if r.Unsteady() == "" {
+		if r.Flaky() == "" {
 			t.Fatalf("case %d: %s, again %v", i, r.Verdict, r.Again)
 		}
 		plays += r.Again.Plays

@@ -18,7 +18,7 @@ import (
 	"strings"
 )
 
-// Name is the module's file in the directory of a node, Path the value of loadmodule.
+// Name is the module's file name in a node's directory, and Path is the value for loadmodule.
 const (
 	Name = "slotdiff.so"
 	Path = "./" + Name
@@ -27,8 +27,8 @@ const (
 //go:embed slotdiff.c.txt
 var source string
 
-// ErrNoCompiler says that there is nothing that could build the module.
-var ErrNoCompiler = errors.New("there is no C compiler on the PATH (cc), which builds the module " + Name)
+// ErrNoCompiler means that the module cannot be built on this machine.
+var ErrNoCompiler = errors.New("no C compiler (cc) on PATH to build the module " + Name)
 
 // Build returns the module for this machine. It is kept in the user's cache directory.
 func Build(ctx context.Context) ([]byte, error) {

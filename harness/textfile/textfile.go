@@ -1,7 +1,7 @@
-// Package textfile reads text as people's editors and tools save it: with a byte-order mark, in UTF-16, with the line
-// ends of Windows or of old Macs. Every reader of text that a user hands over begins here.
+// Package textfile reads text as editors and tools save it: with a byte-order mark, in UTF-16, or with Windows or classic Mac line endings.
+// All text that a user supplies is read through it.
 //
-// It refuses to guess code pages: bytes that are no UTF-8 stay as they are, for a reader that knows the place to name.
+// It does not guess code pages. Invalid UTF-8 is passed through, so that the parser can report its position.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package textfile
@@ -21,9 +21,10 @@ import (
 type Form struct {
 	// Mark is true for a text that begins with a byte-order mark.
 	Mark bool
-	// Order is that of a text in UTF-16, nil for one in UTF-8.
+	// Order is the byte order of UTF-16. It is nil for UTF-8.
 	Order binary.AppendByteOrder
-	// LineEnd is what its first line ends with, "\n" for a text of one line.
+	// LineEnd is the ending of the first line, or "
+	// " if there is only one line.
 	LineEnd string
 }
 
@@ -32,8 +33,9 @@ const (
 	mark         = '\uFEFF'
 )
 
-// Decode returns a text in UTF-8 without a mark, whose lines end with \n, and the form it had. A \r that ends no
-// line stays. The error says why UTF-16 cannot be read.
+// Decode returns a text as UTF-8 with
+//
+//	line endings and no byte-order mark, and its original form. A \r that does not end a line is kept. The error is for invalid UTF-16.
 func Decode(b []byte) ([]byte, Form, error) {
 	f := Form{LineEnd: lf, Order: orderOf(b)}
 	if f.Order != nil {
@@ -88,7 +90,7 @@ func ReadAtMost(name string, limit int64) ([]byte, error) {
 	return b, err
 }
 
-// Encode returns a text that Decode could have returned in the form f: what is changed in a file stays in its form.
+// Encode is the inverse of Decode, so that an edited file keeps its form.
 func (f Form) Encode(text []byte) []byte {
 	if f.LineEnd != lf && f.LineEnd != "" {
 		text = bytes.ReplaceAll(text, []byte(lf), []byte(f.LineEnd))
@@ -106,7 +108,7 @@ func (f Form) Encode(text []byte) []byte {
 	return out
 }
 
-// orderOf tells UTF-16 by its mark, or by the zero that stands beside a first letter of ASCII: no text in UTF-8 has one.
+// orderOf detects UTF-16 by its byte-order mark, or by the zero byte of an initial ASCII character, which UTF-8 text never has.
 func orderOf(b []byte) binary.AppendByteOrder {
 	switch {
 	case len(b) < 2:
@@ -121,9 +123,9 @@ func orderOf(b []byte) binary.AppendByteOrder {
 
 func fromUTF16(b []byte, order binary.AppendByteOrder) ([]byte, error) {
 	if len(b)%2 != 0 {
-		return nil, errors.New("text in UTF-16 has an odd number of bytes: it is cut short")
+		return nil, errors.New("the UTF-16 text is truncated: it has an odd number of bytes")
 	}
-	read := order.(binary.ByteOrder).Uint16 // both orders are both interfaces
+	read := order.(binary.ByteOrder).Uint16 // both byte orders implement both interfaces
 	out := make([]byte, 0, len(b)/2)
 	for i := 0; i < len(b); i += 2 {
 		r := rune(read(b[i:]))
@@ -133,7 +135,7 @@ func fromUTF16(b []byte, order binary.AppendByteOrder) ([]byte, error) {
 				low = rune(read(b[i+2:]))
 			}
 			if r = utf16.DecodeRune(r, low); r == utf8.RuneError {
-				return nil, errors.New("text in UTF-16 has half a character: it is damaged, or no text")
+				return nil, errors.New("the UTF-16 text has an unpaired surrogate: it is damaged, or not text")
 			}
 			i += 2
 		}

@@ -10,7 +10,7 @@ const (
 	SetUp = "set-up"
 )
 
-// Blocked reports whether a case was not run for a cause that nothing accepts. It fails the run as a difference does.
+// Blocked reports whether a case was not run for a cause that is not accepted. This fails the run, as a difference does.
 func (r *Result) Blocked() bool {
 	return r.NotRun && (len(r.Causes) == 0 || slices.ContainsFunc(r.Causes, func(c Cause) bool { return c.Known == "" }))
 }

@@ -2,28 +2,26 @@ package verdict
 
 import "time"
 
-// Witness names one of the three sources of an answer.
+// Witness is the source of an answer.
 type Witness string
 
-// The witnesses of a step.
+// A step has up to three answers.
 const (
 	Recorded Witness = "recorded" // the expected block of the case file
 	Oracle   Witness = "oracle"   // real Redis, live
 	Target   Witness = "target"   // the server under test
 )
 
-// Answer is what one side said to one step, in canonical text: values folded to
-// names ($a.id), masks applied. Raw is the same text before masks.
+// Answer is one side's answer to one step, in canonical text: values are folded to names ($a.id) and masks are applied. Raw is the same
+// text before masking.
 type Answer struct {
 	Lines []string
 	Raw   []string
 	// Masks names the masks that changed a line.
 	Masks []string
-	// Fault is set when the side could not answer: the server died, hung or broke
-	// an invariant. Lines is then what was seen until then.
+	// Fault is set if the side could not answer: the server died, hung or broke an invariant. Lines then holds what arrived before that.
 	Fault *Fault
-	// Lacks says what the server does not have that the step needs; empty if nothing.
-	// The case is then skipped, unless the refusal is the answer that it wants.
+	// Lacks names what the step needs and the server does not have, if anything. The case is then skipped, unless it expects the refusal.
 	Lacks string
 	// Duration is how long the side took for the step.
 	Duration time.Duration
@@ -36,7 +34,7 @@ type FaultKind string
 const (
 	FaultCrash     FaultKind = "crash"     // the process ended, or its log shows an assertion
 	FaultHang      FaultKind = "hang"      // no answer to PING within a second
-	FaultInvariant FaultKind = "invariant" // what any node must show is not so (harness/client)
+	FaultInvariant FaultKind = "invariant" // a node invariant does not hold (harness/client)
 	FaultHarness   FaultKind = "harness"   // the harness itself could not do the step
 )
 
@@ -45,8 +43,8 @@ type Fault struct {
 	Kind   FaultKind
 	Node   string // the actor's name in the case
 	Detail string // one paragraph, folded
-	Report string // names the crash report that the server logged and survived; empty for any other fault
-	Timing bool   // that something took long is all there is: a busy machine may have been the cause
+	Report string // the key of a crash report that the server logged and survived, or empty
+	Timing bool   // it is only a timeout, which a busy machine may have caused
 }
 
 // Subject says what failed: "crash of a", or "the harness".
@@ -57,8 +55,8 @@ func (f *Fault) Subject() string {
 	return string(f.Kind) + " of " + f.Node
 }
 
-// Step is one step of a case with the answers of all witnesses. A nil answer
-// means that the witness was not asked (no live oracle, or the step was not reached).
+// Step is one step of a case with its answers. An answer is nil if that side was not asked: there is no live oracle, or the step was not
+// reached.
 type Step struct {
 	Line    int    // 1-based line in the case file
 	Phase   string // title of the section
@@ -69,7 +67,7 @@ type Step struct {
 	Target  *Answer
 }
 
-// Result is what a case came to on one pair of sides.
+// Result is the outcome of one case on one pair of sides.
 type Result struct {
 	Case     string // path inside cases/ without the suffix, e.g. "redirect/moved_after_claim"
 	Scenario string // FR-P2C-007-E003
@@ -77,23 +75,21 @@ type Result struct {
 	Mode     string // strict or hardened
 	Seed     uint64
 	Verdict  Verdict
-	// NotRun marks a skip that is the target's doing: it lacks a feature that the case needs, or the case's set-up failed. Causes says which.
+	// NotRun marks a skip caused by the target: it lacks a feature that the case needs, or the set-up failed. Causes says which.
 	NotRun bool
 	// Profile is the profile of the case: routing, server, migration, failover or bus. It is empty if the target was not probed.
 	Profile string
-	// Reason is the reason_code of the seed; empty unless the verdict is fail or known.
+	// Reason is the contract's reason_code. It is empty unless the verdict is fail or known.
 	Reason string
-	// Cause is one line for a person: the need that was not met, the known
-	// divergence's reason, the first difference.
+	// Cause is a one-line explanation: the unmet need, the reason for an accepted difference, or the first difference.
 	Cause string
-	// Causes are what the steps show that is no pass, in their order; package cause names them.
+	// Causes are the differences and faults of the steps, in order. Package cause names them.
 	Causes []Cause
-	// EndedEarly says why a case ended before its last step although all that it showed is known; empty if it did not.
+	// EndedEarly says why a case ended before its last step although all its differences are accepted, or is empty.
 	EndedEarly string
-	// Hurried is what came of the case while the clock ran fast, where that was no pass
-	// and did not count; empty where it was played once.
+	// Hurried is the discarded result of a run with an accelerated clock. It is empty unless the case was rerun in real time.
 	Hurried string
-	// Again is what came of playing the case again, alone, because it had not passed; nil where that was not done.
+	// Again counts the retries of a case that did not pass. It is nil if there were none.
 	Again *Again
 	// Steps lists every step reached, in order.
 	Steps    []Step
@@ -111,10 +107,10 @@ type Result struct {
 type Cause struct {
 	Key   string // the same for every hit of it: "divergence GET: -MOVED, not bulk"
 	Kind  string // the first word of Key
-	Title string // a line for people, about this very hit
-	Line  int    // of the step in the case file; 0 for what is checked after the last step
-	Known string // why it is accepted; empty if nothing accepts it
-	Ends  bool   // it is accepted, and what would follow in the case is its consequence
+	Title string // a readable line about this occurrence
+	Line  int    // the step's line in the case file; 0 for the check after the last step
+	Known string // why it is accepted; empty if it is not
+	Ends  bool   // it is accepted and ends the case, whose later steps would show only its effects
 	// General is the key of the step as a whole, which names only its first difference. An entry for it accepts all causes of the step.
 	General string
 	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.
@@ -123,15 +119,15 @@ type Cause struct {
 
 // Side is the evidence of one side: a transcript, the bus traffic and the files of its nodes.
 type Side struct {
-	Transcript []byte // text: every step, with what was sent and what came back
+	Transcript []byte // every step, with its request and answer
 	Frames     []Frame
-	// NodeLogs and NodesConf, the files as they were at the end, go by node name. Where
-	// the node's server was not the side's own, ".redis-8.6.3" follows the name.
+	// NodeLogs and NodesConf hold the final files, by node name. If a node ran the other side's server, its name has a suffix such as
+	// ".redis-8.6.3".
 	NodeLogs  map[string]string
 	NodesConf map[string][]byte
-	// Ledgers are those of nodes in hardened mode that have decided anything.
+	// Ledgers holds the nonempty ledgers of nodes in hardened mode.
 	Ledgers map[string][]byte
-	// Makes says which server played each node; nil where all were the side's own.
+	// Makes maps each node to the server that it ran. It is nil unless the cluster was mixed.
 	Makes map[string]string
 }
 
@@ -143,12 +139,12 @@ type Frame struct {
 	Data     []byte
 }
 
-// Faulty reports whether a side can not go on: a server failed, or the harness did.
+// Faulty reports whether a side cannot continue, because a server or the harness failed.
 func (s *Step) Faulty() bool {
 	return s.Oracle != nil && s.Oracle.Fault != nil || s.Target != nil && s.Target.Fault != nil
 }
 
-// TargetFailed reports whether the target crashed, hung or broke an invariant, and no busy machine can have been the cause.
+// TargetFailed reports whether the target crashed, hung or broke an invariant in a way that a busy machine cannot explain.
 func (r *Result) TargetFailed() bool {
 	for i := range r.Steps {
 		if t := r.Steps[i].Target; t != nil && t.Fault != nil && t.Fault.Kind != FaultHarness && !t.Fault.Timing {
@@ -158,7 +154,7 @@ func (r *Result) TargetFailed() bool {
 	return false
 }
 
-// OnlyLate reports whether nothing was seen but a server that took too long.
+// OnlyLate reports whether the only problems were timeouts of a server.
 func (r *Result) OnlyLate() bool {
 	late := false
 	for i := range r.Steps {

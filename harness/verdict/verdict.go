@@ -1,26 +1,25 @@
-// Package verdict holds what a case comes to: the six verdicts, the exit codes
-// they map to, and the result record that the runner produces and that evidence
-// and report consume. It refuses to decide anything: it is data.
+// Package verdict defines the six verdicts, their exit codes, and the result record that the runner produces and that evidence and report
+// consume. It is data only.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package verdict
 
-// Verdict is what one case comes to.
+// Verdict is the outcome of one case.
 type Verdict string
 
-// The verdicts, in rising order of gravity.
+// The verdicts, from least to most severe.
 const (
-	// Pass: target, oracle and recording agree after masks.
+	// Pass means that the target, the oracle and the recording agree after masking.
 	Pass Verdict = "pass"
-	// Known: a divergence that fixtures/divergences.txt lists with its reason.
+	// Known means that a baseline or fixtures/divergences.txt accepts every difference.
 	Known Verdict = "known"
-	// Skip: a need of the case is not met; Result.Cause names the need.
+	// Skip means that a need of the case is not met. Result.Cause names it.
 	Skip Verdict = "skip"
-	// Fail: the target differs from the oracle (or, without one, from the recording).
+	// Fail means that the target differs from the oracle or, without one, from the recording.
 	Fail Verdict = "fail"
-	// Unknown: the oracle differs from the recording, or the harness could not tell.
+	// Unknown means that the oracle differs from the recording, or the harness could not run a step.
 	Unknown Verdict = "unknown"
-	// OracleFault: the oracle died, hung or broke an invariant.
+	// OracleFault means that the oracle died, hung or broke an invariant.
 	OracleFault Verdict = "oracle-fault"
 )
 
@@ -35,8 +34,8 @@ const (
 	ExitUsage      = 3 // usage or internal error, or a run that skipped everything
 )
 
-// ExitCode maps the verdicts of a whole run to the tool's exit code. A run of no
-// case, or one in which every case was skipped, proves nothing and is ExitUsage.
+// ExitCode maps the verdicts of a run to the tool's exit code. A run with no cases, or only skipped ones, proves nothing and gives
+// ExitUsage.
 func ExitCode(counts map[Verdict]int) int {
 	total := 0
 	for _, v := range All() {

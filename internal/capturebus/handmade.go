@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// handmade is what must have a fixture and is never sent by Redis 8.6.
+// handmade are the packets that need a fixture but that Redis 8.6 never sends.
 var handmade = []struct {
 	name, how    string
 	words, lines []string

@@ -1,10 +1,10 @@
-// Command capturebus makes a real Redis send every kind of cluster-bus packet that it can send, and
-// writes one of each to fixtures/bus: the bytes as hex, with a note of how they came about, and the text form.
+// Command capturebus makes a real Redis send every kind of cluster-bus packet that it can, and writes one of each to fixtures/bus: the
+// bytes as hex, with a note on how they were triggered, and the text form.
 //
 //	go run ./internal/capturebus -redis /usr/bin/redis-server
 //
-// It plays the other nodes of the cluster with harness/puppet. What no Redis sends of its own accord it builds
-// from the text form instead (handmade.go); such a fixture says so.
+// Puppets (harness/puppet) act as the other nodes. Packets that Redis never sends by itself are built from their text form (handmade.go),
+// and their fixtures say so.
 package main
 
 import (

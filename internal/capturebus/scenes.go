@@ -5,7 +5,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// scenes is everything that is captured.
+// scenes lists all capture scripts.
 var scenes = []scene{
 	{"gossip", gossip},
 	{"failure", failureDetection},
@@ -18,7 +18,7 @@ var scenes = []scene{
 	{"manual", manualFailover},
 }
 
-// flagged wants a gossip entry about id with all the flags.
+// flagged matches a packet with a gossip entry about id that has all the flags.
 func flagged(id bus.ID, flags bus.NodeFlags) func(*bus.Packet, *bus.Ping) bool {
 	return func(_ *bus.Packet, p *bus.Ping) bool {
 		for _, g := range p.Gossip {
@@ -30,7 +30,7 @@ func flagged(id bus.ID, flags bus.NodeFlags) func(*bus.Packet, *bus.Ping) bool {
 	}
 }
 
-// gossip: MEET, PING and PONG, from the barest to three gossip entries and every extension.
+// gossip captures MEET, PING and PONG, from the minimal form to three gossip entries and every extension.
 func gossip(s *stage) {
 	a := s.node("a")
 	p := s.puppet("p")
@@ -71,7 +71,7 @@ func gossip(s *stage) {
 		"the same as an answer to a PING")
 }
 
-// failureDetection: a node falls silent; PFAIL in gossip, then FAIL.
+// failureDetection silences a node, and captures PFAIL in gossip and then FAIL.
 func failureDetection(s *stage) {
 	a := s.node("a", [2]string{"cluster-node-timeout", "500"})
 	a.do("CLUSTER", "ADDSLOTSRANGE", "0", "100")
@@ -94,7 +94,7 @@ func failureDetection(s *stage) {
 		"another node has failed")
 }
 
-// clusterState: all slots are served, so the sender's view is ok.
+// clusterState captures a packet from a node that serves all slots, whose state is ok.
 func clusterState(s *stage) {
 	a := s.node("a")
 	a.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
@@ -105,7 +105,7 @@ func clusterState(s *stage) {
 		"Redis serves all slots and has been up for two seconds")
 }
 
-// unconnected: Redis gossips a node with flags that it took over from another's gossip.
+// unconnected captures gossip with flags that Redis copied from another node's gossip.
 func unconnected(s *stage) {
 	a := s.node("a")
 	p := s.puppet("p")
@@ -120,7 +120,7 @@ func unconnected(s *stage) {
 		"the flags of an unreachable slot owner were taken over from the peer's gossip, where it stood as meet")
 }
 
-// publish: PUBLISH to every node, PUBLISHSHARD within the shard.
+// publish captures PUBLISH, which goes to every node, and PUBLISHSHARD, which stays in the shard.
 func publish(s *stage) {
 	a := s.node("a")
 	a.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
@@ -140,7 +140,7 @@ func publish(s *stage) {
 		"SPUBLISH news \"hello shard\", as the owner of the slot, to a replica of the same shard")
 }
 
-// update: a claim with an epoch that is too old is answered by UPDATE.
+// update captures the UPDATE that answers a claim with a stale epoch.
 func update(s *stage) {
 	a := s.node("a")
 	a.do("CLUSTER", "SET-CONFIG-EPOCH", "5")
@@ -153,7 +153,7 @@ func update(s *stage) {
 		"a peer with config epoch 1 claims a slot that Redis owns with config epoch 5")
 }
 
-// vote: Redis, a master, votes for a replica of another.
+// vote captures the vote of a master for another master's replica.
 func vote(s *stage) {
 	a := s.node("a")
 	a.do("CLUSTER", "ADDSLOTSRANGE", "0", "100")
@@ -177,7 +177,7 @@ func replicaOf(s *stage, p *puppet.Puppet, directives ...[2]string) *server {
 	return b
 }
 
-// election: Redis, a replica, asks for votes, forced and because its master has failed.
+// election captures a replica's PING and its vote request in a forced failover.
 func election(s *stage) {
 	p := s.puppet("p", "slots=101-200", "currentEpoch=2", "configEpoch=2")
 	b := replicaOf(s, p, [2]string{"cluster-replica-no-failover", "yes"})
@@ -188,7 +188,7 @@ func election(s *stage) {
 	s.capture("failover_auth_request", s.await(p, bus.TypeAuthRequest, puppet.In, nil), "CLUSTER FAILOVER FORCE")
 }
 
-// manualFailover: MFSTART from a replica, and the answer of a master.
+// manualFailover captures MFSTART from a replica, and a master's answer to it.
 func manualFailover(s *stage) {
 	p := s.puppet("p", "slots=101-200", "currentEpoch=2", "configEpoch=2")
 	b := replicaOf(s, p)

@@ -17,17 +17,16 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// scene makes Redis send some packets. Its script ends at the first thing that goes wrong, by panicking with
-// a failure.
+// scene makes Redis send some packets. Its script panics with a failure at the first error.
 type scene struct {
 	name   string
 	script func(*stage)
 }
 
-// failure is what a script panics with; play turns it into an error.
+// failure is the panic value of a script; runScene turns it into an error.
 type failure struct{ error }
 
-// stage is where one scene plays: real nodes, puppets and what was captured of them.
+// stage holds the real nodes, puppets and captures of one scene.
 type stage struct {
 	ctx      context.Context
 	driver   oracle.Driver
@@ -42,7 +41,7 @@ type capture struct {
 	frame []byte
 }
 
-// play runs a scene and takes down what it set up.
+// runScene runs a scene and cleans up after it.
 func play(ctx context.Context, driver oracle.Driver, s scene) (captures []capture, err error) {
 	ctx, cancel := context.WithTimeout(ctx, sceneTime)
 	defer cancel()
@@ -75,7 +74,7 @@ func (s *stage) must(err error) {
 	}
 }
 
-// capture keeps a frame under a name, with how Redis was made to send it.
+// capture stores a frame under a name, with how Redis was made to send it.
 func (s *stage) capture(name string, frame []byte, how string) {
 	s.captures = append(s.captures, capture{name: name, how: how, frame: frame})
 }
@@ -104,7 +103,7 @@ func (s *stage) node(name string, directives ...[2]string) *server {
 	return &server{stage: s, node: n, conn: conn, in: resp.NewReader(conn, resp.Limits{})}
 }
 
-// do runs a command and gives its reply as text; an error reply ends the scene.
+// do runs a command and returns its reply as text. An error reply ends the scene.
 func (n *server) do(words ...string) string {
 	_, err := n.conn.Write(resp.AppendCommandStrings(nil, words...))
 	n.stage.must(err)
@@ -116,7 +115,7 @@ func (n *server) do(words ...string) string {
 	return string(v.Str)
 }
 
-// until repeats a command until its reply is as wanted.
+// until repeats a command until want accepts its reply.
 func (n *server) until(what string, want func(reply string) bool, words ...string) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -124,7 +123,7 @@ func (n *server) until(what string, want func(reply string) bool, words ...strin
 		select {
 		case <-tick.C:
 		case <-n.stage.ctx.Done():
-			n.stage.fail("%s: %s never came about; last %s:\n%s", n.node.Name(), what, strings.Join(words, " "), n.do(words...))
+			n.stage.fail("%s: timed out waiting for %s; last %s:\n%s", n.node.Name(), what, strings.Join(words, " "), n.do(words...))
 		}
 	}
 }
@@ -137,14 +136,14 @@ func (s *stage) puppet(name string, words ...string) *puppet.Puppet {
 	return p
 }
 
-// meet makes n know p, and waits until it has heard p's claims.
+// meet introduces p to n, and waits until the handshake is complete.
 func (n *server) meet(p *puppet.Puppet) {
 	a := p.Addr()
 	n.do("CLUSTER", "MEET", a.Addr().String(), fmt.Sprint(a.Port()), fmt.Sprint(p.BusAddr().Port()))
 	n.knows(p.ID(), "connected", "!handshake")
 }
 
-// knows waits until the line of a node in CLUSTER NODES has every word, and none that begins with "!".
+// knows waits until a node's line in CLUSTER NODES has every word. A word that starts with "!" must be absent.
 func (n *server) knows(id bus.ID, words ...string) {
 	n.until(id.String()+" "+strings.Join(words, " "), func(reply string) bool {
 		for line := range strings.Lines(reply) {
@@ -166,7 +165,7 @@ func (n *server) knows(id bus.ID, words ...string) {
 // id is the node's own id.
 func (n *server) id() bus.ID { return bus.IDFrom(n.do("CLUSTER", "MYID")) }
 
-// send makes a puppet send a packet on its link to a node, which it opens if need be.
+// send makes a puppet send a packet to a node, and opens the link if necessary.
 func (s *stage) send(p *puppet.Puppet, n *server, words []string, lines ...string) {
 	b, err := p.Build(words, lines)
 	s.must(err)
@@ -176,12 +175,12 @@ func (s *stage) send(p *puppet.Puppet, n *server, words []string, lines ...strin
 	}
 }
 
-// await takes packets of a type as they come to a puppet until one is as wanted; nil wants any.
+// await reads packets of a type from a puppet until want accepts one. A nil want accepts any.
 func (s *stage) await(p *puppet.Puppet, t bus.Type, link string, want func(*bus.Packet, *bus.Ping) bool) []byte {
 	for last := "none"; ; {
 		ev, err := p.Recv(s.ctx, puppet.OfType(t, link))
 		if err != nil {
-			s.fail("no %s as wanted: %w; last: %s", t, err, last)
+			s.fail("no matching %s: %w; last: %s", t, err, last)
 		}
 		if ev.Closed {
 			s.fail("the link %s was closed", ev.Link)
@@ -196,7 +195,7 @@ func (s *stage) await(p *puppet.Puppet, t bus.Type, link string, want func(*bus.
 	}
 }
 
-// ask sends PINGs until the PONG is as wanted; which nodes gossip names is chance.
+// ask sends PINGs until want accepts the PONG, whose gossip entries are chosen at random.
 func (s *stage) ask(p *puppet.Puppet, n *server, want func(*bus.Packet, *bus.Ping) bool) []byte {
 	for {
 		s.send(p, n, []string{"PING"})

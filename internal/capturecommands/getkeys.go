@@ -13,10 +13,10 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 )
 
-// words are the arguments that steer key extraction somewhere in the table.
+// words are the keywords that affect key extraction for some command.
 var words = []string{"STORE", "STOREDIST", "KEYS", "STREAMS", "GET", "IFEQ", "IFDNE", "BY", "LIMIT", "GROUP", "BLOCK", "COUNT", "NOACK", "AUTH", "AUTH2", "COPY", "SET", "INCRBY", "OVERFLOW", ""}
 
-// extra are commands whose extraction depends on more than one steering word.
+// extra are invocations whose key extraction depends on more than one keyword.
 var extra = []string{
 	`sort k1 BY w_* GET # GET o_* STORE k2`, `sort k1 STORE k2 STORE k3`, `sort k1 GET STORE k2`, `sort k1 LIMIT STORE 1 STORE k3`, `sort k1 STORE`, `sort k1 BY STORE STORE k2`,
 	`sort_ro k1 BY w_* GET o_*`, `sort_ro k1 STORE k2`,
@@ -73,8 +73,8 @@ func captureGetKeys(ctx context.Context, c *redis.Client, infos []commands.Info)
 	return b.Bytes(), nil
 }
 
-// vectors makes the argument vectors: for every command some lengths around its
-// arity, and for commands whose keys move also numbers and steering words.
+// vectors returns the argument vectors to try: several lengths around each command's arity and, for commands with movable keys, also
+// numbers and keywords.
 func vectors(infos []commands.Info) [][]string {
 	var out [][]string
 	for _, in := range infos {
@@ -123,7 +123,7 @@ func vectors(infos []commands.Info) [][]string {
 	return out
 }
 
-// moves reports whether the place of a key depends on the arguments.
+// hasMovableKeys reports whether the position of a key depends on the arguments.
 func moves(in commands.Info) bool {
 	for _, s := range in.KeySpecs {
 		if s.BeginSearch != "index" || s.FindKeys != "range" || slices.Contains(s.Flags, "incomplete") || slices.Contains(s.Flags, "variable_flags") {

@@ -246,7 +246,7 @@ func docArgs(v any) []commands.Arg {
 
 // captureHelp records X HELP of every container: a line "# X", then its lines.
 func captureHelp(ctx context.Context, c *redis.Client, infos []commands.Info) ([]byte, error) {
-	names := []string{"debug"} // the one command with HELP that is no container
+	names := []string{"debug"} // the only command with HELP that is not a container
 	for _, in := range infos {
 		if in.Container {
 			names = append(names, in.Name)

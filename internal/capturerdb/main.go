@@ -1,10 +1,9 @@
-// Command capturerdb records values as a running Redis writes and reads them in RDB, into node/rdb/testdata: values.jsonl has
-// payloads of DUMP with what they hold, and payloads of older versions, made here, that this Redis takes; dump.rdb is a file
-// with all of them.
+// Command capturerdb records how a running Redis encodes values in RDB, into node/rdb/testdata. values.jsonl has DUMP payloads with their
+// contents, and payloads in older formats, built here, that this Redis accepts. dump.rdb is a file with all of them.
 //
 // Usage: go run ./internal/capturerdb -addr 127.0.0.1:6379 -out node/rdb/testdata
 //
-// The server must be an empty node of a cluster that owns every slot, on this machine. Its keys are deleted.
+// The server must be an empty cluster node on this machine that owns every slot. Its keys are deleted.
 package main
 
 import (
@@ -35,9 +34,9 @@ func main() {
 type record struct {
 	Name     string   `json:"name"`
 	Encoding string   `json:"encoding"`      // OBJECT ENCODING
-	Old      []byte   `json:"old,omitempty"` // a payload of an older version that this Redis took
-	Dump     []byte   `json:"dump"`          // what it dumps
-	Content  []string `json:"content"`       // elements as they are read, those of sets and hashes sorted
+	Old      []byte   `json:"old,omitempty"` // a payload in an older format that this Redis accepted
+	Dump     []byte   `json:"dump"`          // the reply to DUMP
+	Content  []string `json:"content"`       // the elements; sorted for sets and hashes
 }
 
 func run(ctx context.Context, addr, out string) error {
@@ -91,7 +90,7 @@ func run(ctx context.Context, addr, out string) error {
 	return os.WriteFile(filepath.Join(out, "values.jsonl"), lines.Bytes(), 0o644)
 }
 
-// read fills in what the server says of the value.
+// read fills in the record from the server.
 func (r *record) read(ctx context.Context, c *redis.Client) error {
 	dump, err := c.Dump(ctx, r.Name).Result()
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// value is a key to record: from commands, whose first argument is the key, or from a payload of an older version.
+// value is a key to record. It is created by commands, which get the key as their first argument, or restored from an old payload.
 type value struct {
 	name     string
 	commands [][]string
@@ -16,7 +16,7 @@ type value struct {
 
 func words(s string) []string { return strings.Fields(s) }
 
-// numbered is a command with n elements, each made of its number.
+// numbered returns a command with n elements, in which # is replaced by the index.
 func numbered(command, format string, n int) []string {
 	out := []string{command}
 	for i := range n {
@@ -61,7 +61,7 @@ func values() []value {
 	return append(list, older()...)
 }
 
-// older are values as versions before 7.0 wrote them.
+// older returns values in the formats of versions before 7.0.
 func older() []value {
 	pair := []string{"f", "1", "g", "a value that is a little longer"}
 	numbers := []string{"0", "12", "13", "-1", "127", "-128", "128", "32767", "-8388608", "70000", "2147483647", "-9223372036854775808", "text"}
@@ -98,13 +98,13 @@ func older() []value {
 		{"old_hash_ziplist", append([]byte{13}, text(string(ziplist(pair)))...)},
 		{"old_quicklist", quick},
 	} {
-		// Version 6, and a checksum of 0, which is not looked at.
+		// The footer is RDB version 6 and a zero checksum, which disables the check.
 		out = append(out, value{name: o.name, old: append(o.body, 6, 0, 0, 0, 0, 0, 0, 0, 0, 0)})
 	}
 	return out
 }
 
-// text is a string with its length.
+// text encodes a length-prefixed string.
 func text(s string) []byte {
 	if len(s) < 64 {
 		return append([]byte{byte(len(s))}, s...)
@@ -112,7 +112,7 @@ func text(s string) []byte {
 	return append([]byte{0x40 | byte(len(s)>>8), byte(len(s))}, s...)
 }
 
-// ziplist makes one as ziplist.c of 6.2 does.
+// ziplist encodes elements as ziplist.c of Redis 6.2 does.
 func ziplist(elements []string) []byte {
 	b := append([]byte{}, make([]byte, 10)...)
 	before, tail := 0, 10
@@ -154,7 +154,7 @@ func ziplistElement(s string) []byte {
 	return text(s)
 }
 
-// zipmap makes one as zipmap.c does, with a free byte behind the first value.
+// zipmap encodes pairs as zipmap.c does, with a free byte after the first value.
 func zipmap(pairs []string) []byte {
 	b := []byte{byte(len(pairs) / 2)}
 	for i := 0; i < len(pairs); i += 2 {

@@ -56,7 +56,7 @@ func (g goRedis) publish(ctx context.Context, channel, message string) error {
 }
 
 func (g goRedis) listen(ctx context.Context, channel string, received func(string), _ func(error)) {
-	sub := g.c.Subscribe(ctx, channel) // it subscribes again by itself
+	sub := g.c.Subscribe(ctx, channel) // it resubscribes by itself
 	defer sub.Close()
 	for m := range sub.Channel() {
 		received(m.Payload)

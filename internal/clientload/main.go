@@ -1,5 +1,5 @@
-// Command clientload runs a read, write, pipeline, transaction, pub/sub and script workload on a Redis Cluster with one client at its
-// default settings. It is a module of its own, so that the clients are no dependencies of slotdiff.
+// Command clientload runs a read, write, pipeline, transaction, pub/sub and script workload on a Redis Cluster, with one client library at
+// its default settings. It is a separate module, so that the libraries are not dependencies of slotdiff.
 //
 //	clientload -client rueidis -tags a,b,c 127.0.0.1:7000 127.0.0.1:7001
 //
@@ -18,16 +18,15 @@ import (
 	"sync"
 )
 
-// caller is a client of the cluster. Its methods may be called from several goroutines. All keys of a transaction have one hash tag, those
-// of a pipeline do not.
+// caller is a cluster client. It is safe for concurrent use. The keys of a transaction share a hash tag; those of a pipeline do not.
 type caller interface {
 	set(ctx context.Context, key, value string) error
-	get(ctx context.Context, key string) (string, error) // "" where there is no key
+	get(ctx context.Context, key string) (string, error) // "" if the key does not exist
 	pipeline(ctx context.Context, keys []string, value string) error
 	transaction(ctx context.Context, keys []string, value string) error
 	script(ctx context.Context, key, value string) (string, error)
 	publish(ctx context.Context, channel, message string) error
-	// listen reports every message until the context ends, and the errors that end a subscription.
+	// listen reports every message, and every error that ends a subscription, until ctx is done.
 	listen(ctx context.Context, channel string, received func(message string), failed func(error))
 	close()
 }
@@ -37,11 +36,11 @@ var callers = map[string]func(addrs []string) (caller, error){"go-redis": newGoR
 // setScript is what the workload's script does.
 const setScript = "redis.call('SET', KEYS[1], ARGV[1]) return redis.call('GET', KEYS[1])"
 
-// Report is what came of a run.
+// Report is the result of a run.
 type Report struct {
-	Done   map[string]int // calls without an error, by what they do
-	Errors map[string]int // "PHASE: one key|several keys|subscription: ERROR" and how often it came
-	Wrong  []string       // values that nobody can explain
+	Done   map[string]int // successful calls, by operation
+	Errors map[string]int // counts by "PHASE: one key|several keys|subscription: ERROR"
+	Wrong  []string       // values that no write explains
 }
 
 func main() {
@@ -58,7 +57,7 @@ func main() {
 func run(name string, tags []string, workers int, addrs []string) error {
 	connect := callers[name]
 	if connect == nil {
-		return fmt.Errorf("no client is called %q", name)
+		return fmt.Errorf("unknown client %q; want go-redis, rueidis or radix", name)
 	}
 	c, err := connect(addrs)
 	if err != nil {

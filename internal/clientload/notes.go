@@ -59,10 +59,10 @@ func (n *notes) wrong(format string, args ...any) {
 var (
 	addresses = regexp.MustCompile(`\S*127\.0\.0\.1\S*`)
 	numbers   = regexp.MustCompile(`\b[0-9a-f]{40}\b|\d+`)
-	wrapping  = regexp.MustCompile(`^.* returned (error|from Conn): `) // radix, around what the server replied
+	wrapping  = regexp.MustCompile(`^.* returned (error|from Conn): `) // radix's prefix to a server error
 )
 
-// kind is an error without what differs from one time to the next. How the end of a connection shows depends on the moment alone.
+// kind returns an error's text without the parts that vary. All ways of losing a connection are one kind, because they depend on timing.
 func kind(err error) string {
 	text := err.Error()
 	var timeout net.Error

@@ -26,7 +26,7 @@ func (r radixCaller) get(ctx context.Context, key string) (v string, err error) 
 	return v, err
 }
 
-// pipeline has one pipeline for each key: those of radix have one slot.
+// pipeline sends one pipeline per key, because a radix pipeline must stay in one slot.
 func (r radixCaller) pipeline(ctx context.Context, keys []string, value string) error {
 	for _, k := range keys {
 		p := radix.NewPipeline()

@@ -45,7 +45,7 @@ func first(results []rueidis.RedisResult) error {
 	return nil
 }
 
-// transaction watches a key, by which the client knows where to go.
+// transaction watches its keys, which is how the client finds the node.
 func (r rueidisCaller) transaction(ctx context.Context, keys []string, value string) error {
 	return r.c.Dedicated(func(c rueidis.DedicatedClient) error {
 		if err := c.Do(ctx, c.B().Watch().Key(keys...).Build()).Error(); err != nil {

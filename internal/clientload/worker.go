@@ -10,17 +10,16 @@ import (
 )
 
 const (
-	// pace is the time between two calls of a worker, so that a small machine has time for the cluster too.
+	// callInterval is the time between a worker's calls. It leaves a small machine time for the cluster.
 	pace = 2 * time.Millisecond
-	// waitLimit bounds what the workload waits for at its end.
+	// waitLimit bounds the final checks.
 	waitLimit = 20 * time.Second
 )
 
-// state is what a worker knows of a key that nobody else writes: the number that was acknowledged last, and the last that it tried to
-// write. The key has one of those in between.
+// state bounds the value of a key that only one worker writes: it is between the last acknowledged number and the last one tried.
 type state struct{ sure, tried int }
 
-// worker writes rising numbers to keys of its own.
+// worker writes increasing numbers to its own keys.
 type worker struct {
 	c       caller
 	notes   *notes
@@ -53,7 +52,7 @@ func (w *worker) key(kind string) string {
 	return fmt.Sprintf("{%s}%s:%s", w.tags[w.rand.IntN(len(w.tags))], w.name, kind)
 }
 
-// call does one thing. A call that has begun is never given up: nobody would know what it did.
+// call performs one random operation. It is never canceled, because its effect would then be unknown.
 func (w *worker) call() {
 	ctx := context.Background()
 	w.last++
@@ -101,7 +100,7 @@ func (w *worker) wrote(keys []string, acknowledged bool) {
 	}
 }
 
-// errOld is what a client gets that asks a node which was a master until now, and to which it has said READONLY, as radix does.
+// errOld is a stale read. A client gets one from a just-demoted master to which it has sent READONLY, as radix does.
 var errOld = errors.New("an old value")
 
 func (w *worker) compare(key, got string) error {
@@ -144,7 +143,7 @@ func (w *worker) check() {
 	}
 }
 
-// subscriber is a subscription.
+// subscriber holds a subscription.
 type subscriber struct {
 	c        caller
 	notes    *notes
@@ -158,13 +157,13 @@ func listen(ctx context.Context, c caller, name string, n *notes) *subscriber {
 		n.add("message", nil)
 		select {
 		case e.received <- message:
-		default: // only the end asks
+		default: // only the final check reads the channel
 		}
 	}, func(err error) { n.add("subscription", err) })
 	return e
 }
 
-// check publishes until the subscriber hears it: it must have found its way back after whatever happened.
+// check publishes until the subscriber receives the message, which proves that it has resubscribed after any failure.
 func (e *subscriber) check() {
 	deadline := time.After(waitLimit)
 	tick := time.NewTicker(50 * time.Millisecond)
@@ -176,9 +175,9 @@ func (e *subscriber) check() {
 				return
 			}
 		case <-tick.C:
-			_ = e.c.publish(context.Background(), e.channel, "end") // again, if it fails
+			_ = e.c.publish(context.Background(), e.channel, "end") // retried on the next tick
 		case <-deadline:
-			e.notes.wrong("a subscriber hears nothing at the end")
+			e.notes.wrong("a subscriber receives nothing at the end")
 			return
 		}
 	}

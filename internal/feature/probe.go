@@ -21,7 +21,7 @@ import (
 // Server is what the probe found. The zero value is a server that lacks nothing.
 type Server struct {
 	Lacks Set
-	// Evidence says for each missing feature what was tried and what came of it.
+	// Evidence describes, for each missing feature, what was tried and the result.
 	Evidence map[Set]string
 	// Missing are the commands that the harness would send on its own, and that the server does not have.
 	Missing client.Missing

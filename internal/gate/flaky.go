@@ -10,7 +10,7 @@ import (
 
 // Decisive returns the result by which a case passes or fails: r, or with FailFlaky the first result of a flaky case.
 func (g *Gate) Decisive(r *verdict.Result) *verdict.Result {
-	if g.opts.FailFlaky && r.Unsteady() != "" {
+	if g.opts.FailFlaky && r.Flaky() != "" {
 		return r.Again.First
 	}
 	return r

@@ -7,8 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// The tags of the keys in the cases: one hashes to a slot of the puppet, the other
-// to one of the node.
+// foreignTag hashes to a slot of the puppet, and ownedKey to one of the node.
 const (
 	foreignTag = "foo" // slot 12182
 	ownedKey   = "bar" // slot 5061
@@ -51,8 +50,7 @@ func (f family) build() *scenario.Case {
 	return c
 }
 
-// topology is a node that owns the lower half of the slots and knows who owns the
-// upper one.
+// topology sets up a node that owns the lower half of the slots and knows the owner of the upper half.
 func topology() scenario.Section {
 	ref := func(field string) scenario.Word {
 		return scenario.Word{Parts: []scenario.Part{{Ref: scenario.Ref{Name: "p", Field: field}}}}
@@ -74,8 +72,7 @@ func getKeys(inv invocation) scenario.Step {
 	return scenario.Step{Actor: "a", Words: append(scenario.Words("command", "getkeys"), scenario.Words(inv.argv...)...)}
 }
 
-// steps asks for the keys of an invocation, sends it, and sends it again for each
-// key but the first with that key in another slot.
+// steps asks for the keys of an invocation and sends it. It then resends it once for each key but the first, with that key in another slot.
 func (inv invocation) steps() []scenario.Step {
 	out := []scenario.Step{getKeys(inv), {Actor: "a", Words: scenario.Words(inv.argv...)}}
 	for i, at := range inv.keys {

@@ -9,11 +9,10 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 )
 
-// family is the commands of one case: those whose keys stand in the same places,
-// or that have none.
+// family is the commands of one case: those with keys in the same positions, or without keys.
 type family struct {
 	name    string
-	point   []string // what the case says of it
+	point   []string // the comment at the top of the case
 	members []member
 }
 
@@ -22,8 +21,7 @@ type member struct {
 	invocations []invocation
 }
 
-// shapes names the ways in which the table describes where keys stand. The first
-// that matches counts; together they cover the table, which build's caller checks.
+// shapes classifies key specs. The first match counts. Together they cover the table; place panics otherwise.
 var shapes = []struct {
 	name  string
 	point string
@@ -99,8 +97,7 @@ func isChannel(in commands.Info) bool {
 	return slices.ContainsFunc(in.KeySpecs, func(s commands.KeySpec) bool { return slices.Contains(s.Flags, "not_key") })
 }
 
-// place is the family of a command. Those of one key are too many for one case
-// and are told apart by the group of the documentation, as are those of none.
+// place returns the family of a command. Commands with one key or none are too many for one case, so they are split by documentation group.
 func place(in commands.Info, doc commands.Doc) (name string, point []string) {
 	group := strings.ReplaceAll(doc.Group, "-", "_")
 	if len(in.KeySpecs) == 0 {
@@ -115,5 +112,5 @@ func place(in commands.Info, doc commands.Doc) (name string, point []string) {
 		}
 		return "table_" + s.name, []string{s.point}
 	}
-	panic("gencases: no family takes the key specs of " + in.Name)
+	panic("gencases: no shape matches the key specs of " + in.Name)
 }

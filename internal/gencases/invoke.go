@@ -11,7 +11,7 @@ import (
 // invocation is one way to call a command.
 type invocation struct {
 	argv []string
-	keys []int // places of the keys in argv, in the order of the arguments
+	keys []int // the indexes of the keys in argv, ascending
 }
 
 // invocations calls the command in its shortest form, and once more for every
@@ -33,12 +33,12 @@ func invocations(in commands.Info, doc commands.Doc) []invocation {
 		}
 	}
 	if in.Name == "pfmerge" {
-		return out[1:] // without sources it is run wherever it is sent: keys/pfmerge_without_sources
+		return out[1:] // without sources it is never redirected; see keys/pfmerge_without_sources
 	}
 	return out
 }
 
-// choices are the arguments of which one stands for a: its alternatives, or itself.
+// choices returns the alternatives of a oneof argument, or a itself.
 func choices(a commands.Arg) []commands.Arg {
 	if a.Type == "oneof" {
 		return a.Arguments
@@ -46,8 +46,7 @@ func choices(a commands.Arg) []commands.Arg {
 	return []commands.Arg{a}
 }
 
-// call walks the arguments of a command. Optional ones are left out, except keys
-// that a count stands for.
+// call builds an invocation from the arguments of a command. It omits optional ones, except keys that numkeys counts.
 func call(in commands.Info, args []commands.Arg) invocation {
 	w := &walker{}
 	w.argv = strings.Split(in.Name, "|")
@@ -72,8 +71,7 @@ type walker struct {
 	nkeys int
 }
 
-// times is how often a repeatable argument is given: a key twice, so that there
-// are two keys to find, and whatever is paired with keys as often as they.
+// times is how often a repeatable key is given, so that there are two keys to find. Arguments paired with keys repeat as often.
 const times = 2
 
 func (w *walker) arg(a commands.Arg) {
@@ -127,7 +125,7 @@ func (w *walker) value(a commands.Arg) {
 	case "string":
 		word := strings.ReplaceAll(a.Name, " ", "-")
 		if word == "host" {
-			word = "localhost" // a server would dial any other
+			word = "localhost" // a server would try to resolve any other name
 		}
 		w.argv = append(w.argv, word)
 	default:

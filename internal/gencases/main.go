@@ -1,11 +1,8 @@
-// Command gencases writes the case family cases/keys/table_*.case: for every
-// command of the captured table that has keys an invocation, what COMMAND
-// GETKEYS says of it and where it is routed; for every command without keys, that
-// it has none.
+// Command gencases generates cases/keys/table_*.case from the captured command table. For each command with keys, a case checks what
+// COMMAND GETKEYS returns and where the command is routed. For each command without keys, it checks that there are none.
 //
-// It writes inputs only. Answers come from real Redis (slotdiff record); those of
-// steps that did not change are kept. It knows the table's text, never how keys
-// are found: that is what the cases check.
+// It writes only the inputs. Answers come from real Redis (slotdiff record), and are kept for steps that did not change. It reads the table
+// but does not implement key extraction, which is what the cases test.
 //
 //go:generate go run .
 package main
@@ -21,7 +18,7 @@ import (
 )
 
 func main() {
-	root := flag.String("root", "../..", "the `folder` of the repository")
+	root := flag.String("root", "../..", "the root `directory` of the repository")
 	flag.Parse()
 	if err := run(*root); err != nil {
 		fmt.Fprintln(os.Stderr, "gencases:", err)
@@ -73,9 +70,8 @@ func generate(root string, table []commands.Info, docs []commands.Doc) ([]file, 
 	return out, nil
 }
 
-// keepAnswers copies the expected block of every step of old that c still has in
-// the same section, and the name of the server they come from when no answer is
-// missing.
+// keepAnswers copies the expected block of every step of old that c still has in the same section. If no answer is missing, it also keeps
+// the name of the recorded server.
 func keepAnswers(c *scenario.Case, old []byte) error {
 	prev, err := scenario.Parse(c.Path, old)
 	if err != nil {

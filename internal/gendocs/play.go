@@ -18,11 +18,11 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// server is one that docs/servers.md tells of.
+// server is a server that docs/servers.md covers.
 type server struct {
-	name     string // of its file in fixtures/servers
-	spec     string // of --target
-	baseline string // the list of what is known of it, that the tool brings
+	name     string // its file name in fixtures/servers
+	spec     string // the value of --target
+	baseline string // its built-in baseline, if any
 }
 
 var servers = []server{
@@ -34,13 +34,13 @@ var servers = []server{
 	{"miniredis", "cmd:miniredis 127.0.0.1:{port}", ""},
 }
 
-// outcome is what came of the cases with one server as the target, beside real Redis. It is the content of a file in
+// outcome is the result of all cases with one server as the target and real Redis as the oracle. It is the content of a file in
 // fixtures/servers.
 type outcome struct {
 	Server string         `json:"server"` // "valkey 9.1.2"
 	Source string         `json:"source"`
 	Oracle string         `json:"oracle"`
-	Rows   map[string]row `json:"rows"` // by row of the contract, "" for scenarios that no row has
+	Rows   map[string]row `json:"rows"` // by contract row; "" for scenarios without a row
 	Shown  []shown        `json:"shown"`
 
 	Profiles []evidence.Score `json:"profiles"`
@@ -62,7 +62,7 @@ type shown struct {
 
 const dataDir = "fixtures/servers"
 
-// play runs every case with each server whose name is given, or with all, and keeps what comes of it.
+// runServers runs every case on the named servers, or on all, and saves the results.
 func play(names []string) error {
 	tmp, err := os.MkdirTemp("", "gendocs")
 	if err != nil {
@@ -138,7 +138,7 @@ func run(name string, args ...string) error {
 	return cmd.Run()
 }
 
-// distil keeps of a run what the page tells.
+// summarize keeps the parts of a run that the page shows.
 func distil(sum *evidence.Summary, list *known.Differences) *outcome {
 	o := &outcome{Server: sum.Target.Short(), Source: sum.Target.Source, Oracle: sum.Oracle.Short(), Rows: map[string]row{}, Profiles: sum.Profiles}
 	for _, c := range sum.Cases {

@@ -16,7 +16,7 @@ import (
 // mostCases is how many cases the page links for one finding.
 const mostCases = 3
 
-// serversPage holds each server against the contract.
+// serversPage writes each server's results by contract row.
 func serversPage(b *bytes.Buffer) error {
 	var all []*outcome
 	for _, s := range servers {
@@ -30,7 +30,7 @@ func serversPage(b *bytes.Buffer) error {
 		}
 		all = append(all, o)
 	}
-	fmt.Fprintf(b, "# Servers against the contract\n\nEach server is compared with %s on every case. `go run ./internal/gendocs -play` repeats the runs and "+
+	fmt.Fprintf(b, "# Servers against the contract\n\nEach server is compared with %s on every case. `go run ./internal/gendocs -run` repeats the runs and "+
 		"writes this page.\n\n*Known* cases show only differences that the server's built-in [baseline](baseline.md) accepts; the reasons are below.\n", all[0].Oracle)
 	profileTable(b, all)
 	baselineTable(b, all)
@@ -53,7 +53,7 @@ func serversPage(b *bytes.Buffer) error {
 	return nil
 }
 
-// contractRow is a row of the contract, or with an empty ID the scenarios that none has.
+// contractRow is a row of the contract. An empty ID stands for the scenarios without a row.
 type contractRow struct{ ID, Trigger string }
 
 func rowIDs() (out []contractRow) {
@@ -65,7 +65,7 @@ func rowIDs() (out []contractRow) {
 
 func (r contractRow) title() string {
 	if r.ID == "" {
-		return "- | scenarios of no row"
+		return "- | other scenarios"
 	}
 	return r.ID + " | " + cell(r.Trigger)
 }
@@ -105,7 +105,7 @@ func isFatal(key string) bool {
 	return strings.HasPrefix(key, string(cause.TargetCrash)) || strings.HasPrefix(key, string(cause.TargetHang))
 }
 
-// findings lists what a server shows, by row: crashes first, then what nothing accepts, then what is known, by its reason.
+// findings lists a server's differences by row: crashes first, then those that are not accepted, then accepted ones by reason.
 func (o *outcome) findings(b *bytes.Buffer) {
 	if len(o.Shown) == 0 {
 		b.WriteString("\nEvery case passes.\n")
@@ -135,7 +135,7 @@ func (o *outcome) findings(b *bytes.Buffer) {
 		}
 		title := r.ID
 		if title == "" {
-			title = "Scenarios of no row"
+			title = "Other scenarios"
 		}
 		fmt.Fprintf(b, "\n### %s\n\n", title)
 		for _, text := range lines {
@@ -144,13 +144,13 @@ func (o *outcome) findings(b *bytes.Buffer) {
 	}
 }
 
-// links are the first cases, and how many more there are.
+// links links the first cases and counts the rest.
 func links(names []string) string {
 	slices.Sort(names)
 	names = slices.Compact(names)
 	var out []string
 	for _, n := range names[:min(mostCases, len(names))] {
-		file, _, _ := strings.Cut(n, "@") // a mix is no file
+		file, _, _ := strings.Cut(n, "@") // the mix is not part of the file name
 		out = append(out, fmt.Sprintf("[%s](../cases/%s.case)", n, file))
 	}
 	text := strings.Join(out, ", ")
@@ -160,7 +160,7 @@ func links(names []string) string {
 	return text
 }
 
-// anchor is how a heading is linked.
+// anchor returns the URL fragment of a heading.
 func anchor(title string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(strings.ToLower(title), ".", ""), " ", "-")
 }

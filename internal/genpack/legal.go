@@ -18,7 +18,7 @@ import (
 //go:embed legal.md
 var page string
 
-// writeLegal writes the page with the licence of every module that go.mod names.
+// writeLegal writes the page with the license of every module in go.mod.
 func writeLegal(file string) error {
 	cmd := exec.Command("go", "mod", "download", "-json")
 	cmd.Stderr = os.Stderr
@@ -42,7 +42,7 @@ func writeLegal(file string) error {
 	return os.WriteFile(file, []byte(page+strings.Join(rows, "")), 0o644)
 }
 
-// licences are known by a sentence of theirs.
+// licenses are recognized by a characteristic sentence.
 var licences = []struct{ name, sentence string }{
 	{"Apache-2.0", "Apache License Version 2.0"},
 	{"Apache-2.0", "Licensed under the Apache License, Version 2.0"},
@@ -53,7 +53,7 @@ var licences = []struct{ name, sentence string }{
 	{"BSD-2-Clause", "Redistribution and use in source and binary forms"},
 }
 
-// licence reads the licence of a module. One that is not known is an error: a person must look at it.
+// license identifies the license of a module. An unknown one is an error, because it needs a review.
 func licence(dir string) (string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -78,7 +78,7 @@ func licence(dir string) (string, error) {
 		}
 	}
 	if found == nil {
-		return "", errors.New("no licence that is known here: read it, and add it to the list")
+		return "", errors.New("unknown license; read it and add it to the list in internal/genpack")
 	}
 	return strings.Join(found, " and "), nil
 }

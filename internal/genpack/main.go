@@ -1,5 +1,5 @@
-// Command genpack makes the provenance pack of the contract again, as far as it follows from the source: the licences of all modules, the
-// environment, the lock, the contract card and the manifest. slotdiff lever makes the rest.
+// Command genpack regenerates the parts of the contract's provenance pack that follow from the source: the licenses of all modules, the
+// environment, the lock, the contract card and the manifest. slotdiff lever writes the rest.
 package main
 
 //go:generate go run -C ../.. ./internal/genpack

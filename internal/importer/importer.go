@@ -86,8 +86,8 @@ type session struct {
 // action is a command, or the start of a server.
 type action struct {
 	where string // "line 3"
-	addr  string // of the node, as the input has it; empty if it does not say
-	conn  string // tells the connections of a node apart
+	addr  string // the node's address as the input spells it; empty if it has none
+	conn  string // distinguishes the connections of a node
 	args  []string
 	// reply is the reply as redis-cli prints it, and the prose that follows it.
 	reply []string
@@ -131,7 +131,7 @@ func (a *action) arg(i int) string {
 	return strings.ToUpper(a.args[i])
 }
 
-// command returns the command's entry in Redis's table, or nil if Redis would refuse it unseen.
+// command returns the command's entry in Redis's table, or nil if it is unknown or has the wrong arity.
 func (a *action) command() (*table.Command, [][]byte) {
 	argv := make([][]byte, len(a.args))
 	for i, arg := range a.args {

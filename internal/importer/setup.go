@@ -172,7 +172,7 @@ func (b *builder) setUp() {
 	}
 }
 
-// settle waits for changes of the topology to take effect. In the input, they did so while somebody typed the next command.
+// settle waits for topology changes to take effect. In the original session they did so while somebody typed the next command.
 func (b *builder) settle() {
 	defer clear(b.unsettled)
 	done := map[int]bool{}

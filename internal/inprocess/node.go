@@ -1,7 +1,7 @@
-// Package inprocess is the bundled node without sockets, files and clock: a core and an engine in a cluster that a nodes.conf
-// describes, or that chance does ([Plan]). Tests of the contract and the measurements of `slotdiff lever` work on it.
+// Package inprocess runs the bundled node without sockets, files or a clock: a core and an engine, in a cluster described by a nodes.conf
+// or by a random [Plan]. The contract tests and `slotdiff lever` use it.
 //
-// It dials nobody: what other nodes say comes in as packets that the caller makes.
+// It makes no connections; the caller supplies the packets of other nodes.
 package inprocess
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// Node is a node in a virtual time of its own.
+// Node is a node with its own virtual clock.
 type Node struct {
 	Engine *command.Engine
 	Core   *cluster.Node
@@ -23,21 +23,21 @@ type Node struct {
 	sent []cluster.Send
 }
 
-// Options say what a node begins with.
+// Options are a node's initial state.
 type Options struct {
 	Conf       string // the text of its nodes.conf
 	Directives string // lines of redis.conf besides cluster-enabled and port
 	Rand       cluster.Random
-	Judge      cluster.Judge // of what Redis does not survive; nil: as in strict mode
+	Judge      cluster.Judge // decides on input that breaks Redis; nil means strict mode
 }
 
-// Start is when every node starts, ms of Unix time.
+// Start is the Unix time in milliseconds at which every node starts.
 const Start = 1_700_000_000_000
 
-// upAfter is how long a master that starts waits before it serves, ms; see the delays of node/cluster.
+// upAfter is how many milliseconds a new master waits before it serves; see the delays in node/cluster.
 const upAfter = 6000
 
-// New starts a node and lets it come up, as far as its cluster can be up.
+// New starts a node and advances its clock until it is up, if its cluster can be.
 func New(o Options) (*Node, error) {
 	saved, err := nodesconf.Parse([]byte(o.Conf))
 	if err != nil {
@@ -57,7 +57,7 @@ func New(o Options) (*Node, error) {
 	return n, nil
 }
 
-// host takes no notice of what the engine asks of its process.
+// host ignores the engine's requests.
 type host struct{}
 
 func (host) Log(cluster.Level, string)    {}
@@ -65,7 +65,7 @@ func (host) Sleep(int64)                  {}
 func (host) Apply(string) error           { return nil }
 func (host) Rewrite(*config.Config) error { return nil }
 
-// Advance lets time pass, with a tick every 100 ms.
+// Advance moves the clock forward, with a tick every 100 ms.
 func (n *Node) Advance(ms int64) {
 	for end := n.Now + ms; n.Now < end; {
 		n.Now = min(n.Now+100, end)
@@ -76,14 +76,14 @@ func (n *Node) Advance(ms int64) {
 	}
 }
 
-// Step gives the core an event. What follows from it is done by [Node.Settle].
+// Step passes an event to the core. [Node.Settle] performs its effects.
 func (n *Node) Step(ev cluster.Event) {
 	if err := n.Core.Step(n.Now, ev); err != nil {
-		panic(fmt.Sprintf("inprocess: %v", err)) // time never falls
+		panic(fmt.Sprintf("inprocess: %v", err)) // the clock never goes back
 	}
 }
 
-// Settle performs what the core asks for on the data plane, and returns the frames that it sends.
+// Settle performs the core's operations on the keyspace, and returns the frames that it sends.
 func (n *Node) Settle() []cluster.Send {
 	n.sent = n.sent[:0]
 	for n.Core.HasReady() {
@@ -96,7 +96,7 @@ func (n *Node) Settle() []cluster.Send {
 	return n.sent
 }
 
-// Request is an administrative command, with its effects.
+// Request runs an administrative command and performs its effects.
 func (n *Node) Request(r cluster.Request) cluster.Answer {
 	a, err := n.Core.Do(n.Now, r)
 	if err != nil {
@@ -111,7 +111,7 @@ func (n *Node) Connect() *command.Client {
 	return n.Engine.Connect("127.0.0.1:5000", "127.0.0.1:7000")
 }
 
-// Do runs a command and returns its reply; a client that waits then has none.
+// Do runs a command and returns its reply, which is empty if the client blocks.
 func (n *Node) Do(c *command.Client, words ...string) string {
 	argv := make([][]byte, len(words))
 	for i, word := range words {
@@ -124,5 +124,5 @@ func (n *Node) Do(c *command.Client, words ...string) string {
 	return string(c.Out)
 }
 
-// Has reports whether a key is there.
+// Has reports whether a key exists.
 func (n *Node) Has(key string) bool { return n.Engine.DB.Peek([]byte(key), n.Now) != nil }

@@ -9,31 +9,31 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Others is how many nodes a node of a [Plan] knows. All are masters.
+// Others is the number of other nodes in a [Plan]. All are masters.
 const Others = 3
 
-// Nobody owns a slot of this owner.
+// Nobody is the owner of an unassigned slot.
 const Nobody = -1
 
-// Plan is a cluster as chance makes it: gofuzz fills the fields, and every value of them is a cluster.
+// Plan is a random cluster. gofuzz fills in the fields, and any values are valid.
 type Plan struct {
-	Replica  bool          // the node follows the first of the others
-	Cuts     [6]uint16     // where the owner of slots changes
-	Owners   [7]uint8      // whose the pieces between are
-	Open     [3]Open       // slots on their way
+	Replica  bool          // the node replicates the first of the others
+	Cuts     [6]uint16     // the slots at which the owner changes
+	Owners   [7]uint8      // the owners of the ranges between the cuts
+	Open     [3]Open       // migrating and importing slots
 	Whole    bool          // cluster-require-full-coverage
 	Reads    bool          // cluster-allow-reads-when-down
 	Shards   bool          // cluster-allow-pubsubshard-when-down
 	Endpoint uint8         // cluster-preferred-endpoint-type
-	Hostname [Others]bool  // who announces one
+	Hostname [Others]bool  // which nodes announce a host name
 	TLS      [Others]uint8 // TLS ports
 	Epochs   [Others]uint8 // config epochs
 }
 
-// Open is a slot of the [Palette] that is on its way to or from another node.
+// Open is a slot of the [Palette] that is migrating to or importing from another node.
 type Open struct{ Slot, With uint8 }
 
-// owner is whose piece i is: 0 is the node itself, then the others. One piece in eight is nobody's.
+// owner returns the owner of range i: 0 is the node itself, then the others. One range in eight is unassigned.
 func (p *Plan) owner(i int) int {
 	switch o := int(p.Owners[i] % 16); {
 	case o < 2:
@@ -63,7 +63,7 @@ func (p *Plan) SlotOwners() *[slot.Count]int {
 // NodeID is the id of the node itself, 0, or of one of the others.
 func NodeID(i int) string { return strings.Repeat(string("a123"[i]), 40) }
 
-// Directives are those lines of redis.conf that the plan decides. The node timeout is so long that nobody is suspected.
+// Directives returns the plan's lines of redis.conf. The node timeout is so long that no node is suspected.
 func (p *Plan) Directives() string {
 	yes := map[bool]string{true: "yes", false: "no"}
 	return fmt.Sprintf("cluster-require-full-coverage %s\ncluster-allow-reads-when-down %s\ncluster-allow-pubsubshard-when-down %s\n"+
@@ -139,7 +139,7 @@ type Group struct {
 	Slot uint16
 }
 
-// Palette are the groups, in slots all over the table.
+// Palette returns the groups, spread over the whole slot range.
 var Palette = sync.OnceValue(func() (out [Groups]Group) {
 	for i, found := 0, 0; found < Groups; i++ {
 		tag := "k" + strconv.Itoa(i)

@@ -1,5 +1,5 @@
-// Package netns runs this program again in a network namespace that has only loopback, where a server may be told of any
-// address because it can reach none. It needs Linux, and either root or unprivileged user namespaces.
+// Package netns runs this program again in a network namespace that has only loopback, where a server may be given any address because it
+// can reach none. It needs Linux, and either root or unprivileged user namespaces.
 //
 // It does not decide what runs there.
 package netns

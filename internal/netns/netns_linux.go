@@ -18,11 +18,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// stageVariable tells the child its stage and the descriptor of a socket to its parent, as in "setup 7". The child writes
-// to the socket why it declines, and reads the end of the stream when it is to stop.
+// stageVariable gives the child its stage and the descriptor of a socket to its parent, as in "setup 7". The child writes to the socket why
+// it declines, and stops when it reads EOF.
 const stageVariable = "SLOTDIFF_NETNS"
 
-// The child sets the namespace up, and then executes itself again without the capabilities for that.
+// The child sets up the namespace, and then executes itself again without the capabilities that this needed.
 const (
 	stageSetup = "setup"
 	stageRun   = "run"
@@ -44,9 +44,9 @@ func Rerun(ctx context.Context) (code int, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
-	// This is no signal, because the child also gets the terminal's, and ends at once on a second one.
+	// A signal would not do: the child also gets the terminal's, and exits at once on a second one.
 	defer context.AfterFunc(ctx, func() { _ = unix.Shutdown(fds[0], unix.SHUT_WR) })()
-	reason, _ := io.ReadAll(link) // it ends with the child
+	reason, _ := io.ReadAll(link) // EOF comes when the child exits
 	err = cmd.Wait()
 	switch {
 	case len(reason) > 0:
@@ -133,24 +133,15 @@ func onlyLoopback() error {
 var resolvers = []string{"/run/nscd", "/run/systemd/resolve", "/run/avahi-daemon"}
 
 func setUp() error {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
+	if err := LoopbackUp(); err != nil {
 		return err
-	}
-	defer unix.Close(fd)
-	lo, err := unix.NewIfreq("lo")
-	if err != nil {
-		return err
-	}
-	lo.SetUint16(unix.IFF_UP)
-	if err := unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo); err != nil {
-		return fmt.Errorf("bring loopback up: %w", err)
 	}
 	for _, dir := range resolvers {
 		if _, err := os.Stat(dir); err != nil {
 			continue
 		}
-		if err = unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err == nil {
+		err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, "")
+		if err == nil {
 			err = unix.Mount("none", dir, "tmpfs", unix.MS_RDONLY, "")
 		}
 		if err != nil {

@@ -1,5 +1,5 @@
-// Package profile names the parts into which the cases are divided for selection and for the score. Every case is in exactly one;
-// harness/runner decides which.
+// Package profile names the groups of cases that are used for selection and scoring. Every case is in exactly one; harness/runner decides
+// which.
 package profile
 
 import (

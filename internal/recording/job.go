@@ -114,7 +114,7 @@ func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir strin
 	)
 	files := scenario.Files(cases)
 	hints := (&sides.Sides{Oracle: j.Redis, Set: set}).Lay(files) // earlier answers tell a wait what to look for
-	err = runner.Witness(ctx, hints, j.Redis, j.Seed, j.parallel(), func(i int, answers map[int][]string, why string) {
+	err = runner.RecordAnswers(ctx, hints, j.Redis, j.Seed, j.parallel(), func(i int, answers map[int][]string, why string) {
 		mu.Lock()
 		defer mu.Unlock()
 		switch n := set.Put(files[i], answers, why); {

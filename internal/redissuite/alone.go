@@ -6,20 +6,20 @@ import (
 	"strings"
 )
 
-// alone, in the environment of a server that a test starts, makes it a cluster of one node that owns every slot.
+// singleNodeVariable, set in the environment of a test's server, makes it a one-node cluster that owns every slot.
 const alone = "REDISSUITE_ALONE"
 
-// needsCluster says whether the tests of a unit make clusters themselves. All others are written for a server without a cluster. Unless
-// needsStandalone says otherwise, they start it as a cluster of one node and skip the tests that need keys of several slots.
+// needsCluster reports whether the tests of a unit create clusters themselves. All others are written for a standalone server. Unless
+// needsStandalone says otherwise, they run on a one-node cluster and skip the tests that need keys in several slots.
 func needsCluster(unit string) bool { return strings.HasPrefix(unit, "unit/cluster/") }
 
-// onOne are the arguments by which tests respect the limits of a cluster.
+// clusterModeArgs make the tests respect the limits of cluster mode.
 var onOne = []string{"--cluster-mode", "--config", "cluster-enabled", "yes"}
 
-// ofCluster is a directive that only servers have whose test makes a cluster of them.
+// clusterDirective is set only on servers whose test creates a cluster.
 const ofCluster = "cluster-ping-interval"
 
-// launcher is the program that the tests start as redis-server. It gives a node that is alone its slots before it starts.
+// launcher returns the script that the tests start as redis-server. It gives a one-node cluster its slots before it starts.
 func launcher(command string) string {
 	return `#!/bin/sh
 if [ -n "$` + alone + `" ] && [ -f "$1" ] && ! grep -q '^` + ofCluster + `' "$1"; then
@@ -31,8 +31,8 @@ exec ` + command + ` "$@"
 `
 }
 
-// waitForSlots has the tests wait until a server serves its slots, which takes a master two seconds. A server that cannot, such as one that
-// loads slowly, is waited for a little longer than that.
+// waitForSlots makes the tests wait until a server serves its slots, which takes a master two seconds. For a server that cannot, such as
+// one that loads slowly, the wait ends a little after that.
 func waitForSlots(file string) error {
 	return replaceOnce(file, `        if {[regexp -- " PID: $pid.*Server initialized" [exec cat $stdout]]} {
 `, `        set log [exec cat $stdout]
@@ -41,14 +41,14 @@ func waitForSlots(file string) error {
 `)
 }
 
-// replaceOnce changes the one place of a file that has the text.
+// replaceOnce replaces a text that must occur exactly once in a file.
 func replaceOnce(file, before, after string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
 	if strings.Count(string(text), before) != 1 {
-		return fmt.Errorf("%s has changed: want once\n%s", file, before)
+		return fmt.Errorf("%s has changed; it must contain this text exactly once:\n%s", file, before)
 	}
 	return os.WriteFile(file, []byte(strings.Replace(string(text), before, after, 1)), 0o644)
 }

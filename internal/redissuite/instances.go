@@ -17,7 +17,7 @@ func instancesCommand(unit string) []string {
 var (
 	instancesTest   = regexp.MustCompile(`(?m)^\d\d:\d\d:\d\d> `)
 	instancesResult = regexp.MustCompile(`(?m)(OK)$|FAILED: (.*)`)
-	// Some names say what was chosen at random.
+	// randomIndex matches the random node numbers in some test names.
 	chosen = regexp.MustCompile(`#\d+`)
 )
 

@@ -8,9 +8,9 @@
 //	go run ./internal/redissuite -test '/failover' unit/cluster/atomic-slot-migration    # the tests whose names match
 //	go run ./internal/redissuite -server mixed unit/cluster/atomic-slot-migration    # on clusters of which every second node is Redis
 //
-// The tests come with the source of the Redis that slotdiff compares with. Every unit runs in a network namespace that has only
-// loopback. It needs Linux, tclsh and Debian's packages. The exit code is 1 if the node misses a test that Redis passes and
-// that known.txt does not explain, or passes one that it does explain.
+// The tests come from the source of the Redis version that slotdiff compares with. Every unit runs in a network namespace that has only
+// loopback. The command needs Linux, tclsh and Debian's packages. It exits with 1 if the node fails a test that Redis passes and that
+// known.txt does not list, or passes one that it does list.
 package main
 
 import (
@@ -32,10 +32,10 @@ import (
 func main() {
 	jobs := flag.Int("j", 2, "units that run at once")
 	var o options
-	flag.StringVar(&o.logs, "logs", "", "write the output of every unit to this folder")
+	flag.StringVar(&o.logs, "logs", "", "write the output of every unit to this directory")
 	only := flag.String("server", "both", "redis, slotnode, both, or mixed: clusters with nodes of both")
-	flag.StringVar(&o.tests, "test", "", "play one test of that name, or with a leading / those that match an expression")
-	flag.StringVar(&o.skip, "skip", "", "leave out tests, named as for -test")
+	flag.StringVar(&o.tests, "test", "", "run the test of this name or, with a leading /, those that match an expression")
+	flag.StringVar(&o.skip, "skip", "", "skip tests, named as for -test")
 	flag.DurationVar(&o.timeout, "timeout", 20*time.Minute, "give up on a unit after this long")
 	flag.Parse()
 	if dir := os.Getenv(inside); dir != "" {
@@ -58,7 +58,7 @@ func fail(err error) {
 	}
 }
 
-// run plays the units on the wanted servers and prints the table. It is ok if there is no surprise.
+// run runs the units on the selected servers and prints the table. It returns true if there is no unexpected result.
 func run(ctx context.Context, units []string, only string, o options, jobs int) (bool, error) {
 	if _, err := exec.LookPath("tclsh"); err != nil {
 		return false, fmt.Errorf("the tests are written in Tcl: install tclsh (Debian's package tcl): %w", err)
@@ -93,7 +93,7 @@ func run(ctx context.Context, units []string, only string, o options, jobs int) 
 		servers = append(servers, s)
 	}
 	if len(servers) == 0 {
-		return false, fmt.Errorf("no server is called %q: want redis, slotnode, both or mixed", only)
+		return false, fmt.Errorf("unknown server %q; want redis, slotnode, both or mixed", only)
 	}
 
 	var wg sync.WaitGroup
@@ -115,7 +115,7 @@ func run(ctx context.Context, units []string, only string, o options, jobs int) 
 	return report(os.Stdout, units, servers)
 }
 
-// expand returns the units that some patterns name, those of clusters where there is none.
+// expand returns the units that match the patterns. The default is the cluster units.
 func expand(tests string, patterns []string) (units []string, err error) {
 	if len(patterns) == 0 {
 		patterns = []string{"unit/cluster/*"}
@@ -123,7 +123,7 @@ func expand(tests string, patterns []string) (units []string, err error) {
 	for _, p := range patterns {
 		files, err := filepath.Glob(filepath.Join(tests, p+".tcl"))
 		if err != nil || len(files) == 0 {
-			return nil, fmt.Errorf("no unit is called %q: %w", p, cmp.Or(err, os.ErrNotExist))
+			return nil, fmt.Errorf("no unit matches %q: %w", p, cmp.Or(err, os.ErrNotExist))
 		}
 		for _, f := range files {
 			unit, err := filepath.Rel(tests, f)

@@ -6,12 +6,14 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/slotdiff/slotdiff/internal/netns"
 )
 
-// inside names the folder to work in, for the process that runs in the namespace.
+// inside is the environment variable that gives the process in the namespace its working directory.
 const inside = "REDISSUITE_INSIDE"
 
-// onlyLoopback gives a process a network of its own, in which there is nothing to connect to. Its processes end with it.
+// onlyLoopback puts a process in new network and PID namespaces. It can reach only loopback, and its children die with it.
 func onlyLoopback() *syscall.SysProcAttr {
 	attr := &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWPID | syscall.CLONE_NEWNS}
 	if os.Getuid() != 0 {
@@ -24,20 +26,10 @@ func onlyLoopback() *syscall.SysProcAttr {
 
 // runInside brings loopback up and runs the program there.
 func runInside(dir string, argv []string) error {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
-	if err != nil {
+	if err := netns.LoopbackUp(); err != nil {
 		return err
 	}
-	defer unix.Close(fd)
-	lo, err := unix.NewIfreq("lo")
-	if err != nil {
-		return err
-	}
-	lo.SetUint16(unix.IFF_UP)
-	if err := unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo); err != nil {
-		return err
-	}
-	// The tests look at processes by their ids: /proc must be that of the namespace, and of it alone.
+	// The tests look up processes by id, so /proc must be the namespace's own, and the mount must not propagate.
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return err
 	}

@@ -12,5 +12,5 @@ const inside = "REDISSUITE_INSIDE"
 func onlyLoopback() *syscall.SysProcAttr { return nil }
 
 func runInside(string, []string) error {
-	return errors.New("the tests make nodes connect to each other, and run only where a network namespace keeps them apart: on Linux")
+	return errors.New("the tests make nodes connect to each other, so they need a Linux network namespace")
 }

@@ -14,14 +14,14 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
-// server is one of the two that the tests run on, and what came of it.
+// server is a server that the tests run on, with its results.
 type server struct {
 	name    string
-	dir     string // laid out as Redis's source after a build: tests/ and the programs in src/
+	dir     string // laid out like Redis's source after a build: tests/, and the programs in src/
 	results []result
 }
 
-// prepare makes the folder that the tests run in.
+// prepare creates the directory that the tests run in.
 func (s *server) prepare(ctx context.Context, source string, redis *provision.Server) error {
 	src := filepath.Join(s.dir, "src")
 	if err := os.MkdirAll(src, 0o755); err != nil {
@@ -40,7 +40,7 @@ func (s *server) prepare(ctx context.Context, source string, redis *provision.Se
 	switch s.name {
 	case "slotnode":
 		server = node
-	case "mixed": // the nodes of a cluster have ports in a row
+	case "mixed": // the nodes of a cluster have consecutive ports
 		programs["server0"], programs["server1"] = launcher(server), launcher(node)
 		server = quote(filepath.Join(src, "server")) + `$(($(sed -n 's/^port //p' "$1") % 2))`
 	}
@@ -61,14 +61,14 @@ func (s *server) prepare(ctx context.Context, source string, redis *provision.Se
 	return cmd.Run()
 }
 
-// independent makes a test that has failed wait for the slot migrations that it began: else those behind it find the slots elsewhere, and
-// fail too.
+// isolateFailures makes a failed test wait for the slot migrations that it started. Otherwise later tests find the slots moved, and fail
+// too.
 func independent(file string) error {
 	const after = "    if {$::dump_logs && $failed} {\n"
 	return replaceOnce(file, after, "    if {$failed} {catch {wait_for_asm_done}}\n"+after)
 }
 
-// command is how a shell starts one of the programs of Redis's packages, which are run as their server is.
+// command returns the shell command for one of the programs in Redis's packages, which start the same way as the server.
 func command(argv []string, tool string) string {
 	var words []string
 	for _, a := range argv {
@@ -89,7 +89,7 @@ type options struct {
 	timeout     time.Duration
 }
 
-// play runs one unit, or those of its tests, in a namespace of its own, so that units that run at once share no port.
+// runUnit runs one unit, or some of its tests, in its own namespace, so that concurrent units share no ports.
 func (s *server) play(ctx context.Context, unit string, o options) result {
 	dir, err := os.MkdirTemp("", "rs") // short, because the path of a Unix socket in it is limited to 108 bytes
 	if err != nil {
@@ -106,7 +106,7 @@ func (s *server) play(ctx context.Context, unit string, o options) result {
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
-	// The modules that some tests load come as C, and nobody has built them.
+	// Some tests load modules, which are not built.
 	args := []string{"tclsh", "tests/test_helper.tcl", "--durable", "--clients", "1", "--timeout", "300", "--tags", "-modules", "--single", unit}
 	if s.name == "slotnode" {
 		for _, name := range notPlayed(unit) {

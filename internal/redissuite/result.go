@@ -13,16 +13,16 @@ import (
 	"text/tabwriter"
 )
 
-// result is what a unit said of its tests.
+// result is the outcome of one unit.
 type result struct {
 	tests  []test
-	broken string // why the unit ended early; empty: it did not
+	broken string // why the unit ended early; empty if it did not
 }
 
 type test struct {
 	name   string
 	ok     bool
-	reason string // of one that failed: the first line of its report
+	reason string // for a failed test, the first line of its report
 }
 
 func (r result) passed() (n int) {
@@ -58,8 +58,8 @@ var (
 	inFile   = regexp.MustCompile(` in tests/\S+\.tcl$`)
 )
 
-// parse reads what the tests print: "[ok]: NAME (3 ms)", "[err]: NAME in tests/unit/x.tcl" with the cause on the next line.
-// Names may come twice; the second is told apart by a number.
+// parse reads the output of the tests: "[ok]: NAME (3 ms)", or "[err]: NAME in tests/unit/x.tcl" with the cause on the next line. A
+// repeated name gets a number.
 func parse(in io.Reader) (r result) {
 	seen := map[string]int{}
 	add := func(name string, ok bool) {
@@ -112,14 +112,14 @@ func known(text string) (map[string]string, error) {
 	return out, nil
 }
 
-// notPlayed are the tests of a unit that would hold up all behind them. Their reasons begin with these words.
+// skipped returns the tests of a unit that would block all later ones. Their reasons in known.txt start with "not run: ".
 func notPlayed(unit string) (names []string) {
 	reasons, err := known(knownText)
 	if err != nil {
-		return nil // report says so
+		return nil // report returns the error
 	}
 	for _, test := range slices.Sorted(maps.Keys(reasons)) {
-		if name, ok := strings.CutPrefix(test, unit+" | "); ok && strings.HasPrefix(reasons[test], "not played: ") {
+		if name, ok := strings.CutPrefix(test, unit+" | "); ok && strings.HasPrefix(reasons[test], "not run: ") {
 			names = append(names, name)
 		}
 	}

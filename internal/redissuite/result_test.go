@@ -32,7 +32,7 @@ func TestParse(t *testing.T) {
 // A test that would hold up the others is left out, and no other.
 func TestNotPlayed(t *testing.T) {
 	defer func(old string) { knownText = old }(knownText)
-	knownText = "u | b | not played: it waits\nu | a | not played: it stops\nu | c | needs modules\nuv | d | not played: another unit\n"
+	knownText = "u | b | not run: it waits\nu | a | not run: it stops\nu | c | needs modules\nuv | d | not run: another unit\n"
 	if got := strings.Join(notPlayed("u"), ","); got != "a,b" {
 		t.Errorf("%q", got)
 	}

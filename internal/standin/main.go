@@ -1,7 +1,7 @@
 // Standin makes servers that are not shaped like Redis, out of Redis itself, so that slotdiff can be tested on such servers with known
 // right answers.
 //
-//	standin prepare                    copies Redis 8.6 into the folder of this program, once for each change
+//	standin prepare                    copies Redis 8.6 into the directory of this program, once for each change
 //	standin SHAPE [hex-slot] CONF      is a server, for --target "cmd:standin SHAPE {conf}"
 //	standin hook                       is the topology hook of the shape fixed-topology
 //

@@ -1,4 +1,4 @@
-// Package suggest finds what a mistyped word may have meant.
+// Package suggest suggests corrections for typos.
 package suggest
 
 import (
@@ -43,7 +43,7 @@ func Nearest(got string, names []string, limit int) []string {
 	return out
 }
 
-// editDistance counts the bytes to put in, leave out or replace, and the neighbours to swap, that make a of b.
+// editDistance counts the insertions, deletions, substitutions and adjacent swaps that turn b into a.
 func editDistance(a, b string) int {
 	before, last := make([]int, len(b)+1), make([]int, len(b)+1) // the two rows above
 	for j := range last {

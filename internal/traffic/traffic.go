@@ -1,5 +1,5 @@
-// Package traffic gives meaning to a capture: which node sent and received each bus packet, and the commands and replies of clients.
-// It prints them, or a timeline of what changed. Capture formats and TCP are left to harness/capture.
+// Package traffic interprets a capture: which node sent and received each bus packet, and the commands and replies of clients. It prints
+// them, or a timeline of what changed. Capture formats and TCP are left to harness/capture.
 package traffic
 
 import (
@@ -21,7 +21,7 @@ type Event struct {
 
 	// Packet is nil unless Bus is set and the bytes show at least the type. It has zeros for what the capture lacks; see [Event.Has].
 	Packet *bus.Packet
-	// Sender and Receiver are the nodes at the two ends. They are zero for a client, and if the capture does not tell.
+	// Sender and Receiver are the nodes at the two ends. They are zero for a client, or if the capture does not show them.
 	Sender, Receiver bus.ID
 
 	Command []string
@@ -37,7 +37,7 @@ type Traffic struct {
 	Nodes []*Node
 }
 
-// Node is a member of the captured cluster. Its addresses are invalid if the capture does not tell them.
+// Node is a member of the captured cluster. Its addresses are invalid if the capture does not show them.
 type Node struct {
 	ID        bus.ID
 	Addr, Bus netip.AddrPort

@@ -10,15 +10,15 @@ import (
 // dump is a text whose lines begin with offsets.
 type dump struct {
 	lines []dumpLine
-	weak  bool // the offsets have no colon: they may be data
+	weak  bool // the offsets have no colon, so they may be data
 }
 
 type dumpLine struct {
 	no     int // 1-based
 	indent string
-	offset string // digits, in whatever base
+	offset string // digits in an unknown base
 	rest   string
-	repeat bool // a line of * alone: the line before it comes again up to the next offset
+	repeat bool // a lone *: the previous line repeats up to the next offset
 }
 
 var (
@@ -26,8 +26,7 @@ var (
 	bareOffset  = regexp.MustCompile(`^(\s*)([0-9a-fA-F]{4,16})(?:\s+(.*))?$`)
 )
 
-// findDump returns the dump in a text, nil if it is none. What stands between the lines of a dump, such as the
-// summaries of tcpdump, is no part of it.
+// findDump returns the dump in a text, or nil if there is none. It ignores other lines in between, such as tcpdump's summaries.
 func findDump(lines []string) *dump {
 	for _, form := range []*regexp.Regexp{colonOffset, bareOffset} {
 		d := &dump{weak: form == bareOffset}
@@ -49,7 +48,7 @@ func findDump(lines []string) *dump {
 	return nil
 }
 
-// counts reports whether the first two lines have the distance that the bytes of the first take.
+// counts reports whether the first two offsets differ by the number of bytes on the first line.
 func (d *dump) counts() bool {
 	if len(d.lines) < 2 || d.lines[1].repeat {
 		return false
@@ -58,10 +57,10 @@ func (d *dump) counts() bool {
 	return err == nil && len(parts) == 1
 }
 
-// parse returns the bytes of every part whose offsets count on.
+// parse returns the bytes of each part that has consecutive offsets.
 func (d *dump) parse(mark []byte) ([][]byte, error) {
 	var parts [][]dumpLine
-	current := map[string]int{} // by indent, the part that grows
+	current := map[string]int{} // the index of the open part for each indent
 	for _, l := range d.lines {
 		i, ok := current[l.indent]
 		if !ok || !l.repeat && strings.Trim(l.offset, "0") == "" {
@@ -84,15 +83,15 @@ func (d *dump) parse(mark []byte) ([][]byte, error) {
 	return out, nil
 }
 
-// reading is one way to understand a dump: the base of its offsets, and what a word of it is.
+// reading is one interpretation of a dump: the base of its offsets and the format of its words.
 type reading struct {
 	base int
-	word func(digits string) []byte // nil for no word
+	word func(digits string) []byte // returns nil if digits is not a word
 }
 
 var readings = []reading{
 	{16, hexWord}, {8, hexWord}, {10, hexWord}, // xxd, hexdump -C, od -x
-	{8, octalWord}, {8, octalByte}, {16, octalWord}, {16, octalByte}, // od as it is, od -b
+	{8, octalWord}, {8, octalByte}, {16, octalWord}, {16, octalByte}, // plain od, od -b
 }
 
 func parsePart(lines []dumpLine, mark []byte) ([]byte, error) {
@@ -112,9 +111,9 @@ func parsePart(lines []dumpLine, mark []byte) ([]byte, error) {
 	return nil, first
 }
 
-// part reads the lines of a part, with the bytes of each word as they stand and turned around.
+// part decodes the lines of a part twice: with the bytes of each word in order, and reversed.
 func (r reading) part(lines []dumpLine) (straight, swapped []byte, err error) {
-	var begin, width int64 // the first offset; how many bytes a full line has
+	var begin, width int64 // the first offset, and the bytes on a full line
 	for i, l := range lines {
 		if l.repeat {
 			continue
@@ -148,7 +147,7 @@ func (r reading) part(lines []dumpLine) (straight, swapped []byte, err error) {
 		}
 		a, b := r.line(l.rest, int(want), int(width))
 		if a == nil {
-			return nil, nil, errorAt(l.no, "%s is not as many bytes of hex as the offsets say", excerpt(l.rest))
+			return nil, nil, errorAt(l.no, "%s does not have the number of hex bytes that the offsets imply", excerpt(l.rest))
 		}
 		straight, swapped = append(straight, a...), append(swapped, b...)
 		width = max(width, int64(len(a)))
@@ -156,11 +155,11 @@ func (r reading) part(lines []dumpLine) (straight, swapped []byte, err error) {
 	return straight, swapped, nil
 }
 
-// maxRepeat bounds what a * may stand for.
+// maxRepeat limits the bytes that a * may expand to.
 const maxRepeat = 64 << 20
 
-// line reads the words of a line: want bytes, or where it is 0 as many as there are, up to width unless that is 0. Behind them
-// the same bytes may stand as text.
+// line decodes the words of a line. It reads want bytes or, if want is 0, as many as there are, up to width if that is set. A text column
+// may follow them.
 func (r reading) line(rest string, want, width int) (straight, swapped []byte) {
 	type state struct {
 		straight, swapped []byte
@@ -207,7 +206,7 @@ func (r reading) line(rest string, want, width int) (straight, swapped []byte) {
 	return nil, nil
 }
 
-// isText reports whether text shows b, as dumps do beside the digits, often between bars.
+// isText reports whether text is the ASCII column for b, which is often between bars.
 func isText(text string, b []byte) bool {
 	if len(text) > 2 && (text[0] == '|' && text[len(text)-1] == '|' || text[0] == '>' && text[len(text)-1] == '<') {
 		text = text[1 : len(text)-1]
@@ -238,7 +237,7 @@ func hexWord(digits string) []byte {
 	return out
 }
 
-// octalWord is two bytes as od prints them on nearly every machine: the second is the higher one.
+// octalWord decodes two bytes as od prints them on a little-endian machine.
 func octalWord(digits string) []byte {
 	v, err := strconv.ParseUint(digits, 8, 16)
 	if err != nil || len(digits) != 6 {

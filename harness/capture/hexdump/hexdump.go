@@ -1,7 +1,7 @@
-// Package hexdump reads bytes that people paste as text: dumps of xxd, hexdump, od, tcpdump and Wireshark, plain hex with
-// or without separators, arrays and strings of source code.
+// Package hexdump decodes bytes that people paste as text: the dumps of xxd, hexdump, od, tcpdump and Wireshark, plain hex with or without
+// separators, and arrays and strings from source code.
 //
-// It refuses to lose anything: what it cannot read is an error with its place, and offsets are held against what precedes them.
+// It never drops input silently: unreadable text is an error with a line number, and offsets are checked against the bytes before them.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package hexdump
@@ -16,7 +16,7 @@ import (
 type Error struct {
 	Line   int // 1-based
 	Msg    string
-	NotHex bool // the text may be something else altogether
+	NotHex bool // the text may not be hex at all
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Msg) }
@@ -25,11 +25,10 @@ func errorAt(line int, format string, args ...any) error {
 	return &Error{Line: line, Msg: fmt.Sprintf(format, args...)}
 }
 
-// Parse returns the bytes that a text stands for. A dump whose offsets begin anew, or whose lines are indented in two ways, as Wireshark shows
-// two ends of a connection, gives several.
+// Parse returns the bytes that a text encodes. It returns several parts if the offsets restart, or if the lines have two indents, as in
+// Wireshark's view of both ends of a connection.
 //
-// Some tools print words in the order of the machine's bytes. Which order it is only the content tells: of two readings the one
-// that contains mark is taken.
+// Some tools print words in the machine's byte order. Only the content can show that, so the order whose result contains mark is used.
 func Parse(text string, mark []byte) ([][]byte, error) {
 	lines := strings.Split(text, "\n")
 	if d := findDump(lines); d != nil {
@@ -46,12 +45,12 @@ func Parse(text string, mark []byte) ([][]byte, error) {
 		return nil, err
 	}
 	if swapped := swapWords(out, 2); !bytes.Contains(out, mark) && bytes.Contains(swapped, mark) {
-		out = swapped // of od and hexdump, without offsets
+		out = swapped // od or hexdump output without offsets
 	}
 	return [][]byte{out}, nil
 }
 
-// swapWords turns each word of n bytes around.
+// swapWords reverses each word of n bytes.
 func swapWords(b []byte, n int) []byte {
 	out := make([]byte, 0, len(b))
 	for len(b) > 0 {

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// separators stand between digits in one or the other form: 52 43, 52:43, 52-43, 0x52, 0x43.
+// separators appear between digits in various formats: 52 43, 52:43, 52-43, 0x52, 0x43.
 const separators = " \t:-,"
 
-// parsePlain reads digits with separators between them. Lines that begin with # or // are comments; of source code only what stands
-// in braces counts.
+// parsePlain reads digits with separators between them. Lines that start with # or // are comments. In source code, only the text in braces
+// counts.
 func parsePlain(lines []string) ([]byte, error) {
 	var digits []byte
-	odd := 0 // the line since which half a byte is there
+	odd := 0 // the line of an unpaired digit
 	source := hasBraces(lines)
 	inside := false
 	for i, line := range lines {
@@ -22,7 +22,7 @@ func parsePlain(lines []string) ([]byte, error) {
 			continue
 		}
 		if line == "*" {
-			return nil, errorAt(i+1, "* stands for lines that are left out, and only offsets tell how many: dump with offsets, or every line (-v)")
+			return nil, errorAt(i+1, "* marks omitted lines, which cannot be counted without offsets; dump with offsets, or with -v")
 		}
 		for line != "" {
 			if source && !inside {
@@ -71,7 +71,7 @@ func parsePlain(lines []string) ([]byte, error) {
 	return out, nil
 }
 
-// hasBraces reports whether the text is an array of source code.
+// hasBraces reports whether the text is an array literal.
 func hasBraces(lines []string) bool {
 	open := false
 	for _, l := range lines {
@@ -116,8 +116,7 @@ func excerpt(s string) string {
 	return strconv.Quote(s)
 }
 
-// parseEscaped reads the strings of source code, and of redis-cli: "RCmb\x00\x00\b\xd0". A line that has none in quotes
-// is one itself.
+// parseEscaped reads string literals from source code or redis-cli: "RCmb\x00\x00\b\xd0". A line without quotes is taken as one string.
 func parseEscaped(lines []string) ([]byte, error) {
 	var out []byte
 	for i, line := range lines {
@@ -136,7 +135,7 @@ func parseEscaped(lines []string) ([]byte, error) {
 	return out, nil
 }
 
-// quoted returns what stands in the first quotes of a line, and what follows them.
+// quoted returns the first quoted string of a line, and the text after it.
 func quoted(line string) (text, rest, wrong string) {
 	i := strings.IndexAny(line, `"'`)
 	if slash := strings.IndexByte(line, '\\'); i < 0 || slash >= 0 && slash < i {
@@ -157,7 +156,7 @@ func quoted(line string) (text, rest, wrong string) {
 	return "", "", "a string without its closing quote"
 }
 
-// escapes are those of one letter.
+// escapes are the one-letter escape sequences.
 var escapes = map[byte]byte{'n': '\n', 'r': '\r', 't': '\t', 'a': '\a', 'b': '\b', 'f': '\f', 'v': '\v', '0': 0, '\\': '\\', '"': '"', '\'': '\''}
 
 func unescape(out []byte, s string) (_ []byte, wrong string) {

@@ -1,8 +1,8 @@
 for (const e of document.querySelectorAll(".needs-js")) e.classList.remove("needs-js");
 const status = document.getElementById("status"), search = document.getElementById("search");
 
-// Browsers open what an address names if it is in a closed element. Here that is done
-// for those that do not, and for elements that a filter hides.
+// Some browsers expand a collapsed element when the URL fragment points into it. This does the same
+// in the others, and for elements that a filter hides.
 function show() {
   let e = document.getElementById(decodeURIComponent(location.hash.slice(1)));
   if (!e) return;
@@ -43,7 +43,7 @@ document.addEventListener("click", async e => {
   const line = e.target.previousElementSibling;
   try {
     await navigator.clipboard.writeText(line.textContent);
-  } catch { // a page that was not served securely
+  } catch { // the clipboard API needs a secure context
     getSelection().selectAllChildren(line);
     document.execCommand("copy");
   }

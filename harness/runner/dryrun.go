@@ -8,15 +8,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// rehearsal has made-up ids and ports for the actors of a case, so that the words of its steps can be expanded, and its packets made,
-// before anything is started.
-type rehearsal struct {
+// dryRun has placeholder ids and ports for the actors of a case, so that steps can be expanded and packets built before anything starts.
+type dryRun struct {
 	names   *names
 	puppets map[string]*puppet.Template // as the steps so far have set them
 }
 
-func newRehearsal(steps []*Reading) *rehearsal {
-	r := &rehearsal{names: newNames(), puppets: map[string]*puppet.Template{}}
+func newDryRun(steps []*Reading) *dryRun {
+	r := &dryRun{names: newNames(), puppets: map[string]*puppet.Template{}}
 	port := uint16(16384)
 	for _, st := range steps {
 		var name string
@@ -42,8 +41,8 @@ func newRehearsal(steps []*Reading) *rehearsal {
 	return r
 }
 
-// say changes what a puppet says of itself.
-func (r *rehearsal) say(actor string, fields []word) error {
+// setFields changes the fields that a puppet announces.
+func (r *dryRun) setFields(actor string, fields []word) error {
 	args, err := r.names.expandAll(fields)
 	if err != nil {
 		return err
@@ -51,21 +50,21 @@ func (r *rehearsal) say(actor string, fields []word) error {
 	return r.puppets[actor].Set(args...)
 }
 
-// frame is a packet as a puppet would send it.
-func (r *rehearsal) frame(actor string, p *Packet) ([]byte, error) {
+// frame builds a packet as a puppet would send it.
+func (r *dryRun) frame(actor string, p *Packet) ([]byte, error) {
 	return p.build(r.names, r.puppets[actor].Build)
 }
 
-// header holds what a puppet says of itself in every packet against the guard. Fields that it does not take are not said.
-func (r *rehearsal) header(g loopback.Guard, actor string, fields []word) error {
-	if r.say(actor, fields) != nil {
-		return nil //nolint:nilerr // the check of the case tells of it
+// header checks the fields that a puppet announces in every packet against the guard. Invalid fields are never sent.
+func (r *dryRun) header(g loopback.Guard, actor string, fields []word) error {
+	if r.setFields(actor, fields) != nil {
+		return nil //nolint:nilerr // Check reports it
 	}
 	return g.Frame(r.puppets[actor].Header.Append(nil))
 }
 
-// command holds commands to nodes against the guard. What cannot be expanded is not sent.
-func (r *rehearsal) command(g loopback.Guard, commands ...[]word) error {
+// command checks commands against the guard. A command that cannot be expanded is never sent.
+func (r *dryRun) command(g loopback.Guard, commands ...[]word) error {
 	for _, words := range commands {
 		args, _ := r.names.expandAll(words)
 		if err := g.Command(args...); err != nil {

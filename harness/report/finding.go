@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// accepted lists the causes that something accepts, each with its reason.
+// accepted lists the accepted causes, each with its reason.
 func accepted(s *evidence.Summary) []finding {
 	var out []finding
 	for i := range s.Causes {
@@ -27,7 +27,7 @@ func (f *finding) headline() string {
 	return fmt.Sprintf("%s in %s: %s", f.label, plural(f.count, "case"), visible(firstLine(f.title)))
 }
 
-// at is where the finding shows first, by the name of the case, for people who lack its file: "redirect/moved, line 53".
+// at locates the first occurrence by case name, for users who do not have the file: "redirect/moved, line 53".
 func (f *finding) at() string {
 	if _, step := f.step(); step != nil && step.Line > 0 {
 		return fmt.Sprintf("%s, line %d", f.first.Case, step.Line)
@@ -42,8 +42,8 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// unplayed says what a run did not do of what it was asked for, and why; empty if it did all.
-func unplayed(s *evidence.Summary) string {
+// unfinished says which selected cases did not run, and why. It is empty if the run was complete.
+func unfinished(s *evidence.Summary) string {
 	if !s.Interrupted {
 		return ""
 	}
@@ -52,10 +52,10 @@ func unplayed(s *evidence.Summary) string {
 		why = "interrupted"
 	}
 	if len(s.NotRun) == 0 {
-		return why + ": not every case was played"
+		return why + ": not every case was run"
 	}
 	const shown = 10
-	text := fmt.Sprintf("%s: %s not played: %s", why, plural(len(s.NotRun), "case"), strings.Join(s.NotRun[:min(shown, len(s.NotRun))], ", "))
+	text := fmt.Sprintf("%s: %s not run: %s", why, plural(len(s.NotRun), "case"), strings.Join(s.NotRun[:min(shown, len(s.NotRun))], ", "))
 	if more := len(s.NotRun) - shown; more > 0 {
 		text += fmt.Sprintf(" and %d more, see not_run in summary.json", more)
 	}

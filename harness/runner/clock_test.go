@@ -27,7 +27,7 @@ func TestPaceOf(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := paceOf(c, tc.limit); got != tc.want {
+		if got := maxSpeed(c, tc.limit); got != tc.want {
 			t.Errorf("limit %d: pace %d, want %d of\n%s", tc.limit, got, tc.want, tc.steps)
 		}
 	}
@@ -53,22 +53,22 @@ func (n *pacedNode) SetPace(p oracle.Pace) {
 func TestTempo(t *testing.T) {
 	t.Parallel()
 	a, b := &pacedNode{fast: make(chan struct{}, 9)}, &pacedNode{fast: make(chan struct{}, 9)}
-	tempo := &tempo{times: 10}
+	tempo := &fastClock{speed: 10}
 	if p := tempo.now(); p != (oracle.Pace{}) {
 		t.Errorf("at the beginning: %v", p)
 	}
 	tempo.join(a)
 	tempo.join(b)
 
-	tempo.hurry(time.Hour)() // the step did not wait
+	tempo.accelerate(time.Hour)() // the step did not wait
 	if len(a.paces) != 0 {
 		t.Errorf("a step that does not wait: %v", a.paces)
 	}
-	relax := tempo.hurry(time.Microsecond)
+	restore := tempo.accelerate(time.Microsecond)
 	<-a.fast
 	<-b.fast
-	relax()
-	tempo.hurry(0)()
+	restore()
+	tempo.accelerate(0)()
 	if len(a.paces) != 4 {
 		t.Fatalf("two waits: %v", a.paces)
 	}

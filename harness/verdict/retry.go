@@ -1,0 +1,27 @@
+package verdict
+
+import "fmt"
+
+// Again counts the retries of a case that did not pass. Each retry runs alone.
+type Again struct {
+	Plays int // the number of retries
+	Came  int // the retries that did not pass either
+	// First is the first result of a flaky case. It does not count; the result that holds this Again is that of the last retry. First is
+	// nil if the first result counts.
+	First *Result
+}
+
+func (a *Again) String() string { return fmt.Sprintf("%d of %d", a.Came, a.Plays) }
+
+// Unsteady is the old name of [Result.Flaky].
+//
+// Deprecated: Use Flaky.
+func (r *Result) Unsteady() string { return r.Flaky() }
+
+// Flaky describes the first result of a flaky case and how often it reproduced. It is empty if the case is not flaky.
+func (r *Result) Flaky() string {
+	if r.Again == nil || r.Again.First == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s: %s; reproduced in %s retries", r.Again.First.Verdict, r.Again.First.Cause, r.Again)
+}
