@@ -245,7 +245,7 @@ func TestForeignCapturesArePutTogether(t *testing.T) {
 		t.Fatalf("%d messages: %+v", len(msgs), msgs)
 	}
 	msgs = read(t, foreign(t, [][2]int{{0, 10}, {20, len(ping)}}, ping))
-	if len(msgs) != 2 || msgs[0].Err == nil || msgs[0].Err.Error() != "10 bytes that follow are missing in the file" || len(msgs[0].Bytes) != 10 ||
+	if len(msgs) != 2 || msgs[0].Err == nil || msgs[0].Err.Error() != "the next 10 bytes are missing from the capture" || len(msgs[0].Bytes) != 10 ||
 		msgs[1].Err != capture.ErrLeftOut || len(msgs[1].Bytes) != len(ping)-20 {
 		t.Fatalf("with a gap: %+v", msgs)
 	}

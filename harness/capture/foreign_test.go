@@ -94,7 +94,7 @@ func TestPcap(t *testing.T) {
 		t.Error("a packet of the bus is taken for one of a network")
 	}
 	if _, err := capture.Read(bytes.NewReader(pcapOf(binary.LittleEndian, 0xa1b2c3d4, 189, ping))); err == nil ||
-		err.Error() != "capture: packet 1: link type 189 cannot be read: capture on loopback or Ethernet" {
+		err.Error() != "capture: packet 1: unsupported link type 189; capture on loopback or Ethernet" {
 		t.Errorf("USB: %v", err)
 	}
 }
@@ -138,7 +138,7 @@ func TestLateCaptures(t *testing.T) {
 		},
 		"its second segment is lost": {
 			[][]byte{at(0, 1000), at(2000, len(stream))},
-			[]got{{1000, "1000 bytes that follow are missing in the file"}, {len(ping) - 2000, left}, {len(update), ""}, {len(ping), ""}, {len(update), ""}},
+			[]got{{1000, "the next 1000 bytes are missing from the capture"}, {len(ping) - 2000, left}, {len(update), ""}, {len(ping), ""}, {len(update), ""}},
 		},
 		"only the end of one": {
 			[][]byte{at(len(stream)-50, len(stream))},

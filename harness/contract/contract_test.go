@@ -122,7 +122,7 @@ func TestCoverage(t *testing.T) {
 	if err := m.WriteText(&text, true); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"3 cases", "row        cases", "(1 of 12 covered)", "a/one\n", "NOT COVERED", "no behavior to check", "1 of 2 mistakes caught", "(12 of 12 covered)"} {
+	for _, want := range []string{"3 cases", "row        cases", "(1 of 12 covered)", "a/one\n", "NOT COVERED", "no behavior to check", "1 of 2 faults caught", "(12 of 12 covered)"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("text lacks %q:\n%s", want, text.String())
 		}

@@ -97,15 +97,15 @@ func Coverage(cases []Tags) Matrix {
 }
 
 // Calibrate records which injected faults the cases caught. A fault counts for its scenario, and for that scenario's row and anchors.
-func (m Matrix) Calibrate(mistakes []Mistake) {
+func (m Matrix) Calibrate(faults []Mistake) {
 	count := func(lines []Line, belongs func(s *Scenario, id string) bool) {
 		for i := range lines {
 			l := &lines[i]
 			l.Mistakes = &Share{}
-			for _, mistake := range mistakes {
-				if s, ok := ScenarioByID(mistake.Scenario); ok && belongs(&s, l.ID) {
+			for _, fault := range faults {
+				if s, ok := ScenarioByID(fault.Scenario); ok && belongs(&s, l.ID) {
 					l.Mistakes.Of++
-					if mistake.Caught {
+					if fault.Caught {
 						l.Mistakes.Covered++
 					}
 				}

@@ -146,11 +146,11 @@ func TestUnified(t *testing.T) {
 
 func TestLongLinesAreMarkedByTheirEnds(t *testing.T) {
 	pad := strings.Repeat("ab", longLine)
-	wants, gots := inside(pad+"X"+pad, pad+"YZ"+pad)
+	wants, gots := markChanges(pad+"X"+pad, pad+"YZ"+pad)
 	if len(wants) != 3 || wants[1] != (Span{"X", true}) || len(gots) != 3 || gots[1] != (Span{"YZ", true}) {
 		t.Errorf("marked %d and %d spans", len(wants), len(gots))
 	}
-	wants, gots = inside(pad+pad, pad)
+	wants, gots = markChanges(pad+pad, pad)
 	if len(wants) != 2 || !wants[1].Changed || len(gots) != 1 || gots[0].Changed {
 		t.Errorf("a line twice as long: marked %d and %d spans", len(wants), len(gots))
 	}

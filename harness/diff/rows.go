@@ -55,16 +55,16 @@ func (d *Diff) Rows(context int) []Row {
 				from, to, j = from+1, to+1, j+1
 				continue
 			}
-			var gone, come []string
+			var removed, added []string
 			for ; j < len(h.Lines) && h.Lines[j].Kind != udiff.Equal; j++ {
 				if h.Lines[j].Kind == udiff.Delete {
-					gone = append(gone, content(h.Lines[j]))
+					removed = append(removed, content(h.Lines[j]))
 				} else {
-					come = append(come, content(h.Lines[j]))
+					added = append(added, content(h.Lines[j]))
 				}
 			}
-			rows = append(rows, replaced(gone, come, from, to)...)
-			from, to = from+len(gone), to+len(come)
+			rows = append(rows, replaced(removed, added, from, to)...)
+			from, to = from+len(removed), to+len(added)
 		}
 	}
 	return rows
@@ -92,18 +92,18 @@ func join(lines []string) string {
 
 // replaced pairs removed and added lines in order. If there are equally many, each removed line is directly above its replacement.
 // Otherwise all removed lines come first.
-func replaced(gone, come []string, from, to int) []Row {
-	wants, gots := make([]Row, len(gone)), make([]Row, len(come))
-	for i, line := range gone {
+func replaced(removed, added []string, from, to int) []Row {
+	wants, gots := make([]Row, len(removed)), make([]Row, len(added))
+	for i, line := range removed {
 		wants[i] = Row{Want, from + i, []Span{{Text: line}}}
 	}
-	for i, line := range come {
+	for i, line := range added {
 		gots[i] = Row{Got, to + i, []Span{{Text: line}}}
 	}
-	for i := range min(len(gone), len(come)) {
-		wants[i].Spans, gots[i].Spans = inside(gone[i], come[i])
+	for i := range min(len(removed), len(added)) {
+		wants[i].Spans, gots[i].Spans = markChanges(removed[i], added[i])
 	}
-	if len(gone) != len(come) {
+	if len(removed) != len(added) {
 		return slices.Concat(wants, gots)
 	}
 	rows := make([]Row, 0, len(wants)+len(gots))
@@ -117,7 +117,7 @@ func replaced(gone, come []string, from, to int) []Row {
 const longLine = 4096
 
 // markChanges marks what changed between two lines. It marks nothing if they have too little in common for marks to help.
-func inside(want, got string) (wants, gots []Span) {
+func markChanges(want, got string) (wants, gots []Span) {
 	var parts []diffmatchpatch.Diff
 	if len(want) > longLine || len(got) > longLine {
 		parts = byEnds(want, got)

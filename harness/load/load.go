@@ -53,7 +53,7 @@ func Run(ctx context.Context, addr netip.AddrPort, l Load) (s Speed, err error) 
 		return s, err
 	}
 	defer c.Close()
-	before, err := processorTime(c)
+	before, err := cpuTime(c)
 	if err != nil {
 		return s, err
 	}
@@ -61,7 +61,7 @@ func Run(ctx context.Context, addr netip.AddrPort, l Load) (s Speed, err error) 
 	if err != nil {
 		return s, err
 	}
-	after, err := processorTime(c)
+	after, err := cpuTime(c)
 	s.CPU = (after - before) / time.Duration(max(done, 1))
 	return s, err
 }

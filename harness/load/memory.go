@@ -124,7 +124,7 @@ func resident(ctx context.Context, c *client.Conn) (int64, error) {
 }
 
 // cpuTime returns the user and system time of the server since it started.
-func processorTime(c *client.Conn) (time.Duration, error) {
+func cpuTime(c *client.Conn) (time.Duration, error) {
 	user, err := gauge(c, "cpu", "used_cpu_user")
 	if err != nil {
 		return 0, err

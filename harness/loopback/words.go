@@ -46,7 +46,7 @@ func (g Guard) Command(args ...string) error {
 	if !dials || at >= len(args) || name == "replicaof" && lower(args[at]) == "no" || name == "slaveof" && lower(args[at]) == "no" {
 		return nil
 	}
-	if name == "cluster meet" && misspelt(args[at]) {
+	if name == "cluster meet" && misspelled(args[at]) {
 		return nil
 	}
 	return g.check(strings.ToUpper(name), []byte(args[at]))
@@ -54,7 +54,7 @@ func (g Guard) Command(args ...string) error {
 
 // misspelled reports whether host is a malformed loopback address, such as "127.0.0.256" or "[::1]". Redis does not resolve the host of
 // CLUSTER MEET, and a server that does finds nothing, because no domain is numeric.
-func misspelt(host string) bool {
+func misspelled(host string) bool {
 	core := strings.Trim(host, "[]: ")
 	return core == "1" && strings.Contains(host, "::1") || strings.HasPrefix(core, "127.") && strings.Trim(core, "0123456789.") == ""
 }
@@ -92,7 +92,7 @@ func lower(word string) string {
 }
 
 // dialing matches the words in a script that are followed by a host, and captures the host if it is a string literal.
-var dialling = regexp.MustCompile(`(?i)["'](meet|migrate|replicaof|slaveof|[a-z-]+-announce-ip|bind-source-addr)["']\s*,\s*(?:"([^"]*)"|'([^']*)'|\S)`)
+var dialing = regexp.MustCompile(`(?i)["'](meet|migrate|replicaof|slaveof|[a-z-]+-announce-ip|bind-source-addr)["']\s*,\s*(?:"([^"]*)"|'([^']*)'|\S)`)
 
 // calling matches a call whose command name is not a literal.
 var calling = regexp.MustCompile(`call\s*\(\s*[^"'\s]`)
@@ -101,7 +101,7 @@ var calling = regexp.MustCompile(`call\s*\(\s*[^"'\s]`)
 // commands.
 func (g Guard) script(args []string) error {
 	for i, text := range args {
-		for _, m := range dialling.FindAllStringSubmatch(text, -1) {
+		for _, m := range dialing.FindAllStringSubmatch(text, -1) {
 			where := "script: " + strings.ToUpper(m[1])
 			if !strings.HasSuffix(m[0], `"`) && !strings.HasSuffix(m[0], `'`) {
 				return fmt.Errorf("%s: the host is computed at run time; write it as a string literal, so that slotdiff can check it", where)

@@ -148,13 +148,13 @@ func TestFaults(t *testing.T) {
 		name, want string
 		do         func() func()
 	}{
-		{"a case has changed", Dir + "/repro.lock: the source has changed since the pack was made: line ", func() func() {
+		{"a case has changed", Dir + "/repro.lock: is out of date: line ", func() func() {
 			return edit(t, filepath.Join(root, "cases/redirect/moved_after_claim.case"), func(b []byte) []byte { return append([]byte("# More.\n"), b...) })
 		}},
-		{"a module has changed", Dir + "/repro.lock: the source has changed", func() func() {
+		{"a module has changed", Dir + "/repro.lock: is out of date", func() func() {
 			return edit(t, filepath.Join(root, "go.mod"), func(b []byte) []byte { return bytes.Replace(b, []byte("go-cmp v0.7.0"), []byte("go-cmp v0.7.1"), 1) })
 		}},
-		{"a module is new", Dir + "/LEGAL.md: does not name the licence of example.com/new", func() func() {
+		{"a module is new", Dir + "/LEGAL.md: does not name the license of example.com/new", func() func() {
 			return edit(t, filepath.Join(root, "go.mod"), func(b []byte) []byte { return append(b, "\nrequire example.com/new v1.0.0\n"...) })
 		}},
 		{"a file is missing", Dir + "/post_profile.json: is missing", func() func() {
@@ -166,7 +166,7 @@ func TestFaults(t *testing.T) {
 			os.WriteFile(filepath.Join(pack, "more.txt"), []byte("x"), 0o644)
 			return func() { os.Remove(filepath.Join(pack, "more.txt")) }
 		}},
-		{"another form", Dir + "/env.json: is not as its schema has it: ", func() func() {
+		{"another form", Dir + "/env.json: does not match its schema: ", func() func() {
 			return edit(t, filepath.Join(pack, "env.json"), func(b []byte) []byte { return bytes.Replace(b, []byte(`"os"`), []byte(`"host"`), 1) })
 		}},
 	} {

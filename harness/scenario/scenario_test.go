@@ -247,7 +247,7 @@ func TestMistakes(t *testing.T) {
 		{"empty section", head + "# one\n\n# two\n\na GET x\n----\n", `:16:1: section "one" has no step`},
 		{"no title", head + "#\n\na GET x\n----\n", `:16:1: section without a title`},
 		{"carriage return", strings.Replace(head, "B03\n", "B\r03\n", 1), `:2:12: carriage return within a line`},
-		{"half of a character", "\xff\xfe#", `:1: text in UTF-16 has an odd number of bytes`},
+		{"half of a character", "\xff\xfe#", `:1: the UTF-16 text is truncated`},
 		{"control", head + "a GET \x01\n----\n", `:16:7: control character U+0001 (write it as an escape in "...")`},
 		{"not UTF-8", head + "a GET \xff\n----\n", `:16:7: byte 0xff is not UTF-8 (save the file as UTF-8, or write the byte as \xff in "...")`},
 		{"no step", strings.SplitAfter(head, "cluster.c\n")[0], `case has no step`},

@@ -52,7 +52,7 @@ func run(redis, out, only string) (err error) {
 		if only != "" && only != s.name {
 			continue
 		}
-		captures, err := play(ctx, driver, s)
+		captures, err := runScene(ctx, driver, s)
 		if err != nil {
 			return fmt.Errorf("scene %s: %w", s.name, err)
 		}

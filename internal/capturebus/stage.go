@@ -42,7 +42,7 @@ type capture struct {
 }
 
 // runScene runs a scene and cleans up after it.
-func play(ctx context.Context, driver oracle.Driver, s scene) (captures []capture, err error) {
+func runScene(ctx context.Context, driver oracle.Driver, s scene) (captures []capture, err error) {
 	ctx, cancel := context.WithTimeout(ctx, sceneTime)
 	defer cancel()
 	st := &stage{ctx: ctx, driver: driver}

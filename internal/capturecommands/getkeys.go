@@ -96,7 +96,7 @@ func vectors(infos []commands.Info) [][]string {
 				plain = append(plain, "k"+strconv.Itoa(len(plain)))
 			}
 			out = append(out, plain)
-			if !moves(in) {
+			if !hasMovableKeys(in) {
 				continue
 			}
 			for i := len(head); i < len(plain); i++ {
@@ -124,7 +124,7 @@ func vectors(infos []commands.Info) [][]string {
 }
 
 // hasMovableKeys reports whether the position of a key depends on the arguments.
-func moves(in commands.Info) bool {
+func hasMovableKeys(in commands.Info) bool {
 	for _, s := range in.KeySpecs {
 		if s.BeginSearch != "index" || s.FindKeys != "range" || slices.Contains(s.Flags, "incomplete") || slices.Contains(s.Flags, "variable_flags") {
 			return true

@@ -67,11 +67,11 @@ func run(name string, tags []string, workers int, addrs []string) error {
 	notes := &notes{phase: "start", report: Report{Done: map[string]int{}, Errors: map[string]int{}}}
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	subscriber := listen(ctx, c, name, notes)
+	sub := listen(ctx, c, name, notes)
 	var wg sync.WaitGroup
 	var all []*worker
 	for i := range workers {
-		w := newWorker(c, notes, fmt.Sprintf("%s:%d", name, i), tags, subscriber.channel)
+		w := newWorker(c, notes, fmt.Sprintf("%s:%d", name, i), tags, sub.channel)
 		all = append(all, w)
 		wg.Go(func() { w.run(ctx) })
 	}
@@ -87,7 +87,7 @@ func run(name string, tags []string, workers int, addrs []string) error {
 	for _, w := range all {
 		wg.Go(w.check)
 	}
-	wg.Go(subscriber.check)
+	wg.Go(sub.check)
 	wg.Wait()
 	return out.Encode(notes.report)
 }

@@ -11,13 +11,13 @@ import (
 
 const (
 	// callInterval is the time between a worker's calls. It leaves a small machine time for the cluster.
-	pace = 2 * time.Millisecond
+	callInterval = 2 * time.Millisecond
 	// waitLimit bounds the final checks.
 	waitLimit = 20 * time.Second
 )
 
 // state bounds the value of a key that only one worker writes: it is between the last acknowledged number and the last one tried.
-type state struct{ sure, tried int }
+type state struct{ acked, tried int }
 
 // worker writes increasing numbers to its own keys.
 type worker struct {
@@ -36,7 +36,7 @@ func newWorker(c caller, n *notes, name string, tags []string, channel string) *
 }
 
 func (w *worker) run(ctx context.Context) {
-	tick := time.NewTicker(pace)
+	tick := time.NewTicker(callInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -95,7 +95,7 @@ func (w *worker) wrote(keys []string, acknowledged bool) {
 			w.keys[key] = s
 		}
 		if s.tried = w.last; acknowledged {
-			s.sure = w.last
+			s.acked = w.last
 		}
 	}
 }
@@ -112,7 +112,7 @@ func (w *worker) compare(key, got string) error {
 	switch {
 	case err != nil || n > s.tried:
 		w.notes.wrong("%s is %q, but %d was the last to be written", key, got, s.tried)
-	case n < s.sure:
+	case n < s.acked:
 		return errOld
 	}
 	return nil
@@ -136,7 +136,7 @@ func (w *worker) check() {
 			select {
 			case <-tick.C:
 			case <-ctx.Done():
-				w.notes.wrong("%s is %q at the end, but %d was acknowledged: %v", key, got, s.sure, err)
+				w.notes.wrong("%s is %q at the end, but %d was acknowledged: %v", key, got, s.acked, err)
 				return
 			}
 		}

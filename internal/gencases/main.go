@@ -81,14 +81,14 @@ func keepAnswers(c *scenario.Case, old []byte) error {
 	for title, s := range prev.Steps() {
 		answers[[2]string{title, s.Text()}] = s.Expect
 	}
-	whole := true
+	complete := true
 	for title, s := range c.Steps() {
 		if s.Expect == nil {
 			s.Expect = answers[[2]string{title, s.Text()}]
 		}
-		whole = whole && s.Expect != nil
+		complete = complete && s.Expect != nil
 	}
-	if whole {
+	if complete {
 		c.Header.Recorded = prev.Header.Recorded
 	}
 	return nil

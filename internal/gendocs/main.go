@@ -30,7 +30,7 @@ func main() {
 	live := flag.Bool("run", false, "run the cases on the servers of servers.md, all or those named; each takes minutes")
 	flag.Parse()
 	if *live {
-		err := play(flag.Args())
+		err := runServers(flag.Args())
 		if err == nil {
 			err = run("go", "run", "./internal/gendocs") // rebuild, to embed the new data
 		}

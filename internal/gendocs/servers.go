@@ -73,16 +73,16 @@ func (r contractRow) title() string {
 // cell is "41 of 45, 3 known, **1 crash or hang**", or "-" for a row without cases.
 func (o *outcome) cell(id string) string {
 	counts := o.Rows[id]
-	played := 0
+	ran := 0
 	for v, n := range counts {
 		if v != verdict.Skip {
-			played += n
+			ran += n
 		}
 	}
-	if played == 0 {
+	if ran == 0 {
 		return "-"
 	}
-	text := fmt.Sprintf("%d of %d", counts[verdict.Pass], played)
+	text := fmt.Sprintf("%d of %d", counts[verdict.Pass], ran)
 	if n := counts[verdict.Known]; n > 0 {
 		text += fmt.Sprintf(", %d known", n)
 	}
@@ -111,7 +111,7 @@ func (o *outcome) findings(b *bytes.Buffer) {
 		b.WriteString("\nEvery case passes.\n")
 	}
 	for _, r := range rowIDs() {
-		var grave, open, known []string
+		var fatal, open, known []string
 		cases := map[string][]string{}
 		for _, s := range o.Shown {
 			if s.Row != r.ID {
@@ -120,7 +120,7 @@ func (o *outcome) findings(b *bytes.Buffer) {
 			list, text := &open, "`"+s.Cause+"`"
 			switch {
 			case isFatal(s.Cause):
-				list, text = &grave, "**"+strings.ReplaceAll(s.Cause, "*", `\*`)+"**"
+				list, text = &fatal, "**"+strings.ReplaceAll(s.Cause, "*", `\*`)+"**"
 			case s.Known != "":
 				list, text = &known, "known: "+s.Known
 			}
@@ -129,7 +129,7 @@ func (o *outcome) findings(b *bytes.Buffer) {
 			}
 			cases[text] = append(cases[text], s.Cases...)
 		}
-		lines := slices.Concat(grave, open, known)
+		lines := slices.Concat(fatal, open, known)
 		if len(lines) == 0 {
 			continue
 		}

@@ -21,7 +21,7 @@ func TestDistil(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := distil(&evidence.Summary{
+	o := summarize(&evidence.Summary{
 		Target: &oracle.Identity{Product: "valkey", Version: "9.1.2", Source: "debian"},
 		Oracle: &oracle.Identity{Product: "redis", Version: "8.6.3"},
 		Cases: []evidence.CaseEntry{
@@ -45,7 +45,7 @@ func TestDistil(t *testing.T) {
 - known: a mixed cluster: [a/3@oracle=b](../cases/a/3.case)
 - known: on purpose: [a/2](../cases/a/2.case)
 
-### Scenarios of no row
+### Other scenarios
 
 - ` + "`unknown who knows`" + `: [a/5](../cases/a/5.case)
 `
@@ -76,7 +76,7 @@ func TestBaselineState(t *testing.T) {
 		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Unknown}, incomplete},
 	} {
 		sum := &evidence.Summary{Target: &oracle.Identity{}, Oracle: &oracle.Identity{}, Cases: append(slices.Clip(accepted), tc.extra)}
-		o := distil(sum, new(known.Differences))
+		o := summarize(sum, new(known.Differences))
 		if got := o.baselineState(); got != tc.want || !slices.Equal(o.Crashed, []string{"a/4"}) {
 			t.Errorf("with %+v: state %q and crashes %q, want %q and a/4", tc.extra, got, o.Crashed, tc.want)
 		}

@@ -32,7 +32,7 @@ func writeLegal(file string) error {
 		if err := d.Decode(&m); err != nil {
 			return err
 		}
-		l, err := licence(m.Dir)
+		l, err := license(m.Dir)
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.Path, err)
 		}
@@ -43,7 +43,7 @@ func writeLegal(file string) error {
 }
 
 // licenses are recognized by a characteristic sentence.
-var licences = []struct{ name, sentence string }{
+var licenses = []struct{ name, sentence string }{
 	{"Apache-2.0", "Apache License Version 2.0"},
 	{"Apache-2.0", "Licensed under the Apache License, Version 2.0"},
 	{"MIT", "Permission is hereby granted, free of charge, to any person obtaining a copy"},
@@ -54,7 +54,7 @@ var licences = []struct{ name, sentence string }{
 }
 
 // license identifies the license of a module. An unknown one is an error, because it needs a review.
-func licence(dir string) (string, error) {
+func license(dir string) (string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return "", err
@@ -70,7 +70,7 @@ func licence(dir string) (string, error) {
 			return "", err
 		}
 		plain := strings.Join(strings.Fields(string(text)), " ")
-		for _, l := range licences {
+		for _, l := range licenses {
 			bsd3 := l.name == "BSD-2-Clause" && slices.Contains(found, "BSD-3-Clause")
 			if strings.Contains(plain, l.sentence) && !bsd3 && !slices.Contains(found, l.name) {
 				found = append(found, l.name)

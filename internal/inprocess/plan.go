@@ -17,17 +17,17 @@ const Nobody = -1
 
 // Plan is a random cluster. gofuzz fills in the fields, and any values are valid.
 type Plan struct {
-	Replica  bool          // the node replicates the first of the others
-	Cuts     [6]uint16     // the slots at which the owner changes
-	Owners   [7]uint8      // the owners of the ranges between the cuts
-	Open     [3]Open       // migrating and importing slots
-	Whole    bool          // cluster-require-full-coverage
-	Reads    bool          // cluster-allow-reads-when-down
-	Shards   bool          // cluster-allow-pubsubshard-when-down
-	Endpoint uint8         // cluster-preferred-endpoint-type
-	Hostname [Others]bool  // which nodes announce a host name
-	TLS      [Others]uint8 // TLS ports
-	Epochs   [Others]uint8 // config epochs
+	Replica      bool          // the node replicates the first of the others
+	Cuts         [6]uint16     // the slots at which the owner changes
+	Owners       [7]uint8      // the owners of the ranges between the cuts
+	Open         [3]Open       // migrating and importing slots
+	FullCoverage bool          // cluster-require-full-coverage
+	Reads        bool          // cluster-allow-reads-when-down
+	Shards       bool          // cluster-allow-pubsubshard-when-down
+	Endpoint     uint8         // cluster-preferred-endpoint-type
+	Hostname     [Others]bool  // which nodes announce a host name
+	TLS          [Others]uint8 // TLS ports
+	Epochs       [Others]uint8 // config epochs
 }
 
 // Open is a slot of the [Palette] that is migrating to or importing from another node.
@@ -68,7 +68,7 @@ func (p *Plan) Directives() string {
 	yes := map[bool]string{true: "yes", false: "no"}
 	return fmt.Sprintf("cluster-require-full-coverage %s\ncluster-allow-reads-when-down %s\ncluster-allow-pubsubshard-when-down %s\n"+
 		"cluster-preferred-endpoint-type %s\ncluster-node-timeout 60000\n",
-		yes[p.Whole], yes[p.Reads], yes[p.Shards], [...]string{"ip", "hostname", "unknown-endpoint"}[p.Endpoint%3])
+		yes[p.FullCoverage], yes[p.Reads], yes[p.Shards], [...]string{"ip", "hostname", "unknown-endpoint"}[p.Endpoint%3])
 }
 
 // Conf is the nodes.conf of the node.

@@ -86,7 +86,7 @@ func newHistory(seed, number uint64) (*history, error) {
 	src := rand.NewPCG(seed, number)
 	var p inprocess.Plan
 	fuzz.New().RandSource(chance{src}).Fuzz(&p)
-	p.Whole = p.Whole && number%8 == 0 // else few of the clusters would be up
+	p.FullCoverage = p.FullCoverage && number%8 == 0 // else few of the clusters would be up
 	h := &history{Rand: rand.New(src)}
 	for _, n := range []**inprocess.Node{&h.with, &h.without} {
 		var err error

@@ -18,16 +18,16 @@ var (
 	instancesTest   = regexp.MustCompile(`(?m)^\d\d:\d\d:\d\d> `)
 	instancesResult = regexp.MustCompile(`(?m)(OK)$|FAILED: (.*)`)
 	// randomIndex matches the random node numbers in some test names.
-	chosen = regexp.MustCompile(`#\d+`)
+	randomIndex = regexp.MustCompile(`#\d+`)
 )
 
 // parseInstances reads "12:00:00> NAME: OK" and "12:00:00> NAME: FAILED: CAUSE". A test may print before its result.
 // Tests that a loop repeats count once, and pass if they always do.
 func parseInstances(output string) (r result) {
-	for _, text := range instancesTest.Split(colour.ReplaceAllString(output, ""), -1)[1:] {
+	for _, text := range instancesTest.Split(ansiColor.ReplaceAllString(output, ""), -1)[1:] {
 		line, _, _ := strings.Cut(text, "\n")
 		line, _, _ = strings.Cut(line, "FAILED: ")
-		t := test{name: chosen.ReplaceAllString(line[:max(strings.LastIndex(line, ": "), 0)], "#N"), reason: "it has no result"}
+		t := test{name: randomIndex.ReplaceAllString(line[:max(strings.LastIndex(line, ": "), 0)], "#N"), reason: "it has no result"}
 		for _, m := range instancesResult.FindAllStringSubmatch(text, -1) {
 			if t.ok, t.reason = m[1] != "", m[2]; !t.ok {
 				break

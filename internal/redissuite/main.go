@@ -63,12 +63,12 @@ func run(ctx context.Context, units []string, only string, o options, jobs int) 
 	if _, err := exec.LookPath("tclsh"); err != nil {
 		return false, fmt.Errorf("the tests are written in Tcl: install tclsh (Debian's package tcl): %w", err)
 	}
-	say := provision.Progress(func(s string) { fmt.Fprintln(os.Stderr, s) })
-	redis, err := provision.Debian(ctx, provision.Baseline, say)
+	progress := provision.Progress(func(s string) { fmt.Fprintln(os.Stderr, s) })
+	redis, err := provision.Debian(ctx, provision.Baseline, progress)
 	if err != nil {
 		return false, err
 	}
-	source, err := provision.Source(ctx, provision.Want{Product: redis.Product, Version: redis.Version}, say)
+	source, err := provision.Source(ctx, provision.Want{Product: redis.Product, Version: redis.Version}, progress)
 	if err != nil {
 		return false, err
 	}
@@ -103,7 +103,7 @@ func run(ctx context.Context, units []string, only string, o options, jobs int) 
 			free <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-free }()
-				s.results[i] = s.play(ctx, unit, o)
+				s.results[i] = s.runUnit(ctx, unit, o)
 				fmt.Fprintf(os.Stderr, "%s on %s: %s\n", unit, s.name, s.results[i])
 			})
 		}

@@ -53,9 +53,9 @@ func (r result) find(name string) *test {
 }
 
 var (
-	colour   = regexp.MustCompile("\x1b\\[[0-9;]*m")
-	duration = regexp.MustCompile(` \(\d+ ms\)$`)
-	inFile   = regexp.MustCompile(` in tests/\S+\.tcl$`)
+	ansiColor = regexp.MustCompile("\x1b\\[[0-9;]*m")
+	duration  = regexp.MustCompile(` \(\d+ ms\)$`)
+	inFile    = regexp.MustCompile(` in tests/\S+\.tcl$`)
 )
 
 // parse reads the output of the tests: "[ok]: NAME (3 ms)", or "[err]: NAME in tests/unit/x.tcl" with the cause on the next line. A
@@ -72,7 +72,7 @@ func parse(in io.Reader) (r result) {
 	sc.Buffer(nil, 64<<20)
 	why := false
 	for sc.Scan() {
-		line := strings.TrimSpace(colour.ReplaceAllString(sc.Text(), ""))
+		line := strings.TrimSpace(ansiColor.ReplaceAllString(sc.Text(), ""))
 		if why {
 			r.tests[len(r.tests)-1].reason, why = line, false
 		}
@@ -113,7 +113,7 @@ func known(text string) (map[string]string, error) {
 }
 
 // skipped returns the tests of a unit that would block all later ones. Their reasons in known.txt start with "not run: ".
-func notPlayed(unit string) (names []string) {
+func skipped(unit string) (names []string) {
 	reasons, err := known(knownText)
 	if err != nil {
 		return nil // report returns the error

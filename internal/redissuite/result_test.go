@@ -33,7 +33,7 @@ func TestParse(t *testing.T) {
 func TestNotPlayed(t *testing.T) {
 	defer func(old string) { knownText = old }(knownText)
 	knownText = "u | b | not run: it waits\nu | a | not run: it stops\nu | c | needs modules\nuv | d | not run: another unit\n"
-	if got := strings.Join(notPlayed("u"), ","); got != "a,b" {
+	if got := strings.Join(skipped("u"), ","); got != "a,b" {
 		t.Errorf("%q", got)
 	}
 }

@@ -197,8 +197,8 @@ func TestErrors(t *testing.T) {
 		"5243\n6d6\n":          "line 2: an odd number of hex digits: one is missing",
 		`"\x52\q"`:             `line 1: the escape \q is not known`,
 		`"\x52`:                "line 1: a string without its closing quote",
-		"0000: 5243\n0004: 6d": `line 1: "5243" is not as many bytes of hex as the offsets say`,
-		"00000000: 5243 6d62 0000 08d0  RCmb....\n00000008: 52g3 6d62 0000 08d0  RCmb....\n00000010: 52": `line 2: "52g3 6d62 0000 08d0 ..." is not as many`,
+		"0000: 5243\n0004: 6d": `line 1: "5243" does not have the number of hex bytes that the offsets imply`,
+		"00000000: 5243 6d62 0000 08d0  RCmb....\n00000008: 52g3 6d62 0000 08d0  RCmb....\n00000010: 52": `line 2: "52g3 6d62 0000 08d0 ..." does not have the number`,
 		"00000000  52 43\n00000002  52 43\n*\n00000005":                                                  "line 4: offset 00000005, but 4 bytes precede it",
 	} {
 		parts, err := hexdump.Parse(text, mark)

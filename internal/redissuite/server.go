@@ -30,7 +30,7 @@ func (s *server) prepare(ctx context.Context, source string, redis *provision.Se
 	if err := os.CopyFS(filepath.Join(s.dir, "tests"), os.DirFS(filepath.Join(source, "tests"))); err != nil {
 		return err
 	}
-	if err := errors.Join(independent(filepath.Join(s.dir, "tests/support/test.tcl")), waitForSlots(filepath.Join(s.dir, "tests/support/server.tcl")),
+	if err := errors.Join(isolateFailures(filepath.Join(s.dir, "tests/support/test.tcl")), waitForSlots(filepath.Join(s.dir, "tests/support/server.tcl")),
 		applyEdits(filepath.Join(s.dir, "tests"))); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (s *server) prepare(ctx context.Context, source string, redis *provision.Se
 
 // isolateFailures makes a failed test wait for the slot migrations that it started. Otherwise later tests find the slots moved, and fail
 // too.
-func independent(file string) error {
+func isolateFailures(file string) error {
 	const after = "    if {$::dump_logs && $failed} {\n"
 	return replaceOnce(file, after, "    if {$failed} {catch {wait_for_asm_done}}\n"+after)
 }
@@ -90,7 +90,7 @@ type options struct {
 }
 
 // runUnit runs one unit, or some of its tests, in its own namespace, so that concurrent units share no ports.
-func (s *server) play(ctx context.Context, unit string, o options) result {
+func (s *server) runUnit(ctx context.Context, unit string, o options) result {
 	dir, err := os.MkdirTemp("", "rs") // short, because the path of a Unix socket in it is limited to 108 bytes
 	if err != nil {
 		return result{broken: err.Error()}
@@ -109,7 +109,7 @@ func (s *server) play(ctx context.Context, unit string, o options) result {
 	// Some tests load modules, which are not built.
 	args := []string{"tclsh", "tests/test_helper.tcl", "--durable", "--clients", "1", "--timeout", "300", "--tags", "-modules", "--single", unit}
 	if s.name == "slotnode" {
-		for _, name := range notPlayed(unit) {
+		for _, name := range skipped(unit) {
 			args = append(args, "--skiptest", name)
 		}
 	}
@@ -127,7 +127,7 @@ func (s *server) play(ctx context.Context, unit string, o options) result {
 	case needsStandalone(filepath.Join(dir, "tests"), unit):
 		args = append(args, "--singledb")
 	default:
-		args, env = append(args, onOne...), append(env, alone+"=yes")
+		args, env = append(args, clusterModeArgs...), append(env, singleNodeVariable+"=yes")
 	}
 	cmd := exec.CommandContext(ctx, exe, args...)
 	cmd.Env = env

@@ -7,22 +7,22 @@ import (
 )
 
 // singleNodeVariable, set in the environment of a test's server, makes it a one-node cluster that owns every slot.
-const alone = "REDISSUITE_ALONE"
+const singleNodeVariable = "REDISSUITE_ALONE"
 
 // needsCluster reports whether the tests of a unit create clusters themselves. All others are written for a standalone server. Unless
 // needsStandalone says otherwise, they run on a one-node cluster and skip the tests that need keys in several slots.
 func needsCluster(unit string) bool { return strings.HasPrefix(unit, "unit/cluster/") }
 
 // clusterModeArgs make the tests respect the limits of cluster mode.
-var onOne = []string{"--cluster-mode", "--config", "cluster-enabled", "yes"}
+var clusterModeArgs = []string{"--cluster-mode", "--config", "cluster-enabled", "yes"}
 
 // clusterDirective is set only on servers whose test creates a cluster.
-const ofCluster = "cluster-ping-interval"
+const clusterDirective = "cluster-ping-interval"
 
 // launcher returns the script that the tests start as redis-server. It gives a one-node cluster its slots before it starts.
 func launcher(command string) string {
 	return `#!/bin/sh
-if [ -n "$` + alone + `" ] && [ -f "$1" ] && ! grep -q '^` + ofCluster + `' "$1"; then
+if [ -n "$` + singleNodeVariable + `" ] && [ -f "$1" ] && ! grep -q '^` + clusterDirective + `' "$1"; then
 	dir=$(sed -n 's/^dir //p' "$1") port=$(sed -n 's/^port //p' "$1")
 	[ -e "$dir/nodes.conf" ] || printf '%040d 127.0.0.1:%d@%d myself,master - 0 0 1 connected 0-16383\nvars currentEpoch 1 lastVoteEpoch 0\n' \
 		"$port" "$port" $((port + 10000)) >"$dir/nodes.conf"
@@ -36,7 +36,7 @@ exec ` + command + ` "$@"
 func waitForSlots(file string) error {
 	return replaceOnce(file, `        if {[regexp -- " PID: $pid.*Server initialized" [exec cat $stdout]]} {
 `, `        set log [exec cat $stdout]
-        if {[regexp -- " PID: $pid.*Server initialized" $log] && (![info exists ::env(`+alone+`)] || [string match *`+ofCluster+`* [exec cat $config_file]]
+        if {[regexp -- " PID: $pid.*Server initialized" $log] && (![info exists ::env(`+singleNodeVariable+`)] || [string match *`+clusterDirective+`* [exec cat $config_file]]
             || [regexp -- " PID: $pid.*Cluster state changed: ok" $log] || [incr ::waited($pid)] > 30)} {
 `)
 }

@@ -63,7 +63,7 @@ type shown struct {
 const dataDir = "fixtures/servers"
 
 // runServers runs every case on the named servers, or on all, and saves the results.
-func play(names []string) error {
+func runServers(names []string) error {
 	tmp, err := os.MkdirTemp("", "gendocs")
 	if err != nil {
 		return err
@@ -120,7 +120,7 @@ func (s server) save(sum *evidence.Summary) error {
 			return err
 		}
 	}
-	o := distil(sum, list)
+	o := summarize(sum, list)
 	if strings.HasPrefix(s.spec, "cmd:") { // it reports no name, and its source is a temporary path
 		o.Server, o.Source = s.name, "internal/standin/"+s.name
 	}
@@ -139,7 +139,7 @@ func run(name string, args ...string) error {
 }
 
 // summarize keeps the parts of a run that the page shows.
-func distil(sum *evidence.Summary, list *known.Differences) *outcome {
+func summarize(sum *evidence.Summary, list *known.Differences) *outcome {
 	o := &outcome{Server: sum.Target.Short(), Source: sum.Target.Source, Oracle: sum.Oracle.Short(), Rows: map[string]row{}, Profiles: sum.Profiles}
 	for _, c := range sum.Cases {
 		if o.Rows[c.Contract] == nil {
