@@ -26,6 +26,10 @@ func (e *Engine) following() *masterLink {
 	return &masterLink{v.Nodes[i].IP, v.Nodes[i].Port}
 }
 
+// PromotionPending reports whether the core has made this node a master while the data plane still follows the old one. A write in that
+// state would not be propagated, so the driver must perform the core's effects before the next command.
+func (e *Engine) PromotionPending() bool { return e.master != nil && !e.IsReplica() }
+
 // Perform does an effect of the cluster core on the data plane.
 func (e *Engine) Perform(op cluster.DataOp) {
 	defer e.commit()

@@ -146,6 +146,9 @@ func (s *server) processInput(c *conn) {
 		if !ok {
 			break
 		}
+		if s.engine.PromotionPending() {
+			s.performReady()
+		}
 		c.client.Inline = c.in.Inline()
 		s.engine.Keep(c.in.Large(args))
 		s.engine.Execute(c.client, args)
