@@ -40,7 +40,7 @@ func TestFaultsApply(t *testing.T) {
 			t.Errorf("%s: %q is no sentence", f.Name, f.Doc)
 		}
 	}
-	o, err := Combine(root, Faults())
+	o, err := Combine(root, registry())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestFaultsApply(t *testing.T) {
 		if number == 0 {
 			t.Error(err)
 		} else {
-			t.Errorf("%s: %v", Faults()[number-1].Name, err)
+			t.Errorf("%s: %v", registry()[number-1].Name, err)
 		}
 	}
 }

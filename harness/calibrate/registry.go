@@ -24,7 +24,18 @@ var registry = sync.OnceValue(func() []Fault {
 })
 
 // Faults is the registry, by scenario.
-func Faults() []Fault { return slices.Clone(registry()) }
+func Faults() []Fault {
+	return slices.DeleteFunc(slices.Clone(registry()), func(f Fault) bool { return f.Scenario == dataLoss })
+}
+
+// dataLoss stands in place of a scenario.
+const dataLoss = "data-loss"
+
+// DataLossFaults returns the faults that lose data in a real cluster and that no case catches. They measure `slotdiff fuzz cluster`, and
+// are not among [Faults].
+func DataLossFaults() []Fault {
+	return slices.DeleteFunc(slices.Clone(registry()), func(f Fault) bool { return f.Scenario != dataLoss })
+}
 
 func readRegistry(files fs.FS) (all []Fault, err error) {
 	names, err := fs.Glob(files, "faults/*.txt")

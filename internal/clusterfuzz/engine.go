@@ -37,6 +37,8 @@ type Options struct {
 	Hook string
 	// Schedule, if not nil, is run in every episode, and is not reduced.
 	Schedule *sim.Schedule
+	// LazyOracle runs the oracle only on schedules that the target fails. That halves the load, and leaves no figures to compare.
+	LazyOracle bool
 }
 
 // Engine is a [campaign.Engine].
@@ -137,11 +139,10 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	if s == nil {
 		s = plan.Generate(seed, e.opts.Plan)
 	}
-	runs, err := e.runAll(ctx, s, live.Options{}, e.target, e.oracle)
+	target, judge, err := e.runBoth(ctx, s)
 	if err != nil {
 		return campaign.Stats{}, nil, err
 	}
-	target, judge := runs[0], runs[1]
 	stats := campaign.Stats{
 		Packets: target.Packets, Tokens: target.Tokens, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, judge),
 		Timeline: timeline.Page("Episode", marshal(s), target, judge),
@@ -169,6 +170,19 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		}
 	}
 	return stats, found, nil
+}
+
+func (e *Engine) runBoth(ctx context.Context, s *sim.Schedule) (target, judge *record.Run, err error) {
+	if !e.opts.LazyOracle {
+		runs, err := e.runAll(ctx, s, live.Options{}, e.target, e.oracle)
+		return runs[0], runs[1], err
+	}
+	runs, err := e.runAll(ctx, s, live.Options{}, e.target)
+	if target = runs[0]; err != nil || len(target.Violations) == 0 {
+		return target, &record.Run{}, err
+	}
+	runs, err = e.runAll(ctx, s, live.Options{}, e.oracle)
+	return target, runs[0], err
 }
 
 // measures compares the sides, if both got to the end.

@@ -157,6 +157,7 @@ func (c *cluster) dispatchNetwork(ctx context.Context, op sim.Op) []*member {
 	case *sim.CutBus:
 		return oneWay(o.From, o.To, true, func(p *path) { p.busCut = true })
 	case *sim.Delay:
+		c.votes.locked(func() { c.votes.skewed = true })
 		return oneWay(o.From, o.To, millis(o.Ms) > c.timeout/10, func(p *path) { p.delay = millis(o.Ms) })
 	case *sim.Mend:
 		c.locked(func() { c.endIsolation(nil) })

@@ -4,12 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/topology"
-	"github.com/slotdiff/slotdiff/slot"
-	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 func wantCause(t *testing.T, got *record.Violation, want string) {
@@ -49,6 +46,7 @@ func TestCompareViews(t *testing.T) {
 		{"c", "0 0 2", "0 0 3", "on a config epoch"},
 		{"b", "c :5", "d :5", "on the members"},
 		{"b", "slave", "slave,fail", "flagged"},
+		{"b", "epoch:2", "epoch:3", "on the current epoch"},
 		{"b", ":ok", ":fail", "return to ok"},
 	} {
 		var all views
@@ -71,26 +69,6 @@ func TestEpochs(t *testing.T) {
 	wantCause(t, checkEpochs("b", before, fallen, 0), "")
 	wantCause(t, checkEpochs("b", before, fallen, 2), "in which it voted")
 	wantCause(t, checkEpochs("b", before, viewOf("b", strings.Replace(healthy, "0 0 2", "0 0 1", 1)), 0), "config epoch")
-}
-
-func TestVotes(t *testing.T) {
-	e := newElections()
-	send := func(typ bus.Type, from, to string, flags bus.NodeFlags) *record.Violation {
-		p := bus.View(make([]byte, bus.HeaderLen))
-		p.SetType(typ)
-		p.SetSender(bus.IDFrom(strings.Repeat(from, 40)))
-		p.SetCurrentEpoch(7)
-		p.SetFlags(flags)
-		p.SetSlots(new(slot.Full()))
-		return e.observe(relay.TraceEvent{From: from, To: to, Bytes: p})
-	}
-	wantCause(t, send(bus.TypeAuthRequest, "c", "a", bus.FlagReplica), "")
-	wantCause(t, send(bus.TypeAuthAck, "a", "c", bus.FlagMaster), "")
-	wantCause(t, e.checkWin("c", 7, 2), "without a majority")
-	wantCause(t, send(bus.TypeAuthAck, "a", "d", bus.FlagMaster), "votes twice")
-	wantCause(t, send(bus.TypeAuthAck, "d", "c", bus.FlagReplica), "serves no slots")
-	wantCause(t, send(bus.TypeAuthAck, "b", "c", bus.FlagMaster), "")
-	wantCause(t, e.checkWin("c", 7, 2), "")
 }
 
 func TestExposure(t *testing.T) {

@@ -63,6 +63,10 @@ type cluster struct {
 	beheaded *member
 	// slowed is set if links were delayed since then, and changed if the operator has changed the topology.
 	slowed, changed bool
+	// disturbed is set by the first fault of the run.
+	disturbed bool
+	// forced is set once a failover has been asked for that skips the checks of a replica's data.
+	forced bool
 	// unelected is set once a node may have become a master without votes.
 	unelected  bool
 	retired    []string // ids that all nodes are to forget
@@ -187,6 +191,7 @@ func (c *cluster) form(ctx context.Context) error {
 			c.timeout = time.Duration(ms) * time.Millisecond
 		}
 	}
+	c.votes.locked(func() { c.votes.timeout = c.timeout })
 	reply, _ := c.members[0].do(ctx, "INFO", "persistence") // a server without it is not taken to be durable
 	c.durable = field(string(reply.Str), "aof_enabled") == "1" && !c.New.refused["appendonly"]
 	c.builder = topology.Commands{}
@@ -204,7 +209,9 @@ func (c *cluster) build(ctx context.Context) error {
 		n := topology.Node{Name: m.name, ID: m.id, Addr: m.announced, Bus: m.bus}
 		if i < c.setup.Masters {
 			n.Slots.AddRange(plan.Share(&c.setup, i))
-			n.Epoch = uint64(i + 1)
+			if c.setup.Seed%4 != 0 { // otherwise all start at zero, and must resolve the collisions
+				n.Epoch = uint64(i + 1)
+			}
 		} else {
 			n.Master = c.members[i%c.setup.Masters].name
 		}

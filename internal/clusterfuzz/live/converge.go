@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/topology"
@@ -147,6 +146,9 @@ func compareViews(all views, members int, epochs bool) *record.Violation {
 				return fails("a running node stays flagged as failing", "%s flags %s as %s", v.name, other.name, strings.Join(line.Flags, ","))
 			}
 		}
+		if mine, first := field(v.info, "cluster_current_epoch"), field(all[0].info, "cluster_current_epoch"); epochs && mine != first {
+			return fails("nodes disagree on the current epoch", "%s is at %.20s and %s at %.20s", v.name, mine, all[0].name, first)
+		}
 		if state := field(v.info, "cluster_state"); state != "" && state != "ok" {
 			return fails("the cluster state does not return to ok", "%s says %.40q", v.name, state)
 		}
@@ -186,35 +188,4 @@ func (c *cluster) mayNotSync(replica, master *member) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.Old != c.New && replica.server == c.Old && master.server == c.New
-}
-
-// checkPlacement checks that no node holds a key of a slot that neither it nor its master owns.
-func (c *cluster) checkPlacement(ctx context.Context, all views) *record.Violation {
-	if (c.Old.Missing|c.New.Missing)&client.NoKeys != 0 {
-		return nil
-	}
-	for _, v := range all {
-		owner := &v
-		if v.self.Master != "" {
-			if owner = all.byID(v.self.Master); c.mayNotSync(v.member, owner.member) {
-				continue
-			}
-		}
-		keys, err := v.do(ctx, "KEYS", "*")
-		if err != nil {
-			return record.Violated(record.Converges, "a node does not answer", "%v", err)
-		}
-		for _, key := range keys.Elems {
-			if s := slot.Of(key.Str); !owner.self.Slots.Has(s) && !c.unsafe(s) {
-				return record.Violated(record.Placement, "a node keeps a key of a slot that it does not own", "%s has %.40q of slot %d", v.name, key.Str, s)
-			}
-		}
-	}
-	return nil
-}
-
-func (c *cluster) unsafe(s uint16) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.exposure.unsafe(s)
 }

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/history"
@@ -14,6 +15,8 @@ type exposure struct {
 	reshuffled bool
 	// migrated has the slots that a migration was started for. The value is true if a fault or a failover has overlapped it.
 	migrated map[uint16]bool
+	// byKey are those of them that were migrated key by key.
+	byKey []uint16
 	// unsettled are the migrated slots that the cluster has not converged on since.
 	unsettled []uint16
 	// handoffs are the times of manual failovers and atomic migrations. The last one may be open, with To at forever.
@@ -120,3 +123,6 @@ func (e *exposure) unsafe(slot uint16) bool {
 	_, moved := e.migrated[slot]
 	return moved && e.level(slot, 0) == history.Intact
 }
+
+// stranded reports whether an interrupted migration may have left keys behind. An atomic one must trim them.
+func (e *exposure) stranded() bool { return slices.ContainsFunc(e.byKey, e.unsafe) }

@@ -47,6 +47,8 @@ type member struct {
 	copied bool
 	// invited is set while a manual failover to this node is expected.
 	invited bool
+	// replaced is when it last lost its shard to another master. It is zero if it never has.
+	replaced time.Time
 	// seen is the last poll of this identity. It may be of an earlier life.
 	seen *view
 	lane record.Lane

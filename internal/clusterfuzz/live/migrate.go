@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // migrate starts to move slots to the shard of a host. The migration goes on in the background, so that the next faults can strike it.
@@ -36,6 +38,9 @@ func (c *cluster) migrate(ctx context.Context, lo, hi uint16, host *member, atom
 		}
 		if atomic {
 			c.exposure.beginHandoff(c.now())
+		}
+		for s := lo; s <= hi && !atomic; s++ {
+			c.exposure.byKey = append(c.exposure.byKey, s)
 		}
 	})
 	c.migration.Go(func() {
@@ -121,6 +126,7 @@ func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *member
 		if _, err := from.do(ctx, "CLUSTER", "SETSLOT", number, "MIGRATING", to.self.Name); err != nil {
 			return err
 		}
+		var moved []resp.Value
 		for batches := 0; ; batches++ {
 			keys, err := from.do(ctx, "CLUSTER", "GETKEYSINSLOT", number, "2")
 			if err != nil {
@@ -129,7 +135,10 @@ func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *member
 			if len(keys.Elems) == 0 {
 				break
 			}
-			if batches == 100 {
+			if v := checkMoved(from.name, to.name, moved, keys.Elems); v != nil {
+				return v
+			}
+			if moved = keys.Elems; batches == 100 {
 				return record.Violated(record.Operates, "a migrating slot never becomes empty", "slot %d on %s", s, from.name)
 			}
 			args := []string{"MIGRATE", "127.0.0.1", strconv.Itoa(int(to.addr.Port())), "", "0", "3000", "KEYS"}
@@ -139,7 +148,7 @@ func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *member
 			if _, err := from.do(ctx, args...); err != nil {
 				return err
 			}
-			sleep(ctx, keyPause)
+			workload.Sleep(ctx, keyPause)
 		}
 		if _, err := to.do(ctx, "CLUSTER", "SETSLOT", number, "NODE", to.self.Name); err != nil {
 			return err
@@ -153,7 +162,10 @@ func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *member
 }
 
 // moveAtomically starts CLUSTER MIGRATION IMPORT and waits for the slots to arrive. In a broken cluster it gives up early.
-func (c *cluster) moveAtomically(ctx context.Context, lo, hi uint16, _, to *memberView) error {
+func (c *cluster) moveAtomically(ctx context.Context, lo, hi uint16, from, to *memberView) error {
+	library := "of_" + from.name
+	_, noLibrary := from.do(ctx, "FUNCTION", "LOAD", "REPLACE",
+		"#!lua name="+library+"\nredis.register_function('"+library+"', function() return 1 end)")
 	if _, err := to.do(ctx, "CLUSTER", "MIGRATION", "IMPORT", strconv.Itoa(int(lo)), strconv.Itoa(int(hi))); err != nil {
 		return err
 	}
@@ -172,6 +184,11 @@ func (c *cluster) moveAtomically(ctx context.Context, lo, hi uint16, _, to *memb
 	})
 	if err == nil && !arrived {
 		return skip("a fault interrupted it")
+	}
+	if err == nil && noLibrary == nil {
+		if found, err := to.do(ctx, "FUNCTION", "LIST", "LIBRARYNAME", library); err == nil && len(found.Elems) == 0 {
+			return record.Violated(record.Operates, "an atomic migration leaves the source's functions behind", "from %s to %s", from.name, to.name)
+		}
 	}
 	return err
 }

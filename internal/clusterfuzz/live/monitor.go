@@ -9,14 +9,19 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
 const (
 	// pollInterval is the pause between two polls of a cluster of six nodes.
 	pollInterval = 100 * time.Millisecond
+	// placementPolls is how many polls of a master pass between two looks at its keys, and for how many in a row a key must be misplaced.
+	placementPolls = 5
 	// hangLimit is how long a node may fail to answer.
 	hangLimit = 20 * time.Second
+	// stallLimit is how long writes may time out in a converged cluster that has had no fault.
+	stallLimit = 2 * time.Second
 )
 
 func (c *cluster) interval() time.Duration {
@@ -36,15 +41,23 @@ func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *
 		case spent >= limit:
 			return v
 		}
-		sleep(ctx, c.interval())
+		workload.Sleep(ctx, c.interval())
 	}
 }
 
 // monitor polls a node until the run ends.
 func (c *cluster) monitor(ctx context.Context, m *member) {
 	var silence time.Duration
-	for sleep(ctx, c.interval()) {
-		_, err := c.poll(ctx, m)
+	misplaced := 0
+	for polls := 1; workload.Sleep(ctx, c.interval()); polls++ {
+		v, err := c.poll(ctx, m)
+		if err == nil && v.self.Master == "" && (polls%placementPolls == 0 || misplaced > 0) {
+			if wrong, _ := c.misplaced(ctx, m, v, false); wrong == nil { // the next poll reports a node that does not answer
+				misplaced = 0
+			} else if misplaced++; misplaced == placementPolls {
+				c.fail(ctx, wrong)
+			}
+		}
 		switch {
 		case err == nil || isSkip(err):
 			silence = 0
@@ -113,6 +126,7 @@ func checkEpochs(name string, before, now *view, voted uint64) *record.Violation
 func (c *cluster) observe(m *member, v *view) {
 	before := m.seen
 	m.seen, m.lane.View = v, v.text
+	c.votes.polled(m.name, v)
 	for _, line := range v.lines {
 		if failed := c.byID(line.Name); failed != nil && c.faults == 0 && slices.Contains(line.Flags, "fail") {
 			c.fault() // the machine has starved it
@@ -148,7 +162,10 @@ func (c *cluster) observe(m *member, v *view) {
 // promote records the new master of a shard. c.mu is held.
 func (c *cluster) promote(shard int, m *member, epoch uint64) {
 	coordinated := m.invited && c.faults == 0 && c.timeout >= plan.CalmTimeout*time.Millisecond
-	c.exposure.promoted(shard, coordinated, m.stale)
+	// With a validity factor, a replica stands for election by itself only if it has reached its master since its start.
+	vetted := c.setup.Validity > 0 && !c.forced && !c.exposure.reshuffled && !c.Lacks().Has(feature.Bus) && !m.server.refused[validityFactor]
+	c.exposure.promoted(shard, coordinated, m.stale && !vetted)
+	c.masters[shard].replaced = time.Now()
 	c.masters[shard], c.everMasters[m], m.invited = m, true, false
 	if coordinated {
 		c.tokens["event:manual-failover"] = true
@@ -163,6 +180,7 @@ func (c *cluster) promote(shard int, m *member, epoch uint64) {
 // fault records a kill, a pause or a cut. c.mu is held.
 func (c *cluster) fault() {
 	c.faults++
+	c.disturbed = true
 	c.exposure.fault()
 }
 

@@ -58,6 +58,7 @@ func (c *cluster) failover(ctx context.Context, m *member, option ...string) (*m
 		c.changed, m.invited = true, len(option) == 0
 		c.unelected = c.unelected || slices.Contains(option, "TAKEOVER")
 		if c.exposure.beginHandoff(c.now()); len(option) > 0 {
+			c.forced = true
 			c.fault()
 		}
 	})
@@ -78,12 +79,17 @@ func (c *cluster) switchOver(ctx context.Context, find func(views) *memberView) 
 	}
 	var asked time.Time
 	polls, broken := 0, false
+	var spaced bool // no earlier election keeps the masters from voting, so the first attempt must succeed
+	c.locked(func() { spaced = c.timeout >= calmTimeout && master.replaced.IsZero() && replica.replaced.IsZero() })
 	// Redis abandons an attempt after 5 s, and masters vote on one shard only once in two node timeouts.
 	err := c.await(ctx, defaultPatience+2*c.timeout, func() *record.Violation {
 		if v, err := c.poll(ctx, master.member); err == nil && v.self.Master != "" {
 			return nil
 		}
 		if time.Since(asked) > 6*time.Second {
+			if c.locked(func() { spaced = spaced && !c.disturbed }); spaced && !asked.IsZero() {
+				c.fail(ctx, record.Violated(record.Operates, "a manual failover times out in a healthy cluster", "from %s to %s", master.name, replica.name))
+			}
 			asked = time.Now()
 			if v, err := c.poll(ctx, replica.member); err == nil && v.self.Master != "" {
 				_, _ = c.failover(ctx, replica.member) // a refusal shows in the roles

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/crash"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -62,6 +64,11 @@ func (c *cluster) started(ctx context.Context, m *member, n oracle.Node) error {
 		m.life++
 		life, m.down, m.paused = m.life, false, false
 	})
+	dir := ""
+	if housed, ok := n.(oracle.Housed); ok && !c.Lacks().Has(feature.NodesConf) {
+		dir = housed.Dir()
+	}
+	c.votes.restarted(m.name, dir)
 	done := n.Done()
 	c.background.Go(func() {
 		select {
@@ -108,6 +115,7 @@ func (c *cluster) markDown(m *member) oracle.Node {
 	}
 	m.life++
 	m.down, m.paused = true, false
+	c.votes.restarted(m.name, "")
 	c.show(m, record.Change{State: record.Down})
 	c.endIsolation(m)
 	return n
@@ -213,6 +221,7 @@ func (c *cluster) pause(ctx context.Context, m *member, d time.Duration) error {
 	n, life, idle := m.node, m.life, m.down || m.paused
 	if !idle {
 		m.paused = true
+		c.votes.locked(func() { c.votes.skewed = true })
 		c.fault()
 		c.show(m, record.Change{State: record.Paused})
 	}
@@ -248,20 +257,8 @@ func (c *cluster) resume(m *member) error {
 // after calls f in the background once d has passed, unless the run ends first.
 func (c *cluster) after(ctx context.Context, d time.Duration, f func()) {
 	c.background.Go(func() {
-		if sleep(ctx, d) {
+		if workload.Sleep(ctx, d) {
 			f()
 		}
 	})
-}
-
-// sleep reports false if ctx ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -100,7 +100,7 @@ func (c *cluster) exercise(ctx context.Context, events []sim.Event, opts Options
 	result := h.Check()
 	c.locked(func() {
 		c.run.Complete, c.run.Lost = true, result.Lost
-		for _, v := range append(result.Violations, c.checkStatic(static, expiring, data)) {
+		for _, v := range append(result.Violations, c.checkStatic(static, expiring, data), c.votes.checkGrounds()) {
 			c.violate(v)
 		}
 		if result.Linearized > 0 {
@@ -127,7 +127,7 @@ func (c *cluster) newWorkload(without feature.Set) *workload.Workload {
 // runEvents applies the events, heals the cluster and stops the clients.
 func (c *cluster) runEvents(ctx context.Context, events []sim.Event, load *workload.Workload) error {
 	for _, ev := range events {
-		if !sleep(ctx, time.Duration(ev.After)*time.Millisecond) {
+		if !workload.Sleep(ctx, time.Duration(ev.After)*time.Millisecond) {
 			return ctx.Err()
 		}
 		if err := c.apply(ctx, ev.Op); err != nil {
@@ -140,11 +140,16 @@ func (c *cluster) runEvents(ctx context.Context, events []sim.Event, load *workl
 			return nil, err
 		}
 		load.Stop()
-		failures := 0
+		var stalled time.Duration
+		var calm bool
+		limit := hangLimit // an abandoned handoff pauses writes for ten seconds
+		if c.locked(func() { calm = !c.disturbed && c.timeout >= calmTimeout }); calm {
+			limit = stallLimit
+		}
 		return nil, c.await(ctx, defaultPatience, func() *record.Violation {
 			if op := load.TryWrites(ctx); op != nil {
 				v := record.Violated(record.Serves, "a slot takes no writes after the cluster has converged", "%s", op)
-				if failures += int((op.Return - op.Call) / time.Second); failures > int(hangLimit/time.Second) { // each poll is a timeout
+				if stalled += (op.Return - op.Call).Truncate(time.Second); stalled > limit { // only timeouts count
 					c.fail(ctx, v)
 				}
 				return v
@@ -189,7 +194,10 @@ func (c *cluster) history(ops []history.Op, keys writeledger.Ledger, data datase
 func (c *cluster) checkStatic(static writeledger.Ledger, expiring map[string]bool, data dataset) *record.Violation {
 	for _, key := range slices.Sorted(maps.Keys(static)) {
 		s, got := slot.Of([]byte(key)), data[key]
-		want := content{static[key].Values, expiring[key] || got.expires}
+		want := content{static[key].Values, got.expires}
+		if accepted, tried := expiring[key]; accepted || !tried {
+			want.expires = accepted
+		}
 		if mayVanish := c.exposure.level(s, plan.ShardOf(&c.setup, s)) == history.Intact; !got.equal(want) && (!mayVanish || len(got.values) > 0) {
 			return record.Violated(record.Integrity, "a key that no client changed is lost or altered", "%s: %s", key, difference(got, want))
 		}

@@ -37,6 +37,8 @@ var tuning = [][2]string{
 	{"appendfsync", "no"}, // the write reaches the kernel before the reply, which is enough to survive SIGKILL
 }
 
+const validityFactor = "cluster-replica-validity-factor"
+
 // The directives that lead a node's links through its relays.
 const (
 	announceIP   = "cluster-announce-ip"
@@ -138,7 +140,7 @@ func relayDirectives(node int, front *oracle.Port) [][2]string {
 func timingDirectives(timeout int64, validity, barrier int) [][2]string {
 	return [][2]string{
 		{"cluster-node-timeout", strconv.FormatInt(timeout, 10)},
-		{"cluster-replica-validity-factor", strconv.Itoa(validity)},
+		{validityFactor, strconv.Itoa(validity)},
 		{"cluster-migration-barrier", strconv.Itoa(barrier)},
 	}
 }

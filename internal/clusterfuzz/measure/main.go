@@ -1,11 +1,13 @@
 // Measure injects faults into the bundled node and reports which of them `slotdiff fuzz cluster` finds. Run it at the root of a checkout:
 //
-//	go run ./internal/clusterfuzz/measure [-draw 20] [-seed 1] [-limit 5m] [FAULT...]
+//	go run ./internal/clusterfuzz/measure [-draw 20] [-seed 1] [-limit 5m] [-jobs 1] [-list] [FAULT...]
 //
-// Without names it draws among the registry's S2 faults in epochs, failover and migration.
+// Without names it draws among the registry's S2 faults in epochs, failover and migration. The name data-loss stands for the faults
+// that no case catches.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -14,7 +16,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -31,6 +35,9 @@ var (
 	draw  = flag.Int("draw", 20, "how many faults to draw")
 	seed  = flag.Uint64("seed", 1, "the seed of the draw and of the campaigns")
 	limit = flag.Duration("limit", 5*time.Minute, "the time for each fault")
+	jobs  = flag.Int("jobs", 1, "how many faults to look for at once")
+	list  = flag.Bool("list", false, "only print the faults")
+	out   = flag.String("out", "", "keep the campaigns in this `folder`")
 )
 
 func main() {
@@ -42,9 +49,9 @@ func main() {
 
 func choose() ([]calibrate.Fault, error) {
 	if flag.NArg() > 0 {
-		return calibrate.Select(calibrate.Faults(), flag.Args())
+		return calibrate.Select(slices.Concat(calibrate.Faults(), calibrate.DataLossFaults()), flag.Args())
 	}
-	faults, err := calibrate.Select(calibrate.Faults(), []string{"E007", "E010", "E011", "E019", "E023"})
+	faults, err := calibrate.Select(calibrate.Faults(), []string{"E007", "E010", "E011", "E019", "E023", "E030", "E031", "E032", "migrate-*"})
 	faults = slices.DeleteFunc(faults, func(f calibrate.Fault) bool { return f.State != calibrate.S2 })
 	rand.New(rand.NewPCG(*seed, 0)).Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
 	return faults[:min(max(*draw, 0), len(faults))], err
@@ -56,6 +63,12 @@ func run() (err error) {
 	faults, err := choose()
 	if err != nil {
 		return err
+	}
+	if *list {
+		for _, f := range faults {
+			fmt.Printf("%s: %s\n", f.Name, f.Doc)
+		}
+		return nil
 	}
 	overlay, err := calibrate.Combine(".", faults)
 	if err != nil {
@@ -75,23 +88,31 @@ func run() (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, redis.Driver.Close()) }()
-	for i := 0; i < len(faults) && ctx.Err() == nil; i++ {
-		target, err := bundled.OpenProgram(ctx, exe, planted.Choose(i+1), nil)
-		if err != nil {
-			return err
-		}
-		result, err := hunt(ctx, campaign.Env{Oracle: redis.Driver, Target: target}, dir)
-		if err = errors.Join(err, target.Close()); err != nil {
-			return err
-		}
-		fmt.Printf("%s: %s\n", faults[i].Name, result)
+	errs, slots := make([]error, len(faults)), make(chan struct{}, max(*jobs, 1))
+	var wg sync.WaitGroup
+	for i, f := range faults {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			target, err := bundled.OpenProgram(ctx, exe, planted.Choose(i+1), nil)
+			if errs[i] = err; err != nil {
+				return
+			}
+			result, err := hunt(ctx, campaign.Env{Oracle: redis.Driver, Target: target}, filepath.Join(cmp.Or(*out, dir), f.Name))
+			if errs[i] = errors.Join(err, target.Close()); errs[i] == nil {
+				fmt.Printf("%s: %s\n", f.Name, result)
+			}
+		})
 	}
-	return ctx.Err()
+	wg.Wait()
+	return errors.Join(errs...)
 }
 
 // hunt runs a campaign until its first confirmed finding, which it does not reduce.
 func hunt(ctx context.Context, env campaign.Env, dir string) (string, error) {
-	engine, err := clusterfuzz.New(ctx, env, clusterfuzz.Options{Plan: plan.Options{Shards: plan.MinShards, Replicas: -1, Faults: plan.All}})
+	engine, err := clusterfuzz.New(ctx, env, clusterfuzz.Options{
+		Plan: plan.Options{Shards: plan.MinShards, Replicas: -1, Faults: plan.All}, LazyOracle: true,
+	})
 	if err != nil {
 		return "", err
 	}

@@ -45,7 +45,7 @@ type choice struct {
 func Generate(seed uint64, opts Options) *sim.Schedule {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0x636c7573746572)), Options: opts}
 	if g.Replicas < 0 {
-		g.Replicas = 1 + g.IntN(3)/2
+		g.Replicas = 1 + g.IntN(2)
 	}
 	g.Setup = sim.Setup{
 		Seed: seed, Nodes: g.Shards * (1 + g.Replicas), Masters: g.Shards, Timeout: shortTimeout, Validity: 10 * g.IntN(2), Barrier: 1, Meet: true,
@@ -76,9 +76,10 @@ func (g *generator) themes() []choice {
 	}
 	return []choice{
 		{0, weightIf(Failover|Migrate|AtomicMigrate|Membership, 8), g.maintenance},
-		{Kill, 4, g.loseMaster},
-		{Partition, 2, g.isolateMaster},
-		{0, weightIf(All, 6), g.chaos},
+		{Kill, 3, g.loseMaster},
+		{Partition, 1, g.isolateMaster},
+		{0, weightIf(Partition|Failover|AtomicMigrate, 7), g.contest},
+		{0, weightIf(All, 4), g.chaos},
 	}
 }
 
@@ -153,16 +154,8 @@ func (g *generator) otherShard(shard int) int { return (shard + g.between(1, g.S
 
 // slow delays the links between two shards, or within one, which widens the windows of a handoff.
 func (g *generator) slow(a, b int) {
-	if g.IntN(3) == 0 {
-		return
-	}
-	ms := g.millis(30, 150)
-	for _, from := range g.members(a) {
-		for _, to := range g.members(b) {
-			if from != to {
-				g.add(0, &sim.Delay{From: from, To: to, Ms: ms})
-			}
-		}
+	if g.IntN(3) > 0 {
+		g.delay(a, b, g.millis(30, 150))
 	}
 }
 
@@ -207,7 +200,7 @@ func (g *generator) maintenance() {
 			g.add(g.between(0, 500), &sim.Start{Host: h})
 		}},
 	}
-	for range g.between(2, 3) {
+	for range g.between(3, 4) {
 		g.add(g.between(100, 400), &sim.Wait{})
 		g.pick(steps)
 		g.converge(100)

@@ -132,6 +132,7 @@ var Settings = []Setting{
 	{"repl-diskless-sync", []string{"no", "yes"}},
 	{"repl-diskless-load", []string{"swapdb", "disabled"}},
 	{"repl-backlog-size", []string{"16384", "1048576"}},
+	{"repl-ping-replica-period", []string{"1", "10"}},
 }
 
 // Directives returns the settings of a schedule.

@@ -17,6 +17,7 @@ const (
 	Forms        Check = "forms"
 	EpochsRise   Check = "epochs-rise"
 	Votes        Check = "votes"
+	Saved        Check = "saved"
 	Converges    Check = "converges"
 	Operates     Check = "operates"
 	Placement    Check = "placement"

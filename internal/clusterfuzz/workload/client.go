@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
@@ -98,7 +99,10 @@ type reply struct {
 // refusals are the errors by which Redis says that it has not run a command.
 var refusals = []string{"MOVED", "ASK", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "READONLY", "MASTERDOWN", "NOREPLICAS", "UNBLOCKED"}
 
-const maxRedirects = 4
+const (
+	maxRedirects = 4
+	waitRetries  = 8
+)
 
 // send sends commands on one connection to the owner of a key. A WAIT at their end does not count for the outcome.
 func (c *client) send(ctx context.Context, key string, commands ...[]string) (r reply) {
@@ -203,6 +207,12 @@ func (c *client) run(ctx context.Context, op history.Op, wait bool) history.Op {
 		}
 	}
 	c.w.record(op)
+	// An application waits again after a timeout. The replies confirm nothing here, because the pool may have changed the connection.
+	for i := 0; i < waitRetries && wait && op.Outcome == history.OK && !op.Confirmed; i++ {
+		if n, err := c.conn(op.Node).Wait(ctx, c.w.cfg.Replicas, waitMillis*time.Millisecond).Result(); err != nil || int(n) >= c.w.cfg.Replicas {
+			break
+		}
+	}
 	return op
 }
 

@@ -23,7 +23,7 @@ func (w *Workload) subscribe(ctx context.Context) {
 	w.subs.reached = make([]bool, len(w.cfg.Nodes))
 	for node := range w.cfg.Nodes {
 		w.subs.wg.Go(func() {
-			for ok := true; ok; ok = sleep(ctx, 5*pause) {
+			for ok := true; ok; ok = Sleep(ctx, 5*pause) {
 				w.listen(ctx, node)
 			}
 		})

@@ -131,7 +131,7 @@ func (w *Workload) Start(ctx context.Context) {
 			c := w.newClient(id)
 			defer c.close()
 			random := rand.New(rand.NewPCG(w.cfg.Seed, uint64(id)))
-			for sleep(running, time.Duration(random.Int64N(int64(2*pause)))) {
+			for Sleep(running, time.Duration(random.Int64N(int64(2*pause)))) {
 				op, wait := w.draw(id, random)
 				c.run(ctx, op, wait) // an operation in flight is not cut short by Stop
 			}
@@ -204,8 +204,8 @@ func (w *Workload) Close() []history.Op {
 	return w.ops
 }
 
-// sleep reports false if ctx ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
+// Sleep waits for d. It reports false if ctx ended first.
+func Sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
