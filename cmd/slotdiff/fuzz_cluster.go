@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/replay"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
@@ -173,4 +175,47 @@ func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
 	c.engine.Replay = func(path string) string {
 		return evidence.CommandLine(append([]string{"fuzz", "cluster", "--replay", path}, words...)...)
 	}
+}
+
+// replayCluster runs fuzz cluster --replay if the arguments of replay name a schedule or a finding that has one. The user's flags override
+// the recorded ones.
+func replayCluster(from *cobra.Command, args []string) (done bool, err error) {
+	file, flags := args[0], []replay.Flag(nil)
+	if len(args) > 1 || !strings.HasSuffix(file, ".schedule") {
+		if !replay.IsEvidence(file) {
+			return false, nil
+		}
+		record, _ := replay.Find(file, strings.Join(args[1:], "")) // replay reports the error
+		if file, flags, done = record.Schedule(); !done {
+			return false, nil
+		}
+	}
+	flags = slices.DeleteFunc(flags, func(f replay.Flag) bool {
+		if f.Name == "control" {
+			return from.Flags().Changed("target")
+		}
+		return from.Flags().Changed(f.Name) || !slices.Contains([]string{"oracle", "target", "upgrade-from", "without", "topology-hook"}, f.Name)
+	})
+	words := []string{"--replay", file}
+	for _, f := range flags {
+		words = append(words, "--"+f.Name+"="+f.Value)
+	}
+	from.Flags().Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			words = append(words, "--"+strings.Replace(f.Name, "times", "execs", 1)+"="+value)
+		}
+	})
+	fmt.Fprintln(from.ErrOrStderr(), safetext.Line("running "+evidence.CommandLine(append([]string{"fuzz", "cluster"}, words...)...)))
+	cmd := fuzzClusterCommand()
+	cmd.SetContext(from.Context())
+	cmd.SetOut(from.OutOrStdout())
+	cmd.SetErr(from.ErrOrStderr())
+	if err := cmd.ParseFlags(words); err != nil {
+		return true, fmt.Errorf("replay: a schedule runs with the flags of fuzz cluster: %w", err)
+	}
+	return true, cmd.RunE(cmd, nil)
 }

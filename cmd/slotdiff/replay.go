@@ -56,6 +56,9 @@ run.`,
 			return names, cobra.ShellCompDirectiveDefault
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if done, err := replayCluster(cmd, args); done {
+				return err
+			}
 			r := replayer{cmd: cmd, opt: &opt}
 			c, err := r.find(args)
 			if err != nil {

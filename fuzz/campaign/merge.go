@@ -81,7 +81,7 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 		return nil, nil, fmt.Errorf("merge: %w", err)
 	}
 	s.ExitCode = exitCode(s)
-	if err := writeJSON(filepath.Join(s.Dir, "summary.json"), s); err != nil {
+	if err := errors.Join(writeJSON(filepath.Join(s.Dir, "summary.json"), s), s.writeReport()); err != nil {
 		return nil, nil, err
 	}
 	return s, s.asRun(parts, lines), nil

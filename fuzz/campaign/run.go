@@ -265,7 +265,7 @@ func (r *runner) saveState(now bool) {
 func (r *runner) end(interrupted bool) (*Summary, error) {
 	r.saveState(true)
 	sum := r.summary(interrupted)
-	err := writeJSON(filepath.Join(r.dir, "summary.json"), sum)
+	err := errors.Join(writeJSON(filepath.Join(r.dir, "summary.json"), sum), sum.writeReport())
 	if perr := r.show.summary(sum); err == nil {
 		err = perr
 	}

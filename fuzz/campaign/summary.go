@@ -246,6 +246,9 @@ func (s *Summary) WriteText(w io.Writer) error {
 	} else {
 		fmt.Fprintf(&b, "evidence: %s (--resume %s goes on with it)\n", s.Dir, s.Dir)
 	}
+	if s.timelines() != nil {
+		fmt.Fprintf(&b, "report: %s\n", filepath.Join(s.Dir, reportFile))
+	}
 	for _, l := range s.Lacks {
 		if l.Known != "" {
 			fmt.Fprintf(&b, "left out: the target %s; accepted: %s\n", l.Cause, l.Known)

@@ -69,7 +69,7 @@ func parseRecord(text []byte, dir string) (Record, error) {
 		r.Name, r.Finding, r.ref = path.Base(path.Dir(filepath.ToSlash(line.Path))), true, reproFile
 	}
 	for _, ref := range line.ArtifactRefs {
-		if path.Base(ref) == reproFile && filepath.IsLocal(ref) {
+		if base := path.Base(ref); (base == reproFile || base == scheduleFile) && filepath.IsLocal(ref) {
 			if r.ref = ref; strings.HasPrefix(ref, "findings/") {
 				r.Name, r.Finding = path.Base(path.Dir(ref)), true
 			}
