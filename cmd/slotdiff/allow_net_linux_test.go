@@ -30,8 +30,8 @@ const elsewhere = "10.77.0.1"
 // inNamespace is set for the test process that runs in the namespace.
 const inNamespace = "SLOTDIFF_TEST_NAMESPACE"
 
-// tellings are ways to have a node dial elsewhere, each at the port PORT.
-var tellings = map[string]string{
+// lures are ways to have a node dial elsewhere, each at the port PORT.
+var lures = map[string]string{
 	"command": `node a
 ----
 ok
@@ -117,15 +117,16 @@ func inNamespaces(t *testing.T) bool {
 // Real Redis and the bundled node are told of an address that is not on loopback. A listener there gets no connection, whether
 // the cases are isolated or refused, unless the network is allowed: then it gets one from every case.
 func TestNothingLeavesLoopback(t *testing.T) {
+	t.Parallel()
 	if !inNamespaces(t) {
 		return
 	}
 	if err := errors.Join(address("lo", "127.0.0.1"), address("lo:1", elsewhere)); err != nil {
 		t.Fatalf("addresses of the namespace: %v", err)
 	}
-	heard := make(chan string, 1000)
+	dialed := make(chan string, 1000)
 	dir, short := t.TempDir(), t.TempDir()
-	for name, steps := range tellings {
+	for name, steps := range lures {
 		l, err := net.Listen("tcp4", elsewhere+":0")
 		if err != nil {
 			t.Fatal(err)
@@ -138,7 +139,7 @@ func TestNothingLeavesLoopback(t *testing.T) {
 					return
 				}
 				c.Close()
-				heard <- name
+				dialed <- name
 			}
 		}()
 		port := fmt.Sprint(l.Addr().(*net.TCPAddr).Port)
@@ -151,7 +152,7 @@ func TestNothingLeavesLoopback(t *testing.T) {
 		}
 	}
 
-	if out, err := tool(t.Context(), short).CombinedOutput(); err != nil || !bytes.Contains(out, fmt.Appendf(nil, "\n%d pass", len(tellings))) {
+	if out, err := tool(t.Context(), short).CombinedOutput(); err != nil || !bytes.Contains(out, fmt.Appendf(nil, "\n%d pass", len(lures))) {
 		t.Errorf("isolated: %v\n%s", err, out)
 	}
 
@@ -169,8 +170,8 @@ func TestNothingLeavesLoopback(t *testing.T) {
 	} else if err := json.Unmarshal(text, &sum); err != nil {
 		t.Error(err)
 	}
-	if len(sum.Cases) != len(tellings) {
-		t.Errorf("%d cases, want %d", len(sum.Cases), len(tellings))
+	if len(sum.Cases) != len(lures) {
+		t.Errorf("%d cases, want %d", len(sum.Cases), len(lures))
 	}
 	for _, c := range sum.Cases {
 		if c.Verdict != verdict.Unknown || !strings.Contains(c.Cause, elsewhere) {
@@ -178,8 +179,8 @@ func TestNothingLeavesLoopback(t *testing.T) {
 		}
 	}
 	select {
-	case name := <-heard:
-		t.Errorf("a node has dialled %s for %s", elsewhere, name)
+	case name := <-dialed:
+		t.Errorf("a node has dialed %s for %s", elsewhere, name)
 	default:
 	}
 	if t.Failed() {
@@ -197,12 +198,12 @@ func TestNothingLeavesLoopback(t *testing.T) {
 	over := make(chan struct{})
 	go func() {
 		defer close(over)
-		_ = allowed.Wait() // it is interrupted as soon as everybody has dialled
+		_ = allowed.Wait() // it is interrupted as soon as everybody has dialed
 	}()
-	silent := maps.Clone(tellings)
+	silent := maps.Clone(lures)
 	for running := true; running && len(silent) > 0; {
 		select {
-		case name := <-heard:
+		case name := <-dialed:
 			delete(silent, name)
 		case <-over:
 			running = false
@@ -217,13 +218,14 @@ func TestNothingLeavesLoopback(t *testing.T) {
 
 // A command that does not start in the namespace runs outside it, and only the cases that need isolation are refused.
 func TestIsolationFallsBack(t *testing.T) {
+	t.Parallel()
 	if !inNamespaces(t) {
 		return
 	}
 	here, err := os.Readlink("/proc/self/ns/net")
 	dir := t.TempDir()
 	if err := errors.Join(err, address("lo", "127.0.0.1"),
-		os.WriteFile(filepath.Join(dir, "far.case"), []byte(caseHeader+strings.ReplaceAll(tellings["command"], "PORT", "17000")), 0o644),
+		os.WriteFile(filepath.Join(dir, "far.case"), []byte(caseHeader+strings.ReplaceAll(lures["command"], "PORT", "17000")), 0o644),
 	); err != nil {
 		t.Fatal(err)
 	}
@@ -238,6 +240,7 @@ func TestIsolationFallsBack(t *testing.T) {
 
 // Servers start although the system does not identify its boot, and although it shows no processes at all.
 func TestWithoutProc(t *testing.T) {
+	t.Parallel()
 	if !inNamespaces(t) {
 		return
 	}
@@ -257,6 +260,7 @@ func TestWithoutProc(t *testing.T) {
 
 // An engine outside the namespace would start servers that cannot be reached.
 func TestEngineOfAnotherNetwork(t *testing.T) {
+	t.Parallel()
 	if os.Getenv(inNamespace) == "" {
 		if _, err := container.Available(t.Context()); err != nil {
 			oracletest.Unavailable(t, err)
@@ -281,7 +285,7 @@ source:   a test
 
 `
 
-// tool plays all cases in dir with real Redis and the bundled node. It is interrupted when ctx ends.
+// tool runs all cases in dir with real Redis and the bundled node. It is interrupted when ctx ends.
 func tool(ctx context.Context, dir string, more ...string) *exec.Cmd {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.case")) // the pattern is well-formed
 	args := append([]string{"run", "--oracle", "process", "--out", filepath.Join(dir, "runs")}, more...)

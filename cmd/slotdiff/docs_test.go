@@ -69,6 +69,7 @@ var provisioning = regexp.MustCompile(`(?m)^(reading the package lists|downloadi
 
 // Every command that a page shows with its output prints that output.
 func TestExamplesOfPages(t *testing.T) {
+	t.Parallel()
 	root := filepath.Join("..", "..")
 	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
 	if err != nil {

@@ -15,7 +15,8 @@ type featureOptions struct {
 }
 
 func (o *featureOptions) flags(f *pflag.FlagSet) {
-	f.StringVar(&o.hook, "topology-hook", "", "shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
+	f.StringVar(&o.hook, "topology-hook", "",
+"shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
 	o.withoutFlag(f)
 }
 

@@ -280,7 +280,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 		return env, seeds, nil
 	}
 	env.Baseline = rules.Baseline
-	env.Baseline.HoldForFuzzing(sides.Target.Identity())
+	env.Baseline.BindForFuzzing(sides.Target.Identity())
 	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
 	probed, err := rules.Probe(ctx, sides.Oracle, sides.Target)
 	if err != nil {

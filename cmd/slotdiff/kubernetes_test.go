@@ -23,6 +23,7 @@ esac
 
 // The script works twice in a row, gives each run its own pipeline id, and returns the exit code of the merge.
 func TestKubernetesScript(t *testing.T) {
+	t.Parallel()
 	script, err := filepath.Abs("../../docs/ci/kubernetes.sh")
 	if err != nil {
 		t.Fatal(err)

@@ -20,11 +20,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// The recipes of docs/ci are played as their CI systems play them: each job in a folder of its own, shards as processes at once, and what
-// is handed from one to the other as the system does it. The tool is there only once a step has installed it. It plays a few cases against
+// The recipes of docs/ci run as in their CI systems: each job in a directory of its own, shards as processes at once, and what
+// is handed from one to the other as the system does it. The tool is there only once a step has installed it. It runs a few cases against
 // the recording; one of them fails.
 
-// selected are the cases that the recipes play here. broken.case lies in the user's repository.
+// selected are the cases that the recipes run here. broken.case lies in the user's repository.
 var selected = []string{
 	"redirect/moved_after_claim", "redirect/moved_slot_numbers", "redirect/moved_to_failed_owner", "cluster/myid", "broken.case",
 }
@@ -47,7 +47,7 @@ a PING
 +NOPE
 `
 
-// workspace is the folder of one job, a checkout of the user's repository.
+// workspace is the directory of one job, a checkout of the user's repository.
 type workspace struct {
 	dir string
 	env []string
@@ -103,7 +103,7 @@ func (w *workspace) run(t *testing.T, shell, script string) (int, string) {
 	return 0, string(out)
 }
 
-// copyAll copies a folder as an artifact store does: links as what they name, nothing hidden.
+// copyAll copies a directory as an artifact store does: links as what they name, nothing hidden.
 func copyAll(t *testing.T, to, from string) {
 	t.Helper()
 	entries, err := os.ReadDir(from)
@@ -148,13 +148,13 @@ func recipe(t *testing.T, name string, docs ...any) {
 }
 
 // shards runs n shards at once and wants one of them, that with the broken case, to fail.
-func shards(t *testing.T, n int, play func(i int) (int, string)) {
+func shards(t *testing.T, n int, run func(i int) (int, string)) {
 	t.Helper()
 	codes := make([]int, n)
 	var wg sync.WaitGroup
 	for i := range n {
 		wg.Go(func() {
-			code, out := play(i)
+			code, out := run(i)
 			codes[i] = code
 			if code != 0 && !strings.Contains(out, "slotdiff replay broken.case --mode strict --seed 1 --oracle recorded --target ") {
 				t.Errorf("shard %d: exit code %d\n%s", i+1, code, out)
@@ -168,8 +168,8 @@ func shards(t *testing.T, n int, play func(i int) (int, string)) {
 	}
 }
 
-// whole wants a merged result of all cases below dir.
-func whole(t *testing.T, dir string, code int, out string) {
+// wantMerged wants a merged result of all cases below dir.
+func wantMerged(t *testing.T, dir string, code int, out string) {
 	t.Helper()
 	if code != verdict.ExitDivergence || !strings.Contains(out, "slotdiff replay broken.case") {
 		t.Errorf("exit code %d\n%s", code, out)
@@ -192,6 +192,7 @@ func whole(t *testing.T, dir string, code int, out string) {
 }
 
 func TestGitHubWorkflow(t *testing.T) {
+	t.Parallel()
 	type step struct {
 		Uses, Run string
 		With      map[string]string
@@ -235,7 +236,7 @@ func TestGitHubWorkflow(t *testing.T) {
 		return code, out
 	})
 	w, code, out := job("result", 0)
-	whole(t, filepath.Join(w.dir, "result"), code, out)
+	wantMerged(t, filepath.Join(w.dir, "result"), code, out)
 	if n := strings.Count(out, "::error file=broken.case,line=14,title="); n != 1 {
 		t.Errorf("%d annotations:\n%s", n, out)
 	}
@@ -245,6 +246,7 @@ func TestGitHubWorkflow(t *testing.T) {
 }
 
 func TestGitLabJobs(t *testing.T) {
+	t.Parallel()
 	type job struct {
 		Parallel  int
 		Script    []string
@@ -269,10 +271,11 @@ func TestGitLabJobs(t *testing.T) {
 		return code, out
 	})
 	code, out := next.run(t, "bash", strings.Join(doc.Result.Script, "\n"))
-	whole(t, filepath.Join(next.dir, "result"), code, out)
+	wantMerged(t, filepath.Join(next.dir, "result"), code, out)
 }
 
 func TestKubernetesJob(t *testing.T) {
+	t.Parallel()
 	type job struct {
 		Kind string
 		Spec struct {
@@ -318,7 +321,7 @@ func TestKubernetesJob(t *testing.T) {
 		return pod(&cases, fmt.Sprintf("JOB_COMPLETION_INDEX=%d", i))
 	})
 	code, out := pod(&merge)
-	whole(t, filepath.Join(volume, "merged"), code, out)
+	wantMerged(t, filepath.Join(volume, "merged"), code, out)
 	if _, err := os.Stat(filepath.Join(volume, "junit.xml")); errors.Is(err, fs.ErrNotExist) {
 		t.Error("no junit.xml")
 	}

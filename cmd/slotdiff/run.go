@@ -49,11 +49,11 @@ survive, keep answering and restart. A default run leaves these cases out.
 			if m != scenario.MixesListed && m != scenario.MixesAll {
 				return fmt.Errorf("--mixes %s: want %s or %s", mixes, scenario.MixesListed, scenario.MixesAll)
 			}
-			cases, invalid, err := validCases(patternsFor(args, profiles), m)
-			if err != nil {
+			if err := opt.checkValues(); err != nil {
 				return err
 			}
-			if err := opt.selection.check(); err != nil {
+			cases, invalid, err := validCases(patternsFor(args, profiles), m)
+			if err != nil {
 				return err
 			}
 			if cases, err = catalog.InProfiles(cases, profiles); err != nil {
@@ -63,7 +63,7 @@ survive, keep answering and restart. A default run leaves these cases out.
 			if list {
 				return withInvalid(printList(cmd.OutOrStdout(), cases, false), invalid)
 			}
-			if err := opt.check(); err != nil {
+			if err := opt.checkOutput(); err != nil {
 				return err
 			}
 			s := newSession(cmd, opt)
@@ -82,7 +82,8 @@ survive, keep answering and restart. A default run leaves these cases out.
 	opt.features.flags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
-	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed), "mixed clusters to run: listed (those in the case's header) or all (every assignment of servers to nodes)")
+	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed),
+"mixed clusters to run: listed (those in the case's header) or all (every assignment of servers to nodes)")
 	return cmd
 }
 

@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"os"
 	"os/exec"
+	"runtime"
 	"strconv"
 	"testing"
 
@@ -19,6 +21,10 @@ func TestMain(m *testing.M) {
 	for _, name := range []string{"GITHUB_RUN_ID", "CI_PIPELINE_ID"} { // the tests make up their own pipelines
 		os.Unsetenv(name)
 	}
+	// The tests mostly wait for servers. A -parallel on the command line still wins, because it is parsed later.
+	if err := flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0))); err != nil {
+		panic(err)
+	}
 	testscript.Main(m, map[string]func(){
 		"slotdiff": main,
 		"mock":     mockMain,
@@ -27,11 +33,18 @@ func TestMain(m *testing.M) {
 }
 
 func TestScripts(t *testing.T) {
+	t.Parallel()
+	// The real slotnode starts in a third of the time of this executable, and the scripts start it hundreds of times.
+	bin := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "../slotnode").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Setup: func(env *testscript.Env) error {
 			root, err := os.Getwd()
 			env.Setenv("HOME", env.WorkDir)
+			env.Setenv("PATH", bin+string(os.PathListSeparator)+env.Getenv("PATH"))
 			env.Setenv("NO_COLOR", "1")
 			env.Setenv("SRC", root)
 			return err

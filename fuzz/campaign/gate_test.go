@@ -29,7 +29,7 @@ func gated(t *testing.T, file string, update bool, answer string, lacks feature.
 	o := options(t, quiet())
 	o.Triage.Oracle = faketest.New(map[string]string{"GET FOO": "-MOVED 12182 127.0.0.1:7000\r\n"})
 	o.Triage.Target, o.Triage.Baseline, o.Resume = faketest.New(map[string]string{"GET FOO": answer}), b, resume
-	b.HoldForFuzzing(o.Triage.Target.Identity())
+	b.BindForFuzzing(o.Triage.Target.Identity())
 	env := campaign.Env{Baseline: b}
 	env.Server.Without(lacks, "it says so")
 	o.Lacks = env.Lacking(feature.All)

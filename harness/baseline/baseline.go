@@ -1,5 +1,5 @@
-// Package baseline is what a run accepts of the server under test, and what it learns: the lists of known differences that the tool
-// brings, and those of the user.
+// Package baseline applies the built-in lists and the user's baselines to a run, and adds new differences to the user's file. The file
+// format is in package known.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package baseline
@@ -24,40 +24,40 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Baseline is what a run accepts and what it learns.
+// Baseline holds the lists of one run, and the new differences that it has seen.
 type Baseline struct {
 	lists   []*known.Differences
-	own     []*known.Differences // those of the user
-	builtIn []*known.Differences // of other versions, whether they are in use or not
-	brought *known.Differences   // of the bundled node
-	file    string               // that is written to; empty for none
+	own     []*known.Differences // the user's files
+	builtIn []*known.Differences // for other servers, whether in use or not
+	ofNode  *known.Differences   // for the bundled node
+	file    string               // receives new entries; empty unless the run updates a baseline
 	*known.Set
 
 	mu    sync.Mutex          // guards what follows
-	fresh map[string]*novelty // by cause
-	added []known.Difference  // by a campaign
-	rerun bool                // [Baseline.Confirm] is at work
+	fresh map[string]*newCause // by cause
+	added []known.Difference  // the findings of a fuzz campaign
+	rerun bool                // [Baseline.Confirm] is running
 }
 
 // bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.
 const bundledProduct = "slotnode"
 
-// divergencesFile is the list of what is accepted of the bundled node, whatever the flags say.
+// divergencesFile lists the accepted differences of the bundled node. It is always in use.
 const divergencesFile = "fixtures/divergences.txt"
 
-// Load reads the lists that --baseline names: files, or lists that the tool brings. With update, [Baseline.Write] adds to the last.
+// Load reads the files and built-in lists that --baseline names. With update, [Baseline.Write] adds to the last file.
 func Load(names []string, update bool) (*Baseline, error) {
-	b := &Baseline{fresh: map[string]*novelty{}}
-	brought, err := Brought()
+	b := &Baseline{fresh: map[string]*newCause{}}
+	builtIn, err := BuiltIn()
 	if err != nil {
 		return nil, err
 	}
-	b.builtIn = brought
+	b.builtIn = builtIn
 	for _, from := range names {
 		text, err := textfile.ReadAtMost(from, known.MaxSize)
 		missing := errors.Is(err, fs.ErrNotExist)
-		if i := slices.IndexFunc(brought, func(d *known.Differences) bool { return d.Name() == from }); missing && i >= 0 {
-			b.lists = append(b.lists, brought[i])
+		if i := slices.IndexFunc(builtIn, func(d *known.Differences) bool { return d.Name() == from }); missing && i >= 0 {
+			b.lists = append(b.lists, builtIn[i])
 			continue
 		}
 		if missing && update {
@@ -65,10 +65,11 @@ func Load(names []string, update bool) (*Baseline, error) {
 		}
 		if missing && err != nil {
 			var lists []string
-			for _, d := range brought {
+			for _, d := range builtIn {
 				lists = append(lists, d.Name())
 			}
-			return nil, fmt.Errorf("--baseline %s: no such file or built-in list (%s); use --update-baseline to create it", from, strings.Join(lists, ", "))
+			return nil, fmt.Errorf("--baseline %s: no such file or built-in list (%s); use --update-baseline to create it",
+				from, strings.Join(lists, ", "))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("--baseline: %w", err)
@@ -85,16 +86,16 @@ func Load(names []string, update bool) (*Baseline, error) {
 	if !update {
 		b.file = ""
 	}
-	b.brought, err = known.Read(divergencesFile, fixtures.Divergences)
+	b.ofNode, err = known.Read(divergencesFile, fixtures.Divergences)
 	if err != nil {
 		return nil, err
 	}
-	for i := range b.brought.Entries {
-		if e := &b.brought.Entries[i]; e.Product == "" {
+	for i := range b.ofNode.Entries {
+		if e := &b.ofNode.Entries[i]; e.Product == "" {
 			e.Product = bundledProduct
 		}
 	}
-	b.lists = append(b.lists, b.brought)
+	b.lists = append(b.lists, b.ofNode)
 	return b, nil
 }
 
@@ -106,17 +107,18 @@ func (b *Baseline) Bind(id oracle.Identity, mode string) {
 // Deprecated: Use [Baseline.Bind].
 func (b *Baseline) Hold(id oracle.Identity, mode string) { b.Bind(id, mode) }
 
-// OtherServers says of each list that the tool brings and the user has named that it is about another server than the one under test.
+// OtherServers returns a warning for each selected built-in list that is for another server than the target.
 func (b *Baseline) OtherServers(id oracle.Identity) (out []string) {
 	for _, d := range b.lists {
-		if d != b.brought && !d.Covers(id.Product, id.Version) {
-			out = append(out, fmt.Sprintf("--baseline %s is about %s %s, and the server under test is %s", d.Name(), d.Product, d.Version, id.Short()))
+		if d != b.ofNode && !d.Covers(id.Product, id.Version) {
+			out = append(out, fmt.Sprintf("--baseline %s is about %s %s, and the server under test is %s",
+				d.Name(), d.Product, d.Version, id.Short()))
 		}
 	}
 	return out
 }
 
-// Causes names what a step shows, and why it is known.
+// Causes returns the causes in a step, each with the reason why it is accepted, if it is.
 func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
 	found := cause.Parts(c, res, step)
 	for i, v := range found {
@@ -134,7 +136,7 @@ func (b *Baseline) PredatesProbe() bool {
 	for _, d := range b.own {
 		entries += len(d.Entries)
 		if slices.ContainsFunc(d.Entries, func(e known.Difference) bool {
-			return e.Listing != nil || strings.HasPrefix(e.Cause, verdict.Lacks+" ")
+			return e.Listing != nil || known.OfServer(e.Cause)
 		}) {
 			return false
 		}
@@ -176,13 +178,15 @@ func (b *Baseline) Account(sum *evidence.Summary) {
 	}
 }
 
+const howToReview = "review each, write down why it is right, and change new to ok"
+
 // maxNamed is how many stale or wide entries of a file a run names.
 const maxNamed = 10
 
-// Notes reports the entries of the user's files that are stale, wide or not reviewed. whole means that every case was run.
-func (b *Baseline) Notes(whole bool) (out []string) {
+// Notes reports the entries of the user's files that are stale, wide or not reviewed. fullRun means that every case was run.
+func (b *Baseline) Notes(fullRun bool) (out []string) {
 	for _, d := range b.own {
-		stale := b.Stale(d, whole)
+		stale := b.Stale(d, fullRun)
 		if more := len(stale) - maxNamed; more > 0 {
 			stale = append(stale[:maxNamed], fmt.Sprintf("%s: and %d more stale entries", d.File, more))
 		}
@@ -196,19 +200,19 @@ func (b *Baseline) Notes(whole bool) (out []string) {
 				d.File, count(len(wide), "wide entry accepts", "wide entries accept"), lines))
 		}
 		if n := d.Unreviewed(); n > 0 && b.file == "" {
-			out = append(out, fmt.Sprintf("%s: %s still marked new: nobody has written down why", d.File, count(n, "entry is", "entries are")))
+			out = append(out, fmt.Sprintf("%s: %s still marked new: %s", d.File, count(n, "entry is", "entries are"), howToReview))
 		}
 	}
 	return out
 }
 
 // StaleCount counts the stale entries of the user's files.
-func (b *Baseline) StaleCount(whole bool) (n int) {
+func (b *Baseline) StaleCount(fullRun bool) (n int) {
 	for _, d := range b.own {
-		n += len(b.Stale(d, whole))
+		n += len(b.Stale(d, fullRun))
 	}
 	return n
 }
 
-// StaleOfNode says which entries of the list for the bundled node accept nothing any more. whole: every case was played.
-func (b *Baseline) StaleOfNode(whole bool) []string { return b.Stale(b.brought, whole) }
+// StaleOfNode describes the stale entries in the list for the bundled node.
+func (b *Baseline) StaleOfNode(fullRun bool) []string { return b.Stale(b.ofNode, fullRun) }

@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// HoldForFuzzing is [Baseline.Bind] for a campaign, which also uses the built-in lists of the target's version.
-func (b *Baseline) HoldForFuzzing(id oracle.Identity) {
+// BindForFuzzing is [Baseline.Bind] for a campaign, which also uses the built-in lists of the target's version.
+func (b *Baseline) BindForFuzzing(id oracle.Identity) {
 	for _, d := range b.builtIn {
 		if d.Covers(id.Product, id.Version) && !slices.Contains(b.lists, d) {
 			b.lists = append(b.lists, d)

@@ -9,19 +9,21 @@ import (
 	"github.com/slotdiff/slotdiff/internal/checkout"
 )
 
-// Dir is the folder of the lists in a checkout.
+// Dir is the directory of the built-in lists in a checkout.
 const Dir = "fixtures/versions"
 
-// Brought reads the lists of the checkout where there is one, so that what was learnt counts at once, else those
-// that are built in.
-func Brought() ([]*known.Differences, error) {
-	dir, place := os.DirFS(Dir), Dir+"/"
+// Deprecated: Use [BuiltIn].
+func Brought() ([]*known.Differences, error) { return BuiltIn() }
+
+// BuiltIn returns the built-in lists. In a checkout it reads them from disk, so that an edit needs no new build.
+func BuiltIn() ([]*known.Differences, error) {
+	dir, prefix := os.DirFS(Dir), Dir+"/"
 	if !checkout.Here() {
 		builtIn, err := fs.Sub(fixtures.Versions, "versions")
 		if err != nil {
 			return nil, err
 		}
-		dir, place = builtIn, ""
+		dir, prefix = builtIn, ""
 	}
 	names, err := fs.Glob(dir, "*.txt")
 	if err != nil {
@@ -33,7 +35,7 @@ func Brought() ([]*known.Differences, error) {
 		if err != nil {
 			return nil, err
 		}
-		d, err := known.ParseDifferences(place+name, text)
+		d, err := known.ParseDifferences(prefix+name, text)
 		if err != nil {
 			return nil, err
 		}

@@ -16,11 +16,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/causekey"
 	"github.com/slotdiff/slotdiff/internal/checkout"
 )
 
-// novelty is what a run that updates a baseline has seen of one new cause.
-type novelty struct {
+// newCause is what a run that updates a baseline has seen of one new cause.
+type newCause struct {
 	places map[place]sighting
 	// sources holds for each value the runs that showed it.
 	sources map[string]map[source]bool
@@ -48,7 +49,7 @@ func (b *Baseline) note(v verdict.Cause, name string) {
 	defer b.mu.Unlock()
 	n := b.fresh[v.Key]
 	if n == nil {
-		n = &novelty{places: map[place]sighting{}, sources: map[string]map[source]bool{}}
+		n = &newCause{places: map[place]sighting{}, sources: map[string]map[source]bool{}}
 		b.fresh[v.Key] = n
 	}
 	at := place{name, b.Mode(), v.Step}
@@ -66,7 +67,7 @@ func (b *Baseline) note(v verdict.Cause, name string) {
 }
 
 // cases lists the cases that showed the cause.
-func (n *novelty) cases() []string {
+func (n *newCause) cases() []string {
 	var names []string
 	for at := range n.places {
 		names = append(names, at.name)
@@ -106,7 +107,7 @@ func (b *Baseline) Confirm(ctx context.Context, list []*scenario.Case, cfg runne
 }
 
 // sample chooses the cases that confirm the causes which are not confirmed yet. A case counts for all causes that it shows.
-func (b *Baseline) sample(list []*scenario.Case) (sample []*scenario.Case, causes []*novelty) {
+func (b *Baseline) sample(list []*scenario.Case) (sample []*scenario.Case, causes []*newCause) {
 	rank := map[string]int{}
 	for i, at := range suite.LongestFirst(list) {
 		rank[list[at].Name()] = i
@@ -116,7 +117,7 @@ func (b *Baseline) sample(list []*scenario.Case) (sample []*scenario.Case, cause
 			causes = append(causes, n)
 		}
 	}
-	slices.SortStableFunc(causes, func(a, b *novelty) int { return len(a.places) - len(b.places) }) // rare causes leave no choice
+	slices.SortStableFunc(causes, func(a, b *newCause) int { return len(a.places) - len(b.places) }) // rare causes leave no choice
 	chosen := map[string]bool{}
 	for _, n := range causes {
 		names := n.cases()
@@ -136,12 +137,12 @@ func (b *Baseline) sample(list []*scenario.Case) (sample []*scenario.Case, cause
 }
 
 // reproduced reports whether a cause may be written. If the run was stopped before it could be confirmed, two cases must agree.
-func (n *novelty) reproduced() bool { return n.confirmed || !n.sampled && len(n.cases()) > 1 }
+func (n *newCause) reproduced() bool { return n.confirmed || !n.sampled && len(n.cases()) > 1 }
 
 // pinned returns value if later runs can be expected to show it too, and otherwise "". That takes two runs that agree on it, unless
 // the cause is the same difference wherever it appears: then the samples speak for all its cases.
-func (n *novelty) pinned(key, value string) string {
-	if !n.varies && (len(n.sources[value]) > 1 || n.confirmed && strings.HasPrefix(key, "divergence any ")) {
+func (n *newCause) pinned(key, value string) string {
+	if !n.varies && (len(n.sources[value]) > 1 || n.confirmed && strings.HasPrefix(causekey.Parse(key).Subject, "any ")) {
 		return value
 	}
 	return ""
@@ -188,7 +189,8 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 	}
 	notes = append(notes, note)
 	if n := len(faults); n > 0 {
-		notes = append(notes, fmt.Sprintf("%s ended in a crash or a hang, which cannot be accepted; to skip a case, uncomment its line in %s", count(n, "case", "cases"), b.file))
+		notes = append(notes, fmt.Sprintf("%s ended in a crash or a hang, which cannot be accepted; to skip a case, uncomment its line in %s",
+			count(n, "case", "cases"), b.file))
 	}
 	return notes, nil
 }
@@ -204,11 +206,11 @@ func (b *Baseline) write(entries []known.Difference, fresh int) (note string, er
 		return "nothing is new for " + b.file, nil
 	}
 	entered := count(fresh, "new entry", "new entries")
-	return fmt.Sprintf("%s in %s: review each, write down why it is right, and change new to ok", entered, b.file), nil
+	return fmt.Sprintf("%s in %s: %s", entered, b.file, howToReview), nil
 }
 
 // entries returns the entry for a cause, and a second one for what only hardened mode shows.
-func (n *novelty) entries(key string, shown map[place]bool) (out []known.Difference) {
+func (n *newCause) entries(key string, shown map[place]bool) (out []known.Difference) {
 	places := slices.SortedFunc(maps.Keys(n.places), func(a, b place) int {
 		return cmp.Or(cmp.Compare(a.name, b.name), n.places[a].line-n.places[b].line, cmp.Compare(a.step, b.step))
 	})

@@ -8,8 +8,8 @@ import (
 
 // Background returns the differences of a young server, for measuring what a baseline hides. They are in the answers where faults
 // show most: redirects, errors, the views of the cluster and every packet.
-func Background() *liar.Lie {
-	all := &liar.Lie{Set: []string{"pport=1"}}
+func Background() *liar.Fault {
+	all := &liar.Fault{Set: []string{"pport=1"}}
 	for _, r := range []struct{ command, reply, with string }{
 		{"", `(?m)^(-(?:MOVED|ASK) \d+) 127\.0\.0\.1:`, `$1 127.0.0.9:`},
 		{"", `(?m)^-(ERR|CROSSSLOT|CLUSTERDOWN|TRYAGAIN) ([^\r]*)`, `-$1 $2!`},
@@ -18,7 +18,7 @@ func Background() *liar.Lie {
 		{"CLUSTER SHARDS", `\$6\r\nonline`, "$$7\r\nhealthy"},
 		{"CLUSTER SLOTS", `\$9\r\n127\.0\.0\.1`, "$$9\r\n127.0.0.9"},
 	} {
-		all = &liar.Lie{Command: r.command, Reply: regexp.MustCompile(r.reply), With: r.with, Also: all}
+		all = &liar.Fault{Command: r.command, Reply: regexp.MustCompile(r.reply), With: r.with, Also: all}
 	}
 	return all
 }

@@ -24,7 +24,7 @@ func (f *Fault) changes(src *sources) ([]change, error) {
 			return nil, err
 		}
 		if n := strings.Count(text, e.Old); n != 1 {
-			return nil, fmt.Errorf("%s has the text %d times, want it once: %s", e.File, n, e.Old)
+			return nil, fmt.Errorf("%s contains this text %d times, want exactly once: %s", e.File, n, e.Old)
 		}
 		at := strings.Index(text, e.Old)
 		out = append(out, change{e.File, at, at + len(e.Old), e.New})
@@ -32,7 +32,7 @@ func (f *Fault) changes(src *sources) ([]change, error) {
 	return out, nil
 }
 
-// apply returns text[start:end] with the changes that lie in it. They do not overlap.
+// apply returns text[start:end] with the changes, which must lie within it and not overlap.
 func apply(text string, start, end int, list []change) string {
 	list = slices.Clone(list)
 	slices.SortStableFunc(list, func(a, b change) int { return a.start - b.start })
@@ -46,7 +46,7 @@ func apply(text string, start, end int, list []change) string {
 	return b.String()
 }
 
-// sources are the files of the module in a folder, each read once.
+// sources caches the files of the module at root.
 type sources struct {
 	root  string
 	texts map[string]string

@@ -18,7 +18,7 @@ import (
 	"strings"
 )
 
-// checker type-checks changed packages of the node, which costs a moment each where a build costs seconds.
+// checker type-checks patched packages of the node, which is much faster than building them.
 type checker struct {
 	root     string
 	packages map[string]*listed // by import path
@@ -30,7 +30,7 @@ type listed struct {
 	GoFiles            []string
 }
 
-// newChecker compiles the module as it is, where that is not done yet.
+// newChecker compiles the unpatched module for its export data.
 func newChecker(root string) (*checker, error) {
 	cmd := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Export,GoFiles", "./cmd/slotnode", "./harness/calibrate/planted")
 	cmd.Dir = root
@@ -52,7 +52,7 @@ func newChecker(root string) (*checker, error) {
 	}
 }
 
-// check returns what is wrong with each fault of an overlay, by its number. Number 0 is what belongs to none.
+// check returns the first error of each fault in an overlay, by its number. Errors outside any fault have number 0.
 func (c *checker) check(o *Overlay) (map[int]error, error) {
 	var dirs []string
 	for name := range o.files {
@@ -72,7 +72,7 @@ func (c *checker) check(o *Overlay) (map[int]error, error) {
 func (c *checker) checkPackage(o *Overlay, dir string, wrong map[int]error) error {
 	p := c.packages["github.com/slotdiff/slotdiff/"+dir]
 	if p == nil {
-		return fmt.Errorf("%s is no part of the node", dir)
+		return fmt.Errorf("%s is not part of the node", dir)
 	}
 	fset := token.NewFileSet()
 	note := func(err error) {
@@ -95,7 +95,7 @@ func (c *checker) checkPackage(o *Overlay, dir string, wrong map[int]error) erro
 	var files []*ast.File
 	for _, name := range p.GoFiles {
 		name = path.Join(dir, name)
-		var text any // nil: as it is on disk
+		var text any // nil reads the file from disk
 		where := filepath.Join(c.root, filepath.FromSlash(name))
 		if patched, ok := o.files[name]; ok {
 			text, where = patched, name
@@ -109,6 +109,6 @@ func (c *checker) checkPackage(o *Overlay, dir string, wrong map[int]error) erro
 	conf := types.Config{Error: note, Importer: importer.ForCompiler(fset, "gc", func(name string) (io.ReadCloser, error) {
 		return os.Open(c.packages[name].Export)
 	})}
-	_, _ = conf.Check(p.ImportPath, fset, files, nil) // told to note
+	_, _ = conf.Check(p.ImportPath, fset, files, nil) // note receives the errors
 	return nil
 }

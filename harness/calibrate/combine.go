@@ -16,11 +16,10 @@ import (
 	"strings"
 )
 
-// combiner writes the module's source with many faults in it. A process has the one that planted.Env names, so that one build serves
-// them all.
+// combiner writes source code that contains many faults, so that one build serves for all. planted.Env selects one for a process.
 //
-// A fault changes the bodies of functions, or the values of constants. Each changed function asks first which fault there
-// is and runs the body of that one:
+// A fault changes the bodies of functions, or the values of constants. Each changed function first switches to the body for the selected
+// fault:
 //
 //	func (n *Node) quorum() int {
 //		switch planted.Chosen {
@@ -30,7 +29,7 @@ import (
 //		return n.size/2 + 1
 //	}
 //
-// A constant that a fault changes is declared anew in the bodies that it has of the functions that use it.
+// A changed constant is declared again in the fault's copy of every function that uses it.
 type combiner struct {
 	src   *sources
 	fset  *token.FileSet
@@ -40,7 +39,7 @@ type combiner struct {
 	bodies map[string][]*ast.FuncLit // functions of the files that were searched
 }
 
-// unit is a function with a body, one that stands in no other function.
+// unit is an outermost function with a body.
 type unit struct {
 	unitKey
 	close    int    // offset of the closing brace
@@ -49,7 +48,7 @@ type unit struct {
 	marks    []mark // of its own body
 }
 
-// mark is a change that says what is reached. What is wrong with it is told as an error of its negative number, if it has one.
+// mark is a change that records what is reached. Its compile errors are reported under -number.
 type mark struct {
 	change
 	number int
@@ -88,7 +87,7 @@ func (c *combiner) parse(file string) (*ast.File, error) {
 
 func (c *combiner) offset(p token.Pos) int { return c.fset.Position(p).Offset }
 
-// add plants a fault under a number from 1 on.
+// add adds a fault. Numbers start at 1.
 func (c *combiner) add(number int, list []change) error {
 	for _, ch := range list {
 		f, err := c.parse(ch.file)
@@ -114,7 +113,7 @@ func (c *combiner) at(ch change) string {
 	return fmt.Sprintf("%s:%d", ch.file, 1+strings.Count(text[:ch.start], "\n"))
 }
 
-// variant returns the body that a fault has of the unit, which begins as the unit's own.
+// variant returns the unit's body for a fault, which starts as an unchanged copy.
 func (u *unit) variant(number int) *variant {
 	if i := slices.IndexFunc(u.variants, func(v *variant) bool { return v.number == number }); i >= 0 {
 		return u.variants[i]
@@ -124,7 +123,7 @@ func (u *unit) variant(number int) *variant {
 	return v
 }
 
-// unitAt returns the unit whose body has the bytes from start to end, nil: none. The file was parsed.
+// unitAt returns the unit whose body contains the bytes from start to end, or nil. The file must have been parsed.
 func (c *combiner) unitAt(file string, start, end int) (found *unit) {
 	if c.bodies[file] == nil {
 		c.eachFunction(c.files[file], func(body *ast.BlockStmt, typ *ast.FuncType) {
@@ -153,7 +152,7 @@ func (c *combiner) unit(file string, body *ast.BlockStmt, typ *ast.FuncType) *un
 	return u
 }
 
-// eachFunction visits the functions of a file that stand in no other.
+// eachFunction visits the outermost functions of a file.
 func (c *combiner) eachFunction(f *ast.File, visit func(*ast.BlockStmt, *ast.FuncType)) {
 	ast.Inspect(f, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -170,7 +169,7 @@ func (c *combiner) eachFunction(f *ast.File, visit func(*ast.BlockStmt, *ast.Fun
 	})
 }
 
-// constAt returns the constant whose declaration has the bytes from start to end, nil: none.
+// constAt returns the constant whose declaration contains the bytes from start to end, or nil.
 func (c *combiner) constAt(f *ast.File, start, end int) *ast.ValueSpec {
 	for _, d := range f.Decls {
 		if d, ok := d.(*ast.GenDecl); ok && d.Tok == token.CONST {
@@ -184,7 +183,7 @@ func (c *combiner) constAt(f *ast.File, start, end int) *ast.ValueSpec {
 	return nil
 }
 
-// addConst plants another value of a constant in every function that uses it.
+// addConst changes the value of a constant in every function that uses it.
 func (c *combiner) addConst(number int, ch change, spec *ast.ValueSpec) error {
 	if len(spec.Names) != 1 || len(spec.Values) != 1 || spec.Names[0].IsExported() {
 		return fmt.Errorf("%s: only a constant that has a value of its own and is not exported can be changed", c.at(ch))
@@ -245,11 +244,11 @@ func (c *combiner) packageFiles(dir string) ([]string, error) {
 	return out, nil
 }
 
-// Overlay is source of the module with faults in it that a process can have.
+// Overlay is patched source code of the module, with faults that a process can select.
 type Overlay struct {
 	root  string
 	files map[string]string // by path in the module
-	spans map[string][]span // what belongs to a fault, by file and in order
+	spans map[string][]span // the text of each fault, by file and in order
 }
 
 type span struct{ start, end, number int }
@@ -281,7 +280,7 @@ func (c *combiner) overlay() *Overlay {
 	return o
 }
 
-// write writes what stands before the unit's own body, and says where which fault is.
+// write writes the switch that precedes the unit's own body, and returns the span of each fault.
 func (u *unit) write(b *strings.Builder, text string) (spans []span) {
 	b.WriteString(" switch planted.Chosen {")
 	for _, v := range u.variants {
@@ -304,7 +303,7 @@ func (u *unit) write(b *strings.Builder, text string) (spans []span) {
 	return spans
 }
 
-// writeMarked writes the unit's own body with its marks, and says where those are.
+// writeMarked writes the unit's own body with its marks, and returns their spans.
 func (u *unit) writeMarked(b *strings.Builder, text string) (spans []span) {
 	slices.SortStableFunc(u.marks, func(a, b mark) int { return cmp.Or(a.start-b.start, a.end-b.end) })
 	at := u.open + 1
@@ -319,7 +318,7 @@ func (u *unit) writeMarked(b *strings.Builder, text string) (spans []span) {
 	return spans
 }
 
-// Combine plants faults in the source of the module in root. The first is number 1 of planted.Env.
+// Combine injects faults into the source of the module at root. faults[0] gets number 1 of planted.Env.
 func Combine(root string, faults []Fault) (*Overlay, error) {
 	c, err := combine(root, faults)
 	if err != nil {

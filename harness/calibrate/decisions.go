@@ -11,25 +11,26 @@ import (
 	"github.com/slotdiff/slotdiff/harness/ledger"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fallback"
 )
 
-// S0 is the state of a cluster that is as it should be.
+// S0 is the state of a healthy cluster.
 const S0 State = "S0"
 
-// Actions of a node in hardened mode: go on, defend, fail closed.
+// actions are those of a node in hardened mode: continue, defend, fail closed.
 var actions = [...]string{"A0", "A1", "A2"}
 
 var states = [...]State{S0, S1, S2}
 
-// diverging are the findings in which slots, roles or a failover would diverge, by the name of their case. The others are bounded. The labels
-// are this project's own, made from what Redis does with each input, not from what the node makes of it.
+// diverging names the findings in which slots, roles or a failover would diverge. The others are bounded. The labels are based on what
+// Redis does with each input, not on what the node does.
 var diverging = map[string]bool{
 	"own_role": true, "own_role_orphan": true, "own_role_master": true, "own_master_of_itself": true,
 	"role_split": true, "role_split_by_update": true, "lost_master": true, "unknown_master": true, "unknown_master_by_update": true,
 	"slots_of_a_replica": true, "slots_of_a_replica_by_update": true,
 }
 
-// StateOf is the state that a case is in: that of its finding, or S0 for one that Redis survives.
+// StateOf returns the state of a finding, or S0 for an ordinary case.
 func StateOf(name string, finding bool) State {
 	switch {
 	case !finding:
@@ -40,18 +41,18 @@ func StateOf(name string, finding bool) State {
 	return S1
 }
 
-// Decisions say what hardened mode made of cases whose state is known.
+// Decisions are those of hardened mode in cases whose state is known.
 type Decisions struct {
 	// Matrix counts cases by state, S0 to S2, and by the most severe action that the node took, A0 to A2.
 	Matrix [3][3]int `json:"matrix"`
-	// Missed are the cases of S2 that were let through, with a defence or without.
+	// Missed names the cases of S2 in which the node did not fail closed.
 	Missed []string `json:"missed"`
-	// Windows are those that the fallback looks at, of a node that gets hundreds of inputs, and Fallback says why it gave up hardened mode.
+	// Windows are the fallback's windows on a node that received hundreds of inputs. Fallback says why that node left hardened mode.
 	Windows  []ledger.Window `json:"windows"`
 	Fallback string          `json:"fallback"`
 }
 
-// Add counts a case that was played in hardened mode.
+// Add counts a case that ran in hardened mode.
 func (d *Decisions) Add(res *verdict.Result, state State) error {
 	severest := 0
 	for _, text := range res.Sides[verdict.Target].Ledgers {
@@ -86,7 +87,7 @@ func WindowsCase() (*scenario.Case, error) {
 	return scenario.Parse("windows"+scenario.Ext, windowsCase)
 }
 
-// AddWindows takes the windows of a node that has played [WindowsCase].
+// AddWindows takes the windows from the result of [WindowsCase].
 func (d *Decisions) AddWindows(res *verdict.Result) error {
 	for _, text := range res.Sides[verdict.Target].Ledgers {
 		records, err := ledger.Parse(text)
@@ -105,19 +106,19 @@ func (d *Decisions) AddWindows(res *verdict.Result) error {
 		}
 	}
 	if len(d.Windows) == 0 {
-		return fmt.Errorf("%s: the node has recorded nothing: %s", res.Case, res.Cause)
+		return fmt.Errorf("%s: the node's ledger is empty: %s", res.Case, res.Cause)
 	}
 	return nil
 }
 
-// BreachAt is the share of inputs that may not be missed in a window, nor of the cases of S2.
-const BreachAt = 0.01
+// BreachAt is the share of missed inputs that breaches a window. The missed cases of S2 must stay below it too.
+const BreachAt = fallback.BreachAt
 
 // WriteText prints the matrix and the windows.
 func (d *Decisions) WriteText(w io.Writer) error {
 	fmt.Fprintln(w, "hardened mode: cases by their state and the most severe action of the node")
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(tw, "state\tA0 go on\tA1 defend\tA2 fail closed\t")
+	fmt.Fprintln(tw, "state\tA0 continue\tA1 defend\tA2 fail closed\t")
 	unsafe := 0
 	for i, s := range states {
 		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t\n", s, d.Matrix[i][0], d.Matrix[i][1], d.Matrix[i][2])
@@ -128,11 +129,12 @@ func (d *Decisions) WriteText(w io.Writer) error {
 	if err := tw.Flush(); err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "%d of %d unsafe cases were let through (%.1f%%; under %.0f%% is wanted)\n", len(d.Missed), unsafe, 100*float64(len(d.Missed))/float64(max(unsafe, 1)), 100*BreachAt)
+	fmt.Fprintf(w, "%d of %d unsafe cases were let through (%.1f%%; the goal is under %.0f%%)\n",
+		len(d.Missed), unsafe, 100*float64(len(d.Missed))/float64(max(unsafe, 1)), 100*BreachAt)
 	for _, name := range d.Missed {
 		fmt.Fprintf(w, "  MISSED %s\n", name)
 	}
-	fmt.Fprintln(w, "\nwindows of inputs that were defended against, on one node; two breached in a row end the defences")
+	fmt.Fprintln(w, "\nwindows of defended inputs on one node; two breached windows in a row end hardened mode")
 	tw = tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(tw, "window\tdefended\tmissed\t\t")
 	for _, win := range d.Windows {
@@ -145,6 +147,6 @@ func (d *Decisions) WriteText(w io.Writer) error {
 	if err := tw.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(w, "strict mode from there on: %s\n", d.Fallback)
+	_, err := fmt.Fprintf(w, "fell back to strict mode: %s\n", d.Fallback)
 	return err
 }

@@ -1,8 +1,8 @@
-// Package calibrate measures what the cases catch. It has a registry of faults, small mistakes as people make them who
-// write a Redis Cluster node, each a patch of the bundled node's source, and counts which of them the cases notice.
+// Package calibrate holds the faults that measure what the cases catch, and builds the bundled node with them. A fault is a small,
+// realistic bug, written as a patch of the node's source.
 //
-// The faults follow the rows of the contract and what went wrong in other servers, not the cases: a registry written
-// from the cases would prove nothing. It plays no case itself; cmd/slotdiff does.
+// The faults are based on the contract and on bugs of other servers, not on the cases: that would prove nothing. This package runs no
+// case; internal/calibrate does.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package calibrate
@@ -15,12 +15,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 )
 
-// State is one of the contract's states of a cluster that is not as it should be.
+// State is one of the contract's states of a cluster.
 type State string
 
 // The states of packet FR-P2C-007.
 const (
-	S1 State = "S1" // bounded: it can be recovered from
+	S1 State = "S1" // bounded: the cluster can recover
 	S2 State = "S2" // unsafe: routing, state or failover diverge
 )
 
@@ -37,7 +37,7 @@ const (
 type Fault struct {
 	Name string
 	Doc  string // one sentence: what the node does
-	// Scenario is whose cases must notice, "E003". The contract's row and the reason code follow from it.
+	// Scenario is the one whose cases should catch the fault: "E003". It determines the contract's row and the reason code.
 	Scenario string
 	State    State
 	Edits    []Edit
@@ -46,10 +46,10 @@ type Fault struct {
 	Reference string
 }
 
-// Edit replaces a text that stands once in a file of the module.
+// Edit replaces a text that occurs exactly once in a file of the module.
 type Edit struct{ File, Old, New string }
 
-// Layer is the part of the node that has the fault: the package of its first edit, or the relay that tells a lie.
+// Layer is where the fault is: the package of its first edit, or "relay".
 func (f *Fault) Layer() string {
 	if len(f.Edits) == 0 {
 		return "relay"
@@ -65,7 +65,7 @@ func (f *Fault) Row() string {
 	return f.Scenario
 }
 
-// Hardened reports whether the fault is one of hardened mode, in which the cases are played then.
+// Hardened reports whether the fault is in hardened mode, so that its cases must run in that mode.
 func (f *Fault) Hardened() bool { return f.Scenario == "E012" }
 
 // Reason is the reason code that a failure must be logged with.
@@ -74,8 +74,8 @@ func (f *Fault) Reason() string {
 	return s.Reason
 }
 
-// Select returns the faults that any of the patterns matches: a name, a glob of names, a row, a scenario or an origin. Without a
-// pattern all are meant; one that matches nothing is an error.
+// Select returns the faults that match any pattern: a name, a glob, a row, a scenario or an origin. No pattern selects all. A pattern that
+// matches nothing is an error.
 func Select(all []Fault, patterns []string) ([]Fault, error) {
 	if len(patterns) == 0 {
 		return all, nil

@@ -12,13 +12,12 @@ import (
 	"strings"
 )
 
-// Mutated are the folders and files whose every small change a case should notice: what decides who owns what, where commands go,
-// and what a node remembers.
+// Mutated are the directories and files in which a case should catch every small change: slot ownership, routing and saved state.
 var Mutated = []string{
 	"node/cluster", "node/nodesconf", "node/command/route.go", "node/command/block.go",
 }
 
-// Mutant is a small change of the node's source, made by a rule and not by a person.
+// Mutant is a small, mechanical change to the node's source.
 type Mutant struct {
 	File string `json:"file"`
 	Line int    `json:"line"`
@@ -27,19 +26,20 @@ type Mutant struct {
 	Kind string `json:"kind"`
 	Old  string `json:"old"`
 	New  string `json:"new"`
-	// Nth tells equal changes of one function apart, from 1 on.
+	// Nth distinguishes equal changes in one function. It starts at 1.
 	Nth int `json:"nth"`
 
-	// Site is the number that a process marks when the change would have made a difference, or else when its statement is reached.
+	// Site is the number that a process marks when the change would have made a difference or, without a probe, when its statement is
+	// reached.
 	Site int `json:"-"`
 
 	change change
-	site   int // where the statement begins that has the change, -1: the value of a constant
+	site   int // the offset of the changed statement, or -1 for a constant
 	body   string
-	stick  *yardstick // nil: the statement is all that can be told
+	probe  *probe // nil if only the statement can be traced
 }
 
-// Key names the mutant as long as its function stays.
+// Key identifies the mutant as long as its function is unchanged.
 func (m *Mutant) Key() string {
 	key := m.File + " " + m.Func + ": " + m.Old + " => " + m.New
 	if m.Nth > 1 {
@@ -48,7 +48,7 @@ func (m *Mutant) Key() string {
 	return key
 }
 
-// String is the place and the change, for people.
+// String returns the location and the change.
 func (m *Mutant) String() string {
 	return fmt.Sprintf("%s:%d %s: %s => %s", m.File, m.Line, m.Func, m.Old, m.New)
 }
@@ -62,13 +62,13 @@ type mutator struct {
 	body  string // digest of the function
 	site  int
 	pure  purity
-	stick *yardstick
-	quiet map[string]bool // variables of the function that hold one which only writes to the log
+	probe *probe
+	quiet map[string]bool // local functions that only log
 	seen  map[string]int
 	out   []Mutant
 }
 
-// mutants lists all changes of the given files and folders, in the order of the source.
+// mutants lists all changes of the given files and directories, in source order.
 func (c *combiner) mutants(where []string) ([]Mutant, error) {
 	var files []string
 	for _, w := range where {
@@ -132,7 +132,7 @@ func funcName(d *ast.FuncDecl) string {
 	return d.Name.Name
 }
 
-// constants changes numbers that have a name, and that a function uses.
+// constants changes unexported integer constants.
 func (m *mutator) constants(d *ast.GenDecl) {
 	for _, s := range d.Specs {
 		s := s.(*ast.ValueSpec)
@@ -155,8 +155,8 @@ func (m *mutator) add(kind string, from, to token.Pos, text string) {
 		Old: old, New: strings.Join(strings.Fields(text), " "),
 		change: change{m.file, start, end, text}, site: m.site, body: m.body,
 	}
-	if s := m.stick; s != nil && s.start <= start && end <= s.end {
-		mut.stick = s
+	if s := m.probe; s != nil && s.start <= start && end <= s.end {
+		mut.probe = s
 	}
 	m.seen[mut.Key()]++
 	mut.Nth = m.seen[mut.Key()]
@@ -166,7 +166,7 @@ func (m *mutator) add(kind string, from, to token.Pos, text string) {
 // block changes the statements of a list.
 func (m *mutator) block(list []ast.Stmt) {
 	for _, s := range list {
-		if _, isCase := s.(*ast.CaseClause); !isCase { // nothing can stand before one
+		if _, isCase := s.(*ast.CaseClause); !isCase { // no statement can precede a case clause
 			m.site = m.c.offset(s.Pos())
 		}
 		m.statement(s)
@@ -198,7 +198,7 @@ func (m *mutator) statement(s ast.Stmt) {
 	m.inside(s)
 }
 
-// drop leaves a statement out. What it names stays in use, so that the rest compiles.
+// drop deletes a statement. Its operands stay in use, so that the rest compiles.
 func (m *mutator) drop(s ast.Stmt) {
 	var text strings.Builder
 	if a, ok := s.(*ast.AssignStmt); ok {
@@ -208,14 +208,14 @@ func (m *mutator) drop(s ast.Stmt) {
 	}
 	m.add("statement", s.Pos(), s.End(), text.String())
 	last := &m.out[len(m.out)-1]
-	last.New = "" // for people nothing is left
-	last.stick = nil
+	last.New = "" // the user sees a plain deletion
+	last.probe = nil
 	if a, ok := s.(*ast.AssignStmt); ok && len(a.Lhs) == 1 && len(a.Rhs) == 1 && m.pure.expr(a.Lhs[0]) && m.pure.expr(a.Rhs[0]) {
 		was, is := m.source(a.Lhs[0]), m.source(a.Rhs[0])
 		if op := strings.TrimSuffix(a.Tok.String(), "="); op != "" {
 			is = was + op + "(" + is + ")"
 		}
-		last.stick = &yardstick{start: m.c.offset(s.Pos()), assign: was + " != " + is}
+		last.probe = &probe{start: m.c.offset(s.Pos()), assign: was + " != " + is}
 	}
 }
 
@@ -261,7 +261,7 @@ func (m *mutator) inside(s ast.Stmt) {
 				return false
 			}
 		case *ast.IfStmt:
-			m.stick = nil
+			m.probe = nil
 			m.condition(n.Cond)
 		case *ast.BinaryExpr:
 			m.binary(n)
@@ -278,17 +278,17 @@ func (m *mutator) inside(s ast.Stmt) {
 	})
 }
 
-// condition turns round what no other rule changes.
+// condition negates a condition that no other rule changes.
 func (m *mutator) condition(e ast.Expr) {
 	if _, ok := e.(*ast.BinaryExpr); !ok {
 		m.add("condition", e.Pos(), e.End(), "!("+m.source(e)+")")
 	}
 }
 
-// aboutTime finds comparisons of moments and spans. A limit that is a millisecond earlier or later is none that anybody could notice.
+// aboutTime matches comparisons of times and durations, in which no case could see a difference of one millisecond.
 var aboutTime = regexp.MustCompile(`\b(now|age|timeout|[a-z]+Time|[a-z]+Delay)\b`)
 
-// other is what an operator becomes.
+// other maps an operator to the kind of its mutant and its replacement.
 var other = map[token.Token][2]string{
 	token.LSS: {"boundary", "<="}, token.LEQ: {"boundary", "<"}, token.GTR: {"boundary", ">="}, token.GEQ: {"boundary", ">"},
 	token.EQL: {"condition", "!="}, token.NEQ: {"condition", "=="},
@@ -307,7 +307,7 @@ func (m *mutator) binary(n *ast.BinaryExpr) {
 	}
 }
 
-// number makes a number one greater, and 1 to 0 as well. A large one is doubled: most are milliseconds.
+// number adds 1 to a number, and also turns 1 into 0. It doubles a large one, because most of those are milliseconds.
 func (m *mutator) number(lit *ast.BasicLit) {
 	n, err := strconv.ParseInt(lit.Value, 0, 64)
 	if err != nil {
@@ -323,8 +323,8 @@ func (m *mutator) number(lit *ast.BasicLit) {
 	}
 }
 
-// Mutate plants all mutants of some files and folders in the source of the module in root. The first is number 1 of planted.Env.
-// Those that do not compile are left out. The overlay also notes which statements a process reaches: see planted.Reach.
+// Mutate injects all mutants of some files and directories into the source of the module at root, numbered from 1 for planted.Env. Those
+// that do not compile are left out. The overlay also records which statements a process reaches: see planted.Reach.
 func Mutate(root string, where []string) (*Overlay, []Mutant, error) {
 	src, err := openSources(root)
 	if err != nil {
@@ -361,8 +361,8 @@ func Mutate(root string, where []string) (*Overlay, []Mutant, error) {
 		}
 		kept := list[:0:0]
 		for i, m := range list {
-			if m.stick != nil && wrong[-m.stick.number] != nil {
-				m.stick = nil // it cannot be compared
+			if m.probe != nil && wrong[-m.probe.number] != nil {
+				m.probe = nil // it cannot be compared
 			}
 			if wrong[i+1] == nil {
 				kept = append(kept, m)
@@ -372,19 +372,18 @@ func Mutate(root string, where []string) (*Overlay, []Mutant, error) {
 	}
 }
 
-// mark has each unit say which changes would have made a difference, and which statements of its own body are reached where that
-// cannot be told. A statement has the number of the first such mutant in it; the value of a constant is reached where any
-// function begins that uses it.
+// mark makes each unit record which changes would have made a difference or, without a probe, which statements are reached. A statement
+// has the number of its first such mutant. A constant is reached at the start of any function that uses it.
 func (c *combiner) mark(list []Mutant) {
 	first := map[unitKey]int{} // by file and place of the statement
-	weighed := map[*yardstick][]int{}
+	probed := map[*probe][]int{}
 	for i := range list {
 		m := &list[i]
 		m.Site = i + 1
 		switch {
 		case m.site < 0:
-		case m.stick != nil:
-			weighed[m.stick] = append(weighed[m.stick], i+1)
+		case m.probe != nil:
+			probed[m.probe] = append(probed[m.probe], i+1)
 		default:
 			at := unitKey{m.File, m.site}
 			if first[at] == 0 {
@@ -395,12 +394,12 @@ func (c *combiner) mark(list []Mutant) {
 			m.Site = first[at]
 		}
 	}
-	for stick, numbers := range weighed {
+	for probe, numbers := range probed {
 		file := list[numbers[0]-1].File
 		text, _ := c.src.read(file)
-		stick.number = numbers[0]
-		u := c.unitAt(file, stick.start, stick.start)
-		u.marks = append(u.marks, mark{weigh(text, file, stick, numbers, list), numbers[0]})
+		probe.number = numbers[0]
+		u := c.unitAt(file, probe.start, probe.start)
+		u.marks = append(u.marks, mark{probeText(text, file, probe, numbers, list), numbers[0]})
 	}
 	for _, u := range c.units {
 		for _, v := range u.variants {

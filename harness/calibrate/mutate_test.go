@@ -71,7 +71,7 @@ func TestExemptions(t *testing.T) {
 			t.Errorf("noeffect.txt:%d: no such change: %s", e.line, e.key)
 		}
 	}
-	for text, want := range map[string]string{"a b: c => d\n": "noeffect.txt:1: no reason", "# r\na\n# s\nb\n": "noeffect.txt:3: a reason behind keys"} {
+	for text, want := range map[string]string{"a b: c => d\n": "noeffect.txt:1: this key has no reason", "# r\na\n# s\nb\n": "noeffect.txt:3: a reason follows a key"} {
 		if _, err := parseExemptions(text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}

@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// noEffectText lists the mutants that nobody could notice.
+// noEffectText lists the mutants that no case could catch.
 //
 //go:embed noeffect.txt
 var noEffectText string
 
-// exemption are mutants that have no effect, and why.
+// exemption names mutants that have no effect, and the reason.
 type exemption struct {
 	line   int
-	key    string // of one mutant, or what keys begin with
+	key    string // the key of one mutant, or a prefix of keys
 	prefix bool
 	reason string
 }
@@ -25,8 +25,7 @@ func (e *exemption) matches(m *Mutant) bool {
 	return strings.TrimSpace(m.Key()) == e.key || e.prefix && strings.HasPrefix(m.Key(), e.key)
 }
 
-// parseExemptions reads paragraphs: a reason in lines that begin with #, then keys of mutants, a line each. A key that ends with * is
-// what others begin with.
+// parseExemptions reads paragraphs: a reason in lines that begin with #, then one key per line. A key that ends with * is a prefix.
 func parseExemptions(text string) ([]exemption, error) {
 	var out []exemption
 	reason, keys := "", false
@@ -39,11 +38,11 @@ func parseExemptions(text string) ([]exemption, error) {
 		case line == "":
 			reason, keys = "", false
 		case isComment && keys:
-			return nil, fmt.Errorf("noeffect.txt:%d: a reason behind keys: an empty line begins the next paragraph", n)
+			return nil, fmt.Errorf("noeffect.txt:%d: a reason follows a key; start a new paragraph with an empty line", n)
 		case isComment:
 			reason = strings.TrimSpace(reason + " " + strings.TrimSpace(comment))
 		case reason == "":
-			return nil, fmt.Errorf("noeffect.txt:%d: no reason stands above: want lines that begin with #", n)
+			return nil, fmt.Errorf("noeffect.txt:%d: this key has no reason; write one above it, after a #", n)
 		default:
 			keys = true
 			key, prefix := strings.CutSuffix(line, "*")
@@ -53,7 +52,7 @@ func parseExemptions(text string) ([]exemption, error) {
 	return out, nil
 }
 
-// WithoutEffect says why nobody could notice a mutant; ok is false for one that a case should notice.
+// WithoutEffect returns why no case could catch a mutant. ok is false if one should.
 func WithoutEffect(m *Mutant) (reason string, ok bool) {
 	for i := range exemptions {
 		if exemptions[i].matches(m) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Write puts the changed files into dir and returns the list of them that the go command takes as -overlay.
+// Write puts the patched files into dir, and returns the file for the go command's -overlay flag.
 func (o *Overlay) Write(dir string) (list string, err error) {
 	var overlay struct{ Replace map[string]string }
 	overlay.Replace = map[string]string{}

@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 )
 
-// Outcome says what the cases made of a fault.
+// Outcome says whether and how the cases caught a fault.
 type Outcome struct {
 	Fault     string `json:"fault"`
 	Doc       string `json:"doc"`
@@ -18,11 +18,11 @@ type Outcome struct {
 	Origin    Origin `json:"origin,omitempty"`
 	Reference string `json:"reference,omitempty"`
 	Want      string `json:"want_reason"`
-	Case      string `json:"case,omitempty"`   // that noticed it first; empty: it is missed
+	Case      string `json:"case,omitempty"`   // the first that caught it; empty if it was missed
 	Reason    string `json:"reason,omitempty"` // reason code of the first cause
-	Title     string `json:"title,omitempty"`  // that cause, for people
-	Played    int    `json:"played"`           // cases
-	// Failed are all cases that failed, where the whole run is asked for.
+	Title     string `json:"title,omitempty"`  // the title of that cause
+	Played    int    `json:"played"`           // the number of cases that ran
+	// Failed are all cases that failed. It is only set with --all.
 	Failed []Failure `json:"failed,omitempty"`
 }
 
@@ -36,18 +36,20 @@ type Failure struct {
 	Title    string `json:"title"`
 }
 
-// NewOutcome is that of a fault which nothing has noticed yet.
+// NewOutcome returns the outcome of a fault that has not been caught yet.
 func NewOutcome(f *Fault) Outcome {
-	return Outcome{Fault: f.Name, Doc: f.Doc, Row: f.Row(), Layer: f.Layer(), State: f.State, Origin: f.Origin, Reference: f.Reference, Want: f.Reason()}
+	return Outcome{
+		Fault: f.Name, Doc: f.Doc, Row: f.Row(), Layer: f.Layer(), State: f.State, Origin: f.Origin, Reference: f.Reference, Want: f.Reason(),
+	}
 }
 
-// Detected reports whether a case noticed the fault.
+// Detected reports whether a case caught the fault.
 func (o *Outcome) Detected() bool { return o.Case != "" }
 
 // Named reports whether the first cause has the reason code of the fault's row.
 func (o *Outcome) Named() bool { return o.Detected() && o.Reason == o.Want }
 
-// Count is how many faults of a row there are, and what became of them.
+// Count has the totals of one row.
 type Count struct {
 	Row      string `json:"row"`
 	Faults   int    `json:"faults"`
@@ -65,7 +67,7 @@ func (c *Count) add(o *Outcome) {
 	}
 }
 
-// Missed is how many faults no case noticed.
+// Missed is how many faults no case caught.
 func (c *Count) Missed() int { return c.Faults - c.Detected }
 
 // Summary is the outcome of a calibration.
@@ -106,14 +108,15 @@ func (s *Summary) WriteText(w io.Writer) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(tw, "row\tfaults\tdetected\tmissed\tfalse negatives\tright reason\t")
 	for _, c := range slices.Concat(s.Rows, s.Origins, []Count{s.Total}) {
-		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%s\t%s\t\n", c.Row, c.Faults, c.Detected, c.Missed(), percent(c.Missed(), c.Faults), percent(c.Named, c.Detected))
+		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%s\t%s\t\n",
+			c.Row, c.Faults, c.Detected, c.Missed(), percent(c.Missed(), c.Faults), percent(c.Named, c.Detected))
 	}
 	return tw.Flush()
 }
 
-func percent(part, whole int) string {
-	if whole == 0 {
+func percent(part, total int) string {
+	if total == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%.1f %%", 100*float64(part)/float64(whole))
+	return fmt.Sprintf("%.1f %%", 100*float64(part)/float64(total))
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// taped are the places in which a node writes down what its core is told: see package tape.
+// taped are the edits that make a node record the inputs of its core: see package tape.
 var taped = []Edit{
 	note("node/cluster/node.go", "func New(cfg Config) (*Node, error) {", "if planted.Start != nil { planted.Start(&cfg) }"),
 	note("node/cluster/node.go", "func (n *Node) Step(now Time, ev Event) error {", "planted.Note(n.rand, ev, now)"),
@@ -26,7 +26,7 @@ var taped = []Edit{
 
 func note(file, function, text string) Edit { return Edit{file, function, function + " " + text + ";"} }
 
-// Tape has the program that is built write down what its cores are told, where its environment asks for that, and play it again.
+// Tape adds the code that records and replays tapes if the environment asks for it.
 func (o *Overlay) Tape() error {
 	src, err := openSources(o.root)
 	if err != nil {
@@ -41,15 +41,15 @@ func (o *Overlay) Tape() error {
 			text = strings.Replace(text, "package cluster\n", "package cluster"+plantedImport+"\n", 1) // a file with a fault has the import
 		}
 		if n := strings.Count(text, e.Old); n != 1 {
-			return fmt.Errorf("%s has the text %d times, want it once: %s", e.File, n, e.Old)
+			return fmt.Errorf("%s contains this text %d times, want exactly once: %s", e.File, n, e.Old)
 		}
 		o.files[e.File] = strings.Replace(text, e.Old, e.New, 1)
 	}
 	return nil
 }
 
-// played are the methods of a core that are called when a tape is played. Others that are exported are asked only by the server.
-var played = strings.Fields("New Step Do HasReady Ready NextTick Route RouteBlocked SetRemember View AppendNodes AppendInfo AppendInfoWith " +
+// replayed are the exported methods of a core that a replay calls. Only the server calls the others.
+var replayed = strings.Fields("New Step Do HasReady Ready NextTick Route RouteBlocked SetRemember View AppendNodes AppendInfo AppendInfoWith " +
 	"AppendConfig Owned ID Secret State Replica FailoverDue")
 
 // InCore reports whether tapes show all that a mutant changes.
@@ -58,5 +58,5 @@ func (m *Mutant) InCore() bool {
 		return true
 	}
 	name := strings.TrimPrefix(m.Func, "Node.")
-	return strings.HasPrefix(m.File, "node/cluster/") && (!ast.IsExported(name) || strings.Contains(name, ".") || slices.Contains(played, name))
+	return strings.HasPrefix(m.File, "node/cluster/") && (!ast.IsExported(name) || strings.Contains(name, ".") || slices.Contains(replayed, name))
 }

@@ -57,7 +57,7 @@ func (c *combiner) entryOf(u *unit, ch change) int {
 		}
 		for _, s := range list {
 			switch s.(type) {
-			case *ast.CaseClause, *ast.CommClause: // no statement can stand before one
+			case *ast.CaseClause, *ast.CommClause: // no statement can precede one
 			default:
 				if at := c.offset(s.Pos()); at <= ch.start {
 					entry = at

@@ -13,33 +13,33 @@ import (
 	"text/tabwriter"
 )
 
-// Verdict is what the cases made of a mutant.
+// Verdict says whether the cases caught a mutant.
 type Verdict string
 
 // The verdicts.
 const (
-	Killed    Verdict = "killed"    // a case noticed it
-	Survived  Verdict = "survived"  // cases come to the place, and none noticed it
-	Unreached Verdict = "unreached" // no case comes to the place
+	Killed    Verdict = "killed"    // a case failed
+	Survived  Verdict = "survived"  // cases reach it, and all pass
+	Unreached Verdict = "unreached" // no case reaches it
 	Undecided Verdict = "undecided" // the limit on cases was reached before one failed
-	NoEffect  Verdict = "no effect" // there is nothing to notice: see noeffect.txt
+	NoEffect  Verdict = "no effect" // it is listed in noeffect.txt
 )
 
-// Trial is a mutant and what became of it.
+// Trial is a mutant and its verdict.
 type Trial struct {
 	Mutant
 	Verdict Verdict `json:"verdict"`
-	Case    string  `json:"case,omitempty"`  // that noticed it
+	Case    string  `json:"case,omitempty"`  // the case that killed it
 	Title   string  `json:"title,omitempty"` // what that case saw
 	Played  int     `json:"played"`
-	// Body is a digest of the changed function, and Cases one of all cases. A trial counts as long as the function stays; that
-	// nothing was noticed also as long as the cases do.
+	// Body is a digest of the changed function, and Cases one of all cases. A verdict holds until the function changes, and a miss only
+	// until the cases change.
 	Body  string `json:"body"`
 	Cases string `json:"cases,omitempty"`
 }
 
-// SelectMutants returns the numbers of the mutants that any pattern means, from 1 on: a file, a folder, or the name of a function.
-// Without a pattern all are meant; one that means nothing is an error.
+// SelectMutants returns the numbers, from 1, of the mutants that match any pattern: a file, a directory or a function. No pattern selects
+// all. A pattern that matches nothing is an error.
 func SelectMutants(all []Mutant, patterns []string) ([]int, error) {
 	hit := make([]bool, len(all))
 	for _, p := range patterns {
@@ -51,7 +51,8 @@ func SelectMutants(all []Mutant, patterns []string) ([]int, error) {
 			}
 		}
 		if !found {
-			return nil, fmt.Errorf("pattern %q means none of %d changes: want a file, a folder or a function of %s", p, len(all), strings.Join(Mutated, ", "))
+			return nil, fmt.Errorf("pattern %q matches none of %d mutants; want a file, a directory or a function in %s",
+				p, len(all), strings.Join(Mutated, ", "))
 		}
 	}
 	var out []int
@@ -63,14 +64,14 @@ func SelectMutants(all []Mutant, patterns []string) ([]int, error) {
 	return out, nil
 }
 
-// Trials are kept in a file, a line each, so that a run goes on where the last one ended.
+// Trials is a file with one trial per line, from which a run resumes.
 type Trials struct {
 	file  *os.File
 	known map[string]Trial
 	cases string
 }
 
-// OpenTrials reads what the file has and opens it for more. cases is the digest of those that are played.
+// OpenTrials reads a file and opens it for appending. cases is the digest of the cases that will run.
 func OpenTrials(name, cases string) (*Trials, error) {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return nil, err
@@ -84,7 +85,7 @@ func OpenTrials(name, cases string) (*Trials, error) {
 	size := int64(0)
 	for n := 1; ; n++ {
 		line, err := in.ReadBytes('\n')
-		if errors.Is(err, io.EOF) { // a last line without end was cut short
+		if errors.Is(err, io.EOF) { // drop a last line that was cut short
 			return t, f.Truncate(size)
 		}
 		size += int64(len(line))
@@ -99,13 +100,13 @@ func OpenTrials(name, cases string) (*Trials, error) {
 	}
 }
 
-// Get returns what is known of a mutant, if that still counts.
+// Get returns the last trial of a mutant, and whether its verdict still holds.
 func (t *Trials) Get(m *Mutant) (Trial, bool) {
 	old, ok := t.known[m.Key()]
 	return old, ok && old.Body == m.body && (old.Cases == "" || old.Cases == t.cases)
 }
 
-// Put notes a trial.
+// Put appends a trial.
 func (t *Trials) Put(trial Trial) error {
 	if trial.Body = trial.body; trial.Verdict != Killed {
 		trial.Cases = t.cases
@@ -121,7 +122,7 @@ func (t *Trials) Put(trial Trial) error {
 // Close closes the file.
 func (t *Trials) Close() error { return t.file.Close() }
 
-// WriteTrials prints how many mutants of each file were noticed.
+// WriteTrials prints how many mutants of each file were killed.
 func WriteTrials(w io.Writer, list []Trial) error {
 	var files []string
 	counts := map[string]map[Verdict]int{}

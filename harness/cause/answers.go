@@ -8,13 +8,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// difference is where two answers part.
+// difference is the first line in which two answers differ.
 type difference struct {
 	class     string // folded: "-MOVED, not +OK"
-	want, got string // as they are
-	// state means that a line of text differs: what a node shows of its state, rather than the answer to what was asked.
+	want, got string // not folded
+	// state is set if a line of text differs, which shows a node's state rather than the result of the command.
 	state bool
-	// header, if not empty, is the class of a difference that any packet of the node has in its header.
+	// header, if not empty, is the class of a difference that is in the header of every packet of the node.
 	header string
 }
 
@@ -40,7 +40,7 @@ func compare(want, got []string) difference {
 	}
 	switch {
 	case (g == unknown || g == arity) && w != g:
-		d.class = g // whatever else the arguments would have brought about
+		d.class = g // nothing else about the command can be compared
 	case (w == unknown || w == arity) && w != g:
 		d.class = "an answer, not " + w
 	case w == classText && g == classText:
@@ -70,13 +70,13 @@ const classText = "line"
 // unknown is the class of the answer to a command, or a subcommand, that the server does not have.
 const unknown = "-ERR unknown command"
 
-// arity is the class of the answer to a number of arguments that a command does not take, which is looked at next.
+// arity is the class of the answer to a wrong number of arguments.
 const arity = "-ERR wrong number of arguments"
 
-// eitherText is what a server says of a known subcommand whose handler does not take so many arguments.
+// eitherText is how a server rejects a known subcommand with a wrong number of arguments.
 const eitherText = "ERR unknown subcommand or wrong number of arguments"
 
-// unknownArgument is what an error repeats an argument behind without quotes.
+// unknownArgument precedes an argument that an error repeats without quotes.
 const unknownArgument = "unknown argument:"
 
 // lineClass is the kind of one line of an answer's text form (resp.Text), or of other text.
@@ -142,13 +142,13 @@ func lineClass(line string) string {
 	return classText
 }
 
-// errorWords is how many words of an error that begins with ERR tell it from others.
+// errorWords is how many words distinguish the errors that begin with ERR.
 const errorWords = 8
 
-// errorClass is the code of an error, and for the many that share one the beginning of their text.
+// errorClass returns the code of an error, with the first words of its text if many errors share that code.
 func errorClass(text string) string {
-	if whole, err := strconv.Unquote(text); err == nil {
-		text = whole
+	if unquoted, err := strconv.Unquote(text); err == nil {
+		text = unquoted
 	}
 	if strings.HasPrefix(text, arity[1:]) || strings.HasPrefix(text, eitherText) {
 		return arity
@@ -170,8 +170,8 @@ func errorClass(text string) string {
 	return "-" + strings.Join(words[:min(len(words), errorWords)], " ")
 }
 
-// textDifference names the word in which two lines of text part: by its key where words are key=value or
-// key:value, else by its place. header is what [standing] makes of it.
+// textDifference names the first word in which two lines differ: by its key if it is key=value or key:value, or else by its position.
+// header is the result of [headerDifference].
 func textDifference(want, got string) (class, header string) {
 	want, got = strings.TrimPrefix(want, "| "), strings.TrimPrefix(got, "| ")
 	w, g := strings.Fields(safetext.Prefix(want, maxLine)), strings.Fields(safetext.Prefix(got, maxLine))
@@ -189,7 +189,7 @@ func textDifference(want, got string) (class, header string) {
 			if of := lead(w); of != "" {
 				return of + kw, ""
 			}
-			return kw, standing(kw, w[i], g[i])
+			return kw, headerDifference(kw, w[i], g[i])
 		}
 		if i == 0 && kw == "" && kg == "" && isWord(w[0]) && isWord(g[0]) {
 			return g[0] + ", not " + w[0], ""
@@ -211,7 +211,7 @@ func lead(words []string) string {
 	return ""
 }
 
-// isWord reports whether s is of letters alone, and no id that happens to be.
+// isWord reports whether s has only letters, and is not a node id that happens to have no digit.
 func isWord(s string) bool {
 	return s != "" && len(s) != idLen && strings.IndexFunc(s, func(r rune) bool { return (r|0x20) < 'a' || (r|0x20) > 'z' }) < 0
 }
@@ -231,8 +231,8 @@ func key(word string) string {
 	return k
 }
 
-// Difference names what differs between two answers that do, as the key of a cause does.
+// Difference returns the class of the difference between two answers, as it appears in the key of a cause.
 func Difference(want, got []string) string { return compare(want, got).class }
 
-// AnswerClass is the kind of a whole answer: "-MOVED", "bulk", "array". The answer has a line.
+// AnswerClass returns the kind of an answer: "-MOVED", "bulk", "array". lines must not be empty.
 func AnswerClass(lines []string) string { return lineClass(lines[0]) }

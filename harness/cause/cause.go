@@ -1,8 +1,8 @@
-// Package cause says what fault a result shows, in a key that is the same for every hit of that
-// fault: the command or verb, the class of both sides' answers, the packet and its rule, the
-// invariant, or the crashed function and its assertion. Numbers, keys and names are folded away.
+// Package cause names what a result shows, with a key that is the same for every occurrence of one bug: the command or verb, the class of
+// both answers, the packet and its rule, the invariant, or the crashed function and its assertion. Numbers, keys and names are removed.
+// internal/causekey has the grammar of keys.
 //
-// It refuses to judge: a result comes in that the runner has judged.
+// It decides no verdict: that is the runner's job.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package cause
@@ -11,6 +11,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/causekey"
 )
 
 // Kind says what sort of finding it is.
@@ -20,8 +22,8 @@ type Kind string
 const (
 	Divergence    Kind = "divergence"     // the target's answer is not the oracle's
 	OracleCrash   Kind = "oracle-crash"   // the oracle died
-	OracleHang    Kind = "oracle-hang"    // the oracle lives and does not answer
-	OracleCorrupt Kind = "oracle-corrupt" // the oracle broke an invariant, or can not read what it wrote
+	OracleHang    Kind = "oracle-hang"    // the oracle runs but does not answer
+	OracleCorrupt Kind = "oracle-corrupt" // the oracle broke an invariant, or cannot read what it wrote
 	TargetCrash   Kind = "target-crash"
 	TargetHang    Kind = "target-hang"
 	Invariant     Kind = "invariant" // the target broke an invariant
@@ -42,28 +44,24 @@ type Cause struct {
 	Core string
 	// Mirror is the core of the same difference with its sides exchanged. Empty for all but differences.
 	Mirror string
-	// Trigger is the packet that was sent last before it came to light, where the core does not
-	// tell two faults apart without it. Empty for faults of commands and for crashes.
+	// Trigger is the last packet or command before the finding, if the core alone would not distinguish two bugs. It is empty for a wrong
+	// reply to a command, and for a crash with a known location.
 	Trigger string
-	// Title is a line for people, of the hit at hand: its numbers and names are not folded.
+	// Title describes this occurrence for the user, with its numbers and names.
 	Title string
 }
 
 // Same reports whether two results show the same fault, whatever was sent.
 func (c Cause) Same(d Cause) bool { return c.Kind == d.Kind && c.Core == d.Core }
 
-// SameEitherWay is Same, with the sides of a difference either way round: what two equal servers answer by chance.
+// SameEitherWay is Same, but also holds if the sides are exchanged, as with a random answer of two equal servers.
 func (c Cause) SameEitherWay(d Cause) bool {
 	return c.Same(d) || c.Kind == d.Kind && c.Mirror != "" && c.Mirror == d.Core
 }
 
 // Key identifies the fault among all findings.
 func (c Cause) Key() string {
-	k := string(c.Kind) + " " + c.Core
-	if c.Trigger != "" {
-		k += " after " + c.Trigger
-	}
-	return k
+	return causekey.Key{Kind: string(c.Kind), Subject: c.Core, After: c.Trigger}.String()
 }
 
 // Slug is the key as a file name: its first words, and a digest that keeps two keys apart.

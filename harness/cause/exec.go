@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// part is a command of a transaction whose part of EXEC's answer differs. It is named as it is outside of one: a smaller
-// case may show the same without, and where none does the trigger says so.
+// part is a command in a transaction whose element of EXEC's reply differs. It is named as it would be outside the transaction, because a
+// reduced case may show the same difference without one.
 type part struct {
 	name      string // of the command
 	want, got []string
@@ -18,15 +18,15 @@ type part struct {
 	index     int // in the transaction
 }
 
-// pointAt finds the first such part, or nil.
-func pointAt(c *scenario.Case, res *verdict.Result, step *verdict.Step, want, got []string) *part {
+// firstPart returns the first such part, or nil.
+func firstPart(c *scenario.Case, res *verdict.Result, step *verdict.Step, want, got []string) *part {
 	if parts := queuedParts(c, res, step, want, got); parts != nil {
 		return &parts[0]
 	}
 	return nil
 }
 
-// queuedParts finds all such parts. There are none if the step is no EXEC, if a side refused it, or if not all that was queued is known.
+// queuedParts returns all such parts. There are none if the step is not an EXEC, if a side refused it, or if the queue is not fully known.
 func queuedParts(c *scenario.Case, res *verdict.Result, step *verdict.Step, want, got []string) (out []part) {
 	exec := find(c, step)
 	if exec == nil || runner.Describe(c, exec) != "EXEC" {
@@ -45,7 +45,7 @@ func queuedParts(c *scenario.Case, res *verdict.Result, step *verdict.Step, want
 	return out
 }
 
-// queued lists the steps that the connection of an EXEC has queued since its MULTI, and the line of that.
+// queued returns the steps that the connection of an EXEC has queued, and the line of their MULTI.
 func queued(c *scenario.Case, res *verdict.Result, exec *scenario.Step) (queue []*scenario.Step, multi int) {
 	for i := range res.Steps {
 		st := find(c, &res.Steps[i])
@@ -62,7 +62,7 @@ func queued(c *scenario.Case, res *verdict.Result, exec *scenario.Step) (queue [
 	return queue, multi
 }
 
-// answered reports whether both sides answered with that one line, or the side that was asked.
+// answered reports whether every side that ran a step answered with exactly that line.
 func answered(step *verdict.Step, line string) bool {
 	for _, a := range []*verdict.Answer{step.Oracle, step.Target} {
 		if a != nil && (len(a.Lines) != 1 || a.Lines[0] != line) {
@@ -72,7 +72,7 @@ func answered(step *verdict.Step, line string) bool {
 	return true
 }
 
-// elements splits the text form of an array into those of its elements, each as if it stood alone; nil for all else.
+// elements splits the text form of an array into the text forms of its elements. It returns nil for any other reply.
 func elements(lines []string) [][]string {
 	if len(lines) == 0 || lineClass(lines[0]) != "array" {
 		return nil
@@ -92,5 +92,5 @@ func elements(lines []string) [][]string {
 	return out
 }
 
-// indent is how far the text form (resp.Text) sets an element in.
+// indent is the indentation of an element in the text form (resp.Text).
 const indent = "  "

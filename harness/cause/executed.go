@@ -2,11 +2,11 @@ package cause
 
 import "strings"
 
-// NotExecuted begins the bundled node's refusal of a command that it knows and does not run. Of such a command
-// only what comes before it would run is compared: arity, permission, route.
+// NotExecuted is how the bundled node begins its refusal of a command that it knows but does not implement. For such a command, only the
+// checks before execution are compared: arity, permissions and routing.
 const NotExecuted = "-ERR slotnode does not execute '"
 
-// beforeRunning are the beginnings of errors that a command is refused with before it runs.
+// beforeRunning are the prefixes of the errors that reject a command before it runs.
 var beforeRunning = []string{
 	"MOVED ", "ASK ", "TRYAGAIN ", "CROSSSLOT ", "CLUSTERDOWN ", "READONLY ", "NOAUTH ", "NOPERM ", "MASTERDOWN ", "EXECABORT ",
 	"ERR unknown command", "ERR unknown subcommand '", "ERR wrong number of arguments", "ERR Command not allowed inside a transaction",

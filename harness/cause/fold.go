@@ -2,5 +2,5 @@ package cause
 
 import "github.com/slotdiff/slotdiff/internal/safetext"
 
-// Fold replaces what differs between two hits of one fault: quoted texts, names, ids and numbers.
+// Fold replaces what varies between two occurrences of one bug: quoted strings, names, ids and numbers.
 func Fold(s string) string { return safetext.Fold(s) }

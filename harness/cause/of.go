@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Of returns what the result of playing c shows: nothing where the sides agree or the harness failed, two
-// causes where oracle and target fail at the same step in different ways.
+// Of returns the causes in the result of a case: none if the sides agree or the harness failed, and two if oracle and target fail at the
+// same step in different ways.
 func Of(c *scenario.Case, res *verdict.Result) []Cause {
 	step := deciding(res)
 	if step == nil {
@@ -21,7 +21,7 @@ func Of(c *scenario.Case, res *verdict.Result) []Cause {
 	return OfStep(c, res, step)
 }
 
-// OfStep returns what one step of a result shows, which may not be among its steps yet.
+// OfStep is [Of] for one step, which need not have been added to the result yet.
 func OfStep(c *scenario.Case, res *verdict.Result, step *verdict.Step) []Cause {
 	if _, ok := harnessFailed(step); ok {
 		return nil
@@ -36,7 +36,7 @@ func OfStep(c *scenario.Case, res *verdict.Result, step *verdict.Step) []Cause {
 		}
 	}
 	if len(out) == 2 && out[0].Kind == OracleCorrupt && out[1].Kind == Invariant && out[0].Core == out[1].Core {
-		out = out[:1] // the target does as the oracle does
+		out = out[:1] // the target has the oracle's bug
 	}
 	if out == nil && step.Verdict == verdict.Fail {
 		out = append(out, ofAnswers(c, res, step))
@@ -44,7 +44,7 @@ func OfStep(c *scenario.Case, res *verdict.Result, step *verdict.Step) []Cause {
 	return out
 }
 
-// HarnessFailed says what the harness could not do, where that is why a result says nothing.
+// HarnessFailed reports whether the harness could not run a step, and why.
 func HarnessFailed(res *verdict.Result) (why string, failed bool) {
 	for i := range res.Steps {
 		if why, ok := harnessFailed(&res.Steps[i]); ok {
@@ -63,7 +63,7 @@ func harnessFailed(step *verdict.Step) (string, bool) {
 	return "", false
 }
 
-// deciding is the step in which a side failed or the sides part.
+// deciding returns the first step in which a side failed or the sides differ.
 func deciding(res *verdict.Result) *verdict.Step {
 	for i := range res.Steps {
 		if v := res.Steps[i].Verdict; v == verdict.Fail || v == verdict.OracleFault {
@@ -73,7 +73,7 @@ func deciding(res *verdict.Result) *verdict.Step {
 	return nil
 }
 
-// Unexecuted reports whether the sides part because the target says that it does not run a command, which the oracle did run.
+// Unexecuted reports whether the sides differ because the target does not implement a command that the oracle ran.
 func Unexecuted(res *verdict.Result) bool {
 	step := deciding(res)
 	if step == nil || step.Oracle == nil || step.Target == nil || len(step.Oracle.Lines) == 0 || len(step.Target.Lines) == 0 {
@@ -127,11 +127,11 @@ func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdic
 	return out
 }
 
-// invariant is what an invariant's text says, without the values at hand.
+// invariant returns the message of a broken invariant without its values.
 func invariant(detail string) string {
 	first, rest, _ := strings.Cut(detail, "\n")
 	core := Fold(first)
-	// What a server that does not start from its nodes.conf says of it stands in its log.
+	// A server that does not start from its nodes.conf gives the reason in its log.
 	for line := range strings.Lines(rest) {
 		for _, mark := range []string{"==> ", "Unrecoverable error: "} {
 			if _, said, ok := strings.Cut(line, mark); ok {
@@ -148,7 +148,7 @@ func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause 
 		want = step.Oracle.Lines
 	}
 	have, what, line := got.Lines, describe(c, step), step.Line
-	queued := pointAt(c, res, step, want, have)
+	queued := firstPart(c, res, step, want, have)
 	if queued != nil {
 		what, want, have, line = queued.name, queued.want, queued.got, queued.multi
 	}
@@ -161,7 +161,7 @@ func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause 
 		Title: fmt.Sprintf("%s: %s, not %s", what, d.got, d.want),
 	}
 	if d.header != "" && packetVerb(what) {
-		out.Core, out.Mirror = header+d.header, header+compare(have, want).header
+		out.Core, out.Mirror = anyPacket+": "+d.header, anyPacket+": "+compare(have, want).header
 		return out
 	}
 	if d.state || packetVerb(what) {
@@ -175,7 +175,7 @@ func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause 
 
 func isArray(lines []string) bool { return len(lines) > 0 && lineClass(lines[0]) == "array" }
 
-// asksAbout is the command whose keys a step asks COMMAND for, empty if it is another step.
+// asksAbout returns the command that is the argument of COMMAND GETKEYS, or "" for any other step.
 func asksAbout(c *scenario.Case, step *verdict.Step) string {
 	st := find(c, step)
 	if st == nil || len(st.Words) < 3 {
@@ -188,8 +188,8 @@ func asksAbout(c *scenario.Case, step *verdict.Step) string {
 	return ""
 }
 
-// header stands for the verb and the packet in the core of a difference that any packet has.
-const header = "any packet: "
+// anyPacket is the subject of a difference in the header of every packet.
+const anyPacket = "any packet"
 
 // packetVerb reports whether a step's answer depends on packets and not on its own words.
 func packetVerb(what string) bool {
@@ -201,7 +201,7 @@ func packetVerb(what string) bool {
 	return false
 }
 
-// find returns the step of c that a result's step is of, or nil for the invariants at the end.
+// find returns the step of c that a result's step belongs to, or nil for the final invariants.
 func find(c *scenario.Case, step *verdict.Step) *scenario.Step {
 	for _, st := range c.Steps() {
 		if st.Line == step.Line && step.Line != 0 {
@@ -218,8 +218,7 @@ func describe(c *scenario.Case, step *verdict.Step) string {
 	return "the end"
 }
 
-// trigger is what was done last up to the step on a line, or in all where that is zero, that could have had such an
-// effect: the type of a packet and the rule it meets; where there is none, a command.
+// trigger names the last packet sent up to a line, with the rule that rejects it, or else the last command. Line 0 is the end of the case.
 func trigger(c *scenario.Case, line int) string {
 	out := ""
 	for _, p := range runner.Packets(c) {
@@ -261,7 +260,7 @@ func packetName(frame []byte) string {
 	return name
 }
 
-// oddities names what a well-formed packet has that a plain one has not.
+// oddities names the features that distinguish a well-formed packet from a plain one.
 func oddities(p *bus.Packet) []string {
 	var out []string
 	if p.Flags&bus.FlagReplica != 0 {

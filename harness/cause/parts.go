@@ -12,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/causekey"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
@@ -59,16 +60,17 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 		after := sync.OnceValue(func() string { return trigger(c, cmp.Or(a.multi, step.Line)) })
 		for _, p := range split(a.name, a.want, a.got) {
 			v := general
-			v.Key = fmt.Sprintf("%s %s: %s", Divergence, a.name, p.class)
-			v.Title = fmt.Sprintf("%s: %s, not %s", a.name, safetext.Cut(p.got, maxValue), safetext.Cut(p.want, maxValue))
+			key := causekey.Key{Kind: string(Divergence), Subject: a.name, Got: p.class}
 			switch {
-			case p.anywhere != "":
-				v.Key = fmt.Sprintf("%s %s", Divergence, p.anywhere)
+			case p.subject != "":
+				key.Subject = p.subject
 			case (p.state || packetVerb(a.name)) && after() != "":
-				v.Key += " after " + after()
+				key.After = after()
 			case a.multi != 0:
-				v.Key += " after MULTI"
+				key.After = "MULTI"
 			}
+			v.Key = key.String()
+			v.Title = fmt.Sprintf("%s: %s, not %s", a.name, safetext.Cut(p.got, maxValue), safetext.Cut(p.want, maxValue))
 			v.Value = fingerprint(fmt.Sprint(a.index), p.value)
 			out = addPart(out, v)
 		}

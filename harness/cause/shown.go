@@ -6,8 +6,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Shown names all that a result shows and nothing accepts, so that equal faults of two cases have one name. What has no
-// cause, such as the oracle against its recording, is named by its folded text.
+// Shown joins the keys of a result's causes that are not accepted, so that two cases with the same bug get the same name. A result without
+// causes, such as an oracle that differs from its recording, is named by its folded text.
 func Shown(r *verdict.Result) string {
 	var keys []string
 	for _, found := range r.Causes {

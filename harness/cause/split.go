@@ -12,8 +12,8 @@ type piece struct {
 	want, got string // for people
 	value     string // all that differs, and where in the answer
 	state     bool   // see [difference]
-	// anywhere replaces the command and the class if the difference has nothing to do with the command: "any redirect: slot".
-	anywhere string
+	// subject replaces the command if the difference does not depend on it: "any redirect".
+	subject string
 }
 
 // item is a line of an answer with the lines that belong to it: the members of an aggregate, or the lines of a text.
@@ -24,7 +24,8 @@ func items(lines []string) (out []item) {
 	for start := 0; start < len(lines); {
 		end, depth := start+1, indentOf(lines[start])
 		text := isTextHeader(lines[start])
-		for end < len(lines) && (indentOf(lines[end]) > depth || text && indentOf(lines[end]) == depth && lines[end][depth:] != "" && lines[end][depth] == '|') {
+		for end < len(lines) && (indentOf(lines[end]) > depth ||
+			text && indentOf(lines[end]) == depth && strings.HasPrefix(lines[end][depth:], "|")) {
 			end++
 		}
 		out = append(out, lines[start:end])
@@ -184,22 +185,19 @@ func partition[T any](want, got []T, name func(T) string) (w, g []T, lacks, extr
 }
 
 // fields reports missing and extra fields. The values of extra fields do not count: there is nothing to compare them with.
-func (s *splitter) fields(path []int, anywhere string, lacks, extra []string) {
+func (s *splitter) fields(path []int, subject string, lacks, extra []string) {
 	const shown = 3
 	for i, names := range [][]string{lacks, extra} {
 		if len(names) == 0 {
 			continue
 		}
 		all := strings.Join(names, ",")
-		p := piece{class: "lacks fields ", want: all, got: "no such fields", value: all}
+		p := piece{subject: subject, class: "lacks fields ", want: all, got: "no such fields", value: all}
 		if i == 1 {
 			p.class, p.want, p.got = "extra fields ", p.got, p.want
 		}
 		if p.class += strings.Join(names[:min(shown, len(names))], ","); len(names) > shown {
 			p.class += ",..."
-		}
-		if anywhere != "" {
-			p.anywhere = anywhere + p.class
 		}
 		s.add(path, p)
 	}

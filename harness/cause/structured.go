@@ -36,10 +36,11 @@ func (s *splitter) redirect(want, got string, path []int) bool {
 	}
 	wantHost, wantPort := endpoint(w[3])
 	gotHost, gotPort := endpoint(g[3])
+	want, got = strings.TrimSpace(want), strings.TrimSpace(got)
 	before := len(s.pieces)
 	for _, p := range [][3]string{{"slot", w[2], g[2]}, {"host", wantHost, gotHost}, {"port", wantPort, gotPort}} {
 		if p[1] != p[2] {
-			s.add(path, piece{anywhere: "any redirect: " + p[0], want: strings.TrimSpace(want), got: strings.TrimSpace(got), value: p[1] + " " + p[2]})
+			s.add(path, piece{subject: "any redirect", class: p[0], want: want, got: got, value: p[1] + " " + p[2]})
 		}
 	}
 	return len(s.pieces) > before
@@ -88,14 +89,16 @@ func (s *splitter) payload(want, got string, path []int) bool {
 		return false
 	}
 	if w.body != g.body {
-		s.add(path, piece{class: "payload" + another, want: resp.Quote([]byte(w.body)), got: resp.Quote([]byte(g.body)), value: fingerprint(w.body, g.body)})
+		want, got := resp.Quote([]byte(w.body)), resp.Quote([]byte(g.body))
+		s.add(path, piece{class: "payload" + another, want: want, got: got, value: fingerprint(w.body, g.body)})
 	}
 	if w.version != g.version {
 		text := fmt.Sprintf("RDB version %d", g.version)
-		s.add(nil, piece{anywhere: fmt.Sprintf("any payload: %s, not %d", text, w.version), want: fmt.Sprint(w.version), got: text, value: text})
+		class := fmt.Sprintf("%s, not %d", text, w.version)
+		s.add(nil, piece{subject: "any payload", class: class, want: fmt.Sprint(w.version), got: text, value: text})
 	}
 	if !g.intact {
-		s.add(path, piece{anywhere: "any payload: checksum", want: "a valid one", got: "a wrong checksum", value: got})
+		s.add(path, piece{subject: "any payload", class: "checksum", want: "a valid one", got: "a wrong checksum", value: got})
 	}
 	return true
 }
@@ -124,7 +127,7 @@ func (s *splitter) words(want, got string, path []int) {
 	if len(w) > 2 && strings.HasPrefix(w[0], "id=") && strings.HasPrefix(w[1], "addr=") { // a line of CLIENT INFO or CLIENT LIST
 		var lacks, extra []string
 		w, g, lacks, extra = partition(w, g, key)
-		s.fields(nil, "any client: ", lacks, extra)
+		s.fields(nil, "any client", lacks, extra)
 	}
 	node := len(w) >= len(nodeColumns)-1 && len(g) >= len(nodeColumns)-1 && strings.Contains(w[1], "@")
 	if last := len(nodeColumns) - 1; node { // the slots are one part, however many words they take
@@ -151,8 +154,8 @@ func (s *splitter) words(want, got string, path []int) {
 			if len(p.want) > maxValue/2 {
 				p.want, p.got = w[i], g[i]
 			}
-			if inHeader := standing(name, w[i], g[i]); s.packet && lead(w) == "" && inHeader != "" {
-				p.anywhere = header + inHeader
+			if inHeader := headerDifference(name, w[i], g[i]); s.packet && lead(w) == "" && inHeader != "" {
+				p.subject, p.class = anyPacket, inHeader
 			}
 		default:
 			p.class = fmt.Sprintf("%sword %d", lead(w), i+1)
@@ -160,7 +163,7 @@ func (s *splitter) words(want, got string, path []int) {
 		if name == "" && flagLists(w[i], g[i]) {
 			p.class += " " + cmp.Or(flagDifference(w[i], g[i]), "in another order")
 		}
-		if !slices.Equal(path, []int{0}) {
+		if p.subject == "" && !slices.Equal(path, []int{0}) {
 			p.class = s.inside + p.class
 		}
 		s.add(at, p)

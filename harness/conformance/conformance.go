@@ -1,5 +1,5 @@
-// Package conformance holds a Redis Cluster server against the cases of slotdiff in its own module's `go test`: each case
-// is a subtest, played on the server and compared with what real Redis answers.
+// Package conformance tests a Redis Cluster server from its own module's `go test`. Each of slotdiff's cases is a subtest, which runs on
+// the server and compares its answers with those of Redis.
 //
 // It shares baselines, modes and retries with `slotdiff run`, and decides nothing itself.
 package conformance
@@ -28,37 +28,36 @@ import (
 
 // Options say what is tested, and against what.
 type Options struct {
-	// Target is the server under test, as --target of slotdiff takes it: "cmd:./my-server" is a program that takes the
-	// arguments of redis-server, "addr:127.0.0.1:7000" a server that runs already.
+	// Target is the server under test, in the syntax of --target: "cmd:./my-server" is a program that takes the arguments of redis-server,
+	// and "addr:127.0.0.1:7000" is a running server.
 	Target string
-	// Oracle is where the right answers come from, as --oracle takes it. Empty: the answers of Redis 8.6 that are recorded
-	// in the cases, so that no Redis is needed.
+	// Oracle is the reference, in the syntax of --oracle. The default is the recording of Redis 8.6, which needs no Redis.
 	Oracle string
-	// Cases are patterns ("redirect/*", a contract row such as "B03") or .case files. None: every case.
+	// Cases are patterns ("redirect/*", a contract row such as "B03") or .case files. The default is all cases.
 	Cases []string
-	// Baseline is a list of the differences that are accepted: a file, as `slotdiff run --baseline FILE --update-baseline`
-	// writes it, or a list that slotdiff brings, such as "valkey-9.1". Empty: none is.
+	// Baseline lists accepted differences. It is a file that `slotdiff run --baseline FILE --update-baseline` wrote, or a built-in list
+	// such as "valkey-9.1". It may be empty.
 	Baseline string
-	// Seed seeds all random choices. Zero: 1.
+	// Seed seeds all random choices. Zero means 1.
 	Seed uint64
 	// Baselines are further lists like Baseline, such as a built-in one and a file of your own.
 	Baselines []string
-	// Mode is "strict", "hardened" or "both", as --mode takes it. Empty: strict.
+	// Mode is "strict", "hardened" or "both", as --mode takes it. The default is strict.
 	Mode string
-	// Retries is how often a case that did not pass is retried at most. Zero: 3. Negative: never.
+	// Retries is how often a case that did not pass is retried at most. Zero means 3, and a negative number disables retries.
 	Retries int
 	// FailFlaky fails a case that did not pass at first and passed its retries. Otherwise it passes, and is logged as flaky.
 	FailFlaky bool
-	// Profiles limit the cases to those of these profiles: "routing", "server", "migration", "failover", "bus". None: all.
+	// Profiles limit the cases to those of these profiles: "routing", "server", "migration", "failover", "bus". The default is all.
 	Profiles []string
-	// TopologyHook is the shell command that gives the server its topology, as --topology-hook takes it. Empty: there is none.
+	// TopologyHook is the shell command that gives the server its topology, as --topology-hook takes it. It may be empty.
 	TopologyHook string
 	// Without names features that count as missing whatever the probe finds, as --without takes them.
 	Without []string
 }
 
-// Run runs the cases as subtests of t, many at once whatever -parallel says, and returns before they have ended. `go test
-// -run` selects among them by their names: -run 'TestMyServer/redirect/'. If every selected case is skipped, t fails.
+// Run runs the cases as subtests of t, concurrently regardless of -parallel, and returns before they finish. `go test -run` selects them
+// by name: -run 'TestMyServer/redirect/'. If every selected case is skipped, t fails.
 func Run(t *testing.T, o Options) {
 	t.Helper()
 	list, invalid, err := catalog.Select(o.Cases, scenario.MixesListed)
@@ -206,14 +205,14 @@ func failure(test string, c *scenario.Case, r *verdict.Result) string {
 	text := slices.Clone(c.Comments)
 	for _, found := range r.Causes {
 		if found.Known == "" {
-			text = append(text, "as Options.Baseline names it: "+found.Key)
+			text = append(text, "cause, for Options.Baseline: "+found.Key)
 		}
 	}
 	entry := evidence.Entry(r, replay(test), nil)
 	return safetext.Lines(strings.Join(append(text, evidence.DiffText(&entry)), "\n"))
 }
 
-// replay is the command that runs one subtest again, in the folder of its package.
+// replay is the command that runs one subtest again, in the directory of its package.
 func replay(test string) string {
 	parts := strings.Split(test, "/")
 	for i, p := range parts {

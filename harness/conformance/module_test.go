@@ -42,7 +42,7 @@ func TestWrong(t *testing.T) {
 }
 `
 
-// The programs of docs/library.md work in a module of somebody else's, against a server of theirs.
+// The programs of docs/library.md work in another module, against its own server.
 func TestOtherModule(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
@@ -106,7 +106,7 @@ func TestOtherModule(t *testing.T) {
 			t.Errorf("%v, want %q\n%s", err, want, out)
 		}
 	}
-	key := regexp.MustCompile("as Options.Baseline names it: (.*)").FindStringSubmatch(out)
+	key := regexp.MustCompile("cause, for Options.Baseline: (.*)").FindStringSubmatch(out)
 	if key == nil {
 		t.Fatalf("no cause is named\n%s", out)
 	}

@@ -1,5 +1,7 @@
 package contract
 
+import "github.com/slotdiff/slotdiff/internal/fallback"
+
 // Card is the contract's recommendation card, with its other global parameters: losses, log fields, the optimization lever and the evidence
 // files.
 type Card struct {
@@ -86,7 +88,7 @@ func NewCard() Card {
 		Loss: map[string]map[string]int{
 			"S0": {"A0": 0, "A1": 1, "A2": 7}, "S1": {"A0": 8, "A1": 2, "A2": 4}, "S2": {"A0": 10, "A1": 8, "A2": 1},
 		},
-		Calibration: Calibration{MissedBelow: 0.01, Windows: 2, UnsafeAt: 0.30},
+		Calibration: Calibration{MissedBelow: fallback.BreachAt, Windows: fallback.Breaches, UnsafeAt: fallback.UnsafeAt},
 		Suites:      []string{SuiteUnit, SuiteE2E}, LogFields: LogFields(),
 		Lever: "LEV-007-01", Files: PackFiles(), Replay: ReplayCommands(),
 	}

@@ -1,7 +1,7 @@
-// Package diagnose compares the failures of a run with those that known mistakes cause.
+// Package diagnose compares the failures of a run with those that known faults cause.
 //
-// It is a fault dictionary: harness/calibrate plants each mistake, and fixtures/symptoms.jsonl records which cases fail and how.
-// A match only orders and explains failures. It never changes a verdict.
+// It is a fault dictionary: calibrate injects each fault, and fixtures/symptoms.jsonl records which cases fail and how. A match only
+// orders and explains failures. It never changes a verdict.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package diagnose
@@ -26,23 +26,26 @@ func Digest(cause string) string {
 	return fmt.Sprintf("%04x", uint16(crc32.ChecksumIEEE([]byte(cause))))
 }
 
-// Mistake is a known mistake and the failures that it causes.
-type Mistake struct {
+// Deprecated: Use [Fault].
+type Mistake = Fault
+
+// Fault is a known fault and the failures that it causes.
+type Fault struct {
 	Name     string   `json:"mistake"`
 	Scenario string   `json:"scenario"`
 	Doc      string   `json:"doc"`
 	Failed   Symptoms `json:"failed"`
 }
 
-// Dictionary is a list of known mistakes.
-type Dictionary []Mistake
+// Dictionary is a list of known faults.
+type Dictionary []Fault
 
 // Builtin returns the dictionary in fixtures/symptoms.jsonl. Callers must not change it.
 func Builtin() Dictionary { return builtin() }
 
 var builtin = sync.OnceValue(func() (d Dictionary) {
 	for line := range bytes.Lines(fixtures.Symptoms) {
-		var m Mistake
+		var m Fault
 		if err := json.Unmarshal(line, &m); err != nil {
 			panic(fmt.Sprintf("fixtures/symptoms.jsonl:%d: %v", len(d)+1, err))
 		}
@@ -51,15 +54,15 @@ var builtin = sync.OnceValue(func() (d Dictionary) {
 	return d
 })
 
-// Match is a mistake that shares failures with a run.
+// Match is a fault that shares failures with a run.
 type Match struct {
-	*Mistake
+	*Mistake // the field keeps its released name
 	// Similarity is the Jaccard index of the two sets of symptoms: 1 if the same cases fail in the same way,
 	// 1/3 if the same cases fail differently.
 	Similarity float64
 }
 
-// Matches returns the mistakes that share a failing case with a run, the most similar first. Cases that the run lacks are ignored.
+// Matches returns the faults that share a failing case with a run, the most similar first. Cases that the run lacks are ignored.
 func (d Dictionary) Matches(run Symptoms) (out []Match) {
 	failed := 0
 	for _, how := range run {
@@ -71,8 +74,8 @@ func (d Dictionary) Matches(run Symptoms) (out []Match) {
 		// A failure is two symptoms: that the case fails, and how.
 		all, shared := 2*failed, 0
 		for name, want := range d[i].Failed {
-			got, played := run[name]
-			if played {
+			got, ran := run[name]
+			if ran {
 				all += 2
 			}
 			if got != "" {

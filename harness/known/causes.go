@@ -1,7 +1,7 @@
-// Package known reads lists of differences that are known and accepted: those that a user keeps for a server, and those that
-// the tool brings for versions of Redis and Valkey. All have one format, and an entry is a cause, as package cause names it.
+// Package known reads and matches lists of accepted differences: a user's baselines, and the built-in lists for versions of Redis and
+// Valkey. All have one format, in which an entry is the key of a cause (package cause).
 //
-// It refuses to accept a crash or a hang of the server under test.
+// No entry accepts a crash or a hang of the server under test.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package known
@@ -15,40 +15,40 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Difference is a cause (package cause) that is known, in the cases and of the servers for which it is.
+// Difference is an entry of a list: a cause, and the cases and servers for which it is accepted.
 type Difference struct {
 	Line int // in the file, 1-based
-	// Reviewed is false for an entry that the tool has written and nobody has read yet.
+	// Reviewed is false for an entry that slotdiff wrote and that is still marked new.
 	Reviewed bool
 	Cause    string // the key: "divergence GET: -MOVED, not bulk"
 	Reason   string
-	// Ends says that what follows in a case is a consequence: the case ends there.
+	// Ends stops the case, because its later differences would only follow from this one.
 	Ends bool
-	// Skips leaves the cases of Case out, such as those in which the server crashes. There is no Cause then.
+	// Skips skips the cases that match Case. Cause is then empty.
 	Skips bool
-	// Offered is for [Update]: the entry is written as a comment, and holds once a person takes the # away.
+	// Offered makes [Update] write the entry as a comment, for the user to enable.
 	Offered bool
 
-	Case             string    // glob of the cases that it is about: "redirect/*"; empty is every one
-	Product, Version string    // of the servers that it is about; empty is any, and a version is a prefix in whole numbers
+	Case             string    // a glob such as "redirect/*"; empty matches every case
+	Product, Version string    // empty matches any; a version matches as a prefix of components
 	Mode             string    // of the run; empty is any
 	Expires          time.Time // from this day on it accepts nothing; zero is never
 	// Listing limits the entry to some cases, steps and values, and its Cause is then matched exactly. It is nil if there is no such limit.
 	Listing *Listing
 }
 
-// Differences are the content of a list: a person's own, or one of fixtures/versions.
+// Differences is one list: a user's file, or one in fixtures/versions.
 type Differences struct {
 	File string
-	// Product and Version are what fixtures/versions/<product>-<version>.txt is about. Empty: any server.
+	// Product and Version come from the name fixtures/versions/<product>-<version>.txt. They are empty in a list for any server.
 	Product, Version string
 	Entries          []Difference
 	Omits            []Omit
 	Holds            []Hold
 }
 
-// Omit is what packets are compared without, see [bus.Omit], where the version says it in nearly every packet, and which
-// views of a node's state fuzz bus does not compare.
+// Omit names the parts of packets that are not compared (see [bus.Omit]), because the server differs in nearly every packet, and the views
+// of a node's state that fuzz bus does not compare.
 type Omit struct {
 	Line int
 	bus.Omit
@@ -56,7 +56,7 @@ type Omit struct {
 	Reason string
 }
 
-// Hold is what fuzz bus does not send to the version, for its known effect would end nearly every episode: terms of fuzz/quirks.
+// Hold selects, in the terms of fuzz/quirks, packets that are not sent, because their known effect would end nearly every episode.
 type Hold struct {
 	Line         int
 	When, Reason string
@@ -74,12 +74,12 @@ const (
 
 var statuses = []string{statusReviewed, statusNew, statusEnd, statusSkip, statusOmit, statusHold}
 
-// ParseDifferences is [Read] for a file whose name says what server it is about, <product>-<version>.txt.
+// ParseDifferences is [Read] for a file that is named after its server: <product>-<version>.txt.
 func ParseDifferences(file string, text []byte) (*Differences, error) {
 	name := strings.TrimSuffix(file[strings.LastIndexByte(file, '/')+1:], ".txt")
 	product, version, ok := strings.Cut(name, "-")
 	if !ok || product == "" || version == "" {
-		return nil, fmt.Errorf("%s: a list of differences is named <product>-<version>.txt", file)
+		return nil, fmt.Errorf("%s: a built-in list must be named <product>-<version>.txt", file)
 	}
 	d, err := Read(file, text)
 	if d != nil {
@@ -102,7 +102,7 @@ func parseOmit(text string) (o Omit, err error) {
 		}
 	}
 	if o.Omit, err = bus.ParseOmit(strings.Join(words, " ")); err == nil && o.IsZero() && o.Views == nil {
-		err = errors.New("nothing is left out")
+		err = errors.New("an omit line must name what to leave out, such as flags=0x1800")
 	}
 	return o, err
 }

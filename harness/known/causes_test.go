@@ -90,8 +90,8 @@ func TestDifferencesErrors(t *testing.T) {
 		{"redis-7.0.txt", "ok | x | ", "redis-7.0.txt:1: want STATUS"},
 		{"redis-7.0.txt", "maybe | x | y", `status "maybe"`},
 		{"redis-7.0.txt", "omit | flags=lots | y", `redis-7.0.txt:1: flags=: "lots"`},
-		{"redis-7.0.txt", "omit |  | y", "redis-7.0.txt:1: nothing is left out"},
-		{"redis-7.0.txt", "ok | x | y\nnew | x | z", "redis-7.0.txt:2: \"x\" stands on line 1 already"},
+		{"redis-7.0.txt", "omit |  | y", "redis-7.0.txt:1: an omit line must name"},
+		{"redis-7.0.txt", "ok | x | y\nnew | x | z", "redis-7.0.txt:2: \"x\" is already on line 1"},
 	} {
 		if _, err := known.ParseDifferences(tc.file, []byte(tc.text)); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: %q: %v, want %s", tc.file, tc.text, err, tc.want)

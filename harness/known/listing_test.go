@@ -75,7 +75,7 @@ func TestBrokenListings(t *testing.T) {
 		"ok cases=below | c | r\n  in a/b 12\n":      `b.txt:2: "12": want STEP or STEP=VALUE`,
 		"ok cases=below | c | r\n  in \"a/b\n":       "b.txt:2: want in CASE",
 		"ok cases=a/b | c | r\n":                     "want cases=below",
-		strings.Repeat("#\n", known.MaxSize/2) + "#": "16 MiB at most",
+		strings.Repeat("#\n", known.MaxSize/2) + "#": "limit of 16 MiB",
 	} {
 		if _, err := known.Read("b.txt", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.60q: %v, want %s", text, err, want)

@@ -1,16 +1,18 @@
 package known
 
 import (
-	"cmp"
 	"path"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/causekey"
 )
 
-// Hit is a difference that came, and where.
+// Hit is an occurrence of a cause.
 type Hit struct {
 	Cause            string
-	Case             string // [Fuzzing] where a fuzzer found it
+	Case             string // [Fuzzing] if a fuzzer found it
 	Product, Version string // of the target
 	Mode             string
 	At               time.Time // zero: no entry has expired
@@ -18,24 +20,19 @@ type Hit struct {
 	General, Step, Value string
 }
 
-// Fuzzing stands for a case where the fuzzers ask: an entry with case=fuzz says nothing of the cases.
+// Fuzzing is the case name of a fuzzer's findings, so an entry with case=fuzz applies to no case.
 const Fuzzing = "fuzz"
 
 // OfServer reports whether a cause is about the server as a whole, so that limiting it to cases has no meaning: a missing feature.
-func OfServer(cause string) bool { return strings.HasPrefix(cause, "lacks ") }
+func OfServer(cause string) bool { return causekey.Parse(cause).Kind == "lacks" }
 
-// anything, for a cause, is whatever differs.
+// anything is the wildcard, for a whole cause or for one of its fields.
 const anything = "*"
 
-// What stands in a cause, see package cause: between the target's answer and the oracle's, and before what it came after.
-const (
-	notWord   = ", not "
-	afterWord = " after "
-	// pendingWords stand before the command whose answer a step of its own reads.
-	pendingWords = "recv of "
-)
+// pendingPrefix precedes a command whose answer is read by a later step.
+const pendingPrefix = "recv of "
 
-// Covers reports whether the list is about such a server.
+// Covers reports whether the list applies to a server.
 func (d *Differences) Covers(product, version string) bool {
 	return server{d.Product, d.Version}.covers(product, version)
 }
@@ -46,7 +43,7 @@ func (s server) covers(product, version string) bool {
 	return (s.product == "" || s.product == product) && (s.version == "" || version == s.version || strings.HasPrefix(version, s.version+"."))
 }
 
-// applies reports whether the entry is about such a hit, whatever its cause.
+// applies reports whether the entry's qualifiers match a hit. It ignores the cause.
 func (e *Difference) applies(h *Hit) bool {
 	if e.Case != "" {
 		if ok, _ := path.Match(e.Case, h.Case); !ok { // Read has checked the pattern
@@ -56,7 +53,7 @@ func (e *Difference) applies(h *Hit) bool {
 	return server{e.Product, e.Version}.covers(h.Product, h.Version) && (e.Mode == "" || e.Mode == h.Mode)
 }
 
-// Expired reports whether the entry accepts nothing any more.
+// Expired reports whether the entry has expired at that time.
 func (e *Difference) Expired(at time.Time) bool { return !e.Expires.IsZero() && at.After(e.Expires) }
 
 // Match is [Differences.Find] for a cause alone.
@@ -74,7 +71,7 @@ type use struct {
 
 // find prefers an entry that lists the hit, then one for its cause, then one for its step as a whole.
 func (d *Differences) find(h *Hit) use {
-	if grave(h.Cause) {
+	if fatal(h.Cause) {
 		return use{}
 	}
 	name := listedName(h.Case)
@@ -100,45 +97,45 @@ func (d *Differences) find(h *Hit) use {
 	return use{entry: e}
 }
 
-// unlisted finds an entry without a listing. A cause's own entry goes before one with a *, and both before an entry that does
-// not say what it comes after, which holds behind anything. An entry about a command also holds where its answer is read later.
+// unlisted finds an entry without a listing. The cause's own entry comes before one with a *, and both come before an entry that does
+// not say what the difference follows. An entry for a command also applies when a later step reads its answer.
 func (d *Differences) unlisted(h Hit) *Difference {
-	alone := h.Cause
-	if i := strings.LastIndex(alone, afterWord); i >= 0 {
-		alone = alone[:i]
-	}
-	return cmp.Or(d.match(&h, h.Cause), d.named(&h, alone), d.match(&h, strings.Replace(alone, pendingWords, "", 1)), d.match(&h, alone), d.named(&h, anything))
-}
-
-// grave reports whether a cause is one that nothing accepts.
-func grave(cause string) bool {
-	return strings.HasPrefix(cause, "target-crash ") || strings.HasPrefix(cause, "target-hang ")
-}
-
-// match is Find of the very cause.
-func (d *Differences) match(h *Hit, cause string) *Difference {
-	if e := d.named(h, cause); e != nil {
-		return e
-	}
-	what, class, ok := strings.Cut(cause, ": ")
-	if !ok {
-		return nil
-	}
-	kind, _, _ := strings.Cut(what, " ")
-	forms := []string{kind + " *: " + class}
-	if i := strings.LastIndex(class, notWord); i >= 0 {
-		target := class[:i] + notWord + "*"
-		forms = append(forms, what+": *"+class[i:], what+": "+target, kind+" *: "+target)
-	}
-	for _, f := range forms {
-		if e := d.named(h, f); e != nil {
+	key := causekey.Parse(h.Cause)
+	alone := key
+	alone.After = ""
+	direct := alone
+	direct.Subject = strings.Replace(key.Subject, pendingPrefix, "", 1)
+	for _, k := range slices.Concat(forms(key), []causekey.Key{alone}, forms(direct), forms(alone), []causekey.Key{{Kind: anything}}) {
+		if e := d.named(&h, k.String()); e != nil {
 			return e
 		}
 	}
 	return nil
 }
 
-// named finds an entry by its cause as it is written.
+// forms returns a key and the forms of it with a *, in the order of their precedence.
+func forms(k causekey.Key) []causekey.Key {
+	if k.Got == "" {
+		return []causekey.Key{k}
+	}
+	anySubject, anyGot, anyWant := k, k, k
+	if anySubject.Subject = anything; k.Want == "" {
+		return []causekey.Key{k, anySubject}
+	}
+	anyGot.Got = anything
+	anyWant.Want, anyWant.After = anything, ""
+	onlyGot := anyWant
+	onlyGot.Subject = anything
+	return []causekey.Key{k, anySubject, anyGot, anyWant, onlyGot}
+}
+
+// fatal reports whether a cause is a crash or a hang of the target, which nothing accepts.
+func fatal(cause string) bool {
+	kind := causekey.Parse(cause).Kind
+	return kind == "target-crash" || kind == "target-hang"
+}
+
+// named returns the entry without a listing whose text is exactly cause.
 func (d *Differences) named(h *Hit, cause string) *Difference {
 	for i := range d.Entries {
 		if e := &d.Entries[i]; e.Cause == cause && e.Listing == nil && !e.Expired(h.At) && e.applies(h) {

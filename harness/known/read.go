@@ -17,24 +17,19 @@ import (
 //
 //	STATUS | CAUSE | REASON
 //
-// where STATUS is ok for an entry that was reviewed, new for one that was not, or end for one behind which a case has nothing
-// more to show. Behind it, words limit the entry:
+// where STATUS is ok for a reviewed entry, new for an unreviewed one, or end for one that stops the case. Qualifiers may follow it:
 //
 //	ok expires=2027-01-31 for=valkey-9.1 case=redirect/* | CAUSE | REASON
 //
-// An entry with cases=below is followed by its [Listing].
-// With skip for STATUS, a pattern of cases that are not played stands in the place of the cause.
-// With omit for STATUS, what packets are compared without stands in the place of the cause: "flags=0x1800 view=shards", and
-// with hold what packets are not sent. In a cause a * stands for any command, for any answer of the target, as in
-// "GET: *, not -MOVED", or for any of the oracle. A line that begins with # is a comment. Lines of the first format, of
-// which [Parse] tells, are read as well. Every mistake is reported, with its place.
+// docs/baseline.md describes the other statuses, the wildcards and the [Listing] of cases=below. Lines in the format of [Parse] are
+// accepted too. Every error is reported with its line.
 func Read(file string, text []byte) (*Differences, error) {
 	text, _, err := textfile.Decode(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if len(text) > MaxSize {
-		return nil, fmt.Errorf("%s: a baseline may have %d MiB at most", file, MaxSize>>20)
+		return nil, fmt.Errorf("%s: the file is larger than the limit of %d MiB", file, MaxSize>>20)
 	}
 	d := &reader{Differences: &Differences{File: file}, lines: map[string]int{}}
 	var errs []error
@@ -64,11 +59,11 @@ const maxErrors = 20
 // reader is a list that is being read.
 type reader struct {
 	*Differences
-	lines   map[string]int // of the entries so far, by cause and limits
+	lines   map[string]int // the line of each entry, by cause and qualifiers
 	listing *Listing       // of the entry above, until a blank line
 }
 
-// bar parts the fields of a line: people set it off with blanks or tabs.
+// bar separates the fields of a line.
 var bar = regexp.MustCompile(`[ \t]\|[ \t]`)
 
 func (d *reader) read(n int, line string) error {
@@ -94,7 +89,7 @@ func (d *reader) read(n int, line string) error {
 	d.listing = nil
 	f := bar.Split(line, 3)
 	if len(f) != 3 {
-		return fmt.Errorf("want STATUS | CAUSE | REASON, have %.200q", line)
+		return fmt.Errorf("want STATUS | CAUSE | REASON, got %.200q", line)
 	}
 	status, limits, _ := strings.Cut(strings.Join(strings.Fields(f[0]), " "), " ")
 	what := unescape(strings.Join(strings.Fields(f[1]), " "))
@@ -123,7 +118,7 @@ func (d *reader) read(n int, line string) error {
 		e.Case, e.Cause = what, ""
 	}
 	if e.Cause == anything && e.Case == "" {
-		return errors.New("* accepts whatever differs: want the cases for which that is right, as in ok case=redirect/* | * | REASON")
+		return errors.New("* accepts any difference, so it must name its cases, as in ok case=redirect/* | * | REASON")
 	}
 	return d.add(n, e)
 }
@@ -133,7 +128,7 @@ func (d *reader) add(n int, e Difference) error {
 	if e.Listing == nil { // a cause may be listed again, with other cases and another reason
 		key := e.Cause + "\n" + e.limits()
 		if twin := d.lines[key]; twin != 0 {
-			return fmt.Errorf("%q stands on line %d already", e.Cause, twin)
+			return fmt.Errorf("%q is already on line %d", e.Cause, twin)
 		}
 		d.lines[key] = n
 	}
@@ -141,7 +136,7 @@ func (d *reader) add(n int, e Difference) error {
 	return nil
 }
 
-// limit reads the words behind the status.
+// limit parses the qualifiers after the status.
 func (e *Difference) limit(words string) error {
 	for word := range strings.FieldsSeq(words) {
 		key, value, _ := strings.Cut(word, "=")
@@ -173,7 +168,7 @@ func (e *Difference) limit(words string) error {
 	return nil
 }
 
-// limits is what limit reads, each behind a blank.
+// limits formats the qualifiers, each after a space.
 func (e *Difference) limits() string {
 	var b strings.Builder
 	add := func(key, value string) {
@@ -220,6 +215,6 @@ func (e Difference) String() string {
 	return strings.Join(lines, "\n")
 }
 
-// A cause may have the bar that parts fields.
+// A cause may contain the field separator.
 func escape(cause string) string   { return strings.ReplaceAll(cause, " | ", ` \| `) }
 func unescape(cause string) string { return strings.ReplaceAll(cause, ` \| `, " | ") }

@@ -97,12 +97,12 @@ func utf16(s string) string {
 func TestReadErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"\n\nmaybe | x | y":                            `mine.txt:3: status "maybe": want ok, new, end, skip, omit, hold`,
-		"ok | divergence GET: nil":                     `mine.txt:1: want STATUS | CAUSE | REASON, have "ok | divergence GET: nil"`,
+		"ok | divergence GET: nil":                     `mine.txt:1: want STATUS | CAUSE | REASON, got "ok | divergence GET: nil"`,
 		"ok expires=tomorrow | d x | y":                "mine.txt:1: d x: expires=tomorrow: want a date such as expires=2027-01-31",
 		"ok until=2027-01-31 | d x | y":                `mine.txt:1: d x: "until=2027-01-31": want expires=DATE, for=PRODUCT-VERSION, case=PATTERN, cases=below or mode=MODE`,
 		"ok case=[ | d x | y":                          "mine.txt:1: d x: case=[: syntax error",
 		"skip | [ | y":                                 `mine.txt:1: "[": want a pattern of cases`,
-		"ok | * | y":                                   "mine.txt:1: * accepts whatever differs: want the cases",
+		"ok | * | y":                                   "mine.txt:1: * accepts any difference, so it must name its cases",
 		"ok | x | y\n<<<<<<< HEAD\n":                   "mine.txt:2: want STATUS | CAUSE | REASON",
 		"redirect/* slotnode * lenient 2027-01-31 l r": `mine.txt:1: mode "lenient"`,
 	} {

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Set holds one server against several lists, the first that has an entry counts. It is safe for concurrent use.
+// Set applies several lists to one server. The first list with a matching entry wins. It is safe for concurrent use.
 type Set struct {
 	lists                  []*Differences
 	product, version, mode string
@@ -25,9 +25,12 @@ type Set struct {
 	complete map[string]bool
 }
 
-// NewSet makes the set for a server that is played in a mode.
+// NewSet returns the set for a server that runs in a mode.
 func NewSet(lists []*Differences, product, version, mode string, now time.Time) *Set {
-	return &Set{lists: lists, product: product, version: version, mode: mode, modes: []string{mode}, now: now, used: map[use]bool{}, complete: map[string]bool{}}
+	return &Set{
+		lists: lists, product: product, version: version, mode: mode, modes: []string{mode}, now: now,
+		used: map[use]bool{}, complete: map[string]bool{},
+	}
 }
 
 // SetMode continues with the same server in another mode. No case may be running.
@@ -36,8 +39,7 @@ func (s *Set) SetMode(mode string) { s.mode, s.modes = mode, append(s.modes, mod
 // Deprecated: Use [Set.SetMode].
 func (s *Set) Turn(mode string) { s.SetMode(mode) }
 
-// Accept returns why a cause is known that came in a case, and whether the case ends with it. The reason is empty if nothing
-// accepts it.
+// Accept returns why a cause is accepted in a case, or "" if it is not, and whether the case ends with it.
 func (s *Set) Accept(cause, name string) (reason string, ends bool) {
 	return s.AcceptHit(Hit{Cause: cause, Case: name})
 }
@@ -65,7 +67,7 @@ func (s *Set) Ran(name string, complete bool) {
 	s.complete[name] = s.complete[name] || complete
 }
 
-// Skip returns why a case is not played; empty if it is.
+// Skip returns why a case is skipped, or "".
 func (s *Set) Skip(name string) string {
 	h := s.hit("", name)
 	for _, d := range s.lists {
@@ -82,7 +84,7 @@ func (s *Set) hit(cause, name string) Hit {
 	return Hit{Cause: cause, Case: name, Product: s.product, Version: s.version, Mode: s.mode, At: s.now}
 }
 
-// use notes that an entry of a list is of use, and returns its reason with its place.
+// use marks an entry as used, and returns its reason with its file and line.
 func (s *Set) use(d *Differences, u use) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,9 +120,8 @@ func (s *Set) Holds() iter.Seq2[string, Hold] {
 	}
 }
 
-// Stale says of each entry of a list that accepts nothing why: it has expired, is about what nothing accepts, or, in a
-// run that was whole, its cause did not come.
-func (s *Set) Stale(d *Differences, whole bool) []string {
+// Stale describes the entries of a list that accept nothing: expired, for a crash or a hang, or unused. fullRun means that all cases ran.
+func (s *Set) Stale(d *Differences, fullRun bool) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var out []string
@@ -131,16 +132,16 @@ func (s *Set) Stale(d *Differences, whole bool) []string {
 		}
 		var why string
 		switch {
-		case grave(e.Cause):
-			why = "nothing accepts a crash or a hang of the server under test"
+		case fatal(e.Cause):
+			why = "a crash or a hang of the server under test cannot be accepted"
 		case e.Expired(s.now):
 			why = "expired on " + e.Expires.Format(time.DateOnly)
 		case e.Listing != nil && len(e.Listing.Cases) == 0:
 			why = "it lists no case: delete it"
 		case e.Listing != nil:
-			out = append(out, s.staleListed(d, e, whole)...)
+			out = append(out, s.staleListed(d, e, fullRun)...)
 			continue
-		case s.used[use{entry: e}] || !s.wouldShow(e.Case, whole):
+		case s.used[use{entry: e}] || !s.wouldShow(e.Case, fullRun):
 			continue
 		case e.Skips:
 			why = "there is no such case"
@@ -162,15 +163,16 @@ func (s *Set) about(e *Difference) bool {
 }
 
 // wouldShow reports whether the run would have shown a difference in a case, in those of a pattern, or in any if name is empty.
-func (s *Set) wouldShow(name string, whole bool) bool {
+func (s *Set) wouldShow(name string, fullRun bool) bool {
 	if complete, ran := s.complete[listedName(name)]; ran {
 		return complete
 	}
-	return whole && name != Fuzzing && !strings.HasSuffix(name, ".case") // a run of all cases has none of the user's files
+	return fullRun && name != Fuzzing && !strings.HasSuffix(name, ".case") // a run of all cases has none of the user's files
 }
 
 // staleListed names the listed cases and steps of an entry that did not show its cause.
-func (s *Set) staleListed(d *Differences, e *Difference, whole bool) (out []string) {
+func (s *Set) staleListed(d *Differences, e *Difference, fullRun bool) (out []string) {
+	const format = "%s:%d: %s: unused in %s: delete %s if the difference is gone"
 	for i := range e.Listing.Cases {
 		l := &e.Listing.Cases[i]
 		var unused []string
@@ -180,11 +182,11 @@ func (s *Set) staleListed(d *Differences, e *Difference, whole bool) (out []stri
 			}
 		}
 		switch {
-		case !s.wouldShow(l.Case, whole):
+		case !s.wouldShow(l.Case, fullRun):
 		case len(unused) == len(l.Steps) && !s.used[use{e, l, 0}]:
-			out = append(out, fmt.Sprintf("%s:%d: %s: unused in %s: delete the line if the difference is gone", d.File, l.Line, e.Cause, l.Case))
+			out = append(out, fmt.Sprintf(format, d.File, l.Line, e.Cause, l.Case, "the line"))
 		case len(unused) > 0:
-			out = append(out, fmt.Sprintf("%s:%d: %s: unused in %s: delete %s if the difference is gone", d.File, l.Line, e.Cause, l.Case, strings.Join(unused, " ")))
+			out = append(out, fmt.Sprintf(format, d.File, l.Line, e.Cause, l.Case, strings.Join(unused, " ")))
 		}
 	}
 	return out
@@ -201,7 +203,7 @@ func (s *Set) Wide(d *Differences) (lines []int) {
 	return lines
 }
 
-// Unreviewed counts the entries that nobody has read yet.
+// Unreviewed counts the entries that are still marked new.
 func (d *Differences) Unreviewed() (n int) {
 	for i := range d.Entries {
 		if !d.Entries[i].Reviewed {
@@ -211,5 +213,5 @@ func (d *Differences) Unreviewed() (n int) {
 	return n
 }
 
-// Name is the file's name without folder and ending: "valkey-9.1".
+// Name is the file's name without directory and extension: "valkey-9.1".
 func (d *Differences) Name() string { return strings.TrimSuffix(path.Base(d.File), ".txt") }

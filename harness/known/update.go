@@ -13,9 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/textfile"
 )
 
-// Update adds entries to a list on disk, which may not be there yet and then begins with head. What people wrote stays as it
-// is: comments, reasons, order, line ends. An expired entry without a listing is renewed in its place. The file is
-// replaced whole or not at all.
+// Update adds entries to a file, or creates it with head. The user's comments, reasons, order and line endings are kept. An expired entry
+// without a listing is renewed in place. The file is replaced atomically.
 func Update(file, head string, entries []Difference, now time.Time) error {
 	if real, err := filepath.EvalSymlinks(file); err == nil {
 		file = real
@@ -44,7 +43,7 @@ func Update(file, head string, entries []Difference, now time.Time) error {
 	return replace(file, form.Encode(text), mode)
 }
 
-// with is the text of the list with more entries.
+// with returns the text of the list with more entries.
 func (d *Differences) with(text string, entries []Difference, now time.Time) string {
 	lines := strings.SplitAfter(text, "\n")
 	if last := lines[len(lines)-1]; last == "" {
@@ -77,7 +76,7 @@ func (d *Differences) with(text string, entries []Difference, now time.Time) str
 	return strings.Join(lines, "")
 }
 
-// offered reports whether the entry stands there, as a comment or not, whatever its reason.
+// offered reports whether the lines have the entry, with any reason, even as a comment.
 func offered(lines []string, e Difference) bool {
 	e.Offered, e.Reason = false, ""
 	return slices.ContainsFunc(lines, func(l string) bool {
@@ -91,7 +90,7 @@ func replace(file string, data []byte, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name()) // gone already where all went well
+	defer os.Remove(f.Name()) // fails harmlessly after the rename
 	_, err = f.Write(data)
 	if err := errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
 		return err

@@ -101,7 +101,7 @@ omit | ext=shardid | x
 	if n := d.Unreviewed(); n != 1 {
 		t.Errorf("%d are not reviewed", n)
 	}
-	always := "mine.txt:4: divergence OLD: nil: expired on 2027-01-31\nmine.txt:6: target-crash signal N: nothing accepts a crash or a hang of the server under test"
+	always := "mine.txt:4: divergence OLD: nil: expired on 2027-01-31\nmine.txt:6: target-crash signal N: a crash or a hang of the server under test cannot be accepted"
 	if got := strings.Join(s.Stale(d, false), "\n"); got != always {
 		t.Errorf("stale in a part of a run:\n%s", got)
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The first lists of accepted cases had a line format of their own, which [Read] still takes.
+// The first release had its own line format, which [Read] still accepts.
 
 // Entry is one accepted case.
 //
@@ -19,7 +19,7 @@ type Entry struct {
 	Line    int    // in the file, 1-based
 	Pattern string // path glob of cases: "redirect/*"
 	Product string // of the target: "redis", "valkey", "slotnode"
-	Version string // prefix of the target's version in whole numbers, "8.0"; "*" is any
+	Version string // a prefix of the version's components, such as "8.0"; "*" matches any
 	Mode    string // strict, hardened or "*"
 	Expires time.Time
 	Link    string // where the decision is recorded
@@ -39,7 +39,7 @@ type List struct {
 //
 //	PATTERN PRODUCT VERSION MODE EXPIRES LINK REASON...
 //
-// Every mistake is reported, with file and line.
+// Every error is reported with its file and line.
 //
 // Deprecated: use [Read], which takes such lines too.
 func Parse(file string, text []byte) (*List, error) {
@@ -116,16 +116,15 @@ func (e *Entry) covers(name string) bool {
 	return ok
 }
 
-// Outcome is what a case came to, as far as the list is concerned.
+// Outcome is the result of a case, as far as the list is concerned.
 type Outcome struct {
 	Name     string
 	Diverged bool // it failed, known or not
 }
 
-// Stale returns one error an entry of the list that the run has proved wrong.
-// whole says that the run had every case: only then can an entry be said to match
-// nothing. now is compared with the expiry.
-func (l *List) Stale(outcomes []Outcome, product, version, mode string, whole bool, now time.Time) []error {
+// Stale returns an error for each entry that has expired at now, or that the run shows to be unneeded. Only a full run can show that an
+// entry matches no case.
+func (l *List) Stale(outcomes []Outcome, product, version, mode string, fullRun bool, now time.Time) []error {
 	var errs []error
 	for i := range l.Entries {
 		e := &l.Entries[i]
@@ -146,7 +145,7 @@ func (l *List) Stale(outcomes []Outcome, product, version, mode string, whole bo
 			}
 		}
 		switch {
-		case matched == 0 && whole:
+		case matched == 0 && fullRun:
 			errs = append(errs, fmt.Errorf("%s: matches no case", at))
 		case matched > 0 && diverged == 0:
 			errs = append(errs, fmt.Errorf("%s: every case it matches passes now: delete the entry", at))

@@ -1,8 +1,7 @@
-// Package liar passes on what a server says and changes some of it on the way: a fault of a server whose source nobody
-// changes. It stands on the connections of the harness, those of clients and those of puppets; what nodes tell one another
-// does not pass here.
+// Package liar injects faults into a server's traffic, so it needs none of the server's source code. It wraps the harness's connections,
+// those of clients and of puppets. Traffic between nodes does not pass through it.
 //
-// It changes whole replies and whole packets. It makes, drops and reorders none, and does not know what is right.
+// It rewrites complete replies and packets. It never adds, drops or reorders one.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package liar
@@ -20,35 +19,38 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Lie says what is changed: replies, or packets.
-type Lie struct {
-	// Command is how a command begins whose reply is changed, in capitals: "CLUSTER SLOTS". Empty is any.
+// Deprecated: Use [Fault].
+type Lie = Fault
+
+// Fault is a change to either replies or packets.
+type Fault struct {
+	// Command is the prefix, in upper case, of the commands whose replies change: "CLUSTER SLOTS". Empty matches any.
 	Command string
-	// Reply is looked for in the bytes of a reply, and With put in the place of all that it matches, as in
-	// [regexp.Regexp.ReplaceAll].
+	// Reply and With are the arguments of [regexp.Regexp.ReplaceAll] on the bytes of a reply.
 	Reply *regexp.Regexp
 	With  string
 
-	// Packet is the type of packets that are changed, "PONG"; empty is any. Set are the header's new values, "configEpoch=0".
+	// Packet is the type of the packets that change, such as "PONG"; empty matches any. Set has new values of header fields:
+	// "configEpoch=0".
 	Packet string
 	Set    []string
 
-	// Also is a further lie on the same connections. It may be nil.
-	Also *Lie
+	// Also is another fault on the same connections. It may be nil.
+	Also *Fault
 }
 
-// Check says what is wrong with a lie.
-func (l *Lie) Check() error {
+// Check reports an error if the fault is not valid.
+func (l *Fault) Check() error {
 	switch {
 	case (l.Reply == nil) == (len(l.Set) == 0):
-		return errors.New("a lie changes either replies or packets")
+		return errors.New("a fault must change either replies or packets")
 	case l.Packet != "" && l.Reply != nil, l.Command != "" && l.Reply == nil:
-		return errors.New("a lie about replies names a command, one about packets a type")
+		return errors.New("Command needs Reply, and Packet needs Set")
 	}
 	return l.set(new(bus.Header))
 }
 
-func (l *Lie) set(h *bus.Header) error {
+func (l *Fault) set(h *bus.Header) error {
 	for _, word := range l.Set {
 		key, value, _ := strings.Cut(word, "=")
 		if known, err := bus.SetHeader(h, key, value); err != nil {
@@ -60,42 +62,42 @@ func (l *Lie) set(h *bus.Header) error {
 	return nil
 }
 
-// Client returns a client's connection on which the lie is told.
-func (l *Lie) Client(c net.Conn) net.Conn {
+// Client wraps a client's connection. A nil fault returns c.
+func (l *Fault) Client(c net.Conn) net.Conn {
 	if l == nil {
 		return c
 	}
 	if c = l.Also.Client(c); l.Reply == nil {
 		return c
 	}
-	return &client{told: told{Conn: c}, lie: l}
+	return &client{rewriter: rewriter{Conn: c}, fault: l}
 }
 
-// Peer returns the connection of a cluster peer on which the lie is told.
-func (l *Lie) Peer(c net.Conn) net.Conn {
+// Peer wraps a cluster-bus connection. A nil fault returns c.
+func (l *Fault) Peer(c net.Conn) net.Conn {
 	if l == nil {
 		return c
 	}
 	if c = l.Also.Peer(c); len(l.Set) == 0 {
 		return c
 	}
-	return &peer{told{Conn: c}, l}
+	return &peer{rewriter{Conn: c}, l}
 }
 
-// told is a connection whose bytes are changed as soon as there is a whole piece of them.
-type told struct {
+// rewriter is a connection that changes each message as soon as it is complete.
+type rewriter struct {
 	net.Conn
 	buf []byte // for reading
-	in  []byte // not yet whole
+	in  []byte // incomplete
 	out []byte // changed, not yet read
-	err error  // behind out
+	err error  // returned once out is empty
 }
 
 // NetConn returns the connection underneath.
-func (t *told) NetConn() net.Conn { return t.Conn }
+func (t *rewriter) NetConn() net.Conn { return t.Conn }
 
-// read fills p. next returns the first piece of in as it is to be told, and its length in in; 0: there is no whole one.
-func (t *told) read(p []byte, next func(in []byte) (piece []byte, n int)) (int, error) {
+// read fills p. next returns the first message of in, rewritten, and its original length, which is 0 if it is incomplete.
+func (t *rewriter) read(p []byte, next func(in []byte) (piece []byte, n int)) (int, error) {
 	if t.buf == nil {
 		t.buf = make([]byte, 4<<10)
 	}
@@ -103,7 +105,7 @@ func (t *told) read(p []byte, next func(in []byte) (piece []byte, n int)) (int, 
 	for len(t.out) == 0 {
 		if t.err != nil {
 			err := t.err
-			if ne := net.Error(nil); errors.As(err, &ne) && ne.Timeout() {
+			if isTimeout(err) {
 				t.err = nil // more may come
 			}
 			return 0, err
@@ -132,15 +134,15 @@ func isTimeout(err error) bool {
 }
 
 type client struct {
-	told
-	lie *Lie
+	rewriter
+	fault *Fault
 
-	mu    sync.Mutex
-	sent  []byte   // commands, not yet whole
-	asked []string // commands without an answer yet
+	mu      sync.Mutex
+	sent    []byte   // commands, incomplete
+	pending []string // commands without an answer yet
 }
 
-// Write notes what is asked.
+// Write remembers the commands, to match them with their replies.
 func (c *client) Write(p []byte) (int, error) {
 	c.mu.Lock()
 	c.sent = append(c.sent, p...)
@@ -153,7 +155,7 @@ func (c *client) Write(p []byte) (int, error) {
 		for _, e := range v.Elems {
 			words = append(words, strings.ToUpper(string(e.Str)))
 		}
-		c.asked = append(c.asked, strings.Join(words, " "))
+		c.pending = append(c.pending, strings.Join(words, " "))
 		c.sent = c.sent[n:]
 	}
 	c.mu.Unlock()
@@ -166,7 +168,7 @@ func (c *client) Read(p []byte) (int, error) {
 		switch {
 		case errors.Is(err, resp.ErrIncomplete):
 			return nil, 0
-		case err != nil: // no RESP: that is for the harness to say
+		case err != nil: // the harness reports it
 			return in, len(in)
 		}
 		reply := in[:n]
@@ -175,12 +177,12 @@ func (c *client) Read(p []byte) (int, error) {
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		asked := ""
-		if len(c.asked) > 0 {
-			asked, c.asked = c.asked[0], c.asked[1:]
+		pending := ""
+		if len(c.pending) > 0 {
+			pending, c.pending = c.pending[0], c.pending[1:]
 		}
-		if strings.HasPrefix(asked, c.lie.Command) {
-			reply = resized(c.lie.Reply.ReplaceAll(reply, []byte(c.lie.With)))
+		if strings.HasPrefix(pending, c.fault.Command) {
+			reply = resized(c.fault.Reply.ReplaceAll(reply, []byte(c.fault.With)))
 		}
 		return reply, n
 	})
@@ -199,8 +201,8 @@ func resized(reply []byte) []byte {
 }
 
 type peer struct {
-	told
-	lie *Lie
+	rewriter
+	fault *Fault
 }
 
 func (c *peer) Read(p []byte) (int, error) {
@@ -210,17 +212,17 @@ func (c *peer) Read(p []byte) (int, error) {
 		}
 		n, err := bus.FrameLen(in)
 		switch {
-		case err != nil: // no packet: that is for the harness to say
+		case err != nil: // the harness reports it
 			return in, len(in)
 		case n > len(in):
 			return nil, 0
 		}
 		frame := in[:n]
 		pkt, err := bus.Parse(frame)
-		if err != nil || c.lie.Packet != "" && pkt.Type.String() != c.lie.Packet {
+		if err != nil || c.fault.Packet != "" && pkt.Type.String() != c.fault.Packet {
 			return frame, n
 		}
-		if err := c.lie.set(&pkt.Header); err != nil {
+		if err := c.fault.set(&pkt.Header); err != nil {
 			panic(err) // Check has read it
 		}
 		return pkt.Append(nil), n

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// piped returns both ends of a connection, the first with the lie.
+// piped returns both ends of a connection, the first with the fault.
 func piped(t *testing.T, wrap func(net.Conn) net.Conn) (told, server net.Conn) {
 	t.Helper()
 	a, b := net.Pipe()
@@ -37,7 +37,7 @@ func say(c net.Conn, text []byte) {
 }
 
 func TestClient(t *testing.T) {
-	l := &Lie{Command: "CLUSTER INFO", Reply: regexp.MustCompile(`state:fail`), With: "state:ok"}
+	l := &Fault{Command: "CLUSTER INFO", Reply: regexp.MustCompile(`state:fail`), With: "state:ok"}
 	told, server := piped(t, l.Client)
 	go io.Copy(io.Discard, server)
 	for _, words := range [][]string{{"CLUSTER", "NODES"}, {"cluster", "info"}, {"PING"}} {
@@ -58,7 +58,7 @@ func TestPeer(t *testing.T) {
 		p := &bus.Packet{Header: bus.Header{Type: typ, CurrentEpoch: epoch}, Body: new(bus.Ping)}
 		return p.Seal().Append(nil)
 	}
-	l := &Lie{Packet: "PONG", Set: []string{"currentEpoch=0"}}
+	l := &Fault{Packet: "PONG", Set: []string{"currentEpoch=0"}}
 	told, server := piped(t, l.Peer)
 	go say(server, append(append(frame(bus.TypePing, 7), frame(bus.TypePong, 7)...), "no packet"...))
 	got, err := io.ReadAll(told)
@@ -70,7 +70,7 @@ func TestPeer(t *testing.T) {
 
 // A reader that gives up for a moment misses nothing.
 func TestTimeout(t *testing.T) {
-	l := &Lie{Reply: regexp.MustCompile(`a`), With: "b"}
+	l := &Fault{Reply: regexp.MustCompile(`a`), With: "b"}
 	told, server := piped(t, l.Client)
 	go func() {
 		_, _ = server.Write([]byte("+a"))
@@ -92,9 +92,9 @@ func TestTimeout(t *testing.T) {
 }
 
 func TestCheck(t *testing.T) {
-	for want, l := range map[string]Lie{
-		"a lie changes either replies or packets":                       {},
-		"a lie about replies names a command, one about packets a type": {Command: "GET", Set: []string{"ver=2"}},
+	for want, l := range map[string]Fault{
+		"a fault must change either replies or packets":                       {},
+		"Command needs Reply, and Packet needs Set": {Command: "GET", Set: []string{"ver=2"}},
 		`a packet has no field "version"`:                               {Set: []string{"version=2"}},
 		`ver=x: "x" is not a number of 16 bits`:                         {Set: []string{"ver=x"}},
 	} {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/causekey"
 )
 
 // refusal is an answer that says why a command is refused: "-MOVED". ERR may be anything.
@@ -15,13 +16,12 @@ var refusal = regexp.MustCompile(`^-([A-Z]+)\b`)
 // sameFault is equal for causes that are most likely one fault of the server, which shows in many commands: an answer such as
 // MOVED that comes, or does not, or comes in the place of another. Empty: the cause stands for itself.
 func sameFault(e *evidence.CauseEntry) (fault, command string) {
-	what, class, _ := strings.Cut(strings.TrimPrefix(e.Cause, "divergence "), ": ")
-	got, want, ok := strings.Cut(class, ", not ")
-	if e.Kind != "divergence" || !ok {
+	k := causekey.Parse(e.Cause)
+	if e.Kind != "divergence" || k.Want == "" {
 		return "", ""
 	}
 	specific := false
-	for _, answer := range []*string{&got, &want} {
+	for _, answer := range []*string{&k.Got, &k.Want} {
 		if m := refusal.FindStringSubmatch(*answer); m == nil {
 			*answer = "*" // a value: commands have each their own
 		} else if m[1] != "ERR" {
@@ -31,7 +31,11 @@ func sameFault(e *evidence.CauseEntry) (fault, command string) {
 	if !specific {
 		return "", ""
 	}
-	return got + ", not " + want, what
+	if k.Want == "*" {
+		k.After = ""
+	}
+	command, k.Subject = k.Subject, ""
+	return k.String(), command
 }
 
 // join makes one finding of those that are one fault. The first stands for all.

@@ -23,7 +23,7 @@ type node struct {
 	front    netip.AddrPort // the address of its relay; invalid if it has none
 	names    *names         // shared with its side
 	trace    *trace
-	injected *liar.Lie // the fault injected into its replies, or nil
+	injected *liar.Fault // the fault injected into its replies, or nil
 	conns    map[string]*client.Conn
 	probe    *client.Conn // the harness's own, for invariants; nil until first used
 	down     bool         // a step killed it, or it may exit by itself

@@ -73,7 +73,7 @@ func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Dr
 	if id := server.Identity(); id.How == oracle.Recorded || isBundled(id) {
 		return fmt.Errorf("cannot record answers from %s; use a live server other than the bundled node", id)
 	}
-	results := RunAll(ctx, cases, Config{Oracle: server, Target: server, Seed: seed, Mode: "strict", Again: &suite.Again{Plays: 2}}, parallel, Events{})
+	results := RunAll(ctx, cases, Config{Oracle: server, Target: server, Seed: seed, Mode: "strict", Again: &suite.Retry{Plays: 2}}, parallel, Events{})
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

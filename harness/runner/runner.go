@@ -72,11 +72,11 @@ type Config struct {
 	// fail. It finds races in cases, not in servers.
 	Lag time.Duration
 	// Lie injects a fault into what the target's nodes send to clients and puppets. It may be nil.
-	Lie *liar.Lie
+	Lie *liar.Fault
 	// SkipEnd skips the end-of-case invariants, which restart every node.
 	SkipEnd bool
 	// Again configures how RunAll retries the cases that did not pass. If it is nil, there are no retries.
-	Again *suite.Again
+	Again *suite.Retry
 	// FailFast stops RunAll at the first failure that reproduces, or at the first failure if there are no retries.
 	FailFast bool
 	// Probed is what is known about the target. If it is nil, the target is taken to have everything, and set-up steps are like any other.

@@ -43,7 +43,7 @@ type side struct {
 	// hardened is set if the driver's own nodes run in hardened mode.
 	hardened bool
 	proven   *Proven
-	injected *liar.Lie // the fault injected into the nodes' output, or nil
+	injected *liar.Fault // the fault injected into the nodes' output, or nil
 	trace    *trace
 	// These belong to the current step.
 	turn   *turn

@@ -7,8 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/choose"
 )
 
-// answersOf returns the set of answers of an oracle: the one that was asked for, or the one that the tool brings for the
-// server that runs; nil for real Redis 8.6, whose answers the cases have.
+// answersOf returns the set of answers that the oracle names, or the built-in set for its version. It returns nil for Redis 8.6, whose
+// answers are in the cases.
 func answersOf(c *choose.Choice) (*witness.Set, error) {
 	if c.Recorded() {
 		if c.Spec.Set == "" {
@@ -19,7 +19,7 @@ func answersOf(c *choose.Choice) (*witness.Set, error) {
 	return witness.Of(c.Identity)
 }
 
-// Lay puts the answers of the oracle into the cases.
+// Lay returns the cases with the oracle's answers as their expected blocks.
 func (s *Sides) Lay(list []*scenario.Case) []*scenario.Case {
 	if s.Set == nil {
 		return list
@@ -31,7 +31,7 @@ func (s *Sides) Lay(list []*scenario.Case) []*scenario.Case {
 	return out
 }
 
-// Recorded is the server whose answers stand in for an oracle.
+// Recorded names the server whose answers are used if there is no live oracle.
 func (s *Sides) Recorded() string {
 	if s.Set != nil {
 		return s.Set.Server

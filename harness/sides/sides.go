@@ -1,4 +1,4 @@
-// Package sides opens the two servers of a run as its flags name them.
+// Package sides opens the oracle and the target that the flags of a run name.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package sides
@@ -18,30 +18,29 @@ import (
 const (
 	DefaultOracle = "auto"
 	DefaultTarget = "bundled"
-	DefaultPace   = 10 // where the recording is the oracle
+	DefaultPace   = 10 // applies if the oracle is the recording
 )
 
 // Options are the flags that name the sides.
 type Options struct {
 	Oracle, Target string
 	Control        bool // the target is a second instance of the oracle
-	Pace           int  // of the target's clock; 0: what suits
+	Pace           int  // how many times as fast as real time the target's clock runs; 0 picks a default
 	Progress       func(string)
 }
 
 // Sides are the drivers of a run.
 type Sides struct {
-	Oracle oracle.Driver // nil: the recording stands in
+	Oracle oracle.Driver // nil if the recording is the oracle
 	Target oracle.Driver
-	// Reference is who gives the right answers, live or recorded; Why says how it was chosen.
+	// Reference identifies the oracle, live or recorded. Why explains how it was chosen.
 	Reference oracle.Identity
 	Why       []string
-	Pace      int          // of the target's clock while a step waits
-	Set       *witness.Set // what the oracle answers where it is another server than the cases were recorded from; nil: as they say
+	Pace      int          // how many times as fast as real time the target's clock runs while a step waits
+	Set       *witness.Set // the oracle's answers if it is not the server that the cases were recorded from; otherwise nil
 }
 
-// Open starts what the flags name. In a control run the target is the oracle's
-// driver once more: its nodes are other instances of the same server.
+// Open opens both sides. In a control run they share one driver, which starts separate nodes for each.
 func Open(ctx context.Context, o Options) (*Sides, error) {
 	chosen, err := OpenSpec(ctx, "--oracle", o.Oracle, o.Progress)
 	if err != nil {
@@ -68,7 +67,8 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 		out.Pace = DefaultPace
 	case o.Pace > 1:
 		if out.Oracle != nil || o.Target != DefaultTarget {
-			return nil, errors.Join(fmt.Errorf("--pace %d: only the bundled node's clock can be another than the wall's, and real Redis beside it would fall behind: want --oracle recorded and --target %s", o.Pace, DefaultTarget), out.Close())
+			err := fmt.Errorf("--pace %d needs --oracle recorded and --target %s: no other server's clock can run fast", o.Pace, DefaultTarget)
+			return nil, errors.Join(err, out.Close())
 		}
 		out.Pace = o.Pace
 	}
@@ -83,7 +83,7 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 	return out, nil
 }
 
-// Close ends what was opened.
+// Close stops the servers of both sides.
 func (s *Sides) Close() error {
 	var errs []error
 	if s.Oracle != nil {
@@ -95,7 +95,7 @@ func (s *Sides) Close() error {
 	return errors.Join(errs...)
 }
 
-// Headline says in one line who is compared. Where a recording stands in for a server that was wanted, it says why.
+// Headline names the two sides in one line, and says why if the recording replaces the oracle that was wanted.
 func (s *Sides) Headline(wanted string) string {
 	how := func(id oracle.Identity) string {
 		if id.How == oracle.Bundled {
@@ -118,14 +118,15 @@ func (s *Sides) Fallback(wanted string) string {
 	if s.Oracle != nil || wanted != DefaultOracle {
 		return ""
 	}
-	return "no Redis could run here, so the recorded answers were used; `slotdiff oracle get auto` says why, and --oracle process makes this an error"
+	return "no Redis could run here, so the recorded answers were used; " +
+		"`slotdiff oracle get auto` says why, and --oracle process makes this an error"
 }
 
 // Details says how the servers were chosen and what exactly they are.
 func (s *Sides) Details() string {
 	text := fmt.Sprintf("oracle %s\ntarget %s", strings.Join(s.Why, "\n       "), s.Target.Identity())
 	if s.Pace > 1 {
-		text += fmt.Sprintf("\nclock  of the target up to %d times as fast as the wall's while a step waits", s.Pace)
+		text += fmt.Sprintf("\nclock  of the target up to %d times as fast as real time while a step waits", s.Pace)
 	}
 	return text
 }

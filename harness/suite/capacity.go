@@ -10,15 +10,14 @@ import (
 
 // Drivers start the servers of a suite.
 type Drivers struct {
-	Oracle oracle.Driver // nil: the recording stands in
-	Target oracle.Driver // nil: the oracle is recorded
+	Oracle oracle.Driver // nil if the recording is the oracle
+	Target oracle.Driver // nil while cases are recorded
 }
 
-// capacity hands out the nodes of a driver that has only so many (oracle.Limited).
-// A case takes all that it will start before it begins, so that no two cases wait
-// for each other's.
+// capacity hands out the nodes of a driver that has a fixed number of them (oracle.Limited). A case takes all of its nodes before it
+// begins, so cases cannot deadlock.
 type capacity struct {
-	turn   chan struct{} // holds one token: who takes nodes takes them alone
+	turn   chan struct{} // holds one token, so that one case at a time takes nodes
 	tokens chan struct{} // one for each node that is free
 }
 
@@ -41,12 +40,12 @@ func newCapacities(d Drivers) capacities {
 	return all
 }
 
-// take waits until a case has what it will start, and returns what gives it back. A
-// case that needs more than there is takes nothing: it will be skipped.
-func (all capacities) take(ctx context.Context, c *scenario.Case) (give func()) {
-	var gives []func()
-	give = func() {
-		for _, g := range gives {
+// take waits until a case has all of its nodes, and returns the function that releases them. A case that needs more than there are takes
+// none, because it will be skipped.
+func (all capacities) take(ctx context.Context, c *scenario.Case) (release func()) {
+	var releases []func()
+	release = func() {
+		for _, g := range releases {
 			g()
 		}
 	}
@@ -58,21 +57,21 @@ func (all capacities) take(ctx context.Context, c *scenario.Case) (give func()) 
 		select {
 		case <-pool.turn:
 		case <-ctx.Done():
-			return give
+			return release
 		}
 		for range n {
 			select {
 			case <-pool.tokens:
-				gives = append(gives, func() { pool.tokens <- struct{}{} })
+				releases = append(releases, func() { pool.tokens <- struct{}{} })
 			case <-ctx.Done():
 			}
 		}
 		pool.turn <- struct{}{}
 	}
-	return give
+	return release
 }
 
-// limited lists the drivers that are, each once.
+// limited returns the drivers that are limited, without duplicates.
 func (d Drivers) limited() []oracle.Limited {
 	var out []oracle.Limited
 	for _, driver := range []oracle.Driver{d.Oracle, d.Target} {
@@ -83,8 +82,7 @@ func (d Drivers) limited() []oracle.Limited {
 	return out
 }
 
-// nodesOf is how many nodes of one driver a case has at once: on both sides, where the
-// driver serves both.
+// nodesOf counts the nodes that a case takes from one driver, which may serve both sides.
 func (d Drivers) nodesOf(c *scenario.Case, l oracle.Limited) int {
 	nodes := 0
 	count := func(driver oracle.Driver) {

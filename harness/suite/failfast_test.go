@@ -10,17 +10,17 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// The first failure ends a suite that is to fail fast, but not one that does not come again.
+// The first failure ends a suite that is to fail fast, but not one that does not reproduce.
 func TestFailFast(t *testing.T) {
 	for _, tc := range []struct {
 		what  string
 		lives []map[string]string
-		again *suite.Again
+		again *suite.Retry
 		want  []verdict.Verdict
 	}{
-		{"it comes again", []map[string]string{good, wrong}, &suite.Again{Plays: 3}, []verdict.Verdict{verdict.Pass, verdict.Fail, ""}},
-		{"it does not", []map[string]string{good, wrong, good}, &suite.Again{Plays: 3}, []verdict.Verdict{verdict.Pass, verdict.Pass, verdict.Pass}},
-		{"nothing is played again", []map[string]string{good, wrong, good}, nil, []verdict.Verdict{verdict.Pass, verdict.Fail, ""}},
+		{"it reproduces", []map[string]string{good, wrong}, &suite.Retry{Plays: 3}, []verdict.Verdict{verdict.Pass, verdict.Fail, ""}},
+		{"it does not", []map[string]string{good, wrong, good}, &suite.Retry{Plays: 3}, []verdict.Verdict{verdict.Pass, verdict.Pass, verdict.Pass}},
+		{"nothing is retried", []map[string]string{good, wrong, good}, nil, []verdict.Verdict{verdict.Pass, verdict.Fail, ""}},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			var cases []*scenario.Case

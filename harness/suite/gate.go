@@ -5,14 +5,13 @@ import (
 	"runtime"
 )
 
-// Gate bounds how many servers start at once over all cases of a suite. Starting is
-// what needs the processor; without a bound the starts of many cases starve the
-// servers that others are waiting for. A nil Gate lets all through.
+// Gate limits how many servers start at once, across all cases. Starting is CPU-heavy, and many starts would starve the servers that are
+// running. A nil Gate has no limit.
 type Gate chan struct{}
 
 func newGate() Gate { return make(Gate, 2*runtime.NumCPU()) }
 
-// Enter waits for room to start a server, or returns ctx's error. Who has entered calls Leave.
+// Enter waits for a turn to start a server, or returns ctx's error. After it succeeds, the caller must call Leave.
 func (g Gate) Enter(ctx context.Context) error {
 	if g == nil {
 		return nil
@@ -25,7 +24,7 @@ func (g Gate) Enter(ctx context.Context) error {
 	}
 }
 
-// Leave gives the room back.
+// Leave ends the turn.
 func (g Gate) Leave() {
 	if g != nil {
 		<-g

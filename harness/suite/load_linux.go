@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// runnableTasks is how many tasks of the machine have a processor or wait for one; 0 where it does not say.
+// runnableTasks returns how many tasks are running or waiting for a CPU, or 0 if that is unknown.
 func runnableTasks() int {
 	b, _ := os.ReadFile("/proc/loadavg") // 0.20 0.18 0.12 3/80 11206
 	if f := strings.Fields(string(b)); len(f) > 3 {

@@ -8,9 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// LongestFirst gives the indexes of cases in an order so that those that take long do not begin last: by their
-// deadlines, and where these are equal by what they wait for. The order is stable: equal
-// runs begin equally.
+// LongestFirst returns the indexes of the cases, ordered by deadline and then by [Waits], both descending. The sort is stable.
 func LongestFirst(cases []*scenario.Case) []int {
 	order := make([]int, len(cases))
 	for i := range order {
@@ -26,12 +24,10 @@ func LongestFirst(cases []*scenario.Case) []int {
 	return order
 }
 
-// writableDelay is how long a master that starts stays down (cluster_legacy.c:
-// CLUSTER_WRITABLE_DELAY), which most cases that ask for its state wait for.
+// writableDelay is how long a master stays down after it starts (CLUSTER_WRITABLE_DELAY in cluster_legacy.c).
 const writableDelay = 2 * time.Second
 
-// Waits is about how long a case waits for the nodes' delays: what it holds still for,
-// and the first time that a cluster is up.
+// Waits estimates how long a case waits for timers: its holds, and the first time that its cluster comes up.
 func Waits(c *scenario.Case) (d time.Duration) {
 	up := time.Duration(0)
 	for _, st := range c.Steps() {

@@ -9,26 +9,27 @@ import (
 	"time"
 )
 
-// pressure is how busy this machine is. Cases begin one after another while it is high, since their servers would not keep the
-// delays that the cases are about; those in progress go on.
+// pressure measures how busy the machine is. While it is high no further case begins, because its servers would miss the timing that cases
+// test.
 type pressure struct {
-	late     atomic.Int64 // nanoseconds by which this machine wakes those who sleep, the worst of the last moments
-	runnable atomic.Int64 // thousandths of a task that has a processor or waits for one, on average over the last moments
+	late     atomic.Int64 // the recent worst lateness of a timer, in nanoseconds
+	runnable atomic.Int64 // the moving average of runnable tasks, times 1000
 	running  atomic.Int64 // cases in progress
-	turn     sync.Mutex   // of the case that begins next
+	turn     sync.Mutex   // is held by the case that begins next
 	starts   Gate
 }
 
 const (
 	pressureTick = 10 * time.Millisecond
-	// tolerable is a fraction of the shortest delays that cases are about, half a second.
+	// tolerable is a fraction of the shortest delay that cases test, which is half a second.
 	tolerable = 100 * time.Millisecond
-	// crowd is how many tasks may share a processor. Each waits for the others whenever it wakes; what many servers at
-	// work lack is seen here first, since the kernel favours those who sleep much, such as the one who measures.
+	// crowd is how many runnable tasks one CPU may have. This shows overload before timers do, because the kernel favors tasks that sleep
+	// a lot, like the one that measures.
 	crowd = 12
-	// stagger is the time from one case to the next, in which the first gets to its first start. Else all that wait would begin at once.
+	// stagger is the time between two cases, in which the first reaches its first start. Without it, all waiting cases would begin at
+	// once.
 	stagger = time.Millisecond
-	// halfLife is how long a moment counts.
+	// halfLife is the decay of both measurements.
 	halfLife = 300 * time.Millisecond
 )
 
@@ -48,14 +49,14 @@ func (p *pressure) watch(ctx context.Context) {
 	}
 }
 
-// note takes a lateness and a number of tasks. What was before counts the less the longer, elapsed, it is ago.
+// note adds a sample that was taken elapsed after the last one.
 func (p *pressure) note(late time.Duration, runnable int, elapsed time.Duration) {
 	old := math.Exp2(-float64(elapsed) / float64(halfLife))
 	p.late.Store(int64(max(late, time.Duration(float64(p.late.Load())*old))))
 	p.runnable.Store(int64(float64(p.runnable.Load())*old + 1000*float64(runnable)*(1-old)))
 }
 
-// high reports whether one more case would do harm. One that could not start its first server yet gains nothing by beginning.
+// high reports whether another case would overload the machine, or could not start its first server anyway.
 func (p *pressure) high() bool {
 	return time.Duration(p.late.Load()) > tolerable || p.runnable.Load() > int64(1000*crowd*runtime.NumCPU()) || p.starts.full()
 }

@@ -2,69 +2,171 @@ package suite_test
 
 import (
 	"context"
-	"sync/atomic"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
 	"testing"
-	"time"
 
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
-// Retries run alone until one reproduces, then together. Each cause is confirmed on its quickest case.
-func TestRetriesShareTheMachineOnceTheSuiteHasFailed(t *testing.T) {
-	const causes = 4
-	var cases []*scenario.Case
-	index := map[*scenario.Case]int{}
-	for i := range 40 {
-		cases = append(cases, parseCase(t, setGet))
-		index[cases[i]] = i
+// moody starts servers of which each has answers of its own, by the order of their starts; the last ones go on.
+type moody struct {
+	*faketest.Driver
+	mu     sync.Mutex
+	lives  []map[string]string
+	starts int
+}
+
+func (d *moody) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	d.mu.Lock()
+	life := faketest.New(d.lives[min(d.starts, len(d.lives)-1)])
+	if spec.Files == nil { // else it proves a nodes.conf
+		d.starts++
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	var retried atomic.Int32
-	allBegun := make(chan struct{})
-	results := suite.Run(ctx, cases, suite.Config{
-		Parallel: 8,
-		Again:    &suite.Again{Plays: 3, Cause: func(c *scenario.Case, _ *verdict.Result) string { return string(rune('a' + index[c]%causes)) }},
-		Play: func(ctx context.Context, c *scenario.Case, _ suite.Gate, retry bool) *verdict.Result {
-			res := &verdict.Result{Verdict: verdict.Fail, Duration: time.Duration(100 - index[c])}
-			if !retry {
-				return res
-			}
-			switch retried.Add(1) {
-			case 1:
-			case causes:
-				close(allBegun)
-			default:
-				select {
-				case <-allBegun:
-				case <-ctx.Done():
-					t.Error("the retries after the first did not run together")
-				}
-			}
-			return res
+	d.mu.Unlock()
+	return life.Start(ctx, spec)
+}
+
+func newMoody(t *testing.T, lives ...map[string]string) *moody {
+	return &moody{Driver: faketest.New(nil), lives: lives}
+}
+
+var (
+	good    map[string]string
+	wrong   = map[string]string{"GET FOO": "$3\r\nbaz\r\n"}
+	crashes = map[string]string{"GET FOO": "die"}
+)
+
+func TestRetry(t *testing.T) {
+	for _, tc := range []struct {
+		what   string
+		lives  []map[string]string
+		want   verdict.Verdict
+		again  string // "" for a case that was played once
+		flaky  string
+		starts int
+	}{
+		{what: "a pass is not retried", lives: []map[string]string{good}, want: verdict.Pass, starts: 1},
+		{
+			what: "a difference that does not reproduce", lives: []map[string]string{wrong, good}, want: verdict.Pass, again: "0 of 3", starts: 4,
+			flaky: `fail: line 19: target says "\"baz\"", not "\"bar\""; reproduced in 0 of 3 retries`,
 		},
-	})
-	for i, r := range results {
-		if quickest := i >= len(cases)-causes; (r.Again != nil) != quickest {
-			t.Errorf("case %d: retries %v", i, r.Again)
-		}
+		{what: "one that reproduces at once", lives: []map[string]string{wrong}, want: verdict.Fail, again: "1 of 1", starts: 2},
+		{what: "one that comes and goes", lives: []map[string]string{wrong, good, wrong}, want: verdict.Fail, again: "1 of 2", starts: 3},
+		{what: "a crash of the target stands", lives: []map[string]string{crashes, good}, want: verdict.Fail, again: "0 of 3", starts: 4},
+		{what: "a crash after a difference", lives: []map[string]string{wrong, crashes}, want: verdict.Fail, again: "1 of 1", starts: 2},
+	} {
+		t.Run(tc.what, func(t *testing.T) {
+			d := newMoody(t, tc.lives...)
+			var told []string
+			ev := runner.Events{
+				Doubted:  func(_ *scenario.Case, r *verdict.Result) { told = append(told, "doubted "+string(r.Verdict)) },
+				Finished: func(_ *scenario.Case, r *verdict.Result) { told = append(told, "finished "+string(r.Verdict)) },
+			}
+			cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3}}
+			r := runner.RunAll(t.Context(), []*scenario.Case{parseCase(t, setGet)}, cfg, 1, ev)[0]
+			again := ""
+			if r.Again != nil {
+				again = r.Again.String()
+			}
+			if r.Verdict != tc.want || again != tc.again || r.Flaky() != tc.flaky || d.starts != tc.starts {
+				t.Errorf("%s, again %q, flaky %q, %d starts; want %s, %q, %q, %d", r.Verdict, again, r.Flaky(), d.starts, tc.want, tc.again, tc.flaky, tc.starts)
+			}
+			want := []string{"finished " + string(tc.want)}
+			if tc.again != "" {
+				want = append([]string{"doubted fail"}, want...)
+			}
+			if !slices.Equal(told, want) {
+				t.Errorf("told %q, want %q", told, want)
+			}
+		})
 	}
 }
 
-// A retry in which only the oracle goes wrong does not confirm a failure of the target.
-func TestInconclusiveRetryConfirmsNothing(t *testing.T) {
-	results := suite.Run(t.Context(), []*scenario.Case{parseCase(t, setGet)}, suite.Config{
-		Again: &suite.Again{Plays: 3},
-		Play: func(_ context.Context, _ *scenario.Case, _ suite.Gate, retry bool) *verdict.Result {
-			if retry {
-				return &verdict.Result{Verdict: verdict.OracleFault}
-			}
-			return &verdict.Result{Verdict: verdict.Fail}
-		},
-	})
-	if got := results[0].Verdict; got != verdict.OracleFault {
-		t.Errorf("verdict %s, want %s", got, verdict.OracleFault)
+// Of many cases that show one cause, one more play settles all; another cause has its own.
+func TestRetryRunsOneCaseOfACause(t *testing.T) {
+	d := newMoody(t, wrong)
+	cases := []*scenario.Case{}
+	for range 20 {
+		cases = append(cases, parseCase(t, setGet))
+	}
+	cases = append(cases, parseCase(t, strings.Replace(setGet, "a GET foo", "a GET foo bar", 1)))
+	cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3, Cause: func(c *scenario.Case, _ *verdict.Result) string {
+		return string(scenario.Format(c))
+	}}}
+	again := 0
+	for i, r := range runner.RunAll(t.Context(), cases, cfg, 4, runner.Events{}) {
+		if r.Verdict != verdict.Fail {
+			t.Errorf("case %d: %s: %s", i, r.Verdict, r.Cause)
+		}
+		if r.Again != nil {
+			again++
+		}
+	}
+	if again != 2 || d.starts != len(cases)+2 {
+		t.Errorf("%d cases were retried, with %d starts in all; want 2 and %d", again, d.starts, len(cases)+2)
+	}
+}
+
+// Where the suite is ended while a case is retried, the first result stands.
+func TestRetryInterrupted(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	d := newMoody(t, wrong, good)
+	finished := 0
+	r := runner.RunAll(ctx, []*scenario.Case{parseCase(t, setGet)}, runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3}}, 1, runner.Events{
+		Doubted:  func(*scenario.Case, *verdict.Result) { cancel() },
+		Finished: func(*scenario.Case, *verdict.Result) { finished++ },
+	})[0]
+	if r == nil || r.Verdict != verdict.Fail || r.Again != nil || finished != 1 {
+		t.Errorf("%+v, finished %d times", r, finished)
+	}
+}
+
+// neverUp is a driver whose servers do not come up in time.
+type neverUp struct{ *faketest.Driver }
+
+func (neverUp) Start(_ context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	return nil, &oracle.StartError{Node: spec.Name, Stage: "wait for readiness", Cause: context.DeadlineExceeded, Addr: netip.MustParseAddrPort("127.0.0.1:16400")}
+}
+
+// A server that was only too slow is no result where nobody could look again.
+func TestRetryInterruptedWhileLate(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	r := runner.RunAll(ctx, []*scenario.Case{parseCase(t, setGet)}, runner.Config{Target: neverUp{faketest.New(nil)}, Mode: "strict", Again: &suite.Retry{Plays: 3}}, 1, runner.Events{
+		Doubted:  func(*scenario.Case, *verdict.Result) { cancel() },
+		Finished: func(_ *scenario.Case, r *verdict.Result) { t.Errorf("finished: %s", r.Cause) },
+	})[0]
+	if r != nil {
+		t.Errorf("%s: %s", r.Verdict, r.Cause)
+	}
+}
+
+// Where three cases show that a cause is chance, one play that passes settles each of the others.
+func TestRetryStopsForAFlakyCause(t *testing.T) {
+	const n = 5
+	lives := []map[string]string{}
+	cases := []*scenario.Case{}
+	for range n {
+		lives = append(lives, wrong)
+		cases = append(cases, parseCase(t, setGet))
+	}
+	d := newMoody(t, append(lives, good)...)
+	cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3, Cause: func(*scenario.Case, *verdict.Result) string { return "one" }}}
+	plays := 0
+	for i, r := range runner.RunAll(t.Context(), cases, cfg, 1, runner.Events{}) {
+		if r.Flaky() == "" {
+			t.Fatalf("case %d: %s, again %v", i, r.Verdict, r.Again)
+		}
+		plays += r.Again.Plays
+	}
+	if want := 3*3 + (n - 3); plays != want {
+		t.Errorf("%d plays, want %d", plays, want)
 	}
 }

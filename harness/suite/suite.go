@@ -1,5 +1,5 @@
-// Package suite plays many cases: which begins when, how many servers run and start at once on this machine, what is played
-// again, and what ends it all. How one case is played is its caller's business.
+// Package suite schedules many cases: their order, how many servers run and start at once, retries, and stopping early. Running a single
+// case is left to its caller.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package suite
@@ -16,19 +16,17 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Events are told of a suite's progress, one call at a time. Any may be nil.
+// Events report the progress of a suite, one call at a time. Any may be nil.
 type Events struct {
 	Started func(c *scenario.Case)
-	// Doubted is told of a result that does not count yet: the case will be played again.
+	// Doubted receives a result that does not count yet, because the case will be retried.
 	Doubted func(c *scenario.Case, r *verdict.Result)
-	// Finished is told of each case once, of the result that counts.
+	// Finished receives the result that counts, once for each case.
 	Finished func(c *scenario.Case, r *verdict.Result)
 }
 
-// DefaultParallel is how many cases run at once unless the user says otherwise.
-// Cases spend their time waiting for the cluster's own delays, not computing, so
-// there are many more of them than cores: the more the less the servers of o, the oracle
-// or nil, cost. A container is made for each node that runs at once, and used again.
+// DefaultParallel is how many cases run at once by default, for the oracle o or nil. Cases mostly wait for the cluster's timers, so it is
+// far above the number of cores. It is lower if the oracle's servers are expensive.
 func DefaultParallel(o oracle.Driver) int {
 	switch {
 	case o == nil:
@@ -40,54 +38,50 @@ func DefaultParallel(o oracle.Driver) int {
 	}
 }
 
-// Config says how the cases of a suite are played.
+// Config says how the cases of a suite run.
 type Config struct {
-	// Play plays one case, whose servers start through the gate. again: it did not pass before, and nothing that was learnt
-	// of a server since may count.
-	Play func(ctx context.Context, c *scenario.Case, starts Gate, again bool) *verdict.Result
+	// Play runs one case, whose servers start through the gate. If retry is set, it must not rely on anything cached about a server.
+	Play func(ctx context.Context, c *scenario.Case, starts Gate, retry bool) *verdict.Result
 	// Drivers start the servers.
 	Drivers Drivers
 	// Parallel is how many cases run at once, at most.
 	Parallel int
-	// Again says how cases are played again that did not pass. Nil: they are not.
-	Again *Again
-	// FailFast ends the suite with the first failure that comes again, or with the first where nothing is played again.
+	// Again says how cases that did not pass are retried. Nil disables retries.
+	Again *Retry
+	// FailFast stops the suite at the first failure that its retry confirms, or without retries at the first failure.
 	FailFast bool
-	// Events are told of the progress.
+	// Events report the progress.
 	Events Events
 }
 
-// suite is one in progress.
+// suite is the state of one call of Run.
 type suite struct {
 	Config
 	cases     []*scenario.Case
-	results   []*verdict.Result // of cases; nil: none yet
+	results   []*verdict.Result // by index of the case; nil until it has one
 	admission *Admission
 }
 
-// Run plays every case, at most cfg.Parallel at a time, fewer on a machine that is too busy
-// for them, and returns the results in the order of cases. Those that do not pass are then
-// played again, alone, as cfg.Again has it. When ctx ends, cases not yet begun have no
-// result (nil), nor have those in progress, unless they have diverged already. With cfg.FailFast
-// the first failure does the same, once it has come again.
+// Run runs every case, at most cfg.Parallel at a time and fewer on a busy machine, retries those that did not pass, and returns the
+// results in the order of cases. If ctx ends or FailFast stops the suite, unfinished cases have a nil result, unless they have already
+// diverged.
 func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Result {
 	begun := time.Now()
 	s := &suite{Config: cfg, cases: cases, results: make([]*verdict.Result, len(cases)), admission: NewAdmission(cfg.Drivers)}
 	for todo := LongestFirst(cases); len(todo) > 0; {
-		s.settle(ctx, time.Since(begun), s.playAll(ctx, todo))
+		s.retryAll(ctx, time.Since(begun), s.runOnce(ctx, todo))
 		if ctx.Err() != nil || !cfg.FailFast || slices.ContainsFunc(s.results, failed) {
 			break
 		}
-		todo = slices.DeleteFunc(todo, func(i int) bool { return s.results[i] != nil }) // what an unsteady failure has held up
+		todo = slices.DeleteFunc(todo, func(i int) bool { return s.results[i] != nil }) // a flaky failure has stopped these
 	}
 	return s.results
 }
 
 func failed(r *verdict.Result) bool { return r != nil && (r.Verdict == verdict.Fail || r.Blocked()) }
 
-// playAll plays the cases with these indexes once, and returns the indexes of those to play again. With FailFast it ends at the
-// first failure.
-func (s *suite) playAll(ctx context.Context, todo []int) (doubts []int) {
+// runOnce runs the cases with these indexes, and returns the indexes to retry. With FailFast it stops at the first failure.
+func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	var (
@@ -111,14 +105,14 @@ func (s *suite) playAll(ctx context.Context, todo []int) (doubts []int) {
 					continue
 				}
 				s.results[i] = res
-				tell := s.Events.Finished
+				notify := s.Events.Finished
 				mu.Lock()
-				if s.Again.doubts(res) {
-					doubts = append(doubts, i)
-					tell = s.Events.Doubted
+				if s.Again.applies(res) {
+					pending = append(pending, i)
+					notify = s.Events.Doubted
 				}
-				if tell != nil {
-					tell(s.cases[i], res)
+				if notify != nil {
+					notify(s.cases[i], res)
 				}
 				mu.Unlock()
 				if s.FailFast && failed(res) {
@@ -137,12 +131,10 @@ feed:
 	}
 	close(next)
 	wg.Wait()
-	return doubts
+	return pending
 }
 
-// cutShort reports whether a result that was made while the suite was ending says
-// nothing of the servers: what was not played to its end may look like anything but
-// a different answer.
+// cutShort reports whether a result may be an effect of stopping the suite. An interrupted case can look like anything but a wrong answer.
 func cutShort(r *verdict.Result) bool {
 	if r.EndedEarly != "" && r.Verdict == verdict.Known { // after an accepted difference, a step that cannot run ends the case quietly
 		return true

@@ -7,13 +7,11 @@ import (
 	"time"
 )
 
-// timerSlack is how late the timers of this process may be while it plays a suite: a fraction of the shortest pause of a
-// step that waits.
+// timerSlack is how late this process's timers may fire during a suite. It is a fraction of the shortest polling interval.
 const timerSlack = time.Millisecond
 
-// lazyTimers lets the kernel wake this process once for timers of about one moment. The watchdog of Go's scheduler, which
-// else naps for some microseconds at a time, is a tenth of what a suite costs the tool. Only root may say so of all
-// threads; for others nothing changes.
+// lazyTimers lets the kernel coalesce this process's timers. Otherwise Go's sysmon, which sleeps for microseconds, costs a tenth of the
+// harness's CPU time. Only root may set this for other threads; for other users nothing changes.
 func lazyTimers() {
 	threads, _ := filepath.Glob("/proc/self/task/*")
 	for _, t := range threads {

@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/textfile"
 )
 
-// A file of a set begins with the server. A case follows, by its name and digest, and why it has no answers, if so; then
-// its steps, by number. An answer's lines stand behind a tab. "=3" are the next three lines as recorded:
+// A file begins with the server. Each case has its name and digest, the reason if it has no answers, and its steps by number. The lines of
+// an answer are indented by a tab, and "=3" stands for three lines as recorded:
 //
 //	recorded: valkey 9.1.2
 //
@@ -100,7 +100,7 @@ func (s *Set) parse(src string) error {
 		case strings.HasPrefix(line, headWord):
 			server := strings.TrimSpace(line[len(headWord):])
 			if s.Server != "" && s.Server != server {
-				return fail("the other files are of " + s.Server)
+				return fail("the other files were recorded from " + s.Server)
 			}
 			s.Server = server
 		case s.Server == "":
@@ -108,12 +108,12 @@ func (s *Set) parse(src string) error {
 		case strings.HasPrefix(line, caseWord):
 			head, without, _ := strings.Cut(line[len(caseWord):], withoutWord)
 			head = strings.TrimSpace(head)
-			blank := strings.LastIndexByte(head, ' ') // a path may have more
-			if blank < 0 {
+			space := strings.LastIndexByte(head, ' ') // a path may have more
+			if space < 0 {
 				return fail("want a case and its digest")
 			}
-			e, step = &entry{digest: head[blank+1:], without: without, answers: map[int][]string{}}, 0
-			s.cases[head[:blank]] = e
+			e, step = &entry{digest: head[space+1:], without: without, answers: map[int][]string{}}, 0
+			s.cases[head[:space]] = e
 		case strings.HasPrefix(line, stepWord) && e != nil:
 			n, err := strconv.Atoi(strings.TrimSpace(line[len(stepWord):]))
 			if err != nil || n < 1 {
@@ -121,19 +121,19 @@ func (s *Set) parse(src string) error {
 			}
 			step = n
 			e.answers[step] = nil
-		case step > 0 && (line[0] == '\t' || as.MatchString(line)):
+		case step > 0 && (line[0] == '\t' || unchanged.MatchString(line)):
 			e.answers[step] = append(e.answers[step], strings.TrimRight(line, " \t"))
 		default:
-			return fail("want a case, a step or a line of an answer behind a tab")
+			return fail("want a case, a step or a line of an answer after a tab")
 		}
 	}
 	return nil
 }
 
-// as is an edit that keeps lines as they are recorded.
-var as = regexp.MustCompile(`^=(\d+)\s*$`)
+// unchanged matches an edit that keeps some lines as recorded.
+var unchanged = regexp.MustCompile(`^=(\d+)\s*$`)
 
-// edits are what makes an answer of the recorded one, which has the same lines at the same places.
+// edits encodes an answer as changes to the recorded one, line by line.
 func edits(recorded, answer []string) (out []string) {
 	for i := 0; i < len(answer); i++ {
 		same := 0
@@ -153,12 +153,12 @@ func edits(recorded, answer []string) (out []string) {
 // apply undoes edits.
 func apply(recorded, edits []string) (out []string) {
 	for _, e := range edits {
-		m := as.FindStringSubmatch(e)
+		m := unchanged.FindStringSubmatch(e)
 		if m == nil {
 			out = append(out, strings.TrimPrefix(e, "\t"))
 			continue
 		}
-		n, _ := strconv.Atoi(m[1]) // of digits; a number too high is cut to what there is
+		n, _ := strconv.Atoi(m[1]) // it is all digits, and is capped below
 		from := min(len(out), len(recorded))
 		out = append(out, recorded[from:min(from+n, len(recorded))]...)
 	}

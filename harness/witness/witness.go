@@ -1,8 +1,8 @@
-// Package witness keeps the answers of another server than the one that the cases were recorded from, beside the
-// cases: a set. With it a run needs no server for that reference either.
+// Package witness stores the answers of a server other than the one that the cases were recorded from. With such a set of answers, that
+// server can be the reference without running.
 //
-// A set is a folder with a file for each folder of cases. It has only the answers that differ from the recorded ones,
-// and a digest of each case, so that one that was changed since counts as not recorded. Nothing is played here.
+// A set is a directory with one file for each directory of cases. It has only the answers that differ from the recorded ones, and a digest
+// of each case, so that a case that has changed counts as not recorded. The package runs no case.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package witness
@@ -35,14 +35,14 @@ type Set struct {
 // entry is one case in a set.
 type entry struct {
 	digest  string
-	without string           // why the case has no answers, empty where it has
+	without string           // why the case has no answers; empty if it has them
 	answers map[int][]string // those that differ, by the step's number from 1, as edits of the recorded ones
 }
 
 // New returns an empty set of a server's answers.
 func New(server string) *Set { return &Set{Server: server, cases: map[string]*entry{}} }
 
-// BuiltIn returns the names of the sets that the tool brings.
+// BuiltIn returns the names of the built-in sets.
 func BuiltIn() []string {
 	dirs, err := fs.ReadDir(fixtures.Answers, "answers")
 	if err != nil {
@@ -57,7 +57,7 @@ func BuiltIn() []string {
 	return names
 }
 
-// Open reads a set that the tool brings, by its name, or one in a folder.
+// Open reads a built-in set by its name, or the set in a directory.
 func Open(name string) (*Set, error) {
 	if slices.Contains(BuiltIn(), name) {
 		sub, err := fs.Sub(fixtures.Answers, path.Join("answers", name))
@@ -67,12 +67,12 @@ func Open(name string) (*Set, error) {
 		return read(sub, name)
 	}
 	if info, err := os.Stat(name); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("answers %q: neither a folder nor a set that the tool brings, which are: %s", name, strings.Join(BuiltIn(), " "))
+		return nil, fmt.Errorf("answers %q: no such directory or built-in set (%s)", name, strings.Join(BuiltIn(), ", "))
 	}
 	return read(os.DirFS(name), name)
 }
 
-// Of returns the set that the tool brings for a server's product and series, nil where there is none.
+// Of returns the built-in set for a server's product and series, or nil.
 func Of(id oracle.Identity) (*Set, error) {
 	for _, name := range BuiltIn() {
 		product, version, _ := strings.Cut(name, "-")
@@ -83,12 +83,12 @@ func Of(id oracle.Identity) (*Set, error) {
 	return nil, nil
 }
 
-// Put notes the answers of a case, by the lines of its steps. Steps without an answer were not played. Without, if not
-// empty, says why there are none.
+// Put stores the answers of a case, given by the line of each step that ran, and returns how many differ. without, if not empty, says why
+// there are none.
 func (s *Set) Put(c *scenario.Case, answers map[int][]string, without string) (differ int) {
 	e := &entry{digest: digest(c), without: without, answers: map[int][]string{}}
 	for i, st := range steps(c) {
-		if a, played := answers[st.Line]; played && without == "" && !slices.Equal(a, st.Expect) {
+		if a, ran := answers[st.Line]; ran && without == "" && !slices.Equal(a, st.Expect) {
 			e.answers[i+1] = edits(st.Expect, a)
 		}
 	}
@@ -96,8 +96,8 @@ func (s *Set) Put(c *scenario.Case, answers map[int][]string, without string) (d
 	return len(e.answers)
 }
 
-// Lay returns the case with the set's answers in the place of the recorded ones. A case that the set does not have, or
-// not as it is, says so in Unrecorded. With a live server it still runs, unless that server is known to vary in it.
+// Lay returns a copy of the case with the set's answers as its expected blocks. If the set lacks the case, or has another version of it,
+// Unrecorded says so. Such a case still runs with a live server, unless that server is known to vary in it.
 func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	if oracle.ParseShort(c.Header.Recorded).SameSeries(oracle.ParseShort(s.Server)) {
@@ -121,8 +121,7 @@ func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 	return out
 }
 
-// Load reads the set in a folder that is to be written again; where there is none it is empty. All answers of a set are
-// of one server.
+// Load reads the set in a directory in order to add answers of the same server. If there is none, it returns an empty set.
 func Load(dir, server string) (*Set, error) {
 	_, err := os.Stat(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -138,13 +137,13 @@ func Load(dir, server string) (*Set, error) {
 	case err != nil:
 		return nil, err
 	case !oracle.ParseShort(s.Server).SameSeries(oracle.ParseShort(server)):
-		return nil, fmt.Errorf("answers %s: they are of %s, not of %s: name another folder", dir, s.Server, server)
+		return nil, fmt.Errorf("the answers in %s were recorded from %s, not %s; use another directory", dir, s.Server, server)
 	}
 	s.Server = server
 	return s, nil
 }
 
-// Save writes the set into a folder. Each file replaces the old one whole.
+// Save writes the set to a directory. Each file is replaced atomically.
 func (s *Set) Save(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

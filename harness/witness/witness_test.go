@@ -120,7 +120,7 @@ func TestLoad(t *testing.T) {
 	if err != nil || set.Lay(one).Unrecorded+set.Lay(two).Unrecorded != "" || set.Server != "valkey 9.1.3" {
 		t.Errorf("%+v, %v", set, err)
 	}
-	if _, err := witness.Load(dir, "valkey 8.1.0"); err == nil || !strings.Contains(err.Error(), "of valkey 9.1.2, not of valkey 8.1.0") {
+	if _, err := witness.Load(dir, "valkey 8.1.0"); err == nil || !strings.Contains(err.Error(), "from valkey 9.1.2, not valkey 8.1.0") {
 		t.Errorf("another server: %v", err)
 	}
 }
@@ -134,7 +134,7 @@ func TestOpenRefuses(t *testing.T) {
 		return dir
 	}
 	for want, dir := range map[string]string{
-		"which are: valkey-9.1":                  filepath.Join(t.TempDir(), "missing"),
+		"built-in set (valkey-9.1":                  filepath.Join(t.TempDir(), "missing"),
 		"there are no .answers files":            t.TempDir(),
 		`x.answers:1: want "recorded: SERVER"`:   file("case x/y 12\n"),
 		"x.answers:2: want a case and its":       file("recorded: valkey 9\ncase x/y\n"),

@@ -52,7 +52,7 @@ type engine struct {
 	start func(ctx context.Context, number int) (oracle.Driver, error)
 	// clean is the server without a fault. It is behind the relay background, unless that is nil.
 	clean      oracle.Driver
-	background *liar.Lie
+	background *liar.Fault
 	passes     sync.Map // caches passesClean, by mode and case name
 
 	unsafe []*scenario.Case // break Redis, and run first for a fault of hardened mode
@@ -170,7 +170,7 @@ func Relay(ctx context.Context, o Options, target string, faults []registry.Faul
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	e.clean = s.Target
-	rewrites := map[string]*liar.Lie{}
+	rewrites := map[string]*liar.Fault{}
 	for _, f := range registry.RelayFaults() {
 		rewrites[f.Name] = &f.Told
 	}

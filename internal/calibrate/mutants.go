@@ -14,6 +14,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	registry "github.com/slotdiff/slotdiff/harness/calibrate"
+	"github.com/slotdiff/slotdiff/harness/calibrate/tape"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -227,7 +228,7 @@ func (m *mutator) candidates(ctx context.Context, mutant *registry.Mutant, numbe
 			yield(cases, nil)
 			return
 		}
-		var by [replyDiffers + 1][]*scenario.Case
+		var by [tape.Asked + 1][]*scenario.Case
 		for rest, size := cases, 4; len(rest) > 0; size = min(2*size, 64) {
 			dirs := make([]string, min(size, len(rest)))
 			for i := range dirs {
@@ -239,20 +240,20 @@ func (m *mutator) candidates(ctx context.Context, mutant *registry.Mutant, numbe
 				return
 			}
 			if differ == nil { // the mutant crashes or hangs the replayer
-				by[replyDiffers], rest = rest, nil
+				by[tape.Asked], rest = rest, nil
 			}
 			for i, d := range differ {
 				by[d] = append(by[d], rest[i])
 			}
-			if !yield(by[replyDiffers], nil) {
+			if !yield(by[tape.Asked], nil) {
 				return
 			}
-			by[replyDiffers], rest = nil, rest[len(differ):]
-			if m.limit >= 0 && len(by[actionDiffers])+len(by[timesDiffer]) > 32*m.limit {
+			by[tape.Asked], rest = nil, rest[len(differ):]
+			if m.limit >= 0 && len(by[tape.Plain])+len(by[tape.Times]) > 32*m.limit {
 				break // far more than may run; a better candidate is not worth the search
 			}
 		}
-		likely, others := partition(append(by[actionDiffers], by[timesDiffer]...), seesMoreThanReplies)
+		likely, others := partition(append(by[tape.Plain], by[tape.Times]...), seesMoreThanReplies)
 		yield(append(likely, others...), nil)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
+	"github.com/slotdiff/slotdiff/harness/calibrate/tape"
 )
 
 // replayer replays tapes on a faulty core, in a process that it starts on demand. See harness/calibrate/tape.
@@ -18,17 +19,8 @@ type replayer struct {
 	mu      sync.Mutex // serializes compare
 	cmd     *exec.Cmd  // nil while no process runs
 	in      io.WriteCloser
-	answers chan []tapeDifference // closed when the process has ended
+	answers chan []tape.Difference // closed when the process has ended
 }
-
-// tapeDifference mirrors tape.Difference. Zero is none, and a greater one is more likely to fail a case.
-type tapeDifference int
-
-const (
-	timesDiffer   tapeDifference = iota + 1 // tape.Times
-	actionDiffers                           // tape.Plain
-	replyDiffers                            // tape.Asked
-)
 
 // replayTimeout limits one batch of tapes, each of which takes about a millisecond.
 const replayTimeout = 20 * time.Second
@@ -47,12 +39,12 @@ func (p *replayer) start() error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	answers := make(chan []tapeDifference)
+	answers := make(chan []tape.Difference)
 	p.cmd, p.in, p.answers = cmd, in, answers
 	go func() {
 		defer close(answers)
 		for dec := json.NewDecoder(out); ; {
-			var differ []tapeDifference
+			var differ []tape.Difference
 			if dec.Decode(&differ) != nil {
 				return
 			}
@@ -63,7 +55,7 @@ func (p *replayer) start() error {
 }
 
 // compare returns how much a fault changes the tapes in each directory. It returns nil, nil if the fault crashes or hangs the process.
-func (p *replayer) compare(ctx context.Context, fault int, dirs []string) ([]tapeDifference, error) {
+func (p *replayer) compare(ctx context.Context, fault int, dirs []string) ([]tape.Difference, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.cmd == nil {
@@ -71,11 +63,7 @@ func (p *replayer) compare(ctx context.Context, fault int, dirs []string) ([]tap
 			return nil, err
 		}
 	}
-	request := struct {
-		Fault   int
-		Folders []string
-	}{fault, dirs}
-	if json.NewEncoder(p.in).Encode(request) == nil {
+	if json.NewEncoder(p.in).Encode(tape.Question{Fault: fault, Folders: dirs}) == nil {
 		timeout := time.NewTimer(replayTimeout)
 		defer timeout.Stop()
 		select {

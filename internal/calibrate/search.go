@@ -24,7 +24,7 @@ const attempts = 3
 // subject is a server, and the way in which cases run on it.
 type subject struct {
 	oracle.Driver
-	relay    *liar.Lie // alters its traffic; may be nil
+	relay    *liar.Fault // alters its traffic; may be nil
 	hardened bool
 	realTime bool // keeps its clock from running fast
 }

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
+	"github.com/slotdiff/slotdiff/harness/calibrate/tape"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -159,7 +160,7 @@ func (e *engine) affected(ctx context.Context, number int, inCore bool) (out []*
 			if err != nil || differ == nil {
 				return e.Cases, err
 			}
-			if differ[0] == 0 {
+			if differ[0] == tape.None {
 				continue
 			}
 		}

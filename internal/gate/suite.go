@@ -63,7 +63,7 @@ type Run struct {
 	// Lag delays steps and packets at random, by at most this much.
 	Lag time.Duration
 	// Relay injects a fault into the target's traffic. It may be nil.
-	Relay *liar.Lie
+	Relay *liar.Fault
 	// FailFast stops the run at the first confirmed failure.
 	FailFast bool
 	// MaxTime stops the run after this time. Zero is no limit.
@@ -168,7 +168,7 @@ func (s *Suite) config(r Run) runner.Config {
 		},
 	}
 	if s.opts.Retries > 0 {
-		cfg.Again = &suite.Again{Plays: s.opts.Retries, Cause: func(_ *scenario.Case, r *verdict.Result) string { return cause.Shown(r) }}
+		cfg.Again = &suite.Retry{Plays: s.opts.Retries, Cause: func(_ *scenario.Case, r *verdict.Result) string { return cause.Shown(r) }}
 	}
 	return cfg
 }

@@ -1,7 +1,7 @@
-// Package lever holds lever LEV-007-01 of packet FR-P2C-007, the decisions that the bundled node remembers of where commands run, against
-// the node without it: whether it decides the same, and what it is worth. It writes the reports that the packet asks for.
+// Package lever measures the bundled node's route cache, which is lever LEV-007-01 of the contract: whether it changes any decision, and
+// whether it is faster. It writes the reports that the contract asks for.
 //
-// It does not turn the lever on: node/server does, and says so in its source.
+// Whether the cache is on by default is decided in node/server.
 package lever
 
 import (
@@ -20,14 +20,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Decisions is what came of comparing decisions.
+// Decisions is the result of [Compare].
 type Decisions struct {
 	Seed       uint64 `json:"seed"`
 	Histories  int    `json:"histories"`
 	Events     int    `json:"events"`
 	Compared   int    `json:"compared"`
-	Remembered int    `json:"remembered"` // of these, answered from memory
-	Served     int    `json:"served"`     // of these, commands that run here
+	Remembered int    `json:"remembered"` // cache hits among Compared
+	Served     int    `json:"served"`     // decisions to run the command locally
 	// Digest is that of all decisions in their order: equal for equal code, seed and number.
 	Digest string `json:"digest"`
 }
@@ -38,8 +38,8 @@ const (
 	decisionsOfEvent = 400
 )
 
-// Compare makes random histories of two nodes, one of which remembers decisions, and asks both after every event of each where commands
-// run. It ends when so many decisions were compared. The error names the first one that differs.
+// Compare applies random events to two nodes, one of them with the route cache, and compares their routing decisions after each, until it
+// has compared count. The error names the first difference.
 func Compare(ctx context.Context, seed uint64, count int) (*Decisions, error) {
 	d := &Decisions{Seed: seed}
 	sum := sha256.New()
@@ -67,7 +67,7 @@ func Compare(ctx context.Context, seed uint64, count int) (*Decisions, error) {
 	return d, nil
 }
 
-// history is the life of two nodes to which the same happens.
+// history is two nodes that receive the same events.
 type history struct {
 	*rand.Rand
 	with, without *inprocess.Node
@@ -76,16 +76,16 @@ type history struct {
 	keys          [inprocess.Groups][]byte
 }
 
-// chance is the source of a history, for gofuzz too.
-type chance struct{ *rand.PCG }
+// source adapts a history's random source to gofuzz.
+type source struct{ *rand.PCG }
 
-func (c chance) Int63() int64 { return int64(c.Uint64() >> 1) }
-func (c chance) Seed(int64)   { panic("lever: a history has one seed") }
+func (c source) Int63() int64 { return int64(c.Uint64() >> 1) }
+func (c source) Seed(int64)   { panic("lever: a history has one seed") }
 
 func newHistory(seed, number uint64) (*history, error) {
 	src := rand.NewPCG(seed, number)
 	var p inprocess.Plan
-	fuzz.New().RandSource(chance{src}).Fuzz(&p)
+	fuzz.New().RandSource(source{src}).Fuzz(&p)
 	p.FullCoverage = p.FullCoverage && number%8 == 0 // else few of the clusters would be up
 	h := &history{Rand: rand.New(src)}
 	for _, n := range []**inprocess.Node{&h.with, &h.without} {
@@ -101,7 +101,7 @@ func newHistory(seed, number uint64) (*history, error) {
 	return h, nil
 }
 
-// event lets something happen to both nodes, and says what.
+// event applies a random event to both nodes, and describes it.
 func (h *history) event() string {
 	switch h.IntN(8) {
 	case 0, 1, 2:
@@ -109,7 +109,7 @@ func (h *history) event() string {
 		h.both(func(n *inprocess.Node) { n.Request(r) })
 		return fmt.Sprintf("%T %+v", r, r)
 	case 3, 4, 5:
-		p, settle := h.packet(), h.IntN(4) > 0 // else commands run before the core has gone on
+		p, settle := h.packet(), h.IntN(4) > 0 // otherwise commands run before the core's effects are applied
 		h.link++
 		link := cluster.Inbound(h.link)
 		h.both(func(n *inprocess.Node) {
@@ -133,7 +133,7 @@ func (h *history) both(do func(*inprocess.Node)) {
 	do(h.without)
 }
 
-// request is a command of an operator about slots, epochs and roles.
+// request returns a random admin command about slots, epochs or roles.
 func (h *history) request() cluster.Request {
 	s := int(inprocess.Palette()[h.IntN(inprocess.Groups)].Slot)
 	id := inprocess.NodeID(h.IntN(1 + inprocess.Others))
@@ -171,12 +171,13 @@ func (h *history) request() cluster.Request {
 	}
 }
 
-// packet is what another node says: that it owns slots, that one failed, or that it follows another.
+// packet returns a random packet of a peer: a claim of slots, a FAIL, or a change of its master.
 func (h *history) packet() *bus.Packet {
 	from := 1 + h.IntN(inprocess.Others)
 	epoch := h.Uint64N(30)
 	p := &bus.Packet{Header: bus.Header{
-		Sender: bus.IDFrom(inprocess.NodeID(from)), CurrentEpoch: epoch, ConfigEpoch: epoch, Port: uint16(7000 + from), CPort: uint16(17000 + from), Flags: bus.FlagMaster,
+		Sender: bus.IDFrom(inprocess.NodeID(from)), CurrentEpoch: epoch, ConfigEpoch: epoch,
+		Port: uint16(7000 + from), CPort: uint16(17000 + from), Flags: bus.FlagMaster,
 	}}
 	lo := h.IntN(slot.Count)
 	p.Slots.AddRange(uint16(lo), uint16(min(slot.Count-1, lo+h.IntN(slot.Count/2))))

@@ -24,22 +24,22 @@ const (
 	With    Variant = "on"
 )
 
-// Label is what samples of a profile are told apart by.
+// Label is the profile label that distinguishes the variants.
 const Label = "lever"
 
-// Speed is how long the processor works for a command of one kind, without sockets.
+// Speed is the CPU time of one kind of command, without sockets.
 type Speed struct {
 	Workload string  `json:"workload"`
 	Commands string  `json:"commands"`
 	Off      float64 `json:"off_ns"` // of processor time, median
 	On       float64 `json:"on_ns"`
-	// Ratio is the median of on/off over pairs that were measured one after the other; it lies between Low and High with 95 %.
+	// Ratio is the median of On/Off over consecutive pairs of measurements. Low and High are its 95 % confidence interval.
 	Ratio float64 `json:"ratio"`
 	Low   float64 `json:"low"`
 	High  float64 `json:"high"`
 }
 
-// workloads are what nodes are asked for. Those that the lever does not help are there to show what it costs them.
+// workloads include some that the cache does not help, to show what it costs them.
 var workloads = []struct{ name, command string }{
 	{"read", "GET k"},
 	{"write", "SET k value"},
@@ -96,16 +96,16 @@ func newBench() (*bench, error) {
 	return b, nil
 }
 
-// time is how long the processor works for a command of a workload, ns. What comes first fills caches, those of the processor too.
+// time returns the CPU time of one command of a workload, in nanoseconds. A first pass warms all caches.
 func (b *bench) time(workload int, v Variant) float64 {
 	b.node.Core.SetRemember(v == With)
-	b.play(workload)
+	b.run(workload)
 	start := processorTime()
-	b.play(workload)
+	b.run(workload)
 	return float64(processorTime()-start) / batch
 }
 
-func (b *bench) play(workload int) {
+func (b *bench) run(workload int) {
 	for _, argv := range b.argv[workload] {
 		b.client.Out = b.client.Out[:0]
 		b.node.Engine.Execute(b.client, argv)
@@ -129,7 +129,7 @@ func Measure(ctx context.Context, rounds int) ([]Speed, error) {
 				return nil, err
 			}
 			for i := range variants {
-				v := (i + round) % 2 // who is first changes
+				v := (i + round) % 2 // the variants take turns going first
 				pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels(Label, string(variants[v]))))
 				times[w][v] = append(times[w][v], b.time(w, variants[v]))
 			}
@@ -153,7 +153,7 @@ func median(list []float64) float64 {
 	return s[len(s)/2]
 }
 
-// interval has the median of what the values were drawn from in it, with 95 %: how many of n values lie below it is binomial.
+// interval returns the 95 % confidence interval of the median, from the binomial distribution.
 func interval(list []float64) (low, high float64) {
 	s := slices.Sorted(slices.Values(list))
 	n := float64(len(s))

@@ -21,7 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Profile is where the processor's time goes in a whole node, with its sockets, while a client pipelines reads and writes.
+// Profile is the CPU profile of a complete node, with its sockets, while a client pipelines reads and writes.
 type Profile struct {
 	Commands int     `json:"commands"`
 	Samples  int     `json:"samples"`
@@ -31,7 +31,7 @@ type Profile struct {
 	Functions []Function `json:"functions"` // the most expensive, first
 }
 
-// Function is one with its share of the node's time, in percent: its own, and with what it calls.
+// Function is a function's share of the node's CPU time in percent, without and with its callees.
 type Function struct {
 	Name string  `json:"name"`
 	Own  float64 `json:"own_percent"`
@@ -41,12 +41,12 @@ type Function struct {
 const (
 	routing  = "command.(*Engine).route" // whose share is [Profile].Routing
 	shown    = 25                        // functions of a profile
-	window   = 256                       // commands that are on their way at once
+	window   = 256                       // commands in flight
 	turn     = 50                        // windows before it is the other node's turn
 	distinct = 8                         // different windows
 )
 
-// ProfileNodes runs a node with the lever and one without it in this process, has them work in turns, and says where the time goes.
+// ProfileNodes profiles a node with the cache and one without it, which take turns in this process.
 func ProfileNodes(ctx context.Context, span time.Duration) (out map[Variant]*Profile, err error) {
 	out = map[Variant]*Profile{Without: {}, With: {}}
 	conns := map[Variant]net.Conn{}
@@ -93,7 +93,7 @@ func ProfileNodes(ctx context.Context, span time.Duration) (out map[Variant]*Pro
 	return out, nil
 }
 
-// startNode starts a node all of whose goroutines have the variant for a label.
+// startNode starts a node whose goroutines are labeled with the variant.
 func startNode(ctx context.Context, v Variant) (c *embedded.Cluster, err error) {
 	if err := os.Setenv(server.RememberEnv, string(v)); err != nil {
 		return nil, err

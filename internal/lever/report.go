@@ -22,17 +22,17 @@ type Results struct {
 	Speeds    []Speed
 	Nodes     map[Variant]*Profile
 	Basis     basis.Basis
-	On        bool // what nodes do, by their source
+	On        bool // the node's default
 }
 
-// Cases is what came of playing cases with the lever and without it.
+// Cases is the result of [CompareCases].
 type Cases struct {
 	Ran       int
 	Different []string // whose answers differ
 	Digest    string   // of the digests of all answers
 }
 
-// Worth reports whether the lever is to be on: it makes something faster, and nothing slower, with 95 %.
+// Worth reports whether the cache makes something faster and nothing slower, with 95 % confidence.
 func (r *Results) Worth() bool {
 	faster := false
 	for _, s := range r.Speeds {
@@ -53,7 +53,7 @@ type profileFile struct {
 	PacketID      string  `json:"packet_id"`
 	Lever         string  `json:"lever"`
 	Variant       Variant `json:"variant"`
-	// Machine is what the figures are of: they are others elsewhere.
+	// Machine is where the figures were measured.
 	Machine machine      `json:"machine"`
 	Basis   basis.Basis  `json:"basis"`
 	Node    *Profile     `json:"node"`

@@ -48,7 +48,7 @@ var importRules = []importRule{
 		Reason: "the core is a deterministic state machine: events in, effects out; a clock, socket, lock, log or random source of its own cannot be simulated",
 	},
 	{
-		From: []string{"node/policy"}, Ours: []string{"node/cluster"}, NotDirectly: clockSocketLockLogChance,
+		From: []string{"node/policy"}, Ours: []string{"node/cluster", "internal/fallback"}, NotDirectly: clockSocketLockLogChance,
 		Reason: "decisions follow from the evidence alone, so that they can be computed again from the ledger",
 	},
 	{
@@ -91,7 +91,7 @@ var importRules = []importRule{
 		Reason: "it decides when a case runs, not how",
 	},
 	{
-		From: []string{"harness/contract", "harness/verdict", "harness/textfile"}, Ours: []string{},
+		From: []string{"harness/contract", "harness/verdict", "harness/textfile", "internal/fallback"}, Ours: []string{"internal/fallback"},
 		Reason: "they are data that every other package of the harness shares",
 	},
 	{

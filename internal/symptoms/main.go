@@ -1,5 +1,5 @@
 // Command symptoms updates fixtures/symptoms.jsonl from files written by slotdiff calibrate --all --json.
-// Run it from the root of a checkout. Mistakes that the files lack keep their symptoms; those that left the registry are dropped.
+// Run it from the root of a checkout. Faults that the files lack keep their symptoms; those that left the registry are dropped.
 package main
 
 import (
@@ -39,14 +39,15 @@ func update(files []string) ([]byte, error) {
 		if len(symptoms[f.Name]) == 0 || f.Hardened() { // all failures in hardened mode have one reason code
 			continue
 		}
-		if err := json.NewEncoder(&out).Encode(diagnose.Mistake{Name: f.Name, Scenario: f.Scenario, Doc: f.Doc, Failed: symptoms[f.Name]}); err != nil {
+		entry := diagnose.Fault{Name: f.Name, Scenario: f.Scenario, Doc: f.Doc, Failed: symptoms[f.Name]}
+		if err := json.NewEncoder(&out).Encode(entry); err != nil {
 			return nil, err
 		}
 	}
 	return out.Bytes(), nil
 }
 
-// read replaces the symptoms of the mistakes in a file.
+// read replaces the symptoms of the faults in a file.
 func read(name string, symptoms map[string]diagnose.Symptoms) error {
 	text, err := os.ReadFile(name)
 	if err != nil {

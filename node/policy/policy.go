@@ -3,6 +3,7 @@ package policy
 import (
 	"fmt"
 
+	"github.com/slotdiff/slotdiff/internal/fallback"
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
@@ -15,11 +16,11 @@ const (
 // When the defences end for good.
 const (
 	// FallbackAt is how likely S2 must be.
-	FallbackAt = 0.30
+	FallbackAt = fallback.UnsafeAt
 	// BreachAt is the share of the inputs of a window that were defended against and did something unsafe all the same.
-	BreachAt = 0.01
+	BreachAt = fallback.BreachAt
 	// Breaches is how many windows in a row must have had that share.
-	Breaches = 2
+	Breaches = fallback.Breaches
 )
 
 // Config is what [New] needs. Its zero value is strict mode.

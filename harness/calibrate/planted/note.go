@@ -1,18 +1,18 @@
 package planted
 
-// TapeEnv names the folder into which a process writes what its cores are told. With PlayEnv a process plays such tapes and is no node.
-// See package tape.
+// TapeEnv names the directory in which a process records the inputs of its cores. With PlayEnv, a process replays such tapes instead of
+// being a node. See package tape.
 const (
 	TapeEnv = "SLOTNODE_TAPES"
 	PlayEnv = "SLOTNODE_PLAY"
 )
 
-// Start is, if set, given the configuration of each new core, which it may change.
+// Start, if set, receives the configuration of each new core, and may change it.
 var Start func(cfg any)
 
-// Note tells a core's source of chance of a call, if it wants to know.
-func Note(chance, call any, now int64) {
-	if r, ok := chance.(interface{ Note(call any, now int64) }); ok {
+// Note passes a call to the core's random source, if that is a recorder.
+func Note(random, call any, now int64) {
+	if r, ok := random.(interface{ Note(call any, now int64) }); ok {
 		r.Note(call, now)
 	}
 }

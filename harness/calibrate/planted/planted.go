@@ -1,5 +1,4 @@
-// Package planted says which of the faults of a build a process has. Only source that harness/calibrate has patched asks it: no
-// file of the node does.
+// Package planted selects one of the faults in a build. The node imports it only after harness/calibrate has patched its source.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package planted
@@ -12,11 +11,10 @@ import (
 // Env is the environment variable that chooses the fault of a process, by its number.
 const Env = "SLOTNODE_FAULT"
 
-// Choose is the environment that gives a process a fault, by its number.
+// Choose returns the environment that selects a fault by its number.
 func Choose(number int) []string { return []string{Env + "=" + strconv.Itoa(number)} }
 
-// Chosen is the number of the fault that this process has, from 1 on; 0: none. Only a test that plays one node at a time
-// changes it.
+// Chosen is the number of this process's fault, or 0 for none. It may only be changed while no node is running.
 var Chosen = func() int {
 	n, err := strconv.Atoi(os.Getenv(Env))
 	if err != nil {

@@ -9,14 +9,14 @@ import (
 // has its size before the processes start.
 const ReachEnv = "SLOTNODE_REACH"
 
-// Reach marks a place that the program comes to.
+// Reach marks site n as reached.
 func Reach(n int) {
 	if n < len(reached) {
 		reached[n] = 1
 	}
 }
 
-// Weigh runs f if anybody wants to know what is reached. It is always true, so that it can stand in a condition.
+// Weigh calls f if the process is traced. It returns true, so that it can be part of a condition.
 func Weigh(f func()) bool {
 	if reached != nil {
 		f()
@@ -24,7 +24,7 @@ func Weigh(f func()) bool {
 	return true
 }
 
-// Differ marks n where two values are not the same, or where to compute one fails.
+// Differ marks site n if differs returns true or panics.
 func Differ(n int, differs func() bool) {
 	if reached[n] != 0 {
 		return
@@ -39,7 +39,7 @@ func Differ(n int, differs func() bool) {
 	}
 }
 
-// reached is the file, shared with who reads it while the process runs; nil: nobody does.
+// reached is the file of ReachEnv, mapped as shared memory. It is nil if the process is not traced.
 var reached = func() []byte {
 	name := os.Getenv(ReachEnv)
 	if name == "" {

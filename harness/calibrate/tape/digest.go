@@ -11,17 +11,17 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// digest is of all that a core does and shows, but for its log.
+// digest hashes everything that a core does and shows, except its log.
 type digest struct {
 	*cluster.Node
-	plain maphash.Hash // without the times at which nodes were heard
+	plain maphash.Hash // without timestamps and gossip
 	times maphash.Hash
 }
 
 // effects are digests of what one op did.
 type effects struct{ plain, times uint64 }
 
-// effects plays one op.
+// effects replays one op.
 func (h *digest) effects(o *op) effects {
 	h.plain.SetSeed(seed)
 	h.times.SetSeed(seed)
@@ -29,7 +29,6 @@ func (h *digest) effects(o *op) effects {
 	return effects{h.plain.Sum64(), h.times.Sum64()}
 }
 
-// op plays one op.
 func (h *digest) op(o *op) {
 	switch {
 	case o.event != nil:
@@ -68,7 +67,7 @@ func (h *digest) put(s string) {
 
 func (h *digest) bytes(b []byte) { _, _ = h.plain.Write(b) }
 
-// nodes puts lines of nodes, as CLUSTER NODES and nodes.conf have them: id, address, flags, master, last ping, last pong and more.
+// nodes hashes lines of nodes, as CLUSTER NODES and nodes.conf have them: id, address, flags, master, last ping, last pong and more.
 func (h *digest) nodes(text []byte) {
 	for line := range bytes.Lines(text) {
 		for i := 0; len(line) > 0; i++ {
@@ -86,7 +85,7 @@ func (h *digest) nodes(text []byte) {
 	}
 }
 
-// frame puts a frame. What it says of other nodes is up to chance and full of times.
+// frame hashes a frame. Its gossip is random and full of timestamps.
 func (h *digest) frame(f []byte) {
 	if t := bus.Type(f[12])<<8 | bus.Type(f[13]); t.Gossips() && len(f) > bus.HeaderLen {
 		_, _ = h.times.Write(f[bus.HeaderLen:])
@@ -115,7 +114,7 @@ func (h *digest) answer(a cluster.Answer) {
 
 // turn performs what is ready, which is what other nodes and the data see.
 func (h *digest) turn() {
-	for range 100 { // more is no end
+	for range 100 { // more rounds would be a livelock
 		if !h.HasReady() {
 			break
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
-// Main is called first by a node that was built with faults. It returns, unless the process is there to play tapes.
+// Main is called first by a node that was built with faults. It returns, unless the process is to replay tapes.
 func Main() {
 	if os.Getenv(planted.PlayEnv) != "" {
 		if err := Serve(os.Stdin, os.Stdout, func(fault int) { planted.Chosen = fault }); err != nil {

@@ -9,21 +9,21 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
-// Recorder writes down one core. It is the core's source of chance, which is how the core finds it.
+// Recorder records one core. It is installed as the core's random source, which is how the patched code finds it.
 type Recorder struct {
-	chance cluster.Random
+	random cluster.Random
 	judge  cluster.Judge
 	enc    *gob.Encoder
 	last   string // kind of the last op
 }
 
-// Start has the core that is made with cfg written to a new file in dir.
+// Start records the core that is created with cfg in a new file in dir.
 func Start(dir string, cfg *cluster.Config) {
 	f, err := os.CreateTemp(dir, "*.tape")
 	if err != nil {
 		panic(err)
 	}
-	r := &Recorder{chance: cfg.Rand, judge: cfg.Judge, enc: gob.NewEncoder(f)}
+	r := &Recorder{random: cfg.Rand, judge: cfg.Judge, enc: gob.NewEncoder(f)}
 	r.put("new", &op{New: &start{Now: cfg.Now, Saved: cfg.Saved, Settings: cfg.Settings, Judged: cfg.Judge != nil}})
 	cfg.Rand = r
 	if cfg.Judge != nil {
@@ -40,7 +40,7 @@ func (r *Recorder) put(kind string, o *op) {
 
 // Uint64 implements cluster.Random.
 func (r *Recorder) Uint64() uint64 {
-	x := r.chance.Uint64()
+	x := r.random.Uint64()
 	r.put("draw", &op{Draw: &x})
 	return x
 }
@@ -52,7 +52,7 @@ func (r *Recorder) Decide(s *cluster.Suspect) cluster.Response {
 	return v
 }
 
-// Note writes down a call by its arguments. "turn", "nodes", "info" and "view" stand for calls without any.
+// Note records a call by its arguments. "turn", "nodes", "info" and "view" stand for calls without any.
 func (r *Recorder) Note(call any, now cluster.Time) {
 	switch call := call.(type) {
 	case cluster.Recv:
@@ -76,11 +76,11 @@ func (r *Recorder) Note(call any, now cluster.Time) {
 			r.put(call, &op{Look: call})
 		}
 	default:
-		panic(fmt.Sprintf("tape: no call: %v", reflect.TypeOf(call)))
+		panic(fmt.Sprintf("tape: unknown call: %v", reflect.TypeOf(call)))
 	}
 }
 
-// ask asks at once which keys are there: that changes nothing.
+// ask looks up all keys at once, which has no side effects.
 func (r *Recorder) ask(q *cluster.Query) *query {
 	out := &query{Query: *q}
 	out.Present = nil

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
-// Question asks which of some folders with tapes show a fault.
+// Question asks how much a fault changes the tapes in each of some directories.
 type Question struct {
 	Fault   int
 	Folders []string
@@ -24,12 +24,12 @@ type Difference int
 // The differences.
 const (
 	None  Difference = iota
-	Times            // only in when nodes were heard, or in gossip
+	Times            // only in timestamps or gossip
 	Plain            // in what the node does
-	Asked            // in what a client was told
+	Asked            // in a reply to a client
 )
 
-// Serve answers questions, a line of JSON each, with the difference that each folder shows. choose gives this process a fault, 0: none.
+// Serve answers questions, one line of JSON each. choose selects this process's fault, or none for 0.
 func Serve(in io.Reader, out io.Writer, choose func(fault int)) error {
 	known := map[string][]*tape{}
 	enc := json.NewEncoder(out)
@@ -46,7 +46,7 @@ func Serve(in io.Reader, out io.Writer, choose func(fault int)) error {
 			if !ok {
 				var err error
 				choose(0)
-				if tapes, err = loadFolder(dir); err != nil {
+				if tapes, err = loadDir(dir); err != nil {
 					return err
 				}
 				known[dir] = tapes
@@ -62,7 +62,7 @@ func Serve(in io.Reader, out io.Writer, choose func(fault int)) error {
 	}
 }
 
-func loadFolder(dir string) ([]*tape, error) {
+func loadDir(dir string) ([]*tape, error) {
 	names, err := filepath.Glob(filepath.Join(dir, "*.tape"))
 	if err != nil {
 		return nil, err
@@ -74,14 +74,14 @@ func loadFolder(dir string) ([]*tape, error) {
 		}
 		t := tapes[i]
 		t.run(func(_ int, now effects) bool {
-			t.sound = append(t.sound, now)
+			t.clean = append(t.clean, now)
 			return true
 		})
 	}
 	return tapes, nil
 }
 
-// compare says how much of the tape has other effects than without a fault. To panic has the most.
+// compare returns how much the selected fault changes the tape's effects. A panic counts as the greatest difference.
 func (t *tape) compare() (d Difference) {
 	defer func() {
 		if recover() != nil {
@@ -89,7 +89,7 @@ func (t *tape) compare() (d Difference) {
 		}
 	}()
 	t.run(func(i int, now effects) bool {
-		switch was := t.sound[i]; {
+		switch was := t.clean[i]; {
 		case now.plain != was.plain && t.ops[i].asks():
 			d = Asked
 		case now.plain != was.plain:
@@ -102,14 +102,14 @@ func (t *tape) compare() (d Difference) {
 	return d
 }
 
-// again gives what chance and the judge gave, and goes on by itself when that is used up.
-type again struct {
+// recorded repeats the recorded random numbers and verdicts, and makes up more when they run out.
+type recorded struct {
 	draws    []uint64
 	verdicts []cluster.Response
 	more     rand.PCG
 }
 
-func (a *again) Uint64() uint64 {
+func (a *recorded) Uint64() uint64 {
 	if len(a.draws) == 0 {
 		return a.more.Uint64()
 	}
@@ -118,7 +118,7 @@ func (a *again) Uint64() uint64 {
 	return x
 }
 
-func (a *again) Decide(*cluster.Suspect) cluster.Response {
+func (a *recorded) Decide(*cluster.Suspect) cluster.Response {
 	if len(a.verdicts) == 0 {
 		return cluster.Defend
 	}
@@ -127,19 +127,19 @@ func (a *again) Decide(*cluster.Suspect) cluster.Response {
 	return v
 }
 
-// run plays the tape on a new core. each gets the effects of every op, and says whether to go on.
+// run replays the tape on a new core. each receives the effects of every op, and returns whether to continue.
 func (t *tape) run(each func(i int, now effects) bool) {
 	if t.first == nil {
 		return
 	}
-	a := &again{draws: t.draws, verdicts: t.verdicts}
+	a := &recorded{draws: t.draws, verdicts: t.verdicts}
 	cfg := cluster.Config{Rand: a, Now: t.first.Now, Saved: t.first.Saved, Settings: t.first.Settings, LogLevel: cluster.LevelWarning + 1}
 	if t.first.Judged {
 		cfg.Judge = a
 	}
 	n, err := cluster.New(cfg)
 	if err != nil {
-		panic(err) // it did start
+		panic(err) // it succeeded when the tape was recorded
 	}
 	h := &digest{Node: n}
 	for i := range t.ops {

@@ -1,7 +1,7 @@
-// Package tape writes down what the core of a node is told, and plays it again on a core with a fault. A case whose tapes have the same
-// effects with a fault as without cannot notice it, and a tape takes a thousandth of the time of the case.
+// Package tape records the inputs of a node's core, and replays them on a core with a fault. A case cannot catch a fault that changes none
+// of its tapes' effects, and a replay takes a thousandth of the time of the case.
 //
-// Only source that harness/calibrate has patched links it.
+// The node links it only after harness/calibrate has patched its source.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package tape
@@ -18,14 +18,14 @@ import (
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 )
 
-// op is one call of a method of a core. Exactly one of its parts says which.
+// op is one call of a method of a core. Exactly one field says which.
 type op struct {
 	New     *start
-	Draw    *uint64 // what chance gave
+	Draw    *uint64 // a random number
 	Verdict *cluster.Response
 	Recv    *cluster.Recv // a step, as is
 	Event   string        // a step, as a trace has it
-	Do      string        // the same of a request that was answered at once
+	Do      string        // a request that was answered at once, in the same form
 	At      cluster.Time  // of a step
 	Turn    bool          // all that is ready was performed
 	Look    string        // what a client read: "nodes", "info" or "view"
@@ -41,7 +41,7 @@ type op struct {
 // asks reports whether a client was given an answer.
 func (o *op) asks() bool { return o.event == nil && !o.Turn && o.Remember == nil }
 
-// start is the configuration of a core without what it only calls.
+// start is the configuration of a core, without its callbacks.
 type start struct {
 	Now      cluster.Time
 	Saved    *nodesconf.File
@@ -49,19 +49,19 @@ type start struct {
 	Judged   bool
 }
 
-// query is a [cluster.Query] whose keys are there or not.
+// query is a [cluster.Query] with the presence of its keys.
 type query struct {
 	cluster.Query
-	There map[string]bool // nil: nobody could say
+	There map[string]bool // nil if the query has no Present
 }
 
-// tape is what one core was told.
+// tape holds the inputs of one core.
 type tape struct {
 	first    *start
 	ops      []op
 	draws    []uint64
 	verdicts []cluster.Response
-	sound    []effects // of each op without a fault
+	clean    []effects // of each op without a fault
 }
 
 // load reads a tape. Its last op is missing if the node was killed while it was written.
@@ -94,7 +94,7 @@ func load(name string) (*tape, error) {
 	}
 }
 
-// parse reads what stands as text.
+// parse decodes the fields that are stored as text.
 func (o *op) parse() error {
 	if o.Recv != nil {
 		o.event = *o.Recv

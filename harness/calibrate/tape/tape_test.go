@@ -70,7 +70,7 @@ func TestCompare(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		record(t, dir)
-		tapes, err := loadFolder(dir)
+		tapes, err := loadDir(dir)
 		if err != nil || len(tapes) != 1 {
 			t.Fatal(tapes, err)
 		}

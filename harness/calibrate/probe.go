@@ -7,26 +7,25 @@ import (
 	"strings"
 )
 
-// A change of a condition can only be noticed where the condition comes out otherwise. A process that marks what it reaches computes
-// both and compares, if that has no effect of its own:
+// A changed condition only matters where it has another value. If the condition has no side effects, a tracing process evaluates both:
 //
 //	if planted.Weigh(func() { planted.Differ(17, func() bool { return (a < b) != (a <= b) }) }) && (a < b) {
 
-// yardstick is the outermost condition around a change, or an assignment that is left out.
-type yardstick struct {
+// probe is the outermost condition around a change, or a deleted assignment.
+type probe struct {
 	start, end int
 	assign     string // "a != b" of an assignment
-	number     int    // of the first mutant that it is for
+	number     int    // the number of its first mutant
 }
 
-// measure notes the condition that the walk is in.
+// measure tracks the condition that the walk is in.
 func (m *mutator) measure(e ast.Expr) {
-	if at := m.c.offset(e.Pos()); m.stick != nil && at >= m.stick.start && at < m.stick.end {
+	if at := m.c.offset(e.Pos()); m.probe != nil && at >= m.probe.start && at < m.probe.end {
 		return
 	}
-	m.stick = nil
+	m.probe = nil
 	if isCondition(e) && m.pure.expr(e) {
-		m.stick = &yardstick{start: m.c.offset(e.Pos()), end: m.c.offset(e.End())}
+		m.probe = &probe{start: m.c.offset(e.Pos()), end: m.c.offset(e.End())}
 	}
 }
 
@@ -43,32 +42,32 @@ func isCondition(e ast.Expr) bool {
 	return false
 }
 
-// weigh returns the text that compares the mutants of one yardstick with what stands there, and where it goes.
-func weigh(text string, file string, stick *yardstick, numbers []int, list []Mutant) change {
+// probeText returns the change that compares the mutants of one probe with the original.
+func probeText(text, file string, p *probe, numbers []int, list []Mutant) change {
 	var b strings.Builder
 	b.WriteString("planted.Weigh(func() { ")
 	was := ""
-	if stick.assign == "" {
-		was = text[stick.start:stick.end]
+	if p.assign == "" {
+		was = text[p.start:p.end]
 	}
 	for _, n := range numbers {
-		differs := stick.assign
+		differs := p.assign
 		if differs == "" {
-			differs = "(" + was + ") != (" + apply(text, stick.start, stick.end, []change{list[n-1].change}) + ")"
+			differs = "(" + was + ") != (" + apply(text, p.start, p.end, []change{list[n-1].change}) + ")"
 		}
 		b.WriteString("planted.Differ(" + strconv.Itoa(n) + ", func() bool { return " + differs + " }); ")
 	}
 	b.WriteString("})")
-	if stick.assign != "" {
-		return change{file, stick.start, stick.start, " _ = " + b.String() + "; "}
+	if p.assign != "" {
+		return change{file, p.start, p.start, " _ = " + b.String() + "; "}
 	}
-	return change{file, stick.start, stick.end, "(" + b.String() + " && (" + was + "))"}
+	return change{file, p.start, p.end, "(" + b.String() + " && (" + was + "))"}
 }
 
-// purity knows by their names the functions that change nothing and can be called once more.
+// purity has the names of the functions without side effects.
 type purity map[string]bool
 
-// others are such functions of other packages, and conversions.
+// others are the pure functions of other packages, and conversions.
 const others = "Any Has Valid IsZero Terminated Len Empty Compare Equal Contains Index IndexByte EqualFold HasPrefix HasSuffix Of Bool Int Text " +
 	"len cap min max string int int32 int64 uint8 uint16 uint32 uint64 byte Time Type"
 
@@ -79,7 +78,7 @@ func (p purity) learn(files []*ast.File) {
 		for _, d := range f.Decls {
 			if d, ok := d.(*ast.FuncDecl); ok && d.Body != nil {
 				decls[d.Name.Name] = append(decls[d.Name.Name], d)
-				p[d.Name.Name] = true // until it is found that it is not
+				p[d.Name.Name] = true // until a side effect is found
 			}
 		}
 	}

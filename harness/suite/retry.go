@@ -13,7 +13,10 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Again says how a suite retries the cases that did not pass: on fresh servers, when all others have ended. A case that passes every
+// Deprecated: Use [Retry].
+type Again = Retry
+
+// Retry says how a suite retries the cases that did not pass: on fresh servers, when all others have ended. A case that passes every
 // retry is flaky, and its last result counts. If the target crashed, hung for good or broke an invariant, that result stands.
 //
 // Retries are per cause: the cases that show one cause are retried, the quickest first, until one of them fails again. The others
@@ -21,24 +24,24 @@ import (
 //
 // A retry runs alone, so that a busy machine cannot fail the suite. Once a failure has reproduced, the suite fails anyway, and the
 // remaining causes are retried several at a time.
-type Again struct {
-	// Plays is how often a case is played again at most. Its first failure is the last play.
+type Retry struct {
+	// Plays is the most retries of one case. They stop at the first one that fails.
 	Plays int
-	// Cause names what a result shows. Nil: each case has a cause of its own.
+	// Cause names what a result shows. If it is nil, each case is a cause of its own.
 	Cause func(c *scenario.Case, r *verdict.Result) string
 }
 
-// Retries may begin for as long as the first pass took, and at least for leastAgain. Once a failure has reproduced they only sort out
+// Retries may begin for as long as the first pass took, and at least for minRetryTime. Once a failure has reproduced they only sort out
 // flaky causes, and get half of that.
-const leastAgain = time.Minute
+const minRetryTime = time.Minute
 
 // enough flaky cases of one cause show that the cause is flaky: one retry that passes settles each of the others.
 const enough = 3
 
-// doubts reports whether a result is to be seen again before it counts.
-func (a *Again) doubts(r *verdict.Result) bool { return a != nil && a.Plays > 0 && bad(r) }
+// applies reports whether a result must be retried before it counts.
+func (a *Retry) applies(r *verdict.Result) bool { return a != nil && a.Plays > 0 && notPassed(r) }
 
-func bad(r *verdict.Result) bool {
+func notPassed(r *verdict.Result) bool {
 	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault || r.Blocked() && len(r.Steps) > 0
 }
 
@@ -52,12 +55,12 @@ type retries struct {
 	events sync.Mutex  // serializes the calls of Events
 }
 
-// settle retries the doubtful cases and reports the results that count. took is how long the suite has taken.
-func (s *suite) settle(ctx context.Context, took time.Duration, doubts []int) {
-	r := &retries{suite: s, begun: time.Now(), budget: max(took, leastAgain), room: newCapacities(s.Drivers)}
+// retryAll retries the pending cases and reports the results that count. took is how long the suite has taken.
+func (s *suite) retryAll(ctx context.Context, took time.Duration, pending []int) {
+	r := &retries{suite: s, begun: time.Now(), budget: max(took, minRetryTime), room: newCapacities(s.Drivers)}
 	slots := make(chan struct{}, max(1, min(s.Parallel, 8*runtime.NumCPU())))
 	var wg sync.WaitGroup
-	for _, group := range s.Again.byCause(doubts, s.cases, s.results) {
+	for _, group := range s.Again.byCause(pending, s.cases, s.results) {
 		if !r.failed.Load() {
 			r.confirm(ctx, group)
 			continue
@@ -85,11 +88,11 @@ func (r *retries) confirm(ctx context.Context, group []int) {
 	confirmed, flaky := false, 0
 	for _, i := range group {
 		if !confirmed && ctx.Err() == nil && r.inTime() {
-			plays := r.Again.Plays
+			limit := r.Again.Plays
 			if flaky >= enough {
-				plays = 1
+				limit = 1
 			}
-			res := r.retry(ctx, i, plays)
+			res := r.retry(ctx, i, limit)
 			r.results[i] = res
 			confirmed = res.Again != nil && res.Again.Came > 0
 			if confirmed && failed(res) {
@@ -111,23 +114,23 @@ func (r *retries) confirm(ctx context.Context, group []int) {
 	}
 }
 
-func (r *retries) retry(ctx context.Context, i, plays int) *verdict.Result {
+func (r *retries) retry(ctx context.Context, i, limit int) *verdict.Result {
 	defer r.room.take(ctx, r.cases[i])()
 	if r.Events.Started != nil {
 		r.events.Lock()
 		r.Events.Started(r.cases[i])
 		r.events.Unlock()
 	}
-	return r.look(ctx, i, plays)
+	return r.rerun(ctx, i, limit)
 }
 
 // byCause groups cases by what they show, the quickest first. Small groups come first: what many cases show is the least likely to
 // be flaky.
-func (a *Again) byCause(doubts []int, cases []*scenario.Case, results []*verdict.Result) [][]int {
-	slices.SortFunc(doubts, func(i, j int) int { return cmp.Or(cmp.Compare(results[i].Duration, results[j].Duration), i-j) })
+func (a *Retry) byCause(pending []int, cases []*scenario.Case, results []*verdict.Result) [][]int {
+	slices.SortFunc(pending, func(i, j int) int { return cmp.Or(cmp.Compare(results[i].Duration, results[j].Duration), i-j) })
 	var groups [][]int
 	of := map[string]int{}
-	for _, i := range doubts {
+	for _, i := range pending {
 		key := cases[i].Name()
 		if a.Cause != nil {
 			key = a.Cause(cases[i], results[i])
@@ -144,18 +147,18 @@ func (a *Again) byCause(doubts []int, cases []*scenario.Case, results []*verdict
 	return groups
 }
 
-// look plays one case again, plays times at most, and returns the result that counts.
-func (s *suite) look(ctx context.Context, i, plays int) *verdict.Result {
+// rerun runs one case again, at most limit times, and returns the result that counts.
+func (s *suite) rerun(ctx context.Context, i, limit int) *verdict.Result {
 	first := s.results[i]
 	again := &verdict.Again{}
 	var last *verdict.Result
-	for again.Plays < plays && again.Came == 0 {
+	for again.Plays < limit && again.Came == 0 {
 		last = s.Play(ctx, s.cases[i], s.admission.Starts(), true)
 		if ctx.Err() != nil || last.Verdict == verdict.Skip && !last.NotRun {
-			break // says nothing
+			break // inconclusive
 		}
 		again.Plays++
-		if bad(last) {
+		if notPassed(last) {
 			again.Came++
 		}
 	}
@@ -166,7 +169,7 @@ func (s *suite) look(ctx context.Context, i, plays int) *verdict.Result {
 		last.Again = again // the retry was inconclusive, so it confirms nothing against the target
 		return last
 	}
-	if again.Came > 0 || again.Plays < plays || first.TargetFailed() {
+	if again.Came > 0 || again.Plays < limit || first.TargetFailed() {
 		first.Again = again
 		return first
 	}

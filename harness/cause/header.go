@@ -5,17 +5,16 @@ import (
 	"strings"
 )
 
-// standing names a difference in what a node says of itself in the header of any packet, whatever it was sent: the flags of
-// a message, and those of its own that say what it understands. Empty: want and got, two key=value words of one key, are
-// something else.
-func standing(key, want, got string) string {
+// headerDifference names a difference in the flags that a node sends in every packet: the message flags, and the node flags that announce
+// a capability. want and got are key=value words with the same key. It returns "" for any other difference.
+func headerDifference(key, want, got string) string {
 	want, got = want[len(key)+1:], got[len(key)+1:]
 	switch key {
 	case "mflags":
 		return "mflags " + got + ", not " + want
 	case "flags":
 		for _, f := range append(without(got, want), without(want, got)...) {
-			if !ability.MatchString(f) {
+			if !capability.MatchString(f) {
 				return ""
 			}
 		}
@@ -26,8 +25,8 @@ func standing(key, want, got string) string {
 	return ""
 }
 
-// ability matches a flag that says what its node understands: those that have no name came after the baseline.
-var ability = regexp.MustCompile(`^(extensions|0x[0-9a-f]+)$`)
+// capability matches a flag that announces a capability. Flags without a name are newer than Redis 8.6.
+var capability = regexp.MustCompile(`^(extensions|0x[0-9a-f]+)$`)
 
 // flagLists reports whether two words are lists of flags, as in a line of CLUSTER NODES.
 func flagLists(a, b string) bool {
@@ -36,7 +35,7 @@ func flagLists(a, b string) bool {
 
 var flagList = regexp.MustCompile(`^[a-z]+\??(,[a-z]+\??)*$`)
 
-// flagDifference says which flags got has more and fewer than want.
+// flagDifference names the flags that got has in addition to want, and those that it lacks.
 func flagDifference(want, got string) string {
 	var out []string
 	if more := without(got, want); len(more) > 0 {
@@ -48,7 +47,7 @@ func flagDifference(want, got string) string {
 	return strings.Join(out, " and ")
 }
 
-// without lists the words of a, joined by commas, that b has not.
+// without returns the words of the comma-separated list a that are not in b.
 func without(a, b string) []string {
 	var out []string
 	for f := range strings.SplitSeq(a, ",") {

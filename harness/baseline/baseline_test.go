@@ -1,0 +1,116 @@
+package baseline
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+var ours = oracle.Identity{Product: "ours", Version: "1.0"}
+
+func load(t *testing.T, update bool, names ...string) *Baseline {
+	t.Helper()
+	b, err := Load(names, update)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.Bind(ours, runner.Strict)
+	return b
+}
+
+func file(t *testing.T, text string) string {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "baseline.txt")
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+// hit is a cause in a step of a case, with the fingerprint of its values.
+type hit struct{ name, key, step, value string }
+
+func (h hit) accepted(b *Baseline) bool {
+	c := &scenario.Case{Path: h.name + scenario.Ext}
+	return b.AcceptCause(c, verdict.Cause{Key: h.key, Step: h.step, Value: h.value, Title: "a title"}).Known != ""
+}
+
+const wrongSlot, wrongType = "divergence any redirect: slot", "divergence GET: nil, not bulk"
+
+// An update accepts exactly what the run saw and reproduced, however many cases show it.
+func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
+	name := file(t, "")
+	b := load(t, true, name)
+	hits := []hit{{"x/once", wrongType, "aaaaaa", "11111111"}}
+	for _, c := range strings.Fields("x/a x/b x/c x/d x/e x/f x/g") {
+		hits = append(hits, hit{c, wrongSlot, "aaaaaa", "11111111"})
+	}
+	sum := &evidence.Summary{Causes: []evidence.CauseEntry{{Cause: wrongSlot}, {Cause: wrongType}}}
+	for _, h := range hits {
+		if !h.accepted(b) {
+			t.Errorf("an update does not accept %v", h)
+		}
+		sum.Cases = append(sum.Cases, evidence.CaseEntry{
+			Case: h.name, Mode: runner.Strict, Differences: []evidence.Difference{{Cause: h.key, Step: h.step, Value: h.value}},
+		})
+	}
+	if notes, err := b.Write(sum); err != nil || len(notes) != 1 || !strings.HasPrefix(notes[0], "1 new entry in ") {
+		t.Fatalf("%q, %v", notes, err)
+	}
+	b = load(t, false, name)
+	for h, want := range map[hit]bool{
+		{"x/a", wrongSlot, "aaaaaa", "11111111"}:     true,
+		{"x/a", wrongSlot, "aaaaaa", "22222222"}:     false,
+		{"x/a", wrongSlot, "bbbbbb", "11111111"}:     false,
+		{"x/other", wrongSlot, "aaaaaa", "11111111"}: false,
+		hits[0]: false, // it was seen once, and not confirmed
+	} {
+		if h.accepted(b) != want {
+			t.Errorf("%v: want accepted to be %v", h, want)
+		}
+	}
+}
+
+// A crash is not written as accepted. Its case gets a skip line, which has no effect until the user enables it.
+func TestCrashIsOnlyOfferedAsSkip(t *testing.T) {
+	const crash = "target-crash signal 11"
+	name := file(t, "ok | "+crash+" | wishful\n")
+	_, err := load(t, true, name).Write(&evidence.Summary{
+		Causes: []evidence.CauseEntry{{Cause: crash, Kind: "target-crash", Title: "it crashed"}},
+		Cases:  []evidence.CaseEntry{{Case: "x/a", Causes: []string{crash}}},
+	})
+	text, _ := os.ReadFile(name)
+	if err != nil || !strings.HasSuffix(string(text), "\n# skip | x/a | it crashed\n") {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	if b := load(t, false, name); b.Skip("x/a") != "" || (hit{name: "x/a", key: crash}).accepted(b) {
+		t.Error("the case is skipped, or its crash is accepted")
+	}
+}
+
+func TestStaleEntriesNeedAFullRun(t *testing.T) {
+	b := load(t, false, file(t, "ok | "+wrongSlot+" | used\nok | "+wrongType+" | fixed\n"))
+	b.Account(&evidence.Summary{Cases: []evidence.CaseEntry{
+		{Case: "x/a", Mode: runner.Strict, Verdict: verdict.Known, Causes: []string{wrongSlot}},
+	}})
+	if part, full := b.StaleCount(false), b.StaleCount(true); part != 0 || full != 1 || !strings.Contains(b.Notes(true)[0], ":2: "+wrongType) {
+		t.Errorf("%d stale after some cases, %d after all: %q", part, full, b.Notes(true))
+	}
+}
+
+func TestBuiltInListOfAnotherServer(t *testing.T) {
+	b := load(t, false, "valkey-9.1")
+	if notes := b.OtherServers(ours); len(notes) != 1 || !strings.Contains(notes[0], "valkey 9.1") {
+		t.Errorf("for another server: %q", notes)
+	}
+	if notes := b.OtherServers(oracle.Identity{Product: "valkey", Version: "9.1.2"}); notes != nil {
+		t.Errorf("for its own server: %q", notes)
+	}
+}

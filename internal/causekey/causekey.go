@@ -1,0 +1,59 @@
+// Package causekey is the grammar of a cause's key: its fields, and the one place where they become text and text becomes fields.
+// What the fields say is decided by harness/cause. The text is stored in users' baselines, so it must never change.
+package causekey
+
+import "strings"
+
+// Key is a cause. Its text is "Kind Subject: Got, not Want after After", without the fields that are empty.
+type Key struct {
+	Kind string // "divergence"
+	// Subject is the command, the verb or the invariant: "GET".
+	Subject string
+	// Got is the class of the target's answer, "-MOVED", or the part that differs: "port of another value".
+	Got string
+	// Want is the class of the oracle's answer, if that is another one.
+	Want string
+	// After is the packet or command that led to the difference.
+	After string
+}
+
+const (
+	beforeSubject = " "
+	beforeGot     = ": "
+	beforeWant    = ", not "
+	beforeAfter   = " after "
+)
+
+func (k Key) String() string {
+	text := k.Kind
+	for _, field := range [][2]string{{beforeSubject, k.Subject}, {beforeGot, k.Got}, {beforeWant, k.Want}, {beforeAfter, k.After}} {
+		if field[1] != "" {
+			text += field[0] + field[1]
+		}
+	}
+	return text
+}
+
+// Parse returns a key whose String is text. The text of an error may contain a separator, so After is only looked for in the last field.
+func Parse(text string) (k Key) {
+	head, answers, _ := strings.Cut(text, beforeGot)
+	k.Kind, k.Subject, _ = strings.Cut(head, beforeSubject)
+	k.Got, k.Want = cutLast(answers, beforeWant)
+	for _, last := range []*string{&k.Want, &k.Got, &k.Subject} {
+		if *last != "" {
+			*last, k.After = cutLast(*last, beforeAfter)
+			break
+		}
+	}
+	if k.String() != text { // a separator is followed by nothing
+		return Key{Kind: text}
+	}
+	return k
+}
+
+func cutLast(s, separator string) (before, after string) {
+	if i := strings.LastIndex(s, separator); i >= 0 {
+		return s[:i], s[i+len(separator):]
+	}
+	return s, ""
+}
