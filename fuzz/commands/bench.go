@@ -26,12 +26,12 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, rounds int) (Speed, err
 		var ep *episode
 		for try := seed + r; ; try += uint64(rounds) {
 			ep = e.newEpisode(try)
-			if !ep.topo.replica && !ep.topo.whole {
+			if !ep.topo.replica && !ep.topo.fullCoverage {
 				break
 			}
 		}
-		if err := e.st.build(ctx, ep.topo); err != nil {
-			return Speed{}, e.troubled(ctx, err)
+		if err := e.bed.build(ctx, ep.topo); err != nil {
+			return Speed{}, e.setUpFailed(ctx, err)
 		}
 		start := time.Now()
 		d, err := ep.run(ctx)
@@ -42,10 +42,10 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, rounds int) (Speed, err
 		if ep.p.pairs < uint64(e.opts.Commands) && d != nil {
 			e.opts.Progress("bench: seed " + fmt.Sprint(ep.seed) + " ends early: " + d.note())
 		}
-		if err := e.st.build(ctx, ep.topo); err != nil {
-			return Speed{}, e.troubled(ctx, err)
+		if err := e.bed.build(ctx, ep.topo); err != nil {
+			return Speed{}, e.setUpFailed(ctx, err)
 		}
-		raw, err := ep.p.again(ctx)
+		raw, err := ep.p.resend(ctx)
 		if err != nil {
 			return Speed{}, err
 		}
@@ -58,12 +58,12 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, rounds int) (Speed, err
 	return Speed{Pairs: median, Ceiling: median / ratios[len(ratios)/2]}, nil
 }
 
-// again sends what was played once more and says how long that takes. The replies are counted, because their sizes may
+// resend sends what was played once more and says how long that takes. The replies are counted, because their sizes may
 // be others than the first time, and compared as a whole; nothing else is done with them.
-func (p *player) again(ctx context.Context) (time.Duration, error) {
+func (p *session) resend(ctx context.Context) (time.Duration, error) {
 	start := time.Now()
-	mute := &player{st: p.st, tally: p.tally, lockstep: p.lockstep}
-	for _, w := range p.played {
+	mute := &session{bed: p.bed, coverage: p.coverage, lockstep: p.lockstep}
+	for _, w := range p.sent {
 		if ctx.Err() != nil {
 			return 0, ctx.Err()
 		}
@@ -84,9 +84,9 @@ func (p *player) again(ctx context.Context) (time.Duration, error) {
 }
 
 // raw plays a window of modeCount.
-func (p *player) raw(w *window) error {
+func (p *session) raw(w *window) error {
 	if w.waits {
-		defer p.st.poke()()
+		defer p.bed.keepAwake()()
 	}
 	if !p.lockstep {
 		return p.exchange(w.conn, w.buf, w.len())
@@ -100,9 +100,9 @@ func (p *player) raw(w *window) error {
 }
 
 // exchange writes to both sides, reads n replies from both, and compares.
-func (p *player) exchange(conn int, out []byte, n int) error {
+func (p *session) exchange(conn int, out []byte, n int) error {
 	var got [2][]byte
-	for _, s := range p.st.sides {
+	for _, s := range p.bed.sides {
 		c, err := s.conn(conn)
 		if err != nil {
 			return err
@@ -112,7 +112,7 @@ func (p *player) exchange(conn int, out []byte, n int) error {
 			return err
 		}
 	}
-	for i, s := range p.st.sides {
+	for i, s := range p.bed.sides {
 		var err error
 		if got[i], err = s.conns[conn].Replies(n); err != nil {
 			return err

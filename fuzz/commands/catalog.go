@@ -43,15 +43,15 @@ type arg struct {
 // command is one entry of the catalog.
 type command struct {
 	commands.Info
-	id     uint16 // its place in the catalog
-	words  [][]byte
-	group  string // of COMMAND DOCS: "string", "sorted-set", ...
-	family family // which keys suit it
-	args   []arg
-	keyed  bool // some argument is a key or a shard channel, so the cluster routes it
-	write  bool
-	blocks bool
-	ways   ways
+	id       uint16 // its place in the catalog
+	words    [][]byte
+	group    string // of COMMAND DOCS: "string", "sorted-set", ...
+	family   family // which keys suit it
+	args     []arg
+	keyed    bool // some argument is a key or a shard channel, so the cluster routes it
+	write    bool
+	blocks   bool
+	handling handling
 }
 
 // catalog is every command and subcommand of the recorded table, in its order; containers are not among them.
@@ -80,7 +80,7 @@ var loadCatalog = sync.OnceValue(func() *catalog {
 		cmd.keyed = len(info.KeySpecs) > 0
 		cmd.write = slices.Contains(info.Flags, "write")
 		cmd.blocks = slices.Contains(info.Flags, "blocking")
-		cmd.ways = waysOf(&cmd)
+		cmd.handling = handlingOf(&cmd)
 		c.all = append(c.all, cmd)
 	}
 	for i := range c.all {

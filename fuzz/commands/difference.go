@@ -11,7 +11,7 @@ import (
 type difference struct {
 	window  int // index in player.played, and the command in it; -1: not by a command of the stream
 	command int
-	played  int // how many windows had been played when it was seen
+	sent    int // how many windows had been played when it was seen
 	id      uint16
 	fault   fault
 	side    int // whose fault it is, where it is not a plain difference
@@ -37,7 +37,7 @@ func (d *difference) cause() string {
 	if d.fault == faultInvariant {
 		return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))
 	}
-	return fmt.Sprintf("%d %d %s: %s", d.fault, d.side, d.what, cause.Difference(strings.Split(d.answers[theOracle], "\n"), strings.Split(d.answers[theTarget], "\n")))
+	return fmt.Sprintf("%d %d %s: %s", d.fault, d.side, d.what, cause.Difference(strings.Split(d.answers[oracleSide], "\n"), strings.Split(d.answers[targetSide], "\n")))
 }
 
 // note is one line for people.
@@ -50,12 +50,12 @@ func (d *difference) note() string {
 	case faultInvariant:
 		return d.what
 	}
-	o, t := parting(d.answers[theOracle], d.answers[theTarget])
+	o, t := firstDifferentLine(d.answers[oracleSide], d.answers[targetSide])
 	return fmt.Sprintf("%s: %s, not %s", d.what, oneLine(t), oneLine(o))
 }
 
-// parting is the first line of either text that the other does not have in its place.
-func parting(a, b string) (fromA, fromB string) {
+// firstDifferentLine is the first line of either text that the other does not have in its place.
+func firstDifferentLine(a, b string) (fromA, fromB string) {
 	as, bs := strings.Split(a, "\n"), strings.Split(b, "\n")
 	for i := range min(len(as), len(bs)) {
 		if as[i] != bs[i] {

@@ -47,20 +47,20 @@ type Options struct {
 // Engine is a campaign.Engine. It starts its two nodes at the first episode; Close stops them.
 type Engine struct {
 	opts     Options
-	st       *stage
-	target   *knowledge          // nil until the target has been probed; never changed after that
+	bed      *testbed
+	target   *support            // nil until the target has been probed; never changed after that
 	windows  []*window           // reused by every episode
-	known    map[string]*reduced // by cause
+	known    map[string]*finding // by cause
 	snippets []snippet
 	reached  map[string]bool    // tokens, in all episodes
-	missing  []triage.Candidate // what was found between episodes; the next one hands it over
+	queued   []triage.Candidate // what was found between episodes; the next one hands it over
 	last     []op               // the stream of the candidate made last, and its topology
 	lastTopo *topology
-	before   func() (*topology, []op) // what was played last; nil: nothing
+	lastSent func() (*topology, []op) // what was played last; nil: nothing
 }
 
-// reduced is what was made of the first difference of a cause.
-type reduced struct {
+// finding is what was made of the first difference of a cause.
+type finding struct {
 	c    *scenario.Case
 	kind triage.Kind
 	note string
@@ -82,15 +82,15 @@ func New(opts Options) *Engine {
 	}
 	return &Engine{
 		opts:     opts,
-		st:       &stage{sides: [2]*side{{name: "oracle", driver: opts.Oracle}, {name: "target", driver: opts.Target}}},
+		bed:      &testbed{sides: [2]*side{{name: "oracle", driver: opts.Oracle}, {name: "target", driver: opts.Target}}},
 		snippets: snippets(opts.Corpus), reached: map[string]bool{},
-		known: map[string]*reduced{},
+		known: map[string]*finding{},
 	}
 }
 
 // Close stops the nodes.
 func (e *Engine) Close() error {
-	e.st.close()
+	e.bed.close()
 	return nil
 }
 
@@ -102,37 +102,37 @@ func (e *Engine) prepare(ctx context.Context) error {
 	if e.target != nil {
 		return nil
 	}
-	know, err := e.probe(ctx)
+	sup, err := e.probe(ctx)
 	if err == nil {
-		e.target = know
+		e.target = sup
 	}
 	return err
 }
 
 // episode is one run of a seed.
 type episode struct {
-	e     *Engine
-	seed  uint64
-	topo  *topology
-	gen   *generator
-	p     *player
-	sum   [sha256.Size]byte
-	every int             // windows between two looks at the keys
-	met   map[string]bool // causes of differences behind which the stream went on
-	fresh []*difference   // the first of each that no earlier episode had met
+	e      *Engine
+	seed   uint64
+	topo   *topology
+	gen    *generator
+	p      *session
+	sum    [sha256.Size]byte
+	every  int             // windows between two looks at the keys
+	causes map[string]bool // causes of differences behind which the stream went on
+	unseen []*difference   // the first of each that no earlier episode had met
 }
 
-// maxFresh is how many new causes an episode hands over: each is shortened before the next episode begins.
-const maxFresh = 32
+// maxUnseen is how many new causes an episode hands over: each is shortened before the next episode begins.
+const maxUnseen = 32
 
 // newEpisode makes the stream of a seed; nothing is sent.
 func (e *Engine) newEpisode(seed uint64) *episode {
-	ep := &episode{e: e, seed: seed, topo: newTopology(rand.New(rand.NewPCG(seed, 1))), every: 16, met: map[string]bool{}}
+	ep := &episode{e: e, seed: seed, topo: newTopology(rand.New(rand.NewPCG(seed, 1))), every: 16, causes: map[string]bool{}}
 	nodes := [][]byte{[]byte(nodeID(nodeName)), []byte(nodeID("p")), []byte(nodeID("q"))}
 	ep.gen = newGenerator(seed, ep.topo, nodes, e.target, e.opts.Window)
 	ep.gen.snippets = e.snippets
 	ep.gen.only(e.opts.Only)
-	ep.p = &player{st: e.st, tally: newTally(), gen: ep.gen, lockstep: e.opts.Lockstep, pass: ep.pass}
+	ep.p = &session{bed: e.bed, coverage: newCoverage(), gen: ep.gen, lockstep: e.opts.Lockstep, pass: ep.pass}
 	return ep
 }
 
@@ -142,11 +142,11 @@ func (ep *episode) pass(d *difference) bool {
 	if !d.harmless {
 		return false
 	}
-	if cause := d.cause(); !ep.met[cause] {
-		ep.met[cause] = true
-		if ep.e.known[cause] == nil && len(ep.fresh) < maxFresh {
-			d.played = len(ep.p.played)
-			ep.fresh = append(ep.fresh, d)
+	if cause := d.cause(); !ep.causes[cause] {
+		ep.causes[cause] = true
+		if ep.e.known[cause] == nil && len(ep.unseen) < maxUnseen {
+			d.sent = len(ep.p.sent)
+			ep.unseen = append(ep.unseen, d)
 		}
 	}
 	return true
@@ -163,43 +163,43 @@ func (e *Engine) window(n int) *window {
 // Episode implements campaign.Engine.
 func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
 	if err := e.prepare(ctx); err != nil {
-		return campaign.Stats{}, e.missing, err
+		return campaign.Stats{}, e.queued, err
 	}
 	if e.isLarge(seed) {
 		return e.largeEpisode(ctx, seed)
 	}
 	ep := e.newEpisode(seed)
-	err := e.fallen()
+	err := e.died()
 	if err == nil {
-		err = e.st.build(ctx, ep.topo)
+		err = e.bed.build(ctx, ep.topo)
 	}
 	if err != nil {
-		err = e.troubled(ctx, err)
-		if errors.Is(err, errLate) {
-			late := e.missing
-			e.missing = nil
+		err = e.setUpFailed(ctx, err)
+		if errors.Is(err, errDiedLater) {
+			late := e.queued
+			e.queued = nil
 			return campaign.Stats{Restarts: 1}, late, nil
 		}
 		return campaign.Stats{}, nil, err
 	}
-	e.before = func() (*topology, []op) { return ep.topo, ep.ops(&difference{window: -1, played: len(ep.p.played)}) }
+	e.lastSent = func() (*topology, []op) { return ep.topo, ep.ops(&difference{window: -1, sent: len(ep.p.sent)}) }
 	d, err := ep.run(ctx)
-	stats := campaign.Stats{Commands: ep.p.pairs, Windows: ep.p.windows, Tokens: ep.p.tally.tokens(), Digest: ep.sum, Held: ep.gen.held, Case: e.keep(ep)}
+	stats := campaign.Stats{Commands: ep.p.pairs, Windows: ep.p.windows, Tokens: ep.p.coverage.tokens(), Digest: ep.sum, Held: ep.gen.held, Case: e.corpusCase(ep)}
 	if err != nil && ctx.Err() != nil {
-		return stats, append(e.missing, e.unshortened(ep)...), ctx.Err()
+		return stats, append(e.queued, e.unshrunk(ep)...), ctx.Err()
 	}
 	if err != nil {
 		return stats, nil, fmt.Errorf("fuzz commands: seed %d: %w", seed, err)
 	}
-	found := append(e.missing, e.reported()...)
-	e.missing = nil
-	for _, cause := range slices.Sorted(maps.Keys(ep.met)) {
+	found := append(e.queued, e.loggedReports()...)
+	e.queued = nil
+	for _, cause := range slices.Sorted(maps.Keys(ep.causes)) {
 		if k := e.known[cause]; k != nil {
 			found = append(found, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Again: true})
 		}
 	}
-	if d == nil && seed%huntEvery == 0 && !ep.p.tainted && !ep.topo.replica && ep.topo.state() == "ok" {
-		tokens, faults, err := e.hunt(ctx, ep)
+	if d == nil && seed%quirkCheckEvery == 0 && !ep.p.tainted && !ep.topo.replica && ep.topo.state() == "ok" {
+		tokens, faults, err := e.quirkCheck(ctx, ep)
 		if found = append(found, faults...); err != nil {
 			return stats, found, err
 		}
@@ -209,15 +209,15 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	if d != nil {
 		if d.fault != faultDiffers {
 			stats.Restarts++
-			e.bury(d)
+			e.stopFailed(d)
 		}
-		d.played = len(ep.p.played)
-		ep.fresh = slices.Insert(ep.fresh, 0, d)
+		d.sent = len(ep.p.sent)
+		ep.unseen = slices.Insert(ep.unseen, 0, d)
 	}
-	for i, d := range ep.fresh {
+	for i, d := range ep.unseen {
 		if i > 0 && ctx.Err() != nil {
-			ep.fresh = ep.fresh[i:]
-			return stats, append(found, e.unshortened(ep)...), ctx.Err()
+			ep.unseen = ep.unseen[i:]
+			return stats, append(found, e.unshrunk(ep)...), ctx.Err()
 		}
 		c, err := e.candidate(ctx, ep.seed, ep.topo, ep.ops(d), d)
 		if c != nil {
@@ -230,21 +230,21 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	return stats, found, nil
 }
 
-// unshortened returns the new differences of an episode that was cut off, each with the end of its stream.
-func (e *Engine) unshortened(ep *episode) (found []triage.Candidate) {
-	for _, d := range ep.fresh {
+// unshrunk returns the new differences of an episode that was cut off, each with the end of its stream.
+func (e *Engine) unshrunk(ep *episode) (found []triage.Candidate) {
+	for _, d := range ep.unseen {
 		if !staleErrno(d) {
 			ops := ep.ops(d)
-			c := caseOf(ep.topo, ops[max(0, len(ops)-unshown):], d.note(), ep.seed)
+			c := caseOf(ep.topo, ops[max(0, len(ops)-maxTail):], d.note(), ep.seed)
 			found = append(found, triage.Candidate{Case: c, Kind: faultKinds[d.fault][d.side], Note: d.note()})
 		}
 	}
 	return found
 }
 
-// bury stops the side that has a fault, and the other if it has the same: under --control both are of one make.
-func (e *Engine) bury(d *difference) {
-	for i, s := range e.st.sides {
+// stopFailed stops the side that has a fault, and the other if it has the same: under --control both are of one make.
+func (e *Engine) stopFailed(d *difference) {
+	for i, s := range e.bed.sides {
 		if s.node != nil && (i == d.side || s.alive() != nil) {
 			s.stop()
 		}
@@ -287,7 +287,7 @@ func (ep *episode) between(ctx context.Context, n int) (*difference, error) {
 	if ep.p.tainted {
 		return nil, nil
 	}
-	if w := ep.p.played[len(ep.p.played)-1]; ep.e.opts.Lockstep && w.len() < 8 {
+	if w := ep.p.sent[len(ep.p.sent)-1]; ep.e.opts.Lockstep && w.len() < 8 {
 		return nil, nil
 	}
 	d, err := ep.p.counts(ep.topo)
@@ -316,7 +316,7 @@ func (ep *episode) final(ctx context.Context) (*difference, error) {
 // writes the replies to many commands at once, so one of them may have been executed and not answered.
 func (ep *episode) ops(d *difference) []op {
 	var out []op
-	for i, w := range ep.p.played[:d.played] {
+	for i, w := range ep.p.sent[:d.sent] {
 		ops := w.ops()
 		if i == d.window && w.mode == modeCount && d.fault == faultDiffers && d.command >= 0 && d.command < len(ops) {
 			ops = ops[:d.command+1]
@@ -341,11 +341,11 @@ func (e *Engine) candidate(ctx context.Context, seed uint64, topo *topology, ops
 	if k := e.known[cause]; k != nil {
 		return &triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Again: true}, nil
 	}
-	k := &reduced{kind: faultKinds[d.fault][d.side], note: d.note()}
+	k := &finding{kind: faultKinds[d.fault][d.side], note: d.note()}
 	if e.opts.ShrinkBudget > 0 {
 		e.opts.Progress(fmt.Sprintf("seed %d: %s: shortening %d commands", seed, k.note, len(ops)))
 		s, err := e.shrink(ctx, topo, ops, d)
-		if err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, errLate) {
+		if err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, errDiedLater) {
 			return nil, err
 		}
 		if s.last == nil && staleErrno(d) {

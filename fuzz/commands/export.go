@@ -21,7 +21,7 @@ func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
 	for i, o := range ops {
 		s := scenario.Step{Actor: fmt.Sprintf("%s/c%d", nodeName, o.conn)}
 		if o.mode == modeAwait {
-			if i == 0 || !sends(ops[:i], o.conn) {
+			if i == 0 || !replyPending(ops[:i], o.conn) {
 				continue // what was to be awaited is not sent any more
 			}
 			s.Words = scenario.Words("recv", "within=500ms")
@@ -50,8 +50,8 @@ func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
 	return c
 }
 
-// sends reports whether some reply on a connection has not been awaited yet.
-func sends(ops []op, conn int) bool {
+// replyPending reports whether some reply on a connection has not been awaited yet.
+func replyPending(ops []op, conn int) bool {
 	open := 0
 	for _, o := range ops {
 		if o.conn == conn && o.mode == modeSend {

@@ -12,17 +12,17 @@ type filler struct {
 	topo *topology
 	vals *values
 
-	target  *knowledge
-	argv    [][]byte
-	main    *group // where the keys of the command are
-	mix     bool   // some keys are elsewhere
-	fam     family
-	left    int      // how many a count has announced, -1: nothing
-	without []string // options that the target does not take of the command at hand
-	blocks  bool     // the command may block
-	noBlock bool     // it must not: its option BLOCK is left out
-	time    bool     // some argument is a time: a mutation could make it a near one
-	some    int      // in 100: how often an optional argument is there
+	target          *support
+	argv            [][]byte
+	main            *group // where the keys of the command are
+	mix             bool   // some keys are elsewhere
+	fam             family
+	announced       int      // how many a count has announced, -1: nothing
+	without         []string // options that the target does not take of the command at hand
+	blocks          bool     // the command may block
+	noBlock         bool     // it must not: its option BLOCK is left out
+	time            bool     // some argument is a time: a mutation could make it a near one
+	optionalPercent int      // in 100: how often an optional argument is there
 }
 
 // placeWeights is how often keys are where, in 100.
@@ -30,8 +30,8 @@ var placeWeights = [places]int{placeOwned: 55, placeForeign: 8, placeMigrating: 
 
 func pick[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }
 
-// aim chooses where the keys of the next command are.
-func (f *filler) aim() {
+// chooseSlot chooses where the keys of the next command are.
+func (f *filler) chooseSlot() {
 	n := f.r.IntN(100)
 	p := placeOwned
 	for n >= placeWeights[p] {
@@ -67,7 +67,7 @@ func (f *filler) key() []byte {
 // command fills in a whole command.
 func (f *filler) command(c *command) [][]byte {
 	f.argv = append(f.argv[:0], c.words...)
-	f.fam, f.left, f.time, f.blocks = c.family, -1, false, c.blocks
+	f.fam, f.announced, f.time, f.blocks = c.family, -1, false, c.blocks
 	f.without = f.target.forbidden[c.id]
 	f.fill(c.args)
 	return f.argv
@@ -76,14 +76,14 @@ func (f *filler) command(c *command) [][]byte {
 func (f *filler) fill(args []arg) {
 	for i := range args {
 		a := &args[i]
-		if a.optional && f.r.IntN(100) >= f.some || f.banned(a) {
+		if a.optional && f.r.IntN(100) >= f.optionalPercent || f.banned(a) {
 			continue
 		}
 		n := 1
 		if a.multiple {
 			n += f.few()
-			if f.left >= 0 {
-				n, f.left = f.left, -1
+			if f.announced >= 0 {
+				n, f.announced = f.announced, -1
 			}
 		}
 		for j := range n {
@@ -145,7 +145,7 @@ func (f *filler) fill1(a *arg) {
 // seed of the process, but compares up to the NUL, so that by chance it is found.
 func (f *filler) option(word []byte) []byte {
 	if string(word) == "*" {
-		return pick(f.r, madeIDs)
+		return pick(f.r, autoIDs)
 	}
 	if f.r.IntN(200) > 0 {
 		return word
@@ -177,14 +177,14 @@ func (f *filler) value(u use) []byte {
 			return pick(f.r, f.vals.counts)
 		}
 		n := 1 + f.few()
-		f.left = n
+		f.announced = n
 		if f.r.IntN(16) == 0 {
-			f.left = n - 1
+			f.announced = n - 1
 		}
 		return small[min(n, len(small)-1)]
-	case useSpan, useMoment, useTimeout:
+	case useDuration, useUnixTime, useTimeout:
 		f.time = true
-		if u == useSpan && f.blocks {
+		if u == useDuration && f.blocks {
 			u = useTimeout // XREAD BLOCK
 		}
 	case useCommand:

@@ -19,12 +19,12 @@ type generator struct {
 	topo *topology
 	vals *values
 
-	target   *knowledge
+	target   *support
 	run      []uint16 // commands of this episode's choice that are run
 	keyed    []uint16 // every command with keys
 	all      []uint16
 	snippets []snippet
-	away     []*group // groups of slots that are never served here, whatever the stream does
+	unserved []*group // groups of slots that are never served here, whatever the stream does
 	hot      []uint16 // commands that lately reached something new, the oldest first
 
 	held    map[string]uint64 // inputs that were left out, or made harmless, by quirk
@@ -32,7 +32,7 @@ type generator struct {
 	maxLen  int // commands of a window at most
 	pending []scene
 
-	gone bool // FLUSHSLOTS took the slots; the next admin scene gives them back
+	flushedSlots bool // FLUSHSLOTS took the slots; the next admin scene gives them back
 }
 
 // scene is a window that must follow.
@@ -42,15 +42,15 @@ type scene func(g *generator, w *window)
 const hotLen = 16
 
 // newGenerator makes the generator of a seed. nodes are the ids of a, p and q. A nil target runs everything.
-func newGenerator(seed uint64, t *topology, nodes [][]byte, target *knowledge, maxLen int) *generator {
+func newGenerator(seed uint64, t *topology, nodes [][]byte, target *support, maxLen int) *generator {
 	if target == nil {
-		target = newKnowledge()
+		target = newSupport()
 	}
 	g := &generator{
 		r: rand.New(rand.NewPCG(seed, 2)), cat: loadCatalog(), topo: t, target: target, maxLen: maxLen,
 		vals: newValues(seed, t, nodes), held: map[string]uint64{}, lua: rand.New(rand.NewPCG(seed, 51)),
 	}
-	g.f = filler{r: g.r, topo: t, vals: g.vals, target: target, some: 10 + g.r.IntN(40)}
+	g.f = filler{r: g.r, topo: t, vals: g.vals, target: target, optionalPercent: 10 + g.r.IntN(40)}
 	// Each episode runs a part of the commands only: what they do to each other is then met more often.
 	share := 20 + g.r.IntN(81)
 	for i := range g.cat.all {
@@ -62,7 +62,7 @@ func newGenerator(seed uint64, t *topology, nodes [][]byte, target *knowledge, m
 		if c.keyed {
 			g.keyed = append(g.keyed, c.id)
 		}
-		if c.ways.run && g.runs(c.id) && (g.r.IntN(100) < share || bytes.Equal(c.words[0], []byte("SET"))) {
+		if c.handling.run && g.runs(c.id) && (g.r.IntN(100) < share || bytes.Equal(c.words[0], []byte("SET"))) {
 			n := 1
 			if c.family != famAny || c.keyed {
 				n = 4
@@ -75,7 +75,7 @@ func newGenerator(seed uint64, t *topology, nodes [][]byte, target *knowledge, m
 	for _, p := range []place{placeForeign, placeUncovered} {
 		for i := range t.groups[p] {
 			if gr := &t.groups[p][i]; !t.replica || !t.ofP.Has(gr.slot) {
-				g.away = append(g.away, gr)
+				g.unserved = append(g.unserved, gr)
 			}
 		}
 	}
@@ -92,19 +92,19 @@ func (g *generator) only(names []string) {
 	}
 	g.run = []uint16{g.id("set")}
 	for i := range g.cat.all {
-		if c := &g.cat.all[i]; c.ways.run && g.runs(c.id) && wanted(c) {
+		if c := &g.cat.all[i]; c.handling.run && g.runs(c.id) && wanted(c) {
 			g.run = append(g.run, c.id)
 		}
 	}
 	g.hot, g.snippets = nil, nil
 }
 
-func (g *generator) runs(id uint16) bool { return !g.target.refuses[id] }
+func (g *generator) runs(id uint16) bool { return !g.target.skipped[id] }
 
 // reached tells the generator that a command had an answer of a kind that it had not had before in the
 // episode. Such commands come more often for a while.
 func (g *generator) reached(id uint16) {
-	if id == noCommand || !g.cat.all[id].ways.run || !g.runs(id) {
+	if id == noCommand || !g.cat.all[id].handling.run || !g.runs(id) {
 		return
 	}
 	if len(g.hot) == hotLen {
@@ -140,8 +140,8 @@ func (g *generator) common(w *window) {
 	for w.len() < n {
 		g.item(w)
 	}
-	if w.abroad > 0 {
-		g.held[loopback.Held] += w.abroad
+	if w.nonLoopback > 0 {
+		g.held[loopback.Held] += w.nonLoopback
 	}
 	if g.inMulti[w.conn] && g.r.IntN(20) > 0 {
 		g.word(w, "EXEC")
@@ -155,22 +155,22 @@ func (g *generator) item(w *window) {
 	case n < 525:
 		g.plain(w)
 	case n < 560:
-		g.seeded(w)
+		g.fromSnippet(w)
 	case n < 640:
-		g.heat(w)
+		g.runHot(w)
 	case n < 740:
-		g.elsewhere(w)
+		g.unservedCommand(w)
 	case n < 775:
 		g.getKeys(w)
 	case n < 800:
 		g.arity(w)
 	case n < 850:
-		g.mutant(w)
+		g.mutated(w)
 	case n < 885:
 		g.transaction(w)
 	case n < 893:
 		g.f.fam = famAny
-		g.f.aim()
+		g.f.chooseSlot()
 		w.add(g.id("watch"), []byte("WATCH"), g.f.key(), g.f.key())
 	case n < 895:
 		g.word(w, "UNWATCH")
@@ -187,7 +187,7 @@ func (g *generator) item(w *window) {
 	case n < 990:
 		g.keysInSlot(w)
 	case n < 998:
-		g.f.aim()
+		g.f.chooseSlot()
 		g.f.fam = famAny
 		w.add(g.id("del"), []byte("DEL"), g.f.key(), g.f.key(), g.f.key())
 	default:
@@ -210,7 +210,7 @@ func (g *generator) word(w *window, text string) {
 func (g *generator) pickRun() *command { return &g.cat.all[pick(g.r, g.run)] }
 
 func (g *generator) plain(w *window) {
-	g.f.aim()
+	g.f.chooseSlot()
 	c := g.pickRun()
 	if c.family == famStream && g.r.IntN(8) == 0 {
 		g.prime(w)
@@ -218,9 +218,9 @@ func (g *generator) plain(w *window) {
 	g.runOne(w, c)
 }
 
-// heat runs a command that reached something new lately.
-func (g *generator) heat(w *window) {
-	g.f.aim()
+// runHot runs a command that reached something new lately.
+func (g *generator) runHot(w *window) {
+	g.f.chooseSlot()
 	if len(g.hot) == 0 {
 		g.runOne(w, g.pickRun())
 		return
@@ -245,7 +245,7 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 	case "xadd":
 		for i, a := range argv {
 			if i > 1 && string(a) == "*" {
-				argv[i] = pick(g.r, madeIDs)
+				argv[i] = pick(g.r, autoIDs)
 			}
 		}
 	case "pfmerge":
@@ -262,7 +262,7 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 		if len(argv) < 2 {
 			break
 		}
-		if by := byWhat(argv); by != nil && !bytes.Contains(by, []byte("*")) {
+		if by := sortPattern(argv); by != nil && !bytes.Contains(by, []byte("*")) {
 			return // keeps the order of a hash table
 		}
 		// The number that can not be read takes an earlier one's error away; see quirkErrno. The command is served wherever SORT_RO is.
@@ -275,7 +275,7 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 		}
 		g.first(w, "ZUNIONSTORE", key, []byte("1"), key, []byte("WEIGHTS"), []byte("0"))
 	}
-	if comparesSpans(c, argv) || expiresSoon(argv) || large(c, argv) {
+	if comparesTTLs(c, argv) || expiresSoon(argv) || large(c, argv) {
 		return
 	}
 	w.waits = w.waits || c.blocks
@@ -315,8 +315,8 @@ func lexKey(c *command, argv [][]byte) []byte {
 	return argv[at]
 }
 
-// byWhat is the pattern of SORT BY, nil if there is none.
-func byWhat(argv [][]byte) []byte {
+// sortPattern is the pattern of SORT BY, nil if there is none.
+func sortPattern(argv [][]byte) []byte {
 	for i := 2; i+1 < len(argv); i++ {
 		if isOption(argv[i], "BY") {
 			return argv[i+1]
@@ -325,11 +325,11 @@ func byWhat(argv [][]byte) []byte {
 	return nil
 }
 
-// elsewhere names any command of the table with keys that are not served here: what comes back is a
+// unservedCommand names any command of the table with keys that are not served here: what comes back is a
 // route, whether or not the target could execute it.
-func (g *generator) elsewhere(w *window) {
+func (g *generator) unservedCommand(w *window) {
 	c := &g.cat.all[pick(g.r, g.keyed)]
-	if g.runs(c.id) && c.ways.run && g.r.IntN(3) > 0 {
+	if g.runs(c.id) && c.handling.run && g.r.IntN(3) > 0 {
 		g.f.at(pick(g.r, []place{placeForeign, placeUncovered}))
 		g.put(w, c, g.f.command(c))
 		return
@@ -340,18 +340,18 @@ func (g *generator) elsewhere(w *window) {
 // route adds a command with keys in away slots only, so that it is redirected or refused before it runs. That holds
 // for arguments from which Redis takes keys: COMMAND GETKEYS takes the others.
 func (g *generator) route(w *window, c *command) {
-	if !c.keyed || c.blocks || !g.sureKeys(c) {
-		g.wrap(w, c)
+	if !c.keyed || c.blocks || !g.firstArgIsKey(c) {
+		g.wrapInGetKeys(w, c)
 		return
 	}
-	g.f.main, g.f.mix = pick(g.r, g.away), false
+	g.f.main, g.f.mix = pick(g.r, g.unserved), false
 	g.put(w, c, g.f.command(c))
 }
 
-// sureKeys says that the first argument is a key by the table, whatever the others are.
-func (g *generator) sureKeys(c *command) bool {
+// firstArgIsKey says that the first argument is a key by the table, whatever the others are.
+func (g *generator) firstArgIsKey(c *command) bool {
 	s := c.KeySpecs[0]
-	return s.BeginSearch == "index" && s.FindKeys == "range" && !c.ways.scene &&
+	return s.BeginSearch == "index" && s.FindKeys == "range" && !c.handling.scene &&
 		len(c.args) > 0 && c.args[0].kind == kindKey && !c.args[0].optional && s.Index == len(c.words) &&
 		len(s.Flags) > 0 && !slices.Contains(s.Flags, "not_key") && !slices.Contains(s.Flags, "incomplete") && len(c.KeySpecs) == 1
 }
@@ -362,11 +362,11 @@ func (g *generator) getKeys(w *window) {
 	if g.r.IntN(10) == 0 {
 		c = &g.cat.all[pick(g.r, g.all)]
 	}
-	g.wrap(w, c)
+	g.wrapInGetKeys(w, c)
 }
 
-func (g *generator) wrap(w *window, c *command) {
-	g.f.aim()
+func (g *generator) wrapInGetKeys(w *window, c *command) {
+	g.f.chooseSlot()
 	g.f.mix = true
 	argv := g.f.command(c)
 	if g.r.IntN(6) == 0 {
@@ -405,10 +405,10 @@ func (g *generator) arity(w *window) {
 	w.add(c.id, argv...)
 }
 
-// mutant is a command with one argument dropped, doubled, exchanged or replaced. Commands with times are let be:
+// mutated is a command with one argument dropped, doubled, exchanged or replaced. Commands with times are let be:
 // another argument in a time's place could be a near one.
-func (g *generator) mutant(w *window) {
-	g.f.aim()
+func (g *generator) mutated(w *window) {
+	g.f.chooseSlot()
 	c := g.pickRun()
 	argv := g.f.command(c)
 	if g.f.time || c.blocks {
@@ -424,7 +424,7 @@ func (g *generator) mutant(w *window) {
 		w.add(noCommand, argv...)
 	case !c.arityOK(len(argv)):
 		w.add(c.id, argv...)
-	case c.ways.run && g.runs(c.id) && !risky(argv) && !g.refusedWord(c, argv):
+	case c.handling.run && g.runs(c.id) && !risky(argv) && !g.refusedWord(c, argv):
 		g.put(w, c, argv)
 	}
 }

@@ -101,7 +101,7 @@ func TestEveryCommandIsUsed(t *testing.T) {
 		}
 	})
 	for _, c := range loadCatalog().all {
-		if !c.keyed && c.Arity < 0 && -c.Arity <= len(c.words) && c.ways.reason != "" {
+		if !c.keyed && c.Arity < 0 && -c.Arity <= len(c.words) && c.handling.reason != "" {
 			continue // no number of arguments is wrong, it has no keys, and it is not run
 		}
 		if !seen[c.Name] {
@@ -128,14 +128,14 @@ func TestRefusedCommandsAreNotRun(t *testing.T) {
 			}
 			return // it is refused, or asks
 		}
-		if c == nil || c.ways.reason == "" || !c.arityOK(len(argv)) {
+		if c == nil || c.handling.reason == "" || !c.arityOK(len(argv)) {
 			return
 		}
 		if !c.keyed {
-			t.Fatalf("%q is run: %s", argv, c.ways.reason)
+			t.Fatalf("%q is run: %s", argv, c.handling.reason)
 		}
 		if s := slot.Of(argv[len(c.words)]); g.topo.mine.Has(s) || g.topo.replica && g.topo.ofP.Has(s) {
-			t.Fatalf("%q is run, whose key is here: %s", argv, c.ways.reason)
+			t.Fatalf("%q is run, whose key is here: %s", argv, c.handling.reason)
 		}
 	})
 }

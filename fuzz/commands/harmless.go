@@ -31,13 +31,13 @@ func harmless(c *command, o, t resp.Value, queue []*command) bool {
 	case c.Name == "hello":
 		return o.Kind == t.Kind
 	}
-	return !c.write && (!c.ways.scene || slices.Contains(looks, c.Name))
+	return !c.write && (!c.handling.scene || slices.Contains(readOnlyScenes, c.Name))
 }
 
 func isQueued(v resp.Value) bool { return v.Kind == resp.SimpleString && string(v.Str) == "QUEUED" }
 
-// looks are scenes that change nothing.
-var looks = []string{
+// readOnlyScenes are scenes that change nothing.
+var readOnlyScenes = []string{
 	"cluster|nodes", "cluster|info", "cluster|slots", "cluster|shards", "cluster|getkeysinslot", "config|get",
 	"command|getkeys", "command|getkeysandflags", "script|exists",
 }

@@ -47,17 +47,17 @@ func newInProcess(t testing.TB, topo *topology) *inProcess {
 		t.Fatalf("%v in\n%s", err, conf)
 	}
 	cfg := config.New()
-	text := "cluster-enabled yes\nport 7000\ncluster-node-timeout 60000\ncluster-require-full-coverage " + yesNo(topo.whole) +
-		"\ncluster-allow-reads-when-down " + yesNo(topo.reads) + "\n"
+	text := "cluster-enabled yes\nport 7000\ncluster-node-timeout 60000\ncluster-require-full-coverage " + yesNo(topo.fullCoverage) +
+		"\ncluster-allow-reads-when-down " + yesNo(topo.readsWhenDown) + "\n"
 	if err := cfg.Load(text, nil); err != nil {
 		t.Fatal(err)
 	}
 	n := &inProcess{t: t, now: 1_000_000}
-	chance := rand.NewPCG(1, 2)
-	if n.core, err = cluster.New(cluster.Config{Now: n.now, Rand: chance, Saved: saved, Settings: node.Settings(cfg)}); err != nil {
+	rng := rand.NewPCG(1, 2)
+	if n.core, err = cluster.New(cluster.Config{Now: n.now, Rand: rng, Saved: saved, Settings: node.Settings(cfg)}); err != nil {
 		t.Fatal(err)
 	}
-	n.e = node.New(node.Options{Cluster: n.core, DB: store.New(), Config: cfg, Host: quietHost{}, Rand: chance})
+	n.e = node.New(node.Options{Cluster: n.core, DB: store.New(), Config: cfg, Host: quietHost{}, Rand: rng})
 	n.advance(6000) // past the delays after a start
 	return n
 }

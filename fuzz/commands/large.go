@@ -30,7 +30,7 @@ func (e *Engine) isLarge(seed uint64) bool {
 // targetRuns reports whether the target has a command and runs it as the oracle does.
 func (e *Engine) targetRuns(name string) bool {
 	c := loadCatalog().byName[strings.ToLower(name)]
-	return !e.target.absent[c.id] && (!e.target.refuses[c.id] || c.ways.reason != "") // streams leave those out for any target
+	return !e.target.absent[c.id] && (!e.target.skipped[c.id] || c.handling.reason != "") // streams leave those out for any target
 }
 
 // largeEpisode writes one large thing, moves it to another node and reads it. It is a case from the start, because it needs real nodes
@@ -67,7 +67,7 @@ func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats,
 			key := "large " + string(why.Kind) + " " + why.Core
 			k, again := e.known[key]
 			if !again {
-				k = &reduced{c: c, kind: why.Kind, note: oneLine(why.Title)}
+				k = &finding{c: c, kind: why.Kind, note: oneLine(why.Title)}
 				e.known[key] = k
 			}
 			found = append(found, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Again: again, Small: true})

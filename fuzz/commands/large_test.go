@@ -24,7 +24,7 @@ func largeSeed(t *testing.T, texts ...string) uint64 {
 
 func largeEngine(t *testing.T, reference, target oracle.Driver) *Engine {
 	e := New(Options{Oracle: reference, Target: target, Large: 1, Progress: func(line string) { t.Error(line) }})
-	e.target = newKnowledge() // no probe: both servers have every command
+	e.target = newSupport() // no probe: both servers have every command
 	return e
 }
 

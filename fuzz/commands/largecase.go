@@ -192,7 +192,7 @@ func largeCase(seed uint64, has func(command string) bool) (*scenario.Case, []st
 	}
 	b.tokens = []string{largeToken(p.shape.name, p.power), largeToken(p.route.name, p.power)}
 	b.start("a")
-	b.say("a", "CLUSTER ADDSLOTSRANGE 0 16383")
+	b.step("a", "CLUSTER ADDSLOTSRANGE 0 16383")
 	b.wait("a", "CLUSTER INFO | cluster_state", "cluster_state:ok")
 	p.route.steps(b)
 	return &scenario.Case{
@@ -211,8 +211,8 @@ func parseWords(text string) []scenario.Word {
 	return words
 }
 
-// say adds a step as a case file has it.
-func (b *largeBuilder) say(actor, text string) {
+// step adds a step as a case file has it.
+func (b *largeBuilder) step(actor, text string) {
 	b.steps = append(b.steps, scenario.Step{Actor: actor, Words: parseWords(text)})
 }
 
@@ -223,7 +223,7 @@ func (b *largeBuilder) do(node string, argv ...string) { b.doWords(node, scenari
 
 func (b *largeBuilder) doWords(node string, words []scenario.Word) {
 	b.steps = append(b.steps, scenario.Step{Actor: node, Words: append(scenario.Words("send"), words...)})
-	b.say(node, recvReply)
+	b.step(node, recvReply)
 }
 
 func (b *largeBuilder) wait(node, question string, want ...string) {
@@ -231,7 +231,7 @@ func (b *largeBuilder) wait(node, question string, want ...string) {
 }
 
 func (b *largeBuilder) start(node string) {
-	b.say("node", node+" cluster-node-timeout="+settledTimeout+" repl-diskless-sync-delay=0")
+	b.step("node", node+" cluster-node-timeout="+settledTimeout+" repl-diskless-sync-delay=0")
 }
 
 // send adds a command in one of the ways that the target has. script runs it, if that is the way.
@@ -267,22 +267,22 @@ func (b *largeBuilder) read(node string) {
 // join adds b to the cluster, as a master without slots.
 func (b *largeBuilder) join() {
 	b.start("b")
-	b.say("b", "CLUSTER MEET $a.ip $a.port $a.cport")
+	b.step("b", "CLUSTER MEET $a.ip $a.port $a.cport")
 	b.wait("b", "CLUSTER INFO | cluster_state", "cluster_state:ok")
 	b.wait("a", "CLUSTER COUNT-FAILURE-REPORTS $b.id", ":0")
 }
 
 func (b *largeBuilder) replicate() {
-	b.say("b", "CLUSTER REPLICATE $a.id")
+	b.step("b", "CLUSTER REPLICATE $a.id")
 	b.wait("b", "INFO replication | master_link_status", "master_link_status:up")
 }
 
 func (b *largeBuilder) readReplica() {
-	b.say("a", "SET {large}done yes")
-	b.say("b", "READONLY")
+	b.step("a", "SET {large}done yes")
+	b.step("b", "READONLY")
 	b.wait("b", "GET {large}done", `"yes"`)
 	b.read("b")
-	b.say("a", "INFO stats | sync_full") // a replica that cannot apply a write may hide that by a second synchronization
+	b.step("a", "INFO stats | sync_full") // a replica that cannot apply a write may hide that by a second synchronization
 }
 
 func largeSlot() string { return strconv.Itoa(int(slot.Of([]byte(largeKey)))) }
@@ -291,27 +291,27 @@ func largeSlot() string { return strconv.Itoa(int(slot.Of([]byte(largeKey)))) }
 func (b *largeBuilder) migrate() {
 	b.join()
 	b.write()
-	b.say("b", "CLUSTER SETSLOT "+largeSlot()+" IMPORTING $a.id")
-	b.say("a", "CLUSTER SETSLOT "+largeSlot()+" MIGRATING $b.id")
+	b.step("b", "CLUSTER SETSLOT "+largeSlot()+" IMPORTING $a.id")
+	b.step("a", "CLUSTER SETSLOT "+largeSlot()+" MIGRATING $b.id")
 	keys := b.data.write[1:2]
 	if b.data.write[0] == "MSET" {
 		keys = numbered(largeKey, len(b.data.write)/2)
 	}
 	b.doWords("a", append(parseWords(`MIGRATE $b.ip $b.port "" 0 60000 KEYS`), scenario.Words(keys...)...))
-	b.say("b", "CLUSTER SETSLOT "+largeSlot()+" NODE $b.id")
+	b.step("b", "CLUSTER SETSLOT "+largeSlot()+" NODE $b.id")
 	b.readImported()
 }
 
 // importSlot starts an atomic slot migration. It authenticates with a secret on which the nodes first have to agree, so it may be retried.
 func (b *largeBuilder) importSlot() {
-	b.say("b", "CLUSTER MIGRATION IMPORT "+largeSlot()+" "+largeSlot())
+	b.step("b", "CLUSTER MIGRATION IMPORT "+largeSlot()+" "+largeSlot())
 }
 
 // writeDuringImport writes while the source is held up in its snapshot, so that the write follows in the stream.
 func (b *largeBuilder) writeDuringImport() {
 	b.join()
-	b.say("a", "SET {large}slow v")
-	b.say("a", "CONFIG SET rdb-key-save-delay 2000000")
+	b.step("a", "SET {large}slow v")
+	b.step("a", "CONFIG SET rdb-key-save-delay 2000000")
 	b.do("a/writer", "MULTI")
 	b.do("a/writer", b.data.write...)
 	b.importSlot()

@@ -15,11 +15,11 @@ func TestOracleAgreesWithItself(t *testing.T) {
 	e := New(Options{Oracle: d, Target: d, Commands: 8000, ShrinkBudget: -1, Progress: func(s string) { t.Log(s) }})
 	defer e.Close()
 	for seed := range uint64(6) {
-		st, found, err := e.Episode(context.Background(), seed)
+		bed, found, err := e.Episode(context.Background(), seed)
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Logf("seed %d: %d commands, %d windows, %d tokens", seed, st.Commands, st.Windows, len(st.Tokens))
+		t.Logf("seed %d: %d commands, %d windows, %d tokens", seed, bed.Commands, bed.Windows, len(bed.Tokens))
 		for _, c := range found {
 			t.Errorf("seed %d: %s", seed, c.Note)
 		}
@@ -27,7 +27,7 @@ func TestOracleAgreesWithItself(t *testing.T) {
 }
 
 // Real Redis still has every fault that is hunted, and the bundled node has none.
-func TestHunts(t *testing.T) {
+func TestQuirkChecks(t *testing.T) {
 	target, err := bundled.Open(t.Context(), func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)
@@ -39,15 +39,15 @@ func TestHunts(t *testing.T) {
 	for seed := uint64(0); ep == nil || ep.topo.replica || ep.topo.state() != "ok"; seed++ {
 		ep = e.newEpisode(seed)
 	}
-	if err := e.st.build(context.Background(), ep.topo); err != nil {
+	if err := e.bed.build(context.Background(), ep.topo); err != nil {
 		t.Fatal(err)
 	}
-	tokens, found, err := e.hunt(context.Background(), ep)
+	tokens, found, err := e.quirkCheck(context.Background(), ep)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(tokens) != len(hunts) {
-		t.Errorf("the oracle has %q of %d faults", tokens, len(hunts))
+	if len(tokens) != len(quirkChecks) {
+		t.Errorf("the oracle has %q of %d faults", tokens, len(quirkChecks))
 	}
 	for _, c := range found {
 		t.Error(c.Note)
@@ -69,7 +69,7 @@ func TestLateDeath(t *testing.T) {
 	if found := episode(1); len(found) > 0 {
 		t.Fatalf("before: %s", found[0].Note)
 	}
-	oracle := e.st.sides[theOracle]
+	oracle := e.bed.sides[oracleSide]
 	if _, err := oracle.probe.Do("DEBUG", "SEGFAULT"); err == nil {
 		t.Fatal("it lives")
 	}

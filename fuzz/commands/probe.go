@@ -12,44 +12,44 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// knowledge is what streams leave out for a target, by command. It comes from a probe before the first episode and never changes
+// support is what streams leave out for a target, by command. It comes from a probe before the first episode and never changes
 // after that, so that a stream follows from its seed alone, whatever earlier episodes found.
-type knowledge struct {
+type support struct {
 	absent    []bool     // the target does not have it: it is no part of any stream
-	refuses   []bool     // it is not run: only what comes before running is compared
+	skipped   []bool     // it is not run: only what comes before running is compared
 	forbidden [][]string // option words without which it is run
 }
 
-func newKnowledge() *knowledge {
+func newSupport() *support {
 	n := len(loadCatalog().all)
-	return &knowledge{absent: make([]bool, n), refuses: make([]bool, n), forbidden: make([][]string, n)}
+	return &support{absent: make([]bool, n), skipped: make([]bool, n), forbidden: make([][]string, n)}
 }
 
 // call is a call of a command by the probe, and whether it went wrong.
 type call struct {
-	argv  [][]byte
-	wrong bool
+	argv   [][]byte
+	failed bool
 }
 
-func (c *call) says(word string) bool {
+func (c *call) hasOption(word string) bool {
 	return slices.ContainsFunc(c.argv, func(a []byte) bool { return isOption(a, word) })
 }
 
-// tell draws the lesson of some calls of a command. Where mostly calls with certain options went wrong, those are left out from then
+// learn draws the lesson of some calls of a command. Where mostly calls with certain options went wrong, those are left out from then
 // on; otherwise the command is not run any more.
-func (k *knowledge) tell(c *command, calls []call) {
+func (k *support) learn(c *command, calls []call) {
 	words := tokensOf(c.args)
 	for {
-		if !slices.ContainsFunc(calls, func(c call) bool { return c.wrong }) {
+		if !slices.ContainsFunc(calls, func(c call) bool { return c.failed }) {
 			return
 		}
 		blamed, most := "", 0.5
 		for _, w := range words {
 			wrong, all := 0, 0
 			for i := range calls {
-				if calls[i].says(w) {
+				if calls[i].hasOption(w) {
 					all++
-					if calls[i].wrong {
+					if calls[i].failed {
 						wrong++
 					}
 				}
@@ -58,9 +58,9 @@ func (k *knowledge) tell(c *command, calls []call) {
 				blamed, most = w, share
 			}
 		}
-		calls = slices.DeleteFunc(calls, func(c call) bool { return blamed != "" && c.says(blamed) })
+		calls = slices.DeleteFunc(calls, func(c call) bool { return blamed != "" && c.hasOption(blamed) })
 		if blamed == "" || len(calls) == 0 {
-			k.refuses[c.id], k.forbidden[c.id] = true, nil
+			k.skipped[c.id], k.forbidden[c.id] = true, nil
 			return
 		}
 		k.forbidden[c.id] = append(k.forbidden[c.id], blamed)
@@ -69,21 +69,21 @@ func (k *knowledge) tell(c *command, calls []call) {
 
 // How often the probe calls a command: as often as it takes for every option word to come so many times, within bounds.
 const (
-	probeWords = 3
-	probeLeast = 36
-	probeMost  = 4 * probeLeast
+	probeWords    = 3
+	probeMinCalls = 36
+	probeMaxCalls = 4 * probeMinCalls
 )
 
 // samples makes calls of a command with ever more of its options.
 func (g *generator) samples(c *command, make func() [][]byte) (out []call) {
 	words := tokensOf(c.args)
 	met := map[string]int{}
-	for try := 0; try < probeLeast || try < probeMost && slices.ContainsFunc(words, func(w string) bool { return met[w] < probeWords }); try++ {
-		g.f.some = 3 * (try % probeLeast)
+	for try := 0; try < probeMinCalls || try < probeMaxCalls && slices.ContainsFunc(words, func(w string) bool { return met[w] < probeWords }); try++ {
+		g.f.optionalPercent = 3 * (try % probeMinCalls)
 		sample := call{argv: slices.Clone(make())}
 		out = append(out, sample)
 		for _, w := range words {
-			if sample.says(w) {
+			if sample.hasOption(w) {
 				met[w]++
 			}
 		}
@@ -93,44 +93,44 @@ func (g *generator) samples(c *command, make func() [][]byte) (out []call) {
 
 // probe asks the target about every command, in a topology of its own, with arguments of the command's tree. So what is compared
 // grows with the target, and nothing has to be listed.
-func (e *Engine) probe(ctx context.Context) (*knowledge, error) {
+func (e *Engine) probe(ctx context.Context) (*support, error) {
 	t := newTopology(rand.New(rand.NewPCG(0, 1)))
-	t.replica, t.whole = false, false
+	t.replica, t.fullCoverage = false, false
 	for t.mine.Empty() { // the first seed whose topology is not a replica's
 		t = newTopology(rand.New(rand.NewPCG(1, 1)))
 	}
-	if err := e.st.build(ctx, t); err != nil {
-		return nil, e.troubled(ctx, err)
+	if err := e.bed.build(ctx, t); err != nil {
+		return nil, e.setUpFailed(ctx, err)
 	}
-	know := newKnowledge()
-	if err := e.probeTable(know); err != nil {
+	sup := newSupport()
+	if err := e.probeTable(sup); err != nil {
 		return nil, err
 	}
-	if err := e.probeRefusals(know, t); err != nil {
+	if err := e.probeRefusals(sup, t); err != nil {
 		return nil, err
 	}
-	return know, e.probeWrites(ctx, know, t)
+	return sup, e.probeWrites(ctx, sup, t)
 }
 
 // probeRefusals calls every command on the target. One that it refuses as a command that it does not execute is taken for
 // such.
-func (e *Engine) probeRefusals(know *knowledge, t *topology) error {
+func (e *Engine) probeRefusals(sup *support, t *topology) error {
 	cat := loadCatalog()
 	g := newGenerator(0, t, texts(nodeID(nodeName), nodeID("p"), nodeID("q")), nil, 1)
-	s := e.st.sides[theTarget]
+	s := e.bed.sides[targetSide]
 	for i := range cat.all {
 		c := &cat.all[i]
-		if c.ways.reason != "" || c.blocks && !c.keyed {
-			know.refuses[i] = c.ways.reason != ""
+		if c.handling.reason != "" || c.blocks && !c.keyed {
+			sup.skipped[i] = c.handling.reason != ""
 			continue
 		}
-		if know.absent[i] || c.ways.scene && !probedScenes[c.Name] {
+		if sup.absent[i] || c.handling.scene && !probedScenes[c.Name] {
 			continue
 		}
 		var b []byte
 		calls := g.samples(c, func() [][]byte {
 			g.f.at(placeOwned)
-			if c.ways.scene {
+			if c.handling.scene {
 				return sceneArgs(c, g.f.key())
 			}
 			return g.f.command(c)
@@ -151,12 +151,12 @@ func (e *Engine) probeRefusals(know *knowledge, t *topology) error {
 		for i, end := range ends {
 			frame := raw[from:end]
 			from = end
-			calls[i].wrong = bytes.HasPrefix(frame, []byte(cause.NotExecuted))
-			if calls[i].wrong || frame[0] != byte(resp.Error) { // another error tells nothing
+			calls[i].failed = bytes.HasPrefix(frame, []byte(cause.NotExecuted))
+			if calls[i].failed || frame[0] != byte(resp.Error) { // another error tells nothing
 				told = append(told, calls[i])
 			}
 		}
-		know.tell(c, told)
+		sup.learn(c, told)
 	}
 	return nil
 }
@@ -164,15 +164,15 @@ func (e *Engine) probeRefusals(know *knowledge, t *topology) error {
 // probeWrites plays every writing command on both sides, with data of every type to work on. Behind one that leaves other data on the
 // target nothing more can be compared, so every stream would end there: what differs is handed over as a candidate, and streams leave
 // it out.
-func (e *Engine) probeWrites(ctx context.Context, know *knowledge, t *topology) error {
+func (e *Engine) probeWrites(ctx context.Context, sup *support, t *topology) error {
 	cat := loadCatalog()
-	g := newGenerator(0, t, texts(nodeID(nodeName), nodeID("p"), nodeID("q")), know, 1)
+	g := newGenerator(0, t, texts(nodeID(nodeName), nodeID("p"), nodeID("q")), sup, 1)
 	home := &t.groups[placeOwned][0]
-	data := know.data(home)
+	data := sup.data(home)
 	w := &window{}
 	for i := range cat.all {
 		c := &cat.all[i]
-		if !c.write || !c.ways.run || c.blocks || know.absent[i] || know.refuses[i] {
+		if !c.write || !c.handling.run || c.blocks || sup.absent[i] || sup.skipped[i] {
 			continue
 		}
 		var tries [][]op
@@ -201,24 +201,24 @@ func (e *Engine) probeWrites(ctx context.Context, know *knowledge, t *topology) 
 				continue
 			}
 			if e.known[d.cause()] == nil { // the case is short as it is, and shortening each would delay the first episode by minutes
-				k := &reduced{kind: faultKinds[d.fault][d.side], note: d.note(), c: caseOf(t, append(ops, d.after...), d.note(), 0)}
+				k := &finding{kind: faultKinds[d.fault][d.side], note: d.note(), c: caseOf(t, append(ops, d.after...), d.note(), 0)}
 				e.known[d.cause()] = k
-				e.missing = append(e.missing, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Small: true})
+				e.queued = append(e.queued, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Small: true})
 			}
 		}
-		know.tell(c, calls)
+		sup.learn(c, calls)
 	}
 	return nil
 }
 
 // data are commands that make a key of each type in a group, as far as the target has it.
-func (k *knowledge) data(home *group) (out []op) {
+func (k *support) data(home *group) (out []op) {
 	for f, words := range [...]string{
 		famString: "SET - 5", famHash: "HSET - f1 1 f2 x", famList: "RPUSH - 1 2 a", famSet: "SADD - a b 1", famZset: "ZADD - 1 a 2 b", famStream: "XADD - 1-1 f v",
 	} {
 		argv := bytes.Fields([]byte(words))
 		argv[1] = home.keys[f][0]
-		if id := loadCatalog().lookup(argv).id; !k.absent[id] && !k.refuses[id] {
+		if id := loadCatalog().lookup(argv).id; !k.absent[id] && !k.skipped[id] {
 			out = append(out, op{argv: argv})
 		}
 	}
@@ -230,8 +230,8 @@ func (e *Engine) trial(ctx context.Context, t *topology, ops []op) (*difference,
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	p := &player{st: e.st, tally: newTally(), pass: func(d *difference) bool { return d.harmless }}
-	d, err := e.perform(ctx, p, t, ops)
+	p := &session{bed: e.bed, coverage: newCoverage(), pass: func(d *difference) bool { return d.harmless }}
+	d, err := e.execute(ctx, p, t, ops)
 	if d != nil || err != nil || p.tainted {
 		return d, err
 	}
@@ -239,13 +239,13 @@ func (e *Engine) trial(ctx context.Context, t *topology, ops []op) (*difference,
 }
 
 // probeTable asks the target for its command table. What it does not have is no part of any stream, and a candidate each.
-func (e *Engine) probeTable(know *knowledge) error {
+func (e *Engine) probeTable(sup *support) error {
 	cat := loadCatalog()
 	question := []string{"COMMAND", "INFO"}
 	for i := range cat.all {
 		question = append(question, cat.all[i].name())
 	}
-	v, err := e.st.sides[theTarget].probe.Do(question...)
+	v, err := e.bed.sides[targetSide].probe.Do(question...)
 	if err != nil {
 		return fmt.Errorf("fuzz commands: COMMAND INFO: %w", err)
 	}
@@ -257,11 +257,11 @@ func (e *Engine) probeTable(know *knowledge) error {
 		if entry := &v.Elems[i]; !entry.Nil && entry.Kind != resp.Null {
 			continue
 		}
-		know.absent[i], know.refuses[i] = true, true
+		sup.absent[i], sup.skipped[i] = true, true
 		d := difference{id: c.id, what: c.name(), answers: [2]string{"a reply", "-ERR unknown command"}}
-		k := &reduced{note: d.note(), kind: triage.Divergence, c: caseOf(bare(), []op{{argv: c.words}}, d.note(), 0)}
+		k := &finding{note: d.note(), kind: triage.Divergence, c: caseOf(bare(), []op{{argv: c.words}}, d.note(), 0)}
 		e.known[d.cause()] = k
-		e.missing = append(e.missing, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Small: true})
+		e.queued = append(e.queued, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Small: true})
 	}
 	return nil
 }

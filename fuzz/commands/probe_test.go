@@ -7,13 +7,13 @@ import (
 )
 
 // An option is left out only if it is to blame; where none is, the command is not run.
-func TestTell(t *testing.T) {
+func TestLearn(t *testing.T) {
 	set := loadCatalog().byName["set"]
 	for _, tt := range []struct {
 		name      string
 		wrong, ok []string
 		forbidden []string
-		refuses   bool
+		skipped   bool
 	}{
 		{name: "nothing went wrong", ok: []string{"SET k v", "SET k v GET"}},
 		{
@@ -21,17 +21,17 @@ func TestTell(t *testing.T) {
 			wrong: []string{"SET k v IFDEQ x GET", "SET k v IFDNE x", "SET k v GET IFDEQ x"}, ok: []string{"SET k v", "SET k v GET", "SET k v NX GET"},
 			forbidden: []string{"IFDEQ", "IFDNE"},
 		},
-		{name: "the command itself", wrong: []string{"SET k v", "SET k v GET", "SET k v NX"}, refuses: true},
-		{name: "a value", wrong: []string{"SET k v GET", "SET k v"}, ok: []string{"SET k w GET", "SET k w GET NX", "SET k w"}, refuses: true},
+		{name: "the command itself", wrong: []string{"SET k v", "SET k v GET", "SET k v NX"}, skipped: true},
+		{name: "a value", wrong: []string{"SET k v GET", "SET k v"}, ok: []string{"SET k w GET", "SET k w GET NX", "SET k w"}, skipped: true},
 	} {
 		var calls []call
 		for i, text := range slices.Concat(tt.wrong, tt.ok) {
 			calls = append(calls, call{bytes.Fields([]byte(text)), i < len(tt.wrong)})
 		}
-		k := newKnowledge()
-		k.tell(set, calls)
-		if !slices.Equal(k.forbidden[set.id], tt.forbidden) || k.refuses[set.id] != tt.refuses {
-			t.Errorf("%s: without %q, refused %v; want %q, %v", tt.name, k.forbidden[set.id], k.refuses[set.id], tt.forbidden, tt.refuses)
+		k := newSupport()
+		k.learn(set, calls)
+		if !slices.Equal(k.forbidden[set.id], tt.forbidden) || k.skipped[set.id] != tt.skipped {
+			t.Errorf("%s: without %q, refused %v; want %q, %v", tt.name, k.forbidden[set.id], k.skipped[set.id], tt.forbidden, tt.skipped)
 		}
 	}
 }

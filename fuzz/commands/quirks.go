@@ -25,7 +25,7 @@ const (
 // and its SORT if these are the last and the first of what is read at once. That is decided by what the socket held, so it does not come again.
 func staleErrno(d *difference) bool {
 	return d.fault == faultDiffers && (d.what == "sort" || d.what == "sort_ro") &&
-		strings.HasPrefix(d.answers[theOracle], "-ERR One or more scores") && !strings.HasPrefix(d.answers[theTarget], "-")
+		strings.HasPrefix(d.answers[oracleSide], "-ERR One or more scores") && !strings.HasPrefix(d.answers[targetSide], "-")
 }
 
 // repeatsField reports whether HSETEX gives fields a time and names one twice.

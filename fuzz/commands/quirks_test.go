@@ -21,16 +21,16 @@ func TestRepeatsField(t *testing.T) {
 }
 
 func TestStaleErrno(t *testing.T) {
-	const refused = "-ERR One or more scores can't be converted into double"
+	const notExecuted = "-ERR One or more scores can't be converted into double"
 	for _, tc := range []struct {
 		what, oracle, target string
 		want                 bool
 	}{
-		{"sort_ro", refused, "*1", true},
-		{"sort", refused, ":1", true},
-		{"sort", refused, "-ERR syntax error", false},
-		{"sort", "*1", refused, false},
-		{"exec", refused, "*1", false},
+		{"sort_ro", notExecuted, "*1", true},
+		{"sort", notExecuted, ":1", true},
+		{"sort", notExecuted, "-ERR syntax error", false},
+		{"sort", "*1", notExecuted, false},
+		{"exec", notExecuted, "*1", false},
 	} {
 		if got := staleErrno(&difference{what: tc.what, answers: [2]string{tc.oracle, tc.target}}); got != tc.want {
 			t.Errorf("%+v: %v", tc, got)

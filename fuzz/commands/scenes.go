@@ -19,9 +19,9 @@ func (g *generator) transaction(w *window) {
 	for range g.r.IntN(7) {
 		switch g.r.IntN(12) {
 		case 0:
-			g.f.aim()
+			g.f.chooseSlot()
 		case 1:
-			g.elsewhere(w)
+			g.unservedCommand(w)
 			continue
 		case 2:
 			g.arity(w)
@@ -67,7 +67,7 @@ func (g *generator) modes(w *window) {
 
 // script runs a script or a function with declared keys.
 func (g *generator) script(w *window) {
-	g.f.aim()
+	g.f.chooseSlot()
 	g.f.fam = famString
 	name := pick(g.r, []string{"EVAL", "EVAL", "EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "SCRIPT", "EXISTS", "FCALL", "FCALL_RO", "FUNCTION"})
 	switch name {
@@ -93,7 +93,7 @@ func (g *generator) script(w *window) {
 	}
 	argv := [][]byte{[]byte(name), body}
 	if !g.runs(id) {
-		g.f.main, g.f.mix = pick(g.r, g.away), false
+		g.f.main, g.f.mix = pick(g.r, g.unserved), false
 		w.add(id, append(argv, []byte("1"), g.f.key(), []byte("v"))...)
 		return
 	}
@@ -167,8 +167,8 @@ func (g *generator) admin(w *window) {
 		g.word(w, "EXEC")
 		g.inMulti[w.conn] = false
 	}
-	if g.gone {
-		g.gone = false
+	if g.flushedSlots {
+		g.flushedSlots = false
 		argv := texts("CLUSTER", "ADDSLOTSRANGE")
 		for lo, hi := range g.topo.mine.Ranges() {
 			argv = append(argv, strconv.AppendInt(nil, int64(lo), 10), strconv.AppendInt(nil, int64(hi), 10))
@@ -222,12 +222,12 @@ func (g *generator) admin(w *window) {
 	case 19:
 		if g.r.IntN(4) > 0 {
 			cluster(t("FLUSHSLOTS")) // refused while there are keys
-			g.gone = true
+			g.flushedSlots = true
 			return
 		}
 		g.word(w, "FLUSHALL")
 		cluster(t("FLUSHSLOTS"))
-		g.gone = true
+		g.flushedSlots = true
 	}
 }
 
@@ -236,7 +236,7 @@ func (g *generator) pubsub(w *window) {
 	w.reset(connPubSub, modeMark)
 	g.f.fam = famAny
 	for range 1 + g.r.IntN(6) {
-		g.f.aim()
+		g.f.chooseSlot()
 		name := pick(g.r, []string{"SUBSCRIBE", "SSUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE", "UNSUBSCRIBE", "SUNSUBSCRIBE", "PUNSUBSCRIBE", "PING", "HELLO", "GET", "RESET"})
 		argv := [][]byte{[]byte(name)}
 		switch name {
@@ -256,7 +256,7 @@ func (g *generator) pubsub(w *window) {
 			g.inMulti[0] = false
 		}
 		for range 2 + g.r.IntN(6) {
-			g.f.aim()
+			g.f.chooseSlot()
 			g.f.fam = famAny
 			name := pick(g.r, []string{"PUBLISH", "SPUBLISH"})
 			argv := [][]byte{[]byte(name), g.f.key(), []byte("message")}
@@ -272,7 +272,7 @@ func (g *generator) blocking(w *window) {
 	var can []*command
 	for i := range g.cat.all {
 		c := &g.cat.all[i]
-		if c.blocks && c.ways.run && g.runs(c.id) {
+		if c.blocks && c.handling.run && g.runs(c.id) {
 			can = append(can, c)
 		}
 	}
@@ -282,7 +282,7 @@ func (g *generator) blocking(w *window) {
 	}
 	c := pick(g.r, can)
 	w.reset(connBlock, modeSend)
-	g.f.aim()
+	g.f.chooseSlot()
 	argv := append([][]byte(nil), g.f.command(c)...)
 	last, moved := g.f.main, g.f.mix
 	// It waits for ever: until it is served, or hung up on.

@@ -33,11 +33,11 @@ func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
 		e := New(Options{Oracle: redis, Target: other, Commands: 4000, ShrinkBudget: -1})
 		defer e.Close()
 		for _, seed := range seeds {
-			st, found, err := e.Episode(t.Context(), seed)
+			bed, found, err := e.Episode(t.Context(), seed)
 			if err != nil {
 				t.Fatal(err)
 			}
-			last = st.Digest
+			last = bed.Digest
 			for _, c := range found {
 				notes = append(notes, c.Note)
 			}

@@ -89,14 +89,14 @@ func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
 		argv = append(argv, []byte(text))
 	}
 	c := cat.lookup(argv)
-	if c == nil || !c.ways.run && !slices.Contains(plainScenes, c.Name) || c.blocks || timed(c.args) || risky(argv) || strange(argv) || !staysLocal(argv) {
+	if c == nil || !c.handling.run && !slices.Contains(plainScenes, c.Name) || c.blocks || timed(c.args) || risky(argv) || nondeterministic(argv) || !staysLocal(argv) {
 		return seed{}, false
 	}
 	return seed{c: c, argv: argv, keys: keysOf(c, argv)}, true
 }
 
-// strange reports whether a script could take time, read fields that need a mask, or give chance or messages to others.
-func strange(argv [][]byte) bool {
+// nondeterministic reports whether a script could take time, read fields that need a mask, or give chance or messages to others.
+func nondeterministic(argv [][]byte) bool {
 	for _, a := range argv {
 		lower := bytes.ToLower(a)
 		for _, w := range texts("time", "random", "publish", "while", "for ", "blpop", "sleep", "string.rep", "xadd", "'nodes'", "'links'", "'info'") {
@@ -146,19 +146,19 @@ func keysOf(c *command, argv [][]byte) (out []int) {
 	return out
 }
 
-// seeded plays a snippet, its keys put where the topology has some, and now and then one of its commands changed.
-func (g *generator) seeded(w *window) {
+// fromSnippet plays a snippet, its keys put where the topology has some, and now and then one of its commands changed.
+func (g *generator) fromSnippet(w *window) {
 	if len(g.snippets) == 0 {
 		g.plain(w)
 		return
 	}
 	s := pick(g.r, g.snippets)
 	from := g.r.IntN(len(s))
-	g.f.aim()
+	g.f.chooseSlot()
 	names := map[string][]byte{}
 	moved := g.r.IntN(4) > 0
 	for _, sd := range s[from:] {
-		if !g.runs(sd.c.id) && !sd.c.ways.scene {
+		if !g.runs(sd.c.id) && !sd.c.handling.scene {
 			continue
 		}
 		g.f.fam = sd.c.family
@@ -173,9 +173,9 @@ func (g *generator) seeded(w *window) {
 			}
 		}
 		c := sd.c
-		if g.r.IntN(4) == 0 && !c.ways.scene {
+		if g.r.IntN(4) == 0 && !c.handling.scene {
 			argv = g.mutate(argv)
-			if c = g.cat.lookup(argv); c == nil || !c.ways.run || !g.runs(c.id) || risky(argv) || g.refusedWord(c, argv) || timed(c.args) || c.blocks {
+			if c = g.cat.lookup(argv); c == nil || !c.handling.run || !g.runs(c.id) || risky(argv) || g.refusedWord(c, argv) || timed(c.args) || c.blocks {
 				continue
 			}
 		}

@@ -29,7 +29,7 @@ func TestSuiteIsSeed(t *testing.T) {
 	g.snippets = list
 	w := &window{}
 	for w.len() < 5000 {
-		g.seeded(w)
+		g.fromSnippet(w)
 	}
 	owned := 0
 	for i := range w.len() {

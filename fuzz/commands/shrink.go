@@ -10,16 +10,16 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// unshown is how many commands are handed over of a stream that did not show its difference once more.
-const unshown = 200
+// maxTail is how many commands are handed over of a stream that did not show its difference once more.
+const maxTail = 200
 
-// shrinking is a stream on its way to a small one that shows the same difference. It is played on the live nodes, in windows, so
+// shrinker is a stream on its way to a small one that shows the same difference. It is played on the live nodes, in windows, so
 // a stream of thousands is tried in a fraction of a second.
-type shrinking struct {
+type shrinker struct {
 	e        *Engine
 	ctx      context.Context
 	deadline time.Time
-	like     *difference
+	want     *difference
 	topo     *topology
 	ops      []op
 	last     *difference // what ops show; nil: they did not show the difference once more
@@ -28,13 +28,13 @@ type shrinking struct {
 
 // shrink drops commands of a stream for as long as the same difference comes of it: first all that have nothing to do with
 // the last command's slots, then ever smaller runs of commands (ddmin). Then it looks for a simpler topology, and drops arguments.
-func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *difference) (*shrinking, error) {
+func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *difference) (*shrinker, error) {
 	ctx, cancel := context.WithTimeout(ctx, e.opts.ShrinkBudget)
 	defer cancel()
-	s := &shrinking{e: e, ctx: ctx, deadline: time.Now().Add(e.opts.ShrinkBudget), like: d, topo: t, ops: ops}
+	s := &shrinker{e: e, ctx: ctx, deadline: time.Now().Add(e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
 	if !s.try(t, ops) {
 		// Only chance or time made it, or what stands before the stream: the end of it may still tell.
-		s.ops = ops[max(0, len(ops)-unshown):]
+		s.ops = ops[max(0, len(ops)-maxTail):]
 		return s, s.err
 	}
 	s.ends()
@@ -45,16 +45,16 @@ func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *differenc
 }
 
 // try plays ops and takes them if they show the difference.
-func (s *shrinking) try(t *topology, ops []op) bool {
+func (s *shrinker) try(t *topology, ops []op) bool {
 	if s.err != nil || s.ctx.Err() != nil || time.Now().After(s.deadline) {
 		return false
 	}
-	got, err := s.e.replay(s.ctx, t, ops, s.like)
+	got, err := s.e.replay(s.ctx, t, ops, s.want)
 	if err != nil {
 		s.err = err
 		return false
 	}
-	if got == nil || got.cause() != s.like.cause() {
+	if got == nil || got.cause() != s.want.cause() {
 		return false
 	}
 	s.topo, s.last, s.ops = t, got, cutAt(ops, got)
@@ -62,7 +62,7 @@ func (s *shrinking) try(t *topology, ops []op) bool {
 }
 
 // ends takes what is related to the last command, or stands near it.
-func (s *shrinking) ends() {
+func (s *shrinker) ends() {
 	if few := related(s.ops); len(few) < len(s.ops) {
 		s.try(s.topo, few)
 	}
@@ -74,7 +74,7 @@ func (s *shrinking) ends() {
 }
 
 // runs drops runs of commands, from the end: what came last matters least to what came before it.
-func (s *shrinking) runs() {
+func (s *shrinker) runs() {
 	for chunk := (len(s.ops) + 1) / 2; chunk >= 1; {
 		dropped := false
 		for end := len(s.ops) - 1; end > 0; end -= chunk {
@@ -93,7 +93,7 @@ func (s *shrinking) runs() {
 }
 
 // arguments drops words of commands, the last first.
-func (s *shrinking) arguments() {
+func (s *shrinker) arguments() {
 	for i := len(s.ops) - 1; i >= 0; i-- {
 		if s.ops[i].mode != modeCount {
 			continue
@@ -161,33 +161,33 @@ func related(ops []op) []op {
 }
 
 // replay plays ops on a fresh topology and returns the difference they make. Its command is the index in ops.
-func (e *Engine) replay(ctx context.Context, t *topology, ops []op, like *difference) (*difference, error) {
-	p := &player{st: e.st, tally: newTally()}
-	if like.what != "" {
+func (e *Engine) replay(ctx context.Context, t *topology, ops []op, want *difference) (*difference, error) {
+	p := &session{bed: e.bed, coverage: newCoverage()}
+	if want.what != "" {
 		p.pass = func(d *difference) bool { // another one is in the way
-			d.renameLike(like)
-			return d.cause() != like.cause()
+			d.adoptName(want)
+			return d.cause() != want.cause()
 		}
 	}
-	d, err := e.perform(ctx, p, t, ops)
+	d, err := e.execute(ctx, p, t, ops)
 	switch {
 	case d != nil:
-		d.renameLike(like)
-	case err == nil && !p.tainted && like.fault == faultInvariant:
+		d.adoptName(want)
+	case err == nil && !p.tainted && want.fault == faultInvariant:
 		return p.invariants(ctx)
 	}
 	return d, err
 }
 
-// perform has p play ops on a fresh topology.
-func (e *Engine) perform(ctx context.Context, p *player, t *topology, ops []op) (*difference, error) {
-	if err := e.st.again(ctx, t, ops); err != nil {
-		return nil, e.troubled(ctx, err)
+// execute has p play ops on a fresh topology.
+func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op) (*difference, error) {
+	if err := e.bed.reuse(ctx, t, ops); err != nil {
+		return nil, e.setUpFailed(ctx, err)
 	}
-	e.before = func() (*topology, []op) { return t, ops }
+	e.lastSent = func() (*topology, []op) { return t, ops }
 	done := 0
 	for done < len(ops) {
-		if ops[done].mode == modeAwait && !sends(ops[:done], ops[done].conn) {
+		if ops[done].mode == modeAwait && !replyPending(ops[:done], ops[done].conn) {
 			done++ // what was to be awaited is not sent any more
 			continue
 		}
@@ -203,7 +203,7 @@ func (e *Engine) perform(ctx context.Context, p *player, t *topology, ops []op) 
 			}
 			if o.mode != modeAwait {
 				id := uint16(noCommand)
-				if c := p.tally.cat.lookup(o.argv); c != nil {
+				if c := p.coverage.cat.lookup(o.argv); c != nil {
 					id = c.id
 				}
 				w.add(id, o.argv...)
@@ -214,8 +214,8 @@ func (e *Engine) perform(ctx context.Context, p *player, t *topology, ops []op) 
 			return nil, err
 		}
 		d, err := p.receive(ctx)
-		if errors.Is(err, errBoth) { // a client waits for ever whose rescue was dropped
-			e.st.stands = nil
+		if errors.Is(err, errBothSilent) { // a client waits for ever whose rescue was dropped
+			e.bed.current = nil
 			return nil, nil
 		}
 		if err != nil {
@@ -230,7 +230,7 @@ func (e *Engine) perform(ctx context.Context, p *player, t *topology, ops []op) 
 		if d != nil {
 			d.command += done
 			if d.fault != faultDiffers {
-				e.bury(d)
+				e.stopFailed(d)
 			}
 			return d, nil
 		}
@@ -239,10 +239,10 @@ func (e *Engine) perform(ctx context.Context, p *player, t *topology, ops []op) 
 	return nil, nil
 }
 
-// renameLike gives a difference the name of another, if that was seen in the state and the question about it is a command here.
-func (d *difference) renameLike(like *difference) {
-	if d.id == like.id && like.window < 0 && like.fault == faultDiffers {
-		d.what = like.what
+// adoptName gives a difference the name of another, if that was seen in the state and the question about it is a command here.
+func (d *difference) adoptName(want *difference) {
+	if d.id == want.id && want.window < 0 && want.fault == faultDiffers {
+		d.what = want.what
 	}
 }
 

@@ -20,7 +20,7 @@ type side struct {
 	id     string
 	conns  [conns]*client.Conn
 	probe  *client.Conn
-	poker  *client.Conn // see poke
+	waker  *client.Conn // see poke
 	fold   folder
 }
 
@@ -63,20 +63,20 @@ func (s *side) start(ctx context.Context) (fresh bool, err error) {
 	return true, nil
 }
 
-// hangUp closes every connection.
-func (s *side) hangUp() {
+// disconnect closes every connection.
+func (s *side) disconnect() {
 	for i, c := range s.conns {
 		c.Close()
 		s.conns[i] = nil
 	}
 	s.probe.Close()
-	s.poker.Close()
-	s.probe, s.poker = nil, nil
+	s.waker.Close()
+	s.probe, s.waker = nil, nil
 }
 
 // stop ends the node for good.
 func (s *side) stop() {
-	s.hangUp()
+	s.disconnect()
 	if s.node != nil {
 		_ = s.node.Stop() // it may be gone already
 		s.node = nil
@@ -97,7 +97,7 @@ func (s *side) conn(i int) (*client.Conn, error) {
 
 // reset makes the node forget everything but its id and its epochs.
 func (s *side) reset(t *topology) error {
-	s.hangUp()
+	s.disconnect()
 	c, err := dial(s.node.Addr())
 	if err != nil {
 		return err
@@ -136,8 +136,8 @@ func (s *side) reset(t *topology) error {
 	return nil
 }
 
-// empty drops data, scripts and connections. The role stays: a replica has no data.
-func (s *side) empty() error {
+// flush drops data, scripts and connections. The role stays: a replica has no data.
+func (s *side) flush() error {
 	for i, c := range s.conns {
 		c.Close()
 		s.conns[i] = nil

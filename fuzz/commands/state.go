@@ -11,7 +11,7 @@ import (
 )
 
 // counts compares how many keys there are, and how many in each slot that has some: every window.
-func (p *player) counts(t *topology) (*difference, error) {
+func (p *session) counts(t *topology) (*difference, error) {
 	qs := [][]string{{"DBSIZE"}}
 	for pl := range t.groups {
 		for i := range t.groups[pl] {
@@ -27,7 +27,7 @@ var views = [][]string{{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}, {"CLUSTER", "S
 
 // keys compares which keys there are, what each holds and when it expires: every part-th key from the
 // index on, all of them with part 1.
-func (p *player) keys(part, index int) (*difference, error) {
+func (p *session) keys(part, index int) (*difference, error) {
 	d, r, err := p.ask([][]string{{"KEYS", "*"}})
 	if d != nil || err != nil || p.tainted {
 		return d, err
@@ -80,7 +80,7 @@ func contentOf(typ, key string) []string {
 
 // ask puts questions to both sides on the harness's own connection and compares the answers. It returns the
 // oracle's. After ASKING the difference names the question with it.
-func (p *player) ask(qs [][]string) (*difference, []resp.Value, error) {
+func (p *session) ask(qs [][]string) (*difference, []resp.Value, error) {
 	if len(qs) == 0 {
 		return nil, nil, nil
 	}
@@ -89,28 +89,28 @@ func (p *player) ask(qs [][]string) (*difference, []resp.Value, error) {
 		b = resp.AppendCommandStrings(b, q...)
 	}
 	var raw [2][]byte
-	for _, s := range p.st.sides {
+	for _, s := range p.bed.sides {
 		s.probe.Begin()
-		if err := s.probe.Write(b); err != nil && !gone(err) {
+		if err := s.probe.Write(b); err != nil && !peerClosed(err) {
 			return nil, nil, err
 		}
 	}
-	for i, s := range p.st.sides {
+	for i, s := range p.bed.sides {
 		var err error
 		raw[i], p.ends[i], err = s.probe.Frames(len(qs), nil, p.ends[i][:0])
 		if err != nil {
 			if alive := s.alive(); alive != nil {
-				return &difference{window: -1, fault: faultCrash, side: i, what: s.name + ": state question: " + ending(alive)}, nil, nil
+				return &difference{window: -1, fault: faultCrash, side: i, what: s.name + ": state question: " + failureReason(alive)}, nil, nil
 			}
 			return nil, nil, err
 		}
 	}
-	fold := [2]folder{p.st.sides[theOracle].fold, p.st.sides[theTarget].fold}
+	fold := [2]folder{p.bed.sides[oracleSide].fold, p.bed.sides[targetSide].fold}
 	var answers []resp.Value
 	from := [2]int{}
 	for i, q := range qs {
-		o, t := raw[theOracle][from[theOracle]:p.ends[theOracle][i]], raw[theTarget][from[theTarget]:p.ends[theTarget][i]]
-		from = [2]int{p.ends[theOracle][i], p.ends[theTarget][i]}
+		o, t := raw[oracleSide][from[oracleSide]:p.ends[oracleSide][i]], raw[targetSide][from[targetSide]:p.ends[targetSide][i]]
+		from = [2]int{p.ends[oracleSide][i], p.ends[targetSide][i]}
 		v, _, err := resp.Parse(o)
 		if err != nil {
 			return nil, nil, err
@@ -123,8 +123,8 @@ func (p *player) ask(qs [][]string) (*difference, []resp.Value, error) {
 		for j := range q {
 			argv[j] = []byte(q[j])
 		}
-		c := p.tally.cat.lookup(argv)
-		if look(c, o, t, fold, nil) != outcomeDiffers {
+		c := p.coverage.cat.lookup(argv)
+		if compareReplies(c, o, t, fold, nil) != outcomeDiffers {
 			continue
 		}
 		d := &difference{window: -1, command: i, id: c.id, what: "state: " + c.name()}
@@ -152,15 +152,15 @@ func (p *player) ask(qs [][]string) (*difference, []resp.Value, error) {
 }
 
 // invariants holds each side against what is true of any node, whatever the other says.
-func (p *player) invariants(ctx context.Context) (*difference, error) {
-	for i, s := range p.st.sides {
+func (p *session) invariants(ctx context.Context) (*difference, error) {
+	for i, s := range p.bed.sides {
 		err := s.invariants()
 		if broken, ok := errors.AsType[*client.Broken](err); ok {
 			return &difference{window: -1, fault: faultInvariant, side: i, what: s.name + ": " + broken.What}, nil
 		}
 		if err != nil {
 			if alive := s.alive(); alive != nil {
-				return &difference{window: -1, fault: faultCrash, side: i, what: s.name + ": invariants: " + ending(alive)}, nil
+				return &difference{window: -1, fault: faultCrash, side: i, what: s.name + ": invariants: " + failureReason(alive)}, nil
 			}
 			return nil, err
 		}

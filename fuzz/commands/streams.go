@@ -19,28 +19,28 @@ var (
 	// streamIDs are few, so that they meet, and rise: most streams end up below the highest.
 	streamIDs = texts("1-1", "1-2", "2-0", "2", "3-1", "5-0", "5-1", "5-2", "7-3", "9", "0", "0-0", "-", "+", "$", ">", "(1-1", "(5", "(-",
 		"9-*", "x", "1-x", "-1", "01", "18446744073709551615-18446744073709551615", "(18446744073709551615-18446744073709551615", "99999999999999999999-1")
-	// madeIDs stand for "*", whose IDs would be of another moment on each side.
-	madeIDs = texts("1-*", "2-*", "5-*", "5-*", "7-*", "7-*", "7-*", "9-*", "9-*")
+	// autoIDs stand for "*", whose IDs would be of another moment on each side.
+	autoIDs = texts("1-*", "2-*", "5-*", "5-*", "7-*", "7-*", "7-*", "9-*", "9-*")
 	members = texts("g", "g", "g", "h", "c1", "c2", "", "nosuch")
 	// idles are none, or more than any stream lives.
 	idles = texts("0", "0", "0", "1000000000", "-1", "x", "9223372036854775807")
 )
 
-// agoFields are the fields of XINFO that tell how long ago something was, or when, and those that count what a cron run expires.
-var agoFields = []string{"idle", "inactive", "seen-time", "active-time", "pids-tracked", "iids-tracked"}
+// elapsedFields are the fields of XINFO that tell how long ago something was, or when, and those that count what a cron run expires.
+var elapsedFields = []string{"idle", "inactive", "seen-time", "active-time", "pids-tracked", "iids-tracked"}
 
-// timeless is a reply without what depends on the moment. -1, which stands for never, stays.
-func timeless(v resp.Value) resp.Value {
+// withoutTimes is a reply without what depends on the moment. -1, which stands for never, stays.
+func withoutTimes(v resp.Value) resp.Value {
 	if !v.Kind.IsAggregate() || len(v.Elems) == 0 {
 		return v
 	}
 	v.Elems = slices.Clone(v.Elems)
 	for i := range v.Elems {
-		ago := i > 0 && v.Elems[i-1].Kind == resp.Bulk && slices.ContainsFunc(agoFields, func(f string) bool { return string(v.Elems[i-1].Str) == f })
+		ago := i > 0 && v.Elems[i-1].Kind == resp.Bulk && slices.ContainsFunc(elapsedFields, func(f string) bool { return string(v.Elems[i-1].Str) == f })
 		if ago || isPending(v.Elems, i) {
 			v.Elems[i].Int = min(v.Elems[i].Int, 0)
 		} else {
-			v.Elems[i] = timeless(v.Elems[i])
+			v.Elems[i] = withoutTimes(v.Elems[i])
 		}
 	}
 	return v
@@ -62,7 +62,7 @@ func (g *generator) prime(w *window) {
 	add := func(name string, argv ...string) { w.add(g.id(name), texts(argv...)...) }
 	add("xgroup|create", "XGROUP", "CREATE", string(key), "g", pick(g.r, []string{"0", "5-1", "$"}), "MKSTREAM")
 	for range 1 + g.r.IntN(3) {
-		add("xadd", "XADD", string(key), string(pick(g.r, madeIDs)), "f1", "v", pick(g.r, []string{"f1", "f2", "1"}), "w")
+		add("xadd", "XADD", string(key), string(pick(g.r, autoIDs)), "f1", "v", pick(g.r, []string{"f1", "f2", "1"}), "w")
 	}
 	add("xreadgroup", "XREADGROUP", "GROUP", "g", pick(g.r, []string{"c1", "c2"}), "COUNT", pick(g.r, []string{"1", "2", "0"}), "STREAMS", string(key), ">")
 }

@@ -7,15 +7,15 @@ import (
 
 // The two servers run a command at different moments, so nothing may expire during an episode. This file finds commands that risk it.
 
-// shortestSpan is the shortest time to live in a stream: more than two hours, even in milliseconds.
-const shortestSpan = 8_640_000
+// shortestTTL is the shortest time to live in a stream: more than two hours, even in milliseconds.
+const shortestTTL = 8_640_000
 
 // expiresSoon reports whether a command may set a short time to live. A wrong key count does that when it turns a key named PX and its
 // value into an option.
 func expiresSoon(argv [][]byte) bool {
 	for i := 2; i+1 < len(argv); i++ {
 		if isOption(argv[i], "EX") || isOption(argv[i], "PX") {
-			if n, err := strconv.Atoi(string(argv[i+1])); err == nil && n > 0 && n < shortestSpan {
+			if n, err := strconv.Atoi(string(argv[i+1])); err == nil && n > 0 && n < shortestTTL {
 				return true
 			}
 		}
@@ -23,9 +23,9 @@ func expiresSoon(argv [][]byte) bool {
 	return false
 }
 
-// comparesSpans reports whether a command sets a span from now where an earlier one is less, or more: two equal spans may be of one
+// comparesTTLs reports whether a command sets a span from now where an earlier one is less, or more: two equal spans may be of one
 // millisecond on one side only.
-func comparesSpans(c *command, argv [][]byte) bool {
+func comparesTTLs(c *command, argv [][]byte) bool {
 	switch c.Name {
 	case "expire", "pexpire", "hexpire", "hpexpire":
 		return slices.ContainsFunc(argv, func(a []byte) bool { return isOption(a, "GT") || isOption(a, "LT") })
@@ -36,7 +36,7 @@ func comparesSpans(c *command, argv [][]byte) bool {
 // timed reports whether a command always has a time: one of a case is mostly so near that it ends while a stream runs.
 func timed(args []arg) bool {
 	for _, a := range args {
-		if !a.optional && (a.use == useSpan || a.use == useMoment || a.use == useTimeout || timed(a.kids)) {
+		if !a.optional && (a.use == useDuration || a.use == useUnixTime || a.use == useTimeout || timed(a.kids)) {
 			return true
 		}
 	}

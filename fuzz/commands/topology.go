@@ -30,15 +30,15 @@ func (p place) String() string {
 // The puppets claim their slots once and then claim nothing, so that no packet that comes at its own time changes
 // the table. It follows from the seed.
 type topology struct {
-	whole     bool // cluster-require-full-coverage
-	reads     bool // cluster-allow-reads-when-down
-	replica   bool // a follows p, which serves no replication: it stays empty
-	alone     bool // there are no puppets: a owns every slot, or none; see ownsAll and bare
-	mine      slot.Set
-	ofP, ofQ  slot.Set
-	migrating []uint16
-	importing []uint16
-	groups    [places][]group
+	fullCoverage  bool // cluster-require-full-coverage
+	readsWhenDown bool // cluster-allow-reads-when-down
+	replica       bool // a follows p, which serves no replication: it stays empty
+	alone         bool // there are no puppets: a owns every slot, or none; see ownsAll and bare
+	mine          slot.Set
+	ofP, ofQ      slot.Set
+	migrating     []uint16
+	importing     []uint16
+	groups        [places][]group
 }
 
 // group is the keys of one slot.
@@ -59,7 +59,7 @@ var optionWords = []string{
 }
 
 func newTopology(r *rand.Rand) *topology {
-	t := &topology{whole: r.IntN(12) == 0, reads: r.IntN(2) == 0, replica: r.IntN(8) == 0}
+	t := &topology{fullCoverage: r.IntN(12) == 0, readsWhenDown: r.IntN(2) == 0, replica: r.IntN(8) == 0}
 	// Three cuts, far enough from each other for every place to find its slots.
 	cut := [3]int{3000 + r.IntN(2500), 8000 + r.IntN(2500), 13500 + r.IntN(1500)}
 	t.mine.AddRange(0, uint16(cut[0]))
@@ -73,7 +73,7 @@ func newTopology(r *rand.Rand) *topology {
 			continue
 		}
 		used[s] = true
-		t.offer(tag, s)
+		t.placeSlot(tag, s)
 	}
 	for _, w := range optionWords {
 		t.addWord(w)
@@ -89,14 +89,14 @@ func newTopology(r *rand.Rand) *topology {
 // ownsAll is a topology in which a difference is easier to read, and faster to play, if it shows there: the node owns every
 // slot and knows nobody.
 func ownsAll() *topology {
-	t := &topology{alone: true, whole: true}
+	t := &topology{alone: true, fullCoverage: true}
 	t.mine.AddRange(0, slot.Count-1)
 	return t
 }
 
 // bare is a node without slots that knows nobody. It is for cases only: a live node would be in a minority, and be down for seconds
 // behind that.
-func bare() *topology { return &topology{alone: true, whole: true} }
+func bare() *topology { return &topology{alone: true, fullCoverage: true} }
 
 // peers are the names of the puppets.
 func (t *topology) peers() []string {
@@ -115,8 +115,8 @@ func (t *topology) complete() bool {
 	return true
 }
 
-// offer makes a slot the home of keys, in the first place that still wants one.
-func (t *topology) offer(tag string, s uint16) {
+// placeSlot makes a slot the home of keys, in the first place that still wants one.
+func (t *topology) placeSlot(tag string, s uint16) {
 	var wanted []place
 	switch {
 	case t.mine.Has(s):
@@ -204,8 +204,8 @@ const (
 func (t *topology) directives() [][2]string {
 	return [][2]string{
 		{"cluster-node-timeout", firstTimeout},
-		{"cluster-require-full-coverage", yesNo(t.whole)},
-		{"cluster-allow-reads-when-down", yesNo(t.reads)},
+		{"cluster-require-full-coverage", yesNo(t.fullCoverage)},
+		{"cluster-allow-reads-when-down", yesNo(t.readsWhenDown)},
 	}
 }
 
@@ -223,9 +223,9 @@ func (t *topology) slotsOf(puppet string) *slot.Set {
 	return &t.ofQ
 }
 
-// saidBy is what a puppet claims once the topology stands: nothing that the stream may give to another, but the slots that
+// claimedBy is what a puppet claims once the topology stands: nothing that the stream may give to another, but the slots that
 // come from it. Valkey takes over an importing slot as soon as its source does not claim it any more.
-func (t *topology) saidBy(puppet string) *slot.Set {
+func (t *topology) claimedBy(puppet string) *slot.Set {
 	var out slot.Set
 	if puppet == "p" {
 		for _, s := range t.importing {
@@ -277,7 +277,7 @@ func (t *topology) size() (n int) {
 
 // state is the cluster_state of the topology.
 func (t *topology) state() string {
-	if t.whole && t.covered() < slot.Count || t.covered() == 0 {
+	if t.fullCoverage && t.covered() < slot.Count || t.covered() == 0 {
 		return "fail"
 	}
 	return "ok"
@@ -325,7 +325,7 @@ func (t *topology) steps() []scenario.Step {
 	}
 	add([]string{fmt.Sprintf("cluster_slots_assigned:%d", t.covered())}, []string{"CLUSTER INFO | cluster_slots_assigned"}, "wait", nodeName, "within=10s")
 	for _, p := range puppetNames {
-		add([]string{"ok"}, nil, p, "set", "slots="+t.saidBy(p).String())
+		add([]string{"ok"}, nil, p, "set", "slots="+t.claimedBy(p).String())
 	}
 	for _, c := range t.commands() {
 		add([]string{"+OK"}, nil, nodeName, c...)

@@ -7,7 +7,7 @@ func TestSourcesGoOnClaiming(t *testing.T) {
 	some := false
 	for seed := range uint64(50) {
 		topo := testTopology(seed)
-		p, q := topo.saidBy("p"), topo.saidBy("q")
+		p, q := topo.claimedBy("p"), topo.claimedBy("q")
 		if p.Len() != len(topo.importing) || !q.Empty() {
 			t.Errorf("seed %d: p claims %s and q %s, imported are %v", seed, p, q, topo.importing)
 		}

@@ -12,13 +12,13 @@ const (
 	useBig                 // an increment or the like: any 64-bit number, and none
 	useBit                 // 0 or 1
 	useBits                // a bit offset: small, so that no string grows large
-	useSpan                // a duration from now: so long that no run sees its end, or none
-	useMoment              // a Unix time: far ahead or long past
+	useDuration            // a duration from now: so long that no run sees its end, or none
+	useUnixTime            // a Unix time: far ahead or long past
 	useTimeout             // of a blocking command: a few milliseconds
 	useCursor              // where a scan starts: 0
 	useSlot                // a hash slot
 	useScore               // a double
-	useBorder              // a border of a range of scores or members
+	useBound               // a border of a range of scores or members
 	useEncoding            // of BITFIELD
 	useProtocol            // 2 or 3
 	useScript
@@ -37,9 +37,9 @@ const (
 var useByName = map[string]use{
 	"numkeys": useCount, "numfields": useCount, "numids": useCount, "numlocal": useIndex, "numreplicas": useIndex,
 	"value": useWord, "increment": useBig, "decrement": useBig, "bit": useBit, "offset": useBits,
-	"seconds": useSpan, "milliseconds": useSpan, "ttl": useSpan, "ms": useSpan, "timeout": useTimeout,
+	"seconds": useDuration, "milliseconds": useDuration, "ttl": useDuration, "ms": useDuration, "timeout": useTimeout,
 	"cursor": useCursor, "slot": useSlot, "start-slot": useSlot, "end-slot": useSlot, "startslot": useSlot, "endslot": useSlot,
-	"min": useBorder, "max": useBorder, "encoding": useEncoding, "protover": useProtocol,
+	"min": useBound, "max": useBound, "encoding": useEncoding, "protover": useProtocol,
 	"script": useScript, "function": useFunction, "sha1": useDigest, "node-id": useNode,
 	"importing": useNode, "migrating": useNode, "node": useNode, "command": useCommand, "command-name": useCommand,
 	"destination-db": useDB, "db": useDB, "ifdeq-digest": useHash, "ifdne-digest": useHash, "index1": useDB, "index2": useDB, "weight": useScore,
@@ -51,7 +51,7 @@ func useOf(k kind, name, group string) use {
 	}
 	switch k {
 	case kindUnixTime:
-		return useMoment
+		return useUnixTime
 	case kindPattern:
 		return usePattern
 	case kindDouble:
@@ -59,7 +59,7 @@ func useOf(k kind, name, group string) use {
 			return useTimeout
 		}
 		if name == "min" || name == "max" {
-			return useBorder
+			return useBound
 		}
 		return useScore
 	case kindInteger:
@@ -72,7 +72,7 @@ func useOf(k kind, name, group string) use {
 		return useIndex
 	case kindString:
 		if name == "start" || name == "stop" || name == "end" {
-			return useBorder
+			return useBound
 		}
 		if u, ok := useByName[name]; ok {
 			return u

@@ -10,9 +10,9 @@ import (
 // values are the typed values of an episode, drawn once. Arguments pick among them: so that values meet again,
 // and because making a value costs more than sending it.
 type values struct {
-	words, bigs, indexes, spans, moments, scores, borders, bits, patterns, cursors []([]byte)
-	timeouts, encodings, slots, protocols, dbs, counts                             []([]byte)
-	scripts, functions, digests, nodes, names                                      []([]byte)
+	words, bigs, indexes, durations, unixTimes, scores, bounds, bits, patterns, cursors []([]byte)
+	timeouts, encodings, slots, protocols, dbs, counts                                  []([]byte)
+	scripts, functions, digests, nodes, names                                           []([]byte)
 }
 
 // drawn is what gofuzz fills.
@@ -84,10 +84,10 @@ func newValues(seed uint64, t *topology, nodes [][]byte) *values {
 		words:     texts("a", "b", "c", "1", "2", "3", "10", "-1", "", "abc", "1.5", "f1", "f2", "f3"),
 		bigs:      texts("1", "1", "2", "-1", "10", "x", "9223372036854775807", "1.5", " 1", "01"),
 		indexes:   texts("0", "1", "2", "-1", "-2", "3", "5", "-100", "100", "x", "9223372036854775807"),
-		spans:     texts("10000000", "200000000", strconv.Itoa(shortestSpan), "0", "-1", "9223372036854775807", "x", "-9223372036854775808"),
-		moments:   texts("4102444800000", "4102444800", "1", "0", "-1", "9223372036854775807", "x"),
+		durations: texts("10000000", "200000000", strconv.Itoa(shortestTTL), "0", "-1", "9223372036854775807", "x", "-9223372036854775808"),
+		unixTimes: texts("4102444800000", "4102444800", "1", "0", "-1", "9223372036854775807", "x"),
 		scores:    texts("0", "1", "-1", "2.5", "3", "inf", "-inf", "nan", "1e308", "0.1", "x", "+inf", "-0"),
-		borders:   texts("0", "-1", "1", "(1", "-inf", "+inf", "[a", "(b", "-", "+", "5", "2", "(2.5", "x", "["),
+		bounds:    texts("0", "-1", "1", "(1", "-inf", "+inf", "[a", "(b", "-", "+", "5", "2", "(2.5", "x", "["),
 		bits:      texts("0", "1", "7", "8", "9", "100", "-1", "x", "511", "4294967296", "#1"),
 		patterns:  texts("*", "a*", "?1", "[a-c]*", "\\*", "", "nosuch*", "{*", "#", "k*->f1"),
 		cursors:   texts("0", "0", "0", "x", "-1"),
@@ -144,10 +144,10 @@ func (v *values) of(u use) [][]byte {
 		return v.bits[:2]
 	case useBits:
 		return v.bits
-	case useSpan:
-		return v.spans
-	case useMoment:
-		return v.moments
+	case useDuration:
+		return v.durations
+	case useUnixTime:
+		return v.unixTimes
 	case useTimeout:
 		return v.timeouts
 	case useCursor:
@@ -156,8 +156,8 @@ func (v *values) of(u use) [][]byte {
 		return v.slots
 	case useScore:
 		return v.scores
-	case useBorder:
-		return v.borders
+	case useBound:
+		return v.bounds
 	case useEncoding:
 		return v.encodings
 	case useProtocol:

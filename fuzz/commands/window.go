@@ -29,28 +29,28 @@ const (
 // window is a run of commands on one connection. The next begins when every reply of this one is read,
 // so that commands of different connections have one order.
 type window struct {
-	conn    int
-	mode    mode
-	buf     []byte   // the commands as they are sent
-	ends    []int    // where each ends in buf
-	blocked bool     // modeSend: its client waited, on both sides
-	ids     []uint16 // of each in the catalog, noCommand for one that is not in it
-	waits   bool     // modeCount: some command may block for a moment
-	abroad  uint64   // commands that were left out, for a server could have dialled beyond loopback
+	conn        int
+	mode        mode
+	buf         []byte   // the commands as they are sent
+	ends        []int    // where each ends in buf
+	blocked     bool     // modeSend: its client waited, on both sides
+	ids         []uint16 // of each in the catalog, noCommand for one that is not in it
+	waits       bool     // modeCount: some command may block for a moment
+	nonLoopback uint64   // commands that were left out, for a server could have dialled beyond loopback
 }
 
 const noCommand = 0xffff
 
 func (w *window) reset(conn int, m mode) {
 	w.conn, w.mode, w.blocked, w.waits = conn, m, false, false
-	w.abroad = 0
+	w.nonLoopback = 0
 	w.buf, w.ends, w.ids = w.buf[:0], w.ends[:0], w.ids[:0]
 }
 
 // add adds a command, unless a server could leave loopback for it. Scripts are looked at where they come from.
 func (w *window) add(id uint16, argv ...[]byte) {
 	if loopback.MayDial(argv[0]) && !staysLocal(argv) {
-		w.abroad++
+		w.nonLoopback++
 		return
 	}
 	w.buf = resp.AppendCommand(w.buf, argv...)

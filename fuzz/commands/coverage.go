@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// tally is what an episode has reached: pairs of a command and a class of answer.
-type tally struct {
+// coverage is what an episode has reached: pairs of a command and a class of answer.
+type coverage struct {
 	cat   *catalog
 	kinds *classes
 	seen  map[uint32]bool
 	queue [conns][]*command // what each connection has queued in its transaction
 }
 
-func newTally() *tally {
-	return &tally{cat: loadCatalog(), kinds: newClasses(), seen: map[uint32]bool{}}
+func newCoverage() *coverage {
+	return &coverage{cat: loadCatalog(), kinds: newClasses(), seen: map[uint32]bool{}}
 }
 
-// note adds an answer and reports whether the pair is new.
-func (t *tally) note(id uint16, frame []byte) bool {
+// record adds an answer and reports whether the pair is new.
+func (t *coverage) record(id uint16, frame []byte) bool {
 	k := t.pair(id, frame)
 	if t.seen[k] {
 		return false
@@ -27,12 +27,12 @@ func (t *tally) note(id uint16, frame []byte) bool {
 	return true
 }
 
-func (t *tally) pair(id uint16, frame []byte) uint32 {
+func (t *coverage) pair(id uint16, frame []byte) uint32 {
 	return uint32(id)<<16 | uint32(t.kinds.of(frame))
 }
 
 // name is the token of a pair.
-func (t *tally) name(pair uint32) string {
+func (t *coverage) name(pair uint32) string {
 	name := "unknown"
 	if id := uint16(pair >> 16); id != noCommand {
 		name = t.cat.all[id].name()
@@ -52,7 +52,7 @@ func oneWord(text string) string {
 }
 
 // tokens are what was reached, sorted: "command:get", "answer:get:$", "error:-WRONGTYPE_Operation_against", "route:moved".
-func (t *tally) tokens() []string {
+func (t *coverage) tokens() []string {
 	set := map[string]bool{}
 	for k := range t.seen {
 		text := t.kinds.text[k&0xffff]
@@ -78,7 +78,7 @@ func (t *tally) tokens() []string {
 }
 
 // queued follows transactions: what each EXEC will answer for.
-func (t *tally) queued(conn int, id uint16, frame []byte) {
+func (t *coverage) queued(conn int, id uint16, frame []byte) {
 	switch {
 	case len(frame) == 9 && string(frame) == "+QUEUED\r\n":
 		var c *command
@@ -103,7 +103,7 @@ func (e *Engine) AllTokens() []string {
 	for _, r := range routes {
 		out = append(out, r[1])
 	}
-	for _, h := range hunts {
+	for _, h := range quirkChecks {
 		out = append(out, "quirk:"+h.name)
 	}
 	if e.opts.Large > 0 {

@@ -15,37 +15,37 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// player sends windows to both sides of a stage and compares what comes back.
-type player struct {
-	st    *stage
-	tally *tally
-	gen   *generator // is told what was reached; may be nil
+// session sends windows to both sides of a stage and compares what comes back.
+type session struct {
+	bed      *testbed
+	coverage *coverage
+	gen      *generator // is told what was reached; may be nil
 	// pass reports whether to go on behind a difference. Behind one that is not harmless nothing is compared then. Nil: it ends the stream.
 	pass func(d *difference) bool
 
-	played  []*window // of the episode so far, for a case
-	news    []news
-	ends    [2][]int
-	pairs   uint64
-	windows uint64
+	sent        []*window // of the episode so far, for a case
+	discoveries []discovery
+	ends        [2][]int
+	pairs       uint64
+	windows     uint64
 	// tainted: the oracle ran a writing command that the target did not. What follows proves nothing.
 	tainted  bool
 	lockstep bool
 }
 
 // send writes a window to both sides.
-func (p *player) send(w *window) error {
-	p.played = append(p.played, w)
+func (p *session) send(w *window) error {
+	p.sent = append(p.sent, w)
 	p.windows++
 	p.pairs += uint64(w.len())
 	out := w.buf
 	if w.mode == modeMark {
-		out = resp.AppendCommandStrings(slices.Clip(out), "PING", string(p.markWord()))
+		out = resp.AppendCommandStrings(slices.Clip(out), "PING", string(p.markText()))
 	}
 	if p.lockstep && w.mode == modeCount && w.len() > 0 {
 		out = w.bytes(0)
 	}
-	for _, s := range p.st.sides {
+	for _, s := range p.bed.sides {
 		c, err := s.conn(w.conn)
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func (p *player) send(w *window) error {
 			c.Begin()
 		}
 		if len(out) > 0 {
-			if err := c.Write(out); err != nil && !gone(err) {
+			if err := c.Write(out); err != nil && !peerClosed(err) {
 				return err // reading says what a broken connection means
 			}
 		}
@@ -62,14 +62,14 @@ func (p *player) send(w *window) error {
 	return nil
 }
 
-// markWord is the word of the present window's mark.
-func (p *player) markWord() []byte {
-	return strconv.AppendInt([]byte("mark:"), int64(len(p.played)), 10)
+// markText is the word of the present window's mark.
+func (p *session) markText() []byte {
+	return strconv.AppendInt([]byte("mark:"), int64(len(p.sent)), 10)
 }
 
 // receive reads what came back for the window sent last, and compares. A nil difference means that all is equal.
-func (p *player) receive(ctx context.Context) (*difference, error) {
-	w := p.played[len(p.played)-1]
+func (p *session) receive(ctx context.Context) (*difference, error) {
+	w := p.sent[len(p.sent)-1]
 	switch {
 	case w.mode == modeSend:
 		waits, err := p.settle(ctx)
@@ -80,9 +80,9 @@ func (p *player) receive(ctx context.Context) (*difference, error) {
 	case p.lockstep && w.mode == modeCount:
 		for i := range w.ends {
 			if i > 0 {
-				for _, s := range p.st.sides {
+				for _, s := range p.bed.sides {
 					s.conns[w.conn].Begin()
-					if err := s.conns[w.conn].Write(w.bytes(i)); err != nil && !gone(err) {
+					if err := s.conns[w.conn].Write(w.bytes(i)); err != nil && !peerClosed(err) {
 						return nil, err
 					}
 				}
@@ -93,7 +93,7 @@ func (p *player) receive(ctx context.Context) (*difference, error) {
 		}
 		return nil, nil
 	case w.mode == modeMark:
-		return p.compare(ctx, w, 0, 0, append(p.markWord(), '\r', '\n'))
+		return p.compare(ctx, w, 0, 0, append(p.markText(), '\r', '\n'))
 	case w.mode == modeAwait:
 		return p.await(ctx, w)
 	}
@@ -101,34 +101,34 @@ func (p *player) receive(ctx context.Context) (*difference, error) {
 }
 
 // compare reads n replies to the commands of w from first on, or all up to the mark.
-func (p *player) compare(ctx context.Context, w *window, first, n int, mark []byte) (*difference, error) {
-	oc, tc := p.st.sides[theOracle].conns[w.conn], p.st.sides[theTarget].conns[w.conn]
-	if w.waits && (n != 1 || p.tally.cat.blocks(p.idOf(w, first))) {
-		defer p.st.poke()()
+func (p *session) compare(ctx context.Context, w *window, first, n int, mark []byte) (*difference, error) {
+	oc, tc := p.bed.sides[oracleSide].conns[w.conn], p.bed.sides[targetSide].conns[w.conn]
+	if w.waits && (n != 1 || p.coverage.cat.blocks(p.idOf(w, first))) {
+		defer p.bed.keepAwake()()
 	}
 	var raw [2][]byte
 	var errs [2]error
-	raw[theTarget], p.ends[theTarget], errs[theTarget] = tc.Frames(n, mark, p.ends[theTarget][:0])
-	if errs[theTarget] == nil && oc.Same(raw[theTarget]) {
-		p.noteAll(w, first, raw[theTarget], p.ends[theTarget])
+	raw[targetSide], p.ends[targetSide], errs[targetSide] = tc.Frames(n, mark, p.ends[targetSide][:0])
+	if errs[targetSide] == nil && oc.Same(raw[targetSide]) {
+		p.recordAll(w, first, raw[targetSide], p.ends[targetSide])
 		return nil, nil
 	}
-	if errs[theTarget] != nil {
+	if errs[targetSide] != nil {
 		// The target may have used up the time of both.
 		if err := oc.Wait(replyTimeout); err != nil {
 			return nil, err
 		}
 	}
-	raw[theOracle], p.ends[theOracle], errs[theOracle] = oc.Frames(n, mark, p.ends[theOracle][:0])
-	return p.closer(ctx, w, first, raw, errs)
+	raw[oracleSide], p.ends[oracleSide], errs[oracleSide] = oc.Frames(n, mark, p.ends[oracleSide][:0])
+	return p.compareFrames(ctx, w, first, raw, errs)
 }
 
 // idOf is the command that reply i of a window answers.
-func (p *player) idOf(w *window, i int) uint16 {
+func (p *session) idOf(w *window, i int) uint16 {
 	if w.mode == modeAwait {
-		for k := len(p.played) - 2; k >= 0; k-- {
-			if p.played[k].mode == modeSend {
-				return p.played[k].ids[0]
+		for k := len(p.sent) - 2; k >= 0; k-- {
+			if p.sent[k].mode == modeSend {
+				return p.sent[k].ids[0]
 			}
 		}
 	}
@@ -140,15 +140,15 @@ func (p *player) idOf(w *window, i int) uint16 {
 
 // markedID is the command that a reply in a marked window answers, as far as that matters: confirmations come in any
 // number, but only HELLO's answer differs from side to side.
-func (p *player) markedID(frame []byte) uint16 {
+func (p *session) markedID(frame []byte) uint16 {
 	if bytes.Contains(frame, []byte("\r\nserver\r\n")) {
-		return p.tally.cat.byName["hello"].id
+		return p.coverage.cat.byName["hello"].id
 	}
-	return p.tally.cat.byName["ping"].id
+	return p.coverage.cat.byName["ping"].id
 }
 
-// noteAll tells the tally of replies that are equal.
-func (p *player) noteAll(w *window, first int, raw []byte, ends []int) {
+// recordAll tells the tally of replies that are equal.
+func (p *session) recordAll(w *window, first int, raw []byte, ends []int) {
 	from, i := 0, first
 	for _, end := range ends {
 		frame := raw[from:end]
@@ -161,27 +161,27 @@ func (p *player) noteAll(w *window, first int, raw []byte, ends []int) {
 			id = noCommand
 		}
 		i++
-		p.tally.queued(w.conn, id, frame)
-		if p.tally.note(id, frame) {
-			p.fresh(w, i-1, id, frame)
+		p.coverage.queued(w.conn, id, frame)
+		if p.coverage.record(id, frame) {
+			p.discovered(w, i-1, id, frame)
 		}
 	}
 }
 
-// fresh notes that command i of the window sent last reached something new in the episode.
-func (p *player) fresh(w *window, i int, id uint16, frame []byte) {
+// discovered notes that command i of the window sent last reached something new in the episode.
+func (p *session) discovered(w *window, i int, id uint16, frame []byte) {
 	if p.gen == nil {
 		return
 	}
 	p.gen.reached(id)
 	if w.mode == modeCount && i < w.len() {
-		p.news = append(p.news, news{len(p.played) - 1, i, p.tally.pair(id, frame)})
+		p.discoveries = append(p.discoveries, discovery{len(p.sent) - 1, i, p.coverage.pair(id, frame)})
 	}
 }
 
-// closer looks at a window whose bytes differ, reply by reply.
-func (p *player) closer(ctx context.Context, w *window, first int, raw [2][]byte, errs [2]error) (*difference, error) {
-	fold := [2]folder{p.st.sides[theOracle].fold, p.st.sides[theTarget].fold}
+// compareFrames looks at a window whose bytes differ, reply by reply.
+func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [2][]byte, errs [2]error) (*difference, error) {
+	fold := [2]folder{p.bed.sides[oracleSide].fold, p.bed.sides[targetSide].fold}
 	from := [2]int{}
 	i := first
 	if w.mode == modeMark {
@@ -197,25 +197,25 @@ func (p *player) closer(ctx context.Context, w *window, first int, raw [2][]byte
 				from[s] = p.ends[s][k]
 			}
 		}
-		if frame[theOracle] == nil && frame[theTarget] == nil {
-			return p.verdictOfErrors(ctx, w, i, errs)
+		if frame[oracleSide] == nil && frame[targetSide] == nil {
+			return p.explainErrors(ctx, w, i, errs)
 		}
-		if frame[theOracle] == nil || frame[theTarget] == nil {
-			if errs[theOracle] != nil || errs[theTarget] != nil {
-				return p.verdictOfErrors(ctx, w, i, errs)
+		if frame[oracleSide] == nil || frame[targetSide] == nil {
+			if errs[oracleSide] != nil || errs[targetSide] != nil {
+				return p.explainErrors(ctx, w, i, errs)
 			}
 			return p.differs(w, i, nil, frame, fold), nil
 		}
 		id := p.idOf(w, i)
 		if w.mode == modeMark {
-			id = p.markedID(frame[theOracle])
+			id = p.markedID(frame[oracleSide])
 		}
-		if !bytes.Equal(frame[theOracle], frame[theTarget]) {
+		if !bytes.Equal(frame[oracleSide], frame[targetSide]) {
 			var c *command
 			if id != noCommand {
-				c = &p.tally.cat.all[id]
+				c = &p.coverage.cat.all[id]
 			}
-			switch look(c, frame[theOracle], frame[theTarget], fold, p.tally.queue[w.conn]) {
+			switch compareReplies(c, frame[oracleSide], frame[targetSide], fold, p.coverage.queue[w.conn]) {
 			case outcomeDiffers:
 				d := p.differs(w, i, c, frame, fold)
 				if p.pass == nil || !p.pass(d) {
@@ -225,25 +225,25 @@ func (p *player) closer(ctx context.Context, w *window, first int, raw [2][]byte
 					return nil, nil
 				}
 			case outcomeNotRun:
-				if p.tainted = p.tainted || missed(c, frame[theTarget], p.tally.queue[w.conn]); p.tainted {
+				if p.tainted = p.tainted || dataDiverged(c, frame[targetSide], p.coverage.queue[w.conn]); p.tainted {
 					return nil, nil // what follows in the window proves nothing either
 				}
 			}
 		}
-		if frame[theTarget][0] != byte(resp.Push) {
-			p.tally.queued(w.conn, id, frame[theTarget])
-			if p.tally.note(id, frame[theTarget]) {
-				p.fresh(w, i, id, frame[theTarget])
+		if frame[targetSide][0] != byte(resp.Push) {
+			p.coverage.queued(w.conn, id, frame[targetSide])
+			if p.coverage.record(id, frame[targetSide]) {
+				p.discovered(w, i, id, frame[targetSide])
 			}
 			i++
 		}
 	}
 }
 
-// missed reports whether a command may have changed something on the oracle that the target did not run: c itself, or where that is
+// dataDiverged reports whether a command may have changed something on the oracle that the target did not run: c itself, or where that is
 // EXEC, what the target refuses of its queue.
-func missed(c *command, target []byte, queue []*command) bool {
-	changes := func(c *command) bool { return c == nil || c.write || c.ways.scene }
+func dataDiverged(c *command, target []byte, queue []*command) bool {
+	changes := func(c *command) bool { return c == nil || c.write || c.handling.scene }
 	if c == nil || c.Name != "exec" {
 		return changes(c)
 	}
@@ -252,7 +252,7 @@ func missed(c *command, target []byte, queue []*command) bool {
 		return true
 	}
 	for i, q := range queue {
-		if refused(v.Elems[i]) && changes(q) {
+		if notExecuted(v.Elems[i]) && changes(q) {
 			return true
 		}
 	}
@@ -260,8 +260,8 @@ func missed(c *command, target []byte, queue []*command) bool {
 }
 
 // differs makes the difference of a reply pair. c is the command that is answered, nil if it is none of the table.
-func (p *player) differs(w *window, i int, c *command, frame [2][]byte, fold [2]folder) *difference {
-	d := &difference{window: len(p.played) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}
+func (p *session) differs(w *window, i int, c *command, frame [2][]byte, fold [2]folder) *difference {
+	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}
 	var values [2]resp.Value
 	whole := true
 	for s := range frame {
@@ -277,41 +277,41 @@ func (p *player) differs(w *window, i int, c *command, frame [2][]byte, fold [2]
 		values[s] = v
 		d.answers[s] = p.answer(d.id, v, fold[s])
 	}
-	d.harmless = whole && harmless(c, values[theOracle], values[theTarget], p.tally.queue[w.conn])
-	p.pointAt(d, w, values, fold)
+	d.harmless = whole && harmless(c, values[oracleSide], values[targetSide], p.coverage.queue[w.conn])
+	p.blameQueued(d, w, values, fold)
 	return d
 }
 
-// pointAt names the command of a transaction whose part of EXEC's answer differs, as package cause does: as it is named outside
+// blameQueued names the command of a transaction whose part of EXEC's answer differs, as package cause does: as it is named outside
 // of one, so that the stream is shortened to the command alone if that shows the same.
-func (p *player) pointAt(d *difference, w *window, values [2]resp.Value, fold [2]folder) {
-	queue := p.tally.queue[w.conn]
-	o, t := values[theOracle].Elems, values[theTarget].Elems
+func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value, fold [2]folder) {
+	queue := p.coverage.queue[w.conn]
+	o, t := values[oracleSide].Elems, values[targetSide].Elems
 	if d.what != "exec" || len(o) != len(queue) || len(t) != len(queue) {
 		return
 	}
 	for i, c := range queue {
-		if c == nil || o[i].Equal(t[i]) || lookAt(c, o[i], t[i], fold, nil) != outcomeDiffers {
+		if c == nil || o[i].Equal(t[i]) || compareValues(c, o[i], t[i], fold, nil) != outcomeDiffers {
 			continue
 		}
 		d.what, d.id = c.name(), c.id
-		d.answers = [2]string{p.answer(c.id, o[i], fold[theOracle]), p.answer(c.id, t[i], fold[theTarget])}
+		d.answers = [2]string{p.answer(c.id, o[i], fold[oracleSide]), p.answer(c.id, t[i], fold[targetSide])}
 		return
 	}
 }
 
 // answer is a reply as people see it, folded and masked.
-func (p *player) answer(id uint16, v resp.Value, fold folder) string {
+func (p *session) answer(id uint16, v resp.Value, fold folder) string {
 	kind := ""
 	if id != noCommand {
-		kind = p.tally.cat.all[id].kind()
+		kind = p.coverage.cat.all[id].kind()
 	}
 	return strings.Join(canonical(kind, v, fold), "\n")
 }
 
-func (p *player) nameOf(w *window, i int) string {
+func (p *session) nameOf(w *window, i int) string {
 	if id := p.idOf(w, i); id != noCommand {
-		return p.tally.cat.all[id].name()
+		return p.coverage.cat.all[id].name()
 	}
 	if i < w.len() {
 		return "unknown command"
@@ -319,21 +319,21 @@ func (p *player) nameOf(w *window, i int) string {
 	return "mark"
 }
 
-// verdictOfErrors says what it means that a side ended or stopped answering.
-func (p *player) verdictOfErrors(ctx context.Context, w *window, i int, errs [2]error) (*difference, error) {
+// explainErrors says what it means that a side ended or stopped answering.
+func (p *session) explainErrors(ctx context.Context, w *window, i int, errs [2]error) (*difference, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	if errs[theOracle] == nil && errs[theTarget] == nil {
+	if errs[oracleSide] == nil && errs[targetSide] == nil {
 		return nil, nil
 	}
-	d := &difference{window: len(p.played) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}
+	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}
 	for s, err := range errs {
 		d.answers[s] = "a reply"
 		if err == nil {
 			continue
 		}
-		side := p.st.sides[s]
+		side := p.bed.sides[s]
 		d.side = s
 		switch alive := side.alive(); {
 		case alive == nil && client.IsTimeout(err):
@@ -347,38 +347,38 @@ func (p *player) verdictOfErrors(ctx context.Context, w *window, i int, errs [2]
 			d.fault = faultHang
 			if errors.Is(alive, client.ErrEnded) {
 				// Which command of the window it was is not known; see episode.ops.
-				d.fault, d.what = faultCrash, fmt.Sprintf("%s: %s", side.name, ending(alive))
+				d.fault, d.what = faultCrash, fmt.Sprintf("%s: %s", side.name, failureReason(alive))
 				return d, nil
 			}
-			d.what = fmt.Sprintf("%s: %s: %s", side.name, d.what, ending(alive))
+			d.what = fmt.Sprintf("%s: %s: %s", side.name, d.what, failureReason(alive))
 			return d, nil
 		}
 	}
-	if d.answers[theOracle] == d.answers[theTarget] {
-		return nil, fmt.Errorf("fuzz/commands: %s: %w: %s: %w", d.what, errBoth, d.answers[theOracle], errs[theOracle])
+	if d.answers[oracleSide] == d.answers[targetSide] {
+		return nil, fmt.Errorf("fuzz/commands: %s: %w: %s: %w", d.what, errBothSilent, d.answers[oracleSide], errs[oracleSide])
 	}
 	return d, nil
 }
 
-// ending is why a server is gone or silent, in one line: where it crashed, if it says so.
-func ending(alive error) string {
+// failureReason is why a server is gone or silent, in one line: where it crashed, if it says so.
+func failureReason(alive error) string {
 	if at := cause.Crash(alive.Error()); at != "" {
 		return at
 	}
 	return oneLine(alive.Error())
 }
 
-var errBoth = errors.New("both sides alike") // neither answers
+var errBothSilent = errors.New("both sides alike") // neither answers
 
 // alive asks on connections of its own whether the server still answers.
 func (s *side) alive() error { return client.Health(context.Background(), s.node) }
 
-// gone reports whether a write failed because the other end is closed.
-func gone(err error) bool { return err != nil && !client.IsTimeout(err) }
+// peerClosed reports whether a write failed because the other end is closed.
+func peerClosed(err error) bool { return err != nil && !client.IsTimeout(err) }
 
 // await reads what a command that may have blocked got. A client that still waits, although everything sent since
 // has been executed, is hung up on.
-func (p *player) await(ctx context.Context, w *window) (*difference, error) {
+func (p *session) await(ctx context.Context, w *window) (*difference, error) {
 	waits, err := p.settle(ctx)
 	if err != nil {
 		return nil, err
@@ -386,8 +386,8 @@ func (p *player) await(ctx context.Context, w *window) (*difference, error) {
 	if waits == [2]bool{} {
 		return p.compare(ctx, w, 0, 1, nil)
 	}
-	d := &difference{window: len(p.played) - 1, id: p.idOf(w, 0), what: p.nameOf(w, 0)}
-	for i, s := range p.st.sides {
+	d := &difference{window: len(p.sent) - 1, id: p.idOf(w, 0), what: p.nameOf(w, 0)}
+	for i, s := range p.bed.sides {
 		d.answers[i] = "waits"
 		if !waits[i] {
 			raw, _, err := s.conns[connBlock].Frames(1, nil, nil)
@@ -403,15 +403,15 @@ func (p *player) await(ctx context.Context, w *window) (*difference, error) {
 		s.conns[connBlock].Close()
 		s.conns[connBlock] = nil
 	}
-	if waits[theOracle] == waits[theTarget] {
+	if waits[oracleSide] == waits[targetSide] {
 		return nil, nil
 	}
 	return d, nil
 }
 
 // settle waits until the command just sent has been answered, or its client is blocked, on both sides.
-func (p *player) settle(ctx context.Context) (waits [2]bool, err error) {
-	for i, s := range p.st.sides {
+func (p *session) settle(ctx context.Context) (waits [2]bool, err error) {
+	for i, s := range p.bed.sides {
 		c := s.conns[connBlock]
 		if c == nil {
 			return waits, nil

@@ -9,48 +9,48 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 )
 
-// stage is the two sides with the puppets, which both share: so ports and ids of the others are equal on both.
-type stage struct {
-	sides  [2]*side // oracle, target
-	pups   []*puppet.Puppet
-	stands *topology // what stands, if nothing has changed its table since
+// testbed is the two sides with the puppets, which both share: so ports and ids of the others are equal on both.
+type testbed struct {
+	sides   [2]*side // oracle, target
+	pups    []*puppet.Puppet
+	current *topology // what stands, if nothing has changed its table since
 }
 
 const (
-	theOracle = iota
-	theTarget
+	oracleSide = iota
+	targetSide
 )
 
-func (st *stage) close() {
-	st.leave()
-	for _, s := range st.sides {
+func (bed *testbed) close() {
+	bed.closePuppets()
+	for _, s := range bed.sides {
 		s.stop()
 	}
 }
 
-// leave sends the puppets home.
-func (st *stage) leave() {
-	for _, p := range st.pups {
+// closePuppets sends the puppets home.
+func (bed *testbed) closePuppets() {
+	for _, p := range bed.pups {
 		_ = p.Close() // nothing of it is wanted any more
 	}
-	st.pups = nil
+	bed.pups = nil
 }
 
 // build makes the topology from whatever the last episode left. It is that of topology.steps. Epochs outlive an
 // episode; where those of the sides have parted, for one side was started again, both are.
-func (st *stage) build(ctx context.Context, t *topology) error {
-	if err := st.raise(ctx, t); err != nil || st.sameEpochs() {
+func (bed *testbed) build(ctx context.Context, t *topology) error {
+	if err := bed.setUp(ctx, t); err != nil || bed.sameEpochs() {
 		return err
 	}
-	for _, s := range st.sides {
+	for _, s := range bed.sides {
 		s.stop()
 	}
-	return st.raise(ctx, t)
+	return bed.setUp(ctx, t)
 }
 
-func (st *stage) sameEpochs() bool {
+func (bed *testbed) sameEpochs() bool {
 	var epochs [2]string
-	for i, s := range st.sides {
+	for i, s := range bed.sides {
 		v, err := s.probe.Do("CLUSTER", "INFO")
 		if err != nil {
 			return false
@@ -61,14 +61,14 @@ func (st *stage) sameEpochs() bool {
 			}
 		}
 	}
-	return epochs[theOracle] == epochs[theTarget]
+	return epochs[oracleSide] == epochs[targetSide]
 }
 
-// raise is build, whatever the epochs.
-func (st *stage) raise(ctx context.Context, t *topology) error {
-	st.leave()
-	st.stands = nil
-	for _, s := range st.sides {
+// setUp is build, whatever the epochs.
+func (bed *testbed) setUp(ctx context.Context, t *topology) error {
+	bed.closePuppets()
+	bed.current = nil
+	for _, s := range bed.sides {
 		if _, err := s.start(ctx); err != nil {
 			return err
 		}
@@ -77,32 +77,32 @@ func (st *stage) raise(ctx context.Context, t *topology) error {
 		}
 	}
 	for i, name := range t.peers() {
-		p, err := st.puppet(name, "role=master", "slots="+t.slotsOf(name).String(), "currentEpoch=2", fmt.Sprintf("configEpoch=%d", i+1), "auto=pong")
+		p, err := bed.puppet(name, "role=master", "slots="+t.slotsOf(name).String(), "currentEpoch=2", fmt.Sprintf("configEpoch=%d", i+1), "auto=pong")
 		if err != nil {
 			return err
 		}
-		st.pups = append(st.pups, p)
+		bed.pups = append(bed.pups, p)
 	}
-	for _, s := range st.sides {
-		for _, p := range st.pups {
+	for _, s := range bed.sides {
+		for _, p := range bed.pups {
 			port, cport := strconv.Itoa(int(p.Addr().Port())), strconv.Itoa(int(p.BusAddr().Port()))
 			if v, err := s.probe.Do("CLUSTER", "MEET", "127.0.0.1", port, cport); err != nil || v.IsError() {
 				return fmt.Errorf("%s: CLUSTER MEET: %s %w", s.name, v.Str, orNil(err))
 			}
 		}
 	}
-	for _, s := range st.sides {
-		if err := st.claim(ctx, s, t); err != nil {
+	for _, s := range bed.sides {
+		if err := bed.meetPuppets(ctx, s, t); err != nil {
 			return err
 		}
 	}
-	for _, p := range st.pups {
-		if err := p.Set("slots=" + t.saidBy(p.Name()).String()); err != nil {
+	for _, p := range bed.pups {
+		if err := p.Set("slots=" + t.claimedBy(p.Name()).String()); err != nil {
 			return err
 		}
 	}
-	for _, s := range st.sides {
-		if err := st.own(ctx, s, t); err != nil {
+	for _, s := range bed.sides {
+		if err := bed.finishSetUp(ctx, s, t); err != nil {
 			return err
 		}
 	}
@@ -111,14 +111,14 @@ func (st *stage) raise(ctx context.Context, t *topology) error {
 
 // puppet makes one whose ports are not those of a side, which may be in a network of its own: where a reply shows a port it must be
 // plain whose that is.
-func (st *stage) puppet(name string, words ...string) (*puppet.Puppet, error) {
+func (bed *testbed) puppet(name string, words ...string) (*puppet.Puppet, error) {
 	for {
 		p, err := puppet.New(puppet.Config{Name: name, Seed: nodeSeed, Words: words})
 		if err != nil {
 			return nil, err
 		}
 		taken := false
-		for _, s := range st.sides {
+		for _, s := range bed.sides {
 			for _, port := range []uint16{p.Addr().Port(), p.BusAddr().Port()} {
 				taken = taken || port == s.node.Addr().Port() || port == s.node.BusAddr().Port()
 			}
@@ -130,27 +130,27 @@ func (st *stage) puppet(name string, words ...string) (*puppet.Puppet, error) {
 	}
 }
 
-// again makes the topology once more for ops to be played. Where ops before it left the slot table alone, so
+// reuse makes the topology once more for ops to be played. Where ops before it left the slot table alone, so
 // that the topology still stands, only data and connections have to go.
-func (st *stage) again(ctx context.Context, t *topology, ops []op) error {
-	stood := st.stands == t
-	for _, s := range st.sides {
-		stood = stood && s.node != nil && s.probe != nil
+func (bed *testbed) reuse(ctx context.Context, t *topology, ops []op) error {
+	intact := bed.current == t
+	for _, s := range bed.sides {
+		intact = intact && s.node != nil && s.probe != nil
 	}
-	if stood {
-		for _, s := range st.sides {
-			stood = stood && s.empty() == nil
+	if intact {
+		for _, s := range bed.sides {
+			intact = intact && s.flush() == nil
 		}
 	}
-	if !stood {
-		if err := st.build(ctx, t); err != nil {
+	if !intact {
+		if err := bed.build(ctx, t); err != nil {
 			return err
 		}
 	}
-	st.stands = t
+	bed.current = t
 	for _, o := range ops {
 		if o.changesTable() {
-			st.stands = nil
+			bed.current = nil
 		}
 	}
 	return nil
@@ -164,9 +164,9 @@ func orNil(err error) error {
 	return err
 }
 
-// claim waits until the puppets are known and lets them claim their slots.
-func (st *stage) claim(ctx context.Context, s *side, t *topology) error {
-	for _, p := range st.pups {
+// meetPuppets waits until the puppets are known and lets them claim their slots.
+func (bed *testbed) meetPuppets(ctx context.Context, s *side, t *topology) error {
+	for _, p := range bed.pups {
 		id := p.ID()
 		if err := s.await(ctx, "the handshake", func(a string) bool { return strings.HasPrefix(a, "integer") }, "CLUSTER", "COUNT-FAILURE-REPORTS", id.String()); err != nil {
 			return err
@@ -186,8 +186,8 @@ func (st *stage) claim(ctx context.Context, s *side, t *topology) error {
 	return s.await(ctx, want, func(a string) bool { return strings.Contains(a, want) }, "CLUSTER", "INFO")
 }
 
-// own does the node's own part.
-func (st *stage) own(ctx context.Context, s *side, t *topology) error {
+// finishSetUp does the node's own part.
+func (bed *testbed) finishSetUp(ctx context.Context, s *side, t *topology) error {
 	pID := nodeID("p")
 	for _, c := range t.commands() {
 		for i := range c {

@@ -16,12 +16,12 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
-// plantsEnv chooses the planted faults to look for: "all", or names separated by commas. Without it a few
+// faultsEnv chooses the planted faults to look for: "all", or names separated by commas. Without it a few
 // are looked for; all of them take minutes.
-const plantsEnv = "SLOTDIFF_PLANTS"
+const faultsEnv = "SLOTDIFF_PLANTS"
 
-// plants are faults of harness/calibrate that commands can show. The first few are quick to find, and each is of another kind.
-var plants = []string{
+// faultNames are faults of harness/calibrate that commands can show. The first few are quick to find, and each is of another kind.
+var faultNames = []string{
 	"incr-has-no-key", "no-tryagain", "queue-error-is-no-matter",
 	"eval-has-no-keys", "rename-has-one-key", "destination-is-no-key", "ask-for-what-is-here", "no-ask", "asking-does-nothing",
 	"asking-stays", "readonly-does-nothing", "replicas-serve-reads", "exec-is-not-routed", "first-key-decides",
@@ -30,7 +30,7 @@ var plants = []string{
 	"discard-keeps-the-queue",
 }
 
-const usualPlants = 3
+const quickFaults = 3
 
 // maxEpisodes is within how many episodes a fault is found, and medianSteps to how many commands faults are reduced.
 const (
@@ -39,13 +39,13 @@ const (
 )
 
 // Every planted fault is found and reduced.
-func TestPlantsAreFound(t *testing.T) {
+func TestFaultsAreFound(t *testing.T) {
 	redis := oracletest.Redis(t)
-	wanted := plants[:usualPlants]
-	switch env := os.Getenv(plantsEnv); env {
+	wanted := faultNames[:quickFaults]
+	switch env := os.Getenv(faultsEnv); env {
 	case "":
 	case "all":
-		wanted = plants
+		wanted = faultNames
 	default:
 		wanted = strings.Split(env, ",")
 	}
@@ -66,7 +66,7 @@ func TestPlantsAreFound(t *testing.T) {
 	var steps []int
 	for i := range faults {
 		t.Run(faults[i].Name, func(t *testing.T) {
-			n := findPlant(t, redis, open(t, exe, i+1), healthy)
+			n := findFault(t, redis, open(t, exe, i+1), healthy)
 			t.Logf("%s %d commands", faults[i].Doc, n)
 			steps = append(steps, n)
 		})
@@ -75,7 +75,7 @@ func TestPlantsAreFound(t *testing.T) {
 		t.Fatalf("%d of %d faults were found", len(steps), len(wanted))
 	}
 	slices.Sort(steps)
-	if most := steps[len(steps)-1]; most >= unshown {
+	if most := steps[len(steps)-1]; most >= maxTail {
 		t.Errorf("a fault was found and did not show again when its stream was played once more")
 	}
 	if m := steps[len(steps)/2]; m > medianSteps {
@@ -100,9 +100,9 @@ func open(t testing.TB, exe string, fault int) oracle.Driver {
 	return d
 }
 
-// findPlant plays episodes until one shows the fault, and returns to how many commands that was reduced. What the
+// findFault plays episodes until one shows the fault, and returns to how many commands that was reduced. What the
 // node without the fault shows as well is not it.
-func findPlant(t *testing.T, redis, faulty oracle.Driver, healthy *Engine) int {
+func findFault(t *testing.T, redis, faulty oracle.Driver, healthy *Engine) int {
 	ctx := context.Background()
 	e := New(Options{Oracle: redis, Target: faulty, ShrinkBudget: 30 * time.Second})
 	defer e.Close()

@@ -24,9 +24,9 @@ const (
 // were made from the same span at nearly the same moment.
 const clockSlack = 20_000
 
-// look compares the replies of both sides to a command, of which only the bytes are known to differ. queue holds the
+// compareReplies compares the replies of both sides to a command, of which only the bytes are known to differ. queue holds the
 // commands that an EXEC ran.
-func look(c *command, oracle, target []byte, fold [2]folder, queue []*command) outcome {
+func compareReplies(c *command, oracle, target []byte, fold [2]folder, queue []*command) outcome {
 	if bytes.HasPrefix(target, []byte(cause.NotExecuted)) {
 		if cause.BeforeItRan(string(oracle)) {
 			return outcomeDiffers
@@ -38,10 +38,10 @@ func look(c *command, oracle, target []byte, fold [2]folder, queue []*command) o
 	if errO != nil || errT != nil {
 		return outcomeDiffers
 	}
-	return lookAt(c, o, t, fold, queue)
+	return compareValues(c, o, t, fold, queue)
 }
 
-func lookAt(c *command, o, t resp.Value, fold [2]folder, queue []*command) outcome {
+func compareValues(c *command, o, t resp.Value, fold [2]folder, queue []*command) outcome {
 	if c == nil {
 		return equal(o.Equal(t))
 	}
@@ -51,10 +51,10 @@ func lookAt(c *command, o, t resp.Value, fold [2]folder, queue []*command) outco
 			var s outcome
 			if o.Elems[i].Equal(t.Elems[i]) {
 				continue
-			} else if refused(t.Elems[i]) {
+			} else if notExecuted(t.Elems[i]) {
 				s = outcomeNotRun
 			} else {
-				s = lookAt(queue[i], o.Elems[i], t.Elems[i], fold, nil)
+				s = compareValues(queue[i], o.Elems[i], t.Elems[i], fold, nil)
 			}
 			if s == outcomeDiffers {
 				return s
@@ -63,24 +63,24 @@ func lookAt(c *command, o, t resp.Value, fold [2]folder, queue []*command) outco
 		}
 		return worst
 	}
-	if c.ways.clock && near(o, t) {
+	if c.handling.clock && near(o, t) {
 		return outcomeEqual
 	}
-	if c.ways.order {
+	if c.handling.order {
 		o, t = inOrder(c, o), inOrder(c, t)
 		if o.Equal(t) {
 			return outcomeEqual
 		}
 	}
-	if c.ways.ago {
-		o, t = timeless(o), timeless(t)
+	if c.handling.elapsed {
+		o, t = withoutTimes(o), withoutTimes(t)
 	}
 	kind := c.kind()
-	return equal(slices.Equal(canonical(kind, o, fold[theOracle]), canonical(kind, t, fold[theTarget])))
+	return equal(slices.Equal(canonical(kind, o, fold[oracleSide]), canonical(kind, t, fold[targetSide])))
 }
 
-// refused reports whether a reply says that the target does not execute the command.
-func refused(v resp.Value) bool {
+// notExecuted reports whether a reply says that the target does not execute the command.
+func notExecuted(v resp.Value) bool {
 	return v.IsError() && bytes.HasPrefix(v.Str, []byte(cause.NotExecuted[1:]))
 }
 

@@ -9,32 +9,32 @@ import (
 )
 
 // What an episode reached first becomes an entry of a corpus, once, that reads back with its tokens.
-func TestKeep(t *testing.T) {
+func TestCorpusCase(t *testing.T) {
 	e := New(Options{})
 	ep := e.newEpisode(5)
 	for range 40 {
 		w := &window{}
 		ep.gen.next(w)
-		ep.p.played = append(ep.p.played, w)
+		ep.p.sent = append(ep.p.sent, w)
 		if w.mode != modeCount {
 			continue
 		}
 		for i, id := range w.ids {
-			if frame := []byte("-ERR some text\xff, and more\r\n"); ep.p.tally.note(id, frame) {
-				ep.p.fresh(w, i, id, frame)
+			if frame := []byte("-ERR some text\xff, and more\r\n"); ep.p.coverage.record(id, frame) {
+				ep.p.discovered(w, i, id, frame)
 			}
 		}
 	}
-	build := e.keep(ep)
-	if build == nil || e.keep(ep) != nil {
+	build := e.corpusCase(ep)
+	if build == nil || e.corpusCase(ep) != nil {
 		t.Fatal("an episode is to be kept once")
 	}
 	c := build()
-	entry, err := corpus.New(c, ep.p.tally.tokens())
+	entry, err := corpus.New(c, ep.p.coverage.tokens())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !slices.Equal(entry.Tokens, ep.p.tally.tokens()) {
+	if !slices.Equal(entry.Tokens, ep.p.coverage.tokens()) {
 		t.Errorf("tokens are %q", entry.Tokens)
 	}
 	dir := t.TempDir()

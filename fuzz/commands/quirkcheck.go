@@ -14,22 +14,22 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// huntEvery is how many episodes there are to one that ends with a hunt.
-const huntEvery = 16
+// quirkCheckEvery is how many episodes there are to one that ends with a hunt.
+const quirkCheckEvery = 16
 
-// hunt is an input that streams leave out (see quirks.go), played on purpose: whether the oracle still has the fault, and what the target
+// quirkCheck is an input that streams leave out (see quirks.go), played on purpose: whether the oracle still has the fault, and what the target
 // makes of it.
-type hunt struct {
+type quirkCheck struct {
 	name string
 	// commands are sent in one write. The keys k and l are of different slots of the node.
 	commands func(k, l string) [][]string
-	// wrong looks at the replies to them and says whether a server that gave them has the fault.
-	wrong func(replies []resp.Value, k string) bool
+	// faulty looks at the replies to them and says whether a server that gave them has the fault.
+	faulty func(replies []resp.Value, k string) bool
 }
 
-var hunts = []hunt{
+var quirkChecks = []quirkCheck{
 	{quirkPFMerge, func(k, l string) [][]string {
-		return [][]string{{"MULTI"}, {"PFMERGE", k}, {"SET", l, "1"}, {"EXEC"}, {"CLUSTER", "COUNTKEYSINSLOT", numeral(slot.Of([]byte(k)))}}
+		return [][]string{{"MULTI"}, {"PFMERGE", k}, {"SET", l, "1"}, {"EXEC"}, {"CLUSTER", "COUNTKEYSINSLOT", itoa16(slot.Of([]byte(k)))}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 5 || r[4].Int != 1 }},
 	{quirkErrno, func(k, l string) [][]string {
 		return [][]string{{"RPUSH", k, "1.5", "0.5"}, {"XRANGE", l, "99999999999999999999", "+"}, {"SORT_RO", k}}
@@ -45,12 +45,12 @@ var hunts = []hunt{
 	}, func(r []resp.Value, _ string) bool { return len(r) != 2 || r[1].Int != 1 }},
 }
 
-// hunt plays every hunt on both sides. It returns a token for each fault that the oracle still has, and a candidate for each that the
+// quirkCheck plays every hunt on both sides. It returns a token for each fault that the oracle still has, and a candidate for each that the
 // target has as well, if that is a product of its own. Nothing is comparable afterwards: both sides are stopped.
-func (e *Engine) hunt(ctx context.Context, ep *episode) (tokens []string, found []triage.Candidate, err error) {
+func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, found []triage.Candidate, err error) {
 	owned := ep.topo.groups[placeOwned]
 	own := e.opts.Oracle.Identity().Product != e.opts.Target.Identity().Product
-	for _, s := range e.st.sides {
+	for _, s := range e.bed.sides {
 		for _, g := range owned[:2] { // the stream may have taken slots away
 			k := "{" + g.tag + "}hunt"
 			if v, err := s.probe.Pipeline([]string{"FLUSHALL"}, []string{"SET", k, "v"}, []string{"DEL", k}); err != nil || v[1].IsError() {
@@ -59,26 +59,26 @@ func (e *Engine) hunt(ctx context.Context, ep *episode) (tokens []string, found 
 		}
 	}
 	defer func() {
-		for _, s := range e.st.sides {
+		for _, s := range e.bed.sides {
 			s.stop()
 		}
 	}()
-	for i, h := range hunts {
+	for i, h := range quirkChecks {
 		if ctx.Err() != nil {
 			return tokens, found, ctx.Err()
 		}
-		k, l := "{"+owned[0].tag+"}hunt"+numeral(uint16(i)), "{"+owned[1].tag+"}hunt"
+		k, l := "{"+owned[0].tag+"}hunt"+itoa16(uint16(i)), "{"+owned[1].tag+"}hunt"
 		commands := h.commands(k, l)
-		for side, s := range e.st.sides {
+		for side, s := range e.bed.sides {
 			if s.node == nil || client.Ended(s.node) != nil {
 				continue
 			}
-			replies, rerr := s.huntReplies(commands)
-			wrong := rerr != nil || h.wrong(replies, k)
+			replies, rerr := s.repliesTo(commands)
+			wrong := rerr != nil || h.faulty(replies, k)
 			switch {
-			case wrong && side == theOracle:
+			case wrong && side == oracleSide:
 				tokens = append(tokens, "quirk:"+h.name)
-			case wrong && own && !slices.ContainsFunc(replies, refusesToRun):
+			case wrong && own && !slices.ContainsFunc(replies, isNotExecuted):
 				var ops []op
 				for _, c := range commands {
 					ops = append(ops, op{argv: texts(c...)})
@@ -91,15 +91,15 @@ func (e *Engine) hunt(ctx context.Context, ep *episode) (tokens []string, found 
 	return tokens, found, nil
 }
 
-// refusesToRun reports whether a reply, or a part of it, says that the target does not run the command: that is no fault.
-func refusesToRun(v resp.Value) bool {
+// isNotExecuted reports whether a reply, or a part of it, says that the target does not run the command: that is no fault.
+func isNotExecuted(v resp.Value) bool {
 	return v.IsError() && (bytes.HasPrefix(v.Str, []byte(cause.NotExecuted[1:])) || bytes.HasPrefix(v.Str, []byte("ERR unknown command"))) ||
-		slices.ContainsFunc(v.Elems, refusesToRun)
+		slices.ContainsFunc(v.Elems, isNotExecuted)
 }
 
-// huntReplies sends commands in one write and returns what comes back before the reply to a last one: as many replies as there are
+// repliesTo sends commands in one write and returns what comes back before the reply to a last one: as many replies as there are
 // commands, from a sound server.
-func (s *side) huntReplies(commands [][]string) ([]resp.Value, error) {
+func (s *side) repliesTo(commands [][]string) ([]resp.Value, error) {
 	c, err := dial(s.node.Addr())
 	if err != nil {
 		return nil, err
@@ -129,4 +129,4 @@ func (s *side) huntReplies(commands [][]string) ([]resp.Value, error) {
 	return out, nil
 }
 
-func numeral(n uint16) string { return strconv.Itoa(int(n)) }
+func itoa16(n uint16) string { return strconv.Itoa(int(n)) }

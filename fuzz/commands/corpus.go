@@ -9,32 +9,32 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// news is a command of an episode that reached a pair which the episode had not reached before.
-type news struct {
+// discovery is a command of an episode that reached a pair which the episode had not reached before.
+type discovery struct {
 	window, command int
 	pair            uint32
 }
 
 // Bounds of a case for the corpus: how many new tokens it shows, how many commands lead to each, and how far back those are looked for.
 const (
-	keepTokens = 40
-	keepBefore = 3
-	keepReach  = 400
+	keepTokens   = 40
+	keepBefore   = 3
+	keepLookback = 400
 )
 
-// keep makes a case of what an episode reached that none of the engine had: each command that did, and what was last done
+// corpusCase makes a case of what an episode reached that none of the engine had: each command that did, and what was last done
 // to its key before. It is nil if that is nothing.
-func (e *Engine) keep(ep *episode) func() *scenario.Case {
+func (e *Engine) corpusCase(ep *episode) func() *scenario.Case {
 	var ops []op
 	n := 0
-	for _, s := range ep.p.news {
-		token := ep.p.tally.name(s.pair)
+	for _, s := range ep.p.discoveries {
+		token := ep.p.coverage.name(s.pair)
 		if e.reached[token] {
 			continue
 		}
 		e.reached[token] = true
 		if n++; n <= keepTokens {
-			ops = append(ops, ep.leading(s)...)
+			ops = append(ops, ep.leadingOps(s)...)
 		}
 	}
 	if n == 0 {
@@ -52,19 +52,19 @@ func (e *Engine) keep(ep *episode) func() *scenario.Case {
 	return func() *scenario.Case { return c }
 }
 
-// leading are the commands that lead to a piece of news, and the one that made it.
-func (ep *episode) leading(s news) []op {
-	w := ep.p.played[s.window]
+// leadingOps are the commands that lead to a piece of news, and the one that made it.
+func (ep *episode) leadingOps(s discovery) []op {
+	w := ep.p.sent[s.window]
 	last := op{conn: w.conn, argv: w.argv(s.command)}
 	out := []op{last}
 	if len(last.argv) < 2 {
 		return out
 	}
 	about := slot.Of(last.argv[1])
-	left := keepReach
+	left := keepLookback
 	at := s.command
 	for i := s.window; i >= 0 && left > 0 && len(out) <= keepBefore; i-- {
-		w := ep.p.played[i]
+		w := ep.p.sent[i]
 		if i < s.window {
 			at = w.len()
 		}

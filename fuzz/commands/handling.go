@@ -7,15 +7,15 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 )
 
-// ways says how a command is used in a stream. Every command of the table is asked for its route (with keys that
+// handling says how a command is used in a stream. Every command of the table is asked for its route (with keys that
 // are not served here), its arity and its keys; the ways are about running it.
-type ways struct {
-	run    bool   // the plain way: run with arguments of its tree
-	scene  bool   // only scenes of the generator run it, because it changes what a connection or the table is
-	reason string // why it is not run at all; empty when run or scene is set
-	order  bool   // the reply's elements come in no particular order
-	clock  bool   // the reply has what is left of a time, or a moment made from it
-	ago    bool   // the reply tells how long ago something was
+type handling struct {
+	run     bool   // the plain way: run with arguments of its tree
+	scene   bool   // only scenes of the generator run it, because it changes what a connection or the table is
+	reason  string // why it is not run at all; empty when run or scene is set
+	order   bool   // the reply's elements come in no particular order
+	clock   bool   // the reply has what is left of a time, or a moment made from it
+	elapsed bool   // the reply tells how long ago something was
 }
 
 // scenes are the commands that change the connection, the transaction or the slot table: the generator
@@ -29,8 +29,8 @@ var scenes = []string{
 	"cluster|getkeysinslot", "config|get", "command|getkeys", "command|getkeysandflags", "flushall", "flushdb",
 }
 
-// served are commands that would be refused for their flags and tips, but are comparable.
-var served = []string{
+// comparableCommands are commands that would be refused for their flags and tips, but are comparable.
+var comparableCommands = []string{
 	"acl|cat", "acl|whoami", "acl|users", "cluster|countkeysinslot", "cluster|keyslot", "cluster|myid", "cluster|links",
 	"cluster|count-failure-reports", "cluster|replicas", "cluster|slaves", "ttl", "pttl", "httl", "hpttl",
 	"keys", "client|getname", "client|setname", "client|setinfo", "client|getredir", "client|caching",
@@ -38,10 +38,10 @@ var served = []string{
 	"xadd", "xautoclaim", "xclaim", "xtrim", "xpending", "xinfo|consumers",
 }
 
-// waysOf decides by name first (package fuzz/varies has the reasons), then by what the table says of the command.
-func waysOf(c *command) (w ways) {
+// handlingOf decides by name first (package fuzz/varies has the reasons), then by what the table says of the command.
+func handlingOf(c *command) (w handling) {
 	w.order = slices.Contains(c.Tips, "nondeterministic_output_order") || varies.In(c.Name)&varies.Unordered != 0
-	w.clock, w.ago = varies.In(c.Name)&varies.Span != 0, varies.In(c.Name)&varies.Ago != 0
+	w.clock, w.elapsed = varies.In(c.Name)&varies.Span != 0, varies.In(c.Name)&varies.Ago != 0
 	if w.reason = varies.NotSent(varies.Streams, strings.ToLower(c.Name)); w.reason != "" {
 		return w
 	}
@@ -49,7 +49,7 @@ func waysOf(c *command) (w ways) {
 		w.scene = true
 		return w
 	}
-	if slices.Contains(served, c.Name) {
+	if slices.Contains(comparableCommands, c.Name) {
 		w.run = true
 		return w
 	}
@@ -77,8 +77,8 @@ type Refusal struct{ Command, Reason string }
 func Refusals() []Refusal {
 	var out []Refusal
 	for _, c := range loadCatalog().all {
-		if c.ways.reason != "" {
-			out = append(out, Refusal{c.Name, c.ways.reason})
+		if c.handling.reason != "" {
+			out = append(out, Refusal{c.Name, c.handling.reason})
 		}
 	}
 	return out
