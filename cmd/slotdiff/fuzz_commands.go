@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
-	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
 func fuzzCommandsCommand() *cobra.Command {
@@ -18,12 +16,20 @@ func fuzzCommandsCommand() *cobra.Command {
 	return campaignCommand(campaignUse{
 		name:  "commands",
 		short: "Send streams of commands to both sides and compare the replies",
-		long: `Builds a cluster of one node and two scripted peers on each side, and sends both nodes the
-same commands. Keys fall in owned, foreign, migrating, importing and unassigned slots.
-Commands run in transactions, in scripts and on several connections, interleaved with
-CLUSTER commands that change the slot table. Replies are compared as raw bytes, one window
-of commands at a time. The state is compared after each window.`,
-		example: "slotdiff fuzz commands --seed 1 --duration 60s",
+		long: `Builds a cluster of three on each side, and sends one node of each the same
+commands. Keys fall in owned, foreign, migrating, importing and unassigned
+slots. Commands run in transactions, in scripts and on several connections,
+interleaved with CLUSTER commands that change the slot table. Replies are
+compared as raw bytes, one window of commands at a time. The state is compared
+after each window. Each episode draws encoding limits, appendonly and keyspace
+notifications, as far as the target accepts them with CONFIG SET.
+
+The two peers are scripted. For a target without Redis's bus they are real
+nodes, joined by CLUSTER commands or by --topology-hook. A target that allows
+neither is fuzzed as one node that owns every slot.`,
+		example:  "slotdiff fuzz commands --seed 1 --duration 60s",
+		features: commands.Features,
+		hook:     true,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&opts.Window, "window", commands.DefaultWindow, "maximum commands per window")
 			f.IntVar(&opts.Commands, "commands", commands.DefaultCommands, "commands per episode")
@@ -32,10 +38,8 @@ of commands at a time. The state is compared after each window.`,
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
-			if missing := env.Server.Lacks & (feature.Bus | feature.Admin); missing != 0 {
-				return nil, fmt.Errorf("fuzz commands: the target lacks %s, which its scripted peers need; use fuzz cases", missing.Title())
-			}
 			opts.Oracle, opts.Target, opts.Corpus = env.Oracle, env.Target, env.Corpus
+			opts.Probed, opts.Baseline = env.Probed(), env.Baseline
 			opts.Progress = lineWriter(os.Stderr)
 			return commands.New(opts), nil
 		},

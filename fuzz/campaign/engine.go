@@ -95,6 +95,12 @@ type Stats struct {
 // not covered.
 type Total interface{ AllTokens() []string }
 
+// Lacking is implemented by an engine that finds out more about what the target lacks than the feature probe does.
+type Lacking interface {
+	// Lacks is called once, after the last episode.
+	Lacks() []Lack
+}
+
 // Underway is implemented by an engine whose episodes are long, for the progress to show what those in progress have
 // compared so far. It is called while they run, and returns zero when there are none.
 type Underway interface {

@@ -77,6 +77,9 @@ func (r *runner) summary(interrupted bool) *Summary {
 		Interrupted: interrupted, Totals: totals, Partial: partial, Stream: r.state.Stream, Kept: r.kept,
 		Coverage: coverage(r.eng, totals.Tokens), Findings: groups, Lacks: r.opts.Lacks, ByKind: map[cause.Kind]int{},
 	}
+	if eng, ok := r.eng.(Lacking); ok {
+		s.Lacks = slices.Concat(s.Lacks, eng.Lacks())
+	}
 	if s.Pipeline = evidence.Pipeline(); r.failed != nil {
 		s.Error = r.failed.Error()
 	}

@@ -18,6 +18,7 @@ func (s Speed) Ratio() float64 { return s.Pairs / s.Ceiling }
 // Bench plays the stream of a seed, and its bytes once more over plain sockets, in turns, and returns the medians of the speed
 // and of the ratio: what else the machine does slows both of a round. The set-up of topologies is not counted. The target must agree with the oracle.
 func (e *Engine) Bench(ctx context.Context, seed uint64, rounds int) (Speed, error) {
+	e.bed.bind(ctx)
 	if err := e.prepare(ctx); err != nil {
 		return Speed{}, err
 	}
@@ -30,8 +31,9 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, rounds int) (Speed, err
 				break
 			}
 		}
+		ep.topo.config = nil
 		if err := e.bed.build(ctx, ep.topo); err != nil {
-			return Speed{}, e.setUpFailed(ctx, err)
+			return Speed{}, err
 		}
 		start := time.Now()
 		d, err := ep.run(ctx)
@@ -43,7 +45,7 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, rounds int) (Speed, err
 			e.opts.Progress("bench: seed " + fmt.Sprint(ep.seed) + " ends early: " + d.note())
 		}
 		if err := e.bed.build(ctx, ep.topo); err != nil {
-			return Speed{}, e.setUpFailed(ctx, err)
+			return Speed{}, err
 		}
 		raw, err := ep.p.resend(ctx)
 		if err != nil {
@@ -68,9 +70,7 @@ func (p *session) resend(ctx context.Context) (time.Duration, error) {
 			return 0, ctx.Err()
 		}
 		if w.mode != modeCount || w.len() == 0 {
-			if err := mute.send(w); err != nil {
-				return 0, err
-			}
+			mute.send(w)
 			if _, err := mute.receive(ctx); err != nil {
 				return 0, err
 			}

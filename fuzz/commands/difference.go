@@ -15,6 +15,8 @@ type difference struct {
 	id      uint16
 	fault   fault
 	side    int // whose fault it is, where it is not a plain difference
+	// argv is the command whose replies differ. It is nil if that is not known.
+	argv    [][]byte
 	what    string
 	answers [2]string // as text, folded
 	after   []op      // questions behind the stream that show it
@@ -30,14 +32,24 @@ const (
 	faultCrash
 	faultHang
 	faultInvariant
+	faultReport // a server has logged a crash report and keeps running
 )
 
 // cause tells differences of one fault from others, as package cause does.
 func (d *difference) cause() string {
-	if d.fault == faultInvariant {
+	switch d.fault {
+	case faultInvariant, faultReport:
 		return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))
+	case faultHang: // the first command without a reply need not be the one that hangs
+		return fmt.Sprintf("%d %d", d.fault, d.side)
 	}
-	return fmt.Sprintf("%d %d %s: %s", d.fault, d.side, d.what, cause.Difference(strings.Split(d.answers[oracleSide], "\n"), strings.Split(d.answers[targetSide], "\n")))
+	class := cause.Difference(strings.Split(d.answers[oracleSide], "\n"), strings.Split(d.answers[targetSide], "\n"))
+	return fmt.Sprintf("%d %d %s: %s", d.fault, d.side, d.what, class)
+}
+
+// slow reports whether each hit of the difference costs a timeout or a restart.
+func (d *difference) slow() bool {
+	return d.fault != faultDiffers || d.answers[targetSide] == "nothing"
 }
 
 // note is one line for people.
@@ -47,7 +59,7 @@ func (d *difference) note() string {
 		return d.what + ": crash"
 	case faultHang:
 		return d.what + ": hang"
-	case faultInvariant:
+	case faultInvariant, faultReport:
 		return d.what
 	}
 	o, t := firstDifferentLine(d.answers[oracleSide], d.answers[targetSide])

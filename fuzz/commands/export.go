@@ -3,6 +3,7 @@ package commands
 import (
 	"fmt"
 
+	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
@@ -12,6 +13,9 @@ func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
 		Path:     fmt.Sprintf("fuzz/commands-%d.case", seed),
 		Comments: []string{"Found by slotdiff fuzz commands, seed of the episode " + fmt.Sprint(seed) + ".", note},
 	}
+	if t.layout != layoutPuppets {
+		c.Header.Scenario = contract.Full("E003") // the runner replaces puppets only in a scenario that is visible to clients
+	}
 	c.Sections = append(c.Sections, scenario.Section{Steps: t.steps()})
 	sec := scenario.Section{Title: "the stream"}
 	words := map[string]scenario.Word{}
@@ -19,7 +23,7 @@ func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
 		words[nodeID(n)] = refWord("$" + n + ".id")
 	}
 	for i, o := range ops {
-		s := scenario.Step{Actor: fmt.Sprintf("%s/c%d", nodeName, o.conn)}
+		s := scenario.Step{Actor: actorOf(o.conn)}
 		if o.mode == modeAwait {
 			if i == 0 || !replyPending(ops[:i], o.conn) {
 				continue // what was to be awaited is not sent any more

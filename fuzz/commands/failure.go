@@ -5,70 +5,142 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/crash"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// errDiedLater is why a set-up failed where a side died of what was played before it: it answered all of that, and fell when its
-// connections were closed, or it was given the time to.
-var errDiedLater = errors.New("it died late")
+// setUp calls build. If a server has died or hangs since it answered its last commands, those become a candidate, and build is called
+// again with new servers.
+func (e *Engine) setUp(ctx context.Context, build func() error) error {
+	for {
+		err := e.bed.ended()
+		if err == nil {
+			err = build()
+		}
+		if err == nil || ctx.Err() != nil {
+			return ctx.Err()
+		}
+		var failed *difference
+		for _, s := range e.bed.sides {
+			if d := s.failure(ctx, "set-up"); d != nil {
+				failed, err = d, fmt.Errorf("%w; %s", err, d.note())
+			}
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		e.bed.close()
+		if failed == nil || e.lastSent == nil {
+			return fmt.Errorf("set-up: %w", err)
+		}
+		e.bed.restarts++
+		e.queueLastSent(failed)
+	}
+}
 
-// died tells of a side that has died since its stream was over: a set-up would start it again and nobody would know.
-func (e *Engine) died() error {
-	if e.lastSent == nil {
+// queueLastSent blames a failure on the commands that were sent last.
+func (e *Engine) queueLastSent(d *difference) {
+	t, ops := e.lastSent()
+	e.lastSent = nil
+	e.queue(t, tail(ops, d), d, 0, false)
+}
+
+// queueInterrupted looks for a server that had died or stalled when the time ran out. It takes longer to confirm a hang than a
+// campaign may have left, and without this candidate such a campaign would pass.
+func (e *Engine) queueInterrupted() {
+	for _, s := range e.bed.sides {
+		switch ended := s.ended(); {
+		case e.lastSent == nil:
+		case ended != nil:
+			e.queueLastSent(&difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(ended)})
+		case s.stalled.Load():
+			what := fmt.Sprintf("%s: no reply for %v when the time ran out", s.name, stallTime)
+			e.queueLastSent(&difference{window: -1, fault: faultHang, side: s.index, what: what})
+		}
+	}
+}
+
+// stopFailed stops the side that has a fault. It also stops the other one if that has failed too, as it does under --control.
+func (e *Engine) stopFailed(d *difference) {
+	e.bed.restarts++
+	for i, s := range e.bed.sides {
+		if s.node != nil && (i == d.side || s.ended() != nil || client.Ping(s.ctx, s.node.Addr(), client.Pulse) != nil) {
+			s.stop()
+		}
+	}
+}
+
+// failure returns the crash or hang of a side as a difference. It is nil if the server answers on a new connection, or if ctx has ended.
+// during names what was being done.
+func (s *side) failure(ctx context.Context, during string) *difference {
+	if s.node == nil {
 		return nil
 	}
-	for _, s := range e.bed.sides {
-		if s.node == nil {
-			continue
-		}
-		if err := client.Ended(s.node); err != nil {
-			return fmt.Errorf("%s: %w", s.name, err)
-		}
+	err := s.ended()
+	if err == nil {
+		err = client.Health(ctx, s.node)
+	}
+	switch {
+	case errors.Is(err, client.ErrEnded): // any command of the window may be the cause, so none is named
+		return &difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(err)}
+	case errors.Is(err, client.ErrHangs):
+		return &difference{window: -1, fault: faultHang, side: s.index, what: s.name + ": " + during + ": " + failureReason(err)}
 	}
 	return nil
 }
 
-// setUpFailed makes a failed set-up fatal only if the sides are well. One that died is a candidate, which the next to hand
-// over candidates takes along; both sides are started again by the next set-up.
-func (e *Engine) setUpFailed(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
+// failureReason says in one line why a server is gone or silent. It names the place of a crash if the server has logged one.
+func failureReason(err error) string {
+	if at := cause.Crash(err.Error()); at != "" {
+		return at
 	}
-	for i, s := range e.bed.sides {
-		if s.node != nil {
-			if alive := s.alive(); alive != nil {
-				err = fmt.Errorf("%w; %s: %s", err, s.name, failureReason(alive))
-				if errors.Is(alive, client.ErrEnded) && e.lastSent != nil {
-					err = fmt.Errorf("%w: %w", err, errDiedLater)
-					e.queueLateFailure(i, failureReason(alive))
-				}
+	return oneLine(err.Error())
+}
+
+// errBothSilent means that both servers are alive and fail to answer in the same way.
+var errBothSilent = errors.New("neither side answers")
+
+// explain completes d, which names a command, with the meaning of the errors from reading its reply. At least one of them is not nil.
+func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (*difference, error) {
+	for i, err := range errs {
+		if d.answers[i] = "a reply"; err == nil {
+			continue
+		}
+		if ctx.Err() == nil {
+			if failed := bed.sides[i].failure(ctx, d.what); failed != nil {
+				return failed, nil
 			}
 		}
-		s.stop()
+		if ctx.Err() != nil {
+			if client.IsTimeout(err) {
+				bed.sides[i].stalled.Store(true)
+			}
+			return nil, ctx.Err()
+		}
+		_, malformed := errors.AsType[*resp.FormatError](err)
+		switch d.side = i; {
+		case client.IsTimeout(err):
+			d.answers[i] = "nothing"
+		case malformed:
+			d.answers[i] = "malformed reply"
+		default:
+			d.answers[i] = "closed"
+		}
 	}
-	return fmt.Errorf("fuzz commands: set-up: %w", err)
+	if d.answers[oracleSide] == d.answers[targetSide] {
+		return nil, fmt.Errorf("%s: %w: %w", d.what, errBothSilent, errs[oracleSide])
+	}
+	return d, nil
 }
 
-// queueLateFailure makes a candidate of the end of what was played before a side died.
-func (e *Engine) queueLateFailure(side int, why string) {
-	topo, ops := e.lastSent()
-	e.lastSent = nil
-	note := fmt.Sprintf("%s: %s", e.bed.sides[side].name, why)
-	e.queued = append(e.queued, triage.Candidate{
-		Case: caseOf(topo, ops[max(0, len(ops)-maxTail):], note, 0), Kind: faultKinds[faultCrash][side], Note: note,
-	})
-}
-
-// loggedReports makes a candidate of the stream that was just sent for each side that has logged a crash report and kept running.
-// The report does not say which command caused it, so the case has them all.
-func (e *Engine) loggedReports() (found []triage.Candidate) {
-	for i, s := range e.bed.sides {
-		if r := crash.Survived(s.node); r != nil {
-			topo, ops := e.lastSent()
-			note := fmt.Sprintf("%s: logged %s", s.name, r.Key())
-			found = append(found, triage.Candidate{Case: caseOf(topo, ops, note, 0), Kind: faultKinds[faultInvariant][i], Note: note})
+// loggedReports returns the new crash reports of servers that keep running, such as those of UBSan or of a panicked thread.
+// A process yields each report once.
+func (bed *testbed) loggedReports() (found []*difference) {
+	for _, s := range bed.sides {
+		for r := crash.Survived(s.node); r != nil; r = crash.Survived(s.node) {
+			found = append(found, &difference{window: -1, fault: faultReport, side: s.index, what: s.name + ": logged " + r.Key(), harmless: true})
 		}
 	}
 	return found

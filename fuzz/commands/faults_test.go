@@ -112,12 +112,19 @@ func findFault(t *testing.T, redis, faulty oracle.Driver, healthy *Engine) int {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(found) == 0 || e.last == nil {
+		var f *finding
+		for _, known := range e.known {
+			if len(found) > 0 && known.c == found[len(found)-1].Case && !found[len(found)-1].Again {
+				f = known
+			}
+		}
+		if f == nil {
 			continue
 		}
-		ops := e.last
-		e.last = nil
-		also, err := healthy.replay(ctx, e.lastTopo, ops, &difference{})
+		ops := f.ops
+		healthy.bed.bind(ctx)
+		healthy.bed.support = e.target
+		also, err := healthy.replay(ctx, f.topo, ops, &difference{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,3 +16,17 @@ func (f folder) replace(text string) string {
 		return w
 	})
 }
+
+// word returns the word that has a name.
+func (f folder) word(name string) string {
+	for w := range f {
+		if f[w] == name {
+			return w
+		}
+	}
+	return ""
+}
+
+func (bed *testbed) folders() [2]folder {
+	return [2]folder{bed.sides[oracleSide].fold, bed.sides[targetSide].fold}
+}

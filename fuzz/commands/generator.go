@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
 // generator makes the stream of one episode: windows that follow from the seed, from what the target
@@ -72,9 +73,12 @@ func newGenerator(seed uint64, t *topology, nodes [][]byte, target *support, max
 			}
 		}
 	}
+	if len(g.run) == 0 {
+		g.run = []uint16{g.id("ping")}
+	}
 	for _, p := range []place{placeForeign, placeUncovered} {
 		for i := range t.groups[p] {
-			if gr := &t.groups[p][i]; !t.replica || !t.ofP.Has(gr.slot) {
+			if gr := &t.groups[p][i]; !t.mine.Has(gr.slot) && (!t.replica || !t.ofP.Has(gr.slot)) {
 				g.unserved = append(g.unserved, gr)
 			}
 		}
@@ -115,6 +119,7 @@ func (g *generator) reached(id uint16) {
 
 // next fills w with the next window.
 func (g *generator) next(w *window) {
+	w.target = g.target
 	if len(g.pending) > 0 {
 		s := g.pending[0]
 		g.pending = g.pending[1:]
@@ -122,11 +127,11 @@ func (g *generator) next(w *window) {
 		return
 	}
 	switch n := g.r.IntN(64); {
-	case n == 0:
+	case n == 0 && !g.target.lacks.Has(feature.PubSub):
 		g.pubsub(w)
-	case n == 1:
+	case n == 1 && !g.target.hidesBlocked:
 		g.blocking(w)
-	case n < 6 && !g.topo.replica:
+	case n < 6 && !g.topo.replica && !g.target.lacks.Has(feature.Admin):
 		g.admin(w)
 	default:
 		g.common(w)
@@ -146,6 +151,12 @@ func (g *generator) common(w *window) {
 	if g.inMulti[w.conn] && g.r.IntN(20) > 0 {
 		g.word(w, "EXEC")
 		g.inMulti[w.conn] = false
+	}
+	if g.topo.notifies() {
+		g.pending = append(g.pending, func(g *generator, w *window) {
+			w.reset(connEvents, modeMark)
+			g.word(w, "PING") // in a case, this step shows the events
+		})
 	}
 }
 
@@ -265,6 +276,9 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 		if by := sortPattern(argv); by != nil && !bytes.Contains(by, []byte("*")) {
 			return // keeps the order of a hash table
 		}
+		if !g.target.has("xrange") {
+			return
+		}
 		// The number that can not be read takes an earlier one's error away; see quirkErrno. The command is served wherever SORT_RO is.
 		g.held[quirkErrno]++
 		g.first(w, "XRANGE", argv[1], []byte("x"), []byte("+"))
@@ -340,7 +354,7 @@ func (g *generator) unservedCommand(w *window) {
 // route adds a command with keys in away slots only, so that it is redirected or refused before it runs. That holds
 // for arguments from which Redis takes keys: COMMAND GETKEYS takes the others.
 func (g *generator) route(w *window, c *command) {
-	if !c.keyed || c.blocks || !g.firstArgIsKey(c) {
+	if !c.keyed || c.blocks || !g.firstArgIsKey(c) || g.unserved == nil {
 		g.wrapInGetKeys(w, c)
 		return
 	}

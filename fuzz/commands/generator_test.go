@@ -12,9 +12,11 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-var testNodes = texts(nodeID(nodeName), nodeID("p"), nodeID("q"))
+var testNodes = nodeIDs()
 
-func testTopology(seed uint64) *topology { return newTopology(rand.New(rand.NewPCG(seed, 1))) }
+func testTopology(seed uint64) *topology {
+	return newTopology(rand.New(rand.NewPCG(seed, 1)), layoutPuppets)
+}
 
 // stream is the bytes of the first windows of a seed. Feedback that depends on the stream alone stands for a server's.
 func stream(seed uint64, windows int) []byte {

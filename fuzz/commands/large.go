@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -24,7 +25,7 @@ const largeDeadline = 3 * time.Minute
 func (e *Engine) isLarge(seed uint64) bool {
 	o := &e.opts
 	return o.Large > 0 && (seed+1)%uint64(o.Large) == 0 && len(o.Only) == 0 &&
-		o.Oracle.Capabilities().Has(oracle.CapMany|oracle.CapConf) && o.Target.Capabilities().Has(oracle.CapMany|oracle.CapConf)
+		e.bed.can(oracle.CapMany|oracle.CapConf) && e.bed.layout <= layoutOpenSlots && !e.bed.server.Lacks.Has(feature.Admin)
 }
 
 // targetRuns reports whether the target has a command and runs it as the oracle does.
@@ -35,15 +36,17 @@ func (e *Engine) targetRuns(name string) bool {
 
 // largeEpisode writes one large thing, moves it to another node and reads it. It is a case from the start, because it needs real nodes
 // where a stream has puppets, and has too few commands to be worth shortening.
-func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
+func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats, error) {
 	c, tokens := largeCase(seed, e.targetRuns)
 	if c == nil {
-		return campaign.Stats{Held: map[string]uint64{"target-does-not-execute": 1}}, nil, nil
+		return campaign.Stats{Held: map[string]uint64{"target-does-not-execute": 1}}, nil
 	}
-	res := runner.Run(ctx, c, runner.Config{Oracle: e.opts.Oracle, Target: e.opts.Target, Seed: nodeSeed, Mode: "strict", Explore: true, SkipEnd: true})
+	res := runner.Run(ctx, c, runner.Config{
+		Oracle: e.opts.Oracle, Target: e.opts.Target, Probed: e.opts.Probed, Seed: nodeSeed, Mode: "strict", Explore: true, SkipEnd: true,
+	})
 	stats := campaign.Stats{Digest: sha256.Sum256([]byte(res.InputDigest))}
 	if ctx.Err() != nil {
-		return stats, nil, ctx.Err()
+		return stats, ctx.Err()
 	}
 	for _, step := range res.Steps {
 		if step.Verdict == verdict.Pass && unanswered(step.Oracle) { // both sides alike, so nothing was compared
@@ -57,11 +60,10 @@ func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats,
 	if res.Verdict == verdict.Unknown || res.Verdict == verdict.Skip {
 		e.opts.Progress(c.Comments[0] + " It ended early: " + oneLine(res.Cause))
 		stats.Cut++
-		return stats, nil, nil
+		return stats, nil
 	}
 	slices.Sort(tokens)
 	stats.Tokens = slices.Compact(tokens)
-	var found []triage.Candidate
 	if res.Verdict != verdict.Pass {
 		for _, why := range cause.Of(c, res) {
 			key := "large " + string(why.Kind) + " " + why.Core
@@ -70,10 +72,10 @@ func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats,
 				k = &finding{c: c, kind: why.Kind, note: oneLine(why.Title)}
 				e.known[key] = k
 			}
-			found = append(found, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Again: again, Small: true})
+			e.queued = append(e.queued, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Again: again, Small: true})
 		}
 	}
-	return stats, found, nil
+	return stats, nil
 }
 
 func unanswered(a *verdict.Answer) bool {

@@ -39,17 +39,18 @@ func TestQuirkChecks(t *testing.T) {
 	for seed := uint64(0); ep == nil || ep.topo.replica || ep.topo.state() != "ok"; seed++ {
 		ep = e.newEpisode(seed)
 	}
+	e.bed.bind(t.Context())
 	if err := e.bed.build(context.Background(), ep.topo); err != nil {
 		t.Fatal(err)
 	}
-	tokens, found, err := e.quirkCheck(context.Background(), ep)
+	tokens, err := e.quirkCheck(context.Background(), ep)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(tokens) != len(quirkChecks) {
 		t.Errorf("the oracle has %q of %d faults", tokens, len(quirkChecks))
 	}
-	for _, c := range found {
+	for _, c := range e.queued {
 		t.Error(c.Note)
 	}
 }

@@ -1,14 +1,12 @@
 package commands
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -47,14 +45,14 @@ var quirkChecks = []quirkCheck{
 
 // quirkCheck plays every hunt on both sides. It returns a token for each fault that the oracle still has, and a candidate for each that the
 // target has as well, if that is a product of its own. Nothing is comparable afterwards: both sides are stopped.
-func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, found []triage.Candidate, err error) {
+func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, err error) {
 	owned := ep.topo.groups[placeOwned]
 	own := e.opts.Oracle.Identity().Product != e.opts.Target.Identity().Product
 	for _, s := range e.bed.sides {
 		for _, g := range owned[:2] { // the stream may have taken slots away
 			k := "{" + g.tag + "}hunt"
 			if v, err := s.probe.Pipeline([]string{"FLUSHALL"}, []string{"SET", k, "v"}, []string{"DEL", k}); err != nil || v[1].IsError() {
-				return nil, nil, err
+				return nil, ctx.Err() // the next set-up finds a server that has failed
 			}
 		}
 	}
@@ -64,9 +62,6 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 		}
 	}()
 	for i, h := range quirkChecks {
-		if ctx.Err() != nil {
-			return tokens, found, ctx.Err()
-		}
 		k, l := "{"+owned[0].tag+"}hunt"+itoa16(uint16(i)), "{"+owned[1].tag+"}hunt"
 		commands := h.commands(k, l)
 		for side, s := range e.bed.sides {
@@ -76,6 +71,8 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 			replies, rerr := s.repliesTo(commands)
 			wrong := rerr != nil || h.faulty(replies, k)
 			switch {
+			case ctx.Err() != nil:
+				return tokens, ctx.Err()
 			case wrong && side == oracleSide:
 				tokens = append(tokens, "quirk:"+h.name)
 			case wrong && own && !slices.ContainsFunc(replies, isNotExecuted):
@@ -84,23 +81,23 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 					ops = append(ops, op{argv: texts(c...)})
 				}
 				note := "target: has the oracle's fault " + h.name
-				found = append(found, triage.Candidate{Case: caseOf(ownsAll(), ops, note, ep.seed), Kind: triage.Invariant, Note: note, Small: true})
+				c := caseOf(ownsAll().withConfig(ep.topo.config), ops, note, ep.seed)
+				e.queued = append(e.queued, triage.Candidate{Case: c, Kind: triage.Invariant, Note: note, Small: true})
 			}
 		}
 	}
-	return tokens, found, nil
+	return tokens, nil
 }
 
 // isNotExecuted reports whether a reply, or a part of it, says that the target does not run the command: that is no fault.
 func isNotExecuted(v resp.Value) bool {
-	return v.IsError() && (bytes.HasPrefix(v.Str, []byte(cause.NotExecuted[1:])) || bytes.HasPrefix(v.Str, []byte("ERR unknown command"))) ||
-		slices.ContainsFunc(v.Elems, isNotExecuted)
+	return notExecuted(v) || isUnknown(v) || slices.ContainsFunc(v.Elems, isNotExecuted)
 }
 
 // repliesTo sends commands in one write and returns what comes back before the reply to a last one: as many replies as there are
 // commands, from a sound server.
 func (s *side) repliesTo(commands [][]string) ([]resp.Value, error) {
-	c, err := dial(s.node.Addr())
+	c, err := s.dial()
 	if err != nil {
 		return nil, err
 	}

@@ -93,8 +93,6 @@ func (g *generator) script(w *window) {
 	}
 	argv := [][]byte{[]byte(name), body}
 	if !g.runs(id) {
-		g.f.main, g.f.mix = pick(g.r, g.unserved), false
-		w.add(id, append(argv, []byte("1"), g.f.key(), []byte("v"))...)
 		return
 	}
 	n := g.r.IntN(4)

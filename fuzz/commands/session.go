@@ -3,41 +3,45 @@ package commands
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// session sends windows to both sides of a stage and compares what comes back.
+// session sends windows to both sides of a testbed and compares the replies.
 type session struct {
 	bed      *testbed
 	coverage *coverage
-	gen      *generator // is told what was reached; may be nil
-	// pass reports whether to go on behind a difference. Behind one that is not harmless nothing is compared then. Nil: it ends the stream.
-	pass func(d *difference) bool
-
-	sent        []*window // of the episode so far, for a case
-	discoveries []discovery
-	ends        [2][]int
-	pairs       uint64
-	windows     uint64
-	// tainted: the oracle ran a writing command that the target did not. What follows proves nothing.
-	tainted  bool
+	// gen is notified of new coverage. It may be nil.
+	gen *generator
+	// pass reports whether to continue after a difference. Nothing is compared after one that is not harmless. If pass is nil, every
+	// difference ends the stream.
+	pass     func(d *difference) bool
 	lockstep bool
+
+	sent        []*window
+	discoveries []discovery
+	ends        [2][]int // where each side's replies to the last window end
+	dialErrs    [2]error // why the last window could not be sent
+	pairs       uint64   // commands sent
+	windows     uint64
+	// unread is the number of commands of the last window whose replies have not been compared.
+	unread int
+	// tainted is set once the sides may hold different data. Nothing that follows proves anything.
+	tainted bool
 }
 
-// send writes a window to both sides.
-func (p *session) send(w *window) error {
+// compared returns the number of commands whose replies were compared.
+func (p *session) compared() uint64 { return p.pairs - uint64(max(0, p.unread)) }
+
+// send writes a window to both sides. receive reports what went wrong.
+func (p *session) send(w *window) {
 	p.sent = append(p.sent, w)
 	p.windows++
 	p.pairs += uint64(w.len())
+	p.unread = w.len()
 	out := w.buf
 	if w.mode == modeMark {
 		out = resp.AppendCommandStrings(slices.Clip(out), "PING", string(p.markText()))
@@ -45,21 +49,18 @@ func (p *session) send(w *window) error {
 	if p.lockstep && w.mode == modeCount && w.len() > 0 {
 		out = w.bytes(0)
 	}
-	for _, s := range p.bed.sides {
+	for i, s := range p.bed.sides {
 		c, err := s.conn(w.conn)
-		if err != nil {
-			return err
+		if p.dialErrs[i] = err; err != nil {
+			continue
 		}
 		if w.mode != modeAwait {
 			c.Begin()
 		}
 		if len(out) > 0 {
-			if err := c.Write(out); err != nil && !peerClosed(err) {
-				return err // reading says what a broken connection means
-			}
+			_ = c.Write(out) // the read fails too
 		}
 	}
-	return nil
 }
 
 // markText is the word of the present window's mark.
@@ -71,10 +72,12 @@ func (p *session) markText() []byte {
 func (p *session) receive(ctx context.Context) (*difference, error) {
 	w := p.sent[len(p.sent)-1]
 	switch {
+	case p.dialErrs != [2]error{}:
+		return p.explainErrors(ctx, w, 0, p.dialErrs)
 	case w.mode == modeSend:
-		waits, err := p.settle(ctx)
+		waits, errs := p.settle()
 		w.blocked = waits == [2]bool{true, true}
-		return nil, err
+		return p.explainErrors(ctx, w, 0, errs)
 	case w.mode == modeCount && w.len() == 0:
 		return nil, nil
 	case p.lockstep && w.mode == modeCount:
@@ -82,9 +85,7 @@ func (p *session) receive(ctx context.Context) (*difference, error) {
 			if i > 0 {
 				for _, s := range p.bed.sides {
 					s.conns[w.conn].Begin()
-					if err := s.conns[w.conn].Write(w.bytes(i)); err != nil && !peerClosed(err) {
-						return nil, err
-					}
+					_ = s.conns[w.conn].Write(w.bytes(i)) // the read fails too
 				}
 			}
 			if d, err := p.compare(ctx, w, i, 1, nil); d != nil || err != nil {
@@ -114,10 +115,7 @@ func (p *session) compare(ctx context.Context, w *window, first, n int, mark []b
 		return nil, nil
 	}
 	if errs[targetSide] != nil {
-		// The target may have used up the time of both.
-		if err := oc.Wait(replyTimeout); err != nil {
-			return nil, err
-		}
+		_ = oc.Wait(replyTimeout) // the target may have used up the time of both; if this fails, the read does too
 	}
 	raw[oracleSide], p.ends[oracleSide], errs[oracleSide] = oc.Frames(n, mark, p.ends[oracleSide][:0])
 	return p.compareFrames(ctx, w, first, raw, errs)
@@ -161,6 +159,7 @@ func (p *session) recordAll(w *window, first int, raw []byte, ends []int) {
 			id = noCommand
 		}
 		i++
+		p.unread--
 		p.coverage.queued(w.conn, id, frame)
 		if p.coverage.record(id, frame) {
 			p.discovered(w, i-1, id, frame)
@@ -181,7 +180,7 @@ func (p *session) discovered(w *window, i int, id uint16, frame []byte) {
 
 // compareFrames looks at a window whose bytes differ, reply by reply.
 func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [2][]byte, errs [2]error) (*difference, error) {
-	fold := [2]folder{p.bed.sides[oracleSide].fold, p.bed.sides[targetSide].fold}
+	fold := p.bed.folders()
 	from := [2]int{}
 	i := first
 	if w.mode == modeMark {
@@ -205,6 +204,12 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 				return p.explainErrors(ctx, w, i, errs)
 			}
 			return p.differs(w, i, nil, frame, fold), nil
+		}
+		if w.conn == connEvents && !bytes.Equal(frame[oracleSide], frame[targetSide]) && errs == [2]error{} {
+			if d := p.eventDiffers(w, frame, fold); p.pass == nil || !p.pass(d) {
+				return d, nil
+			}
+			return nil, nil // the events that follow are out of step
 		}
 		id := p.idOf(w, i)
 		if w.mode == modeMark {
@@ -236,6 +241,7 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 				p.discovered(w, i, id, frame[targetSide])
 			}
 			i++
+			p.unread--
 		}
 	}
 }
@@ -262,6 +268,9 @@ func dataDiverged(c *command, target []byte, queue []*command) bool {
 // differs makes the difference of a reply pair. c is the command that is answered, nil if it is none of the table.
 func (p *session) differs(w *window, i int, c *command, frame [2][]byte, fold [2]folder) *difference {
 	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}
+	if w.mode == modeCount && i < w.len() {
+		d.argv = w.argv(i)
+	}
 	var values [2]resp.Value
 	whole := true
 	for s := range frame {
@@ -282,6 +291,23 @@ func (p *session) differs(w *window, i int, c *command, frame [2][]byte, fold [2
 	return d
 }
 
+// eventDiffers returns the difference between two keyspace notifications, one of which may be the mark. It is named after the event.
+func (p *session) eventDiffers(w *window, frame [2][]byte, fold [2]folder) *difference {
+	d := p.differs(w, 0, nil, frame, fold)
+	d.harmless = true
+	for _, f := range frame {
+		if v, _, err := resp.Parse(f); err == nil && len(v.Elems) == 4 {
+			event := v.Elems[3].Str
+			if channel, ok := bytes.CutPrefix(v.Elems[2].Str, []byte("__keyevent@0__:")); ok {
+				event = channel
+			}
+			d.what = "event " + oneWord(string(event))
+			break
+		}
+	}
+	return d
+}
+
 // blameQueued names the command of a transaction whose part of EXEC's answer differs, as package cause does: as it is named outside
 // of one, so that the stream is shortened to the command alone if that shows the same.
 func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value, fold [2]folder) {
@@ -294,7 +320,7 @@ func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value, fo
 		if c == nil || o[i].Equal(t[i]) || compareValues(c, o[i], t[i], fold, nil) != outcomeDiffers {
 			continue
 		}
-		d.what, d.id = c.name(), c.id
+		d.what, d.id, d.argv = c.name(), c.id, c.words
 		d.answers = [2]string{p.answer(c.id, o[i], fold[oracleSide]), p.answer(c.id, t[i], fold[targetSide])}
 		return
 	}
@@ -319,119 +345,10 @@ func (p *session) nameOf(w *window, i int) string {
 	return "mark"
 }
 
-// explainErrors says what it means that a side ended or stopped answering.
+// explainErrors returns the difference that errors in reading reply i of a window stand for. It is nil if there are none.
 func (p *session) explainErrors(ctx context.Context, w *window, i int, errs [2]error) (*difference, error) {
-	if ctx.Err() != nil {
-		return nil, ctx.Err()
-	}
-	if errs[oracleSide] == nil && errs[targetSide] == nil {
+	if errs == [2]error{} {
 		return nil, nil
 	}
-	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}
-	for s, err := range errs {
-		d.answers[s] = "a reply"
-		if err == nil {
-			continue
-		}
-		side := p.bed.sides[s]
-		d.side = s
-		switch alive := side.alive(); {
-		case alive == nil && client.IsTimeout(err):
-			d.answers[s] = "nothing"
-		case alive == nil:
-			d.answers[s] = "closed"
-			if _, malformed := errors.AsType[*resp.FormatError](err); malformed {
-				d.answers[s] = "malformed reply"
-			}
-		default:
-			d.fault = faultHang
-			if errors.Is(alive, client.ErrEnded) {
-				// Which command of the window it was is not known; see episode.ops.
-				d.fault, d.what = faultCrash, fmt.Sprintf("%s: %s", side.name, failureReason(alive))
-				return d, nil
-			}
-			d.what = fmt.Sprintf("%s: %s: %s", side.name, d.what, failureReason(alive))
-			return d, nil
-		}
-	}
-	if d.answers[oracleSide] == d.answers[targetSide] {
-		return nil, fmt.Errorf("fuzz/commands: %s: %w: %s: %w", d.what, errBothSilent, d.answers[oracleSide], errs[oracleSide])
-	}
-	return d, nil
-}
-
-// failureReason is why a server is gone or silent, in one line: where it crashed, if it says so.
-func failureReason(alive error) string {
-	if at := cause.Crash(alive.Error()); at != "" {
-		return at
-	}
-	return oneLine(alive.Error())
-}
-
-var errBothSilent = errors.New("both sides alike") // neither answers
-
-// alive asks on connections of its own whether the server still answers.
-func (s *side) alive() error { return client.Health(context.Background(), s.node) }
-
-// peerClosed reports whether a write failed because the other end is closed.
-func peerClosed(err error) bool { return err != nil && !client.IsTimeout(err) }
-
-// await reads what a command that may have blocked got. A client that still waits, although everything sent since
-// has been executed, is hung up on.
-func (p *session) await(ctx context.Context, w *window) (*difference, error) {
-	waits, err := p.settle(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if waits == [2]bool{} {
-		return p.compare(ctx, w, 0, 1, nil)
-	}
-	d := &difference{window: len(p.sent) - 1, id: p.idOf(w, 0), what: p.nameOf(w, 0)}
-	for i, s := range p.bed.sides {
-		d.answers[i] = "waits"
-		if !waits[i] {
-			raw, _, err := s.conns[connBlock].Frames(1, nil, nil)
-			if err != nil {
-				return nil, err
-			}
-			v, _, err := resp.Parse(raw)
-			if err != nil {
-				return nil, err
-			}
-			d.answers[i] = p.answer(d.id, v, s.fold)
-		}
-		s.conns[connBlock].Close()
-		s.conns[connBlock] = nil
-	}
-	if waits[oracleSide] == waits[targetSide] {
-		return nil, nil
-	}
-	return d, nil
-}
-
-// settle waits until the command just sent has been answered, or its client is blocked, on both sides.
-func (p *session) settle(ctx context.Context) (waits [2]bool, err error) {
-	for i, s := range p.bed.sides {
-		c := s.conns[connBlock]
-		if c == nil {
-			return waits, nil
-		}
-		for deadline := time.Now().Add(replyTimeout); !c.Waiting(); {
-			v, err := s.probe.Do("INFO", "clients")
-			if err != nil {
-				return waits, nil //nolint:nilerr // the next question says what that means
-			}
-			if !strings.Contains(string(v.Str), "blocked_clients:0\r") {
-				waits[i] = !c.Waiting()
-				break
-			}
-			if ctx.Err() != nil || time.Now().After(deadline) {
-				return waits, errors.Join(ctx.Err(), c.Wait(0))
-			}
-		}
-		if err := c.Wait(replyTimeout); err != nil {
-			return waits, err
-		}
-	}
-	return waits, nil
+	return p.bed.explain(ctx, &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}, errs)
 }

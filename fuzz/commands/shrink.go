@@ -10,11 +10,20 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// maxTail is how many commands are handed over of a stream that did not show its difference once more.
+// maxTail is the number of commands that are kept of a stream that is not shrunk.
 const maxTail = 200
 
-// shrinker is a stream on its way to a small one that shows the same difference. It is played on the live nodes, in windows, so
-// a stream of thousands is tried in a fraction of a second.
+// tail returns the end of a stream. A failure may be due to any command of the last windows, so more is kept for one.
+func tail(ops []op, d *difference) []op {
+	n := maxTail
+	if d.fault != faultDiffers {
+		n += DefaultWindow
+	}
+	return ops[max(0, len(ops)-n):]
+}
+
+// shrinker reduces a stream to a short one that shows the same difference. It runs on the live nodes, in windows, so a try with
+// thousands of commands takes a fraction of a second.
 type shrinker struct {
 	e        *Engine
 	ctx      context.Context
@@ -22,43 +31,57 @@ type shrinker struct {
 	want     *difference
 	topo     *topology
 	ops      []op
-	last     *difference // what ops show; nil: they did not show the difference once more
-	err      error
+	// last is the difference that ops show. It is nil if the stream did not reproduce it.
+	last *difference
+	// minimal is set if the shrinker finished within its budget.
+	minimal bool
+	err     error
 }
 
-// shrink drops commands of a stream for as long as the same difference comes of it: first all that have nothing to do with
-// the last command's slots, then ever smaller runs of commands (ddmin). Then it looks for a simpler topology, and drops arguments.
-func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *difference) (*shrinker, error) {
-	ctx, cancel := context.WithTimeout(ctx, e.opts.ShrinkBudget)
-	defer cancel()
+// shrink drops commands for as long as the stream shows the same difference: first those unrelated to the last command's slots, then
+// shorter and shorter runs (ddmin). Then it tries a simpler topology, and drops settings and arguments.
+func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *difference) *shrinker {
 	s := &shrinker{e: e, ctx: ctx, deadline: time.Now().Add(e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
-	if !s.try(t, ops) {
-		// Only chance or time made it, or what stands before the stream: the end of it may still tell.
-		s.ops = ops[max(0, len(ops)-maxTail):]
-		return s, s.err
+	if d.fault == faultReport {
+		e.bed.sides[d.side].stop() // a process reports once
+	}
+	// One try at a hang takes most of the budget. A case finds the command at once, because it sends one at a time.
+	if d.fault == faultHang || !s.try(t, ops) {
+		s.ops = tail(ops, d)
+		return s
 	}
 	s.ends()
 	s.runs()
-	s.try(ownsAll(), s.ops)
+	if e.bed.layout == layoutPuppets {
+		s.try(ownsAll().withConfig(t.config), s.ops)
+	}
+	s.settings()
 	s.arguments()
-	return s, s.err
+	s.minimal = time.Now().Before(s.deadline)
+	return s
 }
 
-// try plays ops and takes them if they show the difference.
+// try runs ops, and keeps them if they show the difference.
 func (s *shrinker) try(t *topology, ops []op) bool {
 	if s.err != nil || s.ctx.Err() != nil || time.Now().After(s.deadline) {
 		return false
 	}
-	got, err := s.e.replay(s.ctx, t, ops, s.want)
-	if err != nil {
-		s.err = err
-		return false
-	}
-	if got == nil || got.cause() != s.want.cause() {
+	var got *difference
+	if got, s.err = s.e.replay(s.ctx, t, ops, s.want); got == nil || got.cause() != s.want.cause() {
 		return false
 	}
 	s.topo, s.last, s.ops = t, got, cutAt(ops, got)
 	return true
+}
+
+// settings drops the drawn directives that the difference does not need.
+func (s *shrinker) settings() {
+	if len(s.topo.config) == 0 || s.try(s.topo.withConfig(nil), s.ops) {
+		return
+	}
+	for i := len(s.topo.config) - 1; i >= 0; i-- {
+		s.try(s.topo.withConfig(slices.Delete(slices.Clone(s.topo.config), i, i+1)), s.ops)
+	}
 }
 
 // ends takes what is related to the last command, or stands near it.
@@ -174,15 +197,23 @@ func (e *Engine) replay(ctx context.Context, t *topology, ops []op, want *differ
 	case d != nil:
 		d.adoptName(want)
 	case err == nil && !p.tainted && want.fault == faultInvariant:
-		return p.invariants(ctx)
+		d, err = p.invariants(ctx)
+	}
+	for _, report := range e.bed.loggedReports() {
+		if report.cause() != want.cause() {
+			e.queue(t, tail(ops, report), report, 0, false)
+			continue
+		}
+		d = report
+		e.bed.sides[d.side].stop()
 	}
 	return d, err
 }
 
 // execute has p play ops on a fresh topology.
 func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op) (*difference, error) {
-	if err := e.bed.reuse(ctx, t, ops); err != nil {
-		return nil, e.setUpFailed(ctx, err)
+	if err := e.setUp(ctx, func() error { return e.bed.reuse(ctx, t, ops) }); err != nil {
+		return nil, err
 	}
 	e.lastSent = func() (*topology, []op) { return t, ops }
 	done := 0
@@ -193,11 +224,11 @@ func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op)
 		}
 		w := &window{}
 		n := 0
-		for n < len(ops)-done && e.joins(ops, done, n) {
+		for n < len(ops)-done && joins(ops, done, n) {
 			o := ops[done+n]
 			if n == 0 {
 				w.reset(o.conn, o.mode)
-				if o.conn == connPubSub && o.mode == modeCount {
+				if subscribes(o.conn) && o.mode == modeCount {
 					w.mode = modeMark
 				}
 			}
@@ -210,12 +241,10 @@ func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op)
 			}
 			n++
 		}
-		if err := p.send(w); err != nil {
-			return nil, err
-		}
+		p.send(w)
 		d, err := p.receive(ctx)
 		if errors.Is(err, errBothSilent) { // a client waits for ever whose rescue was dropped
-			e.bed.current = nil
+			e.bed.intact = false
 			return nil, nil
 		}
 		if err != nil {
@@ -247,11 +276,11 @@ func (d *difference) adoptName(want *difference) {
 }
 
 // joins reports whether command n after done may stand in the window that begins there.
-func (e *Engine) joins(ops []op, done, n int) bool {
+func joins(ops []op, done, n int) bool {
 	if n == 0 {
 		return true
 	}
 	first, before, o := ops[done], ops[done+n-1], ops[done+n]
 	return n < 1024 && !before.last && o.conn == first.conn && o.mode == modeCount && first.mode == modeCount &&
-		!before.changesTable() && o.conn != connPubSub
+		!before.changesTable() && !subscribes(o.conn)
 }

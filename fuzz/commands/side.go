@@ -2,171 +2,217 @@ package commands
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"net/netip"
+	"net"
+	"regexp"
 	"strconv"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	cluster "github.com/slotdiff/slotdiff/internal/topology"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// side is one node with its connections.
+// side is the node under test of the oracle or of the target, with its connections.
 type side struct {
 	name   string // "oracle" or "target"
+	index  int    // oracleSide or targetSide
 	driver oracle.Driver
-	node   oracle.Node // nil: it has to be started
-	id     string
-	conns  [conns]*client.Conn
-	probe  *client.Conn
-	waker  *client.Conn // see poke
-	fold   folder
+	// missing holds the commands that the harness must not send on its own.
+	missing client.Missing
+	// ctx is that of the current episode. Its end closes every connection, so that no read outlasts the campaign.
+	ctx context.Context
+	// stalled is set if a read had waited for stallTime when ctx ended.
+	stalled atomic.Bool
+
+	node oracle.Node // nil: it has to be started
+	// peers are the real nodes that take the place of the puppets, and builder gives the cluster its topology.
+	peers   []oracle.Node
+	builder cluster.Builder
+	// settings holds the directives that differ from the node's defaults.
+	settings map[string]string
+	fold     folder
+
+	conns [conns]*client.Conn
+	probe *client.Conn // for set-up and state queries
+	waker *client.Conn // see [testbed.keepAwake]
 }
 
-// replyTimeout is how long a reply may take before the server is asked whether it is still there. What a stream reads
-// at once blocks for a few milliseconds at most.
-const replyTimeout = 8 * time.Second
+const (
+	// replyTimeout is how long a reply may take before the server's health is checked. No command of a window blocks for more than a
+	// few milliseconds.
+	replyTimeout = 8 * time.Second
+	// stallTime is how long a reply must have been overdue at the end of a campaign to count as a possible hang.
+	stallTime = 2 * time.Second
+	// setUpTimeout limits each wait for a node to reach a state.
+	setUpTimeout = 20 * time.Second
+)
 
-func dial(addr netip.AddrPort) (*client.Conn, error) {
-	c, err := client.Dial(context.Background(), addr, replyTimeout)
+// boundConn is a connection that is closed when the context of its side ends.
+type boundConn struct {
+	net.Conn
+	side    *side
+	ctx     context.Context
+	release func() bool
+}
+
+func (c *boundConn) Read(b []byte) (int, error) {
+	start := time.Now()
+	n, err := c.Conn.Read(b)
+	if err != nil && c.ctx.Err() != nil && time.Since(start) >= stallTime {
+		c.side.stalled.Store(true)
+	}
+	return n, err
+}
+
+func (c *boundConn) Close() error {
+	c.release()
+	return c.Conn.Close()
+}
+
+func (s *side) dial() (*client.Conn, error) {
+	nc, err := client.Open(s.ctx, s.node.Addr(), replyTimeout)
 	if err != nil {
 		return nil, err
 	}
-	c.Reserve(64 << 10) // of a window
+	release := context.AfterFunc(s.ctx, func() { _ = nc.Close() }) // nothing is buffered
+	c := client.New(&boundConn{nc, s, s.ctx, release}, replyTimeout)
+	c.Reserve(64 << 10) // the replies to a window
 	return c, nil
 }
 
-// nodeSeed makes the ids of an engine's nodes. The seed of an episode has no part in it: nodes outlive episodes.
+// conn returns connection i of the stream, and opens it if necessary.
+func (s *side) conn(i int) (c *client.Conn, err error) {
+	if s.conns[i] == nil {
+		s.conns[i], err = s.dial()
+	}
+	return s.conns[i], err
+}
+
+// nodeSeed determines the ids of an engine's nodes. The seed of an episode does not, because nodes outlive episodes.
 const nodeSeed = 1
 
 func nodeID(name string) string { id := puppet.ID(nodeSeed, name); return id.String() }
 
-// start starts the node if it does not run.
-func (s *side) start(ctx context.Context) (fresh bool, err error) {
-	if s.node != nil {
-		select {
-		case <-s.node.Done():
-			s.stop()
-		default:
-			return false, nil
-		}
+// nodeIDs returns the ids of a, p and q.
+func nodeIDs() [][]byte { return texts(nodeID(nodeName), nodeID("p"), nodeID("q")) }
+
+// ended returns how the node or one of its peers has exited, or nil if none has.
+func (s *side) ended() error {
+	if s.node == nil {
+		return nil
 	}
-	spec := oracle.NodeSpec{Name: nodeName, Directives: [][2]string{{"cluster-node-timeout", settledTimeout}}}
-	if s.driver.Capabilities().Has(oracle.CapFiles) {
-		// Both sides get the same id, so that replies that show it are equal as they are.
-		spec.Files = map[string][]byte{"nodes.conf": []byte(nodeID(nodeName) + " :0@0 myself,master - 0 0 0 connected 0-16383\nvars currentEpoch 0 lastVoteEpoch 0\n")}
+	err := client.Ended(s.node)
+	for _, p := range s.peers {
+		err = errors.Join(err, client.Ended(p))
 	}
-	if s.node, err = s.driver.Start(ctx, spec); err != nil {
-		return false, fmt.Errorf("%s: %w", s.name, err)
-	}
-	return true, nil
+	return err
 }
 
-// disconnect closes every connection.
-func (s *side) disconnect() {
+// closeStreams closes the connections of the stream.
+func (s *side) closeStreams() {
 	for i, c := range s.conns {
 		c.Close()
 		s.conns[i] = nil
 	}
+}
+
+// disconnect closes every connection.
+func (s *side) disconnect() {
+	s.closeStreams()
 	s.probe.Close()
 	s.waker.Close()
 	s.probe, s.waker = nil, nil
 }
 
-// stop ends the node for good.
-func (s *side) stop() {
+// reconnect closes every connection and opens the one for set-up.
+func (s *side) reconnect() (err error) {
 	s.disconnect()
-	if s.node != nil {
-		_ = s.node.Stop() // it may be gone already
-		s.node = nil
-	}
-}
-
-// conn is a connection of the stream.
-func (s *side) conn(i int) (*client.Conn, error) {
-	if s.conns[i] == nil {
-		c, err := dial(s.node.Addr())
-		if err != nil {
-			return nil, err
-		}
-		s.conns[i] = c
-	}
-	return s.conns[i], nil
-}
-
-// reset makes the node forget everything but its id and its epochs.
-func (s *side) reset(t *topology) error {
-	s.disconnect()
-	c, err := dial(s.node.Addr())
-	if err != nil {
-		return err
-	}
-	s.probe = c
-	cmds := [][]string{
-		{"FLUSHALL"}, {"SCRIPT", "FLUSH"}, {"FUNCTION", "FLUSH"}, {"CLUSTER", "RESET", "SOFT"}, {"CLUSTER", "MYID"},
-	}
-	for _, d := range t.directives() {
-		if d[0] == "cluster-node-timeout" {
-			d[1] = settledTimeout
-		}
-		cmds = append(cmds, []string{"CONFIG", "SET", d[0], d[1]})
-	}
-	if s.driver.Capabilities().Has(oracle.CapDebug) {
-		cmds = append(cmds, noActiveExpiry)
-	}
-	if mine := t.addMine(); mine != nil {
-		// In the same pipeline, and with no FLUSHALL in between, which lets other things happen: a node without slots
-		// finds itself in a minority, and is silent for seconds then.
-		cmds = append(cmds, mine)
-	}
-	r, err := c.Pipeline(cmds...)
-	if err != nil {
-		return err
-	}
-	if r[3].IsError() {
-		return fmt.Errorf("%s: CLUSTER RESET: %s", s.name, r[3].Str)
-	}
-	s.id = string(r[4].Str)
-	s.fold = folder{
-		s.id:                                    "$a.id",
-		strconv.Itoa(int(s.node.Addr().Port())): "$a.port",
-		strconv.Itoa(int(s.node.BusAddr().Port())): "$a.cport",
-	}
-	return nil
-}
-
-// flush drops data, scripts and connections. The role stays: a replica has no data.
-func (s *side) flush() error {
-	for i, c := range s.conns {
-		c.Close()
-		s.conns[i] = nil
-	}
-	_, err := s.probe.Pipeline([]string{"FLUSHALL"}, []string{"SCRIPT", "FLUSH"}, []string{"FUNCTION", "FLUSH"})
+	s.probe, err = s.dial()
 	return err
 }
 
-// await repeats a question until the answer is right.
-func (s *side) await(ctx context.Context, what string, right func(answer string) bool, args ...string) error {
-	for deadline := time.Now().Add(20 * time.Second); ; {
+// stop ends the node and its peers.
+func (s *side) stop() {
+	s.disconnect()
+	for _, n := range append(s.peers, s.node) {
+		if n != nil {
+			_ = n.Stop() // it may be gone already
+		}
+	}
+	s.node, s.peers, s.builder, s.settings = nil, nil, nil, nil
+}
+
+// nameNode makes replies show the id and the ports of a node by its name.
+func (s *side) nameNode(name, id string, n oracle.Node) {
+	s.fold[id] = "$" + name + ".id"
+	s.fold[strconv.Itoa(int(n.Addr().Port()))] = "$" + name + ".port"
+	s.fold[strconv.Itoa(int(n.BusAddr().Port()))] = "$" + name + ".cport"
+}
+
+// flushCommands delete data, scripts and functions. A server may lack all but the first.
+var flushCommands = [][]string{{"FLUSHALL"}, {"SCRIPT", "FLUSH"}, {"FUNCTION", "FLUSH"}}
+
+// flush drops data, scripts and connections, and reports whether the node is empty now. A replica refuses FLUSHALL, but has no data.
+func (s *side) flush() bool {
+	s.closeStreams()
+	if s.probe == nil {
+		return false
+	}
+	r, err := s.probe.Pipeline(flushCommands...)
+	return err == nil && (!r[0].IsError() || strings.HasPrefix(string(r[0].Str), "READONLY"))
+}
+
+// errRefused marks a set-up command that a server answers with an error.
+var errRefused = errors.New("is refused")
+
+// refusal returns an error if the reply to a set-up command is one.
+func (s *side) refusal(args []string, reply resp.Value) error {
+	if !reply.IsError() {
+		return nil
+	}
+	return fmt.Errorf("%s: %s %w: %+.100q", s.name, strings.Join(args[:min(3, len(args))], " "), errRefused, reply.Str)
+}
+
+// do sends a set-up command that must succeed.
+func (s *side) do(args ...string) error {
+	reply, err := s.probe.Do(args...)
+	if err != nil {
+		return fmt.Errorf("%s: %s: %w", s.name, args[0], err)
+	}
+	return s.refusal(args, reply)
+}
+
+var unknownCommand = regexp.MustCompile(`(?i)(unknown|unsupported|unrecognized) (sub)?command|not (supported|implemented)`)
+
+// isUnknown reports whether a reply says that the server does not have the command.
+func isUnknown(v resp.Value) bool {
+	return v.IsError() && unknownCommand.Match(v.Str) && !strings.Contains(string(v.Str), "or wrong number of arguments")
+}
+
+// await repeats a query until ok accepts the reply. what names the expected state.
+func (s *side) await(ctx context.Context, what string, ok func(resp.Value) bool, args ...string) error {
+	for deadline := time.Now().Add(setUpTimeout); ; {
 		v, err := s.probe.Do(args...)
-		if err != nil {
-			return err
-		}
-		if right(v.Kind.String() + " " + string(v.Str)) {
+		switch {
+		case err != nil:
+			return fmt.Errorf("%s: waiting for %s: %w", s.name, what, err)
+		case ok(v):
 			return nil
+		case isUnknown(v):
+			return s.refusal(args, v)
+		case time.Now().After(deadline):
+			return fmt.Errorf("%s: waited %v for %s; the last reply was %+.300q", s.name, setUpTimeout, what, v.Str)
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("%s: waited for %s, last answer %q", s.name, what, v.Str)
-		}
-		t := time.NewTimer(2 * time.Millisecond)
 		select {
-		case <-t.C:
+		case <-time.After(2 * time.Millisecond):
 		case <-ctx.Done():
-			t.Stop()
+			return ctx.Err()
 		}
 	}
 }

@@ -10,135 +10,137 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// counts compares how many keys there are, and how many in each slot that has some: every window.
-func (p *session) counts(t *topology) (*difference, error) {
-	qs := [][]string{{"DBSIZE"}}
-	for pl := range t.groups {
-		for i := range t.groups[pl] {
-			qs = append(qs, []string{"CLUSTER", "COUNTKEYSINSLOT", strconv.Itoa(int(t.groups[pl][i].slot))})
+// supported returns those of the state queries that the target can be asked.
+func (p *session) supported(queries ...[]string) (out [][]string) {
+	sup := p.bed.support
+	for _, q := range queries {
+		if id := p.coverage.cat.lookup(texts(q[:min(2, len(q))]...)).id; !sup.absent[id] && !sup.unread[id] {
+			out = append(out, q)
 		}
 	}
-	d, _, err := p.ask(qs)
+	return out
+}
+
+// counts compares the number of keys, in total and in each slot that streams use.
+func (p *session) counts(ctx context.Context) (*difference, error) {
+	queries := p.supported([]string{"DBSIZE"})
+	if p.supported([]string{"CLUSTER", "COUNTKEYSINSLOT"}) != nil {
+		for _, groups := range p.bed.topo.groups {
+			for i := range groups {
+				queries = append(queries, []string{"CLUSTER", "COUNTKEYSINSLOT", strconv.Itoa(int(groups[i].slot))})
+			}
+		}
+	}
+	d, _, err := p.ask(ctx, queries)
 	return d, err
 }
 
-// views are what a node says of the cluster.
+// views are the queries for a node's view of the cluster.
 var views = [][]string{{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}, {"CLUSTER", "SLOTS"}, {"CLUSTER", "SHARDS"}, {"ROLE"}}
 
-// keys compares which keys there are, what each holds and when it expires: every part-th key from the
-// index on, all of them with part 1.
-func (p *session) keys(part, index int) (*difference, error) {
-	d, r, err := p.ask([][]string{{"KEYS", "*"}})
+// keys compares the names of all keys, and the type, expiry time and content of every step-th key from offset on.
+func (p *session) keys(ctx context.Context, step, offset int) (*difference, error) {
+	d, r, err := p.ask(ctx, p.supported([]string{"KEYS", "*"}))
 	if d != nil || err != nil || p.tainted {
 		return d, err
 	}
 	var names []string
-	for _, e := range r[0].Elems {
-		names = append(names, string(e.Str))
+	if r == nil {
+		names = p.bed.topo.keyNames()
+	} else {
+		for _, e := range r[0].Elems {
+			names = append(names, string(e.Str))
+		}
 	}
 	slices.Sort(names)
-	var qs [][]string
-	var asked []string
-	for i, k := range names {
-		if i%part == index%part {
-			qs = append(qs, []string{"ASKING"}, []string{"TYPE", k}, []string{"ASKING"}, []string{"PEXPIRETIME", k})
-			asked = append(asked, k)
+	asking, perKey := p.supported([]string{"ASKING"}), p.supported([]string{"TYPE"}, []string{"PEXPIRETIME"})
+	var queries, contents [][]string
+	for i := offset % step; i < len(names); i += step {
+		for _, q := range perKey {
+			queries = append(append(queries, asking...), []string{q[0], names[i]})
 		}
 	}
-	d, r, err = p.ask(qs)
-	if d != nil || err != nil || p.tainted {
+	if d, r, err = p.ask(ctx, queries); d != nil || err != nil || p.tainted {
 		return d, err
 	}
-	var content [][]string
-	for i, k := range asked {
-		if q := contentOf(string(r[4*i+1].Str), k); q != nil {
-			content = append(content, []string{"ASKING"}, q)
+	for i, q := range queries {
+		if q[0] != "TYPE" {
+			continue
+		}
+		if reads := p.supported(contentQueries(string(r[i].Str), q[1])...); reads != nil {
+			contents = append(append(contents, asking...), reads[0])
 		}
 	}
-	d, _, err = p.ask(content)
+	d, _, err = p.ask(ctx, contents)
 	return d, err
 }
 
-// contentOf reads all of a key.
-func contentOf(typ, key string) []string {
+// contentQueries returns the commands that read all of a key, best first.
+func contentQueries(typ, key string) [][]string {
 	switch typ {
 	case "string":
-		return []string{"GET", key}
+		return [][]string{{"GET", key}}
 	case "list":
-		return []string{"LRANGE", key, "0", "-1"}
+		return [][]string{{"LRANGE", key, "0", "-1"}}
 	case "hash":
-		return []string{"HGETALL", key}
+		return [][]string{{"HGETALL", key}}
 	case "set":
-		return []string{"SMEMBERS", key}
+		return [][]string{{"SMEMBERS", key}}
 	case "zset":
-		return []string{"ZRANGE", key, "0", "-1", "WITHSCORES"}
+		return [][]string{{"ZRANGE", key, "0", "-1", "WITHSCORES"}}
 	case "stream":
-		return []string{"XINFO", "STREAM", key, "FULL", "COUNT", "0"}
+		return [][]string{{"XINFO", "STREAM", key, "FULL", "COUNT", "0"}, {"XRANGE", key, "-", "+"}}
 	}
 	return nil
 }
 
-// ask puts questions to both sides on the harness's own connection and compares the answers. It returns the
-// oracle's. After ASKING the difference names the question with it.
-func (p *session) ask(qs [][]string) (*difference, []resp.Value, error) {
-	if len(qs) == 0 {
+// ask sends queries to both sides on the harness's own connection, compares the replies, and returns the oracle's.
+func (p *session) ask(ctx context.Context, queries [][]string) (*difference, []resp.Value, error) {
+	if len(queries) == 0 {
 		return nil, nil, nil
 	}
 	var b []byte
-	for _, q := range qs {
+	for _, q := range queries {
 		b = resp.AppendCommandStrings(b, q...)
 	}
-	var raw [2][]byte
 	for _, s := range p.bed.sides {
 		s.probe.Begin()
-		if err := s.probe.Write(b); err != nil && !peerClosed(err) {
-			return nil, nil, err
-		}
+		_ = s.probe.Write(b) // the read fails too
 	}
+	var raw [2][]byte
 	for i, s := range p.bed.sides {
-		var err error
-		raw[i], p.ends[i], err = s.probe.Frames(len(qs), nil, p.ends[i][:0])
-		if err != nil {
-			if alive := s.alive(); alive != nil {
-				return &difference{window: -1, fault: faultCrash, side: i, what: s.name + ": state question: " + failureReason(alive)}, nil, nil
-			}
-			return nil, nil, err
+		var errs [2]error
+		if raw[i], p.ends[i], errs[i] = s.probe.Frames(len(queries), nil, p.ends[i][:0]); errs[i] != nil {
+			p.bed.intact = false // the connection is out of step
+			d, err := p.bed.explain(ctx, p.stateDifference(queries, len(p.ends[i])), errs)
+			return d, nil, err
 		}
 	}
-	fold := [2]folder{p.bed.sides[oracleSide].fold, p.bed.sides[targetSide].fold}
-	var answers []resp.Value
-	from := [2]int{}
-	for i, q := range qs {
-		o, t := raw[oracleSide][from[oracleSide]:p.ends[oracleSide][i]], raw[targetSide][from[targetSide]:p.ends[targetSide][i]]
-		from = [2]int{p.ends[oracleSide][i], p.ends[targetSide][i]}
-		v, _, err := resp.Parse(o)
+	fold := p.bed.folders()
+	var replies []resp.Value
+	var from [2]int
+	for i, q := range queries {
+		var frames [2][]byte
+		for s := range frames {
+			frames[s], from[s] = raw[s][from[s]:p.ends[s][i]], p.ends[s][i]
+		}
+		v, _, err := resp.Parse(frames[oracleSide])
 		if err != nil {
 			return nil, nil, err
 		}
-		answers = append(answers, v)
-		if string(o) == string(t) {
+		if replies = append(replies, v); string(frames[oracleSide]) == string(frames[targetSide]) {
 			continue
 		}
-		argv := make([][]byte, len(q))
-		for j := range q {
-			argv[j] = []byte(q[j])
-		}
-		c := p.coverage.cat.lookup(argv)
-		if compareReplies(c, o, t, fold, nil) != outcomeDiffers {
+		d := p.stateDifference(queries, i)
+		if compareReplies(&p.coverage.cat.all[d.id], frames[oracleSide], frames[targetSide], fold, nil) != outcomeDiffers {
 			continue
 		}
-		d := &difference{window: -1, command: i, id: c.id, what: "state: " + c.name()}
-		for s, frame := range [2][]byte{o, t} {
-			w, _, err := resp.Parse(frame)
-			if err != nil {
-				return nil, nil, err
+		for s, frame := range frames {
+			d.answers[s] = "malformed reply"
+			if v, _, err := resp.Parse(frame); err == nil {
+				d.answers[s] = p.answer(d.id, v, fold[s])
 			}
-			d.answers[s] = p.answer(c.id, w, fold[s])
 		}
-		if i > 0 && q[0] != "CLUSTER" && qs[i-1][0] == "ASKING" {
-			d.after = append(d.after, op{conn: 2, argv: texts("ASKING")})
-		}
-		d.after = append(d.after, op{conn: 2, argv: argv})
 		d.harmless = q[0] == "CLUSTER" && q[1] != "COUNTKEYSINSLOT" || q[0] == "ROLE"
 		if p.pass == nil || !p.pass(d) {
 			return d, nil, nil
@@ -148,35 +150,42 @@ func (p *session) ask(qs [][]string) (*difference, []resp.Value, error) {
 			return nil, nil, nil
 		}
 	}
-	return nil, answers, nil
+	return nil, replies, nil
 }
 
-// invariants holds each side against what is true of any node, whatever the other says.
+// stateDifference returns a difference, without answers, in query i. It keeps an ASKING that comes before the query.
+func (p *session) stateDifference(queries [][]string, i int) *difference {
+	argv := texts(queries[i]...)
+	c := p.coverage.cat.lookup(argv)
+	d := &difference{window: -1, command: i, id: c.id, argv: argv, what: "state: " + c.name()}
+	if i > 0 && queries[i-1][0] == "ASKING" {
+		d.after = append(d.after, op{conn: 2, argv: texts("ASKING")})
+	}
+	d.after = append(d.after, op{conn: 2, argv: argv})
+	return d
+}
+
+// invariants checks what must be true of any node, whatever the other side says.
 func (p *session) invariants(ctx context.Context) (*difference, error) {
 	for i, s := range p.bed.sides {
-		err := s.invariants()
-		if broken, ok := errors.AsType[*client.Broken](err); ok {
+		var errs [2]error
+		errs[i] = s.invariants()
+		if broken, ok := errors.AsType[*client.Broken](errs[i]); ok {
 			return &difference{window: -1, fault: faultInvariant, side: i, what: s.name + ": " + broken.What}, nil
 		}
-		if err != nil {
-			if alive := s.alive(); alive != nil {
-				return &difference{window: -1, fault: faultCrash, side: i, what: s.name + ": invariants: " + failureReason(alive)}, nil
-			}
-			return nil, err
-		}
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
+		if errs[i] != nil {
+			return p.bed.explain(ctx, &difference{window: -1, id: noCommand, what: "invariants"}, errs)
 		}
 	}
 	return nil, nil
 }
 
-// invariants holds the side's node against itself, and sees whether it serves a new client.
+// invariants checks that the node is consistent, and that it serves a new client.
 func (s *side) invariants() error {
-	if _, err := s.probe.Invariants(); err != nil {
+	if _, _, err := s.probe.Check(s.missing); err != nil {
 		return err
 	}
-	c, err := dial(s.node.Addr())
+	c, err := s.dial()
 	if err != nil {
 		return err
 	}

@@ -2,24 +2,65 @@ package commands
 
 import (
 	"context"
-	"fmt"
-	"strconv"
-	"strings"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// testbed is the two sides with the puppets, which both share: so ports and ids of the others are equal on both.
+// layout is the way in which the cluster around the node under test is made. The first one that the target allows is used.
+type layout uint8
+
+const (
+	layoutPuppets   layout = iota // two puppets own the other slots; it needs Redis's bus and CLUSTER commands
+	layoutOpenSlots               // two real nodes own them, and some slots are migrating or importing
+	layoutPeers                   // the same without open slots
+	layoutSingle                  // the node owns every slot
+)
+
+// testbed is the two sides and their clusters.
 type testbed struct {
-	sides   [2]*side // oracle, target
-	pups    []*puppet.Puppet
-	current *topology // what stands, if nothing has changed its table since
+	sides  [2]*side
+	layout layout
+	// server and hook are what the feature probe found out about the target, and the user's topology hook.
+	server feature.Server
+	hook   string
+	// support is complete once the target has been probed.
+	support *support
+	// puppets are shared by both sides, so that their ports and ids are equal in replies.
+	puppets []*puppet.Puppet
+	// topo is the topology that was built last. intact is set while no command can have changed its slot table.
+	topo   *topology
+	intact bool
+	// restarts counts the failures after which a side had to be started again.
+	restarts uint64
 }
 
 const (
 	oracleSide = iota
 	targetSide
 )
+
+func newTestbed(opts Options) *testbed {
+	bed := &testbed{support: newSupport(), sides: [2]*side{
+		{name: "oracle", index: oracleSide, driver: opts.Oracle},
+		{name: "target", index: targetSide, driver: opts.Target},
+	}}
+	if p := opts.Probed; p != nil {
+		bed.server, bed.hook, bed.sides[targetSide].missing = p.Server, p.Hook, p.Missing
+	}
+	return bed
+}
+
+// bind ties all connections to ctx from now on.
+func (bed *testbed) bind(ctx context.Context) {
+	for _, s := range bed.sides {
+		s.disconnect()
+		s.ctx = ctx
+		s.stalled.Store(false)
+	}
+}
 
 func (bed *testbed) close() {
 	bed.closePuppets()
@@ -28,179 +69,58 @@ func (bed *testbed) close() {
 	}
 }
 
-// closePuppets sends the puppets home.
-func (bed *testbed) closePuppets() {
-	for _, p := range bed.pups {
-		_ = p.Close() // nothing of it is wanted any more
+// ended returns how a node has exited, or nil if none has.
+func (bed *testbed) ended() error {
+	for _, s := range bed.sides {
+		if err := s.ended(); err != nil {
+			return err
+		}
 	}
-	bed.pups = nil
+	return nil
 }
 
-// build makes the topology from whatever the last episode left. It is that of topology.steps. Epochs outlive an
-// episode; where those of the sides have parted, for one side was started again, both are.
+// can reports whether both drivers have the capabilities.
+func (bed *testbed) can(caps oracle.Capabilities) bool {
+	return bed.sides[oracleSide].driver.Capabilities().Has(caps) && bed.sides[targetSide].driver.Capabilities().Has(caps)
+}
+
+// layouts returns the layouts that the target's features allow, best first.
+func (bed *testbed) layouts() (out []layout) {
+	const puppetsNeed = feature.Bus | feature.Admin | feature.NodesConf | feature.RedisConf | feature.Config
+	if bed.server.Lacks&puppetsNeed == 0 {
+		out = append(out, layoutPuppets)
+	}
+	canBuild := bed.hook != "" || !bed.server.Lacks.Has(feature.Admin)
+	limited := slices.ContainsFunc(bed.sides[:], func(s *side) bool { _, ok := s.driver.(oracle.Limited); return ok })
+	if canBuild && !limited && bed.can(oracle.CapMany) {
+		out = append(out, layoutOpenSlots, layoutPeers)
+	}
+	if canBuild || bed.server.StartsFull {
+		out = append(out, layoutSingle)
+	}
+	return out
+}
+
+// build gives both sides a topology and no data, whatever the last episode has left.
 func (bed *testbed) build(ctx context.Context, t *topology) error {
-	if err := bed.setUp(ctx, t); err != nil || bed.sameEpochs() {
+	bed.topo, bed.intact = t, false
+	build := bed.buildWithPeers
+	if bed.layout == layoutPuppets {
+		build = bed.buildWithPuppets
+	}
+	if err := build(ctx, t); err != nil {
 		return err
 	}
-	for _, s := range bed.sides {
-		s.stop()
-	}
-	return bed.setUp(ctx, t)
+	return bed.configure(t)
 }
 
-func (bed *testbed) sameEpochs() bool {
-	var epochs [2]string
-	for i, s := range bed.sides {
-		v, err := s.probe.Do("CLUSTER", "INFO")
-		if err != nil {
-			return false
-		}
-		for line := range strings.Lines(string(v.Str)) {
-			if strings.Contains(line, "_epoch:") {
-				epochs[i] += line
-			}
-		}
+// reuse is build for a short list of commands. If the topology is still intact, it only drops data and connections.
+func (bed *testbed) reuse(ctx context.Context, t *topology, ops []op) (err error) {
+	if bed.intact && bed.topo.sameCluster(t) && bed.sides[oracleSide].flush() && bed.sides[targetSide].flush() {
+		bed.topo, err = t, bed.configure(t)
+	} else {
+		err = bed.build(ctx, t)
 	}
-	return epochs[oracleSide] == epochs[targetSide]
-}
-
-// setUp is build, whatever the epochs.
-func (bed *testbed) setUp(ctx context.Context, t *topology) error {
-	bed.closePuppets()
-	bed.current = nil
-	for _, s := range bed.sides {
-		if _, err := s.start(ctx); err != nil {
-			return err
-		}
-		if err := s.reset(t); err != nil {
-			return err
-		}
-	}
-	for i, name := range t.peers() {
-		p, err := bed.puppet(name, "role=master", "slots="+t.slotsOf(name).String(), "currentEpoch=2", fmt.Sprintf("configEpoch=%d", i+1), "auto=pong")
-		if err != nil {
-			return err
-		}
-		bed.pups = append(bed.pups, p)
-	}
-	for _, s := range bed.sides {
-		for _, p := range bed.pups {
-			port, cport := strconv.Itoa(int(p.Addr().Port())), strconv.Itoa(int(p.BusAddr().Port()))
-			if v, err := s.probe.Do("CLUSTER", "MEET", "127.0.0.1", port, cport); err != nil || v.IsError() {
-				return fmt.Errorf("%s: CLUSTER MEET: %s %w", s.name, v.Str, orNil(err))
-			}
-		}
-	}
-	for _, s := range bed.sides {
-		if err := bed.meetPuppets(ctx, s, t); err != nil {
-			return err
-		}
-	}
-	for _, p := range bed.pups {
-		if err := p.Set("slots=" + t.claimedBy(p.Name()).String()); err != nil {
-			return err
-		}
-	}
-	for _, s := range bed.sides {
-		if err := bed.finishSetUp(ctx, s, t); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// puppet makes one whose ports are not those of a side, which may be in a network of its own: where a reply shows a port it must be
-// plain whose that is.
-func (bed *testbed) puppet(name string, words ...string) (*puppet.Puppet, error) {
-	for {
-		p, err := puppet.New(puppet.Config{Name: name, Seed: nodeSeed, Words: words})
-		if err != nil {
-			return nil, err
-		}
-		taken := false
-		for _, s := range bed.sides {
-			for _, port := range []uint16{p.Addr().Port(), p.BusAddr().Port()} {
-				taken = taken || port == s.node.Addr().Port() || port == s.node.BusAddr().Port()
-			}
-		}
-		if !taken {
-			return p, nil
-		}
-		defer p.Close() // once another has other ports
-	}
-}
-
-// reuse makes the topology once more for ops to be played. Where ops before it left the slot table alone, so
-// that the topology still stands, only data and connections have to go.
-func (bed *testbed) reuse(ctx context.Context, t *topology, ops []op) error {
-	intact := bed.current == t
-	for _, s := range bed.sides {
-		intact = intact && s.node != nil && s.probe != nil
-	}
-	if intact {
-		for _, s := range bed.sides {
-			intact = intact && s.flush() == nil
-		}
-	}
-	if !intact {
-		if err := bed.build(ctx, t); err != nil {
-			return err
-		}
-	}
-	bed.current = t
-	for _, o := range ops {
-		if o.changesTable() {
-			bed.current = nil
-		}
-	}
-	return nil
-}
-
-// orNil lets a format name an error that may be nil.
-func orNil(err error) error {
-	if err == nil {
-		return fmt.Errorf("refused")
-	}
+	bed.intact = err == nil && !slices.ContainsFunc(ops, func(o op) bool { return o.changesTable() })
 	return err
-}
-
-// meetPuppets waits until the puppets are known and lets them claim their slots.
-func (bed *testbed) meetPuppets(ctx context.Context, s *side, t *topology) error {
-	for _, p := range bed.pups {
-		id := p.ID()
-		if err := s.await(ctx, "the handshake", func(a string) bool { return strings.HasPrefix(a, "integer") }, "CLUSTER", "COUNT-FAILURE-REPORTS", id.String()); err != nil {
-			return err
-		}
-		if err := p.Dial(ctx, s.node.BusAddr(), s.name); err != nil {
-			return err
-		}
-		ping, err := p.Build([]string{"PING"}, nil)
-		if err != nil {
-			return err
-		}
-		if err := p.Send(ctx, s.name, ping); err != nil {
-			return err
-		}
-	}
-	want := fmt.Sprintf("cluster_slots_assigned:%d\r\n", t.covered())
-	return s.await(ctx, want, func(a string) bool { return strings.Contains(a, want) }, "CLUSTER", "INFO")
-}
-
-// finishSetUp does the node's own part.
-func (bed *testbed) finishSetUp(ctx context.Context, s *side, t *topology) error {
-	pID := nodeID("p")
-	for _, c := range t.commands() {
-		for i := range c {
-			if c[i] == "$p.id" {
-				c[i] = pID
-			}
-		}
-		if v, err := s.probe.Do(c...); err != nil || v.IsError() {
-			return fmt.Errorf("%s: %s: %s %w", s.name, strings.Join(c, " "), v.Str, orNil(err))
-		}
-	}
-	// A node that has just started and that is down counts its masters late.
-	want := fmt.Sprintf("cluster_state:%s\r\ncluster_slots_assigned:%d\r\n", t.state(), t.covered())
-	size := fmt.Sprintf("cluster_size:%d\r\n", t.size())
-	return s.await(ctx, want+size, func(a string) bool { return strings.Contains(a, want) && strings.Contains(a, size) }, "CLUSTER", "INFO")
 }

@@ -23,6 +23,19 @@ func expiresSoon(argv [][]byte) bool {
 	return false
 }
 
+// expiredAlready reports whether a command may store a key that has expired already. Active expiry deletes such a key at a random time.
+func expiredAlready(argv [][]byte) bool {
+	const year2050 = 2_524_608_000
+	for i := 2; i+1 < len(argv); i++ {
+		if seconds := isOption(argv[i], "EXAT"); seconds || isOption(argv[i], "PXAT") {
+			if n, err := strconv.ParseInt(string(argv[i+1]), 10, 64); err == nil && n > 0 && (n < year2050 || !seconds && n < 1000*year2050) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // comparesTTLs reports whether a command sets a span from now where an earlier one is less, or more: two equal spans may be of one
 // millisecond on one side only.
 func comparesTTLs(c *command, argv [][]byte) bool {

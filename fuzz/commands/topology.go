@@ -1,11 +1,12 @@
 package commands
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -39,6 +40,11 @@ type topology struct {
 	migrating     []uint16
 	importing     []uint16
 	groups        [places][]group
+	layout        layout
+	// config holds the directives that the episode has drawn.
+	config [][2]string
+	// base is the topology of which this one is a copy with another config. It is nil for an original.
+	base *topology
 }
 
 // group is the keys of one slot.
@@ -58,10 +64,14 @@ var optionWords = []string{
 	"", "{}", "{}a", "{a", "a}", "}a{", "{}{a}", "{{a}}", "{a}{b}", "a{}b", "{\x00}", "\r\n", "{a}\xff", "*", "(1", "[a",
 }
 
-func newTopology(r *rand.Rand) *topology {
+// newTopology draws a topology. Without puppets only the keys and the open slots vary, so that no slot ever changes its owner.
+func newTopology(r *rand.Rand, l layout) *topology {
 	t := &topology{fullCoverage: r.IntN(12) == 0, readsWhenDown: r.IntN(2) == 0, replica: r.IntN(8) == 0}
 	// Three cuts, far enough from each other for every place to find its slots.
 	cut := [3]int{3000 + r.IntN(2500), 8000 + r.IntN(2500), 13500 + r.IntN(1500)}
+	if l != layoutPuppets {
+		t, cut = &topology{layout: l, fullCoverage: true}, [3]int{5460, 10922, 15000}
+	}
 	t.mine.AddRange(0, uint16(cut[0]))
 	t.ofP.AddRange(uint16(cut[0]+1), uint16(cut[1]))
 	t.ofQ.AddRange(uint16(cut[1]+1), uint16(cut[2]))
@@ -83,7 +93,41 @@ func newTopology(r *rand.Rand) *topology {
 		t.mine = slot.Set{}
 		t.migrating, t.importing = nil, nil
 	}
+	if l != layoutPuppets {
+		t.ofQ.AddRange(uint16(cut[2]), slot.Count-1)
+	}
+	if l >= layoutPeers {
+		t.migrating, t.importing = nil, nil
+	}
+	if l == layoutSingle {
+		t.alone, t.mine, t.ofP, t.ofQ = true, slot.Full(), slot.Set{}, slot.Set{}
+	}
 	return t
+}
+
+// withConfig returns a copy of the topology with other directives.
+func (t *topology) withConfig(config [][2]string) *topology {
+	out := *t
+	out.config, out.base = config, cmp.Or(t.base, t)
+	return &out
+}
+
+// sameCluster reports whether two topologies differ in their config at most.
+func (t *topology) sameCluster(other *topology) bool {
+	return cmp.Or(t.base, t) == cmp.Or(other.base, other)
+}
+
+// keyNames returns every key that streams use on purpose.
+func (t *topology) keyNames() (names []string) {
+	for _, groups := range t.groups {
+		for i := range groups {
+			for _, key := range slices.Concat(groups[i].keys[:]...) {
+				names = append(names, string(key))
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // ownsAll is a topology in which a difference is easier to read, and faster to play, if it shows there: the node owns every
@@ -93,10 +137,6 @@ func ownsAll() *topology {
 	t.mine.AddRange(0, slot.Count-1)
 	return t
 }
-
-// bare is a node without slots that knows nobody. It is for cases only: a live node would be in a minority, and be down for seconds
-// behind that.
-func bare() *topology { return &topology{alone: true, fullCoverage: true} }
 
 // peers are the names of the puppets.
 func (t *topology) peers() []string {
@@ -236,16 +276,16 @@ func (t *topology) claimedBy(puppet string) *slot.Set {
 }
 
 // commands are the node's own part of the set-up, after the puppets' claims. $p.id stands for p's id.
-func (t *topology) commands() [][]string {
+func (t *topology) commands(pID string) [][]string {
 	var out [][]string
 	if t.replica {
-		return [][]string{{"CLUSTER", "REPLICATE", "$p.id"}}
+		return [][]string{{"CLUSTER", "REPLICATE", pID}}
 	}
 	for _, s := range t.migrating {
-		out = append(out, []string{"CLUSTER", "SETSLOT", strconv.Itoa(int(s)), "MIGRATING", "$p.id"})
+		out = append(out, []string{"CLUSTER", "SETSLOT", strconv.Itoa(int(s)), "MIGRATING", pID})
 	}
 	for _, s := range t.importing {
-		out = append(out, []string{"CLUSTER", "SETSLOT", strconv.Itoa(int(s)), "IMPORTING", "$p.id"})
+		out = append(out, []string{"CLUSTER", "SETSLOT", strconv.Itoa(int(s)), "IMPORTING", pID})
 	}
 	return out
 }
@@ -283,66 +323,7 @@ func (t *topology) state() string {
 	return "ok"
 }
 
-// steps is the set-up as the first section of a case.
-func (t *topology) steps() []scenario.Step {
-	var out []scenario.Step
-	add := func(expect []string, input []string, actor string, words ...string) {
-		s := scenario.Step{Actor: actor, Input: input, Expect: expect}
-		for _, w := range words {
-			s.Words = append(s.Words, refWord(w))
-		}
-		out = append(out, s)
-	}
-	node := []string{nodeName}
-	if !t.alone { // whose directives are the defaults
-		for _, d := range t.directives() {
-			node = append(node, d[0]+"="+d[1])
-		}
-	}
-	add([]string{"ok"}, nil, "node", node...)
-	add([]string{"+OK"}, nil, nodeName, noActiveExpiry...)
-	out[len(out)-1].Conds = []scenario.Cond{{Name: "debug"}}
-	if mine := t.addMine(); mine != nil {
-		add([]string{"+OK"}, nil, nodeName, mine...)
-	}
-	if t.alone {
-		add([]string{"cluster_state:" + t.state()}, []string{"CLUSTER INFO | cluster_state"}, "wait", nodeName, "within=10s")
-		return out
-	}
-	for i, p := range puppetNames {
-		add([]string{"ok"}, nil, "puppet", p, "role=master", "slots="+t.slotsOf(p).String(), "currentEpoch=2",
-			fmt.Sprintf("configEpoch=%d", i+1), "auto=pong")
-	}
-	for _, p := range puppetNames {
-		add([]string{"+OK"}, nil, nodeName, "CLUSTER", "MEET", "$"+p+".ip", "$"+p+".port", "$"+p+".cport")
-	}
-	for _, p := range puppetNames {
-		add([]string{":0"}, []string{"CLUSTER COUNT-FAILURE-REPORTS $" + p + ".id"}, "wait", nodeName, "within=10s")
-	}
-	for _, p := range puppetNames {
-		add([]string{"ok"}, nil, p, "dial", nodeName)
-		add([]string{"ok"}, nil, p, "send", "PING")
-	}
-	add([]string{fmt.Sprintf("cluster_slots_assigned:%d", t.covered())}, []string{"CLUSTER INFO | cluster_slots_assigned"}, "wait", nodeName, "within=10s")
-	for _, p := range puppetNames {
-		add([]string{"ok"}, nil, p, "set", "slots="+t.claimedBy(p).String())
-	}
-	for _, c := range t.commands() {
-		add([]string{"+OK"}, nil, nodeName, c...)
-	}
-	add([]string{"cluster_state:" + t.state(), fmt.Sprintf("cluster_slots_assigned:%d", t.covered())}, []string{"CLUSTER INFO | cluster_state cluster_slots_assigned"}, "wait", nodeName, "within=10s")
-	add([]string{"+OK"}, nil, nodeName, "CONFIG", "SET", "cluster-node-timeout", settledTimeout)
-	return out
-}
-
-// refWord makes a word of text that is wholly literal, or wholly a reference such as $p.id.
-func refWord(s string) scenario.Word {
-	for _, n := range append(puppetNames[:], nodeName) {
-		for _, f := range []string{"id", "ip", "port", "cport", "addr"} {
-			if s == "$"+n+"."+f {
-				return scenario.Word{Parts: []scenario.Part{{Ref: scenario.Ref{Name: n, Field: f}}}}
-			}
-		}
-	}
-	return scenario.Lit(s)
+// puppetFields returns the fields with which the i-th puppet starts.
+func (t *topology) puppetFields(i int) []string {
+	return []string{"role=master", "slots=" + t.slotsOf(puppetNames[i]).String(), "currentEpoch=2", fmt.Sprintf("configEpoch=%d", i+1), "auto=pong"}
 }

@@ -16,7 +16,7 @@ func (bed *testbed) keepAwake() (end func()) {
 	var wg sync.WaitGroup
 	for _, s := range bed.sides {
 		if s.waker == nil {
-			c, err := dial(s.node.Addr())
+			c, err := s.dial()
 			if err != nil {
 				continue // reading says what that means
 			}

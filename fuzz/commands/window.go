@@ -12,9 +12,13 @@ import (
 const (
 	connPubSub = 3 // the only one that subscribes
 	connBlock  = 4 // the only one that blocks for longer than a moment
-	conns      = 5
+	connEvents = 5 // receives keyspace notifications, if they are on
+	conns      = 6
 	general    = 3 // connections 0, 1 and 2 do everything else
 )
+
+// subscribes reports whether a connection receives messages, so that its windows have modeMark.
+func subscribes(conn int) bool { return conn == connPubSub || conn == connEvents }
 
 // mode says how a window is read back.
 type mode uint8
@@ -29,6 +33,9 @@ const (
 // window is a run of commands on one connection. The next begins when every reply of this one is read,
 // so that commands of different connections have one order.
 type window struct {
+	// target says which commands to leave out. If it is nil, none are.
+	target *support
+
 	conn        int
 	mode        mode
 	buf         []byte   // the commands as they are sent
@@ -49,6 +56,9 @@ func (w *window) reset(conn int, m mode) {
 
 // add adds a command, unless a server could leave loopback for it. Scripts are looked at where they come from.
 func (w *window) add(id uint16, argv ...[]byte) {
+	if w.target != nil && w.target.omits(id, argv) {
+		return
+	}
 	if loopback.MayDial(argv[0]) && !staysLocal(argv) {
 		w.nonLoopback++
 		return

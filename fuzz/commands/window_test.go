@@ -12,7 +12,7 @@ import (
 func TestStreamsStayOnLoopback(t *testing.T) {
 	dialling := 0
 	for seed := range uint64(40) {
-		topo := newTopology(rand.New(rand.NewPCG(seed, 1)))
+		topo := newTopology(rand.New(rand.NewPCG(seed, 1)), layoutPuppets)
 		g := newGenerator(seed, topo, texts(nodeID(nodeName)), nil, DefaultWindow)
 		for range 20 {
 			w := &window{}

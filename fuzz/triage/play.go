@@ -74,7 +74,8 @@ func prepare(c Candidate, source string) (*scenario.Case, error) {
 		out.Comments = []string{"A finding."}
 	}
 	for _, st := range out.Steps() {
-		if !st.Conditional() {
+		// The runner follows the topology by the steps that succeed. Without their answers it could not build one in another way.
+		if succeeds := len(st.Expect) == 1 && (st.Expect[0] == "ok" || st.Expect[0] == "+OK"); !st.Conditional() && !succeeds {
 			st.Expect = nil
 		}
 	}

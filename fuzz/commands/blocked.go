@@ -1,0 +1,66 @@
+package commands
+
+import (
+	"context"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// await reads the reply to a command that may have blocked. A client that is still blocked, although everything sent since has been
+// executed, is disconnected.
+func (p *session) await(ctx context.Context, w *window) (*difference, error) {
+	waits, errs := p.settle()
+	switch {
+	case errs != [2]error{}:
+		return p.explainErrors(ctx, w, 0, errs)
+	case waits == [2]bool{}:
+		return p.compare(ctx, w, 0, 1, nil)
+	}
+	d := &difference{window: len(p.sent) - 1, id: p.idOf(w, 0), what: p.nameOf(w, 0)}
+	for i, s := range p.bed.sides {
+		d.answers[i] = "waits"
+		if !waits[i] {
+			var v resp.Value
+			if v, errs[i] = s.conns[connBlock].Read(replyTimeout); errs[i] != nil {
+				return p.explainErrors(ctx, w, 0, errs)
+			}
+			d.answers[i] = p.answer(d.id, v, s.fold)
+		}
+		s.conns[connBlock].Close()
+		s.conns[connBlock] = nil
+	}
+	if waits[oracleSide] == waits[targetSide] {
+		return nil, nil
+	}
+	return d, nil
+}
+
+// settle waits until each side has either answered the command on connBlock or blocked its client.
+func (p *session) settle() (blocked [2]bool, errs [2]error) {
+	for i, s := range p.bed.sides {
+		blocked[i], errs[i] = s.settle()
+	}
+	return blocked, errs
+}
+
+func (s *side) settle() (blocked bool, err error) {
+	c := s.conns[connBlock]
+	for deadline := time.Now().Add(replyTimeout); !c.Waiting() && !c.Closed(); {
+		v, err := s.probe.Do("INFO", "clients")
+		if err != nil {
+			return false, err
+		}
+		if !strings.Contains(string(v.Str), "blocked_clients:0\r") {
+			blocked = !c.Waiting()
+			break
+		}
+		if time.Now().After(deadline) {
+			return false, os.ErrDeadlineExceeded
+		}
+	}
+	_ = c.Wait(replyTimeout) // if this fails, the read does too
+	return blocked, nil
+}

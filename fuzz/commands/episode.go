@@ -1,0 +1,143 @@
+package commands
+
+import (
+	"context"
+	"crypto/sha256"
+	"math/rand/v2"
+)
+
+// episode is the stream of one seed.
+type episode struct {
+	e    *Engine
+	seed uint64
+	topo *topology
+	gen  *generator
+	p    *session
+	// sum is the digest of the stream. It is zero if the stream ended early.
+	sum [sha256.Size]byte
+	// causes holds the causes of the differences after which the stream continued.
+	causes map[string]bool
+	// unseen holds the first difference of each of those causes that no earlier episode had.
+	unseen []*difference
+}
+
+const (
+	// maxUnseen limits the new causes of one episode, because each is shrunk before the next episode begins.
+	maxUnseen = 32
+	// keysEvery is the number of windows between two comparisons of the keys.
+	keysEvery = 16
+)
+
+// newEpisode prepares the stream of a seed. It sends nothing.
+func (e *Engine) newEpisode(seed uint64) *episode {
+	ep := &episode{e: e, seed: seed, topo: newTopology(rand.New(rand.NewPCG(seed, 1)), e.bed.layout), causes: map[string]bool{}}
+	ep.topo.config = drawConfig(seed, e.bed.support.directives)
+	ep.gen = newGenerator(seed, ep.topo, nodeIDs(), e.target, e.opts.Window)
+	ep.gen.snippets = e.snippets
+	ep.gen.only(e.opts.Only)
+	ep.p = &session{bed: e.bed, coverage: newCoverage(), gen: ep.gen, lockstep: e.opts.Lockstep, pass: ep.pass}
+	return ep
+}
+
+// pass records a difference and lets the stream continue if both sides still hold the same data. Whether the cause is new must not
+// matter for that, because a stream must not depend on earlier episodes.
+func (ep *episode) pass(d *difference) bool {
+	if !d.harmless {
+		return false
+	}
+	if cause := d.cause(); !ep.causes[cause] {
+		ep.causes[cause] = true
+		if ep.e.known[cause] == nil && !ep.e.accepted(d) && len(ep.unseen) < maxUnseen {
+			d.sent = len(ep.p.sent)
+			ep.unseen = append(ep.unseen, d)
+		}
+	}
+	return true
+}
+
+// window returns the buffer for the n-th window of an episode.
+func (e *Engine) window(n int) *window {
+	for len(e.windows) <= n {
+		e.windows = append(e.windows, &window{})
+	}
+	return e.windows[n]
+}
+
+// run sends the stream and returns the difference that ended it, if any. The next window is generated while the servers work.
+func (ep *episode) run(ctx context.Context) (*difference, error) {
+	sum := sha256.New()
+	for _, d := range ep.topo.config {
+		sum.Write([]byte(d[0] + " " + d[1] + "\n"))
+	}
+	w := ep.e.window(0)
+	ep.gen.next(w)
+	for n := 1; ep.p.pairs < uint64(ep.e.opts.Commands); n++ {
+		ep.p.send(w)
+		sum.Write(w.buf)
+		w = ep.e.window(n)
+		ep.gen.next(w)
+		d, err := ep.p.receive(ctx)
+		if d == nil && err == nil && !ep.p.tainted {
+			d, err = ep.afterWindow(ctx, n)
+		}
+		ep.e.underway.Store(ep.p.compared())
+		ep.passReports()
+		if d != nil || err != nil || ep.p.tainted {
+			return d, err
+		}
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+	}
+	sum.Sum(ep.sum[:0])
+	defer ep.passReports()
+	return ep.final(ctx)
+}
+
+// passReports records the crash reports of servers that keep running.
+func (ep *episode) passReports() {
+	for _, d := range ep.e.bed.loggedReports() {
+		ep.pass(d)
+	}
+}
+
+// afterWindow compares the state after the n-th window.
+func (ep *episode) afterWindow(ctx context.Context, n int) (*difference, error) {
+	if w := ep.p.sent[len(ep.p.sent)-1]; ep.e.opts.Lockstep && w.len() < 8 {
+		return nil, nil
+	}
+	d, err := ep.p.counts(ctx)
+	if d == nil && err == nil && n%keysEvery == 0 {
+		d, err = ep.p.keys(ctx, 4, n/keysEvery)
+	}
+	if d == nil && err == nil && n%(4*keysEvery) == 0 {
+		d, err = ep.p.invariants(ctx)
+	}
+	return d, err
+}
+
+// final compares the complete state.
+func (ep *episode) final(ctx context.Context) (*difference, error) {
+	d, err := ep.p.keys(ctx, 1, 0)
+	if d == nil && err == nil {
+		d, _, err = ep.p.ask(ctx, ep.p.supported(views...))
+	}
+	if d == nil && err == nil {
+		d, err = ep.p.invariants(ctx)
+	}
+	return d, err
+}
+
+// ops returns the stream up to a difference, and the queries that show it. After a crash it includes the entire last window: a server
+// writes many replies at once, so it may have executed a command that it has not answered.
+func (ep *episode) ops(d *difference) []op {
+	var out []op
+	for i, w := range ep.p.sent[:d.sent] {
+		ops := w.ops()
+		if i == d.window && w.mode == modeCount && d.fault == faultDiffers && d.command >= 0 && d.command < len(ops) {
+			ops = ops[:d.command+1]
+		}
+		out = append(out, ops...)
+	}
+	return append(out, d.after...)
+}

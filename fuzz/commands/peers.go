@@ -1,0 +1,142 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/feature"
+	cluster "github.com/slotdiff/slotdiff/internal/topology"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// buildWithPeers builds a topology without puppets. No slot ever changes its owner in these layouts, so a cluster serves many episodes.
+func (bed *testbed) buildWithPeers(ctx context.Context, t *topology) error {
+	for _, s := range bed.sides {
+		if s.node != nil && (s.reconnect() != nil || !s.flush()) {
+			if s.failure(ctx, "FLUSHALL") != nil {
+				return fmt.Errorf("%s: no reply to FLUSHALL", s.name)
+			}
+			s.stop() // a server without FLUSHALL is emptied by a restart
+		}
+		if s.node == nil {
+			if err := bed.startCluster(ctx, s, t); err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
+			}
+		} else if bed.layout != layoutOpenSlots {
+			continue
+		}
+		if err := s.applyTopology(ctx, t); err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+	}
+	serves := func(v resp.Value) bool { return !strings.HasPrefix(string(v.Str), "CLUSTERDOWN") }
+	for _, s := range bed.sides {
+		if err := s.await(ctx, "the cluster to be up", serves, "GET", t.groups[placeOwned][0].tag); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// startCluster starts the node and its peers, and chooses how they get their topology.
+func (bed *testbed) startCluster(ctx context.Context, s *side, t *topology) error {
+	var server feature.Server
+	if s.index == targetSide {
+		server = bed.server
+	}
+	spec := oracle.NodeSpec{}
+	const timeout = "cluster-node-timeout"
+	if s.driver.Capabilities().Has(oracle.CapConf) && !server.Lacks.Has(feature.RedisConf) && !slices.Contains(server.Refused, timeout) {
+		spec.Directives = [][2]string{{timeout, settledTimeout}}
+	}
+	s.fold = folder{}
+	for _, spec.Name = range append([]string{nodeName}, t.peers()...) {
+		n, err := s.driver.Start(ctx, spec)
+		if err != nil {
+			return err
+		}
+		if s.node == nil {
+			s.node = n
+		} else {
+			s.peers = append(s.peers, n)
+		}
+		id, err := s.idOf(ctx, n)
+		if err != nil {
+			return err
+		}
+		s.nameNode(spec.Name, id, n)
+	}
+	switch {
+	case s.index == targetSide && bed.hook != "":
+		s.builder = &cluster.Hook{Command: bed.hook}
+	case !server.Lacks.Has(feature.Admin):
+		s.builder = cluster.Commands{}
+	}
+	return s.reconnect()
+}
+
+// idOf asks a node for its id. A node that does not say gets one from the topology hook.
+func (s *side) idOf(ctx context.Context, n oracle.Node) (string, error) {
+	c, err := client.Dial(ctx, n.Addr(), replyTimeout)
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	switch {
+	case s.missing&client.NoClusterMyID == 0:
+		return c.Text("CLUSTER", "MYID")
+	case s.missing&client.NoClusterNodes == 0:
+		if text, err := c.Text("CLUSTER", "NODES"); err == nil {
+			if self, err := client.ReadNodes(text); err == nil {
+				return self.ID, nil
+			}
+		}
+	}
+	return nodeID(n.Name()), nil
+}
+
+// applyTopology gives the running nodes their slots and opens those of the node under test.
+func (s *side) applyTopology(ctx context.Context, t *topology) error {
+	if s.builder == nil {
+		return nil // the server owns every slot from its start
+	}
+	var members cluster.Topology
+	for i, n := range append([]oracle.Node{s.node}, s.peers...) {
+		m := cluster.Node{Name: nodeName, Slots: t.mine, Epoch: uint64(i + 1), Addr: n.Addr(), Bus: n.BusAddr()}
+		if i == 0 {
+			m.Migrating, m.Importing = openTo("p", t.migrating), openTo("p", t.importing)
+		} else {
+			m.Name = puppetNames[i-1]
+			m.Slots = *t.slotsOf(m.Name)
+		}
+		m.ID = s.fold.word("$" + m.Name + ".id")
+		members = append(members, m)
+	}
+	done, builder := make(chan error, 1), s.builder
+	go func() { done <- builder.Build(ctx, members) }() // it does not watch ctx while it waits for a reply
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func openTo(peer string, slots []uint16) map[uint16]string {
+	open := map[uint16]string{}
+	for _, s := range slots {
+		open[s] = peer
+	}
+	return open
+}
+
+// declined reports whether a build failed because the target cannot have the topology, so that a simpler layout may work.
+func declined(err error) bool {
+	e, ok := errors.AsType[*cluster.Error](err)
+	return errors.Is(err, errRefused) || ok && (strings.HasSuffix(e.Cause, "is refused") || strings.Contains(e.Cause, "hook declines"))
+}
