@@ -35,6 +35,7 @@ func replayCommand() *cobra.Command {
   DIR NAME      a run or campaign, and a case or finding in it
   log.jsonl:N   line N of a run's log
   [DIR] LINE    a line of log.jsonl, or - for standard input
+  SCHEDULE      a .schedule file, or a DIR [NAME] with one
   INPUT         bus bytes from libFuzzer, AFL++, cargo-fuzz or go test -fuzz
 
 Directories may have been moved or downloaded. A directory or a line also supplies the
@@ -56,6 +57,11 @@ run.`,
 			return names, cobra.ShellCompDirectiveDefault
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if file, err := findSchedule(args); err != nil {
+				return err
+			} else if file != "" {
+				return (&scheduleFuzz{replay: file, faultFromFile: true, baseline: opt.baseline}).run(cmd)
+			}
 			if done, err := replayCluster(cmd, args); done {
 				return err
 			}

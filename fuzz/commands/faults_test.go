@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/process"
@@ -40,6 +41,7 @@ const (
 
 // Every planted fault is found and reduced.
 func TestFaultsAreFound(t *testing.T) {
+	longtest.Skip(t)
 	redis := oracletest.Redis(t)
 	wanted := faultNames[:quickFaults]
 	switch env := os.Getenv(faultsEnv); env {

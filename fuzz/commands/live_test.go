@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -9,25 +10,59 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// Real Redis against itself: whatever is found is the fuzzer's own fault.
-func TestOracleAgreesWithItself(t *testing.T) {
-	d := oracletest.Redis(t)
-	e := New(Options{Oracle: d, Target: d, Commands: 8000, ShrinkBudget: -1, Progress: func(s string) { t.Log(s) }})
-	defer e.Close()
-	for seed := range uint64(6) {
-		bed, found, err := e.Episode(context.Background(), seed)
-		if err != nil {
-			t.Fatal(err)
+// episodes runs some seeds, which must not fail, and returns their candidates.
+func episodes(t *testing.T, e *Engine, seeds ...uint64) (all []triage.Candidate) {
+	t.Helper()
+	for _, seed := range seeds {
+		stats, found, err := e.Episode(t.Context(), seed)
+		if err != nil || stats.Commands == 0 {
+			t.Fatalf("seed %d: %d commands: %v", seed, stats.Commands, err)
 		}
-		t.Logf("seed %d: %d commands, %d windows, %d tokens", seed, bed.Commands, bed.Windows, len(bed.Tokens))
-		for _, c := range found {
+		all = append(all, found...)
+	}
+	return all
+}
+
+func newEngine(t *testing.T, opts Options) *Engine {
+	e := New(opts)
+	t.Cleanup(func() { _ = e.Close() })
+	return e
+}
+
+// Redis is compared with itself, so any candidate is a bug of the fuzzer. The seeds draw every directive between them.
+func TestOracleAgreesWithItself(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := newEngine(t, Options{Oracle: d, Target: d, Commands: 2000, ShrinkBudget: -1})
+	drawn := map[string]bool{}
+	for seed := uint64(1); len(drawn) < len(directives) && seed < 100; seed++ {
+		if !slices.ContainsFunc(drawConfig(seed, directives), func(d [2]string) bool { return !drawn[d[0]] }) {
+			continue
+		}
+		for _, c := range episodes(t, e, seed) {
 			t.Errorf("seed %d: %s", seed, c.Note)
 		}
+		for _, d := range directives {
+			want, changed := e.bed.topo.setting(d.name)
+			got, err := e.bed.sides[targetSide].probe.Do("CONFIG", "GET", d.name)
+			if changed {
+				drawn[d.name] = true
+			} else {
+				want = e.target.directives[slices.IndexFunc(directives, func(o directive) bool { return o.name == d.name })].defaults[targetSide]
+			}
+			if err != nil || string(got.Elems[1].Str) != want && !(changed && d.name == notifyDirective) { // Redis reorders the classes
+				t.Errorf("seed %d: %s is %v, want %q: %v", seed, d.name, got, want, err)
+			}
+		}
+	}
+	if len(drawn) != len(directives) {
+		t.Errorf("only %v were drawn", drawn)
 	}
 }
 
-// Real Redis still has every fault that is hunted, and the bundled node has none.
+// Redis still has every bug that is checked for, and the bundled node has none.
 func TestQuirkChecks(t *testing.T) {
+	t.Parallel()
 	target, err := bundled.Open(t.Context(), func(line string) { t.Log(line) })
 	if err != nil {
 		t.Fatal(err)
@@ -52,34 +87,5 @@ func TestQuirkChecks(t *testing.T) {
 	}
 	for _, c := range e.queued {
 		t.Error(c.Note)
-	}
-}
-
-// A server that falls when its stream is over is a finding of that stream, and the campaign goes on.
-func TestLateDeath(t *testing.T) {
-	d := oracletest.Redis(t)
-	e := New(Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1, Progress: func(s string) { t.Log(s) }})
-	defer e.Close()
-	episode := func(seed uint64) []triage.Candidate {
-		_, found, err := e.Episode(t.Context(), seed)
-		if err != nil {
-			t.Fatalf("seed %d: %v", seed, err)
-		}
-		return found
-	}
-	if found := episode(1); len(found) > 0 {
-		t.Fatalf("before: %s", found[0].Note)
-	}
-	oracle := e.bed.sides[oracleSide]
-	if _, err := oracle.probe.Do("DEBUG", "SEGFAULT"); err == nil {
-		t.Fatal("it lives")
-	}
-	<-oracle.node.Done()
-	found := episode(2)
-	if len(found) != 1 || found[0].Kind != triage.OracleCrash || found[0].Case == nil {
-		t.Fatalf("the death gives %+v", found)
-	}
-	if found := episode(3); len(found) > 0 {
-		t.Errorf("after it: %s", found[0].Note)
 	}
 }

@@ -24,6 +24,7 @@ func (d configured) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Nod
 
 // What a seed sends to a server that differs does not depend on what earlier episodes found.
 func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
+	t.Parallel()
 	redis := oracletest.Redis(t)
 	other := configured{redis, [][2]string{
 		{"user", "default on nopass sanitize-payload ~* &* +@all -lpush"}, // stores other data

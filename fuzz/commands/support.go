@@ -108,7 +108,7 @@ type missingCommand struct {
 // A baseline that is being updated gets an entry for each.
 func (e *Engine) Lacks() (lacks []campaign.Lack) {
 	var accepted, others []string
-	reason := ""
+	reason, sameReason := "", true
 	for _, m := range e.missing {
 		why := ""
 		if e.opts.Baseline != nil {
@@ -118,10 +118,11 @@ func (e *Engine) Lacks() (lacks []campaign.Lack) {
 			others = append(others, m.name)
 		} else {
 			accepted, reason = append(accepted, m.name), cmp.Or(reason, why)
+			sameReason = sameReason && why == reason
 		}
 	}
-	if len(accepted) > 1 {
-		reason = accepted[0] + ": " + reason + "; the others have entries too"
+	if !sameReason {
+		reason += ", and others"
 	}
 	add := func(names []string, known string) {
 		if slices.Sort(names); len(names) > 0 {

@@ -1,0 +1,99 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/crash"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+// A server that dies after its stream is a finding of that stream, and the campaign continues.
+func TestDeathAfterStream(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := newEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
+	if found := episodes(t, e, 1); len(found) > 0 {
+		t.Fatalf("before the crash: %s", found[0].Note)
+	}
+	s := e.bed.sides[oracleSide]
+	if _, err := s.probe.Do("DEBUG", "SEGFAULT"); err == nil {
+		t.Fatal("the server survived")
+	}
+	<-s.node.Done()
+	if found := episodes(t, e, 2, 3); len(found) != 1 || found[0].Kind != triage.OracleCrash || found[0].Case == nil {
+		t.Fatalf("the crash gives %+v", found)
+	}
+}
+
+// The time runs out before a hang can be confirmed. The episode must still return it.
+func TestHangAtTheDeadline(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := newEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
+	episodes(t, e, 1)
+	if err := e.bed.sides[targetSide].node.Pause(); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*stallTime)
+	defer cancel()
+	_, found, err := e.Episode(ctx, 2)
+	if !errors.Is(err, context.DeadlineExceeded) || len(found) != 1 || found[0].Kind != triage.TargetHang {
+		t.Fatalf("got %v and %+v", err, found)
+	}
+}
+
+// reporting is a driver whose servers log a UBSan report once they have executed a WATCH, and keep running.
+type reporting struct{ oracle.Driver }
+
+type reportingNode struct {
+	oracle.Node
+	reported bool
+}
+
+func (d reporting) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	n, err := d.Driver.Start(ctx, spec)
+	return &reportingNode{Node: n}, err
+}
+
+func (n *reportingNode) NextReport() *crash.Report {
+	c, err := client.Dial(context.Background(), n.Addr(), time.Minute)
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
+	stats, _ := c.Text("INFO", "commandstats")
+	if _, calls, ok := strings.Cut(stats, "cmdstat_watch:calls="); !ok || calls[0] == '0' || n.reported {
+		return nil
+	}
+	n.reported = true
+	return crash.All("a.c:1:2: runtime error: division by zero\n    #0 0x1 in watchCommand a.c:1\n")[0]
+}
+
+// A report from a target that keeps running is one candidate, whose case has the command that caused it. The stream continues.
+func TestLoggedReport(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := newEngine(t, Options{Oracle: d, Target: reporting{d}, Commands: 5000, ShrinkBudget: -1})
+	seed := uint64(1)
+	for testTopology(seed).replica || testTopology(seed).state() != "ok" { // they refuse WATCH
+		seed++
+	}
+	stats, found, err := e.Episode(t.Context(), seed)
+	if err != nil || len(found) != 1 || stats.Commands < 5000 {
+		t.Fatalf("%d commands, %v: %+v", stats.Commands, err, found)
+	}
+	if c := found[0]; c.Kind != triage.Invariant || c.Note != "target: logged undefined behavior: division by zero in watchCommand" {
+		t.Errorf("the candidate is %s: %s", c.Kind, c.Note)
+	}
+	if text := string(scenario.Format(found[0].Case)); !strings.Contains(text, " WATCH ") || strings.Count(text, "\na/c") > 1000 {
+		t.Errorf("the case has no WATCH, or the entire stream:\n%.2000s", text)
+	}
+}

@@ -1,0 +1,71 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// Ext is the extension of a saved finding.
+const Ext = ".schedule"
+
+// maxTries limits the runs that the reduction of a finding may take.
+const maxTries = 2000
+
+// Save reduces a schedule that violates an invariant, until ctx ends, and returns the text of its file. The file names the fault that
+// was injected, so that it replays without flags.
+func Save(ctx context.Context, s *sim.Schedule, fault sim.Plant, violation *sim.Broken) ([]byte, error) {
+	small := Reduce(s, maxTries, func(try *sim.Schedule) bool {
+		if ctx.Err() != nil {
+			return false
+		}
+		_, err := sim.Run(try, sim.Options{Plant: fault})
+		b, ok := errors.AsType[*sim.Broken](err)
+		if ok = ok && b.Cause() == violation.Cause(); ok {
+			violation = b
+		}
+		return ok
+	})
+	head := fmt.Sprintf("# seed %d, reduced from %d events to %d\n# %v\n", s.Seed, len(s.Events), len(small.Events), violation)
+	if fault != "" {
+		head += "# plant: " + string(fault) + "\n"
+	}
+	text, err := small.MarshalText()
+	return append([]byte(head), text...), err
+}
+
+var (
+	firstLine = regexp.MustCompile(`^# seed \d+, reduced from \d+ events to`)
+	faultLine = regexp.MustCompile(`(?m)^# plant: (\S+)`)
+)
+
+// IsFinding reports whether a file was saved by fuzz schedule. Those of fuzz cluster have the same extension and syntax.
+func IsFinding(file string) bool {
+	if filepath.Ext(file) != Ext {
+		return false
+	}
+	text, err := textfile.ReadFile(file)
+	return err == nil && firstLine.Match(text)
+}
+
+// FaultOf returns the injected fault that the text of a saved finding names, or "".
+func FaultOf(text []byte) sim.Plant {
+	if m := faultLine.FindSubmatch(text); m != nil {
+		return sim.Plant(m[1])
+	}
+	return ""
+}
+
+// Cause returns a violation as a baseline lists it. ok is false for a panic, because no baseline accepts a crash.
+func Cause(violation *sim.Broken) (c verdict.Cause, ok bool) {
+	key := cause.Stable(fmt.Sprintf("%s simulated %s", cause.Invariant, strings.ReplaceAll(violation.Cause(), "#", "N")))
+	return verdict.Cause{Key: key, Kind: string(cause.Invariant), Title: violation.Error()}, violation.Invariant != sim.NoPanic
+}
