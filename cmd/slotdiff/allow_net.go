@@ -13,7 +13,7 @@ import (
 func allowNet(cmd *cobra.Command) *cobra.Command {
 	var allowed []net.IPNet
 	cmd.Flags().IPNetSliceVar(&allowed, "allow-net", nil,
-"also let servers connect to this network, such as 10.1.0.0/16 (repeatable); by default only loopback is allowed")
+		"also let servers connect to this network, such as 10.1.0.0/16 (repeatable); by default only loopback is allowed")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		nets := make([]netip.Prefix, len(allowed))

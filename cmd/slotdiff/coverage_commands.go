@@ -35,6 +35,7 @@ func writeCommands(w io.Writer, asJSON bool) error {
 	if err := tw.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(w, "%d commands and subcommands of Redis %s: %d run, %d are refused\n", len(list), command.Version, len(list)-refused, refused)
+	_, err := fmt.Fprintf(w, "%d commands and subcommands of Redis %s: %d run, %d are refused\n",
+		len(list), command.Version, len(list)-refused, refused)
 	return err
 }

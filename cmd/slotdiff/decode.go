@@ -31,8 +31,10 @@ the middle of a packet, that packet is skipped with a note. Exits with 3 if ther
 
 Packets carry the cluster's internal secret, which AUTH accepts. Use --redact before you share
 the output. It does not hide keys, values or addresses.`,
-		Example: "slotdiff decode capture.pcap\nslotdiff decode capture.pcap --timeline\nslotdiff decode capture.pcap --node 7001 --type FAIL,client --redact",
-		Args:    cobra.ExactArgs(1),
+		Example: `slotdiff decode capture.pcap
+  slotdiff decode capture.pcap --timeline
+  slotdiff decode capture.pcap --node 7001 --type FAIL,client --redact`,
+		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := printer.Check(); err != nil {
 				return fmt.Errorf("--type: %w", err)

@@ -46,7 +46,8 @@ func TestDecodeForms(t *testing.T) {
 				t.Errorf("%s, %s:\n%s\nwant\n%s", f.Name, name, got, want)
 			}
 		}
-		if got := decoded(t, append([]byte("the end of another"), f.Frame...)); got != "# 18 bytes left out: the beginning of this packet is not in the capture\n"+want {
+		if got := decoded(t, append([]byte("the end of another"),
+			f.Frame...)); got != "# 18 bytes left out: the beginning of this packet is not in the capture\n"+want {
 			t.Errorf("%s, joined late:\n%s", f.Name, got)
 		}
 	}

@@ -16,16 +16,17 @@ type featureOptions struct {
 
 func (o *featureOptions) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.hook, "topology-hook", "",
-"shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
+		"shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
 	o.withoutFlag(f)
 }
 
 func (o *featureOptions) withoutFlag(f *pflag.FlagSet) {
-	f.Func("without", "treat these `features` as missing, whatever the probe finds; slotdiff doctor lists their names", func(names string) error {
-		set, err := feature.Parse(strings.Split(names, ",")...)
-		o.without |= set
-		return err
-	})
+	f.Func("without", "treat these `features` as missing, whatever the probe finds; slotdiff doctor lists their names",
+		func(names string) error {
+			set, err := feature.Parse(strings.Split(names, ",")...)
+			o.without |= set
+			return err
+		})
 }
 
 // words returns the flags as they were given, for commands that the user is to run.

@@ -32,7 +32,7 @@ func importCommand() *cobra.Command {
 The case starts the cluster that the input implies. Ids and addresses become names, so it never
 connects to the hosts of the report. What was left out or guessed is listed on standard error.
 Read the case, then let slotdiff record fill in Redis's answers.`,
-		Example: "slotdiff import report.md -o bug.case\nslotdiff import capture.pcap --node 7001 -o failover.case",
+		Example: "slotdiff import report.md -o bug.case\n  slotdiff import capture.pcap --node 7001 -o failover.case",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opt.Limit < 0 {

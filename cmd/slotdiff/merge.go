@@ -52,7 +52,8 @@ A single shard cannot tell whether a baseline entry is still needed. Pass the sa
 		},
 	}
 	fl := cmd.Flags()
-	fl.StringVar(&m.out, "out", "", "`directory` for the result (default \""+evidence.DefaultDir+"\", for campaigns \""+campaign.DefaultDir+"\")")
+	fl.StringVar(&m.out, "out", "",
+		"`directory` for the result (default \""+evidence.DefaultDir+"\", for campaigns \""+campaign.DefaultDir+"\")")
 	fl.StringVar(&m.junit, "junit", "", "also write the JUnit report to this `file`")
 	fl.StringVar(&m.format, "format", "text", "output format: text, json or github")
 	fl.StringArrayVar(&m.baseline.from, "baseline", nil, "list the unused entries of this `file` (repeatable)")

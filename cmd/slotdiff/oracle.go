@@ -36,10 +36,10 @@ func specHelp() string {
 func oracleListCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use:     "list",
-		Short:   "List the available servers and the one that auto picks",
-		Long:    "Lists the servers available on this machine, whether each is ready or needs a download, and which one auto picks. " +
-"Does not download or start anything.",
+		Use:   "list",
+		Short: "List the available servers and the one that auto picks",
+		Long: "Lists the servers available on this machine, whether each is ready or needs a download, and which one auto picks. " +
+			"Does not download or start anything.",
 		Example: "slotdiff oracle list --json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -64,11 +64,12 @@ func oracleListCommand() *cobra.Command {
 
 func oracleGetCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:     "get SPEC",
-		Short:   "Provision a server so that later runs start immediately",
-		Long:    "Provisions a server: pulls or builds an image, downloads Debian packages into the user's cache, or builds Redis's release archive there. " +
-"Does not need root.\nSLOTDIFF_DEBIAN_MIRROR names a Debian mirror, and SLOTDIFF_REDIS_ARCHIVE a copy of the archive.\n\n" +
-"Specify a server as one of:\n" + specHelp(),
+		Use:   "get SPEC",
+		Short: "Provision a server so that later runs start immediately",
+		Long: "Provisions a server: pulls or builds an image, downloads Debian packages into the user's cache, " +
+			"or builds Redis's release archive there. " +
+			"Does not need root.\nSLOTDIFF_DEBIAN_MIRROR names a Debian mirror, and SLOTDIFF_REDIS_ARCHIVE a copy of the archive.\n\n" +
+			"Specify a server as one of:\n" + specHelp(),
 		Example: "slotdiff oracle get debian:redis@8.6",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -305,7 +305,8 @@ func TestKubernetesJob(t *testing.T) {
 	pod := func(j *job, env ...string) (int, string) {
 		c := j.Spec.Template.Spec.Containers[0]
 		w := newWorkspace(t, env...)
-		if code, out := w.run(t, "sh", "make my-server; go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest"); code != 0 { // what the image holds
+		if code, out := w.run(t, "sh",
+			"make my-server; go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest"); code != 0 { // what the image holds
 			t.Errorf("image: %s", out)
 		}
 		inside := strings.NewReplacer(c.VolumeMounts[0].MountPath, volume, "/usr/local/bin", w.dir)

@@ -33,7 +33,8 @@ instances, and only answers that they agree on are recorded. Nothing is ever rec
 the bundled node.
 
 ` + patternHelp,
-		Example:           "slotdiff record redirect/moved_after_claim\n  slotdiff record '*/*' --oracle debian:valkey@9 --answers answers/valkey",
+		Example: `slotdiff record redirect/moved_after_claim
+  slotdiff record '*/*' --oracle debian:valkey@9 --answers answers/valkey`,
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: completeCases,
 		RunE: func(cmd *cobra.Command, args []string) error {

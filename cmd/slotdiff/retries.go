@@ -17,7 +17,7 @@ type retryOptions struct {
 
 func (o *retryOptions) flags(f *pflag.FlagSet) {
 	f.IntVar(&o.retries, "retries", gate.DefaultRetries,
-"retry a failed case up to `N` times; a failure that does not reproduce is flaky. 0 disables retries")
+		"retry a failed case up to `N` times; a failure that does not reproduce is flaky. 0 disables retries")
 	f.BoolVar(&o.failFlaky, "fail-flaky", false, "count flaky cases as not passed in the exit code")
 	f.IntVar(&o.retries, "again", gate.DefaultRetries, "the same as --retries `N`")
 	f.BoolVar(&o.failFlaky, "fail-unsteady", false, "the same as --fail-flaky")

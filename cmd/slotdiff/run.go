@@ -83,7 +83,7 @@ survive, keep answering and restart. A default run leaves these cases out.
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
 	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed),
-"mixed clusters to run: listed (those in the case's header) or all (every assignment of servers to nodes)")
+		"mixed clusters to run: listed (those in the case's header) or all (every assignment of servers to nodes)")
 	return cmd
 }
 

@@ -42,13 +42,13 @@ const (
 
 func (o *suiteOptions) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&o.mode, "mode", runner.Strict, 
-"strict: the target must match Redis byte for byte; hardened: it may differ where its ledger records an allowed defense; "+
-"both: strict, then hardened")
+	f.StringVar(&o.mode, "mode", runner.Strict,
+		"strict: the target must match Redis byte for byte; hardened: it may differ where its ledger records an allowed defense; "+
+			"both: strict, then hardened")
 	f.Uint64Var(&o.seed, "seed", 1, "random seed")
 	f.IntVar(&o.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number for the machine and the servers")
 	f.IntVar(&o.pace, "pace", 0,
-"speed up the bundled node's clock `N` times while a step waits; needs the recorded oracle. 0 means 10 with that oracle, otherwise 1")
+		"speed up the bundled node's clock `N` times while a step waits; needs the recorded oracle. 0 means 10 with that oracle, otherwise 1")
 	f.DurationVar(&o.lag, "lag", 0, "delay steps and packets at random by up to this `time`, to expose races in a case")
 	f.StringVar(&o.junit, "junit", "", "also write the JUnit report to this `file`")
 	f.StringVar(&o.format, "format", "text", "output format: text, json or github")

@@ -33,10 +33,10 @@ type Baseline struct {
 	file    string               // receives new entries; empty unless the run updates a baseline
 	*known.Set
 
-	mu    sync.Mutex          // guards what follows
+	mu    sync.Mutex           // guards what follows
 	fresh map[string]*newCause // by cause
-	added []known.Difference  // the findings of a fuzz campaign
-	rerun bool                // [Baseline.Confirm] is running
+	added []known.Difference   // the findings of a fuzz campaign
+	rerun bool                 // [Baseline.Confirm] is running
 }
 
 // bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.
@@ -196,7 +196,8 @@ func (b *Baseline) Notes(fullRun bool) (out []string) {
 			if len(wide) > maxNamed {
 				lines += " ..."
 			}
-			out = append(out, fmt.Sprintf("%s: %s any value in cases that nobody reviewed (line %s); to narrow one, delete it and run --update-baseline",
+			out = append(out, fmt.Sprintf("%s: %s any value in cases that nobody reviewed (line %s); "+
+				"to narrow one, delete it and run --update-baseline",
 				d.File, count(len(wide), "wide entry accepts", "wide entries accept"), lines))
 		}
 		if n := d.Unreviewed(); n > 0 && b.file == "" {

@@ -225,8 +225,8 @@ func (c *combiner) addConst(number int, ch change, spec *ast.ValueSpec) error {
 
 // packageFiles lists the files of a package that are built here, by their paths in the module.
 func (c *combiner) packageFiles(dir string) ([]string, error) {
-	folder := filepath.Join(c.src.root, filepath.FromSlash(dir))
-	entries, err := os.ReadDir(folder)
+	abs := filepath.Join(c.src.root, filepath.FromSlash(dir))
+	entries, err := os.ReadDir(abs)
 	if err != nil {
 		return nil, err
 	}
@@ -235,7 +235,7 @@ func (c *combiner) packageFiles(dir string) ([]string, error) {
 		if !strings.HasSuffix(e.Name(), ".go") || strings.HasSuffix(e.Name(), "_test.go") {
 			continue
 		}
-		if ok, err := build.Default.MatchFile(folder, e.Name()); err != nil {
+		if ok, err := build.Default.MatchFile(abs, e.Name()); err != nil {
 			return nil, err
 		} else if ok {
 			out = append(out, path.Join(dir, e.Name()))

@@ -18,7 +18,7 @@ func known(_ *scenario.Case, _ *verdict.Result, step *verdict.Step) []verdict.Ca
 }
 
 // The bundled node survives in both modes what ends, hangs or corrupts Redis, and serves its clients. In strict mode its log says what was done
-// about it. In hardened mode its ledger does: an allowed defence, or none where slots, roles or a failover would diverge.
+// about it. In hardened mode its ledger does: an allowed defense, or none where slots, roles or a failover would diverge.
 func TestFindings(t *testing.T) {
 	cases, err := scenario.Load(os.DirFS("../../fixtures/findings"))
 	if err != nil {
@@ -39,7 +39,8 @@ func TestFindings(t *testing.T) {
 			}
 			side := res.Sides[verdict.Target]
 			if mode == runner.Strict {
-				if log := side.NodeLogs["a"]; !strings.Contains(log, ", failed closed: ") && !strings.Contains(log, ", done as Redis does: ") || len(side.Ledgers) > 0 {
+				if log := side.NodeLogs["a"]; !strings.Contains(log, ", failed closed: ") &&
+					!strings.Contains(log, ", done as Redis does: ") || len(side.Ledgers) > 0 {
 					t.Errorf("%s [%s]: the log does not say what was done:\n%s", res.Case, mode, log)
 				}
 				continue
@@ -56,7 +57,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// The windows that are printed are those of the node: quiet ones, then two that are breached and end the defences.
+// The windows that are printed are those of the node: quiet ones, then two that are breached and end the defenses.
 func TestWindows(t *testing.T) {
 	c, err := WindowsCase()
 	if err != nil {

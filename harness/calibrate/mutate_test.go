@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Changes are made by rule, compile, and are told apart.
+// Mutants compile, and have distinct keys.
 func TestMutate(t *testing.T) {
 	o, list, err := Mutate(root, []string{"node/cluster/state.go", "node/cluster/vote.go"})
 	if err != nil {

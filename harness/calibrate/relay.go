@@ -35,42 +35,54 @@ func inPacket(name, doc, scenario string, state State, packet string, set ...str
 
 var relayFaults = []RelayFault{
 	inReply("keyslot-is-zero", "CLUSTER KEYSLOT answers 0.", "E001", S2, "CLUSTER KEYSLOT", `^:\d+`, `:0`),
-	inReply("unknown-subcommand-is-ok", "An unknown CLUSTER subcommand is answered with OK.", "E001", S1, "CLUSTER", `^-ERR unknown subcommand[^\r]*`, `+OK`),
+	inReply("unknown-subcommand-is-ok", "An unknown CLUSTER subcommand is answered with OK.", "E001",
+		S1, "CLUSTER", `^-ERR unknown subcommand[^\r]*`, `+OK`),
 	inReply("myself-is-missing", "CLUSTER NODES does not say which node answers.", "E001", S2, "CLUSTER NODES", `myself,`, ``),
 	inReply("slaves-are-replicas", "CLUSTER NODES prints replica instead of slave.", "E001", S1, "CLUSTER NODES", ` slave`, ` replica`),
 	inReply("no-keys-in-any-slot", "COUNTKEYSINSLOT answers 0.", "E001", S1, "CLUSTER COUNTKEYSINSLOT", `^:\d+`, `:0`),
 
-	inReply("crossslot-is-null", "A command whose keys are in several slots is answered with NULL.", "E002", S2, "", `^-CROSSSLOT [^\r]*`, `$$-1`),
+	inReply("crossslot-is-null", "A command whose keys are in several slots is answered with NULL.",
+		"E002", S2, "", `^-CROSSSLOT [^\r]*`, `$$-1`),
 	inReply("getkeys-finds-none", "COMMAND GETKEYS finds no keys.", "E002", S1, "COMMAND GETKEYS", `(?s)^\*[1-9].*`, "*0\r\n"),
 
 	inReply("moved-is-ask", "MOVED is sent as ASK.", "E003", S2, "", `^-MOVED`, `-ASK`),
 	inReply("ask-is-moved", "ASK is sent as MOVED.", "E003", S2, "", `^-ASK`, `-MOVED`),
 	inReply("tryagain-is-clusterdown", "TRYAGAIN is sent as CLUSTERDOWN.", "E003", S1, "", `^-TRYAGAIN`, `-CLUSTERDOWN`),
 	inReply("redirect-has-no-slot", "MOVED does not name the slot.", "E003", S2, "", `^-MOVED \d+`, `-MOVED`),
-	inReply("unbound-is-null", "A command on an unassigned slot is answered with NULL.", "E003", S2, "", `^-CLUSTERDOWN Hash slot not served`, `$$-1`),
+	inReply("unbound-is-null", "A command on an unassigned slot is answered with NULL.", "E003",
+		S2, "", `^-CLUSTERDOWN Hash slot not served`, `$$-1`),
 
-	inReply("asking-is-unknown", "ASKING is an unknown command.", "E004", S1, "ASKING", `^\+OK`, `-ERR unknown command 'ASKING', with args beginning with: `),
-	inReply("readonly-is-unknown", "READONLY is an unknown command.", "E004", S1, "READONLY", `^\+OK`, `-ERR unknown command 'READONLY', with args beginning with: `),
+	inReply("asking-is-unknown", "ASKING is an unknown command.", "E004", S1, "ASKING", `^\+OK`,
+		`-ERR unknown command 'ASKING', with args beginning with: `),
+	inReply("readonly-is-unknown", "READONLY is an unknown command.", "E004", S1, "READONLY", `^\+OK`,
+		`-ERR unknown command 'READONLY', with args beginning with: `),
 
-	inReply("unblocked-with-null", "A client that is blocked on a slot that has moved is answered with NULL.", "E005", S2, "BLPOP", `^-MOVED [^\r]*`, `*-1`),
+	inReply("unblocked-with-null", "A client that is blocked on a slot that has moved is answered with NULL.",
+		"E005", S2, "BLPOP", `^-MOVED [^\r]*`, `*-1`),
 
-	inReply("open-slots-are-closed", "CLUSTER NODES does not show slots that are migrating or importing.", "E006", S2, "CLUSTER NODES", ` \[\d+-[<>]-[0-9a-f]+\]`, ``),
+	inReply("open-slots-are-closed", "CLUSTER NODES does not show slots that are migrating or importing.",
+		"E006", S2, "CLUSTER NODES", ` \[\d+-[<>]-[0-9a-f]+\]`, ``),
 
 	inReply("always-up", "CLUSTER INFO says that the cluster is up.", "E008", S2, "CLUSTER INFO", `cluster_state:fail`, `cluster_state:ok`),
 	inReply("size-is-zero", "CLUSTER INFO counts no masters.", "E008", S1, "CLUSTER INFO", `cluster_size:\d+`, `cluster_size:0`),
 
-	inReply("epoch-is-zero", "CLUSTER INFO reports the node's epoch as 0.", "E007", S1, "CLUSTER INFO", `cluster_my_epoch:\d+`, `cluster_my_epoch:0`),
+	inReply("epoch-is-zero", "CLUSTER INFO reports the node's epoch as 0.", "E007", S1,
+		"CLUSTER INFO", `cluster_my_epoch:\d+`, `cluster_my_epoch:0`),
 
-	inReply("every-migration-ends-well", "CLUSTER MIGRATION STATUS calls every task completed.", "E030", S2, "CLUSTER MIGRATION STATUS", `\$\d+\r\n(failed|canceled)\r\n`, "$$9\r\ncompleted\r\n"),
+	inReply("every-migration-ends-well", "CLUSTER MIGRATION STATUS calls every task completed.", "E030", S2, "CLUSTER MIGRATION STATUS",
+		`\$\d+\r\n(failed|canceled)\r\n`, "$$9\r\ncompleted\r\n"),
 
 	inReply("nobody-has-slots", "CLUSTER SLOTS is empty.", "E013", S2, "CLUSTER SLOTS", `(?s)^\*[1-9].*`, "*0\r\n"),
-	inReply("health-is-unknown", "CLUSTER SHARDS calls every node online.", "E013", S1, "CLUSTER SHARDS", `\$4\r\nfail|\$7\r\nloading`, "$$6\r\nonline"),
+	inReply("health-is-unknown", "CLUSTER SHARDS calls every node online.", "E013", S1,
+		"CLUSTER SHARDS", `\$4\r\nfail|\$7\r\nloading`, "$$6\r\nonline"),
 
 	inReply("nobody-is-suspected", "CLUSTER NODES leaves out the fail? flag.", "E020", S1, "CLUSTER NODES", `,fail\?`, ``),
-	inReply("anybody-is-forgotten", "CLUSTER FORGET of an unknown node is answered with OK.", "E022", S1, "CLUSTER FORGET", `^-ERR Unknown node[^\r]*`, `+OK`),
+	inReply("anybody-is-forgotten", "CLUSTER FORGET of an unknown node is answered with OK.", "E022",
+		S1, "CLUSTER FORGET", `^-ERR Unknown node[^\r]*`, `+OK`),
 	inReply("replicaof-is-taken", "REPLICAOF is answered with OK.", "E023", S2, "REPLICAOF", `^-ERR [^\r]*`, `+OK`),
 
-	inReply("aborted-is-empty", "A transaction that was refused is answered with an empty array.", "E024", S2, "EXEC", `^-EXECABORT [^\r]*`, `*0`),
+	inReply("aborted-is-empty", "A transaction that was refused is answered with an empty array.",
+		"E024", S2, "EXEC", `^-EXECABORT [^\r]*`, `*0`),
 
 	inReply("values-are-not-dumped", "DUMP answers NULL.", "E025", S2, "DUMP", `(?s)^\$\d.*`, "$$-1\r\n"),
 	inReply("no-keys-at-all", "DBSIZE answers 0.", "E026", S2, "DBSIZE", `^:\d+`, `:0`),

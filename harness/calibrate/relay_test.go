@@ -23,9 +23,9 @@ func TestLies(t *testing.T) {
 	}
 }
 
-// A lie is another answer, not a broken one: what breaks the protocol is noticed by anybody.
+// A relay fault gives a wrong answer, but a well-formed one: any case would catch a protocol error.
 func TestLiesAreReplies(t *testing.T) {
-	told := map[string]bool{}
+	matched := map[string]bool{}
 	for _, reply := range []string{
 		"-ERR unknown subcommand 'x'. Try CLUSTER HELP.\r\n", "-ERR Unknown node x\r\n", "-CROSSSLOT Keys in request\r\n", "-MOVED 866 127.0.0.1:7000\r\n",
 		"-ASK 866 127.0.0.1:7000\r\n", "-TRYAGAIN Multiple keys\r\n", "-CLUSTERDOWN Hash slot not served\r\n", "-EXECABORT Transaction discarded\r\n",
@@ -35,14 +35,14 @@ func TestLiesAreReplies(t *testing.T) {
 			if l.Told.Reply == nil || !l.Told.Reply.MatchString(reply) {
 				continue
 			}
-			told[l.Name] = true
+			matched[l.Name] = true
 			got := l.Told.Reply.ReplaceAll([]byte(reply), []byte(l.Told.With))
 			if _, n, err := resp.Parse(got); err != nil || n != len(got) {
 				t.Errorf("%s makes %q of %q", l.Name, got, reply)
 			}
 		}
 	}
-	if len(told) < 15 {
-		t.Errorf("only %d relayFaults are about one of the samples", len(told))
+	if len(matched) < 15 {
+		t.Errorf("only %d faults match one of the samples", len(matched))
 	}
 }

@@ -58,5 +58,6 @@ func (m *Mutant) InCore() bool {
 		return true
 	}
 	name := strings.TrimPrefix(m.Func, "Node.")
-	return strings.HasPrefix(m.File, "node/cluster/") && (!ast.IsExported(name) || strings.Contains(name, ".") || slices.Contains(replayed, name))
+	return strings.HasPrefix(m.File, "node/cluster/") &&
+		(!ast.IsExported(name) || strings.Contains(name, ".") || slices.Contains(replayed, name))
 }

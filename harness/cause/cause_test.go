@@ -233,7 +233,8 @@ func TestFaults(t *testing.T) {
 	}{
 		{"a signal", fault(verdict.FaultCrash, segfault), healthy, "oracle-crash signal 11 in clusterProcessPacket < clusterReadHandler"},
 		{
-			"an assertion", fault(verdict.FaultCrash, "=== ASSERTION FAILED ===\n==> cluster_legacy.c:1234 'n->slaveof == NULL' is not true"), healthy,
+			"an assertion", fault(verdict.FaultCrash,
+				"=== ASSERTION FAILED ===\n==> cluster_legacy.c:1234 'n->slaveof == NULL' is not true"), healthy,
 			"oracle-crash assertion cluster_legacy.c n->slaveof == NULL",
 		},
 		{

@@ -38,7 +38,8 @@ func indentOf(line string) int { return len(line) - len(strings.TrimLeft(line, "
 
 func isTextHeader(line string) bool {
 	line = strings.TrimLeft(line, " ")
-	return line == "$text" || line == "$crlf" || strings.HasPrefix(line, "=") && (strings.HasSuffix(line, " text") || strings.HasSuffix(line, " crlf"))
+	return line == "$text" || line == "$crlf" ||
+		strings.HasPrefix(line, "=") && (strings.HasSuffix(line, " text") || strings.HasSuffix(line, " crlf"))
 }
 
 // splitter collects the pieces of one pair of answers.

@@ -103,7 +103,9 @@ func open(t *testing.T, o Options) (*gate.Suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := g.Open(t.Context(), sides.Options{Oracle: cmp.Or(o.Oracle, gate.Recorded), Target: o.Target, Progress: func(line string) { t.Log(line) }})
+	s, err := g.Open(t.Context(), sides.Options{
+		Oracle: cmp.Or(o.Oracle, gate.Recorded), Target: o.Target, Progress: func(line string) { t.Log(line) },
+	})
 	if err != nil {
 		for flag, option := range map[string]string{"--oracle": "Options.Oracle", "--target": "Options.Target"} {
 			if rest, ok := strings.CutPrefix(err.Error(), flag); ok {
@@ -126,7 +128,8 @@ func open(t *testing.T, o Options) (*gate.Suite, error) {
 // rules translates the options for package gate.
 func rules(o Options) (*gate.Gate, error) {
 	opts := gate.Options{
-		Baselines: o.Baselines, Mode: cmp.Or(o.Mode, runner.Strict), Retries: max(0, cmp.Or(o.Retries, gate.DefaultRetries)), FailFlaky: o.FailFlaky,
+		Baselines: o.Baselines, Mode: cmp.Or(o.Mode, runner.Strict), TopologyHook: o.TopologyHook,
+		Retries: max(0, cmp.Or(o.Retries, gate.DefaultRetries)), FailFlaky: o.FailFlaky,
 	}
 	if o.Baseline != "" {
 		opts.Baselines = append([]string{o.Baseline}, o.Baselines...)
@@ -138,7 +141,6 @@ func rules(o Options) (*gate.Gate, error) {
 		return nil, errors.New("Options.FailFlaky needs retries, and Options.Retries is negative")
 	}
 	var err error
-	opts.TopologyHook = o.TopologyHook
 	if opts.Without, err = feature.Parse(o.Without...); err != nil {
 		return nil, fmt.Errorf("Options.Without: %w", err)
 	}

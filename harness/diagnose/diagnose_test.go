@@ -16,7 +16,7 @@ func TestMatches(t *testing.T) {
 		{Symptoms{"a": "1", "b": "2"}, "wide=1.00 narrow=0.50 "},
 		{Symptoms{"a": "1", "b": ""}, "narrow=1.00 wide=0.50 "},
 		{Symptoms{"a": "9", "b": ""}, "narrow=0.33 wide=0.20 "},
-		{Symptoms{"b": "2"}, "wide=1.00 "}, // a was not played
+		{Symptoms{"b": "2"}, "wide=1.00 "}, // a did not run
 	} {
 		got := ""
 		for _, m := range d.Matches(tt.run) {

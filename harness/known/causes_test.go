@@ -104,7 +104,8 @@ func TestDifferencesOmit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(d.Entries) != 1 || len(d.Omits) != 3 || d.Omits[0].String() != "flags=0x1800" || d.Omits[0].Reason != "light headers" || d.Omits[1].Line != 3 {
+	if len(d.Entries) != 1 || len(d.Omits) != 3 || d.Omits[0].String() != "flags=0x1800" ||
+		d.Omits[0].Reason != "light headers" || d.Omits[1].Line != 3 {
 		t.Errorf("%+v", d)
 	}
 	if o := d.Omits[1]; !slices.Equal(o.Views, []string{"shards", "info"}) || o.String() != "mflags=040000 view=shards,info" {

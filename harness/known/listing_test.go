@@ -102,7 +102,8 @@ func TestAnyCaseNameSurvivesAnUpdate(t *testing.T) {
 			t.Fatal(err)
 		}
 		s, _ := setOf(t, string(text))
-		if reason, _ := s.Accept("c", name); reason == "" || s.Skip(name) == "" || strings.Contains(string(text), "\x1b") || strings.Contains(string(text), "##[") {
+		if reason, _ := s.Accept("c", name); reason == "" || s.Skip(name) == "" || strings.Contains(string(text), "\x1b") ||
+			strings.Contains(string(text), "##[") {
 			t.Errorf("%q does not match, or is not escaped, in\n%s", name, text)
 		}
 	}

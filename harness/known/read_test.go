@@ -54,7 +54,8 @@ func TestRead(t *testing.T) {
 		}
 	}
 	bar := known.Difference{Cause: "divergence X: -ERR a | b", Reason: "two\nlines"}
-	if again, err := known.Read("x", []byte(bar.String())); err != nil || len(again.Entries) != 1 || again.Entries[0].Cause != bar.Cause || again.Entries[0].Reason != "two lines" {
+	if again, err := known.Read("x", []byte(bar.String())); err != nil || len(again.Entries) != 1 ||
+		again.Entries[0].Cause != bar.Cause || again.Entries[0].Reason != "two lines" {
 		t.Errorf("%+v, %v", again, err)
 	}
 }
@@ -126,7 +127,8 @@ func TestReadFirstFormat(t *testing.T) {
 		}
 		return d
 	}
-	if d := read("valkey-9.1.txt"); len(d.Entries) != 4 || len(d.Omits) != 2 || len(d.Holds) != 1 || d.Find(known.Hit{Cause: "divergence GET: +QUEUED, not -ASK"}) == nil {
+	if d := read("valkey-9.1.txt"); len(d.Entries) != 4 || len(d.Omits) != 2 || len(d.Holds) != 1 ||
+		d.Find(known.Hit{Cause: "divergence GET: +QUEUED, not -ASK"}) == nil {
 		t.Errorf("%+v", d)
 	}
 	d := read("divergences.txt")

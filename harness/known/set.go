@@ -196,7 +196,8 @@ func (s *Set) staleListed(d *Differences, e *Difference, fullRun bool) (out []st
 func (s *Set) Wide(d *Differences) (lines []int) {
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !OfServer(e.Cause) && (e.Case == "" || strings.ContainsAny(e.Case, "*?[")) {
+		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !OfServer(e.Cause) &&
+			(e.Case == "" || strings.ContainsAny(e.Case, "*?[")) {
 			lines = append(lines, e.Line)
 		}
 	}

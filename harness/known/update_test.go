@@ -105,7 +105,8 @@ omit | ext=shardid | x
 	if got := strings.Join(s.Stale(d, false), "\n"); got != always {
 		t.Errorf("stale in a part of a run:\n%s", got)
 	}
-	if got := strings.Join(s.Stale(d, true), "\n"); got != always+"\nmine.txt:7: divergence GONE: nil: unused in this run: delete the entry if the difference is gone" {
-		t.Errorf("stale in a whole run:\n%s", got)
+	if got := strings.Join(s.Stale(d, true),
+		"\n"); got != always+"\nmine.txt:7: divergence GONE: nil: unused in this run: delete the entry if the difference is gone" {
+		t.Errorf("stale in a full run:\n%s", got)
 	}
 }

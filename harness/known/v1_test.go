@@ -66,7 +66,7 @@ func TestStale(t *testing.T) {
 	for _, tc := range []struct {
 		what     string
 		outcomes []Outcome
-		whole    bool
+		fullRun  bool
 		now      time.Time
 		want     string // "" is no error
 	}{
@@ -76,7 +76,7 @@ func TestStale(t *testing.T) {
 		{"not in this run", []Outcome{{"bus/x", false}}, false, before, ""},
 		{"expired", []Outcome{{"redirect/moved", true}}, true, before.AddDate(1, 0, 0), "expired on 2027-01-31"},
 	} {
-		errs := l.Stale(tc.outcomes, "slotnode", "0.1", "strict", tc.whole, tc.now)
+		errs := l.Stale(tc.outcomes, "slotnode", "0.1", "strict", tc.fullRun, tc.now)
 		switch {
 		case tc.want == "" && len(errs) > 0:
 			t.Errorf("%s: %v", tc.what, errs)

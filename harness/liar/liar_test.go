@@ -12,7 +12,7 @@ import (
 )
 
 // piped returns both ends of a connection, the first with the fault.
-func piped(t *testing.T, wrap func(net.Conn) net.Conn) (told, server net.Conn) {
+func piped(t *testing.T, wrap func(net.Conn) net.Conn) (client, server net.Conn) {
 	t.Helper()
 	a, b := net.Pipe()
 	for _, c := range []net.Conn{a, b} {
@@ -38,15 +38,15 @@ func say(c net.Conn, text []byte) {
 
 func TestClient(t *testing.T) {
 	l := &Fault{Command: "CLUSTER INFO", Reply: regexp.MustCompile(`state:fail`), With: "state:ok"}
-	told, server := piped(t, l.Client)
+	client, server := piped(t, l.Client)
 	go io.Copy(io.Discard, server)
 	for _, words := range [][]string{{"CLUSTER", "NODES"}, {"cluster", "info"}, {"PING"}} {
-		if _, err := told.Write(resp.AppendCommandStrings(nil, words...)); err != nil {
+		if _, err := client.Write(resp.AppendCommandStrings(nil, words...)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	go say(server, []byte("$10\r\nstate:fail\r\n>1\r\n+state:fail\r\n$12\r\nstate:fail\r\n\r\n+PONG\r\n$9\r\ncut sh"))
-	got, err := io.ReadAll(told)
+	got, err := io.ReadAll(client)
 	want := "$10\r\nstate:fail\r\n>1\r\n+state:fail\r\n$10\r\nstate:ok\r\n\r\n+PONG\r\n$9\r\ncut sh"
 	if err != nil || string(got) != want {
 		t.Errorf("%v\ngot  %q\nwant %q", err, got, want)
@@ -59,9 +59,9 @@ func TestPeer(t *testing.T) {
 		return p.Seal().Append(nil)
 	}
 	l := &Fault{Packet: "PONG", Set: []string{"currentEpoch=0"}}
-	told, server := piped(t, l.Peer)
+	client, server := piped(t, l.Peer)
 	go say(server, append(append(frame(bus.TypePing, 7), frame(bus.TypePong, 7)...), "no packet"...))
-	got, err := io.ReadAll(told)
+	got, err := io.ReadAll(client)
 	want := string(frame(bus.TypePing, 7)) + string(frame(bus.TypePong, 0)) + "no packet"
 	if err != nil || string(got) != want {
 		t.Errorf("%v: %d bytes, want %d, or other ones", err, len(got), len(want))
@@ -71,32 +71,32 @@ func TestPeer(t *testing.T) {
 // A reader that gives up for a moment misses nothing.
 func TestTimeout(t *testing.T) {
 	l := &Fault{Reply: regexp.MustCompile(`a`), With: "b"}
-	told, server := piped(t, l.Client)
+	client, server := piped(t, l.Client)
 	go func() {
 		_, _ = server.Write([]byte("+a"))
 		_, _ = server.Write([]byte("a\r\n"))
 	}()
-	if err := told.SetReadDeadline(time.Unix(1, 0)); err != nil {
+	if err := client.SetReadDeadline(time.Unix(1, 0)); err != nil {
 		t.Fatal(err)
 	}
 	buf := make([]byte, 10)
-	if n, err := told.Read(buf); !isTimeout(err) {
+	if n, err := client.Read(buf); !isTimeout(err) {
 		t.Fatalf("%d %v", n, err)
 	}
-	if err := told.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
+	if err := client.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
 		t.Fatal(err)
 	}
-	if n, err := told.Read(buf); string(buf[:n]) != "+bb\r\n" || err != nil {
+	if n, err := client.Read(buf); string(buf[:n]) != "+bb\r\n" || err != nil {
 		t.Errorf("%q %v", buf[:n], err)
 	}
 }
 
 func TestCheck(t *testing.T) {
 	for want, l := range map[string]Fault{
-		"a fault must change either replies or packets":                       {},
-		"Command needs Reply, and Packet needs Set": {Command: "GET", Set: []string{"ver=2"}},
-		`a packet has no field "version"`:                               {Set: []string{"version=2"}},
-		`ver=x: "x" is not a number of 16 bits`:                         {Set: []string{"ver=x"}},
+		"a fault must change either replies or packets": {},
+		"Command needs Reply, and Packet needs Set":     {Command: "GET", Set: []string{"ver=2"}},
+		`a packet has no field "version"`:               {Set: []string{"version=2"}},
+		`ver=x: "x" is not a number of 16 bits`:         {Set: []string{"ver=x"}},
 	} {
 		if err := l.Check(); err == nil || err.Error() != want {
 			t.Errorf("%+v: %v, want %s", l, err, want)

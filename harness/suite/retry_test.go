@@ -49,7 +49,7 @@ func TestRetry(t *testing.T) {
 		what   string
 		lives  []map[string]string
 		want   verdict.Verdict
-		again  string // "" for a case that was played once
+		again  string // "" for a case that ran once
 		flaky  string
 		starts int
 	}{
@@ -65,10 +65,10 @@ func TestRetry(t *testing.T) {
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			d := newMoody(t, tc.lives...)
-			var told []string
+			var events []string
 			ev := runner.Events{
-				Doubted:  func(_ *scenario.Case, r *verdict.Result) { told = append(told, "doubted "+string(r.Verdict)) },
-				Finished: func(_ *scenario.Case, r *verdict.Result) { told = append(told, "finished "+string(r.Verdict)) },
+				Doubted:  func(_ *scenario.Case, r *verdict.Result) { events = append(events, "doubted "+string(r.Verdict)) },
+				Finished: func(_ *scenario.Case, r *verdict.Result) { events = append(events, "finished "+string(r.Verdict)) },
 			}
 			cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3}}
 			r := runner.RunAll(t.Context(), []*scenario.Case{parseCase(t, setGet)}, cfg, 1, ev)[0]
@@ -77,20 +77,21 @@ func TestRetry(t *testing.T) {
 				again = r.Again.String()
 			}
 			if r.Verdict != tc.want || again != tc.again || r.Flaky() != tc.flaky || d.starts != tc.starts {
-				t.Errorf("%s, again %q, flaky %q, %d starts; want %s, %q, %q, %d", r.Verdict, again, r.Flaky(), d.starts, tc.want, tc.again, tc.flaky, tc.starts)
+				t.Errorf("%s, again %q, flaky %q, %d starts; want %s, %q, %q, %d", r.Verdict, again,
+					r.Flaky(), d.starts, tc.want, tc.again, tc.flaky, tc.starts)
 			}
 			want := []string{"finished " + string(tc.want)}
 			if tc.again != "" {
 				want = append([]string{"doubted fail"}, want...)
 			}
-			if !slices.Equal(told, want) {
-				t.Errorf("told %q, want %q", told, want)
+			if !slices.Equal(events, want) {
+				t.Errorf("events %q, want %q", events, want)
 			}
 		})
 	}
 }
 
-// Of many cases that show one cause, one more play settles all; another cause has its own.
+// One retry settles all cases that show the same cause. Another cause gets its own.
 func TestRetryRunsOneCaseOfACause(t *testing.T) {
 	d := newMoody(t, wrong)
 	cases := []*scenario.Case{}
@@ -120,10 +121,11 @@ func TestRetryInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	d := newMoody(t, wrong, good)
 	finished := 0
-	r := runner.RunAll(ctx, []*scenario.Case{parseCase(t, setGet)}, runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3}}, 1, runner.Events{
-		Doubted:  func(*scenario.Case, *verdict.Result) { cancel() },
-		Finished: func(*scenario.Case, *verdict.Result) { finished++ },
-	})[0]
+	r := runner.RunAll(ctx, []*scenario.Case{parseCase(t, setGet)},
+		runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3}}, 1, runner.Events{
+			Doubted:  func(*scenario.Case, *verdict.Result) { cancel() },
+			Finished: func(*scenario.Case, *verdict.Result) { finished++ },
+		})[0]
 	if r == nil || r.Verdict != verdict.Fail || r.Again != nil || finished != 1 {
 		t.Errorf("%+v, finished %d times", r, finished)
 	}
@@ -136,19 +138,20 @@ func (neverUp) Start(_ context.Context, spec oracle.NodeSpec) (oracle.Node, erro
 	return nil, &oracle.StartError{Node: spec.Name, Stage: "wait for readiness", Cause: context.DeadlineExceeded, Addr: netip.MustParseAddrPort("127.0.0.1:16400")}
 }
 
-// A server that was only too slow is no result where nobody could look again.
+// A case that was only too slow has no result if its retry is interrupted.
 func TestRetryInterruptedWhileLate(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	r := runner.RunAll(ctx, []*scenario.Case{parseCase(t, setGet)}, runner.Config{Target: neverUp{faketest.New(nil)}, Mode: "strict", Again: &suite.Retry{Plays: 3}}, 1, runner.Events{
-		Doubted:  func(*scenario.Case, *verdict.Result) { cancel() },
-		Finished: func(_ *scenario.Case, r *verdict.Result) { t.Errorf("finished: %s", r.Cause) },
-	})[0]
+	r := runner.RunAll(ctx, []*scenario.Case{parseCase(t, setGet)},
+		runner.Config{Target: neverUp{faketest.New(nil)}, Mode: "strict", Again: &suite.Retry{Plays: 3}}, 1, runner.Events{
+			Doubted:  func(*scenario.Case, *verdict.Result) { cancel() },
+			Finished: func(_ *scenario.Case, r *verdict.Result) { t.Errorf("finished: %s", r.Cause) },
+		})[0]
 	if r != nil {
 		t.Errorf("%s: %s", r.Verdict, r.Cause)
 	}
 }
 
-// Where three cases show that a cause is chance, one play that passes settles each of the others.
+// Once three cases show that a cause is flaky, one passing retry settles each of the others.
 func TestRetryStopsForAFlakyCause(t *testing.T) {
 	const n = 5
 	lives := []map[string]string{}
@@ -159,14 +162,14 @@ func TestRetryStopsForAFlakyCause(t *testing.T) {
 	}
 	d := newMoody(t, append(lives, good)...)
 	cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3, Cause: func(*scenario.Case, *verdict.Result) string { return "one" }}}
-	plays := 0
+	retries := 0
 	for i, r := range runner.RunAll(t.Context(), cases, cfg, 1, runner.Events{}) {
 		if r.Flaky() == "" {
 			t.Fatalf("case %d: %s, again %v", i, r.Verdict, r.Again)
 		}
-		plays += r.Again.Plays
+		retries += r.Again.Plays
 	}
-	if want := 3*3 + (n - 3); plays != want {
-		t.Errorf("%d plays, want %d", plays, want)
+	if want := 3*3 + (n - 3); retries != want {
+		t.Errorf("%d retries, want %d", retries, want)
 	}
 }

@@ -65,7 +65,8 @@ func TestRunAllDropsWhatWasCutShort(t *testing.T) {
 		}
 	}}
 	finished := 0
-	results := runner.RunAll(ctx, []*scenario.Case{long}, cfg, 1, runner.Events{Finished: func(*scenario.Case, *verdict.Result) { finished++ }})
+	results := runner.RunAll(ctx, []*scenario.Case{long}, cfg, 1,
+		runner.Events{Finished: func(*scenario.Case, *verdict.Result) { finished++ }})
 	if results[0] != nil || finished != 0 {
 		t.Errorf("the case that was cut short: %+v, finished %d", results[0], finished)
 	}

@@ -84,7 +84,7 @@ func TestSetKeepsAnswers(t *testing.T) {
 	}
 }
 
-// A case that a set does not have as it is now, or has no answers for, is not played against it.
+// A case is not run against a set that lacks it, has another version of it, or has no answers for it.
 func TestUnrecorded(t *testing.T) {
 	set := witness.New("valkey 9.1.2")
 	had, failed, added := parse(t, "redirect/had.case", steps), parse(t, "redirect/failed.case", steps), parse(t, "redirect/added.case", steps)
@@ -134,7 +134,7 @@ func TestOpenRefuses(t *testing.T) {
 		return dir
 	}
 	for want, dir := range map[string]string{
-		"built-in set (valkey-9.1":                  filepath.Join(t.TempDir(), "missing"),
+		"built-in set (valkey-9.1":               filepath.Join(t.TempDir(), "missing"),
 		"there are no .answers files":            t.TempDir(),
 		`x.answers:1: want "recorded: SERVER"`:   file("case x/y 12\n"),
 		"x.answers:2: want a case and its":       file("recorded: valkey 9\ncase x/y\n"),

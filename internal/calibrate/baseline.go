@@ -35,7 +35,8 @@ func (h *Hiding) TooMany() bool { return 100*len(h.Hidden) > h.Caught }
 
 // WriteText prints the counts.
 func (h *Hiding) WriteText(w io.Writer) error {
-	fmt.Fprintf(w, "%d faults tried, %d caught without a baseline, %d of them in cases with accepted differences\n", h.Tried, h.Caught, h.Overlapping)
+	fmt.Fprintf(w, "%d faults tried, %d caught without a baseline, %d of them in cases with accepted differences\n",
+		h.Tried, h.Caught, h.Overlapping)
 	_, err := fmt.Fprintf(w, "%d hidden by the baseline (%.1f %%)\n", len(h.Hidden), 100*float64(len(h.Hidden))/float64(max(1, h.Caught)))
 	return err
 }

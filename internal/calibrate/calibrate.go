@@ -182,8 +182,11 @@ func Relay(ctx context.Context, o Options, target string, faults []registry.Faul
 // faultsAtOnce exceeds the number of cores because a case mostly waits.
 var faultsAtOnce = 2 * runtime.NumCPU()
 
+// tryFunc tries one fault, and fills in its outcome.
+type tryFunc func(*registry.Fault, *registry.Outcome) error
+
 // forEach calls try for several faults at a time, which share Parallel, and prints each outcome. An error leaves out only its own fault.
-func (e *engine) forEach(ctx context.Context, faults []registry.Fault, try func(*registry.Fault, *registry.Outcome) error) (*registry.Summary, error) {
+func (e *engine) forEach(ctx context.Context, faults []registry.Fault, try tryFunc) (*registry.Summary, error) {
 	e.Parallel = max(1, e.Parallel/faultsAtOnce)
 	done, errs := make([]*registry.Outcome, len(faults)), make([]error, len(faults))
 	var printing sync.Mutex

@@ -220,9 +220,11 @@ func (m *mutator) startMutant(ctx context.Context, t *registry.Trial, number int
 	return nil, nil
 }
 
+type batches = iter.Seq2[[]*scenario.Case, error]
+
 // candidates yields, in batches, the cases that might kill a mutant. Cases in which it changes a reply to a client are yielded as
 // soon as they are found, so most mutants are killed after a few tapes. Cases in which it changes nothing are left out.
-func (m *mutator) candidates(ctx context.Context, mutant *registry.Mutant, number int, cases []*scenario.Case) iter.Seq2[[]*scenario.Case, error] {
+func (m *mutator) candidates(ctx context.Context, mutant *registry.Mutant, number int, cases []*scenario.Case) batches {
 	return func(yield func([]*scenario.Case, error) bool) {
 		if !mutant.InCore() {
 			yield(cases, nil)

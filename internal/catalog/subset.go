@@ -16,7 +16,8 @@ func InProfiles(cases []*scenario.Case, profiles []string) ([]*scenario.Case, er
 	if err := profile.Check(profiles); err != nil || len(profiles) == 0 {
 		return cases, err
 	}
-	kept := slices.DeleteFunc(slices.Clone(cases), func(c *scenario.Case) bool { return !slices.Contains(profiles, runner.DemandOf(c).Profile) })
+	kept := slices.DeleteFunc(slices.Clone(cases),
+		func(c *scenario.Case) bool { return !slices.Contains(profiles, runner.DemandOf(c).Profile) })
 	if len(kept) == 0 {
 		return nil, fmt.Errorf("none of the selected cases is in %s", strings.Join(profiles, " or "))
 	}

@@ -54,8 +54,9 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 		}
 	}
 	if early > 0 {
-		notes = append(notes, fmt.Sprintf("%d of %d cases ended before the last step because of a known difference; see ended_early in summary.json",
-			early, len(out.Results)+len(out.NotRun)))
+		notes = append(notes,
+			fmt.Sprintf("%d of %d cases ended before the last step because of a known difference; see ended_early in summary.json",
+				early, len(out.Results)+len(out.NotRun)))
 	}
 	if note := s.notRetried(out.Results); note != "" {
 		notes = append(notes, note)

@@ -16,7 +16,8 @@ import (
 // Only all shards together can tell that an entry of a baseline is stale.
 func TestMergeNamesStaleEntries(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "baseline.txt")
-	if err := os.WriteFile(file, []byte("ok | divergence GET: :1, not $-1 | ours counts\nok | divergence SET: :1, not +OK | fixed\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("ok | divergence GET: :1, not $-1 | ours counts\nok | divergence SET: :1, not +OK | fixed\n"),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	all, _, err := catalog.Select([]string{"redirect/*"}, scenario.MixesListed)
@@ -43,7 +44,8 @@ func TestMergeNamesStaleEntries(t *testing.T) {
 		part.Cases = tc.cases
 		notes, err := g.CheckMerged(&part, all)
 		notes = slices.DeleteFunc(notes, func(note string) bool { return strings.Contains(note, "2 wide entries") })
-		if got := strings.Join(notes, "\n"); err != nil || !strings.Contains(got, tc.want) || tc.want == "" && got != "" || strings.Contains(got, "GET") {
+		if got := strings.Join(notes, "\n"); err != nil || !strings.Contains(got, tc.want) ||
+			tc.want == "" && got != "" || strings.Contains(got, "GET") {
 			t.Errorf("%d cases: %q, %v; want %q", len(tc.cases), notes, err, tc.want)
 		}
 	}

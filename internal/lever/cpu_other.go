@@ -6,5 +6,5 @@ import "time"
 
 var begin = time.Now()
 
-// processorTime is that of the wall, as near as there is.
+// processorTime falls back to real time.
 func processorTime() int64 { return int64(time.Since(begin)) }

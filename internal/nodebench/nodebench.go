@@ -180,7 +180,8 @@ func medians(list []load.Speed) load.Speed {
 // WriteText prints a table of the figures.
 func (f *Figures) WriteText(w io.Writer) error {
 	fmt.Fprintf(w, "%s and %s, alternating, on %s\n", f.Oracle, f.Target, f.Machine)
-	fmt.Fprintf(w, "%d connections, medians of %d rounds: commands per second, latency in ms, CPU time in µs per command\n\n", f.Clients, f.Rounds)
+	fmt.Fprintf(w, "%d connections, medians of %d rounds: commands per second, latency in ms, CPU time in µs per command\n\n",
+		f.Clients, f.Rounds)
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(tw, "command\tpipeline\trate\t\tratio\tp50\t\tp99\t\tratio\tcpu\t\tratio\t")
 	for _, c := range f.Speeds {

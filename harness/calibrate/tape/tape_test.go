@@ -13,7 +13,7 @@ import (
 
 const now cluster.Time = 1_700_000_000_000
 
-// record has a core do what a patched one would be told and write down by itself.
+// record drives a core and records its inputs, as the patched code would.
 func record(t *testing.T, dir string) {
 	t.Helper()
 	cfg := cluster.Config{Rand: rand.NewPCG(1, 2), Now: now, Settings: cluster.DefaultSettings(7000)}
@@ -54,7 +54,7 @@ func record(t *testing.T, dir string) {
 	r.Note("info", 0)
 }
 
-// A tape plays as it was recorded, and what a core does otherwise is told by how much anybody can see of it.
+// A tape replays as it was recorded, and a difference is ranked by how visible it is.
 func TestCompare(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*tape)
@@ -62,7 +62,7 @@ func TestCompare(t *testing.T) {
 	}{
 		"as it was":          {func(*tape) {}, None},
 		"another slot":       {func(tp *tape) { tp.find(t, isRequest).request = cluster.AddSlots{Slots: []int{5, 7}} }, Asked},
-		"another chance":     {func(tp *tape) { tp.draws = tp.draws[1:] }, Asked},
+		"other random draws": {func(tp *tape) { tp.draws = tp.draws[1:] }, Asked},
 		"a tick less":        {func(tp *tape) { tp.find(t, isTick).event = cluster.LinkDown{Link: 1} }, Plain},
 		"a packet less":      {func(tp *tape) { tp.find(t, isRecv).event = cluster.Tick{} }, Asked},
 		"it panics":          {func(tp *tape) { tp.find(t, isTick).event = cluster.LinkUp{Link: 1} }, Asked},
