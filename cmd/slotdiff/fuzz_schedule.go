@@ -83,7 +83,7 @@ func (f *scheduleFuzz) run(cmd *cobra.Command) (err error) {
 	if f.known, err = baseline.Load(f.baseline.from, f.baseline.update); err != nil {
 		return prefixed("fuzz schedule", err)
 	}
-	f.known.HoldForFuzzing(oracle.Identity{Product: bundled.Product})
+	f.known.BindForFuzzing(oracle.Identity{Product: bundled.Product})
 	if f.replay != "" {
 		err = f.replayFile()
 	} else {

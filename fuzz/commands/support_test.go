@@ -27,7 +27,7 @@ func TestTargetWithoutBus(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	known.HoldForFuzzing(target.Identity())
+	known.BindForFuzzing(target.Identity())
 	var lines []string
 	e := newEngine(t, Options{
 		Oracle: redis, Target: target, Baseline: known, Commands: 3000, ShrinkBudget: -1,
