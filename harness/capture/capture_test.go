@@ -206,7 +206,7 @@ func TestBrokenStreamsAreShown(t *testing.T) {
 	}
 }
 
-// foreign writes one TCP connection as a network would show it: any order, link layer Ethernet.
+// foreign writes one TCP connection as a real capture would have it: over Ethernet, with segments in any order.
 func foreign(t *testing.T, segments [][2]int, payload []byte) *bytes.Buffer {
 	t.Helper()
 	var file bytes.Buffer

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/capture"
 )
 
-// frameOf is one packet as a type of link shows it.
+// frameOf returns one packet with the header of a link type.
 func frameOf(t *testing.T, link layers.LinkType, seq uint32, payload []byte) []byte {
 	t.Helper()
 	ip := &layers.IPv4{Version: 4, TTL: 64, Protocol: layers.IPProtocolTCP, SrcIP: peer.Addr().AsSlice(), DstIP: nodeBus.Addr().AsSlice()}
@@ -30,13 +30,13 @@ func frameOf(t *testing.T, link layers.LinkType, seq uint32, payload []byte) []b
 	switch link {
 	case layers.LinkTypeEthernet:
 		head = append(make([]byte, 12), 8, 0)
-	case layers.LinkTypeNull: // the family as the machine that captured it has it in memory
+	case layers.LinkTypeNull: // the address family, in the capturing machine's byte order
 		head = []byte{2, 0, 0, 0}
 	case layers.LinkTypeLoop:
 		head = []byte{0, 0, 0, 2}
 	case layers.LinkTypeLinuxSLL: // tcpdump -i any
 		head = append(make([]byte, 14), 8, 0)
-		head[3], head[5] = 4, 6 // an address of six bytes, of Ethernet
+		head[3], head[5] = 4, 6 // a six-byte Ethernet address
 		head[2], head[3] = 3, 4
 	case layers.LinkTypeLinuxSLL2:
 		head = append([]byte{8, 0}, make([]byte, 18)...)
@@ -45,7 +45,7 @@ func frameOf(t *testing.T, link layers.LinkType, seq uint32, payload []byte) []b
 	return append(head, buf.Bytes()...)
 }
 
-// pcapOf writes packets as tcpdump does, on a machine with one or the other order of bytes.
+// pcapOf writes packets as tcpdump does on a machine with the given byte order.
 func pcapOf(order binary.AppendByteOrder, magic uint32, link layers.LinkType, frames ...[]byte) []byte {
 	out := order.AppendUint32(nil, magic)
 	out = order.AppendUint16(order.AppendUint16(out, 2), 4)
@@ -116,7 +116,7 @@ func TestCompressed(t *testing.T) {
 	}
 }
 
-// A capture that begins or has a gap inside a packet gives every packet whose beginning it has.
+// A capture that starts or has a gap inside a packet yields every packet whose beginning it has.
 func TestLateCaptures(t *testing.T) {
 	ping, update := fixture.Get("ping_full").Frame, fixture.Get("update").Frame
 	stream := slices.Concat(ping, update, ping, update)
@@ -159,7 +159,7 @@ func TestLateCaptures(t *testing.T) {
 	}
 }
 
-// What a node published may look like the beginning of a packet.
+// A published message may look like the start of a packet.
 func TestTextLikeASignature(t *testing.T) {
 	ping := fixture.Get("ping").Frame
 	b := slices.Concat([]byte("xxRCmb and more RCmb\x00\x00\x10\x00 text"), ping, ping)

@@ -12,13 +12,13 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// server is a scripted one in this process.
+// server is a scripted in-process server.
 type server struct {
 	l    net.Listener
 	done chan struct{}
 }
 
-// serve answers each write on a connection with what answer gives for it; "" hangs up.
+// serve replies to each write with the result of answer. An empty result closes the connection.
 func serve(t *testing.T, answer func(command string) string) *server {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -86,7 +86,7 @@ func TestRepliesAreKept(t *testing.T) {
 	}
 }
 
-// A window is given out as it came; push messages are in it and do not count.
+// Raw replies are returned unchanged. They include push messages, which are not counted.
 func TestWindows(t *testing.T) {
 	const window = ">1\r\n+hello\r\n+one\r\n:2\r\n"
 	s := serve(t, func(string) string { return window + "+end\r\n" })
@@ -126,7 +126,7 @@ func TestReadErrors(t *testing.T) {
 	if _, err := c.Do("what"); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // nothing can be read behind it
+	for range 2 { // the error is permanent
 		_, err := c.Read(time.Second)
 		if f, ok := errors.AsType[*resp.FormatError](err); !ok || f.Offset != 5 {
 			t.Errorf("bytes that are no reply: %v", err)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestTablesAreWhole(t *testing.T) {
+func TestTablesAreComplete(t *testing.T) {
 	if n := len(Anchors()); n != 30 {
 		t.Errorf("%d anchors", n)
 	}
@@ -61,8 +61,7 @@ func TestTablesAreWhole(t *testing.T) {
 	}
 }
 
-// Every anchor with a behaviour belongs to some scenario, so that no anchor is
-// without a place for its cases.
+// Every anchor with a behavior belongs to some scenario, so that cases can be filed under it.
 func TestEveryAnchorHasAScenario(t *testing.T) {
 	for _, a := range Anchors() {
 		has := slices.ContainsFunc(Scenarios(), func(s Scenario) bool { return slices.Contains(s.Anchors, a.ID) })

@@ -83,7 +83,7 @@ func TestRenderPlain(t *testing.T) {
 	}
 }
 
-func TestRenderColour(t *testing.T) {
+func TestRenderColor(t *testing.T) {
 	d := Compare([]string{":1"}, []string{"-ERR no"})
 	if got, want := d.Render(Colour), "\x1b[31m- \x1b[0m\x1b[31m:1\x1b[0m\n\x1b[32m+ \x1b[0m\x1b[32m-ERR no\x1b[0m\n"; got != want {
 		t.Errorf("lines without anything in common: %q, want %q", got, want)

@@ -22,7 +22,7 @@ func TestAbout(t *testing.T) {
 	}
 }
 
-// The steps that led to a difference are kept in short, what follows it is not.
+// The steps before a difference are kept in brief, and those after it are not.
 func TestPassedSteps(t *testing.T) {
 	pass := func(line int, phase, text string, answer ...string) verdict.Step {
 		return verdict.Step{Line: line, Phase: phase, Text: text, Verdict: verdict.Pass, Oracle: &verdict.Answer{Lines: answer}}

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// A cause is one entry however many cases show it, and the gravest stand first.
+// A cause is one entry however many cases show it, and the most severe come first.
 func TestCauses(t *testing.T) {
 	r, err := Create(options(t))
 	if err != nil {
@@ -43,7 +43,7 @@ func TestCauses(t *testing.T) {
 		t.Errorf("-want +got:\n%s", d)
 	}
 
-	// Of two runs: counts add up, and what is new in one of them is new.
+	// When two runs are merged, counts add up, and a cause that is new in either is new.
 	news := entry(known, 1, "z/z")
 	news.Known = ""
 	merged := MergeCauses(s.Causes, []CauseEntry{news, entry(seldom, 5, "w/w")})
@@ -54,7 +54,7 @@ func TestCauses(t *testing.T) {
 	}
 }
 
-// The row that fails more than its share is suspected: its causes stand first, and its case for a cause that others show too.
+// The row that fails more than its share is suspected. Its causes come first, and its cases represent shared causes.
 func TestSuspicion(t *testing.T) {
 	const moved, slots = "cluster.redirect_reply_contract_violation", "cluster.slot_map_reply_contract_violation"
 	var cases []CaseEntry

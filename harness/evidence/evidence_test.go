@@ -102,7 +102,7 @@ func finished(t *testing.T, opts Options) (string, *Summary) {
 		})
 	}
 	wg.Wait()
-	dir, s, err := r.Finish(func(sum *Summary) { // all that a summary may leave out
+	dir, s, err := r.Finish(func(sum *Summary) { // set all optional fields
 		sum.Pace = 10
 		sum.IdleMasks = []string{"ms"}
 		sum.Stopped, sum.NotRun, sum.Shard = "--fail-fast", []string{"redirect/late"}, "2/4"
@@ -291,7 +291,7 @@ func TestSameSecond(t *testing.T) {
 	}
 }
 
-// The same case again (--times) does not overwrite what it left before.
+// A repeated case (--times) does not overwrite its earlier artifacts.
 func TestRepeatedCase(t *testing.T) {
 	r, err := Create(options(t))
 	if err != nil {
@@ -357,8 +357,7 @@ func TestRecordedAndControl(t *testing.T) {
 	}
 }
 
-// A disk that is full after some files: what fitted is kept, the run keeps its
-// temporary name, and there is one error that names it.
+// If the disk fills up, the files written so far are kept, the run keeps its temporary name, and one error names it.
 func TestDiskFull(t *testing.T) {
 	opts := options(t)
 	r, err := Create(opts)
@@ -416,7 +415,7 @@ func TestLogFull(t *testing.T) {
 	}
 }
 
-func TestNoPlace(t *testing.T) {
+func TestUnwritableDirectory(t *testing.T) {
 	opts := options(t)
 	blocker := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(blocker, nil, 0o600); err != nil {
@@ -446,7 +445,7 @@ func TestWriteFileStaysInside(t *testing.T) {
 	}
 }
 
-// The replay command survives a shell: its words come out as they went in.
+// The words of the replay command survive a shell unchanged.
 func TestReplayCommand(t *testing.T) {
 	plain := ReplayCommand(Replay{Case: "redirect/moved_after_claim", Mode: "strict", Seed: 1<<64 - 1})
 	if want := "slotdiff replay redirect/moved_after_claim --mode strict --seed 18446744073709551615"; plain != want {

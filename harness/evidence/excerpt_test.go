@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// However deep in two long answers they differ, the excerpts are short and show the difference.
+// Wherever two long answers differ, the excerpts are short and show the difference.
 func TestExcerptsKeepTheDifference(t *testing.T) {
 	long := strings.Repeat("é", 50_000)
 	for name, answer := range map[string]func(word string) []string{

@@ -127,7 +127,7 @@ func TestJUnitKeepsToTheSchema(t *testing.T) {
 }
 
 // The check refuses what the schema refuses.
-func TestJUnitCheckBites(t *testing.T) {
+func TestJUnitCheckRejects(t *testing.T) {
 	for doc, want := range map[string]string{
 		`<testsuites skipped="1"></testsuites>`: "no attribute skipped",
 		`<testsuites><testsuite name="x" tests="1" failures="0" errors="0"><testcase name="a" status="pass"/></testsuite></testsuites>`: "no attribute status",

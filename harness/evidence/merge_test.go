@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// play makes the run directory of a shard with these results.
-func play(t *testing.T, started time.Time, shard string, change func(*Summary), results ...*verdict.Result) string {
+// shardDir writes the run directory of a shard with these results.
+func shardDir(t *testing.T, started time.Time, shard string, change func(*Summary), results ...*verdict.Result) string {
 	t.Helper()
 	opts := options(t)
 	opts.Now = func() time.Time { return started }
@@ -54,8 +54,8 @@ func merged(t *testing.T, dirs ...string) (string, *Summary) {
 }
 
 func TestMerge(t *testing.T) {
-	a := play(t, at, "1/2", nil, result(verdict.Pass, "redirect/a"), result(verdict.Fail, "redirect/b"))
-	b := play(t, at.Add(time.Second), "2/2", nil, result(verdict.Fail, "redirect/c"), result(verdict.Fail, "redirect/c"), result(verdict.Skip, "redirect/d"))
+	a := shardDir(t, at, "1/2", nil, result(verdict.Pass, "redirect/a"), result(verdict.Fail, "redirect/b"))
+	b := shardDir(t, at.Add(time.Second), "2/2", nil, result(verdict.Fail, "redirect/c"), result(verdict.Fail, "redirect/c"), result(verdict.Skip, "redirect/d"))
 	dir, s := merged(t, a, b)
 
 	if s.ExitCode != verdict.ExitDivergence || s.Interrupted || s.Counts[verdict.Fail] != 3 || s.Counts[verdict.Pass] != 1 || s.Counts[verdict.Skip] != 1 {
@@ -108,9 +108,9 @@ func TestMerge(t *testing.T) {
 
 // Merging all shards in one, or in any order, is the same; a merged result can be merged again.
 func TestMergeInAnyOrder(t *testing.T) {
-	a := play(t, at, "1/3", nil, result(verdict.Pass, "redirect/a"), result(verdict.Fail, "redirect/b"))
-	b := play(t, at, "2/3", nil, result(verdict.Fail, "redirect/c"))
-	c := play(t, at, "3/3", nil, result(verdict.Unknown, "redirect/d"))
+	a := shardDir(t, at, "1/3", nil, result(verdict.Pass, "redirect/a"), result(verdict.Fail, "redirect/b"))
+	b := shardDir(t, at, "2/3", nil, result(verdict.Fail, "redirect/c"))
+	c := shardDir(t, at, "3/3", nil, result(verdict.Unknown, "redirect/d"))
 	_, want := merged(t, a, b, c)
 	_, got := merged(t, c, a, b)
 	if d := cmp.Diff(want, got); d != "" {
@@ -123,11 +123,11 @@ func TestMergeInAnyOrder(t *testing.T) {
 	}
 }
 
-// Of a case that was played twice the newest result counts, with its artifacts and its cause.
+// If a case ran twice, the newest result counts, with its artifacts and its cause.
 func TestMergeTakesTheNewest(t *testing.T) {
-	old := play(t, at, "1/2", nil, result(verdict.Fail, "redirect/a"), result(verdict.Fail, "redirect/b"))
-	retry := play(t, at.Add(time.Minute), "1/2", nil, result(verdict.Pass, "redirect/a"), result(verdict.Pass, "redirect/b"))
-	other := play(t, at, "2/2", nil, result(verdict.Pass, "redirect/c"))
+	old := shardDir(t, at, "1/2", nil, result(verdict.Fail, "redirect/a"), result(verdict.Fail, "redirect/b"))
+	retry := shardDir(t, at.Add(time.Minute), "1/2", nil, result(verdict.Pass, "redirect/a"), result(verdict.Pass, "redirect/b"))
+	other := shardDir(t, at, "2/2", nil, result(verdict.Pass, "redirect/c"))
 	dir, s := merged(t, old, retry, other)
 	if s.ExitCode != 0 || len(s.Cases) != 3 || len(s.Causes) != 0 {
 		t.Errorf("exit code %d, %d cases, causes %+v", s.ExitCode, len(s.Cases), s.Causes)
@@ -135,39 +135,39 @@ func TestMergeTakesTheNewest(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "cases")); err == nil {
 		t.Error("artifacts of results that do not count")
 	}
-	half := play(t, at.Add(time.Minute), "1/2", nil, result(verdict.Pass, "redirect/a"))
+	half := shardDir(t, at.Add(time.Minute), "1/2", nil, result(verdict.Pass, "redirect/a"))
 	_, s = merged(t, old, half, other)
 	if s.ExitCode != 1 || len(s.Causes) != 1 || s.Causes[0].Count != 1 || s.Causes[0].Case != "redirect/b" || s.Causes[0].Line != 15 {
 		t.Errorf("exit code %d, causes %+v", s.ExitCode, s.Causes)
 	}
 }
 
-// What was not played, and a shard that is missing, is said and is no pass.
+// Cases that did not run and missing shards are reported, and the run does not pass.
 func TestMergeOfAPart(t *testing.T) {
 	early := func(s *Summary) {
 		s.Interrupted, s.Stopped, s.NotRun, s.ExitCode = true, "--max-time 1m0s", []string{"redirect/b", "redirect/c"}, verdict.ExitUsage
 	}
-	a := play(t, at, "1/3", early, result(verdict.Pass, "redirect/a"))
-	rest := play(t, at.Add(time.Minute), "", nil, result(verdict.Pass, "redirect/b"))
-	b := play(t, at, "2/3", nil, result(verdict.Pass, "redirect/d"))
+	a := shardDir(t, at, "1/3", early, result(verdict.Pass, "redirect/a"))
+	rest := shardDir(t, at.Add(time.Minute), "", nil, result(verdict.Pass, "redirect/b"))
+	b := shardDir(t, at, "2/3", nil, result(verdict.Pass, "redirect/d"))
 	_, s := merged(t, a, b, rest)
 	if !s.Interrupted || s.ExitCode != verdict.ExitUsage || s.Stopped != "--max-time 1m0s, missing shards: 3/3" || !slices.Equal(s.NotRun, []string{"redirect/c"}) {
 		t.Errorf("interrupted %v, exit code %d, stopped %q, not run %q", s.Interrupted, s.ExitCode, s.Stopped, s.NotRun)
 	}
-	c := play(t, at, "3/3", func(s *Summary) { s.ExitCode = verdict.ExitOK }) // no case fell to it
-	last := play(t, at.Add(time.Minute), "", nil, result(verdict.Pass, "redirect/c"))
+	c := shardDir(t, at, "3/3", func(s *Summary) { s.ExitCode = verdict.ExitOK }) // this shard got no cases
+	last := shardDir(t, at.Add(time.Minute), "", nil, result(verdict.Pass, "redirect/c"))
 	if _, s = merged(t, a, b, c, rest, last); s.Interrupted || s.ExitCode != 0 || s.Stopped != "" || s.NotRun != nil {
 		t.Errorf("interrupted %v, exit code %d, stopped %q, not run %q", s.Interrupted, s.ExitCode, s.Stopped, s.NotRun)
 	}
-	stale := play(t, at, "", func(s *Summary) { s.ExitCode = verdict.ExitUsage }, result(verdict.Pass, "redirect/a"))
+	stale := shardDir(t, at, "", func(s *Summary) { s.ExitCode = verdict.ExitUsage }, result(verdict.Pass, "redirect/a"))
 	if _, s = merged(t, stale, rest); s.ExitCode != verdict.ExitUsage {
 		t.Errorf("exit code %d although a shard had an error", s.ExitCode)
 	}
 }
 
 func TestMergeRefuses(t *testing.T) {
-	a := play(t, at, "", nil, result(verdict.Pass, "redirect/a"))
-	b := play(t, at, "", func(s *Summary) { s.Target.Product = "valkey" }, result(verdict.Pass, "redirect/b"))
+	a := shardDir(t, at, "", nil, result(verdict.Pass, "redirect/a"))
+	b := shardDir(t, at, "", func(s *Summary) { s.Target.Product = "valkey" }, result(verdict.Pass, "redirect/b"))
 	if _, _, err := Merge([]string{a, b}, Options{Dir: t.TempDir()}); err == nil || !strings.Contains(err.Error(), "the target of ") || !strings.Contains(err.Error(), "valkey") {
 		t.Errorf("two targets: %v", err)
 	}
@@ -179,8 +179,7 @@ func TestMergeRefuses(t *testing.T) {
 	}
 }
 
-// Run directories are found as CI systems hand them on: in folders, beside what was given up, and twice where a copy
-// has no links.
+// Run directories are found as CI systems deliver them: in subdirectories, next to partial runs, and twice if a copy lost its links.
 func TestFindRuns(t *testing.T) {
 	root := t.TempDir()
 	for name, text := range map[string]string{

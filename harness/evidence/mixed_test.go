@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Of a mixed cluster the evidence tells which server played each node.
+// The evidence of a mixed cluster says which server each node ran.
 func TestEvidenceOfAMix(t *testing.T) {
 	r, err := Create(options(t))
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// What goes into a capture comes out of it: bytes, addresses and sides. That the file
-// is sound is package capture's concern.
+// Bytes, addresses and sides survive a round trip through a capture. Package capture tests the file format.
 func TestCapture(t *testing.T) {
 	res := result(verdict.Fail, "x/y")
 	data, err := Capture(res.Sides)

@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Where the user has no file of a case, none is named.
+// A built-in case is shown without a file name.
 func TestPlaceOfBuiltInCases(t *testing.T) {
 	for name, want := range map[string]string{
 		"x/y": "x/y:7, two", "x/y@oracle=a": "x/y:7, two", "mine/z.case": "mine/z.case:7, two",

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The words that start the tool again are those that started it.
+// The replay command starts the tool the way it was started.
 func TestProgram(t *testing.T) {
 	checkout, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {

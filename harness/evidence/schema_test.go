@@ -7,8 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// The schema is worth its name: a good line passes, and each line that lacks a
-// field or lies in one is refused.
+// A valid line passes the schema, and a line with a missing or invalid field does not.
 func TestLogSchemaRefuses(t *testing.T) {
 	schema := compile(t, LogSchema())
 	good := func() map[string]any {

@@ -11,12 +11,12 @@ const two = `{"seq":1,"unsafe":["name"],"action":"A1","classes":["MetadataSaniti
 
 const said = "1:M * hardened mode, decision 1: A1 for [name]\n1:M * hardened mode, decision 2: A1 for [epoch-overflow]\n"
 
-// A record that is taken out of a ledger is missed, whichever it is; what two lives of a node have written is whole.
-func TestWhole(t *testing.T) {
+// Any missing record is detected. A ledger that spans a restart of the node is complete.
+func TestCheckComplete(t *testing.T) {
 	lines := strings.SplitAfter(strings.TrimSuffix(two, "\n"), "\n")
 	for _, tc := range []struct{ text, log, want string }{
 		{two, said, ""},
-		{two, "", ""}, // the log may say less
+		{two, "", ""}, // the log may have fewer decisions
 		{"", "", ""},
 		{two + two, said + said, ""},
 		{lines[1], said, "no record of decision 1"},
@@ -38,7 +38,7 @@ func TestWhole(t *testing.T) {
 	}
 }
 
-// Only an allowlisted defence backs anything.
+// Only an allowlisted defense justifies a difference.
 func TestDefends(t *testing.T) {
 	for _, tc := range []struct {
 		r    Record

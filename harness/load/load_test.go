@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// answer serves clients that all get the same reply to every command but INFO, whose processor time grows by a second a call.
+// answer starts a server that gives the same reply to every command but INFO, whose CPU time grows by a second per call.
 func answer(t *testing.T, reply string) netip.AddrPort {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {

@@ -43,7 +43,7 @@ func TestFrame(t *testing.T) {
 	}
 }
 
-// However a stream is cut, it is refused exactly when the packet that is whole then names a foreign address.
+// However a stream is split, it is rejected exactly when a packet with a foreign address is completed.
 func TestStreamInPieces(t *testing.T) {
 	good, bad := packet("127.0.0.1", "::1"), packet("", "127.0.0.1", "10.0.0.1")
 	r := rand.New(rand.NewPCG(1, 2))
@@ -66,15 +66,15 @@ func TestStreamInPieces(t *testing.T) {
 	}
 }
 
-// What is missing of a packet is taken from the next one, in which other bytes then stand for the address.
-func TestStreamGluesWhatWasCutShort(t *testing.T) {
+// A truncated packet is completed from the next one, whose bytes then form the address.
+func TestStreamJoinsTruncatedPacket(t *testing.T) {
 	whole := packet("127.0.0.1")
 	var s Stream
 	if err := s.Next(Guard{}, whole[:2000]); err != nil {
 		t.Fatal(err)
 	}
 	next := packet("")
-	copy(next[168:], "10.0.0.1\x00") // 2168 bytes behind the beginning of the first
+	copy(next[168:], "10.0.0.1\x00") // 2168 bytes after the start of the first
 	wantHost(t, "glued", s.Next(Guard{}, next), "10.0.0.1")
 
 	s = Stream{}

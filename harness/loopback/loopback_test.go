@@ -36,7 +36,7 @@ func TestAllow(t *testing.T) {
 	}
 }
 
-// wantHost wants the error to name a host, "" no error at all.
+// wantHost requires an error that names host, or no error if host is "".
 func wantHost(t *testing.T, what string, err error, host string) {
 	t.Helper()
 	var e *Error

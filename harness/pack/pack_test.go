@@ -181,8 +181,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// Made again, the pack is the same.
-func TestMadeAgain(t *testing.T) {
+// Regenerating the pack changes nothing.
+func TestRegenerate(t *testing.T) {
 	root := checkout(t)
 	before, err := readFiles(root)
 	if err == nil {

@@ -38,12 +38,12 @@ func TestGitHub(t *testing.T) {
 	}
 	got := printed(t, GitHub, Options{RepoFile: repo}, caused())
 	for _, want := range []string{
-		// The replay line comes first, and a case that the repository lacks names no file.
+		// The replay line comes first, and a case that is not in the repository has no file.
 		"\n::error title=CRASH in 7 cases%3A signal 11 in clusterProcessPacket::go run ./cmd/slotdiff replay redirect/long --mode strict --seed 7%0Asignal 11 in clusterProcessPacket%0Afirst in redirect/long, line 53%0A",
 		"\n::error file=tests/cases/redirect/fail.case,line=53,title=FAIL in 473 cases%3A GET%3A -ASK 12182%2C not -MOVED 12182::go run ./cmd/slotdiff replay redirect/fail --mode strict --seed 7%0A",
 		"%0AMOVED names the owner%0Aa GET foo%0Awant (oracle): -MOVED 12182 $p.addr%0Agot (target): -ASK 12182 $p.addr\n",
 		"\n::notice title=KNOWN in 1 case%3A INFO%3A a | b::go run ./cmd/slotdiff replay redirect/known --mode strict --seed 7%0A",
-		// What no cause explains is told as well.
+		// Failures without a cause are reported too.
 		"\n::error title=UNKNOWN in 1 case%3A the oracle is not what was recorded::go run ./cmd/slotdiff replay redirect/unknown ",
 		"\n::warning title=ORACLE-FAULT in 1 case%3A crash::",
 	} {
@@ -56,7 +56,7 @@ func TestGitHub(t *testing.T) {
 	}
 }
 
-// GitHub keeps ten annotations a step and cuts each: nothing is lost in silence.
+// GitHub keeps ten annotations per step and truncates each. Nothing may be dropped silently.
 func TestGitHubLimits(t *testing.T) {
 	s := caused()
 	s.Interrupted, s.Stopped, s.NotRun = true, "--max-time 10m0s", []string{"a/b"}
@@ -82,7 +82,7 @@ func TestGitHubLimits(t *testing.T) {
 	}
 }
 
-// A run that was written before causes were has an annotation a case.
+// A summary from before causes existed gets one annotation per case.
 func TestGitHubWithoutCauses(t *testing.T) {
 	s := sample()
 	s.Causes = nil

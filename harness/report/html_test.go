@@ -54,7 +54,7 @@ func TestHTML(t *testing.T) {
 	}
 }
 
-// The page is one file: it loads nothing, from nowhere.
+// The page is self-contained: it loads nothing.
 func TestHTMLIsOffline(t *testing.T) {
 	got := pageOf(t, sample())
 	for _, pattern := range []string{`https?://`, `(?i)<link`, `(?i)\ssrc=`, `(?i)@import`, `(?i)url\(`, `\bfetch\(`} {
@@ -99,10 +99,10 @@ func TestHTMLIsWellFormed(t *testing.T) {
 	}
 }
 
-// Every address of the page leads to one element, and no two elements share one.
+// Every link of the page leads to an element, and ids are unique.
 func TestHTMLAddresses(t *testing.T) {
 	s := many(20)
-	again := s.Cases[0] // as --times leaves it
+	again := s.Cases[0] // a repeated case, as with --times
 	s.Cases = append(s.Cases, again, again)
 	s.Cases[1].Mode = "hardened"
 	body := pageOf(t, s)
@@ -142,8 +142,8 @@ func TestHTMLOfNothing(t *testing.T) {
 	}
 }
 
-// What did not come again is named, and what did says how often.
-func TestHTMLOfUnsteadyCases(t *testing.T) {
+// Flaky cases are listed, and a failure that reproduced shows how often.
+func TestHTMLOfFlakyCases(t *testing.T) {
 	s := sample()
 	s.Unsteady = map[string]string{"redirect/pass": "fail: line 9; reproduced in 0 of 2 retries"}
 	s.Cases[1].Again = "2 of 2"
@@ -155,7 +155,7 @@ func TestHTMLOfUnsteadyCases(t *testing.T) {
 	}
 }
 
-// A case that shows two causes lends each its own step.
+// If a case has two causes, each is shown with its own step.
 func TestCausesOfOneCase(t *testing.T) {
 	s := many(6)
 	c := &s.Cases[5]
@@ -175,7 +175,7 @@ func TestCausesOfOneCase(t *testing.T) {
 	}
 }
 
-// Summaries of the first release name no causes. The page finds them in the answers.
+// Summaries of the first release have no causes. The page derives them from the answers.
 func TestCausesOfOldSummary(t *testing.T) {
 	s := many(30)
 	s.Causes = nil
@@ -206,7 +206,7 @@ func TestHTMLOfStoppedRun(t *testing.T) {
 	}
 }
 
-// The verdict on a run, in a sentence.
+// The headline states the verdict of a run in one sentence.
 func TestHeadline(t *testing.T) {
 	for _, c := range []struct {
 		counts map[verdict.Verdict]int

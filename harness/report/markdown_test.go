@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 )
 
-// The summary of a run, whole: what people see on the page of a CI job.
+// This is the complete summary of a run, as it appears on the page of a CI job.
 func TestMarkdownGolden(t *testing.T) {
 	s := caused()
 	s.Shard, s.Interrupted, s.Stopped = "2/4", true, "--max-time 10m0s"
@@ -37,7 +37,7 @@ func TestMarkdownGolden(t *testing.T) {
 	}
 }
 
-// GitHub refuses more than a megabyte, and shows nothing then.
+// GitHub rejects a summary of more than a megabyte, and then shows nothing.
 func TestMarkdownOfManyCauses(t *testing.T) {
 	s := caused()
 	long := strings.Repeat("x", 10_000)

@@ -33,7 +33,7 @@ type browser struct {
 	requests []string
 }
 
-// The page in a real browser.
+// This tests the page in a real browser.
 func TestBrowser(t *testing.T) {
 	b := openBrowser(t)
 	for _, c := range []struct {
@@ -114,7 +114,7 @@ func (b *browser) do(steps ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
-// look sets the width of the window, the colour scheme and whether scripts run.
+// look sets the window width, the color scheme and whether scripts run.
 func (b *browser) look(width int64, scheme string, scripts bool) {
 	b.t.Helper()
 	b.do(chromedp.EmulateViewport(width, 800), chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
@@ -127,7 +127,7 @@ func (b *browser) look(width int64, scheme string, scripts bool) {
 	}))
 }
 
-// open loads a page anew, at an address in it.
+// open loads a page at a URL fragment.
 func (b *browser) open(file, address string) {
 	b.t.Helper()
 	u := url.URL{Scheme: "file", Path: file, Fragment: address}
@@ -152,7 +152,7 @@ func writePage(t *testing.T, fails int) string {
 	return file
 }
 
-// seen lists what of the cases and causes is open on the screen.
+// seen lists the cases and causes that are expanded on the screen.
 const seen = `[...document.querySelectorAll(".body")].filter(e => e.checkVisibility()).map(e => e.id)`
 
 // A page of 473 failures is small, and shows them closed.
@@ -182,7 +182,7 @@ func browseBigReport(t *testing.T, b *browser) {
 	}
 }
 
-// An address opens what it names, with and without scripts, and a link does so too.
+// A URL fragment or a link expands its target, with and without scripts.
 func browseAddresses(t *testing.T, b *browser) {
 	file := writePage(t, 20)
 	const name = "failover/what_number_9_of_the_cases_is_about"
@@ -206,7 +206,7 @@ func browseAddresses(t *testing.T, b *browser) {
 	}
 }
 
-// The search field, the filter and the copy button do what they say, by keyboard too.
+// The search field, the filter and the copy button work, also by keyboard.
 func browseControls(t *testing.T, b *browser) {
 	b.look(1280, "light", true)
 	b.open(writePage(t, 20), "")
@@ -249,8 +249,7 @@ func browseControls(t *testing.T, b *browser) {
 	}
 }
 
-// Everything fits on a phone, can be read in both colour schemes and has a name for who
-// hears the page.
+// Everything fits on a phone, is legible in both color schemes, and has a name for screen readers.
 func browseReadable(t *testing.T, b *browser) {
 	file := writePage(t, 20)
 	for _, width := range []int64{390, 1280} {
@@ -278,7 +277,7 @@ const tooWide = `[...document.querySelectorAll("main *")]
 	.filter(e => e.checkVisibility() && !e.closest("svg, .hidden") && e.getBoundingClientRect().right > innerWidth + 1)
 	.map(e => e.outerHTML.slice(0, 80)).slice(0, 5)`
 
-// tooFaint finds text that stands out too little from what is behind it (WCAG 2, AA).
+// tooFaint finds text with too little contrast (WCAG 2, AA).
 const tooFaint = `(() => {
 	const parts = c => (c.match(/[\d.]+/g) || []).map(Number);
 	const light = c => { const [r, g, b] = parts(c).map(v => (v /= 255) <= .04045 ? v / 12.92 : ((v + .055) / 1.055) ** 2.4); return .2126 * r + .7152 * g + .0722 * b; };

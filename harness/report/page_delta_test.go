@@ -31,7 +31,7 @@ func stepOf(want, got []string) *evidence.StepEntry {
 	}
 }
 
-// Packets are compared field by field, whatever line a field stands in.
+// Packets are compared field by field, whichever line a field is on.
 func TestPacketDelta(t *testing.T) {
 	d := newDelta(stepOf(
 		[]string{"PING sender=$a.id", "  ver=1 port=$a.port", "  flags=master,myself state=ok", "  gossip x addr=1", "  gossip y addr=2"},
@@ -59,7 +59,7 @@ func TestPacketDelta(t *testing.T) {
 	}
 }
 
-// A packet that did not come is no packet to compare with.
+// A missing packet is not compared field by field.
 func TestDeltaWithoutPacket(t *testing.T) {
 	d := newDelta(stepOf([]string{"FAIL sender=$a.id", "  ver=1"}, []string{"nothing"}), who)
 	if d.Packet != "" || len(d.Rows) != 2 || marked(d.Rows[0].Got) != "[nothing]" {
@@ -98,7 +98,7 @@ func TestFaultDelta(t *testing.T) {
 	}
 }
 
-// Lines are compared word by word, and very long ones at their ends, in no time.
+// Lines are compared word by word. Very long ones are compared only by prefix and suffix.
 func TestMarks(t *testing.T) {
 	a := strings.Repeat("ab ", 1<<19)
 	for _, c := range []struct{ want, got, marks string }{

@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// many is a run of another server with so many cases that fail, and four that pass for
-// five of them: crashes, one difference that most packets have, answers of many kinds.
+// many returns a run with this many failing cases, and four passing ones for every five of them. The failures are crashes, one difference
+// that most packets have, and many kinds of wrong reply.
 func many(fails int) *evidence.Summary {
 	s := sample()
 	s.Cases, s.Causes, s.Counts = nil, nil, map[verdict.Verdict]int{verdict.Fail: fails, verdict.Pass: fails * 4 / 5}
@@ -48,7 +48,7 @@ func many(fails int) *evidence.Summary {
 	return s
 }
 
-// fail makes number i of the failures out of a case.
+// fail turns a case into failure number i.
 func fail(c *evidence.CaseEntry, i int) {
 	packet := func(flags string) []string {
 		return []string{
@@ -96,7 +96,7 @@ func fail(c *evidence.CaseEntry, i int) {
 		{Line: 45, Text: "p send PING slots=866,8192-16383 currentEpoch=5 configEpoch=5", Answer: "ok"},
 		{Line: 49, Text: "a GET hello", Answer: "-MOVED 866 $p.addr"},
 	}
-	if i%100 == 4 { // a crowd
+	if i%100 == 4 { // a case with many actors
 		for n := range 12 {
 			p.Passed = append(p.Passed, evidence.Brief{Line: 50, Text: fmt.Sprintf("puppet t%d role=replica replicaof=$p.id slots=0-5460 auto=pong", n), Answer: "ok"})
 		}

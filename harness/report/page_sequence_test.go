@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Who said what to whom, as the words of the steps tell.
+// The diagram's messages are derived from the text of the steps.
 func TestSequence(t *testing.T) {
 	steps := func(text ...string) (out []evidence.Brief) {
 		for i := 0; i < len(text); i += 2 {
@@ -100,8 +100,7 @@ func TestArrow(t *testing.T) {
 	}
 }
 
-// A summary that was written before steps were kept has no diagram, and one in which
-// every step failed at once neither.
+// There is no diagram if the summary has no passed steps, because it is an old one or the first step failed.
 func TestNoSequence(t *testing.T) {
 	s := sample()
 	for i := range s.Cases {

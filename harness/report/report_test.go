@@ -106,7 +106,7 @@ func printed(t *testing.T, f Format, opts Options, s *evidence.Summary) string {
 	return b.String()
 }
 
-// The plain text of a run, whole: what people paste into bug reports.
+// This is the complete plain text of a run, as people paste it into bug reports.
 func TestTextGolden(t *testing.T) {
 	got := printed(t, Text, Options{}, sample())
 	golden := filepath.Join("testdata", "run.txt")
@@ -131,7 +131,7 @@ func TestTextGolden(t *testing.T) {
 	}
 }
 
-func TestColour(t *testing.T) {
+func TestColor(t *testing.T) {
 	force := []string{"TTY_FORCE=1", "TERM=xterm-256color"}
 	if got := printed(t, Text, Options{Env: force}, sample()); !strings.Contains(got, "\x1b[1;31m") {
 		t.Error("no colour on a terminal that has it")
@@ -159,7 +159,7 @@ func TestLiveProgress(t *testing.T) {
 	if want := "2/10 done, 1 running, 2s, 1/s, 1 failed  bus/x [strict]"; plain != want {
 		t.Errorf("progress %q, want %q", plain, want)
 	}
-	now = now.Add(6 * time.Second) // by then the rate tells something of the rest
+	now = now.Add(6 * time.Second) // by now the remaining time can be estimated
 	term.mu.Lock()
 	got = term.progress()
 	term.mu.Unlock()
@@ -181,7 +181,7 @@ func TestLiveProgress(t *testing.T) {
 	}
 }
 
-// However many cases fail, a cause is one block; what takes more than a screen is named.
+// A cause is one block, however many cases fail. Causes beyond the limit are only counted.
 func TestManyFailures(t *testing.T) {
 	s := sample()
 	fail := s.Cases[1]
@@ -333,7 +333,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// A log is told every half minute how far a run is, whatever is tested and however long its cases take.
+// Progress is written to a log every half minute, however long the cases take.
 func TestPlainProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b bytes.Buffer

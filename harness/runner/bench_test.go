@@ -7,9 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// BenchmarkLockstep is one command on both sides: sent, read, folded, masked,
-// compared, with every invariant checked. The servers are scripted ones in this
-// process, so it is the harness that is measured.
+// BenchmarkLockstep measures one command on both sides: sent, read, folded, masked and compared, with every invariant checked. The servers
+// are in-process fakes, so it measures only the harness.
 func BenchmarkLockstep(b *testing.B) {
 	c, err := scenario.Parse("bench/step.case", []byte(header+setGet))
 	if err != nil {
@@ -24,7 +23,7 @@ func BenchmarkLockstep(b *testing.B) {
 			r := &run{c: c, res: &verdict.Result{}}
 			for _, w := range []verdict.Witness{verdict.Target, verdict.Oracle}[:mode.sides] {
 				s := newSide(w, &fakeDriver{Product: "redis"}, Config{Seed: 1}, nil, nil)
-				s.trace = nil // the evidence of a million steps would be measured too
+				s.trace = nil // otherwise the trace of a million steps would be measured too
 				r.sides = append(r.sides, s)
 				defer s.close()
 			}

@@ -16,8 +16,8 @@ func TestBudgetEndsWithItsCause(t *testing.T) {
 	}
 }
 
-// A budget that stands outlives one that runs, however little it was given.
-func TestBudgetStandsWhileQueueing(t *testing.T) {
+// A paused budget outlives a running one, however small it is.
+func TestBudgetPausesWhileQueued(t *testing.T) {
 	queueing, b, cancel := withBudget(t.Context(), time.Hour)
 	defer cancel()
 	b.pause()
@@ -25,7 +25,7 @@ func TestBudgetStandsWhileQueueing(t *testing.T) {
 	b.mu.Lock()
 	b.left = time.Millisecond
 	b.mu.Unlock()
-	b.resume() // one side still queues
+	b.resume() // one side is still queued
 	other, _, cancelOther := withBudget(t.Context(), 20*time.Millisecond)
 	defer cancelOther()
 	<-other.Done()

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-func TestPaceOf(t *testing.T) {
+func TestMaxSpeed(t *testing.T) {
 	t.Parallel()
 	const header = "scenario: FR-P2C-007-E003\ncontract: B03\nanchors: A03\nclass: normal\nreason: cluster.redirect_reply_contract_violation\nsource: none\nrecorded: redis 8.6.3\n\n# one\n\n"
 	for _, tc := range []struct {
@@ -33,12 +33,12 @@ func TestPaceOf(t *testing.T) {
 	}
 }
 
-// pacedNode hears what its clock is told.
+// pacedNode records changes of its clock speed.
 type pacedNode struct {
 	oracle.Node
 	mu    sync.Mutex
 	paces []oracle.Pace
-	fast  chan struct{} // has an item for each pace beyond the wall's
+	fast  chan struct{} // receives an item each time the clock is accelerated
 }
 
 func (n *pacedNode) SetPace(p oracle.Pace) {
@@ -50,25 +50,25 @@ func (n *pacedNode) SetPace(p oracle.Pace) {
 	}
 }
 
-func TestTempo(t *testing.T) {
+func TestFastClock(t *testing.T) {
 	t.Parallel()
 	a, b := &pacedNode{fast: make(chan struct{}, 9)}, &pacedNode{fast: make(chan struct{}, 9)}
-	tempo := &fastClock{speed: 10}
-	if p := tempo.now(); p != (oracle.Pace{}) {
+	clock := &fastClock{speed: 10}
+	if p := clock.now(); p != (oracle.Pace{}) {
 		t.Errorf("at the beginning: %v", p)
 	}
-	tempo.join(a)
-	tempo.join(b)
+	clock.join(a)
+	clock.join(b)
 
-	tempo.accelerate(time.Hour)() // the step did not wait
+	clock.accelerate(time.Hour)() // the step did not wait
 	if len(a.paces) != 0 {
 		t.Errorf("a step that does not wait: %v", a.paces)
 	}
-	restore := tempo.accelerate(time.Microsecond)
+	restore := clock.accelerate(time.Microsecond)
 	<-a.fast
 	<-b.fast
 	restore()
-	tempo.accelerate(0)()
+	clock.accelerate(0)()
 	if len(a.paces) != 4 {
 		t.Fatalf("two waits: %v", a.paces)
 	}
@@ -85,7 +85,7 @@ func TestTempo(t *testing.T) {
 	if wait := a.paces[1]; wait.Shows.Sub(a.paces[0].Shows) != 10*wait.At.Sub(a.paces[0].At) {
 		t.Errorf("ten times as fast: from %v to %v", a.paces[0], wait)
 	}
-	if p := tempo.now(); p != a.paces[3] {
+	if p := clock.now(); p != a.paces[3] {
 		t.Errorf("a node that starts now gets %v, the others have %v", p, a.paces[3])
 	}
 }

@@ -54,7 +54,7 @@ func TestExpectedBlocksFitOtherBuilds(t *testing.T) {
 	}
 }
 
-// Witness sets have a digest of each case, so recording must not change a block that means the same.
+// Answer sets hold a digest of each case, so recording must not change an equivalent block.
 func TestRecordKeepsEquivalentBlock(t *testing.T) {
 	src := header + "node a\n----\nok\n\na HELLO\n" + helloOfOneBuild
 	for role, want := range map[string]string{"master": helloOfOneBuild, "replica": "  \"replica\"\n  \"modules\"\n  *<modules>\n"} {

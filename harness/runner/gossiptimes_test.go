@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// A time in milliseconds, cut to 32 bits, is no second of today.
+// A time in milliseconds, truncated to 32 bits, is not a current time in seconds.
 func TestGossipTimes(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	id := bus.IDFrom(strings.Repeat("a", bus.IDLen))

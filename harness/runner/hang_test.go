@@ -18,7 +18,7 @@ type late struct {
 
 func (l late) Addr() netip.AddrPort { return l.addr }
 
-// A hang that ends is told from one that does not: only the latter stands whatever comes later.
+// A temporary hang is distinguished from a permanent one, which fails the case whatever a retry shows.
 func TestHangThatEnds(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp4", "127.0.0.1:0")

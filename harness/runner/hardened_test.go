@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// A hardened node may differ in what it shows of its cluster, if its ledger has a record of an allowed defence and lacks none.
+// A hardened node's view of the cluster may differ if its ledger is complete and records an allowed defense.
 func TestHardened(t *testing.T) {
 	const (
 		bump   = "node a\n----\nok\n\na CLUSTER BUMPEPOCH\n----\n+BUMPED 0\n\na GET foo\n----\n$-1\n"

@@ -19,7 +19,7 @@ a GET foo3
 $-1
 `
 
-// byWords names a difference by the command of its step, or a fault by its kind; those of list are known.
+// byWords names a difference by the command of its step, and a fault by its kind. Those in list are accepted.
 func byWords(list ...string) func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause {
 	return func(_ *scenario.Case, _ *verdict.Result, step *verdict.Step) []verdict.Cause {
 		key := step.Text
@@ -36,7 +36,7 @@ func byWords(list ...string) func(*scenario.Case, *verdict.Result, *verdict.Step
 	}
 }
 
-// A known difference does not end a case, and hides nothing that comes after it.
+// An accepted difference does not end a case, and does not hide later ones.
 func TestKnownDifferences(t *testing.T) {
 	get := map[string]string{"GET FOO": "$3\r\nbaz\r\n"}
 	with := func(more ...string) map[string]string {
@@ -95,7 +95,7 @@ func TestKnownDifferences(t *testing.T) {
 	}
 }
 
-// What packets are compared without is left out of every form in which a case shows one, and nothing else is.
+// Omitted fields are removed from every text form of a packet, and nothing else is.
 func TestOmitText(t *testing.T) {
 	o, err := bus.ParseOmit("flags=extensions,0x1800 mflags=ext ext=shardid,7")
 	if err != nil {

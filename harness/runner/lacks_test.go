@@ -30,8 +30,8 @@ func exited(log string) error {
 	return &oracle.StartError{Node: "a", Stage: "wait for readiness", Cause: oracle.NewExitError("a", "exit status 1", log), Addr: netip.MustParseAddrPort("127.0.0.1:16400")}
 }
 
-// A server that lacks what a step needs is skipped with the need; a server that
-// refuses for another reason has answered, and says at which directive.
+// A case is skipped, naming the need, if the server lacks what a step needs. Any other refusal to start is an answer that names the
+// directive.
 func TestRefusals(t *testing.T) {
 	const (
 		unknown7 = "*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\nReading the configuration file, at line 9\n>>> 'cluster-slot-stats-enabled yes'\nBad directive or wrong number of arguments\n"
@@ -67,7 +67,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// few is a driver that has only so many nodes, and counts how many are in use.
+// few is a driver with a limited number of nodes. It counts how many are in use.
 type few struct {
 	*fakeDriver
 	limit      int
@@ -97,11 +97,10 @@ func (n *counted) Stop() error {
 	return n.Node.Stop()
 }
 
-// A driver with few nodes serves all cases in turn, and those that want more than it
-// has are skipped with the need.
+// A driver with few nodes runs the cases in turn. Cases that need more nodes are skipped, naming the need.
 func TestLimitedDriver(t *testing.T) {
 	d := &few{fakeDriver: newFake(t, nil), limit: 3}
-	d.Caps &^= oracle.CapFresh // no further start at the end of a case
+	d.Caps &^= oracle.CapFresh // this skips the restart at the end of a case
 	one := parseCase(t, "node a\n----\nok\n\na PING\n----\n+PONG\n")
 	two := parseCase(t, "node a\n----\nok\n\nnode b\n----\nok\n\nb PING\n----\n+PONG\n")
 	four := parseCase(t, "node a\n----\nok\n\nnode b\n----\nok\n\nnode c\n----\nok\n\nnode d\n----\nok\n")

@@ -23,7 +23,7 @@ func TestCasesStayLocal(t *testing.T) {
 	}
 }
 
-// A case that would send a server elsewhere is refused before anything is started, with place and address.
+// A case with a foreign address is rejected before anything starts. The error has the location and the address.
 func TestRefusesForeignAddresses(t *testing.T) {
 	const begin = "node a\n----\nok\n\npuppet p\n----\nok\n\np dial a\n----\nok\n\n"
 	for name, tc := range map[string]struct {

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// mixable is a fake driver that tells whom it started, and from which files.
+// mixable is a fake driver that records which nodes it started, and from which files.
 type mixable struct {
 	*fakeDriver
 	mu      sync.Mutex
@@ -30,7 +30,7 @@ func (d *mixable) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node,
 	return d.fakeDriver.Start(ctx, spec)
 }
 
-// starts lists the starts before the first that only proves a nodes.conf.
+// starts lists the starts before the first end-of-case restart.
 func (d *mixable) starts() string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -53,7 +53,7 @@ $-1
 
 func TestMixedCluster(t *testing.T) {
 	redis, ours := newMixable(t, "redis", nil), newMixable(t, "slotnode", nil)
-	proven := new(Proven) // both sides end alike: nothing is started to prove it
+	proven := new(Proven) // both sides end in the same state, so the restart check is cached
 	for _, state := range []string{
 		stateOf(verdict.Oracle, redis, "fake nodes.conf"), stateOf(verdict.Target, redis, "fake nodes.conf"), stateOf(verdict.Target, ours, "fake nodes.conf"),
 	} {
@@ -95,7 +95,7 @@ func TestMixedClusterNeedsTheOracle(t *testing.T) {
 	}
 }
 
-func TestOtherMakeTakesThePlace(t *testing.T) {
+func TestRestartWithOtherServer(t *testing.T) {
 	redis, ours := newMixable(t, "redis", nil), newMixable(t, "slotnode", nil)
 	steps := "node a\n----\nok\n\na SET foo bar\n----\n+OK\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n\"bar\"\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n$-1\n"
 	c := parseCase(t, steps)
@@ -123,7 +123,7 @@ func TestOtherMakeTakesThePlace(t *testing.T) {
 	}
 }
 
-func TestCheckOfMakes(t *testing.T) {
+func TestCheckMixedSteps(t *testing.T) {
 	for steps, want := range map[string]string{
 		"node d make=redis\n----\n":           "make=redis: want make=oracle",
 		"restart a make=own\n----\n":          "make=own: want make=other",

@@ -41,7 +41,7 @@ func TestFold(t *testing.T) {
 	}
 }
 
-// A server of the user's may have any port, one that is a slot's number too, and any address of loopback.
+// A user's server may have any loopback address and any port, even one in the slot range.
 func TestFoldLowPorts(t *testing.T) {
 	n := newNames()
 	id := strings.Repeat("a1", 20)
@@ -71,7 +71,7 @@ func TestFoldLowPorts(t *testing.T) {
 	}
 }
 
-// The id that a hard reset gives to a node is told from its own and from that of a stranger, until the node is started again.
+// After a hard reset, a node's new id is distinguished from its old one and from unknown ids, until the node restarts.
 func TestRename(t *testing.T) {
 	n := someNames()
 	before, now := strings.Repeat("a1", 20), strings.Repeat("e5", 20)
@@ -103,7 +103,7 @@ func TestRename(t *testing.T) {
 	}
 }
 
-// What expands to a value folds back to the same reference.
+// The value of a reference folds back to that reference.
 func TestFoldUndoesLookup(t *testing.T) {
 	n := someNames()
 	for _, ref := range []scenario.Ref{

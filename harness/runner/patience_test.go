@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// A side whose time is over gets more when the other has come to what is waited for, once, and none when that has not come to it either.
+// A side that times out gets more time, once, but only if the other side has met the condition.
 func TestPatience(t *testing.T) {
 	const much = time.Minute
 	recv := &scenario.Step{Actor: "a"}
@@ -76,7 +76,7 @@ func TestPatience(t *testing.T) {
 	}
 }
 
-// What never comes is a difference all the same, later.
+// A condition that is never met is still a difference after the extra time.
 func TestPatienceEnds(t *testing.T) {
 	t.Parallel()
 	const patience = 300 * time.Millisecond

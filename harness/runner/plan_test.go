@@ -38,11 +38,11 @@ func TestChoose(t *testing.T) {
 		{"blocked/blpop_when_the_slot_is_claimed", feature.Server{Lacks: ownBus}, false, withCommands, 0},
 		{"redirect/eval_declared_keys", feature.Server{Lacks: ownBus | feature.Scripts}, false, withCommands, feature.Scripts},
 		{"redirect/expired_key_is_absent", feature.Server{Lacks: ownBus}, false, withCommands, feature.Debug},
-		// Their points are a packet, a claim that is ignored, and a file.
+		// These cases test a packet, an ignored claim, and a file.
 		{"redirect/moved_after_claim", feature.Server{Lacks: ownBus}, true, asWritten, feature.Bus},
 		{"redirect/importing_slot_ignores_claims", feature.Server{Lacks: ownBus}, true, asWritten, feature.Bus},
 		{"topology/slots_of_a_node_without_address", feature.Server{Lacks: ownBus}, true, asWritten, feature.NodesConf},
-		// A hook must not answer for the very command that a case is about.
+		// A hook must not replace the command that a case tests.
 		{"cluster/addslotsrange", feature.Server{Lacks: fixed}, true, asWritten, feature.Admin},
 		// A server with one fixed topology.
 		{"data/geo", feature.Server{Lacks: fixed, StartsFull: true}, false, asStarted, 0},

@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// A reference that the cases were not recorded from decides alone, whatever the recording says, and the case goes on.
-func TestReferenceOfItsOwn(t *testing.T) {
+// A foreign reference decides alone, whatever the recording says, and the case continues.
+func TestForeignReference(t *testing.T) {
 	t.Parallel()
 	const text = "node a\n----\nok\n\na GET x\n----\n\"recorded\"\n\nwait a within=50ms\nGET y\n----\n\"recorded\"\n\n" +
 		"agree within=50ms\nGET y\n----\n\"recorded\"\n\nhold a for=10ms\nGET y\n----\n\"recorded\"\n\na GET last\n----\n\"recorded\"\n"
@@ -49,7 +49,7 @@ func TestReferenceOfItsOwn(t *testing.T) {
 	}
 }
 
-// A case is skipped where the reference does not have what it is about.
+// A case is skipped if the reference lacks the feature that it tests.
 func TestReferenceLacks(t *testing.T) {
 	valkey := newFake(t, nil)
 	valkey.Product = "valkey"
@@ -70,7 +70,7 @@ func TestReferenceLacks(t *testing.T) {
 	}
 }
 
-// What the harness cannot do after a command that the reference does not know is for want of that command.
+// If a step is impossible after a command that the reference does not know, the case is skipped for that command.
 func TestReferenceWithoutACommand(t *testing.T) {
 	c := parseCase(t, "node a\n----\nok\n\npuppet p\n----\nok\n\na CLUSTER MIGRATION IMPORT 0 1\n----\n\"task\"\n\np/m accept within=1s\n----\nok\n")
 	id := oracle.Identity{Product: "redis", Version: "8.0.6"}
@@ -125,8 +125,8 @@ type versioned struct {
 
 func (v versioned) Identity() oracle.Identity { return v.id }
 
-// A set of answers comes from two instances that agree, and never from our own node.
-func TestWitness(t *testing.T) {
+// An answer set comes from two instances that agree, and never from the bundled node.
+func TestRecordAnswers(t *testing.T) {
 	t.Parallel()
 	const text = "node a\n----\nok\n\na GET x\n----\n\"recorded\"\n"
 	play := func(d oracle.Driver) (answers map[int][]string, without string, err error) {
@@ -197,7 +197,7 @@ func TestSilentReference(t *testing.T) {
 	}
 }
 
-// A write to a connection that a server is closing succeeds or fails by chance. That is excused only after the reference left the script.
+// A write to a connection that a server is closing may succeed or fail. That is excused only after the reference has left the script.
 func TestReferenceOutOfStep(t *testing.T) {
 	ops := Read(parseCase(t, "puppet p\n----\nok\n\np/m recv within=1s\n----\n*1\n  \"PSYNC\"\n\np/m send PING\n----\nok\n"))
 	recv, send := ops[1], ops[2]

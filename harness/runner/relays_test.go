@@ -65,8 +65,7 @@ func TestCheckOfPartitions(t *testing.T) {
 	}
 }
 
-// TestNodesBehindRelays dials a node that has no bus port of its own: what accepts the
-// link is its relay, and only where the case wants one.
+// This dials a node that has no bus port of its own. Only its relay can accept the link, and only if the case needs one.
 func TestNodesBehindRelays(t *testing.T) {
 	steps := twoNodes + `puppet p
 ----

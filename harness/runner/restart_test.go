@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 )
 
-// A start that failed proves nothing: the next one that ends in this state tries again, and so does one that waited for it.
+// A failed start is not cached. The next case that ends in this state tries again, and so does one that was waiting.
 func TestProven(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p Proven

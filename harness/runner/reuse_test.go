@@ -24,7 +24,7 @@ func (d *withBarrier) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.N
 	return d.Driver.Start(ctx, spec)
 }
 
-// What an earlier case left in a reused oracle changes no verdict.
+// State that an earlier case left in a reused oracle changes no verdict.
 func TestReusedOracle(t *testing.T) {
 	server := oracletest.Redis(t)
 	c, err := scenario.Parse("reuse.case", []byte(`scenario: FR-P2C-007-E009

@@ -73,9 +73,9 @@ func TestVerdicts(t *testing.T) {
 		{what: "control character", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, "127", "\x01", 1))}, want: verdict.Fail, cause: "control character"},
 		{what: "address", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, "127.0.0.1", "1.2.3", 1))}, want: verdict.Fail, cause: "cannot be dialled|not an address"},
 		{what: "port", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, ":7000", ":0", 1))}, want: verdict.Fail, cause: "not a port"},
-		{what: "no address, only named", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + homeless("fail?"))}, want: verdict.Pass},
-		{what: "no address in a handshake", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + homeless("handshake"))}, want: verdict.Fail, cause: "not a port"},
-		{what: "no address, a master", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + homeless("master,fail?"))}, want: verdict.Fail, cause: "not a port"},
+		{what: "no address, only named", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + noAddressLine("fail?"))}, want: verdict.Pass},
+		{what: "no address in a handshake", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + noAddressLine("handshake"))}, want: verdict.Fail, cause: "not a port"},
+		{what: "no address, a master", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + noAddressLine("master,fail?"))}, want: verdict.Fail, cause: "not a port"},
 		{what: "role", steps: setGet, target: map[string]string{"ROLE": "*1\r\n$5\r\nslave\r\n"}, want: verdict.Fail, cause: "ROLE says"},
 		{what: "info", steps: setGet, target: map[string]string{"INFO REPLICATION": bulk("# Replication\r\nrole:slave\r\n")}, want: verdict.Fail, cause: "role:master"},
 		{what: "slot count", steps: setGet, target: map[string]string{"CLUSTER COUNTKEYSINSLOT 12182": ":2\r\n"}, want: verdict.Fail, cause: "COUNTKEYSINSLOT 12182 is 2"},
@@ -114,8 +114,8 @@ func TestVerdicts(t *testing.T) {
 // line1 is a healthy line of CLUSTER NODES.
 const line1 = "0000000000000000000000000000000000000abc 127.0.0.1:7000@17000 myself,master - 0 0 0 connected\n"
 
-// homeless is a line of a node without an address.
-func homeless(flags string) string {
+// noAddressLine is the line of a node without an address.
+func noAddressLine(flags string) string {
 	return "0000000000000000000000000000000000000def :0@0 " + flags + " - 0 0 0 disconnected\n"
 }
 
@@ -146,8 +146,7 @@ func TestNoReply(t *testing.T) {
 	}
 }
 
-// An answer that comes after the wait has given it up for this round is that of its own question, and not
-// of the next.
+// A reply that arrives after its poll timed out is matched with its own query, not the next one.
 func TestLateAnswer(t *testing.T) {
 	t.Parallel()
 	c := parseCase(t, "node a\n----\nok\n\nwait a within=30s\nGET late\n----\n\"x\"\n\na GET other\n----\n$-1\n")
@@ -253,7 +252,7 @@ func TestWaitAndHold(t *testing.T) {
 	}
 }
 
-// A case that ends between two steps, because it was interrupted or its deadline passed, has not passed.
+// A case that is interrupted or times out between two steps has not passed.
 func TestCutShortBetweenSteps(t *testing.T) {
 	c := parseCase(t, "puppet p\n----\nok\n\npuppet q\n----\nok\n\npuppet s\n----\nok\n")
 	ctx, cancel := context.WithCancel(t.Context())
@@ -339,8 +338,8 @@ nothing
 	}
 }
 
-// A play with the fast clock counts where it passed, and where a server failed by itself.
-func TestMayBeLateness(t *testing.T) {
+// A run with the accelerated clock counts if it passed, or if a server itself failed.
+func TestMayBeTiming(t *testing.T) {
 	t.Parallel()
 	fault := func(kind verdict.FaultKind) []verdict.Step {
 		return []verdict.Step{{Target: &verdict.Answer{}}, {Target: &verdict.Answer{Fault: &verdict.Fault{Kind: kind}}}}

@@ -2,7 +2,7 @@ package runner
 
 import "testing"
 
-// An answer that ends in a blank is told from one that does not, although a case keeps no blanks at the ends of its lines.
+// An answer with a trailing blank differs from one without, although case files drop trailing blanks.
 func TestVisibleBlanks(t *testing.T) {
 	for line, want := range map[string]string{
 		"role:master":    "role:master",

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// unstartable is a driver whose servers do not start, or not from the nodes.conf of another.
+// unstartable is a driver whose servers fail to start, either always or only from a saved nodes.conf.
 type unstartable struct {
 	*fakeDriver
 	cause error
@@ -25,7 +25,7 @@ func (d unstartable) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.No
 	return nil, d.cause
 }
 
-// A server that does not start has crashed, but where it was not even tried, for want of a port.
+// A server that does not start has crashed, unless it was never launched because no port was free.
 func TestStartFails(t *testing.T) {
 	for _, tc := range []struct {
 		cause error
@@ -43,8 +43,8 @@ func TestStartFails(t *testing.T) {
 	}
 }
 
-// A server that does not come up from the nodes.conf of another the first time has a second one, for the machine may be busy.
-func TestStartsAgainLate(t *testing.T) {
+// A restart from a saved nodes.conf that times out gets a second attempt, because the machine may be busy.
+func TestSlowRestartIsRetried(t *testing.T) {
 	late := &lateOnce{fakeDriver: newFake(t, nil)}
 	res := Run(t.Context(), parseCase(t, "node a\n----\nok\n"), Config{Target: late, Mode: "strict"})
 	if res.Verdict != verdict.Pass || late.starts != 3 {
@@ -65,7 +65,7 @@ func (d *lateOnce) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node
 	return d.fakeDriver.Start(ctx, spec)
 }
 
-// tardy is a driver whose servers do not come up again.
+// tardy is a driver whose servers never finish a restart.
 type tardy struct{ *fakeDriver }
 
 type tardyNode struct{ oracle.Node }
@@ -83,7 +83,7 @@ func (n tardyNode) Restart(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// A case that is over while a server that it has ended is not up again says nothing of the server.
+// A case that times out during a restart does not blame the server.
 func TestRestartTakesTooLong(t *testing.T) {
 	t.Parallel()
 	c := parseCase(t, "node a\n----\nok\n\nrestart a\n----\nok\n")

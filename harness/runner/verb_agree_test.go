@@ -34,7 +34,7 @@ func TestAgree(t *testing.T) {
 	}
 }
 
-// What nodes have in common is more than the lines show.
+// Nodes must also agree on values that the lines do not show.
 func TestAgreeOnWhatIsNotShown(t *testing.T) {
 	c := &call{side: &side{names: newNames()}, Reading: &Reading{Step: &scenario.Step{Expect: []string{"same"}}}}
 	saying := func(exact string) func(context.Context) (output, error) {

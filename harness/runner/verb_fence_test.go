@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// What is wrong with a fence is said before anything is started, with the place.
+// An invalid fence is reported with its location before anything starts.
 func TestFenceErrors(t *testing.T) {
 	const actors = "node a\n----\nok\n\npuppet p\n----\nok\n\n"
 	for words, want := range map[string]string{
@@ -29,7 +29,7 @@ func TestFenceErrors(t *testing.T) {
 	}
 }
 
-// As many packets go out as may not have been counted yet, and one more.
+// A fence sends one more packet than may still be uncounted.
 func TestFenceCountsItsType(t *testing.T) {
 	var a actor
 	frame := make([]byte, bus.HeaderLen)
@@ -37,7 +37,7 @@ func TestFenceCountsItsType(t *testing.T) {
 		frame[13] = byte(typ)
 		a.sent("", frame, 2)
 		a.sent("two", frame, 3)
-		a.sent("two", frame[:100], 4) // no packet yet
+		a.sent("two", frame[:100], 4) // too short to be a packet
 	}
 	if a.uncounted["out"] != 2 || a.uncounted["two"] != 3 {
 		t.Errorf("%v", a.uncounted)

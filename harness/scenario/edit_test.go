@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Nothing that is done to a copy shows in the case.
+// Edits to a clone do not change the original.
 func TestCloneSharesNothing(t *testing.T) {
 	for seed := range uint64(50) {
 		c := Generate(rand.New(rand.NewPCG(seed, 1)))

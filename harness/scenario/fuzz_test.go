@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// FuzzScenario holds parser and formatter against each other: a generated case
-// reads back as it was written, and whatever text parses has one canonical form.
+// FuzzScenario tests the round trip of parser and formatter: a generated case parses back unchanged, and any text that parses has one
+// canonical form.
 func FuzzScenario(f *testing.F) {
 	f.Add(uint64(1), example(f))
 	for seed := range uint64(50) {

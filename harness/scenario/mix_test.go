@@ -84,7 +84,7 @@ func TestSelectVariants(t *testing.T) {
 	}
 }
 
-func TestMistakesOfMixes(t *testing.T) {
+func TestMixErrors(t *testing.T) {
 	for mixes, want := range map[string]string{
 		"a,d":     `mix a,d: the case starts no node "d" (nodes: a b c)`,
 		"p":       `mix p: the case starts no node "p"`,

@@ -53,7 +53,7 @@ func TestSavedForms(t *testing.T) {
 	}
 }
 
-// A case that is recorded anew keeps the form in which it is saved.
+// Recording a case again keeps its encoding and line endings.
 func TestRewriteKeepsTheForm(t *testing.T) {
 	src := example(t)
 	c, err := Parse(examplePath, src)
@@ -73,7 +73,7 @@ func TestRewriteKeepsTheForm(t *testing.T) {
 	}
 }
 
-// Blanks that an editor leaves at the ends of lines are no part of an answer. One that is stands in quotes.
+// Trailing blanks are not part of an answer, unless it is quoted.
 func TestBlanksAtLineEnds(t *testing.T) {
 	src := head + "a PING\n----\n+PONG\n\na GET x\n----\n$text\n|\"so \"\n"
 	want := mustParse(t, src)

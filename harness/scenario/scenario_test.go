@@ -203,7 +203,7 @@ func TestWordUse(t *testing.T) {
 	}
 }
 
-func TestMistakes(t *testing.T) {
+func TestParseErrors(t *testing.T) {
 	const file = "x/y.case"
 	for _, tc := range []struct{ name, src, want string }{
 		{"unknown key", strings.Replace(head, "class:", "clas:", 1), `x/y.case:4:1: unknown header key "clas" (did you mean "class"?)`},
@@ -272,7 +272,7 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
-func TestAllMistakesAtOnce(t *testing.T) {
+func TestAllErrorsAtOnce(t *testing.T) {
 	src := strings.Replace(head, "class:    normal", "class:    usual", 1) + "b GET x\n----\n\nc GET y\n----\n"
 	_, err := Parse("x.case", []byte(src))
 	var list Errors
@@ -287,7 +287,7 @@ func TestAllMistakesAtOnce(t *testing.T) {
 	}
 }
 
-func TestFormatNormalises(t *testing.T) {
+func TestFormatNormalizes(t *testing.T) {
 	src := "\n#one\n\n#  two\n\nclass:normal\nscenario: FR-P2C-007-E003\ncontract:    B03\nanchors: A03\t A04\n" +
 		"source: x\nreason: cluster.redirect_reply_contract_violation\ndeadline: 60s\n\n\nnode   a # first\n----\nok\n\n\n\n" +
 		"#   phase\n# note\n\n[sim]  [!redis<8]   a 'GET' 'x y'#z # why\n  raw   input\n----\n| kept \n"
@@ -433,7 +433,7 @@ func TestLoadAndSelect(t *testing.T) {
 	for pattern, want := range map[string]string{
 		"redirect/*": "redirect/moved redirect/unread",
 		"B03":        "redirect/deep/ask redirect/moved redirect/unread slots/shown",
-		"E009":       "bus/ping redirect/unread", // whose it is, only its path tells
+		"E009":       "bus/ping redirect/unread", // its header is unreadable, so it might match
 		"slots/*":    "slots/shown slots/slots_shards",
 	} {
 		if got, err := Select(withBad, []string{pattern}); err != nil || names(got) != want {
@@ -452,7 +452,7 @@ func TestLoadAndSelect(t *testing.T) {
 	}
 }
 
-// sameCase compares cases without their places.
+// sameCase compares cases, ignoring their locations.
 func sameCase(a, b *Case) string {
 	return cmp.Diff(a, b, cmpopts.IgnoreFields(Case{}, "Path"), cmpopts.IgnoreUnexported(Case{}), cmpopts.IgnoreFields(Step{}, "Line"), cmpopts.EquateEmpty())
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// donor is the node that a migration takes slots from: it owns all of them.
+// donor is the source of a migration. It owns all slots.
 type donor struct{}
 
 func (donor) ID() bus.ID                                { return bus.IDFrom(meshID(1)) }
@@ -27,8 +27,8 @@ func (donor) Settings() asm.Settings {
 	return asm.Settings{MaxLag: 100, PauseTimeout: 10_000, DrainTimeout: 60_000, MaxArchived: 4, Timeout: 60_000}
 }
 
-// U011: a write whose keys are in several slots ends the migration of a master that sends its writes on, but only before the node sleeps;
-// nothing more is sent until then. Without one every write of the slots is sent, in order, and no other.
+// U011: a cross-slot write cancels the migration of a master that is streaming its writes, but only in beforeSleep; nothing more is sent
+// until then. Otherwise every write to the migrating slots is sent, in order, and no other.
 func crossSlotWritesEndAMigration(x *trial) {
 	const main, snapshot = asm.Client(1), asm.Client(2)
 	m := asm.New(donor{}, x)

@@ -25,8 +25,8 @@ type waiter struct {
 	writes   bool
 }
 
-// told is what a client that waits gets of the contract; "": it waits on.
-func (wt *waiter) told(v *cluster.View, p *inprocess.Plan) string {
+// redirect returns the error that the contract requires for a blocked client, or "" if it stays blocked.
+func (wt *waiter) redirect(v *cluster.View, p *inprocess.Plan) string {
 	if v.State != bus.StateOK {
 		return "CLUSTERDOWN The cluster is down"
 	}
@@ -36,12 +36,12 @@ func (wt *waiter) told(v *cluster.View, p *inprocess.Plan) string {
 			return ""
 		}
 	}
-	// A client that waits is asked about as one with a key that is there.
+	// A blocked client is routed as if its key existed.
 	q := question{Keys: []string{wt.key}, Writes: wt.writes, ReadOnly: wt.readOnly}
 	return answer(v, p, &q, func(string) bool { return true })
 }
 
-// U005: while slots change hands, no client waits for one that is not served here, and nobody else is sent away.
+// U005: while slots change owners, no client stays blocked on a slot that is not served here, and no other client is redirected.
 func nobodyWaitsForALostSlot(x *trial) {
 	var p inprocess.Plan
 	w := x.open(&p)
@@ -68,7 +68,7 @@ func nobodyWaitsForALostSlot(x *trial) {
 		w.Engine.Tick()
 		var still []*waiter
 		for _, wt := range waiting {
-			want := wt.told(&v, &p)
+			want := wt.redirect(&v, &p)
 			x.got("%s: %q %v", wt.key, wt.c.Out, wt.c.Blocked())
 			x.must(wt.c.Blocked() == (want == ""), "a client that waits for %s, slot %d: waits on: %v, want %q", wt.key, slotOf(wt.key), wt.c.Blocked(), want)
 			if want == "" {
@@ -82,7 +82,7 @@ func nobodyWaitsForALostSlot(x *trial) {
 	}
 }
 
-// moveSomething changes who owns a slot that has keys, if the node lets it.
+// moveSomething changes the owner of a slot that has keys, if the node allows it.
 func (w *world) moveSomething() {
 	s := int(inprocess.Palette()[w.x.IntN(inprocess.Groups)].Slot)
 	node := inprocess.NodeID(w.x.IntN(1 + inprocess.Others))
@@ -96,8 +96,8 @@ func (w *world) moveSomething() {
 	w.request(r)
 }
 
-// U006: after a start a master owns every slot that has keys and had no owner, has no keys of slots of others, and has lost nothing else;
-// and a second look finds nothing to do.
+// U006: after startup a master owns every unassigned slot that has keys, has no keys in others' slots, and has lost nothing else. A second
+// check finds nothing to do.
 func dataAndTableAgreeAfterAStart(x *trial) {
 	var p inprocess.Plan
 	w := x.open(&p)

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// U010: candidates and voters.
+// U010 tests both candidates and voters.
 func electionsAreFair(x *trial) {
 	if x.IntN(2) == 0 {
 		promotionNeedsFreshDataAndVotes(x)
@@ -23,7 +23,7 @@ func electionsAreFair(x *trial) {
 // A replica takes over only if its master failed, its data is fresh enough, and a majority of the masters with slots votes for it
 // in the epoch of its election.
 func promotionNeedsFreshDataAndVotes(x *trial) {
-	masters := 1 + x.IntN(8) // its own, which is the first, too
+	masters := 1 + x.IntN(8) // including its own, which is the first
 	failed := x.IntN(4) > 0
 	factor := x.IntN(3)
 	const timeout = 1000
@@ -52,7 +52,7 @@ func promotionNeedsFreshDataAndVotes(x *trial) {
 	now := int64(1_700_000_000_000)
 	core, err := cluster.New(cluster.Config{Now: now, Rand: rand.NewPCG(x.Uint64(), 1), Saved: saved, Settings: set, Judge: x.mode.policy(nil)})
 	x.no(err)
-	// The links to the others are never up, so that no answer of theirs changes what is known.
+	// The links to the others are never up, so no reply changes the node's view.
 	asked := uint64(0)
 	turn := func(ev cluster.Event) {
 		x.no(core.Step(now, ev))
@@ -79,7 +79,7 @@ func promotionNeedsFreshDataAndVotes(x *trial) {
 		case 0:
 			continue // no vote
 		case 1:
-			e-- // of an election before
+			e-- // a vote of an earlier election
 		}
 		if from > 0 && from < masters && e >= asked {
 			votes++
@@ -87,7 +87,7 @@ func promotionNeedsFreshDataAndVotes(x *trial) {
 		link := cluster.Inbound(uint64(i + 1))
 		turn(cluster.LinkUp{Link: link, Local: meshIP(0), Peer: meshIP(from)})
 		p := &bus.Packet{Header: bus.Header{Sender: bus.IDFrom(meshID(from)), Type: bus.TypeAuthAck, CurrentEpoch: e, Port: 7000, CPort: 17000, Flags: bus.FlagMaster}, Body: &bus.Empty{}}
-		if from == 0 { // it failed: it says nothing
+		if from == 0 { // the failed master sends nothing
 			continue
 		}
 		x.given("vote of %d in epoch %d", from, e)
@@ -102,8 +102,8 @@ func promotionNeedsFreshDataAndVotes(x *trial) {
 	}
 }
 
-// A master votes once in an epoch, for a replica of a failed master whose slots nobody has taken since, not twice about one master within
-// two node timeouts, and only when the vote is on disk.
+// A master votes once per epoch, and only for a replica of a failed master whose slots nobody has claimed since. It does not vote twice
+// about one master within two node timeouts, and sends a vote only once it is on disk.
 func votesAreGivenOnce(x *trial) {
 	const timeout = 1000
 	failed := x.IntN(4) > 0
@@ -132,7 +132,7 @@ vars currentEpoch 9 lastVoteEpoch 0
 		}, Body: &bus.Empty{}}
 		p.Slots.AddRange(4001, 8000)
 		if x.IntN(8) == 0 {
-			p.Slots.AddRange(8001, 8001) // of one with config epoch 5
+			p.Slots.AddRange(8001, 8001) // owned by a master with config epoch 5
 			config = 0
 		}
 		forced := x.IntN(4) == 0
@@ -145,7 +145,7 @@ vars currentEpoch 9 lastVoteEpoch 0
 		link := w.dialIn(uint64(i + 1))
 		w.Step(cluster.Recv{Link: link, Frame: p.Append(nil)})
 		rd := w.Core.Ready()
-		got := w.Core.Epochs().Vote > voted // it is not sent where there is no link
+		got := w.Core.Epochs().Vote > voted // without a link the vote is not sent
 		for _, s := range rd.Send {
 			if v, err := bus.Parse(s.Frame); err == nil && v.Type == bus.TypeAuthAck {
 				f, err := nodesconf.Parse(rd.Persist)

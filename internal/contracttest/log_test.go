@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// root is the way from this package to the root of the module.
+// root is the path from this package to the module root.
 const root = "../.."
 
 // logged are the lines of this process, and the files that they name.
@@ -42,7 +42,7 @@ var schema = sync.OnceValues(func() (*jsonschema.Schema, error) {
 	return c.Compile("urn:log")
 })
 
-// add logs a line, to the test too. A line that is not what the packet asks for is a failure.
+// add logs a line, also to the test. A line that does not conform to the contract fails the test.
 func (k *logged) add(t *testing.T, l evidence.Line, start time.Time, took time.Duration, files []evidence.File) {
 	t.Helper()
 	l.TSUTC = start.UTC().Format("2006-01-02T15:04:05.000Z")
@@ -71,8 +71,8 @@ func (k *logged) add(t *testing.T, l evidence.Line, start time.Time, took time.D
 	k.failed = k.failed || l.Outcome == verdict.Fail
 }
 
-// write makes the folder of the run, where the contract was asked for by name or something failed: a run of every test of the
-// module leaves nothing behind.
+// write creates the run directory if the contract was selected by name or something failed, so that a passing go test ./... leaves nothing
+// behind.
 func (k *logged) write() error {
 	asked := strings.Contains(flag.Lookup("test.run").Value.String(), "FR_P2C_007")
 	if len(k.lines) == 0 || !asked && !k.failed {

@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// mesh is a few cores in one virtual time. What one sends, another that is up receives in the same millisecond.
+// mesh is a few cores on one virtual clock. A packet reaches a node that is up in the same millisecond.
 type mesh struct {
 	x     *trial
 	now   cluster.Time
@@ -61,7 +61,7 @@ func (x *trial) newMesh(epochs []uint64) *mesh {
 	return m
 }
 
-// meshID rises with i.
+// meshID increases with i.
 func meshID(i int) string     { return strings.Repeat(string("0123456789abcdef"[i]), 40) }
 func meshIP(i int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, byte(1 + i)}) }
 
@@ -131,7 +131,7 @@ func (m *mesh) index(n *member) int {
 	panic("no member of the mesh")
 }
 
-// run lets time pass in ticks, and calls each after every one.
+// run advances the clock in ticks, and calls each after every one.
 func (m *mesh) run(ms int64, each func()) {
 	for end := m.now + ms; m.now < end; {
 		m.now += 100
@@ -147,7 +147,7 @@ func (m *mesh) run(ms int64, each func()) {
 	}
 }
 
-// set takes a node off the network with its process, or starts it again where it was: it kept its memory, as a paused one does.
+// set freezes a node and takes it off the network, or resumes it with its memory intact.
 func (m *mesh) set(i int, down bool) {
 	n := m.nodes[i]
 	if n.down == down {
@@ -155,7 +155,7 @@ func (m *mesh) set(i int, down bool) {
 	}
 	m.x.given("%d: %d is down: %v", m.now%1_000_000, i, down)
 	if down {
-		for id := range n.links { // in any order: the other ends learn it in one millisecond
+		for id := range n.links { // the order does not matter: all peers notice in the same millisecond
 			m.hangUp(n, id)
 		}
 		n.down = true
@@ -171,7 +171,7 @@ func (m *mesh) set(i int, down bool) {
 	}
 }
 
-// U007: whatever epochs masters begin with, in the end no two have the same; none has fallen, and the greatest id keeps its own.
+// U007: whatever their initial epochs, masters end up with distinct ones. None decreases, and the greatest id keeps its epoch.
 func collisionsEnd(x *trial) {
 	epochs := make([]uint64, 2+x.IntN(5))
 	for i := range epochs {
@@ -210,12 +210,12 @@ func collisionsEnd(x *trial) {
 	}
 }
 
-// U008: a node is up only while every slot has an owner that did not fail and a majority of the masters can be reached; it comes
-// back no sooner than the delay after a minority, and no later than that and a little.
+// U008: a node is up only while every slot has a live owner and a majority of the masters is reachable. After being in a minority, it comes
+// back once the rejoin delay has passed, and not much later.
 func stateFollowsCoverageAndQuorum(x *trial) {
 	m := x.newMesh([]uint64{1, 2, 3, 4, 5}[:3+x.IntN(3)])
 	start := m.now
-	type record struct{ minority, healthy cluster.Time } // last in a minority; healthy since, 0: is not
+	type record struct{ minority, healthy cluster.Time } // when it was last in a minority, and since when it is healthy (0 if it is not)
 	of := make([]record, len(m.nodes))
 	state := make([]bus.State, len(m.nodes))
 	for i := range state {
@@ -248,7 +248,7 @@ func stateFollowsCoverageAndQuorum(x *trial) {
 			switch {
 			case !healthy:
 				r.healthy = 0
-			case r.healthy == 0, n.core.State() != state[i]: // it may have been otherwise between two looks
+			case r.healthy == 0, n.core.State() != state[i]: // it may have changed between two checks
 				r.healthy = m.now
 			}
 			now := n.core.State()

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// slotOf is the slot of a key by the words of the cluster specification, bit by bit.
+// slotOf computes the slot of a key bit by bit, as the cluster specification describes it.
 func slotOf(key string) uint16 {
 	if _, rest, ok := strings.Cut(key, "{"); ok {
 		if tag, _, ok := strings.Cut(rest, "}"); ok && tag != "" {
@@ -29,19 +29,19 @@ func slotOf(key string) uint16 {
 	return crc % 16384
 }
 
-// question is a command as far as it decides where it runs.
+// question is the part of a command that decides its routing.
 type question struct {
 	Keys     []string
 	Writes   bool
-	Script   bool // keys are not held against each other before the slot is looked at
+	Script   bool // the keys are not compared with each other before the slot is checked
 	Asking   bool
 	ReadOnly bool
 	TLS      bool
 	Migrate  bool
 }
 
-// answer is what the contract makes of a question: the error that the client gets, "": the command runs here. It looks only at what the
-// node shows to anyone, and at which keys are there.
+// answer returns the error that the contract requires for a question, or "" if the command runs here. It uses only the node's public view
+// and which keys exist.
 func answer(v *cluster.View, p *inprocess.Plan, q *question, present func(key string) bool) string {
 	slots := map[uint16]bool{}
 	missing, different := 0, map[string]bool{}

@@ -11,14 +11,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// dialIn gives the core a link from elsewhere.
+// dialIn gives the core an inbound link.
 func (w *world) dialIn(n uint64) cluster.LinkID {
 	l := cluster.Inbound(n)
 	w.Step(cluster.LinkUp{Link: l, Local: netip.MustParseAddr("127.0.0.1"), Peer: netip.MustParseAddr("127.0.0.2")})
 	return l
 }
 
-// claim is a legal packet of a known master with something to believe in it.
+// claim is a valid packet from a known master that would change the node's state.
 func claim(x *trial) *bus.Packet {
 	p := &bus.Packet{Header: bus.Header{
 		Sender: bus.IDFrom(inprocess.NodeID(2)), CurrentEpoch: 100, ConfigEpoch: 100, Port: 7002, CPort: 17002, Flags: bus.FlagMaster,
@@ -39,8 +39,8 @@ func claim(x *trial) *bus.Packet {
 	return p.Seal()
 }
 
-// spoil makes one field of a legal packet wrong. What it says of the length is the length that it has, as in any frame that a node reads.
-func spoil(x *trial, b []byte) ([]byte, string) {
+// corrupt makes one field of a valid packet wrong. The length field always matches the real length, as in any frame that a node reads.
+func corrupt(x *trial, b []byte) ([]byte, string) {
 	v := bus.View(b)
 	resize := func(n int) []byte {
 		out := make([]byte, n)
@@ -57,14 +57,14 @@ func spoil(x *trial, b []byte) ([]byte, string) {
 		}
 		v.SetVer(version)
 		return b, fmt.Sprintf("version %d", version)
-	case 1: // a type that Redis has and whose length is another
+	case 1: // a known type with a different length
 		wrong := bus.TypeFail
 		if typ == wrong {
 			wrong = bus.TypeUpdate
 		}
 		v.SetType(wrong)
 		return b, fmt.Sprintf("type %s", wrong)
-	case 2: // one that it does not have: what its header says of epochs is read, so it says nothing
+	case 2: // an unknown type; its epochs are still read, so they must bring no news
 		v.SetType(bus.Type(bus.TypeCount + x.IntN(1000)))
 		v.SetCurrentEpoch(0)
 		v.SetConfigEpoch(0)
@@ -86,13 +86,13 @@ func spoil(x *trial, b []byte) ([]byte, string) {
 	}
 }
 
-// U009: a packet with a wrong type, length or version changes nothing, is not answered, and does not end the node; the same packet
-// whole is believed.
+// U009: a packet with a wrong type, length or version changes nothing, is not answered, and does not crash the node. The intact packet
+// takes effect.
 func malformedPacketsChangeNothing(x *trial) {
 	w := x.start(plainConf, "cluster-node-timeout 60000")
 	pkt := claim(x)
 	legal := pkt.Append(nil)
-	frame, what := spoil(x, slices.Clone(legal))
+	frame, what := corrupt(x, slices.Clone(legal))
 	x.given("%s with a wrong field: %s", pkt.Type, what)
 	link := w.dialIn(1)
 	w.Settle()

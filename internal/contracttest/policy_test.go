@@ -10,10 +10,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// allowlist are the classes of defences that the contract allows.
+// allowlist holds the classes of defense that the contract allows.
 var allowlist = []string{"BoundedParserDiagnostics", "MetadataSanitization", "ResourceClamp"}
 
-// odd packets are such as legacy does not survive. Those that are allowed may be defended against.
+// odd are packets that break Redis. Those that are allowed may be defended against.
 var odd = []struct {
 	name    string
 	allowed bool
@@ -33,7 +33,7 @@ var odd = []struct {
 	}},
 }
 
-// noted is a judge that notes when it is asked.
+// noted is a judge that records when it is asked.
 type noted struct {
 	cluster.Judge
 	asked *bool
@@ -44,9 +44,9 @@ func (n noted) Decide(s *cluster.Suspect) cluster.Response {
 	return n.Judge.Decide(s)
 }
 
-// U012: in hardened mode a node deviates from strict mode only with a record of an allowed defence that is within its budget. Everything
-// else leaves it as strict mode would, which takes nothing of the packet.
-func onlyAllowedDefencesDeviate(x *trial) {
+// U012: in hardened mode a node deviates from strict mode only with a record of an allowed defense that is within its budget. In every
+// other case it ignores the packet, as in strict mode.
+func onlyAllowedDefensesDeviate(x *trial) {
 	var records []*policy.Record
 	judge := x.mode.policy(func(r *policy.Record) { records = append(records, r) })
 	start := func(judge cluster.Judge) *inprocess.Node {
@@ -74,7 +74,7 @@ func onlyAllowedDefencesDeviate(x *trial) {
 			n.Step(cluster.Recv{Link: cluster.Inbound(uint64(i + 1)), Frame: frame})
 			n.Settle()
 		}
-		if !asked { // what was defended against before has made it sound
+		if !asked { // an earlier defense has made the packet safe
 			x.must(deviated, "nobody notices it")
 			continue
 		}

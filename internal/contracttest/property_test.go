@@ -17,13 +17,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// property is what must hold whatever chance decides.
+// property is what must hold for any random input.
 type property struct {
 	trials int
 	try    func(x *trial)
 }
 
-// properties are those of the packet's unit tests.
+// properties are the contract's unit tests.
 var properties = map[string]property{
 	"U001": {trials: 60, try: routerIsDeterministic},
 	"U002": {trials: 150, try: queriesGoToTheirOwner},
@@ -36,11 +36,11 @@ var properties = map[string]property{
 	"U009": {trials: 300, try: malformedPacketsChangeNothing},
 	"U010": {trials: 400, try: electionsAreFair},
 	"U011": {trials: 2000, try: crossSlotWritesEndAMigration},
-	"U012": {trials: 400, try: onlyAllowedDefencesDeviate},
+	"U012": {trials: 400, try: onlyAllowedDefensesDeviate},
 }
 
-// trial is one try of a property. What chance decides is noted with given, what the code under test makes of it with got: equal
-// seeds give equal notes.
+// trial is one attempt at a property. given records its random input, and got the output of the code under test. Equal seeds give equal
+// records.
 type trial struct {
 	*rand.Rand
 	mode          mode
@@ -56,7 +56,7 @@ func newTrial(m mode, number uint64) *trial {
 	return &trial{Rand: rand.New(src), mode: m, fuzz: fuzz.New().RandSource(source{src}).NilChance(0)}
 }
 
-// source gives gofuzz the chance of a trial.
+// source adapts a trial's random source for gofuzz.
 type source struct{ *rand.PCG }
 
 func (s source) Int63() int64 { return int64(s.Uint64() >> 1) }
@@ -75,7 +75,7 @@ func (x *trial) must(ok bool, format string, args ...any) {
 // no ends the trial if there is an error.
 func (x *trial) no(err error) { x.must(err == nil, "%v", err) }
 
-// run tries the property; the text says how it was violated, "": it holds.
+// run tries the property, and describes the violation or returns "".
 func (x *trial) run(p *property) (text string) {
 	defer func() {
 		switch r := recover().(type) {
@@ -90,7 +90,7 @@ func (x *trial) run(p *property) (text string) {
 	return ""
 }
 
-// unit tries the property of a row and records what came of it.
+// unit tests the property of a row and records the result.
 func unit(t *testing.T, row *contract.Row, m mode) {
 	p := properties[row.Unit]
 	l := evidence.Line{

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// clusterCommands are the subcommands of CLUSTER that Redis has, with how many words they take, "cluster" too; negative: at least.
+// clusterCommands maps Redis's CLUSTER subcommands to their arity, which counts "cluster". A negative arity is a minimum.
 var clusterCommands = func() map[string]int {
 	out := map[string]int{}
 	for _, c := range commands.Table() {
@@ -23,8 +23,8 @@ var clusterCommands = func() map[string]int {
 	return out
 }()
 
-// U001: a subcommand that is not there and a wrong number of arguments are refused by name, without any effect; what is there and
-// whole is not refused so; and two nodes in the same state answer the same.
+// U001: an unknown subcommand and a wrong number of arguments are rejected by name and have no effect. A valid command is not rejected in
+// this way, and two nodes in the same state give the same reply.
 func routerIsDeterministic(x *trial) {
 	var p inprocess.Plan
 	w := x.open(&p)
@@ -61,7 +61,7 @@ func routerIsDeterministic(x *trial) {
 	}
 }
 
-// changeSlots has slots added and deleted in lists and ranges. All of them are, or none.
+// changeSlots adds and deletes slots in lists and ranges. Each command is all or nothing.
 func (w *world) changeSlots() {
 	x, c := w.x, w.Connect()
 	for range 6 {
@@ -124,12 +124,12 @@ func anyCase(x *trial, word string) string {
 // braces are keys that test the rule of hash tags.
 var braces = []string{"{}", "{}k1", "{k1}{k2}", "{k1}k2}", "{{k1}}", "k1{", "}{k1}", "{", "k{1}2"}
 
-// U002: the core sends a query where the contract does, and the engine finds the keys of a command.
+// U002: the core routes a query as the contract says, and the engine finds the keys of a command.
 func queriesGoToTheirOwner(x *trial) {
 	var p inprocess.Plan
 	w := x.open(&p)
 	w.load()
-	w.play(&p, 15)
+	w.sendAll(&p, 15)
 	v := w.Core.View()
 	for range 40 {
 		var q question
@@ -186,15 +186,15 @@ var shapes = []struct {
 	{"WATCH K K", false},
 }
 
-// U003: a client gets the redirection that the contract makes of its command, to the byte, and no other error of that kind.
+// U003: a client gets the contract's redirect for its command, byte for byte, and no other routing error.
 func repliesNameTheOwner(x *trial) {
 	var p inprocess.Plan
 	w := x.open(&p)
 	w.load()
-	w.play(&p, 25)
+	w.sendAll(&p, 25)
 }
 
-// load puts keys into the node that may lie in any slot, as a migration that goes on leaves them.
+// load puts keys of any slot into the node, as a migration in progress would.
 func (w *world) load() {
 	for i := range 2 * inprocess.Groups {
 		if k := inprocess.Key(i/2, i%2); w.x.IntN(2) == 0 {
@@ -204,8 +204,8 @@ func (w *world) load() {
 	}
 }
 
-// play sends commands of every shape, some of them after ASKING, and holds the replies against the contract.
-func (w *world) play(p *inprocess.Plan, count int) {
+// sendAll sends commands of every shape, some after ASKING, and checks the replies against the contract.
+func (w *world) sendAll(p *inprocess.Plan, count int) {
 	x, c := w.x, w.Connect()
 	for range count {
 		shape := shapes[x.IntN(len(shapes))]
@@ -231,7 +231,7 @@ func (w *world) play(p *inprocess.Plan, count int) {
 	}
 }
 
-// checkReply holds a reply against the error that the contract wants, "": none of the kind.
+// checkReply compares a reply with the error that the contract requires. If want is "", there must be no routing error.
 func checkReply(x *trial, reply, want string) {
 	if want != "" {
 		x.must(reply == "-"+want+"\r\n", "the reply is %q, want %q", reply, want)
@@ -242,7 +242,7 @@ func checkReply(x *trial, reply, want string) {
 	}
 }
 
-// U004: ASKING lasts for one command, READONLY until READWRITE or RESET, whatever lies between, and neither for another client.
+// U004: ASKING lasts for one command, and READONLY until READWRITE or RESET, whatever comes between. Neither affects another client.
 func flagsLastAsLongAsTheyShould(x *trial) {
 	var p inprocess.Plan
 	w := x.open(&p)

@@ -17,8 +17,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
-// scenarios plays the cases of every scenario of the packet's rows that -run selects on the bundled node, all at once, against the
-// recording. The subtests wait for their results when it has returned.
+// scenarios runs the cases of the contract's scenarios that -run selects, all at once, on the bundled node against the recording. The
+// subtests wait for their results after it returns.
 func scenarios(t *testing.T, m mode) {
 	all, err := scenario.Load(cases.FS)
 	if err != nil {
@@ -84,7 +84,7 @@ func scenarios(t *testing.T, m mode) {
 
 const witness = "recorded " + oracle.BaselineProduct + " " + oracle.BaselineVersion
 
-// judge records a result, and makes it that of the test.
+// judge logs a result and passes or fails the test with it.
 func judge(t *testing.T, r *verdict.Result) {
 	t.Helper()
 	replay := "go run ./cmd/slotdiff" + strings.TrimPrefix(evidence.ReplayCommand(evidence.Replay{Case: r.Case, Mode: r.Mode, Seed: r.Seed, Oracle: "recorded"}), evidence.Program())

@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
-// mode is how the node treats what legacy does not survive.
+// mode is how the node treats input that breaks Redis.
 type mode string
 
 const (
@@ -21,7 +21,7 @@ const (
 	hardened mode = "hardened"
 )
 
-// seed decides everything that is chosen by chance.
+// seed determines all random choices.
 var seed = flag.Uint64("seed", 1, "seed of everything that is chosen by chance")
 
 func TestMain(m *testing.M) {
@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 func TestFR_P2C_007_STRICT(t *testing.T)   { level(t, strict) }
 func TestFR_P2C_007_HARDENED(t *testing.T) { level(t, hardened) }
 
-// level runs every unit test and every scenario of the packet's rows.
+// level runs every unit test and every scenario of the contract's rows.
 func level(t *testing.T, m mode) {
 	if len(properties) != len(contract.Units()) {
 		t.Errorf("%d properties for %d unit tests", len(properties), len(contract.Units()))
@@ -49,7 +49,7 @@ func level(t *testing.T, m mode) {
 	scenarios(t, m)
 }
 
-// policy is what decides in a mode about input that legacy does not survive. record is given its decisions, nil: nobody is.
+// policy returns a mode's policy for input that breaks Redis. record, if not nil, receives its decisions.
 func (m mode) policy(record func(*policy.Record)) *policy.Policy {
 	return policy.New(policy.Config{Hardened: m == hardened, Budget: budget, Record: record})
 }

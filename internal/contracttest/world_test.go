@@ -15,7 +15,7 @@ type world struct {
 	x *trial
 }
 
-// open starts a node in a cluster that chance makes.
+// open starts a node in a random cluster.
 func (x *trial) open(p *inprocess.Plan) *world {
 	x.fuzz.Fuzz(p)
 	return x.start(p.Conf(), p.Directives())

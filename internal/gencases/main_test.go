@@ -15,8 +15,7 @@ import (
 
 const root = "../.."
 
-// TestCasesAreCurrent holds the committed family against the table: generating
-// again changes nothing, and no file of it is left over.
+// The committed cases match the table: generating them again changes nothing, and no file is left over.
 func TestCasesAreCurrent(t *testing.T) {
 	files, err := generate(root, commands.Table(), commands.Docs())
 	if err != nil {
@@ -44,8 +43,7 @@ func TestCasesAreCurrent(t *testing.T) {
 	}
 }
 
-// TestEveryCommandIsInOneFamily would miss a command that no shape takes or that
-// two families have.
+// Every command matches a shape and is in exactly one family.
 func TestEveryCommandIsInOneFamily(t *testing.T) {
 	seen := map[string]string{}
 	for _, f := range families(commands.Table(), commands.Docs()) {

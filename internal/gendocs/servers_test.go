@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// What a run shows of a server is told by row, crashes first, and each finding leads to its cases.
-func TestDistil(t *testing.T) {
+// A server's differences are listed by row, crashes first, and each links to its cases.
+func TestSummarize(t *testing.T) {
 	const moved, died = "divergence GET: -MOVED, not bulk", "target-crash * f.c:1"
 	list, err := known.Read("list.txt", []byte("ok case=a/2 | "+moved+" | on purpose\nok case=a/3* | "+moved+" | a mixed cluster\n"))
 	if err != nil {

@@ -29,8 +29,8 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// A test that would hold up the others is left out, and no other.
-func TestNotPlayed(t *testing.T) {
+// Only the tests that would block the others are skipped.
+func TestSkipped(t *testing.T) {
 	defer func(old string) { knownText = old }(knownText)
 	knownText = "u | b | not run: it waits\nu | a | not run: it stops\nu | c | needs modules\nuv | d | not run: another unit\n"
 	if got := strings.Join(skipped("u"), ","); got != "a,b" {

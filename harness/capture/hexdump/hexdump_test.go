@@ -98,7 +98,7 @@ func TestDumps(t *testing.T) {
 	}
 }
 
-// One packet of the bus in plain forms, and in a dump that leaves out lines that repeat.
+// This decodes one bus packet from plain formats, and from a dump that omits repeated lines.
 func TestPlain(t *testing.T) {
 	want := fixture.Get("ping_full").Frame
 	digits := hex.EncodeToString(want)
@@ -141,7 +141,7 @@ func TestPlain(t *testing.T) {
 	}
 }
 
-// repeated puts a * where lines show the same bytes again, as hexdump, od and xxd -a do.
+// repeated replaces repeated lines with a *, as hexdump, od and xxd -a do.
 func repeated(dump string) string {
 	var out strings.Builder
 	last, star := "", false
@@ -166,7 +166,7 @@ func swapped(b []byte) string {
 	return out.String()
 }
 
-// Dumps of several packets, and of both ends of a connection, come apart.
+// Dumps of several packets, or of both ends of a connection, are split into parts.
 func TestSeveral(t *testing.T) {
 	const text = `12:00:00.000001 IP 127.0.0.1.40001 > 127.0.0.1.17000: Flags [P.], length 18
 	0x0000:  4500 0008 0102 0304 0506 0708 090a 0b0c  E...............
