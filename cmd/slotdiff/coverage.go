@@ -47,7 +47,7 @@ code the cases really run.`,
 				tags = append(tags, c.Tags())
 			}
 			m := contract.Coverage(tags)
-			var faults []contract.Mistake
+			var faults []contract.Fault
 			for _, name := range calibrations {
 				some, err := calibrate.ReadResults(name)
 				if err != nil {

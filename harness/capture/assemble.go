@@ -112,7 +112,9 @@ func Frames(frames [][]byte) (messages []Message, ok bool) {
 
 // guess finds the link type under which frame parses as a TCP packet.
 func guess(frame []byte) (layers.LinkType, bool) {
-	for _, link := range []layers.LinkType{layers.LinkTypeRaw, layers.LinkTypeEthernet, layers.LinkTypeLinuxSLL, layers.LinkTypeLinuxSLL2, layers.LinkTypeNull} {
+	for _, link := range []layers.LinkType{
+		layers.LinkTypeRaw, layers.LinkTypeEthernet, layers.LinkTypeLinuxSLL, layers.LinkTypeLinuxSLL2, layers.LinkTypeNull,
+	} {
 		if _, tcp := tcpOf(gopacket.NewPacket(frame, link, gopacket.NoCopy)); tcp != nil {
 			return link, true
 		}

@@ -88,7 +88,8 @@ func ReadNodes(text string) (self Self, err error) {
 // only mentions and that has no role (noflags, later fail? or fail), and for myself before the first MEET.
 func checkAddress(field string, flags []string) error {
 	addr, _, _ := strings.Cut(field, ",")
-	if named := []string{"noflags", "fail?", "fail"}; addr == ":0@0" && !slices.ContainsFunc(flags, func(f string) bool { return !slices.Contains(named, f) }) {
+	if named := []string{"noflags", "fail?", "fail"}; addr == ":0@0" &&
+		!slices.ContainsFunc(flags, func(f string) bool { return !slices.Contains(named, f) }) {
 		return nil
 	}
 	hostport, cport, ok := strings.Cut(addr, "@")

@@ -109,12 +109,12 @@ func TestCoverage(t *testing.T) {
 	if m.Summary.Units != (Share{12, 12}) || m.Units[2].ID != "U003" || len(m.Units[2].Cases) != 2 {
 		t.Errorf("unit tests: %+v", m.Summary.Units)
 	}
-	m.Calibrate([]Mistake{{"E003", true}, {"E003", false}, {"E013", true}})
+	m.Calibrate([]Fault{{"E003", true}, {"E003", false}, {"E013", true}})
 	if got := *m.Rows[2].Mistakes; got != (Share{1, 2}) {
-		t.Errorf("mistakes of B03: %+v", got)
+		t.Errorf("faults of B03: %+v", got)
 	}
 	if got := *m.Anchors[5].Mistakes; got != (Share{1, 1}) {
-		t.Errorf("mistakes of A06: %+v", got)
+		t.Errorf("faults of A06: %+v", got)
 	}
 
 	var text, again bytes.Buffer

@@ -18,8 +18,13 @@ type Tags struct {
 	Mixes    int // the number of mixed clusters it runs in; 0 if it is not a mixed case
 }
 
-// Mistake is a fault that was injected into a node to see whether the cases catch it.
-type Mistake struct {
+// Mistake is the old name of [Fault].
+//
+// Deprecated: Use Fault.
+type Mistake = Fault
+
+// Fault is a bug that was injected into a node to see whether the cases catch it.
+type Fault struct {
 	Scenario string // the scenario whose cases should catch it
 	Caught   bool
 }
@@ -90,14 +95,17 @@ func Coverage(cases []Tags) Matrix {
 	}
 	for i, u := range units {
 		tests := UnitTests(u.ID)
-		m.Units = append(m.Units, Line{ID: u.ID, Text: u.Property, Testable: true, Cases: tests, ByClass: map[Class]int{rows[i].Class: len(tests)}})
+		m.Units = append(m.Units, Line{
+			ID: u.ID, Text: u.Property, Testable: true, Cases: tests,
+			ByClass: map[Class]int{rows[i].Class: len(tests)},
+		})
 	}
 	m.Summary = Summary{Rows: share(m.Rows), Scenarios: share(m.Scenarios), Anchors: share(m.Anchors), Units: share(m.Units)}
 	return m
 }
 
 // Calibrate records which injected faults the cases caught. A fault counts for its scenario, and for that scenario's row and anchors.
-func (m Matrix) Calibrate(faults []Mistake) {
+func (m Matrix) Calibrate(faults []Fault) {
 	count := func(lines []Line, belongs func(s *Scenario, id string) bool) {
 		for i := range lines {
 			l := &lines[i]

@@ -50,7 +50,8 @@ func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 		}
 		keys = append(keys, c.Key)
 		*g = append(*g, CauseEntry{
-			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: 1, Case: res.Case, Line: c.Line, Reason: res.Reason, Known: c.Known, ReplayCmd: replay,
+			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: 1, Case: res.Case, Line: c.Line, Reason: res.Reason, Known: c.Known,
+			ReplayCmd: replay,
 		})
 	}
 	return keys
@@ -68,7 +69,8 @@ func (s Suspicion) Rank(list []CauseEntry) []CauseEntry {
 	}
 	out := slices.Collect(maps.Values(byCause))
 	slices.SortFunc(out, func(a, b CauseEntry) int {
-		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), lacksFirst(a, b), cmp.Compare(s[b.Reason], s[a.Reason]), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Cause, b.Cause))
+		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), lacksFirst(a, b), cmp.Compare(s[b.Reason], s[a.Reason]),
+			cmp.Compare(b.Count, a.Count), cmp.Compare(a.Cause, b.Cause))
 	})
 	return out
 }
@@ -87,7 +89,8 @@ func lacksFirst(a, b CauseEntry) int {
 // merge combines two entries of one cause. An entry that is not accepted takes precedence.
 func (s Suspicion) merge(a, b CauseEntry) CauseEntry {
 	first := a
-	if cmp.Or(cmp.Compare(min(len(b.Known), 1), min(len(a.Known), 1)), cmp.Compare(s[a.Reason], s[b.Reason]), cmp.Compare(b.Case, a.Case)) < 0 {
+	if cmp.Or(cmp.Compare(min(len(b.Known), 1), min(len(a.Known), 1)), cmp.Compare(s[a.Reason], s[b.Reason]),
+		cmp.Compare(b.Case, a.Case)) < 0 {
 		first = b
 	}
 	first.Count = a.Count + b.Count

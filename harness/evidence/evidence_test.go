@@ -224,7 +224,7 @@ func TestRunDirectory(t *testing.T) {
 	}
 	for _, v := range []string{"pass", "skip"} {
 		if _, err := os.Stat(filepath.Join(dir, "cases", "redirect", v)); !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("%s left a folder", v)
+			t.Errorf("%s left a directory", v)
 		}
 	}
 	if got := string(read(t, dir, "report.html")); got != "<html>20261123T180405Z-run" {
@@ -375,7 +375,7 @@ func TestDiskFull(t *testing.T) {
 		t.Error("Add says nothing of the full disk")
 	}
 	if _, err := r.Add(result(verdict.Fail, "redirect/y")); err != nil {
-		t.Errorf("the same failure is told twice: %v", err)
+		t.Errorf("the same failure is reported twice: %v", err)
 	}
 	dir, s, err := r.Finish(nil)
 	if !errors.Is(err, syscall.ENOSPC) {
@@ -395,7 +395,7 @@ func TestDiskFull(t *testing.T) {
 		}
 	}
 	if _, err := os.Lstat(filepath.Join(opts.Dir, "latest")); !errors.Is(err, os.ErrNotExist) {
-		t.Error("latest points at a run that is not whole")
+		t.Error("latest points at a run that is not complete")
 	}
 }
 

@@ -64,9 +64,9 @@ func FindRuns(paths ...string) ([]string, error) {
 // shard is a run that is merged with others.
 type shard struct {
 	*Summary
-	dir     string
-	folders map[string]string // a case's artifact directory in the shard -> in the merged run
-	taken   map[caseKey]bool  // the cases whose results count
+	dir      string
+	caseDirs map[string]string // a case's artifact directory in the shard -> in the merged run
+	taken    map[caseKey]bool  // the cases whose results count
 }
 
 // caseKey identifies the result of one case.
@@ -119,7 +119,7 @@ func readShards(dirs []string) ([]*shard, error) {
 		if err != nil {
 			return nil, err
 		}
-		shards = append(shards, &shard{Summary: s, dir: dir, folders: map[string]string{}, taken: map[caseKey]bool{}})
+		shards = append(shards, &shard{Summary: s, dir: dir, caseDirs: map[string]string{}, taken: map[caseKey]bool{}})
 	}
 	if len(shards) == 0 {
 		return nil, errors.New("no run directory given")
@@ -144,7 +144,8 @@ func readShards(dirs []string) ([]*shard, error) {
 			{"reference", first.Witness, sh.Witness},
 		} {
 			if same.a != same.b && (same.what != "reference" || first.Live == sh.Live) { // a shard may have had no live oracle
-				return nil, fmt.Errorf("the %s of %s is %s, but that of %s is %s; merge them separately", same.what, first.dir, same.a, sh.dir, same.b)
+				return nil, fmt.Errorf("the %s of %s is %s, but that of %s is %s; merge them separately", same.what, first.dir, same.a,
+					sh.dir, same.b)
 			}
 		}
 		if err := sameBuild(first, sh); err != nil && len(sh.Cases) > 0 {
@@ -226,12 +227,12 @@ func (r *Run) adopt(sh *shard, refs []string) []string {
 			continue
 		}
 		from := path.Dir(ref)
-		folder := sh.folders[from]
-		if folder == "" {
-			folder = r.caseDir(from)
-			sh.folders[from] = folder
+		dir := sh.caseDirs[from]
+		if dir == "" {
+			dir = r.caseDir(from)
+			sh.caseDirs[from] = dir
 		}
-		if name := path.Join(folder, path.Base(ref)); r.write(name, data) {
+		if name := path.Join(dir, path.Base(ref)); r.write(name, data) {
 			out = append(out, name)
 		}
 	}
@@ -256,8 +257,8 @@ func (r *Run) takeLog(sh *shard) error {
 		}
 		refs := []string{}
 		for _, ref := range l.ArtifactRefs {
-			if folder := sh.folders[path.Dir(ref)]; folder != "" {
-				refs = append(refs, path.Join(folder, path.Base(ref)))
+			if dir := sh.caseDirs[path.Dir(ref)]; dir != "" {
+				refs = append(refs, path.Join(dir, path.Base(ref)))
 			}
 		}
 		l.ArtifactRefs = refs
@@ -334,14 +335,14 @@ func (sh *shard) causes() []CauseEntry {
 	var out []CauseEntry
 	for _, e := range sh.Causes {
 		var first *CaseEntry
-		n, stands := 0, false
+		n, keepsFirst := 0, false
 		for i := range sh.Cases {
 			c := &sh.Cases[i]
 			if !sh.taken[keyOf(c)] || !slices.Contains(c.Causes, e.Cause) {
 				continue
 			}
 			n++
-			stands = stands || c.Case == e.Case
+			keepsFirst = keepsFirst || c.Case == e.Case
 			if first == nil {
 				first = c
 			}
@@ -350,7 +351,7 @@ func (sh *shard) causes() []CauseEntry {
 			continue
 		}
 		e.Count = n
-		if !stands {
+		if !keepsFirst {
 			e.Case, e.Reason, e.ReplayCmd, e.Line = first.Case, first.Reason, first.ReplayCmd, 0
 			if _, step := first.FirstBad(); step != nil {
 				e.Line = step.Line

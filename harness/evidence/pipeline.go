@@ -30,7 +30,8 @@ func OfPipeline[T any](results []T, pipelineOf func(T) string) ([]T, error) {
 	}
 	kept := slices.DeleteFunc(slices.Clone(results), func(r T) bool { return pipelineOf(r) != own })
 	if len(kept) == 0 {
-		return nil, fmt.Errorf("none of the %d results is from pipeline %s; to merge those of another one, set %s", len(results), own, PipelineVariable)
+		return nil, fmt.Errorf("none of the %d results is from pipeline %s; to merge those of another one, set %s", len(results), own,
+			PipelineVariable)
 	}
 	return kept, nil
 }
@@ -68,7 +69,8 @@ func sameBuild(a, b *shard) error {
 	case a.Pipeline != b.Pipeline:
 		return fmt.Errorf("%s is from pipeline %q and %s from %q: remove the stale results", a.dir, a.Pipeline, b.dir, b.Pipeline)
 	case a.Pipeline == "" && build(a.Target) != build(b.Target):
-		return fmt.Errorf("%s and %s tested different builds of the target: remove the stale results, or give all shards one %s", a.dir, b.dir, PipelineVariable)
+		return fmt.Errorf("%s and %s tested different builds of the target: remove the stale results, or give all shards one %s", a.dir,
+			b.dir, PipelineVariable)
 	}
 	return nil
 }
@@ -77,17 +79,18 @@ func sameBuild(a, b *shard) error {
 func unfinished(shards []*shard) error {
 	newest := map[string]string{} // the newest run id by directory
 	for _, sh := range shards {
-		folder := filepath.Dir(sh.dir)
-		newest[folder] = max(newest[folder], sh.RunID)
+		parent := filepath.Dir(sh.dir)
+		newest[parent] = max(newest[parent], sh.RunID)
 	}
-	for _, folder := range sortedKeys(newest) {
-		entries, _ := os.ReadDir(folder) // an unreadable directory has no entries
+	for _, parent := range sortedKeys(newest) {
+		entries, _ := os.ReadDir(parent) // an unreadable directory has no entries
 		for _, e := range entries {
 			id, partial := strings.CutPrefix(e.Name(), partialPrefix)
 			began, rest, _ := strings.Cut(id, "-")
-			finished, command, _ := strings.Cut(newest[folder], "-")
+			finished, command, _ := strings.Cut(newest[parent], "-")
 			if command, _, _ = strings.Cut(command, "-"); partial && began > finished && strings.HasPrefix(rest, command+"-") {
-				return fmt.Errorf("%s is a run that did not finish, and the results next to it are older: run it again, or remove it", filepath.Join(folder, e.Name()))
+				return fmt.Errorf("%s is a run that did not finish, and the results next to it are older: run it again, or remove it",
+					filepath.Join(parent, e.Name()))
 			}
 		}
 	}

@@ -22,29 +22,29 @@ var Program = sync.OnceValue(func() string {
 	if err != nil {
 		exe = os.Args[0]
 	}
-	folder, err := os.Getwd()
+	workDir, err := os.Getwd()
 	if err != nil {
-		folder = "" // then no checkout is found
+		workDir = "" // then no checkout is found
 	}
 	version := ""
 	if info, ok := debug.ReadBuildInfo(); ok {
 		version = info.Main.Version
 	}
-	return program(os.Args[0], exe, folder, version)
+	return program(os.Args[0], exe, workDir, version)
 })
 
 // goRun matches the paths where go run puts a program: a temporary build directory, or Go's build cache.
 var goRun = regexp.MustCompile(`/go-build[0-9]+/b[0-9]+/exe/[^/]+$|/[0-9a-f]{2}/[0-9a-f]{64}-d/[^/]+$`)
 
 // program infers how a process was started from its argv[0], executable, working directory and module version.
-func program(argv0, exe, folder, version string) string {
+func program(argv0, exe, workDir, version string) string {
 	if !goRun.MatchString(filepath.ToSlash(exe)) {
 		if name := strings.TrimSuffix(filepath.Base(argv0), ".exe"); strings.HasSuffix(name, ".test") {
 			return filepath.Base(tool)
 		}
 		return quote(argv0)
 	}
-	if dir := toolFrom(folder); dir != "" {
+	if dir := toolFrom(workDir); dir != "" {
 		return "go run " + quote(dir)
 	}
 	if version == "" || strings.HasPrefix(version, "(") { // "(devel)": go run takes what the user's go.mod names
@@ -54,8 +54,8 @@ func program(argv0, exe, folder, version string) string {
 }
 
 // toolFrom returns the relative path from a directory of a checkout to the command, for go run. Outside a checkout it returns "".
-func toolFrom(folder string) string {
-	for root := folder; root != ""; root = filepath.Dir(root) {
+func toolFrom(workDir string) string {
+	for root := workDir; root != ""; root = filepath.Dir(root) {
 		mod, err := os.ReadFile(filepath.Join(root, "go.mod"))
 		if err != nil {
 			if root == filepath.Dir(root) {
@@ -66,7 +66,7 @@ func toolFrom(folder string) string {
 		if first, _, _ := strings.Cut(string(mod), "\n"); strings.TrimSpace(first) != "module "+module {
 			return ""
 		}
-		rel, err := filepath.Rel(folder, filepath.Join(root, filepath.FromSlash(tool)))
+		rel, err := filepath.Rel(workDir, filepath.Join(root, filepath.FromSlash(tool)))
 		if err != nil {
 			return ""
 		}

@@ -67,14 +67,14 @@ type Run struct {
 	id      string // the name it will have
 	started time.Time
 
-	mu      sync.Mutex
-	summary Summary
-	causes  causes
-	inputs  map[string]string // case -> SHA-256 of its text
-	folders map[string]int    // how often each case directory has been written
-	log     io.WriteCloser
-	create  func(name string) (io.WriteCloser, error) // below dir; replaced by tests
-	failed  error                                     // the first failure
+	mu       sync.Mutex
+	summary  Summary
+	causes   causes
+	inputs   map[string]string // case -> SHA-256 of its text
+	caseDirs map[string]int    // how often each case directory has been written
+	log      io.WriteCloser
+	create   func(name string) (io.WriteCloser, error) // below dir; replaced by tests
+	failed   error                                     // the first failure
 }
 
 // Create makes the temporary directory of a run and opens its log.
@@ -97,7 +97,7 @@ func Create(opts Options) (*Run, error) {
 	if err := os.Chmod(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
 	}
-	r := &Run{opts: opts, dir: dir, id: id, started: started, inputs: map[string]string{}, folders: map[string]int{}}
+	r := &Run{opts: opts, dir: dir, id: id, started: started, inputs: map[string]string{}, caseDirs: map[string]int{}}
 	r.create = r.createFile
 	r.summary = Summary{
 		SchemaVersion: SchemaVersion, PacketID: contract.Packet, SuiteID: contract.SuiteE2E,
@@ -151,7 +151,8 @@ func (r *Run) Replay(name, mode string, seed uint64) string {
 		cmd = "control"
 	}
 	return ReplayCommand(Replay{
-		Command: cmd, Case: name, Mode: mode, Seed: seed, Oracle: r.opts.OracleFlag, Target: r.opts.TargetFlag, Flags: Flags(r.opts.Baseline, r.opts.AllowNet) + quoteAll(r.opts.TargetFlags),
+		Command: cmd, Case: name, Mode: mode, Seed: seed, Oracle: r.opts.OracleFlag, Target: r.opts.TargetFlag,
+		Flags: Flags(r.opts.Baseline, r.opts.AllowNet) + quoteAll(r.opts.TargetFlags),
 	})
 }
 
@@ -189,14 +190,14 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 
 // writeCase writes the directory of a case and returns the files in it.
 func (r *Run) writeCase(res *verdict.Result, entry *CaseEntry) []string {
-	folder := r.caseDir(CaseFolder(res.Case, res.Mode))
+	caseDir := r.caseDir(CaseFolder(res.Case, res.Mode))
 	refs := []string{}
 	files, err := CaseFiles(res, entry)
 	if err != nil {
-		r.fail(path.Join(folder, "bus.pcapng"), err)
+		r.fail(path.Join(caseDir, "bus.pcapng"), err)
 	}
 	for _, f := range files {
-		name := path.Join(folder, f.Name)
+		name := path.Join(caseDir, f.Name)
 		if r.write(name, f.Data) {
 			refs = append(refs, name)
 		}
@@ -209,8 +210,8 @@ func CaseFolder(name, mode string) string { return path.Join("cases", safePath(n
 
 // caseDir returns the name for a case's directory, numbered if an earlier result has used it.
 func (r *Run) caseDir(name string) string {
-	if r.folders[name]++; r.folders[name] > 1 {
-		return fmt.Sprintf("%s-%d", name, r.folders[name])
+	if r.caseDirs[name]++; r.caseDirs[name] > 1 {
+		return fmt.Sprintf("%s-%d", name, r.caseDirs[name])
 	}
 	return name
 }

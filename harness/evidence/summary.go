@@ -238,9 +238,9 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 		again = res.Again.String()
 	}
 	return CaseEntry{
-		Again: again, Case: res.Case, About: about(res.CaseText), Scenario: res.Scenario, Contract: res.Contract, Mode: res.Mode, Seed: res.Seed,
-		Verdict: res.Verdict, Reason: res.Reason, Cause: safetext.Cut(res.Cause, 2*maxLineBytes), EndedEarly: res.EndedEarly, DurationMS: millis(res.Duration),
-		Profile: res.Profile, NotRun: res.NotRun, Blocked: res.Blocked(),
+		Case: res.Case, About: about(res.CaseText), Scenario: res.Scenario, Contract: res.Contract, Mode: res.Mode, Seed: res.Seed,
+		Verdict: res.Verdict, Reason: res.Reason, Cause: safetext.Cut(res.Cause, 2*maxLineBytes), EndedEarly: res.EndedEarly,
+		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun, Blocked: res.Blocked(),
 		InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: artifacts, Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
 	}

@@ -47,7 +47,8 @@ type Window struct {
 
 // Defends reports whether the record is a defense whose classes are all allowed.
 func (r *Record) Defends() bool {
-	return r.Action == "A1" && len(r.Classes) > 0 && !slices.ContainsFunc(r.Classes, func(c string) bool { return !slices.Contains(classes, c) })
+	return r.Action == "A1" && len(r.Classes) > 0 &&
+		!slices.ContainsFunc(r.Classes, func(c string) bool { return !slices.Contains(classes, c) })
 }
 
 // String says what was defended against, and how.

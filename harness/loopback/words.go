@@ -66,7 +66,8 @@ func MayDial(name []byte) bool {
 	case 6:
 		return bytes.EqualFold(name, []byte("config"))
 	case 7:
-		return bytes.EqualFold(name, []byte("cluster")) || bytes.EqualFold(name, []byte("migrate")) || bytes.EqualFold(name, []byte("slaveof"))
+		return bytes.EqualFold(name, []byte("cluster")) || bytes.EqualFold(name, []byte("migrate")) ||
+			bytes.EqualFold(name, []byte("slaveof"))
 	case 8:
 		return bytes.EqualFold(name, []byte("failover")) || bytes.EqualFold(name, []byte("replconf"))
 	case 9:
@@ -104,7 +105,8 @@ func (g Guard) script(args []string) error {
 		for _, m := range dialing.FindAllStringSubmatch(text, -1) {
 			where := "script: " + strings.ToUpper(m[1])
 			if !strings.HasSuffix(m[0], `"`) && !strings.HasSuffix(m[0], `'`) {
-				return fmt.Errorf("%s: the host is computed at run time; write it as a string literal, so that slotdiff can check it", where)
+				return fmt.Errorf("%s: the host is computed at run time; write it as a string literal, so that slotdiff can check it",
+					where)
 			}
 			if err := g.check(where, []byte(m[2]+m[3])); err != nil {
 				return err

@@ -31,7 +31,8 @@ var buildMasks = []Mask{
 		apply: memberString("version", version, "<version>"),
 	},
 	{
-		Name: "hello-modules", Field: "the module list in HELLO, if it is an array whose entries have a name and a version", Reason: ofModules,
+		Name: "hello-modules", Field: "the module list in HELLO, if it is an array whose entries have a name and a version",
+		Reason: ofModules,
 		Kinds:  []string{"HELLO"},
 		Before: "%1\n  \"modules\"\n  *1\n    %2\n      \"name\"\n      \"vectorset\"\n      \"ver\"\n      :1",
 		After:  "%1\n  \"modules\"\n  *<modules>",
@@ -43,7 +44,8 @@ var buildMasks = []Mask{
 		}),
 	},
 	{
-		Name: "module-list", Field: "the reply to MODULE LIST, if it is an array whose entries have a name and a version", Reason: ofModules,
+		Name: "module-list", Field: "the reply to MODULE LIST, if it is an array whose entries have a name and a version",
+		Reason: ofModules,
 		Kinds:  []string{"MODULE LIST"},
 		Before: "*0", After: "*<modules>", Leaves: "*-1",
 		apply: eachTree(hideModules),
@@ -51,7 +53,8 @@ var buildMasks = []Mask{
 	{
 		Name: "info-modules", Field: "INFO's module lines", Reason: ofModules,
 		Kinds:  []string{"INFO"},
-		Before: "$crlf\n| # Modules\n| module:name=vectorset,ver=1,api=1,filters=0", After: "$crlf\n| # Modules", Leaves: "$crlf\n| module:vectorset",
+		Before: "$crlf\n| # Modules\n| module:name=vectorset,ver=1,api=1,filters=0", After: "$crlf\n| # Modules",
+		Leaves: "$crlf\n| module:vectorset",
 		apply: func(lines []string) []string {
 			return slices.DeleteFunc(lines, moduleLine.MatchString)
 		},
@@ -96,7 +99,8 @@ var buildMasks = []Mask{
 	},
 	{
 		Name: "expiretime-overflow", Field: "the reply to EXPIRETIME for the last half second of the 64-bit range",
-		Reason: "Rounding overflows a signed integer, which is undefined in C (expire.c:ttlGenericCommand). No other time gives either of the two results.",
+		Reason: "Rounding overflows a signed integer, which is undefined in C (expire.c:ttlGenericCommand). No other time gives either " +
+			"of the two results.",
 		Kinds:  []string{"EXPIRETIME"},
 		Before: ":-9223372036854775", After: ":<overflow>", Leaves: ":9223372036854775",
 		apply: replaceText(`:(9223372036854776|-9223372036854775)`, ":<overflow>"),

@@ -78,7 +78,10 @@ var infoWords = []struct {
 }
 
 // offsetFields are replication offsets; see the mask packet-offset. Zero is not masked.
-var offsetFields = []string{"master_repl_offset", "slave_repl_offset", "slave_read_repl_offset", "second_repl_offset", "repl_backlog_first_byte_offset", "repl_backlog_histlen"}
+var offsetFields = []string{
+	"master_repl_offset", "slave_repl_offset", "slave_read_repl_offset", "second_repl_offset",
+	"repl_backlog_first_byte_offset", "repl_backlog_histlen",
+}
 
 var infoMasks = func() (masks []Mask) {
 	info := []string{"INFO"}
@@ -109,7 +112,8 @@ var infoMasks = func() (masks []Mask) {
 var messagesMask = func() Mask {
 	const start = "cluster_stats_messages_"
 	return Mask{
-		Name: "cluster-stats-messages", Field: "CLUSTER INFO's " + start + "*, except the counters for PUBLISH and SPUBLISH", Reason: ofTraffic,
+		Name: "cluster-stats-messages", Field: "CLUSTER INFO's " + start + "*, except the counters for PUBLISH and SPUBLISH",
+		Reason: ofTraffic,
 		Kinds:  []string{"CLUSTER INFO"},
 		Before: start + "ping_sent:7", After: start + "ping_sent:<n>", Leaves: start + "publish_sent:7",
 		apply: eachText(func(text string) string {

@@ -13,7 +13,8 @@ var migrationMasks = []Mask{
 		After:  `"<task>"`,
 		Leaves: "*1\n  *2\n    \"id\"\n    \"$a.task\"",
 		apply: func(lines []string) []string {
-			if len(lines) == 1 && (isHexID(strings.Trim(lines[0], `"`)) || strings.HasPrefix(lines[0], `"$`) && strings.Contains(lines[0], ".task")) {
+			if len(lines) == 1 &&
+				(isHexID(strings.Trim(lines[0], `"`)) || strings.HasPrefix(lines[0], `"$`) && strings.Contains(lines[0], ".task")) {
 				lines[0] = `"<task>"`
 			}
 			return lines

@@ -61,8 +61,10 @@ var nodesOrder = Mask{
 	Name: "nodes-order", Field: "the order of lines",
 	Reason: "A server lists its nodes in the order of a hash table with a random seed. Here myself comes first, then the others by id.",
 	Kinds:  nodeLineKinds,
-	Before: "$p.id $p.addr@$p.cport master - 0 0 1 connected\n$b.id $b.addr@$b.cport slave $a.id 0 0 0 connected\n$a.id $a.addr@$a.cport myself,master - 0 0 0 connected 0-5",
-	After:  "$a.id $a.addr@$a.cport myself,master - 0 0 0 connected 0-5\n$b.id $b.addr@$b.cport slave $a.id 0 0 0 connected\n$p.id $p.addr@$p.cport master - 0 0 1 connected",
+	Before: "$p.id $p.addr@$p.cport master - 0 0 1 connected\n$b.id $b.addr@$b.cport slave $a.id 0 0 0 connected\n" +
+		"$a.id $a.addr@$a.cport myself,master - 0 0 0 connected 0-5",
+	After: "$a.id $a.addr@$a.cport myself,master - 0 0 0 connected 0-5\n$b.id $b.addr@$b.cport slave $a.id 0 0 0 connected\n" +
+		"$p.id $p.addr@$p.cport master - 0 0 1 connected",
 	Leaves: "vars currentEpoch 5 lastVoteEpoch 0\n$a.id comes last here, and is no node's line",
 	apply:  sortNodeLines,
 }
@@ -72,8 +74,12 @@ var nodesShardID = Mask{
 	Name: "nodes-shard-id", Field: "shard ids",
 	Reason: "A master generates a random shard id. Shards are numbered in order of appearance, so you can still see which nodes share one.",
 	Kinds:  []string{"nodes.conf"},
-	Before: "$a.id $a.addr@$a.cport,,tls-port=0,shard-id=b163fce296d71a41200493dd63889602e6fde57a myself,master - 0 0 1 connected\n$b.id $b.addr@$b.cport,,tls-port=0,shard-id=b163fce296d71a41200493dd63889602e6fde57a slave $a.id 0 0 1 connected\n$c.id $c.addr@$c.cport,,tls-port=0,shard-id=559ff132addccf805b5bbd238da1782e292fc6e9 master - 0 0 2 connected",
-	After:  "$a.id $a.addr@$a.cport,,tls-port=0,shard-id=<shard1> myself,master - 0 0 1 connected\n$b.id $b.addr@$b.cport,,tls-port=0,shard-id=<shard1> slave $a.id 0 0 1 connected\n$c.id $c.addr@$c.cport,,tls-port=0,shard-id=<shard2> master - 0 0 2 connected",
+	Before: "$a.id $a.addr@$a.cport,,tls-port=0,shard-id=b163fce296d71a41200493dd63889602e6fde57a myself,master - 0 0 1 connected\n" +
+		"$b.id $b.addr@$b.cport,,tls-port=0,shard-id=b163fce296d71a41200493dd63889602e6fde57a slave $a.id 0 0 1 connected\n" +
+		"$c.id $c.addr@$c.cport,,tls-port=0,shard-id=559ff132addccf805b5bbd238da1782e292fc6e9 master - 0 0 2 connected",
+	After: "$a.id $a.addr@$a.cport,,tls-port=0,shard-id=<shard1> myself,master - 0 0 1 connected\n" +
+		"$b.id $b.addr@$b.cport,,tls-port=0,shard-id=<shard1> slave $a.id 0 0 1 connected\n" +
+		"$c.id $c.addr@$c.cport,,tls-port=0,shard-id=<shard2> master - 0 0 2 connected",
 	Leaves: "$a.id $a.addr@$a.cport,h.example,tls-port=0,shard-id=short myself,master - 0 0 1 connected",
 	apply: func(lines []string) []string {
 		numbers := map[string]int{}

@@ -66,8 +66,10 @@ var packetGossipOrder = Mask{
 	Name: "packet-gossip-order", Field: "the order of gossip entries",
 	Reason: "The nodes of a gossip section are drawn at random.",
 	Kinds:  packetKind,
-	Before: "  gossip $c.id addr=$c.addr@$c.cport pport=0 flags=master ping=0 pong=0\n  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=0 pong=0",
-	After:  "  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=0 pong=0\n  gossip $c.id addr=$c.addr@$c.cport pport=0 flags=master ping=0 pong=0",
+	Before: "  gossip $c.id addr=$c.addr@$c.cport pport=0 flags=master ping=0 pong=0\n" +
+		"  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=0 pong=0",
+	After: "  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=0 pong=0\n" +
+		"  gossip $c.id addr=$c.addr@$c.cport pport=0 flags=master ping=0 pong=0",
 	Leaves: "  ext nodename \"b\"\n  ext hostname \"a\"",
 	apply:  sortRuns("  gossip "),
 }

@@ -177,7 +177,11 @@ func ends(want, got string) (a, b []Span) {
 		tail++
 	}
 	cut := func(r []rune) (out []Span) {
-		for _, s := range []Span{{Text: string(r[:head])}, {Text: string(r[head : len(r)-tail]), Mark: true}, {Text: string(r[len(r)-tail:])}} {
+		for _, s := range []Span{
+			{Text: string(r[:head])},
+			{Text: string(r[head : len(r)-tail]), Mark: true},
+			{Text: string(r[len(r)-tail:])},
+		} {
 			if s.Text != "" {
 				out = append(out, s)
 			}

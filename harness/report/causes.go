@@ -58,7 +58,10 @@ func findings(s *evidence.Summary) []finding {
 	var out []finding
 	for i := range s.Causes {
 		e := &s.Causes[i]
-		f := finding{label: "FAIL", class: verdict.Fail, title: e.Title, count: e.Count, first: firstCase(s, e), line: e.Line, causes: []string{e.Cause}}
+		f := finding{
+			label: "FAIL", class: verdict.Fail, title: e.Title, count: e.Count, first: firstCase(s, e), line: e.Line,
+			causes: []string{e.Cause},
+		}
 		f.fault, f.command = sameFault(e)
 		switch e.Rank() {
 		case evidence.KnownCause:
@@ -107,7 +110,8 @@ func (f *finding) short() string {
 	if a := f.alike(); a != "" {
 		also = fmt.Sprintf("  %-7s %s\n", "also", a)
 	}
-	return fmt.Sprintf("%s %s\n%s  %-7s %s\n  %-7s %s\n", style[f.class].Render(f.label), bold.Render(ansi.Truncate(visible(f.title), maxTitle, "…")),
+	return fmt.Sprintf("%s %s\n%s  %-7s %s\n  %-7s %s\n", style[f.class].Render(f.label),
+		bold.Render(ansi.Truncate(visible(f.title), maxTitle, "…")),
 		also, "at", f.place(), "replay", f.first.ReplayCmd)
 }
 
@@ -158,7 +162,8 @@ func advice(s *evidence.Summary, list []finding) string {
 		b.WriteString(hint + "\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.evidence != "" }) {
-		b.WriteString("slotdiff doctor shows which cases each missing feature would unlock. A baseline accepts a missing feature like a difference.\n")
+		b.WriteString("slotdiff doctor shows which cases each missing feature would unlock. A baseline accepts a missing feature like " +
+			"a difference.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.fatal }) {
 		b.WriteString("To accept differences, run again with --baseline FILE --update-baseline, then review the new entries in FILE.\n")

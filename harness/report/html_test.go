@@ -211,7 +211,7 @@ func TestHeadline(t *testing.T) {
 	for _, c := range []struct {
 		counts map[verdict.Verdict]int
 		want   string
-		colour verdict.Verdict
+		color  verdict.Verdict
 	}{
 		{map[verdict.Verdict]int{verdict.Pass: 3}, "All 3 cases pass", verdict.Pass},
 		{map[verdict.Verdict]int{verdict.Pass: 1}, "The case passes", verdict.Pass},
@@ -229,8 +229,8 @@ func TestHeadline(t *testing.T) {
 				s.Cases = append(s.Cases, evidence.CaseEntry{Verdict: v})
 			}
 		}
-		if got, colour := headline(s), outcome(s); got != c.want || colour != c.colour {
-			t.Errorf("%v: %s (%s), want %s (%s)", c.counts, got, colour, c.want, c.colour)
+		if got, color := headline(s), outcome(s); got != c.want || color != c.color {
+			t.Errorf("%v: %s (%s), want %s (%s)", c.counts, got, color, c.want, c.color)
 		}
 	}
 }

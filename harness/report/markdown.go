@@ -77,7 +77,8 @@ func list(b *strings.Builder, all []finding) {
 		}
 		number := fmt.Sprintf("%d. ", i+1)
 		indent := strings.Repeat(" ", len(number))
-		fmt.Fprintf(b, "\n%s**%s** in %s: %s\n\n%sFirst in %s.", number, f.label, plural(f.count, "case"), code(f.title), indent, code(f.at()))
+		fmt.Fprintf(b, "\n%s**%s** in %s: %s\n\n%sFirst in %s.", number, f.label, plural(f.count, "case"), code(f.title), indent,
+			code(f.at()))
 		if a := f.alike(); a != "" {
 			fmt.Fprintf(b, " The same in %s.", prose(a))
 		}

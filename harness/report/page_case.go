@@ -72,5 +72,8 @@ func took(ms int64) string { return duration(time.Duration(ms) * time.Millisecon
 
 // Search returns the text that the search field matches against.
 func (c *caseView) Search() string {
-	return strings.ToLower(strings.Join([]string{c.Case, c.Scenario, c.Contract, c.Mode, string(c.Verdict), c.Reason, c.About, strings.Join(c.Causes, " ")}, " "))
+	return strings.ToLower(strings.Join([]string{
+		c.Case, c.Scenario, c.Contract, c.Mode, string(c.Verdict), c.Reason, c.About,
+		strings.Join(c.Causes, " "),
+	}, " "))
 }

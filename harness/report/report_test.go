@@ -134,10 +134,10 @@ func TestTextGolden(t *testing.T) {
 func TestColor(t *testing.T) {
 	force := []string{"TTY_FORCE=1", "TERM=xterm-256color"}
 	if got := printed(t, Text, Options{Env: force}, sample()); !strings.Contains(got, "\x1b[1;31m") {
-		t.Error("no colour on a terminal that has it")
+		t.Error("no color on a terminal that has it")
 	}
-	colour := regexp.MustCompile(`\x1b\[[0-9;]*3[0-9]m`)
-	if got := printed(t, Text, Options{Env: append(force, "NO_COLOR=1")}, sample()); colour.MatchString(got) {
+	color := regexp.MustCompile(`\x1b\[[0-9;]*3[0-9]m`)
+	if got := printed(t, Text, Options{Env: append(force, "NO_COLOR=1")}, sample()); color.MatchString(got) {
 		t.Error("NO_COLOR is not honoured")
 	}
 }
@@ -198,7 +198,7 @@ func TestManyFailures(t *testing.T) {
 		t.Errorf("%d failures shown:\n%s", n, got)
 	}
 	if live := printed(t, Text, Options{Live: true}, s); strings.Count(live, "says otherwise") != 1 {
-		t.Errorf("the cause is told more than once:\n%s", live)
+		t.Errorf("the cause is printed more than once:\n%s", live)
 	}
 
 	for i := range maxShown + 4 {

@@ -87,7 +87,8 @@ func writeLacking(b *strings.Builder, list []finding) {
 	gap := "\n"
 	for _, f := range list {
 		if f.evidence != "" {
-			fmt.Fprintf(b, "%s%s %s  %s\n", gap, style[f.class].Render(f.label), bold.Render(f.title), faint.Render("("+ansi.Truncate(visible(f.evidence), 80, "…")+")"))
+			fmt.Fprintf(b, "%s%s %s  %s\n", gap, style[f.class].Render(f.label), bold.Render(f.title),
+				faint.Render("("+ansi.Truncate(visible(f.evidence), 80, "…")+")"))
 			gap = ""
 		}
 	}

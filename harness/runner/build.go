@@ -62,7 +62,8 @@ func (b *builder) perform(ctx context.Context, c *call, step *planned) (out outp
 	case step.role == roleReady && b.probed.Missing&step.asks != 0:
 		return out, nil
 	case b.method == asWritten:
-		if out, err = b.asWritten(ctx, c, step); err != nil || b.build == nil || node == nil || len(node.Lines) > 0 || node.FromOracle || !slices.Equal(out.lines, ok.lines) {
+		if out, err = b.asWritten(ctx, c, step); err != nil || b.build == nil || node == nil || len(node.Lines) > 0 || node.FromOracle ||
+			!slices.Equal(out.lines, ok.lines) {
 			return out, err
 		}
 		return out, b.apply(ctx, c.side, topology.Topology{{Name: node.Name}}) // remove the slots that the server starts with

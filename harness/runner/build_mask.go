@@ -63,7 +63,8 @@ func withoutBuild(line string) string {
 
 // isOwnIP reports whether one line is an empty string and the other the address of all nodes.
 func isOwnIP(a, b string) bool {
-	return strings.Replace(a, `"`+recordedHost+`"`, `""`, 1) == strings.Replace(b, `"`+recordedHost+`"`, `""`, 1) && strings.HasSuffix(a, `"`)
+	return strings.Replace(a, `"`+recordedHost+`"`, `""`, 1) == strings.Replace(b, `"`+recordedHost+`"`, `""`, 1) &&
+		strings.HasSuffix(a, `"`)
 }
 
 // aboutCaseNode reports whether line i of the expected block belongs to a node of the case, not to a peer. The port follows the address

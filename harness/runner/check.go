@@ -93,7 +93,8 @@ func (r *dryRun) check(st *Reading, started, relayed map[string]bool) error {
 	case *StartNode:
 		started[op.Name] = true
 		if relayed[op.Name] && slices.ContainsFunc(op.Directives, func(d Directive) bool { return d.Key == announceBusPort }) {
-			return fmt.Errorf("%s: cannot set %s: cut, heal and delay put a relay in front of this node, which needs that directive", op.Name, announceBusPort)
+			return fmt.Errorf("%s: cannot set %s: cut, heal and delay put a relay in front of this node, which needs that directive",
+				op.Name, announceBusPort)
 		}
 	case namer:
 		for _, name := range op.names() {

@@ -169,5 +169,6 @@ var (
 
 // concernsCluster reports whether a step after the set-up would mean something else on a server without cluster mode.
 func (p *plan) concernsCluster(st *Reading) bool {
-	return !p.steps[st].setup && (asksCluster.MatchString(st.Step.Text()) || slices.ContainsFunc(st.Step.Expect, answersCluster.MatchString))
+	return !p.steps[st].setup &&
+		(asksCluster.MatchString(st.Step.Text()) || slices.ContainsFunc(st.Step.Expect, answersCluster.MatchString))
 }

@@ -81,7 +81,8 @@ func above16383(port string) bool {
 func portLike(text []byte) (numbers []int) {
 	const most = 256
 	for digits := range strings.FieldsFuncSeq(string(text), func(r rune) bool { return r < '0' || r > '9' }) {
-		if n, err := strconv.ParseUint(digits, 10, 15); err == nil && n >= slot.Count && len(numbers) < most && !slices.Contains(numbers, int(n)) {
+		if n, err := strconv.ParseUint(digits, 10, 15); err == nil && n >= slot.Count && len(numbers) < most &&
+			!slices.Contains(numbers, int(n)) {
 			numbers = append(numbers, int(n))
 		}
 	}

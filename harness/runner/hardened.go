@@ -82,7 +82,8 @@ func (r *run) showsCluster(step *verdict.Step) bool {
 	for _, verb := range []string{"wait ", "hold ", "agree ", "send ", "recv of "} {
 		what = strings.TrimPrefix(what, verb)
 	}
-	return strings.HasPrefix(what, "CLUSTER ") || strings.HasPrefix(what, "snapshot") || strings.HasPrefix(what, "recv") || strings.HasPrefix(what, "reply")
+	return strings.HasPrefix(what, "CLUSTER ") || strings.HasPrefix(what, "snapshot") || strings.HasPrefix(what, "recv") ||
+		strings.HasPrefix(what, "reply")
 }
 
 // reason returns the reason code of a case that did not pass. In hardened mode, a failure is a deviation that is not on the allowlist.

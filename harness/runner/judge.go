@@ -11,10 +11,12 @@ import (
 // judge sets the verdict of a step, and that of the case if the step decides it.
 func (r *run) judge(step *verdict.Step) {
 	step.Verdict = judgeStep(step)
-	if r.cfg.Explore && step.Verdict == verdict.Fail && !step.Faulty() && step.Oracle != nil && !slices.Equal(step.Oracle.Lines, step.Want) {
+	if r.cfg.Explore && step.Verdict == verdict.Fail && !step.Faulty() && step.Oracle != nil &&
+		!slices.Equal(step.Oracle.Lines, step.Want) {
 		step.Verdict = verdict.Unknown // the oracle did not meet the condition of a wait or hold
 	}
-	r.over = r.over || step.Verdict == verdict.Fail || step.Verdict == verdict.Skip || step.Faulty() || r.cfg.Explore && step.Verdict == verdict.Unknown
+	r.over = r.over || step.Verdict == verdict.Fail || step.Verdict == verdict.Skip || step.Faulty() ||
+		r.cfg.Explore && step.Verdict == verdict.Unknown
 	if r.cfg.Causes != nil {
 		r.accept(step)
 	}
@@ -23,7 +25,8 @@ func (r *run) judge(step *verdict.Step) {
 	}
 	// A verdict that ends the case overrides earlier ones, and unknown overrides known.
 	before := r.res.Verdict
-	if before == verdict.Pass || step.Verdict != verdict.Unknown && step.Verdict != verdict.Known || before == verdict.Known && step.Verdict == verdict.Unknown {
+	if before == verdict.Pass || step.Verdict != verdict.Unknown && step.Verdict != verdict.Known ||
+		before == verdict.Known && step.Verdict == verdict.Unknown {
 		r.res.Verdict = step.Verdict
 		r.res.Cause = cause(step)
 		if step.Verdict == verdict.Known {

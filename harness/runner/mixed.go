@@ -13,8 +13,8 @@ import (
 // of the mix shows up as a difference.
 
 // MixedDoc is the section on mixed clusters in docs/verbs.md.
-const MixedDoc = "With `node NAME make=oracle`, that node runs the oracle's server on the target side too, so both implementations are members " +
-	"of one cluster. On the oracle side, and in a recording, all nodes are Redis. Both sides must give the same answers.\n\n" +
+const MixedDoc = "With `node NAME make=oracle`, that node runs the oracle's server on the target side too, so both implementations are " +
+	"members of one cluster. On the oracle side, and in a recording, all nodes are Redis. Both sides must give the same answers.\n\n" +
 	"Most cases omit `make=` and list mixes in the header instead:\n\n" +
 	"```\n" +
 	"mixes:    a a,d b,c\n" +
@@ -99,7 +99,8 @@ func (s *side) replace(ctx context.Context, n *node) error {
 		if ctx.Err() != nil {
 			return err
 		}
-		return n.broken("%s does not start from the nodes.conf that %s wrote: %v\n%s", next.Identity().Short(), n.driver.Identity().Short(), err, conf)
+		return n.broken("%s does not start from the nodes.conf that %s wrote: %v\n%s", next.Identity().Short(),
+			n.driver.Identity().Short(), err, conf)
 	}
 	n.live, n.driver = live, next
 	s.trace.note("node " + n.name + " is " + next.Identity().String() + " from now on")

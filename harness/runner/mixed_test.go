@@ -66,10 +66,10 @@ func TestMixedCluster(t *testing.T) {
 		t.Fatalf("verdict is %s: %s", res.Verdict, res.Cause)
 	}
 	if got := ours.starts(); got != "b " {
-		t.Errorf("the target's server played %q, want b alone", got)
+		t.Errorf("the target's server ran %q, want b alone", got)
 	}
 	if n := len(redis.started); n != 3 {
-		t.Errorf("real Redis played %d nodes (%s), want both of its own side and a", n, redis.starts())
+		t.Errorf("real Redis ran %d nodes (%s), want both of its own side and a", n, redis.starts())
 	}
 	side := res.Sides[verdict.Target]
 	if side.Makes["a"] != "redis 8.6.3" || side.Makes["b"] != "slotnode 8.6.3" {

@@ -116,7 +116,8 @@ func goesDownAgain(c *scenario.Case) bool {
 	up := false
 	for _, st := range c.Steps() {
 		recorded := strings.Join(st.Expect, "\n")
-		if up && (losesSlots.MatchString(st.Text()) || strings.Contains(recorded, "CLUSTERDOWN") || strings.Contains(recorded, "cluster_state:fail")) {
+		down := strings.Contains(recorded, "CLUSTERDOWN") || strings.Contains(recorded, "cluster_state:fail")
+		if up && (down || losesSlots.MatchString(st.Text())) {
 			return true
 		}
 		up = up || strings.Contains(recorded, "cluster_state:ok")

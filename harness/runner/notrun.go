@@ -89,7 +89,8 @@ func (r *run) judgeUnbuilt(step *verdict.Step) bool {
 // causedByServer reports whether a step failed because the server did not open a link, did not write a file, or gave an unusable reply.
 func causedByServer(err error) bool {
 	_, refused := errors.AsType[*client.ReplyError](err)
-	return refused || slices.ContainsFunc([]error{puppet.ErrNoLink, puppet.ErrNoOpenLink, errNoFields, fs.ErrNotExist}, func(e error) bool { return errors.Is(err, e) })
+	return refused || slices.ContainsFunc([]error{puppet.ErrNoLink, puppet.ErrNoOpenLink, errNoFields, fs.ErrNotExist},
+		func(e error) bool { return errors.Is(err, e) })
 }
 
 // judgeBlocked judges a step. If the target made it impossible, that is a difference rather than an inconclusive result, and ends the case.

@@ -82,7 +82,8 @@ func readStep(st *scenario.Step, puppets map[string]bool) *Reading {
 			place = OnClient
 		}
 		if out.Verb = findVerb(place, first); out.Verb == nil {
-			out.Err = fmt.Errorf("puppet %s: unknown verb %q%s; want one of: %s", out.Actor, first, hint(first, verbNames(place)), verbNames(place))
+			out.Err = fmt.Errorf("puppet %s: unknown verb %q%s; want one of: %s", out.Actor, first, hint(first, verbNames(place)),
+				verbNames(place))
 			return out
 		}
 		r.words = st.Words[1:]

@@ -114,7 +114,8 @@ func newPlan(c *scenario.Case, steps []*Reading) *plan {
 		p.hookable = p.hookable && m.formed[st]
 		full := len(step.after) == 1 && step.after[0].Slots.Len() == 16384 && len(step.after[0].Migrating) == 0
 		p.oneFullNode = p.oneFullNode && full
-		p.seesEmptyNode = p.seesEmptyNode || showsTopology.MatchString(st.Step.Text()) || slices.ContainsFunc(st.Step.Expect, clusterDown.MatchString)
+		p.seesEmptyNode = p.seesEmptyNode || showsTopology.MatchString(st.Step.Text()) ||
+			slices.ContainsFunc(st.Step.Expect, clusterDown.MatchString)
 	}
 	p.anyTopology = p.asWritten == 0 && len(m.current) == 1 && !p.seesEmptyNode
 	p.needs |= scenarioFeatures(c, m)

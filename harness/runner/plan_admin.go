@@ -139,7 +139,8 @@ func (m *model) meet(node string, args []string) (puppet string, followed bool) 
 		delete(m.apart, name)
 		delete(m.apart, node)
 		return "", true
-	case !a.answers || m.current.Node(name) != nil || len(m.apart) > 0 || a.replica && (m.adminOnly || m.current.Node(m.actor(a.master)) == nil):
+	case !a.answers || m.current.Node(name) != nil || len(m.apart) > 0 ||
+		a.replica && (m.adminOnly || m.current.Node(m.actor(a.master)) == nil):
 		m.exact = true
 		return "", false
 	case a.replica:

@@ -268,7 +268,8 @@ func referredTo(l topology.Line) (ids []string) {
 func (m *model) addLine(self string, l topology.Line) {
 	name := m.actor(l.Name)
 	plain := !slices.ContainsFunc(l.Flags, func(f string) bool { return f != "myself" && f != "master" && f != "slave" })
-	if name == "" || !plain || name != self && !puppetAddress.MatchString(l.Address) || slices.Contains(l.Flags, "slave") != (l.Master != "") {
+	if name == "" || !plain || name != self && !puppetAddress.MatchString(l.Address) ||
+		slices.Contains(l.Flags, "slave") != (l.Master != "") {
 		m.exact = true
 		return
 	}
@@ -277,7 +278,10 @@ func (m *model) addLine(self string, l topology.Line) {
 		m.exact = m.exact || m.current.Node(name) == nil || m.current.Node(name).Slots != l.Slots
 		return
 	}
-	n := topology.Node{Name: name, Slots: l.Slots, Epoch: l.Epoch, Master: m.actor(l.Master), Migrating: map[uint16]string{}, Importing: map[uint16]string{}}
+	n := topology.Node{
+		Name: name, Slots: l.Slots, Epoch: l.Epoch, Master: m.actor(l.Master), Migrating: map[uint16]string{},
+		Importing: map[uint16]string{},
+	}
 	for s, id := range l.Migrating {
 		n.Migrating[s] = m.actor(id)
 	}

@@ -69,11 +69,14 @@ func HasCondition(s *scenario.Step) bool {
 // RecordAnswers runs cases on two instances of a server other than the one they were recorded from. For each case it calls done with the
 // case's index and either its answers by line or the reason why it has none: the server failed, or the two instances disagreed. It rejects
 // the bundled node.
-func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int, done func(i int, answers map[int][]string, without string)) error {
+func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int,
+	done func(i int, answers map[int][]string, without string),
+) error {
 	if id := server.Identity(); id.How == oracle.Recorded || isBundled(id) {
 		return fmt.Errorf("cannot record answers from %s; use a live server other than the bundled node", id)
 	}
-	results := RunAll(ctx, cases, Config{Oracle: server, Target: server, Seed: seed, Mode: "strict", Again: &suite.Retry{Plays: 2}}, parallel, Events{})
+	results := RunAll(ctx, cases, Config{Oracle: server, Target: server, Seed: seed, Mode: "strict", Again: &suite.Retry{Plays: 2}},
+		parallel, Events{})
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

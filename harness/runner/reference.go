@@ -21,7 +21,8 @@ func isForeign(c *scenario.Case, d oracle.Driver) bool {
 	if d == nil {
 		return false
 	}
-	return !d.Identity().SameSeries(referenceVersion) || c.Header.Recorded != "" && !oracle.ParseShort(c.Header.Recorded).SameSeries(referenceVersion)
+	return !d.Identity().SameSeries(referenceVersion) ||
+		c.Header.Recorded != "" && !oracle.ParseShort(c.Header.Recorded).SameSeries(referenceVersion)
 }
 
 // inconsistent is why a set of recorded answers has none for a case in which the server differs from itself. Users' files hold the text.
@@ -64,7 +65,8 @@ type unknownCommand string
 // note inspects the reference's answer to a step.
 func (u *unknownCommand) note(op *Reading, a *verdict.Answer, id oracle.Identity) {
 	st := op.Step
-	if c, is := op.Op.(*Command); is && *u == "" && len(a.Lines) > 0 && strings.HasPrefix(a.Lines[0], "-ERR unknown ") && (len(st.Expect) == 0 || !strings.HasPrefix(st.Expect[0], "-")) {
+	if c, is := op.Op.(*Command); is && *u == "" && len(a.Lines) > 0 && strings.HasPrefix(a.Lines[0], "-ERR unknown ") &&
+		(len(st.Expect) == 0 || !strings.HasPrefix(st.Expect[0], "-")) {
 		name := strings.ToUpper(c.Words[0].String())
 		if strings.HasPrefix(a.Lines[0], "-ERR unknown subcommand") && len(c.Words) > 1 {
 			name += " " + strings.ToUpper(c.Words[1].String())

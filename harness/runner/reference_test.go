@@ -129,23 +129,23 @@ func (v versioned) Identity() oracle.Identity { return v.id }
 func TestRecordAnswers(t *testing.T) {
 	t.Parallel()
 	const text = "node a\n----\nok\n\na GET x\n----\n\"recorded\"\n"
-	play := func(d oracle.Driver) (answers map[int][]string, without string, err error) {
+	record := func(d oracle.Driver) (answers map[int][]string, without string, err error) {
 		err = RecordAnswers(t.Context(), []*scenario.Case{parseCase(t, text)}, d, 1, 1, func(_ int, a map[int][]string, w string) { answers, without = a, w })
 		return answers, without, err
 	}
 	valkey := newFake(t, map[string]string{"GET X": "$5\r\nother\r\n"})
 	valkey.Product = "valkey"
-	answers, without, err := play(valkey)
+	answers, without, err := record(valkey)
 	st := parseCase(t, text).Sections[0].Steps[1]
 	if err != nil || without != "" || !slices.Equal(answers[st.Line], []string{`"other"`}) {
 		t.Errorf("%v, %s, %v", answers, without, err)
 	}
 	valkey.Answers["GET X"] = "die"
-	if answers, without, err := play(valkey); err != nil || answers != nil || !strings.HasPrefix(without, "crash of a") {
+	if answers, without, err := record(valkey); err != nil || answers != nil || !strings.HasPrefix(without, "crash of a") {
 		t.Errorf("a crash: %v, %s, %v", answers, without, err)
 	}
 	own := versioned{valkey, oracle.Identity{Product: "redis", Version: "8.0.1", How: oracle.Command, BuildID: "slotnode"}}
-	if _, _, err := play(own); err == nil {
+	if _, _, err := record(own); err == nil {
 		t.Error("our own node is recorded")
 	}
 	own.id.Version = "8.6.3"

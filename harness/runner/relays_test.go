@@ -15,7 +15,7 @@ const twoNodes = "node a\n----\nok\n\nnode b\n----\nok\n\nnode c\n----\nok\n\n"
 func TestRelayedNodes(t *testing.T) {
 	got := relayed(Read(parseCase(t, twoNodes+"a PING\n----\n+PONG\n\ndelay a b by=5ms\n----\nok\n")))
 	if len(got) != 2 || !got["a"] || !got["b"] {
-		t.Errorf("relays stand before %v, want a and b", got)
+		t.Errorf("relays are in front of %v, want a and b", got)
 	}
 }
 

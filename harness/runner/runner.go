@@ -313,7 +313,10 @@ func (r *run) close(ctx context.Context) {
 		})
 	}
 	wg.Wait()
-	step := &verdict.Step{Phase: "invariants at the end", Text: "every node serves a new client, and starts again from the nodes.conf it wrote"}
+	step := &verdict.Step{
+		Phase: "invariants at the end",
+		Text:  "every node serves a new client, and starts again from the nodes.conf it wrote",
+	}
 	for i, s := range r.sides {
 		r.res.Sides[s.role] = evidence[i]
 		a := &verdict.Answer{Fault: faults[i]}

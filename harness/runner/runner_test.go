@@ -198,7 +198,7 @@ func TestDigests(t *testing.T) {
 	}
 	a, b, other := run(1, nil), run(1, nil), run(2, nil)
 	if a.InputDigest != b.InputDigest || a.OutputDigest != b.OutputDigest {
-		t.Error("equal input and behaviour give other digests")
+		t.Error("equal input and behavior give other digests")
 	}
 	if a.InputDigest == other.InputDigest {
 		t.Error("another seed gives the same input digest")

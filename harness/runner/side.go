@@ -72,7 +72,8 @@ type side struct {
 // newSide returns a side on which nothing has started. c may be nil. The steps determine which nodes get relays.
 func newSide(w verdict.Witness, d oracle.Driver, cfg Config, c *scenario.Case, steps []*Reading) *side {
 	s := &side{
-		role: w, driver: d, lag: lag(cfg.Lag), proven: cfg.Proven, retryPing: cfg.Again != nil, oracle: cfg.Oracle, seed: cfg.Seed, starts: cfg.starts, names: newNames(),
+		role: w, driver: d, lag: lag(cfg.Lag), proven: cfg.Proven, retryPing: cfg.Again != nil, oracle: cfg.Oracle, seed: cfg.Seed,
+		starts: cfg.starts, names: newNames(),
 		nodes: map[string]*node{}, puppets: map[string]*actor{}, trace: newTrace(), clock: fastClock{speed: 1},
 		successors: newSuccessors(steps), retired: map[string]string{}, exitsAfter: exitsAfter(steps),
 	}

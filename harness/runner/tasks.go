@@ -13,8 +13,8 @@ const noTask = "0000000000000000000000000000000000000000"
 // noteTask records the id that CLUSTER MIGRATION IMPORT returns. $a.task is the first slot migration that node a started, and $a.task2 the
 // second. Both ends of a migration use the same id, so answers show which nodes take part.
 func (n *names) noteTask(actor string, args []string, v resp.Value) {
-	if len(args) < 3 || !strings.EqualFold(args[0], "cluster") || !strings.EqualFold(args[1], "migration") || !strings.EqualFold(args[2], "import") ||
-		v.Kind != resp.Bulk || len(v.Str) != len(noTask) {
+	if len(args) < 3 || !strings.EqualFold(args[0], "cluster") || !strings.EqualFold(args[1], "migration") ||
+		!strings.EqualFold(args[2], "import") || v.Kind != resp.Bulk || len(v.Str) != len(noTask) {
 		return
 	}
 	n.mu.Lock()

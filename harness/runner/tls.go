@@ -16,7 +16,8 @@ func (n *node) lacksTLS(ctx context.Context, args []string) string {
 	enablesTLS := func(arg string) bool {
 		return slices.Contains([]string{"tls-cluster", "tls-replication", "tls-port"}, strings.ToLower(arg))
 	}
-	if commandKind(args) != "CONFIG SET" || !slices.ContainsFunc(args, enablesTLS) || !n.driver.Capabilities().Has(oracle.CapConf|oracle.CapKill) {
+	if commandKind(args) != "CONFIG SET" || !slices.ContainsFunc(args, enablesTLS) ||
+		!n.driver.Capabilities().Has(oracle.CapConf|oracle.CapKill) {
 		return ""
 	}
 	probe, err := n.driver.Start(ctx, oracle.NodeSpec{Name: n.name + "-tls", Directives: [][2]string{{"tls-cluster", "yes"}}})

@@ -18,7 +18,9 @@ type Agree struct {
 var verbAgree = &Verb{
 	Name: "agree", Where: OnLine,
 	Usage: "agree [NODE ...] within=D\nCOMMAND [| FIELD ...]   or   snapshot VIEW",
-	Doc:   "Polls the named nodes, or all running ones, with the query on its input line until all return the expected block, for at most D. A failure shows each node's last answer. When recording a step without an expected block, it takes the common answer once that has been stable for a second.",
+	Doc: "Polls the named nodes, or all running ones, with the query on its input line until all return the expected block, for at " +
+		"most D. A failure shows each node's last answer. When recording a step without an expected block, it takes the common answer " +
+		"once that has been stable for a second.",
 	read: func(r *reader) Op {
 		r.options("within")
 		op := &Agree{Question: r.question(), Within: r.duration("within")}

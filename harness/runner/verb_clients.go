@@ -103,7 +103,8 @@ type ClientRecv struct {
 var verbClientRecv = &Verb{
 	Name: "recv", Where: OnClient,
 	Usage: "PUPPET/CONN recv [count=N] within=D [with=WORD]",
-	Doc:   "Reads one command from the node, or N of them. With `with=`, commands are skipped until one contains this word. The answer is `nothing` on timeout and `closed` if the node closed the connection.",
+	Doc: "Reads one command from the node, or N of them. With `with=`, commands are skipped until one contains this word. The answer " +
+		"is `nothing` on timeout and `closed` if the node closed the connection.",
 	read: func(r *reader) Op {
 		within, count, with := r.awaitedClient()
 		return &ClientRecv{count, within, with}
@@ -176,18 +177,11 @@ var verbClientSend = &Verb{
 func (*ClientSend) describe() string { return verbClientSend.Name }
 
 func (op *ClientSend) run(_ context.Context, c *call) (output, error) {
-	cn, err := c.client()
-	if err != nil {
-		return output{}, err
-	}
 	b, err := op.bytes(c)
 	if err != nil {
 		return output{}, err
 	}
-	if err := cn.Write(b); err != nil {
-		return endOfInput(output{kind: "send"}, err)
-	}
-	return ok, nil
+	return c.writeToNode(b)
 }
 
 // ClientAnswer is the op of answer.
@@ -228,14 +222,19 @@ func (op *ClientAnswer) run(_ context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
+	if text != "" {
+		text += "\r"
+	}
+	return c.writeToNode([]byte(text + "\n"))
+}
+
+// writeToNode writes b to the accepted connection that the step uses.
+func (c *call) writeToNode(b []byte) (output, error) {
 	cn, err := c.client()
 	if err != nil {
 		return output{}, err
 	}
-	if text != "" {
-		text += "\r"
-	}
-	if err := cn.Write([]byte(text + "\n")); err != nil {
+	if err := cn.Write(b); err != nil {
 		return endOfInput(output{kind: "send"}, err)
 	}
 	return ok, nil

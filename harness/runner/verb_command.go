@@ -23,7 +23,10 @@ type Command struct {
 var verbCommand = &Verb{
 	Name: "COMMAND", Where: OnNode,
 	Usage: "NODE[/CONN] WORD ... [| FIELD ...]",
-	Doc:   "Sends one RESP command and reads its reply, including any push messages before it. A connection is opened when it is first used and stays open until the case ends; without a name it is the node's default connection. After a pipe, only the named lines of a `field:value` text are kept, in that order. `closed` means that the server closed the connection, `nothing` that it is alive but did not reply within five seconds.",
+	Doc: "Sends one RESP command and reads its reply, including any push messages before it. A connection is opened when it is first " +
+		"used and stays open until the case ends; without a name it is the node's default connection. After a pipe, only the named " +
+		"lines of a `field:value` text are kept, in that order. `closed` means that the server closed the connection, `nothing` that " +
+		"it is alive but did not reply within five seconds.",
 	read: func(r *reader) Op {
 		words, fields := r.pipe(r.words)
 		return &Command{words, fields}
@@ -153,7 +156,8 @@ func (n *node) noReply(ctx context.Context, out output, err error) (output, erro
 func commandKind(args []string) string {
 	kind := strings.ToUpper(args[0])
 	switch kind {
-	case "CLUSTER", "CLIENT", "CONFIG", "COMMAND", "DEBUG", "MEMORY", "OBJECT", "PUBSUB", "SCRIPT", "FUNCTION", "ACL", "LATENCY", "SLOWLOG", "XINFO", "MODULE":
+	case "CLUSTER", "CLIENT", "CONFIG", "COMMAND", "DEBUG", "MEMORY", "OBJECT", "PUBSUB", "SCRIPT", "FUNCTION", "ACL", "LATENCY",
+		"SLOWLOG", "XINFO", "MODULE":
 		if len(args) > 1 {
 			kind += " " + strings.ToUpper(args[1])
 		}
@@ -207,7 +211,8 @@ type Send struct{ Commands [][]word }
 var verbSend = &Verb{
 	Name: "send", Where: OnNode,
 	Usage: "NODE[/CONN] send WORD ...",
-	Doc:   "Sends one RESP command without reading the reply, for commands that block; `recv` reads it later. Each input line is a further command of the same pipeline.",
+	Doc: "Sends one RESP command without reading the reply, for commands that block; `recv` reads it later. Each input line is a " +
+		"further command of the same pipeline.",
 	read:  func(r *reader) Op { return &Send{r.commands()} },
 	lines: true, fixed: 2,
 }
@@ -267,7 +272,8 @@ type Recv struct {
 var verbRecv = &Verb{
 	Name: "recv", Where: OnNode,
 	Usage: "NODE[/CONN] recv [count=N] within=D",
-	Doc:   "Reads one reply or push message, or N of them. The answer is `nothing` if none arrived in time and `closed` if the server closed the connection.",
+	Doc: "Reads one reply or push message, or N of them. The answer is `nothing` if none arrived in time and `closed` if the server " +
+		"closed the connection.",
 	read: func(r *reader) Op {
 		r.options("within", "count")
 		r.end()

@@ -125,8 +125,12 @@ func (p *Partition) run(ctx context.Context, c *call) (output, error) {
 var verbCut = &Verb{
 	Name: "cut", Where: OnLine,
 	Usage: "cut NODE NODE ... [way=both|out] [how=silent|reset]",
-	Doc:   "Cuts the first node's bus off from each of the others. Nothing arrives and connections stay open, as on a broken network; once healed, TCP delivers what was sent in between. With `how=reset` the links are reset, and so is every new one at its first packet. With `way=out` only packets from the first node are cut. Client connections and replication are never cut. A node that any step of the case cuts, delays or heals has a relay in front of its bus port from the start; `$a.cport` is the relay's port, which the node announces.",
-	read:  func(r *reader) Op { return r.partition() }, fixed: -1,
+	Doc: "Cuts the first node's bus off from each of the others. Nothing arrives and connections stay open, as on a broken network; " +
+		"once healed, TCP delivers what was sent in between. With `how=reset` the links are reset, and so is every new one at its " +
+		"first packet. With `way=out` only packets from the first node are cut. Client connections and replication are never cut. A " +
+		"node that any step of the case cuts, delays or heals has a relay in front of its bus port from the start; `$a.cport` is the " +
+		"relay's port, which the node announces.",
+	read: func(r *reader) Op { return r.partition() }, fixed: -1,
 }
 
 var verbHeal = &Verb{

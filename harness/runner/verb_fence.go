@@ -30,7 +30,10 @@ type Fence struct {
 var verbFence = &Verb{
 	Name: "fence", Where: OnPuppet,
 	Usage: "PUPPET fence NODE [link=NAME] within=D",
-	Doc:   "Waits until the node has processed everything that the puppet sent on a link, without changing the node's state: it sends a packet of a nonexistent version, which a node counts and drops, and asks CLUSTER INFO until it is counted. Packets sent on other links afterwards are sure to arrive later. The answer is `closed` if the link is gone and `nothing` if the packet is not counted in time, for example because half a packet precedes it.",
+	Doc: "Waits until the node has processed everything that the puppet sent on a link, without changing the node's state: it sends " +
+		"a packet of a nonexistent version, which a node counts and drops, and asks CLUSTER INFO until it is counted. Packets sent on " +
+		"other links afterwards are sure to arrive later. The answer is `closed` if the link is gone and `nothing` if the packet is " +
+		"not counted in time, for example because half a packet precedes it.",
 	read: func(r *reader) Op {
 		r.options("link", "within")
 		return &Fence{r.node(), r.opts["link"], r.duration("within")}

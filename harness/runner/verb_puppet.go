@@ -37,7 +37,8 @@ type StartPuppet struct {
 var verbPuppet = &Verb{
 	Name: "puppet", Where: OnLine,
 	Usage: "puppet NAME [field=value ...]",
-	Doc:   "Starts a scripted peer that listens on its own bus port. Its fields are those of `set`. Its id is derived from the seed and its name unless `id=` is given. With `auto=pong` it answers PING and MEET.",
+	Doc: "Starts a scripted peer that listens on its own bus port. Its fields are those of `set`. Its id is derived from the seed " +
+		"and its name unless `id=` is given. With `auto=pong` it answers PING and MEET.",
 	read: func(r *reader) Op {
 		if len(r.words) == 0 {
 			r.fail("a name is missing")
@@ -88,7 +89,8 @@ func (s *side) startPuppet(name string, words []string, guard loopback.Guard) (o
 			return output{}, fmt.Errorf("puppet %s: %w", name, err)
 		}
 		p, err := puppet.New(puppet.Config{
-			Name: name, Seed: s.seed, Port: port.Client(), Words: words, Omit: omit, Guard: guard, Lag: s.lag.packets(), Relay: s.injected.Peer, Trace: s.tracePuppet,
+			Name: name, Seed: s.seed, Port: port.Client(), Words: words, Omit: omit, Guard: guard, Lag: s.lag.packets(),
+			Relay: s.injected.Peer, Trace: s.tracePuppet,
 		})
 		if err == nil {
 			s.puppets[name] = &actor{Puppet: p, ports: port}
@@ -156,7 +158,8 @@ type Dial struct {
 var verbDial = &Verb{
 	Name: "dial", Where: OnPuppet,
 	Usage: "PUPPET dial NODE [link=NAME]",
-	Doc:   "Opens a link to a node's bus port. The link is called `out` unless it is given a name, and replaces a closed link of that name.",
+	Doc: "Opens a link to a node's bus port. The link is called `out` unless it is given a name, and replaces a closed link of " +
+		"that name.",
 	read: func(r *reader) Op {
 		r.options("link")
 		return &Dial{r.node(), r.opts["link"]}
@@ -244,7 +247,9 @@ type SendPacket struct {
 var verbPuppetSend = &Verb{
 	Name: "send", Where: OnPuppet,
 	Usage: "PUPPET send TYPE [field=value ...] [link=NAME] [cut=N,...] [times=N]\n[gossip ... | ext ... lines]",
-	Doc:   "Sends a packet built from the puppet's fields. Fields on the step override them and may be invalid on purpose (`totlen=2255 ver=2 raw@2214=ffff truncate=100 append=00ff`). Without `link=` it is sent on `out`, or else on the newest open link. `cut=` splits it into several writes, and `times=` repeats it. The answer is `closed` if the link is known to be closed.",
+	Doc: "Sends a packet built from the puppet's fields. Fields on the step override them and may be invalid on purpose " +
+		"(`totlen=2255 ver=2 raw@2214=ffff truncate=100 append=00ff`). Without `link=` it is sent on `out`, or else on the newest open " +
+		"link. `cut=` splits it into several writes, and `times=` repeats it. The answer is `closed` if the link is known to be closed.",
 	read: func(r *reader) Op {
 		r.options("link", "cut", "times")
 		op := &SendPacket{Packet: r.packet(0), Link: r.opts["link"], Times: r.count("times")}
@@ -298,7 +303,11 @@ type RecvPacket struct{ Awaited }
 var verbPuppetRecv = &Verb{
 	Name: "recv", Where: OnPuppet,
 	Usage: "PUPPET recv [TYPE] within=D [link=NAME] [with=WORDS] [show=header|extensions|sections]",
-	Doc:   "Waits for the next packet, optionally of a given type and on a given link, and prints it. Earlier packets on the link are skipped. `in` is any link that a node opened, `out` the one that the puppet opened. With `with=`, a line of the packet's text must contain these words. Gossip entries are chosen at random, so `show=header` omits gossip and extensions, `show=extensions` omits gossip, and `show=sections` prints only the number of entries and the extension types. The answer is `closed` if the named link has closed and `nothing` on timeout.",
+	Doc: "Waits for the next packet, optionally of a given type and on a given link, and prints it. Earlier packets on the link are " +
+		"skipped. `in` is any link that a node opened, `out` the one that the puppet opened. With `with=`, a line of the packet's text " +
+		"must contain these words. Gossip entries are chosen at random, so `show=header` omits gossip and extensions, " +
+		"`show=extensions` omits gossip, and `show=sections` prints only the number of entries and the extension types. The answer is " +
+		"`closed` if the named link has closed and `nothing` on timeout.",
 	read: func(r *reader) Op {
 		op := &RecvPacket{r.awaited()}
 		if len(r.words) > 1 {

@@ -19,7 +19,13 @@ type Snapshot struct {
 var verbSnapshot = &Verb{
 	Name: "snapshot", Where: OnLine,
 	Usage: "snapshot NODE VIEW",
-	Doc:   "Prints one masked view of a node's state:\n\n- `nodes`, `info`, `slots`, `shards`, `links`: the CLUSTER subcommand of that name\n- `keys`: every key with its type, by slot\n- `conf`: nodes.conf on disk\n- `state`: the nodes, the cluster state and epochs, and the number of keys\n- `members`: what all members must converge on: each node's id, address, flags, master, config epoch rank and slots\n- `shardids`: which nodes share a shard, according to nodes.conf\n\nFor the last two, `agree` also requires the underlying values to match.",
+	Doc: "Prints one masked view of a node's state:\n\n" +
+		"- `nodes`, `info`, `slots`, `shards`, `links`: the CLUSTER subcommand of that name\n" +
+		"- `keys`: every key with its type, by slot\n- `conf`: nodes.conf on disk\n" +
+		"- `state`: the nodes, the cluster state and epochs, and the number of keys\n" +
+		"- `members`: what all members must converge on: each node's id, address, flags, master, config epoch rank and slots\n" +
+		"- `shardids`: which nodes share a shard, according to nodes.conf\n\n" +
+		"For the last two, `agree` also requires the underlying values to match.",
 	read: func(r *reader) Op {
 		if len(r.words) != 2 {
 			r.fail("want a node and one view of %s", viewNames())
@@ -141,7 +147,10 @@ func keysView(ctx context.Context, n *node) (output, error) {
 }
 
 // stateFields are the lines of CLUSTER INFO that the state view prints.
-var stateFields = []string{"cluster_state", "cluster_slots_assigned", "cluster_slots_ok", "cluster_slots_pfail", "cluster_slots_fail", "cluster_known_nodes", "cluster_size", "cluster_current_epoch", "cluster_my_epoch"}
+var stateFields = []string{
+	"cluster_state", "cluster_slots_assigned", "cluster_slots_ok", "cluster_slots_pfail", "cluster_slots_fail",
+	"cluster_known_nodes", "cluster_size", "cluster_current_epoch", "cluster_my_epoch",
+}
 
 func stateView(ctx context.Context, n *node) (output, error) {
 	out, err := textView("CLUSTER", "NODES")(ctx, n)

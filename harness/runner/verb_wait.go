@@ -126,14 +126,17 @@ func (op *Wait) run(ctx context.Context, c *call) (output, error) {
 var verbWait = &Verb{
 	Name: "wait", Where: OnLine,
 	Usage: "wait NODE[/CONN] within=D\nCOMMAND [| FIELD ...]   or   snapshot VIEW",
-	Doc:   "Polls with the query on its input line until the answer matches the expected block, for at most D. A failure shows the last answer. When recording a step without an expected block, it takes the answer once that has been stable for a second.",
+	Doc: "Polls with the query on its input line until the answer matches the expected block, for at most D. A failure shows the " +
+		"last answer. When recording a step without an expected block, it takes the answer once that has been stable for a second.",
 	read:  func(r *reader) Op { return r.waitArgs("within") },
 	lines: true, fixed: -1,
 }
 
 // eventually calls look until it returns the expected block, for at most within. It polls at once when n, which may be nil, logs something.
 // last is true for the final call.
-func (c *call) eventually(ctx context.Context, within time.Duration, n *node, look func(ctx context.Context, last bool) (output, error)) (output, error) {
+func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
+	look func(ctx context.Context, last bool) (output, error),
+) (output, error) {
 	goal := c.side.goal(c.Step)
 	end := time.Now().Add(within)
 	defer c.side.clock.accelerate(waitThreshold)()
@@ -176,7 +179,8 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node, lo
 		if over {
 			c.side.waits.note(c.Step, seen, false)
 		}
-		if goal.want == nil && time.Since(since) > time.Second && !out.split || over || goal.lead == nil && c.side.waits.hopeless(c.Step, seen, time.Since(since)) {
+		if goal.want == nil && time.Since(since) > time.Second && !out.split || over ||
+			goal.lead == nil && c.side.waits.hopeless(c.Step, seen, time.Since(since)) {
 			return out, nil
 		}
 		if err := pause(ctx, min(interval, max(time.Until(end), pollMin)), logged); err != nil {
@@ -188,7 +192,8 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node, lo
 var verbHold = &Verb{
 	Name: "hold", Where: OnLine,
 	Usage: "hold NODE[/CONN] for=D\nCOMMAND [| FIELD ...]   or   snapshot VIEW",
-	Doc:   "Repeats the query on its input line for D. Every answer must match the expected block; the first mismatch becomes the step's answer. When recording a step without an expected block, every answer must equal the first.",
+	Doc: "Repeats the query on its input line for D. Every answer must match the expected block; the first mismatch becomes the " +
+		"step's answer. When recording a step without an expected block, every answer must equal the first.",
 	read: func(r *reader) Op {
 		op := r.waitArgs("for")
 		op.always = true

@@ -133,7 +133,8 @@ func (p *parser) checkContract(seen map[string]int) {
 		}
 		p.failAt(seen["contract"], 0, hint, "scenario %s does not belong to row %s", h.Scenario, h.Contract)
 	}
-	if h.Reason == "" || h.Reason == s.Reason || h.Reason == contract.ReasonGeneral || s.Row == "B12" && h.Reason == contract.ReasonBudgetExhausted {
+	if h.Reason == "" || h.Reason == s.Reason || h.Reason == contract.ReasonGeneral ||
+		s.Row == "B12" && h.Reason == contract.ReasonBudgetExhausted {
 		return
 	}
 	p.failAt(seen["reason"], 0, "reason: "+s.Reason, "reason %q does not belong to scenario %s", h.Reason, h.Scenario)

@@ -93,7 +93,10 @@ func lexWord(s string) (w Word, n int, err *Error) {
 			}
 			// pasted from a web page or a word processor
 			if r, n := utf8.DecodeRuneInString(s[i:]); r >= utf8.RuneSelf && unicode.IsSpace(r) {
-				return Word{}, 0, &Error{Col: i + 1, Msg: fmt.Sprintf("non-ASCII space (%U): use an ordinary space, or write %s", r, appendWord(nil, Lit(s[i:i+n])))}
+				return Word{}, 0, &Error{
+					Col: i + 1,
+					Msg: fmt.Sprintf("non-ASCII space (%U): use an ordinary space, or write %s", r, appendWord(nil, Lit(s[i:i+n]))),
+				}
 			}
 			lit = append(lit, s[i])
 			i++

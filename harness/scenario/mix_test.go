@@ -46,7 +46,7 @@ func TestVariants(t *testing.T) {
 		}
 	}
 	if again := mustParse(t, text); len(again.Variants()) != 1 || !again.Sections[0].Steps[0].FromOracle() {
-		t.Error("the text of a variant does not stand for itself")
+		t.Error("the text of a variant is not self-contained")
 	}
 	if files := Files(append(list, c)); len(files) != 1 || files[0] != c {
 		t.Errorf("the variants are of %d files", len(files))
@@ -56,7 +56,7 @@ func TestVariants(t *testing.T) {
 	}
 	plain := mustParse(t, mixHead)
 	if got := MixesAll.Of([]*Case{plain, c}); len(got) != 7 || got[0] != plain {
-		t.Errorf("a case without mixes is played as %s", caseNames(got[:1]))
+		t.Errorf("a case without mixes runs as %s", caseNames(got[:1]))
 	}
 	if file, mix := SplitMix(v.Name()); file != "x/y" || mix != "a,c" {
 		t.Errorf("%s is split into %q and %q", v.Name(), file, mix)

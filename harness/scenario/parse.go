@@ -97,7 +97,8 @@ func (p *parser) checkBytes(src []byte) bool {
 			case r == '\r':
 				p.failAt(i+1, col+1, `write it as \r in "..."`, "carriage return within a line")
 			case r == utf8.RuneError && n <= 1:
-				p.failAt(i+1, col+1, fmt.Sprintf(`save the file as UTF-8, or write the byte as \x%02x in "..."`, line[col]), "byte 0x%02x is not UTF-8", line[col])
+				p.failAt(i+1, col+1, fmt.Sprintf(`save the file as UTF-8, or write the byte as \x%02x in "..."`, line[col]),
+					"byte 0x%02x is not UTF-8", line[col])
 			case unicode.IsControl(r) && r != '\t':
 				p.failAt(i+1, col+1, `write it as an escape in "..."`, "control character %U", r)
 			}
@@ -163,7 +164,8 @@ func (p *parser) sections() {
 	for i := range p.c.Sections {
 		sec := &p.c.Sections[i]
 		if len(sec.Steps) == 0 && sec.Title != "" {
-			p.failAt(p.titleLine(sec.Title), 1, "a note belongs directly under its title, without a blank line", "section %q has no step", sec.Title)
+			p.failAt(p.titleLine(sec.Title), 1, "a note belongs directly under its title, without a blank line", "section %q has no step",
+				sec.Title)
 		}
 	}
 	if len(p.c.Sections) == 0 && len(p.errs) == 0 {

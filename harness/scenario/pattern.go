@@ -20,9 +20,9 @@ var idPattern = regexp.MustCompile(`^(?i:` + contract.Packet + `-)?([abeuABEU][0
 //
 //	E003, FR-P2C-007-E003   a scenario      U003   the scenario of a row's unit test
 //	B03                     a row           A03    an anchor
-//	redirect/moved          a path, with or without .case, or a folder
+//	redirect/moved          a path, with or without .case, or a directory
 //	redirect/*  **/moved*   a path glob: * does not cross "/", ** does
-//	moved_after_claim       a file name, if no folder is given
+//	moved_after_claim       a file name, if no directory is given
 //
 // A pattern that selects a case selects all its variants. A name with a mix, such as mixed/meet@oracle=a, selects one.
 //
@@ -86,7 +86,8 @@ func matcher(pattern string) (func(*Case) bool, error) {
 	if !strings.ContainsAny(p, "*?[") {
 		return func(c *Case) bool {
 			n, file := c.Name(), c.fileName()
-			return n == p || file == p || strings.HasPrefix(n, p+"/") || !strings.Contains(p, "/") && (path.Base(n) == p || path.Base(file) == p)
+			return n == p || file == p || strings.HasPrefix(n, p+"/") ||
+				!strings.Contains(p, "/") && (path.Base(n) == p || path.Base(file) == p)
 		}, nil
 	}
 	re, err := globRegexp(p)

@@ -29,7 +29,8 @@ func Rewrite(path string, src []byte, expect map[int][]string) ([]byte, error) {
 		}
 		done++
 		for _, l := range block {
-			if trimmed := strings.TrimRight(l, " \t"); trimmed == "" || trimmed == separator || trimmed != l || strings.ContainsAny(l, "\r\n") {
+			if trimmed := strings.TrimRight(l, " \t"); trimmed == "" || trimmed == separator || trimmed != l ||
+				strings.ContainsAny(l, "\r\n") {
 				return nil, &Error{Path: path, Line: s.Line, Msg: fmt.Sprintf("expected line %q cannot be stored in a case file", l)}
 			}
 		}

@@ -277,13 +277,13 @@ func TestAllErrorsAtOnce(t *testing.T) {
 	_, err := Parse("x.case", []byte(src))
 	var list Errors
 	if !errors.As(err, &list) || len(list) != 3 {
-		t.Fatalf("want three mistakes:\n%v", err)
+		t.Fatalf("want three errors:\n%v", err)
 	}
 	if list[0].Line != 4 || list[1].Line != 16 || list[2].Line != 19 {
 		t.Errorf("not in file order:\n%v", err)
 	}
 	if _, ok := errors.AsType[*Error](err); !ok {
-		t.Error("errors.As finds no single mistake")
+		t.Error("errors.As finds no single error")
 	}
 }
 
@@ -437,7 +437,7 @@ func TestLoadAndSelect(t *testing.T) {
 		"slots/*":    "slots/shown slots/slots_shards",
 	} {
 		if got, err := Select(withBad, []string{pattern}); err != nil || names(got) != want {
-			t.Errorf("%q selects %q (%v) with those that have mistakes, want %q", pattern, names(got), err, want)
+			t.Errorf("%q selects %q (%v) with those that have errors, want %q", pattern, names(got), err, want)
 		}
 	}
 	delete(fsys, "redirect/unread.case")

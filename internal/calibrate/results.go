@@ -10,7 +10,7 @@ import (
 )
 
 // ReadResults reads the output of calibrate --json, and returns for each fault its scenario and whether it was caught.
-func ReadResults(file string) (out []contract.Mistake, err error) {
+func ReadResults(file string) (out []contract.Fault, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func ReadResults(file string) (out []contract.Mistake, err error) {
 		if scenarios[o.Fault] == "" {
 			return nil, fmt.Errorf("%s: the fault %q no longer exists; run slotdiff calibrate again", file, o.Fault)
 		}
-		out = append(out, contract.Mistake{Scenario: scenarios[o.Fault], Caught: o.Detected()})
+		out = append(out, contract.Fault{Scenario: scenarios[o.Fault], Caught: o.Detected()})
 	}
 	return out, nil
 }

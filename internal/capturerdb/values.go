@@ -37,11 +37,14 @@ func values() []value {
 		of("no_int", words("SET 007")),
 		of("raw", []string{"SET", "a short text"}),
 		of("repeated", []string{"SET", strings.Repeat("abc", 100)}),
-		of("english", []string{"SET", strings.Repeat("It was the best of times, it was the worst of times, ", 3) + "it was the age of wisdom."}),
+		of("english", []string{"SET", strings.Repeat("It was the best of times, it was the worst of times, ",
+			3) + "it was the age of wisdom."}),
 		of("incompressible", []string{"SET", "the quick brown fox jumps over a lazy dog"}),
-		of("list", words("RPUSH a 1 -1 127 128 -4096 4095 -4097 32767 -32768 32768 8388607 -8388608 8388608 2147483647 2147483648 -9223372036854775808 01"),
+		of("list", words("RPUSH a 1 -1 127 128 -4096 4095 -4097 32767 -32768 32768 8388607 -8388608 8388608 2147483647 2147483648 "+
+			"-9223372036854775808 01"),
 			[]string{"RPUSH", long, strings.Repeat("y", 63), strings.Repeat("z", 64), strings.Repeat("w", 5000)}),
-		of("quicklist", numbered("RPUSH", "item-number-#-of-a-long-list", 500), []string{"RPUSH", strings.Repeat("big", 4000)}, words("RPUSH tail")),
+		of("quicklist", numbered("RPUSH", "item-number-#-of-a-long-list", 500), []string{"RPUSH", strings.Repeat("big", 4000)},
+			words("RPUSH tail")),
 		of("intset16", words("SADD 3 1 2 -32768")),
 		of("intset32", words("SADD 3 1 32768")),
 		of("intset64", words("SADD 3 1 -2147483649")),
@@ -64,7 +67,10 @@ func values() []value {
 // older returns values in the formats of versions before 7.0.
 func older() []value {
 	pair := []string{"f", "1", "g", "a value that is a little longer"}
-	numbers := []string{"0", "12", "13", "-1", "127", "-128", "128", "32767", "-8388608", "70000", "2147483647", "-9223372036854775808", "text"}
+	numbers := []string{
+		"0", "12", "13", "-1", "127", "-128", "128", "32767", "-8388608", "70000", "2147483647", "-9223372036854775808",
+		"text",
+	}
 	scores := []string{"a", "1", "b", "2.5"}
 	long := strings.Repeat("L", 300)
 	plain := func(kind byte, count int, elements ...string) []byte {

@@ -87,7 +87,7 @@ func onlyAllowedDefensesDeviate(x *trial) {
 				continue
 			}
 			defended = true
-			x.must(len(r.Classes) > 0, "a defence of no class")
+			x.must(len(r.Classes) > 0, "a defense without a class")
 			for _, c := range r.Classes {
 				used[c]++
 				x.must(slices.Contains(allowlist, c) && used[c] <= budget, "%s is used for the %dth time", c, used[c])

@@ -53,7 +53,7 @@ func routerIsDeterministic(x *trial) {
 		case arity > 0 && len(argv) != arity, len(argv) < -arity, strings.HasSuffix(strings.ToLower(name), "slotsrange") && len(argv)%2 == 1:
 			x.must(reply == "-ERR wrong number of arguments for 'cluster|"+strings.ToLower(name)+"' command\r\n", "a wrong number of arguments gets %q", reply)
 		default:
-			x.must(!unknown && !count, "%q is whole and gets %q", argv, reply)
+			x.must(!unknown && !count, "%q is valid and gets %q", argv, reply)
 		}
 		x.must(reply[0] != '-' || before == string(w.Core.AppendConfig(nil)), "what is refused changes nodes.conf")
 		first, second := one.do(b, argv...), twin.do(c, argv...)

@@ -34,13 +34,13 @@ func scenarios(t *testing.T, m mode) {
 				t.Fatal(err)
 			}
 			selected = append(selected, list...)
-			came := make(chan *verdict.Result, len(list))
-			results[row.Scenario] = came
+			finished := make(chan *verdict.Result, len(list))
+			results[row.Scenario] = finished
 			t.Parallel() // waits here until the parent has returned
 			for range list {
-				r, ok := <-came
+				r, ok := <-finished
 				if !ok {
-					t.Fatal("not all cases were played")
+					t.Fatal("not all cases ran")
 				}
 				judge(t, r)
 			}
@@ -82,7 +82,7 @@ func scenarios(t *testing.T, m mode) {
 	}()
 }
 
-const witness = "recorded " + oracle.BaselineProduct + " " + oracle.BaselineVersion
+const reference = "recorded " + oracle.BaselineProduct + " " + oracle.BaselineVersion
 
 // judge logs a result and passes or fails the test with it.
 func judge(t *testing.T, r *verdict.Result) {
@@ -99,7 +99,7 @@ func judge(t *testing.T, r *verdict.Result) {
 			files[i].Name = path.Join(r.Case, r.Mode, files[i].Name)
 		}
 	}
-	kept.add(t, evidence.NewLine(r, witness, replay, nil), r.Started, r.Duration, files)
+	kept.add(t, evidence.NewLine(r, reference, replay, nil), r.Started, r.Duration, files)
 	switch r.Verdict {
 	case verdict.Pass, verdict.Skip, verdict.Known:
 	default:

@@ -22,7 +22,7 @@ const (
 )
 
 // seed determines all random choices.
-var seed = flag.Uint64("seed", 1, "seed of everything that is chosen by chance")
+var seed = flag.Uint64("seed", 1, "seed of all random choices")
 
 func TestMain(m *testing.M) {
 	bundled.Main(func(args []string) int { return server.Main(context.Background(), args, os.Stdout, os.Stderr) })

@@ -91,13 +91,15 @@ func notes(target oracle.Driver, probed *runner.Probed, n *census) (out []string
 		leftOut = append(c.LeftOut(), leftOut...)
 	}
 	if len(leftOut) > 0 {
-		out = append(out, "It is started without the directives "+strings.Join(slices.Compact(slices.Sorted(slices.Values(leftOut))), ", ")+".")
+		out = append(out, "It is started without the directives "+strings.Join(slices.Compact(slices.Sorted(slices.Values(leftOut))),
+			", ")+".")
 	}
 	if probed.Missing != 0 {
 		out = append(out, "Set-up and the checks between steps do without "+probed.Missing.String()+".")
 	}
 	if n.skipped > 0 {
-		out = append(out, fmt.Sprintf("%d cases are skipped, because slotdiff cannot restart or configure this target, or reach its files. With cmd: it can.", n.skipped))
+		out = append(out, fmt.Sprintf("%d cases are skipped, because slotdiff cannot restart or configure this target, or reach its "+
+			"files. With cmd: it can.", n.skipped))
 	}
 	switch {
 	case probed.Hook != "" && probed.Lacks&(feature.Admin|feature.Bus|feature.NodesConf) != 0:

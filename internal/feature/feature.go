@@ -54,11 +54,14 @@ type info struct {
 
 // table has one entry for each feature, in the order of the constants.
 var table = []info{
-	{name: "admin", title: "CLUSTER administration", doc: "CLUSTER ADDSLOTS, MEET, SETSLOT, REPLICATE and the other subcommands for operators", commands: []string{
-		"CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE", "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE", "CLUSTER FLUSHSLOTS", "CLUSTER SETSLOT",
-		"CLUSTER MEET", "CLUSTER FORGET", "CLUSTER REPLICATE", "CLUSTER RESET", "CLUSTER BUMPEPOCH", "CLUSTER SET-CONFIG-EPOCH",
-		"CLUSTER SAVECONFIG", "CLUSTER COUNT-FAILURE-REPORTS", "CLUSTER REPLICAS", "CLUSTER SLAVES", "CLUSTER LINKS", "CLUSTER MYSHARDID",
-	}},
+	{
+		name: "admin", title: "CLUSTER administration",
+		doc: "CLUSTER ADDSLOTS, MEET, SETSLOT, REPLICATE and the other subcommands for operators", commands: []string{
+			"CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE", "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE", "CLUSTER FLUSHSLOTS", "CLUSTER SETSLOT",
+			"CLUSTER MEET", "CLUSTER FORGET", "CLUSTER REPLICATE", "CLUSTER RESET", "CLUSTER BUMPEPOCH", "CLUSTER SET-CONFIG-EPOCH",
+			"CLUSTER SAVECONFIG", "CLUSTER COUNT-FAILURE-REPORTS", "CLUSTER REPLICAS", "CLUSTER SLAVES", "CLUSTER LINKS", "CLUSTER MYSHARDID",
+		},
+	},
 	{name: "bus", title: "Redis's cluster bus", doc: "Redis's binary protocol between nodes, on the bus port"},
 	{name: "nodes-conf", title: "nodes.conf", doc: "loads and saves its cluster state in Redis's nodes.conf format"},
 	{name: "redis-conf", title: "redis.conf", doc: "is started with a configuration file of Redis's directives"},
@@ -73,7 +76,8 @@ var table = []info{
 	},
 	{
 		name: "slot-keys", title: "keys by slot", doc: "CLUSTER COUNTKEYSINSLOT, GETKEYSINSLOT and SLOT-STATS",
-		commands: []string{"CLUSTER COUNTKEYSINSLOT", "CLUSTER GETKEYSINSLOT", "CLUSTER SLOT-STATS"}, probe: []string{"CLUSTER", "COUNTKEYSINSLOT", "0"},
+		commands: []string{"CLUSTER COUNTKEYSINSLOT", "CLUSTER GETKEYSINSLOT", "CLUSTER SLOT-STATS"},
+		probe:    []string{"CLUSTER", "COUNTKEYSINSLOT", "0"},
 	},
 	{
 		name: "dump", title: "DUMP and RESTORE", doc: "DUMP, RESTORE and MIGRATE",
@@ -93,11 +97,15 @@ var table = []info{
 	},
 	{
 		name: "pubsub", title: "pub/sub", doc: "channels, patterns and shard channels",
-		commands: []string{"SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "PUBLISH", "SPUBLISH", "PUBSUB"}, probe: []string{"PUBLISH", "slotdiff:probe", ""},
+		commands: []string{"SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "PUBLISH", "SPUBLISH", "PUBSUB"},
+		probe:    []string{"PUBLISH", "slotdiff:probe", ""},
 	},
 	{name: "resp3", title: "RESP3", doc: "HELLO 3", commands: []string{"HELLO 3"}, probe: []string{"HELLO", "3"}},
 	{name: "acl", title: "ACL", doc: "users and permissions", commands: []string{"ACL"}, probe: []string{"ACL", "WHOAMI"}},
-	{name: "config", title: "CONFIG", doc: "CONFIG GET and SET", commands: []string{"CONFIG"}, probe: []string{"CONFIG", "GET", "maxmemory"}},
+	{
+		name: "config", title: "CONFIG", doc: "CONFIG GET and SET", commands: []string{"CONFIG"},
+		probe: []string{"CONFIG", "GET", "maxmemory"},
+	},
 	{name: "debug", title: "DEBUG", doc: "the DEBUG command", commands: []string{"DEBUG"}, probe: []string{"DEBUG", "SLEEP", "0"}},
 }
 

@@ -109,7 +109,8 @@ func (p *prober) start(ctx context.Context) (oracle.Node, error) {
 	caps := p.driver.Capabilities()
 	var files map[string][]byte
 	if p.seeded = caps.Has(oracle.CapFiles); p.seeded {
-		files = map[string][]byte{"nodes.conf": []byte(seededID + " :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n")}
+		files = map[string][]byte{"nodes.conf": []byte(seededID + " :0@0 myself,master - 0 0 0 connected\n" +
+			"vars currentEpoch 0 lastVoteEpoch 0\n")}
 	}
 	var tuning [][2]string
 	if caps.Has(oracle.CapConf|oracle.CapFresh) && !p.found.Lacks.Has(RedisConf) {

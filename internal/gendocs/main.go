@@ -63,10 +63,13 @@ func fail(name string, err error) {
 }
 
 func verbs(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Case verbs\n\nA step consists of a first line, optional input lines, `----` and the expected lines. Its first word is a statement, a node or a puppet.\n"+
-		"`$a.id $a.addr $a.port $a.cport $a.ip` expand to the values of a node or puppet. In answers, those values are replaced by these names.\n"+
+	fmt.Fprint(b, "# Case verbs\n\nA step consists of a first line, optional input lines, `----` and the expected lines. Its first "+
+		"word is a statement, a node or a puppet.\n"+
+		"`$a.id $a.addr $a.port $a.cport $a.ip` expand to the values of a node or puppet. In answers, those values are replaced by "+
+		"these names.\n"+
 		"`$a.task` is the id of the first slot migration that node a started with CLUSTER MIGRATION IMPORT, `$a.task2` the second.\n"+
-		"`$a.freeport` is an unused port, and so are `$a.freeport2` to `$a.freeport9`. After `CONFIG SET port`, new connections go to the new port.\n"+
+		"`$a.freeport` is an unused port, and so are `$a.freeport2` to `$a.freeport9`. After `CONFIG SET port`, new connections go to "+
+		"the new port.\n"+
 		"After a hard reset, a node's new id is printed as `$a.newid` until it restarts; a second reset gives `$a.newid2`.\n")
 	for _, part := range []struct {
 		where runner.Where
@@ -76,7 +79,8 @@ func verbs(b *bytes.Buffer) error {
 		{runner.OnLine, "Statements", ""},
 		{runner.OnNode, "Node verbs", ""},
 		{runner.OnPuppet, "Puppet verbs", ""},
-		{runner.OnClient, "A puppet's client port", "\nA node that imports slots or replicates connects to its peer's client port. `PUPPET/CONN` is one such connection; the case chooses the name.\n"},
+		{runner.OnClient, "A puppet's client port", "\nA node that imports slots or replicates connects to its peer's client port. " +
+			"`PUPPET/CONN` is one such connection; the case chooses the name.\n"},
 	} {
 		fmt.Fprintf(b, "\n## %s\n%s", part.title, part.intro)
 		for _, v := range runner.Verbs() {
@@ -90,11 +94,13 @@ func verbs(b *bytes.Buffer) error {
 	for _, w := range puppet.Words() {
 		fmt.Fprintf(b, "| `%s` | %s |\n", w.Key, cell(w.Doc))
 	}
-	fmt.Fprint(b, "\n## Packet fields\n\nFor `send` and `reply`, in addition to the puppet fields. Values may be invalid on purpose.\n\n| field | meaning |\n|---|---|\n")
+	fmt.Fprint(b, "\n## Packet fields\n\nFor `send` and `reply`, in addition to the puppet fields. Values may be invalid on purpose.\n"+
+		"\n| field | meaning |\n|---|---|\n")
 	for _, w := range bus.BuildWords() {
 		fmt.Fprintf(b, "| `%s` | %s |\n", w.Key, cell(w.Doc))
 	}
-	fmt.Fprintf(b, "\n## Needs and conditions\n\nWhat a case needs is derived from its steps; `needs:` in its header adds to that. `[need]` or `[!need]` "+
+	fmt.Fprintf(b, "\n## Needs and conditions\n\nWhat a case needs is derived from its steps; `needs:` in its header adds to that. "+
+		"`[need]` or `[!need]` "+
 		"makes a step conditional.\n\nA need is a capability of the driver, without which the case is skipped: %s.\n\n"+
 		"Or it is a [feature](porting.md#features) of the server, without which the case is not run:\n\n| feature | meaning |\n|---|---|\n",
 		strings.Join(oracle.CapabilityNames(), ", "))
@@ -105,20 +111,24 @@ func verbs(b *bytes.Buffer) error {
 }
 
 func masks(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Masks\n\nA mask hides one field that varies between runs or builds of a server. Everything else is compared exactly.\n"+
+	fmt.Fprint(b, "# Masks\n\nA mask hides one field that varies between runs or builds of a server. Everything else is compared "+
+		"exactly.\n"+
 		"The masks for builds (product, version, modules, allocator, TLS, undefined behavior in C) also apply to expected blocks,\n"+
 		"so a case may show what Redis answered.\n"+
 		"Each example shows an answer before and after masking, and a similar one that the mask leaves unchanged.\n")
 	for _, m := range mask.All() {
 		fmt.Fprintf(b, "\n## %s\n\nHides %s. %s. Applies to: %s.\n\n```\nbefore  %s\nafter   %s\nleaves  %s\n```\n",
-			m.Name, m.Field, strings.TrimSuffix(m.Reason, "."), strings.Join(m.Kinds, ", "), indent(m.Before), indent(m.After), indent(m.Leaves))
+			m.Name, m.Field, strings.TrimSuffix(m.Reason, "."), strings.Join(m.Kinds, ", "), indent(m.Before), indent(m.After),
+			indent(m.Leaves))
 	}
 	return nil
 }
 
 func rules(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Reject rules of the cluster bus\n\nRedis 8.6 validates a packet before it processes it. Each rule is one outcome of that validation.\n"+
-		"\"Unsafe\" means that Redis reads past the end of the packet; the outcome shown is then what a safe node does.\n\n| rule | outcome | unsafe | description |\n|---|---|---|---|\n")
+	fmt.Fprint(b, "# Reject rules of the cluster bus\n\nRedis 8.6 validates a packet before it processes it. Each rule is one outcome "+
+		"of that validation.\n"+
+		"\"Unsafe\" means that Redis reads past the end of the packet; the outcome shown is then what a safe node does.\n\n"+
+		"| rule | outcome | unsafe | description |\n|---|---|---|---|\n")
 	for _, r := range bus.Rules() {
 		unsafe := ""
 		if r.Unsafe() {
@@ -130,12 +140,15 @@ func rules(b *bytes.Buffer) error {
 }
 
 func terms(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Packet terms\n\nTerms select cluster-bus packets in `fixtures/oracle_quirks.txt` and in the `hold` lines of a [baseline](baseline.md). "+
-		"Join them with ` & `: all must match. The receiver is the node that gets the packet.\n\n| term | matches if | example |\n|---|---|---|\n")
+	fmt.Fprint(b, "# Packet terms\n\nTerms select cluster-bus packets in `fixtures/oracle_quirks.txt` and in the `hold` lines of a "+
+		"[baseline](baseline.md). "+
+		"Join them with ` & `: all must match. The receiver is the node that gets the packet.\n\n| term | matches if | example |\n"+
+		"|---|---|---|\n")
 	for _, d := range quirks.Docs() {
 		fmt.Fprintf(b, "| `%s` | %s | `%s` |\n", cell(d.Form), cell(d.Holds), cell(d.Example))
 	}
-	fmt.Fprint(b, "\nIn a `hold` line, `bug=NAME,...` stands alone and selects the packets of these [bugs of Redis](unsafe-packets.md). `bug=all` selects all.\n")
+	fmt.Fprint(b, "\nIn a `hold` line, `bug=NAME,...` stands alone and selects the packets of these [bugs of "+
+		"Redis](unsafe-packets.md). `bug=all` selects all.\n")
 	return nil
 }
 

@@ -140,7 +140,10 @@ func run(name string, args ...string) error {
 
 // summarize keeps the parts of a run that the page shows.
 func summarize(sum *evidence.Summary, list *known.Differences) *outcome {
-	o := &outcome{Server: sum.Target.Short(), Source: sum.Target.Source, Oracle: sum.Oracle.Short(), Rows: map[string]row{}, Profiles: sum.Profiles}
+	o := &outcome{
+		Server: sum.Target.Short(), Source: sum.Target.Source, Oracle: sum.Oracle.Short(), Rows: map[string]row{},
+		Profiles: sum.Profiles,
+	}
 	for _, c := range sum.Cases {
 		if o.Rows[c.Contract] == nil {
 			o.Rows[c.Contract] = row{}

@@ -30,8 +30,10 @@ func serversPage(b *bytes.Buffer) error {
 		}
 		all = append(all, o)
 	}
-	fmt.Fprintf(b, "# Servers against the contract\n\nEach server is compared with %s on every case. `go run ./internal/gendocs -run` repeats the runs and "+
-		"writes this page.\n\n*Known* cases show only differences that the server's built-in [baseline](baseline.md) accepts; the reasons are below.\n", all[0].Oracle)
+	fmt.Fprintf(b, "# Servers against the contract\n\nEach server is compared with %s on every case. `go run ./internal/gendocs -run` "+
+		"repeats the runs and "+
+		"writes this page.\n\n*Known* cases show only differences that the server's built-in [baseline](baseline.md) accepts; the "+
+		"reasons are below.\n", all[0].Oracle)
 	profileTable(b, all)
 	baselineTable(b, all)
 	b.WriteString("\n## Contract rows\n\nA cell gives the cases that pass, out of those that ran.\n\n| row | trigger |")

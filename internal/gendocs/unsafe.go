@@ -42,7 +42,8 @@ way that Redis does not check: truncated, sent without the flag, or with an unte
 		for _, q := range list.All() {
 			if q.Effect == effect.name {
 				file := strings.ReplaceAll(q.Name, "-", "_") + scenario.Ext
-				fmt.Fprintf(b, "| [%s](../fixtures/findings/%s) | `%s` | %s | %s |\n", q.Name, file, cell(q.Pattern), cell(q.Seen), cell(q.Safe))
+				fmt.Fprintf(b, "| [%s](../fixtures/findings/%s) | `%s` | %s | %s |\n", q.Name, file, cell(q.Pattern), cell(q.Seen),
+					cell(q.Safe))
 			}
 		}
 	}

@@ -161,7 +161,10 @@ func (b *builder) leftOut(a *action) bool {
 }
 
 func (b *builder) setsPassword() bool {
-	return slices.ContainsFunc(b.actions, func(a *action) bool { return a.is("ACL SETUSER") || a.is("CONFIG SET") && a.arg(2) == "REQUIREPASS" })
+	return slices.ContainsFunc(b.actions, func(a *action) bool {
+		return a.is("ACL SETUSER") ||
+			a.is("CONFIG SET") && a.arg(2) == "REQUIREPASS"
+	})
 }
 
 // send writes one command, and the steps that read what it causes on other connections.

@@ -61,7 +61,8 @@ func Import(data []byte, opt Options) (*Result, error) {
 		if len(s.actions) > 0 {
 			break
 		}
-		if t, err := traffic.Read(data); err == nil && slices.ContainsFunc(t.Events, func(e *traffic.Event) bool { return e.Packet != nil || e.Command != nil }) {
+		if t, err := traffic.Read(data); err == nil &&
+			slices.ContainsFunc(t.Events, func(e *traffic.Event) bool { return e.Packet != nil || e.Command != nil }) {
 			return (&session{limit: opt.Limit}).importCapture(t, nil, opt) // a hex dump
 		}
 	}
@@ -192,7 +193,8 @@ func (s *session) noteLines() (lines []string) {
 
 // nothingFound is the error for an input without a command.
 func (s *session) nothingFound() error {
-	const text = "found no command to import; want a redis-cli transcript, one command per line, a MONITOR log, an append-only file or a capture"
+	const text = "found no command to import; want a redis-cli transcript, one command per line, a MONITOR log, an append-only file or " +
+		"a capture"
 	return errors.New(strings.Join(append([]string{text}, s.noteLines()...), "\n  "))
 }
 

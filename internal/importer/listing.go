@@ -66,7 +66,8 @@ func (r *listingReader) read(s *session, text string, asked *action) bool {
 		m.Name = c[1]
 	}
 	if m != nil {
-		if r.current == nil || r.current.after != len(s.actions) || slices.ContainsFunc(r.current.members, func(o *member) bool { return o.Name == m.Name }) {
+		if r.current == nil || r.current.after != len(s.actions) ||
+			slices.ContainsFunc(r.current.members, func(o *member) bool { return o.Name == m.Name }) {
 			r.current = &listing{after: len(s.actions)}
 			if asked != nil && asked.is("CLUSTER NODES") {
 				r.current.asked = asked.addr

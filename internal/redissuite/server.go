@@ -30,7 +30,8 @@ func (s *server) prepare(ctx context.Context, source string, redis *provision.Se
 	if err := os.CopyFS(filepath.Join(s.dir, "tests"), os.DirFS(filepath.Join(source, "tests"))); err != nil {
 		return err
 	}
-	if err := errors.Join(isolateFailures(filepath.Join(s.dir, "tests/support/test.tcl")), waitForSlots(filepath.Join(s.dir, "tests/support/server.tcl")),
+	if err := errors.Join(isolateFailures(filepath.Join(s.dir, "tests/support/test.tcl")),
+		waitForSlots(filepath.Join(s.dir, "tests/support/server.tcl")),
 		applyEdits(filepath.Join(s.dir, "tests"))); err != nil {
 		return err
 	}
@@ -107,7 +108,10 @@ func (s *server) runUnit(ctx context.Context, unit string, o options) result {
 	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
 	// Some tests load modules, which are not built.
-	args := []string{"tclsh", "tests/test_helper.tcl", "--durable", "--clients", "1", "--timeout", "300", "--tags", "-modules", "--single", unit}
+	args := []string{
+		"tclsh", "tests/test_helper.tcl", "--durable", "--clients", "1", "--timeout", "300", "--tags", "-modules",
+		"--single", unit,
+	}
 	if s.name == "slotnode" {
 		for _, name := range skipped(unit) {
 			args = append(args, "--skiptest", name)

@@ -25,8 +25,9 @@ var edits = []struct{ file, pattern, with string }{
 	{"integration/aof", `select 9`, "select 0"},
 	{"integration/psync2-master-restart", `select \[expr \$j%16\]`, "select 0"},
 	{"integration/rdb", `select \[expr \$j%16\]`, "select 0"},
-	{"unit/cluster/atomic-slot-migration", `start_server \{tags "cluster `, "${0}modules "},     // its only test loads a module
-	{"unit/cluster/slot-stats", `(?m)^    (R 0 DEBUG ALLOCSIZE-SLOTS-ASSERT 1)$`, "catch {$1}"}, // outside a test, where the refusal would end the unit
+	{"unit/cluster/atomic-slot-migration", `start_server \{tags "cluster `, "${0}modules "}, // its only test loads a module
+	// outside a test, where the refusal would end the unit
+	{"unit/cluster/slot-stats", `(?m)^    (R 0 DEBUG ALLOCSIZE-SLOTS-ASSERT 1)$`, "catch {$1}"},
 	{"unit/dump", `(\$second_port \S+) 9 `, "$1 0 "},
 	{"unit/scripting", `(?m)^    r script debug sync$`, ""}, // outside a test, where the refusal would end the unit
 	{"unit/multi", `localhsot`, "127.0.0.1"},                // or the replica would ask a name server

@@ -67,10 +67,14 @@ func prepare(dir string) error {
 			continue // the loader, or one of its arguments
 		}
 		program = bytes.ReplaceAll(program, []byte(bus.Signature), []byte("XCmb"))
-		for name, text := range map[string][]byte{"right": program, "hex-slot": bytes.ReplaceAll(program, []byte(redirect), []byte(hexRedirect))} {
+		for name, text := range map[string][]byte{
+			"right":    program,
+			"hex-slot": bytes.ReplaceAll(program, []byte(redirect), []byte(hexRedirect)),
+		} {
 			argv := slices.Clone(redis.Argv)
 			argv[i] = filepath.Join(dir, name+"-redis-server")
-			err := errors.Join(os.WriteFile(argv[i], text, 0o755), os.WriteFile(filepath.Join(dir, name), []byte(strings.Join(argv, "\n")), 0o644))
+			err := errors.Join(os.WriteFile(argv[i], text, 0o755),
+				os.WriteFile(filepath.Join(dir, name), []byte(strings.Join(argv, "\n")), 0o644))
 			if err != nil {
 				return err
 			}
@@ -98,11 +102,13 @@ func serve(commandFile, shape, conf string) error {
 	switch shape {
 	case "own-bus":
 	case "fixed-topology":
-		own += "user default on nopass ~* &* +@all -cluster +cluster|info +cluster|nodes +cluster|slots +cluster|shards +cluster|keyslot +cluster|myid +cluster|help\n" +
+		own += "user default on nopass ~* &* +@all -cluster +cluster|info +cluster|nodes +cluster|slots +cluster|shards " +
+			"+cluster|keyslot +cluster|myid +cluster|help\n" +
 			"user " + operator + " on nopass ~* &* +@all\n"
 		state := filepath.Join(dir, "own.state")
 		if _, err := os.Stat(state); err != nil {
-			line := fmt.Sprintf("%x :0@0 myself,master - 0 0 0 connected 0-16383\nvars currentEpoch 0 lastVoteEpoch 0\n", sha1.Sum([]byte(dir)))
+			line := fmt.Sprintf("%x :0@0 myself,master - 0 0 0 connected 0-16383\nvars currentEpoch 0 lastVoteEpoch 0\n",
+				sha1.Sum([]byte(dir)))
 			if err := os.WriteFile(state, []byte(line), 0o644); err != nil {
 				return err
 			}

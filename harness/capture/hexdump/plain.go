@@ -157,7 +157,10 @@ func quoted(line string) (text, rest, wrong string) {
 }
 
 // escapes are the one-letter escape sequences.
-var escapes = map[byte]byte{'n': '\n', 'r': '\r', 't': '\t', 'a': '\a', 'b': '\b', 'f': '\f', 'v': '\v', '0': 0, '\\': '\\', '"': '"', '\'': '\''}
+var escapes = map[byte]byte{
+	'n': '\n', 'r': '\r', 't': '\t', 'a': '\a', 'b': '\b', 'f': '\f', 'v': '\v', '0': 0, '\\': '\\', '"': '"',
+	'\'': '\'',
+}
 
 func unescape(out []byte, s string) (_ []byte, wrong string) {
 	for i := 0; i < len(s); i++ {
