@@ -52,26 +52,41 @@ func newProgress(o Options) *progress {
 	return p
 }
 
-// firstLine is when the first status is shown at the latest: just after a new Redis node begins to serve.
-const firstLine = 3 * time.Second
+const (
+	// firstLine is when a status is shown whether or not anything was compared. A new Redis node has just begun to serve by then.
+	firstLine = 3 * time.Second
+	// startupPoll is how often the status is checked for the first result, which is shown at once.
+	startupPoll = 250 * time.Millisecond
+)
 
-// start shows the status again and again until the function that it returns is called.
+// start prints the status periodically until the returned function is called.
 func (p *progress) start(r *runner) (end func()) {
 	p.lastAt = r.start
 	p.last = r.state.Totals.clone()
+	before := p.last.Commands + p.last.Packets
 	done := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		tick := time.NewTicker(min(p.every, firstLine))
+		tick, poll := time.NewTicker(min(p.every, firstLine)), time.NewTicker(startupPoll)
 		defer tick.Stop()
+		defer poll.Stop()
 		for {
+			due := false
 			select {
 			case <-done:
 				return
+			case <-poll.C:
 			case <-tick.C:
-				p.status(r.status())
+				due = true
 				tick.Reset(p.every)
 			}
+			s, t := r.status()
+			if s.Commands+s.Packets > before {
+				poll.Stop()
+			} else if !due {
+				continue
+			}
+			p.status(s, t)
 		}
 	})
 	return func() {

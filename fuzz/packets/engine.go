@@ -204,7 +204,9 @@ func (e *Engine) hunt(ctx context.Context, seed uint64) (results []result) {
 		return nil
 	}
 	if e.avoid == nil {
+		swept, failures := e.sweep(ctx)
 		results, e.avoid = e.tryKnownBugs(ctx)
+		results = append(append(results, swept), e.reportSweep(ctx, failures)...)
 		if slices.ContainsFunc(results, func(r result) bool { return r.candidate != nil }) {
 			return results // they are reported without waiting for the reductions of hunts
 		}

@@ -26,10 +26,15 @@ func (ln *solo) episode(ctx context.Context, e *Episode, seen *repeats, known *q
 		}
 		return r
 	}
-	r.restarts = 1
-	r.candidate = seen.candidate(string(out.kind)+" "+out.signature, func() *triage.Candidate {
+	r.restarts, r.candidate = 1, ln.candidate(ctx, out, e.Seed, seen, known)
+	return r
+}
+
+// candidate reduces the failure of an outcome and returns it as a case.
+func (ln *solo) candidate(ctx context.Context, out *outcome, seed uint64, seen *repeats, known *quirks.List) *triage.Candidate {
+	return seen.candidate(string(out.kind)+" "+out.signature, func() *triage.Candidate {
 		small := ln.shrink(ctx, out)
-		c := soloCase(small, e.Seed, ln.s.gaps)
+		c := soloCase(small, seed, ln.s.gaps)
 		if len(small.steps) <= attributable {
 			if q := known.MatchCase(oracle.BaselineVersion, c); q != nil {
 				c.Header.RedisBug = q.Bug()
@@ -37,7 +42,6 @@ func (ln *solo) episode(ctx context.Context, e *Episode, seen *repeats, known *q
 		}
 		return &triage.Candidate{Case: c, Kind: small.kind, Note: "target: " + small.signature + lastPacket(small.steps), Small: true}
 	})
-	return r
 }
 
 // attributable is the most steps of which a known bug of Redis among them is taken for the cause of a fault.

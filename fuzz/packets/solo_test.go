@@ -212,6 +212,30 @@ func TestControlSendsNothingUnsafe(t *testing.T) {
 	}
 }
 
+// The first 18 packets of a campaign reach the 18 rules, also if the target crashes on one of them.
+func TestSweepReachesEveryRule(t *testing.T) {
+	t.Parallel()
+	d := minimal{fatal: bus.RuleExtPadding}
+	e, err := New(campaign.Env{Target: d}, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	r, failures := e.sweep(t.Context())
+	rules := slices.DeleteFunc(e.AllTokens(), func(token string) bool { return !strings.HasPrefix(token, "rule:") })
+	if r.err != nil || len(rules) != 18 || r.packets != 18 {
+		t.Errorf("%d packets for %d rules: %v", r.packets, len(rules), r.err)
+	}
+	for _, token := range rules {
+		if !r.tokens[token] {
+			t.Errorf("%s was not reached", token)
+		}
+	}
+	if len(failures) != 1 || failures[0].kind != triage.TargetCrash {
+		t.Errorf("%d failures, want one crash", len(failures))
+	}
+}
+
 func TestHuntsReachEveryRule(t *testing.T) {
 	reached := map[string]bool{}
 	for seed := range uint64(16) {

@@ -78,3 +78,14 @@ func (s seed) verdict() (action string, rule bus.Rule) {
 	v := bus.Check(s.data)
 	return v.Action.String(), v.Rule
 }
+
+// OnePerRule returns the first complete packet of the table for each rule that bytes on a socket can reach.
+func OnePerRule() (frames [][]byte) {
+	seen := map[bus.Rule]bool{}
+	for _, s := range load() {
+		if action, rule := s.verdict(); action != wait && !seen[rule] {
+			seen[rule], frames = true, append(frames, s.data)
+		}
+	}
+	return frames
+}
