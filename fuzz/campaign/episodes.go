@@ -85,17 +85,17 @@ func Collect(ctx context.Context, eng Overlapping, seed uint64, kept []*scenario
 	return stats, found, err
 }
 
-// keptFor waits until the episodes that episode i may build on count, and returns the cases that they kept. ok is false if ctx ended first.
+// keptFor waits until the episodes that episode i may build on have ended, and returns the cases that they kept. ok is false if ctx ended first.
 func (r *runner) keptFor(ctx context.Context, i uint64) (cases []*scenario.Case, ok bool) {
 	lag := corpusLag * max(1, r.state.Shard.Count)
 	for {
 		r.mu.Lock()
-		if r.state.Next+lag > i {
+		if r.harvested+lag > i {
 			break
 		}
 		r.mu.Unlock()
 		select {
-		case <-r.counted:
+		case <-r.progressed:
 		case <-ctx.Done():
 			return nil, false
 		}
@@ -139,15 +139,7 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 	ep := r.pending[i]
 	ep.stats, ep.complete, ep.cutOff = stats, err == nil, err != nil
 	ep.left++ // until every candidate is reported
-	fresh := false
-	for _, token := range stats.Tokens {
-		if !r.seen[token] && r.state.Totals.Tokens[token] == 0 {
-			r.seen[token], fresh = true, true
-		}
-	}
-	if !fresh {
-		ep.stats.Case = nil // an episode that waits for its candidates, or for those of one before, holds no more memory than it must
-	}
+	r.harvest()
 	r.mu.Unlock()
 	for _, c := range found {
 		report(c)
@@ -189,18 +181,30 @@ func (r *runner) count() {
 			return
 		}
 		delete(r.pending, i)
-		if err := r.keep(i, &ep.stats); err != nil && r.failed == nil {
-			r.failed = err
-			r.stop()
-		}
 		r.state.Next = r.state.Shard.after(i + 1)
 		r.state.Totals.add(&ep.stats)
 		if ep.stats.Digest != [sha256.Size]byte{} {
 			sum := sha256.Sum256(append([]byte(r.state.Stream), ep.stats.Digest[:]...))
 			r.state.Stream = hex.EncodeToString(sum[:])
 		}
+	}
+}
+
+// harvest adds the cases of the episodes that have ended to the corpus, in order. Unlike count it does not wait for their candidates,
+// because later episodes wait for it and a reduction can take minutes. r.mu is held.
+func (r *runner) harvest() {
+	for ep := r.pending[r.harvested]; ep != nil && ep.complete; ep = r.pending[r.harvested] {
+		if err := r.keep(r.harvested, &ep.stats); err != nil && r.failed == nil {
+			r.failed = err
+			r.stop()
+		}
+		for _, token := range ep.stats.Tokens {
+			r.seen[token] = true
+		}
+		ep.stats.Case, ep.stats.Offers = nil, nil // the episode may stay pending for a long time
+		r.harvested = r.state.Shard.after(r.harvested + 1)
 		select {
-		case r.counted <- struct{}{}:
+		case r.progressed <- struct{}{}:
 		default:
 		}
 	}
@@ -208,7 +212,7 @@ func (r *runner) count() {
 
 // keep puts the cases of an episode that reach a token which no earlier episode reached into the campaign's corpus. r.mu is held.
 func (r *runner) keep(i uint64, s *Stats) error {
-	isNew := func(token string) bool { return r.state.Totals.Tokens[token] == 0 }
+	isNew := func(token string) bool { return !r.seen[token] && r.state.Totals.Tokens[token] == 0 }
 	offers := s.Offers
 	if s.Case != nil && slices.ContainsFunc(s.Tokens, isNew) {
 		offers = append(offers, Offer{s.Case(), s.Tokens})

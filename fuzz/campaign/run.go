@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -42,18 +43,19 @@ type runner struct {
 
 	saving sync.Mutex // one episode at a time writes the state
 
-	mu      sync.Mutex
-	state   State
-	pending map[uint64]*episode       // begun, not counted yet: by index
-	counted chan struct{}             // signals that state.Next has grown
-	corpus  map[string]*scenario.Case // the cases of state.Kept, by name
-	seen    map[string]bool           // the tokens of all that was played
-	kept    int                       // cases put into the corpus
-	queued  int                       // candidates that are not filed yet
-	dropped uint64                    // candidates that an interruption kept from being filed
-	failed  error                     // the first error, which ends the campaign
-	stop    context.CancelFunc        // ends the playing of episodes
-	show    *progress
+	mu         sync.Mutex
+	state      State
+	pending    map[uint64]*episode       // begun, not counted yet: by index
+	harvested  uint64                    // the first episode that has not offered its cases to the corpus
+	progressed chan struct{}             // signals that harvested has grown
+	corpus     map[string]*scenario.Case // the cases of state.Kept, by name
+	seen       map[string]bool           // the tokens of the harvested episodes
+	kept       int                       // cases put into the corpus
+	queued     int                       // candidates that are not filed yet
+	dropped    uint64                    // candidates that an interruption kept from being filed
+	failed     error                     // the first error, which ends the campaign
+	stop       context.CancelFunc        // ends the playing of episodes
+	show       *progress
 }
 
 // Run runs a campaign to its end and returns the summary, which has been written and printed. It is not nil unless nothing
@@ -109,7 +111,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	r := &runner{
 		eng: eng, opts: opts, start: opts.Now(), pending: map[uint64]*episode{}, seen: map[string]bool{},
-		counted: make(chan struct{}, 1), corpus: map[string]*scenario.Case{},
+		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{},
 	}
 	r.state = State{
 		SchemaVersion: stateVersion, Engine: eng.Name(), Seed: opts.Seed, Shard: opts.Shard, Corpus: opts.Corpus, Own: opts.Own,
@@ -131,6 +133,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	r.state.Lives++
 	r.state.Next = r.state.Shard.after(r.state.Next)
+	r.harvested = r.state.Next
 	if err := pointLatest(filepath.Dir(r.dir), r.dir); err != nil {
 		return nil, err
 	}
@@ -254,6 +257,7 @@ func (r *runner) saveState(now bool) {
 	r.state.TookMS = took.Milliseconds()
 	s := r.state
 	s.Totals = s.Totals.clone()
+	s.Kept = slices.DeleteFunc(slices.Clone(s.Kept), func(k Kept) bool { return k.Episode >= s.Next }) // a resume repeats those
 	r.mu.Unlock()
 	s.Groups = r.tri.Checkpoint(int(s.Next))
 	if err := errors.Join(writeJSON(filepath.Join(r.dir, stateFile), &s), r.tri.Flush()); err != nil {
