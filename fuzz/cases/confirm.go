@@ -53,6 +53,8 @@ func (e *Engine) judge(ctx context.Context, ep campaign.Episode, j *joined, res 
 			stats.Flaky = 1
 		case random:
 			stats.Held = map[string]uint64{randomInRedis: 1}
+		case transient:
+			stats.Held = map[string]uint64{transientInRedis: 1}
 		default:
 			ep.Report(*c)
 		}
@@ -62,6 +64,9 @@ func (e *Engine) judge(ctx context.Context, ep campaign.Episode, j *joined, res 
 // randomInRedis names a difference in an answer that Redis itself gives differently from run to run.
 const randomInRedis = "random-in-redis"
 
+// transientInRedis names a difference in a wait for a state that Redis only passes through, so that a faster server may never show it.
+const transientInRedis = "transient-in-redis"
+
 // outcome is what further runs say about a difference. Of several, the greatest counts.
 type outcome int
 
@@ -69,10 +74,11 @@ const (
 	confirmed outcome = iota
 	undecided         // time ran out, or the sides were never in step
 	dismissed
-	random // the oracle has answered otherwise
+	transient // the oracle leaves the awaited state by itself
+	random    // the oracle has answered otherwise
 )
 
-// candidate returns the candidate for a difference, unless it is dismissed or random.
+// candidate returns the candidate for a difference, unless the reruns rule it out.
 func (e *Engine) candidate(ctx context.Context, seed uint64, j *joined, res *verdict.Result, key string) (*triage.Candidate, outcome) {
 	stored, _ := e.suspects.LoadOrStore(key, &suspect{turn: make(chan struct{}, 1)})
 	s := stored.(*suspect)
@@ -118,6 +124,7 @@ func (e *Engine) confirm(ctx context.Context, seed uint64, c *scenario.Case, res
 	checks := slices.Repeat([]func() outcome{func() outcome { return e.rerun(ctx, seed, c, res) }}, reruns-1)
 	return e.all(append(checks,
 		func() outcome { return e.showsFenced(ctx, c, seed) },
+		func() outcome { return e.lastsOnOracle(ctx, c, seed, res) },
 		func() outcome { return e.showsOnlyOnTarget(ctx, c, seed, cause.Of(c, res)[0]) },
 	)...)
 }
@@ -175,6 +182,38 @@ func (e *Engine) showsFenced(ctx context.Context, c *scenario.Case, seed uint64)
 		return confirmed
 	}
 	return decide(ctx, len(cause.Of(f, runner.Run(ctx, f, e.patient(seed)))) > 0)
+}
+
+// lastsOnOracle checks that the oracle stays for a few cron ticks in the state that the target failed to reach in a wait. A case holds a
+// passing state open, for example with a delay, and its mutant may have lost that.
+func (e *Engine) lastsOnOracle(ctx context.Context, c *scenario.Case, seed uint64, res *verdict.Result) outcome {
+	line := res.Steps[len(res.Steps)-1].Line
+	var steps []scenario.Step
+	for _, st := range c.Steps() {
+		if st.Line <= line {
+			steps = append(steps, *st)
+		}
+	}
+	if len(steps) == 0 || steps[len(steps)-1].Actor != "wait" {
+		return confirmed
+	}
+	hold := steps[len(steps)-1].Clone()
+	hold.Actor, hold.Words = "hold", append(hold.Words[:1], scenario.Lit("for=300ms"))
+	extended := *c
+	extended.Sections = []scenario.Section{{Steps: append(steps, hold)}}
+	valid, err := runner.Sound(&extended)
+	if err != nil {
+		return confirmed
+	}
+	cfg := e.patient(seed)
+	cfg.Target, cfg.Probed = cfg.Oracle, nil
+	switch res := runner.Run(ctx, valid, cfg); {
+	case ctx.Err() != nil:
+		return undecided
+	case len(res.Steps) == len(steps)+1 && res.Steps[len(steps)].Verdict != verdict.Pass:
+		return transient
+	}
+	return confirmed
 }
 
 // showsOnlyOnTarget checks that the real nodes which stand in for the puppets on the target are not what makes the difference: Redis

@@ -2,6 +2,8 @@ package cases_test
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -100,6 +102,40 @@ func TestDifferencesComeAgain(t *testing.T) {
 	stats, found, err := engine(t, gets, 1, campaign.Env{Oracle: faketest.New(nil), Target: once}).Episode(t.Context(), 1)
 	if err != nil || len(found) != 0 || stats.Flaky == 0 {
 		t.Errorf("a difference of the first play: %d candidates, %d flaky", len(found), stats.Flaky)
+	}
+}
+
+// changing is a driver whose servers answer GET foo with a different value each.
+type changing struct {
+	*faketest.Driver
+	starts atomic.Int32
+}
+
+func (d *changing) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	return faketest.New(map[string]string{"GET FOO": fmt.Sprintf("$3\r\n%03d\r\n", d.starts.Add(1))}).Start(ctx, spec)
+}
+
+// A reply that the oracle itself gives differently in every run is counted as random and not reported.
+func TestRandomRepliesAreFiltered(t *testing.T) {
+	env := campaign.Env{Oracle: &changing{Driver: faketest.New(nil)}, Target: faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"})}
+	stats, found, err := engine(t, gets, 1, env).Episode(t.Context(), 1)
+	if err != nil || len(found) != 0 || stats.Flaky != 0 || stats.Held["random-in-redis"] != 1 {
+		t.Errorf("%d candidates, %d flaky, held %v: %v", len(found), stats.Flaky, stats.Held, err)
+	}
+}
+
+// An episode mutates the cases that the campaign has kept, not only the seeds.
+func TestKeptCasesAreMutated(t *testing.T) {
+	kept, err := scenario.Parse("kept.case", []byte(strings.ReplaceAll(gets, "GET foo", "ECHO kept")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := engine(t, gets, 48, campaign.Env{Oracle: faketest.New(nil), Target: faketest.New(nil)})
+	for _, corpus := range [][]*scenario.Case{nil, {kept}} {
+		stats, _, err := campaign.Collect(t.Context(), e, 1, corpus)
+		if used := slices.Contains(stats.Tokens, "command:ECHO"); err != nil || used != (corpus != nil) {
+			t.Errorf("with %d kept cases: ECHO was sent: %t, %v", len(corpus), used, err)
+		}
 	}
 }
 

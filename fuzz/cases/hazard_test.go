@@ -43,6 +43,22 @@ func TestHazard(t *testing.T) {
 	}
 }
 
+// A malformed command changes nothing, so it does not make the REPLICATE that crashes Redis safe.
+func TestRefusedCommandHasNoEffect(t *testing.T) {
+	const setup = "puppet p\n----\n\npuppet q\n----\n\nnode a\n" +
+		"5555555555555555555555555555555555555555 127.0.0.1:0@0 myself,slave $p.id 0 0 1 connected\n" +
+		"$p.id $p.addr@$p.cport master - 0 0 1 connected\n$q.id $q.addr@$q.cport master - 0 0 2 connected\n----\n\na CLUSTER ADDSLOTS 0\n----\n\n"
+	for command, want := range map[string]string{"FLUSHSLOTS": "", "FLUSHSLOTS x": quirks.ReplicatesWithSlots} {
+		c, err := scenario.Parse("x.case", []byte(setup+"a CLUSTER "+command+"\n----\n\na CLUSTER REPLICATE $q.id\n----\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := hazard(c); got != want {
+			t.Errorf("after %s: %q, want %q", command, got, want)
+		}
+	}
+}
+
 // What is told of a migration that has begun is up to a clock, and nothing else.
 func TestTellsOfTask(t *testing.T) {
 	step := func(text string, lines ...string) verdict.Step {

@@ -347,6 +347,9 @@ func unfit(c *scenario.Case, st *scenario.Step) bool {
 	if what == "" || what[0] < 'A' || what[0] > 'Z' {
 		return false
 	}
+	if strings.Contains(what, "|") {
+		return true
+	}
 	name, names := strings.ToLower(strings.ReplaceAll(what, " ", "|")), strings.Count(what, " ")+1
 	if varies.NotSent(varies.Cases, name) != "" || asksForAll(st, what, names) && varies.NotSent(varies.CasesWhole, name) != "" {
 		return true

@@ -8,6 +8,12 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
+// maxWords has the length beyond which Redis refuses a CLUSTER subcommand.
+var maxWords = map[string]int{
+	"FLUSHSLOTS": 2, "BUMPEPOCH": 2, "SAVECONFIG": 2, "FORGET": 3, "REPLICATE": 3, "COUNT-FAILURE-REPORTS": 3, "SET-CONFIG-EPOCH": 3,
+	"RESET": 3, "FAILOVER": 3, "MEET": 5, "SETSLOT": 5,
+}
+
 // Request is a CLUSTER command as the core takes it; false: one that changes nothing there, or that is refused before it gets there.
 func Request(args []string) (cluster.Request, bool) {
 	if len(args) < 2 || !strings.EqualFold(args[0], "CLUSTER") {
@@ -20,6 +26,9 @@ func Request(args []string) (cluster.Request, bool) {
 		return ""
 	}
 	name := strings.ToUpper(args[1])
+	if most, limited := maxWords[name]; limited && len(args) > most {
+		return nil, false
+	}
 	switch name {
 	case "MEET":
 		port, err := strconv.ParseInt(word(3), 10, 64)
@@ -62,7 +71,8 @@ func Request(args []string) (cluster.Request, bool) {
 	case "SAVECONFIG":
 		return cluster.SaveConfig{}, true
 	case "RESET":
-		return cluster.Reset{Hard: strings.EqualFold(word(2), "HARD")}, true
+		hard := strings.EqualFold(word(2), "HARD")
+		return cluster.Reset{Hard: hard}, hard || len(args) == 2 || strings.EqualFold(word(2), "SOFT")
 	case "FAILOVER":
 		options := map[string]cluster.FailoverOption{"": cluster.FailoverDefault, "FORCE": cluster.FailoverForce, "TAKEOVER": cluster.FailoverTakeover}
 		option, known := options[strings.ToUpper(word(2))]
