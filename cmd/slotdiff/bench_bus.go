@@ -30,7 +30,7 @@ func init() {
 			if err := errors.Join(err, e.Close()); err != nil {
 				return nil, err
 			}
-			return []reading{{"fenced", speed.Packets, speed.Ceiling, "packets/s", 0.7}}, nil
+			return []reading{{"fenced", speed.Packets, speed.Ceiling, "packets/s", 0.85}}, nil
 		},
 	})
 }

@@ -4,7 +4,7 @@ package packets
 const arenaChunk = 512 << 10
 
 // chunks are free. A sync.Pool would lose them at every second collection, and new memory costs a page fault for every other packet.
-var chunks = make(chan *[arenaChunk]byte, 256)
+var chunks = make(chan *[arenaChunk]byte, 64)
 
 // arena is the memory of an episode's frames, which is used again when the episode is done with.
 type arena struct {

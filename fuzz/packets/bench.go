@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -36,17 +37,20 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, rounds, episodes int) (
 }
 
 func (e *Engine) benchRound(ctx context.Context, seed uint64, episodes int) (full, bare float64, err error) {
-	all := make([][]*Episode, len(e.lanes))
+	passed := make([][]uint64, len(e.lanes))
+	runtime.GC() // neither phase pays for the garbage of the other
 	start := time.Now()
 	err = e.onLanes(func(i int, ln *lane) error {
-		for try := uint64(0); len(all[i]) < episodes && ctx.Err() == nil; try++ {
+		for try := uint64(0); len(passed[i]) < episodes && ctx.Err() == nil; try++ {
 			ep := Generate(campaign.EpisodeSeed(seed, try*uint64(len(e.lanes))+uint64(i)), false, e.quirks)
+			ep.Digest() // a campaign computes it too
 			f, err := ln.play(ctx, ep, false)
+			ep.mem.free()
 			if err != nil {
 				return err
 			}
 			if f == nil { // what shows something ends before its end, and is for campaigns
-				all[i] = append(all[i], ep)
+				passed[i] = append(passed[i], ep.Seed)
 			}
 		}
 		return ctx.Err()
@@ -55,6 +59,15 @@ func (e *Engine) benchRound(ctx context.Context, seed uint64, episodes int) (ful
 	if err != nil {
 		return 0, 0, err
 	}
+	// A campaign frees each episode when it has run, so the timed run does too, and the episodes are generated again here.
+	all, packets := make([][]*Episode, len(e.lanes)), uint64(0)
+	for i := range passed {
+		for _, seed := range passed[i] {
+			ep := Generate(seed, false, e.quirks)
+			all[i], packets = append(all[i], ep), packets+scriptOf(ep).packets()
+		}
+	}
+	runtime.GC()
 	start = time.Now()
 	err = e.onLanes(func(i int, ln *lane) error {
 		for _, ep := range all[i] {
@@ -71,13 +84,6 @@ func (e *Engine) benchRound(ctx context.Context, seed uint64, episodes int) (ful
 		return nil
 	})
 	tookBare := time.Since(start)
-	packets := uint64(0)
-	for _, list := range all {
-		for _, ep := range list {
-			packets += scriptOf(ep).packets()
-			ep.mem.free()
-		}
-	}
 	return float64(packets) / took.Seconds(), float64(packets) / tookBare.Seconds(), err
 }
 

@@ -57,11 +57,12 @@ func (o *options) bans(rule string) bool { return !o.hunt || rule == abroad || o
 type generator struct {
 	*chance
 	options
-	e    *Episode
-	cond *conductor
-	pkt  bus.Packet             // the one that is being made
-	self [actorCount]bus.Header // what actors say of themselves for now
-	exts [actorCount][]bus.Extension
+	e      *Episode
+	cond   *conductor
+	pkt    bus.Packet             // the one that is being made
+	update bus.Update             // the body of pkt, if that is an UPDATE
+	self   [actorCount]bus.Header // what actors say of themselves for now
+	exts   [actorCount][]bus.Extension
 	// epochs are those that the node knows.
 	epochs  []uint64
 	met     [actorCount]bool // who has announced its own address in a MEET: each at most once
@@ -86,6 +87,7 @@ func generate(src *source, most int, o options) *Episode {
 	}
 	g.prelude()
 	packets := minPackets + g.Intn(most-minPackets)
+	g.e.Ops, g.cond.steps = slices.Grow(g.e.Ops, packets+packets/8), slices.Grow(g.cond.steps, packets+packets/4)
 	for n := 0; n < packets && !src.spent() && !g.over; {
 		did := g.round()
 		n += did
@@ -98,6 +100,9 @@ func generate(src *source, most int, o options) *Episode {
 	}
 	g.cond.acts.into(g.e.Tokens)
 	g.e.done = g.cond.finish()
+	for _, s := range g.saved {
+		s.cond.free()
+	}
 	return g.e
 }
 
@@ -228,6 +233,7 @@ func (g *generator) save() {
 		return
 	}
 	if len(g.saved) == savesKept {
+		g.saved[0].cond.free()
 		g.saved = slices.Delete(g.saved, 0, 1)
 	}
 	g.cond.op = len(g.e.Ops)
@@ -282,9 +288,9 @@ func slots(lo, hi uint16) (s slot.Set) {
 
 // honest is a packet in which an actor says what it is.
 func (g *generator) honest(l Link, t bus.Type) Op {
-	p := &bus.Packet{Header: g.self[l.Actor]}
-	p.Type = t
-	if p.Body = nil; t.Gossips() {
+	p := &g.pkt
+	p.Header, p.Body = g.self[l.Actor], nil
+	if p.Type = t; t.Gossips() {
 		p.Body = &bus.Ping{Exts: g.exts[l.Actor]}
 	}
 	return Op{Link: l, Frame: g.frame(p.Seal()), plan: plan{seed: -1, typ: t, field: noFields, disorder: -1}}

@@ -7,7 +7,7 @@ import (
 
 func TestHidden(t *testing.T) {
 	views := func(shards, conf string) []view {
-		return []view{{"nodes", []string{"n"}}, {"shards", []string{shards}}, {"conf", []string{conf, "vars currentEpoch 1"}}}
+		return []view{{"nodes", []string{"n"}, ""}, {"shards", []string{shards}, ""}, {"conf", []string{conf, "vars currentEpoch 1"}, ""}}
 	}
 	o, v := views("a", "id 127.0.0.1:1@2,,tls-port=0 master"), views("b", "id 127.0.0.1:1@2 master")
 	for _, tc := range []struct {

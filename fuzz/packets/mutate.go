@@ -56,10 +56,10 @@ func (g *generator) packet(l Link, pl plan) Op {
 	a := l.Actor
 	op := Op{Link: l, plan: pl}
 	p := &g.pkt
-	*p = bus.Packet{Header: g.self[a]}
 	if pl.seed >= 0 {
-		p = seeds()[pl.seed].packet(a, &g.self[a])
+		seeds()[pl.seed].fill(p, a, &g.self[a])
 	} else {
+		p.Header = g.self[a]
 		p.Type = pl.typ
 		g.body(p, a)
 	}
@@ -144,10 +144,8 @@ func (g *generator) body(p *bus.Packet, a int) {
 		}
 		p.Body = &bus.Publish{Channel: channel, Message: pick(g.chance, texts)}
 	case bus.TypeUpdate:
-		u := &bus.Update{}
-		g.typed(u)
-		u.ConfigEpoch = g.nearEpoch()
-		p.Body = u
+		g.update = bus.Update{ConfigEpoch: g.nearEpoch(), Node: g.id(), Slots: g.slots()}
+		p.Body = &g.update
 	case bus.TypeModule:
 		m := &bus.Module{Payload: make([]byte, g.Intn(20))}
 		m.Type = byte(g.Intn(256))
@@ -186,7 +184,7 @@ type field struct {
 
 var fields = []field{
 	{name: "sender", set: func(g *generator, p *bus.Packet) { g.typed(&p.Sender) }},
-	{name: "slots", set: func(g *generator, p *bus.Packet) { g.typed(&p.Slots) }},
+	{name: "slots", set: func(g *generator, p *bus.Packet) { p.Slots = g.slots() }},
 	{name: "slots-more", set: func(g *generator, p *bus.Packet) { more := g.slots(); p.Slots = p.Slots.Union(&more) }},
 	{name: "slots-less", set: func(g *generator, p *bus.Packet) { less := g.slots(); p.Slots = p.Slots.Minus(&less) }},
 	{name: "currentEpoch", set: func(g *generator, p *bus.Packet) { p.CurrentEpoch = g.nearEpoch() }},
@@ -194,7 +192,7 @@ var fields = []field{
 	{name: "configEpoch-claim", set: func(g *generator, p *bus.Packet) {
 		p.ConfigEpoch = g.nearEpoch()
 		p.CurrentEpoch = p.ConfigEpoch
-		g.typed(&p.Slots)
+		p.Slots = g.slots()
 	}},
 	{name: "offset", set: func(g *generator, p *bus.Packet) { g.typed(&p.Offset) }},
 	{name: "replicaof", set: func(g *generator, p *bus.Packet) {

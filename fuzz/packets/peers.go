@@ -74,7 +74,7 @@ func (p *peers) accept(a int, l net.Listener) {
 					return
 				}
 			}
-			nc.Close()
+			c.close()
 		})
 	}
 }

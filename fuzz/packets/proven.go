@@ -44,7 +44,7 @@ func (p *proven) add(side string, shapes []string) {
 var (
 	hexID  = regexp.MustCompile(`[0-9a-z]{40}`)
 	number = regexp.MustCompile(`\d+`)
-	word   = regexp.MustCompile(`[a-z-]{2,}\.[a-z]+`)
+	word   = regexp.MustCompile(`\b[a-z]{1,20}\b`)
 )
 
 // shapes are what a file consists of, without the numbers and ids that a server reads all alike: the forms of addresses, each
@@ -67,7 +67,8 @@ func shapes(conf string) []string {
 		addr, aux, _ := strings.Cut(f[1], ",")
 		set["addr "+plainShape(addr)] = true
 		for a := range strings.SplitSeq(aux, ",") {
-			set["aux "+plainShape(a)] = true
+			key := strings.IndexByte(a, '=') + 1
+			set["aux "+a[:key]+plainShape(word.ReplaceAllString(a[key:], "x"))] = true
 		}
 		for flag := range strings.SplitSeq(f[2], ",") {
 			set["flag "+flag] = true
@@ -89,8 +90,7 @@ func shapes(conf string) []string {
 }
 
 func plainShape(s string) string {
-	s = hexID.ReplaceAllString(s, "<id>")
-	return number.ReplaceAllString(word.ReplaceAllString(s, "<name>"), "0")
+	return number.ReplaceAllString(hexID.ReplaceAllString(s, "<id>"), "0")
 }
 
 // restarts starts a server from the nodes.conf of either side, unless its shape has been proven.

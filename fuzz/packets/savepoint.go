@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"sync"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
@@ -29,6 +30,7 @@ func (c *conductor) save() savepoint {
 
 // resume is a conductor as it was saved. It takes over the steps of one that went on from there and is not used any more.
 func (s *savepoint) resume(gone *conductor) *conductor {
+	gone.free()
 	c := s.cond.clone()
 	c.steps = append(gone.steps[:c.from], s.cond.steps...)
 	return c
@@ -46,19 +48,27 @@ func (t *twin) clone() *twin {
 	k := *t
 	k.rand = new(rand.PCG)
 	*k.rand = *t.rand
-	k.n = t.n.Clone(k.rand)
+	unused, _ := unusedCores.Get().(*cluster.Node)
+	k.n = t.n.CloneReusing(k.rand, unused)
 	k.acts = tokens{}
 	k.dials = maps.Clone(t.dials)
 	k.sent = slices.Clone(t.sent)
-	k.byID = make(map[cluster.LinkID]*twinLink, len(t.byID))
-	links := make(map[*twinLink]*twinLink, len(t.byID))
-	for id, l := range t.byID {
-		c := *l
-		c.buf, c.said = slices.Clone(l.buf), slices.Clone(l.said)
-		k.byID[id], links[l] = &c, &c
-	}
+	k.byID = map[cluster.LinkID]*twinLink{}
 	for i, l := range t.links {
-		k.links[i] = links[l]
+		if k.links[i] = nil; l != nil && l.open { // a closed link behaves like none
+			c := *l
+			c.buf, c.said = slices.Clone(l.buf), slices.Clone(l.said)
+			k.links[i], k.byID[l.id] = &c, &c
+		}
 	}
 	return &k
+}
+
+// unusedCores holds the cores of discarded models. Their slot tables of 128 kB would otherwise be half of what generation allocates.
+var unusedCores sync.Pool
+
+// free gives up the model, which must not be used again.
+func (t *twin) free() {
+	unusedCores.Put(t.n)
+	t.n = nil
 }

@@ -2,6 +2,7 @@ package packets
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -14,115 +15,128 @@ import (
 // seed is a packet of the corpus.
 type seed struct {
 	name string
-	// frame is the packet, words what a case says of it; one of them is set.
-	frame []byte
-	words []string
-	lines []string
+	// packet has the seed's own values. It is nil if the seed does not parse, and then stands for a plain PING.
+	packet *bus.Packet
+	// other is the same header as another sender would send it. A field in which the two differ comes from the sender, not from the seed.
+	other bus.Header
 }
 
-// packet makes the seed's packet one of actor a, who says of itself what self has. What does not come out as a
-// packet by that comes out as a plain PING.
-func (s *seed) packet(a int, self *bus.Header) *bus.Packet {
-	frame := s.frame
-	if frame == nil {
-		b, err := bus.Build(*self, s.words, s.lines)
-		if err != nil {
-			b = (&bus.Packet{Header: *self}).Seal().Append(nil)
-		}
-		frame = b
+// fill makes p the seed's packet as sent by actor a with header self.
+func (s *seed) fill(p *bus.Packet, a int, self *bus.Header) {
+	if s.packet == nil {
+		p.Header, p.Body = *self, &bus.Ping{}
+		return
 	}
-	p, err := bus.Parse(frame)
-	if err != nil {
-		p = (&bus.Packet{Header: *self}).Seal()
-	}
-	if s.frame != nil {
-		p.Sender = actorIDs[a]
-	}
+	*p = *s.packet
+	inherit(&p.CurrentEpoch, &s.other.CurrentEpoch, &self.CurrentEpoch)
+	inherit(&p.ConfigEpoch, &s.other.ConfigEpoch, &self.ConfigEpoch)
+	inherit(&p.Offset, &s.other.Offset, &self.Offset)
+	inherit(&p.Sender, &s.other.Sender, &actorIDs[a])
+	inherit(&p.Slots, &s.other.Slots, &self.Slots)
+	inherit(&p.ReplicaOf, &s.other.ReplicaOf, &self.ReplicaOf)
+	inherit(&p.Reserved, &s.other.Reserved, &self.Reserved)
+	inherit(&p.Flags, &s.other.Flags, &self.Flags)
+	inherit(&p.State, &s.other.State, &self.State)
 	p.Port, p.CPort, p.PPort, p.IP = self.Port, self.CPort, self.PPort, self.IP
+	switch b := p.Body.(type) { // mutations change these two bodies in place
+	case *bus.Ping:
+		p.Body = &bus.Ping{Gossip: slices.Clone(b.Gossip), Exts: slices.Clone(b.Exts)}
+	case *bus.Unknown:
+		p.Body = &bus.Unknown{Raw: slices.Clip(b.Raw)}
+	}
+}
+
+func inherit[T comparable](field, other, self *T) {
+	if *field != *other {
+		*field = *self
+	}
+}
+
+// newSeed parses the same packet from two senders, and points its gossip at a port without a listener.
+func newSeed(name string, frame, otherFrame []byte) *seed {
+	p, err := bus.Parse(frame)
+	other, otherErr := bus.Parse(otherFrame)
+	if err != nil || otherErr != nil {
+		return &seed{name: name}
+	}
 	if b, ok := p.Body.(*bus.Ping); ok {
 		for i := range b.Gossip {
 			g := &b.Gossip[i]
 			g.IP, g.Port, g.CPort = bus.IPFrom("127.0.0.1"), deadPort, deadPort
-			if s.frame != nil {
-				g.ID = otherIDs[i%len(otherIDs)]
-			}
 		}
 	}
-	return p
+	return &seed{name: name, packet: p, other: other.Header}
 }
 
 // seeds are every captured packet and every packet that a case of the suite sends.
-var seeds = sync.OnceValue(func() []*seed {
-	var all []*seed
+var seeds = sync.OnceValue(func() (all []*seed) {
 	for _, c := range fixture.Captures() {
-		all = append(all, &seed{name: c.Name, frame: c.Frame})
+		s := newSeed(c.Name, c.Frame, c.Frame)
+		if all = append(all, s); s.packet == nil {
+			continue
+		}
+		s.other.Sender = bus.ID{}
+		if b, ok := s.packet.Body.(*bus.Ping); ok {
+			for i := range b.Gossip {
+				b.Gossip[i].ID = otherIDs[i%len(otherIDs)]
+			}
+		}
 	}
 	loaded, err := scenario.Load(cases.FS)
 	if err != nil {
 		panic("fuzz/packets: " + err.Error())
 	}
+	// It differs from the template of actor p in every field that fill inherits.
+	other := bus.Header{CurrentEpoch: 1, ConfigEpoch: 1, Offset: 1, Slots: slots(0, 0), ReplicaOf: nodeID, State: bus.StateFail}
+	other.Reserved[0] = 1
 	known := map[string]bool{}
 	for _, c := range loaded {
 		for _, st := range c.Steps() {
-			s := seedOf(st)
-			if s == nil {
+			words, lines := packetOf(st)
+			key := fmt.Sprint(words, lines)
+			if words == nil || known[key] {
 				continue
 			}
-			if key := fmt.Sprint(s.words, s.lines); !known[key] {
-				known[key] = true
-				s.name = c.Name()
-				all = append(all, s)
+			known[key] = true
+			frame, err := bus.Build(template(actorP), words, lines)
+			if otherFrame, otherErr := bus.Build(other, words, lines); err == nil && otherErr == nil {
+				all = append(all, newSeed(c.Name(), frame, otherFrame))
 			}
 		}
 	}
 	return all
 })
 
-// options of send and reply that are no words of the packet.
+// notOfPacket are the options of send and reply that do not describe the packet.
 var notOfPacket = []string{"link=", "cut=", "times=", "within="}
 
-// seedOf reads a step in which a puppet sends a packet; nil for any other.
-func seedOf(st *scenario.Step) *seed {
-	words := make([]string, 0, len(st.Words))
-	for _, w := range st.Words {
+// packetOf returns the words and lines of the packet that a puppet sends in a step. words is nil for any other step.
+func packetOf(st *scenario.Step) (words, lines []string) {
+	if len(st.Words) < 2 {
+		return nil, nil
+	}
+	verb, _ := st.Words[0].Literal()
+	first := map[string]int{"send": 1, "reply": 2}[verb]
+	if first == 0 {
+		return nil, nil
+	}
+	for _, w := range st.Words[first:] {
 		text, err := w.Expand(canonicalRef)
 		if err != nil {
-			return nil
+			return nil, nil
 		}
-		words = append(words, text)
-	}
-	switch {
-	case len(words) >= 2 && words[0] == "send":
-		words = words[1:]
-	case len(words) >= 3 && words[0] == "reply":
-		words = words[2:]
-	default:
-		return nil
-	}
-	if _, err := bus.ParseType(words[0]); err != nil {
-		return nil
-	}
-	s := &seed{words: words[:1:1]}
-	for _, w := range words[1:] {
-		option := false
-		for _, o := range notOfPacket {
-			option = option || strings.HasPrefix(w, o)
-		}
-		if !option {
-			s.words = append(s.words, w)
+		if !slices.ContainsFunc(notOfPacket, func(option string) bool { return strings.HasPrefix(text, option) }) {
+			words = append(words, text)
 		}
 	}
 	for _, line := range st.Input {
 		text, err := scenario.ExpandText(line, canonicalRef)
 		if err != nil {
-			return nil
+			return nil, nil
 		}
-		s.lines = append(s.lines, text)
+		lines = append(lines, text)
 	}
-	if _, err := bus.Build(template(actorP), s.words, s.lines); err != nil {
-		return nil
-	}
-	return s
+	return words, lines
 }
 
 // canonicalRef is the canonical value of a reference: cases call the node a, and the puppets p, q, r as here.

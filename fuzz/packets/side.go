@@ -286,7 +286,7 @@ func (s *side) accept(a int, c *conn, id bus.ID) bool {
 		return false
 	}
 	if old := s.newest[a]; old != nil && old != s.links[Link{a, In}.index()] {
-		old.nc.Close()
+		old.close()
 	}
 	s.newest[a] = c
 	s.inbound[a]++
@@ -329,7 +329,8 @@ func (s *side) awaitDial(a, n int, within time.Duration) error {
 
 func (s *side) dial(l Link) error {
 	s.hang(l)
-	nc, err := net.DialTimeout("tcp", s.node.BusAddr().String(), replyTimeout)
+	dialer := net.Dialer{Timeout: replyTimeout, KeepAlive: -1} // keep-alive costs four system calls for a link that lasts a moment
+	nc, err := dialer.Dial("tcp", s.node.BusAddr().String())
 	if err != nil {
 		return err
 	}

@@ -13,10 +13,17 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// view is what a side shows of its state, masked.
+// view is one part of a side's state.
 type view struct {
 	name  string
 	lines []string
+	// masks is the kind of the masks that have not been applied yet, or empty. Views that are equal without masks never need them.
+	masks string
+}
+
+func (v *view) masked() []string {
+	lines, _ := mask.Apply(mask.Context{Kind: v.masks}, v.lines)
+	return lines
 }
 
 // infoFields are compared of CLUSTER INFO; the cluster's state itself is up to a clock.
@@ -44,19 +51,19 @@ func (s *side) views(last bool) ([]view, error) {
 		return nil, fmt.Errorf("%s: %w", s.name, err)
 	}
 	out := []view{
-		{"nodes", hideLinkState(s.canonical("CLUSTER NODES", textLines(string(r[0].Str))))},
-		{"info", infoLines(string(r[1].Str))},
-		{"slots", s.canonical("CLUSTER SLOTS", textLines(resp.Text(r[2])))},
-		{"links", s.linkLines(r[3])},
-		{"role", roleLines(r[4])},
-		{"messages", s.ear.heard},
+		{name: "nodes", lines: hideLinkState(s.canonical("CLUSTER NODES", textLines(string(r[0].Str))))},
+		{name: "info", lines: infoLines(string(r[1].Str))},
+		{name: "slots", lines: textLines(s.fold(resp.Text(r[2]))), masks: "CLUSTER SLOTS"},
+		{name: "links", lines: s.linkLines(r[3])},
+		{name: "role", lines: roleLines(r[4])},
+		{name: "messages", lines: s.ear.heard},
 	}
 	if !last {
 		return out, nil
 	}
 	shards := textLines(resp.Text(r[5]))
 	if !s.driver.Capabilities().Has(oracle.CapFiles) || !s.gaps.savesConf() {
-		return append(out, view{"shards", s.canonical("CLUSTER SHARDS", shards)}), nil
+		return append(out, view{name: "shards", lines: s.canonical("CLUSTER SHARDS", shards)}), nil
 	}
 	conf, err := s.node.ReadFile("nodes.conf")
 	if err != nil {
@@ -66,8 +73,8 @@ func (s *side) views(last bool) ([]view, error) {
 		shards = withoutSlots(shards)
 	}
 	return append(out,
-		view{"shards", s.canonical("CLUSTER SHARDS", shards)},
-		view{"conf", hideLinkState(s.canonical("nodes.conf", textLines(string(conf))))},
+		view{name: "shards", lines: s.canonical("CLUSTER SHARDS", shards)},
+		view{name: "conf", lines: hideLinkState(s.canonical("nodes.conf", textLines(string(conf))))},
 	), nil
 }
 
@@ -200,8 +207,11 @@ func roleLines(v resp.Value) []string {
 // firstView names the first view that differs and its first line.
 func firstView(o, t []view) difference {
 	for i := range min(len(o), len(t)) {
-		if !slices.Equal(o[i].lines, t[i].lines) {
-			name, what := o[i].name, firstDifference(strings.Join(o[i].lines, "\n"), strings.Join(t[i].lines, "\n"))
+		if slices.Equal(o[i].lines, t[i].lines) {
+			continue
+		}
+		if want, got := o[i].masked(), t[i].masked(); !slices.Equal(want, got) {
+			name, what := o[i].name, firstDifference(strings.Join(want, "\n"), strings.Join(got, "\n"))
 			return difference{view: name, about: name, text: name + " shows " + what}
 		}
 	}

@@ -106,7 +106,10 @@ var formats = []format{
 var color = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 func splitLines(log string) []string {
-	log = strings.ReplaceAll(color.ReplaceAllString(log, ""), "\r\n", "\n")
+	if strings.IndexByte(log, '\x1b') >= 0 {
+		log = color.ReplaceAllString(log, "")
+	}
+	log = strings.ReplaceAll(log, "\r\n", "\n")
 	return strings.Split(strings.TrimRight(log, "\n"), "\n")
 }
 
@@ -114,8 +117,11 @@ func splitLines(log string) []string {
 func All(log string) []*Report { return all(splitLines(log)) }
 
 func all(lines []string) (out []*Report) {
+	// Most logs contain no report, and one search of the entire text costs far less than one per line.
+	text := strings.Join(lines, "\n")
+	possible := slices.DeleteFunc(slices.Clone(formats), func(f format) bool { return !containsAny(text, f.marks...) })
 	for i := 0; i < len(lines); i++ {
-		for _, f := range formats {
+		for _, f := range possible {
 			if !containsAny(lines[i], f.marks...) {
 				continue
 			}
