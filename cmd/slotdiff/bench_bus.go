@@ -10,13 +10,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 )
 
-// benchEpisodes is how many episodes each pair of nodes plays in a round of the benchmark of the bus.
+// benchEpisodes is how many episodes each pair of nodes runs per round.
 const benchEpisodes = 6
 
 func init() {
 	benchmarks = append(benchmarks, benchmark{
 		name: "bus",
-		doc:  "packets of fuzz bus to both sides, made, fenced and compared with state checks, against the same episodes with their fences alone",
+		doc:  "fuzz bus with generation, comparison and state checks, against the same packets and fences alone",
 		run: func(ctx context.Context, s *sides.Sides, rounds int) ([]reading, error) {
 			list, err := quirks.Load()
 			if err != nil {

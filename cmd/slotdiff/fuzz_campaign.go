@@ -38,7 +38,7 @@ import (
 // campaignUse plugs an engine into the tool: `slotdiff fuzz <name>` with the flags that all campaigns share.
 type campaignUse struct {
 	name, short, long, example string
-	// flags adds the engine's own. It may be nil.
+	// flags adds the engine's own flags. It may be nil.
 	flags func(*pflag.FlagSet)
 	// features are those that the engine tests. It leaves out what the target lacks, which fails the campaign unless it is accepted.
 	features feature.Set
@@ -48,7 +48,7 @@ type campaignUse struct {
 	targetOnly bool
 	// help, if not empty, replaces campaignHelp.
 	help string
-	// adjust, if not nil, is called after engine and has the last word on the campaign's options.
+	// adjust, if not nil, is called after engine and may change the campaign's options.
 	adjust func(env campaign.Env, opts *campaign.Options)
 	// engine makes the engine once the sides are open.
 	engine func(ctx context.Context, env campaign.Env) (campaign.Engine, error)
@@ -56,7 +56,7 @@ type campaignUse struct {
 
 // campaignFlags are those that all campaigns share.
 type campaignFlags struct {
-	suiteOptions // of which only oracle, target, baseline, features, seed, format and out have flags here
+	suiteOptions // only oracle, target, baseline, features, seed, format and out have flags here
 	control      bool
 	duration     time.Duration
 	execs        uint64
@@ -138,15 +138,15 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 	case f.duration < 0 || f.reduceBudget <= 0:
 		return shard, errors.New("--duration and --reduce-budget: want a positive time")
 	case f.control && f.target != defaultTarget:
-		return shard, errors.New("--control takes the oracle for the target: leave --target out")
+		return shard, errors.New("--control uses the oracle as the target; remove --target")
 	case f.control && f.learn:
-		return shard, errors.New("--control has nothing to learn: leave --learn out")
+		return shard, errors.New("--control has no differences to learn; remove --learn")
 	case f.control && (f.baseline.from != nil || f.baseline.update || f.features.without != 0):
-		return shard, errors.New("--control must find nothing: leave out --baseline, --update-baseline and --without")
+		return shard, errors.New("--control must find nothing; remove --baseline, --update-baseline and --without")
 	case f.learn && f.baseline.update:
 		return shard, errors.New("--learn and --update-baseline both write the new differences: choose one")
 	case f.learn && !checkout.Here():
-		return shard, errors.New("--learn adds to the lists of a checkout: start it at the root of one")
+		return shard, errors.New("--learn writes to fixtures/versions; run it from the root of a checkout, or use --update-baseline")
 	}
 	for flag, s := range map[string]string{"--oracle": f.oracle, "--target": f.target} {
 		if _, err := oracle.ParseSpec(s); err != nil {
@@ -191,7 +191,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	if err != nil {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
-	opts := f.options(s, env) // with the faults of the oracle alone
+	opts := f.options(s, env) // before the holds are added, so triage sees only the oracle's bugs
 	less, err := env.Without(rules.Baseline.Lists(), sides.Target.Identity())
 	if err != nil {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
@@ -243,7 +243,7 @@ func (f *campaignFlags) writeLists(s *session, b *baseline.Baseline, target orac
 		var file string
 		var n int
 		file, n, err = campaign.Learn(baseline.Dir, target, sum.Findings)
-		note = fmt.Sprintf("learnt %d differences into %s: review each, write down why it is right, and change new to ok", n, file)
+		note = fmt.Sprintf("added %d differences to %s; review each, add its reason, and change new to ok", n, file)
 	}
 	if err == nil && note != "" {
 		fmt.Fprintln(s.stderr, note)
@@ -251,10 +251,10 @@ func (f *campaignFlags) writeLists(s *session, b *baseline.Baseline, target orac
 	return err
 }
 
-// seeds are the digests of the cases that an engine begins from: of all, and of those that the user brought.
+// seeds are the digests of all seed cases, and of those from --corpus.
 type seeds struct{ all, own string }
 
-// env is what the engine is made with: the cases of the suite and of the corpus, the baseline, and what the target lacks.
+// env returns the engine's configuration: the cases of the suite and the corpus, the baseline, and what the target lacks.
 func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate.Gate) (env campaign.Env, seeds seeds, err error) {
 	list, err := quirks.Load()
 	if err != nil {
@@ -319,7 +319,7 @@ func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 	return opts
 }
 
-// replayOf is the replay command of a case on disk, with the flags that are not the defaults.
+// replayOf returns the replay command for a case file, with the flags that differ from the defaults.
 func replayOf(ctx context.Context, file string, o *suiteOptions) string {
 	r := evidence.Replay{Case: filepath.ToSlash(file), Mode: "strict", Seed: o.seed, Flags: evidence.Flags(nil, loopback.In(ctx).Nets())}
 	if o.oracle != defaultOracle {

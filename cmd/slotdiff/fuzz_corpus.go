@@ -52,10 +52,10 @@ func fuzzCorpusCommand() *cobra.Command {
 			},
 		},
 		&cobra.Command{
-			Use: "minimise FOLDER", Short: "Delete the entries that add no coverage",
+			Use: "minimise FOLDER", Aliases: []string{"minimize"}, Short: "Delete the entries that add no coverage",
 			Example: "slotdiff fuzz corpus minimise artifacts/corpus", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				kept, deleted, err := corpus.Minimise(args[0])
+				kept, deleted, err := corpus.Minimize(args[0])
 				if err != nil {
 					return err
 				}

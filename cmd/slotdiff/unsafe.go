@@ -46,7 +46,7 @@ func allTargetOnly(cases []*scenario.Case) bool {
 	return len(cases) > 0 && !slices.ContainsFunc(cases, func(c *scenario.Case) bool { return !c.Header.TargetOnly })
 }
 
-// skipHeld returns what says why a target-only case is skipped: a hold line of the baselines selects one of its packets.
+// skipHeld returns a function that gives the reason for skipping a target-only case: a hold line selects one of its packets.
 func skipHeld(set *known.Set) (func(*scenario.Case) string, error) {
 	var holds []*quirks.List
 	var reasons []string

@@ -103,7 +103,7 @@ func run(t *testing.T, e campaign.Engine, o campaign.Options) *campaign.Summary 
 	return sum
 }
 
-// Shards split one sequence: together they play each episode once.
+// Shards split one sequence: together they run each episode once.
 func TestShards(t *testing.T) {
 	whole := &fake{t: t}
 	run(t, whole, options(t, quiet()))
@@ -131,11 +131,10 @@ func TestShards(t *testing.T) {
 	}
 }
 
-// quiet takes output that a test does not look at.
+// quiet discards output.
 func quiet() *bytes.Buffer { return &bytes.Buffer{} }
 
-// A resumed campaign goes on in the sequence, and ends with the same totals, stream and findings as one that was never
-// interrupted.
+// A resumed campaign continues the sequence, and ends with the same totals, stream and findings as an uninterrupted one.
 func TestResume(t *testing.T) {
 	o := options(t, quiet())
 	whole := &fake{t: t, finds: always}
@@ -152,7 +151,8 @@ func TestResume(t *testing.T) {
 	if !slices.Equal(append(first.seeds, second.seeds...), whole.seeds) {
 		t.Errorf("%v then %v, want %v", first.seeds, second.seeds, whole.seeds)
 	}
-	if got.Stream != want.Stream || got.Stream == "" || got.Totals.Episodes != 6 || got.Totals.Commands != want.Totals.Commands || got.Lives != 2 {
+	if got.Stream != want.Stream || got.Stream == "" || got.Totals.Episodes != 6 || got.Totals.Commands != want.Totals.Commands ||
+		got.Lives != 2 {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	if len(got.Findings) != 1 || got.Findings[0].Count != 6 || got.Findings[0].Cause != want.Findings[0].Cause {
@@ -170,7 +170,7 @@ func TestResume(t *testing.T) {
 		t.Errorf("resumed with another corpus: %v", err)
 	}
 
-	// The campaign of an earlier release, whose cases were others, goes on; one whose user brought others does not.
+	// A campaign resumes if only the built-in cases have changed, but not if the user's corpus has.
 	o.Own = "mine"
 	if again := run(t, &fake{t: t}, o); again.Lives != 4 || again.Corpus != "another" {
 		t.Errorf("resumed by another release: %+v", again)
@@ -214,7 +214,7 @@ func TestSameSeedSameStream(t *testing.T) {
 	}
 }
 
-// seeds are small cases that the fake servers bear.
+// seeds are small cases that the fake servers survive.
 func seeds(t *testing.T) []*scenario.Case {
 	t.Helper()
 	var out []*scenario.Case
@@ -226,8 +226,7 @@ func seeds(t *testing.T) []*scenario.Case {
 	return out
 }
 
-// A campaign leaves a state, a summary, a log whose lines have the contract's fields, the findings, and a corpus; and
-// says what was covered and what not.
+// A campaign writes a state, a summary with its coverage, a log with the contract's fields, the findings and a corpus.
 func TestEvidence(t *testing.T) {
 	var out bytes.Buffer
 	o := options(t, &out)
@@ -266,7 +265,8 @@ func TestEvidence(t *testing.T) {
 	}
 	for _, want := range []string{
 		"covered 1 of 3 rule, not rule:b rule:c", "held back 6 inputs: some-quirk",
-		"6 streams ended early", "12 differences did not reproduce", "18 sides were started again", "DIVERGENCE, 1 times: GET: :1, not $-1", g.Replay,
+		"6 streams ended early", "12 differences did not reproduce", "18 servers were restarted", "DIVERGENCE, 1 times: GET: :1, not $-1",
+		g.Replay,
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in\n%s", want, out.String())
@@ -277,15 +277,18 @@ func TestEvidence(t *testing.T) {
 // Every way in which a campaign ends has its exit code.
 func TestEnds(t *testing.T) {
 	for _, tc := range []struct {
-		what   string
-		engine *fake
-		change func(*campaign.Options)
-		plays  int
-		code   int
+		what     string
+		engine   *fake
+		change   func(*campaign.Options)
+		episodes int
+		code     int
 	}{
 		{"nothing found", &fake{}, nil, 6, 0},
 		{"a finding", &fake{finds: func(n int) bool { return n == 0 }}, nil, 6, 1},
-		{"until a finding", &fake{finds: func(n int) bool { return n == 0 }, wait: true}, func(o *campaign.Options) { o.UntilFinding = true }, 2, 1},
+		{
+			"until a finding", &fake{finds: func(n int) bool { return n == 0 }, wait: true},
+			func(o *campaign.Options) { o.UntilFinding = true }, 2, 1,
+		},
 		{"time", &fake{wait: true}, func(o *campaign.Options) { o.Duration = 50 * time.Millisecond }, 2, 0},
 		{"a known one", &fake{finds: func(int) bool { return true }}, func(o *campaign.Options) {
 			o.Triage.Known = func(cause.Cause, oracle.Identity) (string, bool) { return "by design", true }
@@ -293,7 +296,10 @@ func TestEnds(t *testing.T) {
 		{"the oracle's fault", &fake{finds: func(int) bool { return true }}, func(o *campaign.Options) {
 			o.Triage.Oracle, o.Triage.Target = faketest.New(map[string]string{"GET FOO": "die"}), faketest.New(nil)
 		}, 6, 2},
-		{"not confirmed", &fake{finds: func(int) bool { return true }}, func(o *campaign.Options) { o.Triage.Target = faketest.New(nil) }, 6, 2},
+		{
+			"not confirmed", &fake{finds: func(int) bool { return true }},
+			func(o *campaign.Options) { o.Triage.Target = faketest.New(nil) }, 6, 2,
+		},
 		{"one at a time", &fake{finds: func(int) bool { return true }}, func(o *campaign.Options) { o.Serial = true }, 6, 1},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
@@ -303,14 +309,15 @@ func TestEnds(t *testing.T) {
 				tc.change(&o)
 			}
 			sum := run(t, tc.engine, o)
-			if sum.ExitCode != tc.code || len(tc.engine.seeds) != tc.plays {
-				t.Errorf("exit code %d after %d episodes, want %d after %d: %+v", sum.ExitCode, len(tc.engine.seeds), tc.code, tc.plays, sum.Findings)
+			if sum.ExitCode != tc.code || len(tc.engine.seeds) != tc.episodes {
+				t.Errorf("exit code %d after %d episodes, want %d after %d: %+v", sum.ExitCode, len(tc.engine.seeds), tc.code, tc.episodes,
+					sum.Findings)
 			}
 		})
 	}
 }
 
-// An error of the engine ends the campaign, with its place; what was done is kept.
+// An engine error ends the campaign and names the episode. Earlier results are kept.
 func TestEngineError(t *testing.T) {
 	broken := errors.New("socket: broken")
 	sum, err := campaign.Run(t.Context(), &fake{t: t, err: broken}, options(t, quiet()))
@@ -319,7 +326,7 @@ func TestEngineError(t *testing.T) {
 	}
 }
 
-// An interrupted campaign says so, and its state is that of whole episodes.
+// An interrupted campaign says so, and its state has only complete episodes.
 func TestInterrupt(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	e := &fake{t: t, wait: true}
@@ -330,19 +337,22 @@ func TestInterrupt(t *testing.T) {
 	}
 }
 
-// What was done of an episode that was cut off stands in the summary, and not in the state, from which it is played again.
+// An episode that was cut off counts in the summary but not in the state, so a resume repeats it.
 func TestCutOff(t *testing.T) {
 	var out bytes.Buffer
 	o := options(t, &out)
 	o.Execs, o.Duration = 0, 50*time.Millisecond
 	sum := run(t, &fake{t: t, none: true}, o)
-	if got := sum.Totals; got.Episodes != 0 || got.Commands != 7 || got.Packets != 9 || sum.Partial != (campaign.Partial{Commands: 7, Packets: 9}) || sum.ExitCode != 0 {
+	if got := sum.Totals; got.Episodes != 0 || got.Commands != 7 || got.Packets != 9 ||
+		sum.Partial != (campaign.Partial{Commands: 7, Packets: 9}) || sum.ExitCode != 0 {
 		t.Errorf("%+v", sum)
 	}
 	if c := sum.Coverage; len(c) != 1 || c[0].Reached != 1 {
 		t.Errorf("coverage %+v", c)
 	}
-	for _, want := range []string{"0 episodes, 7 commands, 9 packets", "of these, 7 commands and 9 packets are of episodes that were cut off"} {
+	for _, want := range []string{
+		"0 episodes, 7 commands, 9 packets", "of these, 7 commands and 9 packets belong to episodes that were cut off",
+	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in\n%s", want, out.String())
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// episode is one that has begun and does not count yet.
+// episode has begun but is not in the totals yet.
 type episode struct {
 	stats    Stats
 	complete bool // it has run to its end
@@ -22,7 +22,7 @@ type episode struct {
 	left     int  // candidates that are not filed yet
 }
 
-// job is a candidate with the episode it is of.
+// job is a candidate with the index of its episode.
 type job struct {
 	index uint64
 	c     triage.Candidate
@@ -32,8 +32,8 @@ type job struct {
 // distance makes what an episode sends independent of which one happens to end first. It also bounds how many overlap.
 const corpusLag = 16
 
-// play runs episodes until ctx ends or enough have run. Candidates are filed under whole, which outlasts ctx.
-func (r *runner) play(ctx, whole context.Context, jobs chan<- job) {
+// runEpisodes runs episodes until ctx ends or enough have run. Candidates are filed under filing, which outlasts ctx.
+func (r *runner) runEpisodes(ctx, filing context.Context, jobs chan<- job) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	shard, first := r.state.Shard, r.state.Next
@@ -46,7 +46,7 @@ func (r *runner) play(ctx, whole context.Context, jobs chan<- job) {
 			left--
 		}
 		seed := EpisodeSeed(r.state.Seed, i)
-		report := func(c triage.Candidate) { r.report(whole, jobs, job{i, c}) }
+		report := func(c triage.Candidate) { r.report(filing, jobs, job{i, c}) }
 		eng, overlaps := r.eng.(Overlapping)
 		if !overlaps {
 			r.begin(i)
@@ -85,7 +85,8 @@ func Collect(ctx context.Context, eng Overlapping, seed uint64, kept []*scenario
 	return stats, found, err
 }
 
-// keptFor waits until the episodes that episode i may build on have ended, and returns the cases that they kept. ok is false if ctx ended first.
+// keptFor waits until the episodes that episode i may build on have ended, and returns the cases that they kept. ok is false if ctx ended
+// first.
 func (r *runner) keptFor(ctx context.Context, i uint64) (cases []*scenario.Case, ok bool) {
 	lag := corpusLag * max(1, r.state.Shard.Count)
 	for {
@@ -129,7 +130,8 @@ func (r *runner) report(ctx context.Context, jobs chan<- job, j job) {
 	}
 }
 
-// finish takes what an episode came to. One that was cut off is no episode of the sequence, but what it did and found is reported.
+// finish records the result of an episode. One that was cut off does not advance the sequence, but its statistics and findings are
+// reported.
 func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []triage.Candidate, err error, report func(triage.Candidate)) {
 	if err != nil && ctx.Err() == nil {
 		r.fail(fmt.Errorf("%s: episode %d: %w", r.eng.Name(), i, err))
@@ -151,7 +153,7 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 	r.saveState(false)
 }
 
-// file has a candidate worked on.
+// file passes a candidate to triage.
 func (r *runner) file(ctx context.Context, j job) {
 	var err error
 	filed := ctx.Err() == nil || j.c.Again
@@ -237,8 +239,8 @@ func (r *runner) keep(i uint64, s *Stats) error {
 	return nil
 }
 
-// sofar returns the totals with the episodes that do not count yet, and the part of them that is of episodes that were cut off. r.mu is held.
-func (r *runner) sofar() (t Totals, p Partial) {
+// currentTotals returns the totals including pending episodes, and the share of episodes that were cut off. r.mu is held.
+func (r *runner) currentTotals() (t Totals, p Partial) {
 	t = r.state.Totals.clone()
 	for _, ep := range r.pending {
 		if t.add(&ep.stats); !ep.complete {

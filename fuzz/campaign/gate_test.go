@@ -96,7 +96,8 @@ func TestOutOfTimeThenResumed(t *testing.T) {
 	target := o.Triage.Target
 	o.Triage.Target, o.Duration, o.SetUp = stuck{target}, 200*time.Millisecond, time.Hour
 	sum := run(t, &fake{t: t, finds: always}, o)
-	if sum.ExitCode != 2 || len(sum.Findings) != 1 || !sum.Findings[0].OutOfTime || !strings.Contains(out.String(), "not confirmed in time") {
+	if sum.ExitCode != 2 || len(sum.Findings) != 1 || !sum.Findings[0].OutOfTime ||
+		!strings.Contains(out.String(), "not confirmed in time") {
 		t.Fatalf("exit code %d\n%s", sum.ExitCode, out)
 	}
 	o.Triage.Target, o.Duration, o.Resume = target, 0, sum.Dir

@@ -23,7 +23,9 @@ func Known(lists []*known.Differences) func(cause.Cause, oracle.Identity) (strin
 			if !d.Covers(id.Product, id.Version) {
 				continue
 			}
-			if e := d.Find(known.Hit{Cause: c.Key(), Case: known.Fuzzing, Product: id.Product, Version: id.Version, At: time.Now()}); e != nil {
+			if e := d.Find(known.Hit{
+				Cause: c.Key(), Case: known.Fuzzing, Product: id.Product, Version: id.Version, At: time.Now(),
+			}); e != nil {
 				reason := e.Reason
 				if !e.Reviewed {
 					reason += " (not reviewed)"
@@ -35,7 +37,7 @@ func Known(lists []*known.Differences) func(cause.Cause, oracle.Identity) (strin
 	}
 }
 
-// Without has an engine compare and send the target less, as the lists of its version say, and returns the lines that say why.
+// Without applies the omit and hold lines for the target's version to env, and returns a line of explanation for each.
 func (env *Env) Without(lists []*known.Differences, id oracle.Identity) (lines []string, err error) {
 	for _, d := range lists {
 		if !d.Covers(id.Product, id.Version) {
@@ -48,14 +50,15 @@ func (env *Env) Without(lists []*known.Differences, id oracle.Identity) (lines [
 				lines = append(lines, fmt.Sprintf("packets are compared without %s: %s (%s:%d)", e.Omit, e.Reason, d.File, e.Line))
 			}
 			if len(e.Views) > 0 {
-				lines = append(lines, fmt.Sprintf("states are compared without %s: %s (%s:%d)", strings.Join(e.Views, ","), e.Reason, d.File, e.Line))
+				lines = append(lines, fmt.Sprintf("states are compared without %s: %s (%s:%d)", strings.Join(e.Views, ","), e.Reason,
+					d.File, e.Line))
 			}
 		}
 		for _, h := range d.Holds {
 			if env.Quirks, err = env.Quirks.With([]string{h.When}); err != nil {
 				return nil, fmt.Errorf("%s:%d: %w", d.File, h.Line, err)
 			}
-			lines = append(lines, fmt.Sprintf("held back is %s: %s (%s:%d)", h.When, h.Reason, d.File, h.Line))
+			lines = append(lines, fmt.Sprintf("holding back %s: %s (%s:%d)", h.When, h.Reason, d.File, h.Line))
 		}
 	}
 	return lines, nil
@@ -64,7 +67,7 @@ func (env *Env) Without(lists []*known.Differences, id oracle.Identity) (lines [
 // Lack is a feature that the target does not have, and that the campaign therefore did not test.
 type Lack struct {
 	Cause    string `json:"cause"`    // as in a baseline: "lacks scripts"
-	Evidence string `json:"evidence"` // what the probe tried, and what came of it
+	Evidence string `json:"evidence"` // what the probe tried, and the result
 	Known    string `json:"known,omitempty"`
 }
 
@@ -80,8 +83,7 @@ func (env *Env) Lacking(features feature.Set) (out []Lack) {
 	return out
 }
 
-// Learn appends the confirmed differences of a campaign that no list has to the list of the target's version in dir. That a
-// target falls or hangs is reported each time.
+// Learn appends a campaign's new confirmed differences to the list for the target's version in dir. Crashes and hangs are never added.
 func Learn(dir string, id oracle.Identity, groups []*triage.Group) (file string, n int, err error) {
 	version := id.Version
 	if parts := strings.SplitN(version, ".", 3); len(parts) == 3 {
@@ -97,7 +99,8 @@ func Learn(dir string, id oracle.Identity, groups []*triage.Group) (file string,
 	if len(entries) == 0 {
 		return file, 0, nil
 	}
-	head := fmt.Sprintf("# Known differences of %s %s from Redis 8.6. See README.md.\n#\n# STATUS | CAUSE | REASON\n\n", id.Product, version)
+	head := fmt.Sprintf("# Known differences of %s %s from Redis 8.6. See README.md.\n#\n# STATUS | CAUSE | REASON\n\n", id.Product,
+		version)
 	err = os.MkdirAll(dir, 0o755)
 	if err == nil {
 		err = known.Update(file, head, entries, time.Now())

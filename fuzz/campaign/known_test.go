@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// What is learnt is what came every time, is new and is a difference: no crash becomes a known one.
+// Only new, reproducible differences are learned, never crashes.
 func TestLearn(t *testing.T) {
 	group := func(kind cause.Kind, what string) *triage.Group {
 		return &triage.Group{Kind: kind, Cause: string(kind) + " " + what, Title: "of a hit", Confirmed: 3, Times: 3}
@@ -37,7 +37,7 @@ func TestLearn(t *testing.T) {
 	}
 }
 
-// What the lists of the target's version leave out and hold back reaches the engine, and a person is told.
+// The omit and hold lines for the target's version reach the engine and are reported to the user.
 func TestWithout(t *testing.T) {
 	text := "omit | flags=0x1800 view=shards | a\nomit | view=conf | b\nhold | sender=known & gossip(about=malformed) | c\n"
 	d, err := known.ParseDifferences("valkey-9.1.txt", []byte(text))
@@ -52,7 +52,8 @@ func TestWithout(t *testing.T) {
 	}
 	want := []string{
 		"packets are compared without flags=0x1800: a (valkey-9.1.txt:1)", "states are compared without shards: a (valkey-9.1.txt:1)",
-		"states are compared without conf: b (valkey-9.1.txt:2)", "held back is sender=known & gossip(about=malformed): c (valkey-9.1.txt:3)",
+		"states are compared without conf: b (valkey-9.1.txt:2)",
+		"holding back sender=known & gossip(about=malformed): c (valkey-9.1.txt:3)",
 	}
 	if !slices.Equal(lines, want) {
 		t.Errorf("%s", strings.Join(lines, "\n"))
@@ -61,7 +62,8 @@ func TestWithout(t *testing.T) {
 		t.Errorf("%+v", env)
 	}
 	var other Env
-	if lines, err := other.Without(lists, oracle.Identity{Product: "valkey", Version: "8.1.1"}); err != nil || lines != nil || other.Views != nil || other.Quirks.Holds() {
+	if lines, err := other.Without(lists, oracle.Identity{Product: "valkey", Version: "8.1.1"}); err != nil || lines != nil ||
+		other.Views != nil || other.Quirks.Holds() {
 		t.Errorf("%v, %v, %+v", lines, err, other)
 	}
 }

@@ -53,7 +53,7 @@ func (t *Totals) writeMeasures(b *strings.Builder) {
 	}
 }
 
-// keepTimeline moves an episode's page to the campaign's folder.
+// keepTimeline moves an episode's page to the campaign's directory.
 func (r *runner) keepTimeline(s *Stats) {
 	if s.Timeline == nil {
 		return

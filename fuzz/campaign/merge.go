@@ -27,11 +27,11 @@ import (
 type part struct {
 	*Summary
 	dir  string
-	log  map[string]evidence.Line // by the folder of the finding
-	name string                   // of its folder, which begins with the time
+	log  map[string]evidence.Line // by the directory of the finding
+	name string                   // of its directory, which starts with the time
 }
 
-// IsCampaign reports whether a folder holds a campaign, and not a run of cases.
+// IsCampaign reports whether a directory holds a campaign, and not a run of cases.
 func IsCampaign(dir string) bool {
 	var s struct {
 		Engine string `json:"engine"`
@@ -40,9 +40,9 @@ func IsCampaign(dir string) bool {
 	return err == nil && json.Unmarshal(b, &s) == nil && s.Engine != ""
 }
 
-// Merge makes one campaign of its shards, in a folder of its own below root: totals and coverage are summed up, findings of one
-// cause are one, corpora are joined. Of a shard that was played twice the newest counts. It returns the campaign as a run as
-// well, from which reports are made. The result cannot be resumed; each shard can.
+// Merge combines the shards of a campaign in a new directory below root. It adds up totals and coverage, joins findings with the same
+// cause, and joins the corpora. If a shard ran twice, the newest counts. It also returns the campaign as a run, for reports. Only the
+// shards can be resumed, not the result.
 func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summary, error) {
 	parts, err := readParts(dirs)
 	if err != nil {
@@ -87,7 +87,7 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	return s, s.asRun(parts, lines), nil
 }
 
-// readParts reads campaigns, the newest first, and refuses what cannot be one.
+// readParts reads the shards, newest first, and rejects those that do not belong to one campaign.
 func readParts(dirs []string) ([]*part, error) {
 	var parts []*part
 	for _, dir := range dirs {
@@ -109,17 +109,17 @@ func readParts(dirs []string) ([]*part, error) {
 		parts = append(parts, p)
 	}
 	if len(parts) == 0 {
-		return nil, errors.New("no campaign is named")
+		return nil, errors.New("no campaign directory was given")
 	}
 	slices.SortStableFunc(parts, func(a, b *part) int { return strings.Compare(b.name, a.name) })
 	parts, err := evidence.OfPipeline(parts, func(p *part) string { return p.Pipeline })
 	if err != nil {
 		return nil, err
 	}
-	first, played := parts[0], map[Shard]bool{}
+	first, seen := parts[0], map[Shard]bool{}
 	var out []*part
 	for _, p := range parts {
-		if p.Error != "" && played[p.Shard] {
+		if p.Error != "" && seen[p.Shard] {
 			continue
 		} else if p.Error != "" {
 			return nil, fmt.Errorf("shard %s failed (%s): %s", p.Shard, p.dir, p.Error)
@@ -132,14 +132,16 @@ func readParts(dirs []string) ([]*part, error) {
 			{"corpus", first.Corpus, p.Corpus},
 		} {
 			if same.a != same.b {
-				return nil, fmt.Errorf("the %s of %s is %s, that of %s is %s: merge each by itself", same.what, first.dir, same.a, p.dir, same.b)
+				return nil, fmt.Errorf("the %s of %s is %s, that of %s is %s: merge them separately", same.what, first.dir, same.a, p.dir,
+					same.b)
 			}
 		}
-		if !played[p.Shard] {
+		if !seen[p.Shard] {
 			if p.Pipeline != first.Pipeline {
-				return nil, fmt.Errorf("%s is from pipeline %q and %s from %q: remove the stale results", first.dir, first.Pipeline, p.dir, p.Pipeline)
+				return nil, fmt.Errorf("%s is from pipeline %q and %s from %q: remove the stale results", first.dir, first.Pipeline, p.dir,
+					p.Pipeline)
 			}
-			played[p.Shard] = true
+			seen[p.Shard] = true
 			out = append(out, p)
 		}
 	}
@@ -184,7 +186,7 @@ func (t *Totals) join(o *Totals) {
 	}
 }
 
-// joinCoverage says what none of the parts has reached.
+// joinCoverage adds up the coverage. A token is missing only if no part reached it.
 func joinCoverage(parts []*part, reached map[string]uint64) []Coverage {
 	byClass := map[string]*Coverage{}
 	for _, p := range parts {
@@ -231,7 +233,7 @@ func joinCorpora(dir string, parts []*part) (kept int, err error) {
 	return corpus.Merge(filepath.Join(dir, "corpus"), folders...)
 }
 
-// joinFindings makes one finding of those of one cause, with the case that shows it best, and returns their log lines in order.
+// joinFindings joins the findings of each cause, prefers a reproducible case, and returns their log lines in order.
 func (s *Summary) joinFindings(parts []*part) ([]evidence.Line, error) {
 	best := map[string]*triage.Group{}
 	from := map[string]*part{}
@@ -245,13 +247,13 @@ func (s *Summary) joinFindings(parts []*part) ([]evidence.Line, error) {
 				continue
 			}
 			count := old.Count + g.Count
-			if !old.Steady() && g.Steady() {
+			if !old.Reproducible() && g.Reproducible() {
 				*old, from[g.Cause] = *g, p
 			}
 			old.Count = count
 		}
 	}
-	slices.SortStableFunc(s.Findings, byGravity)
+	slices.SortStableFunc(s.Findings, bySeverity)
 	var lines []evidence.Line
 	var log []byte
 	for _, g := range s.Findings {
@@ -266,7 +268,7 @@ func (s *Summary) joinFindings(parts []*part) ([]evidence.Line, error) {
 	return lines, os.WriteFile(filepath.Join(s.Dir, "log.jsonl"), log, 0o644)
 }
 
-// adopt copies the folder of a finding and lets what is said of it name the copy.
+// adopt copies a finding's directory and updates the paths that refer to it.
 func (s *Summary) adopt(g *triage.Group, p *part) (evidence.Line, error) {
 	slug := filepath.Base(filepath.FromSlash(g.Dir))
 	line := p.log[slug]
@@ -284,8 +286,10 @@ func (s *Summary) adopt(g *triage.Group, p *part) (evidence.Line, error) {
 func (s *Summary) asRun(parts []*part, lines []evidence.Line) *evidence.Summary {
 	t := &s.Totals
 	run := &evidence.Summary{
-		SchemaVersion: evidence.SchemaVersion, PacketID: s.PacketID, SuiteID: contract.SuiteE2E, RunID: filepath.Base(s.Dir), Command: "fuzz " + s.Engine,
-		Meaning:    fmt.Sprintf("%s against %s: %d episodes, %d commands and %d packets of seed %d.", s.Target, s.Oracle, t.Episodes, t.Commands, t.Packets, s.Seed),
+		SchemaVersion: evidence.SchemaVersion, PacketID: s.PacketID, SuiteID: contract.SuiteE2E, RunID: filepath.Base(s.Dir),
+		Command: "fuzz " + s.Engine,
+		Meaning: fmt.Sprintf("%s against %s: %d episodes, %d commands and %d packets of seed %d.", s.Target, s.Oracle, t.Episodes,
+			t.Commands, t.Packets, s.Seed),
 		DurationMS: s.TookMS, Interrupted: s.Interrupted || len(s.Missing) > 0, Live: true, Witness: s.Oracle,
 		Counts: map[verdict.Verdict]int{}, ExitCode: s.ExitCode,
 	}
@@ -299,27 +303,32 @@ func (s *Summary) asRun(parts []*part, lines []evidence.Line) *evidence.Summary 
 		}
 		run.Cases = append(run.Cases, evidence.CaseEntry{
 			Case: fmt.Sprintf("fuzz %s, shard %s", s.Engine, p.Shard), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
-			Verdict: outcome, Cause: p.Totals.inconclusive(), DurationMS: p.TookMS, ReplayCmd: p.Command, Artifacts: []string{}, Phases: []evidence.Phase{},
+			Verdict: outcome, Cause: p.Totals.inconclusive(), DurationMS: p.TookMS, ReplayCmd: p.Command, Artifacts: []string{},
+			Phases: []evidence.Phase{},
 		})
 	}
 	for i, g := range s.Findings {
 		l := lines[i]
 		c := evidence.CaseEntry{
-			Case: l.Case, Scenario: l.TestOrScenarioID, Mode: cmp.Or(l.Mode, "strict"), Seed: l.Seed, Verdict: l.Outcome, Reason: l.ReasonCode, Cause: g.Title,
-			DurationMS: l.DurationMS, InputDigest: l.InputDigest, OutputDigest: l.OutputDigest, ReplayCmd: g.Replay, Artifacts: l.ArtifactRefs, Phases: []evidence.Phase{},
+			Case: l.Case, Scenario: l.TestOrScenarioID, Mode: cmp.Or(l.Mode, "strict"), Seed: l.Seed, Verdict: l.Outcome,
+			Reason: l.ReasonCode, Cause: g.Title,
+			DurationMS: l.DurationMS, InputDigest: l.InputDigest, OutputDigest: l.OutputDigest, ReplayCmd: g.Replay,
+			Artifacts: l.ArtifactRefs, Phases: []evidence.Phase{},
 		}
-		if l.Outcome != verdict.Unknown { // which accuses nobody
+		if l.Outcome != verdict.Unknown { // an unconfirmed finding has no cause
 			c.Causes = []string{g.Cause}
 			run.Causes = append(run.Causes, evidence.CauseEntry{
-				Cause: g.Cause, Kind: string(g.Kind), Title: g.Title, Count: g.Count, Case: l.Case, Reason: l.ReasonCode, Known: g.Known, ReplayCmd: g.Replay,
+				Cause: g.Cause, Kind: string(g.Kind), Title: g.Title, Count: g.Count, Case: l.Case, Reason: l.ReasonCode, Known: g.Known,
+				ReplayCmd: g.Replay,
 			})
 		}
 		run.Cases = append(run.Cases, c)
 	}
 	for _, l := range s.Lacks {
 		c := evidence.CaseEntry{
-			Case: fmt.Sprintf("fuzz %s, %s", s.Engine, l.Cause), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed, Verdict: verdict.Fail,
-			Cause: l.Evidence, Causes: []string{l.Cause}, ReplayCmd: s.Command, Artifacts: []string{}, Phases: []evidence.Phase{},
+			Case: fmt.Sprintf("fuzz %s, %s", s.Engine, l.Cause), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
+			Verdict: verdict.Fail,
+			Cause:   l.Evidence, Causes: []string{l.Cause}, ReplayCmd: s.Command, Artifacts: []string{}, Phases: []evidence.Phase{},
 		}
 		if l.Known != "" {
 			c.Verdict = verdict.Known

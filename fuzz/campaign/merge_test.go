@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// shard plays part i of 3 of six episodes; finds says in which of its two episodes something is found.
+// shard runs part i of 3 of six episodes. finds says which of its two episodes has a finding.
 func shard(t *testing.T, i int, finds func(int) bool) *campaign.Summary {
 	t.Helper()
 	o := options(t, quiet())
@@ -22,7 +22,7 @@ func shard(t *testing.T, i int, finds func(int) bool) *campaign.Summary {
 	return run(t, &fake{t: t, finds: finds}, o)
 }
 
-// Shards that are merged come to what one campaign of all episodes does.
+// Merged shards equal one campaign of all episodes.
 func TestMerge(t *testing.T) {
 	some := func(n int) bool { return n == 0 }
 	whole := run(t, &fake{t: t, finds: func(n int) bool { return n < 2 }}, options(t, quiet()))
@@ -32,7 +32,8 @@ func TestMerge(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Totals.Episodes != 6 || got.Totals.Commands != whole.Totals.Commands || got.Totals.Held["some-quirk"] != 6 || got.ExitCode != whole.ExitCode || got.Merged != 3 {
+	if got.Totals.Episodes != 6 || got.Totals.Commands != whole.Totals.Commands || got.Totals.Held["some-quirk"] != 6 ||
+		got.ExitCode != whole.ExitCode || got.Merged != 3 {
 		t.Errorf("%+v, want the totals of %+v", got, whole)
 	}
 	if fmt.Sprint(got.Coverage) != fmt.Sprint(whole.Coverage) || got.Kept != 1 {
@@ -56,11 +57,13 @@ func TestMerge(t *testing.T) {
 	if err := json.Unmarshal(text, &line); err != nil || line.ReplayCmd != g.Replay || line.Outcome != verdict.Fail {
 		t.Errorf("log line %+v, %v", line, err)
 	}
-	if asRun.ExitCode != 1 || asRun.Counts[verdict.Fail] != 1 || asRun.Counts[verdict.Pass] != 3 || len(asRun.Causes) != 1 || asRun.Causes[0].Count != 2 {
+	if asRun.ExitCode != 1 || asRun.Counts[verdict.Fail] != 1 || asRun.Counts[verdict.Pass] != 3 || len(asRun.Causes) != 1 ||
+		asRun.Causes[0].Count != 2 {
 		t.Errorf("as a run: exit code %d, counts %v, causes %+v", asRun.ExitCode, asRun.Counts, asRun.Causes)
 	}
 	// The result is merged again like any other.
-	if again, _, err := campaign.Merge([]string{got.Dir}, root, time.Now()); err != nil || again.Totals.Episodes != 6 || again.ExitCode != 1 {
+	if again, _, err := campaign.Merge([]string{got.Dir}, root, time.Now()); err != nil || again.Totals.Episodes != 6 ||
+		again.ExitCode != 1 {
 		t.Errorf("again: %+v, %v", again, err)
 	}
 }
@@ -71,17 +74,20 @@ func TestMergeOfAPart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if fmt.Sprint(got.Missing) != "[2/3]" || got.ExitCode != verdict.ExitUsage || !asRun.Interrupted || asRun.Stopped != "missing shards: 2/3" {
+	if fmt.Sprint(got.Missing) != "[2/3]" || got.ExitCode != verdict.ExitUsage || !asRun.Interrupted ||
+		asRun.Stopped != "missing shards: 2/3" {
 		t.Errorf("missing %q, exit code %d, stopped %q", got.Missing, got.ExitCode, asRun.Stopped)
 	}
-	// Of a shard that was played twice one counts.
-	if got, _, err = campaign.Merge([]string{a.Dir, shard(t, 1, nil).Dir, c.Dir}, t.TempDir(), time.Now()); err != nil || got.Totals.Episodes != 4 {
+	// A shard that ran twice counts once.
+	if got, _, err = campaign.Merge([]string{a.Dir, shard(t, 1, nil).Dir, c.Dir}, t.TempDir(), time.Now()); err != nil ||
+		got.Totals.Episodes != 4 {
 		t.Errorf("%+v, %v", got, err)
 	}
 	o := options(t, quiet())
 	o.Seed = 6
 	other := run(t, &fake{t: t}, o)
-	if _, _, err := campaign.Merge([]string{a.Dir, other.Dir}, t.TempDir(), time.Now()); err == nil || !strings.Contains(err.Error(), "the seed of ") {
+	if _, _, err := campaign.Merge([]string{a.Dir, other.Dir}, t.TempDir(), time.Now()); err == nil ||
+		!strings.Contains(err.Error(), "the seed of ") {
 		t.Errorf("two seeds: %v", err)
 	}
 }

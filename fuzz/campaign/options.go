@@ -13,14 +13,14 @@ import (
 // DefaultDir is where campaigns go, relative to the root of the checkout.
 const DefaultDir = "artifacts/fuzz"
 
-// DefaultDuration is how long a campaign runs that names neither a time nor a number of episodes.
+// DefaultDuration applies if neither a duration nor a number of episodes is given.
 const DefaultDuration = 10 * time.Second
 
-// Options say how long, where and from what a campaign runs.
+// Options configure a campaign.
 type Options struct {
 	Seed uint64
-	// Duration and Execs end the campaign: after that time, or when so many episodes have been played, of all its
-	// lives. Zero: no such end; both zero: DefaultDuration.
+	// Duration and Execs end the campaign after that time, or after that many episodes including those before a resume. Zero means no
+	// limit; if both are zero, DefaultDuration applies.
 	Duration time.Duration
 	Execs    uint64
 	// SetUp is how long the caller took to prepare. It is taken from the few seconds after Duration in which findings are still confirmed.
@@ -30,37 +30,36 @@ type Options struct {
 	// UntilFinding ends the campaign at the first confirmed finding that is not known.
 	UntilFinding bool
 	Shard        Shard
-	// Dir holds the folders of campaigns. Empty: DefaultDir.
+	// Dir holds the directories of campaigns. It defaults to DefaultDir.
 	Dir string
-	// Resume is the folder, or the state.json in it, of a campaign to go on with. Its seed and shard hold.
+	// Resume is the directory or state.json of a campaign to continue. That campaign's seed and shard apply.
 	Resume string
-	// Triage says what findings are judged with. Dir and OnGroup are the campaign's to set.
+	// Triage configures how findings are confirmed. The campaign sets its Dir and OnGroup.
 	Triage triage.Options
-	// Workers is how many candidates are worked on at once. Zero: 2.
+	// Workers is how many candidates are triaged at once. Zero means 2.
 	Workers int
-	// Serial files candidates between episodes instead, for servers that can not be started beside those of the engine.
+	// Serial triages candidates between episodes, for drivers that cannot start more servers while the engine's are running.
 	Serial bool
-	// Out takes progress and summary, as text or as JSON lines. Terminal redraws the progress in place.
+	// Out receives the progress and the summary, as text or as JSON lines. Terminal redraws the progress in place.
 	Out      io.Writer
 	JSON     bool
 	Terminal bool
-	// Every is the time between two lines of progress. Zero: 5 s, or half a second on a terminal.
+	// Every is the time between two progress lines. Zero means 5 s, or half a second on a terminal.
 	Every time.Duration
-	// Command is how the tool was called, for the summary and for how to resume.
+	// Command is the command line, for the summary.
 	Command string
-	// Corpus is the digest of what the engine was seeded with: with the seed it governs what is sent.
+	// Corpus is the digest of the engine's seed cases. Together with Seed it determines what is sent.
 	Corpus string
-	// Own is the digest of that part of it which does not come with the tool. Where it is set, a campaign can be resumed
-	// by a release with other cases of its own.
+	// Own is the digest of the user's part of the corpus. If it is set, a release with other built-in cases can resume the campaign.
 	Own string
-	// Now is the clock. Nil: time.Now.
+	// Now is the clock. It defaults to time.Now.
 	Now func() time.Time
 }
 
 // Shard is a part of a campaign: the episodes whose index is Index modulo Count. The zero Shard is all.
 type Shard struct {
 	Index uint64 `json:"index"` // from 0
-	Count uint64 `json:"count"` // zero: one
+	Count uint64 `json:"count"` // zero means 1
 }
 
 // ParseShard reads "i/n", with i from 1 to n.
@@ -77,7 +76,7 @@ func ParseShard(s string) (Shard, error) {
 // String is the form that ParseShard reads.
 func (s Shard) String() string { return fmt.Sprintf("%d/%d", s.Index+1, max(1, s.Count)) }
 
-// after is the first index of the shard that is not below i.
+// after returns the shard's first index that is at least i.
 func (s Shard) after(i uint64) uint64 {
 	n := max(1, s.Count)
 	return i + (s.Index+n-i%n)%n

@@ -20,7 +20,7 @@ type progress struct {
 	json     bool
 	terminal bool
 	every    time.Duration
-	drawn    bool // a line stands on the terminal that the next output replaces
+	drawn    bool // the terminal shows a status that the next output replaces
 	last     Totals
 	lastAt   time.Time
 }
@@ -99,7 +99,7 @@ func (r *runner) status() (Status, Totals) {
 	groups := r.tri.Groups()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t, _ := r.sofar()
+	t, _ := r.currentTotals()
 	s := Status{
 		Type: "progress", TookMS: (r.took + r.opts.Now().Sub(r.start)).Milliseconds(), Waiting: r.queued,
 		Findings: map[cause.Kind]int{},
@@ -136,10 +136,11 @@ func (p *progress) status(s Status, t Totals) {
 	}
 }
 
-// String is the line for people.
+// String returns the status as one line.
 func (s Status) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %d episodes, %d commands, %d packets, %.0f/s, %d tokens", (time.Duration(s.TookMS) * time.Millisecond).Round(time.Second),
+	fmt.Fprintf(&b, "%s  %d episodes, %d commands, %d packets, %.0f/s, %d tokens",
+		(time.Duration(s.TookMS) * time.Millisecond).Round(time.Second),
 		s.Episodes, s.Commands, s.Packets, s.Rate, s.Tokens)
 	sep := "; findings: "
 	for _, k := range cause.Kinds() {
@@ -157,7 +158,7 @@ func (s Status) String() string {
 	return b.String()
 }
 
-// clear takes the status off a terminal. p.mu is held.
+// clear erases the status from a terminal. p.mu is held.
 func (p *progress) clear() {
 	if p.drawn {
 		fmt.Fprint(p.w, "\r\x1b[K")
@@ -168,10 +169,10 @@ func (p *progress) clear() {
 func (p *progress) object(v any) {
 	enc := json.NewEncoder(safetext.JSONWriter{W: p.w})
 	enc.SetEscapeHTML(false)
-	_ = enc.Encode(v) // what can not be printed is told when the summary can not be either
+	_ = enc.Encode(v) // a write error is reported with the summary
 }
 
-// found shows a new group as it comes.
+// found prints a new finding.
 func (p *progress) found(g *triage.Group) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -37,7 +37,7 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; }
 
 type timelineLink struct{ Path, Title string }
 
-// timelines returns the timelines that are in the campaign's folder, with paths relative to it.
+// timelines returns the timelines that are in the campaign's directory, with paths relative to it.
 func (s *Summary) timelines() (links []timelineLink) {
 	add := func(path, title string) {
 		if _, err := os.Stat(filepath.Join(s.Dir, path)); err == nil {

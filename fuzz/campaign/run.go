@@ -20,8 +20,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// waiting is how many candidates may wait to be worked on before the engine is made to wait.
-const waiting = 64
+// maxQueued is how many candidates may wait for triage before the engine blocks.
+const maxQueued = 64
 
 // overtime is how long findings are still confirmed after the campaign's time is up. Reduction ends with the time.
 const overtime = 5 * time.Second
@@ -36,10 +36,10 @@ type runner struct {
 	dir  string
 	log  *os.File
 	tri  *triage.Triage
-	// witness names the oracle in log.jsonl.
-	witness string
-	start   time.Time
-	took    time.Duration // in earlier lives
+	// oracleName names the oracle in log.jsonl.
+	oracleName string
+	start      time.Time
+	took       time.Duration // before the last resume
 
 	saving sync.Mutex // one episode at a time writes the state
 
@@ -54,22 +54,22 @@ type runner struct {
 	queued     int                       // candidates that are not filed yet
 	dropped    uint64                    // candidates that an interruption kept from being filed
 	failed     error                     // the first error, which ends the campaign
-	stop       context.CancelFunc        // ends the playing of episodes
-	show       *progress
+	stop       context.CancelFunc        // stops running episodes
+	progress   *progress
 }
 
-// Run runs a campaign to its end and returns the summary, which has been written and printed. It is not nil unless nothing
-// could be begun. An interrupted campaign is no error; the summary says so.
+// Run runs a campaign, and writes, prints and returns its summary. The summary is nil only if the campaign could not start. An interruption
+// is not an error; the summary records it.
 func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	r, err := begin(eng, opts)
 	if err != nil {
 		return nil, err
 	}
 	defer r.log.Close()
-	playing, stop := context.WithCancel(ctx)
+	running, stop := context.WithCancel(ctx)
 	defer stop()
 	if r.opts.Duration > 0 {
-		playing, stop = context.WithTimeout(playing, r.opts.Duration)
+		running, stop = context.WithTimeout(running, r.opts.Duration)
 		defer stop()
 	}
 	r.stop = stop
@@ -78,7 +78,7 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 		defer time.AfterFunc(r.opts.Duration+max(0, overtime-r.opts.SetUp), r.tri.Stop).Stop()
 	}
 
-	jobs := make(chan job, waiting)
+	jobs := make(chan job, maxQueued)
 	var workers sync.WaitGroup
 	for range r.opts.Workers {
 		workers.Go(func() {
@@ -87,10 +87,10 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 			}
 		})
 	}
-	shown := r.show.start(r)
-	r.play(playing, ctx, jobs)
+	shown := r.progress.start(r)
+	r.runEpisodes(running, ctx, jobs)
 	close(jobs)
-	r.hurry()
+	r.shareReduceBudget()
 	workers.Wait()
 	shown()
 	return r.end(ctx.Err() != nil)
@@ -118,9 +118,9 @@ func begin(eng Engine, opts Options) (*runner, error) {
 		Oracle: noOracle, Target: opts.Triage.Target.Identity().String(),
 		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}},
 	}
-	r.witness = noOracle
+	r.oracleName = noOracle
 	if o := opts.Triage.Oracle; o != nil {
-		r.state.Oracle, r.witness = o.Identity().String(), o.Identity().Short()
+		r.state.Oracle, r.oracleName = o.Identity().String(), o.Identity().Short()
 	}
 	var err error
 	if opts.Resume != "" {
@@ -140,7 +140,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	if r.log, err = os.OpenFile(filepath.Join(r.dir, "log.jsonl"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
 		return nil, fmt.Errorf("campaign: %w", err)
 	}
-	r.show = newProgress(opts)
+	r.progress = newProgress(opts)
 	t := opts.Triage
 	t.Dir, t.OnGroup = filepath.Join(r.dir, "findings"), r.found
 	r.tri = triage.New(t)
@@ -148,7 +148,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	return r, nil
 }
 
-// resume takes over the state of an earlier life. What governs the sequence must be the same.
+// resume loads the state of an earlier run. Everything that determines the sequence must be the same.
 func (r *runner) resume() error {
 	dir, s, err := readState(r.opts.Resume)
 	if err != nil {
@@ -160,12 +160,12 @@ func (r *runner) resume() error {
 		{"target", s.Target, r.state.Target},
 		{"corpus", s.Corpus, r.state.Corpus},
 	} {
-		if same.was != same.is && !(same.what == "corpus" && r.onlyOursChanged(s)) {
+		if same.was != same.is && !(same.what == "corpus" && r.onlyBuiltInChanged(s)) {
 			return fmt.Errorf("resume: %s: its %s is %s, not %s", dir, same.what, same.was, same.is)
 		}
 	}
 	if s.Corpus != r.state.Corpus && !r.opts.JSON && r.opts.Out != nil {
-		fmt.Fprintf(r.opts.Out, "slotdiff has other cases than when this campaign began: what is sent from episode %d on follows from them\n", s.Next)
+		fmt.Fprintf(r.opts.Out, "the built-in cases have changed since this campaign began; episodes from %d on use the new ones\n", s.Next)
 	}
 	s.Corpus, s.Own = r.state.Corpus, r.state.Own
 	r.dir, r.state, r.took = dir, *s, time.Duration(s.TookMS)*time.Millisecond
@@ -179,19 +179,19 @@ func (r *runner) resume() error {
 	return err
 }
 
-// onlyOursChanged reports whether a corpus may differ from that of an earlier life because this release has other cases.
-func (r *runner) onlyOursChanged(s *State) bool {
+// onlyBuiltInChanged reports whether the user's part of the corpus is unchanged, so that only the built-in cases can differ.
+func (r *runner) onlyBuiltInChanged(s *State) bool {
 	return r.state.Own != "" && (s.Own == "" || s.Own == r.state.Own)
 }
 
-// hurry divides the time of two reductions among the candidates that wait when the playing is over.
-func (r *runner) hurry() {
+// shareReduceBudget divides the time of two reductions among the candidates that are still queued after the last episode.
+func (r *runner) shareReduceBudget() {
 	r.mu.Lock()
-	waiting := r.queued
+	maxQueued := r.queued
 	r.mu.Unlock()
-	if waiting > r.opts.Workers {
+	if maxQueued > r.opts.Workers {
 		budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
-		r.tri.Hurry(2 * budget * time.Duration(r.opts.Workers) / time.Duration(waiting))
+		r.tri.LimitReductions(2 * budget * time.Duration(r.opts.Workers) / time.Duration(maxQueued))
 	}
 }
 
@@ -210,7 +210,7 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 	own := *res
 	own.Case, own.Reason = filepath.ToSlash(g.Path), ""
 	switch {
-	case !g.Steady() || g.Noise > 0:
+	case !g.Reproducible() || g.Noise > 0:
 		own.Verdict = verdict.Unknown
 	case g.Kind.OfOracle():
 		own.Verdict = verdict.OracleFault
@@ -225,26 +225,26 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 	for _, f := range files {
 		refs = append(refs, filepath.ToSlash(filepath.Join("findings", filepath.Base(g.Dir), f.Name())))
 	}
-	line := evidence.NewLine(&own, r.witness, g.Replay, refs)
+	line := evidence.NewLine(&own, r.oracleName, g.Replay, refs)
 	_, werr := r.log.Write(line.Append(nil))
 	if err := errors.Join(err, werr); err != nil {
 		r.fail(fmt.Errorf("campaign: log.jsonl: %w", err))
 	}
-	r.show.found(&g)
+	r.progress.found(&g)
 	if r.opts.UntilFinding && isFinding(&g) {
 		r.stop()
 	}
 }
 
-// isFinding reports whether a group says something against the target that is not known yet.
+// isFinding reports whether a group is a new, confirmed finding against the target.
 func isFinding(g *triage.Group) bool {
-	return g.Steady() && g.Noise == 0 && g.Known == "" && !g.Kind.OfOracle()
+	return g.Reproducible() && g.Noise == 0 && g.Known == "" && !g.Kind.OfOracle()
 }
 
 // stateEvery is the least time between two writes of the state.
 const stateEvery = 5 * time.Second
 
-// saveState writes the state, now or if the last write is some time ago.
+// saveState writes the state if now is set or the last write is older than stateEvery.
 func (r *runner) saveState(now bool) {
 	r.saving.Lock()
 	defer r.saving.Unlock()
@@ -270,7 +270,7 @@ func (r *runner) end(interrupted bool) (*Summary, error) {
 	r.saveState(true)
 	sum := r.summary(interrupted)
 	err := errors.Join(writeJSON(filepath.Join(r.dir, "summary.json"), sum), sum.writeReport())
-	if perr := r.show.summary(sum); err == nil {
+	if perr := r.progress.summary(sum); err == nil {
 		err = perr
 	}
 	r.mu.Lock()
@@ -278,7 +278,7 @@ func (r *runner) end(interrupted bool) (*Summary, error) {
 	return sum, errors.Join(r.failed, err)
 }
 
-// class is what a token is of: "rule" of "rule:ext-padding".
+// class returns a token's prefix: "rule" for "rule:ext-padding".
 func class(token string) string {
 	c, _, _ := strings.Cut(token, ":")
 	return c

@@ -12,14 +12,13 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 )
 
-// stateVersion is that of state.json.
+// stateVersion is the schema version of state.json.
 const stateVersion = 1
 
-// stateFile holds what a campaign goes on from.
 const stateFile = "state.json"
 
-// State is what is known of a campaign. Only whole episodes count, with all their candidates filed: one that
-// was cut short is played again.
+// State is what a campaign resumes from. It counts only complete episodes whose candidates have all been filed; an episode that was cut off
+// runs again.
 type State struct {
 	SchemaVersion int    `json:"schema_version"`
 	Engine        string `json:"engine"`
@@ -31,7 +30,7 @@ type State struct {
 	Target        string `json:"target"`
 	Next          uint64 `json:"next_episode"` // the first index that does not count yet
 	Totals        Totals `json:"totals"`
-	TookMS        int64  `json:"took_ms"` // over all lives
+	TookMS        int64  `json:"took_ms"` // including the runs before a resume
 	Lives         int    `json:"lives"`   // how often it was started
 	// Stream is a digest over the digests of all episodes that count, in order: equal for equal seeds, corpora and lengths.
 	Stream string          `json:"stream_digest"`
@@ -59,7 +58,7 @@ type Totals struct {
 	Cut         uint64             `json:"cut"`
 	Held        map[string]uint64  `json:"held"`               // inputs not sent because of a quirk, by quirk
 	Accepted    map[string]uint64  `json:"accepted,omitempty"` // differences that the baseline accepts, by cause
-	Tokens      map[string]uint64  `json:"tokens"`             // episodes that reached each
+	Tokens      map[string]uint64  `json:"tokens"`             // number of episodes by token
 	Measures    map[string]Measure `json:"measures,omitempty"`
 	Remarks     map[string]uint64  `json:"remarks,omitempty"` // episodes with each
 }
@@ -93,20 +92,20 @@ func (t *Totals) accept(hits map[string]uint64) {
 	}
 }
 
-// clone copies the totals, whose maps go on being written to.
+// clone returns a deep copy.
 func (t Totals) clone() Totals {
 	t.Held, t.Accepted, t.Tokens = maps.Clone(t.Held), maps.Clone(t.Accepted), maps.Clone(t.Tokens)
 	t.Measures, t.Remarks = maps.Clone(t.Measures), maps.Clone(t.Remarks)
 	return t
 }
 
-// readState reads the state of a campaign by its folder or its state.json.
+// readState reads the state of a campaign by its directory or its state.json.
 func readState(path string) (dir string, s *State, err error) {
 	dir = path
 	if filepath.Base(path) == stateFile {
 		dir = filepath.Dir(path)
 	}
-	// The link "latest" is about to be set anew.
+	// The link "latest" is about to be replaced.
 	if dir, err = filepath.EvalSymlinks(dir); err != nil {
 		return "", nil, fmt.Errorf("resume: %w", err)
 	}
@@ -119,7 +118,8 @@ func readState(path string) (dir string, s *State, err error) {
 		return "", nil, fmt.Errorf("resume: %s: %w", filepath.Join(dir, stateFile), err)
 	}
 	if s.SchemaVersion != stateVersion {
-		return "", nil, fmt.Errorf("resume: %s: schema version %d; this tool reads %d", filepath.Join(dir, stateFile), s.SchemaVersion, stateVersion)
+		return "", nil, fmt.Errorf("resume: %s: schema version %d; this tool reads %d", filepath.Join(dir, stateFile), s.SchemaVersion,
+			stateVersion)
 	}
 	if s.Totals.Held == nil {
 		s.Totals.Held = map[string]uint64{}
@@ -130,7 +130,7 @@ func readState(path string) (dir string, s *State, err error) {
 	return dir, s, nil
 }
 
-// writeJSON writes a file whole or not at all.
+// writeJSON replaces a file atomically.
 func writeJSON(path string, v any) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
@@ -146,10 +146,10 @@ func writeJSON(path string, v any) error {
 	return nil
 }
 
-// newDir makes the folder of a campaign. A campaign that began in the same second has the name without a number.
+// newDir creates a campaign's directory. If the name is taken, it appends a number.
 func newDir(root, engine string, now time.Time) (string, error) {
 	if err := os.MkdirAll(root, 0o755); err != nil {
-		return "", fmt.Errorf("campaign: %w (choose another place with --out)", err)
+		return "", fmt.Errorf("campaign: %w (choose another directory with --out)", err)
 	}
 	id := now.UTC().Format("20060102T150405Z") + "-" + engine
 	for n := 1; ; n++ {
@@ -162,13 +162,13 @@ func newDir(root, engine string, now time.Time) (string, error) {
 			continue
 		}
 		if err != nil {
-			return "", fmt.Errorf("campaign: %w (choose another place with --out)", err)
+			return "", fmt.Errorf("campaign: %w (choose another directory with --out)", err)
 		}
 		return dir, nil
 	}
 }
 
-// pointLatest makes root/latest name dir.
+// pointLatest makes root/latest a link to dir.
 func pointLatest(root, dir string) error {
 	tmp := filepath.Join(root, ".latest-"+filepath.Base(dir))
 	if err := os.Symlink(filepath.Base(dir), tmp); err != nil {

@@ -20,7 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
-// Summary is what a campaign came to, the content of summary.json.
+// Summary is the result of a campaign, and the content of summary.json.
 type Summary struct {
 	SchemaVersion int             `json:"schema_version"`
 	PacketID      string          `json:"packet_id"`
@@ -29,8 +29,8 @@ type Summary struct {
 	Engine        string          `json:"engine"`
 	Seed          uint64          `json:"seed"`
 	Shard         Shard           `json:"shard"`
-	Merged        int             `json:"merged_shards,omitempty"`  // how many campaigns this one is made of
-	Missing       []string        `json:"missing_shards,omitempty"` // parts of such a one that were not there: "3/4"
+	Merged        int             `json:"merged_shards,omitempty"`  // number of merged shards
+	Missing       []string        `json:"missing_shards,omitempty"` // absent shards, such as "3/4"
 	Corpus        string          `json:"corpus_digest"`
 	Oracle        string          `json:"oracle"`
 	Target        string          `json:"target"`
@@ -39,11 +39,11 @@ type Summary struct {
 	TookMS        int64           `json:"took_ms"`
 	Lives         int             `json:"lives"`
 	Interrupted   bool            `json:"interrupted"`
-	Totals        Totals          `json:"totals"`  // with what was done of an episode that was cut off
-	Partial       Partial         `json:"partial"` // that alone; it is played again when the campaign is resumed
+	Totals        Totals          `json:"totals"`  // including Partial
+	Partial       Partial         `json:"partial"` // repeated when the campaign is resumed
 	Stream        string          `json:"stream_digest"`
 	Coverage      []Coverage      `json:"coverage"`
-	Kept          int             `json:"corpus_kept"` // cases of this life that reached something new, below Dir/corpus
+	Kept          int             `json:"corpus_kept"` // cases added to Dir/corpus since the last start
 	Findings      []*triage.Group `json:"findings"`
 	Lacks         []Lack          `json:"lacks,omitempty"`
 	// ByKind counts groups, not hits.
@@ -51,7 +51,7 @@ type Summary struct {
 	ExitCode int                `json:"exit_code"`
 }
 
-// Partial is what was done of an episode that the end of a campaign cut off.
+// Partial is the work of episodes that the end of the campaign cut off.
 type Partial struct {
 	Commands uint64 `json:"commands"`
 	Packets  uint64 `json:"packets"`
@@ -61,7 +61,7 @@ type Partial struct {
 type Coverage struct {
 	Class   string   `json:"class"`
 	Reached int      `json:"reached"`
-	Total   int      `json:"total"`             // zero: the engine does not know how many there are
+	Total   int      `json:"total"`             // zero if the engine cannot list them
 	Missing []string `json:"missing,omitempty"` // sorted
 }
 
@@ -69,7 +69,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 	groups := r.tri.Groups()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	totals, partial := r.sofar()
+	totals, partial := r.currentTotals()
 	s := &Summary{
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Command: r.opts.Command, Dir: r.dir,
 		Engine: r.state.Engine, Seed: r.state.Seed, Shard: r.state.Shard, Corpus: r.state.Corpus,
@@ -84,8 +84,8 @@ func (r *runner) summary(interrupted bool) *Summary {
 		s.Error = r.failed.Error()
 	}
 	s.Totals.Unconfirmed += r.dropped
-	// The gravest first, then the most frequent.
-	slices.SortStableFunc(s.Findings, byGravity)
+	// The most severe come first, then the most frequent.
+	slices.SortStableFunc(s.Findings, bySeverity)
 	for _, g := range s.Findings {
 		s.ByKind[g.Kind]++
 	}
@@ -93,32 +93,32 @@ func (r *runner) summary(interrupted bool) *Summary {
 	return s
 }
 
-func byGravity(a, b *triage.Group) int {
-	return cmp.Or(cmp.Compare(gravity(a), gravity(b)), cmp.Compare(b.Count, a.Count))
+func bySeverity(a, b *triage.Group) int {
+	return cmp.Or(cmp.Compare(severity(a), severity(b)), cmp.Compare(b.Count, a.Count))
 }
 
-// gravity ranks groups: what is said against the target, then what the oracle suffers, what did not come again, what is known.
-func gravity(g *triage.Group) int {
+// severity ranks groups, 0 being the worst: findings against the target, failures of the oracle, flaky findings, known ones.
+func severity(g *triage.Group) int {
 	switch {
 	case isFinding(g):
 		return 0
 	case g.Known != "" || g.Noise > 0:
 		return 3
-	case !g.Steady():
+	case !g.Reproducible():
 		return 2
 	}
 	return 1
 }
 
-// exitCode is that of the campaign: 1 for a finding against the target or a missing feature, 2 for faults of the oracle and what was not
-// confirmed, 3 for a campaign that failed or compared nothing.
+// exitCode returns 1 for a finding against the target or a missing feature, 2 for a failure of the oracle or an unconfirmed difference, and
+// 3 for a campaign that failed or compared nothing.
 func exitCode(s *Summary) int {
 	if s.lacksUnaccepted() {
 		return verdict.ExitDivergence
 	}
 	code := verdict.ExitOK
 	for _, g := range s.Findings {
-		switch gravity(g) {
+		switch severity(g) {
 		case 0:
 			return verdict.ExitDivergence
 		case 1, 2:
@@ -161,7 +161,8 @@ func RecordFailure(root, engine string, shard Shard, failure error) error {
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Dir: dir, Engine: engine, Shard: shard,
 		Pipeline: evidence.Pipeline(), Error: failure.Error(), ExitCode: verdict.ExitUsage,
 	}
-	return errors.Join(os.WriteFile(filepath.Join(dir, "log.jsonl"), nil, 0o644), writeJSON(filepath.Join(dir, "summary.json"), s), pointLatest(root, dir))
+	return errors.Join(os.WriteFile(filepath.Join(dir, "log.jsonl"), nil, 0o644), writeJSON(filepath.Join(dir, "summary.json"), s),
+		pointLatest(root, dir))
 }
 
 func coverage(eng Engine, reached map[string]uint64) []Coverage {
@@ -194,10 +195,10 @@ func coverage(eng Engine, reached map[string]uint64) []Coverage {
 	return out
 }
 
-// missingShown is how many tokens that were not reached are printed of each class. All are in summary.json.
+// missingShown is how many missing tokens are printed per class. summary.json has all.
 const missingShown = 12
 
-// WriteText prints the summary for people. The last thing it says is what was found and how to see it again.
+// WriteText prints the summary. It ends with the findings and their replay commands.
 func (s *Summary) WriteText(w io.Writer) error {
 	var b strings.Builder
 	took := time.Duration(s.TookMS) * time.Millisecond
@@ -205,16 +206,16 @@ func (s *Summary) WriteText(w io.Writer) error {
 	fmt.Fprintf(&b, "\n%s of %s: seed %d, shard %s, %d episodes, %d commands, %d packets, %d windows in %s\n",
 		s.Engine, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, t.Windows, took.Round(10*time.Millisecond))
 	if p := s.Partial; p.Commands+p.Packets > 0 {
-		fmt.Fprintf(&b, "of these, %d commands and %d packets are of episodes that were cut off\n", p.Commands, p.Packets)
+		fmt.Fprintf(&b, "of these, %d commands and %d packets belong to episodes that were cut off\n", p.Commands, p.Packets)
 	}
 	if t.Cases > 0 && took > 0 {
 		fmt.Fprintf(&b, "ran %d mutated cases, %.0f a minute\n", t.Cases, float64(t.Cases)/took.Minutes())
 	}
 	if t.Restarts > 0 {
-		fmt.Fprintf(&b, "%d sides were started again\n", t.Restarts)
+		fmt.Fprintf(&b, "%d servers were restarted\n", t.Restarts)
 	}
 	if t.Cut > 0 {
-		fmt.Fprintf(&b, "%d streams ended early: both sides alike did what was not foreseen\n", t.Cut)
+		fmt.Fprintf(&b, "%d streams ended early: both sides deviated from the fuzzer's model in the same way\n", t.Cut)
 	}
 	if t.Flaky > 0 {
 		fmt.Fprintf(&b, "%d differences did not reproduce and are ignored\n", t.Flaky)
@@ -239,15 +240,15 @@ func (s *Summary) WriteText(w io.Writer) error {
 		b.WriteByte('\n')
 	}
 	if s.Kept > 0 {
-		fmt.Fprintf(&b, "kept %d cases that reached something new in %s/corpus (--corpus takes it; fuzz corpus merges)\n", s.Kept, s.Dir)
+		fmt.Fprintf(&b, "kept %d cases that reached something new in %s/corpus (reuse them with --corpus)\n", s.Kept, s.Dir)
 	}
 	if s.Interrupted {
-		b.WriteString("interrupted: what was not played and filed to its end is played again when it is resumed\n")
+		b.WriteString("interrupted: --resume repeats the unfinished episodes\n")
 	}
 	if s.Merged > 0 {
-		fmt.Fprintf(&b, "%d shards in one: %s\n", s.Merged, s.Dir)
+		fmt.Fprintf(&b, "merged %d shards: %s\n", s.Merged, s.Dir)
 	} else {
-		fmt.Fprintf(&b, "evidence: %s (--resume %s goes on with it)\n", s.Dir, s.Dir)
+		fmt.Fprintf(&b, "evidence: %s (continue with --resume %s)\n", s.Dir, s.Dir)
 	}
 	if s.timelines() != nil {
 		fmt.Fprintf(&b, "report: %s\n", filepath.Join(s.Dir, reportFile))
@@ -293,7 +294,7 @@ func writeAccepted(b *strings.Builder, hits map[string]uint64) {
 	}
 }
 
-// maxShown is how many bytes of a title or a cause are printed. The finding's folder has the answers.
+// maxShown is how many bytes of a title or a cause are printed. The finding's directory has the answers.
 const maxShown = 1000
 
 func writeGroup(b *strings.Builder, g *triage.Group) {
@@ -303,7 +304,7 @@ func writeGroup(b *strings.Builder, g *triage.Group) {
 		fmt.Fprintf(b, "  known   %s\n", g.Known)
 	}
 	if g.Noise > 0 {
-		fmt.Fprintf(b, "  noise   two instances of the oracle differ in it as well, %d of %d times\n", g.Noise, g.Times)
+		fmt.Fprintf(b, "  noise   the oracle also differs from itself, %d of %d times\n", g.Noise, g.Times)
 	}
 	if g.Survival != "" {
 		fmt.Fprintf(b, "  target  %s\n", g.Survival)
@@ -313,11 +314,11 @@ func writeGroup(b *strings.Builder, g *triage.Group) {
 		fmt.Fprintf(b, "  case    %d steps, not confirmed in time: replay it, or resume the campaign\n", g.Steps)
 	case g.Confirmed > 0:
 		fmt.Fprintf(b, "  case    %d steps, reproduced %d of %d\n", g.Steps, g.Confirmed, g.Times)
-		if !g.Steady() {
+		if !g.Reproducible() {
 			b.WriteString("  flaky   it depends on timing, on either side, and does not count against the target\n")
 		}
 	default:
-		fmt.Fprintf(b, "  case    %d steps, did not come again in %d plays\n", g.Steps, g.Times)
+		fmt.Fprintf(b, "  case    %d steps, did not reproduce in %d runs\n", g.Steps, g.Times)
 	}
 	fmt.Fprintf(b, "  replay  %s\n", g.Replay)
 }

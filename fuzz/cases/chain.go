@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// chain is mutants with the same set-up that run one after another on one pair of servers, because starting Redis costs as much as
-// ten mutants. Each has connections of its own. A mutant that runs alone is a chain of one.
+// chain is a sequence of mutants with the same setup that share one pair of servers, because starting Redis costs as much as ten mutants.
+// Each mutant has its own connections. A mutant that runs alone is a chain of one.
 type chain struct {
 	mutants []*scenario.Case
 	setup   int  // how many steps the mutants share
@@ -25,7 +25,7 @@ type joined struct {
 	firstLines []int
 }
 
-// join makes one case of a chain that has mutants.
+// join concatenates a nonempty chain into one case.
 func (ch *chain) join() (*joined, error) {
 	j := &joined{Case: ch.mutants[0], mutants: ch.mutants, firstLines: []int{0}}
 	if len(ch.mutants) == 1 {

@@ -18,17 +18,17 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// A mutant may have lost a wait that its case has for good reason, or have too short a one on a busy machine. So a difference must show
-// in several more runs before it becomes a candidate. In these, one side may take longer than the other by patience.
+// A mutant may have lost a necessary wait, or its wait may be too short on a busy machine. So a difference must reproduce several times
+// before it becomes a candidate. In those runs one side may lag the other by patience.
 const (
 	reruns   = 4
 	patience = 10 * time.Second
 )
 
-// suspect is what is known of a cause.
+// suspect is the confirmation state of a cause.
 type suspect struct {
 	turn     chan struct{}                 // one run at a time tries to confirm it
-	reported atomic.Pointer[scenario.Case] // the case that was handed over, or nil
+	reported atomic.Pointer[scenario.Case] // the case that was reported, or nil
 }
 
 // judge counts or reports what a run shows.
@@ -45,7 +45,7 @@ func (e *Engine) judge(ctx context.Context, ep campaign.Episode, j *joined, res 
 		}
 	case cause.Unexecuted(res):
 		stats.Held = map[string]uint64{"target-does-not-execute": 1}
-	case tellsOfTask(res):
+	case showsMigrationTask(res):
 		stats.Held = map[string]uint64{taskByClock: 1}
 	default:
 		switch c, o := e.candidate(ctx, ep.Seed, j, res, key); o {
@@ -67,7 +67,7 @@ const randomInRedis = "random-in-redis"
 // transientInRedis names a difference in a wait for a state that Redis only passes through, so that a faster server may never show it.
 const transientInRedis = "transient-in-redis"
 
-// outcome is what further runs say about a difference. Of several, the greatest counts.
+// outcome is what the reruns say about a difference. When outcomes are combined, the greatest wins.
 type outcome int
 
 const (
@@ -75,7 +75,7 @@ const (
 	undecided         // time ran out, or the sides were never in step
 	dismissed
 	transient // the oracle leaves the awaited state by itself
-	random    // the oracle has answered otherwise
+	random    // the oracle's own answer varies
 )
 
 // candidate returns the candidate for a difference, unless the reruns rule it out.
@@ -103,8 +103,8 @@ func (e *Engine) candidate(ctx context.Context, seed uint64, j *joined, res *ver
 	return &triage.Candidate{Case: c, Kind: cause.Divergence, Note: key, Result: shown}, o
 }
 
-// recheck runs a chain once more, which dismisses most differences. It returns the mutant that differs if that does so alone as well, and
-// otherwise the chain, with a result that shows the difference.
+// recheck reruns a chain, which dismisses most differences. If the differing mutant also differs alone it returns that mutant, and
+// otherwise the chain, each with a result that shows the difference.
 func (e *Engine) recheck(ctx context.Context, seed uint64, j *joined, res *verdict.Result) (*scenario.Case, *verdict.Result, outcome) {
 	c, shown := j.Case, res
 	o := e.all(func() outcome { return e.rerun(ctx, seed, j.Case, res) }, func() outcome {
@@ -167,15 +167,15 @@ func (e *Engine) rerun(ctx context.Context, seed uint64, c *scenario.Case, befor
 // lastOfOracle is the oracle's answer in the step that ended a run with a difference.
 func lastOfOracle(res *verdict.Result) []string { return res.Steps[len(res.Steps)-1].Oracle.Lines }
 
-// patient is the configuration of a run that checks a difference.
+// patient returns the configuration for a rerun.
 func (e *Engine) patient(seed uint64) runner.Config {
 	cfg := e.config(seed)
 	cfg.Patience, cfg.SkipEnd = patience, true
 	return cfg
 }
 
-// showsFenced checks that the sides still differ, in whatever, if each packet has been processed before anybody else speaks. If they do
-// not, the difference was which of two came first.
+// showsFenced checks that the sides still differ when every packet is fenced. If they do not, the difference was a race between a packet
+// and the next step.
 func (e *Engine) showsFenced(ctx context.Context, c *scenario.Case, seed uint64) outcome {
 	f := fenced(c)
 	if f == nil || !e.asWritten(c) {
@@ -237,14 +237,15 @@ func decide(ctx context.Context, shows bool) outcome {
 	return dismissed
 }
 
-// maxAge is how much older a server of one side may be than that of the other: as the target's starts when the oracle's is up, on a busy
-// machine one has its delays behind it that are still before the other.
+// maxAge is how much later the target's server may start than the oracle's. With a larger gap, startup delays have expired on one side but
+// not on the other.
 const maxAge = 700 * time.Millisecond
 
-// outOfStep reports whether a run says nothing of a difference, because the servers of one side are older than those of the other.
+// outOfStep reports whether a run is inconclusive because the servers of the two sides started too far apart.
 func outOfStep(res *verdict.Result) bool {
 	return slices.ContainsFunc(res.Steps, func(st verdict.Step) bool {
 		actor, _, _ := strings.Cut(st.Text, " ")
-		return (actor == "node" || actor == "restart") && st.Oracle != nil && st.Target != nil && st.Target.Duration-st.Oracle.Duration > maxAge
+		return (actor == "node" || actor == "restart") && st.Oracle != nil && st.Target != nil &&
+			st.Target.Duration-st.Oracle.Duration > maxAge
 	})
 }

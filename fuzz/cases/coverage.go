@@ -94,7 +94,7 @@ func recordedTokens(seeds []*seed) map[string]bool {
 	return tokens
 }
 
-// AllTokens implements campaign.Total, for what has an end: rules and packet types.
+// AllTokens implements [campaign.Total] for the finite classes: rules and packet types.
 func (e *Engine) AllTokens() []string {
 	var out []string
 	for _, r := range bus.Rules() {
@@ -106,7 +106,7 @@ func (e *Engine) AllTokens() []string {
 	return out
 }
 
-// token makes one word of a text.
+// token replaces blanks and non-ASCII bytes, so that s is one word.
 func token(s string) string {
 	b := []byte(s)
 	for i, c := range b {

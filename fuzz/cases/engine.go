@@ -1,8 +1,6 @@
-// Package cases is the engine of `slotdiff fuzz cases`: it takes recorded cases, changes and splices their steps, and
-// plays what comes out on both sides.
-//
-// Recordings stand at places that are hard to reach for a generator; this one looks around them. It refuses to know what
-// is right.
+// Package cases is the engine of `slotdiff fuzz cases`. It mutates and splices the steps of recorded cases, and runs the mutants on both
+// sides. Recorded cases reach states that a generator rarely does, and their mutants explore the neighborhood. Package runner judges the
+// answers.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package cases
@@ -58,7 +56,7 @@ type Engine struct {
 	commands, packets atomic.Int64 // compared in the episodes that have not ended
 }
 
-// New makes an engine of the corpus. batch is how many mutants an episode plays; zero: DefaultBatch.
+// New returns an engine for env's corpus. batch is the number of mutants per episode; zero means DefaultBatch.
 func New(env campaign.Env, batch int) (*Engine, error) {
 	if batch < 0 {
 		return nil, fmt.Errorf("fuzz cases: --batch %d: want at least 1", batch)
@@ -92,9 +90,10 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 	}
 	switch {
 	case len(donors) == 0:
-		return nil, errors.New("fuzz cases: the corpus has no case that can be played on live nodes")
+		return nil, errors.New("fuzz cases: the corpus has no case that can run on live nodes")
 	case len(e.seeds) == 0:
-		return nil, fmt.Errorf("fuzz cases: the target can run none of the cases, because it lacks %s; see slotdiff doctor", env.Server.Lacks.Title())
+		return nil, fmt.Errorf("fuzz cases: the target can run none of the cases, because it lacks %s; see slotdiff doctor",
+			env.Server.Lacks.Title())
 	}
 	e.pool = newPool(donors, env.Server.Lacks)
 	e.recorded = sync.OnceValue(func() map[string]bool { return recordedTokens(e.seeds) })
@@ -116,13 +115,13 @@ func (e *Engine) asWritten(c *scenario.Case) bool {
 	return !(s.StartsFull && s.Lacks.Has(feature.Admin)) && runner.DemandOf(c).AsWritten(s, e.probed.Hook != "", e.env.Target)
 }
 
-// Seeds is how many cases the engine mutates.
+// Seeds returns how many cases the engine mutates.
 func (e *Engine) Seeds() int { return len(e.seeds) }
 
 // Name implements campaign.Engine.
 func (e *Engine) Name() string { return "cases" }
 
-// Mutants are the cases of a seed. Equal seeds and corpora give equal mutants.
+// Mutants returns the cases of a seed. Equal seeds and corpora give equal mutants.
 func (e *Engine) Mutants(seed uint64) (out []*scenario.Case) {
 	for _, ch := range e.chains(seed, nil) {
 		out = append(out, ch.mutants...)
@@ -176,8 +175,8 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 
 // mutate returns a mutant that the target can run, or nil. If keep is not zero, so many steps stay as they are and the rest stay plain.
 func (e *Engine) mutate(r *rand.Rand, s *seed, keep int) *scenario.Case {
-	m := mutation{Rand: r, pool: e.pool, c: bare(s.Case), keep: keep}
-	if own, err := bus.ParseOmit(m.c.Header.Omit); err == nil { // else the check of the mutant refuses it
+	m := mutation{Rand: r, pool: e.pool, c: stripped(s.Case), keep: keep}
+	if own, err := bus.ParseOmit(m.c.Header.Omit); err == nil { // otherwise the mutant fails validation
 		m.c.Header.Omit = own.Join(e.env.Omit).String()
 	}
 	m.apply()

@@ -21,7 +21,7 @@ func suite(t *testing.T) []*scenario.Case {
 	return cases
 }
 
-// The case suite is the corpus: most of it is mutated, and no target starts with an empty one.
+// The suite is the corpus, and an empty corpus is an error.
 func TestSeeds(t *testing.T) {
 	e, err := cases.New(campaign.Env{Corpus: suite(t)}, 0)
 	if err != nil {
@@ -42,8 +42,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// Mutants are cases that can be played, differ from one another and from what they come from, and never stop the servers
-// by order.
+// Mutants are valid cases, differ from each other and from their seeds, and never tell a server to stop.
 func TestMutants(t *testing.T) {
 	e, err := cases.New(campaign.Env{Corpus: suite(t)}, 8)
 	if err != nil {
@@ -76,12 +75,14 @@ func TestMutants(t *testing.T) {
 				fresh++
 			}
 			for _, st := range c.Steps() {
-				if what := runner.Describe(c, st); what == "SHUTDOWN" || what == "DEBUG SEGFAULT" || what == "DEBUG SLEEP" || what == "COMMAND" || strings.Contains(what, `\x00`) || what == "INFO" && !strings.Contains(st.Text(), " | ") {
+				if what := runner.Describe(c, st); what == "SHUTDOWN" || what == "DEBUG SEGFAULT" || what == "DEBUG SLEEP" ||
+					what == "COMMAND" || strings.Contains(what, `\x00`) || what == "INFO" && !strings.Contains(st.Text(), " | ") {
 					t.Errorf("seed %d: %s", seed, st.Text())
 				}
 				for _, w := range st.Words {
 					key, value, _ := w.KeyValue()
-					if long, err := time.ParseDuration(value.String()); (key == "within" || key == "for") && err == nil && long > 3*time.Second {
+					if long, err := time.ParseDuration(value.String()); (key == "within" || key == "for") && err == nil &&
+						long > 3*time.Second {
 						t.Errorf("seed %d: %s waits for longer than a server takes to come up", seed, st.Text())
 					}
 				}

@@ -84,7 +84,7 @@ func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
 	if name := hazard(c); name != "" {
 		return name
 	}
-	if e.env.Quirks.Holds() { // the judge knows what Redis does not survive, not what this target is not to be sent
+	if e.env.Quirks.Holds() { // hazard covers what breaks Redis, not what the baselines hold back
 		if q := e.env.Quirks.MatchCase(e.env.Oracle.Identity().Version, c); q != nil {
 			return q.Name
 		}
@@ -96,7 +96,9 @@ func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
 }
 
 func (e *Engine) config(seed uint64) runner.Config {
-	return runner.Config{Oracle: e.env.Oracle, Target: e.env.Target, Probed: e.probed, Proven: &e.proven, Seed: seed, Mode: "strict", Explore: true}
+	return runner.Config{
+		Oracle: e.env.Oracle, Target: e.env.Target, Probed: e.probed, Proven: &e.proven, Seed: seed, Mode: "strict", Explore: true,
+	}
 }
 
 // grace is how long differences are still checked after the campaign's time is up, so that a flaky one does not leave it inconclusive.

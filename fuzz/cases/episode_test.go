@@ -18,7 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
-// episode plays eight mutants of a case with these steps.
+// episode runs eight mutants of a case with these steps.
 func episode(t *testing.T, seed uint64, steps string, env campaign.Env) (campaign.Stats, []triage.Candidate) {
 	t.Helper()
 	stats, found, err := engine(t, steps, 8, env).Episode(t.Context(), seed)
@@ -54,7 +54,7 @@ source:   a test
 	return e
 }
 
-// A mutant that the oracle is known not to bear, or whose answers are of no use, is not played and counted by name.
+// A mutant that is unsafe for the oracle or cannot be compared is counted by reason and not run.
 func TestHeldBack(t *testing.T) {
 	const (
 		own  = "p send PING replicaof=$p.id flags=slave,myself\n----\n\n"
@@ -74,7 +74,7 @@ func TestHeldBack(t *testing.T) {
 	}
 }
 
-// shaky is a server that is another one for its first starts.
+// shaky is a driver whose first starts come from another driver.
 type shaky struct {
 	*faketest.Driver
 	first *faketest.Driver
@@ -90,8 +90,8 @@ func (s *shaky) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, e
 
 var gets = "node a\n----\n" + strings.Repeat("\na GET foo\n----\n", 8)
 
-// A difference that comes again each time is handed over, one that does not is counted.
-func TestDifferencesComeAgain(t *testing.T) {
+// A difference that reproduces is reported. One that does not is counted as flaky.
+func TestDifferencesMustReproduce(t *testing.T) {
 	wrong := faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"})
 	stats, found := episode(t, 1, gets, campaign.Env{Oracle: faketest.New(nil), Target: wrong})
 	if len(found) == 0 || stats.Flaky != 0 {
@@ -101,7 +101,7 @@ func TestDifferencesComeAgain(t *testing.T) {
 	once.left.Store(1)
 	stats, found, err := engine(t, gets, 1, campaign.Env{Oracle: faketest.New(nil), Target: once}).Episode(t.Context(), 1)
 	if err != nil || len(found) != 0 || stats.Flaky == 0 {
-		t.Errorf("a difference of the first play: %d candidates, %d flaky", len(found), stats.Flaky)
+		t.Errorf("a difference in the first run only: %d candidates, %d flaky", len(found), stats.Flaky)
 	}
 }
 
@@ -153,7 +153,7 @@ func (d *interrupting) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.
 	return d.Driver.Start(ctx, spec)
 }
 
-// A difference for which time runs out is handed over, not dismissed.
+// A difference for which time runs out is reported, not dismissed.
 func TestOutOfTimeIsNotFlaky(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

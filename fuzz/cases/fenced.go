@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// fenced is a mutant of one node in which every whole packet has been processed before anybody else speaks: else a node may take a command,
-// or what comes on another link, before a packet that was sent first. It is nil where there is no such place.
+// fenced returns a single-node mutant with a fence after every complete packet that another actor's step follows. Without one, the node may
+// process that step first. It returns nil if no fence is needed.
 func fenced(c *scenario.Case) *scenario.Case {
 	var nodes []string
 	var steps []scenario.Step
@@ -35,7 +35,8 @@ func fenced(c *scenario.Case) *scenario.Case {
 		st := &steps[i]
 		sec.Steps = append(sec.Steps, *st)
 		one, rest, err := bus.CutFrame(sent[st.Line])
-		if one == nil || err != nil || len(rest) > 0 || st.Words[0].String() != "send" || i+1 == len(steps) || steps[i+1].Actor == st.Actor {
+		if one == nil || err != nil || len(rest) > 0 || st.Words[0].String() != "send" || i+1 == len(steps) ||
+			steps[i+1].Actor == st.Actor {
 			continue
 		}
 		words := scenario.Words("fence", nodes[0], "within=2s")

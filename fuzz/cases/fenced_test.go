@@ -7,13 +7,16 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// A fence stands behind each whole packet that somebody else's step follows, on its link.
+// A complete packet gets a fence on its link if another actor's step follows.
 func TestFenced(t *testing.T) {
 	const head = "scenario: FR-P2C-007-E009\ncontract: B09\nanchors: A12\nclass: adversarial\nreason: cluster.packet_parse_failclosed_violation\nsource: by hand\n\n"
 	const begin = "node a\n----\n\npuppet p\n----\n\np dial a\n----\n\n"
 	for _, tc := range []struct{ steps, want string }{
 		{begin + "p send PING\n----\n\na CLUSTER RESET\n----\n", "node puppet dial send fence CLUSTER"},
-		{begin + "p send PING link=out times=3\n----\n\na GET x\n----\n\np send PING\n----\n\np send PING\n----\n\na GET x\n----\n", "node puppet dial send fence:link=out GET send send fence GET"},
+		{
+			begin + "p send PING link=out times=3\n----\n\na GET x\n----\n\np send PING\n----\n\np send PING\n----\n\na GET x\n----\n",
+			"node puppet dial send fence:link=out GET send send fence GET",
+		},
 		{begin + "p send PING truncate=9\n----\n\na GET x\n----\n", ""},
 		{begin + "p send PING append=00\n----\n\na GET x\n----\n", ""},
 		{begin + "a GET x\n----\n\np send PING\n----\n", ""},

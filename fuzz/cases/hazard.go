@@ -12,9 +12,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// hazard names why a mutant is no use to play; "": it is.
+// hazard names why a mutant must not run, or returns "".
 func hazard(c *scenario.Case) string {
-	if bareOfMasks(c) {
+	if escapesMask(c) {
 		return maskedElsewhere
 	}
 	if name := commandBug(c); name != "" {
@@ -23,15 +23,15 @@ func hazard(c *scenario.Case) string {
 	return twin.Judge(c)
 }
 
-// maskedElsewhere names a command in whose answer a mask hides what varies, where the answer comes as that of another: of EXEC, or of a
-// command behind one whose answer nobody has read.
+// maskedElsewhere holds back a mutant in which a reply that needs a mask arrives as the reply to another command: inside EXEC, or after an
+// unread reply.
 const maskedElsewhere = "masked-elsewhere"
 
-func bareOfMasks(c *scenario.Case) bool {
+func escapesMask(c *scenario.Case) bool {
 	type conn struct {
 		queues bool // MULTI
 		unread []string
-		late   bool // an answer has been read as that of a later command
+		late   bool // a reply was read in place of a later command's
 	}
 	conns := map[string]*conn{}
 	masked := func(what string) bool { return len(mask.ForKind(what)) > 0 }
@@ -64,11 +64,11 @@ func bareOfMasks(c *scenario.Case) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(conns)), func(to *conn) bool { return to.late })
 }
 
-// taskByClock names a difference in what is told of a slot migration that has begun: when that was, and how far it is.
+// taskByClock names a difference in the start time or progress of a slot migration.
 const taskByClock = "migration-by-clock"
 
-// tellsOfTask reports whether a play ended at CLUSTER MIGRATION STATUS while the oracle had a task.
-func tellsOfTask(res *verdict.Result) bool {
+// showsMigrationTask reports whether a run ended at CLUSTER MIGRATION STATUS while the oracle had a task.
+func showsMigrationTask(res *verdict.Result) bool {
 	if len(res.Steps) == 0 {
 		return false
 	}

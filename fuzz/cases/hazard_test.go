@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// What a command or a packet makes a node show as it was told is a hazard.
+// A command or packet that makes a node show an invalid address is a hazard.
 func TestHazard(t *testing.T) {
 	const head = "scenario: FR-P2C-007-E009\ncontract: B09\nanchors: A12\nclass: adversarial\nreason: cluster.packet_parse_failclosed_violation\nsource: by hand\n\n" +
 		"node a\n----\n\npuppet p\n----\n\np dial a\n----\n\n"
@@ -59,8 +59,8 @@ func TestRefusedCommandHasNoEffect(t *testing.T) {
 	}
 }
 
-// What is told of a migration that has begun is up to a clock, and nothing else.
-func TestTellsOfTask(t *testing.T) {
+// Only the status of a running migration counts as time-dependent.
+func TestShowsMigrationTask(t *testing.T) {
 	step := func(text string, lines ...string) verdict.Step {
 		return verdict.Step{Text: text, Oracle: &verdict.Answer{Lines: lines}}
 	}
@@ -76,13 +76,13 @@ func TestTellsOfTask(t *testing.T) {
 		{[]verdict.Step{begun}, false},
 		{[]verdict.Step{step("a CLUSTER MIGRATION IMPORT 1 2", "-ERR no"), step("a CLUSTER MIGRATION STATUS ALL", "*0")}, false},
 	} {
-		if got := tellsOfTask(&verdict.Result{Steps: tc.steps}); got != tc.want {
+		if got := showsMigrationTask(&verdict.Result{Steps: tc.steps}); got != tc.want {
 			t.Errorf("%v: %v", tc.steps, got)
 		}
 	}
 }
 
-// Servers that are not of one age have their delays at other times.
+// Servers that start too far apart make a run inconclusive.
 func TestOutOfStep(t *testing.T) {
 	step := func(text string, oracle, target time.Duration) verdict.Step {
 		return verdict.Step{Text: text, Oracle: &verdict.Answer{Duration: oracle}, Target: &verdict.Answer{Duration: target}}

@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
-// pool is what mutations take from other cases.
+// pool holds the parts that mutations splice in from other cases.
 type pool struct {
 	commands []scenario.Step // to nodes
 	plain    []scenario.Step // those of them that a tail may have
@@ -31,7 +31,8 @@ func newPool(cases []*scenario.Case, lacks feature.Set) *pool {
 			st := read.Step
 			switch op := read.Op.(type) {
 			case *runner.Command:
-				if words := append(slices.Clip(op.Words), scenario.Word{}); feature.OfCommand(words[0].String(), words[1].String())&lacks != 0 {
+				if words := append(slices.Clip(op.Words), scenario.Word{}); feature.OfCommand(words[0].String(),
+					words[1].String())&lacks != 0 {
 					continue
 				}
 				p.commands = append(p.commands, *st)
@@ -61,7 +62,7 @@ func newPool(cases []*scenario.Case, lacks feature.Set) *pool {
 	return p
 }
 
-// mutation is a case on its way to a mutant.
+// mutation is a case that is being mutated.
 type mutation struct {
 	*rand.Rand
 	pool *pool
@@ -70,8 +71,8 @@ type mutation struct {
 	keep int
 }
 
-// bare is a copy of a case to be mutated: in one section, and with no answers but the conditions of wait and hold.
-func bare(c *scenario.Case) *scenario.Case {
+// stripped returns a copy of a case in one section, without expected answers other than the conditions of wait and hold.
+func stripped(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	var steps []scenario.Step
 	for _, st := range out.Steps() {
@@ -88,7 +89,7 @@ func bare(c *scenario.Case) *scenario.Case {
 	return out
 }
 
-// maxChanges is the most that one mutant differs in from its case.
+// maxChanges is the largest number of mutations per mutant.
 const maxChanges = 6
 
 func (m *mutation) apply() {
@@ -123,7 +124,7 @@ func (m *mutation) apply() {
 
 func (m *mutation) steps() []scenario.Step { return m.c.Sections[0].Steps }
 
-// free is the place of a step that is neither the start of an actor nor a wait, or -1.
+// free returns the index of a random step that is not a start, stop or wait, or -1.
 func (m *mutation) free() int {
 	steps := m.steps()
 	for try := 0; try < 8 && len(steps) > m.keep; try++ {
@@ -137,7 +138,7 @@ func (m *mutation) free() int {
 	return -1
 }
 
-// insert puts a step somewhere behind the start of all actors.
+// insert adds a step at a random position after all actors have started.
 func (m *mutation) insert(st scenario.Step, ok bool) {
 	if !ok {
 		return
@@ -238,13 +239,13 @@ func (m *mutation) word() scenario.Word {
 	return scenario.Lit(m.pool.words[m.IntN(len(m.pool.words))])
 }
 
-// numbers are those at which implementations part.
+// numbers are boundary values at which implementations tend to differ.
 var numbers = []string{
 	"0", "1", "-1", "2", "15", "16", "255", "256", "16383", "16384", "32768", "65535", "65536", "2147483647", "2147483648",
 	"4294967295", "4294967296", "9223372036854775807", "9223372036854775808", "-9223372036854775808", "18446744073709551615",
 }
 
-// value is near s, or interesting.
+// value returns a value near s, or a boundary value.
 func (m *mutation) value(s string) string {
 	n, err := strconv.ParseInt(s, 10, 64)
 	switch {
@@ -297,12 +298,11 @@ func (m *mutation) changePacket(st *scenario.Step) {
 // maxDeadline bounds what a mutant may take on one side.
 const maxDeadline = 20 * time.Second
 
-// maxWait bounds each wait of a mutant: longer than what a server needs to come up (CLUSTER_WRITABLE_DELAY, two seconds), because many wait
-// for what the mutation took away, and an episode lasts as long as its slowest mutant.
+// maxWait caps each wait, because many mutants wait for something that the mutation removed. It exceeds the two seconds that a server needs
+// to come up (CLUSTER_WRITABLE_DELAY).
 const maxWait = 3 * time.Second
 
-// hurry bounds the waits of a step.
-func hurry(st *scenario.Step) {
+func capWaits(st *scenario.Step) {
 	for _, key := range []string{"within", "for"} {
 		value, ok := st.Option(key)
 		if long, err := time.ParseDuration(value.String()); ok && err == nil && long > maxWait {
@@ -316,33 +316,34 @@ func hasNUL(w scenario.Word) bool {
 	return strings.IndexByte(s, 0) >= 0
 }
 
-// finish gives the mutant as its text has it, or nil if it is no case: a reference to an actor that it has not, a field
-// twice, a command that would stop the tool.
+// finish returns the reparsed mutant. It returns nil for an invalid one, such as one with an unknown actor, a duplicate field or an
+// excluded command.
 func (m *mutation) finish() *scenario.Case {
 	m.c.Header.Source = "slotdiff fuzz cases"
 	m.c.Header.Deadline = min(m.c.Deadline(), maxDeadline)
 	for i := range m.steps() {
 		st := &m.steps()[i]
-		if unfit(m.c, st) {
+		if excluded(m.c, st) {
 			return nil
 		}
-		hurry(st)
+		capWaits(st)
 	}
 	out, err := runner.Validate(m.c)
 	if err != nil {
 		return nil
 	}
 	if m.keep > 0 {
-		if tail := runner.Read(out)[m.keep:]; len(tail) == 0 || slices.ContainsFunc(tail, func(st *runner.Reading) bool { return !plain(st) }) {
+		if tail := runner.Read(out)[m.keep:]; len(tail) == 0 ||
+			slices.ContainsFunc(tail, func(st *runner.Reading) bool { return !plain(st) }) {
 			return nil
 		}
 	}
 	return out
 }
 
-// unfit reports whether no mutant has a step: because of its command (package fuzz/varies says why), or because a name has a NUL, by which
-// Redis finds a command by chance (docs/findings.md).
-func unfit(c *scenario.Case, st *scenario.Step) bool {
+// excluded reports whether a step may not appear in a mutant: package varies excludes its command, or the name contains a NUL, which Redis
+// looks up nondeterministically (docs/findings.md).
+func excluded(c *scenario.Case, st *scenario.Step) bool {
 	what := runner.Describe(c, st)
 	if what == "" || what[0] < 'A' || what[0] > 'Z' {
 		return false

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// maxNodes bounds the nodes of a case that is worth mutating: what more of them say to each other depends on time.
+// maxNodes limits the nodes of a seed, because the traffic between more nodes depends on timing.
 const maxNodes = 2
 
 // usable reports whether mutants of the case can be compared.
@@ -37,12 +37,12 @@ func usable(c *scenario.Case) bool {
 	return nodes > 0 && nodes <= maxNodes && !slices.Contains(c.Header.Needs, "sim")
 }
 
-// seed is a case to mutate. Its tail is the run of plain commands at its end, and its set-up is everything before that.
+// seed is a case to mutate. Its tail is the run of plain commands at its end, and its setup is everything before that.
 type seed struct {
 	*scenario.Case
 	setup int    // steps
-	key   string // the text of the set-up; empty unless mutants of the tail can share their servers
-	// writes is set if the set-up stores keys, which must then stay from one mutant to the next.
+	key   string // the text of the setup; empty unless mutants of the tail can share their servers
+	// writes is set if the setup stores keys, which must then stay from one mutant to the next.
 	writes bool
 }
 
@@ -76,7 +76,7 @@ func newSeed(c *scenario.Case) *seed {
 	return s
 }
 
-// commandFlags are the flags of Redis's commands, by their names in lower case.
+// commandFlags maps the lowercase names of Redis's commands to their flags.
 var commandFlags = sync.OnceValue(func() map[string][]string {
 	flags := map[string][]string{}
 	for _, c := range commands.Table() {

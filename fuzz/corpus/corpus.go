@@ -1,7 +1,5 @@
-// Package corpus keeps cases that reached something new, one file each with the coverage tokens that it reached, and
-// merges and minimises such folders by token.
-//
-// It refuses to run a case, and to say what a token means.
+// Package corpus stores cases that reached new coverage, one file each with its tokens, and merges and minimizes such directories. It
+// neither runs cases nor interprets tokens.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package corpus
@@ -32,7 +30,7 @@ type Entry struct {
 // mark begins the comment lines that hold an entry's tokens.
 const mark = "tokens:"
 
-// New makes an entry. The case's own comments give way to the tokens.
+// New makes an entry. The tokens replace the case's comments.
 func New(c *scenario.Case, tokens []string) (*Entry, error) {
 	own := *c
 	tokens = slices.Compact(slices.Sorted(slices.Values(tokens)))
@@ -54,7 +52,7 @@ func New(c *scenario.Case, tokens []string) (*Entry, error) {
 	return &Entry{Name: name, Case: parsed, Tokens: tokens, Size: len(text)}, nil
 }
 
-// Read reads a folder, in the order of names. A folder that is not there is an empty corpus.
+// Read reads a directory in name order. A missing directory is an empty corpus.
 func Read(dir string) ([]*Entry, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*"+scenario.Ext))
 	if err != nil {
@@ -82,7 +80,7 @@ func Read(dir string) ([]*Entry, error) {
 	return out, nil
 }
 
-// Write puts an entry into a folder. An entry with the same steps is replaced.
+// Write puts an entry into a directory. An entry with the same steps is replaced.
 func Write(dir string, e *Entry) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("corpus: %w", err)
@@ -97,7 +95,7 @@ func Write(dir string, e *Entry) error {
 	return nil
 }
 
-// Merge adds the entries of the folders to dir and says how many are new there.
+// Merge adds the entries of the other directories to dir, and returns how many were new.
 func Merge(dir string, folders ...string) (added int, err error) {
 	have, err := Read(dir)
 	if err != nil {
@@ -129,8 +127,7 @@ func Merge(dir string, folders ...string) (added int, err error) {
 	return added, nil
 }
 
-// Cover chooses entries that together reach every token that all do: again and again the one that adds the most, of
-// these the smallest. The rest is redundant.
+// Cover greedily chooses entries that reach every token: at each step the smallest of those that add the most. The rest is redundant.
 func Cover(entries []*Entry) (keep, rest []*Entry) {
 	left := slices.Clone(entries)
 	reached := map[string]bool{}
@@ -159,8 +156,8 @@ func Cover(entries []*Entry) (keep, rest []*Entry) {
 	return keep, left
 }
 
-// Minimise deletes from a folder what Cover does not choose.
-func Minimise(dir string) (kept, deleted int, err error) {
+// Minimize deletes the entries of a directory that Cover does not choose.
+func Minimize(dir string) (kept, deleted int, err error) {
 	entries, err := Read(dir)
 	if err != nil {
 		return 0, 0, err
@@ -174,6 +171,11 @@ func Minimise(dir string) (kept, deleted int, err error) {
 	}
 	return len(keep), deleted, nil
 }
+
+// Minimise is the former name of [Minimize].
+//
+// Deprecated: use [Minimize].
+func Minimise(dir string) (kept, deleted int, err error) { return Minimize(dir) }
 
 // Digest identifies the cases that an engine is seeded with. Their order matters.
 func Digest(cases []*scenario.Case) string {

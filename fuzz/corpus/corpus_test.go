@@ -37,7 +37,7 @@ a `+command+`
 	return e
 }
 
-// What is written is read back, and equal steps are one entry.
+// Entries survive a round trip, and equal steps make one entry.
 func TestWriteAndRead(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "corpus")
 	if got, err := corpus.Read(dir); err != nil || len(got) != 0 {
@@ -65,8 +65,8 @@ func TestWriteAndRead(t *testing.T) {
 	}
 }
 
-// Merging adds what is new; minimising keeps every token with few and small entries.
-func TestMergeAndMinimise(t *testing.T) {
+// Merging adds only new entries. Minimizing keeps every token with few, small entries.
+func TestMergeAndMinimize(t *testing.T) {
 	one, two := t.TempDir(), t.TempDir()
 	for dir, entries := range map[string][]*corpus.Entry{
 		one: {entry(t, "GET k", "a", "b"), entry(t, "PING", "b")},
@@ -84,7 +84,7 @@ func TestMergeAndMinimise(t *testing.T) {
 	if _, err := corpus.Merge(one, filepath.Join(two, "none")); err == nil {
 		t.Error("a folder that is not there is merged")
 	}
-	kept, deleted, err := corpus.Minimise(one)
+	kept, deleted, err := corpus.Minimize(one)
 	if kept != 2 || deleted != 3 || err != nil {
 		t.Errorf("kept %d, deleted %d, %v", kept, deleted, err)
 	}

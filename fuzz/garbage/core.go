@@ -11,15 +11,15 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// core is a node's core under garbage, and the little of a driver that it needs.
+// core is a cluster core with a minimal driver.
 type core struct {
 	src   *source
 	n     *cluster.Node
 	now   cluster.Time
-	in    cluster.LinkID // the link that packets come over, 0: none
+	in    cluster.LinkID // the link that carries the packets, or 0
 	ins   uint64
-	out   []cluster.LinkID // dialled, and up
-	peers map[string]int   // node by address, while it is being met
+	out   []cluster.LinkID // established outbound links
+	peers map[string]int   // node index by address, during the handshakes
 	ip    netip.Addr
 }
 
@@ -30,7 +30,7 @@ const (
 	port       = 6379
 )
 
-// InProcess gives a core mutated packets.
+// InProcess feeds mutated packets to a cluster core.
 func InProcess(ctx context.Context, o Options) ([]Sample, error) {
 	src, err := newSource(o.Seed)
 	if err != nil {
@@ -39,15 +39,17 @@ func InProcess(ctx context.Context, o Options) ([]Sample, error) {
 	set := cluster.DefaultSettings(port)
 	set.NodeTimeout = 1000
 	c := &core{src: src, now: start, ip: netip.AddrFrom4([4]byte{10, 0, 0, 1}), peers: map[string]int{}}
-	c.n, err = cluster.New(cluster.Config{Rand: rand.NewPCG(o.Seed, 1), Now: start, Saved: src.file, Settings: set, LogLevel: cluster.LevelDebug})
+	c.n, err = cluster.New(cluster.Config{
+		Rand: rand.NewPCG(o.Seed, 1), Now: start, Saved: src.file, Settings: set, LogLevel: cluster.LevelDebug,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("garbage: %w", err)
 	}
 	var samples []Sample
 	every := o.every()
 	for i := uint64(0); i < o.Packets && ctx.Err() == nil; i++ {
-		if i%life == 0 {
-			if err := c.begin(i / life); err != nil {
+		if i%packetsPerReset == 0 {
+			if err := c.begin(i / packetsPerReset); err != nil {
 				return samples, fmt.Errorf("garbage: after %d packets: %w", i, err)
 			}
 			if i > 0 && i%every == 0 {
@@ -65,15 +67,14 @@ func InProcess(ctx context.Context, o Options) ([]Sample, error) {
 }
 
 func (o *Options) sample(packets uint64) Sample {
-	s := take(packets)
+	s := measure(packets)
 	if o.Sampled != nil {
 		o.Sampled(s)
 	}
 	return s
 }
 
-// begin resets the node and lets it meet the others again: as a master with slots in even lives, as a
-// replica in odd ones.
+// begin resets the node and makes it meet the others again: as a master with slots in even rounds, and as a replica in odd ones.
 func (c *core) begin(number uint64) error {
 	var replicate cluster.Request
 	requests := []cluster.Request{cluster.Reset{Hard: true}, cluster.SetConfigEpoch{Epoch: 1}}
@@ -105,7 +106,7 @@ func (c *core) begin(number uint64) error {
 	}
 	clear(c.peers)
 	if known := c.n.Known(); known != nodes {
-		return fmt.Errorf("after a reset it knows %d nodes, not %d", known, nodes)
+		return fmt.Errorf("after a reset the node knows %d nodes, not %d", known, nodes)
 	}
 	if number%2 == 1 {
 		return c.do(replicate)
@@ -136,7 +137,7 @@ func (c *core) tick() error {
 	return c.step(cluster.Tick{})
 }
 
-// packet gives one packet, now and then over another link, and lets time pass.
+// packet feeds one packet. It periodically replaces the link and advances the time.
 func (c *core) packet(i uint64) error {
 	if i%linkLife == 0 || c.in == 0 {
 		if c.in != 0 {
@@ -163,13 +164,13 @@ func (c *core) packet(i uint64) error {
 	return c.step(cluster.Recv{Link: link, Frame: frame})
 }
 
-// perform does what the core asks for: every dial succeeds, and every frame must be legal.
+// perform applies the core's effects. Every dial succeeds, and every outgoing frame must be valid.
 func (c *core) perform() error {
 	for c.n.HasReady() {
 		rd := c.n.Ready()
 		for _, snd := range rd.Send {
 			if v := bus.Check(snd.Frame); v.Action != bus.Accept {
-				return fmt.Errorf("it sends a packet that is not legal: %v", v.Rule)
+				return fmt.Errorf("the node sent an invalid packet: %v", v.Rule)
 			}
 		}
 		for _, id := range rd.Close {

@@ -8,24 +8,24 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// A core and a node on a socket live through garbage, and hold no more of it than before.
+// A core and a complete node survive garbage without leaking.
 func TestFlat(t *testing.T) {
 	for _, c := range []struct {
-		name  string
-		run   func(context.Context, Options) ([]Sample, error)
-		lives int
+		name   string
+		run    func(context.Context, Options) ([]Sample, error)
+		resets int
 	}{{"in process", InProcess, 5}, {"socket", Socket, 2}} {
-		samples, err := c.run(t.Context(), Options{Seed: 1, Packets: uint64(c.lives) * life, Every: life})
+		samples, err := c.run(t.Context(), Options{Seed: 1, Packets: uint64(c.resets) * packetsPerReset, Every: packetsPerReset})
 		if err == nil {
 			err = Flat(samples)
 		}
-		if err != nil || len(samples) != c.lives || samples[c.lives-1].Packets != uint64(c.lives)*life {
+		if err != nil || len(samples) != c.resets || samples[c.resets-1].Packets != uint64(c.resets)*packetsPerReset {
 			t.Errorf("%s: %v: %v", c.name, samples, err)
 		}
 	}
 }
 
-// The packets that are mutated are of every type, and their mutants meet every kind of verdict.
+// The source has every packet type, and its mutants reach every action.
 func TestSource(t *testing.T) {
 	src, err := newSource(1)
 	if err != nil {
@@ -57,7 +57,7 @@ func TestSource(t *testing.T) {
 	}
 }
 
-// What grows is told.
+// A leak is reported.
 func TestGrowthIsNoticed(t *testing.T) {
 	flat := Sample{Heap: 5 << 20, Goroutines: 10, Files: 9}
 	for want, last := range map[string]Sample{

@@ -25,17 +25,17 @@ import (
 // replyTimeout is how long the node may take to answer.
 const replyTimeout = 30 * time.Second
 
-// socket is a node that listens, in this process, and who speaks to it.
+// socket is a node that runs in this process, with its peers and the fuzzer's connection.
 type socket struct {
 	src       *source
 	port, bus int
 	peers     [nodes]*peer
-	conn      net.Conn      // to the node's bus port, nil: none
+	conn      net.Conn      // to the node's bus port, or nil
 	replies   chan struct{} // closed when conn is read to its end
 }
 
-// Socket gives a node mutated packets over loopback. The other nodes of its cluster are listeners that answer
-// every packet with a valid PONG. Addresses and ports in packets are never mutated: the node would dial them.
+// Socket sends mutated packets to a node over loopback. Its peers are listeners that answer every packet with a valid PONG. Addresses and
+// ports are never mutated, because the node would dial them.
 func Socket(ctx context.Context, o Options) (samples []Sample, err error) {
 	src, err := newSource(o.Seed)
 	if err != nil {
@@ -64,12 +64,12 @@ func Socket(ctx context.Context, o Options) (samples []Sample, err error) {
 	defer func() {
 		stop()
 		if code := <-ended; code != 0 && err == nil {
-			err = fmt.Errorf("garbage: the node ended with %d: %s", code, log.String())
+			err = fmt.Errorf("garbage: the node exited with status %d: %s", code, log.String())
 		}
 	}()
 	every := o.every()
 	for i := uint64(0); i < o.Packets && ctx.Err() == nil; {
-		if i%life == 0 {
+		if i%packetsPerReset == 0 {
 			if err := s.begin(); err != nil {
 				return samples, fmt.Errorf("garbage: after %d packets: %w", i, err)
 			}
@@ -77,7 +77,7 @@ func Socket(ctx context.Context, o Options) (samples []Sample, err error) {
 				samples = append(samples, o.sample(i))
 			}
 		}
-		n, err := s.batch(min(linkLife, o.Packets-i, life-i%life))
+		n, err := s.batch(min(linkLife, o.Packets-i, packetsPerReset-i%packetsPerReset))
 		if err != nil {
 			return samples, fmt.Errorf("garbage: after %d packets: %w", i, err)
 		}
@@ -126,8 +126,7 @@ func (s *socket) listen() error {
 	return nil
 }
 
-// patch makes a packet one of nodes on loopback. The client port of every node is its bus port, where
-// no client is served.
+// patch rewrites a packet's addresses to loopback. Each node's client port is set to its bus port.
 func patch(frame []byte, ports map[bus.ID]uint16) {
 	pkt, err := bus.Parse(frame)
 	if err != nil {
@@ -172,14 +171,14 @@ func (s *socket) begin() error {
 	}
 	defer c.Close()
 	ask := func(words ...string) (string, error) { return command(c, words...) }
-	demand := func(words ...string) error {
+	mustOK := func(words ...string) error {
 		got, err := ask(words...)
 		if err == nil && got != "+OK" {
 			err = fmt.Errorf("%s: %s", strings.Join(words, " "), got)
 		}
 		return err
 	}
-	if err := errors.Join(demand("cluster", "reset", "hard"), demand("cluster", "set-config-epoch", "1")); err != nil {
+	if err := errors.Join(mustOK("cluster", "reset", "hard"), mustOK("cluster", "set-config-epoch", "1")); err != nil {
 		return err
 	}
 	for i := range s.src.file.Nodes {
@@ -190,17 +189,17 @@ func (s *socket) begin() error {
 				for n := range line.Slots.All() {
 					words = append(words, strconv.Itoa(int(n)))
 				}
-				err = errors.Join(err, demand(words...))
+				err = errors.Join(err, mustOK(words...))
 			}
 			continue
 		}
 		port := strconv.Itoa(s.peers[hostOf(line)].port())
-		err = errors.Join(err, demand("cluster", "meet", "127.0.0.1", port, port))
+		err = errors.Join(err, mustOK("cluster", "meet", "127.0.0.1", port, port))
 	}
 	if err != nil {
 		return err
 	}
-	// Met when none is in handshake.
+	// The meeting is complete when no node is in handshake.
 	for end := time.Now().Add(replyTimeout); ; {
 		text, err := ask("cluster", "nodes")
 		switch {
@@ -224,7 +223,7 @@ func (s *socket) dialClient() (net.Conn, error) {
 	}
 }
 
-// command sends one command and gives the reply as it came: a line, or a bulk string whole.
+// command sends one command and returns the raw reply line, or the body of a bulk string.
 func command(c net.Conn, words ...string) (string, error) {
 	if err := c.SetDeadline(time.Now().Add(replyTimeout)); err != nil {
 		return "", err
@@ -249,8 +248,8 @@ func command(c net.Conn, words ...string) (string, error) {
 	return string(body), err
 }
 
-// batch writes up to most packets over one connection, fewer if one of them ends it, and reports how many.
-// The node takes packets in order, so all that were written before the connection ended were taken.
+// batch writes up to most packets on one connection, stops after one that closes it, and returns their number. The node processes packets
+// in order, so it has seen all of them when the connection ends.
 func (s *socket) batch(most uint64) (uint64, error) {
 	if s.conn == nil {
 		if err := s.dial(); err != nil {
@@ -315,7 +314,7 @@ func (s *socket) close() {
 	}
 }
 
-// peer is another node of the cluster, as far as a node that dials it can tell.
+// peer is a listener that looks like a cluster node to a node that dials it.
 type peer struct {
 	l    net.Listener
 	pong []byte

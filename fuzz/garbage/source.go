@@ -10,10 +10,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// nodes is how many nodes the cluster has whose packets are mutated. The first is the one that gets them.
+// nodes is the size of the simulated cluster. The first node receives the mutated packets.
 const nodes = 4
 
-// source makes mutated packets of those that a simulated cluster sent.
+// source mutates the packets that a simulated cluster sent.
 type source struct {
 	rand   *rand.Rand
 	frames [][]byte
@@ -22,8 +22,8 @@ type source struct {
 	buf    []byte
 }
 
-// newSource plays a cluster through a manual failover, an election, a collision of epochs and a move of slots,
-// so that there are packets of every type that nodes send without clients.
+// newSource runs a cluster through a manual failover, an election, an epoch collision and a slot migration, to capture every packet type
+// that nodes send without clients.
 func newSource(seed uint64) (*source, error) {
 	src := &source{rand: rand.New(rand.NewPCG(seed, 0x67617262))}
 	count := 0
@@ -80,14 +80,14 @@ func (src *source) addMessages() {
 	}
 }
 
-// Where things are in a packet.
+// These are offsets in a packet.
 const (
-	prefix  = 8  // signature and length, which decide about the connection
+	prefix  = 8  // the signature and length, which decide whether the link stays open
 	atSlots = 80 // the fields before it are those that matter most
 )
 
-// next is a mutated packet, valid until the next call. fixed says which bytes must stay, nil: none.
-// bad says that the node must close the connection.
+// next returns a mutated packet, valid until the next call. fixed, if not nil, selects the bytes that must not change. bad is set if the
+// node must close the connection.
 func (src *source) next(fixed func(i int) bool) (frame []byte, bad bool) {
 	src.buf = append(src.buf[:0], src.frames[src.rand.IntN(len(src.frames))]...)
 	b := src.buf

@@ -6,23 +6,23 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// The puppets of an episode. All but the stranger may be met by the node.
+// These are the actors of an episode. The node may meet all of them except the stranger.
 const (
 	actorP = iota // its id sorts before that of any node
 	actorQ
 	actorR // its id sorts after that of any node
-	actorU // the stranger: never met by the node
+	actorU // the stranger, which the node never meets
 	actorCount
 )
 
 var actorNames = [actorCount]string{"p", "q", "r", "u"}
 
-// mark ends every id in canonical frames. Each play has its own characters in its place, so that what a node
-// remembers of ids for a minute, those that it was told to forget, means nothing to the next play.
+// mark ends every ID in a canonical frame. Each run substitutes its own characters, because a node blacklists a forgotten ID for a minute
+// and that must not affect the next run.
 const mark = "c0ffee"
 
-// Ids that stand in canonical frames. That of the node is replaced by its real one. Real ids are random, so
-// which of two ids is the smaller, which decides collisions of epochs, is settled by the first digits.
+// These IDs appear in canonical frames. nodeID is replaced by the node's real ID, which is random. The leading digits fix how the IDs sort,
+// because the smaller ID loses an epoch collision.
 var (
 	nodeID   = canonicalID("", "a")
 	actorIDs = [actorCount]bus.ID{
@@ -31,11 +31,11 @@ var (
 		canonicalID("ffff", "e"),
 		canonicalID("0000", "c"),
 	}
-	// otherIDs are of nodes that only gossip knows.
+	// otherIDs belong to nodes that exist only in gossip.
 	otherIDs = []bus.ID{canonicalID("0000", "3"), canonicalID("ffff", "4"), canonicalID("0000", "5")}
-	// idsOfNodes are those that the node may know, itself too.
+	// idsOfNodes are all IDs that the node may know, including its own.
 	idsOfNodes = append(append([]bus.ID{nodeID}, actorIDs[:]...), otherIDs...)
-	// oddIDs are ids that no node has: not hex but valid in gossip, and not valid at all.
+	// oddIDs belong to no node. The first is not hexadecimal but valid in gossip; the others are invalid.
 	oddIDs = []bus.ID{
 		canonicalID("", "z"),
 		canonicalID("", "G"),
@@ -47,18 +47,18 @@ func canonicalID(head, digit string) bus.ID {
 	return bus.IDFrom(head + strings.Repeat(digit, bus.IDLen-len(head)-len(mark)) + mark)
 }
 
-// Canonical ports: what stands in frames until they are sent.
+// Frames contain these canonical ports until they are sent.
 const (
 	nodePort   = 16400
-	actorPort0 = 16401 // of the first actor; each further one has the next
+	actorPort0 = 16401 // the other actors have the following ports
 	busOffset  = bus.PortIncrement
-	// deadPort is a port on which nobody listens: it is below those that servers get.
+	// deadPort has no listener: it is below the range that servers get.
 	deadPort = 2
 )
 
 func actorPort(a int) uint16 { return uint16(actorPort0 + a) }
 
-// template is what an actor says of itself when it does not lie.
+// template returns the header in which an actor describes itself correctly.
 func template(a int) bus.Header {
 	var h bus.Header
 	copy(h.Sig[:], bus.Signature)
@@ -67,13 +67,13 @@ func template(a int) bus.Header {
 	h.Port, h.CPort = actorPort(a), actorPort(a)+busOffset
 	h.Flags = bus.FlagMaster | bus.FlagMyself
 	if a == actorR {
-		// With the epoch of a new node it would make the node take another.
+		// With epoch 0 it would collide with a new node, which would then bump its own.
 		h.CurrentEpoch, h.ConfigEpoch = 1, 1
 	}
 	return h
 }
 
-// actorOf is the actor with an id, -1: none.
+// actorOf returns the actor with that ID, or -1.
 func actorOf(id bus.ID) int {
 	for a, x := range actorIDs {
 		if x == id {

@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// blank is a frame of a node without what differs from run to run: its id and ports, offset and state, gossip, which
-// is drawn at random, and random ids in extensions. The frame is changed in place. What gossip could tell stands in CLUSTER NODES.
+// blank removes from a node's frame what varies between runs: its ID and ports, offset, state, random gossip and the random IDs in
+// extensions. It changes the frame in place. CLUSTER NODES shows everything that the gossip would.
 func (s *side) blank(b []byte) []byte {
 	own, v := s.id, bus.View(b)
 	if v.Sender() == own {
@@ -25,7 +25,7 @@ func (s *side) blank(b []byte) []byte {
 	}
 	v.SetOffset(0)
 	v.SetState(bus.StateOK)
-	v.ClearMFlags(bus.MFlagPaused) // it goes with a timer
+	v.ClearMFlags(bus.MFlagPaused) // a timer clears it
 	if v.ReplicaOf() == own {
 		v.SetReplicaOf(nodeID)
 	}
@@ -53,11 +53,11 @@ func (s *side) blank(b []byte) []byte {
 	return b
 }
 
-// blankExts blanks what is up to chance or a clock in extensions. Nodes that are to be forgotten stand in the order of a table of hashes: they
-// are sorted, and those of earlier plays dropped.
+// blankExts blanks random and time-dependent values in extensions. Forgotten nodes arrive in hash table order, so they are sorted, and
+// those of earlier runs are dropped.
 func (s *side) blankExts(b []byte) []byte {
 	be := binary.BigEndian
-	first := 0 // of the run of nodes to forget
+	first := 0 // offset of the first forgotten-node extension
 	for at := bus.HeaderLen; at+bus.ExtHeaderLen <= len(b); {
 		n := int(be.Uint32(b[at:]))
 		if n < bus.ExtHeaderLen || at+n > len(b) {
@@ -66,7 +66,7 @@ func (s *side) blankExts(b []byte) []byte {
 		payload := b[at+bus.ExtHeaderLen : at+n]
 		switch e := bus.ExtType(be.Uint16(b[at+4:])); {
 		case e == bus.ExtHostname:
-			// A packet in its own name can give the node one, which its next tick takes back.
+			// A packet with the node's own ID can give it a hostname, which its next tick removes.
 			b = append(b[:at], b[at+n:]...)
 			bus.View(b).SetExtensions(bus.View(b).Extensions() - 1)
 			continue
@@ -94,8 +94,7 @@ func (s *side) blankExts(b []byte) []byte {
 	return b
 }
 
-// compareAnswers compares what has come on a link on both sides since the last time. None where nothing
-// differs.
+// compareAnswers compares the frames that both sides have sent on a link since the last call.
 func (ln *lane) compareAnswers(l Link) difference {
 	o, t := ln.sides[0], ln.sides[1]
 	co, ct := o.links[l.index()], t.links[l.index()]
@@ -112,22 +111,22 @@ func (ln *lane) compareAnswers(l Link) difference {
 		bt := t.blank(ln.omit.Apply(ct.frame(i)))
 		if !bytes.Equal(bo, bt) {
 			d := other("answers", firstDifference(bus.FrameText(bo), bus.FrameText(bt)))
-			d.standing = standing(bo, bt)
+			d.persistent = persistentDifference(bo, bt)
 			return d
 		}
 	}
 	if no, nt := len(co.waiting), len(ct.waiting); no != nt {
 		return other("has", fmt.Sprintf("%d answers (%s), not %d (%s)", no, typesOf(co), nt, typesOf(ct)))
 	}
-	if co.gone != ct.gone {
-		return other("is", fmt.Sprintf("%s, not %s", fate(co), fate(ct)))
+	if co.closed != ct.closed {
+		return other("is", fmt.Sprintf("%s, not %s", linkStatus(co), linkStatus(ct)))
 	}
 	return difference{}
 }
 
-// standing is what two packets differ in that their senders say of themselves in any packet: the flags of what they understand, the types
-// of extensions, and their address.
-func standing(a, b []byte) (o bus.Omit) {
+// persistentDifference returns the differences that would recur in every packet of the two senders: capability flags, extension types and
+// the announced address.
+func persistentDifference(a, b []byte) (o bus.Omit) {
 	pa, errA := bus.Parse(a)
 	pb, errB := bus.Parse(b)
 	if errA != nil || errB != nil || pa.Type != pb.Type {
@@ -153,8 +152,8 @@ func standing(a, b []byte) (o bus.Omit) {
 	return o
 }
 
-func fate(c *conn) string {
-	if c.gone {
+func linkStatus(c *conn) string {
+	if c.closed {
 		return "closed"
 	}
 	return "open"
@@ -168,7 +167,7 @@ func typesOf(c *conn) string {
 	return strings.Join(names, " ")
 }
 
-// firstDifference is the first line in which two texts differ, cut to the words that do.
+// firstDifference quotes the first line in which two texts differ.
 func firstDifference(o, t string) string {
 	lo, lt := strings.Split(o, "\n"), strings.Split(t, "\n")
 	for i := range max(len(lo), len(lt)) {

@@ -1,12 +1,13 @@
 package packets
 
-// arenaChunk is how much memory for frames is taken at a time.
+// arenaChunk is the unit in which memory for frames is allocated.
 const arenaChunk = 512 << 10
 
-// chunks are free. A sync.Pool would lose them at every second collection, and new memory costs a page fault for every other packet.
+// chunks is the free list. A sync.Pool would be emptied by the garbage collector, and fresh memory costs a page fault for every second
+// packet.
 var chunks = make(chan *[arenaChunk]byte, 64)
 
-// arena is the memory of an episode's frames, which is used again when the episode is done with.
+// arena holds the frames of one episode. Its memory is reused after the episode.
 type arena struct {
 	all  []*[arenaChunk]byte
 	rest []byte
@@ -14,7 +15,7 @@ type arena struct {
 
 func newArena() *arena { return &arena{} }
 
-// take is an empty slice with room for n bytes and no more: what is appended behind them goes elsewhere.
+// take returns an empty slice with capacity n, so that a longer append reallocates.
 func (a *arena) take(n int) []byte {
 	if n > arenaChunk/8 {
 		return make([]byte, 0, n)
@@ -34,7 +35,7 @@ func (a *arena) take(n int) []byte {
 	return b
 }
 
-// free gives the memory back. Nobody may have a frame of it any more.
+// free releases the memory. No frame of the arena may be used afterwards.
 func (a *arena) free() {
 	for _, c := range a.all {
 		select {

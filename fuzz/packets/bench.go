@@ -12,14 +12,14 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 )
 
-// Speed is how many packets a second an engine plays on both sides, with everything that belongs to it, and the ceiling:
-// the same episodes, already made, on the same nodes with the same fences, with nothing compared and no state looked at.
+// Speed is in packets a second. Packets is the rate of the complete fuzzer on both sides. Ceiling is the rate of the same episodes,
+// generated in advance, on the same nodes and with the same fences, without any comparison or state check.
 type Speed struct{ Packets, Ceiling float64 }
 
-// Bench plays as many episodes as given on each lane, then their packets once more, bare, in turns, and returns the medians.
-// Episodes on which the sides differ count for nothing but their time.
+// Bench alternates between running that many episodes on each lane and sending their packets again without checks. It returns the median
+// rates. An episode on which the sides differ counts only with its time.
 func (e *Engine) Bench(ctx context.Context, seed uint64, rounds, episodes int) (Speed, error) {
-	// Starts the servers, and starts others from the shapes of nodes.conf that are common.
+	// The warm-up starts the servers and does the restart checks for the common shapes of nodes.conf.
 	if _, _, err := e.benchRound(ctx, seed, 2*episodes); err != nil {
 		return Speed{}, err
 	}
@@ -44,12 +44,12 @@ func (e *Engine) benchRound(ctx context.Context, seed uint64, episodes int) (ful
 		for try := uint64(0); len(passed[i]) < episodes && ctx.Err() == nil; try++ {
 			ep := Generate(campaign.EpisodeSeed(seed, try*uint64(len(e.lanes))+uint64(i)), false, e.quirks)
 			ep.Digest() // a campaign computes it too
-			f, err := ln.play(ctx, ep, false)
+			f, err := ln.run(ctx, ep, false)
 			ep.mem.free()
 			if err != nil {
 				return err
 			}
-			if f == nil { // what shows something ends before its end, and is for campaigns
+			if f == nil { // an episode with a failure ends early
 				passed[i] = append(passed[i], ep.Seed)
 			}
 		}
@@ -87,7 +87,7 @@ func (e *Engine) benchRound(ctx context.Context, seed uint64, episodes int) (ful
 	return float64(packets) / took.Seconds(), float64(packets) / tookBare.Seconds(), err
 }
 
-// onLanes does something on all lanes at once.
+// onLanes calls f for all lanes concurrently.
 func (e *Engine) onLanes(f func(i int, ln *lane) error) error {
 	errs := make([]error, len(e.lanes))
 	var wg sync.WaitGroup
@@ -98,7 +98,7 @@ func (e *Engine) onLanes(f func(i int, ln *lane) error) error {
 	return errors.Join(errs...)
 }
 
-// bare does the steps of an episode over its sockets, with the same waits, and looks at nothing that comes back.
+// bare performs the steps of an episode with the same waits, and ignores everything that comes back.
 func (ln *lane) bare(e *Episode) error {
 	sc := scriptOf(e)
 	for i := range sc.steps {
@@ -117,19 +117,19 @@ func (ln *lane) bare(e *Episode) error {
 			case DoClose:
 				s.closeWrite(st.link)
 			case DoAdmin:
-				if _, err := s.order(st.args); err != nil {
+				if _, err := s.execute(st.args); err != nil {
 					return err
 				}
 			}
 		}
 		if st.do == DoSend && st.waits() {
 			ln.flush()
-			ln.foreseen(st)
+			ln.awaitExpected(st)
 		}
 		for _, s := range ln.sides {
 			if st.do == DoClose {
 				_ = s.await(st.link, 0, true, s.within)
-				s.hang(st.link)
+				s.closeLink(st.link)
 			} else if c := s.links[st.link.index()]; c != nil {
 				c.forget()
 			}

@@ -16,22 +16,21 @@ const maxAnswer = 1 << 20
 // conn is one link of a side.
 type conn struct {
 	nc net.Conn
-	// buf[at:] has been read from the socket and not been looked at; waiting are the frames before it, by their bounds, that
-	// are not compared yet.
+	// buf[at:] has been read but not framed. waiting has the bounds of the earlier frames that have not been compared yet.
 	buf     []byte
 	at      int
 	waiting [][2]int
-	// got is how many answers have come. On a link that the node dialled
-	// PONGs are only counted: after some changes it sends them unasked, and how many is up to how it reads.
-	got  int
-	in   bool
-	gone bool
+	// got counts the answers. On a link that the node dialed, PONGs are counted but not compared: the node also broadcasts them after some
+	// changes, and how many depends on how its reads fall.
+	got    int
+	in     bool
+	closed bool
 }
 
-// buffers are those of links that are closed: a link often lives for a few packets, and one window of answers is 300 kB.
+// buffers recycles read buffers. A link often lasts only a few packets, and one window of answers is 300 kB.
 var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// close closes the link. Nothing of it may be looked at any more.
+// close closes the link and invalidates its frames.
 func (c *conn) close() {
 	c.nc.Close()
 	if b := c.buf; b != nil {
@@ -64,7 +63,7 @@ func (c *conn) fill() error {
 	return err
 }
 
-// take notes the whole frames that have been read. The error is that of bytes that are no frame.
+// take records the complete frames in the buffer. It returns an error for bytes that are not a frame.
 func (c *conn) take() error {
 	for {
 		rest := c.buf[c.at:]
@@ -92,26 +91,26 @@ func (c *conn) take() error {
 	}
 }
 
-// frame is the ith frame that waits.
+// frame returns the ith waiting frame.
 func (c *conn) frame(i int) []byte { return c.buf[c.waiting[i][0]:c.waiting[i][1]] }
 
-// forget drops the frames that wait.
+// forget drops the waiting frames.
 func (c *conn) forget() { c.waiting = c.waiting[:0] }
 
-// breath is how long a wait goes on before it is seen whether the campaign still does.
-const breath = 500 * time.Millisecond
+// quitPoll is how often a wait checks whether the campaign has ended.
+const quitPoll = 500 * time.Millisecond
 
-// await reads until n answers have come, or, with gone, until the node has closed the link, but not for longer than within, or once quit
-// is closed. It reports what was missing.
-func (c *conn) await(n int, gone bool, within time.Duration, quit <-chan struct{}) error {
-	if !gone && c.got >= n {
+// await reads until n answers have arrived or, if untilClosed is set, until the node has closed the link. It gives up after within, or when
+// quit is closed. The error says what was missing.
+func (c *conn) await(n int, untilClosed bool, within time.Duration, quit <-chan struct{}) error {
+	if !untilClosed && c.got >= n {
 		return nil
 	}
 	until := time.Now().Add(within)
-	_ = c.nc.SetReadDeadline(time.Now().Add(min(within, breath)))
-	for gone || c.got < n {
-		if c.gone {
-			if gone {
+	_ = c.nc.SetReadDeadline(time.Now().Add(min(within, quitPoll)))
+	for untilClosed || c.got < n {
+		if c.closed {
+			if untilClosed {
 				return nil
 			}
 			return fmt.Errorf("closed after %d answers", c.got)
@@ -125,22 +124,22 @@ func (c *conn) await(n int, gone bool, within time.Duration, quit <-chan struct{
 		}
 		var timeout net.Error
 		if errors.As(err, &timeout) && timeout.Timeout() {
-			if left := time.Until(until); left > 0 && !over(quit) {
-				_ = c.nc.SetReadDeadline(time.Now().Add(min(left, breath)))
+			if left := time.Until(until); left > 0 && !isClosed(quit) {
+				_ = c.nc.SetReadDeadline(time.Now().Add(min(left, quitPoll)))
 				continue
 			}
-			if gone {
+			if untilClosed {
 				return errors.New("stays open")
 			}
 			return fmt.Errorf("%d answers", c.got)
 		}
-		c.gone = true
+		c.closed = true
 	}
 	return nil
 }
 
-// over reports whether quit is closed; nil never is.
-func over(quit <-chan struct{}) bool {
+// isClosed reports whether quit is closed. A nil channel never is.
+func isClosed(quit <-chan struct{}) bool {
 	select {
 	case <-quit:
 		return true

@@ -1,34 +1,30 @@
-// Package packets fuzzes the cluster bus: it makes episodes of packets from seeds, plays each live on real Redis
-// and on the target with the same bytes, and hands over what differs as a case.
+// Package packets fuzzes the cluster bus. It generates episodes of packets from seeds, sends the same bytes to Redis and to the target, and
+// reports each difference as a case.
 //
-// An episode begins with a node that knows only itself and lets it meet up to three actors; a fourth stays a stranger.
-// Then come up to 1600 packets. Each is made of what its actor says of itself, of a captured packet or of one that a case
-// sends, with up to three fields mutated; some are cut, prolonged, repeated, or written in pieces. Between them stand
-// CLUSTER commands, links that are opened or closed, and floods: packets on several links whose order does not matter.
+// An episode starts with a node that knows only itself. The node meets up to three actors; a fourth stays a stranger. Up to 1600 packets
+// follow. Each is based on its actor's header, on a captured packet or on a packet from a case, with up to three mutated fields. Some are
+// truncated, extended, repeated or written in pieces. Between them come CLUSTER commands, links that open or close, and floods: packets on
+// several links whose order does not matter.
 //
-// While an episode is made, a twin follows: the bundled node's core, in process. The twin says how many answers to wait
-// for, so that nothing ever sleeps; which inputs leave what Redis defines, so that they are held back; and which rules and
-// transitions were reached, which steers generation. If both sides alike do not do what the twin foresees, the episode ends,
-// and the summary counts it as cut.
+// The bundled node's core runs in process as a model during generation. It predicts how many answers to wait for, so nothing sleeps. It
+// identifies inputs that are undefined in Redis, which are held back, and it records the rules and transitions that were reached. If both
+// sides deviate from the model in the same way, the episode ends and the summary counts it as cut.
 //
-// Packets go out in windows of up to 128 on one link, with one write and one fence: a PING that repeats what the actor last
-// said, whose PONG proves that everything before it was processed. On a link that the node dialled, the node's own count of
-// packets is the fence. After each window the answers are compared; after 256 packets and at the end CLUSTER NODES, INFO, SLOTS,
-// LINKS, ROLE and what a subscriber to all channels has heard; at the end also SHARDS and nodes.conf. A server is started from every
-// nodes.conf with something new in it.
+// Packets go out in windows of up to 128 on one link, with one write and one fence. The fence is a PING that repeats the actor's last
+// header; its PONG proves that the window was processed. On a link that the node dialed, the node's packet counter serves as the fence.
+// Answers are compared after each window. CLUSTER NODES, INFO, SLOTS, LINKS, ROLE and the messages of a subscriber are compared every 256
+// packets and at the end; SHARDS and nodes.conf only at the end. A server is started from every nodes.conf of a new shape.
 //
-// What differs is played again on the same pair of nodes, made shorter there, and handed to package triage.
+// A difference is reproduced and shrunk on the same pair of nodes. Package triage then confirms, reduces and groups it.
 //
-// What is unsafe for Redis goes to the target alone: first the known bugs of Redis (knownbugs.go), then hunts, each on a new server that only
-// has to survive (solo.go). Without an oracle, that is all the engine does. Whatever the target lacks is left out (gaps.go).
+// Inputs that are unsafe for Redis go to the target alone: one packet per reject rule (sweep.go), the known bugs of Redis (knownbugs.go),
+// then hunts, each on a new server that only has to survive (solo.go). Without an oracle the engine does nothing else. Whatever the target
+// lacks is left out (gaps.go).
 //
-// Ports and the node's own id differ from run to run, so an episode is made of canonical frames that
-// name them by fixed values; what is sent has the real ones. Equal seeds give equal canonical frames. Ids of actors change
-// from play to play, because a node remembers for a minute whom it was told to forget.
+// Ports and the node's ID vary between runs, so episodes consist of canonical frames with fixed placeholders, which are replaced on
+// sending. Equal seeds give equal canonical frames.
 //
-// A case writes each packet by itself, so a fault that needs two packets read in one go does not come again from a case.
-//
-// It refuses to say why two sides differ: package triage plays, reduces and groups what is found.
+// A case writes each packet separately, so a bug that needs two packets in one read does not reproduce from a case.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package packets

@@ -19,14 +19,13 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// DefaultLanes is how many pairs of nodes an engine works with: while some wait for the ticks of their nodes, others
-// keep the processors busy.
+// DefaultLanes is the number of node pairs. While some wait for a cron tick, the others keep the processors busy.
 const DefaultLanes = 8
 
-// huntsPerEpisode is how many hunts go with the subEpisodes that are compared.
+// huntsPerEpisode is the number of hunts that accompany subEpisodes compared episodes.
 const huntsPerEpisode = 2
 
-// Engine is the campaign's engine of the bus.
+// Engine implements [campaign.Engine] for fuzz bus and fuzz garbage.
 type Engine struct {
 	env    campaign.Env
 	lanes  []*lane
@@ -37,15 +36,15 @@ type Engine struct {
 	hidden hidden
 	notes  []string
 	seen   repeats
-	// parallel is how many servers of the target may run side by side for one purpose.
+	// parallel is how many servers of the target may run at once for one purpose.
 	parallel int
 	// avoid is nil until the known bugs of Redis have been tried; see [Engine.tryKnownBugs].
 	avoid map[string]bool
-	// underway counts the packets of the episode that is being played.
+	// underway counts the packets of the running campaign episode.
 	underway atomic.Uint64
 
 	mu sync.Mutex
-	// omit is what packets are compared without: what the baselines say, and the standing differences that have been handed over.
+	// omit is left out of packet comparisons. It comes from the baselines and from persistent differences that were reported.
 	omit bus.Omit
 }
 
@@ -58,8 +57,9 @@ var (
 // New is [Open] without a context.
 func New(env campaign.Env, lanes int) (*Engine, error) { return Open(context.Background(), env, lanes) }
 
-// Open makes an engine with as many lanes; 0: DefaultLanes. Without an oracle it only hunts. If the oracle is also the target, it only
-// compares, because nothing would survive a hunt. Servers start with the first episode, except for one that is asked for its commands.
+// Open returns an engine with that many lanes, or DefaultLanes for 0. Without an oracle it only hunts. If the oracle is also the target, it
+// only compares, because Redis would not survive a hunt. Servers start with the first episode, except for one that is probed for its
+// commands.
 func Open(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
 	e := &Engine{env: env, quirks: env.Quirks, omit: env.Omit, parallel: cmp.Or(max(lanes, 0), DefaultLanes)}
 	if err := e.open(ctx); err != nil {
@@ -137,11 +137,10 @@ func (e *Engine) Name() string {
 	return "bus"
 }
 
-// subEpisodes is how many episodes one seed of a campaign makes, whatever the number of lanes: what is sent follows from
-// the seed alone.
+// subEpisodes is the number of episodes per campaign seed. It does not depend on the lanes, so the seed alone determines what is sent.
 const subEpisodes = 4 * DefaultLanes
 
-// Episode plays the episodes of a seed, as many at a time as there are lanes.
+// Episode runs the episodes of a seed, one per lane at a time.
 func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
 	defer e.underway.Store(0)
 	var hunted []result
@@ -164,8 +163,8 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	return st, candidates, err
 }
 
-// share calls do for every index below n, each time with one of the lanes that is free, until ctx ends.
-func share[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int)) {
+// forEach calls do for every index below n, each time with a free lane, until ctx ends.
+func forEach[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int)) {
 	var next atomic.Int64
 	var wg sync.WaitGroup
 	for _, ln := range lanes {
@@ -178,10 +177,10 @@ func share[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int)) {
 	wg.Wait()
 }
 
-// compare runs the episodes of a seed on both sides. The first may become a case of the corpus; the memory of the others is used again.
+// compare runs the episodes of a seed on both sides. It keeps the first, which may join the corpus, and frees the others.
 func (e *Engine) compare(ctx context.Context, seed uint64) (results []result, first *Episode) {
 	results = make([]result, subEpisodes)
-	share(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
+	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
 		ep := options{quirks: e.quirks, gaps: &e.gaps}.episode(campaign.EpisodeSeed(seed, uint64(i)))
 		results[i] = e.compareOn(ctx, ln, ep)
 		e.underway.Add(results[i].packets)
@@ -197,8 +196,8 @@ func (e *Engine) compare(ctx context.Context, seed uint64) (results []result, fi
 	return results, first
 }
 
-// hunt sends the target what is unsafe for the oracle: the known bugs of Redis once, and the hunts of a seed. Every second hunt changes
-// bytes instead of fields.
+// hunt sends the target what is unsafe for the oracle: the sweep and the known bugs of Redis once, and the hunts of a seed. Every second
+// hunt mutates bytes instead of fields.
 func (e *Engine) hunt(ctx context.Context, seed uint64) (results []result) {
 	if len(e.solos) == 0 {
 		return nil
@@ -215,7 +214,7 @@ func (e *Engine) hunt(ctx context.Context, seed uint64) (results []result) {
 	if len(e.lanes) == 0 {
 		hunts = make([]result, subEpisodes/2)
 	}
-	share(ctx, e.solos, len(hunts), func(ln *solo, i int) {
+	forEach(ctx, e.solos, len(hunts), func(ln *solo, i int) {
 		o := options{hunt: true, bytewise: i%2 == 1, avoid: e.avoid, quirks: e.quirks, gaps: &e.gaps}
 		ep := o.episode(campaign.EpisodeSeed(seed, uint64(subEpisodes+i)))
 		defer ep.mem.free()
@@ -233,7 +232,7 @@ func sum(ctx context.Context, results []result) (campaign.Stats, []triage.Candid
 	h := sha256.New()
 	for i := range results {
 		r := &results[i]
-		if !r.played {
+		if !r.ran {
 			continue
 		}
 		st.Packets += r.packets
@@ -251,7 +250,7 @@ func sum(ctx context.Context, results []result) (campaign.Stats, []triage.Candid
 		for name, n := range r.held {
 			st.Held[name] += n
 		}
-		if r.err == nil { // else it was not sent to its end
+		if r.err == nil { // otherwise the episode was not sent completely
 			maps.Copy(tokens, r.tokens)
 		}
 		if r.digest != [sha256.Size]byte{} { // the known bugs are tried again after a resume
@@ -269,9 +268,8 @@ func sum(ctx context.Context, results []result) (campaign.Stats, []triage.Candid
 	return st, candidates, cmp.Or(failure, ctx.Err())
 }
 
-// result is what came of one episode.
 type result struct {
-	played      bool
+	ran         bool
 	digest      [sha256.Size]byte
 	held        map[string]uint64
 	tokens      map[string]bool
@@ -285,12 +283,12 @@ type result struct {
 	err         error
 }
 
-// compareOn plays an episode on a lane. What it shows is played again there before it is handed over.
+// compareOn runs an episode on a lane. A failure is reproduced and shrunk there before it is reported.
 func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result) {
-	r = result{played: true, digest: ep.Digest(), held: ep.Held, tokens: ep.Tokens}
+	r = result{ran: true, digest: ep.Digest(), held: ep.Held, tokens: ep.Tokens}
 	started := ln.started
 	ln.omit = e.omitted()
-	f, err := ln.play(ctx, ep, false)
+	f, err := ln.run(ctx, ep, false)
 	r.packets, r.segments, r.cut = ln.sent, ln.waited, ln.cut != ""
 	if err != nil {
 		r.err = fmt.Errorf("seed %d: %w", ep.Seed, err)
@@ -298,13 +296,13 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result
 	}
 	if f != nil {
 		r.candidate = e.seen.candidate(f.signature(), func() *triage.Candidate {
-			small, last, again := ln.shrink(ctx, ep, f)
-			if !again {
+			small, last, reproduced := ln.shrink(ctx, ep, f)
+			if !reproduced {
 				return nil
 			}
 			c := caseOf(small, last, ln.hidden, ln.gaps)
 			c.Header.Omit = ln.omit.String()
-			e.leaveOut(last.standing)
+			e.leaveOut(last.persistent)
 			return &triage.Candidate{Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")"}
 		})
 		r.flaky, r.unconfirmed = r.candidate == nil && ctx.Err() == nil, r.candidate == nil && ctx.Err() != nil
@@ -319,17 +317,17 @@ func (e *Engine) omitted() bus.Omit {
 	return e.omit
 }
 
-// leaveOut stops comparing a standing difference that has been handed over. Accepted or not, it would end every episode at its first packet.
+// leaveOut stops comparing a persistent difference once it is reported. It would otherwise end every episode at its first packet.
 func (e *Engine) leaveOut(o bus.Omit) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.omit = e.omit.Join(o)
 }
 
-// Underway is how many packets the episode that is being played has sent so far.
+// Underway returns how many packets the running episode has sent.
 func (e *Engine) Underway() (commands, packets uint64) { return 0, e.underway.Load() }
 
-// AllTokens are the rules and packets that an episode can reach; what the twin logs besides is not counted beforehand.
+// AllTokens lists the rules and packet types that an episode can reach. Tokens from the model's log are not known in advance.
 func (e *Engine) AllTokens() []string {
 	var all []string
 	for _, r := range bus.Rules() {
@@ -345,5 +343,5 @@ func (e *Engine) AllTokens() []string {
 	return all
 }
 
-// unreachable are rules that no stream of bytes leads to, or only a debugging command.
+// unreachable are the rules that no byte stream triggers, at least not without a DEBUG command.
 var unreachable = map[bus.Rule]bool{bus.RuleFrameLength: true, bus.RuleDebugDrop: true}

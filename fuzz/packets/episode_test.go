@@ -14,10 +14,10 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// broken is real Redis with a fault.
+// brokenDriver is real Redis with an injected fault.
 type brokenDriver struct {
 	oracle.Driver
-	// start starts a node with the fault; nil: as the driver does.
+	// start starts a node with the fault. If it is nil, nodes start normally.
 	start func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error)
 }
 
@@ -28,7 +28,7 @@ func (d brokenDriver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.N
 	return d.start(ctx, d.Driver, spec)
 }
 
-// forgetful is a node that writes another epoch into its nodes.conf than it has.
+// forgetful is a node whose nodes.conf has a wrong epoch.
 type forgetful struct{ oracle.Node }
 
 func (n forgetful) ReadFile(name string) ([]byte, error) {
@@ -36,7 +36,7 @@ func (n forgetful) ReadFile(name string) ([]byte, error) {
 	return bytes.Replace(b, []byte("currentEpoch "), []byte("currentEpoch 9"), 1), err
 }
 
-// fragile is a node that crashes when somebody looks at what it has written.
+// fragile is a node that crashes when one of its files is read.
 type fragile struct{ oracle.Node }
 
 func (n fragile) ReadFile(name string) ([]byte, error) {
@@ -52,7 +52,7 @@ func (n fragile) ReadFile(name string) ([]byte, error) {
 	return nil, n.Err()
 }
 
-// deaf is a node that hangs up on its clients.
+// deaf is a node that closes every client connection.
 type deaf struct {
 	oracle.Node
 	at netip.AddrPort
@@ -60,8 +60,7 @@ type deaf struct {
 
 func (n deaf) Addr() netip.AddrPort { return n.at }
 
-// Whole episodes against a server that breaks in each way that the engine looks for: the fault is found, comes again, and is
-// handed over as a case that is smaller than the episode.
+// Each kind of injected fault is found, reproduced and reported as a case that is smaller than the episode.
 func TestEpisodesFindFaults(t *testing.T) {
 	t.Parallel()
 	redis := oracletest.Redis(t)
@@ -89,7 +88,9 @@ func TestEpisodesFindFaults(t *testing.T) {
 	}
 	refuses := func(context.Context, oracle.Driver, oracle.NodeSpec) (oracle.Node, error) {
 		return nil, &oracle.StartError{
-			Node: restarted, Stage: "start", Cause: &oracle.ExitError{Node: restarted, Status: "exit status 1", Log: "Unrecoverable error: corrupted cluster config file"},
+			Node: restarted, Stage: "start", Cause: &oracle.ExitError{
+				Node: restarted, Status: "exit status 1", Log: "Unrecoverable error: corrupted cluster config file",
+			},
 			Addr: netip.MustParseAddrPort("127.0.0.1:1"),
 		}
 	}
@@ -109,12 +110,21 @@ func TestEpisodesFindFaults(t *testing.T) {
 		kind           triage.Kind
 		note           string
 	}{
-		{what: "another answer", oracle: redis, target: oracletest.Server(t, "redis", "7.0"), kind: triage.Divergence, note: "p/out answers"},
-		{what: "another state", oracle: redis, target: with(func(n oracle.Node) oracle.Node { return forgetful{n} }), kind: triage.Divergence, note: "currentEpoch"},
+		{
+			what: "another answer", oracle: redis, target: oracletest.Server(t, "redis", "7.0"), kind: triage.Divergence,
+			note: "p/out answers",
+		},
+		{
+			what: "another state", oracle: redis, target: with(func(n oracle.Node) oracle.Node { return forgetful{n} }),
+			kind: triage.Divergence, note: "currentEpoch",
+		},
 		{what: "crash", oracle: redis, target: crashes, kind: triage.TargetCrash, note: "target: crash"},
 		{what: "crash of the oracle", oracle: crashes, target: redis, kind: triage.OracleCrash, note: "oracle: crash"},
-		{what: "does not start again", oracle: redis, target: again(refuses), kind: triage.Invariant, note: "corrupted cluster config file"},
-		{what: "oracle does not start again", oracle: again(refuses), target: redis, kind: triage.OracleCorrupt, note: "corrupted cluster config file"},
+		{what: "does not restart", oracle: redis, target: again(refuses), kind: triage.Invariant, note: "corrupted cluster config file"},
+		{
+			what: "oracle does not restart", oracle: again(refuses), target: redis, kind: triage.OracleCorrupt,
+			note: "corrupted cluster config file",
+		},
 		{what: "starts as another", oracle: redis, target: again(func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
 			spec.Files = nil
 			return d.Start(ctx, spec)
@@ -135,7 +145,7 @@ func TestEpisodesFindFaults(t *testing.T) {
 			size := len(ep.Ops)
 			r := e.compareOn(t.Context(), e.lanes[0], ep)
 			if r.err != nil || r.flaky || r.candidate == nil {
-				t.Fatalf("%v, did not come again: %v, %+v", r.err, r.flaky, r.candidate)
+				t.Fatalf("%v, flaky: %v, %+v", r.err, r.flaky, r.candidate)
 			}
 			if c := r.candidate; c.Kind != tc.kind || !strings.Contains(c.Note, tc.note) {
 				t.Errorf("%s: %s", c.Kind, c.Note)

@@ -6,35 +6,33 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// lines are what a case has said on its links. On one link packets are processed in their order, on several they are not: before a case
-// goes from one to another, to a command or to the end, a fence waits for what was sent. It changes nothing, and a case that lost the packets
-// before it is none the worse.
-type lines struct {
+// linkStates tracks what a case has sent on each link. A node processes one link in order, but not several. So a case needs a fence before
+// it switches links, sends a command or ends. A fence changes no state, and is harmless if reduction removes the packets before it.
+type linkStates struct {
 	unfenced linkSet
-	// pending is what a link has of a packet that is not yet whole: on it no fence can be raised.
+	// pending holds each link's partial packet. A link that has one cannot be fenced.
 	pending [linkCount][]byte
 }
 
-// opened notes that a link begins anew, or has ended.
-func (s *lines) opened(l Link) {
+// opened resets a link that was opened or closed.
+func (s *linkStates) opened(l Link) {
 	s.unfenced &^= only(l)
 	s.pending[l.index()] = nil
 }
 
-// wrote notes what a step sends.
-func (s *lines) wrote(st *step) {
+func (s *linkStates) wrote(st *step) {
 	s.unfenced.add(st.link)
 	for range max(1, st.times) {
-		s.pending[st.link.index()] = rest(append(s.pending[st.link.index()], st.frame...))
+		s.pending[st.link.index()] = remainder(append(s.pending[st.link.index()], st.frame...))
 	}
 }
 
-// rest is what stands behind the last whole packet.
-func rest(b []byte) []byte {
+// remainder returns the bytes after the last complete packet.
+func remainder(b []byte) []byte {
 	for {
 		frame, after, err := bus.CutFrame(b)
 		if err != nil {
-			return nil // the link ends
+			return nil // the node closes the link
 		}
 		if frame == nil {
 			return b
@@ -43,15 +41,14 @@ func rest(b []byte) []byte {
 	}
 }
 
-// fencesBefore raises the fences that a step needs: on all other links, and on its own where it ends the link or leaves it
-// with half a packet.
+// fencesBefore adds the fences that a step needs: on all other links, and on its own if it closes the link or leaves a partial packet.
 func (w *writer) fencesBefore(st *step) {
 	switch st.do {
 	case DoSend:
 		if w.floods(st) || len(st.frame) == 0 {
 			return
 		}
-		whole := len(rest(append(w.pending[st.link.index()], st.frame...))) == 0
+		whole := len(remainder(append(w.pending[st.link.index()], st.frame...))) == 0
 		w.fences(st.link, !whole)
 	case DoLook:
 	default:
@@ -59,15 +56,15 @@ func (w *writer) fencesBefore(st *step) {
 	}
 }
 
-// floods reports whether a step is of a flood, in which it does not matter what comes first.
+// floods reports whether a step continues a flood, in which order does not matter.
 func (w *writer) floods(st *step) bool {
 	return !st.fence && st.op >= 0 && st.op < len(w.e.Ops) && w.e.Ops[st.op].Flood && w.flooding(st.op)
 }
 
-// flooding reports whether what came before an op was of the same flood.
+// flooding reports whether the previous op belongs to a flood.
 func (w *writer) flooding(op int) bool { return op > 0 && w.e.Ops[op-1].Flood }
 
-// fences raises a fence on each link with something that was sent since the last, but for one, unless all are meant.
+// fences adds a fence to each link with unfenced packets. It skips the link but, unless all is set.
 func (w *writer) fences(but Link, all bool) {
 	for i := range linkCount {
 		l := linkAt(i)

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// episodeLines are the steps of an episode's case that come behind the meeting, but for those that the conductor adds and the end.
+// episodeLines returns the steps of an episode's case between the handshakes and the final checks.
 func episodeLines(e *Episode) (lines []string) {
 	c := Case(e)
 	for i := range c.Sections {
@@ -29,7 +29,7 @@ func episodeLines(e *Episode) (lines []string) {
 	return lines
 }
 
-// Between a packet on one link and what comes after it elsewhere stands a fence.
+// A fence separates a packet from later steps on other links.
 func TestCaseHasFences(t *testing.T) {
 	p, q, u := Link{actorP, Out}, Link{actorQ, Out}, Link{actorU, Out}
 	frame := func(l Link) []byte { return appendFence(nil, l, nil) }
@@ -44,20 +44,25 @@ func TestCaseHasFences(t *testing.T) {
 		ops  []Op
 		want string
 	}{
-		{[]Op{send(p), send(p), send(q)}, "p send PING link=out|p send PING link=out|p fence a within=5s link=out|q send PING link=out|q fence a within=5s link=out"},
+		{
+			[]Op{send(p), send(p), send(q)}, "p send PING link=out|p send PING link=out|p fence a within=5s link=out|q send PING link=out|q fence a within=5s link=out",
+		},
 		{
 			[]Op{send(p), {Do: DoAdmin, Args: []string{"CLUSTER", "BUMPEPOCH"}}, send(p)},
 			"p send PING link=out|p fence a within=5s link=out|a CLUSTER BUMPEPOCH|p send PING link=out|p fence a within=5s link=out",
 		},
 		{[]Op{send(p), {Do: DoClose, Link: p}}, "p send PING link=out|p fence a within=5s link=out|p close link=out"},
-		// In a flood nothing is waited for; each of its links ends with a packet that is.
+		// A flood has no fences inside, but each of its links ends with one.
 		{[]Op{send(p), flood(q), flood(u)}, "p send PING link=out|p fence a within=5s link=out|q send PING link=out|u send PING link=out|" +
 			"q fence a within=5s link=out|u send PING link=out|u fence a within=5s link=out|q send PING link=out|q fence a within=5s link=out"},
-		// On half a packet no fence can be raised: it is raised before.
+		// A link with a partial packet cannot be fenced, so the fence comes first.
 		{[]Op{send(p), half(p), send(q)}, "p send PING link=out|p fence a within=5s link=out|p send PING link=out|p close link=out|" +
 			"q send PING link=out|q fence a within=5s link=out"},
 	} {
-		e := &Episode{Met: []int{actorP, actorQ}, Ops: slices.Concat([]Op{{Do: DoDial, Link: p}, {Do: DoDial, Link: q}, {Do: DoDial, Link: u}}, tc.ops)}
+		e := &Episode{
+			Met: []int{actorP, actorQ}, Ops: slices.Concat([]Op{{Do: DoDial, Link: p}, {Do: DoDial, Link: q}, {Do: DoDial, Link: u}},
+				tc.ops),
+		}
 		got := strings.Join(episodeLines(e)[3:], "|")
 		if got != tc.want {
 			t.Errorf("got\n%s\nwant\n%s", strings.ReplaceAll(got, "|", "\n"), strings.ReplaceAll(tc.want, "|", "\n"))
@@ -65,19 +70,21 @@ func TestCaseHasFences(t *testing.T) {
 	}
 }
 
-// What stands behind the last whole packet is found however the bytes were cut.
-func TestRest(t *testing.T) {
+// The remainder is right wherever the stream is cut.
+func TestRemainder(t *testing.T) {
 	frame := appendFence(nil, Link{actorP, Out}, nil)
-	for _, tc := range []struct{ have, want int }{{0, 0}, {7, 7}, {8, 8}, {len(frame) - 1, len(frame) - 1}, {len(frame), 0}, {len(frame) + 9, 9}} {
+	for _, tc := range []struct{ have, want int }{
+		{0, 0}, {7, 7}, {8, 8}, {len(frame) - 1, len(frame) - 1}, {len(frame), 0}, {len(frame) + 9, 9},
+	} {
 		b := slices.Concat(frame, frame)[:tc.have]
-		if got := len(rest(b)); got != tc.want {
+		if got := len(remainder(b)); got != tc.want {
 			t.Errorf("of %d bytes %d are left, want %d", tc.have, got, tc.want)
 		}
 	}
-	// A link that ends, as with a web browser's request, has nothing left; the first seven bytes may yet become a packet.
+	// An invalid prefix, such as an HTTP request, closes the link and leaves nothing. Seven bytes may still become a packet.
 	for n, want := range map[int]int{7: 7, 8: 0, 12: 0} {
 		b := append(slices.Clone(frame), "GET / HTTP/1"[:n]...)
-		if got := len(rest(b)); got != want {
+		if got := len(remainder(b)); got != want {
 			t.Errorf("of %d bytes that are no packet %d are left, want %d", n, got, want)
 		}
 	}

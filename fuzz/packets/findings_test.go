@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// Every packet that breaks real Redis has a case that shows it, and every case such a packet.
+// Known bugs and the cases in fixtures/findings correspond one to one.
 func TestEveryQuirkHasItsCase(t *testing.T) {
 	list, err := quirks.Load()
 	if err != nil {
@@ -38,7 +38,7 @@ func TestEveryQuirkHasItsCase(t *testing.T) {
 	}
 	for _, e := range entries {
 		if !known[e.Name()] {
-			t.Errorf("fixtures/findings/%s is of no line of fixtures/oracle_quirks.txt", e.Name())
+			t.Errorf("fixtures/findings/%s has no line in fixtures/oracle_quirks.txt", e.Name())
 		}
 	}
 }
@@ -46,7 +46,8 @@ func TestEveryQuirkHasItsCase(t *testing.T) {
 // A finding in which Redis cannot start from its own nodes.conf reproduces every time, although it says that it was recorded from Redis.
 func TestRestartFindingsReproduce(t *testing.T) {
 	cfg := runner.Config{
-		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Seed: 1, Mode: runner.Strict, Proven: new(runner.Proven), TrustRecording: true,
+		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Seed: 1, Mode: runner.Strict, Proven: new(runner.Proven),
+		TrustRecording: true,
 	}
 	for _, name := range []string{"shard_id_short", "shard_id_short", "hostname_blank"} {
 		c, err := scenario.LoadFile(filepath.Join("../../fixtures/findings", name+scenario.Ext))

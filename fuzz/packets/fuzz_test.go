@@ -10,9 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// FuzzEpisode makes episodes of recipes, a byte a choice, and plays them on the bundled core: it must not panic, a frame that
-// the rules refuse before they ask for its sender must have no answer, epochs do not fall, one node is myself, a slot has one owner, and
-// what it would save must be read again as the same.
+// FuzzEpisode runs episodes from recipes on the bundled core. The core must not panic or answer a rejected frame. Epochs must not decrease,
+// exactly one node is myself, each slot has at most one owner, and the saved nodes.conf must load.
 func FuzzEpisode(f *testing.F) {
 	if len(seeds()) < bus.TypeCount {
 		f.Fatalf("%d packets in the corpus", len(seeds()))
@@ -28,7 +27,7 @@ func FuzzEpisode(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, recipe []byte) {
 		e := FromRecipe(recipe[:min(len(recipe), 2048)])
-		c := newConductor(e.Met)
+		c := newScheduler(e.Met)
 		var epoch, vote uint64
 		for i := range e.Ops {
 			op := &e.Ops[i]
@@ -45,7 +44,7 @@ func FuzzEpisode(f *testing.F) {
 					t.Errorf("op %d: %s, and there is an answer", i, v)
 				}
 			}
-			if why := unsound(c.n, &epoch, &vote); why != "" {
+			if why := brokenInvariant(c.n, &epoch, &vote); why != "" {
 				t.Fatalf("op %d, %s: %s", i, op.Tag(), why)
 			}
 		}
@@ -65,8 +64,8 @@ func FuzzEpisode(f *testing.F) {
 	})
 }
 
-// unsound says which invariant a core breaks, "" for none. epoch and vote are those of the last look.
-func unsound(n *cluster.Node, epoch, vote *uint64) string {
+// brokenInvariant names the invariant that a core breaks, or returns "". epoch and vote hold the values of the previous call.
+func brokenInvariant(n *cluster.Node, epoch, vote *uint64) string {
 	v := n.View()
 	if v.CurrentEpoch < *epoch || v.VoteEpoch < *vote {
 		return fmt.Sprintf("epochs fall from %d, %d to %d, %d", *epoch, *vote, v.CurrentEpoch, v.VoteEpoch)

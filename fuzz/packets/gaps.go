@@ -13,16 +13,16 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// gaps are what the target lacks of the things that episodes use. The zero value is a server that has everything.
+// gaps are the features of episodes that the target lacks. The zero value is a server that has everything.
 type gaps struct {
 	feature.Server
-	// commands are those that it does not know: "CLUSTER RESET", "PSUBSCRIBE".
+	// commands has the names of unknown commands, such as "CLUSTER RESET".
 	commands map[string]bool
-	// uncounted is set if CLUSTER INFO does not count received packets. Then nothing can fence a link that the node dialled.
+	// uncounted is set if CLUSTER INFO does not count received packets. Then nothing can fence a link that the node dialed.
 	uncounted bool
 }
 
-// surveyed are examples of the commands that the feature probe does not tell apart. A node may refuse them, but not as unknown.
+// surveyed are sample commands that the feature probe does not test one by one. A node may refuse them, but not as unknown.
 var surveyed = [][]string{
 	{"CLUSTER", "SLOTS"},
 	{"CLUSTER", "SHARDS"},
@@ -47,7 +47,7 @@ var surveyed = [][]string{
 
 var unknownCommand = regexp.MustCompile(`(?i)unknown (\w+ )?(sub)?command|unsupported|not (yet )?(implemented|supported)|wrong number of arg|^NOPERM`)
 
-// commandName is "CLUSTER MEET" or "PSUBSCRIBE".
+// commandName returns a name such as "CLUSTER MEET" or "PSUBSCRIBE".
 func commandName(args []string) string {
 	if args[0] == "CLUSTER" || args[0] == "CONFIG" {
 		return args[0] + " " + args[1]
@@ -55,7 +55,8 @@ func commandName(args []string) string {
 	return args[0]
 }
 
-// survey starts a node and adds the commands that it lacks to what the probe found. As in the probe, a crash is no missing command.
+// survey starts a node and adds the commands that it lacks to the probe's result. As in the probe, a crash does not count as a missing
+// command.
 func survey(ctx context.Context, d oracle.Driver, probed feature.Server) (g gaps, err error) {
 	g = gaps{Server: probed, commands: map[string]bool{}}
 	n, err := d.Start(ctx, oracle.NodeSpec{Name: "survey", Shared: true, Directives: g.directives()})
@@ -88,26 +89,27 @@ func (g *gaps) lacks(args ...string) bool {
 	return g.commands[name] || g.Lacks&feature.OfCommand(args[0], strings.TrimPrefix(name, args[0]+" ")) != 0
 }
 
-// directives are those that the server takes.
+// directives returns those that the target accepts.
 func (g *gaps) directives() [][2]string {
 	return slices.DeleteFunc(directives(), func(d [2]string) bool {
 		return g.Lacks.Has(feature.RedisConf) || slices.Contains(g.Refused, d[0])
 	})
 }
 
-// sharedDirectives are those of the oracle, and of cases, which leave out for the target what it refuses.
+// sharedDirectives returns the directives for the oracle and for cases. The runner leaves out those that the target refuses.
 func (g *gaps) sharedDirectives() [][2]string {
 	return slices.DeleteFunc(directives(), func(d [2]string) bool { return d[0] == noFailover && g.elects() })
 }
 
-// elects reports whether the server cannot be kept from elections, and so never has the flag nofailover.
+// elects reports whether the server's elections cannot be disabled, so that it never has the nofailover flag.
 func (g *gaps) elects() bool {
 	return !slices.ContainsFunc(g.directives(), func(d [2]string) bool { return d[0] == noFailover })
 }
 
-// resets reports whether a node can be made new without a restart.
+// resets reports whether a node can be reset without a restart.
 func (g *gaps) resets() bool {
-	return !g.lacks("CLUSTER", "RESET") && !g.lacks("CONFIG", "SET") && !g.lacks("CLUSTER", "ADDSLOTSRANGE") && !g.lacks("CLUSTER", "SHARDS") &&
+	return !g.lacks("CLUSTER", "RESET") && !g.lacks("CONFIG", "SET") && !g.lacks("CLUSTER", "ADDSLOTSRANGE") &&
+		!g.lacks("CLUSTER", "SHARDS") &&
 		g.Missing&(client.NoRole|client.NoClusterInfo) == 0 && !g.elects() && !g.StartsFull
 }
 
@@ -116,11 +118,12 @@ func (g *gaps) savesConf() bool {
 	return !g.Lacks.Has(feature.NodesConf) && g.Missing&client.NoSaveConfig == 0
 }
 
-// views are those of a node's state that the server cannot show.
+// views returns the views of the state that the server cannot show.
 func (g *gaps) views() (names []string) {
 	for name, missing := range map[string]bool{
 		"info": g.Missing&client.NoClusterInfo != 0, "slots": g.lacks("CLUSTER", "SLOTS"), "shards": g.lacks("CLUSTER", "SHARDS"),
-		"links": g.lacks("CLUSTER", "LINKS"), "role": g.Missing&client.NoRole != 0, "messages": g.lacks("PSUBSCRIBE"), "conf": !g.savesConf(),
+		"links": g.lacks("CLUSTER", "LINKS"), "role": g.Missing&client.NoRole != 0, "messages": g.lacks("PSUBSCRIBE"),
+		"conf": !g.savesConf(),
 	} {
 		if missing {
 			names = append(names, name)

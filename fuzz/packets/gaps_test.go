@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	fuzztwin "github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/feature"
@@ -36,7 +36,8 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	if notes := strings.Join(e.Notes(), "\n"); !strings.Contains(notes, "CLUSTER RESET") || !strings.Contains(notes, "conf,links,messages,role,shards") {
+	if notes := strings.Join(e.Notes(), "\n"); !strings.Contains(notes, "CLUSTER RESET") ||
+		!strings.Contains(notes, "conf,links,messages,role,shards") {
 		t.Errorf("notes: %s", notes)
 	}
 	var packets uint64
@@ -61,8 +62,8 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 	}
 }
 
-// What Redis 7.0 says in every packet is handed over once, and does not end the episodes after it.
-func TestStandingDifferenceIsReportedOnce(t *testing.T) {
+// A difference in every packet of Redis 7.0 is reported once, and does not end later episodes.
+func TestPersistentDifferenceIsReportedOnce(t *testing.T) {
 	t.Parallel()
 	e, err := New(campaign.Env{Oracle: oracletest.Redis(t), Target: oracletest.Server(t, "redis", "7.0")}, 1)
 	if err != nil {
@@ -75,19 +76,19 @@ func TestStandingDifferenceIsReportedOnce(t *testing.T) {
 		t.Fatalf("%v, %+v, then without %q", first.err, first.candidate, e.omitted())
 	}
 	ln := e.lanes[0]
-	ln.omit, ln.settle = e.omitted(), settleAgain
-	if f, err := ln.play(t.Context(), ep, false); err != nil || ln.sent <= first.packets {
+	ln.omit, ln.settle = e.omitted(), retrySettleTime
+	if f, err := ln.run(t.Context(), ep, false); err != nil || ln.sent <= first.packets {
 		t.Errorf("%d packets, and %d without %q: %v, %v", first.packets, ln.sent, ln.omit, f, err)
 	}
 }
 
-// Redis shows a port 0 as it was told, which breaks an invariant of cases on both sides.
+// Redis shows an announced port 0 unchanged, which breaks an invariant on both sides.
 func TestPortZeroIsNotCompared(t *testing.T) {
-	c, l := newConductor([]int{actorP}), Link{actorP, Out}
+	c, l := newScheduler([]int{actorP}), Link{actorP, Out}
 	c.perform(&Op{Do: DoDial, Link: l})
 	frame := appendFence(nil, l, nil)
 	bus.View(frame).SetCPort(0)
-	if eff := c.perform(&Op{Do: DoSend, Link: l, Frame: frame}); !slices.Contains(eff.unsafe, fuzztwin.PortZero) {
+	if eff := c.perform(&Op{Do: DoSend, Link: l, Frame: frame}); !slices.Contains(eff.unsafe, twin.PortZero) {
 		t.Errorf("it breaks %v", eff.unsafe)
 	}
 }

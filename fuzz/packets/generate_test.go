@@ -26,7 +26,7 @@ func TestEqualSeedsGiveEqualBytes(t *testing.T) {
 	}
 }
 
-// A fence of a flood that makes the node close another of its links is none: whether that one has been read by then is up to the node.
+// A fence that makes the node close another link of the flood is held back, because that link may or may not have been read.
 func TestFenceThatEndsALinkOfTheFlood(t *testing.T) {
 	out, out2 := Link{actorQ, Out}, Link{actorQ, Out2}
 	old := (&bus.Packet{Header: template(actorQ)}).Seal()
@@ -34,14 +34,14 @@ func TestFenceThatEndsALinkOfTheFlood(t *testing.T) {
 	flood := func(l Link) *Op { return &Op{Link: l, Flood: true, Frame: old.Append(nil)} }
 	for _, tc := range []struct {
 		links []Link
-		bound Link // where the node has heard Q before
+		bound Link // the link on which the node already knows Q
 		want  bool
 	}{
 		{[]Link{out2, out}, out2, true}, // the fence on out makes that Q's link, and out2 is closed
 		{[]Link{out2, out}, out, false}, // out2 is fenced behind out, and closes nothing that is still to be read
 		{[]Link{out2}, out2, false},
 	} {
-		c := newConductor([]int{actorP, actorQ})
+		c := newScheduler([]int{actorP, actorQ})
 		c.perform(&Op{Do: DoDial, Link: out})
 		c.perform(&Op{Do: DoDial, Link: out2})
 		c.perform(&Op{Link: tc.bound, Frame: appendFence(nil, tc.bound, nil)})
@@ -55,7 +55,7 @@ func TestFenceThatEndsALinkOfTheFlood(t *testing.T) {
 	}
 }
 
-// Where an op is given up, the twin goes on from a savepoint: what comes of it is what the kept ops alone give.
+// After rollbacks, the script equals the one built from the kept ops alone.
 func TestSavepointsChangeNothing(t *testing.T) {
 	held := uint64(0)
 	for seed := range uint64(40) {
@@ -67,7 +67,7 @@ func TestSavepointsChangeNothing(t *testing.T) {
 			t.Fatalf("seed %d: the script has %d steps, that of its ops %d", seed, len(got), len(want))
 		}
 		for i := range got {
-			got[i].op, want[i].op = 0, 0 // a fence stands for the op before it or the one behind
+			got[i].op, want[i].op = 0, 0 // a fence may belong to the op before or after it
 			if !reflect.DeepEqual(got[i], want[i]) {
 				t.Fatalf("seed %d, step %d: %+v, not %+v", seed, i, got[i], want[i])
 			}
@@ -80,7 +80,7 @@ func TestSavepointsChangeNothing(t *testing.T) {
 		}
 	}
 	if held < 100 {
-		t.Errorf("only %d ops were given up", held)
+		t.Errorf("only %d ops were discarded", held)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // held names the hold of a baseline that selects one of the packets which a frame completes on its link. It is empty if none does.
-func (c *conductor) held(known *quirks.List, l Link, frame []byte) string {
+func (c *scheduler) held(known *quirks.List, l Link, frame []byte) string {
 	tl := c.links[l.index()]
 	if tl == nil || !known.Holds() {
 		return ""
@@ -29,36 +29,37 @@ func (c *conductor) held(known *quirks.List, l Link, frame []byte) string {
 	}
 }
 
-// stream is what an op writes. Of packets that are whole one says as much as many; what is not meets itself where it is written again.
-func (c *conductor) stream(op *Op) []byte {
-	if op.Times < 2 || c.pending(op.Link) == 0 && len(rest(op.Frame)) == 0 {
+// stream returns the bytes that an op writes. One copy of a complete packet stands for all, but repeated partial packets combine into new
+// ones.
+func (c *scheduler) stream(op *Op) []byte {
+	if op.Times < 2 || c.pending(op.Link) == 0 && len(remainder(op.Frame)) == 0 {
 		return op.Frame
 	}
 	return bytes.Repeat(op.Frame, op.Times)
 }
 
-// withPending is a frame behind what its link has of a packet that is not yet whole.
-func (c *conductor) withPending(l Link, frame []byte) []byte {
+// withPending returns frame after the link's partial packet. The result is valid until the next call.
+func (c *scheduler) withPending(l Link, frame []byte) []byte {
 	tl := c.links[l.index()]
 	if tl == nil || len(tl.buf) == 0 {
 		return frame
 	}
-	c.glued = append(append(c.glued[:0], tl.buf...), frame...)
-	return c.glued
+	c.scratch = append(append(c.scratch[:0], tl.buf...), frame...)
+	return c.scratch
 }
 
-// foreseen names the rule by which bytes will not be kept, as far as that is known before they are sent; "": none. It spares the twin from
-// being made anew.
-func (g *generator) foreseen(l Link, b []byte) string {
-	tl := g.cond.links[l.index()]
-	for b = g.cond.withPending(l, b); tl != nil; {
+// bannedRule names a banned rule that the bytes would break, as far as that is known without sending them, or returns "". It saves a
+// rollback.
+func (g *generator) bannedRule(l Link, b []byte) string {
+	tl := g.sched.links[l.index()]
+	for b = g.sched.withPending(l, b); tl != nil; {
 		frame, after, _ := bus.CutFrame(b)
 		if frame == nil {
 			return ""
 		}
 		b = after
 		if !dialsNobody(frame) {
-			return abroad
+			return foreignAddress
 		}
 		if len(frame) >= bus.HeaderLen && bytes.Contains(bus.View(frame).SlotBytes(), nodeID[:bus.IDLen-len(mark)]) {
 			return idAsSlots
@@ -66,7 +67,7 @@ func (g *generator) foreseen(l Link, b []byte) string {
 		if g.hunt && len(g.avoid) == 0 {
 			continue
 		}
-		for u := range g.cond.n.Foresee(tl.id, frame).All() {
+		for u := range g.sched.n.Foresee(tl.id, frame).All() {
 			name := u.String()
 			if u == cluster.UnsafeFrame {
 				name = bus.Check(frame).Rule.String()
@@ -79,16 +80,15 @@ func (g *generator) foreseen(l Link, b []byte) string {
 	return ""
 }
 
-// idAsSlots names the rule by which the node's id, which is another on either side, is nowhere read as slots: as the rest of a packet
-// that was cut it may come to stand there.
+// idAsSlots holds back a packet whose slot bitmap contains the node's ID, which differs between the sides. That can happen after a
+// truncated packet.
 const idAsSlots = "id-as-slots"
 
-// abroad names the rule by which nothing is sent that would make a node dial someone else: it is no fault of anybody's.
-const abroad = loopback.Held
+// foreignAddress holds back a packet that would make a node dial anything but an actor.
+const foreignAddress = loopback.Held
 
-// dialsNobody reports whether a packet has no address that a node could dial, but for those of the actors
-// and such where nobody listens: whatever is announced stays on this machine and among us. A name would be
-// looked up, so only what glibc refuses at once may stand for one.
+// dialsNobody reports whether every address in a packet is an actor's, or a loopback port without a listener. A name would be resolved, so
+// only names that glibc rejects at once are allowed.
 func dialsNobody(b []byte) bool {
 	v := bus.View(b)
 	if !v.Whole() {
@@ -108,7 +108,7 @@ func dialsNobody(b []byte) bool {
 	return true
 }
 
-// gossiped is the actor that a gossip entry is about; actorCount for anyone else.
+// gossiped returns the actor that a gossip entry is about, or actorCount for any other node.
 func gossiped(id bus.ID) int {
 	if a := actorOf(id); a >= 0 {
 		return a
@@ -116,7 +116,7 @@ func gossiped(id bus.ID) int {
 	return actorCount
 }
 
-// harmlessPorts demands ports where nobody listens, or both of actor a; those of any one with a < 0.
+// harmlessPorts reports whether the ports have no listener or belong to actor a. A negative a stands for any actor.
 func harmlessPorts(port, cport uint16, a int) bool {
 	live := int(port) - actorPort0
 	if live >= 0 && live < actorCount && (a < 0 || a == live) && (cport == port+busOffset || dead(cport)) {

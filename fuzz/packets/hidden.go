@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// hidden are the views of the state that are not compared. A part of one has a name of its own.
+// hidden names the views of the state, or parts of views, that are not compared.
 type hidden map[string]bool
 
-// confAddress is the second word of a line of nodes.conf: address, ports, host name, and what a version has behind them.
+// confAddress is the second field of a nodes.conf line: address, ports, hostname and auxiliary fields.
 const confAddress = "conf.address"
 
 // hideable are the names that hide takes. CLUSTER NODES is always compared.
@@ -26,7 +26,7 @@ func hide(names []string) (hidden, error) {
 	return h, nil
 }
 
-// apply are the views without what is hidden.
+// apply returns the views without the hidden parts.
 func (h hidden) apply(views []view) []view {
 	if len(h) == 0 {
 		return views

@@ -7,20 +7,19 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	fuzztwin "github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// tryKnownBugs runs the cases of the unsafe profile on the target, so that the known bugs of Redis are found by design and not by luck.
-// avoid are the rules of those that the target fails or a hold puts aside. Hunts leave them out, or they would end at the same bug
-// again and again.
+// tryKnownBugs runs the unsafe profile on the target, so that finding the known bugs of Redis does not depend on luck. avoid has the rules
+// of the cases that fail or are held back. Hunts skip these rules, or they would keep ending at the same bug.
 func (e *Engine) tryKnownBugs(ctx context.Context) (results []result, avoid map[string]bool) {
 	cases, err := e.quirks.Cases()
 	if err != nil {
-		return []result{{played: true, err: err}}, nil
+		return []result{{ran: true, err: err}}, nil
 	}
 	// Hangs take longest to see, so they start first.
 	slices.SortStableFunc(cases, func(a, b *scenario.Case) int { return cmp.Compare(urgency(a), urgency(b)) })
@@ -39,10 +38,10 @@ func (e *Engine) tryKnownBugs(ctx context.Context) (results []result, avoid map[
 	avoid = map[string]bool{}
 	for i, r := range results {
 		if r.candidate != nil || r.held != nil {
-			avoid[fuzztwin.Judge(cases[i])] = true
+			avoid[twin.Judge(cases[i])] = true
 		}
 	}
-	// Crashes are confirmed in a moment, so they are handed over before the hangs.
+	// Crashes are quick to confirm, so they are reported before hangs.
 	crashes := slices.IndexFunc(cases, func(c *scenario.Case) bool { return c.Header.RedisBug.Effect == "crash" })
 	rest := slices.IndexFunc(cases, func(c *scenario.Case) bool { return c.Header.RedisBug.Effect == "corrupt" })
 	if 0 <= crashes && crashes < rest {
@@ -57,7 +56,7 @@ func urgency(c *scenario.Case) int {
 
 func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.Config) (r result) {
 	if hold := e.quirks.HeldBy(c); hold != "" {
-		return result{played: true, held: map[string]uint64{"quirk:" + hold: 1}}
+		return result{ran: true, held: map[string]uint64{"quirk:" + hold: 1}}
 	}
 	res := runner.Run(ctx, c, cfg)
 	if res.Verdict == verdict.Pass && c.Header.RedisBug.Effect == "crash" {
@@ -67,7 +66,7 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 	if ctx.Err() != nil || res.Verdict != verdict.Pass && causes == nil {
 		return r
 	}
-	r = result{played: true, tokens: map[string]bool{}}
+	r = result{ran: true, tokens: map[string]bool{}}
 	var reached tokens
 	for _, p := range runner.Packets(c) {
 		if slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == p.Step.Line }) {
@@ -78,7 +77,9 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 	reached.into(r.tokens)
 	e.underway.Add(r.packets)
 	if causes != nil {
-		r.candidate = &triage.Candidate{Case: c, Kind: causes[0].Kind, Note: "known bug " + c.Header.RedisBug.Name, Small: true, Result: res}
+		r.candidate = &triage.Candidate{
+			Case: c, Kind: causes[0].Kind, Note: "known bug " + c.Header.RedisBug.Name, Small: true, Result: res,
+		}
 	}
 	return r
 }

@@ -17,28 +17,27 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// lane plays episodes one after the other on one node of each side. The actors are shared: their ids and ports are the same
-// on both, so both get the same bytes.
+// lane runs episodes one after another on one node of each side. The sides share the actors' IDs and ports, so both get the same bytes.
 type lane struct {
 	sides [2]*side // oracle, target
 	peers
 	started int
-	plays   uint32
-	// sent counts the packets of the last play, waited its windows; cut says why it ended before its end, "": it did not.
+	runs    uint32
+	// sent and waited count the packets and windows of the last run. cut says why it ended early, or is empty.
 	sent, waited uint64
 	cut          string
-	messages     int // that the oracle's listener heard
-	// clean means that both nodes have been reset since the last play.
+	messages     int // received by the oracle's subscriber
+	// clean is set if both nodes have been reset since the last run.
 	clean bool
 	// linger is how long the end of an episode waits for a crash.
 	linger time.Duration
-	// settle is how long states may take to become equal; 0: settleTime.
+	// settle is how long the states may take to converge. Zero means settleTime.
 	settle time.Duration
 	proven *proven
 	quirks *quirks.List
-	omit   bus.Omit // from what is compared
-	hidden hidden   // of the state
-	gaps   *gaps    // of the target
+	omit   bus.Omit // left out of packet comparisons
+	hidden hidden
+	gaps   *gaps
 }
 
 var sideNames = [2]string{"oracle", "target"}
@@ -46,7 +45,7 @@ var sideNames = [2]string{"oracle", "target"}
 func newLane(o, t oracle.Driver, g *gaps, p *proven, known *quirks.List) (*lane, error) {
 	ln := &lane{proven: p, quirks: known, gaps: g}
 	for i, d := range []oracle.Driver{o, t} {
-		ln.sides[i] = &side{name: sideNames[i], driver: d, gaps: g, came: make(chan struct{}), terms: terms{ports: &ln.ports}}
+		ln.sides[i] = &side{name: sideNames[i], driver: d, gaps: g, newLink: make(chan struct{}), bindings: bindings{ports: &ln.ports}}
 	}
 	if err := ln.open(ln.sides[:]...); err != nil {
 		ln.close()
@@ -55,22 +54,22 @@ func newLane(o, t oracle.Driver, g *gaps, p *proven, known *quirks.List) (*lane,
 	return ln, nil
 }
 
-// errNoHandshake means that new nodes did not get to know the actors, so that no episode can begin.
+// errNoHandshake means that freshly started nodes did not complete the handshake with the actors, so no episode can start.
 var errNoHandshake = errors.New("a node does not complete a handshake")
 
-// play plays an episode. A nil found: nothing differs and everybody lives.
-func (ln *lane) play(ctx context.Context, e *Episode, fresh bool) (*found, error) {
+// run runs an episode. The failure is nil if the sides agree and both survive.
+func (ln *lane) run(ctx context.Context, e *Episode, fresh bool) (*failure, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	if err := ln.prepare(ctx, fresh); err != nil {
 		return nil, err
 	}
-	ln.plays++
+	ln.runs++
 	ln.sent, ln.waited, ln.cut = 0, 0, ""
 	for _, s := range ln.sides {
 		s.within, s.quit = replyTimeout, ctx.Done()
-		copy(s.mark[:], fmt.Sprintf("%0*x", len(mark), ln.plays))
+		copy(s.mark[:], fmt.Sprintf("%0*x", len(mark), ln.runs))
 	}
 	if err := ln.meet(e.Met); err != nil {
 		if f := ln.health(0, err.Error()); f != nil {
@@ -79,7 +78,7 @@ func (ln *lane) play(ctx context.Context, e *Episode, fresh bool) (*found, error
 		if fresh {
 			return nil, fmt.Errorf("%w: %w", errNoHandshake, err)
 		}
-		return ln.play(ctx, e, true)
+		return ln.run(ctx, e, true)
 	}
 	sc := scriptOf(e)
 	dials := [actorCount]int{}
@@ -92,7 +91,7 @@ func (ln *lane) play(ctx context.Context, e *Episode, fresh bool) (*found, error
 		}
 		f, err := ln.perform(ctx, &sc.steps[i], &dials)
 		if errors.Is(err, errNoDial) {
-			return nil, nil // how long a node takes to dial is nobody's promise
+			return nil, nil // nothing guarantees how soon a node dials
 		}
 		if f != nil || err != nil {
 			return f, err
@@ -105,7 +104,7 @@ func (ln *lane) play(ctx context.Context, e *Episode, fresh bool) (*found, error
 	if f, err := ln.judge(ctx, last, sc.open, &dials); f != nil || err != nil {
 		return f, err
 	}
-	return ln.leave(last), nil
+	return ln.cleanUp(last), nil
 }
 
 func (ln *lane) flush() {
@@ -115,7 +114,7 @@ func (ln *lane) flush() {
 }
 
 // perform does one step on both sides and compares what comes of it.
-func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (*found, error) {
+func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (*failure, error) {
 	var d difference
 	if st.do != DoSend {
 		ln.flush()
@@ -128,8 +127,7 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (
 			}
 		}
 	case DoClose:
-		// The node reads to the end and then closes the link: one that is closed with answers unread is reset, and what the
-		// node has not read yet is lost.
+		// A half close lets the node read to the end. Closing a socket with unread answers would reset it and lose unread packets.
 		var errs [2]error
 		for _, s := range ln.sides {
 			s.closeWrite(st.link)
@@ -137,16 +135,16 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (
 		for i, s := range ln.sides {
 			errs[i] = s.await(st.link, 0, true, s.within)
 		}
-		d = unlike(st.link, errs) // answers that the node has not written by then are lost, or not
+		d = compareWaits(st.link, errs) // answers that are still unwritten may be lost, so they are not compared
 		for _, s := range ln.sides {
-			s.hang(st.link)
+			s.closeLink(st.link)
 		}
 	case DoAdmin:
 		d = ln.command(st.args)
 	case DoLook:
 		return ln.look(ctx, st.op)
 	case DoSettle:
-		for _, a := range st.dialled {
+		for _, a := range st.dialed {
 			dials[a]++
 			for _, s := range ln.sides {
 				if err := s.awaitDial(a, dials[a], dialTime); err != nil {
@@ -164,21 +162,21 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (
 		}
 		ln.flush()
 		ln.waited++
-		errs := ln.foreseen(st)
-		d = unlike(st.link, errs)
+		errs := ln.awaitExpected(st)
+		d = compareWaits(st.link, errs)
 		if d.none() && errs[0] != nil {
 			ln.cut = fmt.Sprintf("op %d: %s: %v", st.op, st.link, errs[0])
 			return nil, nil //nolint:nilerr // both sides failed alike, which ends the episode without a finding
 		}
-		if st.gone {
-			// What was still to be written when the node closed the link may be lost, or not.
+		if st.awaitClose {
+			// Answers that were unwritten when the node closed the link may be lost.
 			for _, s := range ln.sides {
 				if c := s.links[st.link.index()]; c != nil {
 					c.forget()
 				}
 			}
 		}
-		// What came on a link that the node dialled is compared at the end: when it comes is up to how other links are read.
+		// A link that the node dialed is compared at the end, because its timing depends on how the other links are read.
 		if d.none() && st.received == 0 && errs[0] == nil {
 			d = ln.compareAnswers(st.link)
 		}
@@ -189,17 +187,17 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (
 	if f := ln.health(st.op, d.text); f != nil {
 		return f, nil
 	}
-	return &found{triage.Divergence, d, st.op}, nil
+	return &failure{triage.Divergence, d, st.op}, nil
 }
 
-// command gives both nodes a command with canonical ids and ports and compares the replies.
+// command sends both nodes a command with canonical IDs and ports, and compares the replies.
 func (ln *lane) command(args []string) difference {
 	other := func(what string) difference {
 		return difference{about: strings.Join(args[:min(2, len(args))], " "), text: what}
 	}
 	var replies [2]string
 	for i, s := range ln.sides {
-		r, err := s.order(args)
+		r, err := s.execute(args)
 		if err != nil {
 			return other(fmt.Sprintf("%s: %v", s.name, err))
 		}
@@ -211,25 +209,25 @@ func (ln *lane) command(args []string) difference {
 	return difference{}
 }
 
-// health is a found crash or hang of either side, or nil.
-func (ln *lane) health(op int, note string) *found {
+// health returns a crash or hang of either side, or nil.
+func (ln *lane) health(op int, note string) *failure {
 	crashed := [2]triage.Kind{triage.OracleCrash, triage.TargetCrash}
 	hang := [2]triage.Kind{triage.OracleHang, triage.TargetHang}
 	for i, s := range ln.sides {
-		if over(s.quit) {
-			return nil // what did not come was not waited for
+		if isClosed(s.quit) {
+			return nil // the wait was interrupted
 		}
-		err := client.Health(context.Background(), s.node) // triage asks again, with more patience
+		err := client.Health(context.Background(), s.node) // triage checks again with a longer timeout
 		if err == nil {
 			continue
 		}
-		f := &found{hang[i], difference{about: "hang", text: fmt.Sprintf("%s: hang: %s", s.name, note)}, op}
+		f := &failure{hang[i], difference{about: "hang", text: fmt.Sprintf("%s: hang: %s", s.name, note)}, op}
 		if errors.Is(err, client.ErrEnded) {
 			detail := note
 			if err := s.node.Err(); err != nil {
 				detail = err.Error()
 			}
-			f = &found{crashed[i], difference{about: "crash", text: fmt.Sprintf("%s: crash: %s", s.name, detail)}, op}
+			f = &failure{crashed[i], difference{about: "crash", text: fmt.Sprintf("%s: crash: %s", s.name, detail)}, op}
 		}
 		s.stop()
 		return f
@@ -237,11 +235,11 @@ func (ln *lane) health(op int, note string) *found {
 	return nil
 }
 
-// settleTime is how long two states may take to become equal: some ticks.
+// settleTime is how long two states may take to converge.
 const settleTime = 2 * time.Second
 
-// judge compares the state of both sides, what else has come on links, and whether they start again.
-func (ln *lane) judge(ctx context.Context, op int, open linkSet, dials *[actorCount]int) (*found, error) {
+// judge does the checks at the end of an episode: states, remaining answers and restarts.
+func (ln *lane) judge(ctx context.Context, op int, open linkSet, dials *[actorCount]int) (*failure, error) {
 	if ln.linger > 0 {
 		select {
 		case <-ln.sides[0].node.Done():
@@ -250,32 +248,32 @@ func (ln *lane) judge(ctx context.Context, op int, open linkSet, dials *[actorCo
 		}
 	}
 	d, err := ln.settled(ctx, true)
-	if f, err := ln.ailing(op, d.text, err); f != nil || err != nil {
+	if f, err := ln.explain(op, d.text, err); f != nil || err != nil {
 		return f, err
 	}
 	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
 		s := ln.sides[i]
 		if report := crash.Survived(s.node); report != nil {
 			s.stop() // a process reports each place once
-			return &found{kind, difference{about: report.Key(), text: s.name + ": logged " + report.Key()}, op}, nil
+			return &failure{kind, difference{about: report.Key(), text: s.name + ": logged " + report.Key()}, op}, nil
 		}
 		if s.broken != nil {
-			return &found{kind, difference{about: "invariant", text: s.name + ": " + s.fold(s.broken.Error())}, op}, nil //nolint:nilerr // it is what was looked for
+			return &failure{kind, difference{about: "invariant", text: s.name + ": " + s.fold(s.broken.Error())}, op}, nil //nolint:nilerr // it is what was looked for
 		}
 	}
 	if !d.none() {
-		return &found{triage.Divergence, d, op}, nil
+		return &failure{triage.Divergence, d, op}, nil
 	}
 	if d := ln.drain(open, dials); !d.none() {
 		if f := ln.health(op, d.text); f != nil {
 			return f, nil
 		}
-		return &found{triage.Divergence, d, op}, nil
+		return &failure{triage.Divergence, d, op}, nil
 	}
 	return ln.restarts(ctx, op)
 }
 
-// settled compares the states, and once more as long as they differ and may still become equal.
+// settled compares the states until they are equal or the settle time is over.
 func (ln *lane) settled(ctx context.Context, last bool) (d difference, err error) {
 	deadline := time.Now().Add(cmp.Or(ln.settle, settleTime))
 	for pause := time.Millisecond; ; pause = min(2*pause, tick) {
@@ -291,17 +289,16 @@ func (ln *lane) settled(ctx context.Context, last bool) (d difference, err error
 }
 
 // look compares the states in the middle of an episode.
-func (ln *lane) look(ctx context.Context, op int) (*found, error) {
+func (ln *lane) look(ctx context.Context, op int) (*failure, error) {
 	d, err := ln.settled(ctx, false)
-	if f, err := ln.ailing(op, d.text, err); f != nil || err != nil || d.none() {
+	if f, err := ln.explain(op, d.text, err); f != nil || err != nil || d.none() {
 		return f, err
 	}
-	return &found{triage.Divergence, d, op}, nil
+	return &failure{triage.Divergence, d, op}, nil
 }
 
-// ailing says whether a server that failed is why a look at the states shows note or ended
-// with err, which is returned if not.
-func (ln *lane) ailing(op int, note string, err error) (*found, error) {
+// explain returns the crash or hang behind a state comparison that gave note or err. If both servers are healthy it returns err.
+func (ln *lane) explain(op int, note string, err error) (*failure, error) {
 	if err != nil {
 		note = err.Error()
 	}
@@ -325,7 +322,7 @@ func (ln *lane) compareViews(last bool) (difference, error) {
 	return firstView(ln.hidden.apply(v[0]), ln.hidden.apply(v[1])), nil
 }
 
-// drain makes both nodes close every link with bytes that are no packet, and nothing behind them, and compares what was still to come on each.
+// drain makes both nodes close every link by sending an invalid prefix, and compares the remaining answers on each.
 func (ln *lane) drain(open linkSet, dials *[actorCount]int) difference {
 	bye := make([]byte, bus.PrefixLen)
 	binary.BigEndian.PutUint32(bye[4:], 9)
@@ -352,7 +349,7 @@ func (ln *lane) drain(open linkSet, dials *[actorCount]int) difference {
 			}
 		}
 		if l.Which == In && dials[l.Actor] > 1 {
-			continue // what the node said on the older link, and what on the newer, is up to its clock
+			continue // timing decides which of the links got which packet
 		}
 		if d := ln.compareAnswers(l); !d.none() {
 			return d

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// Real Redis against itself: whatever is found is the fuzzer's own fault, and so is what the twin foresees and neither does.
+// With Redis on both sides, any finding or wrong prediction is a bug in the fuzzer.
 func TestOracleAgreesWithItself(t *testing.T) {
 	list, err := quirks.Load()
 	if err != nil {
@@ -27,7 +27,7 @@ func TestOracleAgreesWithItself(t *testing.T) {
 	err = e.onLanes(func(i int, ln *lane) error {
 		for n := range uint64(8) {
 			ep := Generate(campaign.EpisodeSeed(uint64(i), n), false, list)
-			f, err := ln.play(context.Background(), ep, false)
+			f, err := ln.run(context.Background(), ep, false)
 			if err != nil {
 				return err
 			}
@@ -48,8 +48,8 @@ func TestOracleAgreesWithItself(t *testing.T) {
 	}
 }
 
-// A server that falls when a play is over is a finding of that play.
-func TestFallAtTheEnd(t *testing.T) {
+// A crash during the reset is a finding of the run before it.
+func TestCrashDuringReset(t *testing.T) {
 	d := oracletest.Redis(t)
 	e, err := New(campaign.Env{Oracle: d, Target: d}, 1)
 	if err != nil {
@@ -57,18 +57,18 @@ func TestFallAtTheEnd(t *testing.T) {
 	}
 	defer e.Close()
 	ln := e.lanes[0]
-	if f, err := ln.play(t.Context(), Generate(1, false, nil), false); f != nil || err != nil {
+	if f, err := ln.run(t.Context(), Generate(1, false, nil), false); f != nil || err != nil {
 		t.Fatal(f, err)
 	}
 	if err := ln.prepare(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
-	_, _ = ln.sides[1].ask([]string{"DEBUG", "SEGFAULT"})
+	_, _ = ln.sides[1].pipeline([]string{"DEBUG", "SEGFAULT"})
 	<-ln.sides[1].node.Done()
-	if f := ln.leave(7); f == nil || f.kind != triage.TargetCrash || f.op != 7 || ln.clean {
+	if f := ln.cleanUp(7); f == nil || f.kind != triage.TargetCrash || f.op != 7 || ln.clean {
 		t.Errorf("%+v, clean %v", f, ln.clean)
 	}
-	if f, err := ln.play(t.Context(), Generate(2, false, nil), false); f != nil || err != nil {
+	if f, err := ln.run(t.Context(), Generate(2, false, nil), false); f != nil || err != nil {
 		t.Error("after it:", f, err)
 	}
 }

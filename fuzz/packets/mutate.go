@@ -6,32 +6,32 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// plan is what a packet is to be: a seed or a type, what is mutated, and how the stream is broken.
+// plan describes a packet to generate: its seed or type, the mutated fields and the disruption of the stream.
 type plan struct {
-	seed     int16 // index into seeds, -1: none
-	typ      bus.Type
-	field    [3]int8 // indices into fields, -1: none
-	disorder int8    // of disrupt, -1: whole
+	seed       int16 // index into seeds, or -1
+	typ        bus.Type
+	field      [3]int8 // indices into fields, or -1
+	disruption int8    // argument of disrupt, or -1
 }
 
 var fieldCounts = []int{0, 0, 1, 1, 1, 2, 3}
 
 func (g *generator) plan() plan {
-	p := plan{seed: -1, field: noFields, disorder: -1}
-	if g.one(6) {
+	p := plan{seed: -1, field: noFields, disruption: -1}
+	if g.oneIn(6) {
 		p.seed = int16(g.Intn(len(seeds())))
 	} else {
 		p.typ = g.packetType()
 	}
-	for i := range pick(g.chance, fieldCounts) {
+	for i := range pick(g.rng, fieldCounts) {
 		f := g.Intn(len(fields))
-		if fields[f].dear && !g.one(6) {
+		if fields[f].costly && !g.oneIn(6) {
 			f = g.Intn(len(fields))
 		}
 		p.field[i] = int8(f)
 	}
-	if g.one(24) {
-		p.disorder = int8(g.Intn(breaks))
+	if g.oneIn(24) {
+		p.disruption = int8(g.Intn(disruptions))
 	}
 	return p
 }
@@ -50,8 +50,7 @@ func (p plan) String() string {
 	return s
 }
 
-// packet makes the next packet for a link: something that its actor could say, mutated, or a packet of
-// the corpus in its name, and sometimes broken.
+// packet generates the next packet for a link, from the actor's header or from a corpus packet with the actor as sender.
 func (g *generator) packet(l Link, pl plan) Op {
 	a := l.Actor
 	op := Op{Link: l, plan: pl}
@@ -63,35 +62,35 @@ func (g *generator) packet(l Link, pl plan) Op {
 		p.Type = pl.typ
 		g.body(p, a)
 	}
-	late := false
+	afterSeal := false
 	for _, i := range pl.field {
-		if i >= 0 && fields[i].late {
-			late = true
+		if i >= 0 && fields[i].afterSeal {
+			afterSeal = true
 		} else if i >= 0 {
 			fields[i].set(g, p)
 		}
 	}
 	flag := p.MFlags
 	p.Seal()
-	if g.one(10) {
+	if g.oneIn(10) {
 		p.MFlags = flag // extensions without the flag that says so
 	}
-	if !late && p.Type.Gossips() && g.one(3) {
+	if !afterSeal && p.Type.Gossips() && g.oneIn(3) {
 		g.persist(a, p)
 	}
 	for _, i := range pl.field {
-		if i >= 0 && fields[i].late {
+		if i >= 0 && fields[i].afterSeal {
 			fields[i].set(g, p)
 		}
 	}
 	op.Frame = g.frame(p)
-	if pl.disorder >= 0 {
-		g.disrupt(&op, int(pl.disorder))
+	if pl.disruption >= 0 {
+		g.disrupt(&op, int(pl.disruption))
 	}
-	if g.one(64) {
+	if g.oneIn(64) {
 		op.Times = 2 + g.Intn(30)
 	}
-	if g.one(24) {
+	if g.oneIn(24) {
 		for at := g.Intn(64); at < len(op.Frame) && len(op.Cuts) < 4; at += 1 + g.Intn(3000) {
 			op.Cuts = append(op.Cuts, at)
 		}
@@ -99,7 +98,7 @@ func (g *generator) packet(l Link, pl plan) Op {
 	return op
 }
 
-// persist makes what a packet says of its sender what the actor says from now on.
+// persist makes a packet's header and extensions the actor's own from now on.
 func (g *generator) persist(a int, p *bus.Packet) {
 	h := p.Header
 	h.Sender, h.Count, h.Extensions, h.TotLen, h.Type = actorIDs[a], 0, 0, 0, 0
@@ -116,18 +115,18 @@ func (g *generator) persist(a int, p *bus.Packet) {
 	}
 }
 
-// body fills in what belongs to the packet's type.
+// body generates the body for the packet's type.
 func (g *generator) body(p *bus.Packet, a int) {
 	switch p.Type {
 	case bus.TypePing, bus.TypePong, bus.TypeMeet:
 		b := &bus.Ping{}
-		for range pick(g.chance, []int{0, 0, 0, 1, 1, 2, 5}) {
+		for range pick(g.rng, []int{0, 0, 0, 1, 1, 2, 5}) {
 			b.Gossip = append(b.Gossip, g.gossip())
 		}
-		if g.one(2) {
+		if g.oneIn(2) {
 			b.Exts = append(b.Exts, g.exts[a]...)
 		}
-		for range pick(g.chance, []int{0, 0, 0, 1, 2}) {
+		for range pick(g.rng, []int{0, 0, 0, 1, 2}) {
 			b.Exts = append(b.Exts, g.extension())
 		}
 		p.Body = b
@@ -138,11 +137,11 @@ func (g *generator) body(p *bus.Packet, a int) {
 		p.Body = &bus.Fail{About: g.id()}
 	case bus.TypePublish, bus.TypePublishShard:
 		texts := [][]byte{[]byte("c"), {}, []byte("m\x00\r\n"), make([]byte, 300)}
-		channel := pick(g.chance, texts)
-		if g.one(2) {
-			channel = []byte(pick(g.chance, shardChannels))
+		channel := pick(g.rng, texts)
+		if g.oneIn(2) {
+			channel = []byte(pick(g.rng, shardChannels))
 		}
-		p.Body = &bus.Publish{Channel: channel, Message: pick(g.chance, texts)}
+		p.Body = &bus.Publish{Channel: channel, Message: pick(g.rng, texts)}
 	case bus.TypeUpdate:
 		g.update = bus.Update{ConfigEpoch: g.nearEpoch(), Node: g.id(), Slots: g.slots()}
 		p.Body = &g.update
@@ -152,7 +151,7 @@ func (g *generator) body(p *bus.Packet, a int) {
 		p.Body = m
 	case bus.TypeAuthRequest:
 		p.CurrentEpoch, p.ConfigEpoch = g.nearEpoch(), g.nearEpoch()
-		if g.one(2) {
+		if g.oneIn(2) {
 			p.MFlags[0] |= bus.MFlagForceAck
 		}
 		p.Body = &bus.Empty{}
@@ -164,26 +163,26 @@ func (g *generator) body(p *bus.Packet, a int) {
 	}
 }
 
-// addressOnce lets an actor's own address stand in the first MEET only: the node would dial it once for each.
+// addressOnce allows an actor's real address only in its first MEET, because the node would dial it once for each.
 func (g *generator) addressOnce(p *bus.Packet, a int) {
-	if g.met[a] || g.one(2) {
+	if g.met[a] || g.oneIn(2) {
 		p.Port, p.CPort = deadPort, deadPort
 	}
 	g.met[a] = true
 }
 
-// field is one thing of a packet that is mutated.
+// field is a mutation of one part of a packet.
 type field struct {
 	name string
 	set  func(g *generator, p *bus.Packet)
-	// late fields are changed in the sealed packet: they lie about it.
-	late bool
-	// dear fields cost a link, or a tick, when the node dials a sender again that seems to have moved. They are seldom taken.
-	dear bool
+	// afterSeal mutations are applied after lengths and counts are computed, so the packet becomes inconsistent.
+	afterSeal bool
+	// costly mutations lose a link, or a tick while the node redials a sender that seems to have moved. They are picked less often.
+	costly bool
 }
 
 var fields = []field{
-	{name: "sender", set: func(g *generator, p *bus.Packet) { g.typed(&p.Sender) }},
+	{name: "sender", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.Sender) }},
 	{name: "slots", set: func(g *generator, p *bus.Packet) { p.Slots = g.slots() }},
 	{name: "slots-more", set: func(g *generator, p *bus.Packet) { more := g.slots(); p.Slots = p.Slots.Union(&more) }},
 	{name: "slots-less", set: func(g *generator, p *bus.Packet) { less := g.slots(); p.Slots = p.Slots.Minus(&less) }},
@@ -194,35 +193,37 @@ var fields = []field{
 		p.CurrentEpoch = p.ConfigEpoch
 		p.Slots = g.slots()
 	}},
-	{name: "offset", set: func(g *generator, p *bus.Packet) { g.typed(&p.Offset) }},
+	{name: "offset", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.Offset) }},
 	{name: "replicaof", set: func(g *generator, p *bus.Packet) {
-		g.typed(&p.ReplicaOf)
+		g.fuzzValue(&p.ReplicaOf)
 		p.Flags = p.Flags&^bus.FlagMaster | bus.FlagReplica
 	}},
 	{name: "master", set: func(_ *generator, p *bus.Packet) {
 		p.ReplicaOf = bus.ID{}
 		p.Flags = p.Flags&^bus.FlagReplica | bus.FlagMaster
 	}},
-	{name: "ip", dear: true, set: func(g *generator, p *bus.Packet) { g.typed(&p.IP) }},
-	{name: "port", dear: true, set: func(g *generator, p *bus.Packet) { p.Port, p.CPort = g.address(bus.ID{}) }},
-	{name: "pport", dear: true, set: func(g *generator, p *bus.Packet) { g.typed(&p.PPort) }},
-	{name: "flags", set: func(g *generator, p *bus.Packet) { g.typed(&p.Flags) }},
+	{name: "ip", costly: true, set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.IP) }},
+	{name: "port", costly: true, set: func(g *generator, p *bus.Packet) { p.Port, p.CPort = g.address(bus.ID{}) }},
+	{name: "pport", costly: true, set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.PPort) }},
+	{name: "flags", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.Flags) }},
 	{name: "nofailover", set: func(_ *generator, p *bus.Packet) { p.Flags ^= bus.FlagNoFailover }},
-	{name: "state", set: func(g *generator, p *bus.Packet) { g.typed(&p.State) }},
-	{name: "mflags", set: func(g *generator, p *bus.Packet) { g.typed(&p.MFlags) }},
+	{name: "state", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.State) }},
+	{name: "mflags", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.MFlags) }},
 	{name: "reserved", set: func(g *generator, p *bus.Packet) { p.Reserved[g.Intn(len(p.Reserved))] = byte(g.Intn(256)) }},
-	{name: "ver", late: true, set: func(g *generator, p *bus.Packet) { p.Ver = pick(g.chance, []uint16{0, 1, 2, 256, 65535}) }},
-	{name: "type", late: true, set: func(g *generator, p *bus.Packet) { g.typed(&p.Type) }},
-	{name: "count", late: true, set: func(g *generator, p *bus.Packet) { p.Count = nudge16(g, p.Count) }},
-	{name: "extcount", late: true, set: func(g *generator, p *bus.Packet) { p.Extensions = nudge16(g, p.Extensions) }},
-	{name: "totlen", late: true, dear: true, set: func(g *generator, p *bus.Packet) {
-		p.TotLen = pick(g.chance, []uint32{0, 8, 16, 2255, 2256, p.TotLen - 1, p.TotLen + 1, p.TotLen + 8, p.TotLen + 104, p.TotLen + 2256, 1 << 20})
+	{name: "ver", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Ver = pick(g.rng, []uint16{0, 1, 2, 256, 65535}) }},
+	{name: "type", afterSeal: true, set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.Type) }},
+	{name: "count", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Count = nudge16(g, p.Count) }},
+	{name: "extcount", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Extensions = nudge16(g, p.Extensions) }},
+	{name: "totlen", afterSeal: true, costly: true, set: func(g *generator, p *bus.Packet) {
+		p.TotLen = pick(g.rng, []uint32{
+			0, 8, 16, 2255, 2256, p.TotLen - 1, p.TotLen + 1, p.TotLen + 8, p.TotLen + 104, p.TotLen + 2256, 1 << 20,
+		})
 	}},
-	{name: "sig", late: true, dear: true, set: func(g *generator, p *bus.Packet) { p.Sig[g.Intn(4)] ^= 1 << g.Intn(8) }},
-	{name: "ext-length", late: true, set: func(g *generator, p *bus.Packet) {
+	{name: "sig", afterSeal: true, costly: true, set: func(g *generator, p *bus.Packet) { p.Sig[g.Intn(4)] ^= 1 << g.Intn(8) }},
+	{name: "ext-length", afterSeal: true, set: func(g *generator, p *bus.Packet) {
 		if b, ok := p.Body.(*bus.Ping); ok && len(b.Exts) > 0 {
 			e := &b.Exts[g.Intn(len(b.Exts))]
-			e.Length = pick(g.chance, []uint32{0, 4, 7, 8, e.Length - 8, e.Length + 8, e.Length + 1, e.Length | 1<<16, 65528, 65535})
+			e.Length = pick(g.rng, []uint32{0, 4, 7, 8, e.Length - 8, e.Length + 8, e.Length + 1, e.Length | 1<<16, 65528, 65535})
 		}
 	}},
 	{name: "gossip-again", set: func(_ *generator, p *bus.Packet) {
@@ -232,10 +233,10 @@ var fields = []field{
 	}},
 	{name: "gossip-fail", set: func(g *generator, p *bus.Packet) {
 		if b, ok := p.Body.(*bus.Ping); ok && len(b.Gossip) > 0 {
-			b.Gossip[g.Intn(len(b.Gossip))].Flags |= pick(g.chance, []bus.NodeFlags{bus.FlagFail, bus.FlagPFail})
+			b.Gossip[g.Intn(len(b.Gossip))].Flags |= pick(g.rng, []bus.NodeFlags{bus.FlagFail, bus.FlagPFail})
 		}
 	}},
-	{name: "body-longer", late: true, set: func(g *generator, p *bus.Packet) {
+	{name: "body-longer", afterSeal: true, set: func(g *generator, p *bus.Packet) {
 		p.TotLen += 8
 		switch b := p.Body.(type) {
 		case *bus.Unknown:
@@ -247,35 +248,35 @@ var fields = []field{
 }
 
 func nudge16(g *generator, v uint16) uint16 {
-	return pick(g.chance, []uint16{v + 1, v - 1, 0, 1, v + 2, 255})
+	return pick(g.rng, []uint16{v + 1, v - 1, 0, 1, v + 2, 255})
 }
 
-// breaks is how many ways of disrupt there are.
-const breaks = 6
+// disruptions is the number of cases in disrupt.
+const disruptions = 6
 
 // disrupt breaks the stream: bytes are missing, changed, added or repeated.
 func (g *generator) disrupt(op *Op, how int) {
 	frame := op.Frame
 	switch how {
-	case 0: // cut short, and the rest never comes
+	case 0: // truncated
 		if op.Link.Which == In {
 			return
 		}
 		op.Frame = frame[:g.Intn(len(frame))]
-	case 1: // the beginning of another one behind it, which the next packet goes on
+	case 1: // followed by the start of another packet, which the next one continues
 		if op.Link.Which == In {
 			return
 		}
 		op.Frame = append(slices.Clip(frame), frame[:1+g.Intn(bus.PrefixLen+30)]...)
-	case 2: // garbage behind it
+	case 2: // followed by garbage
 		if op.Link.Which == In {
 			return
 		}
 		op.Frame = append(slices.Clip(frame), make([]byte, 1+g.Intn(20))...)
-	case 3: // the length says that all is one packet
+	case 3: // padded, with a length that includes the padding
 		op.Frame = append(slices.Clip(frame), make([]byte, 8*(1+g.Intn(30)))...)
 		bus.View(op.Frame).SetTotLen(len(op.Frame))
-	default: // any bit, but for those of addresses
+	default: // one flipped bit, outside addresses
 		at := g.Intn(len(frame))
 		for bus.IsAddress(at) {
 			at = (at + 7) % len(frame)

@@ -8,36 +8,36 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Do is what an op does.
+// Do is the kind of an op.
 type Do uint8
 
 // The kinds of ops.
 const (
 	DoSend   Do = iota // write bytes to a link
-	DoDial             // open the link anew, closing an older one of that name
+	DoDial             // open the link, closing an older one of that name
 	DoClose            // close it
 	DoAdmin            // a client's command to the node
-	DoSettle           // wait until the node has dialled who it wants to dial
+	DoSettle           // wait until the node has made its pending dials
 	DoLook             // compare the state of both sides
 )
 
-// Link names a link of an actor: one of those that it dials, or the one that the node dialled.
+// Link names one of an actor's links.
 type Link struct {
 	Actor int
 	Which Which
 }
 
-// Which of an actor's links.
+// Which selects one of an actor's links.
 type Which uint8
 
 // The links of an actor.
 const (
 	Out  Which = iota // "out"
 	Out2              // "out2", a second one at the same time
-	In                // "in": dialled by the node
+	In                // "in": dialed by the node
 )
 
-// linkKinds is how many links an actor has, linkCount how many there are of all.
+// linkKinds is the number of links per actor, and linkCount the total.
 const (
 	linkKinds = int(In) + 1
 	linkCount = actorCount * linkKinds
@@ -55,13 +55,13 @@ func (s linkSet) has(l Link) bool { return s&(1<<l.index()) != 0 }
 func (s *linkSet) add(l Link)     { *s |= only(l) }
 func only(l Link) linkSet         { return 1 << l.index() }
 
-// String is actor and name of a link, as a case has them.
+// String returns the actor and the link's name, as in "p/out".
 func (l Link) String() string { return actorNames[l.Actor] + "/" + l.Which.String() }
 
-// String is the name of the link in a case.
+// String returns the link's name in a case.
 func (w Which) String() string { return [...]string{"out", "out2", "in"}[w] }
 
-// Op is one thing that an episode does.
+// Op is one operation of an episode.
 type Op struct {
 	Do   Do
 	Link Link
@@ -69,19 +69,19 @@ type Op struct {
 	Frame []byte
 	// Cuts are offsets at which Frame is written in pieces.
 	Cuts []int
-	// Times is how often Frame is written; 0 is once.
+	// Times is how often Frame is written. Zero means once.
 	Times int
 	// Args is the command of DoAdmin, with canonical ids and ports.
 	Args []string
-	// Flood means that it does not matter whether other links' packets come first: nothing is waited for between them.
+	// Flood is set if the order relative to other links does not matter, so no fence is needed in between.
 	Flood bool
-	plan  plan // what a packet was to be
+	plan  plan // how the packet was generated
 }
 
 // Tag says where a packet comes from, for reports: "packet:PING+slots", "seed:ping_full".
 func (op *Op) Tag() string { return op.plan.String() }
 
-// Episode is what one seed makes.
+// Episode is the sequence of ops that one seed generates.
 type Episode struct {
 	Seed uint64
 	// Met are the actors that the node meets before the first op.
@@ -89,11 +89,11 @@ type Episode struct {
 	Ops []Op
 	// Hunt is set if the episode has inputs that are unsafe for Redis. It goes to the target alone, and only survival is judged.
 	Hunt bool
-	// Held counts the ops that were given up because of what they do to real Redis, by name.
+	// Held counts the ops that were discarded because of their effect on Redis, by reason.
 	Held map[string]uint64
-	// Tokens are what the twin reached while the episode was made.
+	// Tokens is the coverage that the model reached during generation.
 	Tokens map[string]bool
-	// done is what the generator's conductor made of the ops; nil: the episode was changed since.
+	// done caches the script of Ops. Code that changes Ops must set it to nil.
 	done *script
 	mem  *arena
 }
@@ -108,7 +108,7 @@ func (e *Episode) Packets() (n uint64) {
 	return n
 }
 
-// Digest is SHA-256 of all that is done.
+// Digest returns the SHA-256 of all ops.
 func (e *Episode) Digest() (sum [sha256.Size]byte) {
 	h := sha256.New()
 	fmt.Fprintf(h, "met=%v hunt=%v\n", e.Met, e.Hunt)
@@ -124,7 +124,7 @@ func (e *Episode) Digest() (sum [sha256.Size]byte) {
 // ports are the real client ports of the actors.
 type ports [actorCount]uint16
 
-// real is the real port for a canonical one, client or bus port; others stay.
+// real maps a canonical client or bus port to the real one. It returns other ports unchanged.
 func (p *ports) real(port uint16) uint16 {
 	switch {
 	case port >= actorPort0 && port < actorPort0+actorCount:
@@ -135,16 +135,15 @@ func (p *ports) real(port uint16) uint16 {
 	return port
 }
 
-// terms are what stands on one side, in one play, for what is canonical.
-type terms struct {
+// bindings are the real values of the canonical ports and IDs, for one side and one run.
+type bindings struct {
 	ports *ports
 	id    bus.ID // of the node
 	mark  [len(mark)]byte
 }
 
-// localise appends a canonical frame to dst, with real ports and ids.
-// What is no whole packet, or follows one, is changed only in its ids.
-func localise(dst, frame []byte, t *terms) []byte {
+// localize appends a canonical frame to dst with real ports and IDs. In bytes after the first packet it replaces only IDs.
+func localize(dst, frame []byte, t *bindings) []byte {
 	start := len(dst)
 	dst = append(dst, frame...)
 	b := dst[start:]
@@ -170,8 +169,8 @@ func localise(dst, frame []byte, t *terms) []byte {
 
 var markBytes = []byte(mark)
 
-// replaceIDs puts real ids in the place of canonical ones.
-func (t *terms) replaceIDs(b []byte) {
+// replaceIDs replaces canonical IDs with real ones.
+func (t *bindings) replaceIDs(b []byte) {
 	const head = bus.IDLen - len(mark)
 	for at := 0; ; at += len(mark) {
 		i := bytes.Index(b[at:], markBytes)
@@ -187,8 +186,8 @@ func (t *terms) replaceIDs(b []byte) {
 	}
 }
 
-// text is a text with real ids.
-func (t *terms) text(s string) string {
+// text returns s with real IDs.
+func (t *bindings) text(s string) string {
 	b := []byte(s)
 	t.replaceIDs(b)
 	return string(b)

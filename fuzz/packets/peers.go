@@ -54,7 +54,7 @@ func (p *peers) hold(a int) error {
 	return errors.New("no free port for an actor")
 }
 
-// accept takes the links that nodes dial. The sender of the first frame says which side it is.
+// accept accepts the links that nodes dial. The sender of the first frame identifies the side.
 func (p *peers) accept(a int, l net.Listener) {
 	const senderEnd = 80
 	for {
@@ -100,10 +100,12 @@ func (p *peers) meetCommand(a int) []string {
 	return []string{"CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(int(p.ports[a]))}
 }
 
-// handshake returns what an actor says on the link that a node dialled to meet it: the answer, and a PING.
+// handshake returns an actor's answer to the node's MEET, and the PING that fences it.
 func handshake(a int) (pong, ping step) {
 	l := Link{a, In}
 	h := template(a)
 	h.Type = bus.TypePong
-	return step{do: DoSend, link: l, frame: (&bus.Packet{Header: h}).Seal().Append(nil)}, step{do: DoSend, link: l, frame: appendFence(nil, l, nil)}
+	return step{
+		do: DoSend, link: l, frame: (&bus.Packet{Header: h}).Seal().Append(nil),
+	}, step{do: DoSend, link: l, frame: appendFence(nil, l, nil)}
 }

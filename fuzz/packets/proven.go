@@ -16,15 +16,15 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// proven remembers from which shapes of nodes.conf a server has started again. A file is read field by field, so it is
-// proven when each of its shapes is. It is safe for concurrent use.
+// proven remembers the shapes of nodes.conf from which a server has restarted. A server parses the file field by field, so a file is proven
+// once each of its shapes is. It is safe for concurrent use.
 type proven struct {
 	mu   sync.Mutex
 	seen map[string]bool
 }
 
-// fresh lists the shapes of a file from which no server has started yet. Who starts one hands them to add when that went well.
-func (p *proven) fresh(side, conf string) []string {
+// unproven lists the shapes of a file from which no server has started yet. The caller adds them after a successful start.
+func (p *proven) unproven(side, conf string) []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.DeleteFunc(shapes(conf), func(shape string) bool { return p.seen[side+shape] })
@@ -47,8 +47,8 @@ var (
 	word   = regexp.MustCompile(`\b[a-z]{1,20}\b`)
 )
 
-// shapes are what a file consists of, without the numbers and ids that a server reads all alike: the forms of addresses, each
-// flag by itself, and for each line how its role, its master, its slots and its uniqueness go together.
+// shapes returns the features of a file without its numbers and IDs: the forms of addresses, each flag, and each line's combination of
+// role, master, slots and uniqueness.
 func shapes(conf string) []string {
 	lines := strings.Split(strings.TrimSpace(conf), "\n")
 	ids := map[string]int{}
@@ -94,7 +94,7 @@ func plainShape(s string) string {
 }
 
 // restarts starts a server from the nodes.conf of either side, unless its shape has been proven.
-func (ln *lane) restarts(ctx context.Context, op int) (*found, error) {
+func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
 		s := ln.sides[i]
 		if !s.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) || !ln.gaps.savesConf() {
@@ -104,7 +104,7 @@ func (ln *lane) restarts(ctx context.Context, op int) (*found, error) {
 		if err != nil {
 			return nil, fmt.Errorf("fuzz bus: %s: %w", s.name, err)
 		}
-		fresh := ln.proven.fresh(s.name, string(conf))
+		fresh := ln.proven.unproven(s.name, string(conf))
 		if len(fresh) == 0 {
 			continue
 		}
@@ -113,22 +113,24 @@ func (ln *lane) restarts(ctx context.Context, op int) (*found, error) {
 			return nil, err
 		}
 		if !d.none() {
-			return &found{kind, d, op}, nil
+			return &failure{kind, d, op}, nil
 		}
 		ln.proven.add(s.name, fresh)
 	}
 	return nil, nil
 }
 
-// startsFrom starts another server from the nodes.conf of a node and says what is wrong with it, none if it is the same node again.
+// startsFrom starts another server from a node's nodes.conf. It returns a difference unless that comes up as the same node.
 func (s *side) startsFrom(ctx context.Context, conf []byte) (difference, error) {
 	wrong := func(format string, args ...any) difference {
 		return difference{about: "start from nodes.conf", text: s.name + " " + fmt.Sprintf(format, args...)}
 	}
-	n, err := s.driver.Start(ctx, oracle.NodeSpec{Name: restarted, Directives: s.directives(), Files: map[string][]byte{"nodes.conf": conf}})
+	n, err := s.driver.Start(ctx, oracle.NodeSpec{
+		Name: restarted, Directives: s.directives(), Files: map[string][]byte{"nodes.conf": conf},
+	})
 	if ctx.Err() != nil {
 		if err == nil {
-			_ = n.Stop() // the driver's Close tells what is left
+			_ = n.Stop() // the driver's Close reports leftovers
 		}
 		return difference{}, ctx.Err()
 	}
@@ -138,11 +140,11 @@ func (s *side) startsFrom(ctx context.Context, conf []byte) (difference, error) 
 		}
 		return wrong("does not start from its nodes.conf: %s\n%s", refusal(err), s.fold(string(conf))), nil
 	}
-	again := &side{name: s.name, driver: s.driver, node: n, came: make(chan struct{})}
-	defer again.stop()
+	second := &side{name: s.name, driver: s.driver, node: n, newLink: make(chan struct{})}
+	defer second.stop()
 	var id bus.ID
-	if err = again.connect(); err == nil {
-		id, err = again.myID()
+	if err = second.connect(); err == nil {
+		id, err = second.myID()
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -158,9 +160,8 @@ func (s *side) startsFrom(ctx context.Context, conf []byte) (difference, error) 
 // restarted is the name of nodes that are started from the nodes.conf of another.
 const restarted = "again"
 
-// myID asks a node that was just started who it is.
 func (s *side) myID() (bus.ID, error) {
-	r, err := s.ask([]string{"CLUSTER", "MYID"})
+	r, err := s.pipeline([]string{"CLUSTER", "MYID"})
 	if err != nil {
 		return bus.ID{}, err
 	}
@@ -170,10 +171,11 @@ func (s *side) myID() (bus.ID, error) {
 	return bus.ID(r[0].Str), nil
 }
 
-// refusal is why a server did not start, in one line.
+// refusal returns one line on why a server did not start.
 func refusal(err error) string {
 	for line := range strings.Lines(err.Error()) {
-		if strings.Contains(line, "ASSERTION FAILED") || strings.Contains(line, "corrupted") || strings.Contains(line, "==>") || strings.Contains(line, "Unrecoverable") {
+		if strings.Contains(line, "ASSERTION FAILED") || strings.Contains(line, "corrupted") || strings.Contains(line, "==>") ||
+			strings.Contains(line, "Unrecoverable") {
 			return strings.TrimSpace(line)
 		}
 	}

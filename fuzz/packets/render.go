@@ -11,13 +11,12 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Case is an episode as a case that starts from nothing and ends with the node's state. What the lane sends in windows, one link after
-// the other, stands between fences (fences.go).
+// Case renders an episode as a case that starts from nothing and ends with the node's state. Fences separate the windows (fences.go).
 func Case(e *Episode) *scenario.Case { return caseOf(e, nil, nil, &gaps{}) }
 
-// caseOf is Case with what was found: it asks for the answers on the link that differ, and shows of the state what differs, or all but
-// what is hidden.
-func caseOf(e *Episode, f *found, h hidden, g *gaps) *scenario.Case {
+// caseOf renders the case for a failure, which may be nil. The case reads the answers on the link that differs and shows the view that
+// differs, or else all views that are not hidden.
+func caseOf(e *Episode, f *failure, h hidden, g *gaps) *scenario.Case {
 	w := newWriter(e, g)
 	c := w.c
 	if f != nil {
@@ -38,7 +37,7 @@ func caseOf(e *Episode, f *found, h hidden, g *gaps) *scenario.Case {
 	return c
 }
 
-// printable puts '?' in the place of what no line of a case may have.
+// printable replaces characters that a case may not contain.
 func printable(r rune) rune {
 	if unicode.IsPrint(r) {
 		return r
@@ -50,17 +49,17 @@ func printable(r rune) rune {
 type writer struct {
 	c       *scenario.Case
 	e       *Episode
-	dialled map[Link]bool
+	dialed  map[Link]bool
 	later   []step
-	got     int // answers asked for on the link that matters
+	got     int // answers read so far on the link that differs
 	listens bool
 	hidden  hidden
 	gaps    *gaps
-	lines
+	linkStates
 }
 
 func newWriter(e *Episode, g *gaps) *writer {
-	return &writer{e: e, gaps: g, dialled: map[Link]bool{}, c: &scenario.Case{
+	return &writer{e: e, gaps: g, dialed: map[Link]bool{}, c: &scenario.Case{
 		Comments: []string{fmt.Sprintf("An episode of slotdiff fuzz bus, seed %d.", e.Seed)},
 		Header: scenario.Header{
 			Scenario: "FR-P2C-007-E009", Contract: "B09", Anchors: []string{"A12"}, Class: "adversarial",
@@ -88,8 +87,8 @@ var okAnswer = []string{"ok"}
 func (w *writer) begin(e *Episode) {
 	w.start(e)
 	if w.listens {
-		w.add("a/ear HELLO 3", nil, nil)
-		w.add("a/ear PSUBSCRIBE *", nil, nil)
+		w.add("a/sub HELLO 3", nil, nil)
+		w.add("a/sub PSUBSCRIBE *", nil, nil)
 	}
 	for _, a := range e.Met {
 		w.meet(a)
@@ -128,7 +127,7 @@ func (w *writer) start(e *Episode) {
 		if e.Ops[i].Do == DoSend || e.Ops[i].Do == DoDial {
 			used[e.Ops[i].Link.Actor] = true
 		}
-		// An actor can also be only spoken of.
+		// An actor may be mentioned without sending anything.
 		for a, id := range actorIDs {
 			if strings.Contains(string(e.Ops[i].Frame)+strings.Join(e.Ops[i].Args, " "), string(id[:])) {
 				used[a] = true
@@ -146,14 +145,14 @@ func (w *writer) start(e *Episode) {
 	}
 }
 
-// end asks each link for its fate, which says that all has been processed, and shows the state: what was found to differ, or all.
-func (w *writer) end(f *found) {
+// end closes each link, which proves that everything was processed, and shows the view that differs or all views.
+func (w *writer) end(f *failure) {
 	w.fences(Link{}, true)
 	for a := range actorCount {
 		for _, which := range []Which{Out, Out2} {
-			if l := (Link{a, which}); w.dialled[l] {
+			if l := (Link{a, which}); w.dialed[l] {
 				w.add(fmt.Sprintf("%s send PING totlen=9 link=%s", actorNames[a], which), nil, nil)
-				if f.isAbout(l) { // any answer more is a difference too
+				if f.isAbout(l) { // an extra answer is a difference too
 					w.add(fmt.Sprintf("%s recv within=5s link=%s show=extensions", actorNames[a], which), nil, nil)
 				}
 				w.add(fmt.Sprintf("%s recv MFSTART within=5s link=%s", actorNames[a], which), nil, nil)
@@ -166,7 +165,7 @@ func (w *writer) end(f *found) {
 	}
 	switch view {
 	case "messages":
-		w.add("a/ear PING", nil, nil) // with all that came before
+		w.add("a/sub PING", nil, nil) // its reply follows the earlier messages
 	case "slots", "shards":
 		w.add("snapshot a "+view, nil, nil)
 	case "role":
@@ -204,14 +203,14 @@ func (w *writer) step(s *step, matters bool) {
 	n := actorNames[s.link.Actor]
 	switch s.do {
 	case DoDial:
-		if w.dialled[s.link] {
+		if w.dialed[s.link] {
 			w.add(fmt.Sprintf("%s close link=%s", n, s.link.Which), nil, nil)
 		}
-		w.dialled[s.link] = true
+		w.dialed[s.link] = true
 		w.opened(s.link)
 		w.add(fmt.Sprintf("%s dial a link=%s", n, s.link.Which), nil, nil)
 	case DoClose:
-		delete(w.dialled, s.link)
+		delete(w.dialed, s.link)
 		w.opened(s.link)
 		w.add(fmt.Sprintf("%s close link=%s", n, s.link.Which), nil, nil)
 	case DoAdmin:
@@ -222,12 +221,12 @@ func (w *writer) step(s *step, matters bool) {
 		w.add("a "+strings.Join(args, " "), nil, nil)
 		if w.listens && !w.gaps.lacks("SSUBSCRIBE") {
 			for _, c := range shardChannels {
-				w.add(fmt.Sprintf("a/ear SSUBSCRIBE %q", c), nil, nil)
+				w.add(fmt.Sprintf("a/sub SSUBSCRIBE %q", c), nil, nil)
 			}
 		}
 	case DoSettle:
-		for _, a := range s.dialled {
-			// What the node says on it first has gossip that is drawn at random, so it is asked for only where it must be there.
+		for _, a := range s.dialed {
+			// The node's first packet has random gossip, so the case reads it only if a later step needs the link.
 			in := Link{a, In}
 			if slices.ContainsFunc(w.later, func(x step) bool { return x.do == DoSend && x.link == in }) {
 				w.add(actorNames[a]+" recv within=5s link=in", nil, nil)
@@ -238,13 +237,13 @@ func (w *writer) step(s *step, matters bool) {
 			w.send(s)
 			w.wrote(s)
 		}
-		if s.gone {
-			delete(w.dialled, s.link)
+		if s.awaitClose {
+			delete(w.dialed, s.link)
 			w.opened(s.link)
 			w.add(fmt.Sprintf("%s recv MFSTART within=5s link=%s", n, s.link.Which), nil, nil)
 			return
 		}
-		// Elsewhere no PONG is asked for: its gossip is drawn at random.
+		// Other PONGs are not read, because their gossip is random.
 		if matters {
 			for ; w.got < s.await; w.got++ {
 				w.add(fmt.Sprintf("%s recv within=5s link=%s show=extensions", n, s.link.Which), nil, nil)
@@ -253,7 +252,7 @@ func (w *writer) step(s *step, matters bool) {
 	}
 }
 
-// send spells a frame as a puppet's step.
+// send adds the step that sends a frame.
 func (w *writer) send(s *step) {
 	words, lines := Spell(s.link.Actor, s.frame)
 	line := fmt.Sprintf("%s send %s link=%s", actorNames[s.link.Actor], strings.Join(words, " "), s.link.Which)
@@ -273,7 +272,7 @@ func (w *writer) send(s *step) {
 	w.add(line, lines, nil)
 }
 
-// named puts references in the place of canonical ids and ports.
+// named replaces canonical IDs and ports with references.
 func named(text string) string {
 	if text == fmt.Sprint(deadPort) {
 		return text
@@ -289,7 +288,7 @@ func named(text string) string {
 	return text
 }
 
-// Spell says a canonical frame as the words and lines of a puppet's send, such that they make exactly its bytes.
+// Spell returns the words and lines of a puppet's send step that produce exactly the bytes of a canonical frame.
 func Spell(a int, frame []byte) (words, lines []string) {
 	base := frame
 	if n, err := bus.FrameLen(frame); err == nil && n > bus.HeaderLen && n < len(frame) {
@@ -314,7 +313,7 @@ func Spell(a int, frame []byte) (words, lines []string) {
 	return words, lines
 }
 
-// unquoted are words as the parser of cases gives them to a verb: it takes one level of quotes away.
+// unquoted removes one level of quotes, as the case parser does.
 func unquoted(words []string) []string {
 	out := make([]string, len(words))
 	for i, w := range words {
@@ -327,7 +326,7 @@ func unquoted(words []string) []string {
 	return out
 }
 
-// spellPacket spells a frame that parses, but for what only patches can say.
+// spellPacket returns the text form of a frame that parses. Patches must add what that form cannot express.
 func spellPacket(a int, frame []byte) (words, lines []string, ok bool) {
 	p, err := bus.Parse(frame)
 	if err != nil {
@@ -351,12 +350,12 @@ func spellPacket(a int, frame []byte) (words, lines []string, ok bool) {
 	for _, w := range head {
 		if key, _, _ := strings.Cut(w, "="); !known[w] || key == "count" || key == "extcount" || key == "totlen" {
 			if strings.ContainsAny(w, "\"\\ '#$|") {
-				return nil, nil, false // a patch says it with fewer quotes
+				return nil, nil, false // a patch needs less quoting
 			}
 			words = append(words, w)
 		}
 	}
-	if ping, isPing := p.Body.(*bus.Ping); isPing && len(ping.Exts) > 0 && !says(words, "mflags") {
+	if ping, isPing := p.Body.(*bus.Ping); isPing && len(ping.Exts) > 0 && !hasKey(words, "mflags") {
 		words = append(words, fmt.Sprintf("mflags=%x", p.MFlags[:]))
 	}
 	for _, l := range body {
@@ -369,8 +368,8 @@ func spellPacket(a int, frame []byte) (words, lines []string, ok bool) {
 	return words, lines, true
 }
 
-// says reports whether one of the words gives a key.
-func says(words []string, key string) bool {
+// hasKey reports whether one of the words sets key.
+func hasKey(words []string, key string) bool {
 	for _, w := range words {
 		if strings.HasPrefix(w, key+"=") {
 			return true
@@ -384,7 +383,7 @@ func textOf(p *bus.Packet) ([]string, error) {
 	return strings.Split(strings.TrimRight(string(b), "\n"), "\n"), err
 }
 
-// split parts the text form into the words of the header and the lines of the body.
+// split separates the text form into header words and body lines.
 func split(text []string) (head, body []string) {
 	for i, l := range text {
 		first := strings.Fields(l)[0]
@@ -401,7 +400,7 @@ func split(text []string) (head, body []string) {
 	return head, body
 }
 
-// patches are the words that make of the bytes have those of want.
+// patches returns the words that turn have into want.
 func patches(have, want []byte) (words []string) {
 	if len(have) > len(want) {
 		words = append(words, fmt.Sprintf("truncate=%d", len(want)))

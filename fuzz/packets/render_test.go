@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// What a case says makes the bytes that the episode sent.
+// A rendered case sends exactly the bytes of its episode.
 func TestSpellLosesNothing(t *testing.T) {
 	patched := 0
 	for seed := range uint64(20) {
@@ -57,8 +57,8 @@ func TestSpellLosesNothing(t *testing.T) {
 	t.Logf("%d frames are mostly patches", patched)
 }
 
-// An episode's case is one that the runner takes.
-func TestCaseIsSound(t *testing.T) {
+// The runner accepts every rendered case.
+func TestCaseIsValid(t *testing.T) {
 	for seed := range uint64(10) {
 		c := Case(Generate(seed, seed%3 == 0, nil))
 		text := scenario.Format(c)
@@ -72,7 +72,7 @@ func TestCaseIsSound(t *testing.T) {
 	}
 }
 
-// A case ends with what was found to differ, and asks for the answers on a link only where these do.
+// A case ends with the view that differs, and reads a link's answers only if they differ.
 func TestCaseShowsWhatDiffers(t *testing.T) {
 	e := Generate(1, false, nil)
 	sent := slices.IndexFunc(e.Ops, func(op Op) bool { return op.Do == DoSend && op.Link.Which == Out })
@@ -83,12 +83,12 @@ func TestCaseShowsWhatDiffers(t *testing.T) {
 		want, not string
 	}{
 		{difference{view: "role", text: "role shows x"}, "a ROLE\n", "snapshot"},
-		{difference{view: "messages", text: "messages shows x"}, "a/ear PSUBSCRIBE *\n", "snapshot"},
+		{difference{view: "messages", text: "messages shows x"}, "a/sub PSUBSCRIBE *\n", "snapshot"},
 		{difference{view: "nodes", text: "nodes shows x"}, "snapshot a state\n", "snapshot a conf"},
-		{difference{answers: &link, text: "other answers"}, "link=out show=extensions\n", "a/ear"},
+		{difference{answers: &link, text: "other answers"}, "link=out show=extensions\n", "a/sub"},
 		{difference{text: link.String() + " answers, says a server in its log"}, "snapshot a conf\n", "link=out show=extensions"},
 	} {
-		text := string(scenario.Format(caseOf(e, &found{triage.Divergence, tc.found, last}, nil, &gaps{})))
+		text := string(scenario.Format(caseOf(e, &failure{triage.Divergence, tc.found, last}, nil, &gaps{})))
 		if !strings.Contains(text, tc.want) || strings.Contains(text, tc.not) {
 			t.Errorf("%+v: want %q and not %q in\n%s", tc.found, tc.want, tc.not, text)
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 )
 
-// repeats keeps a frequent fault from being reduced at every hit. It is safe for concurrent use.
+// repeats keeps a frequent failure from being reduced at every hit. It is safe for concurrent use.
 type repeats struct {
 	faults sync.Map // *repeat by signature
 }
@@ -18,8 +18,8 @@ type repeat struct {
 	last *triage.Candidate
 }
 
-// candidate returns what to hand over for a hit. It calls reduce for the first hit of a signature and then at every power of four, because
-// two faults may look alike until they are reduced. Other hits repeat the last candidate. reduce returns nil for a hit that did not
+// candidate returns what to report for a hit. It calls reduce for the first hit of a signature and then at every power of four, because
+// two bugs may look alike until they are reduced. Other hits repeat the last candidate. reduce returns nil for a hit that did not
 // reproduce.
 func (r *repeats) candidate(signature string, reduce func() *triage.Candidate) *triage.Candidate {
 	entry, _ := r.faults.LoadOrStore(signature, &repeat{})

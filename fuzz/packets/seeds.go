@@ -139,7 +139,7 @@ func packetOf(st *scenario.Step) (words, lines []string) {
 	return words, lines
 }
 
-// canonicalRef is the canonical value of a reference: cases call the node a, and the puppets p, q, r as here.
+// canonicalRef returns the canonical value of a reference. Cases also call the node a and the puppets p, q and r.
 func canonicalRef(ref scenario.Ref) (string, error) {
 	id, port := nodeID, uint16(nodePort)
 	if ref.Name != "a" {

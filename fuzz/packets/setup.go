@@ -7,12 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 )
 
-// prepare gives both sides a node that knows only itself. Both are started anew when one has to be: what a reset leaves must
-// be the same on both.
+// prepare gives both sides a node that knows only itself. If one must be restarted, both are, so that their resets leave the same state.
 func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 	if !ln.gaps.resets() {
 		for i, s := range ln.sides {
-			if err := s.startAnew(ctx, fmt.Sprintf("bus%c%d", s.name[0], i)); err != nil {
+			if err := s.restart(ctx, fmt.Sprintf("bus%c%d", s.name[0], i)); err != nil {
 				return err
 			}
 		}
@@ -32,7 +31,7 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 		}
 	}
 	for _, s := range ln.sides {
-		if err := s.grow(ctx); err != nil {
+		if err := s.awaitReady(ctx); err != nil {
 			return err
 		}
 		if err := s.reset(); err != nil {
@@ -42,9 +41,9 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 	return nil
 }
 
-// leave resets both nodes when a play is over: one that does not survive that, or the end of its links, is a finding of this play.
-func (ln *lane) leave(op int) *found {
-	ln.messages = len(ln.sides[0].ear.heard)
+// cleanUp resets both nodes after a run. A crash during the reset, or when the links close, is a failure of that run.
+func (ln *lane) cleanUp(op int) *failure {
+	ln.messages = len(ln.sides[0].sub.messages)
 	if !ln.gaps.resets() {
 		return nil
 	}
@@ -60,14 +59,14 @@ func (ln *lane) leave(op int) *found {
 	return nil
 }
 
-// meet lets the node meet actors, who complete the handshake and are silent from then on.
+// meet makes the node meet the actors, which complete the handshake and then stay silent.
 func (ln *lane) meet(actors []int) error {
 	for _, s := range ln.sides {
 		var cmds [][]string
 		for _, a := range actors {
 			cmds = append(cmds, ln.meetCommand(a))
 		}
-		if _, err := s.ask(cmds...); err != nil {
+		if _, err := s.pipeline(cmds...); err != nil {
 			return err
 		}
 	}

@@ -9,22 +9,21 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 )
 
-// shrinkTime bounds how long an episode is made shorter before triage gets it, which goes on more slowly
-// and more thoroughly.
+// shrinkTime limits the shrinking of an episode. Triage then reduces the case more slowly and more thoroughly.
 var shrinkTime = 20 * time.Second
 
-// crashTime is how long after an input a server may take to crash of it: some ticks.
+// crashTime is how long after an input a server may still crash from it.
 const crashTime = 300 * time.Millisecond
 
-// settleAgain is how long states that differ may take to become equal when that is seen again: most that do need a tick.
-const settleAgain = 400 * time.Millisecond
+// retrySettleTime replaces settleTime while shrinking. Most states converge within one tick.
+const retrySettleTime = 400 * time.Millisecond
 
-// shrink drops the ops of an episode without which the same thing is found, on the lane where it was found: an episode
-// takes a tick there. The result is what it was found with last. ok is false when the whole episode does not show it again.
-func (ln *lane) shrink(ctx context.Context, e *Episode, f *found) (*Episode, *found, bool) {
+// shrink removes the ops that a failure does not need. It runs on the same lane, where an episode costs only a tick. It returns the
+// smallest episode and its failure, or false if the original episode does not reproduce it.
+func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *failure, bool) {
 	deadline := time.Now().Add(shrinkTime)
 	best, last := *e, f
-	ln.settle = settleAgain
+	ln.settle = retrySettleTime
 	defer func() { ln.settle = 0 }()
 	if f.kind == triage.OracleCrash || f.kind == triage.TargetCrash {
 		ln.linger = crashTime
@@ -38,22 +37,22 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *found) (*Episode, *fo
 		}
 		c := best
 		c.Ops, c.Met, c.done = ops, met, nil
-		if strays(&c, ln.quirks) {
+		if isUnsafe(&c, ln.quirks) {
 			return false
 		}
-		got, err := ln.play(ctx, &c, false)
-		if err != nil || got == nil || !sameFault(got, f) {
+		got, err := ln.run(ctx, &c, false)
+		if err != nil || got == nil || !sameFailure(got, f) {
 			return false
 		}
 		best, last = c, got
 		best.Ops = best.Ops[:min(len(best.Ops), got.op+1)]
 		return true
 	}
-	shown := try(best.Ops, best.Met)
-	if !shown { // once more: a fault may need luck
-		shown = try(best.Ops, best.Met)
+	reproduced := try(best.Ops, best.Met)
+	if !reproduced { // the failure may depend on timing
+		reproduced = try(best.Ops, best.Met)
 	}
-	if !shown {
+	if !reproduced {
 		return e, f, false
 	}
 	for size := max(1, len(best.Ops)/2); ; size /= 2 {
@@ -83,10 +82,10 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *found) (*Episode, *fo
 	return &best, last, true
 }
 
-// strays reports whether an episode, made smaller, is unsafe for the oracle or sends what a baseline holds back.
-func strays(e *Episode, known *quirks.List) bool {
-	c := newConductor(e.Met)
-	c.acts.deaf = true
+// isUnsafe reports whether a shrunk episode is unsafe for the oracle or sends what a baseline holds back.
+func isUnsafe(e *Episode, known *quirks.List) bool {
+	c := newScheduler(e.Met)
+	c.coverage.muted = true
 	for i := range e.Ops {
 		op := &e.Ops[i]
 		if op.Do == DoSend && c.open(op.Link) && c.held(known, op.Link, c.stream(op)) != "" || len(c.perform(op).unsafe) > 0 {

@@ -18,60 +18,59 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// replyTimeout is how long a side may take for one answer before it is asked whether it lives. It is only spent when
-// something is wrong.
+// replyTimeout is how long a side may take to answer before its health is checked. Only failures wait that long.
 const replyTimeout = 10 * time.Second
 
 // side is one node with the connections that an episode has to it.
 type side struct {
 	name   string // "oracle" or "target"
 	driver oracle.Driver
-	gaps   *gaps // of the target, on both sides
+	gaps   *gaps // the target's, on both sides
 	node   oracle.Node
 	client *client.Conn
-	ear    listener
-	terms
+	sub    subscriber
+	bindings
 	links [linkCount]*conn
 	// port and cport are the node's own.
 	port, cport uint16
-	// names folds what the node is called, under the id named.
+	// names replaces the node's ID and ports with references. It is valid while named is the node's ID.
 	names *strings.Replacer
 	named bus.ID
-	// out is what is still to be written to outLink.
+	// out is queued for outLink.
 	out     []byte
 	outLink Link
-	// within is how long an answer is waited for in this play, and quit is closed when nobody waits for the play any more.
+	// within is the timeout for an answer in this run. quit is closed when the run is canceled.
 	within time.Duration
 	quit   <-chan struct{}
-	// broken is what the node showed last that no cluster node may show.
+	// broken is the invariant that the last CLUSTER NODES violated, or nil.
 	broken error
-	// pristine is what the node shows of itself when it has just been started and reset, but for its id.
+	// pristine is the node's state after its start and first reset, without its ID.
 	pristine string
-	// counted is how many packets the node had counted when it had met the actors.
+	// counted is the node's packet counter after the handshakes.
 	counted uint64
-	// anyID takes every link that is dialled if the node does not say its id. It is for a lane with one side.
+	// anyID accepts every dialed link if the node does not report its ID. It is only for a lane with one side.
 	anyID bool
-	// adopted is the number of the link that is each actor's in link.
+	// adopted has, for each actor, the sequence number of its current in link.
 	adopted [actorCount]int
 
-	mu      sync.Mutex      // also of the in links of links
-	inbound [actorCount]int // links that the node dialled in this episode
+	mu      sync.Mutex      // also guards the in links in links
+	inbound [actorCount]int // links that the node dialed in this episode
 	newest  [actorCount]*conn
-	came    chan struct{} // closed and replaced when one comes
+	newLink chan struct{} // closed and replaced when a link arrives
 }
 
-// directives of every node of a fuzzed side.
+// directives returns the configuration of every fuzzed node.
 func directives() [][2]string {
 	return [][2]string{
 		{"cluster-node-timeout", fmt.Sprint(nodeTimeout)},
-		// A node that became a replica stays one: elections have timers.
+		// Elections depend on timers, so a replica must stay a replica.
 		{noFailover, "yes"},
 	}
 }
 
 const noFailover = "cluster-replica-no-failover"
 
-// directives are those of the side's nodes. The oracle does without the flag nofailover if the target has to.
+// directives returns the side's configuration. The oracle omits nofailover if the target has to.
 func (s *side) directives() [][2]string {
 	if s.name == sideNames[1] {
 		return s.gaps.directives()
@@ -95,31 +94,31 @@ func (s *side) launch(ctx context.Context, name string) error {
 	return s.connect()
 }
 
-// start launches a node with its listener.
+// start launches a node and its subscriber.
 func (s *side) start(ctx context.Context, name string) error {
 	if err := s.launch(ctx, name); err != nil || s.gaps.lacks("PSUBSCRIBE") {
 		return err
 	}
-	s.ear.fold, s.ear.noShards = s.fold, s.gaps.lacks("SSUBSCRIBE")
-	return s.ear.open(s.node.Addr())
+	s.sub.fold, s.sub.noShards = s.fold, s.gaps.lacks("SSUBSCRIBE")
+	return s.sub.open(s.node.Addr())
 }
 
-// startAnew takes the place of a reset. It starts nodes until one has an id that [side.renew] would take, or it seems that none will.
-func (s *side) startAnew(ctx context.Context, name string) error {
+// restart replaces a reset. It starts up to eight nodes, until one has an ID that [side.renew] would accept.
+func (s *side) restart(ctx context.Context, name string) error {
 	for try := 1; ; try++ {
 		if err := s.start(ctx, name); err != nil {
 			return err
 		}
 		id, err := s.myID()
-		if err != nil || middling(id[:]) || try == 8 {
-			s.hangUp(id)
+		if err != nil || sortsLikeNodeID(id[:]) || try == 8 {
+			s.closeLinks(id)
 			return err
 		}
 	}
 }
 
-// middling reports whether an id sorts among those of episodes as nodeID does.
-func middling(id []byte) bool { return '4' <= id[0] && id[0] <= 'e' }
+// sortsLikeNodeID reports whether id has the same position as nodeID among the IDs of episodes.
+func sortsLikeNodeID(id []byte) bool { return '4' <= id[0] && id[0] <= 'e' }
 
 // connect opens the connection for commands.
 func (s *side) connect() (err error) {
@@ -128,18 +127,18 @@ func (s *side) connect() (err error) {
 }
 
 func (s *side) stop() {
-	s.hangUp(bus.ID{})
+	s.closeLinks(bus.ID{})
 	s.client.Close()
 	s.client = nil
-	s.ear.close()
+	s.sub.close()
 	if s.node != nil {
-		_ = s.node.Stop() // what is left, the driver's Close ends
+		_ = s.node.Stop() // the driver's Close ends leftovers
 		s.node = nil
 	}
 }
 
-// hangUp closes all links. From now on the node is known by id, and what it dialled under another is not taken.
-func (s *side) hangUp(id bus.ID) {
+// closeLinks closes all links. From now on only links that the node dials under id are accepted.
+func (s *side) closeLinks(id bus.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, c := range s.links {
@@ -158,8 +157,7 @@ func (s *side) hangUp(id bus.ID) {
 	}
 }
 
-// ask sends commands in one go and reads their replies.
-func (s *side) ask(cmds ...[]string) ([]resp.Value, error) {
+func (s *side) pipeline(cmds ...[]string) ([]resp.Value, error) {
 	r, err := s.client.Pipeline(cmds...)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s: %w", s.name, strings.Join(cmds[0], " "), err)
@@ -167,15 +165,15 @@ func (s *side) ask(cmds ...[]string) ([]resp.Value, error) {
 	return r, nil
 }
 
-// grow waits until a node that was just started counts the masters with slots.
-func (s *side) grow(ctx context.Context) error {
-	if _, err := s.ask([]string{"CLUSTER", "ADDSLOTSRANGE", "0", "0"}); err != nil {
+// awaitReady waits until a new node is old enough to compute the cluster size.
+func (s *side) awaitReady(ctx context.Context) error {
+	if _, err := s.pipeline([]string{"CLUSTER", "ADDSLOTSRANGE", "0", "0"}); err != nil {
 		return err
 	}
-	look := time.NewTicker(age / 100)
+	look := time.NewTicker(minNodeAge / 100)
 	defer look.Stop()
 	for deadline := time.Now().Add(replyTimeout); ; {
-		r, err := s.ask([]string{"CLUSTER", "INFO"})
+		r, err := s.pipeline([]string{"CLUSTER", "INFO"})
 		switch {
 		case err != nil:
 			return err
@@ -192,25 +190,25 @@ func (s *side) grow(ctx context.Context) error {
 	}
 }
 
-// order gives the node a command with canonical ids and ports. With what it changes its listener may subscribe to more.
-func (s *side) order(args []string) (resp.Value, error) {
+// execute sends a command with canonical IDs and ports, then subscribes to the shard channels that the node may have gained.
+func (s *side) execute(args []string) (resp.Value, error) {
 	real := make([]string, len(args))
 	for i, a := range args {
 		real[i] = s.text(a)
 	}
-	r, err := s.ask(real)
+	r, err := s.pipeline(real)
 	if err != nil {
 		return resp.Value{}, err
 	}
-	if err := s.ear.follow(); err != nil {
+	if err := s.sub.subscribeShards(); err != nil {
 		return resp.Value{}, fmt.Errorf("%s: %w", s.name, err)
 	}
 	return r[0], nil
 }
 
-// scrub are commands that give a node back what packets in its own name have changed of it, and CLUSTER RESET
-// HARD leaves: a setting is applied when it changes. What a setting that a server does not have would change, it does not have either.
-var scrub = func() (cmds [][]string) {
+// restoreSettings undoes what packets with the node's own ID changed and CLUSTER RESET HARD keeps. Each setting is toggled, because Redis
+// applies it only on a change. A server without the setting does not have that state either.
+var restoreSettings = func() (cmds [][]string) {
 	for _, c := range [][3]string{
 		{"cluster-announce-ip", "127.0.0.9", ""},
 		{"cluster-announce-port", "1", "0"},
@@ -224,11 +222,11 @@ var scrub = func() (cmds [][]string) {
 	return cmds
 }()
 
-// renew makes the node forget everything until its new id stands to the ids of episodes as nodeID does, which are those of actors and what
-// corpora have in packets: 1111..., 3333..., ffff...: of two nodes with one config epoch the id decides who takes another.
+// renew resets the node until its new ID sorts like nodeID among the IDs of the actors and the corpus (1111..., 3333..., ffff...). That
+// order decides which node bumps its epoch after a collision.
 func (s *side) renew() error {
 	for {
-		r, err := s.ask([]string{"CLUSTER", "RESET", "HARD"}, []string{"CLUSTER", "MYID"})
+		r, err := s.pipeline([]string{"CLUSTER", "RESET", "HARD"}, []string{"CLUSTER", "MYID"})
 		if err != nil {
 			return err
 		}
@@ -236,19 +234,20 @@ func (s *side) renew() error {
 		switch {
 		case r[0].IsError() || len(id) != bus.IDLen:
 			return fmt.Errorf("%s: CLUSTER RESET HARD: %s, then the id is %q", s.name, resp.Text(r[0]), id)
-		case middling(id):
+		case sortsLikeNodeID(id):
 			return nil
 		}
 	}
 }
 
-// reset makes the node forget everything and learns its new id. What remains must be what it was after its start.
+// reset resets the node and learns its new ID. The remaining state must equal that after its start.
 func (s *side) reset() error {
 	if err := s.renew(); err != nil {
 		return err
 	}
-	cmds := slices.Clip(scrub)
-	r, err := s.ask(append(cmds, []string{"CLUSTER", "MYID"}, []string{"CLUSTER", "NODES"}, []string{"CLUSTER", "SHARDS"}, []string{"ROLE"})...)
+	cmds := slices.Clip(restoreSettings)
+	r, err := s.pipeline(append(cmds, []string{"CLUSTER", "MYID"}, []string{"CLUSTER", "NODES"}, []string{"CLUSTER", "SHARDS"},
+		[]string{"ROLE"})...)
 	if err != nil {
 		return err
 	}
@@ -259,14 +258,15 @@ func (s *side) reset() error {
 	}
 	r = r[len(cmds):]
 	nodes := string(r[1].Str)
-	if !slices.Equal(roleLines(r[3]), []string{"master"}) || len(r[0].Str) != bus.IDLen || strings.Count(nodes, "\n") != 1 || !strings.Contains(nodes, "myself,master,nofailover") {
+	if !slices.Equal(roleLines(r[3]), []string{"master"}) || len(r[0].Str) != bus.IDLen || strings.Count(nodes, "\n") != 1 ||
+		!strings.Contains(nodes, "myself,master,nofailover") {
 		return fmt.Errorf("%s: CLUSTER RESET HARD leaves %q", s.name, nodes)
 	}
-	s.hangUp(bus.ID(r[0].Str))
-	if err := s.ear.forget(); err != nil {
+	s.closeLinks(bus.ID(r[0].Str))
+	if err := s.sub.forget(); err != nil {
 		return fmt.Errorf("%s: %w", s.name, err)
 	}
-	// Without the time at which others have heard of the node, which some versions take over and keep, and without the id of its shard.
+	// The comparison ignores the shard ID and the PONG time, which some versions adopt from gossip and keep.
 	now := strings.Join(s.canonical("CLUSTER NODES", textLines(nodes)), "\n") + "\n" +
 		hexID.ReplaceAllString(strings.Join(s.canonical("CLUSTER SHARDS", textLines(resp.Text(r[2]))), "\n"), "<id>")
 	if s.pristine == "" {
@@ -278,7 +278,7 @@ func (s *side) reset() error {
 	return nil
 }
 
-// accept takes a link to an actor if it is the node, under the id that it has now, who dialled.
+// accept takes a link to an actor if the node dialed it under its current ID.
 func (s *side) accept(a int, c *conn, id bus.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -290,12 +290,12 @@ func (s *side) accept(a int, c *conn, id bus.ID) bool {
 	}
 	s.newest[a] = c
 	s.inbound[a]++
-	close(s.came)
-	s.came = make(chan struct{})
+	close(s.newLink)
+	s.newLink = make(chan struct{})
 	return true
 }
 
-// dialTime is how long a node may take to dial again: ticks of a machine under load.
+// dialTime is how long a node may take to dial on a busy machine.
 const dialTime = 3 * time.Second
 
 var errNoDial = errors.New("the node does not dial")
@@ -306,7 +306,7 @@ func (s *side) awaitDial(a, n int, within time.Duration) error {
 	defer timeout.Stop()
 	for {
 		s.mu.Lock()
-		c, have, came := s.newest[a], s.inbound[a], s.came
+		c, have, came := s.newest[a], s.inbound[a], s.newLink
 		s.mu.Unlock()
 		if have >= n {
 			s.mu.Lock()
@@ -328,7 +328,7 @@ func (s *side) awaitDial(a, n int, within time.Duration) error {
 }
 
 func (s *side) dial(l Link) error {
-	s.hang(l)
+	s.closeLink(l)
 	dialer := net.Dialer{Timeout: replyTimeout, KeepAlive: -1} // keep-alive costs four system calls for a link that lasts a moment
 	nc, err := dialer.Dial("tcp", s.node.BusAddr().String())
 	if err != nil {
@@ -338,21 +338,21 @@ func (s *side) dial(l Link) error {
 	return nil
 }
 
-func (s *side) hang(l Link) {
+func (s *side) closeLink(l Link) {
 	if c := s.links[l.index()]; c != nil {
 		c.close()
 		s.links[l.index()] = nil
 	}
 }
 
-// closeWrite tells the node that nothing more comes on a link.
+// closeWrite half-closes a link.
 func (s *side) closeWrite(l Link) {
 	if c := s.links[l.index()]; c != nil {
 		_ = c.nc.(*net.TCPConn).CloseWrite()
 	}
 }
 
-// queue takes a canonical frame in this side's terms, to be written with what comes behind it.
+// queue localizes a step's frame and buffers it until the next flush.
 func (s *side) queue(st *step) {
 	if s.links[st.link.index()] == nil {
 		return
@@ -363,12 +363,12 @@ func (s *side) queue(st *step) {
 	s.outLink = st.link
 	if st.times > 1 || len(st.cuts) == 0 {
 		for range max(1, st.times) {
-			s.out = localise(s.out, st.frame, &s.terms)
+			s.out = localize(s.out, st.frame, &s.bindings)
 		}
 		return
 	}
 	s.flush()
-	s.out = localise(s.out, st.frame, &s.terms)
+	s.out = localize(s.out, st.frame, &s.bindings)
 	whole, from := s.out, 0
 	for _, cut := range st.cuts {
 		if cut > from && cut < len(whole) {
@@ -380,7 +380,7 @@ func (s *side) queue(st *step) {
 	s.out = append(whole[:0], whole[from:]...)
 }
 
-// flush writes what is queued. A link that is gone is told by who reads it.
+// flush writes the queue. The next read reports a closed link.
 func (s *side) flush() {
 	if c := s.links[s.outLink.index()]; c != nil && len(s.out) > 0 {
 		_ = c.nc.SetWriteDeadline(time.Now().Add(replyTimeout))
@@ -389,20 +389,19 @@ func (s *side) flush() {
 	s.out = s.out[:0]
 }
 
-// await reads until n frames have come on a link, or, with gone, until the node has closed it. It reports
-// what was missing.
-func (s *side) await(l Link, n int, gone bool, within time.Duration) error {
+// await is [conn.await] on a link.
+func (s *side) await(l Link, n int, untilClosed bool, within time.Duration) error {
 	if c := s.links[l.index()]; c != nil {
-		return c.await(n, gone, within, s.quit)
+		return c.await(n, untilClosed, within, s.quit)
 	}
 	return fmt.Errorf("there is no link %s", l)
 }
 
 const receivedField = "cluster_stats_messages_received:"
 
-// received is how many packets the node says that it has counted.
+// received returns the node's count of received packets.
 func (s *side) received() (uint64, error) {
-	r, err := s.ask([]string{"CLUSTER", "INFO"})
+	r, err := s.pipeline([]string{"CLUSTER", "INFO"})
 	if err != nil {
 		return 0, err
 	}
@@ -411,8 +410,8 @@ func (s *side) received() (uint64, error) {
 	return strconv.ParseUint(digits, 10, 64)
 }
 
-// awaitReceived asks until the node has counted n packets since it met the actors. Nobody but them sends it any, and it counts
-// a packet before it handles it and answers no one in between.
+// awaitReceived polls until the node has counted n packets since the handshakes. Only the actors send it packets, and it serves no client
+// between counting a packet and handling it.
 func (s *side) awaitReceived(n uint64, within time.Duration) error {
 	for deadline := time.Now().Add(within); ; {
 		have, err := s.received()
@@ -421,7 +420,7 @@ func (s *side) awaitReceived(n uint64, within time.Duration) error {
 			return err
 		case have >= s.counted+n:
 			return nil
-		case time.Now().After(deadline) || over(s.quit):
+		case time.Now().After(deadline) || isClosed(s.quit):
 			return fmt.Errorf("%d packets of %d received", have-s.counted, n)
 		}
 	}

@@ -27,12 +27,12 @@ type solo struct {
 	s *side
 	// ended is closed when the node has closed the link of that index.
 	ended [linkCount]chan struct{}
-	// pending is what each link has of a packet that is not complete.
+	// pending holds each link's partial packet.
 	pending [linkCount][]byte
-	// dials is set once the node has dialled an actor; silent once it has failed to, before that.
+	// dials is set once the node has dialed an actor. silent is set if it failed to dial before that.
 	dials, silent bool
-	// hasty takes one missed PING for a hang. It is for reduction, whose result triage confirms.
-	hasty bool
+	// impatient treats one missed PING as a hang. It is set during shrinking, whose result triage confirms.
+	impatient bool
 	// sent counts packets for the progress. It is nil during a reduction.
 	sent *atomic.Uint64
 }
@@ -45,29 +45,29 @@ type trial struct {
 	end bool
 }
 
-// outcome is what came of a trial.
+// outcome is the result of a trial.
 type outcome struct {
-	// trial is what was done until the fault, with the links that had to be dialled again.
+	// trial has the steps up to the failure, including the links that had to be redialed.
 	trial
 	packets, windows uint64
 	reached          tokens
-	// kind is empty if there was no fault. signature is equal for hits of one fault.
+	// kind is empty if nothing failed. signature is equal for hits of one bug.
 	kind      triage.Kind
 	signature string
-	// unanswered is set if the node never dialled the actors that it was to meet.
+	// unanswered is set if the node never dialed the actors that it was to meet.
 	unanswered bool
 }
 
 const (
-	// windowPackets is how many well-formed packets are written before the node is asked whether it lives.
+	// windowPackets is the number of well-formed packets between two health checks.
 	windowPackets = 32
-	// tick is a little more than the period of a node's cron, in which it dials and may crash of what it was told.
+	// tick is slightly longer than a node's cron period. The cron dials, and may crash on state from earlier packets.
 	tick = 120 * time.Millisecond
 )
 
 func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) {
 	ln := &solo{sent: sent}
-	ln.s = &side{name: "target", driver: target, gaps: g, anyID: true, came: make(chan struct{}), terms: terms{ports: &ln.ports}}
+	ln.s = &side{name: "target", driver: target, gaps: g, anyID: true, newLink: make(chan struct{}), bindings: bindings{ports: &ln.ports}}
 	copy(ln.s.mark[:], mark)
 	if err := ln.open(ln.s); err != nil {
 		ln.close()
@@ -76,7 +76,7 @@ func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) 
 	return ln, nil
 }
 
-// run starts a server, does a trial and stops the server. An error is the harness's own, or ctx's.
+// run starts a server, performs a trial and stops the server. An error comes from the harness or from ctx.
 func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
 	s, out := ln.s, &outcome{trial: trial{met: t.met}}
 	defer s.stop()
@@ -103,7 +103,7 @@ func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
 			}
 			break
 		}
-		// A server may close the link for a malformed packet, and what is written behind it would be lost.
+		// A server may close the link after a malformed packet, and later packets would be lost.
 		unsynced++
 		if next := i + 1; next == len(t.steps) || t.steps[next].do != DoSend || t.steps[next].link != st.link || st.do != DoSend ||
 			unsynced >= windowPackets || bus.Check(st.frame).Action != bus.Accept {
@@ -116,7 +116,7 @@ func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
 	return out, ctx.Err()
 }
 
-// begin starts the server, learns its id if it says it, and subscribes, because a node reads a PUBLISH only for a subscriber.
+// begin starts the server and asks for its ID. It also subscribes, because a node reads a PUBLISH only if it has a subscriber.
 func (ln *solo) begin(ctx context.Context) error {
 	s := ln.s
 	if err := s.launch(ctx, "unsafe"); err != nil {
@@ -126,16 +126,16 @@ func (ln *solo) begin(ctx context.Context) error {
 	if reply, err := s.client.Do("CLUSTER", "MYID"); err == nil && !reply.IsError() && len(reply.Str) == bus.IDLen {
 		id = bus.ID(reply.Str)
 	}
-	s.hangUp(id)
+	s.closeLinks(id)
 	s.quit, ln.pending, ln.ended = ctx.Done(), [linkCount][]byte{}, [linkCount]chan struct{}{}
 	if s.gaps.lacks("SUBSCRIBE") {
 		return nil
 	}
 	var err error
-	if s.ear.conn, err = client.Dial(ctx, s.node.Addr(), replyTimeout); err != nil {
+	if s.sub.conn, err = client.Dial(ctx, s.node.Addr(), replyTimeout); err != nil {
 		return err
 	}
-	_, _ = s.ear.conn.Do("SUBSCRIBE", "c") // a fault shows in the next PING
+	_, _ = s.sub.conn.Do("SUBSCRIBE", "c") // the next PING detects a failure
 	return nil
 }
 
@@ -146,12 +146,12 @@ func introduction(a int) step {
 	return step{op: -1, do: DoSend, link: Link{a, Out2}, frame: (&bus.Packet{Header: h}).Seal().Append(nil)}
 }
 
-// meet completes the handshakes of the actors, and reports whether the node lives.
+// meet completes the handshakes of the actors, and reports whether the node is still alive.
 func (ln *solo) meet(ctx context.Context, out *outcome) bool {
 	s := ln.s
 	for _, a := range out.met {
 		if !s.gaps.Lacks.Has(feature.Admin) {
-			_, _ = s.client.Do(ln.meetCommand(a)...) // a fault shows in the next PING
+			_, _ = s.client.Do(ln.meetCommand(a)...) // the next PING detects a failure
 		}
 	}
 	for _, a := range out.met {
@@ -193,7 +193,7 @@ func (ln *solo) discard(l Link) {
 }
 
 func (ln *solo) isOpen(l Link) bool {
-	return ln.s.links[l.index()] != nil && !over(ln.ended[l.index()])
+	return ln.s.links[l.index()] != nil && !isClosed(ln.ended[l.index()])
 }
 
 // perform does a step and adds it to the outcome, unless it has become impossible.
@@ -221,7 +221,7 @@ func (ln *solo) perform(st *step, out *outcome) error {
 			s.client.Close()
 		}
 	case DoSettle:
-		for _, a := range st.dialled {
+		for _, a := range st.dialed {
 			if !ln.isOpen(Link{a, In}) && !ln.silent {
 				ln.adopt(a, s.adopted[a]+1, 2*tick)
 			}
@@ -229,7 +229,7 @@ func (ln *solo) perform(st *step, out *outcome) error {
 	case DoLook:
 		return nil
 	}
-	out.steps = append(out.steps, step{op: -1, do: st.do, link: st.link, args: st.args, dialled: st.dialled})
+	out.steps = append(out.steps, step{op: -1, do: st.do, link: st.link, args: st.args, dialed: st.dialed})
 	return nil
 }
 
@@ -283,11 +283,11 @@ func (ln *solo) hangUp(l Link) {
 		case <-ln.ended[l.index()]:
 		case <-time.After(tick):
 		}
-		ln.s.hang(l)
+		ln.s.closeLink(l)
 	}
 }
 
-// alive writes what is queued and reports whether the node still answers. Otherwise the outcome gets the fault. It asks twice, so that an
+// alive flushes the queue and reports whether the node still answers. If not, it records the failure in out. It pings twice, so that an
 // event loop has polled the links in between.
 func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 	s := ln.s
@@ -310,7 +310,7 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 	if err == nil {
 		return true
 	}
-	if !ln.hasty || !client.IsTimeout(err) {
+	if !ln.impatient || !client.IsTimeout(err) {
 		s.client.Close()
 		if err = client.Health(ctx, s.node); err == nil && s.connect() == nil {
 			return true
@@ -358,7 +358,7 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 		return
 	}
 	if s.gaps.savesConf() {
-		_, _ = s.client.Do("CLUSTER", "SAVECONFIG") // a fault shows in the next PING
+		_, _ = s.client.Do("CLUSTER", "SAVECONFIG") // the next PING detects a failure
 	}
 	if !ln.alive(ctx, out) || !s.driver.Capabilities().Has(oracle.CapKill|oracle.CapRestart) {
 		return

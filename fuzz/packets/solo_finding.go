@@ -14,9 +14,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// episode runs a hunt. A fault is reduced on the lane before it is handed over, unless it has been seen often.
+// episode runs a hunt.
 func (ln *solo) episode(ctx context.Context, e *Episode, seen *repeats, known *quirks.List) (r result) {
-	r = result{played: true, digest: e.Digest(), held: e.Held, tokens: map[string]bool{}}
+	r = result{ran: true, digest: e.Digest(), held: e.Held, tokens: map[string]bool{}}
 	out, err := ln.run(ctx, trial{met: e.Met, steps: scriptOf(e).steps, end: true})
 	r.packets, r.segments = out.packets, out.windows
 	out.reached.into(r.tokens)
@@ -44,7 +44,7 @@ func (ln *solo) candidate(ctx context.Context, out *outcome, seed uint64, seen *
 	})
 }
 
-// attributable is the most steps of which a known bug of Redis among them is taken for the cause of a fault.
+// attributable is the largest number of steps for which a failure is attributed to a known Redis bug that they match.
 const attributable = 12
 
 // lastPacket names the last packet of some steps by its type and rule.
@@ -62,16 +62,16 @@ func lastPacket(steps []step) string {
 	return ""
 }
 
-// shrink drops the steps without which a fault still shows. It returns the smallest outcome that showed it.
+// shrink removes the steps that a failure does not need, and returns the smallest outcome.
 func (ln *solo) shrink(ctx context.Context, best *outcome) *outcome {
 	if _, limited := ln.s.driver.(oracle.Limited); limited {
-		return best // nothing starts a new server in the place of this one
+		return best // an external server cannot be replaced
 	}
 	ctx, cancel := context.WithTimeout(ctx, shrinkTime)
 	defer cancel()
 	progress := ln.sent
-	ln.hasty, ln.sent = best.kind == triage.TargetHang, nil
-	defer func() { ln.hasty, ln.sent = false, progress }()
+	ln.impatient, ln.sent = best.kind == triage.TargetHang, nil
+	defer func() { ln.impatient, ln.sent = false, progress }()
 	try := func(met []int, steps []step) bool {
 		got, err := ln.run(ctx, trial{met, steps, best.end})
 		smaller := len(got.steps) < len(best.steps) || len(got.met) < len(best.met) // a dial that was dropped comes back
@@ -81,7 +81,7 @@ func (ln *solo) shrink(ctx context.Context, best *outcome) *outcome {
 		best = got
 		return true
 	}
-	// Most faults of a parser need only the last packet.
+	// Most parser bugs need only the last packet.
 	for _, n := range []int{1, 2, windowPackets} {
 		if n < len(best.steps) && try(best.met, best.steps[len(best.steps)-n:]) {
 			break
@@ -100,7 +100,7 @@ func (ln *solo) shrink(ctx context.Context, best *outcome) *outcome {
 	return best
 }
 
-// soloCase writes what was done as a case that runs on the target alone.
+// soloCase renders an outcome as a case that runs on the target alone.
 func soloCase(out *outcome, seed uint64, g *gaps) *scenario.Case {
 	e := &Episode{Seed: seed, Met: out.met}
 	for _, st := range out.steps {
@@ -111,7 +111,7 @@ func soloCase(out *outcome, seed uint64, g *gaps) *scenario.Case {
 	w.c.Header.Deadline = scenario.DefaultDeadline + time.Duration(len(out.steps))*20*time.Millisecond
 	w.start(e)
 	if !g.lacks("SUBSCRIBE") {
-		w.add("a/ear SUBSCRIBE c", nil, nil)
+		w.add("a/sub SUBSCRIBE c", nil, nil)
 	}
 	greeting := "MEET"
 	for _, a := range out.met {

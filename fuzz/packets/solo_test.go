@@ -128,7 +128,7 @@ func TestServerWithOnlyPingIsFuzzed(t *testing.T) {
 	}
 	defer e.Close()
 	for _, ln := range e.solos {
-		ln.silent = true // or each would wait to be dialled once
+		ln.silent = true // or each would wait to be dialed once
 	}
 	_, found, err := e.Episode(t.Context(), 1)
 	found = slices.DeleteFunc(found, func(c triage.Candidate) bool { return c.Again })
@@ -197,6 +197,36 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 				t.Fatalf("seed %d sends a wide extension again", seed)
 			}
 		}
+	}
+}
+
+// A campaign whose target crashes on an unsafe packet exits with 1 and says that Redis has the same bug.
+func TestUnsafePacketFailsTheCampaign(t *testing.T) {
+	t.Parallel()
+	list, err := quirks.Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var held []string
+	for _, q := range list.All() {
+		if q.Name != "module-type-255" {
+			held = append(held, q.Name)
+		}
+	}
+	env := campaign.Env{Target: oracletest.Redis(t)}
+	if env.Quirks, err = list.With([]string{"bug=" + strings.Join(held, ","), "rule=ext-out-of-bounds,ext-length-wide"}); err != nil {
+		t.Fatal(err)
+	}
+	e, err := Open(t.Context(), env, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	var out strings.Builder
+	opts := campaign.Options{Execs: 1, Dir: t.TempDir(), Out: &out, Triage: triage.Options{Target: env.Target, Times: 1}}
+	sum, err := campaign.Run(t.Context(), e, opts)
+	if err != nil || sum.ExitCode != 1 || !strings.Contains(out.String(), "Redis 8.6.3 has the same bug: module-type-255") {
+		t.Errorf("%v\n%s", err, &out)
 	}
 }
 

@@ -26,20 +26,20 @@ func (v *view) masked() []string {
 	return lines
 }
 
-// infoFields are compared of CLUSTER INFO; the cluster's state itself is up to a clock.
+// infoFields are the compared fields of CLUSTER INFO. cluster_state is not among them, because it depends on timing.
 var infoFields = []string{
 	"cluster_slots_assigned", "cluster_slots_ok", "cluster_slots_pfail", "cluster_slots_fail",
 	"cluster_known_nodes", "cluster_size", "cluster_current_epoch", "cluster_my_epoch",
 }
 
-// views asks for what is compared. Only the last look of an episode has nodes.conf, which costs an fsync, and CLUSTER SHARDS, which
+// views fetches the state to compare. Only the last call of an episode includes nodes.conf, which costs an fsync, and CLUSTER SHARDS, which
 // cannot be judged without it.
 func (s *side) views(last bool) ([]view, error) {
 	cmds := [][]string{{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}, {"CLUSTER", "SLOTS"}, {"CLUSTER", "LINKS"}, {"ROLE"}}
 	if last {
 		cmds = append(cmds, []string{"CLUSTER", "SHARDS"}, []string{"CLUSTER", "SAVECONFIG"})
 	}
-	r, err := s.ask(cmds...)
+	r, err := s.pipeline(cmds...)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (s *side) views(last bool) ([]view, error) {
 	if broken, ok := errors.AsType[*client.Broken](s.broken); ok && broken.Announced {
 		s.broken = nil // Redis shows it too, so it is only compared
 	}
-	if err := s.ear.listen(); err != nil {
+	if err := s.sub.read(); err != nil {
 		return nil, fmt.Errorf("%s: %w", s.name, err)
 	}
 	out := []view{
@@ -56,7 +56,7 @@ func (s *side) views(last bool) ([]view, error) {
 		{name: "slots", lines: textLines(s.fold(resp.Text(r[2]))), masks: "CLUSTER SLOTS"},
 		{name: "links", lines: s.linkLines(r[3])},
 		{name: "role", lines: roleLines(r[4])},
-		{name: "messages", lines: s.ear.heard},
+		{name: "messages", lines: s.sub.messages},
 	}
 	if !last {
 		return out, nil
@@ -69,7 +69,7 @@ func (s *side) views(last bool) ([]view, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: nodes.conf: %w", s.name, err)
 	}
-	if splitFamily(string(conf)) || followsInHandshake(string(r[0].Str)) {
+	if splitShard(string(conf)) || replicaInHandshake(string(r[0].Str)) {
 		shards = withoutSlots(shards)
 	}
 	return append(out,
@@ -78,9 +78,9 @@ func (s *side) views(last bool) ([]view, error) {
 	), nil
 }
 
-// splitFamily reports whether a replica is in another shard than its master, or may be, as one in handshake is not saved. Then CLUSTER SHARDS shows the slots in that of the
-// two shards which comes first in a table of hashes.
-func splitFamily(conf string) bool {
+// splitShard reports whether a replica is in another shard than its master, or has a master that is not saved because it is in handshake.
+// CLUSTER SHARDS then lists the slots under whichever shard comes first in a hash table.
+func splitShard(conf string) bool {
 	shard, master := map[string]string{}, map[string]string{}
 	for line := range strings.Lines(conf) {
 		f := strings.Fields(line)
@@ -99,8 +99,8 @@ func splitFamily(conf string) bool {
 	return false
 }
 
-// followsInHandshake reports whether CLUSTER NODES has a replica in handshake. It is not saved, so nobody can see in which shard it is.
-func followsInHandshake(nodes string) bool {
+// replicaInHandshake reports whether CLUSTER NODES has a replica in handshake. Such a node is not saved, so its shard is unknown.
+func replicaInHandshake(nodes string) bool {
 	for line := range strings.Lines(nodes) {
 		if f := strings.Fields(line); len(f) >= 8 && strings.Contains(f[2], "handshake") && f[3] != "-" {
 			return true
@@ -109,7 +109,7 @@ func followsInHandshake(nodes string) bool {
 	return false
 }
 
-// withoutSlots are the lines of CLUSTER SHARDS without the slots.
+// withoutSlots removes the slots from the lines of CLUSTER SHARDS.
 func withoutSlots(lines []string) []string {
 	var out []string
 	skip := false
@@ -150,7 +150,7 @@ func (s *side) fold(text string) string {
 	return s.names.Replace(text)
 }
 
-// hideLinkState takes out whether a node is connected: whom nobody answers is dialled with every tick.
+// hideLinkState removes the link state, because an unreachable node is redialed on every tick.
 func hideLinkState(lines []string) []string {
 	for i, l := range lines {
 		l = strings.Replace(l, " connected", " -", 1)
@@ -159,9 +159,9 @@ func hideLinkState(lines []string) []string {
 	return lines
 }
 
-// age is how old a node is when episodes begin: a master that is not ok does not count the masters with slots before it is 2 s old
-// (CLUSTER_WRITABLE_DELAY).
-const age = 3 * time.Second
+// minNodeAge is the model's age when an episode starts. A master in the fail state does not compute the cluster size during its first two
+// seconds (CLUSTER_WRITABLE_DELAY).
+const minNodeAge = 3 * time.Second
 
 func infoLines(text string) []string {
 	var out []string
@@ -174,7 +174,7 @@ func infoLines(text string) []string {
 	return out
 }
 
-// linkLines are the accepted links that belong to a node; those that are dialled come and go with the ticks.
+// linkLines lists the inbound links that belong to a node. Outbound links come and go with the ticks.
 func (s *side) linkLines(v resp.Value) []string {
 	var out []string
 	for _, l := range v.Elems {
@@ -187,7 +187,7 @@ func (s *side) linkLines(v resp.Value) []string {
 	return out
 }
 
-// member is a field of a flat list of names and values.
+// member looks up a key in a flat list of names and values.
 func member(v resp.Value, key string) (string, bool) {
 	for i := 0; i+1 < len(v.Elems); i += 2 {
 		if string(v.Elems[i].Str) == key {

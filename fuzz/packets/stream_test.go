@@ -6,10 +6,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// What is no whole packet is looked at as often as it is written: it becomes packets with itself.
+// A repeated partial packet is checked with all its copies, because they combine into new packets.
 func TestStream(t *testing.T) {
 	l := Link{0, Out}
-	c := newConductor(nil)
+	c := newScheduler(nil)
 	c.perform(&Op{Do: DoDial, Link: l})
 	whole := appendFence(nil, l, nil)
 	for _, tc := range []struct {

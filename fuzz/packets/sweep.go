@@ -11,8 +11,8 @@ import (
 // sweep sends the target one packet for each reject rule, so that a campaign reaches every rule with its first packets whatever its seed.
 // Each packet comes from a stranger on a new link. If the target fails, the sweep continues on a new server, and failures has the outcome.
 func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
-	r = result{played: true, held: map[string]uint64{}, tokens: map[string]bool{}}
-	l, model := Link{actorU, Out}, newConductor(nil)
+	r = result{ran: true, held: map[string]uint64{}, tokens: map[string]bool{}}
+	l, model := Link{actorU, Out}, newScheduler(nil)
 	model.dial(l)
 	var steps []step
 	for _, frame := range vectors.OnePerRule() {
@@ -46,7 +46,7 @@ func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
 func (e *Engine) reportSweep(ctx context.Context, failures []*outcome) (results []result) {
 	for _, out := range failures {
 		if !e.avoid[lastRule(out.steps).String()] {
-			results = append(results, result{played: true, restarts: 1, candidate: e.solos[0].candidate(ctx, out, 0, &e.seen, e.quirks)})
+			results = append(results, result{ran: true, restarts: 1, candidate: e.solos[0].candidate(ctx, out, 0, &e.seen, e.quirks)})
 		}
 	}
 	return results

@@ -8,18 +8,18 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// tokens are what a core reached. The common ones are flags, so that a packet costs no text.
+// tokens records the coverage of a core. The common tokens are flags, so that a packet needs no string.
 type tokens struct {
 	rules   [64]bool
 	packets [bus.TypeCount + 1][4]bool
 	sends   [bus.TypeCount + 1]bool
 	more    map[string]bool
-	// deaf tokens take nothing: what is done again reaches nothing new.
-	deaf bool
+	// muted tokens record nothing. It is set while ops are replayed.
+	muted bool
 }
 
 func (k *tokens) add(token string) {
-	if k.deaf {
+	if k.muted {
 		return
 	}
 	if k.more == nil {
@@ -32,12 +32,12 @@ func (k *tokens) rule(r bus.Rule)                 { k.rules[r] = true }
 func (k *tokens) packet(t bus.Type, a bus.Action) { k.packets[min(t, bus.TypeCount)][a] = true }
 func (k *tokens) send(t bus.Type)                 { k.sends[min(t, bus.TypeCount)] = true }
 func (k *tokens) log(text string) {
-	if !k.deaf {
+	if !k.muted {
 		k.add("log:" + logToken(text))
 	}
 }
 
-// frame notes the rule that a frame meets, and its type.
+// frame records the rule and the type of a frame.
 func (k *tokens) frame(b []byte) {
 	v := bus.Check(b)
 	if k.rule(v.Rule); len(b) >= bus.HeaderLen {
@@ -46,7 +46,7 @@ func (k *tokens) frame(b []byte) {
 }
 
 func (k *tokens) data(op cluster.DataOp) {
-	if !k.deaf {
+	if !k.muted {
 		k.add(strings.TrimPrefix(fmt.Sprintf("data:%T", op), "cluster."))
 	}
 }
@@ -73,7 +73,7 @@ func (k *tokens) into(set map[string]bool) {
 	}
 }
 
-// logToken is a log record without what varies in it: ids, names in parentheses, quoted texts, numbers.
+// logToken strips the variable parts of a log line: IDs, names in parentheses, quoted text and numbers.
 func logToken(text string) string {
 	var b strings.Builder
 	depth, quoted, word := 0, false, 0

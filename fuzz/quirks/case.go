@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// MatchCase returns the first quirk of such a version that a case meets, or nil; see [Inputs].
+// MatchCase returns the first quirk of that version which one of a case's [Inputs] matches, or nil.
 func (l *List) MatchCase(version string, c *scenario.Case) *Quirk {
 	if l == nil {
 		return nil
@@ -23,7 +23,8 @@ func (l *List) MatchCase(version string, c *scenario.Case) *Quirk {
 	return nil
 }
 
-// Inputs are the packets of a case as its nodes take them, in order, with what each node knows then; see package twin. An input is good until the next.
+// Inputs yields the packets of a case in the order in which its nodes receive them, with each receiver's state; see package twin. An input
+// is valid until the next one.
 func Inputs(c *scenario.Case) iter.Seq[*Input] {
 	return func(yield func(*Input) bool) {
 		for f := range twin.Frames(c) {
@@ -36,8 +37,8 @@ func Inputs(c *scenario.Case) iter.Seq[*Input] {
 	}
 }
 
-// Look fills in what a node knows when a packet comes on a link. Where the link belongs to another node than the packet's header says, the
-// frame becomes one of that node: the id in the header does not matter then.
+// Look fills in the receiver's state for a packet on a link. If the link belongs to a node other than the header's sender, it rewrites the
+// sender, because Redis goes by the link.
 func (in *Input) Look(n *cluster.Node, link cluster.LinkID) {
 	in.Receiver, in.Master, in.Slotted, in.Orphaned = n.ID(), bus.ID{}, false, false
 	in.Dialled, in.Handshake = link != 0 && !link.Inbound(), false
@@ -55,15 +56,16 @@ func (in *Input) Look(n *cluster.Node, link cluster.LinkID) {
 			in.Handshake = in.Handshake || in.Dialled && p.Out == link
 		}
 		in.Peers[p.ID] = Peer{
-			Replica: p.Flags.Has(bus.FlagReplica), Roleless: !p.Flags.Any(bus.FlagMaster | bus.FlagReplica), Failing: p.Flags.Any(bus.FlagFail | bus.FlagPFail),
-			Master: p.Master, ConfigEpoch: p.ConfigEpoch,
+			Replica: p.Flags.Has(bus.FlagReplica), Roleless: !p.Flags.Any(bus.FlagMaster | bus.FlagReplica),
+			Failing: p.Flags.Any(bus.FlagFail | bus.FlagPFail),
+			Master:  p.Master, ConfigEpoch: p.ConfigEpoch,
 		}
 	}
-	in.say(owner)
+	in.setSender(owner)
 }
 
-// say makes the frame one of another sender; zero: it stays as it is.
-func (in *Input) say(sender bus.ID) {
+// setSender rewrites the frame's sender, unless sender is zero.
+func (in *Input) setSender(sender bus.ID) {
 	const at = 40
 	if !sender.IsZero() && len(in.Frame) >= bus.HeaderLen && bus.ID(in.Frame[at:at+bus.IDLen]) != sender {
 		in.Frame = bytes.Clone(in.Frame)

@@ -9,24 +9,23 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// What a node takes as it is told and shows, though it cannot be.
+// These name invalid addresses that a node accepts and shows.
 const (
 	PortZero  = twin.PortZero
 	NoAddress = twin.NoAddress
 )
 
-// ReplicatesWithSlots is a command that ends Redis by itself: CLUSTER REPLICATE to a replica that owns slots; see docs/findings.md.
+// ReplicatesWithSlots names a command that crashes Redis: CLUSTER REPLICATE on a replica that owns slots; see docs/findings.md.
 const ReplicatesWithSlots = "own-master"
 
-// HazardOf names the first thing in a case that no server is to be asked for; "": there is none.
+// HazardOf names the first input of a case that must not be sent, or returns "".
 //
-// Deprecated: [twin.Judge] says the same.
+// Deprecated: use [twin.Judge].
 func HazardOf(c *scenario.Case) string { return twin.Judge(c) }
 
-// Hazard names what is wrong with an address that the receiver may take from a packet: the sender's own, or that of a node in its
-// gossip; "": nothing.
+// Hazard names what is invalid about an address that the receiver may adopt from a packet's header or gossip, or returns "".
 func (in *Input) Hazard() string {
-	s := look(in)
+	s := decode(in)
 	if s.header == nil || !s.header.Type.Gossips() || !slices.Contains(readAll, s.rule) {
 		return ""
 	}
@@ -44,7 +43,7 @@ func (in *Input) Hazard() string {
 	for i := range ping.Gossip {
 		g := &ping.Gossip[i]
 		if g.ID == s.Receiver || g.Flags.Any(bus.FlagNoAddr) || s.Listed[g.ID] && g.Flags.Any(bus.FlagFail|bus.FlagPFail) {
-			continue // of a known node another address is only taken when the sender finds it well
+			continue // a known node's address is adopted only if the sender considers it healthy
 		}
 		if name := hazardous(g.Port, g.CPort, g.IP.String(), false); name != "" {
 			return name
@@ -53,8 +52,8 @@ func (in *Input) Hazard() string {
 	return ""
 }
 
-// takesAddress reports whether the receiver may take the sender's address from the header: it meets a stranger, hears a PING of a known
-// node on a link that it has not opened itself, or finds at the end of a handshake that it knows the node.
+// takesAddress reports whether the receiver may adopt the sender's address from the header. It does for a stranger's MEET, for a known
+// node's PING on an inbound link, and when a handshake ends at a known node.
 func (s *subject) takesAddress() bool {
 	sender := s.header.Sender
 	switch {
@@ -69,7 +68,7 @@ func (s *subject) takesAddress() bool {
 
 func (s *subject) mayKnow(id bus.ID) bool { return id == s.Receiver || s.Met[id] }
 
-// hazardous names what is wrong with an address. own: none means that of the connection.
+// hazardous names what is invalid about an address. If own is set, an empty IP stands for that of the connection.
 func hazardous(port, cport uint16, ip string, own bool) string {
 	if port == 0 || cport == 0 {
 		return PortZero

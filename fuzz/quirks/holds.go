@@ -36,7 +36,7 @@ func holdBugs(names string) (holds []*Quirk, err error) {
 	return holds, nil
 }
 
-// With is the list and, for each of the texts, a quirk of any version that is named by its terms: what a target is not to be sent.
+// With returns a copy of the list with a hold for each text of terms. A hold selects packets that the target must not get, in any version.
 func (l *List) With(whens []string) (*List, error) {
 	out := &List{}
 	if l != nil {
@@ -61,17 +61,17 @@ func (l *List) With(whens []string) (*List, error) {
 	return out, nil
 }
 
-// Holds reports whether With added some.
+// Holds reports whether the list has holds.
 func (l *List) Holds() bool { return l != nil && len(l.holds) > 0 }
 
-// MatchHold is Match of what With added.
+// MatchHold returns the first hold that matches, or nil.
 func (l *List) MatchHold(in *Input) *Quirk {
 	if !l.Holds() {
 		return nil
 	}
-	s := look(in)
+	s := decode(in)
 	for _, q := range l.holds {
-		if q.holds(s) {
+		if q.matches(s) {
 			return q
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 )
 
-// What is held back from a target is that of any version, and asked for beside the faults of the oracle or alone.
+// Holds apply to every version, and match with or without the oracle's bugs.
 func TestWith(t *testing.T) {
 	base, err := quirks.Load()
 	if err != nil {
@@ -55,7 +55,7 @@ func TestWith(t *testing.T) {
 	}
 }
 
-// What is held back is what the oracle at hand does not survive: that of the baseline, unless the list is for another version.
+// MatchOracle uses the default version unless For selects another.
 func TestFor(t *testing.T) {
 	list, err := quirks.Load()
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// The terms on parts of a packet: ip(...), gossip(...) and ext(...).
+// This file has the terms for parts of a packet: ip(...), gossip(...) and ext(...).
 
 // ids are the words that about= takes.
 var ids = []string{"sender", "self", "known", "unknown"}
@@ -54,7 +54,7 @@ func parseGossip(words []string) (term, error) {
 	}, nil
 }
 
-// characterIn tells characters that one of the words between commas names.
+// characterIn returns a predicate for the character classes in a comma-separated list.
 func characterIn(words string) (func(byte) bool, error) {
 	var tests []func(byte) bool
 	for w := range strings.SplitSeq(words, ",") {
@@ -72,11 +72,11 @@ var characters = map[string]func(byte) bool{
 	"blank":   func(b byte) bool { return b == ' ' || b == '\t' },
 	"newline": func(b byte) bool { return b == '\n' || b == '\r' },
 	"control": func(b byte) bool { return b < ' ' || b == 0x7f },
-	// What separates or quotes fields of nodes.conf.
+	// These separate or quote the fields of nodes.conf.
 	"separator": func(b byte) bool { return b == ',' || b == '"' || b == '\'' },
-	// What separates the bus port from an address.
+	// This separates the bus port from an address.
 	"at": func(b byte) bool { return b == '@' },
-	// What no auxiliary field of nodes.conf may have (cluster_legacy.c:isValidAuxChar), or what separates them.
+	// These are invalid in an auxiliary field of nodes.conf (cluster_legacy.c:isValidAuxChar), or separate such fields.
 	"reserved": func(b byte) bool {
 		return b < ' ' || b == 0x7f || strings.IndexByte("!#$%&()*+:;<>?@[]^{|}~,=\"'\\", b) >= 0
 	},
@@ -92,7 +92,7 @@ func parseExt(words []string) (term, error) {
 			for name := range strings.SplitSeq(value, ",") {
 				t, ok := extType(name)
 				if !ok {
-					return nil, fmt.Errorf("no extension is named %q", name)
+					return nil, fmt.Errorf("unknown extension %q", name)
 				}
 				types = append(types, t)
 			}
@@ -164,7 +164,7 @@ func parseExt(words []string) (term, error) {
 	}, nil
 }
 
-// fixed are the bytes that extensions of some types have at least.
+// fixed has the minimum payload size of some extension types.
 var fixed = map[bus.ExtType]int{bus.ExtForgotten: bus.IDLen + 8, bus.ExtShardID: bus.IDLen, bus.ExtSecret: bus.IDLen}
 
 func parseIP(words []string) (term, error) {

@@ -1,8 +1,6 @@
-// Package quirks knows the inputs that crash, hang or corrupt real Redis (fixtures/oracle_quirks.txt), each as terms on the
-// decoded packet, its sender and what the receiver knows, with the version it holds for. The terms say
-// which known bug a finding is, and which packets a baseline holds back. What is unsafe for Redis in general, package twin says.
-//
-// It refuses to send anything and to say what is right.
+// Package quirks describes the inputs that crash, hang or corrupt Redis (fixtures/oracle_quirks.txt). Each has a version, and terms on the
+// decoded packet, its sender and the receiver's state. The terms identify which known bug a finding is, and which packets a baseline holds
+// back. Package twin decides what is unsafe for Redis in general.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package quirks
@@ -20,13 +18,13 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Input is a packet about to be sent, and what its receiver knows. It may be used again and again.
+// Input is a packet about to be sent, with its receiver's state. It may be reused.
 type Input struct {
-	// Frame is the whole packet, as it will go out.
+	// Frame is the complete packet.
 	Frame []byte
 	// Receiver is the id of the node it is sent to.
 	Receiver bus.ID
-	// Master is whom the receiver follows; zero: nobody.
+	// Master is the receiver's master, or zero.
 	Master bus.ID
 	// Peers are the nodes that the receiver knows, without itself and without those in handshake.
 	Peers map[bus.ID]Peer
@@ -36,23 +34,22 @@ type Input struct {
 	Dialled bool
 	// Subscribed means that a client of the receiver has subscribed to some channel.
 	Subscribed bool
-	// Slotted means that the receiver owns slots, Orphaned that it is a replica and does not know of whom.
+	// Slotted means that the receiver owns slots. Orphaned means that it is a replica with an unknown master.
 	Slotted, Orphaned bool
-	// Met are the nodes that the receiver may know, and Listed those that it knows for sure, of its nodes.conf. Only
-	// [Input.Hazard] asks for them.
+	// Met are the nodes that the receiver may know, and Listed those in its nodes.conf. Only [Input.Hazard] uses them.
 	Met, Listed map[bus.ID]bool
 }
 
 // Peer is what the receiver knows of a node.
 type Peer struct {
 	Replica     bool
-	Roleless    bool   // neither master nor replica, as gossip can make a node known
+	Roleless    bool   // neither master nor replica, which gossip can cause
 	Failing     bool   // PFAIL or FAIL
 	Master      bus.ID // of a replica
 	ConfigEpoch uint64
 }
 
-// Quirk is one known fault of the oracle.
+// Quirk is one known bug of the oracle.
 type Quirk struct {
 	Name    string
 	Line    int    // in the file, 1-based
@@ -76,7 +73,7 @@ type List struct {
 // baseline is the version that every quirk was first seen in.
 const baseline = "8.6.3"
 
-// For is the list for an oracle of another version than the baseline: [List.MatchOracle] goes by it.
+// For returns a copy of the list in which [List.MatchOracle] uses that version.
 func (l *List) For(version string) *List {
 	if l == nil {
 		return nil
@@ -100,7 +97,7 @@ func (l *List) All() []*Quirk { return l.quirks }
 // Load parses the list that the tool is built with.
 func Load() (*List, error) { return Parse("fixtures/oracle_quirks.txt", fixtures.OracleQuirks) }
 
-// Parse reads a list; its form is described at its head. Every mistake is reported, with file and line.
+// Parse reads a list in the format that the file's header describes. It reports every error with file and line.
 func Parse(file string, text []byte) (*List, error) {
 	text, _, err := textfile.Decode(text)
 	if err != nil {
@@ -117,7 +114,7 @@ func Parse(file string, text []byte) (*List, error) {
 		}
 		q, err := parseQuirk(line)
 		if err == nil && names[q.Name] {
-			err = fmt.Errorf("the name %s stands twice", q.Name)
+			err = fmt.Errorf("duplicate name %s", q.Name)
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s:%d: %w", file, n, err))
@@ -158,7 +155,7 @@ func parseTerms(when string) (terms []term, err error) {
 	return terms, nil
 }
 
-// Match returns the first quirk that such a version has with such an input, one that With added among them, or nil. A nil list has none.
+// Match returns the first quirk of that version, or else the first hold, that matches the input. It returns nil if none does or l is nil.
 func (l *List) Match(version string, in *Input) *Quirk {
 	if l == nil {
 		return nil
@@ -169,16 +166,16 @@ func (l *List) Match(version string, in *Input) *Quirk {
 			continue
 		}
 		if s == nil {
-			s = look(in)
+			s = decode(in)
 		}
-		if q.holds(s) {
+		if q.matches(s) {
 			return q
 		}
 	}
 	return l.MatchHold(in)
 }
 
-func (q *Quirk) holds(s *subject) bool {
+func (q *Quirk) matches(s *subject) bool {
 	for _, t := range q.terms {
 		if !t(s) {
 			return false

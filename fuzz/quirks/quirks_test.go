@@ -69,8 +69,8 @@ func replicaOfU(in *quirks.Input) {
 	in.Peers[actors["p"]] = quirks.Peer{Replica: true, Master: actors["u"], ConfigEpoch: 3}
 }
 
-// near are inputs next to those of the list that real Redis bears, or that nobody has tried: they must go through.
-// Each is from $p unless it says otherwise.
+// near are inputs close to those of the list, which Redis survives or which are untested. They must not match. Each is from $p unless it
+// says otherwise.
 var near = map[string][]struct {
 	from, pattern string
 	change        func(*quirks.Input)
@@ -274,8 +274,7 @@ var near = map[string][]struct {
 	},
 }
 
-// Every line of the list matches the packet that it describes, for the version that it was tried against, and none of
-// those next to it.
+// Each quirk matches its own pattern in its own version, and none of the nearby inputs.
 func TestEveryQuirk(t *testing.T) {
 	list, err := quirks.Load()
 	if err != nil {
@@ -339,7 +338,7 @@ func TestEveryQuirk(t *testing.T) {
 	}
 }
 
-// What a case does before decides what its packets mean: on which link they go, who has failed, whom the node follows.
+// A case's earlier steps determine how its packets match: their link, who has failed, and the node's master.
 func TestMatchCase(t *testing.T) {
 	list, err := quirks.Load()
 	if err != nil {
@@ -394,8 +393,8 @@ func TestMatchCase(t *testing.T) {
 	}
 }
 
-// What a header says is read with extensions that Redis does not check, too, and a sender may be one of several: a link may belong to the
-// receiver itself.
+// Header terms also apply to packets with extensions that Redis does not check. A term may list several senders, including the receiver
+// itself.
 func TestAlternatives(t *testing.T) {
 	list, err := quirks.Load()
 	if err != nil {
@@ -431,7 +430,7 @@ func TestAlternatives(t *testing.T) {
 	}
 }
 
-// What captured packets and the plainest ones say is no quirk, whoever sends them.
+// Captured and plain packets match no quirk, whoever sends them.
 func TestPlainPacketsPass(t *testing.T) {
 	list, err := quirks.Load()
 	if err != nil {
@@ -449,8 +448,7 @@ func TestPlainPacketsPass(t *testing.T) {
 	}
 }
 
-// Mistakes are reported with file, line and what is wrong.
-// The list reads the same as Windows saves it.
+// A list that was saved on Windows parses the same.
 func TestParseSaved(t *testing.T) {
 	want, err := quirks.Parse("list", fixtures.OracleQuirks)
 	if err != nil {
@@ -465,15 +463,15 @@ func TestParseSaved(t *testing.T) {
 func TestParseErrors(t *testing.T) {
 	for _, tc := range []struct{ line, want string }{
 		{"x | rule=none", "f:1: 2 fields"},
-		{"x | rule=nun | 8.6 | PING | crash: y | z", `no rule is named "nun"`},
-		{"x | typ=PING | 8.6 | PING | crash: y | z", "no such key"},
+		{"x | rule=nun | 8.6 | PING | crash: y | z", `unknown rule "nun"`},
+		{"x | typ=PING | 8.6 | PING | crash: y | z", "unknown key"},
 		{"x | type=PINK | 8.6 | PING | crash: y | z", "PINK"},
-		{"x | count>=many | 8.6 | PING | crash: y | z", `"many" is no number`},
+		{"x | count>=many | 8.6 | PING | crash: y | z", `"many" is not a number`},
 		{"x | sender=friend | 8.6 | PING | crash: y | z", "want one of known unknown"},
-		{"x | ext(type=hat) | 8.6 | PING | crash: y | z", `no extension is named "hat"`},
+		{"x | ext(type=hat) | 8.6 | PING | crash: y | z", `unknown extension "hat"`},
 		{"x | gossip(is=blank) | 8.6 | PING | crash: y | z", "want about="},
 		{"x | stale | 8.6 | PING | explodes: y | z", "want crash, hang or corrupt"},
-		{"x | stale | 8.6 | PING | crash: y | z\nx | stale | 8.6 | PING | crash: y | z", "f:2: the name x stands twice"},
+		{"x | stale | 8.6 | PING | crash: y | z\nx | stale | 8.6 | PING | crash: y | z", "f:2: duplicate name x"},
 	} {
 		_, err := quirks.Parse("f", []byte(tc.line))
 		if err == nil || !strings.Contains(err.Error(), tc.want) {

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// subject is an input as the terms see it.
+// subject is a decoded input.
 type subject struct {
 	*Input
 	rule   bus.Rule
@@ -19,7 +19,7 @@ type subject struct {
 	packet *bus.Packet // nil where it does not parse
 }
 
-func look(in *Input) *subject {
+func decode(in *Input) *subject {
 	s := &subject{Input: in, rule: bus.Check(in.Frame).Rule}
 	if p, err := bus.Parse(in.Frame); err == nil {
 		s.packet, s.header = p, &p.Header
@@ -28,12 +28,12 @@ func look(in *Input) *subject {
 	if len(in.Frame) < bus.HeaderLen {
 		return s
 	}
-	if p, err := bus.Parse(within(in.Frame)); err == nil && s.rule == bus.RuleExtOutOfBounds {
+	if p, err := bus.Parse(truncateCounts(in.Frame)); err == nil && s.rule == bus.RuleExtOutOfBounds {
 		s.packet, s.header = p, &p.Header
 		s.header.Count, s.header.Extensions = uint16(bus.View(in.Frame).Count()), uint16(bus.View(in.Frame).Extensions())
 		return s
 	}
-	// The header alone: with the length and type of a packet that has no body, any header parses.
+	// Any header parses once it has the length and type of a packet without a body.
 	own := bus.View(bytes.Clone(in.Frame[:bus.HeaderLen]))
 	own.SetTotLen(bus.HeaderLen)
 	own.SetType(bus.TypeMFStart)
@@ -46,8 +46,8 @@ func look(in *Input) *subject {
 
 var be = binary.BigEndian
 
-// within is a packet that counts more than it has with what it has: the gossip entries and extensions that lie in it.
-func within(frame []byte) []byte {
+// truncateCounts returns a copy of a packet whose counts are lowered to the gossip entries and extensions that it contains.
+func truncateCounts(frame []byte) []byte {
 	own := bus.View(bytes.Clone(frame))
 	count := own.Entries()
 	at, exts := bus.HeaderLen+count*bus.GossipLen, 0
@@ -158,7 +158,7 @@ func parseTerm(text string) (term, error) {
 func number(get func(*bus.Header) uint64, op, value string) (term, error) {
 	n, err := strconv.ParseUint(value, 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("%q is no number", value)
+		return nil, fmt.Errorf("%q is not a number", value)
 	}
 	return func(s *subject) bool {
 		if s.header == nil {
@@ -180,7 +180,7 @@ func word(key, value string) (term, error) {
 			}
 			i := slices.IndexFunc(bus.Rules(), func(r bus.Rule) bool { return r.String() == name })
 			if i < 0 {
-				return nil, fmt.Errorf("no rule is named %q", name)
+				return nil, fmt.Errorf("unknown rule %q", name)
 			}
 			rules = append(rules, bus.Rules()[i])
 		}
@@ -198,7 +198,7 @@ func word(key, value string) (term, error) {
 	case "moduletype":
 		n, err := strconv.ParseUint(value, 10, 8)
 		if err != nil {
-			return nil, fmt.Errorf("%q is no type of a module's message", value)
+			return nil, fmt.Errorf("%q is not a module message type (0 to 255)", value)
 		}
 		return func(s *subject) bool {
 			if s.packet == nil {
@@ -239,16 +239,15 @@ func word(key, value string) (term, error) {
 			return s.header.ReplicaOf, !s.header.ReplicaOf.IsZero()
 		})
 	}
-	return nil, fmt.Errorf("no such key")
+	return nil, fmt.Errorf("unknown key")
 }
 
-// readAll are the rules whose packets Redis reads to their end: it does not check what they break, or what it finds behind the packet
-// passes the check, as zeros do.
+// readAll are the rules whose packets Redis processes anyway: it does not check them, or the zeros behind the packet pass the check.
 var readAll = []bus.Rule{
 	bus.RuleNone, bus.RuleUnknownType, bus.RuleExtShort, bus.RuleExtTextUnterminated, bus.RuleExtWithoutFlag, bus.RuleExtOutOfBounds,
 }
 
-// who makes a term of what an id is to the receiver: one of the words between commas.
+// who returns a term that holds if the ID has one of the comma-separated relations to the receiver.
 func who(value string, allowed []string, id func(*subject) (bus.ID, bool)) (term, error) {
 	words := strings.Split(value, ",")
 	for _, w := range words {
@@ -262,7 +261,7 @@ func who(value string, allowed []string, id func(*subject) (bus.ID, bool)) (term
 	}, nil
 }
 
-// is reports whether an id is what a word says.
+// is reports whether an ID has the named relation to the receiver.
 func (s *subject) is(id bus.ID, what string) bool {
 	_, known := s.Peers[id]
 	switch what {
@@ -284,8 +283,8 @@ func (s *subject) is(id bus.ID, what string) bool {
 	panic("quirks: " + what)
 }
 
-// claims reports whether a packet claims slots for a known node, of whom it is or that an UPDATE is about, such that the receiver's master
-// may lose its last.
+// claims reports whether a packet claims slots for a known node (its sender, or the subject of an UPDATE) in a way that may take the last
+// slot from the receiver's master.
 func (s *subject) claims() bool {
 	if s.header == nil {
 		return false
@@ -302,7 +301,7 @@ func (s *subject) claims() bool {
 	return s.Master.IsZero() || owner != s.Master && epoch > s.Peers[s.Master].ConfigEpoch
 }
 
-// follows reports whether the masters of a known node lead to a node. The walk is bounded by the number of nodes.
+// follows reports whether the chain of masters from id leads to the node to. The walk is bounded by the number of nodes.
 func (s *subject) follows(id, to bus.ID) bool {
 	for range s.Peers {
 		p, ok := s.Peers[id]

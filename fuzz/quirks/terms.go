@@ -1,6 +1,6 @@
 package quirks
 
-// Doc describes one form of term for people.
+// Doc documents one form of term.
 type Doc struct {
 	Form    string // "rule=NAME,..."
 	Holds   string // when it holds, as a clause
@@ -12,15 +12,26 @@ func Docs() []Doc { return docs }
 
 var docs = []Doc{
 	{"type=NAME,...", "the packet has one of these types", "type=PING,PONG"},
-	{"rule=NAME,...", "the packet breaks one of these [rules](rules.md); `none` is a well-formed packet, `read` one that Redis reads as if it were well formed, because it does not check for the defect or finds zeros past the end", "rule=none"},
+	{
+		"rule=NAME,...", "the packet breaks one of these [rules](rules.md); `none` is a well-formed packet, `read` one that Redis reads as if it were well formed, because it does not check for the defect or finds zeros past the end", "rule=none",
+	},
 	{"flag=NAME", "the sender sets this flag for itself", "flag=slave"},
-	{"FIELD=N", "a number in the header is N; also `FIELD>=N` and `FIELD<=N`. Fields: `count`, `extcount`, `currentEpoch`, `configEpoch`, `offset`, `port`, `cport`", "extcount>=1"},
-	{"sender=WHO,...", "the sender is `known` or `unknown` to the receiver, the receiver it`self`, or `malformed`: not a node id", "sender=known"},
-	{"replicaof=WHO", "the sender names as its master the `sender` itself, the receiver it`self`, a `known` or `unknown` node, or a `follower`: a node whose chain of masters leads back to the sender", "replicaof=known"},
+	{
+		"FIELD=N", "a number in the header is N; also `FIELD>=N` and `FIELD<=N`. Fields: `count`, `extcount`, `currentEpoch`, `configEpoch`, `offset`, `port`, `cport`", "extcount>=1",
+	},
+	{
+		"sender=WHO,...", "the sender is `known` or `unknown` to the receiver, the receiver it`self`, or `malformed`: not a node id",
+		"sender=known",
+	},
+	{
+		"replicaof=WHO", "the sender names as its master the `sender` itself, the receiver it`self`, a `known` or `unknown` node, or a `follower`: a node whose chain of masters leads back to the sender", "replicaof=known",
+	},
 	{"masterless", "the sender names no master, so it claims to be one", "masterless"},
 	{"stale", "its config epoch is lower than the one the receiver knows for the sender", "stale"},
 	{"newer", "its config epoch is higher than the one the receiver knows for the sender", "newer"},
-	{"claims", "it claims slots for a known node that the receiver does not replicate, at a higher config epoch than that of the receiver's master", "claims"},
+	{
+		"claims", "it claims slots for a known node that the receiver does not replicate, at a higher config epoch than that of the receiver's master", "claims",
+	},
 	{"update=WHO,...", "it is an UPDATE about the `sender`, the receiver it`self`, or a `known` or `unknown` node", "update=known"},
 	{"moduletype=N", "it is a MODULE packet of this type", "moduletype=255"},
 	{"followed", "the receiver is a replica of the sender", "followed"},
@@ -34,7 +45,13 @@ var docs = []Doc{
 	{"dialled", "it is sent on a link that the receiver opened", "dialled"},
 	{"handshake", "it is sent on a link that the receiver opened to a node in handshake", "handshake"},
 	{"subscribed", "a client of the receiver has subscribed to a channel", "subscribed"},
-	{"ip(has=KIND,...)", "the address that the sender announces contains a `blank`, `newline`, `control` character, `separator` or `at` sign", "ip(has=blank,newline)"},
-	{"gossip(...)", "one gossip entry meets all of the conditions in the parentheses: `about=WHO,...` (as above, or `failing`), `flag=NAME`, `noflag=NAME`, and `has=KIND,...` for its address", "gossip(about=unknown noflag=noaddr)"},
-	{"ext(...)", "one extension meets all of the conditions in the parentheses: `type=NAME,...` (a name or a number), `about=WHO` for the id in it, `has=KIND,...` for its text (`blank`, `newline`, `control`, `separator`, `reserved`), `has=short` or `has=malformed` for its id, `has=open` (no terminating NUL), `has=cut` (shorter than its type)", "ext(type=hostname has=blank)"},
+	{
+		"ip(has=KIND,...)", "the address that the sender announces contains a `blank`, `newline`, `control` character, `separator` or `at` sign", "ip(has=blank,newline)",
+	},
+	{
+		"gossip(...)", "one gossip entry meets all of the conditions in the parentheses: `about=WHO,...` (as above, or `failing`), `flag=NAME`, `noflag=NAME`, and `has=KIND,...` for its address", "gossip(about=unknown noflag=noaddr)",
+	},
+	{
+		"ext(...)", "one extension meets all of the conditions in the parentheses: `type=NAME,...` (a name or a number), `about=WHO` for the id in it, `has=KIND,...` for its text (`blank`, `newline`, `control`, `separator`, `reserved`), `has=short` or `has=malformed` for its id, `has=open` (no terminating NUL), `has=cut` (shorter than its type)", "ext(type=hostname has=blank)",
+	},
 }

@@ -29,7 +29,9 @@ func TestDocs(t *testing.T) {
 	for _, q := range list.All() {
 		for term := range strings.SplitSeq(q.When, " & ") {
 			key := term[:len(term)-len(strings.TrimLeft(term, "abcdefghijklmnopqrstuvwxyzE"))]
-			if !slices.ContainsFunc(Docs(), func(d Doc) bool { return strings.HasPrefix(d.Form, key) || strings.Contains(d.Holds, "`"+key+"`") }) {
+			if !slices.ContainsFunc(Docs(), func(d Doc) bool {
+				return strings.HasPrefix(d.Form, key) || strings.Contains(d.Holds, "`"+key+"`")
+			}) {
 				t.Errorf("%s: %s is not documented", q.Name, term)
 			}
 		}

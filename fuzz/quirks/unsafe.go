@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/profile"
 )
 
-// Bug is the quirk as the header of a case names it.
+// Bug returns the quirk as a case header names it.
 func (q *Quirk) Bug() scenario.RedisBug {
 	return scenario.RedisBug{Name: q.Name, Effect: q.Effect, Version: q.Version}
 }

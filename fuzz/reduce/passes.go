@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// list gives the steps of a case that is a copy, to be changed in place.
+// list returns pointers to the steps, for changing a cloned case in place.
 func list(c *scenario.Case) []*scenario.Step {
 	var out []*scenario.Step
 	for _, st := range c.Steps() {
@@ -16,14 +16,14 @@ func list(c *scenario.Case) []*scenario.Step {
 	return out
 }
 
-// filter is a copy without the steps that keep does not want.
+// filter returns a copy with the steps that keep selects.
 func filter(c *scenario.Case, keep func(i int, st *scenario.Step) bool) *scenario.Case {
 	out := c.Clone()
 	out.Keep(keep)
 	return out
 }
 
-// actors drops whole nodes and puppets with all that is said to or of them.
+// actors drops nodes and puppets with every step that mentions them.
 func (r *reducer) actors() {
 	base := r.best
 	var names []string
@@ -36,7 +36,7 @@ func (r *reducer) actors() {
 		return
 	}
 	steps := runner.Read(base)
-	r.minimise(len(names), func(keep []bool) *scenario.Case {
+	r.minimize(len(names), func(keep []bool) *scenario.Case {
 		return filter(base, func(at int, _ *scenario.Step) bool {
 			for i, name := range names {
 				if !keep[i] && steps[at].Mentions(name) {
@@ -48,10 +48,9 @@ func (r *reducer) actors() {
 	})
 }
 
-// steps drops steps.
 func (r *reducer) steps() {
 	base := r.best
-	r.minimise(steps(base), func(keep []bool) *scenario.Case {
+	r.minimize(steps(base), func(keep []bool) *scenario.Case {
 		return filter(base, func(i int, _ *scenario.Step) bool { return keep[i] })
 	})
 }
@@ -65,13 +64,13 @@ func (r *reducer) lines() {
 	var places []place
 	for i, st := range list(base) {
 		if st.Conditional() {
-			continue // the line is the question
+			continue // the line is the command that is polled
 		}
 		for j := range st.Input {
 			places = append(places, place{i, j})
 		}
 	}
-	r.minimise(len(places), func(keep []bool) *scenario.Case {
+	r.minimize(len(places), func(keep []bool) *scenario.Case {
 		out := base.Clone()
 		all := list(out)
 		for k := len(places) - 1; k >= 0; k-- {
@@ -95,7 +94,7 @@ func (r *reducer) words() {
 			places = append(places, place{i, j})
 		}
 	}
-	r.minimise(len(places), func(keep []bool) *scenario.Case {
+	r.minimize(len(places), func(keep []bool) *scenario.Case {
 		out := base.Clone()
 		all := list(out)
 		for k := len(places) - 1; k >= 0; k-- {

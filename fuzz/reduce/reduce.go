@@ -1,8 +1,6 @@
-// Package reduce makes a case small while it still shows the same fault. It drops actors, steps, words,
-// packet fields, gossip entries and extensions (ddmin of Zeller and Hildebrandt), shortens slot ranges, numbers,
-// values and bytes, and renames keys to short ones.
-//
-// It refuses to know what the fault is: the caller says whether a case still shows it.
+// Package reduce minimizes a case while it still shows the same failure. It drops actors, steps, words, packet fields, gossip entries and
+// extensions (ddmin of Zeller and Hildebrandt), shortens slot ranges, numbers, values and bytes, and gives keys short names. The caller
+// decides whether a case still fails.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package reduce
@@ -19,31 +17,31 @@ import (
 // DefaultBudget is how long the reduction of one finding may take.
 const DefaultBudget = time.Minute
 
-// DefaultParallel is how many cases are tried at once: they wait more than they compute.
+// DefaultParallel is how many cases are tried at once. They mostly wait.
 const DefaultParallel = 4
 
 // Shows reports whether a case still shows the fault. It is called concurrently and must not change its argument,
 // which has been parsed from its own text and has passed runner.Check.
 type Shows func(ctx context.Context, c *scenario.Case) bool
 
-// Options bound a reduction. The zero Options are good ones.
+// Options limit a reduction. The zero value selects the defaults.
 type Options struct {
-	// Budget is the time it may take. Zero: DefaultBudget.
+	// Budget is the time limit. Zero means DefaultBudget.
 	Budget time.Duration
-	// Parallel is how many cases are tried at once. Zero: DefaultParallel.
+	// Parallel is how many cases are tried at once. Zero means DefaultParallel.
 	Parallel int
 }
 
 // Report says what a reduction did.
 type Report struct {
-	Tries                   int // cases that were played
+	Tries                   int // cases that were run
 	StepsBefore, StepsAfter int
 	BytesBefore, BytesAfter int // of the case's text
 	Took                    time.Duration
-	OutOfTime               bool // the budget ended it: what is left may be reducible
+	OutOfTime               bool // the budget ran out, so the result may not be minimal
 }
 
-// String is one line for people.
+// String returns the report as one line.
 func (r Report) String() string {
 	s := fmt.Sprintf("reduced from %d steps to %d, %d bytes to %d, in %d tries and %s",
 		r.StepsBefore, r.StepsAfter, r.BytesBefore, r.BytesAfter, r.Tries, r.Took.Round(100*time.Millisecond))
@@ -53,8 +51,8 @@ func (r Report) String() string {
 	return s
 }
 
-// Case reduces c, of which shows must hold, and returns the smallest case found. c itself is not changed. A fault that
-// shows up by chance may keep more than it needs: what does not show it once counts as needed.
+// Case returns the smallest variant of c that satisfies shows, which c itself must. c is not changed. For a flaky failure the result may
+// not be minimal, because one passing run makes a part count as necessary.
 func Case(ctx context.Context, c *scenario.Case, opts Options, shows Shows) (*scenario.Case, Report) {
 	if opts.Budget == 0 {
 		opts.Budget = DefaultBudget

@@ -66,7 +66,7 @@ a INCRBY counter 123456
 ----
 `
 
-// Of a case of commands what the fault takes is left, with short names and small numbers.
+// A case of commands is reduced to what the failure needs, with short names and small numbers.
 func TestCommands(t *testing.T) {
 	c := parse(t, commands)
 	before := string(scenario.Format(c))
@@ -128,7 +128,7 @@ q send PING
 ----
 `
 
-// Of packets the field, the entry and the slot that it takes are left.
+// Packets are reduced to the field, entry and slot that the failure needs.
 func TestPackets(t *testing.T) {
 	small, _ := reduce.Case(t.Context(), parse(t, packets), reduce.Options{Parallel: 2}, func(_ context.Context, c *scenario.Case) bool {
 		text := body(c)
@@ -147,9 +147,10 @@ func TestPackets(t *testing.T) {
 	}
 }
 
-// Fences go with the packets before them, and with their node.
+// Fences are dropped with their packets or their node.
 func TestFences(t *testing.T) {
-	steps := strings.Replace(packets, "q send PING", "p fence a within=5s link=out\n----\n\nq send PING\n----\n\nq fence a within=5s\n----\n\np send PONG", 1)
+	steps := strings.Replace(packets, "q send PING",
+		"p fence a within=5s link=out\n----\n\nq send PING\n----\n\nq fence a within=5s\n----\n\np send PONG", 1)
 	small, _ := reduce.Case(t.Context(), parse(t, steps), reduce.Options{}, func(_ context.Context, c *scenario.Case) bool {
 		return strings.Contains(body(c), "p send PONG")
 	})
@@ -158,7 +159,8 @@ func TestFences(t *testing.T) {
 	}
 	small, _ = reduce.Case(t.Context(), parse(t, steps), reduce.Options{}, func(_ context.Context, c *scenario.Case) bool {
 		text := body(c)
-		ping, fence, pong := strings.Index(text, "q send PING"), strings.Index(text, "q fence a within=5s"), strings.Index(text, "p send PONG")
+		ping, fence, pong := strings.Index(text, "q send PING"), strings.Index(text, "q fence a within=5s"), strings.Index(text,
+			"p send PONG")
 		return 0 <= ping && ping < fence && fence < pong
 	})
 	if want := "node a\npuppet p\npuppet q\nq send PING\nq fence a within=5s\np send PONG"; body(small) != want {
@@ -181,12 +183,13 @@ func TestParallelGivesTheSame(t *testing.T) {
 	}
 }
 
-// A reduction ends with its budget, with the best it has.
+// A reduction returns its best case when the budget ends.
 func TestBudget(t *testing.T) {
-	small, rep := reduce.Case(t.Context(), parse(t, commands), reduce.Options{Budget: time.Millisecond}, func(ctx context.Context, _ *scenario.Case) bool {
-		<-ctx.Done()
-		return true
-	})
+	small, rep := reduce.Case(t.Context(), parse(t, commands), reduce.Options{Budget: time.Millisecond},
+		func(ctx context.Context, _ *scenario.Case) bool {
+			<-ctx.Done()
+			return true
+		})
 	if !rep.OutOfTime || rep.StepsAfter != rep.StepsBefore || body(small) != body(parse(t, commands)) {
 		t.Errorf("%+v\n%s", rep, body(small))
 	}

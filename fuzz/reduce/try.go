@@ -14,12 +14,11 @@ type reducer struct {
 	best     *scenario.Case
 	parallel int
 	shows    Shows
-	tried    map[string]bool // the text of every case that was played, but for those that became the best
+	tried    map[string]bool // the texts of the cases that were run
 	tries    int
 }
 
-// try plays candidates, as many at once as is allowed, and returns the indexes of those that show the fault. Nil candidates,
-// those that are no case, and those tried before show nothing, at no cost.
+// try runs candidates in parallel and returns the indexes of those that fail. It skips those that are nil, invalid or already tried.
 func (r *reducer) try(candidates []*scenario.Case) []int {
 	good := make([]bool, len(candidates))
 	var wg sync.WaitGroup
@@ -42,7 +41,7 @@ func (r *reducer) try(candidates []*scenario.Case) []int {
 		wg.Go(func() {
 			room <- struct{}{}
 			defer func() { <-room }()
-			// A play that was cut short shows nothing.
+			// An interrupted run proves nothing.
 			good[i] = r.shows(r.ctx, parsed) && r.ctx.Err() == nil
 		})
 	}
@@ -66,10 +65,9 @@ func (r *reducer) accept(c *scenario.Case) bool {
 	return true
 }
 
-// minimise finds a small set of n things without which the fault is gone. build makes the case that has those whose keep
-// is true, from the best case as it was at the call. Things are dropped all at once, then in ever smaller
-// runs.
-func (r *reducer) minimise(n int, build func(keep []bool) *scenario.Case) {
+// minimize finds a small subset of n parts that still fails. build returns the case with the parts that keep selects, based on the best
+// case at the time of the call. It first drops all parts, then ever smaller chunks.
+func (r *reducer) minimize(n int, build func(keep []bool) *scenario.Case) {
 	if n == 0 {
 		return
 	}
@@ -89,7 +87,7 @@ func (r *reducer) minimise(n int, build func(keep []bool) *scenario.Case) {
 	}
 }
 
-// pass tries to drop each run of size things that are left and reports whether one could be.
+// pass tries to drop each chunk of size remaining parts, and reports whether it dropped any.
 func (r *reducer) pass(keep []bool, size int, build func([]bool) *scenario.Case) bool {
 	var left []int
 	for i, k := range keep {
@@ -98,7 +96,7 @@ func (r *reducer) pass(keep []bool, size int, build func([]bool) *scenario.Case)
 		}
 	}
 	if len(left) <= size && len(left) > 1 {
-		return false // all of them: tried
+		return false // dropping all was already tried
 	}
 	runs := slices.Collect(slices.Chunk(left, size))
 	dropped := false
@@ -123,7 +121,7 @@ func (r *reducer) pass(keep []bool, size int, build func([]bool) *scenario.Case)
 				copy(keep, all)
 				continue
 			}
-			// Together they are too much: the others get their turn again.
+			// They cannot all be dropped together, so the others are retried.
 			for _, i := range good[1:] {
 				runs = append(runs, wave[i])
 			}

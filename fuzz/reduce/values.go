@@ -10,10 +10,10 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// rounds is how often values are made simpler: each round halves what could not go at once.
+// rounds is how often values are simplified. Each round roughly halves them.
 const rounds = 3
 
-// values makes numbers and texts simpler, one value at all its places at once.
+// values simplifies numbers and strings, replacing all occurrences of a value at once.
 func (r *reducer) values() {
 	for range rounds {
 		base := r.best
@@ -25,7 +25,7 @@ func (r *reducer) values() {
 			}
 		}
 		before := r.best
-		r.minimise(len(changes), func(keep []bool) *scenario.Case {
+		r.minimize(len(changes), func(keep []bool) *scenario.Case {
 			to := map[string]string{}
 			for i, ch := range changes {
 				if !keep[i] {
@@ -40,8 +40,7 @@ func (r *reducer) values() {
 	}
 }
 
-// vocabulary lists, each once, the literal arguments of commands and the values of packet fields. Slot sets and
-// times of waits are not among them.
+// vocabulary lists the distinct literal arguments of commands and values of packet fields, except slot sets and timeouts.
 func vocabulary(c *scenario.Case) []string {
 	var out []string
 	visit(c, func(v string) (string, bool) {
@@ -63,7 +62,7 @@ func substitute(c *scenario.Case, to map[string]string) *scenario.Case {
 	return out
 }
 
-// visit shows every value to f, which may replace it.
+// visit calls f for every value. f may replace it.
 func visit(c *scenario.Case, f func(string) (string, bool)) {
 	for _, r := range runner.Read(c) {
 		st := r.Step
@@ -118,7 +117,7 @@ func visitWord(w *scenario.Word, field bool, f func(string) (string, bool)) {
 	}
 }
 
-// simpler is the next simpler value, or v itself if it is as simple as can be.
+// simpler returns the next simpler value, or v if there is none.
 func simpler(v string) string {
 	if n, err := strconv.ParseUint(v, 10, 64); err == nil && v == strconv.FormatUint(n, 10) {
 		switch {
@@ -171,7 +170,7 @@ func (r *reducer) slotWord(p place) {
 	}
 }
 
-// smallerSets lists smaller sets than that of a text such as "5,100-200", the smallest first.
+// smallerSets lists subsets of a slot set such as "5,100-200", smallest first.
 func smallerSets(text string) []string {
 	ranges := strings.Split(text, ",")
 	if len(ranges) > 1 {
@@ -202,7 +201,7 @@ func (r *reducer) rename() {
 		func(_ int, v string) string { return sameSlot(v) },
 	} {
 		base := r.best
-		r.minimise(len(long), func(keep []bool) *scenario.Case {
+		r.minimize(len(long), func(keep []bool) *scenario.Case {
 			to := map[string]string{}
 			for i, v := range long {
 				if !keep[i] {
@@ -217,7 +216,7 @@ func (r *reducer) rename() {
 // isOption reports whether a word looks like a keyword of a command.
 func isOption(v string) bool { return strings.ToUpper(v) == v && strings.ToLower(v) != v }
 
-// sameSlot is a short key of the same slot as key.
+// sameSlot returns a shorter key in the same slot, or key.
 func sameSlot(key string) string {
 	want := slot.Of([]byte(key))
 	const letters = "abcdefghijklmnopqrstuvwxyz"

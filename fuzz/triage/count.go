@@ -6,15 +6,15 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 )
 
-// seen is what is known of a folded note or of a key before reduction.
+// seen tracks the hits of a folded note, or of a cause before reduction.
 type seen struct {
-	group   *Group // nil while the first hit is being worked on
-	same    *seen  // the key that the first hit of a note came to, while that is being worked on
+	group   *Group // nil while the first hit is being triaged
+	same    *seen  // the cause of the note's first hit, while that is being triaged
 	hits    int
 	waiting []int // the episodes of the hits that wait for the group
 }
 
-// end is what same leads to.
+// end follows same to the last entry.
 func (s *seen) end() *seen {
 	for s.same != nil {
 		s = s.same
@@ -24,7 +24,7 @@ func (s *seen) end() *seen {
 
 func noteKey(k Kind, note string) string { return "note " + string(k) + " " + cause.Fold(note) }
 
-// count adds one hit for each episode to the group of s, or has them wait for it. t.mu is held.
+// count adds one hit per episode to the group of s, or queues them until it exists. t.mu is held.
 func (t *Triage) count(s *seen, episodes ...int) {
 	if s = s.end(); s.group == nil {
 		s.waiting = append(s.waiting, episodes...)
@@ -44,9 +44,9 @@ func (t *Triage) hit(g *Group, episode int) {
 	g.Count++
 }
 
-// worthPlaying reports whether the hit with that number of a note or key is played: the first, and one at every power of
-// four, because two faults may look alike until they are reduced.
-func worthPlaying(hit int) bool {
+// worthRunning reports whether the nth hit of a note or cause is run: the first and every power of four, because two bugs may look alike
+// until they are reduced.
+func worthRunning(hit int) bool {
 	for hit > 1 {
 		if hit%4 != 0 {
 			return false
@@ -56,8 +56,8 @@ func worthPlaying(hit int) bool {
 	return hit == 1
 }
 
-// note counts a hit of a folded text and reports whether that is all: the hit needs no playing. Its group is nil
-// while the first hit is still being worked on. A hit that comes again is never played, and once reduction has stopped only a first one is.
+// note records a hit of a folded text. If counted is set, the hit need not be run; g is then nil while the first hit is still being
+// triaged. A repeat is never run, and after reduction has stopped only a first hit is.
 func (t *Triage) note(text string, again bool, episode int) (g *Group, counted bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -67,7 +67,7 @@ func (t *Triage) note(text string, again bool, episode int) (g *Group, counted b
 		t.byNote[text] = s
 	}
 	if !again {
-		if s.hits++; s.hits == 1 || worthPlaying(s.hits) && t.reducing.Err() == nil {
+		if s.hits++; s.hits == 1 || worthRunning(s.hits) && t.reducing.Err() == nil {
 			return nil, false
 		}
 	}
@@ -75,7 +75,7 @@ func (t *Triage) note(text string, again bool, episode int) (g *Group, counted b
 	return s.end().group, true
 }
 
-// recount counts a hit that there was no time to confirm with the group of an earlier hit of its text, if there is one.
+// recount adds a hit that could not be confirmed in time to the group of an earlier hit with the same text, if there is one.
 func (t *Triage) recount(text string, episode int) (g *Group, counted bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -87,7 +87,7 @@ func (t *Triage) recount(text string, episode int) (g *Group, counted bool) {
 	return s.end().group, true
 }
 
-// settle ties a text to the group that a hit of it came to, or, where that is still being worked on, to the text of its key.
+// settle links a text to the group of its hit or, while that group is pending, to the text of its cause.
 func (t *Triage) settle(text string, g *Group, key string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -127,7 +127,7 @@ func (t *Triage) release(key string) {
 	delete(t.byKey, key)
 }
 
-// Restore takes up the groups of an earlier Triage, so that their further hits are counted with them.
+// Restore loads the groups of an earlier Triage, so that further hits are added to them.
 func (t *Triage) Restore(groups []*Group) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -142,7 +142,7 @@ func (t *Triage) Restore(groups []*Group) {
 	}
 }
 
-// shown is the group as users see it. One that was restored from a checkpoint may not have had its first hit again yet.
+// shown returns the group for display. A group from a checkpoint may not have had its first hit again yet.
 func (g *Group) shown() Group {
 	out := *g
 	out.Count = max(1, out.Count)
@@ -197,7 +197,7 @@ func (t *Triage) Settled(episode int) bool {
 	return true
 }
 
-// Hits is how many candidates came in so far.
+// Hits returns the number of candidates so far.
 func (t *Triage) Hits() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()

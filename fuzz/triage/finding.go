@@ -14,24 +14,23 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// finding is a candidate on its way to a group.
+// finding is a candidate that is being triaged.
 type finding struct {
 	cause     named
 	candidate Candidate
-	whole     *scenario.Case
-	small     *scenario.Case
+	original  *scenario.Case
+	reduced   *scenario.Case
 	result    *verdict.Result // of the smallest case that was seen to show the cause
 	report    reduce.Report
 	confirmed int
 	times     int // how many runs confirmed counts; zero means Options.Times
 	noise     int
-	late      bool // the time ran out before it was confirmed
+	outOfTime bool // the time ran out before it was confirmed
 	alone     bool // the cause was seen on the oracle alone
 }
 
-// how is how the cases of a finding are run.
-func (f *finding) how(end bool) how {
-	return how{f.candidate.Seed, end, f.alone}
+func (f *finding) runOptions(end bool) runOptions {
+	return runOptions{f.candidate.Seed, end, f.alone}
 }
 
 // shownBy returns the index of the finding's cause among causes, or -1.
@@ -39,22 +38,22 @@ func (f *finding) shownBy(causes []named) int {
 	return slices.IndexFunc(causes, func(n named) bool { return n.Same(f.cause.Cause) })
 }
 
-// reduce confirms a finding, makes its case small and confirms that too. A reduction that was lucky once, or that ends in a case in which
-// the oracle differs from itself, is repeated with a stricter test. If that fails as well, or ctx ends, the unreduced case stands.
+// reduce confirms a finding, reduces its case and confirms the result. If the reduced case does not reproduce, or the oracle differs from
+// itself in it, the reduction is repeated with a stricter test. If that fails too, or ctx ends, the unreduced case is kept.
 func (t *Triage) reduce(ctx context.Context, f *finding) {
-	short, end := cut(f.whole, f.result)
+	short, end := cut(f.original, f.result)
 	took := waitsOf(f.result)
-	f.small = short
-	first, ok := t.prove(ctx, *f, end)
+	f.reduced = short
+	first, ok := t.confirm(ctx, *f, end)
 	if !ok {
-		if f.late = f.cause.Kind == Divergence; !f.late { // one crash on fresh servers is proof enough
+		if f.outOfTime = f.cause.Kind == Divergence; !f.outOfTime { // one crash on fresh servers is proof enough
 			f.confirmed, f.times = 1, 1
 		}
 		return
 	}
 	*f = first
 	shows := func(ctx context.Context, c *scenario.Case) bool {
-		_, causes := t.play(ctx, took.limit(c), first.how(end))
+		_, causes := t.run(ctx, took.limit(c), first.runOptions(end))
 		return first.shownBy(causes) >= 0
 	}
 	strictly := func(ctx context.Context, c *scenario.Case) bool {
@@ -78,40 +77,41 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 			break
 		}
 		reduced := first
-		reduced.small, reduced.report = reduce.Case(reducing, short, opts, test)
+		reduced.reduced, reduced.report = reduce.Case(reducing, short, opts, test)
 		t.together(ctx, &reduced, end)
-		if reduced, ok = t.prove(ctx, reduced, end); ok && reduced.sound() && (reduced.confirmed >= first.confirmed || f.cause.Kind != Divergence) {
+		if reduced, ok = t.confirm(ctx, reduced, end); ok && reduced.valid() &&
+			(reduced.confirmed >= first.confirmed || f.cause.Kind != Divergence) {
 			*f = reduced
 			return
 		}
-		if !first.sound() {
+		if !first.valid() {
 			break
 		}
 	}
 	if first.confirmed == 0 {
-		first.small = first.whole
-		if whole, ok := t.prove(ctx, first, true); ok {
-			*f = whole
+		first.reduced = first.original
+		if original, ok := t.confirm(ctx, first, true); ok {
+			*f = original
 		}
 	}
 }
 
-// together goes on with both sides, as whoever replays the case does, if what the oracle alone showed is seen there too.
+// together switches from the oracle alone to both sides, as a replay would run the case, if the cause shows there too.
 func (t *Triage) together(ctx context.Context, f *finding, end bool) {
 	if f.alone && ctx.Err() == nil {
-		_, causes := t.play(ctx, f.small, how{seed: f.candidate.Seed, end: end})
+		_, causes := t.run(ctx, f.reduced, runOptions{seed: f.candidate.Seed, end: end})
 		f.alone = f.shownBy(causes) < 0
 	}
 }
 
-// sound reports whether the case of a finding shows its cause, and only against the target.
-func (f *finding) sound() bool { return f.confirmed > 0 && f.noise == 0 }
+// valid reports whether the finding reproduces and is not noise.
+func (f *finding) valid() bool { return f.confirmed > 0 && f.noise == 0 }
 
-// prove runs the case of a finding Times times on both sides and, if it shows a difference, on two instances of the oracle. It returns
-// the finding with the counts, and with the result and the cause of a run that showed it. ok is false if ctx ended first.
-func (t *Triage) prove(ctx context.Context, f finding, end bool) (_ finding, ok bool) {
+// confirm runs a finding's case Times times on both sides and, for a difference, also on two instances of the oracle. It returns the
+// finding with the counts, and with the result and cause of a run that reproduced it. ok is false if ctx ended first.
+func (t *Triage) confirm(ctx context.Context, f finding, end bool) (_ finding, ok bool) {
 	results, causes := make([]*verdict.Result, t.opts.Times), make([][]named, t.opts.Times)
-	t.repeat(ctx, func(i int) { results[i], causes[i] = t.play(ctx, f.small, f.how(end)) })
+	t.repeat(ctx, func(i int) { results[i], causes[i] = t.run(ctx, f.reduced, f.runOptions(end)) })
 	f.confirmed, f.noise = 0, 0
 	for i := range results {
 		if at := f.shownBy(causes[i]); at >= 0 {
@@ -122,7 +122,7 @@ func (t *Triage) prove(ctx context.Context, f finding, end bool) (_ finding, ok 
 	if f.confirmed > 0 && f.cause.Kind == Divergence {
 		var noise atomic.Int32
 		t.repeat(ctx, func(int) {
-			if t.noisy(ctx, f.small, &f) {
+			if t.noisy(ctx, f.reduced, &f) {
 				noise.Add(1)
 			}
 		})
@@ -131,7 +131,7 @@ func (t *Triage) prove(ctx context.Context, f finding, end bool) (_ finding, ok 
 	return f, ctx.Err() == nil
 }
 
-// repeat calls run Times times, in parallel as far as is allowed, unless ctx has ended.
+// repeat calls run Times times, up to Parallel at once, unless ctx has ended.
 func (t *Triage) repeat(ctx context.Context, run func(i int)) {
 	var wg sync.WaitGroup
 	room := make(chan struct{}, cmp.Or(t.opts.Parallel, reduce.DefaultParallel))
@@ -147,7 +147,7 @@ func (t *Triage) repeat(ctx context.Context, run func(i int)) {
 	wg.Wait()
 }
 
-// noisy reports whether two instances of the oracle part in a case as the cause of a finding says, either way round.
+// noisy reports whether two instances of the oracle show the finding's difference, in either direction.
 func (t *Triage) noisy(ctx context.Context, c *scenario.Case, f *finding) bool {
 	if c.Header.TargetOnly {
 		return false

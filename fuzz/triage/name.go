@@ -28,7 +28,8 @@ func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []na
 			deciding := slices.IndexFunc(res.Steps, func(st verdict.Step) bool {
 				return st.Verdict == verdict.Fail || st.Verdict == verdict.OracleFault
 			})
-			n.parts = slices.DeleteFunc(cause.Parts(c, res, &res.Steps[deciding]), func(p verdict.Cause) bool { return p.Kind != string(ca.Kind) })
+			n.parts = slices.DeleteFunc(cause.Parts(c, res, &res.Steps[deciding]),
+				func(p verdict.Cause) bool { return p.Kind != string(ca.Kind) })
 		}
 		if ca.Kind == Divergence && n.parts != nil {
 			p := n.parts[max(0, slices.IndexFunc(n.parts, func(p verdict.Cause) bool { return b.Listed(p) == "" }))]
@@ -72,7 +73,7 @@ func Judge(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (key str
 	return causes[0].Key(), len(causes) == 1 && causes[0].accepted(b) != ""
 }
 
-// rejudge applies the present baseline to a group of an earlier run of the campaign.
+// rejudge applies the current baseline to a group from before a resume.
 func (t *Triage) rejudge(g *Group) {
 	b := t.opts.Baseline
 	if b == nil || g.Kind != Divergence && g.Kind != Invariant {

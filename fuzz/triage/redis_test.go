@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// Real Redis dies of a packet: the crash is confirmed, reduced to the packet, named by the function that crashed, known as
-// the quirk that it is, and the bundled node lives.
+// A packet crashes Redis. The crash is confirmed, reduced to that packet, named by its function and matched to the known bug, and the
+// bundled node survives it.
 func TestRealCrash(t *testing.T) {
 	list, err := quirks.Load()
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// save files a reduced finding: with the group of its cause, or in one of its own.
+// save adds a reduced finding to the group of its cause, which it creates if necessary.
 func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
 	g, old := t.reserve(f.cause.Key(), f.candidate.Episode)
 	if old {
@@ -39,7 +39,7 @@ func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
 func (t *Triage) describe(f *finding) Group {
 	g := Group{
 		Kind: f.cause.Kind, Cause: f.cause.Key(), Title: f.cause.Title, Confirmed: f.confirmed, Noise: f.noise,
-		Times: cmp.Or(f.times, t.opts.Times), OutOfTime: f.late, Digest: f.result.OutputDigest,
+		Times: cmp.Or(f.times, t.opts.Times), OutOfTime: f.outOfTime, Digest: f.result.OutputDigest,
 		Note: f.candidate.Note, Seed: f.candidate.Seed, Episode: f.candidate.Episode,
 	}
 	if f.report.Tries > 0 {
@@ -55,24 +55,24 @@ func (t *Triage) describe(f *finding) Group {
 	if g.Known == "" && t.opts.Known != nil {
 		g.Known, _ = t.opts.Known(f.cause.general, t.opts.Target.Identity())
 	}
-	if g.Known == "" && g.Kind.OfOracle() && (f.confirmed > 0 || f.late) {
-		if q := t.opts.Quirks.MatchCase(t.opts.Oracle.Identity().Version, f.small); q != nil {
+	if g.Known == "" && g.Kind.OfOracle() && (f.confirmed > 0 || f.outOfTime) {
+		if q := t.opts.Quirks.MatchCase(t.opts.Oracle.Identity().Version, f.reduced); q != nil {
 			g.Known = fmt.Sprintf("%s (oracle_quirks.txt:%d)", q.Name, q.Line)
 		}
 	}
 	return g
 }
 
-// judgeSurvival plays a case that the oracle does not bear on the target alone. What the target suffers is a
-// finding of its own, unless another case has shown it already, or it is the very thing that the oracle shows.
+// judgeSurvival runs a case that breaks the oracle on the target alone. A failure of the target is a separate finding, unless it is the
+// same corruption that the oracle shows.
 func (t *Triage) judgeSurvival(ctx context.Context, g *Group, f *finding) error {
-	c := f.small.Clone()
+	c := f.reduced.Clone()
 	c.Header.TargetOnly = true
 	c, err := reparse(c)
 	if err != nil {
 		return err
 	}
-	res, causes := t.play(ctx, c, how{seed: f.candidate.Seed, end: true})
+	res, causes := t.run(ctx, c, runOptions{seed: f.candidate.Seed, end: true})
 	switch {
 	case interrupted(ctx) != nil:
 		return ctx.Err()
@@ -81,20 +81,20 @@ func (t *Triage) judgeSurvival(ctx context.Context, g *Group, f *finding) error 
 	case causes == nil:
 		g.Survival = "lives"
 	case f.cause.Kind == OracleCorrupt && causes[0].Core == f.cause.Core:
-		g.Survival = "shows the same" // as strict mode has it: nothing is said against the target
+		g.Survival = "shows the same" // strict mode imitates Redis, so this is not a finding
 	default:
 		g.Survival = causes[0].Key()
 		own := *f
-		own.cause, own.small, own.result, own.confirmed, own.times = causes[0], c, res, 1, 1
+		own.cause, own.reduced, own.result, own.confirmed, own.times = causes[0], c, res, 1, 1
 		_, err = t.save(ctx, &own)
 	}
 	return err
 }
 
-// unconfirmed files a candidate that no run has shown again, or that there was no time to confirm.
+// unconfirmed files a candidate that did not reproduce, or that there was no time to confirm.
 func (t *Triage) unconfirmed(f *finding) (*Group, error) {
 	c := f.candidate
-	if f.late {
+	if f.outOfTime {
 		for _, text := range []string{keyText(f.cause), noteKey(c.Kind, c.Note)} {
 			if g, counted := t.recount(text, c.Episode); counted {
 				return g, nil
@@ -102,21 +102,23 @@ func (t *Triage) unconfirmed(f *finding) (*Group, error) {
 		}
 	}
 	if f.result == nil {
-		h := f.whole.Header
-		f.result = &verdict.Result{Scenario: h.Scenario, Contract: h.Contract, Mode: mode, Seed: c.Seed, Verdict: verdict.Unknown, Started: time.Now()}
+		h := f.original.Header
+		f.result = &verdict.Result{
+			Scenario: h.Scenario, Contract: h.Contract, Mode: mode, Seed: c.Seed, Verdict: verdict.Unknown, Started: time.Now(),
+		}
 	}
 	if f.cause.Kind == "" {
 		f.cause.Cause = cause.Cause{Kind: c.Kind, Core: cause.Fold(strings.TrimPrefix(c.Note, string(c.Kind)+" ")), Title: c.Note}
 	}
 	f.cause.Core = "unconfirmed " + f.cause.Core
 	switch failed, ok := cause.HarnessFailed(f.result); {
-	case f.late:
+	case f.outOfTime:
 	case ok:
-		f.cause.Title += " (the case can not be played: " + failed + ")"
+		f.cause.Title += " (the case cannot be run: " + failed + ")"
 	case f.result.Verdict == verdict.Skip:
-		f.cause.Title += " (the case can not be played: " + f.result.Cause + ")"
+		f.cause.Title += " (the case cannot be run: " + f.result.Cause + ")"
 	default:
-		f.cause.Title += " (it did not come again)"
+		f.cause.Title += " (it did not reproduce)"
 	}
 	g, old := t.reserve(f.cause.Key(), c.Episode)
 	if old {
@@ -125,9 +127,9 @@ func (t *Triage) unconfirmed(f *finding) (*Group, error) {
 	return g, t.publish(g, t.describe(f), f)
 }
 
-// publish writes the folder of a group, then shows the group, which was reserved, with all that is known of it.
+// publish writes the directory of a reserved group and then makes the group visible.
 func (t *Triage) publish(g *Group, full Group, f *finding) error {
-	small, err := record(f.small, f.result, t.opts.Oracle)
+	small, err := record(f.reduced, f.result, t.opts.Oracle)
 	if err != nil {
 		return err
 	}
@@ -160,16 +162,17 @@ func (t *Triage) announce(g *Group, full Group, res *verdict.Result) {
 	}
 }
 
-// comments state the one point of a finding, so that its case can be promoted as it is.
+// comments returns the header comment of a finding's case, so that the case can join the suite unchanged.
 func comments(g *Group, f *finding) []string {
 	out := []string{g.Cause + "."}
 	if g.Confirmed == 0 {
 		out[0] = "Not confirmed: " + f.candidate.Note
 	}
-	return append(out, "", fmt.Sprintf("Found by slotdiff fuzz, seed %d, episode %d; shown %d of %d times.", g.Seed, g.Episode, g.Confirmed, g.Times))
+	return append(out, "", fmt.Sprintf("Found by slotdiff fuzz, seed %d, episode %d; reproduced %d of %d times.", g.Seed, g.Episode,
+		g.Confirmed, g.Times))
 }
 
-// write makes the folder of a finding, whole or not at all.
+// write creates a finding's directory atomically.
 func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
 	g.Dir = filepath.Join(t.opts.Dir, f.cause.Slug())
 	g.Path = filepath.Join(g.Dir, "repro"+scenario.Ext)
@@ -183,7 +186,7 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
 	if err != nil {
 		return fmt.Errorf("triage: %s: %w", g.Dir, err)
 	}
-	files = append(files, evidence.File{Name: "original" + scenario.Ext, Data: scenario.Format(f.whole)})
+	files = append(files, evidence.File{Name: "original" + scenario.Ext, Data: scenario.Format(f.original)})
 	return t.writeFolder(g, files)
 }
 
@@ -210,7 +213,7 @@ func (t *Triage) writeFolder(g *Group, files []evidence.File) (err error) {
 	if err := os.Chmod(tmp, 0o755); err != nil {
 		return fmt.Errorf("triage: %w", err)
 	}
-	if err := os.RemoveAll(g.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // of the campaign that is resumed
+	if err := os.RemoveAll(g.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // left from before a resume
 		return fmt.Errorf("triage: %w", err)
 	}
 	if err := os.Rename(tmp, g.Dir); err != nil {
@@ -219,7 +222,7 @@ func (t *Triage) writeFolder(g *Group, files []evidence.File) (err error) {
 	return nil
 }
 
-// findingFile holds the group of a finding, in its folder.
+// findingFile holds the group of a finding, in its directory.
 const findingFile = "finding.json"
 
 func (g *Group) marshal() []byte {
@@ -252,13 +255,14 @@ func (t *Triage) Flush() error {
 	return nil
 }
 
-// replay is the command that plays a group's case.
+// replay returns the command that replays a group's case.
 func (t *Triage) replay(g *Group, f *finding) string {
 	r := evidence.Replay{
-		Command: t.opts.Command, Case: evidence.Absolute(g.Path), Mode: mode, Seed: g.Seed, Oracle: t.opts.OracleFlag, Target: t.opts.TargetFlag,
-		Flags: evidence.Flags(nil, t.opts.AllowNet) + strings.TrimPrefix(evidence.CommandLine(t.opts.Flags...), evidence.CommandLine()),
+		Command: t.opts.Command, Case: evidence.Absolute(g.Path), Mode: mode, Seed: g.Seed, Oracle: t.opts.OracleFlag,
+		Target: t.opts.TargetFlag,
+		Flags:  evidence.Flags(nil, t.opts.AllowNet) + strings.TrimPrefix(evidence.CommandLine(t.opts.Flags...), evidence.CommandLine()),
 	}
-	if f.small.Header.TargetOnly && t.opts.Command == "" { // no Redis needs to be there
+	if f.reduced.Header.TargetOnly && t.opts.Command == "" { // the replay needs no Redis
 		r.Oracle = string(oracle.SpecRecorded)
 	}
 	return evidence.ReplayCommand(r)

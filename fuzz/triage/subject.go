@@ -13,22 +13,23 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Subject is a candidate that is no case, such as a fault schedule. It confirms and reduces itself, and is grouped and saved like any other.
-// Subjects must be added one at a time.
+// Subject is a candidate that is not a case, such as a fault schedule. It confirms and reduces itself, and is grouped and saved like any
+// other. Subjects must be added one at a time.
 type Subject interface {
 	// Cause names the fault.
 	Cause() cause.Cause
-	// Investigate runs the subject again, at least so many times. It stops reducing when reducing ends, and returns what it has when ctx does.
+	// Investigate runs the subject again, at least so many times. It stops reducing when reducing ends, and returns what it has when ctx
+	// does.
 	Investigate(ctx, reducing context.Context, times int) (*Investigation, error)
 }
 
-// Investigation is what came of a [Subject].
+// Investigation is the result of [Subject.Investigate].
 type Investigation struct {
 	// Group has the fields Confirmed, Times, Noise, Flaky, OutOfTime, Steps and Reduction set.
 	Group Group
 	// Result is for the log.
 	Result *verdict.Result
-	// Files go into the finding's folder. The first is the one to replay.
+	// Files go into the finding's directory. The first is the one to replay.
 	Files []evidence.File
 	// Replay returns the command that replays that file.
 	Replay func(path string) string
@@ -63,7 +64,7 @@ func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Group, error) {
 		return nil, err
 	}
 	full, ca := found.Group, confirmed
-	if full.Kind = ca.Kind; !full.Steady() || full.Noise > 0 {
+	if full.Kind = ca.Kind; !full.Reproducible() || full.Noise > 0 {
 		ca = unconfirmed
 	}
 	g, old := t.reserve(ca.Key(), c.Episode)

@@ -1,13 +1,10 @@
-// Package triage makes findings of candidates: it plays a candidate again on fresh servers, reduces the
-// case, fills in what the oracle answers, names the cause, groups the case with the other hits of that cause and
-// saves it so that one command replays it.
+// Package triage turns candidates into findings. It reruns a candidate on fresh servers, reduces the case, records the oracle's answers,
+// names the cause, groups the hits of each cause, and saves the case with a replay command. It generates nothing, and package runner judges
+// the answers.
 //
-// An engine hands over whatever looks wrong to it and goes on. Candidates of one kind whose notes are
-// equal once folded (cause.Fold: numbers, quoted texts, ids and names) are taken for hits of one fault: the
-// first is played, and of the rest ever fewer. So a note should say what was sent and what came from either side, such
-// as `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always played.
-//
-// It refuses to generate anything, and to judge: package runner does.
+// An engine reports whatever looks wrong and continues. Candidates of one kind whose notes are equal after [cause.Fold] count as hits of
+// one bug: the first is run, and later ones less and less often. So a note should say what was sent and what each side answered, such as
+// `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always run.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package triage
@@ -46,49 +43,47 @@ const (
 
 // Candidate is something that an engine saw and that may be a finding.
 type Candidate struct {
-	// Case is complete: it starts its nodes and puppets, makes its topology, and does what was done.
-	// Its expected blocks may be empty, but for those of wait and hold steps, which are their conditions. What
-	// its header lacks is filled in.
+	// Case is self-contained: it starts its nodes and puppets, builds its topology and repeats the input. Expected blocks may be empty,
+	// except for the conditions of wait and hold. Missing header fields are filled in.
 	Case *scenario.Case
-	// Kind is what the engine takes it for. What it is, playing the case decides.
+	// Kind is the engine's guess. Running the case decides.
 	Kind Kind
-	// Note is one line: what was sent and what came back from either side.
+	// Note is one line on what was sent and what each side answered.
 	Note string
-	// Seed and Episode say where it comes from: the campaign's seed and the episode's index. The seed also gives
-	// the puppets of the case their ids.
+	// Seed is the campaign's seed and Episode the episode's index. The seed also determines the IDs of the case's puppets.
 	Seed    uint64
 	Episode int
-	// Again says that the engine handed the very case over before: it is counted and not played.
+	// Again is set if the engine has reported this case before. It is then counted but not run.
 	Again bool
-	// Undefined says that what is sent leaves what Redis defines: a difference says nothing, and what the engine takes for a fault of the oracle
-	// is no other finding.
+	// Undefined is set if Redis leaves the input's effect undefined. Then only a failure of the oracle counts, not a difference.
 	Undefined bool
-	// Small says that the engine has made the case small: its reduction gets SmallBudget at most.
+	// Small is set if the engine has shrunk the case. Its reduction then gets at most SmallBudget.
 	Small bool
-	// Result is what the engine saw when it ran this very case, or nil. It replaces the first run. A Small case with a Result is not reduced.
+	// Result is what the engine saw when it ran this very case, or nil. It replaces the first run. A Small case with a Result is not
+	// reduced.
 	Result *verdict.Result
-	// Subject, if not nil, is a candidate that is no case. Of the other fields only Seed and Episode are used then.
+	// Subject, if not nil, is a candidate that is not a case. Then only Seed and Episode are used besides it.
 	Subject Subject
 }
 
 // SmallBudget bounds the reduction of a case that is small.
 const SmallBudget = 8 * time.Second
 
-// Options say what a Triage works with.
+// Options configure a Triage.
 type Options struct {
 	// Oracle may be nil if every case is for the target alone.
 	Oracle, Target oracle.Driver
 	// Probed is what the target lacks. It is nil if it lacks nothing.
 	Probed *runner.Probed
-	// Dir is the folder for findings, one folder a group. Empty: nothing is saved.
+	// Dir gets one directory per group. If it is empty, nothing is saved.
 	Dir string
-	// ReduceBudget bounds the reduction of one finding. Zero: reduce.DefaultBudget.
+	// ReduceBudget limits the reduction of one finding. Zero means [reduce.DefaultBudget].
 	ReduceBudget time.Duration
-	// Parallel is how many plays a reduction does at once. Zero: reduce.DefaultParallel.
+	// Parallel is how many cases a reduction runs at once. Zero means [reduce.DefaultParallel].
 	Parallel int
-	// Times is how often a case is played to confirm it. Zero: DefaultTimes.
+	// Times is how often a case is run to confirm it. Zero means DefaultTimes.
 	Times int
-	// Quirks are the known faults of the oracle, which say of a finding that it is one of them. It may be nil.
+	// Quirks identifies findings that are known bugs of the oracle. It may be nil.
 	Quirks *quirks.List
 	// Known looks a cause up among the known differences. It may be nil.
 	Known func(c cause.Cause, target oracle.Identity) (reason string, ok bool)
@@ -99,16 +94,16 @@ type Options struct {
 	OracleFlag, TargetFlag string
 	AllowNet               []string // repeated too
 	Flags                  []string // further words of replay commands
-	// Command is that of replay commands; empty: replay.
+	// Command is the subcommand in replay commands. It defaults to "replay".
 	Command string
-	// OnGroup, if set, is told of every new group and of what its reduced case came to, one call at a time.
+	// OnGroup, if set, is called with every new group and the result of its reduced case, one call at a time.
 	OnGroup func(g Group, res *verdict.Result)
 }
 
-// DefaultTimes is how often a reduced case is played to confirm it.
+// DefaultTimes is how often a reduced case is run to confirm it.
 const DefaultTimes = 3
 
-// Group is one fault with all its hits.
+// Group is one bug with all its hits.
 type Group struct {
 	Kind  Kind   `json:"kind"`
 	Cause string `json:"cause"` // the key, see cause.Cause
@@ -116,28 +111,29 @@ type Group struct {
 	General string `json:"general,omitempty"`
 	Title   string `json:"title"` // one line of the first hit
 	Count   int    `json:"count"` // hits so far
-	// Dir is the folder of the finding, Path its reduced case, Replay the command that plays that. Empty if nothing is saved.
+	// Dir is the finding's directory, Path its reduced case and Replay the command that replays it. They are empty if nothing is saved.
 	Dir    string `json:"dir"`
 	Path   string `json:"path"`
 	Replay string `json:"replay_cmd"`
-	// Digest is the output digest of the reduced case. Equal behaviour gives equal digests.
+	// Digest is the output digest of the reduced case. Equal behavior gives equal digests.
 	Digest string `json:"output_digest"`
-	// Confirmed is how often Times plays of the reduced case showed the fault. Zero: it did not come again.
+	// Confirmed is how many of Times runs of the reduced case reproduced the bug.
 	Confirmed int `json:"confirmed"`
 	Times     int `json:"times"`
 	Steps     int `json:"steps"` // of the reduced case
 	// OutOfTime is set if the campaign ended before the hit could be confirmed or dismissed.
 	OutOfTime bool `json:"not_confirmed_in_time,omitempty"`
-	// Flaky is set if the fault came again too rarely to tell the target from the oracle.
+	// Flaky is set if the bug reproduced too rarely to tell the target from the oracle.
 	Flaky bool `json:"flaky,omitempty"`
 	// Reduction is one line on what the reduction did.
 	Reduction string `json:"reduction"`
-	// Survival says, of a fault of the oracle, how the target alone bore the same case: "lives", "shows the same", or its own cause.
+	// Survival is set for a failure of the oracle. It says how the target alone handled the case: "lives", "shows the same", or its own
+	// cause.
 	Survival string `json:"survival,omitempty"`
-	// Noise is how often Times plays of the reduced case on two instances of the oracle differ as well. Not zero: the
-	// case says nothing of the target.
+	// Noise is how many of Times runs on two instances of the oracle also differ. If it is not zero, the case says nothing about the
+	// target.
 	Noise int `json:"noise"`
-	// Known is the reason, where the difference is a known one.
+	// Known is the reason why the difference is accepted, if it is.
 	Known string `json:"known,omitempty"`
 	// Seed and Episode are those of the first hit.
 	Seed    uint64 `json:"seed"`
@@ -145,15 +141,14 @@ type Group struct {
 	Note    string `json:"note,omitempty"` // of the first hit
 }
 
-// Steady reports whether the fault came again, and, where it is a difference, every time: one that comes and goes is up to time, on either
-// side.
-func (g *Group) Steady() bool {
+// Reproducible reports whether the bug reproduced. A difference must reproduce every time, because otherwise it depends on timing.
+func (g *Group) Reproducible() bool {
 	return g.Confirmed > 0 && !g.Flaky && (g.Kind != Divergence || g.Confirmed == g.Times)
 }
 
 // Learnable reports whether a baseline can accept the group: it is a confirmed difference of the target, and no crash or hang.
 func (g *Group) Learnable() bool {
-	return g.Steady() && g.Noise == 0 && (g.Kind == Divergence || g.Kind == Invariant)
+	return g.Reproducible() && g.Noise == 0 && (g.Kind == Divergence || g.Kind == Invariant)
 }
 
 // Triage collects candidates into groups. It is safe for concurrent use.
@@ -173,7 +168,7 @@ type Triage struct {
 	byNote map[string]*seen
 	hits   map[*Group]map[int]int // since the start or Restore, by episode
 	saved  map[*Group]Group       // as finding.json has it
-	plays  int
+	runs   int
 	budget time.Duration // of a reduction
 }
 
@@ -222,23 +217,22 @@ func interrupted(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Hurry gives reductions that begin from now on at most so much time.
-func (t *Triage) Hurry(budget time.Duration) {
+// LimitReductions caps the budget of reductions that start from now on.
+func (t *Triage) LimitReductions(budget time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.budget = min(budget, cmp.Or(t.budget, reduce.DefaultBudget))
 }
 
-// Plays is how often a case was played on both sides so far.
-func (t *Triage) Plays() int {
+// Runs returns how many cases have been run so far.
+func (t *Triage) Runs() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.plays
+	return t.runs
 }
 
-// Add plays a candidate and files it. It takes as long as confirming and reducing take, unless its note says that its
-// fault is known already. The group is a copy; it is nil for a further hit of a fault that is still being worked on. The
-// error is a mistake in the candidate, or ctx's.
+// Add confirms, reduces and files a candidate, unless its note matches a known group. It returns a copy of the group, or nil for another
+// hit of a bug that is still being triaged. The error is about an invalid candidate, or is ctx's.
 func (t *Triage) Add(ctx context.Context, c Candidate) (*Group, error) {
 	if c.Subject != nil {
 		return t.addSubject(ctx, c)
@@ -259,15 +253,15 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (*Group, error) {
 	return t.copy(g), err
 }
 
-// Reduce plays one candidate and makes its case small, without filing it. The case has the oracle's answers. A
-// case that shows no fault is an error.
+// Reduce confirms and reduces one candidate without filing it. The returned case has the oracle's answers. It is an error if the case does
+// not fail.
 func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Case, error) {
 	source := c.Case.Header.Source
-	whole, err := prepare(c, source)
+	original, err := prepare(c, source)
 	if err != nil {
 		return nil, nil, err
 	}
-	res, causes, alone := t.show(ctx, whole, c)
+	res, causes, alone := t.reproduce(ctx, original, c)
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
@@ -280,12 +274,12 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 		}
 		return nil, nil, fmt.Errorf("reduce: %s shows no fault: %s", c.Case.Path, why)
 	}
-	f := finding{cause: causes[0], candidate: c, whole: whole, result: res, alone: alone}
+	f := finding{cause: causes[0], candidate: c, original: original, result: res, alone: alone}
 	t.reduce(ctx, &f)
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
-	small, err := record(f.small, f.result, t.opts.Oracle)
+	small, err := record(f.reduced, f.result, t.opts.Oracle)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -295,22 +289,22 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 	}, small, nil
 }
 
-// add plays a candidate and files what it shows. key is the text of the first cause.
+// add runs a candidate and files its causes. key is the text of the first cause.
 func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, key string, err error) {
-	whole, err := prepare(c, fmt.Sprintf("slotdiff fuzz, seed %d, episode %d", c.Seed, c.Episode))
+	original, err := prepare(c, fmt.Sprintf("slotdiff fuzz, seed %d, episode %d", c.Seed, c.Episode))
 	if err != nil {
 		return nil, "", err
 	}
-	res, causes, alone := t.show(ctx, whole, c)
+	res, causes, alone := t.reproduce(ctx, original, c)
 	if err := interrupted(ctx); err != nil {
 		return nil, "", err
 	}
 	if causes == nil {
-		first, err = t.unconfirmed(&finding{candidate: c, whole: whole, small: whole, result: res, late: ctx.Err() != nil})
+		first, err = t.unconfirmed(&finding{candidate: c, original: original, reduced: original, result: res, outOfTime: ctx.Err() != nil})
 		return first, "", err
 	}
 	for i, ca := range causes {
-		g, err := t.file(ctx, &finding{cause: ca, candidate: c, whole: whole, result: res, alone: alone})
+		g, err := t.file(ctx, &finding{cause: ca, candidate: c, original: original, result: res, alone: alone})
 		if err != nil {
 			return first, key, err
 		}
@@ -321,15 +315,15 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, key string
 	return first, key, nil
 }
 
-// keyText is what a cause before reduction is noted by.
+// keyText returns the text under which a cause is tracked before reduction.
 func keyText(c named) string { return "key " + c.Key() }
 
-// show plays a case until it shows something, a few times at most. What an engine takes for a fault of the oracle is looked for on the oracle
-// alone first, for a difference before it would end a play of both. res is nil if ctx ended first.
-func (t *Triage) show(ctx context.Context, whole *scenario.Case, c Candidate) (res *verdict.Result, causes []named, alone bool) {
+// reproduce runs a case until it fails, at most Times times. A suspected failure of the oracle is tried on the oracle alone first, because
+// an earlier difference would end a run of both sides. res is nil if ctx ended first.
+func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candidate) (res *verdict.Result, causes []named, alone bool) {
 	if c.Result != nil {
-		res = renumbered(c.Result, c.Case, whole)
-		if causes = name(t.opts.Baseline, whole, res); causes != nil {
+		res = renumbered(c.Result, c.Case, original)
+		if causes = name(t.opts.Baseline, original, res); causes != nil {
 			return res, causes, false
 		}
 	}
@@ -342,7 +336,7 @@ func (t *Triage) show(ctx context.Context, whole *scenario.Case, c Candidate) (r
 			if ctx.Err() != nil {
 				return nil, nil, false
 			}
-			if res, causes = t.play(ctx, whole, how{c.Seed, true, alone}); causes != nil {
+			if res, causes = t.run(ctx, original, runOptions{c.Seed, true, alone}); causes != nil {
 				return res, causes, alone
 			}
 		}
@@ -353,14 +347,14 @@ func (t *Triage) show(ctx context.Context, whole *scenario.Case, c Candidate) (r
 	return res, nil, false
 }
 
-// file finds the group of a cause that a case was seen to show, or reduces the case and makes one.
+// file returns the group of a reproduced cause. If there is none, it reduces the case and creates one.
 func (t *Triage) file(ctx context.Context, f *finding) (g *Group, err error) {
 	raw := keyText(f.cause)
 	if g, counted := t.note(raw, false, f.candidate.Episode); counted {
 		return g, nil
 	}
 	if f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" { // reduction could change only the trigger
-		f.small, _ = cut(f.whole, f.result)
+		f.reduced, _ = cut(f.original, f.result)
 		f.confirmed, f.times = 1, 1
 	} else {
 		t.reduce(ctx, f)
@@ -368,7 +362,7 @@ func (t *Triage) file(ctx context.Context, f *finding) (g *Group, err error) {
 	if err := interrupted(ctx); err != nil {
 		return nil, err
 	}
-	if f.late {
+	if f.outOfTime {
 		g, err = t.unconfirmed(f)
 	} else {
 		g, err = t.save(ctx, f)

@@ -58,26 +58,26 @@ func add(t *testing.T, tri *triage.Triage, c triage.Candidate) *triage.Group {
 
 var moved = map[string]string{"GET FOO": "-MOVED 12182 127.0.0.1:7000\r\n"}
 
-// A candidate becomes a reduced case with the oracle's answers, a folder, and a replay command; playing the case again
-// gives the same digest.
+// A candidate becomes a reduced case with the oracle's answers, a directory and a replay command. A replay gives the same digest.
 func TestFinding(t *testing.T) {
-	var told []triage.Group
+	var reported []triage.Group
 	tri := newTriage(t, nil, moved, func(o *triage.Options) {
 		o.TargetFlag = "debian:redis@7.0"
-		o.OnGroup = func(g triage.Group, _ *verdict.Result) { told = append(told, g) }
+		o.OnGroup = func(g triage.Group, _ *verdict.Result) { reported = append(reported, g) }
 	})
 	g := add(t, tri, triage.Candidate{
 		Case: steps("node a", "a SET key value", "a PING", "a GET foo", "a DBSIZE"),
 		Kind: triage.Divergence, Note: "GET: -MOVED 12182 127.0.0.1:7000, not $-1", Seed: 7, Episode: 3,
 	})
-	if g.Kind != triage.Divergence || g.Cause != "divergence GET: -MOVED, not nil" || g.Confirmed != 3 || g.Noise != 0 || g.Steps != 2 || g.Count != 1 {
+	if g.Kind != triage.Divergence || g.Cause != "divergence GET: -MOVED, not nil" || g.Confirmed != 3 || g.Noise != 0 || g.Steps != 2 ||
+		g.Count != 1 {
 		t.Errorf("%+v", g)
 	}
 	if want := "slotdiff replay " + g.Path + " --mode strict --seed 7 --target debian:redis@7.0"; g.Replay != want {
 		t.Errorf("replay %q, want %q", g.Replay, want)
 	}
-	if len(told) != 1 || told[0].Path != g.Path {
-		t.Errorf("told of %v", told)
+	if len(reported) != 1 || reported[0].Path != g.Path {
+		t.Errorf("reported %v", reported)
 	}
 	c, err := scenario.LoadFile(g.Path)
 	if err != nil {
@@ -92,7 +92,7 @@ func TestFinding(t *testing.T) {
 	}
 	res := runner.Run(t.Context(), c, runner.Config{Oracle: faketest.New(nil), Target: faketest.New(moved), Seed: 7, Mode: "strict"})
 	if res.Verdict != verdict.Fail || res.OutputDigest != g.Digest {
-		t.Errorf("played again: %s %s, digest %s, want %s", res.Verdict, res.Cause, res.OutputDigest, g.Digest)
+		t.Errorf("replay: %s %s, digest %s, want %s", res.Verdict, res.Cause, res.OutputDigest, g.Digest)
 	}
 	for _, name := range []string{"original.case", "diff.txt", "oracle.txt", "target.txt", "finding.json", "oracle-a.log", "bus.pcapng"} {
 		if st, err := os.Stat(filepath.Join(g.Dir, name)); err != nil || st.Size() == 0 {
@@ -109,7 +109,7 @@ func TestFinding(t *testing.T) {
 	}
 }
 
-// Promotion is a copy: the case of a finding has all that a committed case must have, and plays.
+// A finding's case can be copied into the suite: it has a complete header and runs.
 func TestPromotion(t *testing.T) {
 	tri := newTriage(t, nil, moved, nil)
 	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Note: "GET"})
@@ -147,21 +147,23 @@ func TestPromotion(t *testing.T) {
 	}
 }
 
-// A thousand hits of one fault are one group with a count, and are hardly ever played.
+// A thousand hits of one bug make one group, and few of them are run.
 func TestThousandHits(t *testing.T) {
 	tri := newTriage(t, nil, moved, nil)
 	for i := range 1000 {
-		add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.Divergence, Note: fmt.Sprintf("GET: -MOVED %d, not nil", i)})
+		add(t, tri, triage.Candidate{
+			Case: steps("node a", "a GET foo"), Kind: triage.Divergence, Note: fmt.Sprintf("GET: -MOVED %d, not nil", i),
+		})
 	}
 	if groups := tri.Groups(); len(groups) != 1 || groups[0].Count != 1000 {
 		t.Errorf("%d groups, %+v", len(groups), groups[0])
 	}
-	if tri.Plays() > 40 {
-		t.Errorf("%d plays", tri.Plays())
+	if tri.Runs() > 40 {
+		t.Errorf("%d runs", tri.Runs())
 	}
 }
 
-// Candidates without notes are told apart by their causes, not by what was asked for.
+// Candidates without notes are grouped by their causes, not by their input.
 func TestTwoFaults(t *testing.T) {
 	tri := newTriage(t, nil, map[string]string{"GET FOO": ":1\r\n", "GET BAR": ":2\r\n", "TIME": ":1\r\n"}, nil)
 	first := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo")})
@@ -172,7 +174,7 @@ func TestTwoFaults(t *testing.T) {
 	}
 }
 
-// A fault of the oracle is a kind of its own, and the target is judged for how it bears the same.
+// A failure of the oracle has its own kind, and the target must survive the same case.
 func TestOracleFaults(t *testing.T) {
 	for _, tc := range []struct {
 		what           string
@@ -182,8 +184,14 @@ func TestOracleFaults(t *testing.T) {
 		groups         int
 	}{
 		{"a crash", map[string]string{"GET FOO": "die"}, nil, triage.OracleCrash, "lives", 1},
-		{"a crash of both", map[string]string{"GET FOO": "die"}, map[string]string{"GET FOO": "die"}, triage.OracleCrash, "target-crash", 2},
-		{"the same corruption of both", map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}, map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}, triage.OracleCorrupt, "shows the same", 1},
+		{
+			"a crash of both", map[string]string{"GET FOO": "die"}, map[string]string{"GET FOO": "die"}, triage.OracleCrash, "target-crash",
+			2,
+		},
+		{
+			"the same corruption of both", map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"},
+			map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}, triage.OracleCorrupt, "shows the same", 1,
+		},
 		{"a corruption", map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}, nil, triage.OracleCorrupt, "lives", 1},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
@@ -203,26 +211,28 @@ func TestOracleFaults(t *testing.T) {
 	}
 }
 
-// A difference before a fault of the oracle does not hide it: what is taken for one is looked for on the oracle alone.
+// A difference does not hide a later failure of the oracle, because the oracle is run alone first.
 func TestOracleFaultBehindADifference(t *testing.T) {
 	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"GET BAR": "$1\r\nx\r\n"}, nil)
 	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET bar", "a GET foo"), Kind: triage.OracleCrash, Note: "oracle: crash"})
 	if g.Kind != triage.OracleCrash || g.Confirmed != 3 || g.Steps != 2 || g.Survival != "lives" {
 		t.Errorf("%+v", g)
 	}
-	// What the oracle alone does not show may be a difference.
+	// If the oracle alone does not fail, the case may still show a difference.
 	g = add(t, tri, triage.Candidate{Case: steps("node a", "a GET bar"), Kind: triage.OracleHang, Note: "oracle: hang"})
 	if g.Kind != triage.Divergence || g.Confirmed != 3 {
 		t.Errorf("%+v", g)
 	}
-	// Unless differences say nothing.
-	g = add(t, tri, triage.Candidate{Case: steps("node a", "a GET bar", "a PING"), Kind: triage.OracleCrash, Note: "oracle: other", Undefined: true})
-	if g.Kind != triage.OracleCrash || g.Confirmed != 0 || !strings.Contains(g.Title, "did not come again") {
+	// That does not apply to undefined input.
+	g = add(t, tri, triage.Candidate{
+		Case: steps("node a", "a GET bar", "a PING"), Kind: triage.OracleCrash, Note: "oracle: other", Undefined: true,
+	})
+	if g.Kind != triage.OracleCrash || g.Confirmed != 0 || !strings.Contains(g.Title, "did not reproduce") {
 		t.Errorf("%+v", g)
 	}
 }
 
-// flaky answers as one map or another, by turns.
+// flaky alternates between two sets of answers.
 type flaky struct {
 	oracle.Driver
 	other oracle.Driver
@@ -250,19 +260,21 @@ func TestNoise(t *testing.T) {
 	}
 }
 
-// What does not come again is kept, whole, and said to be unconfirmed.
+// A candidate that does not reproduce is kept unreduced and marked as unconfirmed.
 func TestUnconfirmed(t *testing.T) {
 	tri := newTriage(t, nil, nil, nil)
 	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs"})
-	if g.Confirmed != 0 || g.Kind != triage.TargetHang || !strings.Contains(g.Title, "did not come again") {
+	if g.Confirmed != 0 || g.Kind != triage.TargetHang || !strings.Contains(g.Title, "did not reproduce") {
 		t.Errorf("%+v", g)
 	}
-	if again := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs"}); again.Count != 2 {
+	if again := add(t, tri, triage.Candidate{
+		Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs",
+	}); again.Count != 2 {
 		t.Errorf("%+v", again)
 	}
 }
 
-// A known difference is told apart, and a case that is none is an error.
+// A known difference is marked, and an invalid case is an error.
 func TestKnownAndMalformed(t *testing.T) {
 	tri := newTriage(t, nil, moved, func(o *triage.Options) {
 		o.Known = func(c cause.Cause, id oracle.Identity) (string, bool) {
@@ -277,19 +289,19 @@ func TestKnownAndMalformed(t *testing.T) {
 	}
 }
 
-// Groups of an earlier life go on being counted.
+// Restored groups keep counting.
 func TestRestore(t *testing.T) {
 	first := newTriage(t, nil, moved, nil)
 	c := triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.Divergence, Note: "GET: MOVED"}
 	add(t, first, c)
 	second := newTriage(t, nil, moved, nil)
 	second.Restore(first.Groups())
-	if g := add(t, second, c); g.Count != 2 || second.Plays() != 0 {
-		t.Errorf("%+v after %d plays", g, second.Plays())
+	if g := add(t, second, c); g.Count != 2 || second.Runs() != 0 {
+		t.Errorf("%+v after %d runs", g, second.Runs())
 	}
 }
 
-// Hits that come in while the first is being worked on are counted, each once, whatever their notes.
+// Hits that arrive while the first is being triaged are counted once each, whatever their notes.
 func TestConcurrentHits(t *testing.T) {
 	tri := newTriage(t, nil, moved, nil)
 	var wg sync.WaitGroup
@@ -308,8 +320,8 @@ func TestConcurrentHits(t *testing.T) {
 	}
 }
 
-// A difference accuses somebody only if it comes every time; a crash that comes once is one.
-func TestSteady(t *testing.T) {
+// A difference counts only if it always reproduces. A crash counts even once.
+func TestReproducible(t *testing.T) {
 	for _, tc := range []struct {
 		kind      triage.Kind
 		confirmed int
@@ -322,7 +334,7 @@ func TestSteady(t *testing.T) {
 		{triage.TargetCrash, 1, true},
 		{triage.OracleHang, 2, true},
 	} {
-		if g := (&triage.Group{Kind: tc.kind, Confirmed: tc.confirmed, Times: 3}); g.Steady() != tc.want {
+		if g := (&triage.Group{Kind: tc.kind, Confirmed: tc.confirmed, Times: 3}); g.Reproducible() != tc.want {
 			t.Errorf("%s, %d of 3: %v", tc.kind, tc.confirmed, !tc.want)
 		}
 	}
@@ -344,12 +356,12 @@ func (d *gated) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, e
 func TestStop(t *testing.T) {
 	const shown, confirmed = 1, 1 + triage.DefaultTimes // starts of the target
 	for _, tc := range []struct {
-		what         string
-		answer       string
-		stop         func(*triage.Triage)
-		after        int
-		late, steady bool
-		steps        int
+		what               string
+		answer             string
+		stop               func(*triage.Triage)
+		after              int
+		late, reproducible bool
+		steps              int
 	}{
 		{"before the first run", moved["GET FOO"], (*triage.Triage).Stop, 0, true, false, 4},
 		{"during the confirmation", moved["GET FOO"], (*triage.Triage).Stop, shown, true, false, 3},
@@ -368,7 +380,7 @@ func TestStop(t *testing.T) {
 			}
 			c := triage.Candidate{Case: steps("node a", "a PING", "a GET foo", "a DBSIZE"), Kind: triage.Divergence, Note: "GET"}
 			g := add(t, tri, c)
-			if g.OutOfTime != tc.late || g.Steady() != tc.steady || g.Steps != tc.steps {
+			if g.OutOfTime != tc.late || g.Reproducible() != tc.reproducible || g.Steps != tc.steps {
 				t.Errorf("%+v", g)
 			}
 			if _, err := scenario.LoadFile(g.Path); err != nil {
@@ -381,7 +393,7 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// The result that an engine brings replaces the first run, although the saved case has other line numbers.
+// An engine's result replaces the first run, although the saved case has other line numbers.
 func TestResultOfTheEngine(t *testing.T) {
 	c, err := runner.Validate(steps("node a", "a PING", "a GET foo", "a DBSIZE"))
 	if err != nil {
@@ -390,7 +402,7 @@ func TestResultOfTheEngine(t *testing.T) {
 	res := runner.Run(t.Context(), c, runner.Config{Oracle: faketest.New(nil), Target: faketest.New(moved), Explore: true})
 	tri := newTriage(t, nil, moved, nil)
 	g := add(t, tri, triage.Candidate{Case: c, Result: res, Small: true})
-	if g.Cause != "divergence GET: -MOVED, not nil" || !g.Steady() || g.Steps != 3 || tri.Plays() != triage.DefaultTimes {
-		t.Errorf("%+v after %d runs", g, tri.Plays())
+	if g.Cause != "divergence GET: -MOVED, not nil" || !g.Reproducible() || g.Steps != 3 || tri.Runs() != triage.DefaultTimes {
+		t.Errorf("%+v after %d runs", g, tri.Runs())
 	}
 }

@@ -7,13 +7,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// waits are how long the steps of a case that wait took until what they wait for was there, by their text. While a
-// case is being reduced many of them wait in vain, and need not do so for all the time that the case allows.
+// waits records how long each waiting step took, by its text. During reduction many waits are never satisfied, and shorter timeouts save
+// time.
 type waits map[string]time.Duration
 
-// The time a step is given is a few times what it took, and never less than leastWait.
+// A step's timeout is waitFactor times what it took, and at least minWait.
 const (
-	leastWait  = 1500 * time.Millisecond
+	minWait    = 1500 * time.Millisecond
 	waitFactor = 3
 )
 
@@ -30,7 +30,7 @@ func waitsOf(res *verdict.Result) waits {
 	return w
 }
 
-// limit shortens the within= of steps that were seen to take less.
+// limit shortens the within= of steps that were seen to need less.
 func (w waits) limit(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	for _, st := range out.Steps() {
@@ -41,7 +41,7 @@ func (w waits) limit(c *scenario.Case) *scenario.Case {
 		}
 		text, _ := value.Literal()
 		within, err := time.ParseDuration(text)
-		if short := max(leastWait, waitFactor*took).Round(time.Millisecond); err == nil && short < within {
+		if short := max(minWait, waitFactor*took).Round(time.Millisecond); err == nil && short < within {
 			st.SetOption("within", short.String())
 		}
 	}

@@ -1,10 +1,10 @@
-// Package twin plays cases on the core of the bundled node, in process and in virtual time, to say before a case is played what in it Redis does
-// not survive: the core marks it ([cluster.Mark]). It is the judge that engines ask before they send anything.
+// Package twin runs cases on the bundled node's core, in process and in virtual time, to detect inputs that Redis does not survive. The
+// core marks them ([cluster.Mark]), and engines ask before they send a case to a real server.
 //
-// A play takes less than a millisecond. How long a wait takes depends on answers that nobody knows here, so each case is played twice: once every
-// wait ends at once, and once it takes all its time.
+// A run takes less than a millisecond. How long a wait takes depends on answers that are unknown here, so each case runs twice: once with
+// short waits and once with full ones.
 //
-// It refuses to say what is right. The core predicts what a packet does; servers are judged over the wire.
+// The core only predicts what a packet does. Servers are judged over the wire.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package twin

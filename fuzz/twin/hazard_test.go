@@ -8,7 +8,7 @@ import (
 
 const head = "scenario: FR-P2C-007-E009\ncontract: B09\nanchors: A12\nclass: adversarial\nreason: cluster.packet_parse_failclosed_violation\nsource: by hand\n\n"
 
-// A case has a hazard where a node takes an address as it is told and shows it; what it does not take, or what can be an address, is none.
+// A case is a hazard if a node adopts an invalid address from it. An address that is valid or is not adopted is harmless.
 func TestHazards(t *testing.T) {
 	const (
 		knows = "puppet p\n----\n\npuppet q\n----\n\nnode a\n" +
@@ -24,8 +24,12 @@ func TestHazards(t *testing.T) {
 	)
 	for _, tc := range []struct{ name, steps, want string }{
 		{"a plain packet", knows + whole, ""},
-		{"a replica is given slots", knows + "a CLUSTER REPLICATE $p.id\n----\n\na CLUSTER ADDSLOTS 0\n----\n\na CLUSTER REPLICATE $p.id\n----\n", "own-master"},
-		{"a replica by its nodes.conf is given slots", "puppet p\n----\n\nnode a\n" + x3 + " :0@0 myself,slave $p.id 0 0 1 connected\n----\n\na CLUSTER ADDSLOTSRANGE 0 9\n----\n\na CLUSTER REPLICATE $p.id\n----\n", "own-master"},
+		{
+			"a replica is given slots", knows + "a CLUSTER REPLICATE $p.id\n----\n\na CLUSTER ADDSLOTS 0\n----\n\na CLUSTER REPLICATE $p.id\n----\n", "own-master",
+		},
+		{
+			"a replica by its nodes.conf is given slots", "puppet p\n----\n\nnode a\n" + x3 + " :0@0 myself,slave $p.id 0 0 1 connected\n----\n\na CLUSTER ADDSLOTSRANGE 0 9\n----\n\na CLUSTER REPLICATE $p.id\n----\n", "own-master",
+		},
 		{"a master with slots", knows + "a CLUSTER ADDSLOTS 0\n----\n\na CLUSTER REPLICATE $q.id\n----\n", ""},
 		{"a port", knows + "p send PING port=0\n----\n", PortZero},
 		{"a bus port", knows + "p send PING cport=0\n----\n", PortZero},
@@ -33,7 +37,9 @@ func TestHazards(t *testing.T) {
 		{"of a template", knows + "p set cport=0\n----\n\n" + whole, PortZero},
 		{"an address", knows + "p send PING ip=127.\n----\n", NoAddress},
 		{"a name", knows + "p send PING raw@2168=616263\n----\n", NoAddress},
-		{"other addresses", knows + "p send PING ip=127.0.0.9\n----\n\np send PING ip=::1\n----\n\np send PING raw@2168=3a3a312578\n----\n", ""},
+		{
+			"other addresses", knows + "p send PING ip=127.0.0.9\n----\n\np send PING ip=::1\n----\n\np send PING raw@2168=3a3a312578\n----\n", "",
+		},
 		{"a port that none can be too big for", knows + "p send PING port=65535 cport=1\n----\n", ""},
 		{"a PONG", knows + "p send PONG cport=0 ip=127.\n----\n", ""},
 		{"what does not gossip", knows + "p send FAIL about=$q.id cport=0 ip=127.\n----\n", ""},
@@ -44,7 +50,9 @@ func TestHazards(t *testing.T) {
 		{"a node in handshake", meets + "p send PING cport=0\n----\n", ""},
 		{"a node that was met", met + "p send PING cport=0\n----\n", PortZero},
 		{"a node that meets", alone + "p send MEET\n----\n\np reply PING PONG within=5s\n----\n\np send PING cport=0\n----\n", PortZero},
-		{"a node that gossip told of", knows + "p send PING\ngossip $q.id addr=127.0.0.1:7@9 flags=master\n----\n\nq send PING cport=0\n----\n", PortZero},
+		{
+			"a node known from gossip", knows + "p send PING\ngossip $q.id addr=127.0.0.1:7@9 flags=master\n----\n\nq send PING cport=0\n----\n", PortZero,
+		},
 		{"MEET of a stranger", alone + "p send MEET ip=127.\n----\n", NoAddress},
 		{"MEET of a known node", knows + "p send MEET ip=127.\n----\n", ""},
 		{"MEET of a node that was forgotten", knows + reset + "p send MEET ip=127.\n----\n", NoAddress},

@@ -10,64 +10,66 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// What a node takes as it is told and shows in CLUSTER NODES and nodes.conf, though it cannot be: no fault of anybody, and no use to find.
+// These name invalid addresses that a node accepts and shows in CLUSTER NODES and nodes.conf. Every server does so, so they are not
+// findings.
 const (
 	PortZero  = "announces-port-zero"
 	NoAddress = "announces-no-address"
 )
 
-// Judge names the first thing in a case that Redis does not survive, or that any node shows though it cannot be; "": there is none.
+// Judge names the first input of a case that Redis does not survive or that makes a node show an invalid address. It returns "" if there is
+// none.
 func Judge(c *scenario.Case) (name string) {
-	for _, patient := range []bool{false, true} {
+	for _, fullWaits := range []bool{false, true} {
 		steps := runner.Read(c)
-		s := newStage(steps, patient)
-		s.found = func(what string) {
+		s := newSimulation(steps, fullWaits)
+		s.onUnsafe = func(what string) {
 			if name == "" {
-				name, s.over = what, true
+				name, s.done = what, true
 			}
 		}
-		if s.play(steps); name != "" {
+		if s.run(steps); name != "" {
 			return name
 		}
 	}
 	return ""
 }
 
-// Frames are the packets that the nodes of a case take, in order. What a frame refers to is good until the next one.
+// Frames yields the packets that the nodes of a case receive, in order. A frame is valid until the next one.
 func Frames(c *scenario.Case) iter.Seq[*Frame] {
 	return func(yield func(*Frame) bool) {
-		for _, patient := range []bool{false, true} {
+		for _, fullWaits := range []bool{false, true} {
 			steps, more := runner.Read(c), true
-			s := newStage(steps, patient)
-			s.found = func(string) {}
-			s.see = func(f *Frame) bool {
+			s := newSimulation(steps, fullWaits)
+			s.onUnsafe = func(string) {}
+			s.onFrame = func(f *Frame) bool {
 				more = yield(f)
 				return more
 			}
-			if s.play(steps); !more {
+			if s.run(steps); !more {
 				return
 			}
 		}
 	}
 }
 
-// misplaced names an address that a node shows and that cannot be one; "": there is none.
-func (n *node) misplaced() string {
+func (n *node) invalidAddress() string {
 	if n.core == nil {
 		return ""
 	}
-	return Misplaced(n.core)
+	return InvalidAddress(n.core)
 }
 
-// Misplaced returns [PortZero] or [NoAddress] if a core shows such an address, and otherwise "".
-func Misplaced(core *cluster.Node) string {
+// InvalidAddress returns [PortZero] or [NoAddress] if a core shows such an address, and otherwise "".
+func InvalidAddress(core *cluster.Node) string {
 	for p := range core.Places() {
 		switch {
 		case p.Flags.Any(bus.FlagNoAddr):
-		case p == (cluster.Place{Flags: p.Flags}) && !p.Flags.Any(bus.FlagMaster|bus.FlagReplica|bus.FlagHandshake): // one that only a nodes.conf names
+		// Known only from nodes.conf.
+		case p == (cluster.Place{Flags: p.Flags}) && !p.Flags.Any(bus.FlagMaster|bus.FlagReplica|bus.FlagHandshake):
 		case p.Port == 0 || p.CPort == 0:
 			return PortZero
-		case p.Myself && p.IP == "": // until somebody meets it
+		case p.Myself && p.IP == "": // empty until another node meets it
 		default:
 			if _, err := netip.ParseAddr(p.IP); err != nil {
 				return NoAddress

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// Every case that real Redis does not survive is named before it is played.
+// Every case that Redis does not survive is detected before it runs.
 func TestFindings(t *testing.T) {
 	all, err := scenario.Load(os.DirFS("../../fixtures/findings"))
 	if err != nil {
@@ -25,7 +25,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// No case of the suite is held back but those that are about what Redis does not survive.
+// Only the cases about inputs that break Redis are held back.
 func TestSuite(t *testing.T) {
 	all, err := scenario.Load(cases.FS)
 	if err != nil {

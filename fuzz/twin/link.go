@@ -9,25 +9,25 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Frame is a packet that a node is about to take.
+// Frame is a packet that a node is about to process.
 type Frame struct {
 	Bytes []byte
-	// Node is the receiver, as it is before the packet, and Link what it comes on.
+	// Node is the receiver in its state before the packet, and Link is the link on which the packet arrives.
 	Node *cluster.Node
 	Link cluster.LinkID
 	// Subscribed means that a client of the receiver has subscribed to a channel.
 	Subscribed bool
 }
 
-// step gives the core an event and performs what it asks for.
-func (n *node) step(s *stage, ev cluster.Event) {
+// step feeds the core an event and performs its effects.
+func (n *node) step(s *simulation, ev cluster.Event) {
 	if err := n.core.Step(s.now, ev); err != nil {
 		panic("fuzz/twin: " + err.Error())
 	}
 	for n.core != nil && n.core.HasReady() {
 		rd := n.core.Ready()
 		for i := range rd.Marks {
-			s.found(rd.Marks[i].Name())
+			s.onUnsafe(rd.Marks[i].Name())
 		}
 		if rd.Persist != nil {
 			n.saved = append(n.saved[:0:0], rd.Persist...)
@@ -36,7 +36,7 @@ func (n *node) step(s *stage, ev cluster.Event) {
 			if l := n.links[id]; l != nil {
 				delete(n.links, id)
 				if l.open = false; l.other != nil {
-					s.lose(l.other)
+					s.disconnect(l.other)
 				}
 			}
 		}
@@ -49,19 +49,19 @@ func (n *node) step(s *stage, ev cluster.Event) {
 			}
 		}
 	}
-	if name := n.misplaced(); name != "" {
-		s.found(name)
+	if name := n.invalidAddress(); name != "" {
+		s.onUnsafe(name)
 	}
 }
 
-// connect answers a dial, for a node or puppet that listens there.
-func (s *stage) connect(n *node, d cluster.Dial) {
+// connect completes a dial if a node or puppet listens on that port, and fails it otherwise.
+func (s *simulation) connect(n *node, d cluster.Dial) {
 	if n.core == nil {
 		return
 	}
 	ip, err := netip.ParseAddr(d.Host)
 	var to *actor
-	for _, a := range s.actors { // order-free: every port is one actor's
+	for _, a := range s.actors { // order-free: ports are unique
 		if int(a.port)+bus.PortIncrement == d.Port && err == nil && ip.IsLoopback() && (a.node == nil || a.node.core != nil) {
 			to = a
 		}
@@ -80,20 +80,20 @@ func (s *stage) connect(n *node, d cluster.Dial) {
 		l.other = to.node.accept(s)
 		l.other.other = l
 	}
-	n.step(s, cluster.LinkUp{Link: d.Link, Local: here, Peer: here})
+	n.step(s, cluster.LinkUp{Link: d.Link, Local: localhost, Peer: localhost})
 }
 
 // accept makes the inbound end of a link.
-func (n *node) accept(s *stage) *link {
+func (n *node) accept(s *simulation) *link {
 	n.accepted++
 	l := &link{node: n, id: cluster.Inbound(n.accepted), open: true}
 	n.links[l.id] = l
-	n.step(s, cluster.LinkUp{Link: l.id, Local: here, Peer: here})
+	n.step(s, cluster.LinkUp{Link: l.id, Local: localhost, Peer: localhost})
 	return l
 }
 
 // dial opens a link of a puppet. A closed one of that name is replaced.
-func (s *stage) dial(from, to *actor, name string) {
+func (s *simulation) dial(from, to *actor, name string) {
 	if from == nil || to == nil || to.node == nil || to.node.core == nil {
 		return
 	}
@@ -109,10 +109,10 @@ func (s *stage) dial(from, to *actor, name string) {
 }
 
 // hangUp closes a link from the puppet's end.
-func (s *stage) hangUp(l *link) { s.lose(l) }
+func (s *simulation) hangUp(l *link) { s.disconnect(l) }
 
-// lose tells a node that a link is gone.
-func (s *stage) lose(l *link) {
+// disconnect notifies a node that a link is closed.
+func (s *simulation) disconnect(l *link) {
 	if !l.open {
 		return
 	}
@@ -125,14 +125,14 @@ func (s *stage) lose(l *link) {
 	})
 }
 
-// deliver takes a frame from a node to the other end of a link.
-func (s *stage) deliver(l *link, frame []byte) {
+// deliver passes a node's frame to the other end of a link.
+func (s *simulation) deliver(l *link, frame []byte) {
 	if l.other != nil {
 		s.due = append(s.due, func() { s.receive(l.other, frame) })
 		return
 	}
 	t := bus.View(frame).Type()
-	l.heard = append(l.heard, t)
+	l.received = append(l.received, t)
 	if l.owner.AutoPong && (t == bus.TypePing || t == bus.TypeMeet) {
 		if pong, err := l.owner.Build([]string{"PONG"}, nil); err == nil {
 			s.due = append(s.due, func() { s.receive(l, pong) })
@@ -140,9 +140,9 @@ func (s *stage) deliver(l *link, frame []byte) {
 	}
 }
 
-// receive gives a node bytes that came on a link, in whole frames.
-func (s *stage) receive(l *link, b []byte) {
-	for l.buf = append(l.buf, b...); l.open && l.node.core != nil && !s.over; {
+// receive frames the bytes that arrive on a link and feeds them to the node.
+func (s *simulation) receive(l *link, b []byte) {
+	for l.buf = append(l.buf, b...); l.open && l.node.core != nil && !s.done; {
 		n, err := bus.FrameLen(l.buf)
 		if err != nil {
 			n = bus.PrefixLen
@@ -151,8 +151,8 @@ func (s *stage) receive(l *link, b []byte) {
 		}
 		frame := l.buf[:n:n]
 		l.buf = l.buf[n:]
-		if s.see != nil && !s.see(&Frame{Bytes: frame, Node: l.node.core, Link: l.id, Subscribed: l.node.subscribed}) {
-			s.over = true
+		if s.onFrame != nil && !s.onFrame(&Frame{Bytes: frame, Node: l.node.core, Link: l.id, Subscribed: l.node.subscribed}) {
+			s.done = true
 			return
 		}
 		l.node.step(s, cluster.Recv{Link: l.id, Frame: frame})

@@ -14,7 +14,8 @@ var maxWords = map[string]int{
 	"RESET": 3, "FAILOVER": 3, "MEET": 5, "SETSLOT": 5,
 }
 
-// Request is a CLUSTER command as the core takes it; false: one that changes nothing there, or that is refused before it gets there.
+// Request converts a CLUSTER command to a request for the core. It returns false for a command that is malformed or does not affect the
+// core.
 func Request(args []string) (cluster.Request, bool) {
 	if len(args) < 2 || !strings.EqualFold(args[0], "CLUSTER") {
 		return nil, false
@@ -74,12 +75,15 @@ func Request(args []string) (cluster.Request, bool) {
 		hard := strings.EqualFold(word(2), "HARD")
 		return cluster.Reset{Hard: hard}, hard || len(args) == 2 || strings.EqualFold(word(2), "SOFT")
 	case "FAILOVER":
-		options := map[string]cluster.FailoverOption{"": cluster.FailoverDefault, "FORCE": cluster.FailoverForce, "TAKEOVER": cluster.FailoverTakeover}
+		options := map[string]cluster.FailoverOption{
+			"": cluster.FailoverDefault, "FORCE": cluster.FailoverForce, "TAKEOVER": cluster.FailoverTakeover,
+		}
 		option, known := options[strings.ToUpper(word(2))]
 		return cluster.Failover{Option: option}, known
 	case "SETSLOT":
 		actions := map[string]cluster.SetSlotAction{
-			"MIGRATING": cluster.SetSlotMigrating, "IMPORTING": cluster.SetSlotImporting, "STABLE": cluster.SetSlotStable, "NODE": cluster.SetSlotNode,
+			"MIGRATING": cluster.SetSlotMigrating, "IMPORTING": cluster.SetSlotImporting, "STABLE": cluster.SetSlotStable,
+			"NODE": cluster.SetSlotNode,
 		}
 		return cluster.SetSlot{Slot: slotOf(word(2)), Action: actions[strings.ToUpper(word(3))], Node: word(4)}, true
 	}

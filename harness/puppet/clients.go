@@ -12,7 +12,7 @@ import (
 // clients is the client port of a puppet that listens there.
 type clients struct{ listener *net.TCPListener }
 
-// Listen opens the client port that the puppet announces, where nodes connect that copy data. Until then they are refused.
+// Listen opens the puppet's announced client port, to which nodes connect for replication and migration. Until then they are refused.
 func (p *Puppet) Listen() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -30,13 +30,13 @@ func (p *Puppet) Listen() error {
 	return nil
 }
 
-// Accept waits for the next connection to the client port. It is the caller's.
+// Accept waits for the next connection to the client port. The caller closes it.
 func (p *Puppet) Accept(ctx context.Context) (net.Conn, error) {
 	p.mu.Lock()
 	c := p.clients
 	p.mu.Unlock()
 	if c == nil {
-		return nil, p.errorf("", "nothing listens on its client port: say `%s listen` first", p.cfg.Name)
+		return nil, p.errorf("", "nothing listens on its client port; add the step `%s listen` first", p.cfg.Name)
 	}
 	deadline, _ := ctx.Deadline()
 	if err := c.listener.SetDeadline(deadline); err != nil {
@@ -51,7 +51,7 @@ func (p *Puppet) Accept(ctx context.Context) (net.Conn, error) {
 	return nc, err
 }
 
-// close ends the listener, nil: there is none.
+// close closes the listener, if there is one.
 func (c *clients) close() {
 	if c != nil {
 		c.listener.Close()

@@ -18,7 +18,7 @@ func wantForeign(t *testing.T, what string, err error) {
 	}
 }
 
-func TestSendsNobodyElsewhere(t *testing.T) {
+func TestForeignAddressesAreRefused(t *testing.T) {
 	p, peer := newPuppet(t, "p"), newPuppet(t, "q")
 	wantForeign(t, "set", p.Set("ip=10.0.0.1"))
 	if ip := p.Template().Header.IP.String(); ip != "" {
@@ -36,7 +36,7 @@ func TestSendsNobodyElsewhere(t *testing.T) {
 	}
 	wantForeign(t, "a packet", send("ip=10.0.0.1"))
 
-	// What is missing of the first is taken from the second: only together they name the address.
+	// The second write completes the first packet, and only together do they name the address.
 	if err := send("truncate=2000"); err != nil {
 		t.Fatal(err)
 	}

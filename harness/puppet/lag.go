@@ -9,68 +9,68 @@ import (
 	"time"
 )
 
-// laggard is a connection whose bytes leave lag later than they were written, in order: what a client asks the node
-// meanwhile overtakes them. Its end comes after the last of them.
-type laggard struct {
+// delayedConn delays written bytes by lag and keeps their order, so that a client's commands can overtake them. It closes after the last of
+// them.
+type delayedConn struct {
 	net.Conn
 	lag time.Duration
 
 	mu     sync.Mutex
-	queue  []late
+	queue  []delayedWrite
 	closed bool
 	more   chan struct{} // holds a token when there is something new in queue or closed
 }
 
-type late struct {
+type delayedWrite struct {
 	due   time.Time
 	bytes []byte
 }
 
-// lastWrites is how long the end of a laggard waits for a node that does not read.
-const lastWrites = time.Second
+// closeTimeout is how long Close waits for a node that does not read.
+const closeTimeout = time.Second
 
-func newLaggard(conn net.Conn, lag time.Duration) *laggard {
-	l := &laggard{Conn: conn, lag: lag, more: make(chan struct{}, 1)}
+func newDelayedConn(conn net.Conn, lag time.Duration) *delayedConn {
+	l := &delayedConn{Conn: conn, lag: lag, more: make(chan struct{}, 1)}
 	go l.deliver()
 	return l
 }
 
-func (l *laggard) Write(b []byte) (int, error) {
+func (l *delayedConn) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
 		return 0, net.ErrClosed
 	}
-	l.queue = append(l.queue, late{time.Now().Add(l.lag), bytes.Clone(b)})
-	l.tell()
+	l.queue = append(l.queue, delayedWrite{time.Now().Add(l.lag), bytes.Clone(b)})
+	l.notify()
 	return len(b), nil
 }
 
 // SetWriteDeadline does nothing: a write never waits.
-func (l *laggard) SetWriteDeadline(time.Time) error { return nil }
+func (l *delayedConn) SetWriteDeadline(time.Time) error { return nil }
 
-func (l *laggard) Read(b []byte) (int, error) {
+func (l *delayedConn) Read(b []byte) (int, error) {
 	n, err := l.Conn.Read(b)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		err = net.ErrClosed // by Close; nobody else sets one
+		err = net.ErrClosed // only Close sets a read deadline
 	}
 	return n, err
 }
 
 // Close ends reading at once, and the connection when all that was written has left.
-func (l *laggard) Close() error {
+func (l *delayedConn) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
 		return nil
 	}
 	l.closed = true
-	l.tell()
-	return errors.Join(l.SetReadDeadline(time.Unix(1, 0)), l.Conn.SetWriteDeadline(time.Now().Add(l.lag+lastWrites)))
+	l.notify()
+	return errors.Join(l.SetReadDeadline(time.Unix(1, 0)), l.Conn.SetWriteDeadline(time.Now().Add(l.lag+closeTimeout)))
 }
 
-// tell wakes deliver. l.mu is held.
-func (l *laggard) tell() {
+// notify wakes deliver. l.mu is held.
+func (l *delayedConn) notify() {
 	select {
 	case l.more <- struct{}{}:
 	default:
@@ -78,7 +78,7 @@ func (l *laggard) tell() {
 }
 
 // deliver writes what is due until the connection has ended.
-func (l *laggard) deliver() {
+func (l *delayedConn) deliver() {
 	defer l.Conn.Close()
 	for {
 		l.mu.Lock()

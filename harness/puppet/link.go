@@ -40,7 +40,7 @@ type queued struct {
 	arrival uint64
 }
 
-// isInboundName reports whether only the puppet itself gives such a name.
+// isInboundName reports whether a name is reserved for inbound links.
 func isInboundName(name string) bool {
 	rest, ok := strings.CutPrefix(name, In)
 	return ok && strings.Trim(rest, "0123456789") == ""
@@ -107,8 +107,8 @@ func (l *link) push(ev Event) {
 	p.wake()
 }
 
-// readFrame reads one frame. With an error comes what there was of it: io.EOF at a frame's border,
-// io.ErrUnexpectedEOF within, or why the bytes are no frame.
+// readFrame reads one frame. On an error it returns the bytes so far, with io.EOF at a frame boundary, io.ErrUnexpectedEOF inside a frame,
+// or the reason why they are invalid.
 func readFrame(r *bufio.Reader) ([]byte, error) {
 	prefix, err := r.Peek(bus.PrefixLen)
 	if err != nil {
@@ -120,7 +120,7 @@ func readFrame(r *bufio.Reader) ([]byte, error) {
 	}
 	n, err := bus.FrameLen(prefix)
 	if err == nil && n > maxFrame {
-		err = fmt.Errorf("a packet of %d bytes is more than a puppet takes (%d)", n, maxFrame)
+		err = fmt.Errorf("a packet of %d bytes exceeds the puppet's limit of %d", n, maxFrame)
 	}
 	if err != nil {
 		return bytes.Clone(prefix), err
@@ -144,7 +144,7 @@ func (l *link) write(ctx context.Context, b []byte) error {
 	if err := l.sent.Next(l.puppet.cfg.Guard, b); err != nil {
 		return l.puppet.errorf(l.name, "%w", err)
 	}
-	deadline, _ := ctx.Deadline() // zero: none
+	deadline, _ := ctx.Deadline() // zero if there is none
 	if err := l.conn.SetWriteDeadline(deadline); err != nil {
 		return l.puppet.errorf(l.name, "%w", err)
 	}

@@ -1,11 +1,9 @@
-// Package puppet plays one peer of the Redis Cluster bus, packet by packet, as a script says. A puppet
-// listens on a bus port of its own, dials the bus ports of nodes, sends any bytes, legal or not, and keeps
-// what comes back until it is asked for.
+// Package puppet is a scripted peer on the Redis Cluster bus. A puppet listens on its own bus port, dials nodes, sends any bytes, valid or
+// not, and queues what it receives.
 //
-// It has no opinion: it believes no claim, keeps no cluster state, detects no failure and never reacts on its
-// own, except that with auto=pong it answers PING and MEET. It dials loopback addresses only, and sends no packet
-// that would have a node dial others. It knows the wire format from wire/bus and must never import node/: the tester
-// does not lean on the tested.
+// It keeps no cluster state, detects no failures and never acts on its own, except that with auto=pong it answers PING and MEET. It dials
+// only loopback addresses, and sends no packet that would make a node dial others. It takes the wire format from wire/bus and must never
+// import node/, because the tester must not depend on the code under test.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package puppet
@@ -33,8 +31,7 @@ import (
 const (
 	// Out is the link that Dial makes unless it is given another name.
 	Out = "out"
-	// In stands for any link that a node has opened to the puppet. Their own names are in1, in2, ...
-	// in the order of their coming.
+	// In matches any link that a node has opened to the puppet. Their own names are in1, in2, ... in order of arrival.
 	In = "in"
 )
 
@@ -48,21 +45,21 @@ type Config struct {
 	Port uint16
 	// Words are the first template, as for [Puppet.Set].
 	Words []string
-	// Omit is what the packets that come are handed over without. The trace has all.
+	// Omit is removed from received packets. The trace has them in full.
 	Omit bus.Omit
 	// Guard says which addresses its packets may name besides those on loopback.
 	Guard loopback.Guard
 	// Lag delays every packet, which exposes scripts that do not wait for delivery. Each link gets its own delay between Lag and
 	// twice Lag, so packets on different links can overtake each other.
 	Lag time.Duration
-	// Relay, if set, stands between a puppet and each connection of its links.
+	// Relay, if set, wraps the connection of each link.
 	Relay func(net.Conn) net.Conn
-	// Trace, if set, is told of every opened and closed link and of all bytes, in the order of each
-	// link. It is called from several goroutines at once and must not call the puppet.
+	// Trace, if set, is called for every opened and closed link and for all bytes, in order for each link. It is called concurrently and
+	// must not call the puppet.
 	Trace func(TraceEvent)
 }
 
-// ID is the node id of the puppet of that name: 40 hex digits that depend on nothing else.
+// ID returns the node ID for a seed and a puppet's name.
 func ID(seed uint64, name string) bus.ID {
 	sum := sha1.Sum([]byte(strconv.FormatUint(seed, 10) + "/" + name))
 	return bus.IDFrom(hex.EncodeToString(sum[:]))
@@ -73,10 +70,10 @@ type TraceKind uint8
 
 // The kinds of trace events.
 const (
-	TraceOpen  TraceKind = iota // the link is there
-	TraceIn                     // a frame came in, or what came of one before the link failed
+	TraceOpen  TraceKind = iota // the link was opened
+	TraceIn                     // a frame arrived, or part of one before the link failed
 	TraceOut                    // bytes were sent
-	TraceClose                  // the link is gone, by either side
+	TraceClose                  // either side closed the link
 )
 
 // TraceEvent is one thing that happened on a link.
@@ -97,8 +94,7 @@ type Puppet struct {
 	listener net.Listener
 	wg       sync.WaitGroup
 
-	// answering is held for reading from an automatic answer's making until it is
-	// written, so that no answer of an old template is written after Set.
+	// answering is read-locked while an automatic answer is built and written, so that none with an old template is written after Set.
 	answering sync.RWMutex
 
 	mu       sync.Mutex
@@ -107,7 +103,7 @@ type Puppet struct {
 	inbound  int    // inbound links accepted so far
 	arrivals uint64 // events so far, over all links
 	changed  chan struct{}
-	clients  *clients // nil: nothing listens on the client port
+	clients  *clients // nil until Listen
 	closed   bool
 }
 
@@ -159,8 +155,7 @@ func (p *Puppet) Addr() netip.AddrPort {
 	return netip.AddrPortFrom(a.Addr(), a.Port()-bus.PortIncrement)
 }
 
-// Close closes the bus port and every link and returns when nothing of the puppet runs any more. A
-// waiting Recv ends with net.ErrClosed.
+// Close closes the bus port and every link, and waits for the puppet's goroutines. A blocked Recv returns net.ErrClosed.
 func (p *Puppet) Close() error {
 	p.mu.Lock()
 	if p.closed {
@@ -181,7 +176,7 @@ func (p *Puppet) Close() error {
 	return err
 }
 
-// wake lets every waiting Recv look again. p.mu is held.
+// wake wakes every blocked Recv. p.mu is held.
 func (p *Puppet) wake() {
 	close(p.changed)
 	p.changed = make(chan struct{})
@@ -203,8 +198,8 @@ func (p *Puppet) accept() {
 	}
 }
 
-// Dial opens a link to the bus port at addr and names it; "" is Out. A closed link of that name is
-// replaced, with what was not received of it; an open one is an error.
+// Dial opens a named link to the bus port at addr; "" means Out. It replaces a closed link of that name, with its unread events. An open
+// one is an error.
 func (p *Puppet) Dial(ctx context.Context, addr netip.AddrPort, name string) error {
 	if name == "" {
 		name = Out
@@ -213,7 +208,7 @@ func (p *Puppet) Dial(ctx context.Context, addr netip.AddrPort, name string) err
 		return p.errorf(name, "%s is not a loopback address", addr)
 	}
 	if isInboundName(name) {
-		return p.errorf(name, "the name is kept for links that nodes open")
+		return p.errorf(name, "the name is reserved for links that nodes open")
 	}
 	d := net.Dialer{KeepAlive: -1}
 	conn, err := d.DialContext(ctx, "tcp", addr.String())
@@ -249,7 +244,7 @@ func (p *Puppet) addLink(name string, inbound bool, conn net.Conn) error {
 		l.conn = p.cfg.Relay(l.conn)
 	}
 	if p.cfg.Lag > 0 {
-		l.conn = newLaggard(l.conn, p.cfg.Lag+rand.N(p.cfg.Lag))
+		l.conn = newDelayedConn(l.conn, p.cfg.Lag+rand.N(p.cfg.Lag))
 	}
 	p.links = append(p.links, l)
 	l.trace(TraceOpen, nil)
@@ -258,8 +253,8 @@ func (p *Puppet) addLink(name string, inbound bool, conn net.Conn) error {
 	return nil
 }
 
-// find is the link called name: exactly, or the newest open inbound one for In, or for "" the link
-// Out if it is there, else the newest open link of all. In, when every inbound link has ended, is net.ErrClosed. p.mu is held.
+// find returns the link with that name. In selects the newest open inbound link, or net.ErrClosed if all have ended. "" selects Out if it
+// exists, and otherwise the newest open link. p.mu is held.
 func (p *Puppet) find(name string) (*link, error) {
 	var newest *link
 	ended := false
@@ -284,8 +279,8 @@ func (p *Puppet) find(name string) (*link, error) {
 	return newest, nil
 }
 
-// Send writes bytes to a link in one piece; see [Puppet.SendPieces] for the names of links. A link that the
-// node has closed is an error that wraps net.ErrClosed, or, where the system has not yet noticed, none at all.
+// Send writes bytes to a link in one piece; see [Puppet.SendPieces] for link names. If the node has closed the link, the error wraps
+// net.ErrClosed, unless the system has not noticed yet.
 func (p *Puppet) Send(ctx context.Context, link string, b []byte) error {
 	return p.SendPieces(ctx, link, b)
 }
@@ -351,7 +346,7 @@ func (p *Puppet) AwaitLink(ctx context.Context, name string) {
 	}
 }
 
-// Gone reports whether a link has ended, by either side, or is not there. The name is as for [Puppet.SendPieces].
+// Gone reports whether a link is closed or does not exist. The name is as for [Puppet.SendPieces].
 func (p *Puppet) Gone(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -359,8 +354,7 @@ func (p *Puppet) Gone(name string) bool {
 	return err != nil || !l.open
 }
 
-// CloseLink closes a link. What had come in on it can still be received, then Closed. The name is
-// as for [Puppet.SendPieces].
+// CloseLink closes a link. Its queued frames can still be received, followed by a Closed event. The name is as for [Puppet.SendPieces].
 func (p *Puppet) CloseLink(name string) error { return p.closeLink(name, false) }
 
 // ResetLink is CloseLink with a TCP reset.

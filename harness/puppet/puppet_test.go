@@ -65,7 +65,7 @@ func recv(t *testing.T, p *puppet.Puppet, f puppet.Filter) puppet.Event {
 	return ev
 }
 
-// nothing demands that nothing that f takes has come.
+// nothing checks that no event matches f.
 func nothing(t *testing.T, p *puppet.Puppet, f puppet.Filter) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -75,7 +75,7 @@ func nothing(t *testing.T, p *puppet.Puppet, f puppet.Filter) {
 	}
 }
 
-func TestAutoPongAnswersFromTheTemplateOfTheMoment(t *testing.T) {
+func TestAutoPongUsesTheCurrentTemplate(t *testing.T) {
 	p := newPuppet(t, "p")
 	q := newPuppet(t, "q", "auto=pong", "slots=0-99", "currentEpoch=7")
 	must(t, p.Dial(testContext(t), q.BusAddr(), ""))
@@ -109,7 +109,7 @@ func TestAutoPongAnswersFromTheTemplateOfTheMoment(t *testing.T) {
 	nothing(t, p, puppet.Filter{})
 }
 
-// What a puppet omits it hands over of no packet; the trace has it.
+// Omitted fields are removed from received packets but not from the trace.
 func TestOmit(t *testing.T) {
 	omit, err := bus.ParseOmit("flags=nofailover ext=shardid")
 	must(t, err)
@@ -191,7 +191,7 @@ func TestClosedLinks(t *testing.T) {
 	send(t, q, puppet.In, "PONG")
 	must(t, q.CloseLink(puppet.In))
 
-	// What came before is still there; then the link stays closed.
+	// Earlier frames can still be received, and then the link stays closed.
 	if ev := recv(t, p, puppet.OfType(bus.TypePong, puppet.Out)); ev.Closed {
 		t.Fatal("the PONG is lost")
 	}
@@ -209,14 +209,14 @@ func TestClosedLinks(t *testing.T) {
 		t.Fatalf("%+v", ev)
 	}
 
-	// A closed link can be dialled again under its name, an open one cannot.
+	// A closed link can be dialed again under its name, an open one cannot.
 	must(t, p.Dial(ctx, q.BusAddr(), ""))
 	send(t, p, "", "PING")
 	if ev := recv(t, q, puppet.Filter{}); ev.Link != "in2" {
 		t.Errorf("the second link is %s", ev.Link)
 	}
 	if err := p.Dial(ctx, q.BusAddr(), puppet.Out); err == nil || !strings.Contains(err.Error(), "there is an open link of that name") {
-		t.Errorf("dialled twice: %v", err)
+		t.Errorf("dialed twice: %v", err)
 	}
 }
 
@@ -315,7 +315,7 @@ func TestTemplateWords(t *testing.T) {
 		"role=slave":                 `puppet p: word "role=slave": "slave" is neither master nor replica`,
 		"auto=yes":                   `puppet p: word "auto=yes": "yes" is neither pong nor off`,
 		"colour=red":                 `puppet p: word "colour=red": unknown key`,
-		"master":                     `puppet p: word "master": it is not key=value`,
+		"master":                     `puppet p: word "master": want key=value`,
 		"shardid=" + strings.Repeat("x", 41): `puppet p: word "shardid=` + strings.Repeat("x", 41) +
 			`": bus: line 1`,
 	} {
@@ -370,13 +370,17 @@ func TestErrors(t *testing.T) {
 		"puppet p: there is no open link":                                     p.Send(ctx, "", nil),
 		"puppet p link out: there is no such link":                            p.CloseLink(puppet.Out),
 		"puppet p link in: there is no such link":                             p.Send(ctx, puppet.In, nil),
-		"puppet p link in3: the name is kept for links that nodes open":       p.Dial(ctx, p.BusAddr(), "in3"),
+		"puppet p link in3: the name is reserved for links that nodes open":   p.Dial(ctx, p.BusAddr(), "in3"),
 		"puppet p link out: 192.0.2.1:17000 is not a loopback address":        p.Dial(ctx, netip.MustParseAddrPort("192.0.2.1:17000"), ""),
 		`puppet p: bus: packet type: "X" is neither a number nor one of PING`: errOf(p.Build([]string{"X"}, nil)),
 		"puppet p link z: there is no such link":                              errOf(p.Recv(ctx, puppet.Filter{Link: "z"})),
 		"puppet q: client port 60000 has no bus port":                         errOf(puppet.New(puppet.Config{Name: "q", Port: 60000})),
-		`puppet q: word "x=y": unknown key`:                                   errOf(puppet.New(puppet.Config{Name: "q", Words: []string{"x=y"}})),
-		"puppet q: listen tcp4 127.0.0.1:":                                    errOf(puppet.New(puppet.Config{Name: "q", Port: p.Addr().Port()})),
+		`puppet q: word "x=y": unknown key`: errOf(puppet.New(puppet.Config{
+			Name: "q", Words: []string{"x=y"},
+		})),
+		"puppet q: listen tcp4 127.0.0.1:": errOf(puppet.New(puppet.Config{
+			Name: "q", Port: p.Addr().Port(),
+		})),
 	} {
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
@@ -407,7 +411,7 @@ func TestInboundLinkThatHasEnded(t *testing.T) {
 
 func errOf[T any](_ T, err error) error { return err }
 
-func TestTraceTellsEverything(t *testing.T) {
+func TestTraceIsComplete(t *testing.T) {
 	var mu sync.Mutex
 	seen := make(map[string][]string) // by link
 	p, err := puppet.New(puppet.Config{Name: "p", Words: []string{"auto=pong"}, Trace: func(ev puppet.TraceEvent) {
@@ -434,7 +438,7 @@ func TestTraceTellsEverything(t *testing.T) {
 	}
 }
 
-// After Close nothing of the puppet runs, and whoever waits is told.
+// After Close no goroutine of the puppet runs, and blocked calls return.
 func TestCloseEndsEverything(t *testing.T) {
 	p, err := puppet.New(puppet.Config{Name: "p"})
 	must(t, err)

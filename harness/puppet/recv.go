@@ -8,15 +8,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Event is a frame that came in, or the end of a link.
+// Event is a received frame, or the end of a link.
 type Event struct {
 	Link    string // the link's own name: out, in1, ...
 	Inbound bool   // the node opened the link
-	// Frame is the whole packet. In a Closed event it is what there was of a last, broken one.
+	// Frame is the complete packet. In a Closed event it holds a final partial or invalid one.
 	Frame  []byte
 	Closed bool
-	// Err is why the puppet gave the link up: a reset, bytes that are no packet. Nil for an
-	// orderly close, also by the puppet itself.
+	// Err is why the link failed, such as a reset or invalid bytes. It is nil for an orderly close by either side.
 	Err error
 }
 
@@ -70,15 +69,14 @@ func (f *Filter) takes(e *Event) bool {
 	return f.Sender == nil || len(e.Frame) >= bus.HeaderLen && bus.View(e.Frame).Sender() == *f.Sender
 }
 
-// Recv waits for the first event that f takes and takes it away, together with the events before it
-// on the same link; the other links keep theirs. A closed link is an event only where f names a link or
-// In; on a link that f names it stays the answer for ever after. Frames that arrived before Recv was called count.
-// The error is that of ctx, net.ErrClosed after Close, or that f names a link that never was.
+// Recv removes and returns the first event that matches f, and discards the earlier events of the same link. Frames that arrived before the
+// call count. A closed link matches only if f names a link or In, and a named link keeps returning that event. The error is ctx's,
+// net.ErrClosed after Close, or ErrNoLink.
 func (p *Puppet) Recv(ctx context.Context, f Filter) (Event, error) {
 	for {
 		p.mu.Lock()
 		ev, ok := p.take(&f)
-		closed, changed, known := p.closed, p.changed, p.knows(f.Link)
+		closed, changed, known := p.closed, p.changed, p.mayHaveLink(f.Link)
 		p.mu.Unlock()
 		switch {
 		case ok:
@@ -96,8 +94,8 @@ func (p *Puppet) Recv(ctx context.Context, f Filter) (Event, error) {
 	}
 }
 
-// knows reports whether a link of that name is there or may still come. p.mu is held.
-func (p *Puppet) knows(name string) bool {
+// mayHaveLink reports whether a link of that name exists or may still arrive. p.mu is held.
+func (p *Puppet) mayHaveLink(name string) bool {
 	if name == "" || isInboundName(name) {
 		return true
 	}
@@ -109,7 +107,7 @@ func (p *Puppet) knows(name string) bool {
 	return false
 }
 
-// take removes the earliest event that f takes. p.mu is held.
+// take removes the earliest event that matches f. p.mu is held.
 func (p *Puppet) take(f *Filter) (Event, bool) {
 	var from *link
 	at := -1

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Template is what a puppet says of itself in every packet it makes.
+// Template describes the puppet in every packet that it builds.
 type Template struct {
 	Header bus.Header
 	// Exts are the extension lines (bus text form) of every PING, PONG and MEET.
@@ -20,7 +20,7 @@ type Template struct {
 	AutoPong bool
 }
 
-// NewTemplate is a master without slots that announces its ports, no address and no extensions.
+// NewTemplate returns a master without slots that announces its ports, but no address or extensions.
 func NewTemplate(id bus.ID, busPort uint16) Template {
 	var t Template
 	copy(t.Header.Sig[:], bus.Signature)
@@ -52,7 +52,7 @@ var words = []struct {
 	{Word{"auto", "pong: answer PING and MEET; off: answer nothing"}, setAuto},
 }
 
-// Words is every word that [Puppet.Set] knows.
+// Words lists every word that [Puppet.Set] accepts.
 func Words() []Word {
 	var all []Word
 	for _, w := range words {
@@ -64,8 +64,7 @@ func Words() []Word {
 	return all
 }
 
-// Set changes the template: key=value words of [Words]. Either all are taken or, with an error that names
-// the word, none.
+// Set changes the template with key=value words of [Words]. On an error, which names the word, nothing changes.
 func (p *Puppet) Set(words ...string) error {
 	p.answering.Lock()
 	defer p.answering.Unlock()
@@ -96,7 +95,7 @@ func (t *Template) Set(words ...string) error {
 	return nil
 }
 
-// Template is the present template.
+// Template returns a copy of the current template.
 func (p *Puppet) Template() Template {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -132,7 +131,7 @@ func (t *Template) Build(words, lines []string) ([]byte, error) {
 func (t *Template) set(word string) error {
 	key, value, ok := strings.Cut(word, "=")
 	if !ok {
-		return errors.New("it is not key=value")
+		return errors.New("want key=value")
 	}
 	for _, w := range words {
 		if w.Key == key {
@@ -197,8 +196,7 @@ func extRank(line string) int {
 	})
 }
 
-// answerTimeout bounds the writing of an automatic answer to a node that does not
-// read: Set waits for it.
+// answerTimeout limits the write of an automatic answer to a node that does not read, because Set waits for it.
 const answerTimeout = 2 * time.Second
 
 // autoReply answers a PING or MEET if the template says so. The answer is on its way before the event
@@ -215,9 +213,9 @@ func (l *link) autoReply(frame []byte) {
 	}
 	pong, err := t.Build([]string{"PONG"}, nil)
 	if err != nil {
-		panic("puppet: a template that Set took builds no PONG: " + err.Error())
+		panic("puppet: a template that Set accepted cannot build a PONG: " + err.Error())
 	}
-	// A link that is closed meanwhile is told by its reader.
+	// The link's reader reports it if the link has closed.
 	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
 	_ = l.write(ctx, pong)

@@ -46,7 +46,9 @@ var (
 func load() (all []seed) {
 	ids := strings.NewReplacer("$sender", senderID, "$receiver", receiverID, "$other", otherID)
 	// A receiver dials the ports, so they are ones at which nothing listens.
-	header := bus.Header{Sender: bus.IDFrom(senderID), Port: 1, CPort: 2, CurrentEpoch: 7, ConfigEpoch: 3, Flags: bus.FlagMaster | bus.FlagMyself}
+	header := bus.Header{
+		Sender: bus.IDFrom(senderID), Port: 1, CPort: 2, CurrentEpoch: 7, ConfigEpoch: 3, Flags: bus.FlagMaster | bus.FlagMyself,
+	}
 	header.MFlags[0] = bus.MFlagExtData
 	class := ""
 	for line := range strings.Lines(ids.Replace(table)) {

@@ -10,11 +10,7 @@ import (
 
 // Clone is another node in the same state, which shares nothing that either may change with n. Its random numbers come from r. What n has
 // to do must have been drained by [Node.Ready]: effects are done once.
-func (n *Node) Clone(r Random) *Node { return n.CloneReusing(r, nil) }
-
-// CloneReusing is [Node.Clone], but takes over the slot table of unused, which is most of a node's memory. unused may be nil, and must not
-// be used again.
-func (n *Node) CloneReusing(r Random, unused *Node) *Node {
+func (n *Node) Clone(r Random) *Node {
 	if !n.ready.Empty() {
 		panic("cluster: Clone with effects that Ready has not given")
 	}
@@ -47,12 +43,7 @@ func (n *Node) CloneReusing(r Random, unused *Node) *Node {
 	for _, l := range n.queued {
 		c.queued = append(c.queued, k.link(l))
 	}
-	if unused == nil {
-		c.slots = new([slot.Count]*peer)
-	} else {
-		c.slots, unused.slots = unused.slots, nil
-		clear(c.slots[:])
-	}
+	c.slots = new([slot.Count]*peer)
 	for _, p := range c.peers {
 		for s := range p.owned().All() {
 			c.slots[s] = p

@@ -125,7 +125,7 @@ func hunt(ctx context.Context, env campaign.Env, dir string) (string, error) {
 		return "", err
 	}
 	for _, g := range sum.Findings {
-		if g.Steady() && g.Noise == 0 && !g.Kind.OfOracle() {
+		if g.Reproducible() && g.Noise == 0 && !g.Kind.OfOracle() {
 			return fmt.Sprintf("found in %d s, reproduced %d of %d: %s", sum.TookMS/1000, g.Confirmed, g.Times, g.Cause), nil
 		}
 	}

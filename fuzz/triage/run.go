@@ -15,19 +15,19 @@ import (
 // mode is the only one in which findings are judged.
 const mode = "strict"
 
-// how is how a case is played.
-type how struct {
+// runOptions say how a case is run.
+type runOptions struct {
 	seed uint64
-	// end looks at what only the end of a case shows.
+	// end also runs the checks after the last step.
 	end bool
-	// alone leaves the target out: what a fault of the oracle begins with may be a difference, at which a play of both ends.
+	// alone runs only the oracle. With both sides, a difference could end the run before the oracle fails.
 	alone bool
 }
 
-// play plays a case on both sides, judged by each other alone, or on the oracle alone.
-func (t *Triage) play(ctx context.Context, c *scenario.Case, h how) (*verdict.Result, []named) {
+// run runs a case on both sides without its recording, or on the oracle alone.
+func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verdict.Result, []named) {
 	t.mu.Lock()
-	t.plays++
+	t.runs++
 	t.mu.Unlock()
 	cfg := runner.Config{
 		Oracle: t.opts.Oracle, Target: t.opts.Target, Probed: t.opts.Probed, Seed: h.seed, Mode: mode, Explore: true, SkipEnd: !h.end,
@@ -37,13 +37,13 @@ func (t *Triage) play(ctx context.Context, c *scenario.Case, h how) (*verdict.Re
 	}
 	res := runner.Run(ctx, c, cfg)
 	if ctx.Err() != nil {
-		return res, nil // what was cut short says nothing
+		return res, nil // an interrupted run proves nothing
 	}
 	return res, name(t.opts.Baseline, c, res)
 }
 
-// prepare completes the header of a candidate's case, takes out recorded answers that are no conditions,
-// and gives it back as its text has it, with lines.
+// prepare completes the header of a candidate's case, removes the expected answers other than conditions, and reparses it to get line
+// numbers.
 func prepare(c Candidate, source string) (*scenario.Case, error) {
 	out := c.Case.Clone()
 	out.Path, out.Loose = "candidate"+scenario.Ext, true
@@ -82,7 +82,7 @@ func prepare(c Candidate, source string) (*scenario.Case, error) {
 	return reparse(out)
 }
 
-// reparse gives a case as its text has it.
+// reparse formats and parses a case.
 func reparse(c *scenario.Case) (*scenario.Case, error) {
 	out, err := runner.Validate(c)
 	if err != nil {
@@ -111,7 +111,7 @@ func renumbered(res *verdict.Result, from, to *scenario.Case) *verdict.Result {
 	return &out
 }
 
-// cut drops the steps behind the one that decided res. What only the end shows needs all.
+// cut drops the steps after the one that decided res. If the final checks decided it, it keeps all and sets end.
 func cut(c *scenario.Case, res *verdict.Result) (out *scenario.Case, end bool) {
 	last := res.Steps[len(res.Steps)-1].Line
 	if last == 0 {
@@ -121,12 +121,12 @@ func cut(c *scenario.Case, res *verdict.Result) (out *scenario.Case, end bool) {
 	short.Keep(func(_ int, st *scenario.Step) bool { return st.Line <= last })
 	out, err := reparse(short)
 	if err != nil {
-		return c, false // cannot be: a prefix of a case is a case
+		return c, false // unreachable: a prefix of a case is valid
 	}
 	return out, false
 }
 
-// record fills the expected blocks with what the oracle answered, as far as it did.
+// record fills the expected blocks with the oracle's answers, as far as there are any.
 func record(c *scenario.Case, res *verdict.Result, from oracle.Driver) (*scenario.Case, error) {
 	answers := map[int][]string{}
 	for i := range res.Steps {

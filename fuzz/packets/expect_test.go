@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// The twin counts as wrong only where both sides fail in the same way: one that answers or closes while the other does not is a difference.
-func TestForeseen(t *testing.T) {
+// The model counts as wrong only if both sides fail in the same way. Anything else is a difference.
+func TestAwaitExpected(t *testing.T) {
 	l := Link{actorP, Out}
 	pong := appendFence(nil, l, nil)
 	bus.View(pong).SetType(bus.TypePong)
@@ -40,8 +40,9 @@ func TestForeseen(t *testing.T) {
 					there.Close()
 				}
 			}
-			errs := ln.foreseen(&step{do: DoSend, link: l, await: 1})
-			if alike := unlike(l, errs).none(); alike != tc.alike || (errs[0] != nil) != tc.fails[0] || (errs[1] != nil) != tc.fails[1] {
+			errs := ln.awaitExpected(&step{do: DoSend, link: l, await: 1})
+			if alike := compareWaits(l, errs).none(); alike != tc.alike || (errs[0] != nil) != tc.fails[0] ||
+				(errs[1] != nil) != tc.fails[1] {
 				t.Errorf("%v, alike %t", errs, alike)
 			}
 		})

@@ -6,64 +6,64 @@ import (
 	"math/rand/v2"
 	"net/netip"
 
-	fuzztwin "github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// nodeTimeout of all nodes is so long that no timer of the protocol plays a part, ms.
+// nodeTimeout, in milliseconds, is so long that no protocol timer fires.
 const nodeTimeout = 3_600_000
 
-// twin is the bundled node's core as a prediction of what a node does with an episode.
-type twin struct {
+// model predicts what a node does with an episode, using the bundled node's core.
+type model struct {
 	n     *cluster.Node
 	rand  *rand.PCG // of n
 	now   cluster.Time
-	links [linkCount]*twinLink
-	byID  map[cluster.LinkID]*twinLink
+	links [linkCount]*modelLink
+	byID  map[cluster.LinkID]*modelLink
 	next  uint64                  // inbound links so far
-	dials map[Link]cluster.LinkID // dialled, and not yet there
-	// failed are the dials of the step that is being taken which nobody answers.
-	failed []cluster.LinkID
-	acts   tokens
-	// sent are digests of the frames that were sent, in order; kept only where it is not nil.
+	dials map[Link]cluster.LinkID // dialed but not yet connected
+	// failed are the dials of the current step that nobody answers.
+	failed   []cluster.LinkID
+	coverage tokens
+	// sent collects digests of the outgoing frames, in order, unless it is nil.
 	sent []uint64
 }
 
-// twinLink is one connection. What the node receives on it has not been framed yet.
-type twinLink struct {
+// modelLink is one connection. buf holds received bytes that do not form a packet yet.
+type modelLink struct {
 	id   cluster.LinkID
 	name Link
 	buf  []byte
 	open bool
-	// bound is the first sender that the node knew on a link that it accepted: from then on the link belongs to it, whatever the
-	// headers say.
+	// bound is the first known sender on an inbound link. From then on the link belongs to that node, whatever later headers say.
 	bound bus.ID
-	// said is the header and extensions of the last packet that said something of its sender.
-	said []byte
-	// greeting is the fence that repeats said; empty: not made yet.
-	greeting []byte
+	// lastPing is the last PING, PONG or MEET on the link.
+	lastPing []byte
+	// cachedFence repeats lastPing. It is empty until it is needed.
+	cachedFence []byte
 }
 
-// effect is what an input came to.
+// effect is the model's reaction to an input.
 type effect struct {
 	// answers counts the frames that go out on each link.
 	answers [linkCount]uint16
 	closed  linkSet
-	// unsafe are the names of rules by which the input leaves what Redis defines.
+	// unsafe names the reasons why the input is undefined in Redis.
 	unsafe []string
-	// resized means that the number of masters with slots has changed, which Redis counts between two reads: what is read in one go with
-	// the packet that changed it is judged by the number of before.
+	// resized is set if the number of masters with slots has changed. Redis recomputes it between reads, so packets in the same read still
+	// see the old number.
 	resized bool
 }
 
 var digestSeed = maphash.MakeSeed()
 
-var here = netip.MustParseAddr("127.0.0.1")
+var localhost = netip.MustParseAddr("127.0.0.1")
 
-func newTwin() *twin {
-	text := fmt.Sprintf("%s :%d@%d myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n", nodeID, nodePort, nodePort+busOffset)
+func newModel() *model {
+	text := fmt.Sprintf("%s :%d@%d myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n", nodeID, nodePort,
+		nodePort+busOffset)
 	saved, err := nodesconf.Parse([]byte(text))
 	if err != nil {
 		panic("fuzz/packets: " + err.Error())
@@ -77,17 +77,17 @@ func newTwin() *twin {
 	if err != nil {
 		panic("fuzz/packets: " + err.Error())
 	}
-	t := &twin{
-		n: n, rand: random, now: start, byID: map[cluster.LinkID]*twinLink{}, dials: map[Link]cluster.LinkID{},
+	t := &model{
+		n: n, rand: random, now: start, byID: map[cluster.LinkID]*modelLink{}, dials: map[Link]cluster.LinkID{},
 	}
 	t.step(cluster.Tick{})
-	t.now += age.Milliseconds() // as are the nodes of a lane
+	t.now += minNodeAge.Milliseconds() // like the nodes of a lane
 	t.step(cluster.Tick{})
 	return t
 }
 
-// meet is the beginning of every episode: the node meets actors, who answer once and are then silent.
-func (t *twin) meet(actors []int) {
+// meet starts every episode: the node meets the actors, which answer once and then stay silent.
+func (t *model) meet(actors []int) {
 	for _, a := range actors {
 		t.step(cluster.Admin{Request: cluster.Meet{IP: "127.0.0.1", Port: int64(actorPort(a)), CPort: int64(actorPort(a) + busOffset)}})
 	}
@@ -101,8 +101,8 @@ func (t *twin) meet(actors []int) {
 	}
 }
 
-// settle lets the node dial whom it wants to dial, and answers for those who listen.
-func (t *twin) settle() effect {
+// settle runs a tick and completes the node's dials to actors.
+func (t *model) settle() effect {
 	var all effect
 	t.now += 100
 	all.add(t.step(cluster.Tick{}))
@@ -113,9 +113,9 @@ func (t *twin) settle() effect {
 			continue
 		}
 		delete(t.dials, name)
-		l := &twinLink{id: id, name: name, open: true}
+		l := &modelLink{id: id, name: name, open: true}
 		t.links[name.index()], t.byID[id] = l, l
-		all.add(t.step(cluster.LinkUp{Link: id, Local: here, Peer: here}))
+		all.add(t.step(cluster.LinkUp{Link: id, Local: localhost, Peer: localhost}))
 	}
 	return all
 }
@@ -130,17 +130,17 @@ func (e *effect) add(x effect) {
 }
 
 // dial opens a link of an actor.
-func (t *twin) dial(name Link) effect {
+func (t *model) dial(name Link) effect {
 	eff := t.close(name)
 	t.next++
-	l := &twinLink{id: cluster.Inbound(t.next), name: name, open: true}
+	l := &modelLink{id: cluster.Inbound(t.next), name: name, open: true}
 	t.links[name.index()], t.byID[l.id] = l, l
-	eff.add(t.step(cluster.LinkUp{Link: l.id, Local: here, Peer: here}))
+	eff.add(t.step(cluster.LinkUp{Link: l.id, Local: localhost, Peer: localhost}))
 	return eff
 }
 
 // close ends a link from the actor's side.
-func (t *twin) close(name Link) (eff effect) {
+func (t *model) close(name Link) (eff effect) {
 	l := t.links[name.index()]
 	if l == nil || !l.open {
 		return eff
@@ -149,22 +149,22 @@ func (t *twin) close(name Link) (eff effect) {
 	return t.step(cluster.LinkDown{Link: l.id, Reason: "EOF"})
 }
 
-// open reports whether a link is there and not closed by the node.
-func (t *twin) open(name Link) bool {
+// open reports whether a link exists and the node has not closed it.
+func (t *model) open(name Link) bool {
 	l := t.links[name.index()]
 	return l != nil && l.open
 }
 
-// pending is how many bytes the node has of a packet that is not yet whole.
-func (t *twin) pending(name Link) int {
+// pending returns the size of the link's partial packet.
+func (t *model) pending(name Link) int {
 	if l := t.links[name.index()]; l != nil && l.open {
 		return len(l.buf)
 	}
 	return 0
 }
 
-// send gives bytes to a link, as the node frames them.
-func (t *twin) send(name Link, b []byte) (eff effect) {
+// send delivers bytes on a link, framed as the node would frame them.
+func (t *model) send(name Link, b []byte) (eff effect) {
 	l := t.links[name.index()]
 	if l == nil || !l.open {
 		return eff
@@ -188,13 +188,13 @@ func (t *twin) send(name Link, b []byte) (eff effect) {
 	return eff
 }
 
-func (t *twin) recv(l *twinLink, frame []byte, eff *effect) {
+func (t *model) recv(l *modelLink, frame []byte, eff *effect) {
 	if !dialsNobody(frame) {
-		eff.unsafe = append(eff.unsafe, abroad)
+		eff.unsafe = append(eff.unsafe, foreignAddress)
 		return
 	}
 	v := bus.Check(frame)
-	t.acts.rule(v.Rule)
+	t.coverage.rule(v.Rule)
 	if eff.resized && v.Action == bus.Accept {
 		eff.unsafe = append(eff.unsafe, oneRead)
 	}
@@ -202,9 +202,9 @@ func (t *twin) recv(l *twinLink, frame []byte, eff *effect) {
 	defer func() { eff.resized = eff.resized || t.n.Size() != size }()
 	if len(frame) >= bus.HeaderLen {
 		typ := bus.View(frame).Type()
-		t.acts.packet(typ, v.Action)
+		t.coverage.packet(typ, v.Action)
 		if typ.Gossips() && v.Action == bus.Accept {
-			l.hear(frame)
+			l.record(frame)
 		}
 	}
 	if v.Action == bus.Accept && l.bound.IsZero() && l.name.Which != In {
@@ -214,7 +214,7 @@ func (t *twin) recv(l *twinLink, frame []byte, eff *effect) {
 	}
 	t.stepInto(cluster.Recv{Link: l.id, Frame: frame}, eff)
 	if v.Action == bus.Accept && announcesNothing(frame) {
-		if name := fuzztwin.Misplaced(t.n); name != "" {
+		if name := twin.InvalidAddress(t.n); name != "" {
 			eff.unsafe = append(eff.unsafe, name)
 		}
 	}
@@ -223,7 +223,7 @@ func (t *twin) recv(l *twinLink, frame []byte, eff *effect) {
 	}
 }
 
-// announcesNothing reports whether a packet has a port 0, or gossip without an address. A node shows them as it was told.
+// announcesNothing reports whether a packet has port 0, or gossip without an address. A node shows such values unchanged.
 func announcesNothing(frame []byte) bool {
 	v := bus.View(frame)
 	if !v.Type().Gossips() {
@@ -238,29 +238,29 @@ func announcesNothing(frame []byte) bool {
 	return false
 }
 
-// oneRead is what is neither side's fault: what a packet does depends on whether it is read together with the one before.
+// oneRead holds back a packet whose effect depends on whether it is read together with the previous one.
 const oneRead = "one-read"
 
-// cutShort is a packet, or a fence, that makes the node close another link of a flood, of which it may have read all or nothing by then.
+// cutShort holds back a packet or fence that makes the node close another link of a flood, which it may or may not have read by then.
 const cutShort = "cut-short"
 
-// byClock is what a clock decides: an election that a manual failover starts.
+// byClock holds back a packet that starts the election of a manual failover, which depends on timing.
 const byClock = "by-clock"
 
-// hear keeps what a packet says of its sender. Only a PING tells an address, so that of any other is not kept.
-func (l *twinLink) hear(frame []byte) {
-	l.greeting = nil
+// record keeps a packet's header for the next fence. Only a PING updates the sender's address, so other types keep the previous one.
+func (l *modelLink) record(frame []byte) {
+	l.cachedFence = nil
 	if bus.View(frame).Type() == bus.TypePing {
-		l.said = append(l.said[:0], frame...)
+		l.lastPing = append(l.lastPing[:0], frame...)
 		return
 	}
-	if len(l.said) == 0 {
-		l.said = appendFence(l.said, l.name, nil)
+	if len(l.lastPing) == 0 {
+		l.lastPing = appendFence(l.lastPing, l.name, nil)
 	}
 	var before [bus.HeaderLen]byte
-	copy(before[:], l.said)
-	l.said = append(l.said[:0], frame...)
-	bus.View(l.said).CopyAddress(before[:])
+	copy(before[:], l.lastPing)
+	l.lastPing = append(l.lastPing[:0], frame...)
+	bus.View(l.lastPing).CopyAddress(before[:])
 }
 
 func typeToken(t bus.Type) string {
@@ -270,13 +270,13 @@ func typeToken(t bus.Type) string {
 	return t.String()
 }
 
-// step gives the core an event, nil: none, and takes what comes of it.
-func (t *twin) step(ev cluster.Event) (eff effect) {
+// step feeds the core an event, which may be nil, and returns its effect.
+func (t *model) step(ev cluster.Event) (eff effect) {
 	t.stepInto(ev, &eff)
 	return eff
 }
 
-func (t *twin) stepInto(ev cluster.Event, eff *effect) {
+func (t *model) stepInto(ev cluster.Event, eff *effect) {
 	if ev != nil {
 		if err := t.n.Step(t.now, ev); err != nil {
 			panic("fuzz/packets: " + err.Error())
@@ -286,13 +286,13 @@ func (t *twin) stepInto(ev cluster.Event, eff *effect) {
 	for i := range rd.Marks {
 		name := rd.Marks[i].Name()
 		eff.unsafe = append(eff.unsafe, name)
-		t.acts.add("unsafe:" + name)
+		t.coverage.add("unsafe:" + name)
 	}
 	for _, r := range rd.Log {
-		t.acts.log(r.Text)
+		t.coverage.log(r.Text)
 	}
 	for _, op := range rd.Data {
-		t.acts.data(op)
+		t.coverage.data(op)
 	}
 	for _, id := range rd.Close {
 		if l := t.byID[id]; l != nil && l.open {
@@ -306,7 +306,7 @@ func (t *twin) stepInto(ev cluster.Event, eff *effect) {
 		}
 	}
 	for _, d := range rd.Dial {
-		t.dialled(d)
+		t.dialed(d)
 	}
 	failed := t.failed
 	t.failed = nil
@@ -314,24 +314,24 @@ func (t *twin) stepInto(ev cluster.Event, eff *effect) {
 		if t.sent != nil {
 			t.sent = append(t.sent, maphash.Bytes(digestSeed, s.Frame))
 		}
-		t.acts.send(bus.View(s.Frame).Type())
+		t.coverage.send(bus.View(s.Frame).Type())
 		if l := t.byID[s.Link]; l != nil && l.open && isAnswer(l.name, s.Frame) {
 			eff.answers[l.name.index()]++
 		}
 	}
-	for _, id := range failed { // rd is of the past from here on
+	for _, id := range failed { // rd is invalid from here on
 		t.stepInto(cluster.LinkDown{Link: id, Reason: "refused"}, eff)
 	}
 }
 
-// dialled notes a dial to an actor; any other fails, as nobody listens.
-func (t *twin) dialled(d cluster.Dial) {
+// dialed records a dial to an actor. Any other dial fails, because nothing listens.
+func (t *model) dialed(d cluster.Dial) {
 	ip, err := netip.ParseAddr(d.Host)
 	a := d.Port - actorPort0 - busOffset
-	if err == nil && ip == here && a >= 0 && a < actorCount {
+	if err == nil && ip == localhost && a >= 0 && a < actorCount {
 		name := Link{a, In}
 		if old := t.links[name.index()]; old != nil && old.open {
-			old.open = false // the newer one has the name; the older is not spoken to any more
+			old.open = false // the new link takes over the name, and the old one is no longer used
 		}
 		if older, ok := t.dials[name]; ok {
 			t.failed = append(t.failed, older)
@@ -342,13 +342,13 @@ func (t *twin) dialled(d cluster.Dial) {
 	t.failed = append(t.failed, d.Link)
 }
 
-// isAnswer reports whether a frame that the node sends is waited for: on a link that the node dialled only PONGs are.
+// isAnswer reports whether the fuzzer waits for a frame from the node. On a link that the node dialed it waits only for PONGs.
 func isAnswer(l Link, frame []byte) bool {
 	return l.Which != In || bus.View(frame).Type() == bus.TypePong
 }
 
-// received is how many packets the node has counted.
-func (t *twin) received() (n uint64) {
+// received returns the node's count of received packets.
+func (t *model) received() (n uint64) {
 	st := t.n.Stats()
 	for _, k := range st.Received {
 		n += k
@@ -356,20 +356,20 @@ func (t *twin) received() (n uint64) {
 	return n
 }
 
-// admin gives the node a client's command. It reports false for one that the twin does not know.
-func (t *twin) admin(args []string) (effect, bool) {
-	req, ok := fuzztwin.Request(args)
+// admin feeds the core a client's command. It returns false for a command that the model does not know.
+func (t *model) admin(args []string) (effect, bool) {
+	req, ok := twin.Request(args)
 	if !ok {
 		return effect{}, false
 	}
 	return t.step(cluster.Admin{Request: req}), true
 }
 
-// appendFence appends a PING that repeats what was last said on a link, so that its only effect is its PONG. With nothing
-// said it is what the actor is by itself.
-func appendFence(dst []byte, l Link, said []byte) []byte {
+// appendFence appends a PING that repeats the header of the packet last, so that its only effect is a PONG. If last is empty it uses the
+// actor's template.
+func appendFence(dst []byte, l Link, last []byte) []byte {
 	p := &bus.Packet{Header: template(l.Actor)}
-	if q, err := bus.Parse(said); err == nil {
+	if q, err := bus.Parse(last); err == nil {
 		p.Header = q.Header
 		body := &bus.Ping{}
 		if ping, ok := q.Body.(*bus.Ping); ok {
@@ -390,15 +390,15 @@ func appendFence(dst []byte, l Link, said []byte) []byte {
 	return p.Append(dst)
 }
 
-// fence is the fence for a link as it is now.
-func (t *twin) fence(l Link) []byte {
+// fence returns the current fence of a link.
+func (t *model) fence(l Link) []byte {
 	tl := t.links[l.index()]
 	if tl == nil {
 		return appendFence(nil, l, nil)
 	}
-	if len(tl.greeting) == 0 {
-		// A fence that was handed out before stays as it is.
-		tl.greeting = appendFence(nil, l, tl.said)
+	if len(tl.cachedFence) == 0 {
+		// Earlier steps still refer to the old fence, so this allocates a new one.
+		tl.cachedFence = appendFence(nil, l, tl.lastPing)
 	}
-	return tl.greeting
+	return tl.cachedFence
 }

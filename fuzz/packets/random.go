@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// source is where all choices of an episode come from: a seed, or a recipe, each byte of which is one choice.
+// source supplies all random choices of an episode, from a seed or from a recipe with one byte per choice.
 type source struct {
 	pcg      *rand.PCG
 	recipe   []byte
@@ -22,7 +22,7 @@ func fromRecipe(b []byte) *source {
 	return &source{pcg: rand.NewPCG(1, 2), recipe: b, byRecipe: true}
 }
 
-// Uint64 has a recipe's next byte, 0 after its end, in its highest bits, which are those that decide.
+// Uint64 puts a recipe's next byte into the highest bits, which decide a choice. After the end of the recipe that byte is 0.
 func (s *source) Uint64() uint64 {
 	v := s.pcg.Uint64()
 	if !s.byRecipe {
@@ -38,20 +38,20 @@ func (s *source) Uint64() uint64 {
 func (s *source) Int63() int64 { return int64(s.Uint64() >> 1) }
 func (s *source) Seed(int64)   { panic("fuzz/packets: an episode has one seed") }
 
-// spent reports whether a recipe has been used up.
-func (s *source) spent() bool { return s.byRecipe && len(s.recipe) == 0 }
+// exhausted reports whether a recipe has been used up.
+func (s *source) exhausted() bool { return s.byRecipe && len(s.recipe) == 0 }
 
-// chance makes choices, and typed values with gofuzz.
-type chance struct {
+// rng makes random choices, and typed values with gofuzz.
+type rng struct {
 	src  *source
 	rnd  *rand.Rand
 	fill *fuzz.Fuzzer
-	// safe chance makes no name, address or shard id that Redis can not save and read again.
+	// safe excludes names, addresses and shard IDs that Redis cannot load again from its nodes.conf.
 	safe bool
 }
 
-func newChance(src *source) *chance {
-	c := &chance{src: src, rnd: rand.New(src)}
+func newRNG(src *source) *rng {
+	c := &rng{src: src, rnd: rand.New(src)}
 	c.fill = fuzz.New().RandSource(src).NilChance(0).NumElements(0, 3).Funcs(
 		func(id *bus.ID, _ fuzz.Continue) { *id = c.id() },
 		func(ip *bus.IP, _ fuzz.Continue) { *ip = c.ip() },
@@ -60,7 +60,7 @@ func newChance(src *source) *chance {
 		func(s *bus.State, _ fuzz.Continue) { *s = bus.State(pick(c, []byte{0, 1, 2, 255})) },
 		func(m *bus.MFlags, _ fuzz.Continue) {
 			*m = bus.MFlags{pick(c, []byte{0, 0, 4, 4, 4, 1, 5, 2, 7, 8, 255})}
-			if c.one(8) {
+			if c.oneIn(8) {
 				m[1+c.Intn(2)] = byte(c.Intn(256))
 			}
 		},
@@ -76,18 +76,17 @@ func newChance(src *source) *chance {
 	return c
 }
 
-// typed fills *v.
-func (c *chance) typed(v any) { c.fill.Fuzz(v) }
+func (c *rng) fuzzValue(v any) { c.fill.Fuzz(v) }
 
-// Intn is in [0, n).
-func (c *chance) Intn(n int) int { return c.rnd.IntN(n) }
+// Intn returns a number in [0, n).
+func (c *rng) Intn(n int) int { return c.rnd.IntN(n) }
 
-func (c *chance) one(in int) bool { return c.Intn(in) == 0 }
+func (c *rng) oneIn(in int) bool { return c.Intn(in) == 0 }
 
-func pick[T any](c *chance, from []T) T { return from[c.Intn(len(from))] }
+func pick[T any](c *rng, from []T) T { return from[c.Intn(len(from))] }
 
-// id is the id of someone: mostly one that is known, seldom one that nobody can have.
-func (c *chance) id() bus.ID {
+// id returns a node ID: usually a known one, rarely an invalid one.
+func (c *rng) id() bus.ID {
 	switch n := c.Intn(20); {
 	case n < 8:
 		return actorIDs[c.Intn(3)]
@@ -113,9 +112,9 @@ func (c *chance) id() bus.ID {
 	return id
 }
 
-// ip is an address on loopback, none, or one that cannot be dialled and is not looked up anywhere either: after
-// an IPv6 address with an unknown zone, glibc gives up before it would ask a name server.
-func (c *chance) ip() bus.IP {
+// ip returns a loopback address, no address, or one that can be neither dialed nor resolved: for an IPv6 address with an unknown zone,
+// glibc fails before it asks a name server.
+func (c *rng) ip() bus.IP {
 	most := 16
 	if c.safe {
 		most = 14
@@ -139,9 +138,9 @@ func (c *chance) ip() bus.IP {
 	return ip
 }
 
-// address is the pair of ports of the node with an id, or of nobody: nobody listens there. No port is 0, since Redis shows such a
-// node as it was told, which breaks an invariant of every case on both sides and would hide what a candidate is about.
-func (c *chance) address(id bus.ID) (port, cport uint16) {
+// address returns the ports of the node with that ID, or ports without a listener. It never returns 0: Redis would show it, which breaks an
+// invariant on both sides and hides the real finding.
+func (c *rng) address(id bus.ID) (port, cport uint16) {
 	switch n := c.Intn(8); {
 	case n < 4:
 		if a := actorOf(id); a >= 0 {
@@ -154,8 +153,8 @@ func (c *chance) address(id bus.ID) (port, cport uint16) {
 	return pick(c, []uint16{deadPort, 65535}), pick(c, []uint16{deadPort, deadPort + 1, 65535})
 }
 
-// slots is a few ranges that meet those that others own.
-func (c *chance) slots() (s slot.Set) {
+// slots returns a few ranges that overlap those of other nodes.
+func (c *rng) slots() (s slot.Set) {
 	switch n := c.Intn(48); {
 	case n < 8:
 	case n < 43:
@@ -171,7 +170,7 @@ func (c *chance) slots() (s slot.Set) {
 	return s
 }
 
-func (c *chance) nodeFlags() bus.NodeFlags {
+func (c *rng) nodeFlags() bus.NodeFlags {
 	f := pick(c, []bus.NodeFlags{bus.FlagMaster, bus.FlagMaster, bus.FlagReplica, bus.FlagReplica, bus.FlagMaster | bus.FlagReplica, 0})
 	for range c.Intn(3) {
 		f |= 1 << c.Intn(16)
@@ -179,8 +178,8 @@ func (c *chance) nodeFlags() bus.NodeFlags {
 	return f
 }
 
-// packetType is mostly one of those that carry most meaning.
-func (c *chance) packetType() bus.Type {
+// packetType favors the types that change the most state.
+func (c *rng) packetType() bus.Type {
 	switch n := c.Intn(24); {
 	case n < 9:
 		return bus.TypePing
@@ -194,8 +193,8 @@ func (c *chance) packetType() bus.Type {
 	return bus.Type(3 + c.Intn(bus.TypeCount-3))
 }
 
-// epoch is small, or near one of the borders of its type.
-func (c *chance) epoch() uint64 {
+// epoch returns a small number, or one near a 32-bit or 64-bit limit.
+func (c *rng) epoch() uint64 {
 	switch n := c.Intn(16); {
 	case n < 13:
 		return uint64(c.Intn(12))
@@ -209,17 +208,20 @@ func (c *chance) epoch() uint64 {
 	return 1<<64 - 1 - uint64(c.Intn(4))
 }
 
-func (c *chance) small16() uint16 {
+func (c *rng) small16() uint16 {
 	return pick(c, []uint16{0, 1, 2, 3, 7, 8, 40, 104, 255, 256, 65535})
 }
 
-func (c *chance) small32() uint32 {
+func (c *rng) small32() uint32 {
 	return pick(c, []uint32{0, 1, 8, 1e9, 2256, 2360, 1<<31 - 1, 1<<32 - 1})
 }
 
-// gossip is an entry about anyone. It names its values itself: to have gofuzz find each field costs as much as a packet.
-func (c *chance) gossip() bus.Gossip {
-	g := bus.Gossip{ID: c.id(), PingSent: c.small32(), PongReceived: c.small32(), IP: c.ip(), Flags: c.nodeFlags(), PPort: c.small16(), Unused: c.small16()}
+// gossip returns an entry about any node. It does not use gofuzz, whose reflection would cost as much as the rest of the packet.
+func (c *rng) gossip() bus.Gossip {
+	g := bus.Gossip{
+		ID: c.id(), PingSent: c.small32(), PongReceived: c.small32(), IP: c.ip(), Flags: c.nodeFlags(), PPort: c.small16(),
+		Unused: c.small16(),
+	}
 	g.Port, g.CPort = c.address(g.ID)
 	if g.IP == (bus.IP{}) {
 		g.IP = bus.IPFrom("127.0.0.1")
@@ -230,8 +232,8 @@ func (c *chance) gossip() bus.Gossip {
 	return g
 }
 
-// extension is of a known type with a payload of its form, or anything that is well framed.
-func (c *chance) extension() bus.Extension {
+// extension returns a valid extension of a known type, or a well-framed one with any payload.
+func (c *rng) extension() bus.Extension {
 	switch c.Intn(9) {
 	case 0, 1:
 		return bus.HostnameExt(c.name())
@@ -248,7 +250,7 @@ func (c *chance) extension() bus.Extension {
 		return bus.SecretExt(c.id())
 	}
 	e := bus.Extension{Unused: c.small16()}
-	c.typed(&e.Type)
+	c.fuzzValue(&e.Type)
 	e.Payload = make([]byte, 8*c.Intn(12))
 	for i := range e.Payload {
 		e.Payload[i] = pick(c, []byte{0, 'a', 'b', '1', 0xff, ' '})
@@ -257,13 +259,13 @@ func (c *chance) extension() bus.Extension {
 	return e
 }
 
-// name is a host name or node name, seldom one that no host can have.
-func (c *chance) name() string {
+// name returns a hostname or node name, occasionally an invalid one.
+func (c *rng) name() string {
 	switch n := c.Intn(16); {
 	case n < 10:
 		return pick(c, []string{"", "h.example", "h", "other.example", "h-1_2"})
 	case n < 11:
-		return string(make([]byte, 255)) // nothing, and padding
+		return string(make([]byte, 255)) // an empty name with padding
 	case n < 12:
 		b := make([]byte, pick(c, []int{63, 254, 255, 256, 300}))
 		for i := range b {

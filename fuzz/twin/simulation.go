@@ -18,31 +18,31 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// start is when every play begins, ms of Unix time.
+// start is the virtual time at which every run begins, in Unix milliseconds.
 const start cluster.Time = 1_795_000_000_000
 
-var here = netip.MustParseAddr("127.0.0.1")
+var localhost = netip.MustParseAddr("127.0.0.1")
 
-// stage is a case in play.
-type stage struct {
-	now     cluster.Time
-	patient bool // waits take all their time
-	actors  map[string]*actor
-	nodes   []*node
-	due     []func() // what is under way, in order
-	// see is shown every frame before a node takes it. It returns false to end the play.
-	see func(*Frame) bool
-	// found is told what Redis does not survive, by name.
-	found func(name string)
-	over  bool
+// simulation is the state of one run of a case.
+type simulation struct {
+	now       cluster.Time
+	fullWaits bool // waits take all their time
+	actors    map[string]*actor
+	nodes     []*node
+	due       []func() // pending deliveries, in order
+	// onFrame is called before a node processes a frame. It returns false to end the run.
+	onFrame func(*Frame) bool
+	// onUnsafe is called with the name of an input that Redis does not survive.
+	onUnsafe func(name string)
+	done     bool
 }
 
 // actor is a node or a puppet.
 type actor struct {
 	name string
 	id   string
-	port uint16 // of clients; that of the bus lies as much higher as always
-	node *node  // nil: a puppet
+	port uint16 // the client port; the bus port has the usual offset
+	node *node  // nil for a puppet
 	puppet.Template
 	links   []*link // of a puppet, the oldest first
 	inbound int     // links that nodes have opened to it so far
@@ -61,18 +61,18 @@ type node struct {
 
 // link is a connection. One end is always a node's; the other is a puppet's or another node's.
 type link struct {
-	node  *node
-	id    cluster.LinkID
-	owner *actor // the puppet at the other end, nil: a node
-	name  string // as the puppet calls it
-	other *link  // the same connection, as the node at its other end has it
-	buf   []byte // bytes that are no whole frame yet
-	open  bool
-	heard []bus.Type // what the puppet has not yet looked at
+	node     *node
+	id       cluster.LinkID
+	owner    *actor // the puppet at the other end, or nil for a node
+	name     string // as the puppet calls it
+	other    *link  // the other node's end of the connection
+	buf      []byte // a partial frame
+	open     bool
+	received []bus.Type // packets that the puppet has not consumed yet
 }
 
-func newStage(steps []*runner.Reading, patient bool) *stage {
-	s := &stage{now: start, patient: patient, actors: map[string]*actor{}}
+func newSimulation(steps []*runner.Reading, fullWaits bool) *simulation {
+	s := &simulation{now: start, fullWaits: fullWaits, actors: map[string]*actor{}}
 	port := uint16(16384)
 	for _, st := range steps {
 		var name string
@@ -95,8 +95,8 @@ func newStage(steps []*runner.Reading, patient bool) *stage {
 	return s
 }
 
-// lookup is the value of a reference.
-func (s *stage) lookup(ref scenario.Ref) (string, error) {
+// lookup resolves a reference.
+func (s *simulation) lookup(ref scenario.Ref) (string, error) {
 	a := s.actors[ref.Name]
 	if a == nil {
 		return "", fmt.Errorf("%s: there is no such actor", ref)
@@ -114,8 +114,8 @@ func (s *stage) lookup(ref scenario.Ref) (string, error) {
 	return "127.0.0.1", nil
 }
 
-// expand are the words with their references replaced. A word that has none which can be is left out.
-func (s *stage) expand(words []scenario.Word) (out []string) {
+// expand resolves the references in words, and drops the words in which that fails.
+func (s *simulation) expand(words []scenario.Word) (out []string) {
 	for _, w := range words {
 		if text, err := w.Expand(s.lookup); err == nil {
 			out = append(out, text)
@@ -124,28 +124,28 @@ func (s *stage) expand(words []scenario.Word) (out []string) {
 	return out
 }
 
-// play performs the steps until one ends the play.
-func (s *stage) play(steps []*runner.Reading) {
+// run performs the steps until one ends the run.
+func (s *simulation) run(steps []*runner.Reading) {
 	for _, st := range steps {
 		if st.Op != nil {
 			s.perform(st)
 			s.settle()
 		}
-		if s.over {
+		if s.done {
 			return
 		}
 	}
 }
 
-func (s *stage) perform(st *runner.Reading) {
+func (s *simulation) perform(st *runner.Reading) {
 	a := s.actors[st.Actor]
 	switch op := st.Op.(type) {
 	case *runner.StartNode:
 		s.startNode(op)
 	case *runner.StartPuppet:
-		s.say(s.actors[op.Name], op.Fields)
+		s.setFields(s.actors[op.Name], op.Fields)
 	case *runner.Set:
-		s.say(a, op.Fields)
+		s.setFields(a, op.Fields)
 	case *runner.Dial:
 		s.dial(a, s.actors[op.To], s.text(op.Link))
 	case *runner.CloseLink:
@@ -155,7 +155,7 @@ func (s *stage) perform(st *runner.Reading) {
 	case *runner.SendPacket:
 		if l := a.link(s.text(op.Link)); l != nil {
 			frame := s.frame(a, &op.Packet)
-			for range min(max(op.Times, 1), mostTimes) {
+			for range min(max(op.Times, 1), maxRepeats) {
 				s.receive(l, frame)
 			}
 		}
@@ -183,27 +183,27 @@ func (s *stage) perform(st *runner.Reading) {
 	}
 }
 
-// mostTimes bounds how often one packet is repeated: more of the same make no other packets.
-const mostTimes = 64
+// maxRepeats caps the repeats of a packet, because more copies reach nothing new.
+const maxRepeats = 64
 
-func (s *stage) text(w scenario.Word) string {
-	text, _ := w.Expand(s.lookup) // what has no value names no link
+func (s *simulation) text(w scenario.Word) string {
+	text, _ := w.Expand(s.lookup) // an unresolved name matches no link
 	return text
 }
 
-// say changes what a puppet says of itself.
-func (s *stage) say(a *actor, fields []scenario.Word) {
+// setFields changes a puppet's template.
+func (s *simulation) setFields(a *actor, fields []scenario.Word) {
 	if a == nil || a.node != nil || a.Set(s.expand(fields)...) != nil {
-		return // the check of the case tells of it
+		return // case validation reports it
 	}
 	a.id = a.Header.Sender.String()
 }
 
-// frame is a packet of a puppet; nil: it cannot be built.
-func (s *stage) frame(a *actor, p *runner.Packet) []byte {
+// frame builds a puppet's packet, or returns nil.
+func (s *simulation) frame(a *actor, p *runner.Packet) []byte {
 	lines := make([]string, len(p.Lines))
 	for i, l := range p.Lines {
-		lines[i], _ = scenario.ExpandText(l, s.lookup) // what has no value makes no packet
+		lines[i], _ = scenario.ExpandText(l, s.lookup) // an unresolved line fails in Build
 	}
 	frame, err := a.Build(s.expand(append([]scenario.Word{p.Type}, p.Fields...)), lines)
 	if err != nil {
@@ -212,7 +212,7 @@ func (s *stage) frame(a *actor, p *runner.Packet) []byte {
 	return frame
 }
 
-// link is the one of that name, with "" the one that a packet goes out on if none is named; nil: there is none.
+// link returns the open link with that name, the default link for "", or nil.
 func (a *actor) link(name string) *link {
 	if a == nil {
 		return nil
@@ -238,10 +238,10 @@ func (a *actor) link(name string) *link {
 	return last
 }
 
-func (l *link) inbound() bool { return !l.id.Inbound() } // for the puppet: the node has dialled
+func (l *link) inbound() bool { return !l.id.Inbound() } // from the puppet's point of view
 
-// await finds the oldest packet that fits, waits for one if there is none, and returns its link; nil: none comes.
-func (s *stage) await(a *actor, want *runner.Awaited) *link {
+// await waits for the oldest matching packet and returns its link, or nil on timeout.
+func (s *simulation) await(a *actor, want *runner.Awaited) *link {
 	if a == nil {
 		return nil
 	}
@@ -251,34 +251,34 @@ func (s *stage) await(a *actor, want *runner.Awaited) *link {
 			if name != "" && name != l.name && !(name == puppet.In && l.inbound()) {
 				continue
 			}
-			if i := slices.IndexFunc(l.heard, func(t bus.Type) bool { return want.Type == nil || *want.Type == t }); i >= 0 {
-				l.heard = l.heard[i+1:]
+			if i := slices.IndexFunc(l.received, func(t bus.Type) bool { return want.Type == nil || *want.Type == t }); i >= 0 {
+				l.received = l.received[i+1:]
 				return l
 			}
 		}
-		if s.now >= end || s.over {
+		if s.now >= end || s.done {
 			return nil
 		}
 	}
 }
 
-// Waits end after quick if the play is not patient, and after longest if it is.
+// A wait lasts at most quick in the run with short waits, and at most longest in the other.
 const (
 	quick   = 300 * time.Millisecond
 	longest = 30 * time.Second
 )
 
-func (s *stage) wait(d time.Duration) {
-	if d = min(d, longest); !s.patient {
+func (s *simulation) wait(d time.Duration) {
+	if d = min(d, longest); !s.fullWaits {
 		d = min(d, quick)
 	}
-	for end := s.now + d.Milliseconds(); s.now < end && !s.over; {
+	for end := s.now + d.Milliseconds(); s.now < end && !s.done; {
 		s.tick()
 	}
 }
 
-// tick lets the time to the next cron of the nodes pass.
-func (s *stage) tick() {
+// tick advances the time by one cron period.
+func (s *simulation) tick() {
 	s.now += 100
 	for _, n := range s.nodes {
 		if n.core != nil && n.core.NextTick() <= s.now {
@@ -288,17 +288,17 @@ func (s *stage) tick() {
 	s.settle()
 }
 
-// settle delivers what is under way.
-func (s *stage) settle() {
-	for len(s.due) > 0 && !s.over {
+// settle performs the pending deliveries.
+func (s *simulation) settle() {
+	for len(s.due) > 0 && !s.done {
 		next := s.due[0]
 		s.due = s.due[1:]
 		next()
 	}
 }
 
-// startNode makes a node of its nodes.conf, if the step has one that can be read.
-func (s *stage) startNode(op *runner.StartNode) {
+// startNode starts a node from the step's nodes.conf, if it has one.
+func (s *simulation) startNode(op *runner.StartNode) {
 	a := s.actors[op.Name]
 	n := &node{actor: a, set: cluster.DefaultSettings(int(a.port))}
 	a.node, s.nodes = n, append(s.nodes, n)
@@ -316,7 +316,7 @@ func (s *stage) startNode(op *runner.StartNode) {
 }
 
 // restart starts a node from what it has saved.
-func (s *stage) restart(a *actor) {
+func (s *simulation) restart(a *actor) {
 	if a == nil || a.node == nil {
 		return
 	}
@@ -325,14 +325,16 @@ func (s *stage) restart(a *actor) {
 	if text == nil {
 		text = fmt.Appendf(nil, "%s :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n", a.id)
 	}
-	if !bytes.Contains(text, []byte("\nvars ")) { // Redis does not miss them
+	if !bytes.Contains(text, []byte("\nvars ")) { // Redis does not require them
 		text = append(slices.Clip(text), "vars currentEpoch 0 lastVoteEpoch 0\n"...)
 	}
 	saved, err := nodesconf.Parse(text)
 	if err != nil {
 		return // it refuses to start
 	}
-	if n.core, err = cluster.New(cluster.Config{Rand: rand.NewPCG(uint64(a.port), 1), Now: s.now, Saved: saved, Settings: n.set}); err != nil {
+	if n.core, err = cluster.New(cluster.Config{
+		Rand: rand.NewPCG(uint64(a.port), 1), Now: s.now, Saved: saved, Settings: n.set,
+	}); err != nil {
 		n.core = nil
 		return
 	}
@@ -341,22 +343,22 @@ func (s *stage) restart(a *actor) {
 	n.step(s, cluster.Tick{})
 }
 
-func (s *stage) kill(a *actor) {
+func (s *simulation) kill(a *actor) {
 	if a == nil || a.node == nil || a.node.core == nil {
 		return
 	}
 	n := a.node
 	n.core = nil
-	for _, l := range n.links { // order-free: nobody else hears of it before settle
+	for _, l := range n.links { // order-free: nothing is delivered before settle
 		l.open = false
 		if l.other != nil {
-			s.lose(l.other)
+			s.disconnect(l.other)
 		}
 	}
 }
 
-// command gives a node what a client asks of its cluster. Other commands do not matter here.
-func (s *stage) command(a *actor, args []string) {
+// command applies the commands that affect the cluster core, and ignores the others.
+func (s *simulation) command(a *actor, args []string) {
 	if a == nil || a.node == nil || a.node.core == nil || len(args) == 0 {
 		return
 	}
@@ -375,7 +377,7 @@ func (s *stage) command(a *actor, args []string) {
 	}
 }
 
-// configure sets those directives on which it depends what packets do.
+// configure applies the directives that affect how packets are processed.
 func (n *node) configure(key, value string) {
 	value, _, _ = strings.Cut(value, "\x00") // a C string
 	number, err := strconv.Atoi(value)

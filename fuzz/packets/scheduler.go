@@ -1,43 +1,43 @@
 package packets
 
-// Limits of what is written before an answer is waited for.
+// A segment is what is written before an answer is awaited. These are its limits.
 const (
 	segmentPackets = 128
 	segmentBytes   = 256 << 10
 )
 
-// step is one concrete thing to do on every side, in order.
+// step is one action that both sides perform.
 type step struct {
-	op    int // index of the op it belongs to, -1: of the end
+	op    int // index of the op that it belongs to, or -1
 	do    Do
 	link  Link
-	frame []byte // canonical; empty: nothing is sent, only waited for
+	frame []byte // canonical; empty for a step that only waits
 	cuts  []int
 	times int
 	args  []string
-	fence bool // a frame that the conductor added
-	// await, on the last step of a link's segment, is how many frames have come on the link since it was opened
-	// once all that was written is processed; 0: do not wait.
+	fence bool // the scheduler added this step
+	// await is set on the last step of a link's segment. It is the total number of frames that the node has sent on the link once it has
+	// processed the segment. Zero means no wait.
 	await int
-	// received is how many packets the node has counted by then since the actors were met, 0: do not wait. It is for links that
-	// the node dialled, where answers can not be told from what it sends unasked.
+	// received replaces await on links that the node dialed, where answers look like unsolicited packets. It is the number of packets that
+	// the node has counted since the handshakes. Zero means no wait.
 	received uint64
-	// gone says to wait until the node has closed the link.
-	gone bool
-	// dialled are the actors whose in links a settle waits for.
-	dialled []int
+	// awaitClose waits until the node has closed the link.
+	awaitClose bool
+	// dialed are the actors whose in links a settle step waits for.
+	dialed []int
 }
 
 // waits reports whether the step ends a segment.
-func (s *step) waits() bool { return s.await > 0 || s.gone || s.received > 0 }
+func (s *step) waits() bool { return s.await > 0 || s.awaitClose || s.received > 0 }
 
-// script is an episode as steps, and the links on which packets are whole at its end.
+// script is an episode as steps. open are the links that are open and have no partial packet at its end.
 type script struct {
 	steps []step
 	open  linkSet
 }
 
-// packets counts the packets that are sent to either side, fences too.
+// packets counts the packets for one side, including fences.
 func (s *script) packets() (n uint64) {
 	for i := range s.steps {
 		n += s.steps[i].packets()
@@ -45,7 +45,6 @@ func (s *script) packets() (n uint64) {
 	return n
 }
 
-// packets counts those of the step.
 func (s *step) packets() uint64 {
 	if s.do != DoSend || len(s.frame) == 0 {
 		return 0
@@ -53,41 +52,40 @@ func (s *step) packets() uint64 {
 	return uint64(max(1, s.times))
 }
 
-// conductor turns ops into steps: it lets the twin follow, adds fences, and says how many answers to wait for. It leaves
-// ops out that have become impossible, such as a packet on a link that the node closed.
-type conductor struct {
-	*twin
+// scheduler turns ops into steps: it feeds the model, adds fences and computes how many answers to wait for. It drops ops that have become
+// impossible, such as a packet on a link that the node closed.
+type scheduler struct {
+	*model
 	steps []step
-	// owed is how many frames have been sent by the node on a link since it was opened.
-	owed [linkCount]int
-	// The open segment: what was written and has not been waited for. Only packets of floods put several links into one.
-	packets int
-	bytes   int
-	from    int // its first step
-	touched linkSet
-	flood   bool
-	last    [linkCount]int // the step that wrote last on a link, and whether its last packet was answered there
-	heard   [linkCount]bool
-	op      int
-	counted uint64 // packets that the node counted before the first op
-	glued   []byte // of withPending
+	// expected counts the frames that the node has sent on each link since it was opened.
+	expected [linkCount]int
+	// These fields describe the open segment, which has been written but not awaited. Only a flood spans several links.
+	packets  int
+	bytes    int
+	from     int // its first step
+	touched  linkSet
+	flood    bool
+	last     [linkCount]int  // the last step that wrote to each link
+	answered [linkCount]bool // whether the link's last packet was answered
+	op       int
+	counted  uint64 // packets that the node counted before the first op
+	scratch  []byte // the buffer of withPending
 }
 
-func newConductor(met []int) *conductor {
-	c := &conductor{twin: newTwin()}
+func newScheduler(met []int) *scheduler {
+	c := &scheduler{model: newModel()}
 	c.meet(met)
 	c.counted = c.received()
-	c.acts = tokens{}
+	c.coverage = tokens{}
 	return c
 }
 
-// scriptOf is the script of an episode.
 func scriptOf(e *Episode) *script {
 	if e.done != nil {
 		return e.done
 	}
-	c := newConductor(e.Met)
-	c.acts.deaf = true
+	c := newScheduler(e.Met)
+	c.coverage.muted = true
 	for i := range e.Ops {
 		c.op = i
 		c.perform(&e.Ops[i])
@@ -96,7 +94,7 @@ func scriptOf(e *Episode) *script {
 }
 
 // finish ends the last segment.
-func (c *conductor) finish() *script {
+func (c *scheduler) finish() *script {
 	c.flush()
 	s := &script{steps: c.steps}
 	for i, l := range c.links {
@@ -107,23 +105,23 @@ func (c *conductor) finish() *script {
 	return s
 }
 
-func (c *conductor) add(s step) *step {
+func (c *scheduler) add(s step) *step {
 	s.op = c.op
 	c.steps = append(c.steps, s)
 	return &c.steps[len(c.steps)-1]
 }
 
-// note takes an effect's answers and adds it to the whole.
-func (c *conductor) note(all *effect, eff effect) {
+// note records the answers of eff and adds eff to all.
+func (c *scheduler) note(all *effect, eff effect) {
 	for i, n := range eff.answers {
-		c.owed[i] += int(n)
+		c.expected[i] += int(n)
 	}
 	all.add(eff)
 }
 
-// perform adds an op's steps. The effect is that of the op alone, and of the fences before it.
-func (c *conductor) perform(op *Op) (eff effect) {
-	if c.parts(op) {
+// perform adds an op's steps, and returns the effect of the op and of the fences before it.
+func (c *scheduler) perform(op *Op) (eff effect) {
+	if c.endsSegment(op) {
 		c.note(&eff, c.flush())
 	}
 	switch op.Do {
@@ -132,7 +130,7 @@ func (c *conductor) perform(op *Op) (eff effect) {
 			return eff
 		}
 		c.note(&eff, c.dial(op.Link))
-		c.owed[op.Link.index()] = 0
+		c.expected[op.Link.index()] = 0
 		c.add(step{do: DoDial, link: op.Link})
 	case DoClose:
 		if c.open(op.Link) && op.Link.Which != In {
@@ -156,31 +154,31 @@ func (c *conductor) perform(op *Op) (eff effect) {
 	return eff
 }
 
-// parts reports whether the open segment ends before an op.
-func (c *conductor) parts(op *Op) bool {
+// endsSegment reports whether the open segment must end before op.
+func (c *scheduler) endsSegment(op *Op) bool {
 	return c.packets > 0 && (op.Do != DoSend || c.touched != only(op.Link) && !(c.flood && op.Flood) ||
 		c.packets >= segmentPackets || c.bytes > segmentBytes)
 }
 
-// performSettle waits for the links that the node dials anew.
-func (c *conductor) performSettle(eff *effect) {
+// performSettle waits for the links that the node dials again.
+func (c *scheduler) performSettle(eff *effect) {
 	before := c.links
 	more := c.settle()
 	s := step{do: DoSettle}
 	for a := range actorCount {
 		l := Link{a, In}.index()
 		if c.links[l] != before[l] {
-			s.dialled = append(s.dialled, a)
-			c.owed[l] = 0
+			s.dialed = append(s.dialed, a)
+			c.expected[l] = 0
 		}
 	}
 	c.note(eff, more)
-	if s.dialled != nil {
+	if s.dialed != nil {
 		c.add(s)
 	}
 }
 
-func (c *conductor) performSend(op *Op, eff *effect) {
+func (c *scheduler) performSend(op *Op, eff *effect) {
 	if !c.open(op.Link) {
 		return
 	}
@@ -201,7 +199,7 @@ func (c *conductor) performSend(op *Op, eff *effect) {
 		if one.closed&c.touched&^only(op.Link) != 0 {
 			one.unsafe = append(one.unsafe, cutShort)
 		}
-		c.heard[at] = one.answers[at] > 0
+		c.answered[at] = one.answers[at] > 0
 		closed = closed || one.closed.has(op.Link)
 		c.note(eff, one)
 	}
@@ -215,20 +213,19 @@ func (c *conductor) performSend(op *Op, eff *effect) {
 }
 
 // fenced ends the open segment.
-func (c *conductor) fenced() (eff effect) {
+func (c *scheduler) fenced() (eff effect) {
 	c.note(&eff, c.flush())
 	return eff
 }
 
-// flush ends the open segment: after it, the node has processed all that was written. What is returned has not
-// been noted yet.
-func (c *conductor) flush() (eff effect) {
+// flush ends the open segment, so that the node has processed everything written so far. The caller must note the effect.
+func (c *scheduler) flush() (eff effect) {
 	if c.packets == 0 {
 		return eff
 	}
 	touched := c.touched
 	c.packets, c.bytes, c.touched = 0, 0, 0
-	// The fences of nodes that are known may change something, so strangers, whose packets are answered as the node is, come first.
+	// A known node's fence can change the state, and a stranger's PONG shows that state, so the stranger's links come first.
 	rest := touched
 	for i := range linkCount {
 		l := linkAt((i + actorU*linkKinds) % linkCount)
@@ -245,26 +242,26 @@ func (c *conductor) flush() (eff effect) {
 	return eff
 }
 
-func (c *conductor) flushLink(l Link) (eff effect) {
+func (c *scheduler) flushLink(l Link) (eff effect) {
 	at := l.index()
 	last := &c.steps[c.last[at]]
 	latest := c.last[at] == len(c.steps)-1
 	switch {
 	case !c.open(l) && latest:
-		last.gone = true
+		last.awaitClose = true
 		return eff
 	case !c.open(l):
-		// What closes it may be written after what was last written on it.
-		c.add(step{do: DoSend, link: l, fence: true, gone: true})
+		// The packet that closes the link may come later, on another link.
+		c.add(step{do: DoSend, link: l, fence: true, awaitClose: true})
 		return eff
 	case c.pending(l) > 0:
 		if l.Which == In {
 			last.received = c.received() - c.counted
-			return eff // it stays as it is: nothing more can be said on it
+			return eff // a fence would become part of the partial packet
 		}
 		c.add(step{do: DoClose, link: l, fence: true})
 		return c.close(l)
-	case l.Which == In || c.heard[at] && latest:
+	case l.Which == In || c.answered[at] && latest:
 		c.wait(last, eff)
 		return eff
 	}
@@ -274,27 +271,27 @@ func (c *conductor) flushLink(l Link) (eff effect) {
 	if c.open(l) {
 		c.wait(s, eff)
 	} else {
-		s.gone = true
+		s.awaitClose = true
 	}
 	return eff
 }
 
-// wait makes a step wait for all that was written to its link; eff has not been noted.
-func (c *conductor) wait(s *step, eff effect) {
+// wait makes a step wait for everything written to its link. eff must not have been noted yet.
+func (c *scheduler) wait(s *step, eff effect) {
 	if s.link.Which == In {
 		s.received = c.received() - c.counted
 		return
 	}
 	at := s.link.index()
-	s.await = c.owed[at] + int(eff.answers[at])
+	s.await = c.expected[at] + int(eff.answers[at])
 }
 
-// redo does ops that have been done before, from the first that c has not done.
-func (c *conductor) redo(ops []Op) {
-	c.acts.deaf = true
+// replay performs ops again after a rollback, without recording coverage.
+func (c *scheduler) replay(ops []Op) {
+	c.coverage.muted = true
 	for i := range ops {
 		c.perform(&ops[i])
 		c.op++
 	}
-	c.acts = tokens{}
+	c.coverage = tokens{}
 }

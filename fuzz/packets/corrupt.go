@@ -14,19 +14,19 @@ const (
 	moduleLengthEnd   = 12 // the type follows
 )
 
-// overreach returns a packet whose inner lengths reach beyond its end, while its own length is right. Mutations of single fields
-// hardly ever make one: the lengths must add up modulo 2^32, or the body must end inside a length field.
-func (g *generator) overreach(l Link) Op {
+// overrun returns a packet whose total length is right but whose inner lengths point past its end. Single-field mutations hardly ever
+// produce one: the lengths must add up modulo 2^32, or the body must end inside a length field.
+func (g *generator) overrun(l Link) Op {
 	be := binary.BigEndian
-	op := g.honest(l, bus.TypeAuthAck) // a header alone
+	op := g.valid(l, bus.TypeAuthAck) // a header alone
 	t := bus.TypeModule
 	var body []byte
 	switch g.Intn(6) {
 	case 0:
-		t, body = pick(g.chance, []bus.Type{bus.TypePublish, bus.TypePublishShard}), make([]byte, g.Intn(publishLengthsEnd))
+		t, body = pick(g.rng, []bus.Type{bus.TypePublish, bus.TypePublishShard}), make([]byte, g.Intn(publishLengthsEnd))
 	case 1:
-		t, body = pick(g.chance, []bus.Type{bus.TypePublish, bus.TypePublishShard}), make([]byte, publishLengthsEnd+g.Intn(16))
-		long, first := pick(g.chance, []uint32{1<<32 - 1, 1<<32 - 8, 1 << 31, 1<<31 + 1}), 4*g.Intn(2)
+		t, body = pick(g.rng, []bus.Type{bus.TypePublish, bus.TypePublishShard}), make([]byte, publishLengthsEnd+g.Intn(16))
+		long, first := pick(g.rng, []uint32{1<<32 - 1, 1<<32 - 8, 1 << 31, 1<<31 + 1}), 4*g.Intn(2)
 		be.PutUint32(body[first:], long)
 		be.PutUint32(body[4-first:], uint32(len(body)-publishLengthsEnd)-long)
 	case 2:
@@ -39,7 +39,7 @@ func (g *generator) overreach(l Link) Op {
 		bus.View(op.Frame).SetTotLen(bus.PrefixLen)
 		return op
 	default:
-		t, body = pick(g.chance, []bus.Type{bus.TypeFail, bus.TypeUpdate}), make([]byte, g.Intn(bus.IDLen))
+		t, body = pick(g.rng, []bus.Type{bus.TypeFail, bus.TypeUpdate}), make([]byte, g.Intn(bus.IDLen))
 	}
 	op.Frame = append(slices.Clip(op.Frame), body...)
 	bus.View(op.Frame).SetType(t)
@@ -48,7 +48,7 @@ func (g *generator) overreach(l Link) Op {
 	return op
 }
 
-// Parts of the header in which a changed byte matters most: all before the slots, and all from the count of extensions on.
+// A changed byte matters most before the slots, and from the extension count on.
 const (
 	slotsAt    = 80
 	trailerLen = 42
@@ -74,11 +74,11 @@ func (g *generator) corrupt(op *Op) {
 		if at < bus.HeaderLen && bus.IsAddress(at) { // in the body, dialsNobody decides
 			continue
 		}
-		if b[at] = byte(g.Intn(256)); g.one(2) {
-			b[at] = pick(g.chance, []byte{0, 1, 0x7f, 0x80, 0xff, ' ', '\n'})
+		if b[at] = byte(g.Intn(256)); g.oneIn(2) {
+			b[at] = pick(g.rng, []byte{0, 1, 0x7f, 0x80, 0xff, ' ', '\n'})
 		}
 	}
-	if g.one(32) {
+	if g.oneIn(32) {
 		op.Frame = b[:bus.HeaderLen+g.Intn(len(b)-bus.HeaderLen+1)]
 		bus.View(op.Frame).SetTotLen(len(op.Frame))
 	}

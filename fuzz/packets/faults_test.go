@@ -12,23 +12,23 @@ import (
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 )
 
-// plants are faults of harness/calibrate that packets can show.
-var plants = []string{
+// injected names the faults of harness/calibrate that packets can reveal.
+var injected = []string{
 	"any-version", "current-epoch-is-not-learned", "config-epoch-is-not-learned", "no-failover-is-not-learned", "pong-clears-nothing",
 	"update-is-ignored", "older-claim-wins", "stale-claim-is-not-answered", "strangers-introduce-nodes", "replicas-report-failures",
 	"nodes-without-address-are-learned", "gossip-brings-the-forgotten-back", "stranger-reports-a-failure", "host-name-stays",
 	"shard-id-is-too-long", "shard-id-is-ignored", "address-stays", "votes-in-an-old-epoch", "others-forget-alone",
 }
 
-// withPlants says that this is the test built with the faults.
-const withPlants = "SLOTDIFF_WITH_PLANTS"
+// withFaults is set in the test binary that was built with the faults.
+const withFaults = "SLOTDIFF_WITH_FAULTS"
 
-// differs plays an episode on a sound core and on one with a fault, and says how the two first differ: in what they send
-// and close, or in their tables at the end.
+// differs runs an episode on a correct core and on a faulty one. It describes the first difference in what they send or close, or in their
+// final state.
 func differs(e *Episode, fault int) string {
-	sound, faulty := newTwin(), newTwin()
+	sound, faulty := newModel(), newModel()
 	sound.sent, faulty.sent = make([]uint64, 0, 16), make([]uint64, 0, 16)
-	both := func(f func(*twin) effect) string {
+	both := func(f func(*model) effect) string {
 		a := f(sound)
 		planted.Chosen = fault
 		b := f(faulty)
@@ -38,10 +38,10 @@ func differs(e *Episode, fault int) string {
 		}
 		return ""
 	}
-	note := both(func(t *twin) effect { t.meet(e.Met); return effect{} })
+	note := both(func(t *model) effect { t.meet(e.Met); return effect{} })
 	for i := 0; i < len(e.Ops) && note == ""; i++ {
 		op := &e.Ops[i]
-		note = both(func(t *twin) (eff effect) {
+		note = both(func(t *model) (eff effect) {
 			switch op.Do {
 			case DoDial:
 				eff = t.dial(op.Link)
@@ -82,14 +82,14 @@ func differs(e *Episode, fault int) string {
 	return ""
 }
 
-// Every planted fault is found in a few hundred episodes, and reduced to a few ops.
-func TestPlantsAreFound(t *testing.T) {
-	faults, err := calibrate.Select(calibrate.Faults(), plants)
+// Every injected fault is found within a few hundred episodes and reduced to a few ops.
+func TestInjectedFaultsAreFound(t *testing.T) {
+	faults, err := calibrate.Select(calibrate.Faults(), injected)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if os.Getenv(withPlants) != "" {
-		findPlants(t, faults)
+	if os.Getenv(withFaults) != "" {
+		findFaults(t, faults)
 		return
 	}
 	overlay, err := calibrate.Combine("../..", faults)
@@ -101,18 +101,18 @@ func TestPlantsAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", list, "-v", "-run", "^"+t.Name()+"$", ".")
-	cmd.Env = append(os.Environ(), withPlants+"=1")
+	cmd.Env = append(os.Environ(), withFaults+"=1")
 	out, err := cmd.CombinedOutput()
 	if t.Logf("%s", out); err != nil {
 		t.Error(err)
 	}
 }
 
-func findPlants(t *testing.T, faults []calibrate.Fault) {
+func findFaults(t *testing.T, faults []calibrate.Fault) {
 	const most = 400
 	var sizes []int
 	for i := range faults {
-		plant := faults[i].Name
+		name := faults[i].Name
 		found := false
 		for seed := uint64(1); seed <= most && !found; seed++ {
 			e := Generate(seed, false, nil)
@@ -123,10 +123,10 @@ func findPlants(t *testing.T, faults []calibrate.Fault) {
 			found = true
 			small := reduced(e, func(e *Episode) bool { return differs(e, i+1) != "" })
 			sizes = append(sizes, len(small.Ops))
-			t.Logf("%s: seed %d, %d ops reduced to %d: %s", plant, seed, len(e.Ops), len(small.Ops), differs(small, i+1))
+			t.Logf("%s: seed %d, %d ops reduced to %d: %s", name, seed, len(e.Ops), len(small.Ops), differs(small, i+1))
 		}
 		if !found {
-			t.Errorf("%s: %d episodes and nothing was found", plant, most)
+			t.Errorf("%s: %d episodes and nothing was found", name, most)
 		}
 	}
 	slices.Sort(sizes)

@@ -1,0 +1,55 @@
+package campaign_test
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// overlapping offers a case and reports a candidate in its first episode. It closes used when an episode is given that case.
+type overlapping struct {
+	fake
+	used chan struct{}
+	once sync.Once
+}
+
+func (e *overlapping) Begin(_ context.Context, ep campaign.Episode) func() (campaign.Stats, error) {
+	stats := campaign.Stats{Commands: 1, Tokens: []string{"rule:a"}}
+	if e.seeds = append(e.seeds, ep.Seed); len(e.seeds) == 1 {
+		stats.Offers = []campaign.Offer{{Case: parse(e.t, getFoo), Tokens: stats.Tokens}}
+		ep.Report(triage.Candidate{Case: parse(e.t, getFoo), Kind: triage.Divergence, Note: "GET"})
+	}
+	if len(ep.Kept) > 0 {
+		e.once.Do(func() { close(e.used) })
+	}
+	return func() (campaign.Stats, error) { return stats, nil }
+}
+
+// blocked is a driver that starts no server until open is closed.
+type blocked struct {
+	oracle.Driver
+	open <-chan struct{}
+}
+
+func (d blocked) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	select {
+	case <-d.open:
+	case <-ctx.Done():
+	}
+	return d.Driver.Start(ctx, spec)
+}
+
+// Later episodes get the cases of an episode whose finding is still being confirmed.
+func TestCorpusIsUsedDuringTriage(t *testing.T) {
+	e := &overlapping{fake: fake{t: t}, used: make(chan struct{})}
+	o := options(t, quiet())
+	o.Execs, o.Duration, o.Triage.Target = 20, time.Minute, blocked{o.Triage.Target, e.used}
+	if sum := run(t, e, o); sum.Totals.Episodes != 20 || sum.Kept != 1 || sum.ExitCode != 1 {
+		t.Errorf("%d episodes, %d kept cases, exit code %d", sum.Totals.Episodes, sum.Kept, sum.ExitCode)
+	}
+}

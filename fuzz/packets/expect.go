@@ -1,0 +1,59 @@
+package packets
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+)
+
+// modelTimeout is how long both sides may miss a prediction in the same way before the model counts as wrong.
+const modelTimeout = time.Second
+
+// awaitExpected waits on both sides for what a step predicts, and returns what is missing on each. If both fail in the same way it gives up
+// early: they agree, but the model no longer knows what to wait for.
+func (ln *lane) awaitExpected(st *step) (errs [2]error) {
+	await := func(i int, within time.Duration) {
+		if st.received > 0 {
+			errs[i] = ln.sides[i].awaitReceived(st.received, within)
+		} else {
+			errs[i] = ln.sides[i].await(st.link, st.await, st.awaitClose, within)
+		}
+	}
+	for i, s := range ln.sides {
+		await(i, min(modelTimeout, s.within))
+	}
+	if compareWaits(st.link, errs).none() {
+		return errs
+	}
+	for i, s := range ln.sides {
+		if errs[i] != nil && s.within > modelTimeout {
+			// A node that answers PING at once is not just slow, so it is unlikely to send more.
+			if client.Ping(context.Background(), s.node.Addr(), tick) == nil {
+				await(i, modelTimeout)
+			} else {
+				await(i, s.within-modelTimeout)
+			}
+		}
+	}
+	return errs
+}
+
+// compareWaits returns how the waits of the two sides differ. If both failed in the same way, the model is wrong and there is no
+// difference.
+func compareWaits(l Link, errs [2]error) difference {
+	if errorText(errs[0]) == errorText(errs[1]) {
+		return difference{}
+	}
+	return difference{
+		about: l.String() + ": waited", text: fmt.Sprintf("%s: oracle %s, target %s", l, errorText(errs[0]), errorText(errs[1])),
+	}
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return "as expected"
+	}
+	return err.Error()
+}

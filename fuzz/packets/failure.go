@@ -1,0 +1,77 @@
+package packets
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// failure is a difference, crash, hang or broken invariant in an episode.
+type failure struct {
+	kind triage.Kind
+	difference
+	op int // the last op that was performed
+}
+
+// difference describes what only one side did, or what neither should do. The zero value means no difference.
+type difference struct {
+	// answers is the link on which the answers differ, or nil.
+	answers *Link
+	// view names the part of the state that differs, or is empty.
+	view string
+	// about names the subject without the values. Differences with the same subject count as one bug.
+	about string
+	// persistent is the part of the target's header that would differ in most packets.
+	persistent bus.Omit
+	// text is the description for the user.
+	text string
+}
+
+func (d difference) none() bool { return d.text == "" }
+
+// isAbout reports whether the answers on l differ.
+func (f *failure) isAbout(l Link) bool { return f != nil && f.answers != nil && *f.answers == l }
+
+// shows reports whether that view of the state differs.
+func (f *failure) shows(view string) bool { return f != nil && f.view == view }
+
+// signature is equal for most hits of one bug. It consists of the kind, the text without values, and the fields that differ.
+func (f *failure) signature() string {
+	if f.kind != triage.Divergence {
+		first, _, _ := strings.Cut(f.text, "\n")
+		return string(f.kind) + " " + cause.Fold(first)
+	}
+	if !f.persistent.IsZero() {
+		return "a packet differs in " + f.persistent.String()
+	}
+	var fields []string
+	if want, got, ok := strings.Cut(f.text, `", not "`); ok {
+		have := strings.Fields(got)
+		for i, word := range strings.Fields(want[strings.IndexByte(want, '"')+1:] + `"`) {
+			if i < len(have) && word == have[i] {
+				continue
+			}
+			name, _, named := strings.Cut(word, "=")
+			if !named {
+				name = "word " + string(rune('a'+min(i, 25))) // Fold hides numbers
+			}
+			fields = append(fields, name)
+		}
+	}
+	return strings.TrimSpace(cause.Fold(linkName.ReplaceAllString(f.text, "a link")) + " " + strings.Join(fields[:min(3, len(fields))],
+		","))
+}
+
+var linkName = regexp.MustCompile(`\b[pqru]/(out2?|in)\b`)
+
+// sameFailure reports whether two failures probably have the same cause.
+func sameFailure(a, b *failure) bool {
+	if a.kind == triage.OracleCrash || a.kind == triage.TargetCrash {
+		return a.kind == b.kind // the text contains addresses and other random values
+	}
+	return a.kind == b.kind && a.persistent.String() == b.persistent.String() &&
+		(cause.Fold(a.text) == cause.Fold(b.text) || a.about == b.about)
+}
