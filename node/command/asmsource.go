@@ -88,12 +88,13 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 	switch word := table.Option(argv[0]); {
 	case word == "cluster" && len(argv) > 2 && table.IsOption(argv[1], "syncslots"):
 		known := true
-		switch table.Option(argv[2]) {
-		case "conf":
+		switch sub := table.Option(argv[2]); {
+		case sub == "conf":
 			e.awaitSlot(argv[3:])
-		case "snapshot-eof":
+		case len(argv) != 3: // Redis takes a marker with arguments for a syntax error, and the import continues
+		case sub == "snapshot-eof":
 			known = e.moves.SnapshotEnded(e.steady)
-		case "stream-eof":
+		case sub == "stream-eof":
 			known = e.moves.StreamEnded(e.steady)
 		}
 		if !known {
