@@ -47,6 +47,8 @@ func (e *Engine) judge(ctx context.Context, ep campaign.Episode, j *joined, res 
 		stats.Held = map[string]uint64{"target-does-not-execute": 1}
 	case showsMigrationTask(res):
 		stats.Held = map[string]uint64{taskByClock: 1}
+	case writesToSnapshotChannel(res):
+		stats.Held = map[string]uint64{writeAfterSnapshot: 1}
 	default:
 		switch c, o := e.candidate(ctx, ep.Seed, j, res, key); o {
 		case dismissed:

@@ -78,3 +78,29 @@ func showsMigrationTask(res *verdict.Result) bool {
 		return st.Oracle != nil && slices.Equal(st.Oracle.Lines, []string{`"<task>"`})
 	})
 }
+
+// writeAfterSnapshot names a difference on a connection that was written to after it became the RDB channel of a slot migration. The server
+// closes that connection when the snapshot is sent, so the write races with the close.
+const writeAfterSnapshot = "write-after-snapshot"
+
+// writesToSnapshotChannel reports whether a run ended on such a connection.
+func writesToSnapshotChannel(res *verdict.Result) bool {
+	if len(res.Steps) == 0 {
+		return false
+	}
+	conn, _, _ := strings.Cut(res.Steps[len(res.Steps)-1].Text, " ")
+	streaming := false
+	for _, st := range res.Steps {
+		words, same := strings.CutPrefix(st.Text, conn+" ")
+		switch {
+		case !same:
+		case words == "close":
+			streaming = false
+		case streaming && !strings.HasPrefix(words, "recv"):
+			return true
+		case st.Oracle != nil && slices.Equal(st.Oracle.Lines, []string{"+SLOTSSNAPSHOT"}):
+			streaming = true
+		}
+	}
+	return false
+}

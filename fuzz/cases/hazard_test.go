@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -99,6 +100,23 @@ func TestOutOfStep(t *testing.T) {
 	} {
 		if got := outOfStep(&verdict.Result{Steps: []verdict.Step{{Text: "puppet p"}, tc.step}}); got != tc.want {
 			t.Errorf("%s: %v", tc.step.Text, got)
+		}
+	}
+}
+
+// Reading a snapshot is compared. Only a write to its connection is a race.
+func TestWritesToSnapshotChannel(t *testing.T) {
+	opened := verdict.Step{Text: "a/r CLUSTER SYNCSLOTS RDBCHANNEL x", Oracle: &verdict.Answer{Lines: []string{"+SLOTSSNAPSHOT"}}}
+	for later, want := range map[string]bool{
+		"a/r PING": true, "a/r send PING,a/r recv within=1s": true,
+		"a/r recv within=1s": false, "a/m PING": false, "a/r PING,a/m PING": false, "a/r close,a/r PING": false,
+	} {
+		res := &verdict.Result{Steps: []verdict.Step{opened}}
+		for text := range strings.SplitSeq(later, ",") {
+			res.Steps = append(res.Steps, verdict.Step{Text: text})
+		}
+		if got := writesToSnapshotChannel(res); got != want {
+			t.Errorf("%s: %t, want %t", later, got, want)
 		}
 	}
 }
