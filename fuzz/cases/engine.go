@@ -29,7 +29,7 @@ const DefaultBatch = 96
 // One mutant in aloneShare may differ from its case anywhere, and gets fresh servers. The others differ only in their tails, and run in
 // chains of at most chainLength. One seed in keptShare is a case that the campaign has kept, once there are any.
 const (
-	aloneShare  = 3
+	aloneShare  = 6
 	chainLength = 32
 	keptShare   = 4
 )
