@@ -2,93 +2,66 @@ package command
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/replication"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// slotMoves is atomic slot migration, as far as the engine has to do with it.
-type slotMoves struct {
+// migration is the engine's side of atomic slot migration. The protocol is in the embedded manager.
+type migration struct {
 	*asm.Manager
-	host SlotHost
-
-	kept   slot.Set   // slots that were lost to a task: their keys are not dropped but trimmed
-	inbox  [2]*inflow // from the source, by channel; nil: nothing came yet
-	trims  int64      // when the next keys go one after another, ms
-	paused bool       // writes wait for the hand-off
-	resume bool       // they do not any more, and nobody has told those that wait
-	untold []byte     // for the replicas, when the pause of a manual failover is over without one
-}
-
-// SlotHost is a [Host] that takes part in atomic slot migration. Without it no node is found at the other end.
-type SlotHost interface {
-	// DialSource connects to the node that slots are imported from, and then calls Engine.SourceUp or SourceLost.
-	DialSource(ch asm.Channel, host string, port int)
-	SendSource(ch asm.Channel, b []byte)
-	HangUpSource(ch asm.Channel)
-	// SendSlots sends keys to a client, behind what is in its Out, and then calls Engine.SlotsSent.
-	SendSlots(c *Client, s *SlotSnapshot)
-	// Written is how many bytes of the client's output the network has taken, and how many wait besides those in Out.
-	Written(c *Client) (taken, waiting int64)
-}
-
-// Stopper is a [SlotHost] that can stop as DEBUG REPL-PAUSE has it.
-type Stopper interface {
-	// StopProcess stops the whole process until it gets SIGCONT. It is false where the process is not this node's own: nothing stops then.
-	StopProcess() bool
-}
-
-// Recorder is a [SlotHost] that keeps an append-only file.
-type Recorder interface {
-	// WriteJournal writes what has changed until now to the file. It comes before a claim of slots: the old owner deletes its keys when it
-	// hears of that.
-	WriteJournal()
+	// keptForTrim are slots that were lost to a task. Their keys are trimmed, not dropped.
+	keptForTrim slot.Set
+	// inbox holds the source's stream for each channel. An entry is nil until bytes arrive.
+	inbox [2]*replication.Stream
+	// nextTrim is when active trimming deletes the next batch.
+	nextTrim clock.Mono
+	// paused is set while writes wait for the hand-off, and resume from its end until the waiting commands have run.
+	paused, resume bool
+	// pendingTask is the task state that the replicas get if a manual failover's pause ends without a failover.
+	pendingTask []byte
 }
 
 var errNoSlotHost = errors.New("Operation not supported") //nolint:staticcheck // as the C library words it
 
-func (e *Engine) newSlotMoves(h Host) slotMoves {
-	host, _ := h.(SlotHost)
-	return slotMoves{Manager: asm.New(moveNode{e}, e.rand), host: host}
-}
-
 // moveNode is what the migrations see of the engine.
-type moveNode struct{ e *Engine }
+type migrationView struct{ e *Engine }
 
-func (n moveNode) ID() bus.ID                       { return n.e.Cluster.ID() }
-func (n moveNode) Replica() bool                    { return n.e.Cluster.Replica() }
-func (n moveNode) Owner(s uint16) bus.ID            { return n.e.Cluster.Owner(s) }
-func (n moveNode) Resharding() bool                 { return n.e.Cluster.Resharding() }
-func (n moveNode) Master(id bus.ID) bool            { return n.e.Cluster.KnowsMaster(id) }
-func (n moveNode) Knows(id bus.ID) bool             { return n.e.Cluster.Knows(id) }
-func (n moveNode) Addr(id bus.ID) (string, int)     { return n.e.Cluster.ClientAddr(id) }
-func (n moveNode) Paused() bool                     { return n.e.paused(true) }
-func (n moveNode) Tracked() bool                    { return n.e.tracking.clients > 0 }
-func (n moveNode) Keys(slots *slot.Set) (count int) { return n.e.keysIn(slots) }
+func (n migrationView) ID() bus.ID                       { return n.e.Cluster.ID() }
+func (n migrationView) Replica() bool                    { return n.e.Cluster.Replica() }
+func (n migrationView) Owner(s uint16) bus.ID            { return n.e.Cluster.Owner(s) }
+func (n migrationView) Resharding() bool                 { return n.e.Cluster.Resharding() }
+func (n migrationView) Master(id bus.ID) bool            { return n.e.Cluster.KnowsMaster(id) }
+func (n migrationView) Knows(id bus.ID) bool             { return n.e.Cluster.Knows(id) }
+func (n migrationView) Addr(id bus.ID) (string, int)     { return n.e.Cluster.ClientAddr(id) }
+func (n migrationView) Paused() bool                     { return n.e.paused(true) }
+func (n migrationView) Tracked() bool                    { return n.e.tracking.Trackers > 0 }
+func (n migrationView) Keys(slots *slot.Set) (count int) { return n.e.keysIn(slots) }
 
-func (n moveNode) Written(id asm.Client) (taken, waiting int64) {
-	c := n.e.clientByID(int64(id))
-	if c == nil || n.e.moves.host == nil {
+func (n migrationView) Written(id asm.Client) (taken, waiting int64) {
+	c := n.e.clients.ByID(int64(id))
+	if c == nil || n.e.host.slots == nil {
 		return 0, 0
 	}
-	taken, waiting = n.e.moves.host.Written(c)
+	taken, waiting = n.e.host.slots.Written((*Client)(c))
 	return taken, waiting + int64(len(c.Out))
 }
 
-func (n moveNode) Settings() asm.Settings {
-	c := n.e.Config
+func (n migrationView) Settings() asm.Settings {
+
 	return asm.Settings{
-		MaxLag:       c.Int("cluster-slot-migration-handoff-max-lag-bytes"),
-		PauseTimeout: c.Int("cluster-slot-migration-write-pause-timeout"),
-		DrainTimeout: c.Int("cluster-slot-migration-sync-buffer-drain-timeout"),
-		MaxArchived:  int(c.Int("cluster-slot-migration-max-archived-tasks")),
-		Timeout:      c.Int("repl-timeout") * 1000,
-		LoadDelay:    c.Int("key-load-delay"),
-		BufferLimit:  n.e.syncBufferLimit(),
+		MaxLag:       n.e.settings.MigrationHandoffMaxLagBytes,
+		PauseTimeout: n.e.settings.MigrationWritePauseTimeout,
+		DrainTimeout: n.e.settings.MigrationSyncBufferDrainTimeout,
+		MaxArchived:  int(n.e.settings.MigrationMaxArchivedTasks),
+		Timeout:      n.e.settings.ReplTimeout * 1000,
+		LoadDelay:    n.e.settings.KeyLoadDelay,
+		BufferLimit:  n.e.settings.SyncBufferLimit,
 	}
 }
 
@@ -103,17 +76,17 @@ func (e *Engine) keysIn(slots *slot.Set) (count int) {
 	return count
 }
 
-// performMoves performs the effects of the migrations, and those that follow from them.
-func (e *Engine) performMoves() {
-	for list := e.moves.Effects(); len(list) > 0; list = e.moves.Effects() {
+// performMigration performs the effects of the migrations, and those that follow from them.
+func (e *Engine) performMigration() {
+	for list := e.migration.Effects(); len(list) > 0; list = e.migration.Effects() {
 		for _, effect := range list {
-			e.performMove(effect)
+			e.performMigrationEffect(effect)
 		}
 	}
 }
 
-func (e *Engine) performMove(effect asm.Effect) {
-	m := &e.moves
+func (e *Engine) performMigrationEffect(effect asm.Effect) {
+	m := &e.migration
 	switch f := effect.(type) {
 	case asm.Log:
 		level := cluster.LevelNotice
@@ -122,28 +95,28 @@ func (e *Engine) performMove(effect asm.Effect) {
 		}
 		e.host.Log(level, f.Text)
 	case asm.TellReplicas:
-		m.untold = resp.AppendCommandStrings(nil, "CLUSTER", "SYNCSLOTS", "CONF", "ASM-TASK", f.Task)
-		e.tellUntold()
+		m.pendingTask = resp.AppendCommandStrings(nil, "CLUSTER", "SYNCSLOTS", "CONF", "ASM-TASK", f.Task)
+		e.sendPendingTask()
 	case asm.Trim:
 		e.clearSlots(&f.Slots)
 	case asm.TellTrim:
-		e.repeatTrim(&f.Slots)
+		e.propagateTrim(&f.Slots)
 	case asm.Dial:
 		m.inbox[f.Channel] = nil
-		if m.host == nil {
-			m.Lost(e.steady, f.Channel, errNoSlotHost.Error())
+		if e.host.slots == nil {
+			m.Lost(e.clock.Mono.Ms(), f.Channel, errNoSlotHost.Error())
 		} else {
-			m.host.DialSource(f.Channel, f.Host, f.Port)
+			e.host.slots.DialSource(f.Channel, f.Host, f.Port)
 		}
 	case asm.Send:
-		m.host.SendSource(f.Channel, resp.AppendCommandStrings(nil, f.Words...))
+		e.host.slots.SendSource(f.Channel, resp.AppendCommandStrings(nil, f.Words...))
 	case asm.Hangup:
 		m.inbox[f.Channel] = nil
-		if m.host != nil {
-			m.host.HangUpSource(f.Channel)
+		if e.host.slots != nil {
+			e.host.slots.HangUpSource(f.Channel)
 		}
 	case asm.Stop:
-		if s, ok := m.host.(Stopper); ok && s.StopProcess() {
+		if s := e.host.stopper; s != nil && s.StopProcess() {
 			m.Step()
 		}
 	case asm.Apply:
@@ -151,19 +124,18 @@ func (e *Engine) performMove(effect asm.Effect) {
 	case asm.Claim:
 		e.claimSlots(f.Slots)
 	case asm.Write:
-		if c := e.clientByID(int64(f.Client)); c != nil {
+		if c := e.clients.ByID(int64(f.Client)); c != nil {
 			c.Out = append(c.Out, f.Bytes...)
-			e.touch(c)
+			e.clients.Touch(c)
 		}
 	case asm.EndStream:
-		if c := e.clientByID(int64(f.Client)); c != nil {
+		if c := e.clients.ByID(int64(f.Client)); c != nil {
 			c.Out = resp.AppendCommandStrings(c.Out, "CLUSTER", "SYNCSLOTS", "STREAM-EOF")
-			e.touch(c)
+			e.clients.Touch(c)
 		}
 	case asm.Drop:
-		if c := e.clientByID(int64(f.Client)); c != nil {
-			c.flags |= closeNow
-			e.touch(c)
+		if c := e.clients.ByID(int64(f.Client)); c != nil {
+			e.clients.Close(c)
 		}
 	case asm.SendSlots:
 		e.sendSlots(f)
@@ -177,62 +149,45 @@ func (e *Engine) performMove(effect asm.Effect) {
 	}
 }
 
-// tellUntold tells the replicas of the last state of a migration. In a manual failover it waits: the replica has been told at which
+// sendPendingTask tells the replicas of the last state of a migration. In a manual failover it waits: the replica has been told at which
 // offset the stream ends, and would wait for it in vain.
-func (e *Engine) tellUntold() {
-	if e.moves.untold != nil && e.steady >= e.pause.failover && !e.Cluster.Replica() {
-		e.tellReplicas(e.moves.untold)
-		e.moves.untold = nil
+func (e *Engine) sendPendingTask() {
+	if e.migration.pendingTask != nil && e.clock.Mono >= e.pause.failover && !e.Cluster.Replica() {
+		e.downstream.Send(e.migration.pendingTask)
+		e.migration.pendingTask = nil
 	}
 }
 
 // claimSlots makes the imported slots this node's own.
 func (e *Engine) claimSlots(slots slot.Set) {
-	if r, ok := e.moves.host.(Recorder); ok {
+	if r := e.host.recorder; r != nil {
 		r.WriteJournal()
 	}
-	if _, err := e.Cluster.Do(e.steady, cluster.TakeSlots{Slots: slots}); err != nil {
-		panic(err) // the driver's time went backwards: our bug
-	}
+	e.request(cluster.TakeSlots{Slots: slots})
 	for s := range slots.All() {
-		delete(e.slotUse, int(s))
+		e.stats.Slots.Forget(int(s))
 	}
-	e.moves.Claimed(e.steady)
-}
-
-// BeforeSleep does what was put off while commands ran. The driver calls it when it has handled all events that were there, and then
-// performs what the cluster core has ready.
-func (e *Engine) BeforeSleep() {
-	e.advanceHandover()
-	e.limitTracking()
-	e.broadcast()
-	e.moves.BeforeSleep(e.steady)
-	e.performMoves()
-	e.releaseStream()
-	if e.moves.resume || e.unpaused {
-		e.moves.resume, e.unpaused = false, false
-		e.resumeAll(slices.Clone(e.clients))
-	}
+	e.migration.Claimed(e.clock.Mono.Ms())
 }
 
 // MigrationCron looks after migrations that do not get on. The driver calls it every 100 ms.
 func (e *Engine) MigrationCron() {
-	e.moves.Tick(e.steady)
-	e.performMoves()
-	e.tellUntold()
+	e.migration.Tick(e.clock.Mono.Ms())
+	e.performMigration()
+	e.sendPendingTask()
 	e.trimSome()
 }
 
-// cancelMoves cancels the migration that goes on, if any.
-func (e *Engine) cancelMoves(reason string) {
-	e.moves.CancelAll(e.steady, reason)
-	e.performMoves()
+// cancelMigration cancels the migration that goes on, if any.
+func (e *Engine) cancelMigration(reason string) {
+	e.migration.CancelAll(e.clock.Mono.Ms(), reason)
+	e.performMigration()
 }
 
 // slotsLost notes which keys the loss of slots in the cluster leaves to a migration.
 func (e *Engine) slotsLost(lost slot.Set) {
-	if e.moves.SlotsLost(e.steady, &lost) {
-		e.moves.kept = lost
+	if e.migration.SlotsLost(e.clock.Mono.Ms(), &lost) {
+		e.migration.keptForTrim = lost
 	}
-	e.performMoves()
+	e.performMigration()
 }

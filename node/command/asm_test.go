@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -21,7 +22,7 @@ func doomedRig(t *testing.T) *rig {
 	r.run(`x SET b 1 => +OK`)
 	doomed := slot.Set{}
 	doomed.Add(slot.Of([]byte("a")))
-	r.e.moves.Trim(&doomed)
+	r.e.migration.Trim(&doomed)
 	return r
 }
 
@@ -64,12 +65,12 @@ func TestFilesLeaveDoomedKeys(t *testing.T) {
 // Clients that track keys are told of each that goes with its slot.
 func TestTrimTellsTrackers(t *testing.T) {
 	r := newRig(t)
-	r.client("reader").resp = 3
+	r.client("reader").Proto = 3
 	r.e.DB.Put([]byte("a"), &store.Object{Kind: store.String, Str: []byte("old")}, 0)
 	r.run(`reader CLIENT TRACKING ON BCAST => +OK`)
 	doomed := slot.Set{}
 	doomed.Add(slot.Of([]byte("a")))
-	r.e.moves.Trim(&doomed)
+	r.e.migration.Trim(&doomed)
 	r.e.MigrationCron()
 	r.e.BeforeSleep()
 	if got := r.take("reader"); r.e.DB.Len() != 0 || !strings.Contains(got, "invalidate") || !strings.Contains(got, "\r\na\r\n") {
@@ -98,16 +99,16 @@ func TestKeysBeforeClaim(t *testing.T) {
 	r.run(`x CLUSTER SETSLOT 866 STABLE => +OK`)
 	r.run(`x CLUSTER SETSLOT 12182 STABLE => +OK`)
 	file := &recorder{e: r.e}
-	r.e.moves.host = file
+	r.e.host.slots, r.e.host.recorder = file, file
 	r.e.SetJournal(true)
 	var slots slot.Set
 	slots.Add(slot.Of([]byte("{a}")))
-	if _, reason := r.e.moves.Import(r.e.steady, &slots); reason != "" {
+	if _, reason := r.e.migration.Import(r.e.clock.Mono.Ms(), &slots); reason != "" {
 		t.Fatal(reason)
 	}
-	r.e.moves.Tasks()[0].State = asm.WaitStreamEOF
+	r.e.migration.Tasks()[0].State = asm.WaitStreamEOF
 	r.e.applySource(asm.Main, slices.Concat(resp.AppendCommandStrings(nil, "SET", "{a}1", "last"), resp.AppendCommandStrings(nil, "CLUSTER", "SYNCSLOTS", "STREAM-EOF")))
-	r.e.performMoves()
+	r.e.performMigration()
 	if r.e.Cluster.Owner(slot.Of([]byte("{a}"))) != r.e.Cluster.ID() {
 		t.Fatal("the slot is not claimed")
 	}
@@ -130,7 +131,7 @@ func migrationRig(t *testing.T, directives ...string) *rig {
 	r.run(`
 		x CLUSTER SETSLOT 866 STABLE => +OK
 		x CLUSTER SETSLOT 12182 STABLE => +OK`)
-	r.e.moves.host = silentPeer{}
+	r.e.host.slots = silentPeer{}
 	return r
 }
 
@@ -139,7 +140,7 @@ func TestMigrationIgnoresClockStep(t *testing.T) {
 	const hour = 3600_000
 	r := migrationRig(t, "repl-timeout 5")
 	r.e.Execute(r.client("a"), bytesOf(strings.Fields("CLUSTER MIGRATION IMPORT 9000 9000")))
-	task, created := r.e.moves.Tasks()[0], r.now
+	task, created := r.e.migration.Tasks()[0], r.now
 	r.e.BeforeSleep()
 	r.e.SourceUp(asm.Main)
 	task.State = asm.WaitStreamEOF
@@ -155,7 +156,7 @@ func TestMigrationIgnoresClockStep(t *testing.T) {
 		t.Fatalf("3 s into a timeout of 5 s the task is %s after %d retries", task.State, task.Retries)
 	}
 	r.e.Execute(r.client("a"), bytesOf(strings.Fields("CLUSTER MIGRATION STATUS ALL")))
-	if got, want := r.take("a"), "create_time\r\n:"+itoa(int(created+hour))+"\r\n"; !strings.Contains(got, want) {
+	if got, want := r.take("a"), "create_time\r\n:"+strconv.Itoa(int(created+hour))+"\r\n"; !strings.Contains(got, want) {
 		t.Errorf("the status lacks %q: %q", want, got)
 	}
 	if wait(6000); !strings.Contains(task.Error, "timeout") {
@@ -170,14 +171,14 @@ func TestUnusualWritesAreMigrated(t *testing.T) {
 		"renamed command": {"PUT", "b", "v"},
 	} {
 		r := migrationRig(t, "rename-command SET PUT")
-		r.e.keepHistory()
+		r.e.downstream.CreateBacklog()
 		var slots slot.Set
 		slots.Add(slot.Of([]byte("b")))
 		main, snapshot := r.client("main"), r.client("snapshot")
-		if why := r.e.moves.Sync(r.e.steady, main.ID, bus.ID{}, me, &slots) + r.e.moves.OpenSnapshot(r.e.steady, snapshot.ID, me); why != "" {
+		if why := r.e.migration.Sync(r.e.clock.Mono.Ms(), main.ID, bus.ID{}, me, &slots) + r.e.migration.OpenSnapshot(r.e.clock.Mono.Ms(), snapshot.ID, me); why != "" {
 			t.Fatal(why)
 		}
-		r.e.performMoves()
+		r.e.performMigration()
 		r.e.Execute(r.client("a"), bytesOf(argv))
 		r.e.BeforeSleep()
 		if got := r.take("main"); !strings.HasSuffix(got, string(resp.AppendCommandStrings(nil, argv...))) {

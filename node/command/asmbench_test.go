@@ -23,10 +23,10 @@ func BenchmarkImport(b *testing.B) {
 		r.run(`x CLUSTER SETSLOT 12182 STABLE => +OK`)
 		var slots slot.Set
 		slots.Add(slot.Of([]byte("a")))
-		if _, reason := r.e.moves.Import(r.e.steady, &slots); reason != "" {
+		if _, reason := r.e.migration.Import(r.e.clock.Mono.Ms(), &slots); reason != "" {
 			b.Fatal(reason)
 		}
-		r.e.moves.Tasks()[0].State = asm.AccumulateBuffer
+		r.e.migration.Tasks()[0].State = asm.AccumulateBuffer
 		b.StartTimer()
 		for part := stream; len(part) > 0; {
 			n := min(len(part), 256<<10)

@@ -1,71 +1,71 @@
 package command
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-func init() {
-	register(map[string]handler{"cluster|migration": clusterMigration, "cluster|syncslots": clusterSyncSlots})
-}
-
 // clusterMigration mirrors cluster_asm.c:clusterMigrationCommand.
-func clusterMigration(e *Engine, c *Client) {
-	if len(c.argv) < 4 {
-		c.arity()
+func clusterMigration(e *Engine, c *client.Conn) {
+	if len(c.Argv) < 4 {
+		c.ArityError()
 		return
 	}
-	what := table.Option(c.argv[2])
+	what := table.Option(c.Argv[2])
 	switch what {
 	case "import":
 		e.importSlots(c)
 		return
 	case "status", "cancel":
 	default:
-		c.err("ERR unknown argument")
+		c.Err("ERR unknown argument")
 		return
 	}
-	if len(c.argv) > 5 {
-		c.arity()
+	if len(c.Argv) > 5 {
+		c.ArityError()
 		return
 	}
-	byID, all := table.IsOption(c.argv[3], "id"), table.IsOption(c.argv[3], "all")
+	byID, all := table.IsOption(c.Argv[3], "id"), table.IsOption(c.Argv[3], "all")
 	switch {
-	case byID && len(c.argv) != 5, all && len(c.argv) != 4:
-		c.arity()
+	case byID && len(c.Argv) != 5, all && len(c.Argv) != 4:
+		c.ArityError()
 	case !byID && !all:
-		c.err("ERR unknown argument")
+		c.Err("ERR unknown argument")
 	case what == "status" && all:
-		list := e.moves.Tasks()
-		c.array(len(list))
+		list := e.migration.Tasks()
+		c.Array(len(list))
 		for _, t := range list {
-			e.moveStatus(c, t)
+			e.replyTaskStatus(c, t)
 		}
 	case what == "status":
-		t := e.moves.Find(cString(c.argv[4]))
-		c.array(b2i(t != nil))
+		t := e.migration.Find(cstr.String(c.Argv[4]))
+		c.Array(cstr.BoolInt(t != nil))
 		if t != nil {
-			e.moveStatus(c, t)
+			e.replyTaskStatus(c, t)
 		}
 	case all:
-		n := e.moves.CancelAll(e.steady, "user request")
-		e.performMoves()
-		c.int(int64(n))
+		n := e.migration.CancelAll(e.clock.Mono.Ms(), "user request")
+		e.performMigration()
+		c.Int(int64(n))
 	default:
-		n := b2i(e.moves.Cancel(e.steady, cString(c.argv[4]), "user request"))
-		e.performMoves()
-		c.int(int64(n))
+		n := cstr.BoolInt(e.migration.Cancel(e.clock.Mono.Ms(), cstr.String(c.Argv[4]), "user request"))
+		e.performMigration()
+		c.Int(int64(n))
 	}
 }
 
-// moveStatus mirrors cluster_asm.c:replyTaskStatus.
-func (e *Engine) moveStatus(c *Client, t *asm.Task) {
-	c.mapOf(12)
+// replyTaskStatus mirrors cluster_asm.c:replyTaskStatus.
+func (e *Engine) replyTaskStatus(c *client.Conn, t *asm.Task) {
+	c.Map(12)
 	for _, f := range [][2]string{
 		{"id", t.ID},
 		{"slots", t.SlotText()},
@@ -75,50 +75,50 @@ func (e *Engine) moveStatus(c *Client, t *asm.Task) {
 		{"state", t.State.String()},
 		{"last_error", t.Error},
 	} {
-		c.text(f[0])
-		c.text(f[1])
+		c.Text(f[0])
+		c.Text(f[1])
 	}
 	for _, f := range []struct {
 		name  string
 		value int64
 	}{
 		{"retries", t.Retries},
-		{"create_time", e.systemTime(t.Created)},
-		{"start_time", e.systemTime(t.Started)},
-		{"end_time", e.systemTime(t.Ended)},
+		{"create_time", e.clock.ToReal(clock.Mono(t.Created)).Ms()},
+		{"start_time", e.clock.ToReal(clock.Mono(t.Started)).Ms()},
+		{"end_time", e.clock.ToReal(clock.Mono(t.Ended)).Ms()},
 		{"write_pause_ms", t.WritePause()},
 	} {
-		c.text(f.name)
-		c.int(f.value)
+		c.Text(f.name)
+		c.Int(f.value)
 	}
 }
 
 // importSlots mirrors cluster_asm.c:clusterMigrationCommandImport.
-func (e *Engine) importSlots(c *Client) {
-	if len(c.argv)%2 == 0 {
-		c.arity()
+func (e *Engine) importSlots(c *client.Conn) {
+	if len(c.Argv)%2 == 0 {
+		c.ArityError()
 		return
 	}
-	slots, refusal := slotRanges(c.argv[3:])
+	slots, refusal := slotRanges(c.Argv[3:])
 	id := ""
 	if refusal == "" {
-		id, refusal = e.moves.Import(e.steady, &slots)
-		e.performMoves()
+		id, refusal = e.migration.Import(e.clock.Mono.Ms(), &slots)
+		e.performMigration()
 	}
 	if refusal != "" {
-		c.err("ERR " + refusal)
+		c.Err("ERR " + refusal)
 		return
 	}
-	c.text(id)
+	c.Text(id)
 }
 
 // slotRanges reads pairs of slots, or says what is wrong with them. Mirrors cluster.c:parseSlotRangesOrReply.
 func slotRanges(args [][]byte) (slots slot.Set, refusal string) {
 	var ranges []cluster.Range
 	for i := 0; i+1 < len(args); i += 2 {
-		r := cluster.Range{Start: slotArg(args[i]), End: slotArg(args[i+1])}
+		r := cluster.Range{Start: client.ParseSlot(args[i]), End: client.ParseSlot(args[i+1])}
 		if r.Start < 0 || r.End < 0 {
-			return slots, strings.TrimPrefix(badSlot, "ERR ")
+			return slots, strings.TrimPrefix(client.BadSlotError, "ERR ")
 		}
 		ranges = append(ranges, r)
 	}
@@ -132,68 +132,68 @@ func slotRanges(args [][]byte) (slots slot.Set, refusal string) {
 }
 
 // clusterSyncSlots takes what one node says to another of a slot migration. Mirrors cluster_asm.c:clusterSyncSlotsCommand.
-func clusterSyncSlots(e *Engine, c *Client) {
+func clusterSyncSlots(e *Engine, c *client.Conn) {
 	refuse := func(text string) {
-		c.err(text)
-		c.flags |= closing
+		c.Err(text)
+		c.Flags |= client.CloseAfterReply
 	}
-	n := len(c.argv)
-	switch sub := table.Option(c.argv[2]); {
-	case c.obeyed() && sub != "conf": // of this replica's master
-	case !c.obeyed() && !c.has(internal):
+	n := len(c.Argv)
+	switch sub := table.Option(c.Argv[2]); {
+	case c.MustObey() && sub != "conf": // of this replica's master
+	case !c.MustObey() && !c.Has(client.Internal):
 		refuse("ERR CLUSTER SYNCSLOTS subcommands are only allowed for internal clients")
-	case !c.obeyed() && e.Cluster.Replica():
+	case !c.MustObey() && e.Cluster.Replica():
 		refuse("ERR CLUSTER SYNCSLOTS subcommands are only allowed for master")
 	case sub == "conf" && n >= 5:
 		syncSlotsConf(e, c)
 	case sub == "sync" && n >= 6:
 		e.syncSlots(c)
 	case sub == "rdbchannel" && n == 4:
-		e.commit() // the snapshot has what was done before
-		refusal := e.moves.OpenSnapshot(e.steady, c.ID, cString(c.argv[3]))
+		e.propagation.Commit() // the snapshot has what was done before
+		refusal := e.migration.OpenSnapshot(e.clock.Mono.Ms(), c.ID, cstr.String(c.Argv[3]))
 		if refusal != "" {
-			c.err("ERR " + refusal)
+			c.Err("ERR " + refusal)
 		} else {
-			c.flags |= takesSlots
-			c.status("SLOTSSNAPSHOT")
+			c.Flags |= client.Importer
+			c.Status("SLOTSSNAPSHOT")
 		}
-		e.performMoves()
+		e.performMigration()
 	case (sub == "snapshot-eof" || sub == "stream-eof") && n == 3: // only the source of an import may say so
-		e.logf(cluster.LevelWarning, "Unexpected CLUSTER SYNCSLOTS %s command", strings.ToUpper(sub))
-		c.flags |= closeNow
+		e.env.Logf(cluster.LevelWarning, "Unexpected CLUSTER SYNCSLOTS %s command", strings.ToUpper(sub))
+		c.Flags |= client.CloseNow
 	case sub == "ack" && n == 5:
-		if applied, ok := table.ParseInt(c.argv[4]); ok {
-			e.moves.Ack(e.steady, c.ID, string(c.argv[3]), applied)
-			e.performMoves()
+		if applied, ok := table.ParseInt(c.Argv[4]); ok {
+			e.migration.Ack(e.clock.Mono.Ms(), c.ID, string(c.Argv[3]), applied)
+			e.performMigration()
 		}
 	case sub == "fail" && n == 4:
 	default:
-		c.syntax()
+		c.SyntaxError()
 	}
 }
 
 // syncSlots is CLUSTER SYNCSLOTS SYNC: the other node wants slots.
-func (e *Engine) syncSlots(c *Client) {
-	if len(c.argv)%2 == 1 {
-		c.arity()
+func (e *Engine) syncSlots(c *client.Conn) {
+	if len(c.Argv)%2 == 1 {
+		c.ArityError()
 		return
 	}
-	slots, refusal := slotRanges(c.argv[4:])
+	slots, refusal := slotRanges(c.Argv[4:])
 	if refusal == "" {
-		refusal = e.moves.Sync(e.steady, c.ID, c.node, cString(c.argv[3]), &slots)
+		refusal = e.migration.Sync(e.clock.Mono.Ms(), c.ID, c.NodeID, cstr.String(c.Argv[3]), &slots)
 	}
 	if refusal != "" {
 		if !strings.HasPrefix(refusal, "-") {
 			refusal = "ERR " + refusal
 		}
-		c.err(strings.TrimPrefix(refusal, "-"))
-		e.performMoves()
+		c.Err(strings.TrimPrefix(refusal, "-"))
+		e.performMigration()
 		return
 	}
-	e.keepHistory() // writes are noted from now on
-	c.flags |= takesSlots
-	e.performMoves()
-	c.status("RDBCHANNELSYNCSLOTS")
+	e.downstream.CreateBacklog() // writes are noted from now on
+	c.Flags |= client.Importer
+	e.performMigration()
+	c.Status("RDBCHANNELSYNCSLOTS")
 }
 
 // nodeOf is the id that an argument names, if it is that of a known node.
@@ -203,7 +203,7 @@ func (e *Engine) nodeOf(arg []byte) (id bus.ID, known bool) {
 }
 
 // reassign gives slots to nobody or to this node. A migration of any of them is over. Mirrors cluster_legacy.c:clusterUpdateSlots.
-func (e *Engine) reassign(c *Client, req cluster.Request, ranges []cluster.Range) {
+func (e *Engine) reassign(c *client.Conn, req cluster.Request, ranges []cluster.Range) {
 	if e.do(c, req).Err() {
 		return
 	}
@@ -211,45 +211,94 @@ func (e *Engine) reassign(c *Client, req cluster.Request, ranges []cluster.Range
 	for _, r := range ranges {
 		changed.AddRange(uint16(r.Start), uint16(r.End))
 	}
-	e.dropShardChannels(changed) // at once, so that the rest of a transaction no longer sees them
-	e.moves.CancelSlots(e.steady, &changed, "slots configuration updated")
-	e.performMoves()
+	e.pubsub.DropShardChannels(changed) // at once, so that the rest of a transaction no longer sees them
+	e.migration.CancelSlots(e.clock.Mono.Ms(), &changed, "slots configuration updated")
+	e.performMigration()
 }
 
-// slotIsMoving says why a slot cannot be moved key by key now, "": it can. Mirrors the beginning of CLUSTER SETSLOT.
-func (e *Engine) slotIsMoving(s int) string {
+// refusesSetSlot says why a slot cannot be moved key by key now, "": it can. Mirrors the beginning of CLUSTER SETSLOT.
+func (e *Engine) refusesSetSlot(s int) string {
 	if s < 0 || e.Cluster.Replica() {
 		return ""
 	}
 	var one slot.Set
 	one.Add(uint16(s))
 	switch {
-	case e.moves.Holds(uint16(s)):
-		return "ERR Slot " + itoa(s) + " is currently in an active atomic slot migration. CLUSTER SETSLOT cannot be used at this time. " +
+	case e.migration.Holds(uint16(s)):
+		return "ERR Slot " + strconv.Itoa(s) + " is currently in an active atomic slot migration. CLUSTER SETSLOT cannot be used at this time. " +
 			"To perform a legacy slot migration instead, first cancel the ongoing task with CLUSTER MIGRATION CANCEL"
-	case e.moves.Trimming(&one):
-		return "ERR There is a pending trim job for slot " + itoa(s) + ". Most probably, this is due to a failed atomic slot migration. " +
+	case e.migration.Trimming(&one):
+		return "ERR There is a pending trim job for slot " + strconv.Itoa(s) + ". Most probably, this is due to a failed atomic slot migration. " +
 			"CLUSTER SETSLOT cannot be used at this time. Please retry later once the trim job is completed."
 	}
 	return ""
 }
 
-// moveBuffers are the bytes of a migration's stream that wait here, on their way out or in, and the most that ever came in.
-func (e *Engine) moveBuffers() (out, in, peak int64) {
-	for _, c := range e.clients {
-		if c.has(takesSlots) {
-			_, waiting := moveNode{e}.Written(c.ID)
+// migrationBuffers are the bytes of a migration's stream that wait here, on their way out or in, and the most that ever came in.
+func (e *Engine) migrationBuffers() (out, in, peak int64) {
+	for _, c := range e.clients.All {
+		if c.Has(client.Importer) {
+			_, waiting := migrationView{e}.Written(c.ID)
 			out += waiting
 		}
 	}
-	in, peak = e.moves.Kept()
+	in, peak = e.migration.Kept()
 	return out, in, peak
 }
 
-// takers is how many connections there are of nodes that import slots from here.
-func (e *Engine) takers() (n int) {
-	for _, c := range e.clients {
-		n += b2i(c.has(takesSlots))
+// syncSlotsConf checks the settings that a node names for its connection. An option that is not
+// known is told, and the answer that all is well follows nevertheless.
+func syncSlotsConf(e *Engine, c *client.Conn) {
+	for i := 3; i < len(c.Argv); i += 2 {
+		if i+1 == len(c.Argv) {
+			c.Err("ERR " + c.Cmd.WrongArity())
+			return
+		}
+		value := c.Argv[i+1]
+		switch table.Option(c.Argv[i]) {
+		case "node-id":
+			if len(value) != bus.IDLen {
+				c.Err("ERR Invalid node id length " + strconv.Itoa(len(value)))
+				return
+			}
+			id, known := e.nodeOf(value)
+			if !known {
+				c.Err("ERR Node " + cstr.String(value) + " not found in cluster")
+				return
+			}
+			c.NodeID = id
+		case "slot-info":
+			if !validSlotInfo(string(value)) {
+				c.Err("ERR Invalid slot info: " + cstr.String(value))
+				return
+			}
+		case "asm-task":
+			if !e.Cluster.Replica() {
+				c.Err("ERR CLUSTER SYNCSLOTS CONF ASM-TASK only allowed on replica")
+				return
+			}
+			if !e.migration.MasterTask(string(value)) {
+				c.Err("ERR Failed to handle master task: " + cstr.String(value))
+			}
+		case "capa":
+		default:
+			c.Err("ERR Unknown option " + cstr.String(c.Argv[i]))
+		}
 	}
-	return n
+	c.OK()
+}
+
+// validSlotInfo reports whether s is slot:keys:expires, three numbers.
+func validSlotInfo(s string) bool {
+	parts := strings.Split(s, ":")
+	if len(parts) != 3 {
+		return false
+	}
+	for i, p := range parts {
+		n, ok := table.ParseInt([]byte(p))
+		if !ok || n < 0 || i == 0 && n >= slot.Count {
+			return false
+		}
+	}
+	return true
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/rdb"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
@@ -24,26 +25,26 @@ type SlotSnapshot struct {
 
 // sendSlots mirrors the beginning of cluster_asm.c:slotSnapshotSaveRio.
 func (e *Engine) sendSlots(f asm.SendSlots) {
-	c := e.clientByID(int64(f.Client))
-	if c == nil || e.moves.host == nil {
+	c := e.clients.ByID(int64(f.Client))
+	if c == nil || e.host.slots == nil {
 		return
 	}
-	s := &SlotSnapshot{Keys: e.DB.SnapshotOf(&f.Slots), Delay: e.Config.Int("rdb-key-save-delay"), encoder: rdb.NewEncoder()}
+	s := &SlotSnapshot{Keys: e.DB.SnapshotOf(&f.Slots), Delay: e.settings.RDBKeySaveDelay, encoder: rdb.NewEncoder()}
 	s.encoder.Limits, s.encoder.Compress = *e.DB.Limits, false
-	s.Head = resp.AppendCommand(nil, []byte("FUNCTION"), []byte("RESTORE"), rdb.AppendFunctions(nil, e.functions.sources()), []byte("REPLACE"))
+	s.Head = resp.AppendCommand(nil, []byte("FUNCTION"), []byte("RESTORE"), rdb.AppendFunctions(nil, e.scripts.Libraries.Sources()), []byte("REPLACE"))
 	if e.DB.Len() > 0 {
 		s.Head = resp.AppendCommandStrings(s.Head, "SELECT", "0")
 	}
-	e.moves.host.SendSlots(c, s)
+	e.host.slots.SendSlots((*Client)(c), s)
 }
 
 // AppendSlot appends what comes before the keys of a slot.
 func (s *SlotSnapshot) AppendSlot(b []byte, n uint16, keys []*store.Object) []byte {
 	expires := 0
 	for _, o := range keys {
-		expires += b2i(o.Expire() != 0)
+		expires += cstr.BoolInt(o.Expire() != 0)
 	}
-	return resp.AppendCommandStrings(b, "CLUSTER", "SYNCSLOTS", "CONF", "SLOT-INFO", itoa(int(n))+":"+itoa(len(keys))+":"+itoa(expires))
+	return resp.AppendCommandStrings(b, "CLUSTER", "SYNCSLOTS", "CONF", "SLOT-INFO", strconv.Itoa(int(n))+":"+strconv.Itoa(len(keys))+":"+strconv.Itoa(expires))
 }
 
 // maxRestored is the length up to which a value goes as one: a longer one would keep the other node busy for too long
@@ -72,19 +73,22 @@ func (s *SlotSnapshot) AppendEnd(b []byte) []byte {
 }
 
 // SlotsSent says that a client has the keys, or that they could not be sent. Its connection is of no use any more.
-func (e *Engine) SlotsSent(c *Client, whole bool) {
-	e.moves.SnapshotSent(e.steady, c.ID, whole)
-	e.performMoves()
-	c.flags |= closeNow
-	e.touch(c)
+func (e *Engine) SlotsSent(cl *Client, whole bool) {
+	c := cl.conn()
+	e.migration.SnapshotSent(e.clock.Mono.Ms(), c.ID, whole)
+	e.performMigration()
+	e.clients.Close(c)
 }
 
-// feedMoves gives the writes of a unit to the node that imports their slots.
-func (e *Engine) feedMoves(unit []byte) {
+// feedMigration gives the writes of a unit to the node that imports their slots.
+func (e *Engine) feedMigration(unit []byte) {
+	if !e.migration.Feeds() {
+		return
+	}
 	for len(unit) > 0 {
 		v, n, err := resp.ParseLimited(unit, resp.NoLimits())
 		if err != nil {
-			panic("node/command: the journal holds no commands: " + err.Error())
+			panic("node/command: the propagation buffer is corrupt: " + err.Error())
 		}
 		argv := make([][]byte, len(v.Elems))
 		for i, el := range v.Elems {
@@ -94,17 +98,17 @@ func (e *Engine) feedMoves(unit []byte) {
 			if of == asm.CrossSlot {
 				e.drift(cluster.DriftCrossSlotWrite)
 			}
-			e.moves.Feed(of, append([]byte(nil), unit[:n]...))
+			e.migration.Feed(of, append([]byte(nil), unit[:n]...))
 		}
 		unit = unit[n:]
 	}
-	e.performMoves()
+	e.performMigration()
 }
 
 // slotOfWrite is the slot of a command's keys, asm.CrossSlot if they are of several. Mirrors db.c:getSlotFromCommand.
 func (e *Engine) slotOfWrite(argv [][]byte) (of int, hasKeys bool) {
-	cmd := cmp.Or(e.commandOf(argv), table.Lookup(argv)) // a client's command has its new name, one that the node wrote has the original
-	if cmd == nil || !cmd.ArityOK(len(argv)) {           // a module may propagate anything
+	cmd := cmp.Or(e.env.Command(argv), table.Lookup(argv)) // a client's command has its new name, one that the node wrote has the original
+	if cmd == nil || !cmd.ArityOK(len(argv)) {             // a module may propagate anything
 		return 0, false
 	}
 	keys := cmd.RoutingKeys(argv, nil)

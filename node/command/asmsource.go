@@ -7,64 +7,65 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/replication"
 )
 
 // SourceUp says that a connection stands to the node that slots are imported from.
 func (e *Engine) SourceUp(ch asm.Channel) {
 	secret := e.Cluster.Secret()
-	e.moves.Connected(e.steady, ch, string(secret[:]))
-	e.performMoves()
+	e.migration.Connected(e.clock.Mono.Ms(), ch, string(secret[:]))
+	e.performMigration()
 }
 
 // SourceData takes what came from there; b is not kept.
 func (e *Engine) SourceData(ch asm.Channel, b []byte) {
-	e.moves.Received(e.steady, ch, b)
-	e.performMoves()
+	e.migration.Received(e.clock.Mono.Ms(), ch, b)
+	e.performMigration()
 }
 
 // SourceLost says that the connection is gone, or could not be made; why is as the C library words it, "Success" for one that was closed.
 func (e *Engine) SourceLost(ch asm.Channel, why string) {
-	e.moves.Lost(e.steady, ch, why)
-	e.performMoves()
+	e.migration.Lost(e.clock.Mono.Ms(), ch, why)
+	e.performMigration()
 }
 
 // SourceHungry reports whether the driver may read on from the source.
-func (e *Engine) SourceHungry() bool { return e.moves.Hungry() }
+func (e *Engine) SourceHungry() bool { return e.migration.Hungry() }
 
 // errStrayMarker is an end marker in the wrong place. Redis closes the connection, which fails the attempt but not the task.
 var errStrayMarker = errors.New("unexpected end marker")
 
 // applySource runs commands of the source, one after another. They are no client's: they are not routed, and no key expires for them.
 func (e *Engine) applySource(ch asm.Channel, b []byte) {
-	if e.moves.inbox[ch] == nil {
-		e.moves.inbox[ch] = newInflow()
+	if e.migration.inbox[ch] == nil {
+		e.migration.inbox[ch] = replication.NewStream()
 	}
-	in, id := e.moves.inbox[ch], ""
-	if t := e.moves.Tasks(); len(t) > 0 {
+	in, id := e.migration.inbox[ch], ""
+	if t := e.migration.Tasks(); len(t) > 0 {
 		id = t[0].ID
 	}
-	for in.fresh = b; len(in.fresh) > 0; {
+	for in.Input = b; len(in.Input) > 0; {
 		err := in.Fill()
 		for more := true; more && err == nil; {
 			at := in.Offset()
 			var argv [][]byte
 			if argv, more, err = in.Next(); err == nil && more {
 				err = e.applySlotCommand(argv)
-				e.commit()
+				e.propagation.Commit()
 			}
 			if ch == asm.Main && err == nil {
-				e.moves.Applied(int(in.Offset() - at))
+				e.migration.Applied(int(in.Offset() - at))
 			}
-			if err == nil && !e.moves.Accepts() {
+			if err == nil && !e.migration.Accepts() {
 				return // it is over, by what this command did
 			}
 		}
 		if errors.Is(err, errStrayMarker) {
-			e.moves.Lost(e.steady, ch, "Success")
+			e.migration.Lost(e.clock.Mono.Ms(), ch, "Success")
 			return
 		}
 		if err != nil {
-			e.moves.Cancel(e.steady, id, "a command of the source: "+err.Error())
+			e.migration.Cancel(e.clock.Mono.Ms(), id, "a command of the source: "+err.Error())
 			return
 		}
 	}
@@ -93,9 +94,9 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 			e.awaitSlot(argv[3:])
 		case len(argv) != 3: // Redis takes a marker with arguments for a syntax error, and the import continues
 		case sub == "snapshot-eof":
-			known = e.moves.SnapshotEnded(e.steady)
+			known = e.migration.SnapshotEnded(e.clock.Mono.Ms())
 		case sub == "stream-eof":
-			known = e.moves.StreamEnded(e.steady)
+			known = e.migration.StreamEnded(e.clock.Mono.Ms())
 		}
 		if !known {
 			return errStrayMarker

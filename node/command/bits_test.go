@@ -18,11 +18,3 @@ func TestBitCountRanges(t *testing.T) {
 		}
 	}
 }
-
-func BenchmarkOnesIn(b *testing.B) {
-	value := make([]byte, 1<<20)
-	b.SetBytes(int64(len(value)))
-	for b.Loop() {
-		onesIn(value)
-	}
-}

@@ -6,112 +6,75 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/env"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// blocked says what a client waits for.
-type blocked struct {
-	keys      []string   // something to take from one of these; nil: not for a key
-	kind      store.Kind // of what is to come at a key
-	until     int64      // ms, 0: for ever
-	orGone    bool       // also wait for the keys to be gone: XREADGROUP
-	wake      int64      // when to look again although nothing came, ms; 0: never
-	postponed uint64     // CLIENT PAUSE: the command has not run yet; the how manieth it is to wait so, 0: another wait
-	argv      [][]byte   // of the postponed or blocking command, own memory
-	write     bool
-	acks      *acks // WAIT and WAITAOF
-	ends      bool  // SHUTDOWN
-	timeout   func(c *Client)
+// blocking indexes the blocked clients.
+type blocking struct {
+	*env.Env
+	blocked map[*client.Conn]bool
+	// byKey holds the clients that wait for each key, in order of arrival.
+	byKey map[string][]*client.Conn
+	// readyKeys are served when the running command ends.
+	readyKeys []string
+	// postponed counts the commands that a pause has ever held back.
+	postponed uint64
 }
 
-// pause is CLIENT PAUSE and the pause of a manual failover.
+// pause holds the deadlines of CLIENT PAUSE and of the write pause of a manual failover. Zero means that there is no pause.
 type pause struct {
-	until     int64 // of CLIENT PAUSE, ms
+	until     clock.Real
 	writeOnly bool
-	failover  int64 // until when writes wait for a manual failover, ms
+	failover  clock.Mono
+	// lifted is set if a pause ended early. The postponed commands then run before the event loop sleeps.
+	lifted bool
 }
 
 // paused reports whether a command has to wait now.
 func (e *Engine) paused(mayReplicate bool) bool {
 	p := &e.pause
-	return e.now < p.until && (!p.writeOnly || mayReplicate) || (e.steady < p.failover || e.moves.paused || e.ending != nil) && mayReplicate
-}
-
-// postpone keeps the current command until the pause ends.
-func (e *Engine) postpone(c *Client) {
-	e.postponed++
-	c.blocked = &blocked{postponed: e.postponed, argv: cloneArgs(c.argv)}
-	e.waits[c] = true
-}
-
-// block suspends the client on keys.
-func (e *Engine) block(c *Client, b *blocked) {
-	b.argv = cloneArgs(c.argv)
-	b.write = c.cmd.Has(table.Write)
-	c.blocked = b
-	e.waits[c] = true
-	for i, k := range b.keys {
-		if !slices.Contains(b.keys[:i], k) {
-			e.waiting[k] = append(e.waiting[k], c)
-		}
-	}
-}
-
-// release takes the client out of what it waits for.
-func (e *Engine) release(c *Client) *blocked {
-	b := c.blocked
-	c.blocked = nil
-	delete(e.waits, c)
-	for _, k := range b.keys {
-		w := e.waiting[k]
-		if i := slices.Index(w, c); i >= 0 {
-			w = slices.Delete(w, i, i+1)
-		}
-		if len(w) == 0 {
-			delete(e.waiting, k)
-		} else {
-			e.waiting[k] = w
-		}
-	}
-	return b
+	return e.clock.Now < p.until && (!p.writeOnly || mayReplicate) || (e.clock.Mono < p.failover || e.migration.paused || e.shutdown.pending != nil) && mayReplicate
 }
 
 // unblock ends the wait with an answer. Mirrors blocked.c:unblockClientOnTimeout and unblockClientOnError.
-func (e *Engine) unblock(c *Client, answer func(c *Client)) {
-	b := e.release(c)
+func (e *Engine) unblock(c *client.Conn, answer func(c *client.Conn)) {
+	b := e.blocking.release(c)
 	start := len(c.Out)
 	answer(c)
 	failed := c.Out[start] == '-'
-	if b.acks != nil { // Redis counts a failed WAIT twice (replication.c:unblockClientWaitingReplicas)
-		e.called(c, false)
+	if b.Acks != nil { // Redis counts a failed WAIT twice (replication.c:unblockClientWaitingReplicas)
+		e.stats.CountCall(c, false)
 	}
-	if failed || len(b.keys) > 0 {
-		e.called(c, failed)
+	if failed || len(b.Keys) > 0 {
+		e.stats.CountCall(c, failed)
 	}
 	if failed {
-		e.countError(c.Out[start:])
+		e.stats.CountError(c.Out[start:])
 	}
 	e.finish(c, start)
 	e.proceed(c)
 }
 
 // proceed sends the reply that ended a wait, which counts as activity, and lets the client run its next command.
-func (e *Engine) proceed(c *Client) {
-	c.lastActive = e.now
-	e.touch(c)
-	e.ready = append(e.ready, c)
+func (e *Engine) proceed(c *client.Conn) {
+	c.LastActive = e.clock.Now
+	e.clients.Touch(c)
+	e.clients.Unblocked = append(e.clients.Unblocked, c)
 }
 
-// serveWaiting lets those that wait for what was added in this turn run their commands again, the longest waiting first.
+// serveReady lets those that wait for what was added in this turn run their commands again, the longest waiting first.
 // Mirrors blocked.c:handleClientsBlockedOnKeys.
-func (e *Engine) serveWaiting() {
-	for len(e.pushed) > 0 {
-		k := e.pushed[0]
-		e.pushed = e.pushed[1:]
-		for _, c := range slices.Clone(e.waiting[k]) {
-			if b := c.blocked; b != nil && (b.orGone || holds(e.DB.Peek([]byte(k), e.now), b.kind)) {
-				e.again(c)
+func (e *Engine) serveReady() {
+	for len(e.blocking.readyKeys) > 0 {
+		k := e.blocking.readyKeys[0]
+		e.blocking.readyKeys = e.blocking.readyKeys[1:]
+		for _, c := range slices.Clone(e.blocking.byKey[k]) {
+			if b := c.Wait; b != nil && (b.OrDeleted || holds(e.DB.Peek([]byte(k), e.clock.Now.Ms()), b.Kind)) {
+				e.rerun(c)
 			}
 		}
 	}
@@ -119,22 +82,22 @@ func (e *Engine) serveWaiting() {
 
 func holds(o *store.Object, kind store.Kind) bool { return o != nil && o.Kind == kind }
 
-// again runs the command of a client that waits once more, from its first check on. If it blocks once more, its time is over when it
+// rerun runs the command of a client that waits once more, from its first check on. If it blocks once more, its time is over when it
 // was to be. Mirrors blocked.c:unblockClientOnKey.
-func (e *Engine) again(c *Client) {
-	b := e.release(c)
+func (e *Engine) rerun(c *client.Conn) {
+	b := e.blocking.release(c)
 	if c.Closing() { // killed earlier in this turn
 		return
 	}
-	c.argv = b.argv
-	e.repeats = b.postponed == 0
+	c.Argv = b.Argv
+	e.clients.Resumed = b.Postponed == 0
 	e.run(c)
-	e.repeats = false
+	e.clients.Resumed = false
 	switch {
-	case c.blocked == nil:
+	case c.Wait == nil:
 		e.proceed(c)
-	case c.blocked.postponed == 0 && b.postponed == 0:
-		c.blocked.until = b.until
+	case c.Wait.Postponed == 0 && b.Postponed == 0:
+		c.Wait.Deadline = b.Deadline
 	}
 }
 
@@ -142,61 +105,31 @@ func (e *Engine) again(c *Client) {
 // connection with it: this node follows another master now. Mirrors
 // blocked.c:disconnectAllBlockedClients.
 func (e *Engine) disconnectBlocked() {
-	for _, c := range slices.Clone(e.clients) {
-		if b := c.blocked; b != nil && b.postponed == 0 {
-			e.unblock(c, func(c *Client) {
-				c.err("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)")
+	for _, c := range slices.Clone(e.clients.All) {
+		if b := c.Wait; b != nil && b.Postponed == 0 {
+			e.unblock(c, func(c *client.Conn) {
+				c.Err("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)")
 			})
-			c.flags |= closing
+			c.Flags |= client.CloseAfterReply
 		}
 	}
 }
 
-// Tick does what depends on time alone: expiry, timeouts of blocked clients, the
-// end of pauses, and the redirection of clients that wait for a slot which is no
-// longer served. The driver calls it at least every 100 ms.
-func (e *Engine) Tick() {
-	if e.debugging.noCron {
-		e.tendBlocked()
-		return
-	}
-	e.sample()
-	e.endHot()
-	e.maybeSave()
-	e.tendReplicas()
-	e.maybeEnd()
-	e.DB.ExpireNames(e.now)
-	if !e.noExpire {
-		e.expireDue()
-		e.serveWaiting() // XREADGROUP fails once its stream has expired
-	}
-	e.tendBlocked()
-	if t := e.Config.Int("timeout"); t > 0 {
-		for _, c := range slices.Clone(e.clients) {
-			listens := c.subscriptions() > 0 || c.Replica() || c.has(isMaster|takesSlots) || slices.Contains(e.monitors, c)
-			if c.blocked == nil && !listens && e.now-c.lastActive > t*1000 {
-				c.flags |= closeNow
-				e.touch(c)
-			}
-		}
-	}
-}
-
-// tendBlocked ends what clients have waited for long enough.
-func (e *Engine) tendBlocked() {
-	var clients []*Client
-	if len(e.waits) > 0 {
-		clients = slices.Clone(e.clients)
+// checkBlocked ends what clients have waited for long enough.
+func (e *Engine) checkBlocked() {
+	var clients []*client.Conn
+	if len(e.blocking.blocked) > 0 {
+		clients = slices.Clone(e.clients.All)
 	}
 	for _, c := range clients {
-		b := c.blocked
+		b := c.Wait
 		switch {
-		case b == nil, b.postponed > 0:
-		case b.until != 0 && e.now >= b.until:
-			e.unblock(c, b.timeout)
-		case b.wake != 0 && e.now > b.wake:
-			e.again(c)
-		case len(b.keys) > 0:
+		case b == nil, b.Postponed > 0:
+		case b.Deadline != 0 && e.clock.Now >= b.Deadline:
+			e.unblock(c, b.OnTimeout)
+		case b.Retry != 0 && e.clock.Now > b.Retry:
+			e.rerun(c)
+		case len(b.Keys) > 0:
 			e.redirectBlocked(c)
 		}
 	}
@@ -204,62 +137,130 @@ func (e *Engine) tendBlocked() {
 }
 
 // resumeAll runs postponed commands in the order in which they came (networking.c:unblockPostponedClients).
-func (e *Engine) resumeAll(clients []*Client) {
-	clients = slices.DeleteFunc(clients, func(c *Client) bool { return c.blocked == nil || c.blocked.postponed == 0 })
-	slices.SortFunc(clients, func(a, b *Client) int { return cmp.Compare(a.blocked.postponed, b.blocked.postponed) })
+func (e *Engine) resumeAll(clients []*client.Conn) {
+	clients = slices.DeleteFunc(clients, func(c *client.Conn) bool { return c.Wait == nil || c.Wait.Postponed == 0 })
+	slices.SortFunc(clients, func(a, b *client.Conn) int { return cmp.Compare(a.Wait.Postponed, b.Wait.Postponed) })
 	for _, c := range clients {
-		if c.blocked != nil && c.blocked.postponed > 0 { // what one runs may end another
+		if c.Wait != nil && c.Wait.Postponed > 0 { // what one runs may end another
 			e.resume(c)
 		}
 	}
 }
 
 // resume runs a postponed command if the pause is over.
-func (e *Engine) resume(c *Client) {
-	cmd := c.cmd
-	mayReplicate := e.flagsOf(cmd, c.blocked.argv)&(table.Write|table.MayReplicate) != 0 ||
-		cmd == cmdExec && c.queueFlags&(table.Write|table.MayReplicate) != 0
+func (e *Engine) resume(c *client.Conn) {
+	cmd := c.Cmd
+	mayReplicate := e.scripts.CommandFlags(cmd, c.Wait.Argv)&(table.Write|table.MayReplicate) != 0 ||
+		cmd == cmdExec && c.QueueFlags&(table.Write|table.MayReplicate) != 0
 	if e.paused(mayReplicate) {
 		return
 	}
-	e.again(c)
-	e.serveWaiting()
+	e.rerun(c)
+	e.serveReady()
 }
 
 // redirectBlocked mirrors cluster.c:clusterRedirectBlockedClientIfNeeded.
-func (e *Engine) redirectBlocked(c *Client) {
-	b := c.blocked
+func (e *Engine) redirectBlocked(c *client.Conn) {
+	b := c.Wait
 	r := e.Cluster.RouteBlocked(cluster.BlockedQuery{
-		Slot:     int(slot.Of([]byte(b.keys[0]))),
-		ReadOnly: c.has(readOnly),
-		Write:    b.write,
+		Slot:     int(slot.Of([]byte(b.Keys[0]))),
+		ReadOnly: c.Has(client.ReadOnly),
+		Write:    b.Write,
 	})
 	if r.Kind != cluster.RouteServe {
 		e.drift(e.Cluster.RedirectDrift(r))
-		e.unblock(c, func(c *Client) { c.err(r.Error()) })
+		e.unblock(c, func(c *client.Conn) { c.Err(r.Error()) })
 	}
 }
 
 // NextWake is when Tick should be called at the latest, in ms; 0: no hurry.
 func (e *Engine) NextWake() int64 {
-	next := e.systemTime(e.moves.NextWake())
-	earlier := func(t int64) {
+	next := e.clock.ToReal(clock.Mono(e.migration.NextWake()))
+	earlier := func(t clock.Real) {
 		if t != 0 && (next == 0 || t < next) {
 			next = t
 		}
 	}
-	for c := range e.waits {
-		if b := c.blocked; b.postponed > 0 {
-			earlier(max(e.pause.until, e.pause.failover+e.step/1000))
+	for c := range e.blocking.blocked {
+		if b := c.Wait; b.Postponed > 0 {
+			earlier(max(e.pause.until, e.clock.ToReal(e.pause.failover)))
 		} else {
-			earlier(b.until)
-			if b.wake != 0 {
-				earlier(b.wake + 1)
+			earlier(b.Deadline)
+			if b.Retry != 0 {
+				earlier(b.Retry + 1)
 			}
 		}
 	}
 	if next == 0 {
 		return 0
 	}
-	return next - e.step/1000
+	return e.clock.ToMono(next).Ms()
+}
+
+// postpone keeps the current command until the pause ends.
+func (bl *blocking) postpone(c *client.Conn) {
+	bl.postponed++
+	c.Wait = &client.Wait{Postponed: bl.postponed, Argv: client.CloneArgs(c.Argv)}
+	bl.blocked[c] = true
+}
+
+// block suspends the client on keys.
+func (bl *blocking) block(c *client.Conn, b *client.Wait) {
+	b.Argv = client.CloneArgs(c.Argv)
+	b.Write = c.Cmd.Has(table.Write)
+	c.Wait = b
+	bl.blocked[c] = true
+	for i, k := range b.Keys {
+		if !slices.Contains(b.Keys[:i], k) {
+			bl.byKey[k] = append(bl.byKey[k], c)
+		}
+	}
+}
+
+// release takes the client out of what it waits for.
+func (bl *blocking) release(c *client.Conn) *client.Wait {
+	b := c.Wait
+	c.Wait = nil
+	delete(bl.blocked, c)
+	for _, k := range b.Keys {
+		w := bl.byKey[k]
+		if i := slices.Index(w, c); i >= 0 {
+			w = slices.Delete(w, i, i+1)
+		}
+		if len(w) == 0 {
+			delete(bl.byKey, k)
+		} else {
+			bl.byKey[k] = w
+		}
+	}
+	return b
+}
+
+// Tick does what depends on time alone: expiry, timeouts of blocked clients, the
+// end of pauses, and the redirection of clients that wait for a slot which is no
+// longer served. The driver calls it at least every 100 ms.
+func (e *Engine) Tick() {
+	if e.debug.noCron {
+		e.checkBlocked()
+		return
+	}
+	e.stats.Sample()
+	e.stats.ExpireHotkeys()
+	e.persistence.cron()
+	e.downstream.Cron(e.clock.Mono >= e.pause.failover && e.shutdown.pending == nil)
+	e.shutdownIfReady()
+	e.DB.ExpireNames(e.clock.Now.Ms())
+	if !e.debug.noActiveExpire {
+		e.expireDue()
+		e.serveReady() // XREADGROUP fails once its stream has expired
+	}
+	e.checkBlocked()
+	if t := e.settings.Timeout; t > 0 {
+		for _, c := range slices.Clone(e.clients.All) {
+			listens := c.Subscriptions() > 0 || c.IsReplica() || c.Has(client.Master|client.Importer) || c.Has(client.Monitor)
+			if c.Wait == nil && !listens && e.clock.Now.Sub(c.LastActive) > t*1000 {
+				e.clients.Close(c)
+			}
+		}
+	}
 }

@@ -1,206 +1,155 @@
 package command
 
 import (
-	"strings"
+	"slices"
+	"strconv"
 
-	"github.com/slotdiff/slotdiff/node/command/acl"
-	"github.com/slotdiff/slotdiff/node/command/table"
-	"github.com/slotdiff/slotdiff/wire/bus"
-	"github.com/slotdiff/slotdiff/wire/resp"
+	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/internal/client"
 )
 
-// flag is a set of client states (server.h CLIENT_*).
-type flag uint32
+// Client is one connection. A driver uses its methods and the fields ID, Peer, Local, FD, Unix, Out, Inline, BytesIn and BytesOut, which
+// node/internal/client documents. All other fields belong to the engine and may change.
+type Client client.Conn
 
-const (
-	inMulti       flag = 1 << iota
-	dirtyExec          // a command was refused while queueing
-	dirtyCAS           // a watched key changed
-	denyBlocking       // EXEC is running
-	inScript           // runs the commands of a script
-	errorCounted       // the error that is replied was counted when it arose
-	asking             // ASKING was the command before
-	readOnly           // READONLY was sent
-	replyOff           // CLIENT REPLY OFF
-	replySkipNext      // CLIENT REPLY SKIP was this command
-	replySkip          // this command is not answered
-	noEvict
-	noTouch
-	internal   // a node of this cluster: it knows the secret
-	takesSlots // it imports slots from here
-	isMaster   // it stands for the link to the master
-	closing    // no further command; the connection closes once Out is written
-	closeNow   // the connection closes without writing Out
-)
+func (c *Client) conn() *client.Conn { return (*client.Conn)(c) }
 
-// Client is one connection. Its fields are the engine's; a driver reads Out and
-// the methods.
-type Client struct {
-	ID            uint64
-	Peer, Local   string // ip:port of the two ends
-	FD            int    // the descriptor of the connection; -1 if the driver has named none
-	Out           []byte // replies and pushes that the driver has not yet taken
-	flags         flag
-	resp          int // 2 or 3
-	authenticated bool
-	user          *acl.User
-	name          string
-	libName       string
-	libVer        string
-	created       int64 // ms
-	lastActive    int64 // ms
-	commands      uint64
-	BytesIn       int64 // that the driver has read from the connection
-	Unix          bool  // it came through the socket of a file
-	Inline        bool  // the command that the driver executes came as one line
-	BytesOut      int64 // that the driver has taken from Out
-
-	slot       int // that the command's bytes count for, or noSlot
-	timed      int // the slot that its time counts for, or noSlot
-	replyStart int // where its reply begins in Out
-
-	argv    [][]byte // of the command that runs
-	cmd     *table.Command
-	lastCmd *table.Command
-
-	queued      []queued
-	queuedBytes int64      // of their arguments
-	queueFlags  table.Flag // that some queued command has
-	queueLacks  table.Flag // that some queued command has not
-	watched     map[string]bool
-
-	channels map[string]bool
-	patterns map[string]bool
-	shards   map[string]bool
-
-	tracks *tracks // nil: it is told of no key
-
-	replica *replica // nil: it never said that it is one
-	node    bus.ID   // that it says it is, zero: it did not
-	wrote   int64    // the replication offset after its last write
-	blocked *blocked // nil: not blocked
-	gone    bool     // Disconnect was called
-	listed  bool     // is in Engine.dirty
-	keyBuf  []table.Key
-	refs    [][]byte // scratch for routing
+// driverClients converts a list of clients for the driver, and clears it so that it keeps none of them alive.
+func driverClients(conns []*client.Conn) []*Client {
+	if len(conns) == 0 {
+		return nil
+	}
+	out := make([]*Client, len(conns))
+	for i, c := range conns {
+		out[i] = (*Client)(c)
+	}
+	clear(conns)
+	return out
 }
-
-// queued is one command of a transaction. Its bytes are its own.
-type queued struct {
-	cmd  *table.Command
-	argv [][]byte
-	keys []table.Key
-}
-
-// obeyed reports whether the client is a master or a log, whose commands are not questioned. Mirrors server.c:mustObeyClient.
-func (c *Client) obeyed() bool { return c.ID == 0 }
-
-func (c *Client) has(f flag) bool { return c.flags&f != 0 }
 
 // Blocked reports whether the client waits, so that its next command must too.
-func (c *Client) Blocked() bool { return c.blocked != nil }
+func (c *Client) Blocked() bool { return c.Wait != nil }
 
-// isLocal reports whether the client is on this machine.
-func (c *Client) isLocal() bool {
-	return c.Unix || strings.HasPrefix(c.Peer, "127.") || strings.HasPrefix(c.Peer, "[::1]")
+// Closing reports whether the driver must close the connection after it has written Out.
+func (c *Client) Closing() bool { return c.conn().Closing() }
+
+// ClosingNow reports whether the connection closes without writing Out.
+func (c *Client) ClosingNow() bool { return c.conn().Has(client.CloseNow) }
+
+// OutputClass returns the client's class in client-output-buffer-limit.
+func (c *Client) OutputClass() string { return c.conn().OutputClass() }
+
+// Subscribed reports whether the client has any subscription.
+func (c *Client) Subscribed() bool { return c.conn().Subscriptions() > 0 }
+
+// Replica reports whether the client gets the replication stream.
+func (c *Client) Replica() bool { return c.conn().IsReplica() }
+
+// Pending returns how many bytes of the stream wait until the client has its snapshot.
+func (c *Client) Pending() int64 { return c.conn().Pending() }
+
+// Held returns the size of the client's queued commands, in bytes.
+func (c *Client) Held() int64 { return c.QueuedBytes }
+
+// Evictable reports whether maxmemory-clients may disconnect the client. Mirrors server.c:clientEvictionAllowed.
+func (c *Client) Evictable() bool {
+	return !c.conn().Has(client.NoEvict) && c.OutputClass() != "replica"
 }
 
-// Closing reports whether the driver must close the connection after it has
-// written Out.
-func (c *Client) Closing() bool { return c.has(closing | closeNow) }
+// TakeDirty returns the clients that got output or began to close since the last call. The driver takes Out and leaves it empty.
+func (e *Engine) TakeDirty() []*Client { return driverClients(e.clients.TakeTouched()) }
+
+// TakeUnblocked returns the clients that may go on with their next command.
+func (e *Engine) TakeUnblocked() []*Client {
+	taken := driverClients(e.clients.Unblocked)
+	e.clients.Unblocked = e.clients.Unblocked[:0]
+	return taken
+}
 
 // Unauthenticated reports whether the stricter protocol limits apply.
 func (e *Engine) Unauthenticated(c *Client) bool {
-	return !c.authenticated && !e.openDefault()
+	return e.users.NeedsAuth(c.conn())
 }
 
-func (c *Client) subscriptions() int { return len(c.channels) + len(c.patterns) + len(c.shards) }
-
-// The reply functions. RESP2 clients get the RESP2 form of every type.
-
-func (c *Client) ok()             { c.Out = append(c.Out, "+OK\r\n"...) }
-func (c *Client) status(s string) { c.Out = resp.AppendSimple(c.Out, s) }
-func (c *Client) int(n int64)     { c.Out = resp.AppendInt(c.Out, n) }
-func (c *Client) bulk(b []byte)   { c.Out = resp.AppendBulk(c.Out, b) }
-func (c *Client) text(s string)   { c.Out = resp.AppendBulkString(c.Out, s) }
-func (c *Client) array(n int)     { c.Out = resp.AppendArray(c.Out, n) }
-
-// err replies with an error; text begins with its code.
-func (c *Client) err(text string) { c.Out = resp.AppendError(c.Out, text) }
-
-func (c *Client) syntax() { c.err("ERR syntax error") }
-func (c *Client) arity()  { c.err("ERR " + c.cmd.WrongArity()) }
-
-func (c *Client) null() {
-	if c.resp == 3 {
-		c.Out = resp.AppendNull(c.Out)
-	} else {
-		c.Out = resp.AppendNilBulk(c.Out)
+// Connect adds a client. Peer and local are ip:port.
+func (e *Engine) Connect(peer, local string) *Client {
+	c := &client.Conn{
+		Peer: peer, Local: local, FD: -1, Proto: int(e.settings.ClientDefaultRESP), Created: e.clock.Now, LastActive: e.clock.Now,
+		Authenticated: e.users.DefaultIsOpen(), User: e.users.Default(),
 	}
+	e.clients.Add(c)
+	e.stats.Connections++
+	return (*Client)(c)
 }
 
-func (c *Client) nullArray() {
-	if c.resp == 3 {
-		c.Out = resp.AppendNull(c.Out)
-	} else {
-		c.Out = resp.AppendNilArray(c.Out)
+// Disconnect forgets a client, whose connection is gone or must go.
+func (e *Engine) Disconnect(cl *Client) {
+	c := cl.conn()
+	if c.Gone {
+		return
 	}
-}
-
-func (c *Client) mapOf(n int) {
-	if c.resp == 3 {
-		c.Out = resp.AppendMap(c.Out, n)
-	} else {
-		c.array(2 * n)
+	c.Gone = true
+	if c == e.upstream.Conn {
+		e.upstream.Conn = nil
 	}
-}
-
-func (c *Client) set(n int) {
-	if c.resp == 3 {
-		c.Out = resp.AppendSet(c.Out, n)
-	} else {
-		c.array(n)
+	e.migration.Gone(e.clock.Mono.Ms(), c.ID)
+	defer e.performMigration()
+	if c.Wait != nil {
+		e.blocking.release(c)
 	}
-}
-
-func (c *Client) push(n int) {
-	if c.resp == 3 {
-		c.Out = resp.AppendPush(c.Out, n)
-	} else {
-		c.array(n)
+	e.watchers.remove(c)
+	e.pubsub.UnsubscribeAll(c)
+	e.tracking.Disable(c)
+	e.downstream.Remove(c)
+	if i := slices.Index(e.monitors, c); i >= 0 {
+		e.monitors = slices.Delete(e.monitors, i, i+1)
 	}
+	e.clients.Remove(c)
 }
 
-// verbatim replies with a text; RESP2 has only bulk strings for it.
-func (c *Client) verbatim(text []byte) {
-	if c.resp == 3 {
-		c.Out = resp.AppendVerbatim(c.Out, [3]byte{'t', 'x', 't'}, text)
-	} else {
-		c.bulk(text)
-	}
+// Clients returns how many clients are connected.
+func (e *Engine) Clients() int { return len(e.clients.All) }
+
+// Rejected counts a connection that was turned away.
+func (e *Engine) Rejected() { e.stats.Rejected++ }
+
+// Connections is what maxclients bounds.
+func (e *Engine) Connections() int { return len(e.clients.All) + e.clusterConnections() }
+
+// ProtocolError ends a client that sent what is no command; reply is the answer.
+// Mirrors networking.c:setProtocolError.
+func (e *Engine) ProtocolError(cl *Client, reply []byte) {
+	c := cl.conn()
+	c.Out = append(c.Out, reply...)
+	c.Flags |= client.CloseAfterReply
+	e.stats.CountError(reply)
+	e.clients.Touch(c)
 }
 
-// lines replies with the lines of a HELP text, as simple strings.
-func (c *Client) lines(ls []string) {
-	c.array(len(ls))
-	for _, l := range ls {
-		c.status(l)
-	}
+// ReplyMemory is what so much output takes up, as client-output-buffer-limit counts it: what fits the first buffer is free.
+// Mirrors networking.c:getClientOutputBufferMemoryUsage.
+func ReplyMemory(output int64) int64 { return client.ReplyMemory(output) }
+
+// MemoryOf is what a client takes up, as maxmemory-clients counts it, in bytes.
+func (e *Engine) MemoryOf(c *Client) int64 { return e.clients.Buffers(c.conn()).Total }
+
+// The driver says so when it ends a client for what it takes up.
+
+// OutputLimitReached says that more output waits than client-output-buffer-limit allows.
+func (e *Engine) OutputLimitReached(c *Client) {
+	e.stats.OutputLimitDisconnects++
+	e.env.Logf(cluster.LevelWarning, "Client %s scheduled to be closed ASAP for overcoming of output buffer limits.", e.clients.Describe(c.conn()))
 }
 
-// ClosingNow reports whether the connection closes without writing Out.
-func (c *Client) ClosingNow() bool { return c.has(closeNow) }
-
-// OutputClass is the class by which client-output-buffer-limit knows the client. Mirrors networking.c:getClientType.
-func (c *Client) OutputClass() string {
-	switch {
-	case c.Replica() || c.has(takesSlots):
-		return "replica"
-	case c.subscriptions() > 0:
-		return "pubsub"
-	}
-	return "normal"
+// QueryLimitReached says that the client sent more than client-query-buffer-limit allows, which begins with start.
+func (e *Engine) QueryLimitReached(c *Client, start []byte) {
+	e.stats.QueryLimitDisconnects++
+	e.env.Logf(cluster.LevelWarning, "Closing client that reached max query buffer length: %s (qbuf initial bytes: %s)",
+		e.clients.Describe(c.conn()), e.env.Redact(strconv.Quote(string(start[:min(len(start), 64)]))))
 }
 
-// Subscribed reports whether the client has any subscription.
-func (c *Client) Subscribed() bool { return c.subscriptions() > 0 }
+// Evicted says that the clients together take up more than maxmemory-clients.
+func (e *Engine) Evicted(c *Client) {
+	e.stats.EvictedClients++
+	e.env.Logf(cluster.LevelNotice, "Evicting client: %s", e.clients.Describe(c.conn()))
+}

@@ -2,31 +2,13 @@ package command
 
 import (
 	"bytes"
-	"cmp"
-	"fmt"
 	"math"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
-
-func init() {
-	register(map[string]handler{
-		"client|id":       func(_ *Engine, c *Client) { c.int(int64(c.ID)) },
-		"client|getname":  clientGetName,
-		"client|setname":  clientSetName,
-		"client|setinfo":  clientSetInfo,
-		"client|info":     func(e *Engine, c *Client) { c.verbatim(e.appendClient(nil, c)) },
-		"client|list":     clientList,
-		"client|kill":     clientKill,
-		"client|reply":    clientReply,
-		"client|no-evict": func(_ *Engine, c *Client) { clientFlag(c, noEvict) },
-		"client|no-touch": func(_ *Engine, c *Client) { clientFlag(c, noTouch) },
-		"client|pause":    clientPause,
-		"client|unpause":  clientUnpause,
-		"client|unblock":  clientUnblock,
-	})
-}
 
 const badName = "ERR Client names cannot contain spaces, newlines or special characters."
 
@@ -41,89 +23,39 @@ func validAttr(b []byte) bool {
 	return true
 }
 
-func clientGetName(_ *Engine, c *Client) {
-	if c.name == "" {
-		c.null()
+func clientGetName(_ *Engine, c *client.Conn) {
+	if c.Name == "" {
+		c.Null()
 	} else {
-		c.text(c.name)
+		c.Text(c.Name)
 	}
 }
 
-func clientSetName(_ *Engine, c *Client) {
-	if !validAttr(c.argv[2]) {
-		c.err(badName)
+func clientSetName(_ *Engine, c *client.Conn) {
+	if !validAttr(c.Argv[2]) {
+		c.Err(badName)
 		return
 	}
-	c.name = string(c.argv[2])
-	c.ok()
+	c.Name = string(c.Argv[2])
+	c.OK()
 }
 
-func clientSetInfo(_ *Engine, c *Client) {
-	dest := &c.libName
+func clientSetInfo(_ *Engine, c *client.Conn) {
+	dest := &c.LibName
 	switch {
-	case table.IsOption(c.argv[2], "lib-name"):
-	case table.IsOption(c.argv[2], "lib-ver"):
-		dest = &c.libVer
+	case table.IsOption(c.Argv[2], "lib-name"):
+	case table.IsOption(c.Argv[2], "lib-ver"):
+		dest = &c.LibVersion
 	default:
-		c.err("ERR Unrecognized option '" + cString(c.argv[2]) + "'")
+		c.Err("ERR Unrecognized option '" + cstr.String(c.Argv[2]) + "'")
 		return
 	}
-	if !validAttr(c.argv[3]) {
-		c.err("ERR " + cString(c.argv[2]) + " cannot contain spaces, newlines or special characters.")
+	if !validAttr(c.Argv[3]) {
+		c.Err("ERR " + cstr.String(c.Argv[2]) + " cannot contain spaces, newlines or special characters.")
 		return
 	}
-	*dest = string(c.argv[3])
-	c.ok()
-}
-
-// appendClient mirrors networking.c:catClientInfoString.
-func (e *Engine) appendClient(b []byte, c *Client) []byte {
-	flags := ""
-	for _, f := range []struct {
-		on   bool
-		name string
-	}{
-		{c.has(takesSlots), "g"},
-		{slices.Contains(e.monitors, c), "O"},
-		{c.Replica(), "S"},
-		{c.Replica() && c.replica.main != nil, "C"},
-		{c.has(isMaster), "M"},
-		{c.subscriptions() > 0, "P"},
-		{c.has(inMulti), "x"},
-		{c.blocked != nil, "b"},
-		{c.tracks != nil, "t"},
-		{c.tracks != nil && c.tracks.broken, "R"},
-		{c.tracks != nil && c.tracks.bcast, "B"},
-		{c.has(dirtyCAS), "d"},
-		{c.has(closing), "c"},
-		{c.Unix, "U"},
-		{c.has(readOnly), "r"},
-		{c.has(noEvict), "e"},
-		{c.has(noTouch), "T"},
-		{c.has(internal), "I"},
-	} {
-		if f.on {
-			flags += f.name
-		}
-	}
-	if flags == "" {
-		flags = "N"
-	}
-	multi := -1
-	if c.has(inMulti) {
-		multi = len(c.queued)
-	}
-	cmd := "NULL"
-	if c.lastCmd != nil {
-		cmd = c.lastCmd.Name
-	}
-	m := e.buffersOf(c)
-	return fmt.Appendf(b, "id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=0 sub=%d psub=%d ssub=%d multi=%d watch=%d"+
-		" qbuf=%d qbuf-free=%d argv-mem=%d multi-mem=%d rbs=%d rbp=%d obl=%d oll=%d omem=%d tot-mem=%d events=%s cmd=%s user=%s redir=%d resp=%d"+
-		" lib-name=%s lib-ver=%s io-thread=0 tot-net-in=%d tot-net-out=%d tot-cmds=%d\n",
-		c.ID, c.Peer, c.Local, c.FD, c.name, (e.now-c.created)/1000, (e.now-c.lastActive)/1000, flags,
-		len(c.channels), len(c.patterns), len(c.shards), multi, len(c.watched),
-		m.query, m.queryFree, m.args, m.multi, m.reply, m.replyPeak, m.inReply, m.pieces, m.inPieces, m.total, m.events(), cmd, c.user.Name, c.redirection(), c.resp, c.libName, c.libVer, c.BytesIn, c.BytesOut, c.commands)
+	*dest = string(c.Argv[3])
+	c.OK()
 }
 
 // clientType is normal or pubsub, "" for a word that is no type at all.
@@ -137,109 +69,101 @@ func clientType(b []byte) string {
 	return ""
 }
 
-func (c *Client) isType(t string) bool {
-	if c.has(isMaster) {
+func isType(c *client.Conn, t string) bool {
+	if c.Has(client.Master) {
 		return t == "master"
 	}
 	return t == c.OutputClass()
 }
 
-func clientList(e *Engine, c *Client) {
+func clientList(e *Engine, c *client.Conn) {
 	var b []byte
 	switch {
-	case len(c.argv) == 4 && table.IsOption(c.argv[2], "type"):
-		t := clientType(c.argv[3])
+	case len(c.Argv) == 4 && table.IsOption(c.Argv[2], "type"):
+		t := clientType(c.Argv[3])
 		if t == "" {
-			c.err("ERR Unknown client type '" + cString(c.argv[3]) + "'")
+			c.Err("ERR Unknown client type '" + cstr.String(c.Argv[3]) + "'")
 			return
 		}
-		for _, x := range e.clients {
-			if x.isType(t) {
-				b = e.appendClient(b, x)
+		for _, x := range e.clients.All {
+			if isType(x, t) {
+				b = e.clients.AppendInfo(b, x)
 			}
 		}
-	case len(c.argv) > 3 && table.IsOption(c.argv[2], "id"):
-		for _, a := range c.argv[3:] {
+	case len(c.Argv) > 3 && table.IsOption(c.Argv[2], "id"):
+		for _, a := range c.Argv[3:] {
 			id, ok := table.ParseInt(a)
 			if !ok {
-				c.err("ERR Invalid client ID")
+				c.Err("ERR Invalid client ID")
 				return
 			}
-			if x := e.clientByID(id); x != nil {
-				b = e.appendClient(b, x)
+			if x := e.clients.ByID(id); x != nil {
+				b = e.clients.AppendInfo(b, x)
 			}
 		}
-	case len(c.argv) != 2:
-		c.syntax()
+	case len(c.Argv) != 2:
+		c.SyntaxError()
 		return
 	default:
-		for _, x := range e.clients {
-			b = e.appendClient(b, x)
+		for _, x := range e.clients.All {
+			b = e.clients.AppendInfo(b, x)
 		}
 	}
-	c.verbatim(b)
-}
-
-func (e *Engine) clientByID(id int64) *Client {
-	i, found := slices.BinarySearchFunc(e.clients, id, func(c *Client, id int64) int { return cmp.Compare(int64(c.ID), id) })
-	if !found {
-		return nil
-	}
-	return e.clients[i]
+	c.Verbatim(b)
 }
 
 // clientKill mirrors the KILL part of networking.c:clientCommand.
-func clientKill(e *Engine, c *Client) {
-	var match []func(x *Client) bool
+func clientKill(e *Engine, c *client.Conn) {
+	var match []func(x *client.Conn) bool
 	skipMe := true
-	if len(c.argv) == 3 {
-		addr := cString(c.argv[2])
+	if len(c.Argv) == 3 {
+		addr := cstr.String(c.Argv[2])
 		skipMe = false
-		match = append(match, func(x *Client) bool { return x.Peer == addr })
+		match = append(match, func(x *client.Conn) bool { return x.Peer == addr })
 	}
-	for i := 2; len(c.argv) > 3 && i < len(c.argv); i += 2 {
-		if i+1 >= len(c.argv) {
-			c.syntax()
+	for i := 2; len(c.Argv) > 3 && i < len(c.Argv); i += 2 {
+		if i+1 >= len(c.Argv) {
+			c.SyntaxError()
 			return
 		}
-		arg := c.argv[i+1]
-		switch table.Option(c.argv[i]) {
+		arg := c.Argv[i+1]
+		switch table.Option(c.Argv[i]) {
 		case "id":
 			id, ok := table.ParseInt(arg)
 			if !ok || id < 1 {
-				c.err("ERR client-id should be greater than 0")
+				c.Err("ERR client-id should be greater than 0")
 				return
 			}
-			match = append(match, func(x *Client) bool { return int64(x.ID) == id })
+			match = append(match, func(x *client.Conn) bool { return int64(x.ID) == id })
 		case "maxage":
 			age, ok := table.ParseInt(arg)
 			if !ok {
-				c.err("ERR maxage is not an integer or out of range")
+				c.Err("ERR maxage is not an integer or out of range")
 				return
 			}
 			if age <= 0 {
-				c.err("ERR maxage should be greater than 0")
+				c.Err("ERR maxage should be greater than 0")
 				return
 			}
-			match = append(match, func(x *Client) bool { return (e.now-x.created)/1000 >= age })
+			match = append(match, func(x *client.Conn) bool { return (e.clock.Now.Sub(x.Created))/1000 >= age })
 		case "type":
 			t := clientType(arg)
 			if t == "" {
-				c.err("ERR Unknown client type '" + cString(arg) + "'")
+				c.Err("ERR Unknown client type '" + cstr.String(arg) + "'")
 				return
 			}
-			match = append(match, func(x *Client) bool { return x.isType(t) })
+			match = append(match, func(x *client.Conn) bool { return isType(x, t) })
 		case "addr":
-			match = append(match, func(x *Client) bool { return x.Peer == cString(arg) })
+			match = append(match, func(x *client.Conn) bool { return x.Peer == cstr.String(arg) })
 		case "laddr":
-			match = append(match, func(x *Client) bool { return x.Local == cString(arg) })
+			match = append(match, func(x *client.Conn) bool { return x.Local == cstr.String(arg) })
 		case "user":
-			u := e.users[string(arg)]
+			u := e.users.ByName[string(arg)]
 			if u == nil {
-				c.err("ERR No such user '" + cString(arg) + "'")
+				c.Err("ERR No such user '" + cstr.String(arg) + "'")
 				return
 			}
-			match = append(match, func(x *Client) bool { return x.user == u })
+			match = append(match, func(x *client.Conn) bool { return x.User == u })
 		case "skipme":
 			switch {
 			case table.IsOption(arg, "yes"):
@@ -247,17 +171,17 @@ func clientKill(e *Engine, c *Client) {
 			case table.IsOption(arg, "no"):
 				skipMe = false
 			default:
-				c.syntax()
+				c.SyntaxError()
 				return
 			}
 		default:
-			c.syntax()
+			c.SyntaxError()
 			return
 		}
 	}
 	killed, self := 0, false
-	for _, x := range e.clients {
-		if x == c && skipMe || slices.ContainsFunc(match, func(m func(*Client) bool) bool { return !m(x) }) {
+	for _, x := range e.clients.All {
+		if x == c && skipMe || slices.ContainsFunc(match, func(m func(*client.Conn) bool) bool { return !m(x) }) {
 			continue
 		}
 		killed++
@@ -265,124 +189,124 @@ func clientKill(e *Engine, c *Client) {
 			self = true
 			continue
 		}
-		x.flags |= closeNow
-		e.unsubscribeAll(x) // Redis frees it at once, so the rest of a transaction no longer counts it
-		e.touch(x)
+		x.Flags |= client.CloseNow
+		e.pubsub.UnsubscribeAll(x) // Redis frees it at once, so the rest of a transaction no longer counts it
+		e.clients.Touch(x)
 	}
 	switch {
-	case len(c.argv) > 3:
-		c.int(int64(killed))
+	case len(c.Argv) > 3:
+		c.Int(int64(killed))
 	case killed == 0:
-		c.err("ERR No such client")
+		c.Err("ERR No such client")
 	default:
-		c.ok()
+		c.OK()
 	}
 	if self {
-		c.flags |= closing
+		c.Flags |= client.CloseAfterReply
 	}
 }
 
-func clientReply(_ *Engine, c *Client) {
-	switch table.Option(c.argv[2]) {
+func clientReply(_ *Engine, c *client.Conn) {
+	switch table.Option(c.Argv[2]) {
 	case "on":
-		c.flags &^= replyOff | replySkip
-		c.ok()
+		c.Flags &^= client.ReplyOff | client.ReplySkip
+		c.OK()
 	case "off":
-		c.flags |= replyOff
+		c.Flags |= client.ReplyOff
 	case "skip":
-		if !c.has(replyOff) {
-			c.flags |= replySkipNext
+		if !c.Has(client.ReplyOff) {
+			c.Flags |= client.ReplySkipNext
 		}
 	default:
-		c.syntax()
+		c.SyntaxError()
 	}
 }
 
-func clientFlag(c *Client, f flag) {
+func clientFlag(c *client.Conn, f client.Flag) {
 	switch {
-	case table.IsOption(c.argv[2], "on"):
-		c.flags |= f
-	case table.IsOption(c.argv[2], "off"):
-		c.flags &^= f
+	case table.IsOption(c.Argv[2], "on"):
+		c.Flags |= f
+	case table.IsOption(c.Argv[2], "off"):
+		c.Flags &^= f
 	default:
-		c.syntax()
+		c.SyntaxError()
 		return
 	}
-	c.ok()
+	c.OK()
 }
 
-func clientPause(e *Engine, c *Client) {
-	if len(c.argv) > 4 {
-		subcommandSyntax(c)
+func clientPause(e *Engine, c *client.Conn) {
+	if len(c.Argv) > 4 {
+		c.SubcommandSyntaxError()
 		return
 	}
 	writeOnly := false
-	if len(c.argv) == 4 {
-		writeOnly = table.IsOption(c.argv[3], "write")
-		if !writeOnly && !table.IsOption(c.argv[3], "all") {
-			c.err("ERR CLIENT PAUSE mode must be WRITE or ALL")
+	if len(c.Argv) == 4 {
+		writeOnly = table.IsOption(c.Argv[3], "write")
+		if !writeOnly && !table.IsOption(c.Argv[3], "all") {
+			c.Err("ERR CLIENT PAUSE mode must be WRITE or ALL")
 			return
 		}
 	}
-	n, ok := table.ParseInt(c.argv[2])
+	n, ok := table.ParseInt(c.Argv[2])
 	switch {
 	case !ok:
-		c.err("ERR timeout is not an integer or out of range")
+		c.Err("ERR timeout is not an integer or out of range")
 		return
 	case n < 0:
-		c.err("ERR timeout is negative")
+		c.Err("ERR timeout is negative")
 		return
-	case n > math.MaxInt64-e.now:
-		c.err("ERR timeout is out of range")
+	case n > math.MaxInt64-e.clock.Now.Ms():
+		c.Err("ERR timeout is out of range")
 		return
 	}
-	e.cancelMoves("client pause requested")
+	e.cancelMigration("client pause requested")
 	// Mirrors networking.c:pauseActions: a pause never shrinks while it lasts.
-	end := e.now + n
+	end := e.clock.Now.Add(n)
 	if n == 0 {
 		end = 0
 	}
-	active := e.now < e.pause.until
+	active := e.clock.Now < e.pause.until
 	e.pause.writeOnly = writeOnly && (!active || e.pause.writeOnly)
 	if !active || end > e.pause.until {
 		e.pause.until = end
 	}
 	e.keepExpired()
-	c.ok()
+	c.OK()
 }
 
-func clientUnblock(e *Engine, c *Client) {
+func clientUnblock(e *Engine, c *client.Conn) {
 	byError := false
-	if len(c.argv) > 4 {
-		subcommandSyntax(c)
+	if len(c.Argv) > 4 {
+		c.SubcommandSyntaxError()
 		return
 	}
-	if len(c.argv) == 4 {
-		byError = table.IsOption(c.argv[3], "error")
-		if !byError && !table.IsOption(c.argv[3], "timeout") {
-			c.err("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")
+	if len(c.Argv) == 4 {
+		byError = table.IsOption(c.Argv[3], "error")
+		if !byError && !table.IsOption(c.Argv[3], "timeout") {
+			c.Err("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")
 			return
 		}
 	}
-	id, ok := c.intArg(c.argv[2])
+	id, ok := c.IntArg(c.Argv[2])
 	if !ok {
 		return
 	}
-	x := e.clientByID(id)
-	if x == nil || x.blocked == nil || x.blocked.postponed > 0 || x.blocked.ends {
-		c.int(0)
+	x := e.clients.ByID(id)
+	if x == nil || x.Wait == nil || x.Wait.Postponed > 0 || x.Wait.Shutdown {
+		c.Int(0)
 		return
 	}
-	answer := x.blocked.timeout
+	answer := x.Wait.OnTimeout
 	if byError {
-		answer = func(x *Client) { x.err("UNBLOCKED client unblocked via CLIENT UNBLOCK") }
+		answer = func(x *client.Conn) { x.Err("UNBLOCKED client unblocked via CLIENT UNBLOCK") }
 	}
 	e.unblock(x, answer)
-	c.int(1)
+	c.Int(1)
 }
 
-func clientUnpause(e *Engine, c *Client) {
-	e.pause.until, e.unpaused = 0, true
+func clientUnpause(e *Engine, c *client.Conn) {
+	e.pause.until, e.pause.lifted = 0, true
 	e.keepExpired()
-	c.ok()
+	c.OK()
 }

@@ -2,77 +2,58 @@ package command
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/slotdiff/slotdiff/internal/compat"
 	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-func init() {
-	register(map[string]handler{
-		"cluster|countkeysinslot": clusterCountKeysInSlot,
-		"cluster|getkeysinslot":   clusterGetKeysInSlot,
-		"cluster|keyslot":         func(_ *Engine, c *Client) { c.int(int64(slot.Of(c.argv[2]))) },
-		"cluster|myid":            func(e *Engine, c *Client) { id := e.Cluster.ID(); c.bulk(id[:]) },
-		"cluster|myshardid":       func(e *Engine, c *Client) { id := e.Cluster.ShardID(); c.bulk(id[:]) },
-		"cluster|info":            clusterInfo,
-		"cluster|nodes":           func(e *Engine, c *Client) { c.verbatim(e.Cluster.AppendNodes(nil, false)) },
-		"cluster|links":           clusterLinks,
-		"cluster|replicas":        clusterReplicas,
-		"cluster|slaves":          clusterReplicas,
-		"cluster|slots":           clusterSlots,
-		"cluster|shards":          clusterShards,
-		"cluster|slot-stats":      clusterSlotStats,
-	})
-}
-
-func clusterInfo(e *Engine, c *Client) {
-	t := e.moves.TrimStats()
-	c.verbatim(e.Cluster.AppendInfoWith(nil, cluster.MigrationInfo{
-		Tasks: e.moves.Active(), Trims: t.Running, TrimKeys: t.Keys, Trimmed: t.Trimmed,
+func clusterInfo(e *Engine, c *client.Conn) {
+	t := e.migration.TrimStats()
+	c.Verbatim(e.Cluster.AppendInfoWith(nil, cluster.MigrationInfo{
+		Tasks: e.migration.Active(), Trims: t.Running, TrimKeys: t.Keys, Trimmed: t.Trimmed,
 		Started: t.Started, Completed: t.Completed, Cancelled: t.Cancelled,
 	}))
 }
-
-func itoa(n int) string { return strconv.Itoa(n) }
 
 // accessible mirrors cluster.c:clusterCanAccessKeysInSlot.
 func (e *Engine) accessible(s uint16) bool {
 	return e.Cluster.Owns(s) || e.Cluster.Importing(s)
 }
 
-func clusterCountKeysInSlot(e *Engine, c *Client) {
-	n, ok := c.intArg(c.argv[2])
+func clusterCountKeysInSlot(e *Engine, c *client.Conn) {
+	n, ok := c.IntArg(c.Argv[2])
 	switch {
 	case !ok:
 	case n < 0 || n >= slot.Count:
-		c.err("ERR Invalid slot")
+		c.Err("ERR Invalid slot")
 	case !e.accessible(uint16(n)):
-		c.int(0)
+		c.Int(0)
 	default:
-		c.int(int64(e.DB.CountInSlot(uint16(n))))
+		c.Int(int64(e.DB.CountInSlot(uint16(n))))
 	}
 }
 
-func clusterGetKeysInSlot(e *Engine, c *Client) {
-	s, ok := c.intArg(c.argv[2])
+func clusterGetKeysInSlot(e *Engine, c *client.Conn) {
+	s, ok := c.IntArg(c.Argv[2])
 	if !ok {
 		return
 	}
-	limit, ok := c.intArg(c.argv[3])
+	limit, ok := c.IntArg(c.Argv[3])
 	if !ok {
 		return
 	}
 	if s < 0 || s >= slot.Count || limit < 0 {
-		c.err("ERR Invalid slot or number of keys")
+		c.Err("ERR Invalid slot or number of keys")
 		return
 	}
 	if !e.accessible(uint16(s)) {
-		c.array(0)
+		c.Array(0)
 		return
 	}
 	// Redis keeps the limit in an unsigned 32-bit integer.
@@ -85,24 +66,24 @@ func clusterGetKeysInSlot(e *Engine, c *Client) {
 		list = e.DB.SomeKeys
 	}
 	keys := list(uint16(s), n)
-	c.array(len(keys))
+	c.Array(len(keys))
 	for _, k := range keys {
-		c.text(k)
+		c.Text(k)
 	}
 }
 
-func clusterReplicas(e *Engine, c *Client) {
+func clusterReplicas(e *Engine, c *client.Conn) {
 	v := e.Cluster.View()
-	i := slices.IndexFunc(v.Nodes, func(n cluster.NodeView) bool { return string(n.ID[:]) == string(c.argv[2]) })
+	i := slices.IndexFunc(v.Nodes, func(n cluster.NodeView) bool { return string(n.ID[:]) == string(c.Argv[2]) })
 	switch {
 	case i < 0:
-		c.err("ERR Unknown node " + cString(c.argv[2]))
+		c.Err("ERR Unknown node " + cstr.String(c.Argv[2]))
 	case v.Nodes[i].Replica():
-		c.err("ERR The specified node is not a master")
+		c.Err("ERR The specified node is not a master")
 	default:
-		c.array(len(v.Nodes[i].Replicas))
+		c.Array(len(v.Nodes[i].Replicas))
 		for _, r := range v.Nodes[i].Replicas {
-			c.bulk(e.Cluster.AppendNode(nil, v.Nodes[r].ID, false))
+			c.Bulk(e.Cluster.AppendNode(nil, v.Nodes[r].ID, false))
 		}
 	}
 }
@@ -112,9 +93,9 @@ func available(n *cluster.NodeView) bool {
 	return !n.Flags.Any(bus.FlagFail) && n.ReplOffset != 0
 }
 
-func clusterSlots(e *Engine, c *Client) {
+func clusterSlots(e *Engine, c *client.Conn) {
 	v := e.Cluster.View()
-	c.array(len(v.Ranges))
+	c.Array(len(v.Ranges))
 	for _, r := range v.Ranges {
 		nodes := []*cluster.NodeView{&v.Nodes[r.Owner]}
 		for _, i := range v.Nodes[r.Owner].Replicas {
@@ -122,9 +103,9 @@ func clusterSlots(e *Engine, c *Client) {
 				nodes = append(nodes, n)
 			}
 		}
-		c.array(2 + len(nodes))
-		c.int(int64(r.Start))
-		c.int(int64(r.End))
+		c.Array(2 + len(nodes))
+		c.Int(int64(r.Start))
+		c.Int(int64(r.End))
 		for _, n := range nodes {
 			slotNode(c, &v, n)
 		}
@@ -132,55 +113,48 @@ func clusterSlots(e *Engine, c *Client) {
 }
 
 // slotNode mirrors cluster.c:addNodeToNodeReply.
-func slotNode(c *Client, v *cluster.View, n *cluster.NodeView) {
-	c.array(4)
+func slotNode(c *client.Conn, v *cluster.View, n *cluster.NodeView) {
+	c.Array(4)
 	switch v.Endpoint {
 	case cluster.EndpointUnknown:
-		c.null()
+		c.Null()
 	default:
-		c.text(n.Endpoint)
+		c.Text(n.Endpoint)
 	}
-	c.int(int64(n.Port))
-	c.bulk(n.ID[:])
+	c.Int(int64(n.Port))
+	c.Bulk(n.ID[:])
 	withIP := v.Endpoint != cluster.EndpointIP
 	withHost := v.Endpoint != cluster.EndpointHostname && n.Hostname != ""
-	c.mapOf(b2i(withIP) + b2i(withHost))
+	c.Map(cstr.BoolInt(withIP) + cstr.BoolInt(withHost))
 	if withIP {
-		c.text("ip")
-		c.text(n.IP)
+		c.Text("ip")
+		c.Text(n.IP)
 	}
 	if withHost {
-		c.text("hostname")
-		c.text(n.Hostname)
+		c.Text("hostname")
+		c.Text(n.Hostname)
 	}
-}
-
-func b2i(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
 }
 
 // clusterShards mirrors cluster.c:clusterCommandShards.
-func clusterShards(e *Engine, c *Client) {
+func clusterShards(e *Engine, c *client.Conn) {
 	v := e.Cluster.View()
-	c.array(len(v.Shards))
+	c.Array(len(v.Shards))
 	for _, sh := range v.Shards {
-		c.mapOf(2)
-		c.text("slots")
+		c.Map(2)
+		c.Text("slots")
 		var bounds []int64
 		if sh.Master >= 0 {
 			for lo, hi := range sh.Slots.Ranges() {
 				bounds = append(bounds, int64(lo), int64(hi))
 			}
 		}
-		c.array(len(bounds))
+		c.Array(len(bounds))
 		for _, b := range bounds {
-			c.int(b)
+			c.Int(b)
 		}
-		c.text("nodes")
-		c.array(len(sh.Nodes))
+		c.Text("nodes")
+		c.Array(len(sh.Nodes))
 		for _, i := range sh.Nodes {
 			shardNode(e, c, &v.Nodes[i])
 		}
@@ -188,25 +162,25 @@ func clusterShards(e *Engine, c *Client) {
 }
 
 // shardNode mirrors cluster.c:addNodeDetailsToShardReply.
-func shardNode(e *Engine, c *Client, n *cluster.NodeView) {
-	c.mapOf(6 + b2i(n.Port != 0) + b2i(n.TLSPort != 0) + b2i(n.Hostname != ""))
-	c.text("id")
-	c.bulk(n.ID[:])
+func shardNode(e *Engine, c *client.Conn, n *cluster.NodeView) {
+	c.Map(6 + cstr.BoolInt(n.Port != 0) + cstr.BoolInt(n.TLSPort != 0) + cstr.BoolInt(n.Hostname != ""))
+	c.Text("id")
+	c.Bulk(n.ID[:])
 	if n.Port != 0 {
-		c.text("port")
-		c.int(int64(n.Port))
+		c.Text("port")
+		c.Int(int64(n.Port))
 	}
 	if n.TLSPort != 0 {
-		c.text("tls-port")
-		c.int(int64(n.TLSPort))
+		c.Text("tls-port")
+		c.Int(int64(n.TLSPort))
 	}
-	c.text("ip")
-	c.text(n.IP)
-	c.text("endpoint")
-	c.text(n.Endpoint)
+	c.Text("ip")
+	c.Text(n.IP)
+	c.Text("endpoint")
+	c.Text(n.Endpoint)
 	if n.Hostname != "" {
-		c.text("hostname")
-		c.text(n.Hostname)
+		c.Text("hostname")
+		c.Text(n.Hostname)
 	}
 	role, health := "master", "online"
 	if n.Replica() {
@@ -218,19 +192,19 @@ func shardNode(e *Engine, c *Client, n *cluster.NodeView) {
 	if n.Flags.Any(bus.FlagFail) {
 		health = "fail"
 	}
-	c.text("role")
-	c.text(role)
-	c.text("replication-offset")
+	c.Text("role")
+	c.Text(role)
+	c.Text("replication-offset")
 	if n.Flags.Has(bus.FlagMyself) && !n.Replica() {
-		n.ReplOffset = e.history.Offset // of now, not of the last report
+		n.ReplOffset = e.downstream.Backlog.Offset // of now, not of the last report
 	}
-	c.int(n.ReplOffset)
-	c.text("health")
-	c.text(health)
+	c.Int(n.ReplOffset)
+	c.Text("health")
+	c.Text(health)
 }
 
 // clusterLinks mirrors cluster_legacy.c:addReplyClusterLinksDescription.
-func clusterLinks(e *Engine, c *Client) {
+func clusterLinks(e *Engine, c *client.Conn) {
 	v := e.Cluster.View()
 	n := 0
 	var body []byte
@@ -246,14 +220,14 @@ func clusterLinks(e *Engine, c *Client) {
 				continue
 			}
 			n++
-			c.mapOf(6)
-			c.text("direction")
-			c.text(l.dir)
-			c.text("node")
-			c.bulk(node.ID[:])
-			c.text("create-time")
-			c.int(l.link.Created)
-			c.text("events")
+			c.Map(6)
+			c.Text("direction")
+			c.Text(l.dir)
+			c.Text("node")
+			c.Bulk(node.ID[:])
+			c.Text("create-time")
+			c.Int(l.link.Created)
+			c.Text("events")
 			events := ""
 			if l.link.Up {
 				events = "r"
@@ -261,11 +235,11 @@ func clusterLinks(e *Engine, c *Client) {
 			if l.link.Queued > 0 || !l.link.Up {
 				events += "w"
 			}
-			c.text(events)
-			c.text("send-buffer-allocated")
-			c.int(l.link.Queued + compat.LinkQueue)
-			c.text("send-buffer-used")
-			c.int(l.link.Queued + compat.LinkQueue)
+			c.Text(events)
+			c.Text("send-buffer-allocated")
+			c.Int(l.link.Queued + compat.LinkQueue)
+			c.Text("send-buffer-used")
+			c.Int(l.link.Queued + compat.LinkQueue)
 		}
 	}
 	body, c.Out = c.Out, resp.AppendArray(outer, n)

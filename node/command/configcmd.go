@@ -1,63 +1,57 @@
 package command
 
 import (
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/acl"
 	"github.com/slotdiff/slotdiff/node/command/config"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/store"
 )
 
-func init() {
-	register(map[string]handler{
-		"config|get":       configGet,
-		"config|set":       configSet,
-		"config|resetstat": func(e *Engine, c *Client) { e.resetStats(); e.stats.traffic = e.gauges.Traffic(); c.ok() },
-		"config|rewrite":   configRewrite,
-	})
-}
-
-func configGet(e *Engine, c *Client) {
+func configGet(e *Engine, c *client.Conn) {
 	var patterns []string
-	for _, a := range c.argv[2:] {
+	for _, a := range c.Argv[2:] {
 		patterns = append(patterns, string(a))
 	}
 	entries := e.Config.Get(patterns...)
-	c.mapOf(len(entries))
+	c.Map(len(entries))
 	for _, en := range entries {
-		c.text(en.Name)
-		c.text(en.Value)
+		c.Text(en.Name)
+		c.Text(en.Value)
 	}
 }
 
-func configSet(e *Engine, c *Client) {
-	if len(c.argv)%2 == 1 {
-		c.syntax()
+func configSet(e *Engine, c *client.Conn) {
+	if len(c.Argv)%2 == 1 {
+		c.SyntaxError()
 		return
 	}
 	var pairs []string
-	for _, a := range c.argv[2:] {
+	for _, a := range c.Argv[2:] {
 		pairs = append(pairs, string(a))
 	}
-	protected := e.Config.Text("enable-protected-configs")
-	protectedOK := protected == "yes" || protected == "local" && c.isLocal()
+	protected := e.settings.EnableProtectedConfigs
+	protectedOK := protected == "yes" || protected == "local" && c.IsLocal()
 	var set []string
 	apply := func(changed []string) (name, reason string) {
 		set = changed
 		return e.apply(changed)
 	}
 	if text := e.Config.Set(pairs, protectedOK, apply); text != "" {
-		c.err("ERR " + text)
+		c.Err("ERR " + text)
 		return
 	}
 	if slices.Contains(set, "maxmemory") {
-		e.shrink()
+		e.applyMaxMemory()
 	}
 	for _, text := range e.Config.Idle(set...) {
-		e.logf(cluster.LevelNotice, "%s", text)
+		e.env.Logf(cluster.LevelNotice, "%s", text)
 	}
-	c.ok()
+	c.OK()
 }
 
 // apply puts changed directives into effect.
@@ -74,7 +68,7 @@ func (e *Engine) apply(changed []string) (name, reason string) {
 			if e.busPort == 0 {
 				e.busPort = e.Facts.TCPPort + 10000 // it stays where it is
 			}
-			e.Facts.TCPPort = int(e.Config.Int(n))
+			e.Facts.TCPPort = int(e.settings.Port)
 			reconfigure = true
 		case n == "tls-cluster" || n == "tls-replication":
 			if e.Config.Bool(n) {
@@ -82,22 +76,21 @@ func (e *Engine) apply(changed []string) (name, reason string) {
 			}
 			reconfigure = true
 		case n == "cluster-slot-stats-enabled" || n == "key-memory-histograms":
-			mem := e.wantsMemoryTracked()
-			if mem && !e.tracksMemory {
+			mem := e.stats.WantsMemoryTracked()
+			if mem && !e.stats.TracksMemory {
 				return n, "memory tracking cannot be enabled at runtime"
 			}
-			e.tracksMemory = mem
+			e.stats.TracksMemory = mem
 			reconfigure = true
 		case strings.HasPrefix(n, "cluster-"):
 			reconfigure = true
-		case n == "notify-keyspace-events":
-			e.events = parseEvents(e.Config.Text(n))
+		case n == "notify-keyspace-events": // it is only read from the settings
 		case strings.Contains(n, "-max-listpack-") || n == "set-max-intset-entries" || n == "maxmemory-policy" || strings.HasPrefix(n, "lfu-"):
-			*e.DB.Limits = e.limits()
-		case n == "repl-backlog-size" && e.history.Active():
-			e.keepHistory()
+			*e.DB.Limits = e.encodingLimits()
+		case n == "repl-backlog-size" && e.downstream.Backlog.Active():
+			e.downstream.CreateBacklog()
 		case n == "requirepass":
-			e.setRequirePass()
+			e.users.SetRequirePass()
 		case n == "repl-ping-replica-period":
 			reconfigure = true
 		default:
@@ -115,13 +108,11 @@ func (e *Engine) apply(changed []string) (name, reason string) {
 // configure hands the cluster directives to the core.
 func (e *Engine) configure() {
 	set := Settings(e.Config)
-	set.DropPacketFilter = e.dropFilter
+	set.DropPacketFilter = e.debug.dropFilter
 	if set.BusPort == 0 {
 		set.BusPort = e.busPort
 	}
-	if _, err := e.Cluster.Do(e.steady, cluster.Configure{Settings: set}); err != nil {
-		panic(err) // the driver's time went backwards: our bug
-	}
+	e.request(cluster.Configure{Settings: set})
 }
 
 // Settings are the directives that the cluster core obeys.
@@ -162,23 +153,46 @@ func Settings(c *config.Config) cluster.Settings {
 	}
 }
 
-func configRewrite(e *Engine, c *Client) {
+func configRewrite(e *Engine, c *client.Conn) {
 	if e.Facts.ConfigFile == "" {
-		c.err("ERR The server is running without a config file")
+		c.Err("ERR The server is running without a config file")
 		return
 	}
 	if err := e.rewriteConfig(); err != nil {
-		c.err("ERR Rewriting config file: " + err.Error())
+		c.Err("ERR Rewriting config file: " + err.Error())
 		return
 	}
-	c.ok()
+	c.OK()
 }
 
 func (e *Engine) rewriteConfig() error {
 	var users []string
-	if e.Config.Text("aclfile") == "" {
-		users = acl.Lines(e.users)
+	if e.settings.ACLFile == "" {
+		users = acl.Lines(e.users.ByName)
 	}
 	e.Config.WriteUsers(users)
 	return e.host.Rewrite(e.Config)
+}
+
+func configResetStat(e *Engine, c *client.Conn) {
+	e.stats.Reset()
+	e.persistence.saves.resetStats()
+	e.persistence.rewrites.resetStats()
+	c.OK()
+}
+
+// encodingLimits are the directives by which values are encoded.
+func (e *Engine) encodingLimits() store.Limits {
+	n := func(directive string) int { return int(min(e.Config.Int(directive), math.MaxInt32)) }
+	return store.Limits{
+		IntsetEntries: n("set-max-intset-entries"),
+		SetEntries:    n("set-max-listpack-entries"), SetValue: n("set-max-listpack-value"),
+		HashEntries: n("hash-max-listpack-entries"), HashValue: n("hash-max-listpack-value"),
+		ZSetEntries: n("zset-max-listpack-entries"), ZSetValue: n("zset-max-listpack-value"),
+		ListSize:  n("list-max-listpack-size"),
+		Changes:   strings.HasSuffix(e.settings.MaxMemoryPolicy, "-lrm"),
+		Frequency: strings.HasSuffix(e.settings.MaxMemoryPolicy, "-lfu"),
+		LogFactor: n("lfu-log-factor"), DecayTime: n("lfu-decay-time"),
+		ChunkLists: e.DB.Limits.ChunkLists, PlainItem: e.DB.Limits.PlainItem,
+	}
 }

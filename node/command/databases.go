@@ -4,44 +4,43 @@ import (
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/datacmd"
 )
 
-// The node has one database. In standalone mode it answers as Redis does with "databases 1".
-const noSuchDB = "ERR DB index is out of range"
-
-func selectStandalone(_ *Engine, c *Client) {
-	switch n, ok := c.int32Arg(c.argv[1]); {
+func selectStandalone(_ *Engine, c *client.Conn) {
+	switch n, ok := c.Int32Arg(c.Argv[1]); {
 	case !ok:
 	case n == 0:
-		c.ok()
+		c.OK()
 	default:
-		c.err(noSuchDB)
+		c.Err(datacmd.NoSuchDB)
 	}
 }
 
-func moveStandalone(_ *Engine, c *Client) {
-	switch n, ok := c.int32Arg(c.argv[2]); {
+func moveStandalone(_ *Engine, c *client.Conn) {
+	switch n, ok := c.Int32Arg(c.Argv[2]); {
 	case !ok:
 	case n == 0:
-		c.err("ERR source and destination objects are the same")
+		c.Err("ERR source and destination objects are the same")
 	default:
-		c.err(noSuchDB)
+		c.Err(datacmd.NoSuchDB)
 	}
 }
 
-func swapDB(e *Engine, c *Client) {
-	a, okA := table.ParseInt(c.argv[1])
-	b, okB := table.ParseInt(c.argv[2])
+func swapDB(e *Engine, c *client.Conn) {
+	a, okA := table.ParseInt(c.Argv[1])
+	b, okB := table.ParseInt(c.Argv[2])
 	switch {
 	case !okA || a != int64(int32(a)):
-		c.err("ERR invalid first DB index")
+		c.Err("ERR invalid first DB index")
 	case !okB || b != int64(int32(b)):
-		c.err("ERR invalid second DB index")
+		c.Err("ERR invalid second DB index")
 	case a != 0 || b != 0:
-		c.err(noSuchDB)
+		c.Err(datacmd.NoSuchDB)
 	default:
-		e.dirtied(1)
-		c.ok()
+		e.propagation.AddChanges(1)
+		c.OK()
 	}
 }
 
@@ -49,3 +48,15 @@ func swapDB(e *Engine, c *Client) {
 func errOtherDB(cmd *table.Command) error {
 	return fmt.Errorf("'%s' names another database, and slotnode has only database 0", cmd.Name)
 }
+
+func selectDB(_ *Engine, c *client.Conn) {
+	switch n, ok := c.Int32Arg(c.Argv[1]); {
+	case !ok:
+	case n != 0:
+		c.Err("ERR SELECT is not allowed in cluster mode")
+	default:
+		c.OK()
+	}
+}
+
+func move(_ *Engine, c *client.Conn) { c.Err("ERR MOVE is not allowed in cluster mode") }

@@ -2,88 +2,108 @@ package command
 
 import (
 	"math"
-	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
-	"github.com/slotdiff/slotdiff/node/store"
-	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/datacmd"
 )
 
-func init() { register(map[string]handler{"debug": debug}) }
+// debugState is what DEBUG has changed in the engine.
+type debugState struct {
+	noCron            bool  // PAUSE-CRON
+	noActiveExpire    bool  // SET-ACTIVE-EXPIRE 0
+	allowAllInScripts bool  // SET-DISABLE-DENY-SCRIPTS
+	assertSizes       bool  // KEYSIZES-HIST-ASSERT
+	dropFilter        int   // the packet type of DROP-CLUSTER-PACKET-FILTER, or -1
+	aofDelay          int64 // AOF-FLUSH-SLEEP, in microseconds
+	leaked            [][]byte
+}
 
-// debug executes the subcommands that Redis's own cluster tests use.
-// Mirrors debug.c:debugCommand.
-func debug(e *Engine, c *Client) {
-	n := len(c.argv)
-	switch sub := table.Option(c.argv[1]); {
-	case sub == "help" && n == 2:
-		c.lines(table.Help("debug"))
-	case sub == "sleep" && n == 3:
-		e.host.Sleep(int64(atof(c.argv[2]) * 1e6))
-		c.ok()
-	case (sub == "panic" || sub == "segfault" || sub == "assert" || sub == "oom") && n == 2:
-		panic("DEBUG " + strings.ToUpper(sub))
-	case sub == "log" && n == 3:
-		e.logf(cluster.LevelWarning, "DEBUG LOG: %s", c.argv[2])
-		c.ok()
-	case sub == "error" && n == 3:
-		c.err(table.NoNewlines(string(c.argv[2])))
-	case sub == "set-active-expire" && n == 3:
-		e.noExpire = atof(c.argv[2]) == 0
-		c.ok()
-	case sub == "drop-cluster-packet-filter" && n == 3:
-		if v, ok := c.intArg(c.argv[2]); ok {
-			e.dropFilter = int(max(min(v, math.MaxInt32), -1))
-			e.configure()
-			c.ok()
-		}
-	case sub == "internal_secret" && n == 2:
-		secret := e.Cluster.Secret()
-		c.int(int64(slot.CRC16(secret[:])))
-	case sub == "mark-internal-client" && n == 2:
-		c.flags |= internal
-		c.ok()
-	case sub == "mark-internal-client" && n == 3 && table.IsOption(c.argv[2], "unmark"):
-		c.flags &^= internal
-		c.ok()
-	case sub == "asm-failpoint" && n == 4, sub == "asm-trim-method" && n >= 3:
-		e.debugMoves(c, sub)
-	case sub == "repl-pause" && n == 3:
-		e.debugReplPause(c)
-	case sub == "digest" && n == 2:
-		e.debugDigest(c)
-	case sub == "digest-value" && n >= 2:
-		e.debugDigestValue(c)
-	case sub == "clusterlink" && n == 5 && table.IsOption(c.argv[2], "kill"):
-		e.debugKillLink(c)
-	case sub == "populate" && n >= 3 && n <= 5:
-		e.debugPopulate(c)
-	case sub == "protocol" && n == 3:
-		debugProtocol(c)
-	case sub == "set-disable-deny-scripts" && n == 3:
-		e.scriptsMayAll = atof(c.argv[2]) != 0
-		c.ok()
-	case e.debugData(c, sub), e.debugServer(c, sub), e.debugTuning(c, sub):
-	case slices.Contains(debugExecuted, sub):
-		subcommandSyntax(c)
-	case debugKnown(sub):
-		c.err("ERR slotnode does not execute 'debug|" + sub + "'")
+// debugCommand is a subcommand of DEBUG. The bounds count the arguments after its name.
+type debugCommand struct {
+	minArgs, maxArgs int
+	run              handler
+}
+
+const anyArgs = math.MaxInt
+
+// debugCommands are the subcommands that the node executes.
+var debugCommands = map[string]debugCommand{
+	"allocsize-slots-assert":       {1, 1, debugAllocSizeAssert},
+	"aof-flush-sleep":              {1, 1, debugSet(func(e *Engine, v float64) { e.debug.aofDelay = int64(min(v, math.MaxInt32)) })},
+	"asm-failpoint":                {2, 2, debugFailPoint},
+	"asm-trim-method":              {1, anyArgs, debugTrimMethod},
+	"assert":                       {0, 0, debugPanic},
+	"change-repl-id":               {0, 0, debugChangeReplID},
+	"clusterlink":                  {3, 3, (*Engine).debugKillLink},
+	"config-rewrite-force-all":     {0, 0, debugRewriteAll},
+	"dict-resizing":                {1, 1, debugFixed(true, "hash tables cannot be kept from resizing")},
+	"digest":                       {0, 0, debugKeys((*datacmd.Keyspace).DebugDigest)},
+	"digest-value":                 {0, anyArgs, debugKeys((*datacmd.Keyspace).DebugDigestValue)},
+	"drop-cluster-packet-filter":   {1, 1, debugDropFilter},
+	"error":                        {1, 1, func(_ *Engine, c *client.Conn) { c.Err(table.NoNewlines(string(c.Argv[2]))) }},
+	"help":                         {0, 0, func(_ *Engine, c *client.Conn) { c.Lines(table.Help("debug")) }},
+	"htstats":                      {1, anyArgs, debugKeys((*datacmd.Keyspace).DebugTables)},
+	"internal_secret":              {0, 0, debugSecret},
+	"keysizes-hist-assert":         {1, 1, debugKeySizesAssert},
+	"leak":                         {1, 1, debugLeak},
+	"loadaof":                      {0, anyArgs, (*Engine).debugLoadAOF},
+	"log":                          {1, 1, debugLog},
+	"mark-internal-client":         {0, 1, debugMarkInternal},
+	"object":                       {1, anyArgs, debugKeys((*datacmd.Keyspace).DebugObject)},
+	"oom":                          {0, 0, debugPanic},
+	"panic":                        {0, 0, debugPanic},
+	"pause-cron":                   {1, 1, debugSet(func(e *Engine, v float64) { e.debug.noCron = v != 0 })},
+	"populate":                     {1, 3, debugKeys((*datacmd.Keyspace).DebugPopulate)},
+	"protocol":                     {1, 1, func(_ *Engine, c *client.Conn) { debugProtocol(c) }},
+	"quicklist-packed-threshold":   {1, 1, debugPackedThreshold},
+	"reload":                       {0, anyArgs, (*Engine).debugReload},
+	"repl-pause":                   {1, 1, (*Engine).debugReplPause},
+	"replicate":                    {1, anyArgs, debugReplicate},
+	"reply-copy-avoidance":         {1, 1, debugFixed(false, "replies are always copied")},
+	"replybuffer":                  {2, 2, (*Engine).debugReplyBuffer},
+	"script":                       {1, 1, debugScript},
+	"sdslen":                       {1, 1, debugKeys((*datacmd.Keyspace).DebugString)},
+	"segfault":                     {0, 0, debugPanic},
+	"set-active-expire":            {1, 1, debugSet(func(e *Engine, v float64) { e.debug.noActiveExpire = v == 0 })},
+	"set-allow-access-expired":     {1, 1, debugSet(func(e *Engine, v float64) { e.DB.ShowExpired = v != 0 })},
+	"set-disable-deny-scripts":     {1, 1, debugSet(func(e *Engine, v float64) { e.debug.allowAllInScripts = v != 0 })},
+	"set-skip-checksum-validation": {1, 1, debugSet(func(e *Engine, v float64) { e.keys.SkipChecksum = v != 0 })},
+	"sleep":                        {1, 1, debugSet(func(e *Engine, seconds float64) { e.host.Sleep(int64(seconds * 1e6)) })},
+	"stringmatch-test":             {0, 0, (*Engine).debugStringMatch},
+}
+
+// debug mirrors debug.c:debugCommand.
+func debug(e *Engine, c *client.Conn) {
+	name, args := table.Option(c.Argv[1]), len(c.Argv)-2
+	switch sub, executed := debugCommands[name]; {
+	case executed && sub.minArgs <= args && args <= sub.maxArgs:
+		sub.run(e, c)
+	case !executed && debugKnown(name):
+		c.Err("ERR slotnode does not execute 'debug|" + name + "'")
 	default:
-		subcommandSyntax(c)
+		c.SubcommandSyntaxError()
 	}
 }
 
-// debugExecuted are the subcommands above: with another number of arguments they
-// are syntax errors.
-var debugExecuted = []string{
-	"help", "sleep", "log", "error", "set-active-expire", "drop-cluster-packet-filter", "clusterlink", "protocol",
-	"set-disable-deny-scripts", "pause-cron", "change-repl-id", "set-skip-checksum-validation", "dict-resizing",
-	"loadaof", "object", "quicklist-packed-threshold", "set-allow-access-expired", "reply-copy-avoidance", "keysizes-hist-assert",
-	"allocsize-slots-assert", "replybuffer", "htstats", "sdslen", "aof-flush-sleep", "replicate", "script", "config-rewrite-force-all",
-	"stringmatch-test", "leak", "oom", "asm-failpoint", "asm-trim-method", "digest", "digest-value", "repl-pause", "panic", "segfault", "assert", "internal_secret", "mark-internal-client",
+// debugSet returns a subcommand that takes one number and replies OK.
+func debugSet(set func(e *Engine, value float64)) handler {
+	return func(e *Engine, c *client.Conn) {
+		set(e, cstr.Atof(c.Argv[2]))
+		c.OK()
+	}
+}
+
+// debugKeys returns a subcommand that needs only the keyspace.
+func debugKeys(run func(*datacmd.Keyspace, *client.Conn)) handler {
+	return func(e *Engine, c *client.Conn) { run(e.keys, c) }
+}
+
+// debugFixed returns a switch of which the node has only one position.
+func debugFixed(on bool, reason string) handler {
+	return func(_ *Engine, c *client.Conn) { okIf(c, (cstr.Atof(c.Argv[2]) != 0) == on, reason) }
 }
 
 // debugKnown reports whether DEBUG HELP lists a subcommand.
@@ -96,64 +116,11 @@ func debugKnown(sub string) bool {
 	return false
 }
 
-// atof is C's strtod for the arguments of DEBUG: what does not parse is 0.
-func atof(b []byte) float64 {
-	for n := len(b); n > 0; n-- {
-		if f, ok := parseFloat(b[:n]); ok {
-			return f
-		}
+// okIf replies OK if the node already works as a subcommand of DEBUG asks, and otherwise refuses with the reason.
+func okIf(c *client.Conn, already bool, reason string) {
+	if already {
+		c.OK()
+	} else {
+		c.Err("ERR slotnode does not execute 'debug|" + table.Option(c.Argv[1]) + "': " + reason)
 	}
-	return 0
-}
-
-func (e *Engine) debugKillLink(c *Client) {
-	r := cluster.KillLink{Node: string(c.argv[4])}
-	switch table.Option(c.argv[3]) {
-	case "to":
-		r.Direction = cluster.LinkTo
-	case "from":
-		r.Direction = cluster.LinkFrom
-	case "all":
-		r.Direction = cluster.LinkAll
-	}
-	if a := e.do(c, r); r.Direction == 0 && !a.Err() {
-		// Redis answers an unknown direction with the error and +OK after it.
-		c.Out = c.Out[:len(c.Out)-len("+OK\r\n")]
-		c.err("ERR Unknown direction " + cString(c.argv[3]))
-		c.ok()
-	}
-}
-
-// debugPopulate mirrors the POPULATE part of debug.c:debugCommand.
-func (e *Engine) debugPopulate(c *Client) {
-	count, ok := table.ParseInt(c.argv[2])
-	if !ok || count < 0 {
-		c.err("ERR value is out of range, must be positive")
-		return
-	}
-	prefix := "key"
-	if len(c.argv) > 3 {
-		prefix = string(c.argv[3])
-	}
-	size := int64(0)
-	if len(c.argv) > 4 {
-		if size, ok = table.ParseInt(c.argv[4]); !ok || size < 0 || size > 1<<20 {
-			c.err("ERR value is out of range, must be positive")
-			return
-		}
-	}
-	for i := range count {
-		n := strconv.FormatInt(i, 10)
-		key := []byte(prefix + ":" + n)
-		if e.DB.Lookup(key, e.now) != nil {
-			continue
-		}
-		val := []byte("value:" + n)
-		if size > 0 {
-			val = append(val, make([]byte, max(size-int64(len(val)), 0))...)[:size]
-		}
-		e.DB.Put(key, &store.Object{Str: val}, 0)
-		e.signalWatchers(key) // no other server is told
-	}
-	c.ok()
 }

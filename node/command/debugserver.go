@@ -1,154 +1,218 @@
 package command
 
 import (
-	"fmt"
+	"bytes"
 	"math"
+	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/compat"
 	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/command/config"
 	"github.com/slotdiff/slotdiff/node/command/glob"
 	"github.com/slotdiff/slotdiff/node/command/table"
-	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// debugging is what DEBUG has changed of how the node runs.
-type debugging struct {
-	noCron   bool  // nothing is done because of the time alone
-	anySum   bool  // checksums may be wrong
-	logDelay int64 // before a write to the append-only file, microseconds
-	leaked   [][]byte
-
-	assertSizes      bool  // the key size histograms are checked after every command
-	fixedReplyBuffer bool  // reply buffers do not shrink
-	replyPeakReset   int64 // how long a client is idle before its reply buffer shrinks, ms
-}
-
-// CronPaused reports whether the driver does nothing because of the time alone (DEBUG PAUSE-CRON).
-func (e *Engine) CronPaused() bool { return e.debugging.noCron }
-
-// VerifiesFiles reports whether the checksum of a file of the keyspace must be right.
-func (e *Engine) VerifiesFiles() bool { return e.Config.Bool("rdbchecksum") && !e.debugging.anySum }
-
-// DelayLog waits as DEBUG AOF-FLUSH-SLEEP wants it; the driver calls it before it writes to the append-only file.
-func (e *Engine) DelayLog() {
-	if e.debugging.logDelay > 0 {
-		e.host.Sleep(e.debugging.logDelay)
-	}
-}
-
-// debugServer executes the subcommands of DEBUG about the server, and says whether there is such a one.
-func (e *Engine) debugServer(c *Client, sub string) bool {
-	n := len(c.argv)
-	switch {
-	case sub == "pause-cron" && n == 3:
-		e.debugging.noCron = atof(c.argv[2]) != 0
-	case sub == "set-skip-checksum-validation" && n == 3:
-		e.debugging.anySum = atof(c.argv[2]) != 0
-	case sub == "aof-flush-sleep" && n == 3:
-		e.debugging.logDelay = int64(min(atof(c.argv[2]), math.MaxInt32))
-	case sub == "leak" && n == 3:
-		e.debugging.leaked = append(e.debugging.leaked, cloneArgs(c.argv[2:])...)
-	case sub == "change-repl-id" && n == 2:
-		e.logf(cluster.LevelNotice, "Changing replication IDs after receiving DEBUG change-repl-id")
-		e.history.Rename(e.newID())
-	case sub == "replicate" && n >= 3:
-		if e.following() == nil && e.history.Active() {
-			e.feed(resp.AppendCommand(nil, c.argv[2:]...))
-		}
-	case sub == "config-rewrite-force-all" && n == 2:
-		e.Config.WriteAll(true)
-		err := e.rewriteConfig()
-		e.Config.WriteAll(false)
-		if err != nil {
-			c.err("ERR CONFIG-REWRITE-FORCE-ALL failed: " + err.Error())
-			return true
-		}
-	case sub == "stringmatch-test" && n == 2:
-		e.testMatching()
-		c.status("Apparently Redis did not crash: test passed")
-		return true
-	case sub == "script" && n == 3 && (len(c.argv[2]) == 40 || table.IsOption(c.argv[2], "list")):
-		if wrong := e.debugScripts(string(c.argv[2])); wrong != "" {
-			c.err(wrong)
-			return true
-		}
-	case sub == "htstats" && n >= 3:
-		e.debugTables(c)
-		return true
-	case sub == "sdslen" && n == 3:
-		e.debugString(c)
-		return true
-	default:
-		return false
-	}
-	c.ok()
-	return true
-}
-
-// debugScripts logs the cached scripts, or one of them.
-func (e *Engine) debugScripts(which string) (wrong string) {
-	if e.Config.Bool("hide-user-data-from-log") {
-		return "ERR DEBUG SCRIPT is disabled when hide-user-data-from-log is enabled"
-	}
-	show := func(s *cached) { e.logf(cluster.LevelWarning, "SCRIPT SHA: %s\n%s", s.sha, s.body) }
-	if len(which) == 40 {
-		s := e.scripts[which]
-		if s == nil {
-			return noScript
-		}
-		show(s)
-		return ""
-	}
-	for _, s := range e.scripts {
-		show(s)
-	}
-	return ""
-}
-
-// debugTables tells of the tables of the keyspace. Those of this node have no chains, which FULL is about.
-func (e *Engine) debugTables(c *Client) {
-	if db, ok := c.intArg(c.argv[2]); !ok {
-		return
-	} else if db != 0 {
-		c.err("ERR Out of range database")
-		return
-	}
-	section := func(name string, size, used int) string {
-		text := "[" + name + " HT]\n"
-		if used > 0 {
-			text += fmt.Sprintf("Hash table 0 stats (main hash table):\n table size: %d\n number of elements: %d\n", size, used)
-		}
-		return text
-	}
-	expires := e.DB.Expires()
-	c.verbatim([]byte(section("Dictionary", e.DB.Places(), e.DB.Len()) + section("Expires", expires, expires)))
-}
-
-// debugString tells how long a key and its string are, and how much memory they have.
-func (e *Engine) debugString(c *Client) {
-	o := e.DB.Held(string(c.argv[2]))
-	switch {
-	case o == nil:
-		c.err("ERR no such key")
-	case o.Kind != store.String || e.encoding(o) == "int":
-		c.err("ERR Not an sds encoded string.")
-	default:
-		c.status(fmt.Sprintf("key_sds_len:%d, key_sds_avail:0, key_zmalloc: %d, val_sds_len:%d, val_sds_avail:%d, val_zmalloc: %d",
-			len(o.Key()), o.Bytes()-int64(cap(o.Str)), len(o.Str), cap(o.Str)-len(o.Str), cap(o.Str)))
-	}
-}
-
-// testMatching matches texts and patterns of any bytes, which must end.
-func (e *Engine) testMatching() {
+// debugStringMatch matches random texts against random patterns, to show that matching terminates.
+func (e *Engine) debugStringMatch(c *client.Conn) {
 	const times, longest = 100_000, 32
 	text := func() string {
-		b := make([]byte, e.rand.Uint64()%longest)
+		b := make([]byte, e.env.Rand.Uint64()%longest)
 		for i := range b {
-			b[i] = "*?[]^-\\ab\x00\xff"[e.rand.Uint64()%11]
+			b[i] = "*?[]^-\\ab\x00\xff"[e.env.Rand.Uint64()%11]
 		}
 		return string(b)
 	}
 	for range times {
-		glob.Match(text(), text(), e.rand.Uint64()%2 == 0)
+		glob.Match(text(), text(), e.env.Rand.Uint64()%2 == 0)
 	}
+	c.Status("Apparently Redis did not crash: test passed")
+}
+
+func (e *Engine) debugKillLink(c *client.Conn) {
+	if !table.IsOption(c.Argv[2], "kill") {
+		c.SubcommandSyntaxError()
+		return
+	}
+	r := cluster.KillLink{Node: string(c.Argv[4])}
+	switch table.Option(c.Argv[3]) {
+	case "to":
+		r.Direction = cluster.LinkTo
+	case "from":
+		r.Direction = cluster.LinkFrom
+	case "all":
+		r.Direction = cluster.LinkAll
+	}
+	if a := e.do(c, r); r.Direction == 0 && !a.Err() {
+		// Redis answers an unknown direction with the error and +OK after it.
+		c.Out = c.Out[:len(c.Out)-len("+OK\r\n")]
+		c.Err("ERR Unknown direction " + cstr.String(c.Argv[3]))
+		c.OK()
+	}
+}
+
+// debugReplPause is DEBUG REPL-PAUSE: the process stops when it gets to the named point, until SIGCONT. Where it is shared with others, an
+// import stops there until the pause is cleared. At the other points nothing stops.
+func (e *Engine) debugReplPause(c *client.Conn) {
+	switch at := table.Option(c.Argv[2]); at {
+	case "clear", "on-streaming-repl-buf":
+		e.migration.HoldStream(at != "clear")
+	case "after-fork", "before-rdb-channel":
+	default:
+		c.SubcommandSyntaxError()
+		return
+	}
+	c.OK()
+}
+
+// debugReplyBuffer changes when the reply buffer of an idle client shrinks, see [Engine.buffersOf].
+func (e *Engine) debugReplyBuffer(c *client.Conn) {
+	d, value := e.clients, c.Argv[3]
+	switch what := table.Option(c.Argv[2]); {
+	case what == "resizing":
+		d.FixedReplyBuffer = cstr.Atof(value) == 0
+	case what != "peak-reset-time":
+		c.SubcommandSyntaxError()
+		return
+	case table.IsOption(value, "never"):
+		d.ReplyPeakReset = math.MaxInt64
+	case table.IsOption(value, "reset"):
+		d.ReplyPeakReset = compat.ReplyPeakReset
+	default:
+		ms, ok := c.IntArg(value)
+		if !ok {
+			return
+		}
+		if d.ReplyPeakReset = ms; ms < 0 {
+			d.ReplyPeakReset = math.MaxInt64
+		}
+	}
+	c.OK()
+}
+
+func debugPanic(_ *Engine, c *client.Conn) {
+	panic("DEBUG " + strings.ToUpper(table.Option(c.Argv[1])))
+}
+
+func debugLog(e *Engine, c *client.Conn) {
+	e.env.Logf(cluster.LevelWarning, "DEBUG LOG: %s", c.Argv[2])
+	c.OK()
+}
+
+func debugLeak(e *Engine, c *client.Conn) {
+	e.debug.leaked = append(e.debug.leaked, bytes.Clone(c.Argv[2]))
+	c.OK()
+}
+
+func debugDropFilter(e *Engine, c *client.Conn) {
+	if v, ok := c.IntArg(c.Argv[2]); ok {
+		e.debug.dropFilter = int(max(min(v, math.MaxInt32), -1))
+		e.configure()
+		c.OK()
+	}
+}
+
+func debugSecret(e *Engine, c *client.Conn) {
+	secret := e.Cluster.Secret()
+	c.Int(int64(slot.CRC16(secret[:])))
+}
+
+func debugMarkInternal(_ *Engine, c *client.Conn) {
+	switch {
+	case len(c.Argv) == 2:
+		c.Flags |= client.Internal
+	case table.IsOption(c.Argv[2], "unmark"):
+		c.Flags &^= client.Internal
+	default:
+		c.SubcommandSyntaxError()
+		return
+	}
+	c.OK()
+}
+
+func debugChangeReplID(e *Engine, c *client.Conn) {
+	e.env.Logf(cluster.LevelNotice, "Changing replication IDs after receiving DEBUG change-repl-id")
+	e.downstream.Backlog.Rename(e.downstream.NewID())
+	c.OK()
+}
+
+func debugReplicate(e *Engine, c *client.Conn) {
+	if e.upstream.Following() == nil && e.downstream.Backlog.Active() {
+		e.downstream.Feed(resp.AppendCommand(nil, c.Argv[2:]...))
+	}
+	c.OK()
+}
+
+func debugRewriteAll(e *Engine, c *client.Conn) {
+	e.Config.WriteAll(true)
+	defer e.Config.WriteAll(false)
+	if err := e.rewriteConfig(); err != nil {
+		c.Err("ERR CONFIG-REWRITE-FORCE-ALL failed: " + err.Error())
+		return
+	}
+	c.OK()
+}
+
+func debugScript(e *Engine, c *client.Conn) {
+	if len(c.Argv[2]) != 40 && !table.IsOption(c.Argv[2], "list") {
+		c.SubcommandSyntaxError()
+	} else if refusal := e.scripts.LogScripts(string(c.Argv[2])); refusal != "" {
+		c.Err(refusal)
+	} else {
+		c.OK()
+	}
+}
+
+func debugPackedThreshold(e *Engine, c *client.Conn) {
+	const limit = 1<<32 - 1<<20
+	size, ok := config.ParseMemory(cstr.String(c.Argv[2]))
+	if !ok || size < 0 || size > limit {
+		c.Err("ERR argument must be a memory value bigger than 1 and smaller than 4gb")
+		return
+	}
+	e.DB.Limits.PlainItem = size
+	c.OK()
+}
+
+func debugKeySizesAssert(e *Engine, c *client.Conn) {
+	if on, ok := c.IntArg(c.Argv[2]); ok {
+		e.debug.assertSizes = on != 0
+		c.OK()
+	}
+}
+
+func debugAllocSizeAssert(_ *Engine, c *client.Conn) {
+	if on, ok := c.IntArg(c.Argv[2]); ok {
+		okIf(c, on == 0, "the memory of a slot is computed on demand, so there is no counter to check")
+	}
+}
+
+func debugFailPoint(e *Engine, c *client.Conn) {
+	if !e.migration.SetFailPoint(string(c.Argv[2]), string(c.Argv[3])) {
+		c.Err("ERR Failed to set ASM fail point")
+		return
+	}
+	e.performMigration()
+	c.OK()
+}
+
+func debugTrimMethod(e *Engine, c *client.Conn) {
+	delay := int64(0)
+	if len(c.Argv) > 3 {
+		delay = int64(cstr.Atof(c.Argv[3]))
+	}
+	stale, ok := e.migration.SetTrimMethod(string(c.Argv[2]), delay)
+	if !ok {
+		c.Err("ERR Failed to set ASM trim method")
+		return
+	}
+	if stale {
+		owned, all := e.Cluster.Owned(), slot.Full()
+		e.clearSlots(new(all.Minus(&owned)))
+	}
+	e.performMigration()
+	c.OK()
 }

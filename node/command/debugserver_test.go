@@ -33,9 +33,9 @@ func TestDebugServer(t *testing.T) {
 		advance 1000
 		a DBSIZE => :3
 	`)
-	id := r.e.history.ID
+	id := r.e.downstream.Backlog.ID
 	r.run("a DEBUG CHANGE-REPL-ID => +OK")
-	if r.e.history.ID == id {
+	if r.e.downstream.Backlog.ID == id {
 		t.Error("the id is what it was")
 	}
 }

@@ -40,7 +40,7 @@ func TestDebugReplyBuffer(t *testing.T) {
 		{"PEAK-RESET-TIME 100", 1024}, {"RESIZING 0", 16384}, {"RESIZING 1", 1024}, {"PEAK-RESET-TIME never", 16384},
 	} {
 		r.run("a DEBUG REPLYBUFFER " + tc.words + " => +OK")
-		if got := r.e.buffersOf(idle).reply; got != tc.want {
+		if got := r.e.clients.Buffers(idle.conn()).Reply; got != tc.want {
 			t.Errorf("after %s rbs is %d, want %d", tc.words, got, tc.want)
 		}
 	}

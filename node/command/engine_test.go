@@ -411,8 +411,8 @@ func TestRoleChangesAtOnce(t *testing.T) {
 // TestEveryCommandAnswers runs each command of the table with several argument
 // counts: one reply each, whole, and no panic.
 func TestEveryCommandAnswers(t *testing.T) {
-	for name := range handlers {
-		if !slices.Contains([]string{"shutdown", "client|reply", "sync"}, name) {
+	for _, s := range Supported() {
+		if name := s.Name; s.Refused == "" && !slices.Contains([]string{"shutdown", "client|reply", "sync"}, name) {
 			testAnswers(t, name)
 		}
 	}

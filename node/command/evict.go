@@ -2,78 +2,80 @@ package command
 
 import (
 	"math"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/internal/stats"
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
 // evict deletes keys as maxmemory-policy says until about so many bytes are free, and says whether it could. Mirrors
 // evict.c:performEvictions.
 func (e *Engine) evict(bytes int64) bool {
-	policy := e.Config.Text("maxmemory-policy")
-	if policy == "noeviction" {
+	if e.settings.MaxMemoryPolicy == "noeviction" {
 		return false
 	}
 	for bytes > 0 {
-		o := e.worst(policy)
+		o := e.evictionCandidate()
 		if o == nil {
 			return false
 		}
-		size := footprint(o)
+		size := stats.Footprint(o)
 		bytes -= size
-		e.heap.live -= size
-		e.evicted(o)
+		e.stats.Heap.Live -= size
+		e.evictKey(o)
 	}
 	return true
 }
 
-// shrink makes the keyspace fit a new limit. Mirrors config.c:updateMaxmemory.
-func (e *Engine) shrink() {
-	limit := e.Config.Int("maxmemory")
-	if used := int64(usedMemory()); limit > 0 && used > limit {
-		e.logf(cluster.LevelWarning, "WARNING: the new maxmemory value set via CONFIG SET (%d) is smaller than the current memory usage (%d). "+
+// applyMaxMemory makes the keyspace fit a new limit. Mirrors config.c:updateMaxmemory.
+func (e *Engine) applyMaxMemory() {
+	limit := e.settings.MaxMemory
+	if used := int64(stats.UsedMemory()); limit > 0 && used > limit {
+		e.env.Logf(cluster.LevelWarning, "WARNING: the new maxmemory value set via CONFIG SET (%d) is smaller than the current memory usage (%d). "+
 			"This will result in key eviction and/or the inability to accept new write commands depending on the maxmemory-policy.", limit, used)
 		e.outOfMemory()
 	}
 }
 
-// evicted deletes a key for want of memory.
-func (e *Engine) evicted(o *store.Object) {
+// evictKey deletes a key for want of memory.
+func (e *Engine) evictKey(o *store.Object) {
 	key := []byte(o.Key())
-	e.stats.evicted++
+	e.stats.Evicted++
 	e.DB.Delete(key)
-	e.dirtyWatchers(key)
-	e.invalidate(key, nil)
-	e.event(evictedEvents, "evicted", key)
-	e.also(e.deletion("lazyfree-lazy-eviction"), key)
-	running := e.running
-	e.running = nil // it is no part of what the client does
-	e.commit()
-	e.running = running
+	e.keyChanged(key)
+	e.tracking.Invalidate(key, nil)
+	e.keys.Notify(event.Evicted, "evicted", key)
+	e.propagation.AlsoDelete(e.settings.LazyFreeLazyEviction, key)
+	running := e.clients.Current
+	e.clients.Current = nil // it is no part of what the client does
+	e.propagation.Commit()
+	e.clients.Current = running
 }
 
 // evictRounds is how often keys are sampled until one may go.
 const evictRounds = 16
 
-// worst is the key to evict next, the worst of maxmemory-samples; nil: there is none. Keys on their way here or away stay: they are not
+// evictionCandidate is the key to evict next, the worst of maxmemory-samples; nil: there is none. Keys on their way here or away stay: they are not
 // this node's to delete. Mirrors evict.c:evictionPoolPopulate.
-func (e *Engine) worst(policy string) (worst *store.Object) {
-	which, by, _ := strings.Cut(policy, "-")
+func (e *Engine) evictionCandidate() (worst *store.Object) {
+	by := e.settings.EvictBy
 	if by == "ttl" {
-		return e.DB.FirstToExpire(e.visible)
+		return e.DB.FirstToExpire(e.keys.Visible)
 	}
-	samples, most := int(e.Config.Int("maxmemory-samples")), int64(-1)
+	samples, most := int(e.settings.MaxMemorySamples), int64(-1)
 	if by == "random" {
 		samples = 1
 	}
 	for range evictRounds {
-		e.DB.Sample(samples, which == "volatile", func(n int) int { return int(e.rand.Uint64() % uint64(n)) }, func(o *store.Object) {
+		e.DB.Sample(samples, e.settings.EvictVolatile, func(n int) int { return int(e.env.Rand.Uint64() % uint64(n)) }, func(o *store.Object) {
 			idle := e.DB.Idle(o)
 			if by == "lfu" {
 				idle = math.MaxUint8 - int64(e.DB.Count(o))
 			}
-			if idle > most && e.visible(o) {
+			if idle > most && e.keys.Visible(o) {
 				worst, most = o, idle
 			}
 		})
@@ -82,4 +84,45 @@ func (e *Engine) worst(policy string) (worst *store.Object) {
 		}
 	}
 	return worst
+}
+
+// oomText is shared.oomerr.
+const oomText = "OOM command not allowed when used memory > 'maxmemory'."
+
+// SetOwnHeap says that the process holds nothing but this node, so INFO may collect its garbage.
+func (e *Engine) SetOwnHeap(own bool) { e.stats.Heap.Own = own }
+
+// reportedMemory is used_memory. Most of a small heap may be garbage, so that is collected first: a maxmemory that someone derives
+// from the figure then means what it does in Redis.
+func (e *Engine) reportedMemory() int64 {
+	if !e.stats.Heap.CheapToCollect() {
+		return int64(stats.UsedMemory())
+	}
+	if e.stats.Heap.Collect(); e.clients.Depth == 1 && e.lua.running == nil {
+		e.outOfMemory() // the check before this command went by an older figure
+	}
+	return e.stats.Heap.Live
+}
+
+// outOfMemory reports whether the server holds more than maxmemory, in bytes, allows, when it has evicted what it may; 0: no limit.
+func (e *Engine) outOfMemory() bool {
+	limit := e.settings.MaxMemory
+	if limit == 0 || e.persistence.loading.on || e.paused(true) || e.upstream.Following() != nil && e.settings.ReplicaIgnoreMaxMemory {
+		return false
+	}
+	live := e.stats.Heap.Measure(limit)
+	limit += e.stats.Heap.Exempt
+	return live > limit && !e.evict(live-limit+max(limit-e.stats.StartupMemory, 0)/stats.CollectPart) && e.stats.Heap.Live > limit // it evicts a little ahead, if it can
+}
+
+// oomRefuses reports whether a command that takes up memory is refused for want of it, and notes
+// whether there is any for scripts. Mirrors server.c:processCommand, pre_command_oom_state.
+func (e *Engine) oomRefuses(c *client.Conn, cmd *table.Command, flags table.Flag) bool {
+	e.oom = e.outOfMemory()
+	e.stats.OverLimit(e.oom)
+	if e.oom && e.clients.Buffers(c).Args > max(e.settings.MaxMemory/stats.CollectPart, 1<<20) {
+		e.stats.Heap.Invalidate() // the command itself may have filled the memory, so measure again for the next one
+	}
+	e.clients.FlushPushes(c) // notifications of evicted keys come before the reply
+	return e.oom && (flags&table.DenyOOM != 0 || cmd == cmdExec && c.QueueFlags&table.DenyOOM != 0)
 }

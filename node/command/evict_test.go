@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/node/internal/stats"
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
@@ -26,7 +27,7 @@ func TestEvictionPolicies(t *testing.T) {
 			}
 		}
 		r.run("advance 2000\na GET {b}rare => $1|v\na GET {b}read => $1|v\na GET {b}often => $1|v\na GET {b}soon => $1|v")
-		if !r.e.evict(1) || r.e.DB.Holds(want) || r.e.DB.Len() != 4 || r.e.stats.evicted != 1 {
+		if !r.e.evict(1) || r.e.DB.Holds(want) || r.e.DB.Len() != 4 || r.e.stats.Evicted != 1 {
 			t.Errorf("%s: %s is still there", policy, want)
 		}
 	}
@@ -48,7 +49,7 @@ func TestImportedKeysAreNotEvicted(t *testing.T) {
 func TestMaxmemory(t *testing.T) {
 	r := newRig(t, "maxmemory-policy allkeys-lru")
 	runtime.GC() // what other tests have left
-	limit := usedMemory() + 8<<20
+	limit := stats.UsedMemory() + 8<<20
 	r.eval("CONFIG", "SET", "maxmemory", fmt.Sprint(limit))
 	value := strings.Repeat("x", 100_000)
 	for i := range 300 {
@@ -76,7 +77,7 @@ func TestUsedMemoryLeavesOutGarbage(t *testing.T) {
 	r.e.SetOwnHeap(true)
 	garbage = make([]byte, 8<<20)
 	runtime.GC()
-	if readMetric(heapLive) > smallHeap {
+	if !r.e.stats.Heap.CheapToCollect() {
 		t.Fatal("other tests have left too much on the heap")
 	}
 	before := r.e.reportedMemory()

@@ -66,7 +66,7 @@ func extremeCommand(r *rand.Rand, names, keys []string) []string {
 	case "config|set":
 		return append(argv, allDirectives[r.IntN(len(allDirectives))].Name, pick(slices.Concat(extremeNumbers, []string{"yes", "no", ""})))
 	case "debug":
-		argv = append(argv, pick(debugExecuted))
+		argv = append(argv, pick(slices.Sorted(maps.Keys(debugCommands))))
 		if slices.Contains([]string{"panic", "segfault", "assert", "oom", "stringmatch-test"}, argv[1]) { // they do what they say, or take long
 			return argv[:1]
 		}
@@ -93,7 +93,7 @@ func damagedRestore(r *rand.Rand, e *Engine, key string) []string {
 	if o == nil {
 		return strings.Fields(typedKeys[key])
 	}
-	payload := e.encoder().AppendDump(nil, o)
+	payload := e.keys.Encoder().AppendDump(nil, o)
 	clear(payload[len(payload)-8:])
 	payload[r.IntN(len(payload)-10)] += byte(r.IntN(5)-2) << (6 * r.IntN(2))
 	return []string{"RESTORE", key, "0", string(payload), "REPLACE"}
@@ -108,7 +108,7 @@ func TestExtremeArguments(t *testing.T) {
 	keys := slices.Sorted(maps.Keys(typedKeys))
 	routes := map[string]func(r *rig, argv []string){
 		"client": func(r *rig, argv []string) {
-			if c := r.client("a"); c.Blocked() || c.Closing() || c.Replica() || c.subscriptions() > 0 {
+			if c := r.client("a"); c.Blocked() || c.Closing() || c.Replica() || c.Subscribed() {
 				r.e.Disconnect(c)
 				delete(r.clients, "a")
 			}
@@ -194,7 +194,7 @@ func TestAnnouncedLengthIsNotAllocated(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := r.e.unread(); got != 39 {
+	if got := r.e.upstream.Unread(); got != 39 {
 		t.Errorf("%d bytes wait, want 39", got)
 	}
 }

@@ -3,7 +3,6 @@ package command
 import (
 	"bytes"
 	"math/rand/v2"
-	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
@@ -25,19 +24,19 @@ func TestPlainHost(t *testing.T) {
 	r.e = New(Options{Cluster: r.e.Cluster, DB: store.New(), Config: r.e.Config, Host: plainHost{}, Rand: rand.NewPCG(1, 2)})
 	r.advance(1)
 	for _, tc := range []struct{ cmd, want string }{
-		{"SET foo bar", "-MOVED"},
+		{"SET foo bar", "-MOVED 12182 127.0.0.1:7001"},
 		{"SET {b}1 v", "+OK"},
-		{"GET {b}1", "v"},
-		{"SAVE", "-"},
+		{"GET {b}1", "$1\r\nv"},
+		{"SAVE", "-ERR"},
 		{"CLUSTER SAVECONFIG", "+OK"},
-		{"PSYNC ? -1", "-NOMASTERLINK"},
-		{"MIGRATE 127.0.0.1 1 {b}1 0 10", "-IOERR"},
-		{"GET {b}1", "v"},
+		{"PSYNC ? -1", "-NOMASTERLINK Can't SYNC while not connected with my master"},
+		{"MIGRATE 127.0.0.1 1 {b}1 0 10", "-IOERR error or timeout connecting to the client"},
+		{"GET {b}1", "$1\r\nv"},
 	} {
 		r.e.Execute(r.client("a"), bytes.Fields([]byte(tc.cmd)))
 		r.settle()
-		if got := r.take("a"); !strings.Contains(got, tc.want) {
-			t.Errorf("%s: %q, want %s", tc.cmd, got, tc.want)
+		if got := r.take("a"); got != tc.want+"\r\n" {
+			t.Errorf("%s: %q, want %q", tc.cmd, got, tc.want)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (s *stopwatch) Traffic() Usage { return s.Usage() }
 // What commands take is counted for each command and for the slot of its keys.
 func TestCommandTimes(t *testing.T) {
 	r := newRig(t)
-	r.e.gauges = &stopwatch{}
+	r.e.env.Gauges = envGauges{&stopwatch{}}
 	r.eval("CONFIG", "SET", "cluster-slot-stats-enabled", "cpu")
 	for range 3 {
 		r.eval("SET", "b", "v")
@@ -104,59 +104,36 @@ func TestAppliedBytes(t *testing.T) {
 	}
 }
 
-func TestPace(t *testing.T) {
-	var p pace
-	for i := range int64(20) {
-		p.sample(i*50, 1000+i*100)
-	}
-	if got := p.perSecond(); got != 500 {
-		t.Errorf("%d a second, want 500", got)
-	}
+// residentGauges report a resident set of so many bytes.
+type residentGauges struct {
+	noGauges
+	bytes int64
 }
 
-func TestHuman(t *testing.T) {
-	for n, want := range map[int64]string{0: "0B", 1023: "1023B", 1024: "1.00K", 1536: "1.50K", 25275895808: "23.54G"} {
-		if got := human(n); got != want {
-			t.Error(fmt.Sprint(n), got, want)
-		}
-	}
-}
+func (g residentGauges) Usage() Usage { return Usage{Resident: g.bytes} }
 
-// What few keys take is told by the keys, whatever else the process has in use.
+// MEMORY DOCTOR judges an almost empty node by its keys, and otherwise reports the issues that the node has.
 func TestMemoryDoctor(t *testing.T) {
 	r := newRig(t)
-	ballast := make([]byte, 16<<20)
-	const few, many = "this instance is empty or is using very little memory", "Sam, I" // which finds an issue or none
-	for _, want := range []string{few, many} {
-		r.take("a")
-		r.e.Execute(r.client("a"), [][]byte{[]byte("MEMORY"), []byte("DOCTOR")})
-		if got := r.take("a"); !strings.Contains(got, want) {
-			t.Errorf("got %q, want %q in it", got, want)
+	expect := func(text string, want bool) {
+		t.Helper()
+		if got := r.eval("MEMORY", "DOCTOR"); strings.Contains(got, text) != want {
+			t.Errorf("got %q, want %q in it: %t", got, text, want)
 		}
-		r.e.Execute(r.client("a"), [][]byte{[]byte("SET"), []byte("b"), ballast[:6<<20]})
 	}
-}
+	expect("this instance is empty", true)
+	r.eval("SETRANGE", "b", "6000000", "x")
+	expect("this instance is empty", false)
 
-func TestMemoryIssues(t *testing.T) {
-	const mb = 1 << 20
-	for _, tc := range []struct {
-		field string
-		value int64
-		want  string
-	}{
-		{"used_memory_peak", 150 * mb, ""},
-		{"used_memory_peak", 151 * mb, "Peak memory"},
-		{"used_memory_rss", 141 * mb, "High total RSS"},
-		{"mem_clients_slaves", 11 * mb, "Big replica buffers"},
-		{"mem_clients_normal", mb, ""},
-		{"mem_clients_normal", 3 * mb, "Big client buffers"},
-		{"number_of_cached_scripts", 1001, "Many scripts"},
-	} {
-		facts := map[string]int64{"used_memory": 100 * mb, tc.field: tc.value}
-		if got, _, _ := strings.Cut(strings.Join(memoryIssues(facts, 10), ""), ":"); got != tc.want {
-			t.Errorf("%s is %d: got %q, want %q", tc.field, tc.value, got, tc.want)
-		}
+	expect("High total RSS", false)
+	r.e.env.Gauges = envGauges{residentGauges{bytes: 1 << 40}}
+	expect("High total RSS: The process holds 1.00T", true)
+
+	expect("Many scripts", false)
+	for i := range 1001 {
+		r.eval("SCRIPT", "LOAD", fmt.Sprint("return ", i))
 	}
+	expect("Many scripts: 1001 scripts are cached", true)
 }
 
 // INFO reports what happened, and nothing that did not.
@@ -170,8 +147,9 @@ func TestInfoValues(t *testing.T) {
 		a RPUSH {b}3 a b c => :3
 		a MODULE LIST => *0
 		advance 1000`)
+	const maxErrorCodes = 128
 	for i := range maxErrorCodes + 1 {
-		r.e.countError(fmt.Appendf(nil, "-CODE%d text", i))
+		r.e.stats.CountError(fmt.Appendf(nil, "-CODE%d text", i))
 	}
 	info := r.e.info(nil)
 	for _, want := range []string{

@@ -1,10 +1,12 @@
 package command
 
 import (
-	"errors"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/stats"
 	"github.com/slotdiff/slotdiff/node/rdb"
 )
 
@@ -16,34 +18,38 @@ type loading struct {
 }
 
 // SetLoadProgress says how many bytes of the files have been read.
-func (e *Engine) SetLoadProgress(read, total int64) { e.loading.read, e.loading.total = read, total }
+func (e *Engine) SetLoadProgress(read, total int64) {
+	e.persistence.loading.read, e.persistence.loading.total = read, total
+}
 
 // SetLoading says whether the node is still reading its files after a start. Most commands are refused meanwhile.
-func (e *Engine) SetLoading(on bool) { e.loading.on = on }
+func (e *Engine) SetLoading(on bool) { e.persistence.loading.on = on }
 
 // Loaded notes how many keys of an RDB file were stored, and how many had expired.
-func (e *Engine) Loaded(keys, expired int) { e.loading.keys, e.loading.expired = keys, expired }
+func (e *Engine) Loaded(keys, expired int) {
+	e.persistence.loading.keys, e.persistence.loading.expired = keys, expired
+}
 
 var cmdConfigSet = table.LookupName("config|set")
 
 // runsWhileLoading mirrors that check of server.c:processCommand. It also refuses what could write an incomplete keyspace over the files.
-func (c *Client) runsWhileLoading() bool {
-	switch c.cmd {
+func runsWhileLoading(c *client.Conn) bool {
+	switch c.Cmd {
 	case cmdDebug:
-		return table.IsOption(c.argv[1], "log")
+		return table.IsOption(c.Argv[1], "log")
 	case cmdConfigSet:
-		return !slices.ContainsFunc(c.argv[2:], func(word []byte) bool {
+		return !slices.ContainsFunc(c.Argv[2:], func(word []byte) bool {
 			return slices.Contains([]string{"dir", "dbfilename"}, table.Option(word))
 		})
 	}
-	return c.cmd.Has(table.Loading)
+	return c.Cmd.Has(table.Loading)
 }
 
 // Load stores a key of a file. With expire false a key stays whose time is over: the rest of a log or a master sees to it.
 // Mirrors what rdb.c:rdbLoadRio does with a key. It reports whether the key is new.
 func (e *Engine) Load(k rdb.Key, expire bool) (loaded, isNew bool) {
 	switch {
-	case k.Value == nil, expire && k.Expire != 0 && k.Expire < e.now:
+	case k.Value == nil, expire && k.Expire != 0 && k.Expire < e.clock.Now.Ms():
 		return false, true
 	case e.DB.Held(string(k.Name)) != nil:
 		return false, false
@@ -54,25 +60,13 @@ func (e *Engine) Load(k rdb.Key, expire bool) (loaded, isNew bool) {
 
 // AddHead takes over what a file says besides its keys, beside what is there. With merge a library replaces one of its name.
 func (e *Engine) AddHead(h rdb.Head, merge bool) error {
-	var more functions
-	for _, s := range h.Functions {
-		l, wrong := e.loadLibrary(s)
-		if wrong != "" {
-			return errors.New(wrong)
-		}
-		more = append(more, l)
-	}
-	fs, err := e.functions.with(more, merge)
-	if err == nil {
-		e.functions = fs
-	}
-	return err
+	return e.scripts.AddLibraries(h.Functions, merge)
 }
 
 // LoadHead keeps what a loaded file says besides its keys.
 func (e *Engine) LoadHead(h rdb.Head) {
-	e.loadFunctions(h.Functions)
-	e.moves.MasterTask(h.SlotTask)
+	e.scripts.ReplaceLibraries(h.Functions)
+	e.migration.MasterTask(h.SlotTask)
 }
 
 // Resume goes on at the place in a replication stream at which a file was made that was loaded whole: a replica asks its master for
@@ -81,18 +75,18 @@ func (e *Engine) Resume(h rdb.Head) {
 	if h.ReplID == "" {
 		return
 	}
-	e.keepHistory()
-	e.history.Adopt(h.ReplID, h.ReplOffset)
-	if !e.IsReplica() {
-		e.history.Lead(e.newID())
+	e.downstream.CreateBacklog()
+	e.downstream.Backlog.Adopt(h.ReplID, h.ReplOffset)
+	if !e.upstream.IsReplica() {
+		e.downstream.Backlog.ShiftID(e.downstream.NewID())
 	}
 }
 
 // ExpiredWhileDown follows Resume. It puts the deletion of the keys that Load left out into the backlog, since replicas still have them.
 func (e *Engine) ExpiredWhileDown(keys [][]byte) {
 	for _, key := range keys {
-		e.also(e.deletion("lazyfree-lazy-expire"), key)
-		e.commit()
+		e.propagation.AlsoDelete(e.settings.LazyFreeLazyExpire, key)
+		e.propagation.Commit()
 	}
 }
 
@@ -100,6 +94,27 @@ func (e *Engine) ExpiredWhileDown(keys [][]byte) {
 // synchronization, and must rank last in an election until then.
 func (e *Engine) ResumeOffset(offset int64) {
 	if !e.Cluster.Replica() {
-		e.history.Offset = offset
+		e.downstream.Backlog.Offset = offset
 	}
+}
+
+// SaveHead is what a file of the keyspace says of this node.
+func (e *Engine) SaveHead() rdb.Head {
+	h := rdb.Head{RedisVersion: Version, Created: e.clock.Now.Seconds(), UsedMemory: int64(stats.UsedMemory()), Functions: e.scripts.Libraries.Sources(), SlotTask: e.migration.ActiveTask()}
+	if e.downstream.Backlog.Active() {
+		h.ReplID, h.ReplOffset = e.downstream.Backlog.ID, e.downstream.Backlog.Offset
+	}
+	return h
+}
+
+// SaveSettings puts the directives for files of the keyspace into effect.
+func (e *Engine) SaveSettings(w *rdb.Writer) {
+	w.Limits = *e.DB.Limits
+	w.Compress, w.Checksum = e.settings.RDBCompression, e.settings.RDBChecksum
+}
+
+// Reconcile brings the loaded keys and the slot table together: slots of nobody are claimed, keys
+// in slots of others go. Mirrors cluster.c:verifyClusterConfigWithData; there is one database.
+func (e *Engine) Reconcile() {
+	e.request(cluster.Claim{Populated: e.DB.Populated()})
 }

@@ -1,14 +1,16 @@
 package command
 
+import "github.com/slotdiff/slotdiff/node/internal/client"
+
 // writeOnReplica runs a client's write on a writable replica. The master knows nothing about it, so the replica itself deletes expired
 // keys that are in the way, and remembers the keys that get an expiry. Mirrors expire.c:rememberSlaveKeyWithExpire.
-func (e *Engine) writeOnReplica(c *Client, h handler) {
+func (e *Engine) writeOnReplica(c *client.Conn, h boundHandler) {
 	before := map[string]int64{}
-	for _, k := range c.cmd.Keys(c.argv, nil) {
-		key := string(c.argv[k.Pos])
+	for _, k := range c.Cmd.Keys(c.Argv, nil) {
+		key := string(c.Argv[k.Pos])
 		before[key] = e.expireLocally(key)
 	}
-	h(e, c)
+	h(c)
 	for key, expiry := range before {
 		if o := e.DB.Held(key); o != nil && o.Expire() != 0 && o.Expire() != expiry {
 			if e.localExpiries == nil {
@@ -25,11 +27,11 @@ func (e *Engine) expireLocally(key string) int64 {
 	if o == nil {
 		return 0
 	}
-	if o.Expire() == 0 || e.now <= o.Expire() {
+	if o.Expire() == 0 || e.clock.Now.Ms() <= o.Expire() {
 		return o.Expire()
 	}
 	e.DB.Delete([]byte(key))
-	e.lapsed([]byte(key))
+	e.keyExpired([]byte(key))
 	return 0
 }
 

@@ -5,11 +5,11 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
-
-func init() { register(map[string]handler{"migrate": migrate}) }
 
 // Transfer is what MIGRATE has to say to another server.
 type Transfer struct {
@@ -34,15 +34,15 @@ const (
 )
 
 // migration is a MIGRATE that was read.
-type migration struct {
+type migrateArgs struct {
 	to            Transfer
 	keys          [][]byte
 	copy, replace bool
 }
 
-// migration reads the words of MIGRATE, or replies.
-func (c *Client) migration() (m migration, ok bool) {
-	argv := c.argv
+// parseMigrate reads the words of MIGRATE, or replies.
+func parseMigrate(c *client.Conn) (m migrateArgs, ok bool) {
+	argv := c.Argv
 	m.keys = argv[3:4]
 options:
 	for i := 6; i < len(argv); i++ {
@@ -54,69 +54,69 @@ options:
 			m.replace = true
 		case "auth":
 			if more < 1 {
-				c.syntax()
+				c.SyntaxError()
 				return m, false
 			}
 			i++
 			m.to.Auth = resp.AppendCommand(nil, []byte("AUTH"), argv[i])
 		case "auth2":
 			if more < 2 {
-				c.syntax()
+				c.SyntaxError()
 				return m, false
 			}
 			i += 2
 			m.to.Auth = resp.AppendCommand(nil, []byte("AUTH"), argv[i-1], argv[i])
 		case "keys":
 			if len(argv[3]) != 0 {
-				c.err("ERR When using MIGRATE KEYS option, the key argument must be set to the empty string")
+				c.Err("ERR When using MIGRATE KEYS option, the key argument must be set to the empty string")
 				return m, false
 			}
 			m.keys = argv[i+1:]
 			break options
 		default:
-			c.syntax()
+			c.SyntaxError()
 			return m, false
 		}
 	}
-	if m.to.Timeout, ok = c.intArg(argv[5]); !ok {
+	if m.to.Timeout, ok = c.IntArg(argv[5]); !ok {
 		return m, false
 	}
 	if m.to.Timeout <= 0 {
 		m.to.Timeout = 1000
 	}
-	m.to.DB, ok = c.intArg(argv[4])
-	m.to.Host, m.to.Port = cString(argv[1]), cString(argv[2])
+	m.to.DB, ok = c.IntArg(argv[4])
+	m.to.Host, m.to.Port = cstr.String(argv[1]), cstr.String(argv[2])
 	return m, ok
 }
 
 // migrate mirrors cluster.c:migrateCommand. Like there, nothing else is done meanwhile, so that a key is at no moment on both
 // sides or on none.
-func migrate(e *Engine, c *Client) {
-	m, ok := c.migration()
+func migrate(e *Engine, c *client.Conn) {
+	m, ok := parseMigrate(c)
 	if !ok {
 		return
 	}
 	var there []*store.Object
 	var names [][]byte
 	for _, k := range m.keys {
-		if o := e.DB.Lookup(k, e.now); o != nil {
+		if o := e.DB.Lookup(k, e.clock.Now.Ms()); o != nil {
 			there, names = append(there, o), append(names, k)
 		}
 	}
 	if len(there) == 0 {
-		c.status("NOKEY")
+		c.Status("NOKEY")
 		return
 	}
 	word := []byte("RESTORE-ASKING")
-	if e.standalone {
+	if e.env.Standalone {
 		word = []byte("RESTORE")
 	}
 	for i, o := range there {
 		ttl := int64(0)
 		if o.Expire() != 0 {
-			ttl = max(o.Expire()-e.now, 1)
+			ttl = max(o.Expire()-e.clock.Now.Ms(), 1)
 		}
-		args := [][]byte{word, names[i], strconv.AppendInt(nil, ttl, 10), e.encoder().AppendDump(nil, o)}
+		args := [][]byte{word, names[i], strconv.AppendInt(nil, ttl, 10), e.keys.Encoder().AppendDump(nil, o)}
 		if m.replace {
 			args = append(args, []byte("REPLACE"))
 		}
@@ -133,22 +133,22 @@ func migrate(e *Engine, c *Client) {
 			}
 		} else if !m.copy {
 			e.DB.Delete(names[i])
-			e.deleted(names[i])
+			e.keys.Deleted(names[i])
 			gone = append(gone, names[i])
 		}
 	}
 	if len(gone) > 0 {
-		e.repeat("DEL", gone...)
+		e.propagation.Replace("DEL", gone...)
 	}
 	fault, isFault := errors.AsType[TransferError](err)
 	switch {
 	case refusal != "":
-		c.err("ERR Target instance replied with error: " + refusal)
+		c.Err("ERR Target instance replied with error: " + refusal)
 	case isFault:
-		c.err(string(fault))
+		c.Err(string(fault))
 	case err != nil:
 		panic(err) // Transfer has no other errors
 	default:
-		c.ok()
+		c.OK()
 	}
 }

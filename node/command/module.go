@@ -1,6 +1,9 @@
 package command
 
-import "github.com/slotdiff/slotdiff/node/command/table"
+import (
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+)
 
 // cmdReplicate is SLOTDIFF.REPLICATE word ...: it puts a command into the replication stream without running it, whatever its keys, as
 // modules of Redis can. It is there only with loadmodule ./slotdiff.so, for tests; real Redis has it from harness/testmodule.
@@ -10,11 +13,9 @@ var cmdReplicate = func() *table.Command {
 	return c
 }()
 
-func init() { byCommand[cmdReplicate.ID] = replicateAsIs }
-
-func replicateAsIs(e *Engine, c *Client) {
-	if table.Lookup(c.argv[1:]) != nil {
-		e.repeat(string(c.argv[1]), c.argv[2:]...)
+func replicateAsIs(e *Engine, c *client.Conn) {
+	if table.Lookup(c.Argv[1:]) != nil {
+		e.propagation.Replace(string(c.Argv[1]), c.Argv[2:]...)
 	}
-	c.ok()
+	c.OK()
 }

@@ -2,42 +2,41 @@ package command
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-func init() { register(map[string]handler{"monitor": monitor}) }
-
 // monitor makes the client one that is told of every command. Mirrors replication.c:monitorCommand.
-func monitor(e *Engine, c *Client) {
-	if c.has(denyBlocking) {
-		c.err("ERR MONITOR isn't allowed for DENY BLOCKING client")
+func monitor(e *Engine, c *client.Conn) {
+	if c.Has(client.DenyBlocking) {
+		c.Err("ERR MONITOR isn't allowed for DENY BLOCKING client")
 		return
 	}
-	if !slices.Contains(e.monitors, c) {
+	if !c.Has(client.Monitor) {
+		c.Flags |= client.Monitor
 		e.monitors = append(e.monitors, c)
-		c.ok()
+		c.OK()
 	}
 }
 
-// monitored tells the monitors of a command. Mirrors replication.c:replicationFeedMonitors.
-func (e *Engine) monitored(c *Client) {
-	if len(e.monitors) == 0 || e.reading || e.repeats && c == e.running || c.cmd.Has(table.Admin) {
+// feedMonitors tells the monitors of a command. Mirrors replication.c:replicationFeedMonitors.
+func (e *Engine) feedMonitors(c *client.Conn) {
+	if len(e.monitors) == 0 || e.propagation.Loading || e.clients.Resumed && c == e.clients.Current || c.Cmd.Has(table.Admin) {
 		return
 	}
 	from := c.Peer
-	if c.has(inScript) {
+	if c.Has(client.InScript) {
 		from = "lua"
 	}
-	line := fmt.Appendf(nil, "+%d.%06d [0 %s]", e.nowUS/1e6, e.nowUS%1e6, from)
-	for _, a := range redacted(c) {
+	line := fmt.Appendf(nil, "+%d.%06d [0 %s]", e.clock.NowMicros/1e6, e.clock.NowMicros%1e6, from)
+	for _, a := range c.Redacted() {
 		line = append(append(line, ' '), resp.Quote(a)...)
 	}
 	line = append(line, "\r\n"...)
 	for _, m := range e.monitors {
-		end := e.pushTo(m)
+		end := e.clients.PushTo(m)
 		m.Out = append(m.Out, line...)
 		end()
 	}

@@ -1,36 +1,15 @@
 package command
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/access"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/replication"
 )
-
-// handler runs a command that passed all checks; c.argv and c.cmd are its.
-type handler func(e *Engine, c *Client)
-
-// handlers by full command name. Filled by the files of this package.
-var handlers = map[string]handler{}
-
-// byCommand is handlers by the ID of their command, nil where there is none.
-var byCommand = make([]handler, table.IDs)
-
-func register(m map[string]handler) {
-	for name, h := range m {
-		cmd := table.LookupName(name)
-		if cmd == nil {
-			panic("node/command: no command " + name)
-		}
-		if handlers[name] != nil {
-			panic("node/command: two handlers of " + name)
-		}
-		handlers[name] = h
-		byCommand[cmd.ID] = h
-	}
-}
 
 // The commands that the order of checks names.
 var (
@@ -59,123 +38,121 @@ var (
 // Execute runs one command; argv is not empty and is not kept. The client must
 // be neither blocked nor closing. The reply is in c.Out when Execute returns,
 // unless the client is blocked then.
-func (e *Engine) Execute(c *Client, argv [][]byte) {
-	c.argv = argv
-	c.lastActive = e.now
+func (e *Engine) Execute(cl *Client, argv [][]byte) {
+	c := cl.conn()
+	c.Argv = argv
+	c.LastActive = e.clock.Now
 	e.run(c)
-	if e.ran >= 1000 {
-		e.nowUS, e.ran = e.nowUS+e.ran, 0 // what comes next sees that time has passed; the cluster goes by turns
-		e.now = e.nowUS / 1000
+	if e.clock.CatchUp() {
 		e.keepExpired()
 	}
-	e.serveWaiting()
+	e.serveReady()
 }
 
 // run runs c.argv. A command that blocks ends when its client is unblocked.
-func (e *Engine) run(c *Client) {
+func (e *Engine) run(c *client.Conn) {
 	start := len(c.Out)
-	e.running = c
-	c.slot, c.replyStart = noSlot, start
-	wasReplica, offset := c.Replica(), e.history.Offset
+	e.clients.Current = c
+	c.Slot, c.ReplyStart = client.NoSlot, start
+	wasReplica, offset := c.IsReplica(), e.downstream.Backlog.Offset
 	e.process(c)
-	if wasReplica && len(c.Out) > start && c.cmd != cmdReplconf { // an ACK has no reply, but may release the stream
-		e.refuseReply(c, start)
+	if wasReplica && len(c.Out) > start && c.Cmd != cmdReplconf { // an ACK has no reply, but may release the stream
+		e.downstream.RefuseReply(c, start)
 	}
-	e.running = nil
-	before, selected := e.history.Offset, e.selected
-	e.commit()
-	if e.history.Offset != offset {
-		c.wrote = e.history.Offset
+	e.clients.Current = nil
+	before, selected := e.downstream.Backlog.Offset, e.downstream.Selected
+	e.propagation.Commit()
+	if e.downstream.Backlog.Offset != offset {
+		c.WriteOffset = e.downstream.Backlog.Offset
 	}
-	if e.history.Offset != before && !e.repeats { // Redis propagates a woken command after it has forgotten the slot
-		e.countStream(c, e.history.Offset-before, selected)
+	if e.downstream.Backlog.Offset != before && !e.clients.Resumed { // Redis propagates a woken command after it has forgotten the slot
+		e.stats.Slots.CountStream(c, e.downstream.Backlog.Offset-before, !selected && e.downstream.Selected, len(e.downstream.Replicas))
 	}
-	if c.blocked == nil {
-		e.countRequest(c)
+	if c.Wait == nil {
+		e.stats.Slots.CountRequest(c)
 		e.finish(c, start)
 	}
-	c.Out = append(c.Out, e.later...)
-	e.later = e.later[:0]
+	e.clients.FlushPushes(c)
 	if len(c.Out) > 0 || c.Closing() {
-		e.touch(c)
+		e.clients.Touch(c)
 	}
 }
 
 // finish mirrors networking.c:resetClient: it ends what lasts for one command.
-func (e *Engine) finish(c *Client, start int) {
-	if c.cmd != cmdAsking && !c.has(inMulti) {
-		c.flags &^= asking
+func (e *Engine) finish(c *client.Conn, start int) {
+	if c.Cmd != cmdAsking && !c.Has(client.InMulti) {
+		c.Flags &^= client.Asking
 	}
-	if c.tracks != nil && !c.has(inMulti) && (c.cmd == nil || c.cmd.Parent != cmdClient) {
-		c.tracks.caching = false
+	if c.Tracking != nil && !c.Has(client.InMulti) && (c.Cmd == nil || c.Cmd.Parent != cmdClient) {
+		c.Tracking.Caching = false
 	}
-	if c.has(replyOff | replySkip) {
+	if c.Has(client.ReplyOff | client.ReplySkip) {
 		c.Out = c.Out[:min(start, len(c.Out))]
 	}
-	c.flags &^= replySkip
-	if c.has(replySkipNext) {
-		c.flags = c.flags&^replySkipNext | replySkip
+	c.Flags &^= client.ReplySkip
+	if c.Has(client.ReplySkipNext) {
+		c.Flags = c.Flags&^client.ReplySkipNext | client.ReplySkip
 	}
-	c.argv = nil
+	c.Argv = nil
 }
 
 // process mirrors server.c:processCommand; the checks are in its order.
-func (e *Engine) process(c *Client) {
-	argv := c.argv
-	cmd := e.commandAfter(c.lastCmd, argv)
-	c.cmd, c.lastCmd = cmd, cmd
+func (e *Engine) process(c *client.Conn) {
+	argv := c.Argv
+	cmd := e.env.CommandAfter(c.LastCmd, argv)
+	c.Cmd, c.LastCmd = cmd, cmd
 	if cmd == nil && e.Config.TestModule() && table.IsOption(argv[0], "slotdiff.replicate") {
 		cmd = cmdReplicate
-		c.cmd, c.lastCmd = cmd, cmd
+		c.Cmd, c.LastCmd = cmd, cmd
 	}
 	if cmd == nil {
 		if table.IsOption(argv[0], "host:") || table.IsOption(argv[0], "post") {
 			// Mirrors server.c:securityWarningCommand, a web browser's request.
-			e.logf(cluster.LevelWarning, "Possible SECURITY ATTACK detected: %s speaks HTTP. Connection aborted.", c.Peer)
-			c.flags |= closeNow
+			e.env.Logf(cluster.LevelWarning, "Possible SECURITY ATTACK detected: %s speaks HTTP. Connection aborted.", c.Peer)
+			c.Flags |= client.CloseNow
 			return
 		}
-		e.reject(c, "ERR "+e.unknown(argv))
+		e.reject(c, "ERR "+e.env.UnknownCommand(argv))
 		return
 	}
 	if !cmd.ArityOK(len(argv)) {
 		e.reject(c, "ERR "+cmd.WrongArity())
 		return
 	}
-	e.entered(c)
+	e.stats.Slots.Assign(c)
 	if cmd.Has(table.Protected) && !e.protectedAllowed(c, cmd) {
 		return
 	}
-	if e.Unauthenticated(c) && !cmd.Has(table.NoAuth) {
+	if e.users.NeedsAuth(c) && !cmd.Has(table.NoAuth) {
 		e.reject(c, "NOAUTH Authentication required.")
 		return
 	}
-	if c.has(inMulti) && cmd.Has(table.NoMulti) {
+	if c.Has(client.InMulti) && cmd.Has(table.NoMulti) {
 		e.reject(c, "ERR Command not allowed inside a transaction")
 		return
 	}
-	flags := e.flagsOf(cmd, argv)
-	if text := e.denied(c, c.context()); text != "" {
+	flags := e.scripts.CommandFlags(cmd, argv)
+	if text := e.users.Check(c, access.Context(c)); text != "" {
 		e.reject(c, "NOPERM "+text)
 		return
 	}
 	var keys []table.Key
 	if cmd.Routed() || cmd == cmdExec {
 		if cmd != cmdExec {
-			c.keyBuf = cmd.RoutingKeys(argv, c.keyBuf)
-			keys = c.keyBuf
+			c.KeyBuf = cmd.RoutingKeys(argv, c.KeyBuf)
+			keys = c.KeyBuf
 		}
-		if r := e.route(c, cmd, flags, keys); r.Kind != cluster.RouteServe && !e.standalone {
+		if r := e.route(c, cmd, flags, keys); r.Kind != cluster.RouteServe && !e.env.Standalone {
 			if cmd == cmdExec {
 				e.discardTransaction(c)
 			} else {
-				c.flagTransaction()
+				c.FlagTransaction()
 			}
-			e.count(cmd).rejected++
+			e.stats.Of(cmd).Rejected++
 			start := len(c.Out)
 			c.Out = append(c.Out, '-')
 			c.Out = append(r.AppendError(c.Out), '\r', '\n')
-			e.countError(c.Out[start:])
+			e.stats.CountError(c.Out[start:])
 			return
 		}
 	}
@@ -183,7 +160,7 @@ func (e *Engine) process(c *Client) {
 		e.reject(c, oomText)
 		return
 	}
-	if text := e.diskRefuses(); text != "" && cmd == cmdPing {
+	if text := e.persistence.diskRefuses(); text != "" && cmd == cmdPing {
 		e.reject(c, text)
 		return
 	}
@@ -191,35 +168,35 @@ func (e *Engine) process(c *Client) {
 		e.reject(c, text)
 		return
 	}
-	if c.resp == 2 && c.subscriptions() > 0 && !slices.Contains(allowedInPubSub, cmd) {
+	if c.Proto == 2 && c.Subscriptions() > 0 && !slices.Contains(allowedInPubSub, cmd) {
 		e.reject(c, "ERR Can't execute '"+cmd.Name+"': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context")
 		return
 	}
-	stale := flags&table.Stale != 0 && !(cmd == cmdExec && c.queueLacks&table.Stale != 0)
-	if !stale && e.refusesStale() {
+	stale := flags&table.Stale != 0 && !(cmd == cmdExec && c.QueueLacks&table.Stale != 0)
+	if !stale && e.upstream.RefusesStale() {
 		e.reject(c, "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")
 		return
 	}
-	if e.loading.on && !c.runsWhileLoading() {
+	if e.persistence.loading.on && !runsWhileLoading(c) {
 		e.reject(c, "LOADING Redis is loading the dataset in memory")
 		return
 	}
-	if e.script != nil && !cmd.Has(table.AllowBusy) {
+	if e.lua.running != nil && !cmd.Has(table.AllowBusy) {
 		e.reject(c, e.busyText())
 		return
 	}
 	mayReplicate := flags&(table.Write|table.MayReplicate) != 0 ||
-		cmd == cmdExec && c.queueFlags&(table.Write|table.MayReplicate) != 0
-	if c.Replica() && (mayReplicate || flags&table.ReadOnly != 0) {
+		cmd == cmdExec && c.QueueFlags&(table.Write|table.MayReplicate) != 0
+	if c.IsReplica() && (mayReplicate || flags&table.ReadOnly != 0) {
 		e.reject(c, "ERR Replica can't interact with the keyspace")
 		return
 	}
-	if e.paused(mayReplicate) && !c.Replica() {
-		e.postpone(c)
+	if e.paused(mayReplicate) && !c.IsReplica() {
+		e.blocking.postpone(c)
 		return
 	}
-	if c.has(inMulti) && !slices.Contains(runInMulti, cmd) {
-		c.queue(keys, flags)
+	if c.Has(client.InMulti) && !slices.Contains(runInMulti, cmd) {
+		c.Queue(keys, flags)
 		c.Out = append(c.Out, "+QUEUED\r\n"...)
 		return
 	}
@@ -227,155 +204,112 @@ func (e *Engine) process(c *Client) {
 }
 
 // roleRefuses says why a write may not run on this node as it is.
-func (e *Engine) roleRefuses(c *Client, cmd *table.Command, flags table.Flag) string {
-	writes := flags&table.Write != 0 || cmd == cmdExec && c.queueFlags&table.Write != 0
+func (e *Engine) roleRefuses(c *client.Conn, cmd *table.Command, flags table.Flag) string {
+	writes := flags&table.Write != 0 || cmd == cmdExec && c.QueueFlags&table.Write != 0
 	switch {
 	case !writes:
-	case e.diskRefuses() != "":
-		return e.diskRefuses()
-	case e.following() != nil && e.Config.Bool("replica-read-only"):
+	case e.persistence.diskRefuses() != "":
+		return e.persistence.diskRefuses()
+	case e.upstream.Following() != nil && e.settings.ReplicaReadOnly:
 		return "READONLY You can't write against a read only replica."
-	case e.lacksReplicas():
-		return noReplicasText
+	case e.downstream.TooFew():
+		return replication.TooFewReplicas
 	}
 	return ""
 }
 
 // call runs c.cmd. Mirrors server.c:call as far as statistics go.
-func (e *Engine) call(c *Client) {
-	h := e.handlerOf(c.cmd)
-	if h == nil && c.cmd.Parent != nil && strings.HasSuffix(c.cmd.Name, "|help") {
-		h = containerHelp
-	}
-	script := c.cmd.Has(table.SkipMonitor)
+func (e *Engine) call(c *client.Conn) {
+	h := e.handlers[c.Cmd.ID]
+
+	script := c.Cmd.Has(table.SkipMonitor)
 	if script { // what it calls is told of after it
-		e.monitored(c)
+		e.feedMonitors(c)
 	}
-	c.timed = c.slot
-	if e.nested > 0 && !c.cmd.Has(table.Blocking) {
-		c.timed = noSlot // its time is that of the transaction or script
+	c.CPUSlot = c.Slot
+	if e.clients.Depth > 0 && !c.Cmd.Has(table.Blocking) {
+		c.CPUSlot = client.NoSlot // its time is that of the transaction or script
 	}
-	e.nested++
-	start, began := len(c.Out), e.gauges.Micros()
+	e.clients.Depth++
+	start, began := len(c.Out), e.env.Gauges.Micros()
 	if h == nil {
-		c.err("ERR slotnode does not execute '" + c.cmd.Name + "': " + refusal(c.cmd))
+		c.Err("ERR slotnode does not execute '" + c.Cmd.Name + "': " + refusal(c.Cmd))
 	} else {
 		e.invoke(c, h)
 	}
-	e.nested--
-	if e.debugging.assertSizes {
-		e.assertKeySizes(c)
+	e.clients.Depth--
+	if e.debug.assertSizes {
+		e.stats.AssertKeySizes(c)
 	}
-	e.record(c.argv)
-	if r := e.running; r != nil && r.tracks != nil && c.cmd.Has(table.ReadOnly) && !c.cmd.Has(table.SkipMonitor) { // not what runs scripts
-		e.tracking.rememberKeys(r, c)
+	e.propagation.End(c.Argv)
+	if r := e.clients.Current; r != nil && r.Tracking != nil && c.Cmd.Has(table.ReadOnly) && !c.Cmd.Has(table.SkipMonitor) { // not what runs scripts
+		e.tracking.RememberKeys(r, c)
 	}
 	failed := len(c.Out) > start && c.Out[start] == '-'
-	if c.blocked == nil {
-		micros := e.gauges.Micros() - began
-		e.took(c, e.called(c, failed), micros)
-		if e.nested == 0 {
-			e.ran += micros
+	if c.Wait == nil {
+		micros := e.env.Gauges.Micros() - began
+		e.stats.RecordDuration(c, e.stats.CountCall(c, failed), micros)
+		if e.clients.Depth == 0 {
+			e.clock.Spend(micros)
 		}
-		if e.hot != nil {
-			e.noteHot(c, micros, len(c.Out)-start)
+		if e.stats.TracksHotkeys() {
+			e.stats.RecordHotkeys(c, micros, len(c.Out)-start)
 		}
 	}
 	if !script {
-		e.monitored(c)
+		e.feedMonitors(c)
 	}
-	e.countReply(c)
-	if failed && !c.has(errorCounted) {
-		e.countError(c.Out[start:])
+	e.stats.Slots.CountReply(c)
+	if failed && !c.Has(client.ErrorCounted) {
+		e.stats.CountError(c.Out[start:])
 	}
-	c.flags &^= errorCounted
+	c.Flags &^= client.ErrorCounted
 }
 
 // invoke runs a handler. Values that it may change in place are those of the DB alone from then on.
-func (e *Engine) invoke(c *Client, h handler) {
-	e.journal.changed, e.journal.instead = false, false
-	e.DB.Access.Quiet = e.running != nil && e.running.has(noTouch) && c.cmd != cmdTouch
-	if c.cmd.Has(table.Write) && e.DB.Shared() {
-		for _, k := range c.cmd.Keys(c.argv, nil) {
-			e.DB.Change(c.argv[k.Pos])
+func (e *Engine) invoke(c *client.Conn, h boundHandler) {
+	e.propagation.Begin()
+	e.DB.Access.Quiet = e.clients.Current != nil && e.clients.Current.Has(client.NoTouch) && c.Cmd != cmdTouch
+	if c.Cmd.Has(table.Write) && e.DB.Shared() {
+		for _, k := range c.Cmd.Keys(c.Argv, nil) {
+			e.DB.Change(c.Argv[k.Pos])
 		}
 	}
-	if e.master != nil && !c.obeyed() && c.cmd.Has(table.Write) {
+	if e.upstream.Master != nil && !c.MustObey() && c.Cmd.Has(table.Write) {
 		e.writeOnReplica(c, h)
 		return
 	}
-	h(e, c)
+	h(c)
 }
-
-// INFO errorstats has so many codes at most. One more, and there are none until CONFIG RESETSTAT, but for a word that says so.
-const (
-	maxErrorCodes = 128
-	noErrorCodes  = "ERRORSTATS_DISABLED"
-)
-
-// countError counts an error reply under its code, the first word. Mirrors server.c:incrementErrorCount.
-func (e *Engine) countError(reply []byte) {
-	e.stats.errors++
-	code := []byte("ERR") // what has no code in its first 32 bytes
-	if end := bytes.IndexByte(reply[:min(len(reply), 32)], ' '); end > 0 {
-		code = reply[1:end]
-	}
-	switch by := e.stats.byError; {
-	case by[noErrorCodes] > 0:
-	case by[string(code)] > 0 || len(by) < maxErrorCodes:
-		by[string(code)]++
-	default:
-		e.logf(cluster.LevelWarning, "Errorstats stopped adding new errors because the number of errors reached the limit, "+
-			"may be misuse of lua error_reply, please check INFO ERRORSTATS, this can be re-enabled via CONFIG RESETSTAT.")
-		e.logf(cluster.LevelWarning, "Current errors code list: %s", strings.Join(sortedNames(by), ", "))
-		e.stats.byError = map[string]int64{noErrorCodes: 1}
-	}
-}
-
-// called counts a command that ran to its end.
-func (e *Engine) called(c *Client, failed bool) *calls {
-	n := e.count(c.cmd)
-	n.calls++
-	n.failed += int64(b2i(failed))
-	if c.has(inScript) && e.running != nil {
-		c = e.running
-	}
-	c.commands++
-	e.stats.commands++
-	return n
-}
-
-// containerHelp answers X HELP with the recorded lines.
-func containerHelp(_ *Engine, c *Client) { c.lines(table.Help(c.cmd.Parent.Name)) }
 
 // reject refuses a command before it ran. Mirrors server.c:rejectCommand.
-func (e *Engine) reject(c *Client, text string) {
-	c.flagTransaction()
-	if c.cmd != nil {
-		e.count(c.cmd).rejected++
+func (e *Engine) reject(c *client.Conn, text string) {
+	c.FlagTransaction()
+	if c.Cmd != nil {
+		e.stats.Of(c.Cmd).Rejected++
 	}
-	if c.cmd == cmdExec {
+	if c.Cmd == cmdExec {
 		e.discardTransaction(c)
 		// Redis adds "ERR " only where it replies with the text itself.
 		text = "EXECABORT Transaction discarded because of: " + strings.TrimPrefix(text, "ERR ")
 	}
 	start := len(c.Out)
-	c.err(text)
-	e.countError(c.Out[start:])
+	c.Err(text)
+	e.stats.CountError(c.Out[start:])
 }
 
 // protectedAllowed mirrors server.c:allowProtectedAction; the reply is given
 // when it refuses.
-func (e *Engine) protectedAllowed(c *Client, cmd *table.Command) bool {
-	name, option := "DEBUG", "enable-debug-command"
+func (e *Engine) protectedAllowed(c *client.Conn, cmd *table.Command) bool {
+	name, option, mode := "DEBUG", "enable-debug-command", e.settings.EnableDebugCommand
 	if cmd != cmdDebug {
-		name, option = "MODULE", "enable-module-command"
+		name, option, mode = "MODULE", "enable-module-command", e.settings.EnableModuleCommand
 	}
-	switch e.Config.Text(option) {
+	switch mode {
 	case "yes":
 		return true
 	case "local":
-		if c.isLocal() {
+		if c.IsLocal() {
 			return true
 		}
 	}
@@ -383,16 +317,4 @@ func (e *Engine) protectedAllowed(c *Client, cmd *table.Command) bool {
 		"you can run it from a local connection, otherwise you need to set this option "+
 		"in the configuration file, and then restart the server.")
 	return false
-}
-
-// cloneArgs copies an argument vector into memory of its own.
-func cloneArgs(argv [][]byte) [][]byte {
-	out := make([][]byte, len(argv))
-	for i, a := range argv {
-		out[i] = bytes.Clone(a)
-		if out[i] == nil {
-			out[i] = []byte{}
-		}
-	}
-	return out
 }

@@ -3,32 +3,33 @@ package command
 import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
 )
 
 // route asks the cluster where a command must run. For EXEC the keys are those of
 // all queued commands. Mirrors the call of cluster.c:getNodeByQuery in
 // server.c:processCommand, with the keys that preprocessCommand has found: keys
 // of one command in several slots are told before an unowned slot is.
-func (e *Engine) route(c *Client, cmd *table.Command, flags table.Flag, keys []table.Key) cluster.Route {
+func (e *Engine) route(c *client.Conn, cmd *table.Command, flags table.Flag, keys []table.Key) cluster.Route {
 	q := cluster.Query{
-		Present:  func(key []byte) bool { return e.DB.Peek(key, e.now) != nil },
-		Asking:   c.has(asking) || cmd.Has(table.Asking),
-		ReadOnly: c.has(readOnly),
-		Nested:   cmd == cmdExec || c.has(inScript),
+		Present:  func(key []byte) bool { return e.DB.Peek(key, e.clock.Now.Ms()) != nil },
+		Asking:   c.Has(client.Asking) || cmd.Has(table.Asking),
+		ReadOnly: c.Has(client.ReadOnly),
+		Nested:   cmd == cmdExec || c.Has(client.InScript),
 	}
-	refs := c.refs[:0]
+	refs := c.RouteKeys[:0]
 	if cmd == cmdExec {
-		if !c.has(inMulti) {
+		if !c.Has(client.InMulti) {
 			return cluster.Route{}
 		}
-		q.ExecWrite = c.queueFlags&table.Write != 0
-		for i := range c.queued {
-			qc := &c.queued[i]
-			if qc.cmd.ShardChannels() && !q.ShardPubSub {
+		q.ExecWrite = c.QueueFlags&table.Write != 0
+		for i := range c.Queued {
+			qc := &c.Queued[i]
+			if qc.Cmd.ShardChannels() && !q.ShardPubSub {
 				q.ShardPubSub, q.ShardFrom = true, len(refs)
 			}
-			for _, k := range qc.keys {
-				refs = append(refs, qc.argv[k.Pos])
+			for _, k := range qc.Keys {
+				refs = append(refs, qc.Argv[k.Pos])
 			}
 		}
 	} else {
@@ -36,11 +37,11 @@ func (e *Engine) route(c *Client, cmd *table.Command, flags table.Flag, keys []t
 		q.Migrate = cmd == cmdMigrate
 		q.ShardPubSub = cmd.ShardChannels()
 		for _, k := range keys {
-			refs = append(refs, c.argv[k.Pos])
+			refs = append(refs, c.Argv[k.Pos])
 		}
 	}
 	q.Keys = refs
-	c.refs = refs[:0]
+	c.RouteKeys = refs[:0]
 	r := e.Cluster.Route(q)
 	if r.Kind != cluster.RouteServe {
 		e.drift(e.Cluster.RedirectDrift(r))
@@ -51,6 +52,6 @@ func (e *Engine) route(c *Client, cmd *table.Command, flags table.Flag, keys []t
 // drift reports a sign that routing has gone wrong, unless d is zero.
 func (e *Engine) drift(d cluster.Drift) {
 	if d != "" && e.onDrift != nil {
-		e.onDrift(e.now, d)
+		e.onDrift(e.clock.Mono.Ms(), d)
 	}
 }

@@ -1,176 +1,183 @@
 package command
 
 import (
-	"strconv"
-	"strings"
-
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
-	"github.com/slotdiff/slotdiff/node/rdb"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/env"
+	"github.com/slotdiff/slotdiff/node/internal/propagate"
 )
 
-func init() {
-	register(map[string]handler{"save": save, "bgsave": bgsave, "bgrewriteaof": bgRewriteAOF, "lastsave": func(e *Engine, c *Client) { c.int(e.saves.last) }})
+// persistence schedules snapshots and rewrites of the append-only file, and knows whether the last writes succeeded. The host does the I/O.
+type persistence struct {
+	*env.Env
+	host        DataHost
+	propagation *propagate.Buffer
+
+	saves    saves
+	rewrites job
+	loading  loading
+	// aofError is why the append-only file cannot be written. It is empty while it can.
+	aofError string
+	// aofSynced is the replication offset up to which that file is on disk.
+	aofSynced int64
 }
 
-// saves is what is known of files of the whole keyspace, made by SAVE, BGSAVE and save points.
+// saves is the state of SAVE, BGSAVE and the save points.
 type saves struct {
 	job
-	changes int64 // since the last one
-	before  int64 // of those, when the one that runs began
-	last    int64 // when the last one was whole, in s; first the start of the node
+	before int64 // the number of changes when the running save began
+	last   int64 // when the last save succeeded, in Unix seconds; at first, the start of the node
 }
 
 // save mirrors rdb.c:saveCommand.
-func save(e *Engine, c *Client) {
-	if e.saves.running {
-		c.err("ERR Background save already in progress")
+func save(p *persistence, c *client.Conn) {
+	if p.saves.running {
+		c.Err("ERR Background save already in progress")
 		return
 	}
-	if err := e.saveNow(); err != nil {
-		c.err("ERR")
+	if err := p.saveNow(); err != nil {
+		c.Err("ERR")
 		return
 	}
-	c.ok()
+	c.OK()
 }
 
 // bgsave mirrors rdb.c:bgsaveCommand.
-func bgsave(e *Engine, c *Client) {
+func bgsave(p *persistence, c *client.Conn) {
 	switch {
-	case len(c.argv) > 2 || len(c.argv) == 2 && !table.IsOption(c.argv[1], "schedule"):
-		c.syntax()
-	case e.saves.running:
-		c.err("ERR Background save already in progress")
-	case e.rewrites.running && len(c.argv) == 1 && !c.has(inMulti):
-		c.err("ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to schedule a BGSAVE whenever possible.")
-	case e.rewrites.running, c.has(inMulti):
-		e.saves.due = true
-		c.status("Background saving scheduled")
+	case len(c.Argv) > 2 || len(c.Argv) == 2 && !table.IsOption(c.Argv[1], "schedule"):
+		c.SyntaxError()
+	case p.saves.running:
+		c.Err("ERR Background save already in progress")
+	case p.rewrites.running && len(c.Argv) == 1 && !c.Has(client.InMulti):
+		c.Err("ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to schedule a BGSAVE whenever possible.")
+	case p.rewrites.running, c.Has(client.InMulti):
+		p.saves.due = true
+		c.Status("Background saving scheduled")
 	default:
-		e.saveInBackground()
-		c.status("Background saving started")
+		p.saveInBackground()
+		c.Status("Background saving started")
 	}
 }
 
 // bgRewriteAOF mirrors aof.c:bgrewriteaofCommand.
-func bgRewriteAOF(e *Engine, c *Client) {
+func bgRewriteAOF(p *persistence, c *client.Conn) {
 	switch {
-	case e.rewrites.running:
-		c.err("ERR Background append only file rewriting already in progress")
-	case e.RewriteLog() != nil:
-		c.err("ERR Can't execute an AOF background rewriting. Please check the server logs for more information.")
-	case e.rewrites.due:
-		c.status("Background append only file rewriting scheduled")
+	case p.rewrites.running:
+		c.Err("ERR Background append only file rewriting already in progress")
+	case p.rewriteAOF() != nil:
+		c.Err("ERR Can't execute an AOF background rewriting. Please check the server logs for more information.")
+	case p.rewrites.due:
+		c.Status("Background append only file rewriting scheduled")
 	default:
-		c.status("Background append only file rewriting started")
+		c.Status("Background append only file rewriting started")
 	}
 }
 
-// RewriteLog rewrites the append-only file in the background. It waits for a save, and for the end of a transaction, which a
+// rewriteAOF rewrites the append-only file in the background. It waits for a save, and for the end of a transaction, which a
 // snapshot would cut in two.
-func (e *Engine) RewriteLog() error {
-	if e.saves.running || e.nested > 1 {
-		e.rewrites.due = true
+func (p *persistence) rewriteAOF() error {
+	if p.saves.running || p.Clients.Depth > 1 {
+		p.rewrites.due = true
 		return nil
 	}
-	e.rewrites.begin(e.now)
-	err := e.host.RewriteLog()
-	e.journal.selected = false
+	p.rewrites.begin(p.Clock.Now)
+	err := p.host.RewriteLog()
+	p.propagation.StartFile()
 	if err != nil {
-		e.Rewritten(err)
+		p.rewritten(err)
 	}
 	return err
 }
 
-// Rewriting reports whether a rewrite is running or scheduled.
-func (e *Engine) Rewriting() bool { return e.rewrites.running || e.rewrites.due }
+// rewriting reports whether a rewrite is running or scheduled.
+func (p *persistence) rewriting() bool { return p.rewrites.running || p.rewrites.due }
 
-// Rewritten says that a rewrite has ended, and how.
-func (e *Engine) Rewritten(err error) { e.rewrites.end(e.now, err) }
+// rewritten says that a rewrite has ended, and how.
+func (p *persistence) rewritten(err error) { p.rewrites.end(p.Clock.Now, err) }
 
-// RewriteGivenUp says that no rewrite is wanted any more. That is not a failure.
-func (e *Engine) RewriteGivenUp() { e.rewrites.running, e.rewrites.due = false, false }
+// cancelRewrite says that no rewrite is wanted any more. That is not a failure.
+func (p *persistence) cancelRewrite() { p.rewrites.running, p.rewrites.due = false, false }
 
-func (e *Engine) saveInBackground() {
-	e.saves.begin(e.now)
-	e.saves.before = e.saves.changes
-	e.host.SaveInBackground()
+func (p *persistence) saveInBackground() {
+	p.saves.begin(p.Clock.Now)
+	p.saves.before = p.propagation.Changes
+	p.host.SaveInBackground()
 }
 
 // saveNow saves while everything waits. Mirrors rdb.c:rdbSave.
-func (e *Engine) saveNow() error {
-	e.saves.count++
-	err := e.host.Save()
-	e.saves.running = false
+func (p *persistence) saveNow() error {
+	p.saves.count++
+	err := p.host.Save()
+	p.saves.running = false
 	if err == nil {
-		e.saves.changes, e.saves.last, e.saves.failed = 0, e.now/1000, false
+		p.propagation.Changes, p.saves.last, p.saves.failed = 0, p.Clock.Now.Seconds(), false
 	}
 	return err
 }
 
-// Saved says that SaveInBackground has ended, and how. Mirrors rdb.c:backgroundSaveDoneHandlerDisk.
-func (e *Engine) Saved(err error) {
-	s := &e.saves
-	s.end(e.now, err)
+// saved says that SaveInBackground has ended, and how. Mirrors rdb.c:backgroundSaveDoneHandlerDisk.
+func (p *persistence) saved(err error) {
+	s := &p.saves
+	s.end(p.Clock.Now, err)
 	if err == nil {
-		s.changes -= s.before
-		s.last = e.now / 1000
+		p.propagation.Changes -= s.before
+		s.last = p.Clock.Now.Seconds()
 	}
 }
 
-// SaveGivenUp says that the host has ended what SaveInBackground began, and nothing went wrong: its file would be out of date.
-func (e *Engine) SaveGivenUp() { e.saves.running = false }
+// cancelSave says that the host has ended what SaveInBackground began, and nothing went wrong: its file would be out of date.
+func (p *persistence) cancelSave() { p.saves.running = false }
 
 // retrySave is how long a save point waits after a save that failed, in s (CONFIG_BGSAVE_RETRY_DELAY).
 const retrySave = 5
 
-// maybeSave begins a scheduled rewrite or save, or one that a save point asks for. Mirrors that part of server.c:serverCron.
-func (e *Engine) maybeSave() {
-	s := &e.saves
-	if e.rewrites.due {
-		_ = e.RewriteLog() // a failure is logged
+// cron begins a scheduled rewrite or save, or one that a save point asks for. Mirrors that part of server.c:serverCron.
+func (p *persistence) cron() {
+	s := &p.saves
+	if p.rewrites.due {
+		_ = p.rewriteAOF() // a failure is logged
 	}
-	if s.running || e.rewrites.running || s.changes == 0 && !s.due {
+	if s.running || p.rewrites.running || p.propagation.Changes == 0 && !s.due {
 		return
 	}
 	if s.due {
-		e.saveInBackground()
+		p.saveInBackground()
 		return
 	}
-	now := e.now / 1000
-	points := strings.Fields(e.Config.Text("save"))
-	for ; len(points) > 1; points = points[2:] {
-		seconds, _ := strconv.ParseInt(points[0], 10, 64) // the directive has numbers alone
-		changes, _ := strconv.ParseInt(points[1], 10, 64)
-		if s.changes >= changes && now-s.last > seconds && (now-s.began > retrySave || !s.failed) {
-			e.logf(cluster.LevelNotice, "%d changes in %d seconds. Saving...", changes, seconds)
-			e.saveInBackground()
+	now := p.Clock.Now.Seconds()
+	for _, point := range p.Settings.Save {
+		if p.propagation.Changes >= point.Changes && now-s.last > point.Seconds && (now-s.began > retrySave || !s.failed) {
+			p.Logf(cluster.LevelNotice, "%d changes in %d seconds. Saving...", point.Changes, point.Seconds)
+			p.saveInBackground()
 			return
 		}
 	}
 }
 
-// FinalSave saves before the node ends, if there are save points or it is asked for.
-func (e *Engine) FinalSave(always, never bool) error {
-	if e.loading.on || never || !always && e.Config.Text("save") == "" {
+// finalSave saves before the node ends, if there are save points or it is asked for.
+func (p *persistence) finalSave(always, never bool) error {
+	if p.loading.on || never || !always && len(p.Settings.Save) == 0 {
 		return nil
 	}
-	e.logf(cluster.LevelNotice, "Saving the final RDB snapshot before exiting.")
-	err := e.saveNow()
+	p.Logf(cluster.LevelNotice, "Saving the final RDB snapshot before exiting.")
+	err := p.saveNow()
 	if err != nil {
-		e.logf(cluster.LevelWarning, "Error trying to save the DB, can't exit.")
+		p.Logf(cluster.LevelWarning, "Error trying to save the DB, can't exit.")
 	}
 	return err
 }
 
 // diskRefuses says why nothing is written because it could not be kept, "": it can. PING says so too.
 // Mirrors server.c:writeCommandsDeniedByDiskError.
-func (e *Engine) diskRefuses() string {
+func (p *persistence) diskRefuses() string {
 	switch {
-	case e.saves.failed && e.Config.Bool("stop-writes-on-bgsave-error") && e.Config.Text("save") != "":
+	case p.saves.failed && p.Settings.StopWritesOnBgsaveError && len(p.Settings.Save) > 0:
 		return saveFailedText
-	case e.logError != "":
-		return "MISCONF Errors writing to the AOF file: " + e.logError
+	case p.aofError != "":
+		return "MISCONF Errors writing to the AOF file: " + p.aofError
 	}
 	return ""
 }
@@ -179,17 +186,44 @@ const saveFailedText = "MISCONF Redis is configured to save RDB snapshots, but i
 	"Commands that may modify the data set are disabled, because this instance is configured to report errors during writes " +
 	"if RDB snapshotting fails (stop-writes-on-bgsave-error option). Please check the Redis logs for details about the RDB error."
 
-// SaveHead is what a file of the keyspace says of this node.
-func (e *Engine) SaveHead() rdb.Head {
-	h := rdb.Head{RedisVersion: Version, Created: e.now / 1000, UsedMemory: int64(usedMemory()), Functions: e.functions.sources(), SlotTask: e.moves.ActiveTask()}
-	if e.history.Active() {
-		h.ReplID, h.ReplOffset = e.history.ID, e.history.Offset
-	}
-	return h
+// job is the state of one kind of background work: saves, or rewrites of the append-only file. Times are Unix time in seconds.
+type job struct {
+	running  bool
+	due      bool // it starts when no transaction and no other job is in the way
+	failed   bool // the last one
+	began    int64
+	ended    bool  // one ever has
+	took     int64 // the last one that ended
+	count    int   // of starts
+	failures int   // in a row
 }
 
-// SaveSettings puts the directives for files of the keyspace into effect.
-func (e *Engine) SaveSettings(w *rdb.Writer) {
-	w.Limits = *e.DB.Limits
-	w.Compress, w.Checksum = e.Config.Bool("rdbcompression"), e.Config.Bool("rdbchecksum")
+func (j *job) begin(now clock.Real) {
+	j.count++
+	j.due, j.running, j.began = false, true, now.Seconds()
 }
+
+func (j *job) end(now clock.Real, err error) {
+	j.running, j.failed, j.ended, j.took = false, err != nil, true, now.Seconds()-j.began
+	if j.failures++; err == nil {
+		j.failures = 0
+	}
+}
+
+// seconds is how long the job has been running, -1 if it is not.
+func (j *job) seconds(now clock.Real) int64 {
+	if !j.running {
+		return -1
+	}
+	return now.Seconds() - j.began
+}
+
+// lastSeconds is how long the last one took, -1 if there was none.
+func (j *job) lastSeconds() int64 {
+	if !j.ended {
+		return -1
+	}
+	return j.took
+}
+
+func (j *job) resetStats() { j.count, j.failures = 0, 0 }

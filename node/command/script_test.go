@@ -1,6 +1,7 @@
 package command
 
 import (
+	"crypto/sha1"
 	"fmt"
 	"regexp"
 	"strings"
@@ -72,7 +73,7 @@ func TestScriptErrorsCountOnce(t *testing.T) {
 	r.eval("EVAL", "return redis.call('nosuch')", "0")
 	r.eval("EVAL", "return redis.pcall('set')", "0")
 	r.eval("EVAL", "error('x')", "0")
-	if n := r.e.stats.errors; n != 3 {
+	if n := r.e.stats.Errors; n != 3 {
 		t.Errorf("%d errors counted, want 3", n)
 	}
 	r.eval("EVAL", "redis.pcall('set') return 1", "0")
@@ -108,7 +109,7 @@ func TestScriptsShareAState(t *testing.T) {
 // TestScriptsDoNotNest: the Lua state is in use even when DEBUG lets scripts call every command.
 func TestScriptsDoNotNest(t *testing.T) {
 	r := newRig(t)
-	r.e.scriptsMayAll = true
+	r.e.debug.allowAllInScripts = true
 	if got := r.eval("EVAL", "return {redis.pcall('EVAL', 'return 1', 0), 2}", "0"); got != "*2\r\n-ERR A script cannot run another script\r\n:2\r\n" {
 		t.Errorf("EVAL in a script: %q", got)
 	}
@@ -140,18 +141,18 @@ func TestScriptsPermissions(t *testing.T) {
 // TestScriptCache: of the scripts that only EVAL has seen the last 500 stay, and
 // all that were loaded.
 func TestScriptCache(t *testing.T) {
+	const maxEvaluated = 500
 	r := newRig(t)
 	r.eval("SCRIPT", "LOAD", "return 'loaded'")
 	for i := range maxEvaluated + 1 {
 		r.eval("EVAL", fmt.Sprintf("return %d", i), "0")
 		r.eval("EVAL", "return 0", "0")
 	}
-	if n := len(r.e.scripts); n != maxEvaluated+1 {
+	if n := r.e.scripts.MemoryUse().Scripts; n != maxEvaluated+1 {
 		t.Errorf("%d scripts are kept", n)
 	}
 	for text, want := range map[string]bool{"return 'loaded'": true, "return 0": true, "return 1": false, "return 2": true} {
-		s, _ := parseScript(text)
-		if (r.e.scripts[s.sha] != nil) != want {
+		if got := r.eval("SCRIPT", "EXISTS", fmt.Sprintf("%x", sha1.Sum([]byte(text)))); (got == "*1\r\n:1\r\n") != want {
 			t.Errorf("%s: kept %v", text, !want)
 		}
 	}

@@ -6,25 +6,28 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/acl"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/replication"
+	"github.com/slotdiff/slotdiff/node/internal/scripting"
 	"github.com/slotdiff/slotdiff/node/script"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
 // luaState is what lasts from one script to the next.
 type luaState struct {
-	session script.Session // of EVAL, until SCRIPT FLUSH
-	random  script.Random  // shared by scripts and functions
+	running *scriptRun    // nil between scripts
+	random  script.Random // shared by scripts and functions
 
 	// Scripts run one at a time, so they all use this memory.
 	run    scriptRun
-	client Client
+	client client.Conn
 }
 
 // scriptRun is one execution of a script: the host of its language.
 type scriptRun struct {
 	e        *Engine
-	outer    *Client // called the script
-	inner    *Client // runs the commands of the script
+	outer    *client.Conn // called the script
+	inner    *client.Conn // runs the commands of the script
 	readOnly bool
 	slot     int // of the keys so far, -1: none
 	oneSlot  bool
@@ -36,46 +39,46 @@ type scriptRun struct {
 }
 
 // runScript mirrors script.c:scriptPrepareForRun and eval.c:evalGenericCommand.
-func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
-	if e.script != nil { // DEBUG SET-DISABLE-DENY-SCRIPTS lets a script get here
-		c.err("ERR A script cannot run another script")
+func (e *Engine) runScript(c *client.Conn, s *scripting.Script, numKeys int) {
+	if e.lua.running != nil { // DEBUG SET-DISABLE-DENY-SCRIPTS lets a script get here
+		c.Err("ERR A script cannot run another script")
 		return
 	}
-	ro := strings.HasSuffix(c.cmd.Name, "_ro")
-	if text := e.refusesScript(s, ro); text != "" && !c.obeyed() {
-		c.err(text)
+	ro := strings.HasSuffix(c.Cmd.Name, "_ro")
+	if text := e.refusesScript(s, ro); text != "" && !c.MustObey() {
+		c.Err(text)
 		return
 	}
-	e.useScript(s)
-	args := c.argv[3:]
+	e.scripts.Touch(s)
+	args := c.Argv[3:]
 	r, inner := &e.lua.run, &e.lua.client
-	*inner = Client{
-		slot: noSlot, Out: inner.Out, keyBuf: inner.keyBuf, refs: inner.refs,
-		ID: c.ID, Peer: c.Peer, Local: c.Local, authenticated: true, user: c.user,
-		flags: denyBlocking | inScript | c.flags&(readOnly|asking),
+	*inner = client.Conn{
+		Slot: client.NoSlot, Out: inner.Out, KeyBuf: inner.KeyBuf, RouteKeys: inner.RouteKeys,
+		ID: c.ID, Peer: c.Peer, Local: c.Local, Authenticated: true, User: c.User,
+		Flags: client.DenyBlocking | client.InScript | c.Flags&(client.ReadOnly|client.Asking),
 	}
 	*r = scriptRun{
-		e: e, slot: c.slot,
-		readOnly: ro || s.shebang && s.noWrites,
-		oneSlot:  s.shebang && !s.crossSlotOK,
-		allowOOM: s.shebang && s.allowOOM,
+		e: e, slot: c.Slot,
+		readOnly: ro || s.Shebang && s.NoWrites,
+		oneSlot:  s.Shebang && !s.AllowCrossSlot,
+		allowOOM: s.Shebang && s.AllowOOM,
 		outer:    c,
 		inner:    inner,
 	}
 	if numKeys > 0 {
 		r.slot = int(slot.Of(args[0]))
 	}
-	argv, cmd := c.argv, c.cmd
-	r.watch = scriptWatch{name: s.sha, function: c.cmd.Name == "fcall" || c.cmd.Name == "fcall_ro", since: e.gauges.Micros()}
-	e.script = r
+	argv, cmd := c.Argv, c.Cmd
+	r.watch = scriptWatch{name: s.SHA, function: c.Cmd.Name == "fcall" || c.Cmd.Name == "fcall_ro", since: e.env.Gauges.Micros()}
+	e.lua.running = r
 	defer r.end()
-	reply := s.program.Run(script.Input{
-		Name: s.sha, Keys: args[:numKeys], Args: args[numKeys:], Protocol: c.resp, Random: &e.lua.random, Transient: true,
+	reply := s.Program.Run(script.Input{
+		Name: s.SHA, Keys: args[:numKeys], Args: args[numKeys:], Protocol: c.Proto, Random: &e.lua.random, Transient: true,
 	}, r)
-	c.argv, c.cmd = argv, cmd
+	c.Argv, c.Cmd = argv, cmd
 	c.Out = append(c.Out, reply.Bytes...)
 	if reply.Counted {
-		c.flags |= errorCounted
+		c.Flags |= client.ErrorCounted
 	}
 	e.countNested(cmd, reply.Nested)
 }
@@ -84,10 +87,10 @@ func (e *Engine) runScript(c *Client, s *cached, numKeys int) {
 func (r *scriptRun) end() {
 	const small = 16 << 10
 	c := r.inner
-	r.e.script, r.outer, c.argv = nil, nil, nil
-	clear(c.refs[:cap(c.refs)])
-	if cap(c.Out) > small || cap(c.keyBuf) > small/64 {
-		*c = Client{}
+	r.e.lua.running, r.outer, c.Argv = nil, nil, nil
+	clear(c.RouteKeys[:cap(c.RouteKeys)])
+	if cap(c.Out) > small || cap(c.KeyBuf) > small/64 {
+		*c = client.Conn{}
 	}
 }
 
@@ -97,14 +100,14 @@ func (e *Engine) countNested(cmd *table.Command, errors []script.Reply) {
 	own := false
 	for _, nested := range errors {
 		if nested.Counted {
-			e.count(cmd).failed++
+			e.stats.Of(cmd).Failed++
 		} else {
-			e.countError(nested.Bytes)
+			e.stats.CountError(nested.Bytes)
 			own = true
 		}
 	}
 	if own {
-		e.count(cmd).failed++
+		e.stats.Of(cmd).Failed++
 	}
 }
 
@@ -112,41 +115,41 @@ const scriptsBlocked = "but it's currently unable to persist to disk. Writable s
 
 // refusesScript says why a script may not run at all. One without a shebang may
 // do what it does until it does something wrong.
-func (e *Engine) refusesScript(s *cached, ro bool) string {
-	replica := e.following() != nil
-	stale := e.refusesStale()
+func (e *Engine) refusesScript(s *scripting.Script, ro bool) string {
+	replica := e.upstream.Following() != nil
+	stale := e.upstream.RefusesStale()
 	switch {
-	case !s.shebang && stale:
+	case !s.Shebang && stale:
 		return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."
-	case !s.shebang:
+	case !s.Shebang:
 		return ""
-	case s.noCluster && !e.standalone:
+	case s.NoCluster && !e.env.Standalone:
 		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
-	case stale && !s.allowStale:
+	case stale && !s.AllowStale:
 		return "MASTERDOWN Link with MASTER is down, replica-serve-stale-data is set to 'no' and 'allow-stale' flag is not set on the script."
-	case s.noWrites:
+	case s.NoWrites:
 		return ""
-	case replica && e.Config.Bool("replica-read-only"):
+	case replica && e.settings.ReplicaReadOnly:
 		return "READONLY Can not run script with write flag on readonly replica"
-	case e.diskRefuses() == saveFailedText:
+	case e.persistence.diskRefuses() == saveFailedText:
 		return "MISCONF Redis is configured to save RDB snapshots, " + scriptsBlocked
-	case e.logError != "":
-		return "MISCONF Redis is configured to persist data to AOF, " + scriptsBlocked + " AOF error: " + e.logError
+	case e.persistence.aofError != "":
+		return "MISCONF Redis is configured to persist data to AOF, " + scriptsBlocked + " AOF error: " + e.persistence.aofError
 	case ro:
 		return "ERR Can not execute a script with write flag using *_ro command."
-	case e.lacksReplicas():
-		return noReplicasText
-	case e.oom && !s.allowOOM:
+	case e.downstream.TooFew():
+		return replication.TooFewReplicas
+	case e.oom && !s.AllowOOM:
 		return "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'"
 	}
 	return ""
 }
 
 // Legacy implements script.LegacyHost.
-func (r *scriptRun) Legacy() bool { return r.e.Config.Bool("lua-enable-deprecated-api") }
+func (r *scriptRun) Legacy() bool { return r.e.settings.LuaEnableDeprecatedAPI }
 
 // ScriptMemory implements script.MemoryHost. The other half is for garbage and for everything else.
-func (r *scriptRun) ScriptMemory() uint64 { return uint64(r.e.gauges.Usage().Machine / 2) }
+func (r *scriptRun) ScriptMemory() uint64 { return uint64(r.e.env.Gauges.Usage().Machine / 2) }
 
 // SetRepl implements script.ReplHost.
 func (r *scriptRun) SetRepl(log, replicas bool) { r.noLog, r.noReplicas = !log, !replicas }
@@ -154,29 +157,29 @@ func (r *scriptRun) SetRepl(log, replicas bool) { r.noLog, r.noReplicas = !log, 
 // Call implements script.Host. Mirrors script.c:scriptCall.
 func (r *scriptRun) Call(argv [][]byte, protocol int) (reply []byte, refused string) {
 	e, c := r.e, r.inner
-	cmd := r.e.commandOf(argv)
-	c.cmd, c.argv, c.resp = cmd, argv, protocol
+	cmd := r.e.env.Command(argv)
+	c.Cmd, c.Argv, c.Proto = cmd, argv, protocol
 	if refused = r.refuses(cmd, argv); refused != "" {
 		line := refused
 		if line[0] != '-' {
 			line = "-ERR " + line
 		}
-		e.countError(append([]byte(line), '\r'))
+		e.stats.CountError(append([]byte(line), '\r'))
 		if cmd != nil {
-			e.count(cmd).rejected++
+			e.stats.Of(cmd).Rejected++
 		}
 		return nil, refused
 	}
 	c.Out = c.Out[:0]
 	// What a script calls counts for the slot of its own keys, and nothing of the script any more.
-	r.outer.slot, c.slot = noSlot, noSlot
+	r.outer.Slot, c.Slot = client.NoSlot, client.NoSlot
 	if !r.oneSlot {
-		r.outer.timed = noSlot
+		r.outer.CPUSlot = client.NoSlot
 	}
-	e.entered(c)
-	e.journal.noLog, e.journal.noReplicas = r.noLog, r.noReplicas
+	e.stats.Slots.Assign(c)
+	e.propagation.SkipAOF, e.propagation.SkipReplicas = r.noLog, r.noReplicas
 	e.call(c)
-	e.journal.noLog, e.journal.noReplicas = false, false
+	e.propagation.SkipAOF, e.propagation.SkipReplicas = false, false
 	return c.Out, ""
 }
 
@@ -187,15 +190,15 @@ func (r *scriptRun) refuses(cmd *table.Command, argv [][]byte) string {
 		return "Unknown Redis command called from script"
 	case !cmd.ArityOK(len(argv)):
 		return "Wrong number of args calling Redis command from script"
-	case cmd.Has(table.NoScript) && !e.scriptsMayAll:
+	case cmd.Has(table.NoScript) && !e.debug.allowAllInScripts:
 		return "This Redis command is not allowed from script"
-	case c.obeyed(): // Redis before 7 logs and replicates whole scripts
+	case c.MustObey(): // Redis before 7 logs and replicates whole scripts
 		r.dirty = true
 		return ""
-	case e.refusesStale() && !cmd.Has(table.Stale):
+	case e.upstream.RefusesStale() && !cmd.Has(table.Stale):
 		return "Can not execute the command on a stale replica"
 	}
-	if text := e.denied(c, "lua"); text != "" {
+	if text := e.users.Check(c, "lua"); text != "" {
 		return "ACL failure in script: " + text
 	}
 	if r.readOnly && cmd.Flags&(table.Write|table.MayReplicate) != 0 {
@@ -216,11 +219,11 @@ func (r *scriptRun) refuses(cmd *table.Command, argv [][]byte) string {
 // misrouted mirrors script.c:scriptVerifyClusterState.
 func (r *scriptRun) misrouted(cmd *table.Command) string {
 	c := r.inner
-	if !cmd.Routed() || r.e.standalone {
+	if !cmd.Routed() || r.e.env.Standalone {
 		return ""
 	}
-	c.keyBuf = cmd.RoutingKeys(c.argv, c.keyBuf)
-	route := r.e.route(c, cmd, cmd.Flags, c.keyBuf)
+	c.KeyBuf = cmd.RoutingKeys(c.Argv, c.KeyBuf)
+	route := r.e.route(c, cmd, cmd.Flags, c.KeyBuf)
 	switch route.Kind {
 	case cluster.RouteServe:
 	case cluster.RouteDownRO:
@@ -251,14 +254,14 @@ func (r *scriptRun) misrouted(cmd *table.Command) string {
 // MayCall implements script.Host. Mirrors
 // script_lua.c:luaRedisAclCheckCmdPermissionsCommand.
 func (r *scriptRun) MayCall(argv [][]byte) (ok bool, wrong string) {
-	cmd := r.e.commandOf(argv)
+	cmd := r.e.env.Command(argv)
 	switch {
 	case cmd == nil:
 		return false, "Invalid command passed to redis.acl_check_cmd()"
 	case !cmd.ArityOK(len(argv)):
 		return false, "Wrong number of args for redis.acl_check_cmd()"
 	}
-	why, _ := r.inner.user.Check(cmd, argv)
+	why, _ := r.inner.User.Check(cmd, argv)
 	return why == acl.Allowed, ""
 }
 
@@ -269,5 +272,5 @@ func (r *scriptRun) Log(level int, text string) {
 
 // Clock implements script.Host.
 func (r *scriptRun) Clock() float64 {
-	return float64((r.e.nowUS+r.e.gauges.Micros()-r.watch.since)%1e9) / 1e6
+	return float64((r.e.clock.NowMicros+r.e.env.Gauges.Micros()-r.watch.since)%1e9) / 1e6
 }

@@ -3,55 +3,35 @@ package command
 import (
 	"strconv"
 
-	"github.com/slotdiff/slotdiff/node/repl"
+	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
 )
 
-func init() {
-	register(map[string]handler{
-		"time":        timeCmd,
-		"role":        role,
-		"replicaof":   func(_ *Engine, c *Client) { c.err("ERR REPLICAOF not allowed in cluster mode.") },
-		"slaveof":     func(_ *Engine, c *Client) { c.err("ERR REPLICAOF not allowed in cluster mode.") },
-		"module|list": func(_ *Engine, c *Client) { c.array(0) },
-	})
+func timeCmd(e *Engine, c *client.Conn) {
+	c.Array(2)
+	c.Text(strconv.FormatInt(e.clock.NowMicros/1e6, 10))
+	c.Text(strconv.FormatInt(e.clock.NowMicros%1e6, 10))
 }
 
-func timeCmd(e *Engine, c *Client) {
-	c.array(2)
-	c.text(strconv.FormatInt(e.nowUS/1e6, 10))
-	c.text(strconv.FormatInt(e.nowUS%1e6, 10))
+// lolwut tells the version. Redis draws something before it, another thing each time.
+func lolwut(_ *Engine, c *client.Conn) {
+	if len(c.Argv) >= 3 && table.IsOption(c.Argv[1], "version") {
+		if _, ok := c.IntArg(c.Argv[2]); !ok {
+			return
+		}
+	}
+	c.Verbatim([]byte("Redis ver. " + Version + "\n"))
 }
 
-// role mirrors replication.c:roleCommand.
-func role(e *Engine, c *Client) {
-	if m := e.following(); m != nil {
-		c.array(5)
-		c.text("slave")
-		c.text(m.host)
-		c.int(int64(m.port))
-		c.text(max(e.follower.State(), repl.Connect).String())
-		if e.MasterLinkUp() {
-			c.int(e.history.Offset)
-		} else {
-			c.int(-1)
-		}
-		return
+// publish mirrors pubsub.c:pubsubPublishMessageAndPropagateToCluster.
+func (e *Engine) publish(c *client.Conn, shard bool) {
+	ch, msg := c.Argv[1], c.Argv[2]
+	n := e.pubsub.Deliver(ch, msg, shard)
+	if e.env.Standalone {
+		e.propagation.ToReplicasOnly(c.Argv)
+	} else {
+		e.request(cluster.Publish{Channel: ch, Message: msg, Shard: shard})
 	}
-	c.array(3)
-	c.text("master")
-	c.int(e.history.Offset)
-	var online []*Client
-	for _, r := range e.replicas {
-		if r.replica.state == onlineReplica {
-			online = append(online, r)
-		}
-	}
-	c.array(len(online))
-	for _, r := range online {
-		ip, port := r.replicaAddr()
-		c.array(3)
-		c.text(ip)
-		c.text(strconv.Itoa(port))
-		c.text(strconv.FormatInt(r.replica.acked, 10))
-	}
+	c.Int(int64(n))
 }

@@ -5,17 +5,29 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/clock"
 )
 
-func init() { register(map[string]handler{"shutdown": shutdown}) }
+// shutdownState is the progress of SHUTDOWN.
+type shutdownState struct {
+	pending *pendingShutdown // nil unless a shutdown has been requested
+	done    bool             // the driver must exit
+}
+
+// pendingShutdown waits until the replicas have caught up.
+type pendingShutdown struct {
+	how      []string // the options of SHUTDOWN
+	deadline clock.Mono
+}
 
 // shutdown mirrors db.c:shutdownCommand.
-func shutdown(e *Engine, c *Client) {
+func shutdown(e *Engine, c *client.Conn) {
 	var how []string
-	for _, a := range c.argv[1:] {
+	for _, a := range c.Argv[1:] {
 		w := table.Option(a)
 		if !slices.Contains([]string{"nosave", "save", "now", "force", "abort"}, w) {
-			c.syntax()
+			c.SyntaxError()
 			return
 		}
 		how = append(how, w)
@@ -23,107 +35,96 @@ func shutdown(e *Engine, c *Client) {
 	has := func(w string) bool { return slices.Contains(how, w) }
 	switch {
 	case has("abort") && slices.ContainsFunc(how, func(w string) bool { return w != "abort" }), has("save") && has("nosave"):
-		c.syntax()
-	case has("abort") && e.ending == nil:
-		c.err("ERR No shutdown in progress.")
+		c.SyntaxError()
+	case has("abort") && e.shutdown.pending == nil:
+		c.Err("ERR No shutdown in progress.")
 	case has("abort"):
-		e.logf(cluster.LevelNotice, "Shutdown manually aborted.")
-		e.stayUp()
-		c.ok()
-	case !has("now") && c.has(denyBlocking):
-		c.err("ERR SHUTDOWN without NOW or ABORT isn't allowed for DENY BLOCKING client")
-	case !has("nosave") && e.script != nil:
-		c.err(e.busyText())
-	case c.has(denyBlocking):
-		if e.Shutdown(how...); !e.shutdown {
-			c.err(notEnded)
+		e.env.Logf(cluster.LevelNotice, "Shutdown manually aborted.")
+		e.cancelShutdown()
+		c.OK()
+	case !has("now") && c.Has(client.DenyBlocking):
+		c.Err("ERR SHUTDOWN without NOW or ABORT isn't allowed for DENY BLOCKING client")
+	case !has("nosave") && e.lua.running != nil:
+		c.Err(e.busyText())
+	case c.Has(client.DenyBlocking):
+		if e.Shutdown(how...); !e.shutdown.done {
+			c.Err(notEnded)
 		}
 	default:
-		e.block(c, &blocked{ends: true})
+		e.blocking.block(c, &client.Wait{Shutdown: true})
 		e.Shutdown(how...)
 	}
 }
 
 const notEnded = "ERR Errors trying to SHUTDOWN. Check logs."
 
-// ending is an end of the node that waits until the replicas have everything.
-type ending struct {
-	how   []string
-	until int64 // of the steady time, in ms
-}
-
 // Shutdown ends the node, with the words of SHUTDOWN. Unless NOW is among them, writes wait and replicas get all that there was, for
 // shutdown-timeout at most. Mirrors server.c:prepareForShutdown.
 func (e *Engine) Shutdown(how ...string) {
-	if e.ending != nil {
-		if slices.Contains(how, "now") && !e.shutdown {
-			e.ending.how = how
-			e.endNow()
+	if e.shutdown.pending != nil {
+		if slices.Contains(how, "now") && !e.shutdown.done {
+			e.shutdown.pending.how = how
+			e.finishShutdown()
 		}
 		return
 	}
-	e.logf(cluster.LevelNotice, "User requested shutdown...")
-	e.cancelMoves("server shutdown")
-	e.commit()
-	e.ending = &ending{how: how, until: e.steady}
-	timeout := e.Config.Int("shutdown-timeout")
-	if slices.Contains(how, "now") || timeout == 0 || e.lagging() == 0 {
-		e.endNow()
+	e.env.Logf(cluster.LevelNotice, "User requested shutdown...")
+	e.cancelMigration("server shutdown")
+	e.propagation.Commit()
+	e.shutdown.pending = &pendingShutdown{how: how, deadline: e.clock.Mono}
+	timeout := e.settings.ShutdownTimeout
+	if slices.Contains(how, "now") || timeout == 0 || e.downstream.Lagging() == 0 {
+		e.finishShutdown()
 		return
 	}
-	e.ending.until += timeout * 1000
-	e.askReplicas()
+	e.shutdown.pending.deadline = e.clock.Mono.Add(timeout * 1000)
+	e.requestAcks()
 	e.keepExpired()
-	e.logf(cluster.LevelNotice, "Waiting for replicas before shutting down.")
+	e.env.Logf(cluster.LevelNotice, "Waiting for replicas before shutting down.")
 }
 
-// lagging is how many replicas do not have everything.
-func (e *Engine) lagging() (n int) {
-	for _, c := range e.replicas {
-		n += b2i(c.replica.acked != e.history.Offset)
-	}
-	return n
-}
-
-// maybeEnd ends the node if that was only waiting for the replicas.
-func (e *Engine) maybeEnd() {
-	if e.ending != nil && !e.shutdown && (e.lagging() == 0 || e.steady >= e.ending.until) {
-		e.endNow()
+// shutdownIfReady ends the node if that was only waiting for the replicas.
+func (e *Engine) shutdownIfReady() {
+	if e.shutdown.pending != nil && !e.shutdown.done && (e.downstream.Lagging() == 0 || e.clock.Mono >= e.shutdown.pending.deadline) {
+		e.finishShutdown()
 	}
 }
 
-// endNow saves what is to be saved. If that fails the node stays up, unless it is forced. Mirrors server.c:finishShutdown.
-func (e *Engine) endNow() {
-	how := e.ending.how
-	for _, c := range e.replicas {
-		if r := c.replica; r.acked != e.history.Offset {
-			e.logf(cluster.LevelNotice, "Lagging replica %s reported offset %d behind master, lag=%d, state=%s.",
-				c.Peer, e.history.Offset-r.acked, (e.steady-r.heard)/1000, r.state)
+// finishShutdown saves what is to be saved. If that fails the node stays up, unless it is forced. Mirrors server.c:finishShutdown.
+func (e *Engine) finishShutdown() {
+	how := e.shutdown.pending.how
+	for _, c := range e.downstream.Replicas {
+		if r := c.Repl; r.Acked != e.downstream.Backlog.Offset {
+			e.env.Logf(cluster.LevelNotice, "Lagging replica %s reported offset %d behind master, lag=%d, state=%s.",
+				c.Peer, e.downstream.Backlog.Offset-r.Acked, (e.clock.Mono.Sub(r.LastAck))/1000, r.State)
 		}
 	}
-	if n := len(e.replicas); n > 0 {
-		e.logf(cluster.LevelNotice, "%d of %d replicas are in sync when shutting down.", n-e.lagging(), n)
+	if n := len(e.downstream.Replicas); n > 0 {
+		e.env.Logf(cluster.LevelNotice, "%d of %d replicas are in sync when shutting down.", n-e.downstream.Lagging(), n)
 	}
 	force := slices.Contains(how, "force")
-	initial := !force && e.rewrites.running && e.journal.log && e.host.LogState().Initial
+	initial := !force && e.persistence.rewrites.running && e.propagation.AOF && e.host.LogState().Initial
 	if initial {
-		e.logf(cluster.LevelWarning, "Writing initial AOF, can't exit.")
+		e.env.Logf(cluster.LevelWarning, "Writing initial AOF, can't exit.")
 	}
-	if initial || e.FinalSave(slices.Contains(how, "save"), slices.Contains(how, "nosave")) != nil && !force {
-		e.logf(cluster.LevelWarning, "Errors trying to shut down the server. Check the logs for more information.")
-		e.stayUp()
+	if initial || e.persistence.finalSave(slices.Contains(how, "save"), slices.Contains(how, "nosave")) != nil && !force {
+		e.env.Logf(cluster.LevelWarning, "Errors trying to shut down the server. Check the logs for more information.")
+		e.cancelShutdown()
 		return
 	}
-	e.shutdown = true
+	e.shutdown.done = true
 }
 
-// stayUp gives up a shutdown. Mirrors server.c:cancelShutdown.
-func (e *Engine) stayUp() {
-	e.ending = nil
+// cancelShutdown gives up a shutdown. Mirrors server.c:cancelShutdown.
+func (e *Engine) cancelShutdown() {
+	e.shutdown.pending = nil
 	e.keepExpired()
-	for _, c := range slices.Clone(e.clients) {
-		if c.blocked != nil && c.blocked.ends {
-			e.unblock(c, func(c *Client) { c.err(notEnded) })
+	for _, c := range slices.Clone(e.clients.All) {
+		if c.Wait != nil && c.Wait.Shutdown {
+			e.unblock(c, func(c *client.Conn) { c.Err(notEnded) })
 		}
 	}
 }
+
+// ShuttingDown reports whether SHUTDOWN was accepted.
+func (e *Engine) ShuttingDown() bool { return e.shutdown.done }

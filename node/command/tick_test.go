@@ -14,8 +14,8 @@ func TestExpiryKeepsUp(t *testing.T) {
 		r.eval("HSETEX", "b", "PX", "10", "FIELDS", "1", fmt.Sprint(i), "v")
 	}
 	r.advance(100)
-	if s := &r.e.stats; r.e.DB.Len() != 0 || s.expiredActive != each || s.expiredFieldsActive != each {
-		t.Errorf("after one tick: %d keys left, %d keys and %d fields counted", r.e.DB.Len(), s.expiredActive, s.expiredFieldsActive)
+	if s := r.e.stats; r.e.DB.Len() != 0 || s.ExpiredActive != each || s.ExpiredFieldsActive != each {
+		t.Errorf("after one tick: %d keys left, %d keys and %d fields counted", r.e.DB.Len(), s.ExpiredActive, s.ExpiredFieldsActive)
 	}
 }
 

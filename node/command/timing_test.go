@@ -18,7 +18,7 @@ func (g *slowGauges) Micros() int64 { g.micros += 1e6; return g.micros }
 // While commands run time passes for keys, but not for the cluster core, whose time is that of the turn.
 func TestTimePassesInATurn(t *testing.T) {
 	r := newRig(t)
-	r.e.gauges = &slowGauges{}
+	r.e.env.Gauges = envGauges{&slowGauges{}}
 	r.e.SetNow(r.now * 1000)
 	for _, line := range []string{"SET b 1 PX 1500", "PING", "PING", "EXISTS b", "CLUSTER BUMPEPOCH"} {
 		r.take("a")

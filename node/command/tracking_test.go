@@ -41,7 +41,7 @@ func TestTrackingRedirectionBreaks(t *testing.T) {
 		reader <=
 		reader CLIENT TRACKINGINFO => *6|$5|flags|*2|$2|on|$15|broken_redirect|$8|redirect|:4|$8|prefixes|*0
 	`)
-	r.client("reader").resp = 3
+	r.client("reader").Proto = 3
 	r.run(`
 		reader GET b => $1|1
 		writer SET b 1 => +OK
@@ -52,13 +52,13 @@ func TestTrackingRedirectionBreaks(t *testing.T) {
 // Beyond tracking-table-max-keys clients are told to forget keys that have not changed.
 func TestTrackingLimit(t *testing.T) {
 	r := newRig(t, "tracking-table-max-keys 2")
-	r.client("a").resp = 3
+	r.client("a").Proto = 3
 	r.run(`
 		a CLIENT TRACKING ON => +OK
 		a MGET b {b}1 {b}2 {b}3 => *4|_|_|_|_
 	`)
 	r.e.BeforeSleep()
-	if got := r.take("a"); strings.Count(got, "invalidate") != 2 || len(r.e.tracking.keys) != 2 || r.e.tracking.items != 2 {
-		t.Errorf("%d keys are left, and the client is told %q", len(r.e.tracking.keys), got)
+	if got := r.take("a"); strings.Count(got, "invalidate") != 2 || len(r.e.tracking.Keys) != 2 || r.e.tracking.Items != 2 {
+		t.Errorf("%d keys are left, and the client is told %q", len(r.e.tracking.Keys), got)
 	}
 }

@@ -8,7 +8,7 @@ import (
 // The expected texts are those of redis 8.6.3, with the times of a stopwatch.
 func TestSlowlogAndLatency(t *testing.T) {
 	r := newRig(t)
-	r.e.gauges = &stopwatch{}
+	r.e.env.Gauges = envGauges{&stopwatch{}}
 	long := strings.Repeat("x", 200)
 	for _, c := range []struct {
 		argv []string
@@ -32,9 +32,9 @@ func TestSlowlogAndLatency(t *testing.T) {
 		}
 	}
 	r.eval("CONFIG", "SET", "latency-monitor-threshold", "10")
-	r.e.noteLatency("command", 9)
-	r.e.noteLatency("command", 20)
-	r.e.noteLatency("command", 15)
+	r.runSlowCommand(9)
+	r.runSlowCommand(20)
+	r.runSlowCommand(15)
 	if got := strings.ReplaceAll(r.eval("LATENCY", "LATEST"), "\r\n", "|"); got != "*1|*4|$7|command|:1006|:20|:20|" {
 		t.Error(got)
 	}

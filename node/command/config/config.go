@@ -66,6 +66,8 @@ type Config struct {
 	users   [][]string      // the words behind "user" of each such line
 	renamed *Renamed
 
+	watchers []func()
+
 	userLines []string // that Rewrite writes; nil: those that are there stay
 	writeAll  bool     // Rewrite adds defaults, too
 }
@@ -107,6 +109,15 @@ func (c *Config) Force(name, value string) { c.put(must(name), value) }
 func (c *Config) put(d *Directive, value string) {
 	c.values[d] = value
 	c.changes++
+	for _, changed := range c.watchers {
+		changed()
+	}
+}
+
+// Watch calls changed now, and again whenever a value has been set.
+func (c *Config) Watch(changed func()) {
+	c.watchers = append(c.watchers, changed)
+	changed()
 }
 
 // Changes grows whenever a value is set, so that who needs some for every command can keep them until then.

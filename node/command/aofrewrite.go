@@ -1,0 +1,91 @@
+package command
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/node/rdb"
+	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// AppendState appends to b the commands that make all keys but those that are about to go with their slots, and the functions.
+func (e *Engine) AppendState(b []byte) []byte {
+	b = AppendLibraries(b, e.scripts.Libraries.Sources())
+	doomed := e.migration.Doomed()
+	e.DB.Each(e.clock.Now.Ms(), func(o *store.Object) {
+		if doomed.Empty() || !doomed.Has(slot.Of([]byte(o.Key()))) {
+			b = AppendObject(b, o)
+		}
+	})
+	return b
+}
+
+// wordsPerCommand bounds a command of the log (server.h:AOF_REWRITE_ITEMS_PER_CMD).
+const wordsPerCommand = 64
+
+// AppendLibraries appends the commands that make libraries of functions.
+func AppendLibraries(b []byte, sources [][]byte) []byte {
+	for _, s := range sources {
+		b = resp.AppendCommand(b, []byte("FUNCTION"), []byte("LOAD"), s)
+	}
+	return b
+}
+
+// AppendObject appends the commands that make a key that is not there.
+// Mirrors aof.c:rewriteObject.
+func AppendObject(b []byte, o *store.Object) []byte {
+	if o.Kind == store.Stream {
+		return resp.AppendCommand(b, []byte("RESTORE"), []byte(o.Key()), strconv.AppendInt(nil, o.Expire(), 10),
+			rdb.NewEncoder().AppendDump(nil, o), []byte("ABSTTL"))
+	}
+	var name string
+	var words [][]byte
+	switch o.Kind {
+	case store.String:
+		if when := o.Expire(); when != 0 {
+			return resp.AppendCommand(b, []byte("SET"), []byte(o.Key()), o.Str, []byte("PXAT"), strconv.AppendInt(nil, when, 10))
+		}
+		return resp.AppendCommand(b, []byte("SET"), []byte(o.Key()), o.Str)
+	case store.List:
+		name, words = "RPUSH", o.Slice(0, o.Len())
+	case store.Set:
+		name = "SADD"
+		o.Dict.All(func(member string, _ []byte) { words = append(words, []byte(member)) })
+	case store.Hash:
+		if o.NextField() != 0 {
+			return appendExpire(appendTimedHash(b, o), o)
+		}
+		name = "HSET"
+		o.Dict.All(func(field string, value []byte) { words = append(words, []byte(field), value) })
+	case store.SortedSet:
+		name = "ZADD"
+		for _, m := range o.ZSet.All() {
+			words = append(words, strconv.AppendFloat(nil, m.Score, 'g', 17, 64), []byte(m.Member))
+		}
+	}
+	for some := range slices.Chunk(words, wordsPerCommand) {
+		b = resp.AppendCommand(b, slices.Concat([][]byte{[]byte(name), []byte(o.Key())}, some)...)
+	}
+	return appendExpire(b, o)
+}
+
+func appendExpire(b []byte, o *store.Object) []byte {
+	if when := o.Expire(); when != 0 {
+		b = resp.AppendCommandStrings(b, "PEXPIREAT", o.Key(), strconv.FormatInt(when, 10))
+	}
+	return b
+}
+
+// appendTimedHash appends what makes a hash some of whose fields have a time to live. Mirrors aof.c:rewriteHashObject.
+func appendTimedHash(b []byte, o *store.Object) []byte {
+	for i := range o.Dict.Len() {
+		field, value := o.Dict.At(i)
+		b = resp.AppendCommand(b, []byte("HSET"), []byte(o.Key()), []byte(field), value)
+		if when := o.Dict.TimeAt(i); when != 0 {
+			b = resp.AppendCommandStrings(b, "HPEXPIREAT", o.Key(), strconv.FormatInt(when, 10), "FIELDS", "1", field)
+		}
+	}
+	return b
+}

@@ -1,0 +1,150 @@
+package command
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// flush mirrors db.c:flushallCommand; both do the same with one database.
+func flush(e *Engine, c *client.Conn) {
+	if len(c.Argv) > 2 || len(c.Argv) == 2 && !table.IsOption(c.Argv[1], "async") && !table.IsOption(c.Argv[1], "sync") {
+		c.SyntaxError()
+		return
+	}
+	e.cancelMigration(string(c.Argv[0]))
+	e.migration.CancelTrims()
+	e.beforeFlush()
+	e.propagation.Changed = true // also where nothing was there
+	e.DB.Flush()
+	e.stats.Slots.Reset()
+	if c.Cmd.Name == "flushall" && e.persistence.saves.running {
+		e.host.StopSaving()
+		e.persistence.cancelSave()
+	}
+	if c.Cmd.Name == "flushall" && !c.MustObey() && len(e.settings.Save) > 0 {
+		_ = e.persistence.saveNow() // so that the old keys do not come back (db.c:flushAllDataAndResetRDB); a failure is logged
+	}
+	async := len(c.Argv) == 2 && table.IsOption(c.Argv[1], "async") || len(c.Argv) == 1 && e.settings.LazyFreeLazyUserFlush
+	if !async && !c.Has(client.DenyBlocking) { // Redis frees the memory first, in a thread, and the client waits for it: what it is told comes before
+		e.clients.FlushPushes(c)
+	}
+	c.OK()
+}
+
+// dbSize counts all keys on a master where none arrive or go with their slots, else the visible ones.
+// Mirrors db.c:dbSize.
+func dbSize(e *Engine, c *client.Conn) {
+	total := e.DB.Len()
+	if e.Cluster.Replica() || e.migration.Importing() || e.migration.AnyTrim() {
+		used := e.DB.Populated()
+		for s := used.Next(0); s >= 0; s = used.Next(s + 1) {
+			if !e.accessible(uint16(s)) {
+				total -= e.DB.CountInSlot(uint16(s))
+			}
+		}
+	}
+	c.Int(int64(total))
+}
+
+// expireBudget is how long one tick may spend on deleting keys, in microseconds: a quarter of its period, as in Redis.
+const expireBudget = 25_000
+
+// expireDue deletes keys and fields whose time is over, but none that are still on their way here: their owner says when they go.
+// Mirrors expire.c:activeExpireCycle.
+func (e *Engine) expireDue() {
+	const batch = 1000
+	for began := e.env.Gauges.Micros(); ; {
+		var keys int
+		var importing *slot.Set
+		if e.migration.Importing() {
+			importing = &e.migration.Tasks()[0].Slots
+			keys = e.DB.ExpireDueExcept(importing, e.clock.Now.Ms(), batch)
+		} else {
+			keys = e.DB.ExpireDue(e.clock.Now.Ms(), batch)
+		}
+		fields := e.keys.ExpireDueFields(batch, importing)
+		e.stats.ExpiredActive += int64(keys)
+		e.stats.ExpiredFieldsActive += int64(fields)
+		done := max(keys, fields, e.expireLocalWrites(batch)) < batch
+		if took := e.env.Gauges.Micros() - began; done || took >= expireBudget {
+			e.stats.ExpireMicros += took
+			e.stats.ExpireTimeCapped += int64(cstr.BoolInt(!done))
+			return
+		}
+	}
+}
+
+// keyModified tells those who watch a key, or may have a copy of it, that it is another. Mirrors db.c:keyModified.
+func (e *Engine) keyModified(key []byte) {
+	e.DB.Resized(key)
+	e.keyChanged(key)
+	if e.tracking.Used() {
+		by := e.clients.Current
+		if e.lua.running != nil {
+			by = nil
+		}
+		e.tracking.Invalidate(key, by)
+	}
+}
+
+// keyChanged makes the transactions fail that watch a key. Mirrors multi.c:touchWatchedKey: setting the flag on each is the same in
+// any order.
+func (e *Engine) keyChanged(key []byte) {
+	if e.DB.Limits.Changes {
+		e.DB.Changed(string(key))
+	}
+	e.blocking.signalDeleted(key)
+	e.watchers.touch(key)
+}
+
+// beforeFlush says that the whole keyspace is about to be emptied; only keys that are there count.
+// Mirrors multi.c:touchAllWatchedKeysInDb.
+func (e *Engine) beforeFlush() {
+	e.blocking.signalFlush()
+	e.watchers.touchAll()
+	e.tracking.InvalidateAll()
+	e.propagation.AddChanges(e.DB.Len())
+}
+
+// keyExpired says that a key is gone because its time is over. It comes before what the running command does.
+// Mirrors db.c:deleteExpiredKeyAndPropagate.
+func (e *Engine) keyExpired(key []byte) {
+	e.stats.Expired++
+	e.keys.Notify(event.Expired, "expired", key)
+	e.keyChanged(key)
+	e.tracking.Invalidate(key, nil)
+	e.propagation.AlsoDelete(e.settings.LazyFreeLazyExpire, key)
+	e.propagation.CommitIfIdle()
+}
+
+func waitsForGone(c *client.Conn) bool { return c.Wait.OrDeleted }
+
+// signalReady wakes the clients that wait for a stream.
+func (bl *blocking) signalReady(key []byte) {
+	if bl.byKey[string(key)] != nil {
+		bl.readyKeys = append(bl.readyKeys, string(key))
+	}
+}
+
+// signalDeleted wakes the clients that wait for a group of a stream that is no more: they are told so.
+// Mirrors db.c:signalDeletedKeyAsReady.
+func (bl *blocking) signalDeleted(key []byte) {
+	if len(bl.byKey) > 0 && !holds(bl.DB.Held(string(key)), store.Stream) && slices.ContainsFunc(bl.byKey[string(key)], waitsForGone) {
+		bl.readyKeys = append(bl.readyKeys, string(key))
+	}
+}
+
+// signalFlush wakes the clients that wait for a key to be deleted, because all keys are about to be.
+func (bl *blocking) signalFlush() {
+	for k, clients := range bl.byKey {
+		if slices.ContainsFunc(clients, waitsForGone) {
+			bl.readyKeys = append(bl.readyKeys, k)
+		}
+	}
+}

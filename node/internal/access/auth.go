@@ -1,0 +1,85 @@
+package access
+
+import (
+	"crypto/subtle"
+
+	"github.com/slotdiff/slotdiff/node/command/acl"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+)
+
+// Superuser is who an internal connection runs as: nobody in the ACL, and nothing is denied.
+// Redis has no user at all in its place.
+var Superuser = func() *acl.User {
+	u := acl.Default()
+	u.Name = "(superuser)"
+	return u
+}()
+
+// DefaultIsOpen reports whether the default user needs no password.
+func (us *Users) DefaultIsOpen() bool {
+	u := us.Default()
+	return u.On && u.NoPass
+}
+
+// SetRequirePass gives the default user the password of the requirepass directive,
+// or none. Mirrors acl.c:ACLUpdateDefaultUserPassword.
+func (us *Users) SetRequirePass() {
+	us.Default().SetPassword(us.Settings.RequirePass)
+}
+
+// Authenticate checks a user and password or replies. Mirrors
+// acl.c:ACLAuthenticateUser.
+func (us *Users) Authenticate(c *client.Conn, name, password string) bool {
+	u := us.ByName[name]
+	if u == nil || !u.Admits(password) {
+		us.log(c, acl.DeniedAuth, Context(c), string(c.Argv[0]), name)
+		c.Err("WRONGPASS invalid username-password pair or user is disabled.")
+		return false
+	}
+	c.Authenticated, c.User = true, u
+	return true
+}
+
+func auth(us *Users, c *client.Conn) {
+	switch len(c.Argv) {
+	case 2:
+		if us.Default().NoPass {
+			c.Err("ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?")
+			return
+		}
+		if us.Authenticate(c, "default", string(c.Argv[1])) {
+			c.OK()
+		}
+	case 3:
+		if cstr.String(c.Argv[1]) == internalUser {
+			authInternal(us, c)
+			return
+		}
+		if us.Authenticate(c, string(c.Argv[1]), string(c.Argv[2])) {
+			c.OK()
+		}
+	default:
+		c.SyntaxError()
+	}
+}
+
+// authInternal mirrors acl.c:internalAuth.
+func authInternal(us *Users, c *client.Conn) {
+	if us.Standalone {
+		c.Err("ERR Cannot authenticate as an internal connection on non-cluster instances")
+		return
+	}
+	secret := us.Cluster.Secret()
+	if subtle.ConstantTimeCompare(c.Argv[2], secret[:]) != 1 {
+		c.Err("WRONGPASS invalid internal password")
+		return
+	}
+	c.Flags |= client.Internal
+	c.Authenticated, c.User = true, Superuser
+	c.OK()
+}
+
+// internalUser is the name by which a node of the same cluster authenticates, with the cluster's
+// secret for a password. No user can be called so, since names have no spaces.
+const internalUser = "internal connection"

@@ -1,0 +1,187 @@
+// Package access authenticates clients and enforces ACL rules: the users of a node, its ACL log, and the commands AUTH and ACL. The rules
+// themselves are in node/command/acl.
+package access
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/command/acl"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/env"
+	"github.com/slotdiff/slotdiff/node/internal/stats"
+)
+
+// File is the file that the directive aclfile names.
+type File interface {
+	ReadUsers() (string, error)
+	WriteUsers(text string) error
+}
+
+// Users are the users of one node.
+type Users struct {
+	*env.Env
+	// ByName always has the user "default".
+	ByName map[string]*acl.User
+	aclLog acl.Log
+	file   File
+	stats  *stats.Counters
+}
+
+// New returns the default user, with the password of requirepass.
+func New(e *env.Env, file File, counters *stats.Counters) *Users {
+	us := &Users{Env: e, ByName: map[string]*acl.User{"default": acl.Default()}, file: file, stats: counters}
+	us.SetRequirePass()
+	return us
+}
+
+// Default returns the user of new connections.
+func (us *Users) Default() *acl.User { return us.ByName["default"] }
+
+// NeedsAuth reports whether a client must authenticate before it may run most commands.
+func (us *Users) NeedsAuth(c *client.Conn) bool { return !c.Authenticated && !us.DefaultIsOpen() }
+
+// Context is where a client's command runs, for the log of what was denied.
+func Context(c *client.Conn) string {
+	if c.Has(client.InMulti) {
+		return "multi"
+	}
+	return "toplevel"
+}
+
+// Check says why the user of a client may not run its command, "": he may. What is denied is counted and logged.
+func (us *Users) Check(c *client.Conn, context string) string {
+	why, arg := c.User.Check(c.Cmd, c.Argv)
+	if why == acl.Allowed {
+		return ""
+	}
+	us.LogDenial(c, why, context, arg)
+	return c.User.Refusal(why, c.Cmd, c.Argv[arg], false)
+}
+
+// LogDenial mirrors acl.c:addACLLogEntry.
+func (us *Users) LogDenial(c *client.Conn, why acl.Reason, context string, arg int) {
+	object, user := string(c.Argv[arg]), c.User.Name
+	if why == acl.DeniedCommand {
+		object = c.Cmd.Name
+	}
+	us.log(c, why, context, object, user)
+}
+
+func (us *Users) log(c *client.Conn, why acl.Reason, context, object, user string) {
+	us.stats.ACLDenied[why]++
+	if us.Clients.Current != nil {
+		c = us.Clients.Current
+	}
+	us.aclLog.Add(acl.Entry{
+		Reason: why, Context: context, Object: object, User: user, Created: us.Clock.Now.Ms(), Latest: us.Clock.Now.Ms(),
+		Client: us.Clients.Describe(c),
+	}, us.Settings.ACLLogMaxLen)
+}
+
+// disconnect ends the connection of a client whose user is gone or may no longer do what it does: after its reply, where its own command did
+// that. Mirrors networking.c:deauthenticateAndCloseClient.
+func (us *Users) disconnect(c *client.Conn) {
+	c.User, c.Authenticated = us.Default(), false
+	if c == us.Clients.Current {
+		c.Flags |= client.CloseAfterReply
+		return
+	}
+	us.Clients.Close(c)
+}
+
+// dropSubscribers ends the connections of a user that have subscribed to what he may no longer use.
+// Mirrors acl.c:ACLKillPubsubClientsIfNeeded.
+func (us *Users) dropSubscribers(changed, old *acl.User) {
+	channels, narrowed := changed.Narrowed(old)
+	if !narrowed {
+		return
+	}
+	for _, c := range us.Clients.All {
+		if c.User == old && listensBeyond(c, channels) {
+			us.disconnect(c)
+		}
+	}
+}
+
+// listensBeyond reports whether the client has subscribed to a channel that no pattern allows. Mirrors acl.c:ACLShouldKillPubsubClient.
+func listensBeyond(c *client.Conn, allowed []string) bool {
+	for i, names := range []map[string]bool{c.Patterns, c.Channels, c.ShardChannels} {
+		for name := range names {
+			if !acl.AllowsChannel(allowed, name, i == 0) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// loadConfiguredUsers makes the users of the configuration. Mirrors acl.c:ACLLoadConfiguredUsers.
+func (us *Users) loadConfiguredUsers() error {
+	for _, line := range us.Config.Users() {
+		u, err := acl.FromLine(line, us.Settings.AllChannelsByDefault)
+		if err != nil {
+			return err
+		}
+		if !u.On {
+			us.Logf(cluster.LevelNotice, "The user '%s' is disabled (there is no 'on' modifier in the user description). Make sure this is not a configuration error.", u.Name)
+		}
+		if old := us.ByName[u.Name]; old != nil {
+			*old = *u // the default user is there already
+		} else {
+			us.ByName[u.Name] = u
+		}
+	}
+	return nil
+}
+
+// Start makes the users that the configuration names, or those of the file that it names.
+// Mirrors acl.c:ACLLoadUsersAtStartup.
+func (us *Users) Start() error {
+	file := us.Settings.ACLFile != ""
+	if file && len(us.Config.Users()) > 0 {
+		return errors.New("the configuration has users, and an ACL file, too: define either an ACL file or users in the configuration, but not both")
+	}
+	if err := us.loadConfiguredUsers(); err != nil || !file {
+		return err
+	}
+	return us.Load()
+}
+
+// Load puts the users of the ACL file in the place of those that are there: all or none. Who has another user's rights now keeps
+// his connection. Mirrors acl.c:ACLLoadFromFile.
+func (us *Users) Load() error {
+
+	text, err := us.file.ReadUsers()
+	if err != nil {
+		return err
+	}
+	users, wrong := acl.ParseFile(us.Settings.ACLFile, text, us.Settings.AllChannelsByDefault)
+	if wrong != "" {
+		return errors.New(wrong)
+	}
+	for _, c := range us.Clients.All {
+		old := c.User
+		if old == Superuser {
+			continue
+		}
+		u := users[old.Name]
+		if u == nil {
+			us.disconnect(c)
+			continue
+		}
+		if channels, narrowed := u.Narrowed(old); narrowed && listensBeyond(c, channels) {
+			us.disconnect(c)
+			continue
+		}
+		c.User = u
+	}
+	us.ByName = users
+	return nil
+}
+
+func (us *Users) save() error {
+
+	return us.file.WriteUsers(strings.Join(acl.Lines(us.ByName), "\n") + "\n")
+}

@@ -1,0 +1,75 @@
+package client
+
+import (
+	"bytes"
+	"math"
+
+	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// IntArg parses a 64-bit integer argument or replies. Mirrors
+// object.c:getLongLongFromObjectOrReply.
+func (c *Conn) IntArg(b []byte) (int64, bool) {
+	n, ok := table.ParseInt(b)
+	if !ok {
+		c.Err(NotInt)
+	}
+	return n, ok
+}
+
+// Int32Arg mirrors object.c:getIntFromObjectOrReply.
+func (c *Conn) Int32Arg(b []byte) (n int64, ok bool) {
+	if n, ok = c.IntArg(b); ok && (n < math.MinInt32 || n > math.MaxInt32) {
+		c.Err("ERR value is out of range, value must between -2147483648 and 2147483647")
+		return 0, false
+	}
+	return n, ok
+}
+
+// CountArg is an integer whose negative is one as well: it mirrors object.c:getRangeLongFromObjectOrReply of -LONG_MAX to LONG_MAX.
+func (c *Conn) CountArg(b []byte) (n int64, ok bool) {
+	if n, ok = c.IntArg(b); ok && n == math.MinInt64 {
+		c.Err("ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807")
+		return 0, false
+	}
+	return n, ok
+}
+
+// RangeArg parses an integer that is at least low or replies with an error of its
+// own. Mirrors object.c:getRangeLongFromObjectOrReply.
+func (c *Conn) RangeArg(b []byte, low int64, wrong string) (int64, bool) {
+	n, ok := table.ParseInt(b)
+	if !ok || n < low {
+		c.Err("ERR " + wrong)
+		return 0, false
+	}
+	return n, true
+}
+
+const NotInt = "ERR value is not an integer or out of range"
+
+// CloneArgs copies an argument vector into memory of its own.
+func CloneArgs(argv [][]byte) [][]byte {
+	out := make([][]byte, len(argv))
+	for i, a := range argv {
+		out[i] = bytes.Clone(a)
+		if out[i] == nil {
+			out[i] = []byte{}
+		}
+	}
+	return out
+}
+
+// ParseSlot parses a slot, cluster.BadSlot if it is none.
+func ParseSlot(b []byte) int {
+	n, ok := table.ParseInt(b)
+	if !ok || n < 0 || n >= slot.Count {
+		return cluster.BadSlot
+	}
+	return int(n)
+}
+
+// BadSlotError is the reply to an argument that [ParseSlot] refuses.
+const BadSlotError = "ERR Invalid or out of range slot"

@@ -1,0 +1,107 @@
+package client
+
+import "github.com/slotdiff/slotdiff/internal/compat"
+
+// Buffers are the sizes that CLIENT LIST shows, in bytes. They are those that a client of Redis would have.
+type Buffers struct {
+	Query, QueryFree   int64
+	Args, Multi        int64
+	Reply, ReplyPeak   int64 // the size of the static reply buffer, and its peak use
+	InReply            int64 // its current use
+	Blocks, BlockBytes int64 // the number and size of the further reply blocks
+	Total              int64
+	waits              bool // output waits for the connection
+}
+
+// ReplyMemory mirrors networking.c:getClientOutputBufferMemoryUsage.
+func ReplyMemory(output int64) int64 { return replyBlocks(output) * compat.ReplyBlock }
+
+// ReplicaOutput returns how many bytes wait to be sent to replicas.
+func (r *Registry) ReplicaOutput() (n int64) {
+	for _, c := range r.All {
+		if c.IsReplica() {
+			n += r.Buffers(c).BlockBytes
+		}
+	}
+	return n
+}
+
+// Buffers mirrors networking.c:getClientMemoryUsage for what a client of Redis would take up.
+func (r *Registry) Buffers(c *Conn) (b Buffers) {
+	output := c.Pending()
+	if r.Queued != nil {
+		in, out := r.Queued(c)
+		b.Query, output, b.waits = in, output+out, out > 0
+	}
+	for _, a := range c.Argv {
+		b.Args += int64(len(a))
+	}
+	if c == r.Current {
+		for _, a := range c.Argv {
+			b.Query += bulkSize(len(a))
+		}
+		b.Query += int64(len("*\r\n") + digits(len(c.Argv)))
+		output += int64(c.ReplyStart)
+	} else {
+		output += int64(len(c.Out))
+	}
+	if b.Query > 0 {
+		b.QueryFree = max(compat.QueryBuffer-b.Query, 0)
+	}
+	b.Multi = c.QueuedBytes
+	b.Reply, b.ReplyPeak = compat.ReplyBuffer, compat.ReplyBuffer
+	if c != r.Current && !r.FixedReplyBuffer && r.clock.Now.Sub(c.LastActive) >= r.ReplyPeakReset {
+		b.Reply, b.ReplyPeak = compat.IdleReply, 0
+	}
+	b.InReply = min(output, compat.ReplyBuffer)
+	b.Blocks = replyBlocks(output)
+	b.BlockBytes = b.Blocks * compat.ReplyBlock
+	b.Total = compat.Client + b.Query + b.QueryFree + b.Args + 8*int64(len(c.Argv)) + b.Reply + b.BlockBytes + c.stateBytes()
+	return b
+}
+
+// stateBytes is the size of the transaction, the watched keys, the subscriptions and the tracked prefixes. It does not look at each of them, as it
+// is asked for after every command. Mirrors networking.c:multiStateMemOverhead and pubsubMemOverhead.
+func (c *Conn) stateBytes() int64 {
+	n := compat.QueuedCommand*len(c.Queued) + compat.WatchedKey*len(c.Watched) +
+		tableSize(len(c.Channels)) + tableSize(len(c.Patterns)) + tableSize(len(c.ShardChannels))
+	if c.Tracking != nil {
+		n += compat.TrackedPrefix * len(c.Tracking.Prefixes)
+	}
+	return c.QueuedBytes + int64(n)
+}
+
+// replyPieces is how many pieces so much output has beside the first buffer.
+func replyBlocks(output int64) int64 {
+	return (max(output-compat.ReplyBuffer, 0) + compat.ReplyBlockRoom - 1) / compat.ReplyBlockRoom
+}
+
+// events are those that the connection waits for: it can be read, and written where output waits.
+func (b *Buffers) events() string {
+	if b.waits {
+		return "rw"
+	}
+	return "r"
+}
+
+// bulkSize is how long an argument is on the wire.
+func bulkSize(n int) int64 { return int64(len("$\r\n\r\n") + digits(n) + n) }
+
+func digits(n int) (d int) {
+	for d = 1; n >= 10; n /= 10 {
+		d++
+	}
+	return d
+}
+
+// tableSize is the size of a hash table with so many names, without them.
+func tableSize(names int) int {
+	if names == 0 {
+		return 0
+	}
+	buckets := 4
+	for buckets < names {
+		buckets *= 2
+	}
+	return 8*buckets + 24*names
+}

@@ -1,0 +1,64 @@
+package client
+
+import (
+	"strings"
+
+	"github.com/slotdiff/slotdiff/node/internal/clock"
+)
+
+// Replica is what a client has announced by REPLCONF, and its progress since it asked to synchronize.
+type Replica struct {
+	Port       int
+	IP         string // the announced address, or empty
+	Want       Snapshot
+	PSync2     bool  // it accepts a new replication ID with CONTINUE
+	RDBChannel bool  // it can take the snapshot over a second connection
+	Main       *Conn // on that second connection, the one that gets the stream
+	RDBOnly    bool  // it wants a snapshot and no stream
+	Legacy     bool  // it sent SYNC, so it never acknowledges
+
+	State    ReplicaState
+	Pending  []byte // the stream that waits until the snapshot is sent
+	Acked    int64  // the offset that it has acknowledged
+	AckedAOF int64  // the offset that it has synced to its append-only file
+	LastAck  clock.Mono
+}
+
+// Snapshot has the fields of command.Snapshot, which documents them.
+type Snapshot struct{ EOF, Plain, NoKeys, NoFunctions bool }
+
+// ReplicaState is a step of the synchronization, as the master sees it.
+type ReplicaState uint8
+
+// The steps of a synchronization.
+const (
+	NotReplica     ReplicaState = iota
+	WaitRDBChannel              // the connection for the snapshot has not come yet
+	SendSnapshot
+	WaitAck               // the snapshot is sent, and the stream follows the first acknowledgment
+	SendSnapshotAndStream // the stream flows while the RDB channel carries the snapshot
+	Online
+)
+
+// IsReplica reports whether the client gets the stream.
+func (c *Conn) IsReplica() bool { return c.Repl != nil && c.Repl.State != NotReplica }
+
+// ReplicaAddr is the address under which a replica is known.
+func (c *Conn) ReplicaAddr() (ip string, port int) {
+	if c.Repl.IP != "" {
+		return c.Repl.IP, c.Repl.Port
+	}
+	return strings.Trim(c.Peer[:strings.LastIndexByte(c.Peer, ':')], "[]"), c.Repl.Port
+}
+
+// Pending is how much output the client gets behind the snapshot that it is being sent.
+func (c *Conn) Pending() int64 {
+	if c.Repl == nil {
+		return 0
+	}
+	return int64(len(c.Repl.Pending))
+}
+
+func (s ReplicaState) String() string {
+	return [...]string{"", "wait_bgsave", "send_bulk", "send_bulk", "send_bulk_and_stream", "online"}[s]
+}

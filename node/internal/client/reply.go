@@ -1,0 +1,128 @@
+package client
+
+import (
+	"strings"
+
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// The reply functions. RESP2 clients get the RESP2 form of every type.
+
+func (c *Conn) OK()             { c.Out = append(c.Out, "+OK\r\n"...) }
+func (c *Conn) Status(s string) { c.Out = resp.AppendSimple(c.Out, s) }
+func (c *Conn) Int(n int64)     { c.Out = resp.AppendInt(c.Out, n) }
+func (c *Conn) Bulk(b []byte)   { c.Out = resp.AppendBulk(c.Out, b) }
+func (c *Conn) Text(s string)   { c.Out = resp.AppendBulkString(c.Out, s) }
+func (c *Conn) Array(n int)     { c.Out = resp.AppendArray(c.Out, n) }
+
+// Err replies with an error; text begins with its code.
+func (c *Conn) Err(text string) { c.Out = resp.AppendError(c.Out, text) }
+
+func (c *Conn) SyntaxError() { c.Err("ERR syntax error") }
+func (c *Conn) ArityError()  { c.Err("ERR " + c.Cmd.WrongArity()) }
+
+func (c *Conn) Null() {
+	if c.Proto == 3 {
+		c.Out = resp.AppendNull(c.Out)
+	} else {
+		c.Out = resp.AppendNilBulk(c.Out)
+	}
+}
+
+func (c *Conn) NullArray() {
+	if c.Proto == 3 {
+		c.Out = resp.AppendNull(c.Out)
+	} else {
+		c.Out = resp.AppendNilArray(c.Out)
+	}
+}
+
+func (c *Conn) Map(n int) {
+	if c.Proto == 3 {
+		c.Out = resp.AppendMap(c.Out, n)
+	} else {
+		c.Array(2 * n)
+	}
+}
+
+func (c *Conn) Set(n int) {
+	if c.Proto == 3 {
+		c.Out = resp.AppendSet(c.Out, n)
+	} else {
+		c.Array(n)
+	}
+}
+
+func (c *Conn) Push(n int) {
+	if c.Proto == 3 {
+		c.Out = resp.AppendPush(c.Out, n)
+	} else {
+		c.Array(n)
+	}
+}
+
+// Verbatim replies with a text; RESP2 has only bulk strings for it.
+func (c *Conn) Verbatim(text []byte) {
+	if c.Proto == 3 {
+		c.Out = resp.AppendVerbatim(c.Out, [3]byte{'t', 'x', 't'}, text)
+	} else {
+		c.Bulk(text)
+	}
+}
+
+// Lines replies with the lines of a HELP text, as simple strings.
+func (c *Conn) Lines(ls []string) {
+	c.Array(len(ls))
+	for _, l := range ls {
+		c.Status(l)
+	}
+}
+
+func (c *Conn) Texts(list []string) {
+	c.Array(len(list))
+	for _, t := range list {
+		c.Text(t)
+	}
+}
+
+func (c *Conn) Double(f float64) {
+	if c.Proto == 3 {
+		c.Out = resp.AppendDouble(c.Out, f)
+	} else {
+		c.Bulk(resp.FormatDouble(nil, f))
+	}
+}
+
+// Deferred replies with an array whose length is known when its elements are written: that is what elements returns.
+// Mirrors networking.c:addReplyDeferredLen.
+func (c *Conn) Deferred(elements func() int) {
+	c.DeferredAs(c.Array, elements)
+}
+
+// DeferredAs is deferred with another header, which is that of so many elements.
+func (c *Conn) DeferredAs(header func(n int), elements func() int) {
+	const room = 4 // "*0\r\n"
+	start := len(c.Out)
+	c.Out = append(c.Out, "    "[:room]...)
+	n := elements()
+	end := len(c.Out)
+	header(n)
+	var buf [32]byte
+	head := append(buf[:0], c.Out[end:]...)
+	c.Out = c.Out[:end]
+	if more := len(head) - room; more > 0 {
+		c.Out = append(c.Out, head[:more]...) // any bytes: to make room
+		copy(c.Out[start+len(head):], c.Out[start+room:end])
+	}
+	copy(c.Out[start:], head)
+}
+
+// SubcommandSyntaxError mirrors networking.c:addReplySubcommandSyntaxError.
+func (c *Conn) SubcommandSyntaxError() {
+	sub := cstr.String(c.Argv[1])
+	if len(sub) > 128 {
+		sub = sub[:128]
+	}
+	c.Err("ERR unknown subcommand or wrong number of arguments for '" + sub + "'. Try " + strings.ToUpper(string(c.Argv[0])) + " HELP.")
+}

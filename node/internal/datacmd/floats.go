@@ -1,0 +1,45 @@
+package datacmd
+
+import (
+	"math/big"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/store"
+)
+
+// incrByFloat mirrors t_string.c:incrbyfloatCommand; Redis computes in x87's 64
+// bits of precision and prints 17 decimals without trailing zeros.
+func incrByFloat(ks *Keyspace, c *client.Conn) {
+	o, ok := ks.lookupWrite(c, c.Argv[1], store.String)
+	if !ok {
+		return
+	}
+	val := new(big.Float).SetPrec(64)
+	if o != nil {
+		if val, ok = cstr.ParseLongDouble(o.Str); !ok {
+			c.Err("ERR value is not a valid float")
+			return
+		}
+	}
+	by, ok := cstr.ParseLongDouble(c.Argv[2])
+	if !ok {
+		c.Err("ERR value is not a valid float")
+		return
+	}
+	if val.IsInf() || by.IsInf() {
+		c.Err("ERR increment would produce NaN or Infinity")
+		return
+	}
+	out := strings.TrimRight(val.Add(val, by).Text('f', 17), "0")
+	out = strings.TrimSuffix(out, ".")
+	if out == "-0" {
+		out = "0"
+	}
+	ks.replaceString(c.Argv[1], o, []byte(out), store.NotInt)
+	ks.propagation.Replace("SET", c.Argv[1], []byte(out), []byte("KEEPTTL")) // not a sum that another server may round in another way
+	ks.Notify(event.String, "incrbyfloat", c.Argv[1])
+	c.Text(out)
+}

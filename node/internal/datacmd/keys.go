@@ -1,0 +1,260 @@
+package datacmd
+
+import (
+	"github.com/slotdiff/slotdiff/node/command/glob"
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// The node has one database. In standalone mode it answers as Redis does with "databases 1".
+const NoSuchDB = "ERR DB index is out of range"
+
+func del(ks *Keyspace, c *client.Conn) {
+	n := 0
+	for _, k := range c.Argv[1:] {
+		if ks.DB.Lookup(k, ks.now()) != nil && ks.DB.Delete(k) {
+			ks.Deleted(k)
+			n++
+		}
+	}
+	c.Int(int64(n))
+}
+
+// quietly runs a command that does not count as a use of its keys (db.c:LOOKUP_NOTOUCH).
+func quietly(h handler) handler {
+	return func(ks *Keyspace, c *client.Conn) {
+		ks.DB.Access.Quiet = true
+		h(ks, c)
+		ks.DB.Access.Quiet = false
+	}
+}
+
+func exists(ks *Keyspace, c *client.Conn) {
+	n := 0
+	for _, k := range c.Argv[1:] {
+		n += cstr.BoolInt(ks.lookupRead(k) != nil)
+	}
+	c.Int(int64(n))
+}
+
+func typeCmd(ks *Keyspace, c *client.Conn) {
+	if o := ks.DB.Lookup(c.Argv[1], ks.now()); o != nil {
+		c.Status(o.Kind.String())
+	} else {
+		c.Status("none")
+	}
+}
+
+// keysCmd mirrors db.c:keysCommand, with the slot of a pattern that hashes to one.
+func keysCmd(ks *Keyspace, c *client.Conn) {
+	p := string(c.Argv[1])
+	var names []string
+	match := func(o *store.Object) {
+		if ks.Visible(o) && (p == "*" || glob.Match(p, o.Key(), false)) {
+			names = append(names, o.Key())
+		}
+	}
+	if only := patternSlot(p); only >= 0 {
+		ks.DB.EachInSlot(uint16(only), ks.now(), match)
+	} else {
+		ks.DB.Each(ks.now(), match)
+	}
+	c.Array(len(names))
+	for _, n := range names {
+		c.Text(n)
+	}
+}
+
+// patternSlot is the slot that all matches of a pattern have, -1 if they may
+// have several. Mirrors cluster.c:patternHashSlot.
+func patternSlot(p string) int {
+	open := -1 // of the first '{'; -2 when its tag is empty
+	for i := range len(p) {
+		switch p[i] {
+		case '*', '?', '[', '\\':
+			return -1
+		case '{':
+			if open == -1 {
+				open = i
+			}
+		case '}':
+			if open >= 0 && i == open+1 {
+				open = -2
+			} else if open >= 0 {
+				return int(slot.CRC16([]byte(p[open+1:i])) % slot.Count)
+			}
+		}
+	}
+	return int(slot.Of([]byte(p)))
+}
+
+// randomKey mirrors db.c:dbRandomKey.
+func randomKey(ks *Keyspace, c *client.Conn) {
+	const tries = 100
+	volatile := ks.DB.Len() == ks.DB.Expires()
+	for n := 1; ; n++ {
+		o := ks.randomVisible()
+		if o == nil || n > 100*tries {
+			c.Null()
+			return
+		}
+		// Where expired keys stay and there may be no others, one of them has to do.
+		if volatile && ks.DB.KeepExpired && n >= tries || ks.DB.Lookup([]byte(o.Key()), ks.now()) != nil {
+			c.Text(o.Key())
+			return
+		}
+	}
+}
+
+// randomVisible is a key of a slot that this node serves, nil if it finds none.
+func (ks *Keyspace) randomVisible() *store.Object {
+	for range 16 {
+		o := ks.DB.Any(func(n int) int { return int(ks.Rand.Uint64() % uint64(n)) })
+		if o == nil || ks.Visible(o) {
+			return o
+		}
+	}
+	return nil
+}
+
+// anyKeys runs a command that comes upon keys which nobody named, and so deletes expired ones. Each of them goes by itself, not in a
+// transaction; in one they stay where lazyexpire-nested-arbitrary-keys says so. Mirrors db.c:confAllowsExpireDel and
+// server.c:propagatePendingCommands.
+func anyKeys(h handler) handler {
+	return quietly(func(ks *Keyspace, c *client.Conn) {
+		keep := ks.DB.KeepExpired
+		if ks.Clients.Depth > 1 {
+			ks.DB.KeepExpired = keep || !ks.Settings.LazyExpireNestedArbitraryKeys
+		} else {
+			ks.propagation.NoTransaction = true
+		}
+		h(ks, c)
+		ks.DB.KeepExpired = keep
+	})
+}
+
+// Visible reports whether KEYS, SCAN and RANDOMKEY show a key: those of a slot
+// that this node neither serves nor imports are hidden
+// (db.c:accessKeysShouldSkipDictIndex).
+func (ks *Keyspace) Visible(o *store.Object) bool {
+	return ks.server.Accessible(slot.Of([]byte(o.Key())))
+}
+
+// rename mirrors db.c:renameGenericCommand.
+func rename(ks *Keyspace, c *client.Conn) {
+	nx := c.Cmd.Name == "renamenx"
+	from, to := c.Argv[1], c.Argv[2]
+	o := ks.DB.Lookup(from, ks.now())
+	if o == nil {
+		c.Err("ERR no such key")
+		return
+	}
+	answer := func(n int64) {
+		if nx {
+			c.Int(n)
+		} else {
+			c.OK()
+		}
+	}
+	if string(from) == string(to) {
+		answer(0)
+		return
+	}
+	if nx && ks.DB.Lookup(to, ks.now()) != nil {
+		c.Int(0)
+		return
+	}
+	expire := o.Expire()
+	ks.DB.Delete(from)
+	ks.server.KeyModified(from)
+	ks.addKey(to, o, expire, func() {
+		ks.Notify(event.Generic, "rename_from", from)
+		ks.Notify(event.Generic, "rename_to", to)
+	})
+	answer(1)
+}
+
+// copyCmd mirrors db.c:copyCommand.
+func copyCmd(ks *Keyspace, c *client.Conn) {
+	replace := false
+	for i := 3; i < len(c.Argv); i++ {
+		switch {
+		case table.IsOption(c.Argv[i], "replace"):
+			replace = true
+		case table.IsOption(c.Argv[i], "db") && i+1 < len(c.Argv):
+			i++
+			switch n, ok := c.Int32Arg(c.Argv[i]); {
+			case !ok:
+				return
+			case n != 0:
+				c.Err(NoSuchDB)
+				return
+			}
+		default:
+			c.SyntaxError()
+			return
+		}
+	}
+	from, to := c.Argv[1], c.Argv[2]
+	if string(from) == string(to) {
+		c.Err("ERR source and destination objects are the same")
+		return
+	}
+	o := ks.lookupRead(from)
+	if o == nil {
+		c.Int(0)
+		return
+	}
+	if ks.DB.Lookup(to, ks.now()) != nil && !replace {
+		c.Int(0)
+		return
+	}
+	ks.addKey(to, o.Clone(), o.Expire(), func() { ks.Notify(event.Generic, "copy_to", to) })
+	c.Int(1)
+}
+
+// objectEncoding answers the names that Redis has for values of this size.
+func objectEncoding(ks *Keyspace, c *client.Conn) {
+	o := ks.DB.Peek(c.Argv[2], ks.now())
+	if o == nil {
+		c.Null()
+		return
+	}
+	c.Text(o.EncodingName(ks.DB.Limits))
+}
+
+func objectIdleTime(ks *Keyspace, c *client.Conn) {
+	switch o := ks.DB.Peek(c.Argv[2], ks.now()); {
+	case o == nil:
+		c.Null()
+	case ks.DB.Limits.Frequency:
+		c.Err("ERR An LFU maxmemory policy is selected, idle time not tracked. " + policyChanged)
+	default:
+		c.Int(ks.DB.Idle(o))
+	}
+}
+
+func objectFreq(ks *Keyspace, c *client.Conn) {
+	switch o := ks.DB.Peek(c.Argv[2], ks.now()); {
+	case o == nil:
+		c.Null()
+	case !ks.DB.Limits.Frequency:
+		c.Err("ERR An LFU maxmemory policy is not selected, access frequency not tracked. " + policyChanged)
+	default:
+		c.Int(int64(ks.DB.Count(o)))
+	}
+}
+
+const policyChanged = "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
+
+func objectRefcount(ks *Keyspace, c *client.Conn) {
+	if ks.DB.Peek(c.Argv[2], ks.now()) == nil {
+		c.Null()
+	} else {
+		c.Int(1)
+	}
+}

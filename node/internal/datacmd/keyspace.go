@@ -1,0 +1,184 @@
+// Package datacmd implements the commands on keys and values: strings, lists, hashes, sets, sorted sets, streams, bitmaps, HyperLogLogs
+// and geospatial indexes. A handler runs after the engine has checked and routed its command. It knows nothing of connections,
+// transactions or replication beyond [Server].
+package datacmd
+
+import (
+	"cmp"
+
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/env"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/internal/propagate"
+	"github.com/slotdiff/slotdiff/node/internal/stats"
+	"github.com/slotdiff/slotdiff/node/rdb"
+	"github.com/slotdiff/slotdiff/node/store"
+)
+
+// Server is what the data commands need from the rest of the engine.
+type Server interface {
+	// KeyModified notifies the clients that watch or cache a key.
+	KeyModified(key []byte)
+	// KeyReady says that a key has something for the clients that are blocked on it.
+	KeyReady(key []byte)
+	// Block suspends a client. Its command runs again when one of the keys is ready.
+	Block(c *client.Conn, w *client.Wait)
+	// Publish sends a keyspace notification.
+	Publish(channel, message []byte)
+	// Accessible reports whether the node serves or imports a slot.
+	Accessible(slot uint16) bool
+	// AwaitsTrim reports whether a key is about to be deleted with its migrated slot.
+	AwaitsTrim(key []byte) bool
+}
+
+// Keyspace runs the data commands, and makes sure that each change is counted, notified and propagated.
+type Keyspace struct {
+	*env.Env
+	server      Server
+	stats       *stats.Counters
+	propagation *propagate.Buffer
+
+	// SkipChecksum lets RESTORE accept a wrong checksum (DEBUG SET-SKIP-CHECKSUM-VALIDATION).
+	SkipChecksum bool
+	// donated is an argument of the next command that may be stored without a copy, or nil.
+	donated []byte
+	// encoder is created on first use.
+	encoder *rdb.Encoder
+}
+
+// New returns the data commands of an engine.
+func New(e *env.Env, server Server, counters *stats.Counters, propagation *propagate.Buffer) *Keyspace {
+	return &Keyspace{Env: e, server: server, stats: counters, propagation: propagation}
+}
+
+type handler = func(ks *Keyspace, c *client.Conn)
+
+// now returns real time in Unix milliseconds, the only clock that keys know.
+func (ks *Keyspace) now() int64 { return ks.Clock.Now.Ms() }
+
+// tooLarge replies with an error if a number in a command asks for one allocation that the machine cannot provide. Go cannot recover
+// from a failed allocation, and a growing buffer needs twice its size for a moment.
+func (ks *Keyspace) tooLarge(c *client.Conn, bytes int64) bool {
+	const alwaysTried = 1 << 30 // twice the default of proto-max-bulk-len
+	if bytes <= alwaysTried || bytes <= cmp.Or(ks.Gauges.Usage().Machine, assumedMachine)/4 {
+		return false
+	}
+	c.Err("ERR Insufficient memory, the command needs " + stats.Human(bytes) + " at once")
+	return true
+}
+
+// assumedMachine is the memory of a machine that does not report it, in bytes.
+const assumedMachine = 16 << 30
+
+// setKey puts a value in the place of what a key holds. Mirrors db.c:setKeyByLink, but for keyModified.
+func (ks *Keyspace) setKey(key []byte, o *store.Object, expire int64) {
+	if ks.Settings.Events == 0 {
+		ks.DB.Put(key, o, expire)
+		return
+	}
+	old := ks.DB.Held(string(key))
+	ks.DB.Put(key, o, expire)
+	if old == nil {
+		ks.Notify(event.New, "new", key)
+	} else {
+		ks.overwritten(key, old, o)
+	}
+}
+
+// addKey puts a value under a key that was deleted for it, and tells so by the name of what was done. Mirrors db.c:renameGenericCommand.
+func (ks *Keyspace) addKey(key []byte, o *store.Object, expire int64, done func()) {
+	old := ks.DB.Lookup(key, ks.now())
+	ks.DB.Put(key, o, expire)
+	ks.Notify(event.New, "new", key)
+	ks.Modified(key)
+	done()
+	if old != nil {
+		ks.overwritten(key, old, o)
+	}
+	ks.signalReady(key, o)
+}
+
+func (ks *Keyspace) overwritten(key []byte, old, o *store.Object) {
+	ks.Notify(event.Overwritten, "overwritten", key)
+	if old.Kind != o.Kind {
+		ks.Notify(event.TypeChanged, "type_changed", key)
+	}
+}
+
+// storeResult puts the result of a command under its destination, where an empty one, nil, deletes what is there. Mirrors the end of
+// t_set.c:sinterGenericCommand and its kin.
+func (ks *Keyspace) storeResult(dst []byte, o *store.Object, class event.Class, name string) {
+	if o != nil {
+		ks.setKey(dst, o, 0)
+		ks.Modified(dst)
+		ks.Notify(class, name, dst)
+		ks.signalReady(dst, o)
+	} else if ks.DB.Lookup(dst, ks.now()) != nil {
+		ks.DB.Delete(dst)
+		ks.Deleted(dst)
+	}
+}
+
+// Modified says that the running command has changed a key: for those who watch it, for save points and for the journal.
+// Mirrors db.c:keyModified with a higher server.dirty.
+func (ks *Keyspace) Modified(key []byte) { ks.modifiedBy(key, 1) }
+
+// modifiedBy is touched for a command that counts as n changes. With 0 the key is signalled, but nobody repeats the command.
+func (ks *Keyspace) modifiedBy(key []byte, n int) {
+	ks.server.KeyModified(key)
+	ks.propagation.AddChanges(n)
+}
+
+// Deleted is touched for a key that the command has deleted.
+func (ks *Keyspace) Deleted(key []byte) {
+	ks.Modified(key)
+	ks.Notify(event.Generic, "del", key)
+}
+
+// afterRemoval ends a command that has taken elements out of a collection, whose size is what is left: an empty one goes.
+func (ks *Keyspace) afterRemoval(key []byte, size, removed int, class event.Class, name string) {
+	ks.Notify(class, name, key)
+	if size == 0 {
+		ks.DB.Delete(key)
+		ks.Notify(event.Generic, "del", key)
+	}
+	ks.modifiedBy(key, removed)
+}
+
+// Keep says that the memory of an argument of the next command is nobody else's, so that a long value may stay where it is.
+func (ks *Keyspace) Keep(arg []byte) {
+	if ks.donated = arg; len(arg) < worthKeeping {
+		ks.donated = nil
+	}
+}
+
+// worthKeeping is from how many bytes on a value is not copied if it need not be.
+const worthKeeping = 64 << 10
+
+// lookupRead is a look-up that counts as a hit or a miss.
+func (ks *Keyspace) lookupRead(key []byte) *store.Object {
+	o := ks.DB.Lookup(key, ks.now())
+	if o != nil && ks.server.AwaitsTrim(key) {
+		o = nil
+	}
+	if o == nil {
+		ks.stats.Misses++
+		ks.Notify(event.KeyMiss, "keymiss", key)
+	} else {
+		ks.stats.Hits++
+	}
+	return o
+}
+
+// Notify tells subscribers what has happened to a key. Mirrors notify.c:notifyKeyspaceEvent.
+func (ks *Keyspace) Notify(class event.Class, name string, key []byte) {
+	if ks.Settings.Events&class == 0 {
+		return
+	}
+	if ks.Settings.Events&event.ToKeyspace != 0 {
+		ks.server.Publish(append([]byte("__keyspace@0__:"), key...), []byte(name))
+	}
+	if ks.Settings.Events&event.ToKeyevent != 0 {
+		ks.server.Publish([]byte("__keyevent@0__:"+name), key)
+	}
+}

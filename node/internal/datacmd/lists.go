@@ -1,0 +1,230 @@
+package datacmd
+
+import (
+	"math"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/store"
+)
+
+// signalReady wakes the clients that wait for what a key holds: a list, a sorted set or a stream.
+func (ks *Keyspace) signalReady(key []byte, o *store.Object) {
+	if o.Kind == store.List || o.Kind == store.SortedSet || o.Kind == store.Stream {
+		ks.server.KeyReady(key)
+	}
+}
+
+func push(ks *Keyspace, c *client.Conn, head, create bool) {
+	key := c.Argv[1]
+	o, ok := ks.lookupWrite(c, key, store.List)
+	if !ok {
+		return
+	}
+	if o == nil {
+		if !create {
+			c.Int(0)
+			return
+		}
+		o = ks.DB.NewList()
+		ks.setKey(key, o, 0)
+	}
+	o.Grow(c.Argv[2:]...)
+	for _, v := range c.Argv[2:] {
+		putItem(o, v, head)
+	}
+	ks.modifiedBy(key, len(c.Argv)-2)
+	ks.Notify(event.List, pushEvent(head), key)
+	ks.signalReady(key, o)
+	c.Int(int64(o.Len()))
+}
+
+func pushEvent(head bool) string {
+	if head {
+		return "lpush"
+	}
+	return "rpush"
+}
+
+// popName is the event of taking something from an end of a list, and in capitals the command.
+func popName(head bool) string {
+	if head {
+		return "lpop"
+	}
+	return "rpop"
+}
+
+// takeItem removes the item at an end of a list.
+func takeItem(o *store.Object, head bool) (item []byte) {
+	if head {
+		return o.PopHead()
+	}
+	return o.PopTail()
+}
+
+// putItem adds an item at an end of a list.
+func putItem(o *store.Object, item []byte, head bool) {
+	if head {
+		o.PushHead(item)
+	} else {
+		o.PushTail(item)
+	}
+}
+
+// take removes n items from an end and deletes a list that becomes empty. Mirrors t_list.c:listElementsRemoved.
+func (ks *Keyspace) take(key []byte, o *store.Object, head bool, n int) [][]byte {
+	out := make([][]byte, n)
+	for i := range out {
+		out[i] = takeItem(o, head)
+	}
+	ks.listShrunk(key, o, n, popName(head))
+	return out
+}
+
+// takeMany is take for a command that names several keys: LPOP or RPOP repeats it.
+func (ks *Keyspace) takeMany(key []byte, o *store.Object, head bool, count int64) [][]byte {
+	n := min(count, int64(o.Len()))
+	ks.propagation.Replace(strings.ToUpper(popName(head)), key, cstr.FormatInt(n))
+	return ks.take(key, o, head, int(n))
+}
+
+// pop mirrors t_list.c:popGenericCommand.
+func pop(ks *Keyspace, c *client.Conn, head bool) {
+	if len(c.Argv) > 3 {
+		c.ArityError()
+		return
+	}
+	count, counted := int64(1), len(c.Argv) == 3
+	if counted {
+		var ok bool
+		if count, ok = table.ParseInt(c.Argv[2]); !ok || count < 0 {
+			c.Err("ERR value is out of range, must be positive")
+			return
+		}
+	}
+	o, ok := ks.lookupWrite(c, c.Argv[1], store.List)
+	switch {
+	case !ok:
+	case o == nil && counted:
+		c.NullArray()
+	case o == nil:
+		c.Null()
+	case counted && count == 0:
+		c.Array(0)
+	case !counted:
+		c.Bulk(ks.take(c.Argv[1], o, head, 1)[0])
+	default:
+		items := ks.take(c.Argv[1], o, head, int(min(count, int64(o.Len()))))
+		c.Array(len(items))
+		for _, it := range items {
+			c.Bulk(it)
+		}
+	}
+}
+
+func llen(ks *Keyspace, c *client.Conn) {
+	if o, ok := ks.lookup(c, c.Argv[1], store.List); ok {
+		if o == nil {
+			c.Int(0)
+		} else {
+			c.Int(int64(o.Len()))
+		}
+	}
+}
+
+func lrange(ks *Keyspace, c *client.Conn) {
+	start, end, o, ok := ks.rangeArgs(c, store.List)
+	if !ok {
+		return
+	}
+	if o == nil {
+		c.Array(0)
+		return
+	}
+	from, to := rankSpan(start, end, o.Len())
+	c.Array(to - from)
+	for _, it := range o.Walk(from, to-from, 1) {
+		c.Bulk(it)
+	}
+}
+
+// timeoutArg reads seconds and returns a moment in ms, 0 for ever, or replies.
+// Mirrors timeout.c:getTimeoutFromObjectOrReply.
+func (ks *Keyspace) timeoutArg(c *client.Conn, arg []byte) (int64, bool) {
+	f, ok := cstr.ParseFloat(arg)
+	if !ok && cstr.IsHuge(arg) {
+		f, ok = math.Inf(1), true // it fits C's long double
+		if arg[0] == '-' {
+			f = math.Inf(-1)
+		}
+	}
+	if !ok {
+		c.Err("ERR timeout is not a float or out of range")
+		return 0, false
+	}
+	f = math.Ceil(f * 1000)
+	switch {
+	case f > math.MaxInt64:
+		c.Err("ERR timeout is out of range")
+	case f < 0:
+		c.Err("ERR timeout is negative")
+	case f == 0:
+		return 0, true
+	case f >= float64(math.MaxInt64-ks.now()):
+		c.Err("ERR timeout is out of range")
+	default:
+		return ks.now() + int64(f), true
+	}
+	return 0, false
+}
+
+// lmpop mirrors t_list.c:lmpopGenericCommand.
+func lmpop(ks *Keyspace, c *client.Conn) {
+	n, ok := table.ParseInt(c.Argv[1])
+	if !ok || n < 1 {
+		c.Err("ERR numkeys should be greater than 0")
+		return
+	}
+	if n > int64(len(c.Argv)-3) {
+		c.SyntaxError()
+		return
+	}
+	end := int(n) + 2
+	head := table.IsOption(c.Argv[end], "left")
+	if !head && !table.IsOption(c.Argv[end], "right") {
+		c.SyntaxError()
+		return
+	}
+	count := int64(-1)
+	for i := end + 1; i < len(c.Argv); i += 2 {
+		if count != -1 || !table.IsOption(c.Argv[i], "count") || i+1 >= len(c.Argv) {
+			c.SyntaxError()
+			return
+		}
+		if count, ok = table.ParseInt(c.Argv[i+1]); !ok || count < 1 {
+			c.Err("ERR count should be greater than 0")
+			return
+		}
+	}
+	for _, k := range c.Argv[2:end] {
+		o, ok := ks.lookupWrite(c, k, store.List)
+		if !ok {
+			return
+		}
+		if o == nil {
+			continue
+		}
+		items := ks.takeMany(k, o, head, max(count, 1))
+		c.Array(2)
+		c.Bulk(k)
+		c.Array(len(items))
+		for _, it := range items {
+			c.Bulk(it)
+		}
+		return
+	}
+	c.NullArray()
+}

@@ -1,0 +1,149 @@
+package datacmd
+
+import (
+	"math"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/node/command/glob"
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// scanOptions are the words behind the cursor.
+type scanOptions struct {
+	count    int
+	match    string
+	kind     string // of keys
+	typed    bool
+	noValues bool
+}
+
+func (o *scanOptions) matches(name string) bool {
+	return o.match == "*" || glob.Match(o.match, name, false)
+}
+
+// parseScanOptions mirrors the first step of db.c:scanGenericCommand. Of is what is scanned, nil for the keyspace.
+func parseScanOptions(c *client.Conn, argv [][]byte, of *store.Object) (o scanOptions, ok bool) {
+	o.count, o.match = 10, "*"
+	for i := 0; i < len(argv); i++ {
+		more := i+1 < len(argv)
+		switch opt := table.Option(argv[i]); {
+		case opt == "count" && more:
+			i++
+			n, ok := c.IntArg(argv[i])
+			if !ok {
+				return o, false
+			}
+			if n < 1 {
+				c.SyntaxError()
+				return o, false
+			}
+			o.count = int(min(n, math.MaxInt32))
+		case opt == "match" && more:
+			i++
+			o.match = string(argv[i])
+		case opt == "type" && of == nil && more:
+			i++
+			o.kind, o.typed = table.Option(argv[i]), true
+		case opt == "novalues":
+			if of == nil || of.Kind != store.Hash {
+				c.Err("ERR NOVALUES option can only be used in HSCAN")
+				return o, false
+			}
+			o.noValues = true
+		default:
+			c.SyntaxError()
+			return o, false
+		}
+	}
+	return o, true
+}
+
+func cursorArg(c *client.Conn, arg []byte) (uint64, bool) {
+	cursor, ok := cstr.ParseUint(cstr.String(arg))
+	if !ok {
+		c.Err("ERR invalid cursor")
+	}
+	return cursor, ok
+}
+
+// scan mirrors db.c:scanGenericCommand for the keyspace.
+func scan(ks *Keyspace, c *client.Conn) {
+	cursor, ok := cursorArg(c, c.Argv[1])
+	if !ok {
+		return
+	}
+	opt, ok := parseScanOptions(c, c.Argv[2:], nil)
+	if !ok {
+		return
+	}
+	next, objects := ks.DB.Scan(cursor, opt.count)
+	var names []string
+	for _, o := range objects {
+		if ks.Visible(o) && opt.matches(o.Key()) && ks.DB.Lookup([]byte(o.Key()), ks.now()) != nil && (!opt.typed || o.Kind.String() == opt.kind) {
+			names = append(names, o.Key())
+		}
+	}
+	c.Array(2)
+	c.Text(strconv.FormatUint(next, 10))
+	c.Array(len(names))
+	for _, n := range names {
+		c.Text(n)
+	}
+}
+
+// scanElements mirrors db.c:scanGenericCommand for what a key holds.
+func scanElements(ks *Keyspace, c *client.Conn, kind store.Kind) {
+	cursor, ok := cursorArg(c, c.Argv[2])
+	if !ok {
+		return
+	}
+	o, ok := ks.lookup(c, c.Argv[1], kind)
+	if !ok {
+		return
+	}
+	if o == nil {
+		c.Array(2)
+		c.Text("0")
+		c.Array(0)
+		return
+	}
+	opt, ok := parseScanOptions(c, c.Argv[3:], o)
+	if !ok {
+		return
+	}
+	gone := func(name string) bool {
+		if kind != store.Hash {
+			return false
+		}
+		when, _ := o.Dict.Time([]byte(name))
+		return ks.fieldExpired(when)
+	}
+	var buf []byte
+	elements := 0
+	next := o.ScanElements(cursor, opt.count, func(name string, val []byte, score float64) {
+		if !opt.matches(name) || gone(name) {
+			return
+		}
+		elements++
+		buf = resp.AppendBulkString(buf, name)
+		switch {
+		case kind == store.SortedSet && o.ZSet.Packed():
+			buf = resp.AppendBulk(buf, resp.FormatDouble(nil, score))
+		case kind == store.SortedSet:
+			buf = resp.AppendBulk(buf, cstr.FormatLongDouble(score))
+		case kind == store.Hash && !opt.noValues:
+			buf = resp.AppendBulk(buf, val)
+		default:
+			return
+		}
+		elements++
+	})
+	c.Array(2)
+	c.Text(strconv.FormatUint(next, 10))
+	c.Array(elements)
+	c.Out = append(c.Out, buf...)
+}

@@ -1,0 +1,241 @@
+package datacmd
+
+import (
+	"math"
+
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/stream"
+)
+
+// deletedEntries ends a command that has deleted entries by name.
+func (ks *Keyspace) deletedEntries(key []byte, n int) {
+	if n > 0 {
+		ks.modifiedBy(key, n)
+		ks.Notify(event.Stream, "xdel", key)
+	}
+}
+
+// deleteEntry reports whether the entry was there.
+func deleteEntry(s *stream.Stream, id stream.ID) bool {
+	deleted := s.Delete(id)
+	if deleted {
+		s.Deleted(id)
+	}
+	return deleted
+}
+
+// xdel mirrors t_stream.c:xdelCommand.
+func xdel(ks *Keyspace, c *client.Conn) {
+	s, ok := ks.streamTarget(c, c.Argv[1])
+	if !ok {
+		return
+	}
+	if s == nil {
+		c.Int(0)
+		return
+	}
+	ids, ok := streamIDArgs(c, c.Argv[2:])
+	if !ok {
+		return
+	}
+	n := 0
+	for _, id := range ids {
+		n += cstr.BoolInt(deleteEntry(s, id))
+	}
+	ks.deletedEntries(c.Argv[1], n)
+	c.Int(int64(n))
+}
+
+// idsArg reads [KEEPREF|DELREF|ACKED] IDS n id... from a place on. Mirrors t_stream.c:streamParseAckDelArgsOrReply.
+func idsArg(c *client.Conn, from int) (ids [][]byte, refs stream.References, ok bool) {
+	argv := c.Argv
+	hasRefs := false
+	for i := from; i < len(argv); i++ {
+		opt := table.Option(argv[i])
+		switch {
+		case !hasRefs && references(opt, &refs):
+			hasRefs = true
+		case opt == "ids" && i+1 < len(argv):
+			n, ok := c.RangeArg(argv[i+1], 1, "Number of IDs must be a positive integer")
+			if !ok {
+				return nil, 0, false
+			}
+			if n > int64(len(argv)-i-2) {
+				c.Err("ERR The `numids` parameter must match the number of arguments")
+				return nil, 0, false
+			}
+			ids = argv[i+2 : i+2+int(n)]
+			i += 1 + int(n)
+		default:
+			c.SyntaxError()
+			return nil, 0, false
+		}
+	}
+	if ids == nil {
+		c.Err("ERR IDS option is required")
+	}
+	return ids, refs, ids != nil
+}
+
+// What XDELEX and XACKDEL say of an entry.
+const (
+	noEntry         = -1
+	entryDeleted    = 1
+	entryReferenced = 2
+)
+
+// replyNoEntries answers for a key or a group that is not there.
+func replyNoEntries(c *client.Conn, n int) {
+	c.Array(n)
+	for range n {
+		c.Int(noEntry)
+	}
+}
+
+// mayDelete looks after the references of groups to an entry, and reports whether it may go.
+func mayDelete(s *stream.Stream, id stream.ID, refs stream.References) bool {
+	if refs == stream.DeleteReferences {
+		s.Release(id)
+	}
+	return refs != stream.Acknowledged || !s.Referenced(id)
+}
+
+// xdelEx mirrors t_stream.c:xdelexCommand.
+func xdelEx(ks *Keyspace, c *client.Conn) {
+	s, ok := ks.streamTarget(c, c.Argv[1])
+	if !ok {
+		return
+	}
+	args, refs, ok := idsArg(c, 2)
+	if !ok {
+		return
+	}
+	if s == nil {
+		replyNoEntries(c, len(args))
+		return
+	}
+	ids, ok := streamIDArgs(c, args)
+	if !ok {
+		return
+	}
+	n := 0
+	c.Array(len(ids))
+	for _, id := range ids {
+		switch {
+		case !mayDelete(s, id, refs):
+			c.Int(entryReferenced)
+		case deleteEntry(s, id):
+			n++
+			c.Int(entryDeleted)
+		default:
+			c.Int(noEntry)
+		}
+	}
+	ks.deletedEntries(c.Argv[1], n)
+}
+
+// xackDel mirrors t_stream.c:xackdelCommand.
+func xackDel(ks *Keyspace, c *client.Conn) {
+	s, ok := ks.stream(c, c.Argv[1])
+	if !ok {
+		return
+	}
+	args, refs, ok := idsArg(c, 3)
+	if !ok {
+		return
+	}
+	var g *stream.Group
+	if s != nil {
+		g = s.Groups[string(c.Argv[2])]
+	}
+	if g == nil {
+		replyNoEntries(c, len(args))
+		return
+	}
+	ids, ok := streamIDArgs(c, args)
+	if !ok {
+		return
+	}
+	n := 0
+	c.Array(len(ids))
+	for _, id := range ids {
+		p := g.Pending.Get(id)
+		if p == nil {
+			c.Int(noEntry)
+			continue
+		}
+		g.Acknowledge(p)
+		ks.propagation.AddChanges(1)
+		if mayDelete(s, id, refs) {
+			n += cstr.BoolInt(deleteEntry(s, id))
+			c.Int(entryDeleted)
+		} else {
+			c.Int(entryReferenced)
+		}
+	}
+	if n > 0 {
+		ks.server.KeyModified(c.Argv[1])
+		ks.Notify(event.Stream, "xdel", c.Argv[1])
+	}
+}
+
+// xsetID mirrors t_stream.c:xsetidCommand.
+func xsetID(ks *Keyspace, c *client.Conn) {
+	id, ok := streamIDArg(c, c.Argv[2])
+	if !ok {
+		return
+	}
+	added, deleted := int64(-1), stream.ID{}
+	for i := 3; i < len(c.Argv); i += 2 {
+		switch opt := table.Option(c.Argv[i]); {
+		case opt == "entriesadded" && i+1 < len(c.Argv):
+			if added, ok = c.IntArg(c.Argv[i+1]); !ok {
+				return
+			}
+			if added < 0 {
+				c.Err("ERR entries_added must be positive")
+				return
+			}
+		case opt == "maxdeletedid" && i+1 < len(c.Argv):
+			if deleted, ok = streamIDArg(c, c.Argv[i+1]); !ok {
+				return
+			}
+			if id.Compare(deleted) < 0 {
+				c.Err("ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id")
+				return
+			}
+		default:
+			c.SyntaxError()
+			return
+		}
+	}
+	o := ks.DB.Lookup(c.Argv[1], ks.now())
+	if o == nil {
+		c.Err(noSuchKey)
+		return
+	}
+	s, ok := ks.streamTarget(c, c.Argv[1])
+	switch {
+	case !ok:
+	case id.Compare(s.MaxDeleted) < 0:
+		c.Err("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id")
+	case s.Length > 0 && id.Compare(s.Edge(false, false)) < 0:
+		c.Err("ERR The ID specified in XSETID is smaller than the target stream top item")
+	case s.Length > 0 && added != -1 && s.Length > uint64(added):
+		c.Err("ERR The entries_added specified in XSETID is smaller than the target stream length")
+	default:
+		s.Last = id
+		if added != -1 {
+			s.Added = uint64(min(added, math.MaxInt64))
+		}
+		if !deleted.Zero() {
+			s.MaxDeleted = deleted
+		}
+		ks.propagation.AddChanges(1)
+		ks.Notify(event.Stream, "xsetid", c.Argv[1])
+		c.OK()
+	}
+}

@@ -1,0 +1,402 @@
+package datacmd
+
+import (
+	"math"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/node/stream"
+)
+
+// reading is what the words of XREAD and XREADGROUP say.
+type reading struct {
+	group, consumer []byte // nil: XREAD
+	noAck           bool
+	claim           int64 // also what others had for so many ms, -1: not
+	count           int64 // 0: all
+	blocks          bool
+	until           int64 // when to give up, ms; 0: never
+	first           int   // of the keys in the arguments
+	keys            [][]byte
+	sources         []readSource
+}
+
+// readSource is one of the streams.
+type readSource struct {
+	after   stream.ID // entries behind it are wanted
+	history bool      // of the consumer, instead of new ones
+	group   *stream.Group
+}
+
+const (
+	onlyGroups  = "ERR The %s option is only supported by XREADGROUP. You called XREAD instead."
+	meaningless = "ERR The %s ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer " +
+		"by specifying a proper ID, or use the > ID to get new messages. The %s ID would just return an empty result set."
+)
+
+// xread mirrors t_stream.c:xreadCommand. What repeats it are the changes of the groups alone.
+func xread(ks *Keyspace, c *client.Conn, grouped bool) {
+	r := reading{claim: -1}
+	if !ks.readingArgs(c, &r, grouped) || !ks.readSources(c, &r) {
+		return
+	}
+	ks.propagation.Prevent()
+	served := 0
+	wake := int64(math.MaxInt64) // when something can be claimed
+	header := c.Array
+	if c.Proto == 3 {
+		header = c.Map
+	}
+	start := len(c.Out)
+	c.DeferredAs(header, func() int {
+		for i := range r.sources {
+			if o := ks.lookupRead(r.keys[i]); o != nil {
+				served += cstr.BoolInt(ks.readStream(c, &r, i, o.Stream, &wake))
+			}
+		}
+		return served
+	})
+	if served > 0 {
+		return
+	}
+	c.Out = c.Out[:start]
+	if !r.blocks || c.Has(client.DenyBlocking) {
+		c.NullArray()
+		return
+	}
+	var keys []string
+	for _, k := range r.keys {
+		keys = append(keys, string(k))
+	}
+	b := &client.Wait{Keys: keys, Kind: store.Stream, Deadline: clock.Real(r.until), OnTimeout: (*client.Conn).NullArray, OrDeleted: grouped}
+	if r.claim != -1 {
+		if wake == math.MaxInt64 {
+			wake = ks.now()
+		}
+		b.Retry = clock.Real(wake + min(r.claim, math.MaxInt64-1-wake))
+	}
+	ks.server.Block(c, b)
+	for i := range r.sources { // "$" is what it was when the client began to wait
+		if at := r.first + len(r.keys) + i; string(b.Argv[at]) == "$" {
+			b.Argv[at] = r.sources[i].after.Append(nil)
+		}
+	}
+}
+
+// readingArgs reads the options.
+func (ks *Keyspace) readingArgs(c *client.Conn, r *reading, grouped bool) (ok bool) {
+	argv := c.Argv
+	only := func(option string) bool {
+		if !grouped {
+			c.Err(strings.Replace(onlyGroups, "%s", option, 1))
+		}
+		return grouped
+	}
+	for i := 1; i < len(argv) && r.keys == nil; i++ {
+		more := len(argv) - 1 - i
+		switch opt := table.Option(argv[i]); {
+		case opt == "claim" && more > 0:
+			i++
+			if !only("CLAIM") {
+				return false
+			}
+			if r.claim, ok = table.ParseInt(argv[i]); !ok {
+				c.Err("ERR min-idle-time is not an integer or out of range")
+				return false
+			}
+			if r.claim < 0 {
+				c.Err("ERR min-idle-time must be a positive integer")
+				return false
+			}
+		case opt == "block" && more > 0:
+			i++
+			n, isInt := table.ParseInt(argv[i])
+			if r.until, ok = ks.blockArg(c, n, isInt); !ok {
+				return false
+			}
+			r.blocks = true
+		case opt == "count" && more > 0:
+			i++
+			if r.count, ok = nonNegativeArg(c, argv[i]); !ok {
+				return false
+			}
+		case opt == "streams" && more > 0:
+			if more%2 != 0 {
+				what := "ID, '+', or '$'"
+				if grouped {
+					what = "ID or '>'"
+				}
+				c.Err("ERR Unbalanced '" + c.Cmd.Name + "' list of streams: for each stream key an " + what + " must be specified.")
+				return false
+			}
+			r.first = i + 1
+			r.keys = argv[r.first : r.first+more/2]
+		case opt == "group" && more > 1:
+			if !only("GROUP") {
+				return false
+			}
+			r.group, r.consumer = argv[i+1], argv[i+2]
+			i += 2
+		case opt == "noack":
+			if !only("NOACK") {
+				return false
+			}
+			r.noAck = true
+		default:
+			c.SyntaxError()
+			return false
+		}
+	}
+	switch {
+	case r.keys == nil:
+		c.SyntaxError()
+	case grouped && r.group == nil:
+		c.Err("ERR Missing GROUP option for XREADGROUP")
+	default:
+		return true
+	}
+	return false
+}
+
+// blockArg turns milliseconds into a moment, 0 for ever, or replies. Mirrors timeout.c:getTimeoutFromObjectOrReply.
+func (ks *Keyspace) blockArg(c *client.Conn, ms int64, isInt bool) (until int64, ok bool) {
+	switch {
+	case !isInt:
+		c.Err("ERR timeout is not an integer or out of range")
+	case ms < 0:
+		c.Err("ERR timeout is negative")
+	case ms > math.MaxInt64-ks.now():
+		c.Err("ERR timeout is out of range")
+	case ms == 0:
+		return 0, true
+	default:
+		return ks.now() + ms, true
+	}
+	return 0, false
+}
+
+// readSources finds the groups and reads the IDs.
+func (ks *Keyspace) readSources(c *client.Conn, r *reading) bool {
+	r.sources = make([]readSource, len(r.keys))
+	for i, key := range r.keys {
+		s, ok := ks.stream(c, key)
+		if !ok {
+			return false
+		}
+		src := &r.sources[i]
+		if r.group != nil {
+			if s != nil {
+				src.group = s.Groups[string(r.group)]
+			}
+			if src.group == nil {
+				c.Err("NOGROUP No such key '" + cstr.String(key) + "' or consumer group '" + cstr.String(r.group) + "' in XREADGROUP with GROUP option")
+				return false
+			}
+		}
+		id := c.Argv[r.first+len(r.keys)+i]
+		switch word := cstr.String(id); {
+		case (word == "$" || word == "+") && r.group != nil:
+			c.Err(strings.ReplaceAll(meaningless, "%s", word))
+			return false
+		case word == "$":
+			if s != nil {
+				src.after = s.Last
+			}
+		case word == "+":
+			if s != nil && s.Length > 0 {
+				src.after, _ = s.Edge(false, false).Prev()
+			}
+		case word == ">" && r.group == nil:
+			c.Err("ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.")
+			return false
+		case word == ">":
+			src.after = stream.MaxID
+		default:
+			if src.after, ok = streamIDArg(c, id); !ok {
+				return false
+			}
+			src.history = r.group != nil && src.after != stream.MaxID
+		}
+	}
+	return true
+}
+
+// readStream replies with what a stream has for the client, and reports whether it has something. wake becomes when the first
+// entry was delivered that can be claimed later.
+func (ks *Keyspace) readStream(c *client.Conn, r *reading, i int, s *stream.Stream, wake *int64) bool {
+	src, key := &r.sources[i], r.keys[i]
+	if src.group == nil {
+		if s.Length == 0 || s.Edge(false, false).Compare(src.after) <= 0 {
+			return false
+		}
+		replyReadHeader(c, key)
+		from, _ := src.after.Next()
+		replyStreamRange(c, s, from, stream.MaxID, r.count, false)
+		return true
+	}
+	g := src.group
+	claims := r.claim != -1 && ks.claimable(s, g, r.claim, wake)
+	fresh := !src.history && s.Length > 0 && s.Edge(false, false).Compare(g.Last) > 0
+	consumer, isNew := g.AddConsumer(string(r.consumer), ks.now())
+	if isNew {
+		ks.propagation.AddChanges(1)
+		ks.Notify(event.Stream, "xgroup-createconsumer", key)
+		if r.noAck {
+			ks.propagation.Also("XGROUP", []byte("CREATECONSUMER"), key, r.group, r.consumer)
+		}
+	}
+	consumer.Seen = ks.now()
+	switch {
+	case src.history:
+		r.claim = -1
+		replyReadHeader(c, key)
+		ks.readHistory(c, s, src, consumer, r.count)
+	case fresh || claims:
+		replyReadHeader(c, key)
+		if ks.readGroup(c, r, key, s, g, consumer, fresh) {
+			ks.propagation.AddChanges(1)
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+// replyReadHeader begins what a stream has.
+func replyReadHeader(c *client.Conn, key []byte) {
+	if c.Proto == 2 {
+		c.Array(2)
+	}
+	c.Bulk(key)
+}
+
+// claimable reports whether the pending entry that was delivered first was so long enough ago. Entries that are deleted do not count.
+func (ks *Keyspace) claimable(s *stream.Stream, g *stream.Group, idle int64, wake *int64) (yes bool) {
+	g.Oldest(func(p *stream.Pending) bool {
+		if !s.Exists(p.ID) {
+			return true
+		}
+		*wake = min(*wake, p.Delivered)
+		yes = ks.now()-p.Delivered >= idle
+		return false
+	})
+	return yes
+}
+
+// readHistory replies with what a consumer was given before. Mirrors t_stream.c:streamReplyWithRangeFromConsumerPEL.
+func (ks *Keyspace) readHistory(c *client.Conn, s *stream.Stream, src *readSource, consumer *stream.Consumer, count int64) {
+	from, _ := src.after.Next()
+	c.Deferred(func() (n int) {
+		consumer.Pending.From(from, func(p *stream.Pending) bool {
+			if count != 0 && int64(n) == count {
+				return false
+			}
+			n++
+			c.Array(2)
+			if it := s.Range(p.ID, p.ID, false); it.Next() {
+				replyStreamEntry(c, &it)
+				p.Count++
+				src.group.Redeliver(p, ks.now())
+			} else {
+				replyStreamID(c, p.ID)
+				c.NullArray()
+			}
+			return true
+		})
+		return n
+	})
+}
+
+// readGroup gives entries to a consumer: first what others had for long, then new ones. It reports whether that changed what is
+// pending or read. Mirrors t_stream.c:streamReplyWithRange.
+func (ks *Keyspace) readGroup(c *client.Conn, r *reading, key []byte, s *stream.Stream, g *stream.Group, consumer *stream.Consumer, fresh bool) (changed bool) {
+	last := g.Last.Append(nil) // what it was before: XGROUP SETID brings it up to date
+	given := func(p *stream.Pending) {
+		consumer.Active = ks.now()
+		ks.alsoClaim(key, r.group, p, last)
+		changed = true
+	}
+	c.Deferred(func() (n int) {
+		full := func() bool { return r.count != 0 && int64(n) == r.count }
+		if r.claim != -1 {
+			g.Oldest(func(p *stream.Pending) bool {
+				idle := ks.now() - p.Delivered
+				if idle < r.claim {
+					return false
+				}
+				it := s.Range(p.ID, p.ID, false)
+				if !it.Next() {
+					return true
+				}
+				c.Array(4)
+				replyStreamEntry(c, &it)
+				c.Int(idle)
+				c.Int(p.Count)
+				g.Assign(p, consumer)
+				p.Count++
+				g.Redeliver(p, ks.now())
+				given(p)
+				n++
+				return !full()
+			})
+		}
+		if !fresh || full() {
+			return n
+		}
+		from, _ := g.Last.Next()
+		read := false
+		for it := s.Range(from, stream.MaxID, false); !full() && it.Next(); n++ {
+			if it.ID.Compare(g.Last) > 0 {
+				s.Read(g, it.ID)
+				read = true
+			}
+			if r.claim != -1 {
+				c.Array(4)
+			} else {
+				c.Array(2)
+			}
+			replyStreamEntry(c, &it)
+			if r.claim != -1 {
+				c.Int(0)
+				c.Int(0)
+			}
+			if r.noAck {
+				continue
+			}
+			p := g.Pending.Get(it.ID)
+			if p == nil {
+				p = g.Deliver(it.ID, consumer, ks.now(), 1)
+			} else { // XGROUP SETID went back
+				g.Assign(p, consumer)
+				p.Count = 1
+				g.Redeliver(p, ks.now())
+			}
+			given(p)
+		}
+		if read {
+			ks.alsoSetID(key, r.group, g)
+			changed = true
+		}
+		return n
+	})
+	return changed
+}
+
+// alsoClaim repeats that a consumer was given an entry, and up to where its group has read. Mirrors t_stream.c:streamPropagateXCLAIM.
+func (ks *Keyspace) alsoClaim(key, group []byte, p *stream.Pending, last []byte) {
+	if !ks.propagation.Enabled() {
+		return
+	}
+	ks.propagation.Also("XCLAIM", key, group, []byte(p.Consumer.Name), []byte("0"), p.ID.Append(nil), []byte("TIME"), cstr.FormatInt(p.Delivered),
+		[]byte("RETRYCOUNT"), cstr.FormatInt(p.Count), []byte("FORCE"), []byte("JUSTID"), []byte("LASTID"), last)
+}
+
+// alsoSetID repeats up to where a group has read. Mirrors t_stream.c:streamPropagateGroupID.
+func (ks *Keyspace) alsoSetID(key, group []byte, g *stream.Group) {
+	ks.propagation.Also("XGROUP", []byte("SETID"), key, group, g.Last.Append(nil), []byte("ENTRIESREAD"), cstr.FormatInt(g.Read))
+}

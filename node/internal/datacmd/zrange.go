@@ -1,0 +1,307 @@
+package datacmd
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/store"
+)
+
+// rangeType says what the bounds of a range are.
+type rangeType int
+
+const (
+	byAuto rangeType = iota // an option says it, else ranks
+	byRank
+	byScore
+	byLex
+)
+
+// bound is one end of a range by score or by member.
+type bound struct {
+	score float64
+	lex   string
+	open  bool // the bound itself is not in the range
+	inf   int  // of lex: -1 before everything, 1 behind it
+}
+
+func parseBound(t rangeType, b []byte) (bound, bool) {
+	if t == byScore {
+		open := len(b) > 0 && b[0] == '('
+		if open {
+			b = b[1:]
+		}
+		f, ok := cstr.FastFloat(b)
+		return bound{score: f, open: open}, ok
+	}
+	switch {
+	case cstr.String(b) == "-":
+		return bound{inf: -1, open: true}, true
+	case cstr.String(b) == "+":
+		return bound{inf: 1, open: true}, true
+	case len(b) > 0 && (b[0] == '(' || b[0] == '['):
+		return bound{lex: string(b[1:]), open: b[0] == '('}, true
+	}
+	return bound{}, false
+}
+
+const (
+	badScoreRange = "ERR min or max is not a float"
+	badLexRange   = "ERR min or max not valid string range item"
+)
+
+// parseBounds parses both ends or replies. Mirrors t_zset.c:zslParseRange and
+// zslParseLexRange, for which an integer is no item.
+func parseBounds(c *client.Conn, t rangeType, low, high []byte) (lo, hi bound, ok bool) {
+	lo, ok1 := parseBound(t, low)
+	hi, ok2 := parseBound(t, high)
+	if ok1 && ok2 {
+		return lo, hi, true
+	}
+	if t == byScore {
+		c.Err(badScoreRange)
+	} else {
+		c.Err(badLexRange)
+	}
+	return lo, hi, false
+}
+
+// below reports whether m comes before a lower bound.
+func (b bound) below(t rangeType, m store.Scored) bool {
+	if t == byScore {
+		return m.Score < b.score || b.open && m.Score == b.score
+	}
+	return b.inf == 1 || b.inf == 0 && (m.Member < b.lex || b.open && m.Member == b.lex)
+}
+
+// above reports whether m comes after an upper bound.
+func (b bound) above(t rangeType, m store.Scored) bool {
+	if t == byScore {
+		return m.Score > b.score || b.open && m.Score == b.score
+	}
+	return b.inf == -1 || b.inf == 0 && (m.Member > b.lex || b.open && m.Member == b.lex)
+}
+
+// span returns the ranks [from, to) of a range, from <= to. A range by members
+// supposes equal scores; where they differ, Redis still answers, as it walks from
+// one end (t_zset.c:zslNthInLexRange), and so does this.
+func span(z *store.ZSet, t rangeType, lo, hi bound, reverse bool) (from, to int) {
+	if t == byScore || z.Len() == 0 || z.At(0).Score == z.At(z.Len()-1).Score {
+		from = z.Rank(func(m store.Scored) bool { return !lo.below(t, m) })
+		to = z.Rank(func(m store.Scored) bool { return hi.above(t, m) })
+		return from, max(from, to)
+	}
+	ms := z.All()
+	if lo.below(t, ms[len(ms)-1]) || hi.above(t, ms[0]) {
+		return 0, 0
+	}
+	if reverse {
+		for to = len(ms); to > 0 && hi.above(t, ms[to-1]); {
+			to--
+		}
+		for from = to; from > 0 && !lo.below(t, ms[from-1]); {
+			from--
+		}
+		return from, to
+	}
+	for from < len(ms) && lo.below(t, ms[from]) {
+		from++
+	}
+	for to = from; to < len(ms) && !hi.above(t, ms[to]); {
+		to++
+	}
+	return from, to
+}
+
+// rankSpan turns the ranks of an argument, where negative ones count from the end,
+// into [from, to).
+func rankSpan(start, end int64, n int) (from, to int) {
+	size := int64(n)
+	if start < 0 {
+		start = max(start+size, 0)
+	}
+	if end < 0 {
+		end += size
+	}
+	end = min(end, size-1)
+	if start > end {
+		return 0, 0
+	}
+	return int(start), int(end + 1)
+}
+
+// zrange mirrors t_zset.c:zrangeGenericCommand. The source key is argv[at]; fixed
+// says that type and direction are no options.
+func zrange(ks *Keyspace, c *client.Conn, at int, stores bool, t rangeType, reverse, fixed bool) {
+	argv := c.Argv
+	withScores, offset, limit := false, int64(0), int64(-1)
+	for i := at + 3; i < len(argv); i++ {
+		switch opt := table.Option(argv[i]); {
+		case opt == "withscores" && !stores:
+			withScores = true
+		case opt == "limit" && i+2 < len(argv):
+			var ok bool
+			if offset, ok = c.IntArg(argv[i+1]); !ok {
+				return
+			}
+			if limit, ok = c.IntArg(argv[i+2]); !ok {
+				return
+			}
+			i += 2
+		case opt == "rev" && !fixed && !reverse:
+			reverse = true
+		case opt == "bylex" && t == byAuto:
+			t = byLex
+		case opt == "byscore" && t == byAuto:
+			t = byScore
+		default:
+			c.SyntaxError()
+			return
+		}
+	}
+	if t == byAuto {
+		t = byRank
+	}
+	switch {
+	case limit != -1 && t == byRank:
+		c.Err("ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX")
+		return
+	case withScores && t == byLex:
+		c.Err("ERR syntax error, WITHSCORES not supported in combination with BYLEX")
+		return
+	}
+	low, high := argv[at+1], argv[at+2]
+	var start, end int64
+	var lo, hi bound
+	var ok bool
+	if t == byRank {
+		if start, ok = c.IntArg(low); ok {
+			end, ok = c.IntArg(high)
+		}
+	} else {
+		if reverse {
+			low, high = high, low
+		}
+		lo, hi, ok = parseBounds(c, t, low, high)
+	}
+	if !ok {
+		return
+	}
+	z, ok := ks.zset(c, argv[at])
+	if !ok {
+		return
+	}
+	var out []store.Scored
+	if z != nil {
+		var from, to int
+		if t == byRank {
+			if from, to = rankSpan(start, end, z.Len()); reverse {
+				from, to = z.Len()-to, z.Len()-from
+			}
+		} else {
+			from, to = span(z, t, lo, hi, reverse)
+			from, to = window(from, to, offset, limit, reverse)
+		}
+		out = slices.AppendSeq(make([]store.Scored, 0, to-from), z.Range(from, to))
+		if reverse {
+			slices.Reverse(out)
+		}
+	}
+	if !stores {
+		replyScored(c, out, withScores)
+		return
+	}
+	result := ks.DB.NewSortedSet(len(out)*cstr.BoolInt(t == byRank), 0).ZSet // how many others give is not known before
+	for _, m := range out {
+		result.Set(m.Member, m.Score)
+	}
+	ks.storeZSet(c, argv[1], result, "zrangestore")
+}
+
+// window applies LIMIT to the ranks [from, to); a negative limit takes all, a negative offset nothing.
+func window(from, to int, offset, limit int64, reverse bool) (int, int) {
+	n := int64(to-from) - offset
+	if offset < 0 || n <= 0 {
+		return 0, 0
+	}
+	if limit >= 0 {
+		n = min(n, limit)
+	}
+	if reverse {
+		return to - int(offset+n), to - int(offset)
+	}
+	return from + int(offset), from + int(offset+n)
+}
+
+// storeZSet puts a result under a key and answers its size; an empty one deletes.
+func (ks *Keyspace) storeZSet(c *client.Conn, key []byte, z *store.ZSet, eventName string) {
+	var o *store.Object
+	if z.Len() > 0 {
+		o = &store.Object{Kind: store.SortedSet, ZSet: z}
+	}
+	ks.storeResult(key, o, event.ZSet, eventName)
+	c.Int(int64(z.Len()))
+}
+
+func zcount(ks *Keyspace, c *client.Conn, t rangeType) {
+	lo, hi, ok := parseBounds(c, t, c.Argv[2], c.Argv[3])
+	if !ok {
+		return
+	}
+	z, ok := ks.zset(c, c.Argv[1])
+	if !ok {
+		return
+	}
+	n := 0
+	if z != nil {
+		from, to := span(z, t, lo, hi, false)
+		n = to - from
+	}
+	c.Int(int64(n))
+}
+
+// zremRange mirrors t_zset.c:zremrangeGenericCommand.
+func zremRange(ks *Keyspace, c *client.Conn, t rangeType) {
+	var start, end int64
+	var lo, hi bound
+	var ok bool
+	if t == byRank {
+		if start, ok = c.IntArg(c.Argv[2]); ok {
+			end, ok = c.IntArg(c.Argv[3])
+		}
+	} else {
+		lo, hi, ok = parseBounds(c, t, c.Argv[2], c.Argv[3])
+	}
+	if !ok {
+		return
+	}
+	z, ok := ks.zsetTarget(c, c.Argv[1])
+	if !ok {
+		return
+	}
+	if z == nil {
+		c.Int(0)
+		return
+	}
+	var from, to int
+	if t == byRank {
+		from, to = rankSpan(start, end, z.Len())
+	} else {
+		from, to = span(z, t, lo, hi, false)
+	}
+	for range to - from {
+		z.Delete(z.At(from).Member)
+	}
+	if to > from {
+		ks.afterRemoval(c.Argv[1], z.Len(), to-from, event.ZSet, c.Cmd.Name)
+	}
+	c.Int(int64(to - from))
+}
+
+// zrangeBy returns the handler of an older command whose name says what the options of ZRANGE say.
+func zrangeBy(t rangeType, reverse bool) handler {
+	return func(ks *Keyspace, c *client.Conn) { zrange(ks, c, 1, false, t, reverse, true) }
+}

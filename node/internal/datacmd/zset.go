@@ -1,0 +1,390 @@
+package datacmd
+
+import (
+	"math"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/store"
+)
+
+// zset returns the sorted set under a key, nil if there is none; ok is false when
+// the key holds something else, which is then answered.
+func (ks *Keyspace) zset(c *client.Conn, key []byte) (z *store.ZSet, ok bool) {
+	o, ok := ks.lookup(c, key, store.SortedSet)
+	if o == nil {
+		return nil, ok
+	}
+	return o.ZSet, ok
+}
+
+// zsetTarget is zset for a command that changes it.
+func (ks *Keyspace) zsetTarget(c *client.Conn, key []byte) (z *store.ZSet, ok bool) {
+	o, ok := ks.lookupWrite(c, key, store.SortedSet)
+	if o == nil {
+		return nil, ok
+	}
+	return o.ZSet, ok
+}
+
+const notFloat = "ERR value is not a valid float"
+
+// scoreArg parses a score or replies. Mirrors object.c:getDoubleFromObjectOrReply.
+func scoreArg(c *client.Conn, b []byte) (float64, bool) {
+	f, ok := cstr.ParseDouble(b)
+	if !ok {
+		c.Err(notFloat)
+	}
+	return f, ok
+}
+
+// zadd mirrors t_zset.c:zaddGenericCommand.
+func zadd(ks *Keyspace, c *client.Conn, incr bool) {
+	var nx, xx, gt, lt, ch bool
+	argv := c.Argv
+	i := 2
+options:
+	for ; i < len(argv); i++ {
+		switch table.Option(argv[i]) {
+		case "nx":
+			nx = true
+		case "xx":
+			xx = true
+		case "ch":
+			ch = true
+		case "incr":
+			incr = true
+		case "gt":
+			gt = true
+		case "lt":
+			lt = true
+		default:
+			break options
+		}
+	}
+	pairs := argv[i:]
+	switch {
+	case len(pairs) == 0 || len(pairs)%2 != 0:
+		c.SyntaxError()
+		return
+	case nx && xx:
+		c.Err("ERR XX and NX options at the same time are not compatible")
+		return
+	case nx && (gt || lt) || gt && lt:
+		c.Err("ERR GT, LT, and/or NX options at the same time are not compatible")
+		return
+	case incr && len(pairs) > 2:
+		c.Err("ERR INCR option supports a single increment-element pair")
+		return
+	}
+	scores := make([]float64, len(pairs)/2)
+	for j := range scores {
+		var ok bool
+		if scores[j], ok = scoreArg(c, pairs[2*j]); !ok {
+			return
+		}
+	}
+	key := argv[1]
+	z, ok := ks.zsetTarget(c, key)
+	if !ok {
+		return
+	}
+	added, updated := 0, 0
+	processed, last := false, 0.0
+	if z == nil && !xx {
+		o := ks.DB.NewSortedSet(len(scores), len(pairs[1]))
+		z = o.ZSet
+		ks.setKey(key, o, 0)
+		ks.signalReady(key, o)
+	} else if z != nil {
+		z.Expect(len(scores))
+	}
+	for j := 0; z != nil && j < len(scores); j++ {
+		member, score := string(pairs[2*j+1]), scores[j]
+		old, exists := z.Score(member)
+		if exists && nx || !exists && xx {
+			continue
+		}
+		if exists && incr {
+			if score += old; math.IsNaN(score) {
+				c.Err("ERR resulting score is not a number (NaN)")
+				return
+			}
+		}
+		if exists && (gt && score <= old || lt && score >= old) {
+			continue
+		}
+		processed, last = true, score
+		switch {
+		case !exists:
+			added++
+		case score != old:
+			updated++
+		default:
+			continue
+		}
+		z.Set(member, score)
+	}
+	if n := added + updated; n > 0 {
+		ks.modifiedBy(key, n)
+		name := "zadd"
+		if incr {
+			name = "zincr"
+		}
+		ks.Notify(event.ZSet, name, key)
+	}
+	switch {
+	case incr && processed:
+		c.Double(last)
+	case incr:
+		c.Null()
+	case ch:
+		c.Int(int64(added + updated))
+	default:
+		c.Int(int64(added))
+	}
+}
+
+func zscore(ks *Keyspace, c *client.Conn) {
+	if z, ok := ks.zset(c, c.Argv[1]); ok {
+		replyScore(c, z, c.Argv[2])
+	}
+}
+
+func zmscore(ks *Keyspace, c *client.Conn) {
+	z, ok := ks.zset(c, c.Argv[1])
+	if !ok {
+		return
+	}
+	c.Array(len(c.Argv) - 2)
+	for _, m := range c.Argv[2:] {
+		replyScore(c, z, m)
+	}
+}
+
+func replyScore(c *client.Conn, z *store.ZSet, member []byte) {
+	if z != nil {
+		if s, ok := z.Score(string(member)); ok {
+			c.Double(s)
+			return
+		}
+	}
+	c.Null()
+}
+
+func zcard(ks *Keyspace, c *client.Conn) {
+	if z, ok := ks.zset(c, c.Argv[1]); ok {
+		n := 0
+		if z != nil {
+			n = z.Len()
+		}
+		c.Int(int64(n))
+	}
+}
+
+func zrem(ks *Keyspace, c *client.Conn) {
+	z, ok := ks.zsetTarget(c, c.Argv[1])
+	if !ok {
+		return
+	}
+	n := 0
+	for _, m := range c.Argv[2:] {
+		n += cstr.BoolInt(z != nil && z.Delete(string(m)))
+	}
+	if n > 0 {
+		ks.afterRemoval(c.Argv[1], z.Len(), n, event.ZSet, "zrem")
+	}
+	c.Int(int64(n))
+}
+
+// zrank mirrors t_zset.c:zrankGenericCommand.
+func zrank(ks *Keyspace, c *client.Conn, reverse bool) {
+	withScore := false
+	switch {
+	case len(c.Argv) > 4:
+		c.ArityError()
+		return
+	case len(c.Argv) == 4 && !table.IsOption(c.Argv[3], "withscore"):
+		c.SyntaxError()
+		return
+	case len(c.Argv) == 4:
+		withScore = true
+	}
+	z, ok := ks.zset(c, c.Argv[1])
+	if !ok {
+		return
+	}
+	var score float64
+	if ok = z != nil; ok {
+		score, ok = z.Score(string(c.Argv[2]))
+	}
+	if !ok {
+		if withScore {
+			c.NullArray()
+		} else {
+			c.Null()
+		}
+		return
+	}
+	member := string(c.Argv[2])
+	rank := z.Rank(func(s store.Scored) bool {
+		return s.Score > score || s.Score == score && s.Member >= member
+	})
+	if reverse {
+		rank = z.Len() - 1 - rank
+	}
+	if withScore {
+		c.Array(2)
+	}
+	c.Int(int64(rank))
+	if withScore {
+		c.Double(score)
+	}
+}
+
+// replyScored replies with members and, if wanted, their scores: in RESP3 as pairs.
+func replyScored(c *client.Conn, ms []store.Scored, scores bool) {
+	switch {
+	case !scores:
+		c.Array(len(ms))
+	case c.Proto == 2:
+		c.Array(2 * len(ms))
+	default:
+		c.Array(len(ms))
+	}
+	for _, m := range ms {
+		if scores && c.Proto == 3 {
+			c.Array(2)
+		}
+		c.Text(m.Member)
+		if scores {
+			c.Double(m.Score)
+		}
+	}
+}
+
+// zpopFrom removes up to n members from an end.
+func (ks *Keyspace) zpopFrom(key []byte, z *store.ZSet, max bool, n int64) []store.Scored {
+	var out []store.Scored
+	for n > 0 && z.Len() > 0 {
+		m := z.At(0)
+		if max {
+			m = z.At(z.Len() - 1)
+		}
+		z.Delete(m.Member)
+		out = append(out, m)
+		n--
+	}
+	ks.afterRemoval(key, z.Len(), len(out), event.ZSet, zpopName(max))
+	return out
+}
+
+// zpopName is the event of taking members from an end of a sorted set, and in capitals the command.
+func zpopName(max bool) string {
+	if max {
+		return "zpopmax"
+	}
+	return "zpopmin"
+}
+
+// zpopMany is zpopFrom for a command that names several keys: ZPOPMIN or ZPOPMAX repeats it.
+func (ks *Keyspace) zpopMany(key []byte, z *store.ZSet, max bool, n int64) []store.Scored {
+	ks.propagation.Replace(strings.ToUpper(zpopName(max)), key, cstr.FormatInt(min(n, int64(z.Len()))))
+	return ks.zpopFrom(key, z, max, n)
+}
+
+// zpop mirrors t_zset.c:zpopMinMaxCommand.
+func zpop(ks *Keyspace, c *client.Conn, max bool) {
+	if len(c.Argv) > 3 {
+		c.SyntaxError()
+		return
+	}
+	n, counted := int64(1), len(c.Argv) == 3
+	if counted {
+		var ok bool
+		if n, ok = c.RangeArg(c.Argv[2], 0, "value is out of range, must be positive"); !ok {
+			return
+		}
+	}
+	z, ok := ks.zsetTarget(c, c.Argv[1])
+	switch {
+	case !ok:
+	case z == nil || n == 0:
+		c.Array(0)
+	case counted:
+		replyScored(c, ks.zpopFrom(c.Argv[1], z, max, n), true)
+	default:
+		m := ks.zpopFrom(c.Argv[1], z, max, 1)[0]
+		c.Array(2)
+		c.Text(m.Member)
+		c.Double(m.Score)
+	}
+}
+
+// zmpop mirrors t_zset.c:zmpopGenericCommand.
+func zmpop(ks *Keyspace, c *client.Conn) {
+	keys, where, count, ok := mpopArgs(c, "min", "max")
+	if !ok {
+		return
+	}
+	for _, k := range keys {
+		z, ok := ks.zsetTarget(c, k)
+		if !ok {
+			return
+		}
+		if z == nil {
+			continue
+		}
+		zmpopReply(c, k, ks.zpopMany(k, z, where == "max", count))
+		return
+	}
+	c.NullArray()
+}
+
+// zmpopReply answers what was taken from a key.
+func zmpopReply(c *client.Conn, key []byte, ms []store.Scored) {
+	c.Array(2)
+	c.Bulk(key)
+	c.Array(len(ms))
+	for _, m := range ms {
+		c.Array(2)
+		c.Text(m.Member)
+		c.Double(m.Score)
+	}
+}
+
+// mpopArgs reads numkeys, keys, the end to take from (first or second) and COUNT.
+func mpopArgs(c *client.Conn, first, second string) (keys [][]byte, where string, count int64, ok bool) {
+	argv := c.Argv
+	n, ok := c.RangeArg(argv[1], 1, "numkeys should be greater than 0")
+	if !ok {
+		return nil, "", 0, false
+	}
+	if n >= int64(len(argv)-2) {
+		c.SyntaxError()
+		return nil, "", 0, false
+	}
+	at := int(n) + 2
+	if where = table.Option(argv[at]); where != first && where != second {
+		c.SyntaxError()
+		return nil, "", 0, false
+	}
+	count = -1
+	for i := at + 1; i < len(argv); i++ {
+		if count != -1 || !table.IsOption(argv[i], "count") || i+1 == len(argv) {
+			c.SyntaxError()
+			return nil, "", 0, false
+		}
+		i++
+		if count, ok = c.RangeArg(argv[i], 1, "count should be greater than 0"); !ok {
+			return nil, "", 0, false
+		}
+	}
+	if count == -1 {
+		count = 1
+	}
+	return argv[2:at], where, count, true
+}

@@ -1,0 +1,220 @@
+package datacmd
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/store"
+)
+
+// setOp is an operation on several sets.
+type setOp int
+
+const (
+	union setOp = iota
+	inter
+	diff
+)
+
+// source is one operand: a sorted set, or a set whose members all score 1.
+type source struct {
+	value  *store.Object // nil: there is no such key
+	weight float64
+}
+
+// source reads an operand; false when the key holds neither kind, which is answered.
+func (ks *Keyspace) source(c *client.Conn, key []byte) (source, bool) {
+	o := ks.lookupRead(key)
+	if o != nil && o.Kind != store.SortedSet && o.Kind != store.Set {
+		c.Err(wrongType)
+		return source{}, false
+	}
+	return source{o, 1}, true
+}
+
+func (s source) len() int {
+	if s.value == nil {
+		return 0
+	}
+	return s.value.Len()
+}
+
+func (s source) score(member string) (float64, bool) {
+	switch {
+	case s.value == nil:
+		return 0, false
+	case s.value.Kind == store.Set:
+		return 1, isMember(s.value.Dict, []byte(member)) == 1
+	}
+	return s.value.ZSet.Score(member)
+}
+
+func (s source) members(yield func(store.Scored) bool) {
+	if s.value != nil && s.value.Kind == store.SortedSet {
+		s.value.ZSet.Range(0, s.len())(yield)
+		return
+	}
+	for i := range s.len() {
+		if name, _ := s.value.Dict.At(i); !yield(store.Scored{Member: name, Score: 1}) {
+			return
+		}
+	}
+}
+
+// combination is the part of a command behind its keys.
+type combination struct {
+	aggregate func(a, b float64) float64
+	scores    bool
+	limit     int64 // 0: none
+}
+
+// zcombine mirrors t_zset.c:zunionInterDiffGenericCommand.
+func zcombine(ks *Keyspace, c *client.Conn, op setOp, stores, count bool) {
+	at := 1 + cstr.BoolInt(stores)
+	n, ok := c.IntArg(c.Argv[at])
+	switch {
+	case !ok:
+		return
+	case n < 1:
+		c.Err("ERR at least 1 input key is needed for '" + c.Cmd.Name + "' command")
+		return
+	case n > int64(len(c.Argv)-at-1):
+		c.SyntaxError()
+		return
+	}
+	keys := c.Argv[at+1 : at+1+int(n)]
+	src := make([]source, len(keys))
+	for i, k := range keys {
+		if src[i], ok = ks.source(c, k); !ok {
+			return
+		}
+	}
+	how, ok := parseCombination(c, c.Argv[at+1+int(n):], src, op, stores, count)
+	if !ok {
+		return
+	}
+	if op != diff {
+		slices.SortStableFunc(src, func(a, b source) int { return cmp.Compare(a.len(), b.len()) })
+	}
+	z := store.NewLarge()
+	switch op {
+	case union:
+		unite(z, src, how)
+	case inter:
+		intersect(z, src, how)
+	case diff:
+		subtract(z, src)
+	}
+	switch {
+	case stores:
+		ks.storeZSet(c, c.Argv[1], z.StoredBy(ks.DB.Limits), c.Cmd.Name)
+	case count:
+		c.Int(int64(z.Len()))
+	default:
+		replyScored(c, z.All(), how.scores)
+	}
+}
+
+// parseCombination parses WEIGHTS, AGGREGATE, WITHSCORES and LIMIT or replies.
+func parseCombination(c *client.Conn, argv [][]byte, src []source, op setOp, stores, count bool) (how combination, ok bool) {
+	how.aggregate = sum
+	for len(argv) > 0 {
+		opt := table.Option(argv[0])
+		switch {
+		case opt == "weights" && op != diff && !count && len(argv) > len(src):
+			for i := range src {
+				if src[i].weight, ok = cstr.ParseDouble(argv[1+i]); !ok {
+					c.Err("ERR weight value is not a float")
+					return how, false
+				}
+			}
+			argv = argv[1+len(src):]
+		case opt == "aggregate" && op != diff && !count && len(argv) >= 2:
+			switch table.Option(argv[1]) {
+			case "sum":
+				how.aggregate = sum
+			case "min":
+				how.aggregate = func(a, b float64) float64 { return better(a, b, b < a) }
+			case "max":
+				how.aggregate = func(a, b float64) float64 { return better(a, b, b > a) }
+			default:
+				c.SyntaxError()
+				return how, false
+			}
+			argv = argv[2:]
+		case opt == "withscores" && !stores && !count:
+			how.scores = true
+			argv = argv[1:]
+		case opt == "limit" && count && len(argv) >= 2:
+			if how.limit, ok = c.RangeArg(argv[1], 0, "LIMIT can't be negative"); !ok {
+				return how, false
+			}
+			argv = argv[2:]
+		default:
+			c.SyntaxError()
+			return how, false
+		}
+	}
+	return how, true
+}
+
+// sum is 0 where infinities of both signs meet.
+func sum(a, b float64) float64 { return number(a + b) }
+
+// better is b if that is, else a: so of two zeros the first stays, and NaN, which no comparison finds better, counts for nothing.
+func better(a, b float64, is bool) float64 {
+	if is {
+		return b
+	}
+	return a
+}
+
+// number turns NaN into 0.
+func number(f float64) float64 {
+	if math.IsNaN(f) {
+		return 0
+	}
+	return f
+}
+
+func unite(z *store.ZSet, src []source, how combination) {
+	for _, s := range src {
+		for m := range s.members {
+			score := number(s.weight * m.Score)
+			if old, ok := z.Score(m.Member); ok {
+				score = how.aggregate(old, score)
+			}
+			z.Set(m.Member, score)
+		}
+	}
+}
+
+func intersect(z *store.ZSet, src []source, how combination) {
+members:
+	for m := range src[0].members {
+		score := number(src[0].weight * m.Score)
+		for _, s := range src[1:] {
+			other, ok := s.score(m.Member)
+			if !ok {
+				continue members
+			}
+			score = how.aggregate(score, other*s.weight)
+		}
+		z.Set(m.Member, score)
+		if how.limit > 0 && int64(z.Len()) >= how.limit {
+			return
+		}
+	}
+}
+
+func subtract(z *store.ZSet, src []source) {
+	for m := range src[0].members {
+		if !slices.ContainsFunc(src[1:], func(s source) bool { _, in := s.score(m.Member); return in }) {
+			z.Set(m.Member, m.Score)
+		}
+	}
+}

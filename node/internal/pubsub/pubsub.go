@@ -1,0 +1,263 @@
+// Package pubsub keeps the subscriptions of this node's clients and delivers messages to them. The engine forwards messages to other nodes.
+package pubsub
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/node/command/glob"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/env"
+	"github.com/slotdiff/slotdiff/node/internal/stats"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// Hub maps each channel, pattern and shard channel to its subscribers. A name without subscribers has no entry.
+type Hub struct {
+	*env.Env
+	Channels, Patterns, ShardChannels map[string]*subscribers
+	stats                             *stats.Stats
+}
+
+// New returns a hub without subscriptions.
+func New(e *env.Env, s *stats.Stats) *Hub {
+	return &Hub{Env: e, stats: s, Channels: map[string]*subscribers{}, Patterns: map[string]*subscribers{}, ShardChannels: map[string]*subscribers{}}
+}
+
+type handler = func(h *Hub, c *client.Conn)
+
+// subscribers are in the order in which they subscribed.
+type subscribers struct{ list []*client.Conn }
+
+// Commands returns the handlers of this package, by full command name.
+func Commands() map[string]handler {
+	return map[string]handler{
+		"subscribe":            subscribeTo(channelSpace),
+		"psubscribe":           subscribeTo(patternSpace),
+		"ssubscribe":           subscribeTo(shardSpace),
+		"unsubscribe":          unsubscribeFrom(channelSpace),
+		"punsubscribe":         unsubscribeFrom(patternSpace),
+		"sunsubscribe":         unsubscribeFrom(shardSpace),
+		"pubsub|channels":      func(h *Hub, c *client.Conn) { pubsubChannels(c, h.Channels) },
+		"pubsub|shardchannels": func(h *Hub, c *client.Conn) { pubsubChannels(c, h.ShardChannels) },
+		"pubsub|numsub":        func(h *Hub, c *client.Conn) { pubsubNumSub(c, h.Channels) },
+		"pubsub|shardnumsub":   func(h *Hub, c *client.Conn) { pubsubNumSub(c, h.ShardChannels) },
+		"pubsub|numpat":        func(h *Hub, c *client.Conn) { c.Int(int64(len(h.Patterns))) },
+	}
+}
+
+// space is one of the three name spaces of pub/sub.
+type space struct {
+	subscribe, unsubscribe string
+	index                  func(h *Hub) map[string]*subscribers
+	own                    func(c *client.Conn) *map[string]bool
+	count                  func(c *client.Conn) int // what a subscription's reply counts
+}
+
+func global(c *client.Conn) int { return len(c.Channels) + len(c.Patterns) }
+
+func shardCount(c *client.Conn) int { return len(c.ShardChannels) }
+
+var (
+	channelSpace = &space{
+		"subscribe", "unsubscribe",
+		func(h *Hub) map[string]*subscribers { return h.Channels },
+		func(c *client.Conn) *map[string]bool { return &c.Channels }, global,
+	}
+	patternSpace = &space{
+		"psubscribe", "punsubscribe",
+		func(h *Hub) map[string]*subscribers { return h.Patterns },
+		func(c *client.Conn) *map[string]bool { return &c.Patterns }, global,
+	}
+	shardSpace = &space{
+		"ssubscribe", "sunsubscribe",
+		func(h *Hub) map[string]*subscribers { return h.ShardChannels },
+		func(c *client.Conn) *map[string]bool { return &c.ShardChannels }, shardCount,
+	}
+)
+
+func subscribeTo(s *space) handler {
+	return func(h *Hub, c *client.Conn) {
+		// The others are let through in a transaction, for old clients' sake.
+		if s == shardSpace && c.Has(client.DenyBlocking) {
+			c.Err("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client")
+			return
+		}
+		for _, ch := range c.Argv[1:] {
+			h.subscribe(c, s, string(ch))
+		}
+	}
+}
+
+func unsubscribeFrom(s *space) handler {
+	return func(h *Hub, c *client.Conn) {
+		if len(c.Argv) == 1 {
+			h.unsubscribeSpace(c, s, true)
+			return
+		}
+		for _, ch := range c.Argv[1:] {
+			h.unsubscribe(c, s, string(ch), true)
+		}
+	}
+}
+
+func (h *Hub) subscribe(c *client.Conn, s *space, name string) {
+	own := s.own(c)
+	if !(*own)[name] {
+		if *own == nil {
+			*own = map[string]bool{}
+		}
+		(*own)[name] = true
+		idx := s.index(h)
+		if idx[name] == nil {
+			idx[name] = &subscribers{}
+		}
+		idx[name].list = append(idx[name].list, c)
+	}
+	h.notifySubscription(c, s, s.subscribe, &name)
+}
+
+// notifySubscription tells a client of a subscription that it has now or has no more, even if it wants no replies. Without a name it is that it
+// had none. Mirrors pubsub.c:addReplyPubsubSubscribed and addReplyPubsubUnsubscribed.
+func (h *Hub) notifySubscription(c *client.Conn, s *space, what string, name *string) {
+	if c.Has(client.ReplyOff | client.ReplySkip) {
+		defer h.Clients.PushTo(c)()
+	}
+	c.Push(3)
+	c.Text(what)
+	if name != nil {
+		c.Text(*name)
+	} else {
+		c.Null()
+	}
+	c.Int(int64(s.count(c)))
+}
+
+func (h *Hub) unsubscribe(c *client.Conn, s *space, name string, notify bool) {
+	own := *s.own(c)
+	if own[name] {
+		delete(own, name)
+		h.stats.Heap.Live -= stats.SubscriptionSize(name)
+		idx := s.index(h)
+		subs := idx[name]
+		if i := slices.Index(subs.list, c); i >= 0 {
+			subs.list = slices.Delete(subs.list, i, i+1)
+		}
+		if len(subs.list) == 0 {
+			delete(idx, name)
+		}
+	}
+	if notify {
+		h.notifySubscription(c, s, s.unsubscribe, &name)
+	}
+}
+
+// unsubscribeSpace leaves every channel, in the order of their names.
+func (h *Hub) unsubscribeSpace(c *client.Conn, s *space, notify bool) {
+	names := slices.Sorted(maps.Keys(*s.own(c)))
+	for _, n := range names {
+		h.unsubscribe(c, s, n, notify)
+	}
+	if notify && len(names) == 0 {
+		h.notifySubscription(c, s, s.unsubscribe, nil)
+	}
+}
+
+func (h *Hub) UnsubscribeAll(c *client.Conn) {
+	for _, s := range []*space{channelSpace, patternSpace, shardSpace} {
+		h.unsubscribeSpace(c, s, false)
+	}
+}
+
+// Deliver gives a message to the local subscribers and returns their number.
+func (h *Hub) Deliver(ch, msg []byte, shard bool) int {
+	n, sharded := 0, client.NoSlot // sharded: the slot that a message counts for
+	send := func(to *client.Conn, kind string, pattern string) {
+		words := 3
+		if kind == "pmessage" {
+			words = 4
+		}
+		defer h.Clients.PushTo(to)()
+		if n := h.stats.Slots.Of(sharded); n != nil && h.Settings.SlotStats.Net {
+			start := len(to.Out)
+			defer func() { n.Out += int64(len(to.Out) - start) }()
+		}
+		to.Push(words)
+		to.Text(kind)
+		if words == 4 {
+			to.Text(pattern)
+		}
+		to.Bulk(ch)
+		to.Bulk(msg)
+		n++
+	}
+	if shard {
+		if h.Settings.SlotStats.Net {
+			sharded = int(slot.Of(ch))
+		}
+		if subs := h.ShardChannels[string(ch)]; subs != nil {
+			for _, to := range subs.list {
+				send(to, "smessage", "")
+			}
+		}
+		return n
+	}
+	if subs := h.Channels[string(ch)]; subs != nil {
+		for _, to := range subs.list {
+			send(to, "message", "")
+		}
+	}
+	for _, p := range slices.Sorted(maps.Keys(h.Patterns)) {
+		if glob.Match(p, string(ch), false) {
+			for _, to := range h.Patterns[p].list {
+				send(to, "pmessage", p)
+			}
+		}
+	}
+	return n
+}
+
+// DropShardChannels unsubscribes every client from the shard channels of slots
+// that changed hands, slot by slot. Mirrors pubsub.c:removeChannelsInSlot.
+func (h *Hub) DropShardChannels(slots slot.Set) {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(h.ShardChannels)), func(name string) bool { return !slots.Has(slot.Of([]byte(name))) })
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(slot.Of([]byte(a)), slot.Of([]byte(b))) })
+	for _, name := range names {
+		for _, c := range slices.Clone(h.ShardChannels[name].list) {
+			end := h.Clients.PushTo(c)
+			h.unsubscribe(c, shardSpace, name, true)
+			end()
+		}
+	}
+}
+
+func pubsubChannels(c *client.Conn, idx map[string]*subscribers) {
+	if len(c.Argv) > 3 {
+		c.SubcommandSyntaxError()
+		return
+	}
+	var names []string
+	for _, n := range slices.Sorted(maps.Keys(idx)) {
+		if len(c.Argv) < 3 || glob.Match(string(c.Argv[2]), n, false) {
+			names = append(names, n)
+		}
+	}
+	c.Array(len(names))
+	for _, n := range names {
+		c.Text(n)
+	}
+}
+
+func pubsubNumSub(c *client.Conn, idx map[string]*subscribers) {
+	names := c.Argv[2:]
+	c.Array(2 * len(names))
+	for _, n := range names {
+		c.Bulk(n)
+		if s := idx[string(n)]; s != nil {
+			c.Int(int64(len(s.list)))
+		} else {
+			c.Int(0)
+		}
+	}
+}

@@ -1,0 +1,262 @@
+// Package replication connects the state machines of node/repl to clients and commands. [Downstream] serves this node's replicas, and
+// [Upstream] applies the stream of its master. A replica with replicas uses both. The engine decides when the role changes.
+package replication
+
+import (
+	"encoding/hex"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/internal/env"
+	"github.com/slotdiff/slotdiff/node/internal/propagate"
+	"github.com/slotdiff/slotdiff/node/internal/stats"
+	"github.com/slotdiff/slotdiff/node/repl"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// Server is what [Downstream] needs from the rest of the engine.
+type Server interface {
+	// SendSnapshot starts to send the keyspace to a replica, after what is in its output.
+	SendSnapshot(c *client.Conn)
+	// Acknowledged says that a replica has reported its offset, which may end a WAIT.
+	Acknowledged()
+	// Promote makes this replica a master at the request of PSYNC FAILOVER.
+	Promote()
+	// SetMaster changes the master of a standalone node; nil promotes the node.
+	SetMaster(m *Addr)
+	// PauseWrites and ResumeWrites enclose a FAILOVER.
+	PauseWrites(until clock.Mono)
+	ResumeWrites()
+}
+
+// Downstream is the master's side of replication.
+type Downstream struct {
+	*env.Env
+	server      Server
+	upstream    *Upstream
+	stats       *stats.Stats
+	propagation *propagate.Buffer
+
+	// Backlog holds the replication IDs, the offset and the end of the stream.
+	Backlog *repl.Backlog
+	// Replicas are the clients that have asked to synchronize, with their RDB channels.
+	Replicas []*client.Conn
+	// CanSnapshot is false if the host cannot send snapshots, so that no replica is accepted.
+	CanSnapshot bool
+	// Selected is set once the stream has had its SELECT.
+	Selected bool
+
+	lastFed clock.Mono // when the stream last grew
+	// noReplicasSince is when the last replica left, or when the backlog was created.
+	noReplicasSince clock.Mono
+	failover        *failover // nil unless a FAILOVER is in progress
+}
+
+// New returns both sides of replication for a master without replicas.
+func New(e *env.Env, backlog *repl.Backlog, server Server, executor Executor, s *stats.Stats, p *propagate.Buffer) (*Upstream, *Downstream) {
+	u := &Upstream{Env: e, executor: executor, Link: repl.NewReplica(backlog)}
+	u.downstream = &Downstream{Env: e, server: server, upstream: u, stats: s, propagation: p, Backlog: backlog}
+	return u, u.downstream
+}
+
+// Lead continues the former master's stream under a new replication ID.
+func (d *Downstream) Lead() {
+	d.Backlog.ShiftID(d.NewID())
+	d.Selected, d.noReplicasSince = false, d.Clock.Mono
+}
+
+// FailingOver reports whether a FAILOVER is in progress.
+func (d *Downstream) FailingOver() bool { return d.failover != nil }
+
+// Propagate adds a unit of this node's own writes to the stream. Without a backlog the offset counts commands.
+// Mirrors replication.c:replicationFeedSlaves.
+func (d *Downstream) Propagate(unit []byte, commands int64, size int) {
+	switch {
+	case d.upstream.Following() != nil: // a replica's offset is that of its master's stream
+	case d.Backlog.Active():
+		if c := d.Clients.Current; c != nil && c.Slot != client.NoSlot && d.Settings.SlotStats.Net {
+			if u := d.stats.Slots.Of(c.Slot); u != nil {
+				u.Out += int64(size * len(d.Replicas))
+			}
+		}
+		if !d.Selected {
+			d.Selected, unit = true, propagate.WithSelect(unit)
+		}
+		d.Feed(unit)
+	default:
+		d.Backlog.Offset += commands
+	}
+}
+
+// Commands returns the handlers of this package, by full command name.
+func Commands() map[string]func(*Downstream, *client.Conn) {
+	return map[string]func(*Downstream, *client.Conn){
+		"psync": psync,
+		"sync":  sync,
+
+		"replconf": replconf,
+
+		"role": role,
+	}
+}
+
+const TooFewReplicas = "NOREPLICAS Not enough good replicas to write."
+
+// NewID is the id of a new stream.
+func (d *Downstream) NewID() string {
+	var b [20]byte
+	for i := range b {
+		b[i] = byte(d.Rand.Uint64())
+	}
+	return hex.EncodeToString(b[:])
+}
+
+// DisconnectAll makes the replicas of this node come back: only so do they learn that its stream has another id.
+// Mirrors replication.c:disconnectSlaves.
+func (d *Downstream) DisconnectAll() {
+	for _, c := range d.Replicas {
+		d.Clients.Close(c)
+	}
+}
+
+// Send gives the replicas a command that changes no key. Without any it still counts (replication.c:replicationFeedSlaves).
+func (d *Downstream) Send(cmd []byte) {
+	if d.Backlog.Active() {
+		d.Feed(cmd)
+	} else {
+		d.Backlog.Offset++
+	}
+}
+
+// Lagging is how many replicas do not have everything.
+func (d *Downstream) Lagging() (n int) {
+	for _, c := range d.Replicas {
+		n += cstr.BoolInt(c.Repl.Acked != d.Backlog.Offset)
+	}
+	return n
+}
+
+// Remove forgets a replica. Where it has two connections, that for the snapshot is of no use without the other. It may well go first:
+// the replica ends it when it has all.
+func (d *Downstream) Remove(c *client.Conn) {
+	i := slices.Index(d.Replicas, c)
+	if i < 0 {
+		return
+	}
+	d.Replicas = slices.Delete(d.Replicas, i, i+1)
+	d.noReplicasSince = d.Clock.Mono
+	if !c.Repl.RDBOnly {
+		d.Logf(cluster.LevelNotice, "Connection with replica %s lost.", c.Peer)
+	}
+	for _, x := range d.Replicas {
+		if x.Repl.Main == c {
+			d.Clients.Close(x)
+		}
+	}
+}
+
+// Feed adds to the stream of this master and gives it to its replicas. Mirrors replication.c:replicationFeedSlaves.
+func (d *Downstream) Feed(b []byte) {
+	d.Backlog.Append(b)
+	d.lastFed = d.Clock.Mono
+	for _, c := range d.Replicas {
+		switch r := c.Repl; {
+		case r.State == client.Online || r.State == client.SendSnapshotAndStream:
+			if len(c.Out) == 0 && len(b) > propagate.MaxScratch { // one copy is for all: nobody writes to it
+				c.Out = slices.Clip(b)
+			} else {
+				c.Out = append(c.Out, b...)
+			}
+			d.Clients.Touch(c)
+		case r.State != client.WaitRDBChannel && !r.RDBOnly:
+			r.Pending = append(r.Pending, b...)
+			d.Clients.Touch(c) // it may be too much
+		}
+	}
+}
+
+// goodReplicas is how many replicas were heard of lately. Mirrors replication.c:refreshGoodSlavesCount.
+func (d *Downstream) goodReplicas() int64 {
+	n := int64(0)
+	for _, c := range d.Replicas {
+		if c.Repl.State == client.Online && (d.Clock.Mono.Sub(c.Repl.LastAck))/1000 <= d.Settings.MinReplicasMaxLag {
+			n++
+		}
+	}
+	return n
+}
+
+// TooFew reports whether min-replicas-to-write forbids writes.
+func (d *Downstream) TooFew() bool {
+	want := d.Settings.MinReplicas
+	return want > 0 && d.upstream.Following() == nil && d.goodReplicas() < want
+}
+
+// Cron pings replicas that nothing was sent to, and ends those that say nothing. Mirrors replication.c:replicationCron.
+func (d *Downstream) Cron(mayPing bool) {
+	if len(d.Replicas) == 0 {
+		d.dropIdleBacklog()
+		return
+	}
+	if d.upstream.Following() == nil && d.Clock.Mono >= d.lastFed.Add(d.Settings.ReplPingReplicaPeriod*1000) && mayPing {
+		d.Feed(resp.AppendCommandStrings(nil, "PING"))
+	}
+	for _, c := range d.Replicas {
+		if r := c.Repl; (r.State == client.Online || r.State == client.WaitRDBChannel) && !r.Legacy && d.Clock.Mono.Sub(r.LastAck) > d.Settings.ReplTimeout*1000 {
+			d.Logf(cluster.LevelWarning, "Disconnecting timedout replica (streaming sync): %s", c.Peer)
+			d.Clients.Close(c)
+		}
+	}
+}
+
+// RefuseReply disconnects a replica whose command has a reply, which would corrupt its snapshot or stream.
+func (d *Downstream) RefuseReply(c *client.Conn, start int) {
+	name := "<unknown>"
+	if c.Cmd != nil {
+		name = c.Cmd.Name
+	}
+	if c.Out[start] == '-' {
+		d.Logf(cluster.LevelWarning, "== CRITICAL == This master is sending an error to its replica: '%s' after processing the command '%s'",
+			d.Redact(strings.TrimSpace(string(c.Out[start+1:]))), name)
+	}
+	d.Logf(cluster.LevelWarning, "Replica generated a reply to command '%s', disconnecting it: id=%d addr=%s", name, c.ID, c.Peer)
+	c.Out = c.Out[:start]
+	c.Flags |= client.CloseNow
+}
+
+// dropIdleBacklog gives up what a master without replicas keeps for them, when none has come for long. What it writes from then on is not
+// counted in bytes, and so the stream gets another id. Mirrors that part of replication.c:replicationCron.
+func (d *Downstream) dropIdleBacklog() {
+	limit := d.Settings.ReplBacklogTTL
+	if !d.Backlog.Active() || d.upstream.Following() != nil || limit == 0 || (d.Clock.Mono.Sub(d.noReplicasSince))/1000 <= limit {
+		return
+	}
+	d.Backlog.Drop(d.NewID())
+	d.Logf(cluster.LevelNotice, "Replication backlog freed after %d seconds without connected replicas.", limit)
+}
+
+// CreateBacklog makes this node remember its stream: it has replicas, or may get them.
+func (d *Downstream) CreateBacklog() {
+	if !d.Backlog.Active() {
+		d.noReplicasSince = d.Clock.Mono
+	}
+	d.Backlog.Resize(int(min(max(d.Settings.ReplBacklogSize, 16<<10), math.MaxInt32)))
+}
+
+// acknowledged takes a replica's word for how far it is.
+func (d *Downstream) acknowledged(c *client.Conn, offset, logged int64) {
+	r := c.Repl
+	if r == nil || r.State == client.NotReplica {
+		return
+	}
+	r.Acked, r.AckedAOF, r.LastAck = max(r.Acked, offset), max(r.AckedAOF, logged), d.Clock.Mono
+	if r.State == client.WaitAck && !r.RDBOnly || r.State == client.SendSnapshotAndStream {
+		d.putOnline(c)
+	}
+	d.server.Acknowledged()
+}

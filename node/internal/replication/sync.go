@@ -1,0 +1,157 @@
+package replication
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+)
+
+// SendsSnapshot reports whether a snapshot is being written to a replica.
+func (d *Downstream) SendsSnapshot() bool {
+	return slices.ContainsFunc(d.Replicas, func(c *client.Conn) bool { return c.Repl.State == client.SendSnapshot })
+}
+
+// psync mirrors replication.c:syncCommand and masterTryPartialResynchronization.
+func psync(d *Downstream, c *client.Conn) {
+	if len(c.Argv) > 3 && table.IsOption(c.Argv[3], "failover") {
+		switch {
+		case d.upstream.Following() == nil:
+			c.Err("ERR PSYNC FAILOVER can't be sent to a master.")
+			return
+		case !table.IsOption(c.Argv[1], d.Backlog.ID):
+			c.Err("ERR PSYNC FAILOVER replid must match my replid.")
+			return
+		case !c.IsReplica():
+			d.server.Promote()
+			d.Logf(cluster.LevelNotice, "MASTER MODE enabled (failover request from 'id=%d addr=%s')", c.ID, c.Peer)
+		}
+	}
+	if !d.maySync(c) {
+		return
+	}
+	from, ok := c.IntArg(c.Argv[2])
+	if !ok {
+		d.Logf(cluster.LevelWarning, "Replica %s asks for synchronization but with a wrong offset", c.Peer)
+		return
+	}
+	if len(d.Replicas) == 0 {
+		d.lastFed = d.Clock.Mono // the first PING comes after a whole period
+	}
+	id := strings.ToLower(string(c.Argv[1]))
+	if missing, ok := d.Backlog.Since(id, from-1); ok {
+		d.Logf(cluster.LevelNotice, "Partial resynchronization request from %s accepted. Sending %d bytes of backlog starting from offset %d.", c.Peer, len(missing), from)
+		d.stats.PartialSyncs++
+		c.Repl.State, c.Repl.LastAck = client.Online, d.Clock.Mono
+		if c.Repl.PSync2 {
+			c.Status("CONTINUE " + d.Backlog.ID)
+		} else {
+			c.Status("CONTINUE")
+		}
+		c.Out = append(c.Out, missing...)
+		d.Replicas = append(d.Replicas, c)
+		return
+	}
+	if id != "?" {
+		d.stats.PartialSyncsDenied++
+	}
+	if c.Repl.RDBChannel {
+		d.Logf(cluster.LevelNotice, "Replica %s is capable of rdb channel synchronization, and partial sync isn't possible. Full sync will continue with dedicated rdb channel.", c.Peer)
+		d.CreateBacklog()
+		c.Repl.State, c.Repl.LastAck = client.WaitRDBChannel, d.Clock.Mono
+		d.Replicas = append(d.Replicas, c)
+		c.Status("RDBCHANNELSYNC " + strconv.FormatUint(c.ID, 10))
+		return
+	}
+	d.fullSync(c)
+}
+
+func sync(d *Downstream, c *client.Conn) {
+	if d.maySync(c) {
+		c.Repl.Legacy = true
+		d.fullSync(c)
+	}
+}
+
+// maySync refuses a client that cannot be a replica now, and is false for one that is one.
+func (d *Downstream) maySync(c *client.Conn) bool {
+	if c.Repl == nil {
+		c.Repl = &client.Replica{}
+	}
+	switch {
+	case c.Repl.State != client.NotReplica:
+		return false
+	case d.failover != nil:
+		c.Err("NOMASTERLINK Can't SYNC while failing over")
+		return false
+	case d.upstream.Following() != nil && !d.upstream.LinkUp():
+		c.Err("NOMASTERLINK Can't SYNC while not connected with my master")
+		return false
+	case (c.Repl.Want.NoKeys || c.Repl.Want.NoFunctions) && !c.Repl.Want.EOF:
+		c.Err("ERR Filtered replica requires EOF capability")
+		return false
+	case !d.CanSnapshot:
+		c.Err("NOMASTERLINK Can't SYNC while not connected with my master")
+		return false
+	}
+	d.Logf(cluster.LevelNotice, "Replica %s asks for synchronization", c.Peer)
+	return true
+}
+
+// fullSync sends a snapshot, and then what happens from now on.
+func (d *Downstream) fullSync(c *client.Conn) {
+	d.propagation.Commit()
+	d.CreateBacklog()
+	d.stats.FullSyncs++
+	d.Selected = false       // the stream names the database anew
+	d.lastFed = d.Clock.Mono // and begins without a PING
+	if !c.Repl.Legacy {
+		c.Status("FULLRESYNC " + d.Backlog.ID + " " + strconv.FormatInt(d.Backlog.Offset, 10))
+	}
+	if m := c.Repl.Main; m != nil && m.Repl.State == client.WaitRDBChannel {
+		m.Repl.State = client.SendSnapshotAndStream
+	}
+	c.Repl.State, c.Repl.LastAck = client.SendSnapshot, d.Clock.Mono
+	d.Replicas = append(d.Replicas, c)
+	d.server.SendSnapshot(c)
+	d.Clients.Touch(c) // also where nothing was answered: the snapshot begins when the client's output is written
+}
+
+// SnapshotSent says that a client has its snapshot.
+func (d *Downstream) SnapshotSent(c *client.Conn) {
+	r := c.Repl
+	if r.State != client.SendSnapshot {
+		return
+	}
+	r.State = client.WaitAck
+	switch {
+	case r.RDBOnly:
+		d.Logf(cluster.LevelNotice, "RDB transfer completed, rdb only replica (%s) should be disconnected asap", c.Peer)
+		if r.Main != nil && r.Main.Repl.State == client.SendSnapshotAndStream {
+			d.putOnline(r.Main)
+		}
+		r.Main = nil
+		d.Clients.Close(c)
+	case !r.Want.EOF || r.Legacy:
+		d.putOnline(c)
+	}
+}
+
+// SnapshotFailed says that a client cannot be given its snapshot. The connection for the stream, if it has one, is of no use then.
+func (d *Downstream) SnapshotFailed(c *client.Conn) {
+	if m := c.Repl.Main; m != nil {
+		d.Clients.Close(m)
+	}
+}
+
+func (d *Downstream) putOnline(c *client.Conn) {
+	r := c.Repl
+	r.State, r.LastAck = client.Online, d.Clock.Mono
+	c.Out = append(c.Out, r.Pending...)
+	r.Pending = nil
+	d.Clients.Touch(c)
+	d.Logf(cluster.LevelNotice, "Synchronization with replica %s succeeded", c.Peer)
+}

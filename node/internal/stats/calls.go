@@ -1,0 +1,163 @@
+package stats
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
+)
+
+// CommandStats are the totals of one command.
+type CommandStats struct {
+	name                    string
+	Calls, Rejected, Failed int64
+	Micros                  int64
+	latency                 *hdrhistogram.Histogram // in nanoseconds; nil until a call is tracked
+}
+
+// Applied counts a command of the master's stream.
+func (s *Stats) Applied(cmd *table.Command, argv [][]byte, micros int64) {
+	n := s.Of(cmd)
+	n.Calls++
+	n.Micros += micros
+	s.Slots.countApplied(cmd, argv, micros)
+	s.Commands++
+	s.CommandMicros += micros
+}
+
+// Range and precision of a command's latencies (server.h:LATENCY_HISTOGRAM_MIN_VALUE and following).
+const (
+	leastLatency, mostLatency = 1, 1_000_000_000
+	latencyDigits             = 2
+)
+
+// RecordDuration counts the time of a call, for the command and for the slot of its keys. Mirrors the end of server.c:call.
+func (s *Stats) RecordDuration(c *client.Conn, n *CommandStats, micros int64) {
+	event := "command"
+	if c.Cmd.Has(table.Fast) {
+		event = "fast-command"
+	}
+	s.noteLatency(event, micros/1000)
+	s.noteSlow(c, micros)
+	n.Micros += micros
+	if s.Clients.Depth == 0 { // else it is part of a transaction or script
+		s.CommandMicros += micros
+	}
+	if s.Settings.LatencyTracking {
+		if n.latency == nil {
+			n.latency = hdrhistogram.New(leastLatency, mostLatency, latencyDigits)
+		}
+		_ = n.latency.RecordValue(min(max(micros*1000, leastLatency), mostLatency)) // it is in range
+	}
+	if c.CPUSlot != client.NoSlot && s.Settings.SlotStats.CPU {
+		if u := s.Slots.Of(c.CPUSlot); u != nil {
+			u.Micros += micros
+		}
+	}
+}
+
+func (s *Stats) InfoCommands(add func(string, any)) {
+	for _, cmd := range s.calledCommands() {
+		if n := cmd.calls; n.Calls+n.Rejected+n.Failed > 0 {
+			each := 0.0
+			if n.Calls > 0 {
+				each = float64(n.Micros) / float64(n.Calls)
+			}
+			add("cmdstat_"+cmd.name, fmt.Sprintf("calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
+				n.Calls, n.Micros, each, n.Rejected, n.Failed))
+		}
+	}
+}
+
+// InfoLatencies mirrors server.c:genRedisInfoStringLatencyStats.
+func (s *Stats) InfoLatencies(add func(string, any)) {
+
+	for _, cmd := range s.calledCommands() {
+		if cmd.calls.latency == nil {
+			continue
+		}
+		var shown []string
+		for _, p := range s.Settings.LatencyPercentiles {
+			shown = append(shown, fmt.Sprintf("p%s=%.3f", p.Text, float64(cmd.calls.latency.ValueAtPercentile(p.Value))/1000))
+		}
+		add("latency_percentiles_usec_"+cmd.name, strings.Join(shown, ","))
+	}
+}
+
+type commandCalls struct {
+	name  string
+	calls *CommandStats
+}
+
+// calledCommands are those that anybody has called, by name.
+func (s *Stats) calledCommands() (out []commandCalls) {
+	for _, n := range s.perCommand {
+		if n != nil {
+			out = append(out, commandCalls{n.name, n})
+		}
+	}
+	slices.SortFunc(out, func(a, b commandCalls) int { return strings.Compare(a.name, b.name) })
+	return out
+}
+
+// Of is what is known of the calls of a command.
+func (s *Stats) Of(cmd *table.Command) *CommandStats {
+	n := s.perCommand[cmd.ID]
+	if n == nil {
+		n = &CommandStats{name: cmd.Name}
+		s.perCommand[cmd.ID] = n
+	}
+	return n
+}
+
+// CountCall counts a command that ran to its end.
+func (s *Stats) CountCall(c *client.Conn, failed bool) *CommandStats {
+	n := s.Of(c.Cmd)
+	n.Calls++
+	n.Failed += int64(cstr.BoolInt(failed))
+	if c.Has(client.InScript) && s.Clients.Current != nil {
+		c = s.Clients.Current
+	}
+	c.Commands++
+	s.Commands++
+	return n
+}
+
+// CountError counts an error reply under its code, the first word. Mirrors server.c:incrementErrorCount.
+func (s *Stats) CountError(reply []byte) {
+	s.Errors++
+	code := []byte("ERR") // what has no code in its first 32 bytes
+	if end := bytes.IndexByte(reply[:min(len(reply), 32)], ' '); end > 0 {
+		code = reply[1:end]
+	}
+	switch by := s.byError; {
+	case by[noErrorCodes] > 0:
+	case by[string(code)] > 0 || len(by) < maxErrorCodes:
+		by[string(code)]++
+	default:
+		s.Logf(cluster.LevelWarning, "Errorstats stopped adding new errors because the number of errors reached the limit, "+
+			"may be misuse of lua error_reply, please check INFO ERRORSTATS, this can be re-enabled via CONFIG RESETSTAT.")
+		s.Logf(cluster.LevelWarning, "Current errors code list: %s", strings.Join(slices.Sorted(maps.Keys(by)), ", "))
+		s.byError = map[string]int64{noErrorCodes: 1}
+	}
+}
+
+// INFO errorstats has so many codes at most. One more, and there are none until CONFIG RESETSTAT, but for a word that says so.
+const (
+	maxErrorCodes = 128
+	noErrorCodes  = "ERRORSTATS_DISABLED"
+)
+
+func (s *Stats) InfoErrors(add func(string, any)) {
+	for _, code := range slices.Sorted(maps.Keys(s.byError)) {
+		add("errorstat_"+code, fmt.Sprintf("count=%d", s.byError[code]))
+	}
+}

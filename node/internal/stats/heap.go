@@ -1,0 +1,123 @@
+package stats
+
+import (
+	"runtime"
+	"runtime/metrics"
+	"unsafe"
+
+	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/env"
+	"github.com/slotdiff/slotdiff/node/store"
+)
+
+// Heap estimates how much of Go's heap is live, which is what maxmemory limits. It runs the garbage collector to find out.
+type Heap struct {
+	*env.Env
+	// Own is set if the process holds nothing but this node.
+	Own bool
+	// Live is the size after the last collection, less what was freed since. All sizes are in bytes.
+	Live int64
+	// Exempt is the part of Live that waited for replicas. Evicting keys would only add to it.
+	Exempt int64
+	// overhead is what was neither keys, subscriptions nor client input when the limit began to apply.
+	overhead int64
+	// The last collection ended at cleaned, took so many microseconds and left allocated in use.
+	cleaned         clock.Real
+	took, allocated int64
+}
+
+// Invalidate makes the next [Heap.Measure] above the limit collect again.
+func (h *Heap) Invalidate() { h.cleaned = 0 }
+
+// CheapToCollect reports whether a collection takes only milliseconds and disturbs no other program.
+func (h *Heap) CheapToCollect() bool { return h.Own && readMetric(heapLive) <= smallHeap }
+
+// UsedMemory is an upper bound of used_memory, in bytes.
+func UsedMemory() uint64 { return readMetric(heapInUse) }
+
+// Footprint estimates the memory of a key: what it takes in Redis, and the larger header that it has here.
+func Footprint(o *store.Object) int64 { return o.Bytes() + int64(unsafe.Sizeof(*o)) }
+
+// SubscriptionSize counts the name and its entries in the client's and the engine's maps.
+func SubscriptionSize(name string) int64 { return int64(len(name)) + 128 }
+
+// What must have happened before the heap is cleaned again: a part of the limit was allocated, or many times as long as it took has
+// passed.
+const (
+	CollectPart = 16
+	cleanPause  = 20
+)
+
+// Measure is what is in use, in bytes, as far as it matters for a limit: above it, garbage is told from the rest.
+func (h *Heap) Measure(limit int64) int64 {
+	used := int64(UsedMemory())
+	if used <= limit {
+		return used
+	}
+	slack := max(limit/CollectPart, 1<<20)
+	if h.Own && limit <= smallHeap && h.Live <= limit { // collections are cheap, and a megabyte would be much
+		slack = max(limit-h.Live, 32<<10)
+	}
+	if used-h.allocated > slack || (h.Clock.Now.Sub(h.cleaned))*1000 > cleanPause*h.took {
+		h.Collect()
+	}
+	return h.Live
+}
+
+func (h *Heap) Collect() {
+	began := h.Gauges.Micros()
+	runtime.GC()
+	h.allocated = int64(UsedMemory())
+	h.Live, h.Exempt = h.allocated, h.Clients.ReplicaOutput()
+	if h.Own && h.Live <= smallHeap {
+		overhead := h.Live - h.Exempt
+		h.DB.Values(func(o *store.Object) { overhead -= Footprint(o) })
+		for _, c := range h.Clients.All {
+			overhead -= h.Clients.Buffers(c).Query + subscriptionBytes(c)
+		}
+		if h.overhead == 0 || h.Settings.MaxMemory == 0 {
+			h.overhead = overhead
+		}
+		h.Live -= min(max(overhead-h.overhead, 0), workingRoom)
+	}
+	h.took, h.cleaned = h.Gauges.Micros()-began, h.Clock.Now
+}
+
+// Metrics of the heap, in bytes.
+const (
+	heapInUse = "/memory/classes/heap/objects:bytes" // live objects, and garbage that is not swept yet
+	heapLive  = "/gc/heap/live:bytes"                // at the last collection
+)
+
+func readMetric(name string) uint64 {
+	sample := []metrics.Sample{{Name: name}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+// allocatorMemory returns the bytes of all objects, of the spans that hold them, and of the heap that was not returned to the system.
+func allocatorMemory() (allocated, active, resident int64) {
+	s := []metrics.Sample{{Name: heapInUse}, {Name: "/memory/classes/heap/unused:bytes"}, {Name: "/memory/classes/heap/free:bytes"}}
+	metrics.Read(s)
+	allocated = int64(s[0].Value.Uint64())
+	active = allocated + int64(s[1].Value.Uint64())
+	return allocated, active, active + int64(s[2].Value.Uint64())
+}
+
+// workingRoom is by how much the node's own buffers may grow under a small maxmemory without costing keys, in bytes. Redis leaves those
+// of replication and migration out too (evict.c:freeMemoryGetNotCountedMemory).
+const workingRoom = 4 << 20
+
+// subscriptionBytes estimates the memory of a client's subscriptions.
+func subscriptionBytes(c *client.Conn) (n int64) {
+	for _, names := range []map[string]bool{c.Channels, c.Patterns, c.ShardChannels} {
+		for name := range names {
+			n += SubscriptionSize(name)
+		}
+	}
+	return n
+}
+
+// smallHeap is the live size up to which a collection takes only milliseconds, in bytes.
+const smallHeap = 32 << 20
