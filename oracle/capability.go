@@ -5,9 +5,8 @@ import (
 	"strings"
 )
 
-// Capabilities is a set of things that can be done to a driver's nodes. Its text
-// form, also used by the "needs:" header of a case, is the names separated by
-// blanks.
+// Capabilities is a set of operations that a driver supports on its nodes. Its text form, also used by a case's "needs:" header, is the
+// names separated by spaces.
 type Capabilities uint16
 
 // The capabilities. A driver has one only if it works on every node it starts.
@@ -17,16 +16,16 @@ const (
 	CapPause                            // freeze and resume a node
 	CapFiles                            // read and write files of the node's directory
 	CapLog                              // read the node's log
-	CapConf                             // start a node with directives of the case's choice
-	CapMany                             // start as many nodes as a case wants
-	CapDebug                            // DEBUG is a command the server lets clients use
-	CapFresh                            // nothing of an earlier case is seen: own ports, process and directory
+	CapConf                             // start a node with the case's directives
+	CapMany                             // start as many nodes as a case needs
+	CapDebug                            // clients may use DEBUG
+	CapFresh                            // each node has new ports, a new process and a new directory
 	CapModule                           // load slotdiff's module
 
 	capEnd
 )
 
-// AllCapabilities is what a driver has that owns its servers wholly.
+// AllCapabilities is the set of a driver that fully controls its servers.
 const AllCapabilities = capEnd - 1
 
 var capNames = [...]string{"kill", "restart", "pause", "files", "log", "conf", "many-nodes", "debug", "fresh", "module"}
@@ -61,5 +60,5 @@ func ParseCapability(name string) (Capabilities, error) {
 			return 1 << i, nil
 		}
 	}
-	return 0, fmt.Errorf("capability %q: unknown, want one of %s", name, strings.Join(capNames[:], ", "))
+	return 0, fmt.Errorf("unknown capability %q: want one of %s", name, strings.Join(capNames[:], ", "))
 }

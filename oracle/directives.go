@@ -8,12 +8,11 @@ import (
 	"strings"
 )
 
-// Defaults are the directives every cluster node gets, in the order they are
-// written. NodeSpec.Directives displace those of the same name. bind, port, dir and
-// the like come from the driver and are not among them.
+// Defaults returns the directives that every cluster node gets, in the order in which they are written. NodeSpec.Directives override those
+// of the same name. The driver adds bind, port, dir and the like itself.
 //
-// knows reports whether the server knows a directive; a server refuses to start on
-// one that it does not. A nil knows means that it knows all.
+// knows reports whether the server accepts a directive, since a server does not start with an unknown one. If knows is nil, all are
+// included.
 func Defaults(knows func(directive string) bool) [][2]string {
 	all := [][2]string{
 		{"cluster-enabled", "yes"},
@@ -22,7 +21,7 @@ func Defaults(knows func(directive string) bool) [][2]string {
 		{"loglevel", "notice"},
 		{"save", ""},
 		{"appendonly", "no"},
-		// A latency spike of the machine must not show in a transcript.
+		// A latency spike on the machine must not appear in a transcript.
 		{"latency-monitor-threshold", "0"},
 		{"slowlog-log-slower-than", "-1"},
 		{"crash-memcheck-enabled", "no"},
@@ -30,8 +29,7 @@ func Defaults(knows func(directive string) bool) [][2]string {
 		{"always-show-logo", "no"},
 		{"enable-debug-command", "yes"},
 		{"enable-protected-configs", "yes"},
-		// Redis after 8.6 starts no cluster node without TLS on its bus
-		// unless this is off; 8.6 does not know it.
+		// Redis after 8.6 requires TLS on the bus unless this is off. Redis 8.6 does not have the directive.
 		{"cluster-bus-port-protected-mode", "no"},
 	}
 	var out [][2]string
@@ -43,8 +41,8 @@ func Defaults(knows func(directive string) bool) [][2]string {
 	return out
 }
 
-// ConfText writes a configuration file: base, then extra, where a directive of extra
-// displaces all of its name in base. Names are compared without case.
+// ConfText returns a configuration file: base, then extra. A directive in extra overrides all those of the same name in base. Names are
+// compared case-insensitively.
 func ConfText(base, extra [][2]string) string {
 	displaced := map[string]bool{}
 	for _, d := range extra {
@@ -69,17 +67,16 @@ func ConfText(base, extra [][2]string) string {
 	return b.String()
 }
 
-// owned are the directives a driver sets itself: by them it finds its node again.
+// owned lists the directives that only a driver may set, because it uses them to find its node.
 var owned = map[string]bool{
 	"dir": true, "logfile": true, "daemonize": true, "unixsocket": true, "include": true, "pidfile": true,
 }
 
-// FreePort is the value of cluster-port that stands for a port which the driver reserves.
+// FreePort, as the value of cluster-port, stands for a port that the driver reserves.
 const FreePort = "free"
 
-// CheckDirectives refuses directives that only a driver may set, text that would become
-// more than one line, and addresses and ports by which a server could leave its place: it
-// must listen on loopback, where the driver looks for it, or not at all.
+// CheckDirectives rejects directives that only a driver may set, text that would span lines, and addresses and ports that would move the
+// server: it must listen on loopback where the driver expects it, or not at all.
 func CheckDirectives(ds [][2]string) error {
 	for _, d := range ds {
 		name := strings.ToLower(d[0])
@@ -87,15 +84,15 @@ func CheckDirectives(ds [][2]string) error {
 		case owned[name]:
 			return fmt.Errorf("directive %s: set by the driver, not by a case", d[0])
 		case d[0] == "" || strings.ContainsAny(d[0], " \t\r\n") || strings.ContainsAny(d[1], "\r\n"):
-			return fmt.Errorf("directive %q %q: want a name without blanks and a value of one line", d[0], d[1])
+			return fmt.Errorf("directive %q %q: want a name without spaces and a single-line value", d[0], d[1])
 		case name == "bind":
 			if err := checkBind(d[1]); err != nil {
 				return fmt.Errorf("directive bind: %w", err)
 			}
 		case name == "port" && !refusedPort(d[1]) && !bindsNothing(ds):
-			return fmt.Errorf("directive port %s: set by the driver; a case gives one that a server refuses, or that of another node", d[1])
+			return fmt.Errorf("directive port %s: set by the driver; a case may give only an invalid port or another node's", d[1])
 		case name == "cluster-port" && d[1] != FreePort && !refusedPort(d[1]):
-			return fmt.Errorf("directive cluster-port %s: want %s, one that a server refuses, or that of another node", d[1], FreePort)
+			return fmt.Errorf("directive cluster-port %s: want %s, an invalid port or another node's", d[1], FreePort)
 		}
 	}
 	return nil
@@ -111,8 +108,7 @@ func bindsNothing(ds [][2]string) bool {
 	return false
 }
 
-// SetsPlace reports whether directives say where a node listens, so that another port
-// would not help a server that cannot.
+// SetsPlace reports whether directives choose where a node listens. If so, retrying a failed start on another port would not help.
 func SetsPlace(ds [][2]string) bool {
 	return slices.ContainsFunc(ds, func(d [2]string) bool {
 		name := strings.ToLower(d[0])
@@ -120,23 +116,22 @@ func SetsPlace(ds [][2]string) bool {
 	})
 }
 
-// refusedPort reports whether no server of a case listens on a port: it is none, has no bus port
-// above it, or it is one that AcquirePort gave to another.
+// refusedPort reports whether a server will fail to listen on a port: it is invalid, leaves no room for a bus port, or was given to another
+// node by AcquirePort.
 func refusedPort(s string) bool {
 	n, err := strconv.Atoi(s)
 	return err != nil || n <= 0 || n > 65535-BusOffset || n >= PortMin && n <= PortMax+BusOffset
 }
 
-// checkBind demands loopback addresses, and as the first one that by which the driver
-// finds its node. An address of 192.0.2.0/24, which no machine has, is for the refusal;
-// so is no address at all.
+// checkBind requires loopback addresses, the first of which must be the one that the driver connects to. To let cases test a failed start,
+// it also allows no address at all, and those of 192.0.2.0/24, which no machine has.
 func checkBind(value string) error {
 	words := strings.Fields(strings.Trim(value, `"`))
 	for i, w := range words {
 		addr, err := netip.ParseAddr(strings.TrimPrefix(w, "-"))
 		switch {
 		case err != nil:
-			return fmt.Errorf("%q is no address", w)
+			return fmt.Errorf("%q is not an IP address", w)
 		case !addr.IsLoopback() && !netip.MustParsePrefix("192.0.2.0/24").Contains(addr):
 			return fmt.Errorf("%s is not on loopback", w)
 		case i == 0 && addr.IsLoopback() && addr != netip.AddrFrom4([4]byte{127, 0, 0, 1}):
@@ -146,8 +141,7 @@ func checkBind(value string) error {
 	return nil
 }
 
-// PlaceBus returns directives with a reserved port in place of FreePort; spare is nil
-// where there is none, else to be released with the node.
+// PlaceBus returns directives with a reserved port in place of FreePort. spare is that port, or nil; the caller releases it with the node.
 func PlaceBus(ds [][2]string) (placed [][2]string, spare *Port, err error) {
 	i := slices.IndexFunc(ds, func(d [2]string) bool { return strings.EqualFold(d[0], "cluster-port") && d[1] == FreePort })
 	if i < 0 {
@@ -161,7 +155,7 @@ func PlaceBus(ds [][2]string) (placed [][2]string, spare *Port, err error) {
 	return placed, spare, nil
 }
 
-// QuoteConf quotes a value of any content as one argument of redis.conf.
+// QuoteConf quotes any string as one argument in redis.conf.
 func QuoteConf(s string) string {
 	var b strings.Builder
 	b.WriteByte('"')

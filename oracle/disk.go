@@ -1,6 +1,6 @@
 package oracle
 
-// NoLimit is the size that ends a limit of [Disk.LimitFiles].
+// NoLimit is the size that removes a limit set by [Disk.LimitFiles].
 const NoLimit = -1
 
 // Disk is implemented by a node whose writes can be made to fail. The node must not be Shared.
@@ -14,7 +14,7 @@ type Disk interface {
 	Obstruct(name string, on bool) error
 }
 
-// ParentKiller is implemented by a node whose server can be killed while its children go on.
+// ParentKiller is implemented by a node whose server can be killed while its children keep running.
 type ParentKiller interface {
 	// KillParent is Node.Kill without the processes that the server has forked. Node.Stop ends those.
 	// An error that wraps errors.ErrUnsupported means that they cannot outlive this kind of server.

@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// How says in what way a server is run.
+// How is the way in which a server is run.
 type How string
 
 // The ways of running a server.
 const (
 	Process   How = "process"   // a child process of slotdiff
 	Container How = "container" // a container of a local engine
-	Address   How = "address"   // somebody else's, reached by address
-	Command   How = "command"   // a command line of the user's
-	Recorded  How = "recorded"  // not run: the answers in the case files stand for it
+	Address   How = "address"   // already running, reached by address
+	Command   How = "command"   // a user's command line
+	Recorded  How = "recorded"  // not run; the answers in the case files replace it
 	Bundled   How = "bundled"   // slotdiff's own node
 )
 
@@ -27,11 +27,11 @@ type Identity struct {
 	BuildID string   `json:"build_id,omitempty"` // redis_build_id of INFO server, or the like
 	How     How      `json:"how"`
 	Source  string   `json:"source,omitempty"` // "debian redis-server 5:8.6.3-1", "PATH", "image redis:8.6", an address
-	Digest  string   `json:"digest,omitempty"` // "sha256:..." of the image or of the server's executable
-	Argv    []string `json:"argv,omitempty"`   // how a node is started, the configuration file as {conf}
+	Digest  string   `json:"digest,omitempty"` // "sha256:..." of the image or the executable
+	Argv    []string `json:"argv,omitempty"`   // the command line of a node, with {conf} for the configuration file
 }
 
-// String is the form of log lines: "redis 8.6.3, process, debian redis-server 5:8.6.3-1".
+// String returns the form used in logs: "redis 8.6.3, process, debian redis-server 5:8.6.3-1".
 func (id Identity) String() string {
 	parts := []string{strings.TrimSpace(id.Product + " " + id.Version), string(id.How)}
 	if id.Source != "" {
@@ -40,7 +40,7 @@ func (id Identity) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// Short is product and version, "redis 8.6.3", as in the "recorded:" header of a case.
+// Short returns the product and version, "redis 8.6.3", as in a case's "recorded:" header.
 func (id Identity) Short() string { return strings.TrimSpace(id.Product + " " + id.Version) }
 
 // ParseShort reads what Short writes.
@@ -56,8 +56,7 @@ func (id Identity) SameSeries(other Identity) bool {
 	return id.Product == other.Product && a == b
 }
 
-// AtLeast compares the version's first two numbers. A version that is not a
-// dotted number is never at least anything.
+// AtLeast compares the first two numbers of the version. It returns false if the version is not a dotted number.
 func (id Identity) AtLeast(major, minor int) bool {
 	v, ok := parseVersion(id.Version)
 	if !ok {
@@ -66,8 +65,8 @@ func (id Identity) AtLeast(major, minor int) bool {
 	return v[0] > major || v[0] == major && v[1] >= minor
 }
 
-// MatchVersion reports whether have is the version want or one below it: "8.6.3"
-// matches "8", "8.6" and "8.6.3", but not "8.60". Everything matches "".
+// MatchVersion reports whether want is have or a prefix of it: "8.6.3" matches "8", "8.6" and "8.6.3", but not "8.60". Everything matches
+// "".
 func MatchVersion(have, want string) bool {
 	if want == "" || have == want {
 		return true
@@ -90,8 +89,7 @@ func parseVersion(s string) (v [2]int, ok bool) {
 	return v, true
 }
 
-// CheckVersion returns an error unless id is of the product and version wanted;
-// empty strings want nothing.
+// CheckVersion returns an error unless id has the given product and version. An empty string matches any.
 func (id Identity) CheckVersion(product, version string) error {
 	if product != "" && id.Product != product || !MatchVersion(id.Version, version) {
 		return fmt.Errorf("want %s, but the server is %s", strings.TrimSpace(product+" "+version), id.Short())

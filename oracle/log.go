@@ -16,7 +16,7 @@ type LogBuffer struct {
 	head    []byte
 	tail    []byte
 	dropped int
-	grown   chan struct{} // closed by the next Append; nil while nobody waits for it
+	grown   chan struct{} // closed by the next Append; nil if nobody is waiting
 }
 
 const (
@@ -39,7 +39,7 @@ func (l *LogBuffer) Append(p []byte) {
 		rest = rest[k:]
 	}
 	l.tail = append(l.tail, rest...)
-	// Cut in large pieces, so that a write's cost is its length on average.
+	// Trim in large pieces, so that the amortized cost of a write is its length.
 	if over := len(l.tail) - logTail; over > logTail/2 {
 		l.tail = append(l.tail[:0], l.tail[over:]...)
 		l.dropped += over
@@ -56,20 +56,20 @@ func (l *LogBuffer) Grown() <-chan struct{} {
 	return l.grown
 }
 
-// String is the log, with a line in place of what was dropped.
+// String returns the log, with a marker line in place of the dropped part.
 func (l *LogBuffer) String() string { return l.Since(0) }
 
-// Mark is the present length of the log, for Since.
+// Mark returns the current length of the log, for Since.
 func (l *LogBuffer) Mark() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.head) + l.dropped + len(l.tail)
 }
 
-// Since is the log from a mark on.
+// Since returns the log after a mark.
 func (l *LogBuffer) Since(mark int) string { return l.Tail(mark)() }
 
-// Tail returns a function that returns the log from a mark on, and at each later call what has been added since.
+// Tail returns a function that returns the log after a mark, and on each later call only what is new.
 func (l *LogBuffer) Tail(mark int) func() string {
 	return func() string {
 		l.mu.Lock()
@@ -93,10 +93,10 @@ func (l *LogBuffer) since(mark int) string {
 	return b.String()
 }
 
-// Listen returns what appends to the log, and closes seen when a line holds the text
-// want for the first time. One goroutine at a time may call it.
+// Listen returns a function that appends to the log, and closes seen when want first appears in a line. Only one goroutine at a time may
+// call that function.
 func (l *LogBuffer) Listen(want string, seen chan<- struct{}) func(p []byte) {
-	var recent []byte // what may hold the beginning of want
+	var recent []byte // the last bytes, which may hold the beginning of want
 	found := false
 	return func(p []byte) {
 		l.Append(p)
@@ -130,7 +130,7 @@ func (l *LogBuffer) Follow(r io.Reader, want string, seen chan<- struct{}) {
 // Crashed reports whether the log has the report of a crash or a failed assertion.
 func Crashed(log string) bool { return isCrash(crash.Final(log)) }
 
-// isCrash leaves out uncaught errors and leaks: they are also what a program prints when it refuses its configuration and exits.
+// isCrash excludes uncaught errors and leaks, because a program also prints those when it rejects its configuration and exits.
 func isCrash(r *crash.Report) bool {
 	return r != nil && (r.Class == crash.Fatal || r.Class == crash.Warning)
 }
@@ -142,7 +142,7 @@ func LogExcerpt(log string) string {
 	return excerpt
 }
 
-// NewExitError describes an end that nobody asked for. log is the incarnation's.
+// NewExitError describes an unexpected exit. log is the log of that incarnation.
 func NewExitError(node, status, log string) *ExitError {
 	report, excerpt := crash.Explain(log)
 	crashed := isCrash(report) || strings.HasPrefix(status, "signal: segmentation") ||

@@ -10,14 +10,12 @@ import (
 const (
 	memoryBase = "/dev/shm"
 	tmpfsMagic = 0x01021994 // statfs(2)
-	// memoryRoom is the room that must be free there, in bytes: the files of a few hundred
-	// nodes at once.
+	// memoryRoom is the free space required, in bytes: enough for the files of a few hundred nodes.
 	memoryRoom = 1 << 30
 )
 
-// UserMemoryDir is a directory of this user alone in memory. ok is false where the
-// system has none with room, and where TMPDIR says where files shall be. Programs in it
-// may not be executable.
+// UserMemoryDir returns a private directory on a memory file system. ok is false if there is none with enough space, or if TMPDIR is set.
+// The file system may forbid executing programs.
 func UserMemoryDir() (dir string, ok bool) {
 	if os.Getenv("TMPDIR") != "" {
 		return "", false

@@ -1,14 +1,11 @@
-// Package oracle says what a server under slotdiff is, whoever makes it run: a
-// Driver starts Nodes of one make and version, an Identity names exactly what was
-// started, Capabilities say what can be done to it, a Spec is the user's word for
-// where to take it from, and the port allocator keeps concurrent runs apart.
+// Package oracle defines a server under slotdiff, however it is run. A [Driver] starts [Node] instances of one product and version, an
+// [Identity] names exactly what was started, [Capabilities] lists the supported operations, and a [Spec] is a parsed --oracle or --target
+// value. The port allocator keeps concurrent runs apart.
 //
-// The same interfaces serve the oracle side (real Redis) and the target side
-// (anything). The drivers live below: process, container, external, bundled; the
-// package choose turns a Spec into one of them.
+// The same interfaces serve the oracle (real Redis) and the target (any server). The drivers are in the subpackages process, container,
+// external and bundled; choose opens the one that a Spec selects.
 //
-// It refuses to start anything itself and links no client, engine or driver, so
-// that harness/runner can depend on it and on nothing heavier.
+// This package starts nothing and links no client, engine or driver, so that harness/runner depends on nothing heavier.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package oracle
@@ -25,28 +22,24 @@ import (
 
 // Driver starts nodes of one product and version. It is safe for concurrent use.
 type Driver interface {
-	// Identity is what every node of this driver is. It is constant and was
-	// read from a running server (or, for a container, also from its image)
-	// when the driver was opened.
+	// Identity describes every node of this driver. It is constant, and was read from a running server (and a container's image) when the
+	// driver was opened.
 	Identity() Identity
 
-	// Capabilities are what the driver and its server can do.
+	// Capabilities returns the operations that the driver and its server support.
 	Capabilities() Capabilities
 
-	// Start starts one node and returns once it accepts connections and has
-	// proven that it is the node that was started. A failure is a *StartError,
-	// or a *NeedError where the driver cannot do what spec asks for.
+	// Start starts one node. It returns once the node accepts connections and is verified to be the server that was started. The error is a
+	// *StartError, or a *NeedError if the driver cannot do what spec asks for.
 	Start(ctx context.Context, spec NodeSpec) (Node, error)
 
-	// Close stops every node that is left and removes every trace of the run:
-	// processes, containers, files, port reservations. It is idempotent.
+	// Close stops the remaining nodes and removes all of the run's processes, containers, files and port reservations. It is idempotent.
 	Close() error
 }
 
 // Node is one running (or killed, or paused) server. It is safe for concurrent use.
 //
-// A node lives from Start to Stop. Kill and Restart may alternate in between: the
-// ports, the directory and what is in it stay.
+// A node lives from Start to Stop. Kill and Restart may alternate in between; they keep the ports, the directory and its files.
 type Node interface {
 	// Name is NodeSpec.Name.
 	Name() string
@@ -56,17 +49,14 @@ type Node interface {
 	Addr() netip.AddrPort
 	BusAddr() netip.AddrPort
 
-	// Conf is the text of the configuration file the node was started with,
-	// empty where slotdiff did not write one.
+	// Conf returns the configuration file that the node was started with, or "" if slotdiff wrote none.
 	Conf() string
 
-	// Log is all the server has written to its log so far, over all restarts;
-	// the middle of a log over 2 MiB is left out. It remains readable after Stop.
+	// Log returns the server's log so far, across restarts. The middle of a log over 2 MiB is dropped. Log still works after Stop.
 	Log() string
 
-	// ReadFile and WriteFile reach into the node's working directory
-	// (nodes.conf and the like). name has no path separator.
-	// They fail with a *NeedError without CapFiles, and after Stop.
+	// ReadFile and WriteFile access the node's working directory, for files such as nodes.conf. name must not contain a path separator.
+	// They return a *NeedError without CapFiles, and fail after Stop.
 	ReadFile(name string) ([]byte, error)
 	WriteFile(name string, data []byte) error
 
@@ -74,38 +64,33 @@ type Node interface {
 	// Killing a dead node is not an error.
 	Kill() error
 
-	// Restart starts the server again with the same ports, directory and
-	// configuration, killing it first where it still runs. Done is a new
-	// channel afterwards.
+	// Restart starts the server again with the same ports, directory and configuration, killing it first if it is running. Done returns a
+	// new channel afterward.
 	Restart(ctx context.Context) error
 
-	// Pause freezes the server as SIGSTOP does; Resume lets it go on.
+	// Pause freezes the server as SIGSTOP does, and Resume continues it.
 	Pause() error
 	Resume() error
 
-	// Done is closed when the present incarnation of the server has ended,
-	// for whatever reason.
+	// Done is closed when the current incarnation of the server has exited, for any reason.
 	Done() <-chan struct{}
 
-	// Err says how the server ended: nil while it runs and after Kill or Stop,
-	// otherwise an *ExitError.
+	// Err returns an *ExitError if the server exited unexpectedly. It returns nil while the server runs, and after Kill or Stop.
 	Err() error
 
-	// Stop ends the server at once, without a grace period, releases its ports
-	// and removes its files. What is wanted of them is read before. It is
+	// Stop ends the server without a grace period, releases its ports and removes its files, so read any that you need first. It is
 	// idempotent.
 	Stop() error
 }
 
-// Pace says that a clock shows Shows at the wall's moment At and runs Times times as fast
-// as the wall's. Nodes that talk to each other must agree in it. The zero Pace is the
-// wall's clock.
+// Pace is the rate of a node's clock: at real time At it reads Shows, and it runs Times times faster than real time. Nodes of one cluster
+// must have the same Pace. The zero Pace is real time.
 type Pace struct {
 	Times     int
 	At, Shows time.Time
 }
 
-// String is "TIMES@AT=SHOWS", in microseconds of Unix time; "-" is the wall's.
+// String returns "TIMES@AT=SHOWS", in microseconds of Unix time, or "-" for real time.
 func (p Pace) String() string {
 	if p == (Pace{}) {
 		return "-"
@@ -113,7 +98,7 @@ func (p Pace) String() string {
 	return fmt.Sprintf("%d@%d=%d", p.Times, p.At.UnixMicro(), p.Shows.UnixMicro())
 }
 
-// Show is what the clock shows at a moment of the wall's.
+// Show returns what the clock reads at the given real time.
 func (p Pace) Show(wall time.Time) time.Time {
 	if p == (Pace{}) {
 		return wall
@@ -121,20 +106,19 @@ func (p Pace) Show(wall time.Time) time.Time {
 	return p.Shows.Add(wall.Sub(p.At) * time.Duration(p.Times))
 }
 
-// Paced is implemented by a driver whose nodes can have a clock of another pace, if they
-// are Shared. Such a node is a PacedNode.
+// Paced is implemented by a driver that can change the clock rate of its Shared nodes. Such nodes implement PacedNode.
 type Paced interface {
-	// Paced reports whether they can.
+	// Paced reports whether this driver can.
 	Paced() bool
 }
 
 // PacedNode is a node whose clock can be made to run faster or slower.
 type PacedNode interface {
-	// SetPace changes the pace of the node's clock, also for its next life.
+	// SetPace changes the rate of the node's clock. The rate survives a restart.
 	SetPace(Pace)
 }
 
-// Telling is implemented by a node whose log is heard line by line, as it is written.
+// Telling is implemented by a node that can signal when its log grows.
 type Telling interface {
 	// Told returns a channel that is closed when the node next logs something.
 	Told() <-chan struct{}
@@ -146,46 +130,39 @@ type Housed interface {
 	Dir() string
 }
 
-// NodeSpec is what a case wants of one node.
+// NodeSpec is what a case requires of one node.
 type NodeSpec struct {
 	// Name is the actor's name in the case; it appears in errors and in the
 	// name of the node's directory. Letters, digits, '-' and '_'.
 	Name string
 
-	// Directives are configuration lines, written in this order after the
-	// driver's defaults. A directive named here displaces the default of that
-	// name. The value is written as it would stand in redis.conf: several
-	// arguments are separated by blanks, quotes are the caller's, and the
-	// empty string is written as "".
+	// Directives are configuration lines, written in this order after the driver's defaults. Each overrides the default of the same name. A
+	// value is written as in redis.conf: spaces separate arguments, the caller adds any quotes, and the empty string is written as "".
 	Directives [][2]string
 
-	// Port, if not nil, is the pair of ports that the node uses. It is the caller's:
-	// the node neither acquires nor releases it. Only a driver with CapFresh takes it.
+	// Port, if not nil, is the pair of ports to use. The caller owns it: the node neither acquires nor releases it. It requires CapFresh.
 	Port *Port
 
 	// Files are put into the node's directory before its first start, such as
 	// a nodes.conf to load.
 	Files map[string][]byte
 
-	// Inherit, if not empty, is the directory of an earlier node (see [Housed]). The node starts with a copy of all
-	// that is in it, but with its own configuration file. Only a driver with CapFiles takes it.
+	// Inherit, if not empty, is the directory of an earlier node (see [Housed]). The node starts with a copy of its files, except for the
+	// configuration file. It requires CapFiles.
 	Inherit string
 
-	// Pace is that of the node's clock. Only a driver that is Paced knows another than
-	// the wall's.
+	// Pace is the rate of the node's clock. Only a Paced driver supports anything but real time.
 	Pace Pace
 
-	// Shared says that the node will not be paused, so that a driver may put it
-	// into one process with others. False is a process of its own.
+	// Shared promises that the node will not be paused, so that a driver may run it in one process with others.
 	Shared bool
 
-	// Relapses says that the cluster goes down again after it was up. How soon it is up again depends on
-	// what a server has lived through before the case, unless it was started for it.
+	// Relapses declares that the cluster goes down again after it was up. The time that it needs to recover depends on the server's
+	// history, so such a node cannot use a pooled server.
 	Relapses bool
 }
 
-// Ports returns the pair of ports that a node is to use, its caller's or a new one, and
-// what gives it back when the node has ended.
+// Ports returns the pair of ports for a node, either s.Port or a new one, and a function to call when the node has ended.
 func (s *NodeSpec) Ports() (p *Port, release func(), err error) {
 	if s.Port != nil {
 		return s.Port, func() {}, nil
@@ -196,26 +173,26 @@ func (s *NodeSpec) Ports() (p *Port, release func(), err error) {
 	return p, p.Release, nil
 }
 
-// StartError says why a node did not come up.
+// StartError describes why a node did not start.
 type StartError struct {
 	Node  string // NodeSpec.Name
-	Stage string // what was being done: "write configuration", "start", "wait for readiness", "check identity"
+	Stage string // the step that failed: "write configuration", "start", "wait for readiness", "check identity"
 	Cause error
 	Log   string // the last lines of the server's log, may be empty
-	// Addr and Bus are where the node would have listened; invalid where no server had been started.
+	// Addr and Bus are where the node would have listened. They are invalid if no server was started.
 	Addr, Bus netip.AddrPort
 	// Dir is the node's temporary directory; it may be empty.
 	Dir string
 }
 
-// OfServer reports whether a server had been started, or was there before, so that the fault may be its own. Else it is the
-// machine's, or that of the driver.
+// OfServer reports whether a server had been started or was already running, so that it may be to blame. Otherwise the machine or the
+// driver is.
 func (e *StartError) OfServer() bool { return e.Addr.IsValid() }
 
-// Error writes the node's directory and ports as placeholders, so that one fault has the same text in every run.
+// Error writes the node's directory and ports as placeholders, so that one failure has the same text in every run.
 func (e *StartError) Error() string {
 	cause := e.Cause.Error()
-	// An exit's own text begins with the node too.
+	// The text of an ExitError also begins with the node's name.
 	cause = strings.TrimPrefix(cause, "node "+e.Node+": ")
 	s := fmt.Sprintf("node %s: %s: %s", e.Node, e.Stage, cause)
 	if e.Log != "" {
@@ -239,13 +216,13 @@ var digits = regexp.MustCompile(`\d+`)
 
 func (e *StartError) Unwrap() error { return e.Cause }
 
-// ExitError says how a server ended that nobody had asked to end.
+// ExitError describes a server that exited unexpectedly.
 type ExitError struct {
 	Node    string
 	Status  string // "exit status 1", "signal: segmentation fault (core dumped)"
-	Crashed bool   // the log has a crash report or a failed assertion, or the server died of a signal of its own making
+	Crashed bool   // the log has a crash report or a failed assertion, or the server died of its own signal
 	Log     string // the last lines of the log, or an excerpt of the crash report
-	Cause   string // what the report says: "heap-use-after-free in f < g"; empty without one
+	Cause   string // the report's summary, such as "heap-use-after-free in f < g"; empty without a report
 }
 
 func (e *ExitError) Error() string {
@@ -260,12 +237,11 @@ func (e *ExitError) Error() string {
 	return s
 }
 
-// NeedError says that a driver lacks what was asked of it. A case that meets one
-// is skipped, naming Need; it does not fail.
+// NeedError reports that a driver lacks a capability. The case is then skipped, naming Need; it does not fail.
 type NeedError struct {
 	Need   Capabilities
 	Driver string // the identity's short form
-	Detail string // what exactly could not be had, may be empty
+	Detail string // what exactly is unavailable; may be empty
 }
 
 func (e *NeedError) Error() string {
@@ -276,7 +252,7 @@ func (e *NeedError) Error() string {
 	return s
 }
 
-// Lacks is the need in words that follow "needs", for a skipped case.
+// Lacks returns the words that follow "needs" in the message for a skipped case.
 func (e *NeedError) Lacks() string {
 	s := fmt.Sprintf("%s, which %s does not have", e.Need, e.Driver)
 	if e.Detail != "" {
@@ -285,8 +261,7 @@ func (e *NeedError) Lacks() string {
 	return s
 }
 
-// Limited is implemented by a driver that has only so many nodes to give at a time.
-// Who plays several cases at once waits for his turn.
+// Limited is implemented by a driver that can run only a limited number of nodes at a time. Concurrent cases must wait for their turn.
 type Limited interface {
 	// Limit is the number of nodes that may be started at the same time.
 	Limit() int

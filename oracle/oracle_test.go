@@ -57,8 +57,8 @@ func TestParseSpec(t *testing.T) {
 		t.Errorf("localhost: %v, %v", sp, err)
 	}
 	bad := map[string]string{
-		"":                        "no such kind",
-		"docker":                  "no such kind",
+		"":                        "unknown kind",
+		"docker":                  "unknown kind",
 		"auto:x":                  "takes no argument",
 		"container:":              "nothing follows",
 		"container:--port {port}": "no image",

@@ -12,17 +12,16 @@ import (
 	"time"
 )
 
-// The client ports slotdiff gives out. They are never below the number of slots, so
-// that a port in a transcript is not taken for a slot, and their bus ports
-// (port + BusOffset) stay below 32768, where ephemeral ports begin.
+// The range of client ports. They are never below the number of slots, so that a port in a transcript is not mistaken for a slot. Their bus
+// ports (port + BusOffset) stay below 32768, where ephemeral ports begin.
 const (
 	PortMin   = 16400
 	PortMax   = 22767
 	BusOffset = 10000
 )
 
-// Port is a reserved pair of ports, free when it was given out. Until Release no
-// other slotdiff process of this user, and no other caller in this one, gets it.
+// Port is a reserved pair of ports that was free when it was acquired. Until Release, no other caller gets it, in this or any other
+// slotdiff process of the user.
 type Port struct {
 	client uint16
 	once   sync.Once
@@ -34,25 +33,23 @@ func (p *Port) Client() uint16 { return p.client }
 // Bus is the port for the cluster bus.
 func (p *Port) Bus() uint16 { return p.client + BusOffset }
 
-// Release gives the pair back. It is idempotent.
+// Release ends the reservation. It is idempotent.
 func (p *Port) Release() {
 	p.once.Do(func() { ports.release(p.client) })
 }
 
-// AcquirePort reserves a pair of ports that nobody listens on. Reservations vanish
-// with the process, however it ends.
+// AcquirePort reserves a pair of unused ports. Reservations end with the process, however it exits.
 //
-// Numbers are given out in turn, from a random start, so that a port is reused as
-// late as possible: peers of a node that is gone keep dialling it for a while and
-// must not reach a stranger.
+// Ports are handed out round-robin from a random start, so that each is reused as late as possible: the peers of a stopped node keep
+// dialing it for a while, and must not reach an unrelated node.
 func AcquirePort() (*Port, error) { return ports.acquire() }
 
-// KeepPorts keeps the pairs that are given back from now on from being given out again
-// until done is called. It is for who still starts a peer that will dial them. done is idempotent.
+// KeepPorts prevents the reuse of pairs that are released from now on, until done is called. Use it when a peer that will dial those ports
+// has yet to start. done is idempotent.
 func KeepPorts() (done func()) { return ports.keep() }
 
-// AvoidPorts keeps this process from giving out a pair with one of these numbers until done is called, once. A case that spells out a
-// number could not tell it from an actor's port.
+// AvoidPorts keeps this process from handing out a pair that contains one of the numbers, until done is called, exactly once. A literal
+// number in a case could otherwise be mistaken for an actor's port.
 func AvoidPorts(numbers ...int) (done func()) { return ports.avoid(numbers) }
 
 var ports allocator
@@ -62,14 +59,14 @@ type allocator struct {
 	lock  *os.File // byte p-PortMin is locked while port p is taken or in quarantine
 	next  int      // offset from PortMin
 	taken [PortMax - PortMin + 1]bool
-	freed []freed // in quarantine, in the order of their release; their bytes are locked
+	freed []freed // quarantined pairs in order of release; their bytes stay locked
 	keeps map[*time.Time]bool
 	clock clock
 
-	avoided [PortMax - PortMin + 1]int // by how many callers
+	avoided [PortMax - PortMin + 1]int // the number of AvoidPorts calls that exclude each port
 }
 
-// clock is the time that an allocator goes by; the zero value is the machine's.
+// clock is an allocator's source of time. The zero value is real time.
 type clock struct {
 	read func() time.Time
 	wait func(time.Duration)
@@ -90,33 +87,29 @@ func (c clock) sleep(d time.Duration) {
 	c.wait(d)
 }
 
-// freed is a pair that was given back.
+// freed is a pair that has been released.
 type freed struct {
-	off  int // from PortMin
+	off  int // offset from PortMin
 	when time.Time
 }
 
 const (
-	// quarantine is how long a pair that was given back is not given out again: peers
-	// of a node that is gone dial it until they are gone too. Other processes do not get it
-	// either, unless this one ends before: then its nodes, the peers, are gone.
+	// quarantine is how long a released pair is not reused, because the peers of a stopped node dial it until they stop too. It also binds
+	// other processes, unless this one exits, and then the peers are gone as well.
 	quarantine = 30 * time.Second
-	// shortage is the quarantine where no other pair is left. A whole suite has more pairs
-	// in a quarantine's length than there are, where the machine is fast or several
-	// processes play; the peers that run end within a moment, for others there is KeepPorts.
-	shortage = 5 * time.Second
+	// shortQuarantine replaces quarantine when no other pair is left. On a fast machine, or with several processes, a full suite uses more
+	// pairs within one quarantine than exist. Running peers stop within moments, and KeepPorts covers those that start later.
+	shortQuarantine = 5 * time.Second
 	// acquireTimeout is how long a caller waits for a pair.
 	acquireTimeout = time.Minute
-	// again is how often it looks for one meanwhile, since those of other processes
-	// become free without a word.
-	again = 50 * time.Millisecond
+	// pollInterval is how often a waiting caller looks for a pair, since other processes release theirs without notice.
+	pollInterval = 50 * time.Millisecond
 )
 
-// acquire waits where every pair is taken or rests: that many are in use for a
-// moment only, and no case is to fail of it.
+// acquire waits if every pair is in use or quarantined. That lasts only briefly, and must not fail a case.
 func (a *allocator) acquire() (*Port, error) {
-	for late := a.clock.now().Add(acquireTimeout); ; a.clock.sleep(again) {
-		switch p, err := a.look(); {
+	for late := a.clock.now().Add(acquireTimeout); ; a.clock.sleep(pollInterval) {
+		switch p, err := a.tryAcquire(); {
 		case p != nil || err != nil:
 			return p, err
 		case a.clock.now().After(late):
@@ -125,12 +118,12 @@ func (a *allocator) acquire() (*Port, error) {
 	}
 }
 
-// look returns nil and no error where no pair can be had now.
-func (a *allocator) look() (*Port, error) {
+// tryAcquire returns nil and no error if no pair is available now.
+func (a *allocator) tryAcquire() (*Port, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.lock == nil {
-		// Ports are the machine's, whatever TMPDIR a process was given.
+		// Ports belong to the machine, so the lock file must not depend on TMPDIR.
 		dir, err := userDir("/tmp")
 		if err != nil {
 			dir, err = UserTempDir()
@@ -146,14 +139,13 @@ func (a *allocator) look() (*Port, error) {
 	}
 	a.endQuarantine(quarantine, len(a.freed))
 	p, err := a.scan()
-	if p == nil && err == nil && a.endQuarantine(shortage, 1) > 0 {
+	if p == nil && err == nil && a.endQuarantine(shortQuarantine, 1) > 0 {
 		p, err = a.scan()
 	}
 	return p, err
 }
 
-// endQuarantine frees those pairs whose rest was that long, the oldest first and at
-// most so many, and returns how many it freed.
+// endQuarantine frees up to most pairs that were released at least rest ago, oldest first. It returns how many it freed.
 func (a *allocator) endQuarantine(rest time.Duration, most int) (n int) {
 	for n < most && len(a.freed) > 0 && a.clock.now().Sub(a.freed[0].when) >= rest && !a.kept(a.freed[0].when) {
 		off := a.freed[0].off
@@ -165,7 +157,7 @@ func (a *allocator) endQuarantine(rest time.Duration, most int) (n int) {
 	return n
 }
 
-// keep is KeepPorts.
+// keep implements KeepPorts.
 func (a *allocator) keep() (done func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -181,7 +173,7 @@ func (a *allocator) keep() (done func()) {
 	}
 }
 
-// avoid is AvoidPorts.
+// avoid implements AvoidPorts.
 func (a *allocator) avoid(numbers []int) (done func()) {
 	count := func(by int) {
 		a.mu.Lock()
@@ -199,7 +191,7 @@ func (a *allocator) avoid(numbers []int) (done func()) {
 	return func() { count(-1) }
 }
 
-// kept reports whether a pair that was given back then is to rest on. a.mu is held.
+// kept reports whether KeepPorts still holds a pair that was released at the given time. The caller holds a.mu.
 func (a *allocator) kept(when time.Time) bool {
 	for since := range a.keeps {
 		if !when.Before(*since) {
@@ -240,13 +232,12 @@ func (a *allocator) release(client uint16) {
 	a.freed = append(a.freed, freed{off: int(client) - PortMin, when: a.clock.now()})
 }
 
-// UserTempDir is a directory of this user alone, below os.TempDir, that holds one
-// directory a run. It is made where it is missing.
+// UserTempDir returns the user's private directory below os.TempDir, which holds one directory per run. It creates it if necessary.
 func UserTempDir() (string, error) {
 	return userDir(os.TempDir())
 }
 
-// userDir is a directory of this user alone below base.
+// userDir returns the user's private directory below base.
 func userDir(base string) (string, error) {
 	dir := filepath.Join(base, "slotdiff-"+strconv.Itoa(os.Getuid()))
 	if err := os.Mkdir(dir, 0o700); err != nil && !os.IsExist(err) {
@@ -257,7 +248,7 @@ func userDir(base string) (string, error) {
 		return "", err
 	}
 	if st, ok := fi.Sys().(*syscall.Stat_t); !fi.IsDir() || ok && int(st.Uid) != os.Getuid() {
-		return "", fmt.Errorf("%s exists and is not a directory of this user: remove it, or set TMPDIR", dir)
+		return "", fmt.Errorf("%s exists and is not a directory owned by this user: remove it, or set TMPDIR", dir)
 	}
 	return dir, nil
 }

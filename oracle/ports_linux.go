@@ -30,8 +30,7 @@ func unlockByte(f *os.File, off int64) {
 	}
 }
 
-// portFree binds the port of loopback and lets it go. A listener on it, there or on all
-// addresses, makes the bind fail.
+// portFree reports whether the port can be bound on loopback. A listener on loopback or on all addresses makes the bind fail.
 func portFree(port uint16) bool {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

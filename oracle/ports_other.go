@@ -28,7 +28,7 @@ func unlockByte(f *os.File, off int64) {
 	}
 }
 
-// portFree binds the port of loopback and lets it go.
+// portFree reports whether the port can be bound on loopback.
 func portFree(port uint16) bool {
 	l, err := net.Listen("tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port))))
 	return err == nil && l.Close() == nil

@@ -34,15 +34,15 @@ func TestPortsRestLessWhereNoneIsLeft(t *testing.T) {
 	if err != nil || q.Client() != p.Client() {
 		t.Fatalf("got %v, %v, want port %d", q, err, p.Client())
 	}
-	if waited := now.Sub(given); waited < shortage || waited > shortage+again {
+	if waited := now.Sub(given); waited < shortQuarantine || waited > shortQuarantine+pollInterval {
 		t.Errorf("it waited %v", waited)
 	}
 
 	free()
 	a.release(q.Client())
-	*now = now.Add(shortage)
+	*now = now.Add(shortQuarantine)
 	a.next = int(q.Client()) - PortMin
-	if other, err := a.look(); err != nil || other == nil || other.Client() == q.Client() {
+	if other, err := a.tryAcquire(); err != nil || other == nil || other.Client() == q.Client() {
 		t.Errorf("got %v, %v, want another than %d", other, err, q.Client())
 	}
 }
@@ -54,7 +54,7 @@ func TestPortsRunOut(t *testing.T) {
 	if q, err := a.acquire(); err == nil {
 		t.Fatalf("got %v", q)
 	}
-	if waited := now.Sub(asked); waited < acquireTimeout || waited > acquireTimeout+2*again {
+	if waited := now.Sub(asked); waited < acquireTimeout || waited > acquireTimeout+2*pollInterval {
 		t.Errorf("it waited %v", waited)
 	}
 }
@@ -65,12 +65,12 @@ func TestPortsAreKept(t *testing.T) {
 	done := a.keep()
 	a.release(p.Client())
 	*now = now.Add(2 * quarantine)
-	if q, err := a.look(); q != nil || err != nil {
+	if q, err := a.tryAcquire(); q != nil || err != nil {
 		t.Fatalf("a pair that is kept was given out: %v, %v", q, err)
 	}
 	done()
 	done()
-	if q, err := a.look(); err != nil || q == nil || q.Client() != p.Client() {
+	if q, err := a.tryAcquire(); err != nil || q == nil || q.Client() != p.Client() {
 		t.Fatalf("got %v, %v, want port %d", q, err, p.Client())
 	}
 }
@@ -80,11 +80,11 @@ func TestPortsAreAvoided(t *testing.T) {
 		a, p, _, _ := shortOfPorts(t)
 		a.taken[p.client-PortMin] = false // and still locked against other processes
 		done := a.avoid([]int{7000, int(number(p)), 99999})
-		if got, err := a.look(); got != nil || err != nil {
+		if got, err := a.tryAcquire(); got != nil || err != nil {
 			t.Fatalf("while %d is avoided: %v, %v", number(p), got, err)
 		}
 		done()
-		if got, err := a.look(); err != nil || got == nil || got.client != p.client {
+		if got, err := a.tryAcquire(); err != nil || got == nil || got.client != p.client {
 			t.Fatalf("afterwards: %v, %v", got, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/suggest"
 )
 
-// The version of the legacy baseline, and what it is taken from by default.
+// The reference version of Redis, and its default image.
 const (
 	BaselineProduct = "redis"
 	BaselineVersion = "8.6"
@@ -24,7 +24,7 @@ type Spec struct {
 	Version string           // debian: "8.6", "9", or empty for the newest
 	Addrs   []netip.AddrPort // addr: loopback addresses of the client ports
 	Command []string         // cmd: program and arguments; container: arguments
-	Set     string           // recorded: whose answers, empty for those in the case files
+	Set     string           // recorded: the set of answers, empty for those in the case files
 }
 
 // SpecKind is the word before the colon.
@@ -55,7 +55,7 @@ func SpecForms() []SpecForm {
 		{"addr:HOST:PORT[,HOST:PORT...]", "running servers on loopback; slotdiff deletes their data"},
 		{"cmd:PROGRAM [ARG...]", "any server; ARG may use {port}, {busport}, {dir} and {conf}, else {conf} is appended"},
 		{"bundled", "slotdiff's own node"},
-		{"recorded[:SET]", "recorded answers: those in the case files, valkey-9.1, or a folder from record --witness"},
+		{"recorded[:SET]", "recorded answers: those in the case files, valkey-9.1, or a directory from record --witness"},
 	}
 }
 
@@ -67,8 +67,7 @@ func specForms() string {
 	return strings.Join(forms, " | ")
 }
 
-// ParseSpec parses a value of --oracle or --target. The error names what is wrong
-// and every form that is right.
+// ParseSpec parses a value of --oracle or --target. The error says what is wrong and lists the valid forms.
 func ParseSpec(s string) (Spec, error) {
 	sp, cause := parseSpec(s)
 	if cause != nil {
@@ -134,12 +133,12 @@ func parseSpec(s string) (Spec, error) {
 			return sp, fmt.Errorf("no command given")
 		}
 	default:
-		return sp, fmt.Errorf("no such kind of server%s", hint(word))
+		return sp, fmt.Errorf("unknown kind of server%s", hint(word))
 	}
 	return sp, nil
 }
 
-// hint proposes the kind that is near a word, with a comma before it, or nothing.
+// hint suggests the kind closest to a word, preceded by a comma. It returns "" if none is close.
 func hint(word string) string {
 	var kinds []string
 	for _, f := range SpecForms() {
@@ -153,8 +152,8 @@ func hint(word string) string {
 	return ""
 }
 
-// parseLoopback accepts only addresses that stay on this machine: slotdiff empties
-// the servers it tests and must never reach one elsewhere.
+// parseLoopback accepts only addresses that stay on this machine: slotdiff empties the servers it tests, and must never reach one
+// elsewhere.
 func parseLoopback(s string) (netip.AddrPort, error) {
 	host, port, ok := strings.Cut(s, ":")
 	if i := strings.LastIndexByte(s, ':'); ok && i > 0 {
@@ -176,7 +175,7 @@ func parseLoopback(s string) (netip.AddrPort, error) {
 	return ap, nil
 }
 
-// String is the form ParseSpec reads.
+// String returns the form that ParseSpec reads.
 func (s Spec) String() string {
 	arg := ""
 	switch s.Kind {

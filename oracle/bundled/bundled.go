@@ -1,10 +1,8 @@
-// Package bundled runs slotdiff's own node as processes: cmd/slotnode, built from the
-// checkout it is called in, else the running executable started again as a node.
-// slotnode comes first because it starts in a third of the time: a run starts
-// hundreds of nodes, and the tool links much that a node never uses. Beyond finding
-// the program it is the process driver.
+// Package bundled runs slotdiff's own node through the process driver. Inside a checkout it builds cmd/slotnode; elsewhere it re-executes
+// the running program as a node. slotnode is preferred because it starts in a third of the time: a run starts hundreds of nodes, and
+// slotdiff links much that a node never uses.
 //
-// It does not import the node: a program that can be one says so by calling Main.
+// The package does not import the node. A program that can act as one declares that by calling Main.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package bundled
@@ -28,14 +26,13 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
-// asNode tells a process of this executable that it is to be a node.
+// asNode is the environment variable that makes this executable run as a node.
 const asNode = "SLOTDIFF_AS_NODE"
 
 var canBeNode bool
 
-// Main makes the running executable fit to be a node: in a process started as one it
-// runs node with the arguments of a redis-server (os.Args[1:]) and exits with its
-// result, in every other it returns. It is called first thing in main or TestMain.
+// Main lets the running executable act as a node. In a process that was started as a node, it calls node with redis-server's arguments
+// (os.Args[1:]) and exits with the result; otherwise it returns. Call it first in main or TestMain.
 func Main(node func(args []string) int) {
 	canBeNode = true
 	if os.Getenv(asNode) != "" {
@@ -46,17 +43,16 @@ func Main(node func(args []string) int) {
 	}
 }
 
-// Product is the bundled node's name in an Identity. The version there is that of
-// the Redis it says it is.
+// Product is the bundled node's name in an Identity. The version there is the Redis version that the node reports.
 const Product = "slotnode"
 
 // Driver is an oracle.Driver.
 type Driver struct {
 	*process.Driver
-	built *rundir.Dir // holds the program where one was built, else nil
+	built *rundir.Dir // the directory of the built program, or nil if none was built
 }
 
-// Open finds or builds the program and opens a driver of it.
+// Open finds or builds the program and returns a driver for it.
 func Open(ctx context.Context, progress func(string)) (_ *Driver, err error) {
 	d := new(Driver)
 	defer func() {
@@ -81,8 +77,8 @@ func Open(ctx context.Context, progress func(string)) (_ *Driver, err error) {
 	return d, err
 }
 
-// OpenProgram opens a driver of a cmd/slotnode that was built before, such as one with faults on purpose. env is added to the
-// environment of its processes.
+// OpenProgram returns a driver for an existing build of cmd/slotnode, such as one with injected faults. env is added to the environment of
+// its processes.
 func OpenProgram(ctx context.Context, exe string, env []string, progress func(string)) (*Driver, error) {
 	inner, err := openProgram(ctx, exe, process.Binary{Env: append(os.Environ(), env...), Source: exe}, progress)
 	if err != nil {
@@ -98,7 +94,7 @@ func openProgram(ctx context.Context, exe string, bin process.Binary, progress f
 	bin.Argv = []string{exe}
 	return process.Open(ctx, process.Options{
 		Binary:   bin,
-		Hosting:  &process.Hosting{Argv: []string{exe, "--hosted"}}, // the words of node/server's hosted mode
+		Hosting:  &process.Hosting{Argv: []string{exe, "--hosted"}}, // see HostedFlag in node/server
 		How:      oracle.Bundled,
 		Rename:   Product,
 		BuildID:  revision(),
@@ -116,13 +112,12 @@ func (d *Driver) closeBuilt() error {
 	return d.built.Close()
 }
 
-// build compiles cmd/slotnode of the module that the working directory is in, and
-// returns the program. It is kept between runs, where go finds it up to date; what a
-// run executes is a link of its own, which a later build does not touch.
+// build compiles cmd/slotnode in the module of the working directory and returns its path. The binary is cached between runs, so that go
+// finds it up to date. Each run executes its own hard link, which a later build does not affect.
 func (d *Driver) build(ctx context.Context) (exe string, err error) {
 	const pkg = "github.com/slotdiff/slotdiff/cmd/slotnode"
 	if _, err := exec.LookPath("go"); err != nil {
-		return "", errors.New("there is no go command to build cmd/slotnode, and this program cannot be a node itself")
+		return "", errors.New("cannot build cmd/slotnode: the go command is not on the PATH, and this program cannot run as a node")
 	}
 	if d.built, _, err = rundir.OpenOnDisk(); err != nil {
 		return "", err
@@ -135,7 +130,7 @@ func (d *Driver) build(ctx context.Context) (exe string, err error) {
 	if err != nil {
 		return "", err
 	}
-	// Another checkout's build must not come between this one's and its link.
+	// The name is per checkout, so that another checkout's build cannot replace the file before it is linked.
 	kept := filepath.Join(cache, "slotdiff", "bin", fmt.Sprintf("slotnode-%08x", crc32.ChecksumIEEE([]byte(here))))
 	if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
 		return "", err
@@ -146,12 +141,12 @@ func (d *Driver) build(ctx context.Context) (exe string, err error) {
 	}
 	exe = filepath.Join(d.built.Path(), "slotnode")
 	if os.Link(kept, exe) != nil {
-		exe = kept // another file system: a build during the run replaces the file, not what runs
+		exe = kept // on another file system; a later build replaces the file but not a running process
 	}
 	return exe, nil
 }
 
-// revision is the commit this program was built of, if it is known.
+// revision returns the commit that this program was built from, if known.
 func revision() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

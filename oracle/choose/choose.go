@@ -1,8 +1,7 @@
-// Package choose turns the user's word for a server into a driver of it, and tells
-// in plain lines what was chosen and why the rest was not.
+// Package choose opens the driver that an --oracle or --target value selects, and explains what was chosen and why the alternatives were
+// not.
 //
-// It refuses to fall back from what was asked for by name: only "auto" has a second
-// choice.
+// Only "auto" falls back to another kind of server.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package choose
@@ -21,43 +20,43 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
-// Choice is what a spec came to.
+// Choice is the result of resolving a spec.
 type Choice struct {
-	Spec     oracle.Spec     // what was asked for
-	Driver   oracle.Driver   // nil when the recording stands in for a server
+	Spec     oracle.Spec
+	Driver   oracle.Driver   // nil when recorded answers replace a server
 	Identity oracle.Identity // of the driver, or of the recording
-	Why      []string        // lines that say what was chosen and why
+	Why      []string        // lines that explain the choice
 }
 
 // Recorded reports that no server runs.
 func (c *Choice) Recorded() bool { return c.Driver == nil }
 
-// Open opens the driver that spec asks for. progress is given lines while it takes
-// time; it may be nil. The caller closes Choice.Driver.
+// Open opens the driver that spec selects. progress, which may be nil, receives status lines during slow steps. The caller closes
+// Choice.Driver.
 func Open(ctx context.Context, spec oracle.Spec, progress func(string)) (*Choice, error) {
 	c := &Choice{Spec: spec}
 	if spec.Kind == oracle.SpecAuto {
 		return c, c.auto(ctx, progress)
 	}
 	if spec.Kind == oracle.SpecRecorded {
-		c.record("asked for")
+		c.record("as requested")
 		return c, nil
 	}
 	d, err := open(ctx, spec, progress)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", spec, err)
 	}
-	c.take(d, "asked for as "+spec.String())
+	c.take(d, "requested as "+spec.String())
 	return c, nil
 }
 
-// auto takes the first that can be had: a container, a process, the recording.
+// auto picks the first that is available: a container, a process, or the recorded answers.
 func (c *Choice) auto(ctx context.Context, progress func(string)) error {
 	var not []string
 	for _, kind := range []oracle.SpecKind{oracle.SpecContainer, oracle.SpecProcess} {
 		d, err := open(ctx, oracle.Spec{Kind: kind}, progress)
 		if err == nil {
-			c.take(d, "the first of container, process and recording that can be had here")
+			c.take(d, "the first available of container, process and recording")
 			c.Why = append(c.Why, not...)
 			return nil
 		}
@@ -66,7 +65,7 @@ func (c *Choice) auto(ctx context.Context, progress func(string)) error {
 		}
 		not = append(not, fmt.Sprintf("no %s: %s", kind, oneLine(err)))
 	}
-	c.record("no server can be had here")
+	c.record("no server is available")
 	c.Why = append(c.Why, not...)
 	return nil
 }
@@ -83,7 +82,7 @@ func (c *Choice) record(why string) {
 	if c.Spec.Set != "" {
 		from = "of " + c.Spec.Set
 	}
-	c.Why = append(c.Why, "NO SERVER RUNS, the answers recorded "+from+" stand in for it: "+why)
+	c.Why = append(c.Why, "NO SERVER RUNS, using the answers recorded "+from+": "+why)
 }
 
 func oneLine(err error) string {
@@ -120,7 +119,7 @@ func open(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.
 	case oracle.SpecBundled:
 		return bundled.Open(ctx, progress)
 	}
-	return nil, fmt.Errorf("choose: no driver of kind %q", spec.Kind)
+	return nil, fmt.Errorf("choose: unknown kind of server %q", spec.Kind)
 }
 
 func find(ctx context.Context, spec oracle.Spec, progress func(string)) (*provision.Server, error) {
@@ -133,8 +132,7 @@ func find(ctx context.Context, spec oracle.Spec, progress func(string)) (*provis
 	return provision.Find(ctx, provision.Baseline, progress)
 }
 
-// Get makes what spec asks for ready to be used, downloading what is missing, and
-// says what is ready now.
+// Get downloads whatever spec needs, and returns a description of what is now available.
 func Get(ctx context.Context, spec oracle.Spec, progress func(string)) (string, error) {
 	switch spec.Kind {
 	case oracle.SpecAuto:
@@ -160,5 +158,5 @@ func Get(ctx context.Context, spec oracle.Spec, progress func(string)) (string, 
 		}
 		return fmt.Sprintf("%s %s, %s\n%s", srv.Product, srv.Version, srv.Source, strings.Join(srv.Argv, " ")), nil
 	}
-	return "", fmt.Errorf("%s: nothing to get; want auto, container[:IMAGE], process or debian:PRODUCT[@VERSION]", spec)
+	return "", fmt.Errorf("%s: nothing to download; want auto, container[:IMAGE], process or debian:PRODUCT[@VERSION]", spec)
 }

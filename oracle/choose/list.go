@@ -10,26 +10,26 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
-// State says how far away a server is.
+// State says whether a server is available.
 type State string
 
 // The states of an offer.
 const (
-	Ready State = "ready" // can be started at once
-	Fetch State = "fetch" // would have to be downloaded or built first
-	No    State = "no"    // cannot be had here
+	Ready State = "ready" // can be started now
+	Fetch State = "fetch" // must be downloaded or built first
+	No    State = "no"    // not available on this machine
 )
 
 // Offer is one way to get a server on this machine.
 type Offer struct {
-	Spec   string `json:"spec"` // what to write after --oracle
+	Spec   string `json:"spec"` // the value for --oracle
 	State  State  `json:"state"`
 	Detail string `json:"detail"`
-	Auto   bool   `json:"auto"` // what auto picks
+	Auto   bool   `json:"auto"` // auto would pick it
 }
 
-// List says what can be had here. It downloads and starts nothing and takes some
-// seconds at most, when an engine hangs.
+// List returns the servers that are available on this machine. It downloads and starts nothing, and takes a few seconds at most even if a
+// container engine hangs.
 func List(ctx context.Context) []Offer {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -57,7 +57,7 @@ func List(ctx context.Context) []Offer {
 	case s.Digest != "":
 		box.State, box.Detail = Ready, fmt.Sprintf("%s, image %s", s.Engine, s.Image)
 	default:
-		box.State, box.Detail = Fetch, fmt.Sprintf("%s; image %s would be pulled, else built of Debian's packages", s.Engine, s.Image)
+		box.State, box.Detail = Fetch, fmt.Sprintf("%s; image %s would be pulled, or built from Debian's packages", s.Engine, s.Image)
 	}
 
 	proc := Offer{Spec: string(oracle.SpecProcess)}

@@ -21,33 +21,32 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
-// Names inside a container.
+// Paths inside a container.
 const (
 	mount   = "/data"
 	logName = "redis.log"
 )
 
-// readyLine is what every Redis and its kin log when they accept connections.
+// readyLine is what Redis and its forks log once they accept connections.
 const readyLine = "Ready to accept connections"
 
-// box is a container and the directory it shares with this machine. Its server is
-// not running, a node, or idle: it was a node, and is one that knows no other, holds no
-// keys, takes no client but ours and keeps its bus port until it is the next.
+// box is a container and the directory that it shares with the host. Its server is stopped, a node, or idle. An idle server is a former
+// node that has no peers and no keys, accepts no new clients, and keeps its bus port until it becomes the next node.
 type box struct {
 	d    *Driver
 	c    testcontainers.Container
-	dir  string // on this machine
-	conf string // file name, unique on this machine: by it a server proves which box it is in
+	dir  string // on the host
+	conf string // a file name unique on this machine, which identifies the box that a server runs in
 
 	mu      sync.Mutex
 	running bool
-	done    chan struct{} // closed when the server has ended; made by start
-	status  string        // how it ended
-	client  *redis.Client // of an idle server; one that was a node listens no more
-	leave   func()        // gives its ports back
+	done    chan struct{} // created by start, and closed when the server has exited
+	status  string        // its exit status
+	client  *redis.Client // the only connection to an idle server; a former node no longer listens
+	leave   func()        // releases its ports
 }
 
-// start starts the container's server anew.
+// start starts or restarts the container's server.
 func (b *box) start(ctx context.Context) error {
 	b.mu.Lock()
 	b.running = true
@@ -60,7 +59,7 @@ func (b *box) start(ctx context.Context) error {
 	return nil
 }
 
-// ended is told by the engine that the server has ended.
+// ended records the engine's event that the server has exited.
 func (b *box) ended(status string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -93,8 +92,8 @@ func (b *box) remove() error {
 	return errors.Join(err, b.left(), b.d.run.Remove(b.dir))
 }
 
-// freeze stops or continues the server. The engine's own pause fails now and then on a busy machine, so Redis gets a
-// signal. That would reach only the first process, which for a custom server may be a wrapper.
+// freeze stops or continues the server. The engine's own pause sometimes fails on a busy machine, so Redis gets a signal instead. A custom
+// server is paused through the engine, because a signal reaches only the first process, which may be a wrapper.
 func (b *box) freeze(ctx context.Context, stop bool) (err error) {
 	api, id := b.d.eng.api, b.c.GetContainerID()
 	switch {
@@ -133,12 +132,12 @@ func (b *box) clear() error {
 func (b *box) write(name string, data []byte) error {
 	mode := os.FileMode(0o600)
 	if filepath.Ext(name) == ".so" {
-		mode = 0o700 // Redis loads no module that is not executable
+		mode = 0o700 // Redis loads only executable modules
 	}
 	return os.WriteFile(filepath.Join(b.dir, name), data, mode)
 }
 
-// log is the server's log file, or the output of a custom server.
+// log returns the server's log file, or the output of a custom server.
 func (b *box) log() string {
 	if b.d.custom() {
 		return b.output(context.Background(), "all")
@@ -152,8 +151,8 @@ func (b *box) log() string {
 	return l.String()
 }
 
-// output is the last lines, or "all", of what the server wrote to its standard output and error,
-// where Redis complains of its configuration.
+// output returns the given number of last lines, or "all", of the server's standard output and error. Redis reports configuration errors
+// there.
 func (b *box) output(ctx context.Context, lines string) string {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
@@ -177,7 +176,7 @@ func (w *logWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// idleConf, with a port, makes a server that was no node yet.
+// idleConf, with a port, configures a server that has not been a node yet.
 var idleConf = [][2]string{
 	{"bind", "127.0.0.1"},
 	{"dir", mount},
@@ -186,12 +185,11 @@ var idleConf = [][2]string{
 	{"appendonly", "no"},
 	{"always-show-logo", "no"},
 	{"hz", "1"},
-	{"maxclients", "16"}, // each costs a system call when the server executes itself anew
+	{"maxclients", "16"}, // each possible client costs a system call when the server re-executes
 	{"enable-debug-command", "yes"},
 }
 
-// becomeIdle makes a node that listens at place forget all that it knows. leave is called
-// when its ports are free, if there is no error.
+// becomeIdle resets the node that listens at place. If it succeeds, leave is called later, when the node's ports are free.
 func (b *box) becomeIdle(ctx context.Context, place netip.AddrPort, leave func()) (err error) {
 	c := probe.Client(place)
 	defer func() {
@@ -200,11 +198,11 @@ func (b *box) becomeIdle(ctx context.Context, place netip.AddrPort, leave func()
 		}
 	}()
 	if err := c.Do(ctx, "DEBUG", "HELP").Err(); err != nil {
-		return err // nor would it be told to leave
+		return err // it could not be reused either
 	}
-	// What a case has left may keep writes waiting, or a child writing.
+	// A case may have left clients paused or an AOF rewrite running.
 	for _, undo := range [][]any{{"CLIENT", "UNPAUSE"}, {"CONFIG", "SET", "appendonly", "no"}} {
-		_ = c.Do(ctx, undo...).Err() // a version may not know it, and what follows shows
+		_ = c.Do(ctx, undo...).Err() // some versions lack the command; a real failure shows below
 	}
 	if c.Do(ctx, "CLUSTER", "RESET", "HARD").Err() != nil { // a master with keys
 		if err := c.Do(ctx, "FLUSHALL").Err(); err != nil {
@@ -214,10 +212,9 @@ func (b *box) becomeIdle(ctx context.Context, place netip.AddrPort, leave func()
 			return err
 		}
 	}
-	// An idle server shall cost little: its own cron, and a system call for each possible
-	// client when it executes itself anew.
+	// Make the idle server cheap: its cron costs CPU, and each possible client costs a system call when it re-executes.
 	_ = c.Do(ctx, "CONFIG", "SET", "hz", "1", "maxclients", "16").Err()
-	// From here on only this connection reaches it.
+	// From now on, only this connection reaches the server.
 	if err := c.Do(ctx, "CONFIG", "SET", "port", "0").Err(); err != nil {
 		return err
 	}
@@ -226,15 +223,14 @@ func (b *box) becomeIdle(ctx context.Context, place netip.AddrPort, leave func()
 	if !b.running {
 		return launch.ErrEnded
 	}
-	// To those who watched the node, its server has ended.
+	// To the node's watchers, its server has now exited.
 	close(b.done)
 	b.done = make(chan struct{})
 	b.client, b.leave = c, leave
 	return nil
 }
 
-// leaveIdle prepares the directory by way of prepare and lets the idle server read
-// its configuration from there.
+// leaveIdle calls prepare to fill the directory, and makes the idle server restart with the configuration there.
 func (b *box) leaveIdle(ctx context.Context, prepare func() error) error {
 	if err := b.client.Ping(ctx).Err(); err != nil {
 		return err
@@ -248,7 +244,7 @@ func (b *box) leaveIdle(ctx context.Context, prepare func() error) error {
 	return b.left()
 }
 
-// left is called when an idle server is gone, to the next node or for good.
+// left is called when an idle server has become the next node or has been removed.
 func (b *box) left() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -261,14 +257,13 @@ func (b *box) left() error {
 	return err
 }
 
-// reexec tells the server to execute itself anew. Success is that the connection
-// breaks without a reply.
+// reexec makes the server re-execute itself. On success, the connection breaks without a reply.
 func (b *box) reexec(ctx context.Context, c *redis.Client) error {
 	reply, err := c.Do(ctx, "DEBUG", "CRASH-AND-RECOVER").Result()
 	var refused redis.Error
 	switch {
 	case err == nil:
-		return fmt.Errorf("DEBUG CRASH-AND-RECOVER was answered: %v", reply)
+		return fmt.Errorf("DEBUG CRASH-AND-RECOVER did not restart the server: %v", reply)
 	case errors.As(err, &refused):
 		return refused
 	case ctx.Err() != nil:
@@ -277,7 +272,7 @@ func (b *box) reexec(ctx context.Context, c *redis.Client) error {
 	return nil
 }
 
-// awaitReady waits until the log has the line that says so, from mark on.
+// awaitReady waits until readyLine appears in the log after mark.
 func (b *box) awaitReady(ctx context.Context, mark int) error {
 	path := filepath.Join(b.dir, logName)
 	done := b.doneChan()

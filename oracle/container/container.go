@@ -1,22 +1,16 @@
-// Package container runs real servers in containers of a local engine, through
-// testcontainers-go: host networking, loopback addresses, a directory of this
-// machine as the server's working directory, our own user, our own labels.
+// Package container runs servers in containers of a local engine, through testcontainers-go. A container uses host networking and loopback
+// addresses, runs as the current user, carries slotdiff's labels, and has a host directory as its working directory.
 //
-// A start of a container costs both cores of a small machine a tenth of a second, a
-// run starts hundreds of nodes. So a container whose node was stopped is used again:
-// the node is reset, so that it knows nobody and nobody it, and keeps its ports until
-// the server is told to execute itself anew (DEBUG CRASH-AND-RECOVER) as the next node.
-// Then the kernel replaces the whole process image, and the directory is emptied, so
-// nothing of an earlier node is left; what cannot be told that (it died, it is frozen, a case took the command
-// away) is removed and a new container made. Measured with 2 cores and an engine
-// 20.10: 120 ms of both cores for a container made and removed, 12 ms for one used
-// again.
+// A run starts hundreds of nodes, so containers are reused. On two cores with Docker 20.10, creating and removing a container takes 120 ms
+// of both cores, and reusing one takes 12 ms. A stopped node is reset, so that it has no peers, and keeps its ports until the server
+// re-executes itself (DEBUG CRASH-AND-RECOVER) as the next node. The kernel then replaces the process image and the directory is emptied,
+// so nothing of the earlier node remains. A server that cannot re-execute, because it died, is frozen or has the command disabled, is
+// removed with its container.
 //
-// Any other server gets a new container for each node; see custom.go.
+// Servers other than Redis and Valkey get a new container for each node; see custom.go.
 //
-// The package refuses engines on other machines or in other network namespaces.
-// It uses no reaper: it removes what
-// it made, and what killed runs left is found by label and removed by the next.
+// The package rejects engines on other machines or in other network namespaces. It uses no reaper: a run removes its own containers, and
+// finds those of killed runs by their labels.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package container
@@ -42,19 +36,19 @@ import (
 
 // Options configure a Driver.
 type Options struct {
-	// Image is the image's name. Empty is the baseline's: the image of that
-	// name, pulled if need be, else one built from Debian's packages.
+	// Image is the name of the image. If it is empty, the baseline's image is used: pulled if necessary, or else built from Debian's
+	// packages.
 	Image string
 	// Args are the arguments of the image's server, with the placeholders {port}, {busport}, {dir} and {conf}.
 	// If there is none, the configuration file's path is appended.
 	Args []string
-	// Product and Version are what the server must be; empty takes any.
+	// Product and Version are what the server must report. An empty value accepts any.
 	Product, Version string
-	// StartTimeout is how long a node may take to be ready; zero is 30 s.
+	// StartTimeout is how long a node may take to become ready. Zero means 30 s.
 	StartTimeout time.Duration
-	// PullTimeout is how long a pull may take; zero is 10 minutes. A pull that stalls is given up earlier.
+	// PullTimeout is how long a pull may take. Zero means 10 minutes. A stalled pull is aborted earlier.
 	PullTimeout time.Duration
-	// Progress is given lines that tell the user what happens; may be nil.
+	// Progress receives status lines for the user. It may be nil.
 	Progress func(string)
 }
 
@@ -71,14 +65,14 @@ type Driver struct {
 	learning bool // Open is trying cmd out
 	labels   map[string]string
 
-	closing    context.Context // ends what is being started when Close begins
+	closing    context.Context // canceled when Close begins, which aborts pending starts
 	close      context.CancelFunc
-	watching   context.Context // ends when Close has removed everything
+	watching   context.Context // canceled when Close has removed everything
 	stopEvents context.CancelFunc
 	events     sync.WaitGroup
 
 	mu    sync.Mutex
-	boxes map[string]*box // by container id, all that exist
+	boxes map[string]*box // all existing containers, by id
 	idle  []*box
 	made  int
 	nodes map[*node]struct{}
@@ -89,8 +83,7 @@ var (
 	_ oracle.Configurable = (*Driver)(nil)
 )
 
-// Open connects to the engine, removes what killed runs left there, gets the image
-// and starts the server once to learn what it is.
+// Open connects to the engine, removes the leftovers of killed runs, gets the image, and starts the server once to identify it.
 func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if opt.StartTimeout == 0 {
 		opt.StartTimeout = 30 * time.Second
@@ -104,7 +97,7 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 	}
 	swept, err := eng.sweep(ctx)
 	for _, s := range swept {
-		opt.Progress("removed what a killed run left: " + s)
+		opt.Progress("removed a leftover of a killed run: " + s)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("container: %w", err)
@@ -114,7 +107,7 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 		return nil, fmt.Errorf("container: %w", err)
 	}
 	for _, s := range swept {
-		opt.Progress("removed what a killed run left: " + s)
+		opt.Progress("removed a leftover of a killed run: " + s)
 	}
 	d := &Driver{opt: opt, eng: eng, run: run, boxes: map[string]*box{}, nodes: map[*node]struct{}{}}
 	d.closing, d.close = context.WithCancel(context.Background())
@@ -189,8 +182,7 @@ func (d *Driver) Close() error {
 	return errors.Join(errors.Join(errs...), errors.Join(boxErrs...), d.run.Close(), d.eng.close())
 }
 
-// watch follows the engine's events, to know at once when a container's server
-// ends.
+// watch follows the engine's events, to notice immediately when a container's server exits.
 func (d *Driver) watch() error {
 	res := d.eng.api.Events(d.watching, client.EventsListOptions{
 		Filters: make(client.Filters).Add("type", "container").Add("event", "die").Add("label", labelRun+"="+d.run.ID()),
@@ -211,8 +203,7 @@ func (d *Driver) watch() error {
 					b.ended(exitStatus(m.Actor.Attributes["exitCode"]))
 				}
 			case err := <-res.Err:
-				// The engine is gone or we are closing: nothing more will be
-				// heard of any container.
+				// The engine is gone or the driver is closing, so no more events will come.
 				d.mu.Lock()
 				for _, b := range d.boxes {
 					b.ended(fmt.Sprintf("the container engine went away: %v", err))
@@ -225,7 +216,7 @@ func (d *Driver) watch() error {
 	return nil
 }
 
-// takeIdle returns a container whose server waits to become a node, or nil.
+// takeIdle returns a container with an idle server, or nil.
 func (d *Driver) takeIdle() *box {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -246,9 +237,8 @@ func (d *Driver) giveBack(b *box) {
 	}
 }
 
-// create makes a container that is not started yet. It takes the engine a moment and
-// is not interrupted: a container whose making was given up would be nobody's. cmd is
-// the command of a custom server, and nil for Redis.
+// create creates a container without starting it. It cannot be canceled, because an interrupted request could leave a container that nobody
+// tracks. cmd is the command of a custom server, and nil for Redis.
 func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -300,7 +290,7 @@ func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
 	return b, nil
 }
 
-// forget drops a removed container from the books.
+// forget stops tracking a container that has been removed.
 func (d *Driver) forget(b *box) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
-// A custom server is any but Redis or Valkey started with only a configuration file. It runs through the image's own
+// A custom server is any server other than Redis or Valkey started with only a configuration file. It runs through the image's own
 // ENTRYPOINT or CMD, logs to its standard output, is ready when it answers PING, and gets a new container for each node.
 
 // custom reports whether the driver's server is a custom one.
@@ -41,7 +41,7 @@ func (img image) commands(args []string) (cmds [][]string) {
 	return cmds
 }
 
-// product is the name of a server that gives none: "server" for the image example.org/team/server:1.
+// product returns the name for a server that reports none: "server" for the image example.org/team/server:1.
 func (img image) product() string {
 	name, _, _ := strings.Cut(path.Base(img.name), ":")
 	name, _, _ = strings.Cut(name, "@")

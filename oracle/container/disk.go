@@ -30,9 +30,9 @@ func (n *node) LimitFiles(size int64) error {
 		return err
 	}
 	if res.Container.State == nil || !res.Container.State.Running {
-		return errors.New("the server does not run")
+		return errors.New("the server is not running")
 	}
-	// The engine's process numbers are ours only if it runs on this kernel, in our pid namespace.
+	// The engine's pids are valid here only if it runs on this kernel, in our pid namespace.
 	pid := res.Container.State.Pid
 	if cgroup, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup"); !strings.Contains(string(cgroup), id) {
 		return fmt.Errorf("%w: the container's process is not visible from here", errors.ErrUnsupported)

@@ -21,11 +21,11 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
-// Labels of every container of ours.
+// Labels on slotdiff's containers and images.
 const (
 	labelRun   = "slotdiff.run"   // rundir.Dir.ID of the run
 	labelOwner = "slotdiff.owner" // rundir.Process of the run
-	labelRoot  = "slotdiff.root"  // of an image built here: provision.Root.Digest
+	labelRoot  = "slotdiff.root"  // provision.Root.Digest, on an image built here
 )
 
 // engine is a connection to a container engine on this machine.
@@ -43,7 +43,7 @@ var settle = sync.OnceFunc(func() {
 	// The library would otherwise take the default gateway for the engine's
 	// host when it finds itself in a container, and dial off this machine.
 	mustSetenv("TESTCONTAINERS_HOST_OVERRIDE", "127.0.0.1")
-	// The reaper is an image, which may not be had.
+	// The reaper is an image, which may be unavailable.
 	mustSetenv("TESTCONTAINERS_RYUK_DISABLED", "true")
 	tclog.SetDefault(quiet{})
 })
@@ -54,16 +54,15 @@ func mustSetenv(name, value string) {
 	}
 }
 
-// answerTime is how long an engine may take to answer a first question.
+// answerTime is how long an engine may take to answer the first request.
 const answerTime = 5 * time.Second
 
-// connect finds the engine. The error says why there is none.
+// connect finds the container engine. The error explains why there is none.
 func connect(ctx context.Context) (*engine, error) {
 	settle()
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	// The library falls back to the default socket when DOCKER_HOST does not
-	// answer. Who sets it means it.
+	// The library falls back to the default socket when DOCKER_HOST does not answer, but a user who sets it wants that engine.
 	if host := os.Getenv("DOCKER_HOST"); host != "" {
 		if err := isLocal(host); err != nil {
 			return nil, err
@@ -82,7 +81,7 @@ func connect(ctx context.Context) (*engine, error) {
 		provider *testcontainers.DockerProvider
 		err      error
 	}
-	// The library's search knows no deadline.
+	// The library's search has no timeout.
 	found := make(chan result, 1)
 	go func() {
 		p, err := testcontainers.NewDockerProvider(testcontainers.WithLogger(quiet{}))
@@ -114,7 +113,7 @@ func connect(ctx context.Context) (*engine, error) {
 
 func (e *engine) close() error { return e.provider.Close() }
 
-// isLocal refuses engines whose host network is not this machine's.
+// isLocal rejects engines whose host network is not this machine's.
 func isLocal(host string) error {
 	u, err := url.Parse(host)
 	if err != nil {
@@ -130,8 +129,8 @@ func isLocal(host string) error {
 	return fmt.Errorf("engine %s: not on this machine; slotdiff reaches its nodes over loopback", host)
 }
 
-// Available says which engine answers here, or why none does. It takes at most
-// some seconds and changes nothing.
+// Available describes the engine that answers on this machine, or returns why none does. It takes a few seconds at most and changes
+// nothing.
 func Available(ctx context.Context) (about string, err error) {
 	e, err := connect(ctx)
 	if err != nil {
@@ -149,7 +148,7 @@ func runLabels(run string) map[string]string {
 	return labels
 }
 
-// sweep removes the containers of runs that are certainly over.
+// sweep removes the containers of runs that have certainly ended.
 func (e *engine) sweep(ctx context.Context) (swept []string, err error) {
 	list, err := e.api.ContainerList(ctx, client.ContainerListOptions{
 		All:     true,
@@ -180,7 +179,7 @@ func (e *engine) sweep(ctx context.Context) (swept []string, err error) {
 	return swept, errors.Join(errs...)
 }
 
-// remove kills and removes a container. One that is gone is no error.
+// remove kills and removes a container. It succeeds if the container no longer exists.
 func (e *engine) remove(ctx context.Context, id string) error {
 	_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 	if err == nil || errdefs.IsNotFound(err) {
@@ -189,7 +188,7 @@ func (e *engine) remove(ctx context.Context, id string) error {
 	if !errdefs.IsConflict(err) {
 		return fmt.Errorf("remove container %.12s: %w", id, err)
 	}
-	// Somebody else removes it at the moment; see that they do.
+	// Another process is already removing it; wait for that.
 	deadline := time.Now().Add(10 * time.Second)
 	for time.Now().Before(deadline) && ctx.Err() == nil {
 		if _, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{}); errdefs.IsNotFound(err) {
@@ -200,7 +199,7 @@ func (e *engine) remove(ctx context.Context, id string) error {
 	return fmt.Errorf("remove container %.12s: %w", id, err)
 }
 
-// exitStatus puts an engine's exit code into the words of os.ProcessState.
+// exitStatus formats an engine's exit code as os.ProcessState does.
 func exitStatus(code string) string {
 	n, err := strconv.Atoi(code)
 	if err == nil && n > 128 && n < 128+65 {
@@ -209,5 +208,5 @@ func exitStatus(code string) string {
 	return "exit status " + code
 }
 
-// ownUser makes the server's files ours to read and remove.
+// ownUser returns the current user and group. The server runs as these, so that slotdiff can read and remove its files.
 func ownUser() string { return fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid()) }

@@ -22,8 +22,8 @@ import (
 
 // image is an image that the engine has.
 type image struct {
-	name   string // what a container is made of
-	source string // for the identity
+	name   string
+	source string // for Identity.Source
 	digest string // "sha256:..."
 	entry  string // path of the server in an image built here
 
@@ -33,13 +33,11 @@ type image struct {
 	env             []string
 }
 
-// builtPrefix is the name of images built here. On "localhost" an accidental pull
-// fails at once and on loopback.
+// builtPrefix starts the names of images built here. With "localhost", an accidental pull fails immediately and stays on loopback.
 const builtPrefix = "localhost/slotdiff-"
 
-// ensureImage gets the image: the one named if present, else pulled; the baseline's
-// is else built from Debian's packages. An image built by an earlier run is
-// preferred to a pull, which takes a while to fail where there is no network.
+// ensureImage returns the named image, pulling it if necessary. If the baseline's image cannot be pulled, it is built from Debian's
+// packages. An image built by an earlier run is preferred to a pull, which is slow to fail without a network.
 func (e *engine) ensureImage(ctx context.Context, opt Options) (image, error) {
 	name := opt.Image
 	if name == "" {
@@ -58,7 +56,7 @@ func (e *engine) ensureImage(ctx context.Context, opt Options) (image, error) {
 		}
 	}
 	if strings.HasPrefix(name, builtPrefix) {
-		return image{}, fmt.Errorf("image %s: the engine does not have it, and it is not one to pull", name)
+		return image{}, fmt.Errorf("image %s: not found locally, and images of this name are never pulled", name)
 	}
 	opt.Progress("pulling the image " + name)
 	pullErr := e.pull(ctx, name, cmp.Or(opt.PullTimeout, 10*time.Minute), pullSilence)
@@ -66,12 +64,12 @@ func (e *engine) ensureImage(ctx context.Context, opt Options) (image, error) {
 		return e.inspect(ctx, name)
 	}
 	if opt.Image != "" {
-		return image{}, fmt.Errorf("image %s: the engine does not have it and cannot pull it: %w", name, pullErr)
+		return image{}, fmt.Errorf("image %s: not found locally, and the pull failed: %w", name, pullErr)
 	}
 	opt.Progress(fmt.Sprintf("cannot pull %s (%v); building an image from Debian's packages", name, pullErr))
 	srv, err := provision.Debian(ctx, provision.Baseline, opt.Progress)
 	if err != nil {
-		return image{}, fmt.Errorf("image %s: the engine does not have it, cannot pull it (%w), and it cannot be built: %w", name, pullErr, err)
+		return image{}, fmt.Errorf("image %s: not found locally, the pull failed (%w), and the build failed: %w", name, pullErr, err)
 	}
 	return e.build(ctx, srv)
 }
@@ -82,7 +80,7 @@ func (e *engine) inspect(ctx context.Context, name string) (image, error) {
 		return image{}, err
 	}
 	img := image{name: name, source: "image " + name, digest: res.ID}
-	// The digest by which a registry knows the image says more than the id.
+	// The registry's digest identifies the image better than its local id.
 	if len(res.RepoDigests) > 0 {
 		if _, digest, ok := strings.Cut(res.RepoDigests[0], "@"); ok {
 			img.digest = digest
@@ -99,7 +97,7 @@ func (e *engine) inspect(ctx context.Context, name string) (image, error) {
 	return img, nil
 }
 
-// pullSilence is how long the engine may take to begin a pull. Once it has begun, it may be silent six times as long.
+// pullSilence is how long the engine may take to start a pull. After that, it may be silent six times as long.
 const pullSilence = 15 * time.Second
 
 // pull gets an image. It gives up after timeout, or when the engine reports no progress.
@@ -115,7 +113,7 @@ func (e *engine) pull(ctx context.Context, name string, timeout, silence time.Du
 			err = context.Cause(ctx)
 		}
 	}()
-	// The library's own pull repeats what fails until the context ends.
+	// The library's own pull retries until the context ends.
 	res, err := e.api.ImagePull(ctx, name, client.ImagePullOptions{})
 	if err != nil {
 		return err
@@ -133,8 +131,7 @@ func (e *engine) pull(ctx context.Context, name string, timeout, silence time.Du
 	return ctx.Err()
 }
 
-// builtBefore returns the image that an earlier run built of the packages that are
-// in the cache.
+// builtBefore returns the image that an earlier run built from the cached packages.
 func (e *engine) builtBefore(ctx context.Context) (image, error) {
 	srv, err := provision.Cached(provision.Baseline)
 	if err != nil {
@@ -150,7 +147,7 @@ func (e *engine) built(ctx context.Context, srv *provision.Server) (image, error
 		return image{}, err
 	}
 	if res.Config == nil || res.Config.Labels[labelRoot] != srv.Root.Digest {
-		return image{}, fmt.Errorf("image %s: built of other packages", name)
+		return image{}, fmt.Errorf("image %s: built from different packages", name)
 	}
 	img, err := e.inspect(ctx, name)
 	img.source += " of " + srv.Source
@@ -185,14 +182,13 @@ func (e *engine) build(ctx context.Context, srv *provision.Server) (image, error
 		return image{}, fmt.Errorf("build image %s: %w", name, err)
 	}
 	if old != "" {
-		// Nameless now. A container of another run may still use it; then the
-		// engine keeps it, and that is no failure of ours.
+		// The old image is now untagged. If another run's container still uses it, the engine keeps it, which is fine.
 		_, _ = e.api.ImageRemove(ctx, old, client.ImageRemoveOptions{})
 	}
 	return e.built(ctx, srv)
 }
 
-// tarTree writes a directory as a tar of files that belong to root.
+// tarTree writes a directory as a tar archive in which root owns every file.
 func tarTree(w io.Writer, root string) error {
 	tw := tar.NewWriter(w)
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -235,15 +231,15 @@ func tarTree(w io.Writer, root string) error {
 	return errors.Join(err, tw.Close())
 }
 
-// Survey is what Look finds.
+// Survey is the result of Look.
 type Survey struct {
 	Engine string // "docker 20.10.24"
 	Image  string // the image a driver would use
 	Digest string // empty when it has to be pulled or built first
 }
 
-// Look says which engine answers and whether it has the image; an empty name is the
-// baseline's. It changes nothing and fetches nothing.
+// Look reports which engine answers and whether it has the image. An empty name means the baseline's image. Look changes and fetches
+// nothing.
 func Look(ctx context.Context, name string) (Survey, error) {
 	e, err := connect(ctx)
 	if err != nil {

@@ -22,7 +22,7 @@ func (d *Driver) learn(ctx context.Context) error {
 	if len(d.opt.Args) == 0 {
 		info, err = d.learnRedis(ctx)
 	}
-	// A young server may be called redis-server too.
+	// A new implementation may also be named redis-server.
 	if err != nil && d.opt.Image != "" && ctx.Err() == nil {
 		info, err = d.learnCustom(ctx)
 	}
@@ -60,8 +60,8 @@ var (
 	noProgram = regexp.MustCompile(`^(/bin/)?(bash|sh|)$`)
 )
 
-// entries are the places where an image may keep Redis or Valkey. A server that is told to execute itself anew must have
-// been started by its full path. An image that runs another program has none, even if it was derived from Redis's.
+// entries returns the paths at which an image may have Redis or Valkey. A server can re-execute itself only if it was started by its full
+// path. An image that runs another program has no entries, even if it is derived from Redis's.
 func (img image) entries() []string {
 	if img.entry != "" {
 		return []string{img.entry}
@@ -121,8 +121,8 @@ func (d *Driver) learnWith(ctx context.Context) (info probe.Info, err error) {
 	return info, nil
 }
 
-// awaitIdle waits for the first Redis. For an image of the user's it gives up on a server that answers PING but does not log
-// as Redis does.
+// awaitIdle waits for the first Redis to start. With a user's image, it gives up on a server that answers PING but does not log as Redis
+// does.
 func (b *box) awaitIdle(ctx context.Context) error {
 	if b.d.opt.Image == "" {
 		return b.awaitReady(ctx, 0)

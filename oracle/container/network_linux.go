@@ -29,8 +29,8 @@ func otherNetwork(ctx context.Context, host string) bool {
 	if raw.Control(func(fd uintptr) { peer, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) }) != nil || err != nil {
 		return false
 	}
-	// Every namespace has its own net/dev, which any user may look at, unlike ns/net. The engine's number is zero if it is in
-	// another pid namespace.
+	// Every namespace has its own net/dev, which any user may stat, unlike ns/net. The engine's pid is zero if it is in another pid
+	// namespace.
 	ours, err := os.Stat("/proc/self/net/dev")
 	theirs, theirErr := os.Stat(fmt.Sprintf("/proc/%d/net/dev", peer.Pid))
 	return err == nil && theirErr == nil && !os.SameFile(ours, theirs)

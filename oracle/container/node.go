@@ -24,31 +24,30 @@ type node struct {
 	d     *Driver
 	name  string
 	port  *oracle.Port
-	spare *oracle.Port // of the bus, where the case asks for one; else nil
-	lent  bool         // the ports are the caller's, who may give them to another server
+	spare *oracle.Port // an extra bus port if the case asks for one, or nil
+	lent  bool         // the caller owns the ports, and may give them to another server
 	conf  string
-	box   *box // set by start, which alone changes it
+	box   *box // written only by start
 
-	directives  [][2]string // the node's own
+	directives  [][2]string // from NodeSpec
 	releasePort func()
 
-	ops sync.Mutex // held by what changes the server's life: start, Kill, Restart, Pause, Resume, Stop
+	ops sync.Mutex // serializes start, Kill, Restart, Pause, Resume and Stop
 	// limited is set once LimitFiles has changed the process, which the next node must not inherit. It is guarded by ops.
 	limited bool
 
 	mu      sync.Mutex
-	wanted  bool // the server's end was asked for
+	wanted  bool // the server was stopped on purpose
 	paused  bool
 	stopped bool
-	done    <-chan struct{} // of the present server
-	lastLog string          // once stopped
-	mark    int             // length of the log at the present start
-	started time.Time       // the present start
-	reports *crash.Watcher  // of the present server
+	done    <-chan struct{} // of the current incarnation
+	lastLog string          // the final log, once the node is stopped
+	mark    int             // the length of the log when the current incarnation started
+	started time.Time       // when the current incarnation started
+	reports *crash.Watcher  // of the current incarnation
 }
 
-// start tries several ports: that one is taken by a stranger between being
-// reserved and being bound is no failure of the node.
+// start tries several ports, because another process may take one between its reservation and the bind.
 func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
 	if err := oracle.CheckDirectives(spec.Directives); err != nil {
 		return nil, &oracle.StartError{Node: spec.Name, Stage: "write configuration", Cause: err}
@@ -128,11 +127,10 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 	if err := n.occupy(ctx, prepare); err != nil {
 		return nil, err
 	}
-	return n, n.prove(ctx)
+	return n, n.verify(ctx)
 }
 
-// occupy puts the node into an idle container if there is one that obeys, else into
-// a new one.
+// occupy runs the node in an idle container if one still works, and otherwise in a new one.
 func (n *node) occupy(ctx context.Context, prepare func(*box) error) error {
 	for {
 		b := n.d.takeIdle()
@@ -166,9 +164,8 @@ func (n *node) occupy(ctx context.Context, prepare func(*box) error) error {
 	return b.start(ctx)
 }
 
-// prove waits until the server is ready and checks that it is the one in the box
-// that answers on the port.
-func (n *node) prove(ctx context.Context) error {
+// verify waits until the server is ready, and checks that the server that answers on the port is the one in this container.
+func (n *node) verify(ctx context.Context) error {
 	n.mu.Lock()
 	n.done = n.box.doneChan()
 	n.reports = crash.NewWatcher(n.box.tail(n.started), n.done)
@@ -176,7 +173,7 @@ func (n *node) prove(ctx context.Context) error {
 	log := func() string {
 		log := n.box.log()
 		if log = log[min(n.mark, len(log)):]; !n.d.custom() && !strings.Contains(log, readyLine) {
-			log = n.box.output(ctx, "30") + log // an excerpt is of the end
+			log = n.box.output(ctx, "30") + log // first, because an excerpt shows the end
 		}
 		return log
 	}
@@ -186,7 +183,7 @@ func (n *node) prove(ctx context.Context) error {
 			cause = fmt.Errorf("%w: %w", errPortTaken, cause)
 		}
 		if _, ok := errors.AsType[*oracle.ExitError](cause); ok {
-			log = "" // the cause has it
+			log = "" // the cause already includes it
 		}
 		return &oracle.StartError{Node: n.name, Stage: stage, Cause: cause, Log: oracle.LogExcerpt(log), Addr: n.Addr(), Bus: n.BusAddr()}
 	}
@@ -336,7 +333,7 @@ func (n *node) kill() error {
 		n.setPaused(false)
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("node %s: kill: the engine does not say that the server ended: %w", n.name, ctx.Err())
+		return fmt.Errorf("node %s: kill: the engine did not report the server's exit: %w", n.name, ctx.Err())
 	}
 }
 
@@ -368,7 +365,7 @@ func (n *node) Restart(ctx context.Context) error {
 	if err := n.box.start(ctx); err != nil {
 		return &oracle.StartError{Node: n.name, Stage: "start", Cause: err}
 	}
-	return n.prove(ctx)
+	return n.verify(ctx)
 }
 
 func (n *node) Pause() error {
@@ -386,7 +383,7 @@ func (n *node) freeze(verb string, paused bool) error {
 	already, stopped := n.paused == paused, n.stopped
 	n.mu.Unlock()
 	if stopped || !n.box.alive() {
-		return fmt.Errorf("node %s: %s: the server does not run", n.name, verb)
+		return fmt.Errorf("node %s: %s: the server is not running", n.name, verb)
 	}
 	if already {
 		return nil
@@ -406,8 +403,7 @@ func (n *node) Stop() error {
 	return n.stop(true)
 }
 
-// stop ends the node. reuse says that its server may become idle instead of being
-// removed with its container.
+// stop ends the node. If reuse is true, its server may become idle instead of being removed with its container.
 func (n *node) stop(reuse bool) error {
 	n.mu.Lock()
 	was, paused := n.stopped, n.paused
@@ -444,8 +440,7 @@ func (n *node) stop(reuse bool) error {
 // retire turns the node's server into an idle one, which keeps its ports until it calls
 // release.
 func (n *node) retire(release func()) error {
-	// A busy machine is not slower than this; a hung or hostile server is not
-	// worth more.
+	// This is enough on a busy machine. A hung or hostile server is not worth a longer wait.
 	ctx, cancel := context.WithTimeout(n.d.closing, 2*time.Second)
 	defer cancel()
 	return n.box.becomeIdle(ctx, n.Addr(), release)

@@ -19,8 +19,8 @@ func (n *node) NextReport() *crash.Report {
 	return reports.Next()
 }
 
-// tail returns a function that returns the container's standard output and error from a moment on, and at each later call what has been
-// added since. Sanitizers and runtimes report there, also if the server has a log file.
+// tail returns a function that returns the container's standard output and error since the given time, and on each later call only what is
+// new. Sanitizers and runtimes report there even if the server has a log file.
 func (b *box) tail(since time.Time) func() string {
 	return func() string {
 		ctx, cancel := context.WithTimeout(context.Background(), answerTime)
@@ -28,7 +28,7 @@ func (b *box) tail(since time.Time) func() string {
 		opt := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Since: since.Format(time.RFC3339Nano)}
 		res, err := b.d.eng.api.ContainerLogs(ctx, b.c.GetContainerID(), opt)
 		if err != nil {
-			return "" // the next call asks again
+			return "" // the next call retries
 		}
 		defer res.Close()
 		var stamped logWriter

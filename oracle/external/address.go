@@ -19,8 +19,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Addresses is a driver of servers that somebody else started. A node is one of
-// them, emptied and reset; stopping the node gives the server back.
+// Addresses is a driver for servers that are already running. Starting a node empties and resets one of them, and stopping the node makes
+// it available again.
 type Addresses struct {
 	id   oracle.Identity
 	caps oracle.Capabilities
@@ -40,17 +40,17 @@ var (
 func Open(ctx context.Context, addrs []netip.AddrPort) (*Addresses, error) {
 	d := &Addresses{used: map[*node]struct{}{}, caps: oracle.CapDebug | oracle.CapConf}
 	if len(addrs) == 0 {
-		return nil, errors.New("address: none given")
+		return nil, errors.New("no server address given")
 	}
 	for i, a := range addrs {
 		if !a.Addr().IsLoopback() {
 			return nil, fmt.Errorf("address %s: not on loopback", a)
 		}
 		if !a.Addr().Is4() {
-			return nil, fmt.Errorf("address %s: cases are played over IPv4: name the server by 127.0.0.1", a)
+			return nil, fmt.Errorf("address %s: cases run over IPv4; use 127.0.0.1", a)
 		}
 		if slices.Contains(addrs[:i], a) {
-			return nil, fmt.Errorf("address %s: named twice", a)
+			return nil, fmt.Errorf("address %s: given twice", a)
 		}
 		id, caps, err := survey(ctx, a)
 		if err != nil {
@@ -103,7 +103,7 @@ func checkEmpty(ctx context.Context, a netip.AddrPort) error {
 		return fmt.Errorf("%w, so it may hold data, and slotdiff empties the servers it tests: start it with cmd: instead", err)
 	}
 	if keys > 0 {
-		return fmt.Errorf("it holds %d keys, and slotdiff empties the servers it tests: name one that is empty", keys)
+		return fmt.Errorf("it holds %d keys, and slotdiff empties the servers it tests: use an empty server", keys)
 	}
 	return nil
 }
@@ -144,17 +144,16 @@ func (d *Addresses) need(c oracle.Capabilities, detail string) error {
 	return &oracle.NeedError{Need: c, Driver: d.id.Short() + " (" + string(d.id.How) + ")", Detail: detail}
 }
 
-// Start implements oracle.Driver: it takes the next server that is free, empties
-// and resets it and sets the directives with CONFIG SET.
+// Start implements oracle.Driver. It takes the next free server, empties and resets it, and applies the directives with CONFIG SET.
 func (d *Addresses) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
 	if oracle.SetsPlace(spec.Directives) {
-		return nil, d.need(oracle.CapFresh, "the node listens where its case says, and could not be given back")
+		return nil, d.need(oracle.CapFresh, "the case chooses where the node listens, which cannot be undone")
 	}
 	if err := oracle.CheckDirectives(spec.Directives); err != nil {
 		return nil, &oracle.StartError{Node: spec.Name, Stage: "configure", Cause: err}
 	}
 	if len(spec.Files) > 0 {
-		return nil, d.need(oracle.CapFiles, "the node wants files of its own")
+		return nil, d.need(oracle.CapFiles, "the case provides files for the node")
 	}
 	d.mu.Lock()
 	if len(d.free) == 0 {
@@ -229,7 +228,7 @@ func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 			return n.d.need(oracle.CapConf, fmt.Sprintf("CONFIG SET %s %s: %v", d[0], d[1], err))
 		}
 	}
-	// A server that names no bus port of its own is given the usual one, on which it need not listen.
+	// A server that reports no bus port gets the usual one, although it may not listen there.
 	port, err := ownBusPort(c.ClusterNodes(ctx).Val())
 	if err != nil || port == n.addr.Port() {
 		port = uint16(min(int(n.addr.Port())+oracle.BusOffset, math.MaxUint16))
@@ -238,8 +237,7 @@ func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 	return nil
 }
 
-// ownBusPort reads the port after the "@" of the line of CLUSTER NODES that is the
-// server's own.
+// ownBusPort returns the port after the "@" in the myself line of CLUSTER NODES.
 func ownBusPort(nodes string) (uint16, error) {
 	for line := range strings.Lines(nodes) {
 		f := strings.Fields(line)
@@ -254,11 +252,10 @@ func ownBusPort(nodes string) (uint16, error) {
 		}
 		return uint16(port), nil
 	}
-	return 0, errors.New("CLUSTER NODES: no line is the server's own")
+	return 0, errors.New("CLUSTER NODES: no line has the myself flag")
 }
 
-// watch keeps a connection and takes the server for dead when it breaks and no
-// other can be had.
+// watch holds a connection open, and considers the server dead if it breaks and cannot be reopened.
 func (n *node) watch() {
 	for {
 		c, err := net.DialTimeout("tcp", n.addr.String(), 2*time.Second)
@@ -272,7 +269,7 @@ func (n *node) watch() {
 		broken := make(chan struct{})
 		go func() {
 			defer close(broken)
-			// Nothing is ever sent on it: only its end can be read.
+			// Nothing is ever sent on it, so a read returns only when it closes.
 			var b [1]byte
 			_, _ = c.Read(b[:])
 		}()
@@ -311,7 +308,7 @@ func (n *node) Restart(context.Context) error         { return n.d.need(oracle.C
 func (n *node) Pause() error                          { return n.d.need(oracle.CapPause, "") }
 func (n *node) Resume() error                         { return n.d.need(oracle.CapPause, "") }
 
-// Stop empties the server, restores its directives and users and gives it back.
+// Stop empties the server, restores its directives and users, and makes it available again.
 func (n *node) Stop() error {
 	n.stopOnce.Do(func() {
 		close(n.stop)
@@ -321,7 +318,7 @@ func (n *node) Stop() error {
 		if n.ctl != nil && n.Err() == nil {
 			n.stopErr = n.ctl.giveBack(ctx, n.addr)
 			if n.stopErr != nil {
-				n.stopErr = fmt.Errorf("node %s: give %s back: %w", n.name, n.addr, n.stopErr)
+				n.stopErr = fmt.Errorf("node %s: reset %s: %w", n.name, n.addr, n.stopErr)
 			}
 		}
 		n.d.mu.Lock()

@@ -15,14 +15,13 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
-// control is a connection to somebody's server that is kept while a case plays on it,
-// with what the case may change: a case may set a password or take rights away, and
-// only a connection from before still gets in.
+// control is a connection that stays open while a case runs on an external server, with a copy of the settings that the case may change. A
+// case may set a password or revoke permissions, after which only an existing connection works.
 type control struct {
 	client *redis.Client
 	conn   *redis.Conn
-	config map[string]string // every directive; nil where the server has no CONFIG GET
-	users  []string          // ACL LIST; nil where the server has no users
+	config map[string]string // all directives; nil if the server has no CONFIG GET
+	users  []string          // ACL LIST; nil if the server has no ACLs
 }
 
 func takeOver(ctx context.Context, addr netip.AddrPort) (*control, error) {
@@ -46,7 +45,7 @@ func (c *control) close() error { return errors.Join(c.conn.Close(), c.client.Cl
 
 // giveBack resets the server and closes the connection.
 func (c *control) giveBack(ctx context.Context, addr netip.AddrPort) error {
-	if c.conn.Ping(ctx).Err() != nil { // the case has closed it: perhaps a new one gets in
+	if c.conn.Ping(ctx).Err() != nil { // the case closed it; a new connection may still work
 		_ = c.close() // it is broken
 		c.client = probe.Client(addr)
 		c.conn = c.client.Conn()
@@ -54,12 +53,12 @@ func (c *control) giveBack(ctx context.Context, addr netip.AddrPort) error {
 	return errors.Join(c.reset(ctx), c.close())
 }
 
-// reset makes the server what it was: users and directives first, without which it may refuse the rest.
+// reset restores the server. Users and directives come first, because it may reject the other commands until then.
 func (c *control) reset(ctx context.Context) error {
 	return errors.Join(c.restoreUsers(ctx), c.restoreConfig(ctx), wipe(ctx, c.conn))
 }
 
-// restoreUsers makes the users those of the list that was kept.
+// restoreUsers restores the saved ACL users.
 func (c *control) restoreUsers(ctx context.Context) error {
 	now, err := c.conn.ACLList(ctx).Result()
 	if c.users == nil || err == nil && slices.Equal(now, c.users) {
@@ -94,7 +93,7 @@ func (c *control) restoreUsers(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// restoreConfig sets every directive that differs from what it was.
+// restoreConfig restores every directive that has changed.
 func (c *control) restoreConfig(ctx context.Context) error {
 	if len(c.config) == 0 {
 		return nil
@@ -115,9 +114,9 @@ func (c *control) restoreConfig(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// wipe empties a server and, if it has CLUSTER RESET, makes it a cluster of its own, as fresh as one that runs can be.
+// wipe empties a server and, if it has CLUSTER RESET, makes it a single-node cluster that is as close to new as a running server can be.
 func wipe(ctx context.Context, c *redis.Conn) error {
-	// A replica refuses to be emptied, and a master with keys to be reset.
+	// A replica rejects a flush, and a master with keys rejects a reset.
 	if err := flush(ctx, c); err != nil && !refused(err) {
 		return err
 	}
@@ -127,9 +126,8 @@ func wipe(ctx context.Context, c *redis.Conn) error {
 	if err := flush(ctx, c); err != nil {
 		return err
 	}
-	// What follows makes it look new where the server knows how; it is no error where
-	// it does not. A change of the announced address makes Redis forget the one that it
-	// learned from its peers, and RESETSTAT makes it count packets from zero.
+	// The rest makes the server look new; errors from servers that lack the commands are ignored. Changing the announced address makes
+	// Redis forget the one that it learned from its peers, and RESETSTAT clears its packet counters.
 	announced := c.ConfigGet(ctx, "cluster-announce-ip").Val()["cluster-announce-ip"]
 	c.ConfigSet(ctx, "cluster-announce-ip", "127.0.0.1")
 	c.ConfigSet(ctx, "cluster-announce-ip", announced)

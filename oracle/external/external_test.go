@@ -172,9 +172,9 @@ func TestAddressesRefused(t *testing.T) {
 	dead := l.Addr().(*net.TCPAddr).AddrPort()
 	l.Close()
 	for want, addrs := range map[string][]netip.AddrPort{
-		"none given":         nil,
+		"no server address":  nil,
 		"not on loopback":    {other},
-		"named twice":        {n.Addr(), n.Addr()},
+		"given twice":        {n.Addr(), n.Addr()},
 		"over IPv4":          {netip.MustParseAddrPort("[::1]:7000")},
 		"connection refused": {dead},
 	} {

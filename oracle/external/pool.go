@@ -30,7 +30,7 @@ type pooled struct {
 // NewPool returns an empty pool of d's servers.
 func NewPool(d oracle.Driver) *Pool { return &Pool{Driver: d, idle: make(chan *pooled, maxIdle)} }
 
-// Start implements oracle.Driver. It starts a server of its own for a node that a running server cannot play.
+// Start implements oracle.Driver. It starts a new server if the node's spec cannot be applied to a running one.
 func (p *Pool) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
 	if len(spec.Files) > 0 || spec.Port != nil || spec.Relapses || oracle.SetsPlace(spec.Directives) || oracle.CheckDirectives(spec.Directives) != nil {
 		return p.Driver.Start(ctx, spec)
@@ -104,7 +104,7 @@ func (p *Pool) Close() (err error) {
 	}
 }
 
-// loan is a pooled server while it plays one node.
+// loan is a pooled server while it acts as one node.
 type loan struct {
 	*pooled
 	pool       *Pool

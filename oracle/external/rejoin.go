@@ -9,17 +9,16 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A master that has just started serves its slots two seconds later (cluster_legacy.c: CLUSTER_WRITABLE_DELAY).
-// One that runs, and was reset, takes itself for a member of a minority until it has slots, and then waits for
-// its node timeout, five seconds at most, but at least minRejoin.
+// A master that has just started serves its slots after two seconds (cluster_legacy.c: CLUSTER_WRITABLE_DELAY). A running one that was
+// reset considers itself in a minority until it has slots, and then waits for its node timeout: at most five seconds, and at least
+// minRejoin.
 const (
 	writableDelay = 2 * time.Second
 	minRejoin     = 500 * time.Millisecond
 )
 
-// rejoin has the server look at the cluster's state as a new one would, when it is as old. It looks with the
-// shortest node timeout there is; no cron of the server runs meanwhile, so that nothing else sees that.
-// What a server refuses of this only makes the case slower.
+// rejoin makes a reset server re-evaluate the cluster state when a new server of the same age would. It does so with the shortest possible
+// node timeout; no cron runs in between, so nothing else sees that value. If the server rejects any of this, the case is only slower.
 func (c *control) rejoin(stop <-chan struct{}) {
 	select {
 	case <-time.After(writableDelay):
@@ -43,13 +42,13 @@ func (c *control) rejoin(stop <-chan struct{}) {
 	}
 	_, _ = c.conn.Pipelined(ctx, func(p redis.Pipeliner) error {
 		p.ConfigSet(ctx, directive, fmt.Sprint(minRejoin.Milliseconds()))
-		p.Do(ctx, "CLUSTER", "SETSLOT", closedSlot(nodes), "STABLE") // changes nothing, and has the state looked at
+		p.Do(ctx, "CLUSTER", "SETSLOT", closedSlot(nodes), "STABLE") // changes nothing, but triggers a state update
 		return nil
 	})
 	c.conn.ConfigSet(ctx, directive, timeout)
 }
 
-// closedSlot is a slot that is neither migrating nor importing, by the text of CLUSTER NODES.
+// closedSlot returns a slot that CLUSTER NODES shows as neither migrating nor importing.
 func closedSlot(nodes string) int {
 	slot := 0
 	for strings.Contains(nodes, fmt.Sprintf("[%d-", slot)) {

@@ -1,7 +1,7 @@
-// Package faketest starts scripted servers: enough of a node to satisfy every invariant of package runner, and
-// answers of a test's choice on top, to break each of them in turn.
+// Package faketest starts scripted servers. Each implements enough of a node to satisfy the invariants of package runner, and a test can
+// override replies to break them one at a time.
 //
-// It refuses to be a cluster: no bus, one node a driver, every slot its own.
+// The servers do not form a cluster: they have no bus, a driver has one node, and that node owns every slot.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package faketest
@@ -25,18 +25,18 @@ import (
 // Driver starts scripted servers.
 type Driver struct {
 	Product string
-	// Answers maps an upper-case command line to the raw reply; it goes before the
-	// built-in answers. "close" hangs up, "die" ends the server, "report" ends it half a second after it has closed its port, "hang" says nothing, and what follows
-	// "late:" is said when the server is pinged the next time.
+	// Answers maps an upper-case command line to its raw reply, overriding the built-in ones. Some values are special: "close" closes the
+	// connection, "die" ends the server, "report" ends it half a second after it has closed its port, "hang" never replies, and the text
+	// after "late:" is sent when the server gets its next PING.
 	Answers map[string]string
 	Caps    oracle.Capabilities
-	// Log is what every server has logged.
+	// Log is the log of every server.
 	Log string
-	// Files are in the directory of every server, beside a nodes.conf.
+	// Files are in the directory of every server, along with a nodes.conf.
 	Files map[string]string
 }
 
-// New makes a driver of healthy servers but for the answers given.
+// New returns a driver whose servers are healthy except for the given answers.
 func New(answers map[string]string) *Driver {
 	return &Driver{Product: "redis", Answers: answers, Caps: oracle.AllCapabilities, Log: "fake log\n"}
 }
@@ -85,7 +85,7 @@ type node struct {
 	done   chan struct{}
 	err    error
 	keys   map[string]string
-	pinged chan struct{} // closed with the next PING; nil: nobody waits for it
+	pinged chan struct{} // closed by the next PING; nil if nobody is waiting
 }
 
 func (n *node) listen() error {
@@ -151,7 +151,7 @@ func (n *node) serve(c net.Conn) {
 	}
 }
 
-// nextPing is closed with the next PING.
+// nextPing returns a channel that the next PING closes.
 func (n *node) nextPing() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -217,7 +217,7 @@ func (n *node) answer(args []string) string {
 	return "-ERR unknown command\r\n"
 }
 
-// inSlot lists the keys of a slot, or of all for -1. n.mu is held.
+// inSlot lists the keys in a slot, or all keys for -1. The caller holds n.mu.
 func (n *node) inSlot(s int) []string {
 	out := []string{}
 	for k := range n.keys {

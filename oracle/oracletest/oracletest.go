@@ -1,9 +1,6 @@
-// Package oracletest gives tests a real server to ask. Tests that run at the same time
-// share a driver, which is closed when the last of them ends, so that nothing is left
-// behind.
+// Package oracletest provides real servers for tests. Concurrent tests share a driver, which is closed when the last of them ends.
 //
-// Where no server can be had a test is skipped with the reason; with
-// SLOTDIFF_REQUIRE_ORACLE=1 it fails instead.
+// If no server is available, a test is skipped with the reason. With SLOTDIFF_REQUIRE_ORACLE=1 it fails instead.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package oracletest
@@ -24,24 +21,22 @@ import (
 // RequireEnv is the environment variable that turns skips into failures.
 const RequireEnv = "SLOTDIFF_REQUIRE_ORACLE"
 
-// Unavailable skips the test, or fails it where an oracle is required.
+// Unavailable skips the test, or fails it if an oracle is required.
 func Unavailable(t testing.TB, err error) {
 	t.Helper()
 	if os.Getenv(RequireEnv) == "1" {
-		t.Fatalf("%s=1, but no server can be had: %v", RequireEnv, err)
+		t.Fatalf("%s=1, but no server is available: %v", RequireEnv, err)
 	}
-	t.Skipf("no server can be had: %v", err)
+	t.Skipf("no server is available: %v", err)
 }
 
-// Redis returns a driver of the baseline, Redis 8.6, as processes. It is closed
-// after the test.
+// Redis returns a process driver for the baseline, Redis 8.6. It is closed after the test.
 func Redis(t testing.TB) oracle.Driver {
 	t.Helper()
 	return Server(t, oracle.BaselineProduct, oracle.BaselineVersion)
 }
 
-// Server returns a driver of another product or version as processes, such as
-// "redis" "7.0" or "valkey" "9".
+// Server returns a process driver for another product or version, such as "redis" "7.0" or "valkey" "9".
 func Server(t testing.TB, product, version string) oracle.Driver {
 	t.Helper()
 	w := provision.Want{Product: product, Version: version}
@@ -58,7 +53,7 @@ func Server(t testing.TB, product, version string) oracle.Driver {
 	})
 }
 
-// Binary returns the baseline's executable, for tests that start it by themselves.
+// Binary returns the baseline's executable, for tests that start it themselves.
 func Binary(t testing.TB) process.Binary {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
@@ -70,7 +65,7 @@ func Binary(t testing.TB) process.Binary {
 	return process.Binary{Argv: srv.Argv, Source: srv.Source, Digest: srv.Digest}
 }
 
-// Bundled returns a driver of slotdiff's own node.
+// Bundled returns a driver for slotdiff's own node.
 func Bundled(t testing.TB) oracle.Driver {
 	t.Helper()
 	return share(t, "bundled", func(ctx context.Context) (oracle.Driver, error) {
@@ -98,7 +93,7 @@ func Start(t testing.TB, d oracle.Driver, spec oracle.NodeSpec) oracle.Node {
 	return n
 }
 
-// startTimeout covers a download.
+// startTimeout leaves time for a download.
 const startTimeout = 2 * time.Minute
 
 // shared is a driver in use by some tests.
@@ -110,7 +105,7 @@ type shared struct {
 var (
 	mu     sync.Mutex
 	inUse  = map[string]*shared{}
-	failed = map[string]error{} // what cannot be had is not tried again
+	failed = map[string]error{} // a driver that failed to open is not retried
 )
 
 func share(t testing.TB, key string, open func(context.Context) (oracle.Driver, error)) oracle.Driver {

@@ -1,5 +1,4 @@
-// Package probe asks a running server what it is, through go-redis, the ordinary
-// client. It refuses to ask anything that changes the server.
+// Package probe identifies a running server, using go-redis. It sends no command that changes the server.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package probe
@@ -22,12 +21,11 @@ import (
 )
 
 func init() {
-	// go-redis reports failed dials on stderr by itself; every one of ours is an
-	// error that is returned.
+	// go-redis would log failed dials to stderr, but this package returns them as errors.
 	logging.Disable()
 }
 
-// Info is what a server says of itself.
+// Info is what a server reports about itself.
 type Info struct {
 	Product string // "redis" or "valkey", or another server's server_name
 	Version string // its own version, not the Redis version it is compatible with
@@ -49,7 +47,7 @@ func Client(addr netip.AddrPort) *redis.Client {
 		DialerRetries:   1,
 		DisableIdentity: true,
 		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
-			d := net.Dialer{Timeout: 5 * time.Second, KeepAlive: -1} // over loopback it only costs system calls
+			d := net.Dialer{Timeout: 5 * time.Second, KeepAlive: -1} // on loopback, keepalive only costs system calls
 			return d.DialContext(ctx, network, addr)
 		},
 	})
@@ -62,7 +60,7 @@ func Ask(ctx context.Context, addr netip.AddrPort) (Info, error) {
 	return AskOver(ctx, c)
 }
 
-// AskServing is Ask of a server that serves: one that still loads its data answers INFO too, and may yet refuse to start.
+// AskServing is like Ask, but requires the server to answer PING. A server that is still loading answers INFO, and may yet fail to start.
 func AskServing(ctx context.Context, addr netip.AddrPort) (Info, error) {
 	c := Client(addr)
 	defer c.Close()
@@ -72,7 +70,7 @@ func AskServing(ctx context.Context, addr netip.AddrPort) (Info, error) {
 	return AskOver(ctx, c)
 }
 
-// AskOver is Ask over a client of the caller's.
+// AskOver is like Ask, but uses the caller's client.
 func AskOver(ctx context.Context, c *redis.Client) (Info, error) {
 	text, err := c.Info(ctx, "server").Result()
 	if err != nil {
@@ -89,7 +87,7 @@ func AskOver(ctx context.Context, c *redis.Client) (Info, error) {
 func ParseInfo(text string) (Info, error) {
 	info, err := parseInfo(text, "redis")
 	if err == nil && info.Version == "" {
-		err = errors.New("no redis_version in it")
+		err = errors.New("the redis_version field is missing")
 	}
 	if err != nil {
 		return Info{}, err
@@ -135,8 +133,7 @@ func parseInfo(text, name string) (Info, error) {
 	return info, errors.Join(errs...)
 }
 
-// Directives lists the names of all configuration directives the server knows,
-// or nil where CONFIG GET is not to be had.
+// Directives returns the names of all directives that the server has, or nil if CONFIG GET is unavailable.
 func Directives(ctx context.Context, c *redis.Client) map[string]bool {
 	all, err := c.ConfigGet(ctx, "*").Result()
 	if err != nil || len(all) == 0 {
@@ -149,7 +146,7 @@ func Directives(ctx context.Context, c *redis.Client) map[string]bool {
 	return names
 }
 
-// Identity is the part of an oracle.Identity that the server itself told.
+// Identity returns the part of an oracle.Identity that the server reported.
 func (i Info) Identity() oracle.Identity {
 	return oracle.Identity{Product: i.Product, Version: i.Version, BuildID: i.BuildID}
 }

@@ -50,7 +50,7 @@ func newCommand(words, env []string) (*command, error) {
 	}
 	first := slices.IndexFunc(words, func(w string) bool { return !assignment.MatchString(w) })
 	if first < 0 || words[first] == "{conf}" {
-		return nil, errors.New("no program follows the variables")
+		return nil, errors.New("the command has only variable assignments and no program")
 	}
 	c := &command{env: slices.Concat(env, crash.Env(env)), assigns: words[:first], argv: words[first:], here: here, inPlace: launch.Uses(words, "{dir}")}
 	c.name = programName(c.argv)

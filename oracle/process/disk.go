@@ -24,7 +24,7 @@ func (n *node) LimitFiles(size int64) error {
 	defer n.ops.Unlock()
 	switch inc := n.current(); {
 	case inc.host != nil:
-		return errors.New("the node was started to share a process")
+		return errors.New("the node shares its process with others")
 	case inc.hasEnded():
 		return errNotRunning
 	case inc.family == nil:

@@ -118,7 +118,7 @@ func TestToolIsKilled(t *testing.T) {
 	if err := d.Close(); err != nil {
 		t.Error(err)
 	}
-	if !strings.Contains(strings.Join(said, "\n"), "removed what a killed run left") {
+	if !strings.Contains(strings.Join(said, "\n"), "removed a leftover of a killed run") {
 		t.Errorf("said: %q", said)
 	}
 	for _, pid := range pids {

@@ -16,22 +16,20 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Hosting says that a program can be many servers at once, in one process. A server
-// of its own costs a process start, a scheduler and a collector, which is most of what
-// a short life costs.
+// Hosting describes a program that can run many servers in one process. That saves starting a process and its runtime for each, which is
+// most of the cost of a short-lived node.
 //
-// The process is told on its standard input what to do: "start KEY PACE FILE" runs a
-// server with that configuration file and pace of its clock (oracle.Pace), "pace KEY PACE"
-// changes the pace, "kill KEY" ends it as SIGKILL does. It prints each line of a server's
-// log as "KEY text", and "KEY! CODE" when a server has ended, with the exit code it would
-// have had. What it prints on standard error is its own end.
+// The process reads commands on its standard input: "start KEY PACE FILE" runs a server with that clock rate (oracle.Pace) and
+// configuration file, "pace KEY PACE" changes the rate, and "kill KEY" ends the server as SIGKILL does. It prints each line of a server's
+// log as "KEY text", and "KEY! CODE" when a server has ended, with the exit code it would have had. Output on standard error explains the
+// exit of the process itself.
 //
-// Only nodes that say so (oracle.NodeSpec.Shared) are put into a host.
+// Only nodes with oracle.NodeSpec.Shared run in a host.
 type Hosting struct {
-	// Argv is the program and the arguments that make it a host; a directory of
-	// the run, by which a later run knows it, is appended.
+	// Argv is the program and the arguments that make it a host. A directory of the run is appended, by which a later run can identify the
+	// process.
 	Argv []string
-	// Processes is how many hosts share the nodes; zero is one a processor.
+	// Processes is how many hosts share the nodes. Zero means one per CPU.
 	Processes int
 }
 
@@ -45,18 +43,18 @@ type host struct {
 	in  io.WriteCloser
 	out *output
 
-	begun []byte // a line whose end is not yet printed; of hear alone
+	partial []byte // an incomplete output line; used only by handleOutput
 
 	mu      sync.Mutex
-	nodes   map[string]*incarnation // those that have not ended, by key
-	keys    int                     // keys given out
-	retired bool                    // takes no more nodes: it has ended, or a node of it does not end
+	nodes   map[string]*incarnation // the running servers, by key
+	keys    int                     // the number of keys assigned so far
+	retired bool                    // takes no more nodes, because it has exited or one of its nodes hangs
 }
 
-// timerSlack is how late the timers of a host may be: a hundredth of a tick of a node.
+// timerSlack is how late a host's timers may fire: a hundredth of a node's cron interval.
 const timerSlack = time.Millisecond
 
-// launchHosted makes a host the node's server.
+// launchHosted starts the node's server in a host.
 func (n *node) launchHosted(conf string) (inc *incarnation, mark int, err error) {
 	mark = n.log.Mark()
 	for {
@@ -65,17 +63,17 @@ func (n *node) launchHosted(conf string) (inc *incarnation, mark int, err error)
 			return nil, 0, n.startError("start", err)
 		}
 		inc = &incarnation{cmd: h.cmd, host: h, out: h.out, ready: make(chan struct{}), done: make(chan struct{})}
-		inc.hear = n.log.Listen(readyLine, inc.ready)
+		inc.onLog = n.log.Listen(readyLine, inc.ready)
 		inc.exit = func(status string) error { return oracle.NewExitError(n.name, status, n.log.Since(mark)) }
 		n.watch(inc, mark)
-		if n.moveIn(h, inc, conf) {
+		if n.startIn(h, inc, conf) {
 			return inc, mark, nil
 		}
 	}
 }
 
-// moveIn makes a server of the host the node's; false if the host takes none.
-func (n *node) moveIn(h *host, inc *incarnation, conf string) bool {
+// startIn starts the node's server in h. It returns false if h takes no more nodes.
+func (n *node) startIn(h *host, inc *incarnation, conf string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !h.begin(inc, n.pace, conf) {
@@ -85,7 +83,7 @@ func (n *node) moveIn(h *host, inc *incarnation, conf string) bool {
 	return true
 }
 
-// hostFor returns the host with the fewest nodes, a new one where there may be more.
+// hostFor returns the host with the fewest nodes, or a new one if the limit allows.
 func (d *Driver) hostFor() (*host, error) {
 	most := d.opt.Hosting.Processes
 	if most == 0 {
@@ -132,24 +130,24 @@ func (d *Driver) newHost() (h *host, err error) {
 		return nil, err
 	}
 	h.cmd.Stdout = w
-	err = spawnLazy(h.cmd, timerSlack)
+	err = spawnWithSlack(h.cmd, timerSlack)
 	w.Close()
 	if err != nil {
 		out.Close()
 		return nil, err
 	}
-	// What fails here has ended already, which attend sees.
+	// A failure here means that the process has exited, which its goroutine notices.
 	_ = d.run.Record(h.dir, h.cmd.Process.Pid)
-	h.out = newOutput(out, h.hear)
+	h.out = newOutput(out, h.handleOutput)
 	d.hosts = append(d.hosts, h)
-	d.attending.Go(func() {
+	d.hostGoroutines.Go(func() {
 		h.out.follow()
-		h.over(&stderr)
+		h.handleExit(&stderr)
 	})
 	return h, nil
 }
 
-// begin makes an incarnation a server of the host; false if the host takes none.
+// begin starts an incarnation in the host. It returns false if the host takes no more nodes.
 func (h *host) begin(inc *incarnation, pace oracle.Pace, conf string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -159,61 +157,61 @@ func (h *host) begin(inc *incarnation, pace oracle.Pace, conf string) bool {
 	h.keys++
 	inc.key = strconv.Itoa(h.keys)
 	h.nodes[inc.key] = inc
-	// A host that cannot be told has ended, and the incarnation with it.
+	// If the write fails, the host has exited, and the incarnation ends with it.
 	_, _ = fmt.Fprintf(h.in, "start %s %s %s\n", inc.key, pace, conf)
 	return true
 }
 
-// pace sets one server's clock.
+// pace sets one server's clock rate.
 func (h *host) pace(inc *incarnation, p oracle.Pace) {
 	_, _ = fmt.Fprintf(h.in, "pace %s %s\n", inc.key, p)
 }
 
-// kill asks for the end of one server.
+// kill asks the host to end one server.
 func (h *host) kill(inc *incarnation) { _, _ = fmt.Fprintf(h.in, "kill %s\n", inc.key) }
 
-// hear passes what the host prints to those it is about.
-func (h *host) hear(p []byte) {
+// handleOutput passes each line of the host's output to the server that it belongs to.
+func (h *host) handleOutput(p []byte) {
 	for {
 		line, rest, whole := bytes.Cut(p, []byte("\n"))
 		if !whole {
-			h.begun = append(h.begun, p...)
+			h.partial = append(h.partial, p...)
 			return
 		}
-		h.begun = append(append(h.begun, line...), '\n')
-		h.hearLine(h.begun)
-		h.begun, p = h.begun[:0], rest
+		h.partial = append(append(h.partial, line...), '\n')
+		h.handleLine(h.partial)
+		h.partial, p = h.partial[:0], rest
 	}
 }
 
-func (h *host) hearLine(line []byte) {
+func (h *host) handleLine(line []byte) {
 	key, text, _ := bytes.Cut(line, []byte(" "))
 	key, ended := bytes.CutSuffix(key, []byte("!"))
 	h.mu.Lock()
 	inc := h.nodes[string(key)]
 	h.mu.Unlock()
 	switch {
-	case inc == nil: // forgotten because it would not end
+	case inc == nil: // abandoned because it did not end
 	case ended:
 		h.forget(inc)
 		inc.finish("exit status " + string(bytes.TrimSpace(text)))
 	default:
-		inc.hear(text)
+		inc.onLog(text)
 	}
 }
 
-// forget takes an incarnation from the host. A retired host ends with its last.
+// forget removes an incarnation from the host. A retired host is killed with its last one.
 func (h *host) forget(inc *incarnation) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.nodes, inc.key)
 	if h.retired && len(h.nodes) == 0 {
-		_ = h.cmd.Process.Kill() // it may have ended by itself
+		_ = h.cmd.Process.Kill() // it may have exited already
 	}
 }
 
-// giveUp forgets a server that does not end and lets the host take no more.
-func (h *host) giveUp(inc *incarnation) {
+// abandon gives up on a server that does not end, and retires the host.
+func (h *host) abandon(inc *incarnation) {
 	h.mu.Lock()
 	h.retired = true
 	h.mu.Unlock()
@@ -221,8 +219,8 @@ func (h *host) giveUp(inc *incarnation) {
 	inc.finish("does not end")
 }
 
-// over ends what the process, whose output has ended, was the server of.
-func (h *host) over(stderr *bytes.Buffer) {
+// handleExit ends all servers of a host whose output has ended.
+func (h *host) handleExit(stderr *bytes.Buffer) {
 	h.mu.Lock()
 	h.retired = true
 	h.mu.Unlock()
@@ -246,25 +244,25 @@ func (h *host) over(stderr *bytes.Buffer) {
 	h.nodes = map[string]*incarnation{}
 	h.mu.Unlock()
 	said := stderr.Bytes()
-	said = said[:min(len(said), 64<<10)] // it begins with the cause
+	said = said[:min(len(said), 64<<10)] // the cause is at the beginning
 	for _, inc := range left {
 		if len(said) > 0 {
-			inc.hear(said)
+			inc.onLog(said)
 		}
 		inc.finish(status + ", of the process that served this node with " + strconv.Itoa(len(left)-1) + " others")
 	}
 }
 
-// endHosts ends every host and waits for it. No node is left by then.
+// endHosts kills every host and waits for it. No nodes are left by then.
 func (d *Driver) endHosts() error {
 	d.hosting.Lock()
 	left := append([]*host(nil), d.hosts...)
 	d.hosting.Unlock()
 	var errs []error
 	for _, h := range left {
-		_ = h.cmd.Process.Kill() // it may have ended by itself
+		_ = h.cmd.Process.Kill() // it may have exited already
 	}
-	d.attending.Wait()
+	d.hostGoroutines.Wait()
 	for _, h := range left {
 		errs = append(errs, d.run.Remove(h.dir))
 	}

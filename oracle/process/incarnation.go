@@ -15,34 +15,34 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 )
 
-// incarnation is one life of a node's server.
+// incarnation is one run of a node's server, from start to exit.
 type incarnation struct {
 	cmd   *exec.Cmd
-	out   *output       // of the process
-	ready chan struct{} // closed when the log says so
+	out   *output       // the process's output
+	ready chan struct{} // closed when the log shows readyLine
 	done  chan struct{} // closed when the process and its log have ended
 
 	reports *crash.Watcher
 
-	exit  func(status string) error // describes an end that nobody asked for
+	exit  func(status string) error // describes an unexpected exit
 	ended sync.Once
 
-	// Of a hosted one only: see host.go.
-	host *host
-	key  string         // by which the host knows it
-	hear func(p []byte) // takes what it logs
+	// The next fields are set only for a hosted server; see host.go.
+	host  *host
+	key   string         // its key in the host
+	onLog func(p []byte) // receives its log output
 
 	// family is all that a user's command has started. It is nil for any other server.
 	family *family.Family
 
 	mu       sync.Mutex
-	reaped   bool           // the process number may belong to another
-	over     bool           // the server has ended, so a later kill is not the cause
-	wanted   bool           // its end was asked for
+	reaped   bool           // its pid may have been reused
+	ended    bool           // the server has ended, so a later kill is not the cause
+	wanted   bool           // it was stopped on purpose
 	addr     netip.AddrPort // where a user's server has answered; invalid until it has
 	server   int            // the member of the family that answered; zero if unknown
 	err      error          // valid once done is closed
-	leftover error          // why a part of the family is left; valid once done is closed
+	leftover error          // why some of the family survived; valid once done is closed
 	// sparesChildren is set if the processes that the server has forked are to outlive it.
 	sparesChildren bool
 }
@@ -68,19 +68,19 @@ func (inc *incarnation) serves(addr netip.AddrPort, pid int) {
 	inc.addr, inc.server = addr, pid
 }
 
-// reap waits for the server, ends what it leaves behind and says how it ended.
+// reap waits for the server, kills what it leaves behind, and records how it exited.
 func (inc *incarnation) reap(r *os.File, logDone <-chan struct{}) {
 	wait := inc.waitGroup
 	if inc.family != nil {
 		wait = inc.waitFamily
 	}
 	status := wait()
-	// Whatever holds the log's other end now is out of reach.
+	// Any process that still holds the log's pipe open is out of our reach.
 	grace := time.Second
 	if inc.spares() {
 		grace = 0
 	}
-	_ = r.SetReadDeadline(time.Now().Add(grace)) // a pipe has deadlines
+	_ = r.SetReadDeadline(time.Now().Add(grace)) // pipes support deadlines
 	<-logDone
 	inc.finish(status)
 }
@@ -89,7 +89,7 @@ func (inc *incarnation) reap(r *os.File, logDone <-chan struct{}) {
 func (inc *incarnation) waitProcess() string {
 	err := inc.cmd.Wait()
 	inc.mu.Lock()
-	inc.reaped, inc.over = true, inc.family == nil
+	inc.reaped, inc.ended = true, inc.family == nil
 	inc.mu.Unlock()
 	if inc.cmd.ProcessState == nil {
 		return err.Error()
@@ -99,7 +99,7 @@ func (inc *incarnation) waitProcess() string {
 
 // waitGroup waits for the process and kills the rest of its group.
 func (inc *incarnation) waitGroup() string {
-	// That nobody else is left in the group is the common case, and an error.
+	// The group is usually empty already, so the error is ignored.
 	killGroup := func() { _ = syscall.Kill(-inc.cmd.Process.Pid, syscall.SIGKILL) }
 	if !awaitExit(inc.cmd.Process.Pid) {
 		status := inc.waitProcess()
@@ -110,7 +110,7 @@ func (inc *incarnation) waitGroup() string {
 	}
 	inc.mu.Lock()
 	if !inc.sparesChildren {
-		killGroup() // the process is a zombie still, so the group's number is not anyone else's
+		killGroup() // the process is still a zombie, so its group id cannot have been reused
 	}
 	inc.reaped = true
 	inc.mu.Unlock()
@@ -130,7 +130,7 @@ func (inc *incarnation) waitFamily() string {
 		}
 	}
 	inc.mu.Lock()
-	inc.over = true
+	inc.ended = true
 	inc.mu.Unlock()
 	if left && !inc.spares() {
 		inc.leftover = inc.family.End()
@@ -154,7 +154,7 @@ func (inc *incarnation) runsDetached() bool {
 	return len(inc.family.Members()) > 0 || inc.family.ContainersRun()
 }
 
-// finish closes the books of an incarnation that has ended.
+// finish records an incarnation's exit and closes done.
 func (inc *incarnation) finish(status string) {
 	inc.ended.Do(func() {
 		inc.mu.Lock()
@@ -166,14 +166,14 @@ func (inc *incarnation) finish(status string) {
 	})
 }
 
-// killTimeout is how long an end may take: a process may be in uninterruptible sleep,
-// a hosted server in a computation that nothing can interrupt.
+// killTimeout is how long a kill may take. A process may be in uninterruptible sleep, and a hosted server in a computation that cannot be
+// interrupted.
 const killTimeout = 10 * time.Second
 
-// kill ends the server as SIGKILL does and waits for that. A hosted one that does not end is given up.
+// kill ends the server as SIGKILL does, and waits. A hosted server that does not end is abandoned.
 func (inc *incarnation) kill() error {
 	inc.mu.Lock()
-	inc.wanted = inc.wanted || !inc.over
+	inc.wanted = inc.wanted || !inc.ended
 	reaped := inc.reaped
 	inc.mu.Unlock()
 	timeout := killTimeout
@@ -182,7 +182,7 @@ func (inc *incarnation) kill() error {
 		inc.host.kill(inc)
 	case inc.family != nil:
 		if !reaped {
-			inc.family.Members() // remembers those that are known only by their parents
+			inc.family.Members() // records the members that are known only through their parents
 		}
 		if inc.family.UsesContainers() {
 			timeout += family.EngineTimeout
@@ -206,11 +206,11 @@ func (inc *incarnation) awaitEnd(timeout time.Duration) error {
 	if inc.host == nil {
 		return fmt.Errorf("process %d did not end within %v of SIGKILL", inc.cmd.Process.Pid, timeout)
 	}
-	inc.host.giveUp(inc)
+	inc.host.abandon(inc)
 	return nil
 }
 
-// signal reports whether the process still ran and its group was signalled.
+// signal signals the process group, and reports whether the process was still running.
 func (inc *incarnation) signal(sig syscall.Signal) bool {
 	inc.mu.Lock()
 	defer inc.mu.Unlock()

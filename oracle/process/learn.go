@@ -31,9 +31,8 @@ func (d *Driver) learn(ctx context.Context) error {
 
 // learnRedis asks a server like Redis which directives it has.
 func (d *Driver) learnRedis(ctx context.Context) (probe.Info, error) {
-	// Outside of cluster mode every Redis starts with the same few directives;
-	// in it, which ones it needs depends on the version. Some servers know no
-	// other mode.
+	// In standalone mode every Redis starts with the same few directives, while in cluster mode the required ones depend on the version.
+	// Some servers have only cluster mode.
 	d.defaults = launch.Only("bind", "port", "dir", "logfile", "save")
 	n, err := d.start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
 	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && !exit.Crashed {
@@ -64,7 +63,7 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 		info = n.info
 		return n.Stop()
 	})
-	d.tellsPID = info.PID != 0
+	d.reportsPID = info.PID != 0
 	if exit, ok := errors.AsType[*oracle.ExitError](err); ok {
 		if hint := d.cmd.hint(d.opt.Binary.Argv, exit.Log); hint != "" {
 			err = fmt.Errorf("%w\nhint: %s", err, hint)

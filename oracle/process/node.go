@@ -22,19 +22,19 @@ type node struct {
 	d     *Driver
 	name  string
 	port  *oracle.Port
-	spare *oracle.Port // of the bus, where the case asks for one; else nil
+	spare *oracle.Port // an extra bus port if the case asks for one, or nil
 	dir   string
 	conf  string
 	log   *oracle.LogBuffer
-	// directives are the node's own.
+	// directives are those of NodeSpec.
 	directives [][2]string
-	// shared says that its server is one of many in a host.
+	// shared is set if the server runs in a host with others.
 	shared bool
 	pace   oracle.Pace
 
 	releasePort func()
 
-	ops sync.Mutex // held by what changes the incarnation: start, Kill, Restart, Pause, Resume, Stop
+	ops sync.Mutex // serializes start, Kill, Restart, Pause, Resume and Stop
 	// hasOrphans is set once KillParent has spared the children of a server. It is guarded by ops.
 	hasOrphans bool
 
@@ -63,7 +63,7 @@ func (n *node) Conf() string { return n.conf }
 // Dir implements oracle.Housed.
 func (n *node) Dir() string { return n.dir }
 
-// Log is complete up to the last answer of the server.
+// Log includes everything that the server logged before its last reply.
 func (n *node) Log() string {
 	n.mu.Lock()
 	inc := n.inc
@@ -77,7 +77,7 @@ func (n *node) Log() string {
 // NextReport implements crash.Watched.
 func (n *node) NextReport() *crash.Report { return n.current().reports.Next() }
 
-// watch makes inc look for reports in the log from a mark on.
+// watch makes inc look for crash reports in the log after mark.
 func (n *node) watch(inc *incarnation, mark int) {
 	tail := n.log.Tail(mark)
 	inc.reports = crash.NewWatcher(func() string {
@@ -105,10 +105,10 @@ func (n *node) WriteFile(name string, data []byte) error {
 	if err := writeFile(path, data); err != nil || filepath.Ext(name) != ".so" {
 		return err
 	}
-	return os.Chmod(path, 0o700) // Redis loads no module that is not executable
+	return os.Chmod(path, 0o700) // Redis loads only executable modules
 }
 
-// current is the present incarnation, which launch has made.
+// current returns the incarnation that launch started last.
 func (n *node) current() *incarnation {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -159,7 +159,7 @@ func (n *node) Restart(ctx context.Context) error {
 	return n.launch(ctx)
 }
 
-// SetPace implements oracle.PacedNode. Only a node of a host has a clock to set.
+// SetPace implements oracle.PacedNode. Only a hosted node has an adjustable clock.
 func (n *node) SetPace(p oracle.Pace) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -177,7 +177,7 @@ func (n *node) freeze(sig syscall.Signal) error {
 	defer n.ops.Unlock()
 	inc := n.current()
 	if inc.host != nil {
-		return fmt.Errorf("node %s: %v: it was started to share a process", n.name, sig)
+		return fmt.Errorf("node %s: %v: the node shares its process with others", n.name, sig)
 	}
 	if err := inc.freeze(sig); err != nil {
 		return fmt.Errorf("node %s: %v: %w", n.name, sig, err)
@@ -213,7 +213,7 @@ func (n *node) stop() error {
 	return err
 }
 
-// launch starts an incarnation and waits until it has proven itself.
+// launch starts an incarnation and waits until it is ready and verified.
 func (n *node) launch(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, n.d.opt.StartTimeout)
 	defer cancel()
@@ -224,7 +224,7 @@ func (n *node) launch(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return n.prove(ctx, inc, mark)
+		return n.verify(ctx, inc, mark)
 	}
 	cmd, err := n.d.process(place)
 	if err != nil {
@@ -260,5 +260,5 @@ func (n *node) launch(ctx context.Context) error {
 		inc.out.follow()
 	}()
 	go inc.reap(r, logDone)
-	return n.prove(ctx, inc, mark)
+	return n.verify(ctx, inc, mark)
 }

@@ -42,7 +42,7 @@ func (n *node) KillParent() error {
 	inc.wanted, inc.sparesChildren = true, true
 	inc.mu.Unlock()
 	for _, p := range parents {
-		_ = syscall.Kill(p.PID, syscall.SIGKILL) // it may have ended with another
+		_ = syscall.Kill(p.PID, syscall.SIGKILL) // it may have exited with another one
 	}
 	if err := inc.awaitEnd(killTimeout); err != nil {
 		return err

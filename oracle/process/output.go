@@ -6,56 +6,56 @@ import (
 	"syscall"
 )
 
-// output passes on what a process prints.
+// output forwards what a process prints.
 //
-// Invariant: when catchUp returns, all that had been printed when it was called has been passed on. A server logs what it does before it
-// answers, so whoever has an answer finds in the log what led to it.
+// Invariant: when catchUp returns, everything printed before the call has been forwarded. A server logs before it replies, so a caller that
+// has a reply finds the matching lines in the log.
 type output struct {
 	r *os.File
 
-	mu   sync.Mutex
-	hear func(p []byte) // keeps nothing of p
-	buf  []byte
-	over bool // the other end is closed, or reading fails
+	mu      sync.Mutex
+	forward func(p []byte) // must not retain p
+	buf     []byte
+	ended   bool // the pipe is closed or a read has failed
 }
 
-func newOutput(r *os.File, hear func(p []byte)) *output {
-	return &output{r: r, hear: hear, buf: make([]byte, 16<<10)}
+func newOutput(r *os.File, forward func(p []byte)) *output {
+	return &output{r: r, forward: forward, buf: make([]byte, 16<<10)}
 }
 
-// follow passes on all output, until it ends or r's deadline passes, and closes r.
+// follow forwards all output until it ends or r's deadline passes, and then closes r.
 func (o *output) follow() {
 	defer o.r.Close()
 	conn, err := o.r.SyscallConn()
 	if err != nil {
 		return // r is closed
 	}
-	_ = conn.Read(func(fd uintptr) bool { return o.take(int(fd)) }) // fails when the deadline has passed
+	_ = conn.Read(func(fd uintptr) bool { return o.readAvailable(int(fd)) }) // fails when the deadline has passed
 }
 
-// catchUp passes on what is printed but not yet read.
+// catchUp forwards the output that has been printed but not yet read.
 func (o *output) catchUp() {
 	conn, err := o.r.SyscallConn()
 	if err != nil {
 		return
 	}
-	_ = conn.Control(func(fd uintptr) { o.take(int(fd)) }) // fails when all is read and r closed
+	_ = conn.Control(func(fd uintptr) { o.readAvailable(int(fd)) }) // fails once everything is read and r is closed
 }
 
-// take passes on what can be read without waiting, and reports whether that was the last.
-func (o *output) take(fd int) (last bool) {
+// readAvailable forwards what can be read without blocking, and reports whether the output has ended.
+func (o *output) readAvailable(fd int) (last bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for !o.over {
+	for !o.ended {
 		n, err := syscall.Read(fd, o.buf)
 		switch {
 		case n > 0:
-			o.hear(o.buf[:n])
+			o.forward(o.buf[:n])
 		case err == syscall.EINTR:
 		case err == syscall.EAGAIN:
 			return false
 		default:
-			o.over = true
+			o.ended = true
 		}
 	}
 	return true

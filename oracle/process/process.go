@@ -1,13 +1,11 @@
-// Package process runs servers as child processes: each in a directory of its own,
-// on loopback, ended with slotdiff whatever ends slotdiff.
+// Package process runs servers as child processes. Each has its own directory, listens on loopback, and ends with slotdiff, however
+// slotdiff ends.
 //
-// Where the program can be many servers at once (Hosting), nodes that need no process
-// of their own share a few.
+// If the program can run many servers at once ([Hosting]), nodes that do not need their own process share a few.
 //
-// A child is killed by the kernel when slotdiff dies; should that fail, the next
-// run finds its record and ends it. The package refuses to signal a process that it
-// did not start. Redis is up when its own log says so and the server behind the port has
-// the child's process number. A user's command (oracle.Command) is up when it answers PING.
+// The kernel kills a child when slotdiff dies; if that fails, the next run finds its record and kills it. The package never signals a
+// process that it did not start. Redis is up when its log says so and the server on the port reports the child's pid. A user's command
+// (oracle.Command) is up when it answers PING.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package process
@@ -35,8 +33,7 @@ type Binary struct {
 	// Argv is the program and its arguments, with the placeholders {port}, {busport}, {dir}
 	// and {conf}. If there is none, the configuration file's path is appended.
 	Argv []string
-	// Env is the environment; nil is a fixed one that lets no setting of the
-	// user's reach the server.
+	// Env is the environment. If it is nil, a fixed one is used, so that none of the user's settings reach the server.
 	Env []string
 	// Source and Digest go into the identity.
 	Source, Digest string
@@ -47,16 +44,15 @@ type Options struct {
 	Binary Binary
 	// Hosting, if set, lets nodes share processes.
 	Hosting *Hosting
-	// How goes into the identity; empty is oracle.Process.
+	// How goes into the identity. Empty means oracle.Process.
 	How oracle.How
-	// Product and Version are what the server must be; empty takes any.
+	// Product and Version are what the server must report. An empty value accepts any.
 	Product, Version string
-	// Rename and BuildID displace in the identity what the server says of
-	// itself; empty leaves it.
+	// Rename and BuildID, if not empty, override the product and build id that the server reports.
 	Rename, BuildID string
-	// StartTimeout is how long a node may take to be ready; zero is 20 s.
+	// StartTimeout is how long a node may take to become ready. Zero means 20 s.
 	StartTimeout time.Duration
-	// Progress is given lines that tell the user what happens; may be nil.
+	// Progress receives status lines for the user. It may be nil.
 	Progress func(string)
 }
 
@@ -67,21 +63,21 @@ type Driver struct {
 	id  oracle.Identity
 
 	// These are constant once Open has returned.
-	defaults launch.Directives
-	cmd      *command    // nil unless the server is a user's command
-	scripts  *rundir.Dir // holds the scripts that cmd finds first on its PATH
-	learning bool        // Open is trying cmd out
-	tellsPID bool        // cmd's server has a process_id in INFO
+	defaults   launch.Directives
+	cmd        *command    // nil unless the server is a user's command
+	scripts    *rundir.Dir // holds the scripts that cmd finds first on its PATH
+	learning   bool        // Open is trying cmd out
+	reportsPID bool        // cmd's server has a process_id in INFO
 
-	closing context.Context // ends what is being started when Close begins
+	closing context.Context // canceled when Close begins, which aborts pending starts
 	close   context.CancelFunc
 
 	mu    sync.Mutex
 	nodes map[*node]struct{}
 
-	hosting   sync.Mutex     // held to choose or start a host; before any host's own
-	hosts     []*host        // all that run
-	attending sync.WaitGroup // a goroutine for each host
+	hosting        sync.Mutex     // held while choosing or starting a host; acquired before a host's own lock
+	hosts          []*host        // the running hosts
+	hostGoroutines sync.WaitGroup // one goroutine per host
 }
 
 var (
@@ -89,8 +85,8 @@ var (
 	_ oracle.Configurable = (*Driver)(nil)
 )
 
-// Open starts the server once to learn what it is and which directives it knows. The
-// error says what is wrong with the binary or that it is not the version wanted.
+// Open starts the server once to identify it and to learn which directives it accepts. It fails if the binary is unusable or has the wrong
+// version.
 func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if len(opt.Binary.Argv) == 0 {
 		return nil, errors.New("process: no program given")
@@ -142,7 +138,7 @@ func (d *Driver) openDir(open func() (*rundir.Dir, []string, error)) (*rundir.Di
 	}
 	if d.opt.Progress != nil {
 		for _, s := range swept {
-			d.opt.Progress("removed what a killed run left: " + s)
+			d.opt.Progress("removed a leftover of a killed run: " + s)
 		}
 	}
 	return dir, nil
@@ -193,8 +189,7 @@ func (d *Driver) Close() error {
 	return errors.Join(err, d.endHosts(), d.run.Close())
 }
 
-// start tries several ports: that one is taken by a stranger between being
-// reserved and being bound is no failure of the node.
+// start tries several ports, because another process may take one between its reservation and the bind.
 func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
 	if err := oracle.CheckDirectives(spec.Directives); err != nil {
 		return nil, &oracle.StartError{Node: spec.Name, Stage: "write configuration", Cause: err}
@@ -283,7 +278,7 @@ func filePath(dir, name string) (string, error) {
 
 var (
 	errPortTaken  = errors.New("another process has the port")
-	errNotRunning = errors.New("the server does not run")
+	errNotRunning = errors.New("the server is not running")
 	errNoEffect   = errors.New("the signal had no effect")
 )
 

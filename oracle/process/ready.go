@@ -14,11 +14,11 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
-// readyLine is what every Redis and its kin log when they accept connections.
+// readyLine is what Redis and its forks log once they accept connections.
 const readyLine = "Ready to accept connections"
 
-// prove waits until the incarnation is ready and checks that it is the one that answers on its port.
-func (n *node) prove(ctx context.Context, inc *incarnation, mark int) error {
+// verify waits until the incarnation is ready, and checks that it is the server that answers on its port.
+func (n *node) verify(ctx context.Context, inc *incarnation, mark int) error {
 	await := n.awaitRedis
 	switch {
 	case inc.family != nil:
@@ -36,11 +36,11 @@ func (n *node) prove(ctx context.Context, inc *incarnation, mark int) error {
 	return nil
 }
 
-// record lets a later run end the processes. It fails if they have ended, which the caller notices, or if the system
-// cannot identify them, which is no reason not to run.
+// record saves the pids so that a later run can kill the processes. Errors are ignored: either the processes have exited, which the caller
+// notices, or the system cannot identify them, which need not stop the run.
 func (n *node) record(pids ...int) { _ = n.d.run.Record(n.dir, pids...) }
 
-// awaitRedis waits for the line in the log, and expects the answers of Redis.
+// awaitRedis waits for readyLine in the log, and then expects Redis's replies.
 func (n *node) awaitRedis(ctx context.Context, inc *incarnation, mark int) (info probe.Info, err error) {
 	select {
 	case <-inc.done:
@@ -89,10 +89,10 @@ func (n *node) awaitCommand(ctx context.Context, inc *incarnation, mark int) (in
 	case err != nil:
 		return info, n.abandon(inc, "wait for readiness", err)
 	}
-	if n.d.learning || n.d.tellsPID {
+	if n.d.learning || n.d.reportsPID {
 		info = launch.Describe(ctx, n.Addr(), n.d.cmd.name)
 	}
-	// The number in INFO may also be that of a proxy's backend, or of another pid namespace.
+	// The pid in INFO may be that of a proxy's backend, or from another pid namespace.
 	server := 0
 	switch {
 	case info.PID == 0 || inc.family.UsesContainers():

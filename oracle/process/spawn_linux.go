@@ -12,15 +12,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// spawn starts cmd in a process group of its own, so that a Ctrl-C at the terminal
-// reaches slotdiff alone, and tells the kernel to kill it when slotdiff dies.
-func spawn(cmd *exec.Cmd) error { return spawnLazy(cmd, 0) }
+// spawn starts cmd in its own process group, so that Ctrl-C at the terminal reaches only slotdiff. The kernel kills it when slotdiff dies.
+func spawn(cmd *exec.Cmd) error { return spawnWithSlack(cmd, 0) }
 
-// spawnLazy is spawn of a process whose timers the kernel may let expire late by that
-// much, so that those of one moment wake it once; 0 leaves the kernel's 50 us. A Go
-// program that is idle every other millisecond, as a host is, else spends a tenth of
-// its time in the naps of its scheduler's watchdog.
-func spawnLazy(cmd *exec.Cmd, slack time.Duration) error {
+// spawnWithSlack is spawn with a timer slack, which lets the kernel coalesce the process's wakeups. Zero keeps the default of 50 µs.
+// Without it, a Go program that is idle every other millisecond, as a host is, spends a tenth of its time in the short sleeps of its
+// runtime's monitor.
+func spawnWithSlack(cmd *exec.Cmd, slack time.Duration) error {
 	spawner.Do(func() { go spawnLoop() })
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	done := make(chan error)
@@ -44,8 +42,7 @@ var (
 func spawnLoop() {
 	runtime.LockOSThread()
 	for req := range spawnQueue {
-		// Inherited by the child, and 0 is this thread's default again. Where the
-		// kernel refuses, the child is not lazy.
+		// The child inherits the slack, and 0 restores this thread's default. If the call fails, the child just has the default.
 		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(req.slack), 0, 0, 0)
 		err := req.cmd.Start()
 		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 0, 0, 0, 0)

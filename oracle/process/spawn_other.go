@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// spawn starts cmd in a process group of its own. No kernel but Linux ends it with
-// its parent; Close does, and the next run's sweep where it can.
+// spawn starts cmd in its own process group. Only Linux kills a child with its parent, so here that is left to Close and to the next run's
+// sweep.
 func spawn(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd.Start()
 }
 
-// awaitExit cannot wait without reaping here, and says so.
+// awaitExit returns false: this system cannot wait without reaping.
 func awaitExit(int) bool { return false }
 
-func spawnLazy(cmd *exec.Cmd, _ time.Duration) error { return spawn(cmd) }
+func spawnWithSlack(cmd *exec.Cmd, _ time.Duration) error { return spawn(cmd) }

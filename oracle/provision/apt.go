@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// apt is a private apt: configuration, lists and caches below dir, nothing of the
-// host's but its mirror, its keyring and its way to the network.
+// apt runs apt with its own configuration, lists and caches below dir. It takes only the mirror, the keyring and the network settings from
+// the host.
 type apt struct {
 	dir    string
 	mirror mirror
@@ -26,7 +26,7 @@ const archiveKeyring = "/usr/share/keyrings/debian-archive-keyring.gpg"
 func haveTools() error {
 	for _, tool := range []string{"apt-get", "apt-config", "dpkg"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			return fmt.Errorf("this machine has no %s", tool)
+			return fmt.Errorf("%s is not installed", tool)
 		}
 	}
 	return nil
@@ -75,8 +75,7 @@ Acquire::https::Timeout "20";
 	return a, nil
 }
 
-// hostNetwork is the part of the host's configuration that says how mirrors are
-// reached and how old their lists may be.
+// hostNetwork returns the part of the host's apt configuration that says how to reach mirrors and how old their lists may be.
 func (a *apt) hostNetwork(ctx context.Context) (string, error) {
 	out, err := exec.CommandContext(ctx, "apt-config", "dump").Output()
 	if err != nil {
@@ -97,8 +96,7 @@ func (a *apt) run(ctx context.Context, dir string, args ...string) error {
 	cmd := exec.CommandContext(ctx, "apt-get", args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "APT_CONFIG="+filepath.Join(a.dir, "apt.conf"), "LC_ALL=C", "DEBIAN_FRONTEND=noninteractive")
-	// apt leaves its connection helpers to themselves when it is killed; they
-	// end on the closed pipe, and are not waited for.
+	// A killed apt leaves its download helpers running. They exit when their pipe closes, so do not wait for them.
 	cmd.WaitDelay = 2 * time.Second
 	out, err := cmd.CombinedOutput()
 	if ctx.Err() != nil {
@@ -152,7 +150,7 @@ func (a *apt) update(ctx context.Context, suites []string) (*index, error) {
 			return nil, err
 		}
 		if len(files) == 0 {
-			return nil, fmt.Errorf("the mirror lists no packages of suite %s", s)
+			return nil, fmt.Errorf("the mirror lists no packages for suite %s", s)
 		}
 		for _, file := range files {
 			f, err := os.Open(file)

@@ -14,11 +14,10 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// suite is a Debian suite and what it was seen to hold, which decides only the
-// order of trying.
+// suite is a Debian suite and the versions last seen in it, which only determine the search order.
 type suite struct {
 	name  string
-	lists []string          // what to fetch: experimental is no suite of its own
+	lists []string          // the lists to fetch; experimental is not a complete suite
 	holds map[string]string // product to version
 }
 
@@ -30,7 +29,7 @@ var suites = []suite{
 	{"bookworm", []string{"bookworm"}, map[string]string{"redis": "7.0"}},
 }
 
-// Known lists the products and versions Debian was seen to hold, for help texts.
+// Known lists the products and versions last seen in Debian, for help texts.
 func Known() []Want {
 	var out []Want
 	for _, s := range suites {
@@ -43,7 +42,7 @@ func Known() []Want {
 	return out
 }
 
-// tryOrder puts the suites first that were seen to hold what is wanted.
+// tryOrder returns the suites, starting with those known to have the wanted version.
 func tryOrder(w Want) []suite {
 	likely := func(s suite) bool {
 		has := s.holds[w.Product]
@@ -62,9 +61,8 @@ func tryOrder(w Want) []suite {
 	return out
 }
 
-// Debian returns the server from Debian's packages: from the cache, else
-// downloaded and unpacked into it. Concurrent callers, also of other processes,
-// wait for one another.
+// Debian returns the server from Debian's packages, downloading and unpacking them into the cache if necessary. Concurrent callers, even in
+// other processes, wait for one another.
 func Debian(ctx context.Context, w Want, p Progress) (*Server, error) {
 	dir, err := CacheDir()
 	if err != nil {
@@ -76,7 +74,7 @@ func Debian(ctx context.Context, w Want, p Progress) (*Server, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("debian %s: %w", w, err)
 	}
-	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff that provisions a server") })
+	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff process to finish downloading a server") })
 	if err != nil {
 		return nil, fmt.Errorf("debian %s: %w", w, err)
 	}
@@ -98,7 +96,7 @@ func Debian(ctx context.Context, w Want, p Progress) (*Server, error) {
 	return s, nil
 }
 
-// Cached returns the server from the cache without looking any further.
+// Cached returns the server if it is in the cache. It downloads nothing.
 func Cached(w Want) (*Server, error) {
 	dir, err := CacheDir()
 	if err != nil {
@@ -115,9 +113,9 @@ type archive interface {
 	extract(ctx context.Context, pkgs []*pkg, root string) error
 }
 
-// fetch tries one suite after the other. The caller holds the lock.
+// fetch tries each suite in turn. The caller holds the lock.
 func fetch(ctx context.Context, dir string, w Want, p Progress) (_ *Server, err error) {
-	// Left by a run that was killed while it held the lock.
+	// A run that was killed while it held the lock may have left these.
 	stale, err := filepath.Glob(filepath.Join(dir, "tmp-*"))
 	if err != nil {
 		return nil, err
@@ -192,7 +190,7 @@ func unpack(ctx context.Context, a archive, pkgs []*pkg, root string) error {
 	if err := mergeUsr(root); err != nil {
 		return err
 	}
-	// What a running server never reads: documentation, settings, services.
+	// A running server never reads documentation, settings or service files.
 	for _, d := range []string{"etc", "var", "usr/share", "usr/lib/systemd", "usr/lib/tmpfiles.d", "usr/lib/sysusers.d"} {
 		if err := os.RemoveAll(filepath.Join(root, d)); err != nil {
 			return err
@@ -201,7 +199,7 @@ func unpack(ctx context.Context, a archive, pkgs []*pkg, root string) error {
 	return nil
 }
 
-// install makes the root in tmp, a directory of the cache, and renames it when it is complete.
+// install builds the root in tmp, a directory in the cache, and renames it when it is complete.
 func install(ctx context.Context, a archive, tmp string, w Want, root *pkg, pkgs []*pkg) (*Server, error) {
 	build := filepath.Join(tmp, "build")
 	if err := unpack(ctx, a, pkgs, filepath.Join(build, rootName)); err != nil {
@@ -224,7 +222,7 @@ func install(ctx context.Context, a archive, tmp string, w Want, root *pkg, pkgs
 	return load(final)
 }
 
-// lockDir takes the lock on the cache, telling once when it has to wait.
+// lockDir locks the cache. It calls waiting once if another process holds the lock.
 func lockDir(ctx context.Context, dir string, waiting func()) (unlock func(), err error) {
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
@@ -250,8 +248,7 @@ func lockDir(ctx context.Context, dir string, waiting func()) (unlock func(), er
 	}
 }
 
-// CanFetch says from where Debian's packages would be fetched, or why they cannot
-// be. It does not try the network.
+// CanFetch returns the mirror that Debian's packages would come from, or why they cannot be fetched. It does not use the network.
 func CanFetch() (mirror string, err error) {
 	m, err := chooseMirror()
 	return redact(m.uri), err

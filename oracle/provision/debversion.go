@@ -31,8 +31,7 @@ func splitDeb(v string) (epoch int, upstream, revision string) {
 	return epoch, upstream, revision
 }
 
-// upstreamVersion is the dotted number a package's server calls its version:
-// "8.6.3" for "5:8.6.3-1", "7.0.15" for "5:7.0.15-1~deb12u7".
+// upstreamVersion returns the version that a package's server reports: "8.6.3" for "5:8.6.3-1", "7.0.15" for "5:7.0.15-1~deb12u7".
 func upstreamVersion(v string) string {
 	_, up, _ := splitDeb(v)
 	if i := strings.IndexFunc(up, func(r rune) bool { return r != '.' && (r < '0' || r > '9') }); i >= 0 {
@@ -62,8 +61,7 @@ func compareDebPart(a, b string) int {
 	return 0
 }
 
-// order is the sorting weight of a string's first character where no number is
-// being compared.
+// order returns the sort weight of a string's first character in a non-numeric part.
 func order(s string) int {
 	switch {
 	case s == "" || digit(s[0]):
@@ -79,7 +77,7 @@ func order(s string) int {
 
 func digit(c byte) bool { return c >= '0' && c <= '9' }
 
-// digits cuts the leading number off, without its leading zeros.
+// digits splits off the leading number, without its leading zeros.
 func digits(s string) (number, rest string) {
 	i := 0
 	for i < len(s) && digit(s[i]) {

@@ -38,7 +38,8 @@ func checkDirect(m mirror) error {
 	if u.Scheme == "https" || u.Scheme == "file" || u.Scheme == "http" && (addr.IsLoopback() || u.Hostname() == "localhost") {
 		return nil
 	}
-	return fmt.Errorf("%s=%s: want an https:// or file: URL, because signatures are checked only with apt and debian-archive-keyring", m.from, redact(m.uri))
+	return fmt.Errorf("%s=%s: want an https:// or file: URL, because signatures are checked only with apt and debian-archive-keyring",
+		m.from, redact(m.uri))
 }
 
 // debianArch is Debian's name for this machine's architecture.

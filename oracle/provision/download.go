@@ -56,7 +56,7 @@ func fetchURL(ctx context.Context, from string, read func(io.Reader) error) (err
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	} else if u, ok := errors.AsType[*url.Error](err); ok {
-		err = u.Err // its text repeats the address
+		err = u.Err // the wrapper repeats the address
 	}
 	return fmt.Errorf("%s: %w", redact(from), err)
 }

@@ -16,7 +16,7 @@ type pkg struct {
 	Provides                      []string // names only
 }
 
-// index is what the Packages files of some suites list, by name and by provided name.
+// index holds the packages of some suites, by name and by provided name.
 type index struct {
 	byName   map[string][]*pkg
 	provides map[string][]*pkg
@@ -46,8 +46,7 @@ func (x *index) read(r io.Reader, suite string) error {
 			flush()
 			continue
 		}
-		// Only the few fields that matter are worth a string: the file has
-		// a million lines.
+		// The file has a million lines, so allocate strings only for the fields that matter.
 		switch line[0] {
 		case 'P', 'V', 'S', 'D', 'F':
 		default:
@@ -92,10 +91,9 @@ func (x *index) newest(name, upstream string, match func(have, want string) bool
 	return best
 }
 
-// closure returns the packages whose files are needed to run root's programs: root
-// and the libraries it depends on, by way of libraries. What packages need to be
-// installed (users, init scripts, configuration dialogues) is left out.
-// base is the suite that libraries come from unless another is asked for by version.
+// closure returns the packages needed to run root's programs: root and, transitively, the libraries it depends on. It omits packages that
+// are needed only for installation (users, init scripts, configuration dialogs). Libraries come from the suite base unless a version
+// constraint requires another.
 func (x *index) closure(root *pkg, base string) ([]*pkg, error) {
 	chosen := map[string]*pkg{root.Name: root}
 	order := []*pkg{root}
@@ -117,8 +115,7 @@ func (x *index) closure(root *pkg, base string) ([]*pkg, error) {
 	return order, nil
 }
 
-// choose returns the package that satisfies a group of alternatives, or nil where
-// its files are not needed.
+// choose returns the package that satisfies a group of alternatives, or nil if its files are not needed.
 func (x *index) choose(group, base string, chosen map[string]*pkg) (*pkg, error) {
 	for alt := range strings.SplitSeq(group, "|") {
 		name, op, version := parseDep(alt)
@@ -150,8 +147,8 @@ func (x *index) choose(group, base string, chosen map[string]*pkg) (*pkg, error)
 	return nil, fmt.Errorf("nothing satisfies %q", strings.TrimSpace(group))
 }
 
-// needed says whether a package named as a dependency holds files that a running
-// server loads. Names of libraries are a rule of Debian's policy (8.1).
+// needed reports whether a dependency holds files that a running server loads. It relies on Debian's policy for library package names
+// (8.1).
 func needed(name string) bool {
 	switch {
 	case strings.HasPrefix(name, "libc-gconv-"): // character sets, never loaded by a server

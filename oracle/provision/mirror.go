@@ -62,7 +62,7 @@ func findMirror(etc string) (best mirror, err error) {
 			return mirror{}, err
 		}
 		for _, file := range files {
-			text, _ := os.ReadFile(file) // it may be somebody else's, such as a list with a password in it
+			text, _ := os.ReadFile(file) // it may be unreadable, such as a list that contains a password
 			read := readList
 			if strings.HasSuffix(file, ".sources") {
 				read = readDeb822
@@ -87,7 +87,7 @@ func firstMirror(uri string) string {
 	if !ok {
 		return uri
 	}
-	text, _ := os.ReadFile(list) // without the list, the source is of no use
+	text, _ := os.ReadFile(list) // without the list, the source is unusable
 	for line := range strings.Lines(string(text)) {
 		if f := strings.Fields(line); len(f) > 0 && !strings.HasPrefix(f[0], "#") {
 			return f[0]

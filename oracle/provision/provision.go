@@ -1,10 +1,9 @@
-// Package provision finds the executable of a wanted server: on PATH, or in
-// Debian's packages, which it unpacks into the user's cache directory without root
-// and runs through their own dynamic loader, so that the host's libraries do not
-// matter. Where those cannot be had, it builds Redis's release archive.
+// Package provision finds the executable of a server: on PATH, or in Debian's packages. It unpacks those into the user's cache directory
+// without root, and runs them through their own dynamic loader, so that the host's libraries do not matter. If the packages are
+// unavailable, it builds Redis's release archive.
 //
-// It refuses to touch the host's package state: apt works on lists, caches and a
-// configuration of its own. It starts no server beyond asking one for its version.
+// It never changes the host's package state: apt gets its own lists, caches and configuration. It runs a server only to ask for its
+// version.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package provision
@@ -22,10 +21,10 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Want names a server. An empty Version is the newest that can be had.
+// Want names a server. An empty Version means the newest available.
 type Want struct{ Product, Version string }
 
-// Baseline is the server of the legacy contract.
+// Baseline is the reference server of the contract.
 var Baseline = Want{oracle.BaselineProduct, oracle.BaselineVersion}
 
 func (w Want) String() string {
@@ -39,13 +38,13 @@ func (w Want) String() string {
 type Server struct {
 	Product string
 	Version string   // "8.6.3"
-	Argv    []string // the program and its leading arguments; a configuration file is to be appended
+	Argv    []string // the program and its leading arguments; the caller appends a configuration file
 	Source  string   // "PATH /usr/bin/redis-server", "debian redis-server 5:8.6.3-1 experimental"
 	Digest  string   // "sha256:..." of the executable
 	Root    *Root    // the unpacked packages, nil for any other server
 }
 
-// Progress is given lines that tell a user what happens. It may be nil.
+// Progress receives status lines for the user. It may be nil.
 type Progress func(string)
 
 func (p Progress) say(format string, args ...any) {
@@ -54,7 +53,7 @@ func (p Progress) say(format string, args ...any) {
 	}
 }
 
-// Find returns the server from PATH, else as Get does. The error tells all that was tried.
+// Find returns the server from PATH, or else as Get does. The error lists everything that was tried.
 func Find(ctx context.Context, w Want, p Progress) (*Server, error) {
 	s, pathErr := OnPath(ctx, w)
 	if pathErr == nil {
@@ -67,7 +66,7 @@ func Find(ctx context.Context, w Want, p Progress) (*Server, error) {
 	return nil, fmt.Errorf("%w\n%w", pathErr, getErr)
 }
 
-// OnPath returns the server that PATH leads to, if it is the one wanted.
+// OnPath returns the server found on PATH, if it has the wanted version.
 func OnPath(ctx context.Context, w Want) (*Server, error) {
 	path, err := exec.LookPath(w.Product + "-server")
 	if err != nil {
@@ -125,8 +124,8 @@ func askVersion(ctx context.Context, argv []string) (product, version string, er
 	return strings.ToLower(string(m[1])), string(m[2]), nil
 }
 
-// CacheDir is where servers are kept: $XDG_CACHE_HOME/slotdiff/debian or the like, and
-// for who has no home a directory of his own among the temporary ones.
+// CacheDir returns where servers are cached: $XDG_CACHE_HOME/slotdiff/debian or its equivalent, or a private temporary directory for a user
+// without a home.
 func CacheDir() (string, error) {
 	base, err := os.UserCacheDir()
 	if err != nil { // neither $XDG_CACHE_HOME nor $HOME
@@ -137,7 +136,7 @@ func CacheDir() (string, error) {
 	return filepath.Join(base, "slotdiff", "debian"), nil
 }
 
-// lastLines is the end of a program's output, for an error, on lines of its own.
+// lastLines formats the end of a program's output as extra lines of an error.
 func lastLines(out []byte) string {
 	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 	lines = lines[max(0, len(lines)-4):]

@@ -42,7 +42,7 @@ func Build(ctx context.Context, w Want, r Recipe, p Progress) (_ string, err err
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
-	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff that builds %s", w) })
+	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff process to finish building %s", w) })
 	if err != nil {
 		return "", err
 	}

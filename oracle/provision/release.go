@@ -32,8 +32,8 @@ func (r release) is(w Want) bool {
 	return w.Product == "redis" && oracle.MatchVersion(r.version, w.Version)
 }
 
-// Get returns the server from the cache, else from Debian's packages, else built from Redis's release archive. The error
-// tells all that was tried.
+// Get returns the server from the cache, else from Debian's packages, else built from Redis's release archive. The error lists everything
+// that was tried.
 func Get(ctx context.Context, w Want, p Progress) (*Server, error) {
 	if s, err := Ready(w); err == nil {
 		return s, nil
@@ -69,13 +69,13 @@ func CanBuild(w Want) error {
 	}
 	for _, tool := range []string{"make", "cc", "c++", "tar"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			return fmt.Errorf("this machine has no %s to build it", tool)
+			return fmt.Errorf("the build needs %s, which is not installed", tool)
 		}
 	}
 	return nil
 }
 
-// dir holds the built server and its digest.
+// dir returns the directory of the built server and its digest.
 func (r release) dir() (string, error) {
 	cache, err := CacheDir()
 	return filepath.Join(filepath.Dir(cache), "release", fmt.Sprintf("redis_%s_%s_%s", r.version, runtime.GOOS, runtime.GOARCH)), err
@@ -98,9 +98,11 @@ func (r release) cached() (*Server, error) {
 		return nil, err
 	}
 	if want, err := os.ReadFile(filepath.Join(dir, digestName)); err != nil || string(want) != digest {
-		return nil, fmt.Errorf("%s is not what was built", path)
+		return nil, fmt.Errorf("%s has changed since it was built", path)
 	}
-	return &Server{Product: "redis", Version: r.version, Argv: []string{path}, Source: "built from redis-" + r.version + ".tar.gz", Digest: digest}, nil
+	return &Server{
+		Product: "redis", Version: r.version, Argv: []string{path}, Source: "built from redis-" + r.version + ".tar.gz", Digest: digest,
+	}, nil
 }
 
 // build downloads, checks and builds the archive into the cache. Concurrent callers wait for one another.
@@ -115,7 +117,7 @@ func (r release) build(ctx context.Context, p Progress) (_ *Server, err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff that builds Redis") })
+	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff process to finish building Redis") })
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +137,7 @@ func (r release) build(ctx context.Context, p Progress) (_ *Server, err error) {
 	p.say("downloading the source of redis %s", r.version)
 	archive := filepath.Join(tmp, "archive.tar.gz")
 	if err := download(ctx, from, archive, r.sha256); err != nil {
-		return nil, fmt.Errorf("%w; %s may name a copy of it", err, archiveVariable)
+		return nil, fmt.Errorf("%w; set %s to the URL or path of a copy", err, archiveVariable)
 	}
 	p.say("building redis %s into the cache; this takes a few minutes, once", r.version)
 	built, err := r.compile(ctx, archive)

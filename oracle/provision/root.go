@@ -28,18 +28,17 @@ const (
 
 // Root is an unpacked set of packages.
 type Root struct {
-	Dir            string   // the directory that stands for /
-	Program        string   // path of the server inside, "/usr/bin/redis-server"
+	Dir            string   // the directory that acts as /
+	Program        string   // the server's path inside it, "/usr/bin/redis-server"
 	Argv0          string   // "redis-server"
 	Package        string   // "redis-server"
 	PackageVersion string   // "5:8.6.3-1"
 	Suite          string   // "experimental"
-	Packages       []string // "name=version", all that was unpacked
+	Packages       []string // every unpacked package, as "name=version"
 	Digest         string   // "sha256:..." over every file of the root
 }
 
-// manifest is written into a finished root's directory: what is in it, and the sum
-// of every file.
+// manifest is stored with a finished root. It lists the contents and the checksum of every file.
 type manifest struct {
 	Product        string            `json:"product"`
 	Version        string            `json:"version"`
@@ -54,7 +53,7 @@ type manifest struct {
 	Files          map[string]string `json:"files"`        // path below the root to sha256, or to "-> target"
 }
 
-// badRootError says that what stands in the cache is not what was put there.
+// badRootError reports that a cached root has been modified.
 type badRootError struct {
 	dir   string
 	cause error
@@ -67,8 +66,7 @@ func (m *manifest) dirName() string {
 	return strings.NewReplacer(":", "_", "~", "_").Replace(fmt.Sprintf("%s_%s_%s", m.Package, m.PackageVersion, m.Arch))
 }
 
-// complete fills in what only the unpacked files can tell, tries the server and
-// writes the manifest. dir holds the root.
+// complete fills in the fields that depend on the unpacked files, checks the server's version and writes the manifest. dir holds the root.
 func (m *manifest) complete(ctx context.Context, dir string) error {
 	root := filepath.Join(dir, rootName)
 	m.Arch = runtime.GOARCH
@@ -151,7 +149,7 @@ func (m *manifest) resolveLibraries(root string) error {
 				}
 			}
 			if path == "" {
-				return fmt.Errorf("%s needs %s, which no package of %s brings", queue[0], lib, strings.Join(m.Packages, " "))
+				return fmt.Errorf("%s needs %s, which none of the packages %s provides", queue[0], lib, strings.Join(m.Packages, " "))
 			}
 			queue = append(queue, path)
 		}
@@ -159,7 +157,7 @@ func (m *manifest) resolveLibraries(root string) error {
 	return nil
 }
 
-// argv runs the program through its own loader: the host's C library does not matter.
+// argv returns a command that runs the program through its own loader, so that the host's C library does not matter.
 func (m *manifest) argv(root string) []string {
 	var libs []string
 	for _, d := range m.LibraryPath {
@@ -171,7 +169,7 @@ func (m *manifest) argv(root string) []string {
 	}
 }
 
-// cached returns the newest root of the cache that is the one wanted and unchanged.
+// cached returns the newest unmodified root in the cache that matches w.
 func cached(dir string, w Want) (*Server, error) {
 	found, err := filepath.Glob(filepath.Join(dir, w.Product+"-server_*", manifestName))
 	if err != nil {
@@ -221,12 +219,12 @@ func load(dir string) (*Server, error) {
 	all := sha256.New()
 	for _, path := range sortedKeys(m.Files) {
 		if have[path] != m.Files[path] {
-			return nil, &badRootError{dir, fmt.Errorf("%s is not what was unpacked", path)}
+			return nil, &badRootError{dir, fmt.Errorf("%s has changed since it was unpacked", path)}
 		}
 		fmt.Fprintf(all, "%s %s\n", m.Files[path], path)
 	}
 	if len(have) != len(m.Files) {
-		return nil, &badRootError{dir, errors.New("it holds files that were not unpacked")}
+		return nil, &badRootError{dir, errors.New("files were added after it was unpacked")}
 	}
 	exe, err := filepath.EvalSymlinks(filepath.Join(root, m.Program))
 	if err != nil {
@@ -259,7 +257,7 @@ func sortedKeys(m map[string]string) []string {
 	return keys
 }
 
-// sums is the sum of every file below root, and the target of every link.
+// sums returns the checksum of every file below root, and the target of every link.
 func sums(root string) (map[string]string, error) {
 	out := map[string]string{}
 	var files []string

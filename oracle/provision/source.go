@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Source returns the folder of a server's unpacked upstream source, which has its tests: from the cache, else from
-// Debian's source packages. The version is a whole one, as a [Server] has it.
+// Source returns the directory of a server's unpacked upstream source, including its tests: from the cache, else from Debian's source
+// packages. The version must be complete, as in a [Server].
 func Source(ctx context.Context, w Want, p Progress) (string, error) {
 	cache, err := CacheDir()
 	if err != nil {
@@ -26,7 +26,7 @@ func Source(ctx context.Context, w Want, p Progress) (string, error) {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return "", err
 	}
-	unlock, err := lockDir(ctx, cache, func() { p.say("waiting for another slotdiff that provisions a server") })
+	unlock, err := lockDir(ctx, cache, func() { p.say("waiting for another slotdiff process to finish downloading a server") })
 	if err != nil {
 		return "", err
 	}

@@ -13,9 +13,8 @@ import (
 // in their old places. Packages older than the merge still ship files in them.
 var merged = []string{"bin", "sbin", "lib", "lib64"}
 
-// mergeUsr moves what packages put into the old places below usr, leaves links
-// there, and makes every absolute link relative, so that the tree can be used
-// wherever it stands.
+// mergeUsr moves files from the old directories to those below usr and leaves links behind. It also makes every absolute link relative, so
+// that the tree can be moved.
 func mergeUsr(root string) error {
 	if err := relativeLinks(root); err != nil {
 		return err
@@ -38,8 +37,7 @@ func mergeUsr(root string) error {
 	return nil
 }
 
-// relativeLinks rewrites every link below root to name its target as seen from
-// where the link will stand after the merge.
+// relativeLinks rewrites every link below root relative to where the link will be after the merge.
 func relativeLinks(root string) error {
 	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.Type()&fs.ModeSymlink == 0 {
@@ -64,7 +62,7 @@ func relativeLinks(root string) error {
 	})
 }
 
-// afterMerge is where an absolute path of the tree is found once it is merged.
+// afterMerge returns where an absolute path in the tree is after the merge.
 func afterMerge(path string) string {
 	path = filepath.Clean(path)
 	for _, d := range merged {
@@ -94,7 +92,7 @@ func moveTree(from, to string) error {
 		case err == nil && e.IsDir() && fi.IsDir():
 			err = moveTree(src, dst)
 		case err == nil:
-			err = fmt.Errorf("%s stands both in %s and in %s", e.Name(), from, to)
+			err = fmt.Errorf("%s exists in both %s and %s", e.Name(), from, to)
 		}
 		if err != nil {
 			return err

@@ -9,8 +9,8 @@ import (
 
 var errHeld = errors.New("held by another process")
 
-// lockFile opens path, creating it, and takes an exclusive lock that ends with the
-// file's closing or the process. Without wait a lock that is taken is errHeld.
+// lockFile opens or creates path and takes an exclusive lock, which ends when the file is closed or the process exits. Without wait, it
+// returns errHeld if the lock is taken.
 func lockFile(path string, wait bool) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

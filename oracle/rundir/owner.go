@@ -11,16 +11,15 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 )
 
-// Process identifies a process beyond the reuse of its number: by the machine's
-// boot, the namespace the number belongs to, and the time the process started.
+// Process identifies a process even if its pid is reused: by the machine's boot, its pid namespace and its start time.
 type Process struct {
-	Boot  string // "-" where the system has no id for it
+	Boot  string // "-" if the system has no boot id
 	NS    string // the pid namespace, "pid:[4026531836]"
 	PID   int
 	Start uint64 // clock ticks since boot on Linux, else Unix time
 }
 
-// Lookup returns the identification of a running process.
+// Lookup identifies a running process.
 func Lookup(pid int) (Process, error) {
 	p, ok := proc.Get(pid)
 	if !ok {
@@ -32,7 +31,7 @@ func Lookup(pid int) (Process, error) {
 
 var machine = sync.OnceValues(proc.Machine)
 
-// String is the form ParseProcess reads.
+// String returns the form that ParseProcess reads.
 func (p Process) String() string {
 	return fmt.Sprintf("%s %s %d %d", p.Boot, p.NS, p.PID, p.Start)
 }
@@ -45,7 +44,7 @@ func ParseProcess(s string) (Process, error) {
 	}
 	pid, err := strconv.Atoi(f[2])
 	if err != nil || pid <= 1 {
-		return Process{}, fmt.Errorf("process record %q: bad process number", s)
+		return Process{}, fmt.Errorf("process record %q: bad pid", s)
 	}
 	start, err := strconv.ParseUint(f[3], 10, 64)
 	if err != nil {
@@ -54,8 +53,8 @@ func ParseProcess(s string) (Process, error) {
 	return Process{f[0], f[1], pid, start}, nil
 }
 
-// Gone reports whether the process certainly no longer runs. A process of another
-// pid namespace of this boot cannot be seen and is never certainly gone.
+// Gone reports whether the process has certainly exited. It returns false for a process in another pid namespace of this boot, which cannot
+// be seen.
 func (p Process) Gone() bool {
 	self, err := Lookup(os.Getpid())
 	if err != nil {
@@ -71,15 +70,14 @@ func (p Process) Gone() bool {
 	return !runs || now.Start != p.Start
 }
 
-// Kill ends the process if it is the recorded one and mark stands in its command
-// line, and reports whether it did. It returns once the process has ended.
+// Kill kills the process if it is the recorded one and its command line contains mark, and reports whether it did. It returns once the
+// process has exited.
 func (p Process) Kill(mark string) bool {
 	self, err := Lookup(os.Getpid())
 	if err != nil || self.Boot != p.Boot || self.NS != p.NS {
 		return false
 	}
-	// The handle, where the kernel has such, pins the process: what is checked
-	// after it was opened is what gets signalled.
+	// Where the kernel supports it, the handle pins the process, so the one that is checked below is the one that gets the signal.
 	handle, err := os.FindProcess(p.PID)
 	if err != nil {
 		return false

@@ -1,10 +1,8 @@
-// Package rundir gives a driver a directory that cannot outlive it for long: a run
-// holds a lock on its directory, the kernel drops the lock however the run ends, and
-// the next run removes what is unlocked, with the servers recorded in it.
+// Package rundir gives a driver a temporary directory that is cleaned up even after a crash. A run holds a lock on its directory, and the
+// kernel drops the lock however the run ends. The next run removes unlocked directories and kills the servers recorded in them.
 //
-// It refuses to guess: a process is only signalled when its number, its start time
-// and its command line are those that were recorded, or when it belongs to the family of
-// a user's command that ran there.
+// A process is signaled only if its pid, start time and command line match the record, or if it belongs to the family of a user's command
+// that ran there.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package rundir
@@ -38,9 +36,8 @@ type Dir struct {
 	seen map[string]int // how often a node name was used
 }
 
-// Open sweeps what dead runs left and makes a new directory for servers to work in: in
-// memory where there is room, for they sync their files before they go on, which takes
-// the longer the busier the disk is. swept names what was removed.
+// Open removes the leftovers of dead runs, which swept lists, and creates a directory for servers to work in. It uses a memory file system
+// if there is room, because servers wait for fsync, which is slow on a busy disk.
 func Open() (d *Dir, swept []string, err error) {
 	disk, err := oracle.UserTempDir()
 	if err != nil {
@@ -50,7 +47,7 @@ func Open() (d *Dir, swept []string, err error) {
 	if !ok {
 		return open(disk)
 	}
-	// An earlier run may have found no room there.
+	// An earlier run may have used the disk for lack of memory.
 	swept, err = sweepAll(disk)
 	if err != nil {
 		return nil, swept, err
@@ -59,7 +56,7 @@ func Open() (d *Dir, swept []string, err error) {
 	return d, append(swept, more...), err
 }
 
-// OpenOnDisk is as Open, of a directory that programs may be run from.
+// OpenOnDisk is like Open, but programs can be executed from the directory.
 func OpenOnDisk() (d *Dir, swept []string, err error) {
 	base, err := oracle.UserTempDir()
 	if err != nil {
@@ -68,7 +65,7 @@ func OpenOnDisk() (d *Dir, swept []string, err error) {
 	return open(base)
 }
 
-// sweepAll is sweep when nobody else makes or sweeps directories there.
+// sweepAll calls sweep under the lock that excludes other runs.
 func sweepAll(base string) (swept []string, err error) {
 	gate, err := lockFile(filepath.Join(base, "runs.lock"), true)
 	if err != nil {
@@ -82,8 +79,7 @@ func sweepAll(base string) (swept []string, err error) {
 }
 
 func open(base string) (d *Dir, swept []string, err error) {
-	// One run at a time sweeps or makes a directory, so that none is seen
-	// between being made and being locked.
+	// Only one run at a time sweeps or creates a directory, so that a new one is never seen before it is locked.
 	gate, err := lockFile(filepath.Join(base, "runs.lock"), true)
 	if err != nil {
 		return nil, nil, fmt.Errorf("run directory: %w", err)
@@ -128,9 +124,8 @@ func (d *Dir) Node(name string) (string, error) {
 	return dir, os.Mkdir(dir, 0o700)
 }
 
-// Record writes down which processes work in the node directory dir, in place of an
-// earlier record, so that a later run can end them should this one be unable to.
-// Only a process whose command line contains dir will be ended.
+// Record saves which processes work in the node directory dir, replacing an earlier record, so that a later run can kill them if this one
+// cannot. Only a process whose command line contains dir will be killed.
 func (d *Dir) Record(dir string, pids ...int) error {
 	var text []byte
 	for _, pid := range pids {
@@ -152,7 +147,7 @@ func (d *Dir) Remove(dir string) error {
 	return errors.Join(err, os.RemoveAll(dir))
 }
 
-// Close removes the directory and gives up the lock. It is idempotent.
+// Close removes the directory and releases the lock. It is idempotent.
 func (d *Dir) Close() error {
 	return errors.Join(os.RemoveAll(d.path), ignoreClosed(d.lock.Close()))
 }
@@ -192,14 +187,14 @@ func sweep(base string) (swept []string, err error) {
 			for line := range strings.Lines(string(text)) {
 				p, err := ParseProcess(line)
 				if err != nil {
-					continue // cut short when the run was killed: the kernel ended the process with it
+					continue // truncated when the run was killed; the kernel killed the process too
 				}
 				if p.Kill(strings.TrimSuffix(rec, pidExt)) {
 					swept = append(swept, fmt.Sprintf("process %d of %s", p.PID, filepath.Base(run)))
 				}
 			}
 		}
-		left, _ := family.Sweep(run) // what cannot be ended must not keep this run from starting
+		left, _ := family.Sweep(run) // a process that cannot be killed must not stop this run
 		for _, what := range left {
 			swept = append(swept, what+" of "+filepath.Base(run))
 		}

@@ -16,9 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 )
 
-// A container is a child of its engine, not of the command that asked for it. The command therefore finds a script in place
-// of the engine's client. The script labels new containers, and writes down the client and its DOCKER_HOST in one file for
-// the node and one for the run.
+// A container is a child of its engine, not of the command that asked for it. The command therefore finds a script in place of the engine's
+// client. The script labels new containers, and records the client and its DOCKER_HOST in one file for the node and one for the run.
 const (
 	labelNode = "slotdiff.node-dir"
 	labelRun  = "slotdiff.run-dir"
@@ -72,7 +71,7 @@ func readEngine(file string) (e engine, ok bool) {
 	return engine{lines[0], lines[1]}, true
 }
 
-// call returns the words that the client prints.
+// call runs the client and returns the words of its output.
 func (e engine) call(args ...string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), EngineTimeout)
 	defer cancel()
@@ -112,7 +111,7 @@ func removeContainers(file, label string) (ids []string, err error) {
 		return nil, nil
 	}
 	if _, err := e.call("version"); err != nil {
-		return nil, os.Remove(file) // the command could not reach the engine either, and has said so
+		return nil, os.Remove(file) // the command could not reach the engine either, and has reported that
 	}
 	if ids, err = e.apply([]string{"rm", "--force", "--volumes"}, "label="+label); err != nil {
 		return ids, err

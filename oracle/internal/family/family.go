@@ -41,7 +41,7 @@ type Family struct {
 	leader int // zero in a family that was not started by this process
 
 	mu    sync.Mutex
-	group int            // zero once its number may belong to another group
+	group int            // zero once its id may have been reused
 	known map[int]uint64 // the start times of the members; a dying process no longer shows its environment
 }
 
@@ -67,7 +67,7 @@ func (f *Family) Orphan() bool {
 	return left || f.UsesContainers()
 }
 
-// Members returns the processes that run now.
+// Members returns the processes that are running now.
 func (f *Family) Members() []proc.Status {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -184,7 +184,7 @@ func (f *Family) Listeners() (addrs []netip.AddrPort, settled bool) {
 	return proc.Serving(f.Members())
 }
 
-// Sweep ends what is left of all families whose nodes are in the run directory, and names it.
+// Sweep ends the remains of all families whose nodes are in the run directory, and returns their descriptions.
 func Sweep(run string) (swept []string, err error) {
 	killed, err := In(run).Kill()
 	for _, pid := range killed {

@@ -12,7 +12,7 @@ import (
 // ErrEnded is returned by Await if the server ended before it was ready.
 var ErrEnded = errors.New("the server ended")
 
-// patience is how long Await waits before it looks for the reason.
+// patience is how long Await waits before it diagnoses the delay.
 const patience = 1500 * time.Millisecond
 
 // Wait describes the wait for one server.
@@ -26,7 +26,7 @@ type Wait struct {
 	// Listeners returns the addresses that the server listens on, and whether it seems to have finished starting.
 	// It may be nil.
 	Listeners func() (addrs []netip.AddrPort, settled bool)
-	// Progress is told once why the wait takes long. It may be nil.
+	// Progress is called once with the reason for a long wait. It may be nil.
 	Progress func(string)
 }
 
@@ -77,7 +77,7 @@ func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
 		switch {
 		case err == nil || errors.Is(err, ErrUnusable):
 			return err
-		case errors.Is(err, errNoConnection) || ctx.Err() != nil && !errors.Is(err, errSilent): // it was cut short, and says nothing
+		case errors.Is(err, errNoConnection) || ctx.Err() != nil && !errors.Is(err, errSilent): // it was interrupted, which proves nothing
 			reason.Store(before)
 		default:
 			reason.Store(&err)
@@ -114,7 +114,8 @@ func (w Wait) misplaced(ctx context.Context) error {
 			continue
 		}
 		if _, err := Ask(ctx, a, "PING"); err == nil {
-			return fmt.Errorf("it listens on another port than the one it was given: pass {port} to its own option, as in --port {port}\nit answers PING on port %d", a.Port())
+			return fmt.Errorf("it listens on another port than the one it was given: pass {port} to its own option, as in --port {port}\n"+
+				"it answers PING on port %d", a.Port())
 		}
 	}
 	return nil

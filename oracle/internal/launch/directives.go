@@ -44,7 +44,7 @@ var plainPath = regexp.MustCompile(`^[\w/.-]+$`)
 
 // Conf returns the text of a node's configuration file: the accepted defaults, then the node's own directives.
 func (ds Directives) Conf(port *oracle.Port, dir, logfile string, own [][2]string) string {
-	// A young server's parser may not know quotes.
+	// A new server's parser may not support quotes.
 	if !plainPath.MatchString(dir) {
 		dir = oracle.QuoteConf(dir)
 	}

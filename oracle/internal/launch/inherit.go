@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// Inherit copies the folders and regular files of the directory from into dir, except the named ones. An empty from copies nothing.
+// Inherit copies the directories and regular files of the directory from into dir, except the named ones. An empty from copies nothing.
 func Inherit(dir, from string, except ...string) error {
 	if from == "" {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 )
 
-// LimitFiles sets the soft limit on the size of the files that processes write. A negative size ends the limit.
-// A write beyond it fails with EFBIG, provided that the process ignores SIGXFSZ.
+// LimitFiles sets the soft limit on the size of the files that processes write. A negative size removes the limit. A write beyond it fails
+// with EFBIG, provided that the process ignores SIGXFSZ.
 func LimitFiles(processes []proc.Status, size int64) error {
 	if len(processes) == 0 {
 		return fmt.Errorf("%w: the server's process is not visible from here", errors.ErrUnsupported)

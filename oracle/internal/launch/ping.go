@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// answerTime bounds one question. A proxy may accept a connection before it can serve it.
+// answerTime bounds one request. A proxy may accept a connection before it can serve it.
 const answerTime = 2 * time.Second
 
 // Ask sends one command on a new connection, without the HELLO that client libraries send first.
@@ -106,8 +106,7 @@ func HasPassword(directives [][2]string) bool {
 	return false
 }
 
-// Describe returns what the server says of itself in INFO server. Whatever it does not say is zero, except that its product
-// defaults to name.
+// Describe returns what the server reports in INFO server. Missing fields are zero, except that the product defaults to name.
 func Describe(ctx context.Context, addr netip.AddrPort, name string) probe.Info {
 	v, err := Ask(ctx, addr, "INFO", "server")
 	if err == nil && v.IsError() {

@@ -15,7 +15,7 @@ type Status struct {
 	PID, Parent, Group int
 	// State is 'R' while it runs, 'D' in uninterruptible sleep and 'T' while it is stopped.
 	State byte
-	// Start is its start time in the system's own unit. It tells the process from a later one with the same number.
+	// Start is its start time in the system's own unit. It distinguishes the process from a later one with the same pid.
 	Start uint64
 	// Terminal reports whether it has a controlling terminal.
 	Terminal bool

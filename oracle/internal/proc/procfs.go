@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// Machine identifies the boot and the pid namespace in which process numbers and start times are valid.
+// Machine identifies the boot and the pid namespace in which pids and start times are valid.
 func Machine() (boot, namespace string) {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	namespace, _ = os.Readlink("/proc/self/ns/pid")
@@ -29,7 +29,7 @@ func List(since int, skip func(pid int) bool) (list []Status) {
 	defer dir.Close()
 	names, _ := dir.Readdirnames(0) // what was read is still of use
 	if lastPID() < since {
-		since = 0 // the numbers have wrapped around
+		since = 0 // the pids have wrapped around
 	}
 	for _, name := range names {
 		if pid, err := strconv.Atoi(name); err == nil && pid >= since && !skip(pid) {
@@ -41,7 +41,7 @@ func List(since int, skip func(pid int) bool) (list []Status) {
 	return list
 }
 
-// lastPID is the number of the newest process, or zero if it is unknown.
+// lastPID returns the pid of the newest process, or zero if it is unknown.
 func lastPID() int {
 	text, _ := os.ReadFile("/proc/loadavg")
 	pid, _ := strconv.Atoi(string(bytes.TrimSpace(text[bytes.LastIndexByte(text, ' ')+1:])))

@@ -40,7 +40,7 @@ func ps(args ...string) (list []Status) {
 	return list
 }
 
-// Machine identifies where process numbers and start times are valid. The times of ps do not depend on the boot.
+// Machine identifies where pids and start times are valid. The times of ps do not depend on the boot.
 func Machine() (boot, namespace string) { return Unknown, "ps" }
 
 // List returns the processes for which skip is false.

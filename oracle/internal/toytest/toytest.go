@@ -1,5 +1,5 @@
-// Package toytest builds a server for tests that has little more than PING, and flags that give it the habits of other
-// people's servers. Its source is testdata/toy. It is no Redis and has no cluster.
+// Package toytest builds a test server that has little more than PING, and flags that imitate the quirks of third-party servers. Its source
+// is testdata/toy. It is not Redis and has no cluster support.
 package toytest
 
 import (
