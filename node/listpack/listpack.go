@@ -1,7 +1,7 @@
-// Package listpack reads and writes listpacks: byte strings of elements, in which Redis keeps small collections and the entries of
-// streams. Mirrors listpack.c.
+// Package listpack reads and writes listpacks, the byte strings in which Redis stores small collections and stream entries. Mirrors
+// listpack.c.
 //
-// It knows nothing of what the elements mean.
+// It does not interpret the elements.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package listpack
@@ -11,15 +11,15 @@ import (
 	"strconv"
 )
 
-// Head is how many bytes stand before the first element: the size in four, the number of elements in two.
+// Head is the length of the header: four bytes for the total size and two for the number of elements.
 const Head = 6
 
 const (
 	end     = 0xff
-	uncount = 0xffff // so many elements must be counted
+	uncount = 0xffff // this count in the header means that the elements must be counted
 )
 
-// New is the listpack of some elements.
+// New returns a listpack of the given elements.
 func New(elements [][]byte) []byte {
 	b := Open(nil)
 	for _, el := range elements {
@@ -28,7 +28,7 @@ func New(elements [][]byte) []byte {
 	return Close(b, len(elements))
 }
 
-// Open returns a listpack to which elements can be added, b without its end; nil: a new one. Close must follow.
+// Open removes the terminator of b, so that elements can be appended. If b is nil, it starts a new listpack. Close must follow.
 func Open(b []byte) []byte {
 	if b == nil {
 		return make([]byte, Head, 64)
@@ -36,7 +36,7 @@ func Open(b []byte) []byte {
 	return b[:len(b)-1]
 }
 
-// Close ends a listpack to which some elements were added.
+// Close terminates a listpack and updates its header. added is the number of elements appended since Open.
 func Close(b []byte, added int) []byte {
 	b = append(b, end)
 	binary.LittleEndian.PutUint32(b, uint32(len(b)))
@@ -83,8 +83,8 @@ func AppendInt(b []byte, n int64) []byte {
 	return appendBack(b, len(b)-at)
 }
 
-// appendBack writes the size of the element before it, so that it can be read backwards. Mirrors listpack.c:lpEncodeBacklen, whose
-// limits are one short from the second on.
+// appendBack appends the size of the preceding element, so that the listpack can be read backward. Mirrors listpack.c:lpEncodeBacklen,
+// including its limits, which are one too low from the second on.
 func appendBack(b []byte, n int) []byte {
 	size := backSize(n)
 	for i := size - 1; i >= 0; i-- {
@@ -111,9 +111,9 @@ func backSize(n int) int {
 	return 5
 }
 
-// Element is an element as it is stored: an integer, or a text in the memory of its listpack.
+// Element is a stored element: an integer, or a string that points into the listpack.
 type Element struct {
-	Text []byte // nil: an integer
+	Text []byte // nil for an integer
 	Int  int64
 }
 
@@ -125,7 +125,7 @@ func (e Element) Append(b []byte) []byte {
 	return append(b, e.Text...)
 }
 
-// Bytes is the text of the element, in the memory of its listpack where it can be.
+// Bytes returns the text of the element, without copying if it is a string.
 func (e Element) Bytes() []byte {
 	if e.Text == nil {
 		return strconv.AppendInt(nil, e.Int, 10)
@@ -133,16 +133,16 @@ func (e Element) Bytes() []byte {
 	return e.Text
 }
 
-// Last reports whether there is no element at a place of a valid listpack.
+// Last reports whether an offset in a valid listpack is at the terminator.
 func Last(b []byte, at int) bool { return b[at] == end }
 
-// At is the element at a place of a valid listpack, and the place of the next.
+// At returns the element at an offset in a valid listpack, and the offset of the next.
 func At(b []byte, at int) (el Element, next int) {
 	el, size := decode(b[at:])
 	return el, at + size + backSize(size)
 }
 
-// Before is the place of the element before another, or before the end, of a valid listpack.
+// Before returns the offset of the element before the given offset in a valid listpack.
 func Before(b []byte, at int) int {
 	size, shift := 0, 0
 	for i := at - 1; ; i-- {
@@ -154,10 +154,10 @@ func Before(b []byte, at int) int {
 	}
 }
 
-// Tail is the place of the end of a listpack.
+// Tail returns the offset of a listpack's terminator.
 func Tail(b []byte) int { return len(b) - 1 }
 
-// decode reads the element that begins at b[0], and its size without the length behind it; 0: none.
+// decode reads the element at b[0]. size excludes the trailing length, and is 0 if the element is invalid.
 func decode(b []byte) (el Element, size int) {
 	number := func(bits int) (Element, int) {
 		n := bits / 8
@@ -202,7 +202,7 @@ func decode(b []byte) (el Element, size int) {
 	return Element{}, 0
 }
 
-// Size is how many bytes an element takes.
+// Size returns the encoded size of an element, in bytes.
 func Size(el []byte) int {
 	if n, ok := ParseInt(el); ok {
 		var buf [16]byte
@@ -220,34 +220,34 @@ func Size(el []byte) int {
 	return n + backSize(n)
 }
 
-// Parse is the list of elements of a listpack, which refer to b, or what is wrong with it.
-// Mirrors listpack.c:lpValidateIntegrity.
+// Parse validates a listpack and returns its elements, which point into b, or a description of the defect. Mirrors
+// listpack.c:lpValidateIntegrity.
 func Parse(b []byte) (elements []Element, wrong string) {
 	if len(b) < Head+1 || uint64(binary.LittleEndian.Uint32(b)) != uint64(len(b)) {
-		return nil, "a listpack of another size than it says"
+		return nil, "a listpack whose size does not match its header"
 	}
 	count := int(binary.LittleEndian.Uint16(b[4:]))
 	elements = make([]Element, 0, min(count, len(b)/2))
 	for b = b[Head:]; b[0] != end; {
 		el, n := decode(b)
 		if n == 0 {
-			return nil, "a listpack with an element that does not end"
+			return nil, "a listpack with an invalid or truncated element"
 		}
 		var buf [5]byte
 		back := appendBack(buf[:0], n)
 		if len(b) <= n+len(back) || string(b[n:n+len(back)]) != string(back) {
-			return nil, "a listpack with an element of another size than it says"
+			return nil, "a listpack with an element whose trailing length is wrong"
 		}
 		elements = append(elements, el)
 		b = b[n+len(back):]
 	}
 	if len(b) != 1 || count != uncount && count != len(elements) {
-		return nil, "a listpack with another number of elements than it says"
+		return nil, "a listpack whose element count does not match its header"
 	}
 	return elements, ""
 }
 
-// Resized notes the size of a listpack of which an element was replaced by another.
+// Resized updates the size in the header after an element has been replaced.
 func Resized(b []byte) []byte {
 	binary.LittleEndian.PutUint32(b, uint32(len(b)))
 	return b
