@@ -24,9 +24,9 @@ func shortOfPorts(t *testing.T) (a *allocator, p *Port, free func(), now *time.T
 	return a, p, func() { copy(a.taken[:], was) }, now
 }
 
-// Where every other pair is taken, one that was given back is given out again once it has rested for the shorter time, not before: who asks
-// too early waits. Where others are free it rests for longer.
-func TestPortsRestLessWhereNoneIsLeft(t *testing.T) {
+// If no other pair is free, a released pair is reused after the short quarantine, and earlier callers wait. Otherwise the full quarantine
+// applies.
+func TestShortQuarantine(t *testing.T) {
 	a, p, free, now := shortOfPorts(t)
 	given := *now
 	a.release(p.Client())
@@ -47,7 +47,7 @@ func TestPortsRestLessWhereNoneIsLeft(t *testing.T) {
 	}
 }
 
-// Where none comes back the caller is told so, in the end.
+// If no pair is released, the caller eventually gets an error.
 func TestPortsRunOut(t *testing.T) {
 	a, _, _, now := shortOfPorts(t)
 	asked := *now
@@ -59,7 +59,7 @@ func TestPortsRunOut(t *testing.T) {
 	}
 }
 
-// A pair is kept for a peer that is yet to start, however long ago it was given back, if that was after the keeping began.
+// A pair that was released after KeepPorts is not reused, however long ago that was.
 func TestPortsAreKept(t *testing.T) {
 	a, p, _, now := shortOfPorts(t)
 	done := a.keep()

@@ -4,7 +4,7 @@ package slot
 // no reflection, no final xor (Redis Cluster specification, appendix A).
 const polynomial = 0x1021
 
-// crcTable[k][i] is the remainder of the byte i with k zero bytes behind it, shifted left by eight bits.
+// crcTable[k][i] is the remainder of the byte i with k zero bytes after it, shifted left by eight bits.
 var crcTable = func() (t [8][256]uint16) {
 	for i := range t[0] {
 		r := uint16(i) << 8
@@ -25,8 +25,8 @@ var crcTable = func() (t [8][256]uint16) {
 	return t
 }()
 
-// CRC16 returns the checksum of b that Redis hashes keys with. Of an empty b it is 0.
-// It takes up to eight bytes at a time, whose remainders do not wait for each other.
+// CRC16 returns the checksum with which Redis hashes keys. It is 0 for an empty b. It processes up to eight bytes at a time, with
+// independent table lookups.
 func CRC16(b []byte) uint16 {
 	var crc uint16
 	t := &crcTable

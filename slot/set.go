@@ -68,7 +68,7 @@ func (s *Set) Equal(t *Set) bool { return *s == *t }
 // A negative from counts as 0.
 func (s *Set) Next(from int) int { return s.scan(max(from, 0), 0) }
 
-// scan finds the lowest slot from on whose bit differs from the bits of flip.
+// scan returns the lowest slot at or after from whose bit differs from the bits of flip.
 func (s *Set) scan(from int, flip uint64) int {
 	if from >= Count {
 		return -1

@@ -1,8 +1,7 @@
-// Package slot says where a key lives in a Redis Cluster: the CRC16 that hashes it,
-// the hash-tag rule, and sets of the 16384 slots with their text and wire forms.
+// Package slot maps keys to the slots of a Redis Cluster: the CRC16, the hash tag rule, and sets of the 16384 slots with their text and
+// wire forms.
 //
-// It is a leaf: it knows nothing of nodes, packets or sockets, and it refuses
-// any range that leaves 0..16383 rather than clamp it.
+// It knows nothing of nodes, packets or sockets. A range outside of 0..16383 is rejected, never clamped.
 package slot
 
 import "bytes"
@@ -10,9 +9,8 @@ import "bytes"
 // Count is the number of slots of a cluster. Slots are numbered 0..Count-1.
 const Count = 16384
 
-// Of returns the slot of key, mirroring cluster.h:keyHashSlot: only the bytes
-// between the first '{' and the first '}' after it are hashed, unless there is
-// no such pair or nothing stands between the two.
+// Of returns the slot of key, mirroring cluster.h:keyHashSlot: only the bytes between the first '{' and the first '}' after it are hashed,
+// unless there is no such pair or it is empty.
 func Of(key []byte) uint16 {
 	return CRC16(HashTag(key)) % Count
 }

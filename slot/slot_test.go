@@ -256,7 +256,7 @@ func TestSetAlgebra(t *testing.T) {
 	}
 }
 
-func TestRangesStopsWhenTold(t *testing.T) {
+func TestRangesStopsEarly(t *testing.T) {
 	s, err := Parse("1,3,5-9")
 	if err != nil {
 		t.Fatal(err)

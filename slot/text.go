@@ -31,8 +31,8 @@ func (s *Set) AppendRanges(b []byte, sep byte) []byte {
 	return b
 }
 
-// Parse reads the form that String prints. Ranges may come in any order and may
-// touch, but not overlap: a slot that is named twice is a mistake of the writer.
+// Parse reads the form that String prints. Ranges may come in any order and may touch, but not overlap: a slot that is named twice is an
+// error.
 func Parse(text string) (Set, error) {
 	var s Set
 	if text == "-" {

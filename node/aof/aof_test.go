@@ -20,7 +20,7 @@ func commands(lines ...string) []byte {
 	return b
 }
 
-// load runs a log and returns its commands, one a line.
+// load reads a log and returns its commands, one per line.
 func load(t *testing.T, dir string, truncate bool) (*Log, string, Loaded, error) {
 	t.Helper()
 	l, err := Open(dir, "ad", "x.aof")
@@ -38,7 +38,7 @@ func load(t *testing.T, dir string, truncate bool) (*Log, string, Loaded, error)
 	return l, strings.Join(got, "\n"), done, err
 }
 
-// readSnapshot takes 9 bytes for a whole RDB file, if they say version 13, and reads on behind them.
+// readSnapshot accepts the 9-byte header of version 13 as a complete RDB file, and reads past it.
 func readSnapshot(from io.Reader) (int64, error) {
 	b, err := io.ReadAll(from)
 	if err == nil && !strings.HasPrefix(string(b), "REDIS0013") {
@@ -54,7 +54,7 @@ func write(t *testing.T, path string, data []byte) {
 	}
 }
 
-func TestLife(t *testing.T) {
+func TestLifecycle(t *testing.T) {
 	dir := t.TempDir()
 	l, got, done, err := load(t, dir, false)
 	if err != nil || got != "" || done.Files != nil {
@@ -75,7 +75,7 @@ func TestLife(t *testing.T) {
 	if err != nil || got != "SET a 1\nSET b 2" || len(done.Files) != 2 {
 		t.Fatalf("%q %+v %v", got, done, err)
 	}
-	// A second life appends to the same increment.
+	// After a restart, writes go to the same incremental file.
 	if err := errors.Join(l.Start(), l.Append(commands("DEL a")), l.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestOldFileBecomesTheBase(t *testing.T) {
 	}
 }
 
-// Every truncation of a log is cut back to whole commands and transactions, or refused.
+// Every truncated log is cut back to complete commands and transactions, or rejected.
 func TestEveryTruncation(t *testing.T) {
 	parts := []string{"SET a 1", "MULTI", "SET b 2", "DEL a", "EXEC", "SET c 3"}
 	whole := commands(parts...)
@@ -155,18 +155,18 @@ func TestEveryTruncation(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for _, tc := range []struct{ manifest, file, want string }{
-		{"", "nonsense", "x.aof:0: no command follows"},
-		{"", string(commands("SET a 1")) + "*1\r\n+x\r\n", "x.aof:27: no command follows"},
-		{"", "*0\r\n", "x.aof:0: no command follows"},
+		{"", "nonsense", "x.aof:0: malformed command"},
+		{"", string(commands("SET a 1")) + "*1\r\n+x\r\n", "x.aof:27: malformed command"},
+		{"", "*0\r\n", "x.aof:0: malformed command"},
 		{"", "REDIS0099", "x.aof: another version"},
 		{"file a seq 2 type i\nfile b seq 1 type i\n", "", "x.aof.manifest:2: Found a non-monotonic sequence number"},
 		{"file a seq 1 type b\n\n", "", "x.aof.manifest:2: want file NAME seq N type"},
-		{"file a seq 1 type b\nfile b seq 1 type i", "", "x.aof.manifest:2: the line has no end"},
+		{"file a seq 1 type b\nfile b seq 1 type i", "", "x.aof.manifest:2: the line has no newline"},
 		{"file x seq 1\n", "", "x.aof.manifest:1: want file NAME seq N type"},
-		{"file a/b seq 1 type b\n", "", "x.aof.manifest:1: a file is named without directories"},
+		{"file a/b seq 1 type b\n", "", "x.aof.manifest:1: a file name must not contain a directory"},
 		{"# ok\nfile a seq 1 type b\nfile b seq 2 type b\n", "", "x.aof.manifest:3: Found duplicate base file information"},
 		{"file a seq 1 type q\n", "", `x.aof.manifest:1: type "q": Unknown AOF file type`},
-		{"file a seq x type b\n", "", `x.aof.manifest:1: "x" is no sequence number`},
+		{"file a seq x type b\n", "", `x.aof.manifest:1: "x" is not a sequence number`},
 		{"file nowhere seq 1 type b\n", "", "nowhere: no such file"},
 	} {
 		dir := t.TempDir()
@@ -188,7 +188,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// What follows an RDB file in the same file counts its offsets from the beginning.
+// Offsets after an RDB preamble count from the beginning of the file.
 func TestSnapshotBeforeCommands(t *testing.T) {
 	dir := t.TempDir()
 	whole := append([]byte("REDIS0013"), commands("SELECT 0", "SET a 1")...)
@@ -228,8 +228,8 @@ func TestWhatRedisWrites(t *testing.T) {
 	}
 }
 
-// A process that was killed while it took in the file of an older version is followed by one that goes on.
-func TestOldFileHalfTakenIn(t *testing.T) {
+// An upgrade from a single-file AOF that was interrupted by a kill is finished at the next start.
+func TestInterruptedUpgrade(t *testing.T) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "x.aof"), commands("SET a 1"))
 	if err := os.Mkdir(filepath.Join(dir, "ad"), 0o755); err != nil {
@@ -241,7 +241,7 @@ func TestOldFileHalfTakenIn(t *testing.T) {
 	}
 }
 
-// A tail that is no command is cut off where it is shorter than allowed, and refused where not.
+// A corrupt tail is truncated if it is shorter than the limit, and rejected otherwise.
 func TestCorruptTail(t *testing.T) {
 	for _, tc := range []struct {
 		allowed int64
@@ -263,7 +263,7 @@ func TestCorruptTail(t *testing.T) {
 	}
 }
 
-// Names are written as they are read, whatever is in them.
+// Any file name survives a round trip through the manifest.
 func TestNamesInManifest(t *testing.T) {
 	for _, name := range []string{"a b", `a"b'\c`, "ä\x01\n"} {
 		m := manifest{{name: name, seq: 1, kind: 'b'}}
@@ -322,7 +322,7 @@ func TestManifestCannotBeWritten(t *testing.T) {
 			write(t, path, saved)
 			want := "SET a 1\nSET b 2"
 			if when == "end anew" {
-				want = "SET a 1" // what is kept beside the log waits for the next snapshot
+				want = "SET a 1" // writes that the manifest does not list wait for the next snapshot
 			}
 			if _, got, _, err := load(t, dir, false); err != nil || got != want {
 				t.Errorf("%q %v, want %q", got, err, want)

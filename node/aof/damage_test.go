@@ -34,7 +34,7 @@ func TestEveryChangedByte(t *testing.T) {
 	}
 }
 
-// No length in a log makes the node take memory for more than the log has.
+// No length in a log makes the node allocate more than the log's size.
 func TestLengthBeyondTheEnd(t *testing.T) {
 	for _, length := range []string{"400000000", "9000000000000000000", "9223372036854775807"} {
 		dir := t.TempDir()
@@ -52,7 +52,7 @@ func TestLengthBeyondTheEnd(t *testing.T) {
 	}
 }
 
-// A transaction whose EXEC is damaged is no torn one: what follows would be cut off with it.
+// A transaction with a damaged EXEC must not count as truncated, or everything after it would be cut off too.
 func TestUnknownCommandInTransaction(t *testing.T) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "x.aof"), commands("SET a 1", "MULTI", "SET b 2", "EXEK", "SET c 3"))

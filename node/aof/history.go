@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 )
 
-// replaced is called when a new base stands for old files: it says which of them stay in the manifest.
+// replaced is called when a new base supersedes old files. It returns those that stay in the manifest as history.
 func (l *Log) replaced(old manifest) (stay manifest) {
 	if !l.KeepHistory {
 		return nil
@@ -22,7 +22,7 @@ func (l *Log) replaced(old manifest) (stay manifest) {
 	return stay
 }
 
-// remove deletes replaced files, once no manifest names them.
+// remove deletes superseded files. The manifest must no longer name them.
 func (l *Log) remove(old manifest) error {
 	if l.KeepHistory {
 		return nil

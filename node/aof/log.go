@@ -10,33 +10,33 @@ import (
 	"slices"
 )
 
-// Log is the log of one node: Open it, Load it once, then Start it and append.
+// Log is the AOF of one node. Call Open, then Load once, then Start, and then append.
 type Log struct {
-	// CorruptTail is how many bytes at the end of the log may be no commands: fewer are cut off when it is read.
+	// CorruptTail is aof-load-corrupt-tail-max-size: a corrupt tail shorter than this many bytes is truncated on load.
 	CorruptTail int64
-	// KeepHistory says that files which a new base has replaced stay, until DropHistory.
+	// KeepHistory keeps the files that a new base has superseded, until DropHistory.
 	KeepHistory bool
-	// EmptyBase is the base with which Start begins a new log: nothing, or an RDB file without keys.
+	// EmptyBase is the content of the base file that Start creates for a new log: empty, or an RDB file without keys.
 	EmptyBase []byte
 	// Offset returns the current replication offset. If it is nil, the manifest gets no offsets.
 	Offset func() int64
 
-	parent string // dir
+	parent string // the dir directive
 	sub    string // appenddirname
 	dir    string // dir/appenddirname
 	name   string // appendfilename
 	parts  manifest
 
-	file  *os.File // the last increment; nil before Start
-	size  int64    // of file
-	fresh int64    // the first increment that a snapshot on its way does not hold, 0: there is none
-	aside *part    // file, where it is no part of the log until that snapshot is its base; nil: it is one
-	// rewritten is how many bytes the log had when it was started or written anew.
+	file  *os.File // the last incremental file; nil before Start
+	size  int64    // the length of file
+	fresh int64    // the sequence number of the first incremental file that a running rewrite does not cover; zero without a rewrite
+	aside *part    // set while file joins the log only once the rewrite has finished; see BeginAnew
+	// rewritten is the size of the log, in bytes, when it was started or last rewritten.
 	rewritten int64
 	unsynced  bool
 
-	loading *os.File // that LoadInto is reading
-	loaded  int64    // bytes of the files before it
+	loading *os.File // the file that LoadInto is reading
+	loaded  int64    // the total size of the files before that one
 }
 
 // Open reads the manifest, if there is one. dirName and name are appenddirname and
@@ -58,10 +58,10 @@ func Open(dir, dirName, name string) (*Log, error) {
 
 func (l *Log) manifestPath() string { return filepath.Join(l.dir, l.name+".manifest") }
 
-// Moved says that the directory which Open was given has another name.
+// Moved records that the directory passed to Open has been renamed to dir.
 func (l *Log) Moved(dir string) { l.parent, l.dir = dir, filepath.Join(dir, l.sub) }
 
-// makeDir makes the directory of the log, but none above it: one that has another name now must not come back.
+// makeDir creates the log's directory but not its parents, so that a renamed parent is not recreated.
 func (l *Log) makeDir() error {
 	if err := os.Mkdir(l.dir, 0o755); !errors.Is(err, os.ErrExist) {
 		return err
@@ -69,18 +69,18 @@ func (l *Log) makeDir() error {
 	return nil
 }
 
-// adopt makes the file of an older version the base. It reports whether there was one.
-// Mirrors aof.c:aofUpgradePrepare and the conditions for it.
+// adopt makes a single-file AOF from before Redis 7 the base, and reports whether there was one. Mirrors aof.c:aofUpgradePrepare and the
+// conditions for it.
 func (l *Log) adopt() (bool, error) {
 	old, base := filepath.Join(l.parent, l.name), filepath.Join(l.dir, l.name)
 	if _, err := os.Stat(old); err != nil {
-		return false, nil //nolint:nilerr // a file that is not there, or cannot be seen, is none to adopt
+		return false, nil //nolint:nilerr // a missing or inaccessible file is not adopted
 	}
 	if live := l.parts.live(); len(live) > 0 {
 		if _, err := os.Stat(base); len(live) > 1 || live[0].name != l.name || !errors.Is(err, os.ErrNotExist) {
 			return false, nil
 		}
-		return true, os.Rename(old, base) // a process was killed that had begun to
+		return true, os.Rename(old, base) // finish an upgrade that was interrupted
 	}
 	if err := l.makeDir(); err != nil {
 		return false, err
@@ -91,34 +91,33 @@ func (l *Log) adopt() (bool, error) {
 	return true, os.Rename(old, base)
 }
 
-// Loaded says what Load found.
+// Loaded describes what Load found.
 type Loaded struct {
-	Adopted bool        // a file of an older version became the base
-	Files   []string    // that were read, in order
-	Cut     *ShortError // where the last one was cut, nil: it was whole
+	Adopted bool        // a single-file AOF became the base
+	Files   []string    // the files read, in order
+	Cut     *ShortError // where the last file was truncated, or nil
 }
 
-// Into takes what a log holds.
+// Into receives the contents of a log.
 type Into struct {
-	// Run runs a command. The memory of its words is its own.
+	// Run executes a command. It may keep argv.
 	Run func(argv [][]byte) error
-	// Check says why a command cannot be run that waits for the end of its transaction; nil: Run says it.
+	// Check validates a command that is queued in a transaction. If it is nil, the error comes from Run.
 	Check func(argv [][]byte) error
-	// Snapshot reads a file in RDB, with which a log may begin, and returns how long it is. It may read on behind its end.
+	// Snapshot reads the RDB data with which a file may begin, and returns its length. It may read past the end of that data.
 	Snapshot func(from io.Reader) (size int64, err error)
 }
 
-// Load is [Log.LoadInto] for a log without a part in RDB, which is refused.
+// Load is like [Log.LoadInto], but rejects a log that has an RDB part.
 func (l *Log) Load(truncate bool, run func(argv [][]byte) error) (Loaded, error) {
 	return l.LoadInto(truncate, Into{Run: run, Snapshot: func(io.Reader) (int64, error) {
-		return 0, errors.New("it begins with an RDB file, which this caller does not read")
+		return 0, errors.New("the file has an RDB preamble, which this caller cannot read")
 	}})
 }
 
-// LoadInto reads every file of the log. With truncate, a last file that ends
-// within a command is cut there; else that is an error, as it always is for any other file. CorruptTail cuts any file, but
-// one before the last is still an error, so that somebody notices the gap.
-// Mirrors aof.c:loadAppendOnlyFiles.
+// LoadInto reads every file of the log. With truncate, a last file that ends in the middle of a command is truncated; otherwise, and for
+// any other file, that is an error. CorruptTail truncates any file, but for one before the last it still returns an error, so that the gap
+// is noticed. Mirrors aof.c:loadAppendOnlyFiles.
 func (l *Log) LoadInto(truncate bool, to Into) (Loaded, error) {
 	var done Loaded
 	var err error
@@ -157,13 +156,13 @@ func (l *Log) LoadInto(truncate bool, to Into) (Loaded, error) {
 	return done, nil
 }
 
-// Progress is how many bytes LoadInto has read. Its callbacks may ask.
+// Progress returns how many bytes LoadInto has read. Its callbacks may call it.
 func (l *Log) Progress() int64 {
 	at, _ := l.loading.Seek(0, io.SeekCurrent) // 0 between files
 	return l.loaded + at
 }
 
-// sizeOf is the size of a file, 0 if it is missing.
+// sizeOf returns the size of a file, or 0 if it is missing.
 func (l *Log) sizeOf(p part) int64 {
 	info, err := os.Stat(filepath.Join(l.dir, p.name))
 	if err != nil {
@@ -172,14 +171,14 @@ func (l *Log) sizeOf(p part) int64 {
 	return info.Size()
 }
 
-// Files is how many files the log has that are read.
+// Files returns the number of base and incremental files.
 func (l *Log) Files() int { return len(l.parts.live()) }
 
-// Dir is the directory of the log.
+// Dir returns the log's directory.
 func (l *Log) Dir() string { return l.dir }
 
-// Start opens the last increment for appending and makes what is missing: with nothing loaded, an
-// empty base. Mirrors aof.c:aofOpenIfNeededOnServerStart.
+// Start opens the last incremental file for appending. It creates any missing files, including an empty base if nothing was loaded. Mirrors
+// aof.c:aofOpenIfNeededOnServerStart.
 func (l *Log) Start() error {
 	defer func() { l.rewritten = l.Size() }()
 	if len(l.parts.live()) == 0 {
@@ -200,8 +199,7 @@ func (l *Log) Start() error {
 	return l.open(last, parts)
 }
 
-// Renew begins the log anew, with a base that holds commands or an RDB file. The old files are removed
-// once the new ones are durable.
+// Renew replaces the log with a base that holds commands or RDB data. The old files are removed once the new ones are durable.
 func (l *Log) Renew(base []byte) error {
 	if err := l.makeDir(); err != nil {
 		return err
@@ -225,7 +223,7 @@ func (l *Log) Renew(base []byte) error {
 
 func (l *Log) increment() part {
 	seq := l.parts.lastSeq('i') + 1
-	if seq == 1 { // the numbers start over, but must not reach the name of a file that KeepHistory kept
+	if seq == 1 { // numbering restarts, but must not reuse the name of a history file
 		seq += l.parts.lastSeq('h')
 	}
 	p := part{name: fmt.Sprintf("%s.%d.incr.aof", l.name, seq), seq: seq, kind: 'i'}
@@ -235,7 +233,7 @@ func (l *Log) increment() part {
 	return p
 }
 
-// open makes an increment the one that is appended to and parts the manifest. Nothing goes to a file before the manifest on disk has it.
+// open makes last the file to append to, and parts the manifest. Nothing is written to a file before the manifest on disk lists it.
 func (l *Log) open(last part, parts manifest) error {
 	f, err := l.create(last)
 	if err != nil {
@@ -244,10 +242,10 @@ func (l *Log) open(last part, parts manifest) error {
 	if err := l.write(parts); err != nil {
 		return errors.Join(err, f.Close())
 	}
-	return l.goOnIn(f)
+	return l.switchTo(f)
 }
 
-// create opens a file to append to. What a killed process left of a new one is no part of any log.
+// create opens a file for appending. Any data that a killed process left in a new file belongs to no log.
 func (l *Log) create(last part) (*os.File, error) {
 	path := filepath.Join(l.dir, last.name)
 	if !slices.ContainsFunc(l.parts, func(p part) bool { return p.name == last.name }) {
@@ -258,8 +256,8 @@ func (l *Log) create(last part) (*os.File, error) {
 	return os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
 }
 
-// goOnIn makes a file the one that is appended to. An error is that of the file before.
-func (l *Log) goOnIn(f *os.File) error {
+// switchTo makes f the file to append to. An error comes from closing the previous file.
+func (l *Log) switchTo(f *os.File) error {
 	err := l.Close()
 	l.file, l.size = f, 0
 	info, statErr := f.Stat()
@@ -269,7 +267,7 @@ func (l *Log) goOnIn(f *os.File) error {
 	return errors.Join(err, statErr)
 }
 
-// write saves a manifest, which counts from then on. After an error the old one does.
+// write saves a manifest and makes it current. After an error, the old one stays current.
 func (l *Log) write(parts manifest) error {
 	err := replace(l.manifestPath(), []byte(parts.String()))
 	if err == nil {
@@ -278,8 +276,8 @@ func (l *Log) write(parts manifest) error {
 	return err
 }
 
-// Append writes commands to the log; they survive the end of the process, and that of the
-// machine after the next Sync. After an error the log has none of them.
+// Append writes commands to the log. They survive a process crash, and after the next Sync a power failure. After an error, none of them is
+// in the log.
 func (l *Log) Append(b []byte) error {
 	if len(b) == 0 {
 		return nil
@@ -295,7 +293,7 @@ func (l *Log) Append(b []byte) error {
 	return err
 }
 
-// Sync makes durable what was appended.
+// Sync makes the appended data durable.
 func (l *Log) Sync() error {
 	if !l.unsynced {
 		return nil
@@ -304,7 +302,7 @@ func (l *Log) Sync() error {
 	return l.file.Sync()
 }
 
-// BeginSync is Sync in two steps. Another goroutine may call run while the log goes on. If run succeeds, the owner calls done.
+// BeginSync is Sync in two steps. Another goroutine may call run while appending continues. If run succeeds, the log's owner calls done.
 func (l *Log) BeginSync() (run func() error, done func()) {
 	file, size := l.file, l.size
 	run = func() error {
@@ -319,7 +317,7 @@ func (l *Log) BeginSync() (run func() error, done func()) {
 // Unsynced reports whether something was appended since the last Sync.
 func (l *Log) Unsynced() bool { return l.unsynced }
 
-// Close syncs and closes the log. A Log that was not started is closed.
+// Close syncs and closes the log. It does nothing if the log was not started.
 func (l *Log) Close() error {
 	if l.file == nil {
 		return nil

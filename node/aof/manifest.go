@@ -9,13 +9,12 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// part is one file of the log. Kinds are those of aof.c: b base, i increment, h history, which
-// nothing reads any more.
+// part is one file of the log. The kinds are those of aof.c: b for base, i for incremental, and h for history, which is never read.
 type part struct {
 	name string
 	seq  int64
 	kind byte
-	rest string // offsets and unknown fields, with a blank before each
+	rest string // offsets and unknown fields, each preceded by a space
 }
 
 type manifest []part
@@ -23,7 +22,7 @@ type manifest []part
 // maxManifestLine is the longest line that Redis reads, in bytes.
 const maxManifestLine = 1024
 
-// parseManifest mirrors aof.c:aofLoadManifestFromFile. The error begins with the line.
+// parseManifest mirrors aof.c:aofLoadManifestFromFile. The error begins with the line number.
 func parseManifest(text string) (manifest, error) {
 	var m manifest
 	if text == "" {
@@ -36,7 +35,7 @@ func parseManifest(text string) (manifest, error) {
 			continue
 		}
 		if !strings.HasSuffix(line, "\n") {
-			return nil, fmt.Errorf("%d: the line has no end", n)
+			return nil, fmt.Errorf("%d: the line has no newline", n)
 		}
 		if len(line) > maxManifestLine {
 			return nil, fmt.Errorf("%d: The AOF manifest file contains too long line", n)
@@ -55,7 +54,7 @@ func parseManifest(text string) (manifest, error) {
 	return m, nil
 }
 
-// ManifestFiles returns the names of the files that a manifest lists, in the order of loading. The error begins with the line.
+// ManifestFiles returns the names of the files that a manifest lists, in the order of loading. The error begins with the line number.
 func ManifestFiles(text string) (names []string, err error) {
 	m, err := parseManifest(text)
 	for _, p := range m.live() {
@@ -75,13 +74,13 @@ func parsePart(line string) (part, error) {
 		switch strings.ToLower(string(words[i])) {
 		case "file":
 			if strings.ContainsRune(value, '/') {
-				return p, errors.New("a file is named without directories")
+				return p, errors.New("a file name must not contain a directory")
 			}
 			p.name = value
 		case "seq":
 			seq, err := strconv.ParseInt(value, 10, 64)
 			if err != nil {
-				return p, fmt.Errorf("%q is no sequence number", value)
+				return p, fmt.Errorf("%q is not a sequence number", value)
 			}
 			p.seq = seq
 		case "type":
@@ -99,7 +98,7 @@ func parsePart(line string) (part, error) {
 	return p, nil
 }
 
-// errForm says that a line lacks what every file has.
+// errForm reports a line that lacks a required field.
 var errForm = errors.New("want file NAME seq N type b|i|h: Invalid AOF manifest file format")
 
 func (m manifest) String() string {
@@ -123,7 +122,7 @@ func (m manifest) base() *part {
 	return nil
 }
 
-// live are the base and the increments, in the order of loading.
+// live returns the base and the incremental files, in load order.
 func (m manifest) live() []part {
 	var out []part
 	if b := m.base(); b != nil {
@@ -137,7 +136,7 @@ func (m manifest) live() []part {
 	return out
 }
 
-// lastSeq is the highest number of a kind, 0 where there is none.
+// lastSeq returns the highest sequence number of a kind, or 0 if there is none.
 func (m manifest) lastSeq(kind byte) int64 {
 	n := int64(0)
 	for _, p := range m {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// The manifest records the replication offsets at which an increment begins and, after a clean stop, ends.
+// The manifest records the replication offsets at which an incremental file begins and, after a clean stop, ends.
 var (
 	startOffset = regexp.MustCompile(` startoffset (\d{1,18})\b`)
 	endOffset   = regexp.MustCompile(` endoffset (\d{1,18})\b`)
@@ -22,8 +22,8 @@ func (p part) offset(field *regexp.Regexp) (int64, bool) {
 	return n, err == nil
 }
 
-// LastOffset is the replication offset at the end of a log that was loaded but not started, or 0 if the manifest has none.
-// After a crash it is an estimate.
+// LastOffset returns the replication offset at the end of a log that was loaded but not started, or 0 if the manifest has none. After a
+// crash it is an estimate.
 func (l *Log) LastOffset() int64 {
 	live := l.parts.live()
 	if len(live) == 0 {
@@ -39,7 +39,7 @@ func (l *Log) LastOffset() int64 {
 	return 0
 }
 
-// withEnd returns a copy of the manifest in which the endoffset field of the last increment is replaced.
+// withEnd returns a copy of the manifest in which the endoffset field of the last incremental file is replaced.
 func (m manifest) withEnd(field string) manifest {
 	m = slices.Clone(m)
 	last := m.lastSeq('i')

@@ -10,31 +10,30 @@ import (
 	"strings"
 )
 
-// FormatError says at which byte of a file the last whole command or transaction ends, behind which there is
-// something that is no command.
+// FormatError reports malformed data in a file. Its offset is the end of the last complete command or transaction.
 type FormatError struct {
 	File   string
 	Offset int64
 }
 
 func (e *FormatError) Error() string {
-	return fmt.Sprintf("%s:%d: no command follows", e.File, e.Offset)
+	return fmt.Sprintf("%s:%d: malformed command", e.File, e.Offset)
 }
 
-// ShortError says where a file must be cut to end with a whole command or transaction.
+// ShortError reports where a file must be truncated to end with a complete command or transaction.
 type ShortError struct {
 	File   string
 	Offset int64
 	Multi  bool // it ends inside a transaction
-	// Corrupt says that what is behind is no command, but little enough to be left out.
+	// Corrupt is set if the tail is malformed rather than incomplete, but short enough to drop.
 	Corrupt bool
 }
 
 func (e *ShortError) Error() string {
-	return fmt.Sprintf("%s:%d: the file ends within what follows", e.File, e.Offset)
+	return fmt.Sprintf("%s:%d: the file ends in the middle of a command or transaction", e.File, e.Offset)
 }
 
-// RunError is an error of a command, which begins at a byte of a file.
+// RunError is the error of a command, with the file and offset at which the command begins.
 type RunError struct {
 	File   string
 	Offset int64
@@ -44,9 +43,9 @@ type RunError struct {
 func (e *RunError) Error() string { return fmt.Sprintf("%s:%d: %v", e.File, e.Offset, e.Err) }
 func (e *RunError) Unwrap() error { return e.Err }
 
-// read gives every command of a file to to.Run, those of a transaction when its EXEC was read, and what it begins with to
-// to.Snapshot if that is an RDB file. The error is a [FormatError], a [ShortError], a [RunError] or that of to.Snapshot.
-// Mirrors aof.c:loadSingleAppendOnlyFile.
+// read passes a file's RDB preamble, if any, to to.Snapshot, and its commands to to.Run. The commands of a transaction are passed once its
+// EXEC has been read. The error is a [FormatError], a [ShortError], a [RunError] or that of to.Snapshot. Mirrors
+// aof.c:loadSingleAppendOnlyFile.
 func read(name string, from io.ReadSeeker, to Into) error {
 	size, err := from.Seek(0, io.SeekEnd)
 	if err == nil {
@@ -71,7 +70,7 @@ func read(name string, from io.ReadSeeker, to Into) error {
 		r.at = size
 	}
 	run := to.Run
-	var queued [][][]byte // of a transaction, with its MULTI; nil: outside
+	var queued [][][]byte // the open transaction, including MULTI; nil outside of one
 	whole, beforeMulti := r.at, r.at
 	for {
 		argv, err := r.command()
@@ -85,7 +84,7 @@ func read(name string, from io.ReadSeeker, to Into) error {
 				whole = beforeMulti
 			}
 			return &ShortError{File: name, Offset: whole, Multi: queued != nil}
-		case errors.Is(err, errFormat) && queued != nil: // an open MULTI must not survive a cut: it would swallow later writes
+		case errors.Is(err, errFormat) && queued != nil: // an open MULTI must not survive truncation: it would swallow later writes
 			return &FormatError{name, beforeMulti}
 		case errors.Is(err, errFormat):
 			return &FormatError{name, whole}
@@ -122,14 +121,13 @@ func read(name string, from io.ReadSeeker, to Into) error {
 
 var errFormat = errors.New("bad format")
 
-// reader counts what was taken.
+// reader tracks the offset in a file.
 type reader struct {
 	*bufio.Reader
-	at, size int64 // size is that of the file
+	at, size int64 // the offset and the file's size
 }
 
-// line reads up to the end of a line, which is cut off; an end of the file before is
-// io.ErrUnexpectedEOF, and io.EOF where nothing was left.
+// line reads a line without its terminator. It returns io.EOF at the end of the file, and io.ErrUnexpectedEOF for an incomplete line.
 func (r *reader) line() (string, error) {
 	s, err := r.ReadString('\n')
 	r.at += int64(len(s))
@@ -139,8 +137,8 @@ func (r *reader) line() (string, error) {
 	return strings.TrimRight(s, "\r\n"), err
 }
 
-// command reads the next command, over annotations. The error is io.EOF at the end,
-// io.ErrUnexpectedEOF inside a command, errFormat, or that of the file.
+// command reads the next command, skipping annotations. The error is io.EOF at the end, io.ErrUnexpectedEOF inside a command, errFormat, or
+// a read error.
 func (r *reader) command() ([][]byte, error) {
 	line, err := r.line()
 	for err == nil && strings.HasPrefix(line, "#") {
@@ -169,7 +167,7 @@ func (r *reader) command() ([][]byte, error) {
 		if !ok || size < 0 {
 			return nil, errFormat
 		}
-		if int64(size) > r.size-r.at-2 { // no memory is taken for what cannot come
+		if int64(size) > r.size-r.at-2 { // do not allocate more than the file can hold
 			return nil, io.ErrUnexpectedEOF
 		}
 		word := make([]byte, size+2)

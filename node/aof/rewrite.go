@@ -8,10 +8,10 @@ import (
 	"slices"
 )
 
-// BeginRewrite begins an increment, with which the log goes on while its owner writes a snapshot of what it holds so far.
-// Mirrors aof.c:rewriteAppendOnlyFileBackground.
+// BeginRewrite opens a new incremental file for later writes, while the caller writes a snapshot of the data so far. Mirrors
+// aof.c:rewriteAppendOnlyFileBackground.
 func (l *Log) BeginRewrite() error {
-	if l.aside != nil { // a snapshot failed that what is in the file belongs to
+	if l.aside != nil { // an earlier snapshot failed, and this file's contents depended on it
 		return l.BeginAnew()
 	}
 	next := l.increment()
@@ -22,8 +22,8 @@ func (l *Log) BeginRewrite() error {
 	return nil
 }
 
-// BeginAnew is BeginRewrite for a log of which nothing is true any more, or which is empty: until the snapshot is there the log stays as it
-// is, and what is appended is kept beside it. Mirrors AOF_WAIT_REWRITE in aof.c.
+// BeginAnew is BeginRewrite for a log that is empty or entirely out of date. The log stays unchanged until the snapshot is finished, and
+// new writes go to a file that the manifest does not list yet. Mirrors AOF_WAIT_REWRITE in aof.c.
 func (l *Log) BeginAnew() error {
 	if err := l.makeDir(); err != nil {
 		return err
@@ -34,7 +34,7 @@ func (l *Log) BeginAnew() error {
 		return err
 	}
 	l.aside, l.fresh = &next, next.seq
-	return l.goOnIn(f)
+	return l.switchTo(f)
 }
 
 // BeginBase is BeginRewrite for a log that is not being appended to. The snapshot will be its only file.
@@ -43,19 +43,19 @@ func (l *Log) BeginBase() error {
 	return l.makeDir()
 }
 
-// Aside reports whether what is appended is of no use yet: BeginAnew began something that is not finished.
+// Aside reports whether the rewrite started by BeginAnew is unfinished, so that appended data is not yet part of the log.
 func (l *Log) Aside() bool { return l.aside != nil }
 
-// FinishRewrite makes a snapshot in RDB form, which is durable and in the directory of the log, the base, and removes what it
-// stands for. Mirrors aof.c:backgroundRewriteDoneHandler.
+// FinishRewrite makes an RDB snapshot the base and removes the files that it supersedes. The snapshot must be durable and in the log's
+// directory. Mirrors aof.c:backgroundRewriteDoneHandler.
 func (l *Log) FinishRewrite(snapshot string) error { return l.finishRewrite(snapshot, "rdb") }
 
 // FinishPlainRewrite is FinishRewrite for a snapshot that consists of commands.
 func (l *Log) FinishPlainRewrite(snapshot string) error { return l.finishRewrite(snapshot, "aof") }
 
 func (l *Log) finishRewrite(snapshot, form string) error {
-	if l.fresh == 0 { // Renew came between
-		return errors.Join(errors.New("the log has begun anew"), os.Remove(snapshot))
+	if l.fresh == 0 { // Renew was called in the meantime
+		return errors.Join(errors.New("the AOF was replaced during the rewrite"), os.Remove(snapshot))
 	}
 	seq := l.parts.lastSeq('b') + 1
 	base := part{name: fmt.Sprintf("%s.%d.base.%s", l.name, seq, form), seq: seq, kind: 'b'}
@@ -82,7 +82,7 @@ func (l *Log) finishRewrite(snapshot, form string) error {
 	return l.remove(old)
 }
 
-// Size is how many bytes the files of the log have.
+// Size returns the total size of the log's files, in bytes.
 func (l *Log) Size() int64 {
 	n := l.size
 	for _, p := range l.parts.live() {
@@ -93,12 +93,12 @@ func (l *Log) Size() int64 {
 	return n
 }
 
-// BaseSize is the size that the log had when it was last rewritten or loaded.
+// BaseSize returns the size that the log had when it was last rewritten or loaded.
 func (l *Log) BaseSize() int64 { return l.rewritten }
 
-// Grown reports whether the log has at least min bytes and has grown by a percentage since it was written anew or loaded.
+// Grown reports whether the log has at least min bytes and has grown by percent since it was last rewritten or loaded.
 func (l *Log) Grown(min, percent int64) bool {
-	if l.size < min/2 && l.rewritten < min { // asking for the size costs a call for every file
+	if l.size < min/2 && l.rewritten < min { // Size costs a system call per file
 		return false
 	}
 	size := l.Size()

@@ -7,11 +7,11 @@ type Channel uint8
 
 // The channels.
 const (
-	Main     Channel = iota // brings the stream of writes
-	Snapshot                // brings the keys
+	Main     Channel = iota // carries the stream of writes
+	Snapshot                // carries the keys; Redis calls it the RDB channel
 )
 
-// Client names a connection to the source, as its driver numbers clients; 0: none.
+// Client is the id of a client connection at the source. Zero means none.
 type Client = uint64
 
 // Effect is something that the driver must do.
@@ -24,11 +24,11 @@ type (
 		Warning bool
 		Text    string
 	}
-	// TellReplicas puts CLUSTER SYNCSLOTS CONF ASM-TASK with this text into the replication stream.
+	// TellReplicas propagates CLUSTER SYNCSLOTS CONF ASM-TASK with this text to the replicas.
 	TellReplicas struct{ Task string }
 	// Trim deletes the keys of slots at once.
 	Trim struct{ Slots slot.Set }
-	// TellTrim puts TRIMSLOTS into the replication stream and the append-only file.
+	// TellTrim propagates TRIMSLOTS to the replicas and the append-only file.
 	TellTrim struct{ Slots slot.Set }
 )
 
@@ -47,12 +47,12 @@ type (
 	}
 	// Hangup closes a connection to the source. No event follows for it.
 	Hangup struct{ Channel Channel }
-	// Apply runs what the source sent: commands, of which the last may not be whole.
+	// Apply executes commands from the source. The last one may be incomplete.
 	Apply struct {
 		Channel Channel
 		Bytes   []byte
 	}
-	// Stop stops the process, if that can be, and then calls [Manager.Step]. See [Manager.HoldStream].
+	// Stop suspends the process, if possible, and then calls [Manager.Step]. See [Manager.HoldStream].
 	Stop struct{}
 	// Claim makes this node the owner of slots in the cluster, in an epoch above all others. It is answered with [Manager.Claimed].
 	Claim struct{ Slots slot.Set }

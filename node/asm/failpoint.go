@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// failChannel is a place at which DEBUG ASM-FAILPOINT breaks a migration.
+// failChannel is a channel on which DEBUG ASM-FAILPOINT can break a migration.
 type failChannel uint8
 
-// The places.
+// The channels.
 const (
 	noFailure failChannel = iota
 	importMain
@@ -22,8 +22,8 @@ var failChannels = [...]string{
 	migrateMain: "migrate-main-channel", migrateSnapshot: "migrate-rdb-channel",
 }
 
-// SetFailPoint makes migrations break when a channel is in a state; with two empty names none does. It is false for names that there
-// are not. Mirrors asmDebugSetFailPoint.
+// SetFailPoint makes migrations fail when a channel reaches a state. Two empty names clear the fail point. It returns false for an unknown
+// name. Mirrors asmDebugSetFailPoint.
 func (m *Manager) SetFailPoint(channel, state string) bool {
 	m.fail.channel = noFailure
 	if channel == "" && state == "" {
@@ -48,7 +48,7 @@ func (m *Manager) failing(c failChannel, s State) bool {
 	return true
 }
 
-// breaks breaks a connection of the destination, if it is to fail in its present state, and reports whether it did.
+// breaks closes one of the destination's connections if the fail point matches its state, and reports whether it did.
 func (m *Manager) breaks(ch Channel, t *Task) bool {
 	c, s := importMain, t.State
 	if ch == Snapshot {

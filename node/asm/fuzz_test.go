@@ -8,16 +8,17 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// said is what a source may answer, and worse.
-var said = []string{
+// sourceReplies holds valid and invalid replies of a source.
+var sourceReplies = []string{
 	"+OK\r\n", "+RDBCHANNELSYNCSLOTS\r\n", "+SLOTSSNAPSHOT\r\n", "-NOTREADY x\r\n", "-ERR x\r\n", "\r\n", "\n", "+", "OK\r\n", "\x00\xff", "",
 	"+OK\r\n+OK\r\n+RDBCHANNELSYNCSLOTS\r\n+SLOTSSNAPSHOT\r\nkeys",
 }
 
 var states = []string{"streaming-buffer", "wait-stream-eof", "accumulate-buffer", "none", "?"}
 
-// moves are whatever may befall a manager: what either peer says, what the node around it does, and the time. x is any number.
-var moves = []func(r *rig, x int){
+// actions are the things that can happen to a manager: messages from either peer, changes in its node, and the passage of time. x is
+// arbitrary.
+var actions = []func(r *rig, x int){
 	func(r *rig, x int) { s := someSlots(x); r.m.Import(r.now, &s) },
 	func(r *rig, x int) { s := someSlots(x); r.m.Sync(r.now, Client(1+x%3), there, first, &s) },
 	func(r *rig, x int) { r.m.OpenSnapshot(r.now, Client(1+x%5), first[:bus.IDLen-x%2]) },
@@ -30,8 +31,8 @@ var moves = []func(r *rig, x int){
 			r.m.Connected(r.now, ch, "secret")
 		}
 	},
-	func(r *rig, x int) { r.m.Received(r.now, Channel(x%2), []byte(said[x/2%len(said)])) },
-	func(r *rig, x int) { r.m.Received(r.now, Channel(x%2), []byte(said[x/2%3])) },
+	func(r *rig, x int) { r.m.Received(r.now, Channel(x%2), []byte(sourceReplies[x/2%len(sourceReplies)])) },
+	func(r *rig, x int) { r.m.Received(r.now, Channel(x%2), []byte(sourceReplies[x/2%3])) },
 	func(r *rig, x int) { r.m.Lost(r.now, Channel(x%2), "Connection reset by peer") },
 	func(r *rig, _ int) { r.m.SnapshotEnded(r.now) },
 	func(r *rig, _ int) { r.m.StreamEnded(r.now) },
@@ -68,7 +69,7 @@ func someSlots(x int) slot.Set {
 	return ranges(lo, lo+uint16(x/190%10))
 }
 
-// check is what holds after everything that may happen.
+// check verifies the invariants that hold after every action.
 func (r *rig) check() {
 	r.t.Helper()
 	r.take()
@@ -93,8 +94,7 @@ func (r *rig) check() {
 	}
 }
 
-// Whatever comes in whatever order and in whatever state, writes wait only for a hand-off, no connection is left behind, and no key of this
-// node's own goes.
+// For any order of events, writes are paused only for a hand-off, no connection leaks, and no key in this node's own slots is deleted.
 func TestAnyOrder(t *testing.T) {
 	reached := map[State]bool{}
 	for seed := range uint64(600) {
@@ -106,7 +106,7 @@ func TestAnyOrder(t *testing.T) {
 			r.migrateUntil(migrateStates[n-len(importStates)])
 		}
 		for range 150 {
-			moves[chance.IntN(len(moves))](r, chance.IntN(4000))
+			actions[chance.IntN(len(actions))](r, chance.IntN(4000))
 			r.check()
 			for _, task := range r.m.Tasks() {
 				reached[task.State] = true
@@ -120,20 +120,20 @@ func TestAnyOrder(t *testing.T) {
 	}
 }
 
-// FuzzOrder does the same with moves that the fuzzer chooses: three bytes are one of them and its number.
+// FuzzOrder does the same with actions that the fuzzer chooses. Three bytes encode an action and its argument.
 func FuzzOrder(f *testing.F) {
 	f.Add([]byte{0, 0, 100, 14, 0, 0, 7, 0, 0, 9, 0, 0, 9, 0, 0, 9, 0, 2, 7, 0, 1, 9, 0, 1, 9, 0, 5, 11, 0, 0, 14, 0, 0, 14, 0, 0, 12, 0, 0})
 	f.Add([]byte{1, 0, 0, 2, 0, 2, 3, 0, 2, 4, 0, 1, 14, 0, 0, 17, 0, 0, 14, 0, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := newRig(t)
 		for ; len(b) >= 3; b = b[3:] {
-			moves[int(b[0])%len(moves)](r, int(b[1])<<8|int(b[2]))
+			actions[int(b[0])%len(actions)](r, int(b[1])<<8|int(b[2]))
 			r.check()
 		}
 	})
 }
 
-// FuzzMasterTask: what a master says of its task is taken whole or not at all, and is told on as it came.
+// FuzzMasterTask checks that a master's serialized task is accepted entirely or not at all, and is passed on unchanged.
 func FuzzMasterTask(f *testing.F) {
 	f.Add(first + ":" + there.String() + ":" + here.String() + ":import:connecting:0-1 5-5")
 	f.Fuzz(func(t *testing.T, text string) {

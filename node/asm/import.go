@@ -8,21 +8,21 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// importSide is what the destination knows of a task.
+// importSide is the destination's state of a task.
 type importSide struct {
-	up      [2]bool   // by channel: there is a connection, or one is being made
-	line    [2][]byte // the beginning of a reply
-	heard   [2]int64  // when something came, ms
-	buffer  [][]byte  // of the stream, while the keys arrive
-	size    int64     // of buffer
-	applied int64     // bytes of the stream that have run
-	acked   int64     // applied as the source was told last while the buffer is worked off
-	next    int64     // when more of the buffer may run, ms
-	ended   bool      // the end of the stream came while the buffer was worked off
-	full    bool      // the log says that no more is kept
+	up      [2]bool   // by channel: connected or connecting
+	line    [2][]byte // an incomplete reply line
+	lastIO  [2]int64  // when data last arrived, in ms
+	buffer  [][]byte  // the stream of writes, while the snapshot arrives
+	size    int64     // the length of buffer, in bytes
+	applied int64     // bytes of the stream executed
+	acked   int64     // applied, as last acknowledged while the buffer drains
+	next    int64     // when more of the buffer may be applied, in ms
+	ended   bool      // STREAM-EOF arrived while the buffer was draining
+	full    bool      // reaching the buffer limit has been logged
 }
 
-// Import begins to import slots. It returns the id of the task, or why there is none. Mirrors asmCreateImportTask.
+// Import starts importing slots. It returns the task's id, or the reason for the refusal. Mirrors asmCreateImportTask.
 func (m *Manager) Import(now int64, slots *slot.Set) (id, reason string) {
 	m.now = now
 	source, reason := m.refuse(slots, nil)
@@ -44,7 +44,7 @@ func (m *Manager) Import(now int64, slots *slot.Set) (id, reason string) {
 	return t.ID, ""
 }
 
-// start begins, or begins anew, if it can now. Mirrors asmStartImportTask.
+// start starts or restarts a task, if that is possible now. Mirrors asmStartImportTask.
 func (m *Manager) start(t *Task) {
 	m.trimForeign(&t.Slots)
 	why := ""
@@ -76,13 +76,13 @@ func (m *Manager) start(t *Task) {
 	}
 	t.State, t.Started = Connecting, m.now
 	m.logf(false, "%s started for slots: %s", t.title(), t.SlotText())
-	m.tell(t)
+	m.notifyReplicas(t)
 	m.dial(t, Main)
 }
 
 func (m *Manager) dial(t *Task, ch Channel) {
 	host, port := m.node.Addr(t.Source)
-	t.importing.up[ch], t.importing.heard[ch] = true, m.now
+	t.importing.up[ch], t.importing.lastIO[ch] = true, m.now
 	m.do(Dial{ch, host, port})
 }
 
@@ -93,27 +93,27 @@ func (m *Manager) hangup(t *Task, ch Channel) {
 	}
 }
 
-// importFailed ends the attempt. What came of the keys goes again. Mirrors asmImportSetFailed.
+// importFailed ends the attempt and trims the keys received so far. Mirrors asmImportSetFailed.
 func (m *Manager) importFailed(t *Task) {
 	m.hangup(t, Snapshot)
 	m.hangup(t, Main)
 	t.importing.buffer, t.importing.size = nil, 0
 	t.State = Failed
 	m.logf(false, "%s failed for slots: %s", t.title(), t.SlotText())
-	m.tell(t)
+	m.notifyReplicas(t)
 	if !m.node.Replica() {
 		m.Schedule(&t.Slots)
 	}
 }
 
-// Connected says that a connection to the source stands. Secret is that of the cluster.
+// Connected reports that a connection to the source is established. secret is the cluster's internal secret.
 func (m *Manager) Connected(now int64, ch Channel, secret string) {
 	m.now = now
 	t := m.task
 	if t == nil || !t.Import || !t.importing.up[ch] {
 		return
 	}
-	t.importing.heard[ch] = now
+	t.importing.lastIO[ch] = now
 	if m.breaks(ch, t) {
 		return
 	}
@@ -127,8 +127,8 @@ func (m *Manager) Connected(now int64, ch Channel, secret string) {
 
 func (m *Manager) send(ch Channel, words ...string) { m.do(Send{ch, words}) }
 
-// Received takes what came from the source. Its bytes must stay as they are until all effects are performed. Mirrors asmSyncWithSource, asmRdbChannelSyncWithSource and
-// asmSyncBufferReadFromConn.
+// Received processes bytes from the source. They must stay unchanged until all effects have been performed. Mirrors asmSyncWithSource,
+// asmRdbChannelSyncWithSource and asmSyncBufferReadFromConn.
 func (m *Manager) Received(now int64, ch Channel, b []byte) {
 	m.now = now
 	for len(b) > 0 {
@@ -137,7 +137,7 @@ func (m *Manager) Received(now int64, ch Channel, b []byte) {
 			return
 		}
 		s := &t.importing
-		s.heard[ch] = now
+		s.lastIO[ch] = now
 		switch {
 		case ch == Snapshot && t.snapshot == ChannelTransfer, ch == Main && t.State == WaitStreamEOF:
 			m.do(Apply{ch, b})
@@ -146,7 +146,7 @@ func (m *Manager) Received(now int64, ch Channel, b []byte) {
 			if m.breaks(ch, t) {
 				return
 			}
-			if t.State == StreamingBuffer && s.size == 0 && now >= s.next { // caught up; steady writes must not keep the buffer in use
+			if t.State == StreamingBuffer && s.size == 0 && now >= s.next { // caught up; constant writes must not keep the buffer in use
 				m.drain(t)
 				continue
 			}
@@ -178,7 +178,7 @@ func (m *Manager) Received(now int64, ch Channel, b []byte) {
 // maxReply bounds a reply to the handshake, in bytes.
 const maxReply = 1024
 
-// Hungry reports whether more of the stream may be read: it is left with the source where too much of it is kept here.
+// Hungry reports whether more of the stream may be read. While the buffer is over its limit, data accumulates at the source.
 func (m *Manager) Hungry() bool {
 	t := m.task
 	if t == nil || !t.Import || t.State != AccumulateBuffer {
@@ -196,7 +196,7 @@ func (m *Manager) Hungry() bool {
 	return false
 }
 
-// mainReply takes a line of the handshake on the main channel.
+// mainReply processes a handshake reply on the main channel.
 func (m *Manager) mainReply(t *Task, line string) {
 	refused := func(what string) {
 		m.failTask(t, "Main channel - Failed to sync with source node: Error reply to %s from the source: %s", what, line)
@@ -241,7 +241,7 @@ func (m *Manager) askForSlots(t *Task) {
 	t.State = SyncSlotsReply
 }
 
-// snapshotReply takes a line of the handshake on the snapshot channel.
+// snapshotReply processes a handshake reply on the snapshot channel.
 func (m *Manager) snapshotReply(t *Task, line string) {
 	switch t.snapshot {
 	case AuthReply:
@@ -254,18 +254,19 @@ func (m *Manager) snapshotReply(t *Task, line string) {
 		t.snapshot = ChannelReply
 	case ChannelReply:
 		switch {
-		case line == "": // a sign of life
+		case line == "": // keepalive
 		case strings.HasPrefix(line, "+SLOTSSNAPSHOT"):
 			t.State, t.snapshot = AccumulateBuffer, ChannelTransfer
 			m.logf(false, "Source node replied to SLOTSSNAPSHOT, syncing slots snapshot can continue...")
 		default:
-			m.failTask(t, "RDB channel - Failed to sync with the source node: Error reply to CLUSTER SYNCSLOTS RDBCHANNEL from the source: %s", line)
+			m.failTask(t, "RDB channel - Failed to sync with the source node: "+
+				"Error reply to CLUSTER SYNCSLOTS RDBCHANNEL from the source: %s", line)
 		}
 	}
 }
 
-// Lost says that a connection to the source is gone or could not be made; why is the text of the error, "Success" where the source
-// closed it.
+// Lost reports that a connection to the source was closed or could not be made. why is the error text, or "Success" if the source closed
+// it.
 func (m *Manager) Lost(now int64, ch Channel, why string) {
 	m.now = now
 	if t := m.task; t != nil && t.Import && t.importing.up[ch] {
@@ -281,7 +282,8 @@ func (m *Manager) lost(t *Task, ch Channel, why string) {
 	case ch == Snapshot && t.snapshot == Connecting:
 		m.failTask(t, "RDB channel - Failed to sync with the source node: %s", why)
 	case ch == Snapshot:
-		m.failTask(t, "RDB channel - Failed to sync with the source node: Source node did not respond to command during RDBCHANNELSYNCSLOTS handshake")
+		m.failTask(t, "RDB channel - Failed to sync with the source node: "+
+			"Source node did not respond to command during RDBCHANNELSYNCSLOTS handshake")
 	case t.State == AccumulateBuffer:
 		m.failTask(t, "Main channel - Read error: %s", why)
 	case t.State == StreamingBuffer || t.State == WaitStreamEOF || t.State == ReadyToStream:
@@ -291,8 +293,8 @@ func (m *Manager) lost(t *Task, ch Channel, why string) {
 	}
 }
 
-// SnapshotEnded is CLUSTER SYNCSLOTS SNAPSHOT-EOF from the source: all keys are here. It is false where that is not to be expected, and
-// the connection has to go. Mirrors clusterSyncSlotsSnapshotEOF.
+// SnapshotEnded handles CLUSTER SYNCSLOTS SNAPSHOT-EOF from the source: all keys have arrived. It returns false if that is unexpected, and
+// the connection must then be closed. Mirrors clusterSyncSlotsSnapshotEOF.
 func (m *Manager) SnapshotEnded(now int64) bool {
 	m.now = now
 	t := m.task
@@ -310,8 +312,8 @@ func (m *Manager) SnapshotEnded(now int64) bool {
 	return true
 }
 
-// StreamEnded is CLUSTER SYNCSLOTS STREAM-EOF from the source: there will be no more writes. It is false where that is not to be
-// expected, and the connection has to go. Mirrors clusterSyncSlotsStreamEOF.
+// StreamEnded handles CLUSTER SYNCSLOTS STREAM-EOF from the source: no more writes follow. It returns false if that is unexpected, and the
+// connection must then be closed. Mirrors clusterSyncSlotsStreamEOF.
 func (m *Manager) StreamEnded(now int64) bool {
 	m.now = now
 	t := m.task
@@ -340,7 +342,7 @@ func (m *Manager) takeOver(t *Task) {
 	m.do(Claim{t.Slots})
 }
 
-// Claimed says that this node owns the slots that it asked for.
+// Claimed reports that this node now owns the slots that it claimed.
 func (m *Manager) Claimed(now int64) {
 	m.now = now
 	if t := m.task; t != nil && t.State == TakeOver {
@@ -348,14 +350,14 @@ func (m *Manager) Claimed(now int64) {
 	}
 }
 
-// Applied says that so many bytes of the stream have run.
+// Applied reports that the given number of stream bytes have been executed.
 func (m *Manager) Applied(bytes int) {
 	if t := m.task; t != nil && t.Import {
 		t.importing.applied += int64(bytes)
 	}
 }
 
-// Sizes of the parts in which the buffer is worked off, so that clients are served in between. The source is told after every interval
+// The buffer is applied in slices, so that clients are served in between. The source gets an ACK after every interval
 // (loading-process-events-interval-bytes).
 const (
 	bufferSlice    = 256 << 10
@@ -377,7 +379,7 @@ func (m *Manager) wakeImport(t *Task) {
 	}
 }
 
-// drain works a part of the buffer off. Mirrors asmSyncBufferStreamToDb, which does it all at once and looks after events in between.
+// drain applies one slice of the buffer. Mirrors asmSyncBufferStreamToDb, which applies all of it and processes events in between.
 func (m *Manager) drain(t *Task) {
 	s := &t.importing
 	if m.now < s.next {
@@ -420,7 +422,7 @@ func (m *Manager) drain(t *Task) {
 	}
 }
 
-// ack tells the source how far this node is. Mirrors asmImportSendACK.
+// ack sends the applied offset to the source. Mirrors asmImportSendACK.
 func (m *Manager) ack(t *Task) {
 	m.send(Main, "CLUSTER", "SYNCSLOTS", "ACK", t.State.String(), strconv.FormatInt(t.importing.applied, 10))
 }
@@ -436,11 +438,11 @@ func (m *Manager) tickImport(t *Task) {
 		m.start(t)
 	case t.State == WaitStreamEOF:
 		m.ack(t)
-		if silent(m.now, s.heard[Main], timeout) {
+		if timedOut(m.now, s.lastIO[Main], timeout) {
 			m.failTask(t, "Main channel - Connection timeout")
 		}
 	case t.State == AccumulateBuffer && t.snapshot == ChannelTransfer:
-		if silent(m.now, s.heard[Snapshot], timeout) {
+		if timedOut(m.now, s.lastIO[Snapshot], timeout) {
 			m.failTask(t, "RDB channel - Connection timeout")
 		}
 	case t.State == SendSyncSlots && second:
@@ -448,5 +450,5 @@ func (m *Manager) tickImport(t *Task) {
 	}
 }
 
-// silent reports whether nothing was heard for longer than a timeout. Both are in ms, and whole seconds count, as in Redis.
-func silent(now, heard, timeout int64) bool { return now/1000-heard/1000 > timeout/1000 }
+// timedOut reports whether more than timeout has passed since the last I/O. All are in ms, but are compared in whole seconds, as in Redis.
+func timedOut(now, lastIO, timeout int64) bool { return now/1000-lastIO/1000 > timeout/1000 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// importUntil takes a destination to a state, as a source does that answers at once.
+// importUntil brings a destination to a state, acting as a source that answers at once.
 func (r *rig) importUntil(at State) {
 	r.t.Helper()
 	slots := ranges(100, 101)
@@ -49,7 +49,7 @@ var importStates = []State{
 	None, Connecting, AuthReply, HandshakeReply, SyncSlotsReply, InitSnapshotChannel, AccumulateBuffer, ReadyToStream, StreamingBuffer, WaitStreamEOF,
 }
 
-// The destination's side from the first word to the claim, with every effect in its order.
+// The destination performs every effect in order, from the handshake to the claim.
 func TestImport(t *testing.T) {
 	r := newRig(t)
 	slots := ranges(100, 101)
@@ -100,7 +100,7 @@ func TestImport(t *testing.T) {
 	r.is(Completed, "")
 }
 
-// The end of the stream may come while the buffer is worked off: the claim is then made behind it, not before.
+// STREAM-EOF may arrive while the buffer drains. The claim must then wait until it is empty.
 func TestImportEndsEarly(t *testing.T) {
 	r := newRig(t)
 	r.importUntil(ReadyToStream)
@@ -118,7 +118,7 @@ func TestImportEndsEarly(t *testing.T) {
 	r.want("the end of the buffer", "hangup main", "claim 100-101", "tell completed")
 }
 
-// Why there is no task, and nothing is done.
+// A refused import gives its reason and has no effect.
 func TestImportRefused(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
@@ -152,10 +152,10 @@ func TestImportRefused(t *testing.T) {
 	}
 }
 
-// In every state a lost connection ends the attempt, what came is deleted, and the next second begins anew.
+// In every state, a lost connection ends the attempt and deletes the imported keys, and a retry starts a second later.
 func TestImportLostAnywhere(t *testing.T) {
 	for _, at := range importStates[1:] {
-		for ch := range r2(at) {
+		for ch := range openChannels(at) {
 			t.Run(at.String(), func(t *testing.T) {
 				r := newRig(t)
 				r.importUntil(at)
@@ -180,8 +180,8 @@ func TestImportLostAnywhere(t *testing.T) {
 	}
 }
 
-// r2 yields the channels that are open in a state.
-func r2(at State) func(func(Channel) bool) {
+// openChannels yields the channels that are open in a state.
+func openChannels(at State) func(func(Channel) bool) {
 	return func(yield func(Channel) bool) {
 		if yield(Main) && (at == InitSnapshotChannel || at == AccumulateBuffer) {
 			yield(Snapshot)
@@ -189,8 +189,8 @@ func r2(at State) func(func(Channel) bool) {
 	}
 }
 
-// An import that is cancelled is not tried again, whatever its state, and its keys go.
-func TestImportCancelledAnywhere(t *testing.T) {
+// A canceled import is not retried, whatever its state, and its keys are deleted.
+func TestImportCanceledAnywhere(t *testing.T) {
 	for _, at := range importStates {
 		t.Run(at.String(), func(t *testing.T) {
 			r := newRig(t)
@@ -215,7 +215,7 @@ func TestImportCancelledAnywhere(t *testing.T) {
 	}
 }
 
-// What a source refuses, and what the destination then says of it.
+// The destination reports each refusal of the source.
 func TestImportRefusals(t *testing.T) {
 	for _, tc := range []struct {
 		at    State
@@ -250,7 +250,7 @@ func TestImportRefusals(t *testing.T) {
 	r.want("a second", "main> CLUSTER SYNCSLOTS SYNC "+r.m.Tasks()[0].ID+" 100 101")
 }
 
-// A source that says nothing for longer than repl-timeout is given up.
+// The import fails if the source is silent for longer than repl-timeout.
 func TestImportTimeouts(t *testing.T) {
 	for at, want := range map[State]string{
 		WaitStreamEOF: "Main channel - Connection timeout", AccumulateBuffer: "RDB channel - Connection timeout",
@@ -268,7 +268,7 @@ func TestImportTimeouts(t *testing.T) {
 	}
 }
 
-// What is kept of the stream is bounded: the rest stays with the source.
+// The stream buffer is bounded; the rest stays with the source.
 func TestImportBufferLimit(t *testing.T) {
 	r := newRig(t)
 	r.node.set.BufferLimit = 10
@@ -285,7 +285,7 @@ func TestImportBufferLimit(t *testing.T) {
 	}
 }
 
-// The ends of both channels are of no use where they are not expected.
+// An unexpected EOF marker on either channel is rejected.
 func TestImportUnexpectedEnds(t *testing.T) {
 	for _, at := range importStates {
 		r := newRig(t)
@@ -302,7 +302,7 @@ func TestImportUnexpectedEnds(t *testing.T) {
 }
 
 // An import that has emptied its buffer tells the source so, even if another write arrives in every turn.
-func TestImportCatchesUpUnderSteadyWrites(t *testing.T) {
+func TestImportCatchesUpUnderConstantWrites(t *testing.T) {
 	r := newRig(t)
 	r.importUntil(AccumulateBuffer)
 	r.m.Received(r.now, Main, []byte("write"))

@@ -8,28 +8,28 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Node is what a [Manager] asks of the node around it. To ask changes nothing.
+// Node is a [Manager]'s view of the surrounding node. Its methods have no side effects.
 type Node interface {
 	ID() bus.ID
 	// Replica reports whether this node is a replica.
 	Replica() bool
-	// Owner is the node that owns a slot, zero: nobody.
+	// Owner returns the owner of a slot, or the zero ID.
 	Owner(s uint16) bus.ID
-	// Resharding reports whether any slot is marked as migrating or importing, key by key.
+	// Resharding reports whether any slot is marked as migrating or importing by a key-by-key migration.
 	Resharding() bool
-	// Master reports whether a node is known, and as a master.
+	// Master reports whether a node is a known master.
 	Master(id bus.ID) bool
 	// Knows reports whether a node is known.
 	Knows(id bus.ID) bool
-	// Addr is where a known node listens for clients.
+	// Addr returns the client address of a known node.
 	Addr(id bus.ID) (host string, port int)
-	// Keys is how many keys there are in slots.
+	// Keys returns the number of keys in the slots.
 	Keys(s *slot.Set) int
-	// Tracked reports whether any client wants to be told when a key that it holds changes.
+	// Tracked reports whether any client has key tracking on.
 	Tracked() bool
-	// Paused reports whether writes wait, for whatever reason.
+	// Paused reports whether writes are paused, for any reason.
 	Paused() bool
-	// Written is how many bytes the network has taken that were written to a client, and how many wait.
+	// Written returns how many bytes written to a client have been sent, and how many are still queued.
 	Written(c Client) (taken, waiting int64)
 	Settings() Settings
 }
@@ -41,14 +41,14 @@ type Settings struct {
 	DrainTimeout int64 // cluster-slot-migration-sync-buffer-drain-timeout, ms
 	MaxArchived  int   // cluster-slot-migration-max-archived-tasks
 	Timeout      int64 // repl-timeout, ms
-	BufferLimit  int64 // of what the destination keeps of the stream, in bytes; 0: none
+	BufferLimit  int64 // the most stream bytes that the destination buffers; zero means no limit
 	LoadDelay    int64 // key-load-delay, microseconds for every 16 KiB of the buffer
 }
 
-// Random is the source of the ids of tasks.
+// Random is the random source for task ids.
 type Random interface{ Uint64() uint64 }
 
-// Manager holds the migrations of a node: at most one that goes on, and those that are over.
+// Manager holds a node's migrations: at most one current task, and the finished ones.
 type Manager struct {
 	node    Node
 	rand    Random
@@ -56,10 +56,10 @@ type Manager struct {
 	ticks   uint64
 	effects []Effect
 
-	task     *Task   // that goes on, has failed and is tried again, or waits for its destination to do so; nil: none
-	archived []*Task // the last one first
-	master   *Task   // of this replica's master, nil: none is known
-	blocked  bool    // the log says why the task cannot begin
+	task     *Task   // the current task: running, or failed and awaiting a retry by either end; may be nil
+	archived []*Task // newest first
+	master   *Task   // the task of this replica's master; nil if none is known
+	blocked  bool    // the reason why the task cannot start has been logged
 
 	trim trimmer
 	fail struct {
@@ -67,14 +67,14 @@ type Manager struct {
 		state   State
 	}
 	held bool  // see HoldStream
-	step bool  // one part may run all the same
-	peak int64 // the most bytes of the stream that were kept, ever
+	step bool  // one slice may be applied despite held
+	peak int64 // the largest size that the stream buffer has had, in bytes
 }
 
 // New returns a manager without tasks.
 func New(n Node, r Random) *Manager { return &Manager{node: n, rand: r} }
 
-// Effects takes what is to be done.
+// Effects returns the pending effects and clears them.
 func (m *Manager) Effects() []Effect {
 	e := m.effects
 	m.effects = nil
@@ -87,7 +87,7 @@ func (m *Manager) logf(warning bool, format string, args ...any) {
 	m.do(Log{warning, fmt.Sprintf(format, args...)})
 }
 
-// Tasks are all tasks, the one that goes on first and then the last one first. They must not be changed.
+// Tasks returns the current task and then the archived ones, newest first. They must not be modified.
 func (m *Manager) Tasks() []*Task {
 	if m.task == nil {
 		return m.archived
@@ -95,7 +95,7 @@ func (m *Manager) Tasks() []*Task {
 	return slices.Concat([]*Task{m.task}, m.archived)
 }
 
-// Find is the task of that id, nil: there is none.
+// Find returns the task with the given id, or nil.
 func (m *Manager) Find(id string) *Task {
 	for _, t := range m.Tasks() {
 		if t.ID == id {
@@ -105,7 +105,7 @@ func (m *Manager) Find(id string) *Task {
 	return nil
 }
 
-// Active reports how many tasks go on: an import that failed does, since it will be tried again.
+// Active returns the number of active tasks. A failed import counts, because it will be retried.
 func (m *Manager) Active() int {
 	if m.task != nil && (m.task.Import || m.task.State != Failed) {
 		return 1
@@ -113,7 +113,7 @@ func (m *Manager) Active() int {
 	return 0
 }
 
-// Accepts reports whether this node runs what the source of an import sends.
+// Accepts reports whether this node is ready to execute commands from the source of an import.
 func (m *Manager) Accepts() bool { return m.Importing() && m.task.State >= AccumulateBuffer }
 
 // Importing reports whether this node imports slots.
@@ -122,10 +122,10 @@ func (m *Manager) Importing() bool { return m.task != nil && m.task.Import }
 // Migrating reports whether this node gives slots away.
 func (m *Manager) Migrating() bool { return m.task != nil && !m.task.Import }
 
-// Holds reports whether a slot is one of the task that goes on.
+// Holds reports whether a slot belongs to the current task.
 func (m *Manager) Holds(s uint16) bool { return m.task != nil && m.task.Slots.Has(s) }
 
-// Kept is how many bytes of the stream this destination keeps until it can run them, and the most that it ever kept.
+// Kept returns the current and the peak size of the destination's stream buffer, in bytes.
 func (m *Manager) Kept() (now, peak int64) {
 	if m.task != nil {
 		now = m.task.importing.size
@@ -133,13 +133,13 @@ func (m *Manager) Kept() (now, peak int64) {
 	return now, m.peak
 }
 
-// HoldStream makes a destination stop before it works off what it keeps of the stream, and read no more of it; or go on.
+// HoldStream makes a destination stop before it applies its stream buffer, and read no more of the stream. false releases it.
 func (m *Manager) HoldStream(hold bool) { m.held = hold }
 
-// Step lets a destination that was made to stop work off one part.
+// Step lets a held destination apply one slice.
 func (m *Manager) Step() { m.step = true }
 
-// newID makes up the id of a task.
+// newID returns a random task id.
 func (m *Manager) newID() string {
 	b := make([]byte, bus.IDLen)
 	for i := range b {
@@ -154,8 +154,8 @@ func (m *Manager) newTask(id string, slots *slot.Set) *Task {
 	return t
 }
 
-// refuse is why a migration of slots cannot begin, and else who owns them. current is the task that asks for itself.
-// Mirrors validateImportSlotRanges.
+// refuse returns the owner of the slots, or the reason why they cannot be migrated. current is the task being checked, if it exists
+// already. Mirrors validateImportSlotRanges.
 func (m *Manager) refuse(slots *slot.Set, current *Task) (source bus.ID, reason string) {
 	if m.node.Replica() {
 		return source, "slot migration not allowed on replica."
@@ -188,7 +188,7 @@ func rangeOf(lo, hi uint16) (s slot.Set) {
 	return s
 }
 
-// CancelAll cancels the task that goes on, if any, and returns how many there were.
+// CancelAll cancels the current task, if any, and returns the number canceled.
 func (m *Manager) CancelAll(now int64, reason string) int {
 	m.now = now
 	if m.task == nil {
@@ -198,7 +198,7 @@ func (m *Manager) CancelAll(now int64, reason string) int {
 	return 1
 }
 
-// Cancel cancels the task of that id and reports whether it goes on.
+// Cancel cancels the task with the given id, and reports whether it was the current one.
 func (m *Manager) Cancel(now int64, id, reason string) bool {
 	return m.task != nil && m.task.ID == id && m.CancelAll(now, reason) == 1
 }
@@ -234,22 +234,22 @@ func (m *Manager) failTask(t *Task, format string, args ...any) {
 	}
 }
 
-// finalize puts the task that goes on among those that are over. Mirrors asmTaskFinalize.
+// finalize archives the current task. Mirrors asmTaskFinalize.
 func (m *Manager) finalize(t *Task) {
 	t.Ended = m.now
 	m.archived = slices.Insert(m.archived, 0, t)
 	m.task = nil
 }
 
-// tell tells the replicas of a master how far its task is. Mirrors asmNotifyStateChange.
-func (m *Manager) tell(t *Task) {
+// notifyReplicas propagates a master's task state to its replicas. Mirrors asmNotifyStateChange.
+func (m *Manager) notifyReplicas(t *Task) {
 	if !m.node.Replica() {
 		m.do(TellReplicas{t.serialize()})
 	}
 }
 
-// SlotsLost says that other nodes have won slots of this master in the cluster, and reports whether their keys are the business of the
-// task. Mirrors the part of clusterUpdateSlotsConfigWith that knows of migrations.
+// SlotsLost is called when other nodes have taken slots from this master. It reports whether the current task takes care of their keys.
+// Mirrors the migration part of clusterUpdateSlotsConfigWith.
 func (m *Manager) SlotsLost(now int64, lost *slot.Set) (known bool) {
 	m.now = now
 	t := m.task
@@ -278,7 +278,7 @@ func (m *Manager) completed(t *Task) {
 		m.logf(false, "%s completed for slots: %s (migrated %d keys)", t.title(), t.SlotText(), m.node.Keys(&t.Slots))
 		m.do(ResumeWrites{})
 	}
-	m.tell(t)
+	m.notifyReplicas(t)
 	m.finalize(t)
 }
 
@@ -291,7 +291,7 @@ func (m *Manager) Tick(now int64) {
 	m.ticks++
 	t := m.task
 	if t == nil {
-		return // tasks that are over are forgotten only while another goes on
+		return // archived tasks are pruned only while a task is active
 	}
 	if t.Import {
 		m.tickImport(t)
@@ -303,8 +303,7 @@ func (m *Manager) Tick(now int64) {
 	}
 }
 
-// BeforeSleep does what was put off while commands ran. It is due whenever the node has nothing left to do at the moment.
-// Mirrors asmBeforeSleep.
+// BeforeSleep does the work that was deferred while commands ran. Call it whenever the event loop is about to wait. Mirrors asmBeforeSleep.
 func (m *Manager) BeforeSleep(now int64) {
 	m.now = now
 	m.startTrims()
@@ -323,12 +322,13 @@ func (m *Manager) BeforeSleep(now int64) {
 	}
 }
 
-// stillKnown reports whether the nodes at both ends are; a destination need not have said who it is. Redis cancels when it deletes a node.
+// stillKnown reports whether the nodes at both ends are still known. A destination need not have identified itself. Redis cancels the task
+// when it deletes a node.
 func (m *Manager) stillKnown(t *Task) bool {
 	return m.node.Knows(t.Source) && (t.Dest.IsZero() || m.node.Knows(t.Dest))
 }
 
-// NextWake is when BeforeSleep has something to do although nothing happens, in ms; 0: no such moment is known.
+// NextWake returns when BeforeSleep must be called even without an event, in ms, or 0 for no deadline.
 func (m *Manager) NextWake() int64 {
 	t := m.task
 	switch {

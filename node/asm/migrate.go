@@ -7,22 +7,22 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// migrateSide is what the source knows of a task.
+// migrateSide is the source's state of a task.
 type migrateSide struct {
-	main, snapshot Client // 0: gone, or not there yet
+	main, snapshot Client // zero while not connected
 	closed         Client // the snapshot channel once it is gone, which may be before SnapshotSent
-	dest           State  // how far the destination says it is
-	applied        int64  // bytes of the stream that it says have run
-	sent           int64  // bytes of the stream, ever
-	crossSlot      bool   // a command of several slots was to be sent
-	heard          int64  // when the destination said or took something, ms
-	taken          int64  // bytes that the network had taken then
-	began          int64  // when the snapshot did, ms
-	level          int64  // when the destination had worked its buffer off, ms; 0: not yet
+	dest           State  // the state that the destination last reported
+	applied        int64  // the stream bytes that it reports as executed
+	sent           int64  // the total stream bytes sent
+	crossSlot      bool   // a cross-slot command had to be propagated
+	lastIO         int64  // when the destination last sent or accepted data, in ms
+	taken          int64  // the bytes that had been sent by then
+	began          int64  // when the snapshot began, in ms
+	drainedAt      int64  // when the destination had drained its buffer, in ms; zero until then
 }
 
-// Sync is CLUSTER SYNCSLOTS SYNC: a destination wants slots. It returns why it does not get them, or "". Mirrors the part of
-// clusterSyncSlotsCommand that does so.
+// Sync handles CLUSTER SYNCSLOTS SYNC, a destination's request for slots. It returns the reason for a refusal, or "". Mirrors that part of
+// clusterSyncSlotsCommand.
 func (m *Manager) Sync(now int64, c Client, dest bus.ID, id string, slots *slot.Set) (reason string) {
 	m.now = now
 	source, reason := m.refuse(slots, nil)
@@ -55,18 +55,18 @@ func (m *Manager) Sync(now int64, c Client, dest bus.ID, id string, slots *slot.
 		t.Started = now
 	}
 	t.Source, t.Dest = source, dest
-	t.migrating.main, t.migrating.heard = c, now
+	t.migrating.main, t.migrating.lastIO = c, now
 	t.State = WaitSnapshotChannel
 	m.logf(false, "%s created: src=%s, dest=%s, slots=%s", t.title(), t.Source, t.Dest, t.SlotText())
 	m.logf(false, "%s started for slots: %s (keys at start: %d)", t.title(), t.SlotText(), m.node.Keys(slots))
-	m.tell(t)
+	m.notifyReplicas(t)
 	return ""
 }
 
 const notReady = "-NOTREADY Cluster is not ready to migrate slots"
 
-// OpenSnapshot is CLUSTER SYNCSLOTS RDBCHANNEL: the second connection of a destination. It returns why it is of no use, or "", and then
-// the snapshot begins.
+// OpenSnapshot handles CLUSTER SYNCSLOTS RDBCHANNEL, a destination's second connection. It returns the reason for a refusal, or starts the
+// snapshot and returns "".
 func (m *Manager) OpenSnapshot(now int64, c Client, id string) (reason string) {
 	m.now = now
 	t := m.task
@@ -99,22 +99,22 @@ func (m *Manager) OpenSnapshot(now int64, c Client, id string) (reason string) {
 	return ""
 }
 
-// SnapshotSent says that the keys were sent, or that they could not be. Mirrors asmSlotSnapshotSucceed and asmSlotSnapshotFailed.
-func (m *Manager) SnapshotSent(now int64, c Client, whole bool) {
+// SnapshotSent reports whether the keys were sent successfully. Mirrors asmSlotSnapshotSucceed and asmSlotSnapshotFailed.
+func (m *Manager) SnapshotSent(now int64, c Client, succeeded bool) {
 	m.now = now
 	t := m.task
 	if t == nil || t.Import || t.migrating.snapshot != c && t.migrating.closed != c || t.State != SendSnapshotAndStream {
 		return
 	}
-	if !whole {
+	if !succeeded {
 		m.failTask(t, "RDB channel - Failed to send slots snapshot")
 		return
 	}
-	t.migrating.heard = now
+	t.migrating.lastIO = now
 	t.State, t.snapshot = SendStream, Completed
 }
 
-// Gone says that the connection of a client is. Mirrors asmCallbackOnFreeClient.
+// Gone reports that a client has disconnected. Mirrors asmCallbackOnFreeClient.
 func (m *Manager) Gone(now int64, c Client) {
 	m.now = now
 	t := m.task
@@ -143,10 +143,10 @@ func (m *Manager) migrateFailed(t *Task) {
 	t.State = Failed
 	m.logf(false, "%s failed for slots: %s", t.title(), t.SlotText())
 	m.do(ResumeWrites{})
-	m.tell(t)
+	m.notifyReplicas(t)
 }
 
-// Feeds reports whether [Manager.Feed] wants to know of writes.
+// Feeds reports whether writes must be passed to [Manager.Feed].
 func (m *Manager) Feeds() bool {
 	t := m.task
 	if t == nil || t.Import || t.migrating.crossSlot {
@@ -155,11 +155,11 @@ func (m *Manager) Feeds() bool {
 	return t.State == SendSnapshotAndStream || t.State == SendStream || t.State == HandoffPrep
 }
 
-// CrossSlot stands for the slot of a command whose keys are of several slots.
+// CrossSlot is the slot of a command whose keys span several slots.
 const CrossSlot = -1
 
-// Feed takes a write as it is replicated, with its slot. A command of several slots would tear the stream apart: it ends the task, but
-// only before the node sleeps, since this may be in the middle of something. Mirrors asmFeedMigrationClient.
+// Feed takes a propagated write and its slot. A cross-slot command cannot be migrated and cancels the task; that is deferred to
+// BeforeSleep, because the caller may be in the middle of a command. Mirrors asmFeedMigrationClient.
 func (m *Manager) Feed(of int, write []byte) {
 	t := m.task
 	switch {
@@ -177,8 +177,8 @@ func (m *Manager) Feed(of int, write []byte) {
 	}
 }
 
-// Ack is CLUSTER SYNCSLOTS ACK: the destination says how far it is. When it is nearly level, writes are paused. Mirrors the part of
-// clusterSyncSlotsCommand that takes it.
+// Ack handles CLUSTER SYNCSLOTS ACK, the destination's progress report. When it has nearly caught up, writes are paused. Mirrors that part
+// of clusterSyncSlotsCommand.
 func (m *Manager) Ack(now int64, c Client, state string, applied int64) {
 	m.now = now
 	at, known := parseState(state)
@@ -187,14 +187,15 @@ func (m *Manager) Ack(now int64, c Client, state string, applied int64) {
 		return
 	}
 	s := &t.migrating
-	s.dest, s.heard = at, now
+	s.dest, s.lastIO = at, now
 	if applied < s.applied {
-		m.logf(true, "CLUSTER SYNCSLOTS ACK received, dest state: %s, but offset %d is less than the current dest offset %d", at, applied, s.applied)
+		m.logf(true, "CLUSTER SYNCSLOTS ACK received, dest state: %s, but offset %d is less than the current dest offset %d",
+			at, applied, s.applied)
 		return
 	}
 	s.applied = applied
-	if at == WaitStreamEOF && s.level == 0 {
-		s.level = now
+	if at == WaitStreamEOF && s.drainedAt == 0 {
+		s.drainedAt = now
 	}
 	lag := m.node.Settings().MaxLag
 	if t.State != SendSnapshotAndStream && t.State != SendStream || s.applied+lag < s.sent || m.failing(migrateMain, HandoffPrep) {
@@ -224,7 +225,7 @@ func (m *Manager) wakeMigrate(t *Task) {
 	}
 }
 
-// endStream says that there will be no more writes, once all were sent. Mirrors asmSendStreamEofIfDrained.
+// endStream sends STREAM-EOF once all writes have been sent. Mirrors asmSendStreamEofIfDrained.
 func (m *Manager) endStream(t *Task) {
 	s := &t.migrating
 	if _, waiting := m.node.Written(s.main); waiting > 0 {
@@ -252,13 +253,13 @@ func (m *Manager) tickMigrate(t *Task) {
 		return
 	}
 	if taken, _ := m.node.Written(s.main); taken != s.taken {
-		s.taken, s.heard = taken, m.now
+		s.taken, s.lastIO = taken, m.now
 	}
-	if silent(m.now, s.heard, set.Timeout) {
+	if timedOut(m.now, s.lastIO, set.Timeout) {
 		m.failTask(t, "Main channel - Connection timeout")
 		return
 	}
-	if s.dest == WaitStreamEOF && s.level != 0 && m.now-s.level > max(set.DrainTimeout, (s.level-s.began)*2) {
+	if s.dest == WaitStreamEOF && s.drainedAt != 0 && m.now-s.drainedAt > max(set.DrainTimeout, (s.drainedAt-s.began)*2) {
 		m.failTask(t, "Sync buffer drain timeout")
 	}
 }

@@ -12,7 +12,7 @@ const (
 	snapshotClient Client = 8
 )
 
-// migrateUntil takes a source to a state, as a destination does that answers at once.
+// migrateUntil brings a source to a state, acting as a destination that answers at once.
 func (r *rig) migrateUntil(at State) {
 	r.t.Helper()
 	slots := ranges(0, 9)
@@ -43,7 +43,7 @@ func (r *rig) migrateUntil(at State) {
 
 var migrateStates = []State{WaitSnapshotChannel, SendSnapshotAndStream, SendStream, Handoff, StreamEOF}
 
-// The source's side from the first word to the loss of the slots, with every effect in its order.
+// The source performs every effect in order, from the handshake to the loss of the slots.
 func TestMigrate(t *testing.T) {
 	r := newRig(t)
 	slots := ranges(0, 9)
@@ -89,8 +89,7 @@ func TestMigrate(t *testing.T) {
 	r.want("the next sleep", "trim 0-9")
 }
 
-// In every state the loss of the destination's connection ends the attempt and lets clients write again; but when it was told of the end
-// of the stream, only its claim or the time can tell.
+// In every state, losing the destination ends the attempt and resumes writes. After STREAM-EOF, only its claim or a timeout decides.
 func TestMigrateLostAnywhere(t *testing.T) {
 	for _, at := range migrateStates {
 		t.Run(at.String(), func(t *testing.T) {
@@ -121,8 +120,8 @@ func TestMigrateLostAnywhere(t *testing.T) {
 	}
 }
 
-// What else ends a migration, by state: clients may write, no connection stays, and no key is deleted.
-func TestMigrateCancelledAnywhere(t *testing.T) {
+// After any other end of a migration, writes are resumed, no connection remains, and no key is deleted.
+func TestMigrateCanceledAnywhere(t *testing.T) {
 	for _, tc := range []struct {
 		name, want string
 		do         func(*rig)
@@ -152,7 +151,7 @@ func TestMigrateCancelledAnywhere(t *testing.T) {
 	}
 }
 
-// Why a destination gets no slots.
+// The source gives the reason for each refusal.
 func TestSyncRefused(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
@@ -181,7 +180,7 @@ func TestSyncRefused(t *testing.T) {
 	}
 }
 
-// A destination that takes nothing, or that never gets level, is given up.
+// The migration fails if the destination reads nothing or never catches up.
 func TestMigrateTimeouts(t *testing.T) {
 	r := newRig(t)
 	r.migrateUntil(SendStream)

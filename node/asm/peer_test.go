@@ -18,14 +18,14 @@ var (
 	first = strings.Repeat("1", bus.IDLen) // the id of a task
 )
 
-// fakeNode is a node whose answers the tests set: it owns slots 0 to 99, there 100 to 199, third 200 to 299.
+// fakeNode is a node whose answers the tests set. It owns slots 0-99, the node "there" 100-199, and "third" 200-299.
 type fakeNode struct {
 	replica, paused, tracked, resharding bool
-	gone                                 bool // there is forgotten
+	gone                                 bool // the node "there" has been forgotten
 	taken, waiting                       int64
 	keys                                 int
 	set                                  Settings
-	claimed, lost                        slot.Set // since the beginning, to there
+	claimed, lost                        slot.Set // slots exchanged with "there" so far
 }
 
 func (n *fakeNode) ID() bus.ID       { return here }
@@ -79,7 +79,7 @@ func ranges(lo, hi uint16) (s slot.Set) {
 	return s
 }
 
-// take performs the effects as far as a manager can tell, and returns them as words. It fails where a driver could not perform one.
+// take simulates the pending effects and returns them as words. It fails the test if a driver could not perform one.
 func (r *rig) take() (did []string) {
 	r.t.Helper()
 	for list := r.m.Effects(); len(list) > 0; list = r.m.Effects() {
@@ -161,7 +161,7 @@ func (r *rig) want(after string, want ...string) {
 	}
 }
 
-// is checks how far the task is, and why it failed last.
+// is checks the task's state and its last error.
 func (r *rig) is(want State, reason string) {
 	r.t.Helper()
 	list := r.m.Tasks()

@@ -7,8 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// serialize is what replicas are told of a task: id, source, destination, operation, state and slots, between colons.
-// Mirrors asmTaskSerialize.
+// serialize formats a task for replicas: id, source, destination, operation, state and slots, separated by colons. Mirrors
+// asmTaskSerialize.
 func (t *Task) serialize() string {
 	return strings.Join([]string{t.ID, t.Source.String(), t.Dest.String(), t.Operation(), t.State.String(), t.SlotText()}, ":")
 }
@@ -36,8 +36,8 @@ func parseTask(text string) (*Task, bool) {
 	return t, true
 }
 
-// MasterTask takes what this replica's master says of its task; "" says that it has none. It is false for a text that says nothing.
-// Mirrors asmReplicaHandleMasterTask.
+// MasterTask records the serialized task of this replica's master; "" means that it has none. It returns false for malformed text. Mirrors
+// asmReplicaHandleMasterTask.
 func (m *Manager) MasterTask(text string) bool {
 	if !m.node.Replica() {
 		return false
@@ -63,8 +63,8 @@ func (m *Manager) MasterTask(text string) bool {
 	return ok
 }
 
-// ActiveTask is the text for a replica that copies this node's keys, "": there is no task that it must know of.
-// Mirrors asmDumpActiveImportTask.
+// ActiveTask returns the serialized task for a replica's full sync, or "" if there is none that it must know of. Mirrors
+// asmDumpActiveImportTask.
 func (m *Manager) ActiveTask() string {
 	t := m.task
 	if m.node.Replica() {
@@ -76,7 +76,7 @@ func (m *Manager) ActiveTask() string {
 	return t.serialize()
 }
 
-// Promoted says that this replica is a master now: it cleans up behind the task of the old one. Mirrors asmFinalizeMasterTask.
+// Promoted reports that this replica has become a master, and cleans up after the old master's task. Mirrors asmFinalizeMasterTask.
 func (m *Manager) Promoted(now int64) {
 	m.now = now
 	t := m.master
@@ -87,7 +87,7 @@ func (m *Manager) Promoted(now int64) {
 	if t.Import && !t.over() {
 		m.logf(true, "Import task %s from old master failed: slots=%s", t.ID, t.SlotText())
 		t.State = Failed
-		m.tell(t)
+		m.notifyReplicas(t)
 	}
 	if t.Import == (t.State == Failed) {
 		m.trimForeign(&t.Slots)

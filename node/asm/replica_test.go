@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A replica that is promoted cleans up behind its master's task: behind an import that did not end, and behind a migration that did.
+// A promoted replica cleans up after its master's unfinished import or finished migration.
 func TestPromoted(t *testing.T) {
 	for _, tc := range []struct {
 		operation, state, slots string
@@ -36,7 +36,7 @@ func TestPromoted(t *testing.T) {
 	}
 }
 
-// A text that a master may not say leaves what is known as it is.
+// A malformed task leaves the known one unchanged.
 func TestMasterTaskRefused(t *testing.T) {
 	r := newRig(t)
 	r.node.replica = true

@@ -2,7 +2,7 @@ package asm
 
 import "strings"
 
-// State is how far a task is, or its snapshot channel.
+// State is the state of a task or of its snapshot channel.
 type State uint8
 
 // The states. Which of them a task can be in depends on its side.
@@ -14,7 +14,7 @@ const (
 	Failed
 	Completed
 
-	// Of the destination.
+	// The destination's states.
 	SendHandshake
 	HandshakeReply
 	SendSyncSlots
@@ -26,7 +26,7 @@ const (
 	WaitStreamEOF
 	TakeOver
 
-	// Of the source.
+	// The source's states.
 	WaitSnapshotChannel
 	WaitSnapshotStart
 	SendSnapshotAndStream
@@ -35,7 +35,7 @@ const (
 	Handoff
 	StreamEOF
 
-	// Of the snapshot channel.
+	// The snapshot channel's states.
 	ChannelRequest
 	ChannelReply
 	ChannelTransfer
@@ -53,10 +53,10 @@ var stateNames = [stateCount]string{
 	ChannelRequest: "rdbchannel-request", ChannelReply: "rdbchannel-reply", ChannelTransfer: "rdbchannel-transfer",
 }
 
-// String is the state's name, as CLUSTER MIGRATION STATUS has it.
+// String returns the state's name in CLUSTER MIGRATION STATUS.
 func (s State) String() string { return stateNames[s] }
 
-// parseState finds a state by its name, in any case.
+// parseState finds a state by its name, ignoring case.
 func parseState(name string) (State, bool) {
 	for s, n := range stateNames {
 		if strings.EqualFold(n, name) {

@@ -9,14 +9,14 @@ import (
 
 // Task is one migration, as one of its two nodes sees it.
 type Task struct {
-	ID           string // 40 hex digits, where the destination is no puppet
+	ID           string // chosen by the destination; Redis and this node use 40 hex digits
 	Slots        slot.Set
 	Source, Dest bus.ID
 	Import       bool // this node is the destination
 	State        State
-	Error        string // why it failed last, "": it did not
+	Error        string // the last failure, if any
 	Retries      int64
-	// Moments in ms; -1: not yet.
+	// These times are in ms, and -1 until they are reached.
 	Created, Started, Ended int64
 
 	snapshot State // of the snapshot channel
@@ -43,7 +43,7 @@ func RangeText(s *slot.Set) string {
 	return string(b)
 }
 
-// Operation is the side of this node, in the word of the status.
+// Operation returns this node's side of the task, as the status names it.
 func (t *Task) Operation() string {
 	if t.Import {
 		return "import"
@@ -51,7 +51,7 @@ func (t *Task) Operation() string {
 	return "migrate"
 }
 
-// title begins the lines of the log about the task.
+// title returns the prefix of log lines about the task.
 func (t *Task) title() string {
 	if t.Import {
 		return "Import task " + t.ID
@@ -59,7 +59,7 @@ func (t *Task) title() string {
 	return "Migrate task " + t.ID
 }
 
-// WritePause is how long writes waited for the migration, in ms; 0 where they did not, or where it is not over.
+// WritePause returns how long the migration paused writes, in ms. It is 0 if it did not, or has not finished.
 func (t *Task) WritePause() int64 {
 	if !t.Import && t.State == Completed {
 		return t.Ended - t.paused
@@ -67,10 +67,10 @@ func (t *Task) WritePause() int64 {
 	return 0
 }
 
-// over reports whether nothing more comes of the task by itself.
+// over reports whether the task is in a final state.
 func (t *Task) over() bool { return t.State == Failed || t.State == Canceled || t.State == Completed }
 
-// reset makes the task begin anew, with what is known of it from before. Mirrors asmTaskReset.
+// reset prepares the task for another attempt. Mirrors asmTaskReset.
 func (t *Task) reset() {
 	t.State, t.snapshot, t.paused = None, None, 0
 	t.importing, t.migrating = importSide{}, migrateSide{}

@@ -7,17 +7,17 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// trimmer holds the slots whose keys are to go: they belong to another node now, or came with an import that failed.
+// trimmer holds the slots whose keys must be deleted: they now belong to another node, or came from a failed import.
 type trimmer struct {
-	pending []slot.Set // until writes are not paused
-	active  []slot.Set // whose keys go one after another; the first is being done
+	pending []slot.Set // waiting for writes to be unpaused
+	active  []slot.Set // deleted key by key; the first is in progress
 	method  trimMethod
-	delay   int64 // of every key, microseconds; below 0: they stay for the time being
+	delay   int64 // per key, in microseconds; a negative value suspends trimming
 	stats   TrimStats
-	waits   bool // the log says that trimming has to wait
+	waits   bool // the deferral has been logged
 }
 
-// trimMethod is how keys go, as DEBUG ASM-TRIM-METHOD sets it.
+// trimMethod is how keys are deleted, as set by DEBUG ASM-TRIM-METHOD.
 type trimMethod uint8
 
 const (
@@ -29,22 +29,22 @@ const (
 
 var trimMethods = map[string]trimMethod{"default": trimDefault, "none": trimNone, "bg": trimBackground, "active": trimActive}
 
-// TrimStats are what CLUSTER INFO tells of keys that go one after another.
+// TrimStats holds the active trim counters of CLUSTER INFO.
 type TrimStats struct {
 	Running                       int
-	Keys, Trimmed                 int // of the present or last job
+	Keys, Trimmed                 int // of the current or last job
 	Started, Completed, Cancelled int
 }
 
-// TrimStats are the counters.
+// TrimStats returns the counters.
 func (m *Manager) TrimStats() TrimStats {
 	s := m.trim.stats
 	s.Running = len(m.trim.active)
 	return s
 }
 
-// SetTrimMethod is DEBUG ASM-TRIM-METHOD. It is false for a method that there is not. Where keys stayed until now, those in slots of
-// others are to go at once, which it reports as stale.
+// SetTrimMethod implements DEBUG ASM-TRIM-METHOD. ok is false for an unknown method. stale is true if trimming was off until now, so that
+// the keys in other nodes' slots must be deleted at once.
 func (m *Manager) SetTrimMethod(name string, delay int64) (stale, ok bool) {
 	method, ok := trimMethods[strings.ToLower(name)]
 	if !ok {
@@ -56,16 +56,16 @@ func (m *Manager) SetTrimMethod(name string, delay int64) (stale, ok bool) {
 	return stale, true
 }
 
-// Schedule has the keys of slots deleted as soon as they may be. Mirrors asmTrimJobSchedule.
+// Schedule deletes the keys of slots as soon as that is allowed. Mirrors asmTrimJobSchedule.
 func (m *Manager) Schedule(slots *slot.Set) { m.trim.pending = append(m.trim.pending, *slots) }
 
-// Trimming reports whether the keys of any of these slots are about to go.
+// Trimming reports whether a trim is pending or active for any of the slots.
 func (m *Manager) Trimming(slots *slot.Set) bool {
 	of := func(job slot.Set) bool { return job.Intersects(slots) }
 	return slices.ContainsFunc(m.trim.pending, of) || slices.ContainsFunc(m.trim.active, of)
 }
 
-// Doomed are the slots whose keys are about to go.
+// Doomed returns the slots for which a trim is pending or active.
 func (m *Manager) Doomed() (s slot.Set) {
 	for _, jobs := range [][]slot.Set{m.trim.pending, m.trim.active} {
 		for _, job := range jobs {
@@ -75,16 +75,16 @@ func (m *Manager) Doomed() (s slot.Set) {
 	return s
 }
 
-// AnyTrim reports whether any keys are about to go.
+// AnyTrim reports whether any trim is pending or active.
 func (m *Manager) AnyTrim() bool { return len(m.trim.pending)+len(m.trim.active) > 0 }
 
-// startTrims begins what was scheduled, unless writes are paused: then nothing may change. Mirrors asmTrimJobProcessPending.
+// startTrims starts the pending trims, unless writes are paused and nothing may change. Mirrors asmTrimJobProcessPending.
 func (m *Manager) startTrims() {
 	t := &m.trim
 	if len(t.pending) == 0 || t.method == trimNone {
 		return
 	}
-	if m.node.Replica() { // its master says what is to go
+	if m.node.Replica() { // its master decides what to trim
 		for _, s := range t.pending {
 			m.logf(false, "Cancelling the pending trim job for slots: %s", RangeText(&s))
 		}
@@ -112,7 +112,7 @@ func (m *Manager) Trim(slots *slot.Set) {
 	switch {
 	case t.method == trimNone:
 		return
-	case t.method == trimActive, m.node.Tracked(): // clients that hold keys are told of each
+	case t.method == trimActive, m.node.Tracked(): // tracking clients need an invalidation per key
 		t.active = append(t.active, *slots)
 		m.logf(false, "Active trim scheduled for slots: %s", RangeText(slots))
 		if len(t.active) == 1 {
@@ -132,8 +132,8 @@ func (m *Manager) startActive() {
 	m.logf(false, "Active trim initiated for slots: %s, to trim %d keys.", RangeText(&t.active[0]), t.stats.Keys)
 }
 
-// TrimNext is the set of slots whose keys are to go one after another now, nil: none, and how long each of them takes, in microseconds.
-// Mirrors the beginning of asmActiveTrimCycle.
+// TrimNext returns the slots of the active trim, or nil, and the delay per key in microseconds. Mirrors the beginning of
+// asmActiveTrimCycle.
 func (m *Manager) TrimNext() (slots *slot.Set, delay int64) {
 	t := &m.trim
 	if t.delay < 0 || len(t.active) == 0 {
@@ -153,7 +153,7 @@ func (m *Manager) TrimNext() (slots *slot.Set, delay int64) {
 	return &t.active[0], t.delay
 }
 
-// Trimmed says that so many keys of the present job are gone, and whether they were the last.
+// Trimmed reports how many keys of the active trim were deleted, and whether they were the last.
 func (m *Manager) Trimmed(keys int, all bool) {
 	t := &m.trim
 	t.stats.Trimmed += keys
@@ -174,7 +174,7 @@ func (m *Manager) endActive() {
 	t.stats.Completed++
 }
 
-// CancelTrims forgets what was to go, because all keys are gone. Mirrors asmCancelTrimJobs.
+// CancelTrims cancels all trims, after the keyspace was flushed. Mirrors asmCancelTrimJobs.
 func (m *Manager) CancelTrims() {
 	t := &m.trim
 	for _, s := range t.pending {
@@ -189,7 +189,7 @@ func (m *Manager) CancelTrims() {
 	}
 }
 
-// trimForeign schedules the keys of those slots to go that this master does not own. Mirrors asmTrimSlotsIfNotOwned.
+// trimForeign schedules a trim of those of the slots that this master does not own. Mirrors asmTrimSlotsIfNotOwned.
 func (m *Manager) trimForeign(slots *slot.Set) {
 	if m.node.Replica() {
 		return
@@ -204,6 +204,7 @@ func (m *Manager) trimForeign(slots *slot.Set) {
 	if foreign.Empty() {
 		return
 	}
-	m.logf(false, "Detected keys in slots that do not belong to this node. Scheduling trim for %d keys in slots: %s", m.node.Keys(&foreign), RangeText(&foreign))
+	m.logf(false, "Detected keys in slots that do not belong to this node. Scheduling trim for %d keys in slots: %s",
+		m.node.Keys(&foreign), RangeText(&foreign))
 	m.Schedule(&foreign)
 }

@@ -58,7 +58,7 @@ func (n *Node) handleRequest(req Request) Answer {
 	case TakeSlots:
 		return n.handleTakeSlots(r)
 	}
-	panic(fmt.Sprintf("cluster: no request: %T", req))
+	panic(fmt.Sprintf("cluster: unknown request: %T", req))
 }
 
 // ok is the answer +OK.
@@ -73,10 +73,10 @@ func refuse(format string, args ...any) Answer {
 
 var lineEnds = strings.NewReplacer("\r", " ", "\n", " ")
 
-// unknownNode is the answer to an id that names nobody.
+// unknownNode is the answer to an unknown node id.
 func unknownNode(arg string) Answer { return refuse("Unknown node %s", cString(arg)) }
 
-// cString is as much of an argument as Redis prints of it with %s.
+// cString returns the part of an argument that Redis prints with %s.
 func cString(arg string) string {
 	s, _, _ := strings.Cut(arg, "\x00")
 	return s

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Subscribers hear of slots that change hands in the order in which they do, and of messages between them in their place.
+// Subscribers are unsubscribed in the order in which slots change owner, interleaved correctly with messages.
 func TestShardChannelsEndInOrder(t *testing.T) {
 	s := newStage(t)
 	for _, at := range []uint16{3, 5, 7, 9} {

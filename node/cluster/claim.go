@@ -5,8 +5,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// learnSlots compares the slots that a packet claims with those that are known, believes a master,
-// and tells a sender whose claim is out of date who owns the slot.
+// learnSlots compares a packet's slot claims with the slot table. It applies a master's claims, and sends an UPDATE to a sender whose claim
+// is stale.
 func (n *Node) learnSlots(sender *peer, pkt *bus.Packet) {
 	master := sender
 	if !sender.isMaster() {
@@ -16,7 +16,7 @@ func (n *Node) learnSlots(sender *peer, pkt *bus.Packet) {
 		return
 	}
 	if sender.isMaster() {
-		n.believeSlots(sender, pkt.ConfigEpoch, &pkt.Slots)
+		n.updateSlotsConfig(sender, pkt.ConfigEpoch, &pkt.Slots)
 	}
 	others := pkt.Slots.Minus(sender.owned())
 	for s := range others.All() {
@@ -32,11 +32,10 @@ func (n *Node) learnSlots(sender *peer, pkt *bus.Packet) {
 	}
 }
 
-// believeSlots gives p the slots that it claims at an epoch, as far as nobody owns them or their
-// owner's epoch is lower. Slots that p owned and does not claim stay with it, marked.
-// A node that loses its last slot follows the winner.
-// Mirrors clusterUpdateSlotsConfigWith.
-func (n *Node) believeSlots(p *peer, epoch uint64, claimed *slot.Set) {
+// updateSlotsConfig gives p the slots that it claims at an epoch, if they are unowned or their owner's epoch is lower. Slots that p owns
+// and no longer claims stay with it, marked. A node that loses its last slot becomes the winner's replica. Mirrors
+// clusterUpdateSlotsConfigWith.
+func (n *Node) updateSlotsConfig(p *peer, epoch uint64, claimed *slot.Set) {
 	if p == n.myself {
 		n.logf(LevelNotice, "Discarding UPDATE message about myself.")
 		return
@@ -54,7 +53,7 @@ func (n *Node) believeSlots(p *peer, epoch uint64, claimed *slot.Set) {
 		}
 		switch {
 		case n.slots[s] == nil && current == nil:
-			// Redis takes the slot for one of its master's here, which it does not know either.
+			// Redis treats the unowned slot as its master's here, because both pointers are null.
 			n.unsafe(UnsafeUnknownMaster, "slot %d claimed by %s", s, p.id)
 		case n.slots[s] == current:
 			wonOurs++
@@ -88,8 +87,8 @@ func (n *Node) believeSlots(p *peer, epoch uint64, claimed *slot.Set) {
 	}
 }
 
-// withoutHeld takes those slots out of a large set that owners of no lower epoch claim: a claim of all slots is common where clusters meet, and
-// to look at each of them is slow.
+// withoutHeld removes from a large set the slots that are claimed by owners with the same or a higher epoch. Claims of all slots are common
+// when clusters meet, and checking each slot is slow.
 func (n *Node) withoutHeld(s *slot.Set, epoch uint64) {
 	if s.Len() <= len(n.peers) {
 		return
@@ -102,8 +101,7 @@ func (n *Node) withoutHeld(s *slot.Set, epoch uint64) {
 	}
 }
 
-// sendUpdate tells the node at the other end of l what node p owns. Slots that p itself no longer
-// claims are left out. Mirrors clusterSendUpdate.
+// sendUpdate sends the slots that p owns over l. Slots that p itself no longer claims are left out. Mirrors clusterSendUpdate.
 func (n *Node) sendUpdate(l *link, p *peer) {
 	if l == nil {
 		return
@@ -112,7 +110,7 @@ func (n *Node) sendUpdate(l *link, p *peer) {
 	n.send(l, bus.TypeUpdate, n.build(bus.TypeUpdate, &n.update))
 }
 
-// handleUpdate takes the claim of a third node, if it is newer than the one known.
+// handleUpdate applies a third node's claim, if it is newer than the known one.
 func (n *Node) handleUpdate(body *bus.Update) {
 	p := n.lookup(body.Node)
 	if p == nil || p.configEpoch >= body.ConfigEpoch {
@@ -126,5 +124,5 @@ func (n *Node) handleUpdate(body *bus.Update) {
 	}
 	p.configEpoch = body.ConfigEpoch
 	n.later(todoSave | todoSync)
-	n.believeSlots(p, body.ConfigEpoch, &body.Slots)
+	n.updateSlotsConfig(p, body.ConfigEpoch, &body.Slots)
 }

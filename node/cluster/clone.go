@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Clone is another node in the same state, which shares nothing that either may change with n. Its random numbers come from r. What n has
-// to do must have been drained by [Node.Ready]: effects are done once.
+// Clone returns a copy of the node that shares no mutable state with n, and uses r as its random source. [Node.Ready] must have drained n's
+// effects, so that they are performed only once.
 func (n *Node) Clone(r Random) *Node {
 	if !n.ready.Empty() {
 		panic("cluster: Clone with effects that Ready has not given")
@@ -63,7 +63,7 @@ func (n *Node) Clone(r Random) *Node {
 	return c
 }
 
-// copies are the peers and links of a clone, by those that they are copies of.
+// copies maps the original peers and links to those of a clone.
 type copies struct {
 	known  []peer // those in Node.peers, by index
 	strays map[*peer]*peer
@@ -85,7 +85,7 @@ func (k *copies) peer(p *peer) *peer {
 	case p.index >= 0:
 		return &k.known[p.index]
 	case k.strays[p] == nil:
-		k.strays[p] = new(peer) // before fill, which may meet it again
+		k.strays[p] = new(peer) // before fill, which may reach it again
 		k.fill(k.strays[p], p)
 	}
 	return k.strays[p]
@@ -125,7 +125,7 @@ func (k *copies) link(l *link) *link {
 		return c
 	}
 	c := new(link)
-	k.links[l] = c // before the peer, which may have it
+	k.links[l] = c // before the peer, which may refer to it
 	*c = *l
 	c.peer = k.peer(l.peer)
 	return c

@@ -21,7 +21,7 @@ func cloneRand(t testing.TB, r *rand.PCG) *rand.PCG {
 	return c
 }
 
-// memory collects, with the path that leads there, all that can be changed behind a value: what pointers, maps and slices refer to.
+// memory maps the address of everything mutable that a value refers to, through pointers, maps and slices, to its path.
 type memory map[uintptr]string
 
 func (m memory) walk(path string, v reflect.Value) {

@@ -185,7 +185,7 @@ func TestHigherEpochTakesSlots(t *testing.T) {
 	}
 }
 
-// A PONG is built before the claims of its PING are believed.
+// A PONG is built before the claims of its PING are applied.
 func TestPongCarriesOldSlots(t *testing.T) {
 	net := newNet(t, 2)
 	a, b := net.hosts[0], net.hosts[1]
@@ -302,7 +302,7 @@ func TestForgottenNodeStaysAwayForAMinute(t *testing.T) {
 	a, b, c := net.hosts[0], net.hosts[1], net.hosts[2]
 	net.meet()
 	net.run(2000)
-	c.down = true // or it would tell the others of itself again
+	c.down = true // or it would announce itself to the others again
 	a.do(Forget{Node: c.id()})
 	net.run(5000)
 	if a.n.lookup(c.n.ID()) != nil || b.n.lookup(c.n.ID()) != nil {
@@ -355,7 +355,7 @@ func TestReplicaFollowsAndFailsOver(t *testing.T) {
 	})
 }
 
-// A node goes on from what redis-server 8.6.3 saved, and saves the same.
+// A node starts from what redis-server 8.6.3 saved, and saves the same.
 func TestStartsFromRealFile(t *testing.T) {
 	text, err := os.ReadFile("../nodesconf/testdata/redis-8.6.3.conf")
 	if err != nil {

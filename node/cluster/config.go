@@ -2,17 +2,16 @@ package cluster
 
 import "github.com/slotdiff/slotdiff/node/nodesconf"
 
-// Time is a moment in milliseconds of Unix time, or a span in milliseconds. Moments given to
-// [Node.Step] must be positive and never fall: zero means "never" in the protocol.
+// Time is an instant in milliseconds of Unix time, or a duration in milliseconds. Times given to [Node.Step] must be positive and never
+// decrease: zero means "never" in the protocol.
 type Time = int64
 
-// Random is the source of all chance: node ids, gossip picks, election delays.
-// A rand.Source of math/rand/v2 is one.
+// Random is the only random source, for node ids, gossip picks and election delays. A rand.Source of math/rand/v2 implements it.
 type Random interface {
 	Uint64() uint64
 }
 
-// Config is what [New] needs.
+// Config configures [New].
 type Config struct {
 	// Rand must not be nil.
 	Rand Random
@@ -22,10 +21,10 @@ type Config struct {
 	Saved *nodesconf.File
 	// Settings are the cluster-* directives.
 	Settings Settings
-	// LogLevel is the least important level that is worth its formatting.
+	// LogLevel is the lowest level for which records are formatted.
 	LogLevel Level
-	// Judge says what is done about an input that Redis does not survive. nil: a frame that cannot be read is refused, all else is
-	// defended against.
+	// Judge decides how to handle input that breaks Redis. If it is nil, an unreadable frame is refused and everything else is defended
+	// against.
 	Judge Judge
 }
 
@@ -56,7 +55,7 @@ type Settings struct {
 	AllowReplicaMigration    bool // cluster-allow-replica-migration
 	ReplicaNoFailover        bool // cluster-replica-no-failover
 
-	ReplicaValidityFactor int   // cluster-replica-validity-factor; 0: any age will do
+	ReplicaValidityFactor int   // cluster-replica-validity-factor; 0: no limit
 	MigrationBarrier      int   // cluster-migration-barrier
 	ReplPingPeriod        int   // repl-ping-replica-period, in seconds
 	LinkSendbufLimit      int64 // cluster-link-sendbuf-limit in bytes; 0: none
@@ -97,7 +96,7 @@ func (s *Settings) clientPort() int {
 	return s.Port
 }
 
-// announced mirrors deriveAnnouncedPorts: the ports that other nodes are told.
+// announced returns the ports that are announced to other nodes. Mirrors deriveAnnouncedPorts.
 func (s *Settings) announced() (tcp, tls, bus int) {
 	tcp, tls, bus = s.Port, s.TLSPort, s.clientPort()+busPortIncrement
 	if s.AnnouncePort != 0 {

@@ -2,13 +2,12 @@ package cluster
 
 import "github.com/slotdiff/slotdiff/wire/bus"
 
-// Constants of the protocol's behaviour. Source: cluster_legacy.h and cluster_legacy.c of Redis
-// 8.6.3. Spans are milliseconds unless said otherwise.
+// Protocol constants, from cluster_legacy.h and cluster_legacy.c of Redis 8.6.3. Durations are in milliseconds unless stated otherwise.
 const (
 	cronPeriod       = 100
-	minHandshakeTime = 1000 // a handshake lasts no less than this, or the node timeout
-	pingEveryTicks   = 10   // one node is picked for a ping every so many ticks,
-	pingCandidates   = 5    // the one longest silent among so many
+	minHandshakeTime = 1000 // the handshake timeout is the larger of this and the node timeout
+	pingEveryTicks   = 10   // ticks between two pings of a random node
+	pingCandidates   = 5    // random nodes among which the longest silent one is pinged
 
 	failReportValidityMult = 2 // CLUSTER_FAIL_REPORT_VALIDITY_MULT, times the node timeout
 	failUndoTimeMult       = 2 // CLUSTER_FAIL_UNDO_TIME_MULT, times the node timeout
@@ -22,19 +21,19 @@ const (
 
 	blacklistTTL = 60 // CLUSTER_BLACKLIST_TTL, seconds
 
-	emptySendQueue = 48 // sizeof(list): what a link's queue takes up when nothing waits, bytes
+	emptySendQueue = 48 // sizeof(list): the bytes that an empty send queue takes
 
-	gossipMin       = 3   // gossip entries wanted at least,
-	gossipFraction  = 10  // and one in so many of the known nodes
-	gossipFuture    = 500 // a pong seen by others may lie so far ahead of this clock
+	gossipMin       = 3   // the minimum number of gossip entries
+	gossipFraction  = 10  // otherwise, one in this many known nodes
+	gossipFuture    = 500 // how far a gossiped pong time may be ahead of this clock
 	gossipTriesMult = 3
 
-	lastModuleType = 255 // of a MODULE message; the table of receivers has one less
+	lastModuleType = 255 // the highest MODULE message type; Redis's table of receivers ends one before it
 
 	busPortIncrement = bus.PortIncrement
 )
 
-// todo is work put off to the end of a batch of events (CLUSTER_TODO_*).
+// todo is work deferred to the end of a batch of events (CLUSTER_TODO_*).
 type todo uint8
 
 const (

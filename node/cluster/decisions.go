@@ -5,11 +5,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// mode is what a client and its command ask for, as far as it decides where a command of one key runs: a bit each for a command that
-// writes, READONLY and ASKING.
+// mode holds the properties that affect the routing of a single-key command: one bit each for a write, READONLY and ASKING.
 type mode uint8
 
-// simple reports whether slot and mode are all that a query asks with.
+// simple reports whether a query's route depends only on its slot and mode.
 func (q *Query) simple() bool {
 	return len(q.Keys) == 1 && !q.Migrate && !q.ShardPubSub && !q.ExecWrite
 }
@@ -27,17 +26,17 @@ func (q *Query) mode() (m mode) {
 	return m
 }
 
-// decisions remembers which commands of one key run here, by slot, config epoch and mode: lever LEV-007-01 of packet FR-P2C-007. It
-// remembers no redirection, for whoever is sent away asks elsewhere next, and nothing of an open slot, where the keys themselves decide.
-// All is forgotten as soon as anything changes that a decision rests on.
+// decisions is the route cache (lever LEV-007-01 of packet FR-P2C-007). It records which single-key commands are served here, by slot,
+// config epoch and mode. It caches no redirection, because a redirected client asks elsewhere next, and nothing for an open slot, where the
+// keys decide. It is cleared whenever anything that a decision depends on changes.
 type decisions struct {
 	rest standing
 	here [slot.Count]uint8 // bit m: commands of mode m run here
 }
 
-// standing is what decisions rest on besides slot and mode. The config epoch is the one at which the slots that are served here are held.
+// standing is what cached decisions depend on, besides slot and mode. The config epoch is that of the slots served here.
 type standing struct {
-	owners, opened uint64 // how often slots changed their owner, or were opened or closed
+	owners, opened uint64 // counters of changes to slot owners and to open slots
 	epoch          uint64
 	master         *peer
 	replica        bool
@@ -56,7 +55,7 @@ func (n *Node) standing() standing {
 	return s
 }
 
-// forget drops all decisions if something has changed that they rest on. Every method that changes the node ends with it.
+// forget clears the route cache if its inputs have changed. Every method that changes the node ends with it.
 func (n *Node) forget() {
 	if n.decisions == nil {
 		return
@@ -66,7 +65,7 @@ func (n *Node) forget() {
 	}
 }
 
-// SetRemember says whether decisions are remembered from here on; those from before are forgotten. A new node remembers none.
+// SetRemember turns the route cache on or off, and clears it. It is off in a new node.
 func (n *Node) SetRemember(on bool) {
 	n.decisions = nil
 	if on {
@@ -74,7 +73,7 @@ func (n *Node) SetRemember(on bool) {
 	}
 }
 
-// Remembered reports whether [Node.Route] answers q from memory.
+// Remembered reports whether [Node.Route] answers q from the route cache.
 func (n *Node) Remembered(q Query) bool {
 	return n.decisions != nil && q.simple() && n.decisions.here[slot.Of(q.Keys[0])]>>q.mode()&1 != 0
 }

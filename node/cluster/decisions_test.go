@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// What is remembered is what Route says, after any event.
-func TestDecisionsAreThoseOfRoute(t *testing.T) {
+// After any event, the route cache agrees with an uncached Route.
+func TestRouteCacheAgreesWithRoute(t *testing.T) {
 	remembered := 0
 	for seed := range uint64(10) {
 		src := rand.New(rand.NewPCG(seed, 8))
@@ -33,7 +33,7 @@ func TestDecisionsAreThoseOfRoute(t *testing.T) {
 			ev := r.event()
 			if a, ok := ev.(Admin); ok {
 				if _, reset := a.Request.(Reset); reset {
-					continue // nothing runs here for long behind it
+					continue // nothing is served here for long after it
 				}
 			}
 			if err := n.Step(r.now, ev); err != nil {

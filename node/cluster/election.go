@@ -4,20 +4,20 @@ import "github.com/slotdiff/slotdiff/wire/bus"
 
 // election is a replica's attempt to replace its master (failover_auth_*).
 type election struct {
-	time  Time // when votes are asked for, of this or the last attempt
+	time  Time // when votes are requested, in this or the last attempt
 	count int  // votes received
-	sent  bool // votes were asked for
+	sent  bool // votes have been requested
 	rank  int  // how many siblings have more data
 	epoch uint64
 
-	cannot     cannotFailover // why there is no failover now
+	cannot     cannotFailover // why no failover can happen now
 	lastLogged Time
 }
 
-// Spans of an election. Source: clusterHandleSlaveFailover of 8.6.3.
+// Durations of an election. Source: clusterHandleSlaveFailover of 8.6.3.
 const (
 	minAuthTimeout   = 2000
-	electionDelay    = 500 // and as much again at random
+	electionDelay    = 500 // plus a random delay of up to the same length
 	electionRankTime = 1000
 	relogPeriod      = 10 // CLUSTER_CANT_FAILOVER_RELOG_PERIOD, seconds
 	quietFailTime    = 5000
@@ -35,16 +35,16 @@ const (
 )
 
 var cannotTexts = [...]string{
-	cannotNone:    "Unknown reason code.",
-	cannotDataAge: "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option.",
+	cannotNone: "Unknown reason code.",
+	cannotDataAge: "Disconnected from master for longer than allowed. " +
+		"Please check the 'cluster-replica-validity-factor' configuration option.",
 
 	cannotWaitingDelay: "Waiting the delay before I can start a new failover.",
 	cannotExpired:      "Failover attempt expired.",
 	cannotWaitingVotes: "Waiting for votes, but majority still not reached.",
 }
 
-// handleReplicaFailover moves an election on: wait for a turn, ask for votes, take over.
-// Mirrors clusterHandleSlaveFailover.
+// handleReplicaFailover advances an election: it waits for its turn, requests votes, and takes over. Mirrors clusterHandleSlaveFailover.
 func (n *Node) handleReplicaFailover() {
 	n.todo &^= todoFailover
 	me, v := n.myself, &n.vote
@@ -105,7 +105,7 @@ func (n *Node) dataTooOld() bool {
 
 func (n *Node) scheduleElection() {
 	v := &n.vote
-	v.time = n.now + electionDelay + Time(n.chance(electionDelay))
+	v.time = n.now + electionDelay + Time(n.randomBelow(electionDelay))
 	v.count, v.sent, v.rank = 0, false, n.rank()
 	v.time += Time(v.rank) * electionRankTime
 	if n.manual.end != 0 {
@@ -148,7 +148,7 @@ func (n *Node) rank() int {
 	return rank
 }
 
-// replaceMaster takes the master's slots and tells everyone. Mirrors clusterFailoverReplaceYourMaster.
+// replaceMaster takes the master's slots and broadcasts the change. Mirrors clusterFailoverReplaceYourMaster.
 func (n *Node) replaceMaster() {
 	old := n.myself.master
 	if n.myself.isMaster() || old == nil {
@@ -163,7 +163,7 @@ func (n *Node) replaceMaster() {
 	n.resetManualFailover()
 }
 
-// logCannotFailover says why there is no failover, not too often. Mirrors clusterLogCantFailover.
+// logCannotFailover logs why no failover can happen, at a limited rate. Mirrors clusterLogCantFailover.
 func (n *Node) logCannotFailover(why cannotFailover) {
 	v := &n.vote
 	if why == v.cannot && n.now/1000-v.lastLogged/1000 < relogPeriod {

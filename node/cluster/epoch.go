@@ -17,7 +17,7 @@ func (n *Node) bumpEpoch() bool {
 	return true
 }
 
-// nextEpoch advances the cluster's epoch, unless it is the last one: Redis then goes on from 0.
+// nextEpoch increments the current epoch, unless it would overflow. Redis wraps to 0.
 func (n *Node) nextEpoch() bool {
 	if n.currentEpoch == noEpochLeft && n.unsafe(UnsafeEpochOverflow, "the current epoch is the last one") != Allow {
 		return false
@@ -69,11 +69,11 @@ func (n *Node) handleSetConfigEpoch(r SetConfigEpoch) Answer {
 // Epochs are the three epochs that a node keeps.
 type Epochs struct {
 	Current uint64 // the cluster's
-	Config  uint64 // this node's own; of a replica the one that it had as a master
+	Config  uint64 // this node's own; for a replica, the one that it had as a master
 	Vote    uint64 // the last one in which it voted
 }
 
-// Epochs are this node's epochs. They never fall but by a hard reset.
+// Epochs returns this node's epochs. Only a hard reset lowers them.
 func (n *Node) Epochs() Epochs {
 	return Epochs{Current: n.currentEpoch, Config: n.myself.configEpoch, Vote: n.lastVoteEpoch}
 }

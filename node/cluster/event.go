@@ -5,14 +5,14 @@ import "net/netip"
 // Event is one input of the core: [Tick], [LinkUp], [LinkDown], [Recv], [Admin] or [Report].
 type Event interface{ event() }
 
-// LinkID names a link for its life. The core numbers the links that it dials, always even; the
-// driver numbers those that it accepts, always odd ([Inbound]). Ids are not used again.
+// LinkID identifies a link. The core assigns even ids to the links that it dials, and the driver odd ones to those that it accepts
+// ([Inbound]). Ids are never reused.
 type LinkID uint64
 
 // Inbound is the id of the nth link that a driver accepted.
 func Inbound(n uint64) LinkID { return LinkID(n<<1 | 1) }
 
-// Inbound reports whether id names a link that was accepted, not dialled.
+// Inbound reports whether id names a link that was accepted, not dialed.
 func (id LinkID) Inbound() bool { return id&1 == 1 }
 
 // Tick is the cluster cron. It is due at [Node.NextTick], every 100 ms.
@@ -21,21 +21,20 @@ type Tick struct{}
 // LinkUp says that a link is connected: an accepted one, which is new, or one from [Ready].Dial.
 type LinkUp struct {
 	Link LinkID
-	// Local and Peer are the addresses of the connection's two ends. Without a valid Peer the
-	// node at the other end cannot be learned from a MEET that announces no address.
+	// Local and Peer are the addresses of the connection's two ends. Without a valid Peer the sender of a MEET that announces no address
+	// cannot be added.
 	Local, Peer netip.Addr
 }
 
-// LinkDown says that a link is gone, or that it could not be dialled. It is not sent for
+// LinkDown says that a link is gone, or that it could not be dialed. It is not sent for
 // links that the core itself closed.
 type LinkDown struct {
 	Link   LinkID
 	Reason string // for the log
 }
 
-// Recv is one frame as it came from a link: as many bytes as [bus.FrameLen] says. Where FrameLen
-// refuses the first eight bytes, those are given, and the core closes the link. The bytes
-// are not kept.
+// Recv is one frame from a link, with the length that [bus.FrameLen] gives. If FrameLen rejects the first eight bytes, pass those, and the
+// core closes the link. The bytes are not retained.
 type Recv struct {
 	Link  LinkID
 	Frame []byte
@@ -48,15 +47,15 @@ type Admin struct {
 	Request Request
 }
 
-// Report carries facts of the data plane. It replaces the last report whole; a driver sends one
-// when something changed, before it ticks or lets the core send.
+// Report carries facts about the data plane, and replaces the previous report entirely. A driver sends one when something has changed,
+// before it ticks or lets the core send.
 type Report struct {
 	// ReplOffset is master_repl_offset of a master, the processed offset of a replica.
 	ReplOffset int64
 	// MasterLinkUp says that a replica's replication link is connected.
 	MasterLinkUp bool
-	// MasterSeen is when a replica last heard from its master; with the link down, when it went
-	// down. 0: never connected.
+	// MasterSeen is when a replica last received data from its master, or when the link went down if it is down. Zero means never
+	// connected.
 	MasterSeen Time
 	// SendQueues are the bytes queued on links, for cluster-link-sendbuf-limit. Links that are
 	// not named have none. The slice is not kept.

@@ -9,9 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// handleExtensions takes the extensions of a known sender. A name that is not there is
-// taken back, a shard id that is not there is that of the sender's master.
-// Mirrors clusterProcessPingExtensions.
+// handleExtensions processes the extensions of a known sender. A missing name clears the known one, and a missing shard id defaults to that
+// of the sender's master. Mirrors clusterProcessPingExtensions.
 func (n *Node) handleExtensions(sender *peer, body *bus.Ping) {
 	var hostname, nodename []byte
 	takeHostname, takeNodename := true, true
@@ -27,7 +26,7 @@ func (n *Node) handleExtensions(sender *peer, body *bus.Ping) {
 				n.handleForgotten(sender, id, ttl)
 			}
 			if n.byID[sender.id] != sender {
-				return // it is the forgotten one
+				return // the sender itself was forgotten
 			}
 		case bus.ExtShardID:
 			if id, ok := body.ExtID(i); ok && (id == sender.shardID || id.Valid()) {
@@ -65,12 +64,12 @@ func (n *Node) extName(sender *peer, body *bus.Ping, i int, known string, safe f
 	return name, true
 }
 
-// hostnameSafe reports whether a host name can stand in nodes.conf: Redis checks none, but it must not end a field or a line.
+// hostnameSafe reports whether a host name can be saved in nodes.conf. Redis does not check, but it must not end a field or a line.
 func hostnameSafe(name []byte) bool {
 	return !slices.ContainsFunc(name, func(c byte) bool { return c <= ' ' || c == 0x7f || c == ',' || c == '"' || c == '\'' })
 }
 
-// nodenameSafe reports whether a node name can stand there. Mirrors cluster.c:isValidAuxChar.
+// nodenameSafe reports whether a node name can be saved in nodes.conf. Mirrors cluster.c:isValidAuxChar.
 func nodenameSafe(name []byte) bool { return nodesconf.BadValueByte(name) < 0 }
 
 // writeExtensions puts this node's extensions into the packet that is being built, in the

@@ -147,7 +147,7 @@ func TestRankAddsDelay(t *testing.T) {
 	}
 }
 
-func TestElectionExpiresAndIsTriedAgain(t *testing.T) {
+func TestElectionExpiresAndIsRetried(t *testing.T) {
 	s, m := newReplica(t)
 	s.failMaster(m)
 	s.net.run(1300)
@@ -209,8 +209,7 @@ func TestManualFailoverWaitsWithoutWork(t *testing.T) {
 	}
 }
 
-// Votes are asked for in a manual failover while work that was put off is done; the epoch is durable
-// before the request leaves all the same.
+// A manual failover requests votes from deferred work. The epoch must still be durable before the request is sent.
 func TestManualFailoverSavesBeforeItAsks(t *testing.T) {
 	s, _ := newReplica(t)
 	if _, err := s.n.Do(s.net.now, Failover{Option: FailoverForce}); err != nil {

@@ -19,8 +19,7 @@ func (n *Node) addFailReport(p, from *peer) bool {
 	return true
 }
 
-// delFailReport takes a report back; it reports whether there was one.
-// Mirrors clusterNodeDelFailureReport.
+// delFailReport removes a report, and reports whether there was one. Mirrors clusterNodeDelFailureReport.
 func (n *Node) delFailReport(p, from *peer) bool {
 	i := slices.IndexFunc(p.reports, func(r failReport) bool { return r.from == from })
 	if i < 0 {
@@ -46,8 +45,7 @@ func (n *Node) countFailReports(p *peer) int {
 	return len(p.reports)
 }
 
-// markFailing turns PFAIL into FAIL once a majority of masters agrees, and tells everyone.
-// Mirrors markNodeAsFailingIfNeeded.
+// markFailing turns PFAIL into FAIL once a majority of masters agrees, and broadcasts it. Mirrors markNodeAsFailingIfNeeded.
 func (n *Node) markFailing(p *peer) {
 	if !p.timedOut() || p.failed() {
 		return
@@ -67,7 +65,7 @@ func (n *Node) markFailing(p *peer) {
 	n.later(todoUpdateState | todoSave)
 }
 
-// clearFailure takes FAIL from a node that is reachable again, if it is time. Mirrors clearNodeFailureIfNeeded.
+// clearFailure clears FAIL on a node that is reachable again, if that is due. Mirrors clearNodeFailureIfNeeded.
 func (n *Node) clearFailure(p *peer) {
 	if why := n.recovery(p); why != "" {
 		n.logf(LevelNotice, "Clear FAIL state for node %s: %s", p.name(), why)
@@ -76,8 +74,8 @@ func (n *Node) clearFailure(p *peer) {
 	}
 }
 
-// recovery says why a node that is reachable again does not count as failed any more: at once if it owns no slots, and otherwise after a
-// time in which nobody took them; "": it still does.
+// recovery returns why a reachable node no longer counts as failed, or "" if it still does. A node without slots recovers at once, and one
+// with slots after a time in which nobody took them over.
 func (n *Node) recovery(p *peer) string {
 	switch {
 	case p.isReplica():
@@ -90,7 +88,7 @@ func (n *Node) recovery(p *peer) string {
 	return ""
 }
 
-// handleFail takes the word of any known node that another one failed.
+// handleFail marks a node as failed on the word of any known node.
 func (n *Node) handleFail(sender *peer, pkt *bus.Packet, body *bus.Fail) {
 	if sender == nil {
 		n.logf(LevelNotice, "Ignoring FAIL message from unknown node %q about %q", pkt.Sender, body.About)

@@ -7,10 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// forgotten is a node that is not learned again for a while (an entry of nodes_black_list).
+// forgotten is a node that may not be added again for a while (an entry of nodes_black_list).
 type forgotten struct {
 	id     bus.ID
-	expire uint64 // second of Unix time until which it holds, that one too; beyond 2^63 it is over, as Redis reads it
+	expire uint64 // the last second of Unix time in which it holds; Redis reads values above 2^63 as expired
 }
 
 func (n *Node) nowSeconds() uint64 { return uint64(n.now / 1000) }
@@ -40,7 +40,7 @@ func (n *Node) blacklisted(id bus.ID) bool {
 	return n.forgotten(id)
 }
 
-// forgotten is blacklisted without its effect: it leaves the entries whose time is over.
+// forgotten is like blacklisted, but does not remove expired entries.
 func (n *Node) forgotten(id bus.ID) bool {
 	now := int64(n.nowSeconds())
 	return slices.ContainsFunc(n.blacklist, func(f forgotten) bool { return f.id == id && int64(f.expire) >= now })
@@ -53,7 +53,7 @@ func (n *Node) handleForget(r Forget) Answer {
 	case p == nil:
 		n.cleanBlacklist()
 		for _, f := range n.blacklist {
-			// The table of Redis does not mind case.
+			// Redis's blacklist is case-insensitive.
 			if strings.EqualFold(string(f.id[:]), r.Node) {
 				return ok
 			}
@@ -71,7 +71,7 @@ func (n *Node) handleForget(r Forget) Answer {
 	return ok
 }
 
-// handleForgotten forgets a node that the sender was told to forget.
+// handleForgotten forgets a node that is on the sender's blacklist.
 func (n *Node) handleForgotten(sender *peer, id bus.ID, ttl uint64) {
 	p := n.lookup(id)
 	if p == nil || p == n.myself || (n.myself.isReplica() && n.myself.master == p) {

@@ -2,10 +2,10 @@ package cluster
 
 import "github.com/slotdiff/slotdiff/wire/bus"
 
-// frames is the memory of the frames of one Ready. It grows by chunks, so that a broadcast to a
-// large cluster moves nothing that is there already. The zero value is empty.
+// frames holds the frames of one Ready. It grows in chunks, so that a broadcast to a large cluster never copies earlier frames. The zero
+// value is empty.
 type frames struct {
-	chunk []byte // being filled; those that are full are held by their frames only
+	chunk []byte // the chunk being filled; full ones are referenced only by their frames
 }
 
 // frameChunk is the size of a chunk in bytes, unless one frame alone is larger.
@@ -21,7 +21,7 @@ func (f *frames) add(p *bus.Packet) []byte {
 	return f.chunk[start:len(f.chunk):len(f.chunk)]
 }
 
-// reset makes the memory free for other frames. A long message gives its memory back.
+// reset makes the memory available for new frames. It releases the memory of a long message.
 func (f *frames) reset() {
 	if cap(f.chunk) > frameChunk {
 		f.chunk = nil

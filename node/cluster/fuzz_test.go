@@ -21,7 +21,7 @@ type recipe struct {
 	now  Time
 	ids  []bus.ID // of puppets, of the node itself, and of nobody
 	up   uint64   // links accepted so far
-	last LinkID   // highest link that was dialled
+	last LinkID   // highest link that was dialed
 }
 
 func (r *recipe) byte() byte {
@@ -213,12 +213,11 @@ func newFuzzed(t *testing.T) (*Node, *rand.PCG) {
 	return n, r
 }
 
-// cloneEvery is after how many events the second core is made anew as a clone of the first.
+// cloneEvery is the number of events after which the second core is replaced by a clone of the first.
 const cloneEvery = 16
 
-// FuzzCoreSteps feeds a core any events: it must not panic, its tables stay sound, epochs do not
-// fall, what it sends is legal and what must be durable first is; and a second core that gets the same
-// events does the same, and so do its clones.
+// FuzzCoreSteps feeds a core arbitrary events. It must not panic, corrupt its tables, lower an epoch, send an invalid packet, or send
+// before it persists. A second core and its clones must do the same on the same events.
 func FuzzCoreSteps(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte("\x04\x0a\x01\x00\x00\x01\x02\x03\x80\x81\x82\x0a\x01\x00\x01\x01\x02\x03"))
@@ -270,7 +269,7 @@ func runRecipe(t *testing.T, b []byte) {
 			}
 		}
 		if _, ok := ev.(Recv); ok {
-			if met, whole := toldBefore(first.Marks); whole && met != foreseen {
+			if met, whole := foreseeable(first.Marks); whole && met != foreseen {
 				t.Fatalf("%s: meets %v, foreseen were %v", where, slices.Collect(met.All()), slices.Collect(foreseen.All()))
 			}
 		}
@@ -300,9 +299,9 @@ func runRecipe(t *testing.T, b []byte) {
 	}
 }
 
-// toldBefore are the rules among marks that a frame's bytes tell before it is taken. It is not the whole story where the frame had an
-// unsafe effect too: what comes after that in the frame may mean something else.
-func toldBefore(marks []Mark) (s UnsafeSet, whole bool) {
+// foreseeable returns the rules among marks that a frame's bytes reveal before it is processed. whole is false if the frame also had an
+// unsafe effect, because the rest of the frame may then mean something else.
+func foreseeable(marks []Mark) (s UnsafeSet, whole bool) {
 	whole = true
 	for _, m := range marks {
 		switch m.Unsafe {

@@ -6,10 +6,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// handleGossip takes what a node says of others. An unknown sender, whose gossip is read where it sends MEET, reports no
-// failures and makes no node known, but Redis believes it the new address of a node that fails.
-// One id that no node can have makes the whole section void.
-// Mirrors clusterProcessGossipSection.
+// handleGossip processes a gossip section. An unknown sender's gossip is read only in a MEET; it reports no failures and adds no nodes, but
+// Redis accepts from it the new address of a failing node. A single invalid id voids the whole section. Mirrors
+// clusterProcessGossipSection.
 func (n *Node) handleGossip(l *link, sender *peer, body *bus.Ping) {
 	if bad := n.lookupGossip(body.Gossip); bad > 0 {
 		who := "Unknown node"
@@ -23,7 +22,7 @@ func (n *Node) handleGossip(l *link, sender *peer, body *bus.Ping) {
 		g := &body.Gossip[i]
 		p := n.about[i]
 		if p == nil {
-			p = n.byID[g.ID] // learned from an entry before, if the packet names it twice
+			p = n.byID[g.ID] // an earlier entry of this packet may have added it
 		}
 		switch {
 		case p == nil:
@@ -34,13 +33,12 @@ func (n *Node) handleGossip(l *link, sender *peer, body *bus.Ping) {
 			n.handleGossipEntry(l, sender, p, g)
 		}
 		if l.closed {
-			return // by a new address of the sender itself
+			return // the link was closed because the sender's own address changed
 		}
 	}
 }
 
-// lookupGossip finds the nodes that entries are about. It returns how many ids no node can have;
-// one that is known is none of them.
+// lookupGossip finds the nodes that the entries describe. It returns the number of invalid ids; a known id is never invalid.
 func (n *Node) lookupGossip(gossip []bus.Gossip) int {
 	bad := 0
 	n.about = n.about[:0]
@@ -54,7 +52,7 @@ func (n *Node) lookupGossip(gossip []bus.Gossip) int {
 	return bad
 }
 
-// handleGossipEntry takes what the sender, nil: an unknown one, says of a known node.
+// handleGossipEntry processes an entry about a known node. sender is nil if it is unknown.
 func (n *Node) handleGossipEntry(l *link, sender, p *peer, g *bus.Gossip) {
 	failing := g.Flags.Any(flagsFailing)
 	if sender != nil && sender.isMaster() {

@@ -15,9 +15,8 @@ func (n *Node) handleMeetRequest(r Meet) Answer {
 	return ok
 }
 
-// startHandshake adds a node of which only the address is known; it is dialled with the next tick.
-// It reports whether the address is one. Mirrors clusterStartHandshake, which takes ports that
-// do not fit an int by their low 32 bits.
+// startHandshake adds a node of which only the address is known, to be dialed at the next tick. It reports whether the address is valid.
+// Mirrors clusterStartHandshake, which truncates ports to their low 32 bits.
 func (n *Node) startHandshake(ip string, port, cport int) bool {
 	addr, err := netip.ParseAddr(ip)
 	if err != nil || addr.Zone() != "" || port <= 0 || port > 65535 || cport <= 0 || cport > 65535 {
@@ -40,8 +39,7 @@ func (n *Node) startHandshake(ip string, port, cport int) bool {
 	return true
 }
 
-// learnMyIP takes the address on which this node was reached for its own: on a MEET always, on a PING
-// if it has none.
+// learnMyIP adopts the local address of a link as this node's own: always on a MEET, and on a PING if it has none.
 func (n *Node) learnMyIP(l *link, t bus.Type) {
 	if (t != bus.TypeMeet && n.myself.ip != "") || n.set.AnnounceIP != "" || l.local == "" {
 		return
@@ -53,7 +51,7 @@ func (n *Node) learnMyIP(l *link, t bus.Type) {
 	}
 }
 
-// meetBack adds the sender of a MEET as a node in handshake. It reports whether the link lives on.
+// meetBack adds the sender of a MEET as a node in handshake. It reports whether the link stays open.
 func (n *Node) meetBack(l *link, pkt *bus.Packet) bool {
 	ip, ok := n.senderIP(l, pkt)
 	if !ok {
@@ -98,8 +96,8 @@ func (n *Node) clientPorts(port, pport uint16) (plain, tls int) {
 	return int(port), int(pport)
 }
 
-// finishHandshake learns who answers at an address. It reports whether the packet is still of use:
-// a node that was known already does not need a second entry.
+// finishHandshake records the id of the node that answered at an address. It reports whether to keep processing the packet: a node that was
+// already known needs no second entry.
 func (n *Node) finishHandshake(l *link, sender *peer, pkt *bus.Packet) bool {
 	if sender != nil {
 		n.logf(LevelVerbose, "Handshake: we already know node %s, updating the address if needed.", sender.name())
@@ -120,7 +118,7 @@ func (n *Node) finishHandshake(l *link, sender *peer, pkt *bus.Packet) bool {
 	return true
 }
 
-// rejectWrongPeer drops the address of a node at which another one answers.
+// rejectWrongPeer drops a node's address when another node answers there.
 func (n *Node) rejectWrongPeer(l *link) {
 	p := l.peer
 	n.logf(LevelDebug, "PONG contains mismatching sender ID. About node %s added %d ms ago, having flags %d",
@@ -155,7 +153,7 @@ func (n *Node) updateAddress(p *peer, l *link, pkt *bus.Packet) bool {
 	return true
 }
 
-// addressSafe reports whether an address can stand in nodes.conf.
+// addressSafe reports whether an address can be saved in nodes.conf.
 func addressSafe(ip string) bool {
 	for i := range len(ip) {
 		if !addressByte(ip[i]) {

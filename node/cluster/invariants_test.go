@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// checkInvariants says what is wrong with a node's tables.
+// checkInvariants returns an error if a node's tables are inconsistent.
 func checkInvariants(n *Node) error {
 	selves := 0
 	for i, p := range n.peers {
@@ -88,8 +88,8 @@ func checkInvariants(n *Node) error {
 	return nil
 }
 
-// checkTickKnowledge compares what ticks remember of nodes with what Redis would find by looking at
-// every node at every tick: nothing is due at a node that is passed over, and the counts are right.
+// checkTickKnowledge compares the state that ticks cache with what Redis would find by checking every node at every tick: no skipped node
+// has work due, and the counts are right.
 func checkTickKnowledge(n *Node) error {
 	if len(n.due) != len(n.peers) {
 		return fmt.Errorf("%d nodes have %d times", len(n.peers), len(n.due))
@@ -142,7 +142,7 @@ func hasWork(n *Node, p *peer, at Time) bool {
 		(p.pingSent != 0 && silent > timeout && !p.failed())
 }
 
-// checkReady says what is wrong with the effects that n asks for.
+// checkReady returns an error if n's effects are invalid.
 func checkReady(n *Node, rd *Ready) error {
 	if rd.Sync && rd.Persist == nil {
 		return fmt.Errorf("sync of nothing")

@@ -7,26 +7,26 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Response is what is done about an input that Redis does not survive.
+// Response is how the node handles an input that breaks Redis.
 type Response uint8
 
 // The responses, from mild to severe.
 const (
-	// Defend takes the input without what is unsafe in it.
+	// Defend applies the input without its unsafe parts.
 	Defend Response = iota
-	// Allow does what Redis does. Where Redis does not go on ([Unsafe.Survived]), it is Refuse.
+	// Allow does what Redis does. If Redis would not survive that ([Unsafe.Survived]), it acts as Refuse.
 	Allow
-	// Refuse takes nothing of a packet but that its sender lives: a PING is answered, and nobody is suspected. Where the effect of a
-	// sound packet or of a command would be unsafe, that effect does not come about, as with Defend.
+	// Refuse ignores a packet, except as a sign that its sender is alive: a PING is answered, and nobody is suspected. An unsafe effect of
+	// a valid packet or of a command is suppressed, as with Defend.
 	Refuse
 )
 
 // String is "defend", "allow" or "refuse".
 func (r Response) String() string { return [...]string{"defend", "allow", "refuse"}[r] }
 
-// Survived reports whether Redis goes on after such an input, and can start again from what it saves: its answers are wrong, but there are
-// some. A circle of replicas, which ordinary failovers can bring about for a moment, hangs it only if it has to walk to their master by then; here
-// that walk ends.
+// Survived reports whether Redis keeps running after such an input and can restart from what it saves, even though its answers are wrong. A
+// cycle of replicas, which ordinary failovers can create for a moment, hangs Redis only if it looks for their master meanwhile; here that
+// search terminates.
 func (u Unsafe) Survived() bool {
 	return UnsafeSet(1 << u).Survived()
 }
@@ -39,7 +39,7 @@ func (s UnsafeSet) Has(u Unsafe) bool { return s>>u&1 != 0 }
 
 func (s *UnsafeSet) add(u Unsafe) { *s |= 1 << u }
 
-// Survived reports whether Redis goes on after all of them.
+// Survived reports whether Redis survives all of them.
 func (s UnsafeSet) Survived() bool {
 	return s&^(1<<UnsafeEpochOverflow|1<<UnsafeEpochFalls|1<<UnsafeReplicaCircle) == 0
 }
@@ -55,12 +55,13 @@ func (s UnsafeSet) All() iter.Seq[Unsafe] {
 	}
 }
 
-// Judge decides about inputs that Redis does not survive. What it says must depend on nothing but what it was asked before.
+// Judge decides how to handle inputs that break Redis. Its answers must depend only on the sequence of questions.
 type Judge interface {
 	Decide(*Suspect) Response
 }
 
-// Suspect is an input about which [Config].Judge is asked: once for a packet, and once for each unsafe effect that no packet told beforehand.
+// Suspect is an input about which [Config].Judge is asked: once per packet, and once for each unsafe effect that was not foreseen from a
+// packet.
 type Suspect struct {
 	Now    Time
 	Unsafe UnsafeSet
@@ -69,11 +70,11 @@ type Suspect struct {
 	Link   LinkID
 	Type   bus.Type
 	Sender bus.ID
-	// Late means that a packet that was defended against does something unsafe all the same.
+	// Late is set if a packet that was defended against still does something unsafe.
 	Late bool
 }
 
-// decide asks what is to be done about the frame that is being taken, or about no frame.
+// decide asks the judge about the frame being processed, or about an effect without a frame.
 func (n *Node) decide(found UnsafeSet) Response {
 	if n.judge == nil {
 		if found.Has(UnsafeFrame) {
@@ -83,11 +84,11 @@ func (n *Node) decide(found UnsafeSet) Response {
 	}
 	s := Suspect{Now: n.now, Unsafe: found}
 	if found.Has(UnsafeFrame) {
-		s.Rule = n.taking.rule
+		s.Rule = n.frame.rule
 	}
-	s.Late = n.taking.foreseen != 0
-	if f := n.taking.frame; f != nil {
-		s.Link, s.Type, s.Sender = n.taking.link, frameType(f), frameSender(f)
+	s.Late = n.frame.foreseen != 0
+	if f := n.frame.frame; f != nil {
+		s.Link, s.Type, s.Sender = n.frame.link, frameType(f), frameSender(f)
 	}
 	r := n.judge(&s)
 	if r == Allow && !found.Survived() {
@@ -96,15 +97,15 @@ func (n *Node) decide(found UnsafeSet) Response {
 	return r
 }
 
-// Foresee are the rules that a frame would meet on a link, as far as its bytes and what is known of its sender tell; nothing is taken. What
-// depends on slots and epochs shows only when it is.
+// Foresee returns the rules that a frame would match on a link, judging by its bytes and by what is known of its sender. It changes
+// nothing. Rules that depend on slots and epochs show only when the frame is processed.
 func (n *Node) Foresee(id LinkID, frame []byte) UnsafeSet {
 	l := n.links[id]
 	if l == nil || len(frame) < bus.HeaderLen {
 		return 0
 	}
 	v := bus.CheckFiltered(frame, n.set.DropPacketFilter)
-	if v.Action != bus.Accept && !answeredAllTheSame(v.Rule) {
+	if v.Action != bus.Accept && !answeredRegardless(v.Rule) {
 		if v.Rule.Unsafe() {
 			return 1 << UnsafeFrame
 		}
@@ -121,8 +122,8 @@ func (n *Node) Foresee(id LinkID, frame []byte) UnsafeSet {
 	return n.foresee(l, sender, pkt)
 }
 
-// foresee is Foresee of a packet that is well formed. It is cheap where nothing is wrong: it looks up no node, and reads no name that is
-// known already.
+// foresee is Foresee for a well-formed packet. It is cheap when nothing is wrong: it looks up no node and does not check names that are
+// already known.
 func (n *Node) foresee(l *link, sender *peer, pkt *bus.Packet) (found UnsafeSet) {
 	body, ok := pkt.Body.(*bus.Ping)
 	if !ok {
@@ -137,7 +138,7 @@ func (n *Node) foresee(l *link, sender *peer, pkt *bus.Packet) (found UnsafeSet)
 	}
 	speaker := l.peer
 	if speaker == nil {
-		speaker = sender // whom the link is about to belong to
+		speaker = sender // the link is about to belong to it
 	}
 	if stranger {
 		n.foreseeGossip(l, speaker, pkt.Type, body, &found)
@@ -152,7 +153,7 @@ func (n *Node) foresee(l *link, sender *peer, pkt *bus.Packet) (found UnsafeSet)
 			}
 			return found
 		case l.peer.id != pkt.Sender:
-			return found // nothing of it is read
+			return found // Redis reads no further
 		}
 	}
 	if sender == nil {
@@ -167,7 +168,7 @@ func (n *Node) foresee(l *link, sender *peer, pkt *bus.Packet) (found UnsafeSet)
 	return found
 }
 
-// foreseeRole goes with learnRole.
+// foreseeRole must be kept in step with learnRole.
 func (n *Node) foreseeRole(sender *peer, pkt *bus.Packet, found *UnsafeSet) {
 	if sender == n.myself {
 		if n.wouldChangeRole(pkt.ReplicaOf) {
@@ -193,7 +194,7 @@ func (n *Node) foreseeRole(sender *peer, pkt *bus.Packet, found *UnsafeSet) {
 		found.add(UnsafeRolelessReplica)
 	}
 	if sender.isMaster() && master.shardID == sender.shardID && sender.configEpoch <= pkt.ConfigEpoch {
-		return // the master gets the slots of the sender, and is nobody's replica
+		return // the master gets the sender's slots and is nobody's replica
 	}
 	p := master
 	for range n.peers {
@@ -205,10 +206,10 @@ func (n *Node) foreseeRole(sender *peer, pkt *bus.Packet, found *UnsafeSet) {
 		}
 		p = p.master
 	}
-	found.add(UnsafeReplicaCircle) // with the sender, or one that there is already
+	found.add(UnsafeReplicaCircle) // a new cycle through the sender, or an existing one
 }
 
-// foreseeGossip goes with handleGossip.
+// foreseeGossip must be kept in step with handleGossip.
 func (n *Node) foreseeGossip(l *link, speaker *peer, t bus.Type, body *bus.Ping, found *UnsafeSet) {
 	odd, dialled := false, !l.inbound()
 	for i := range body.Gossip {
@@ -232,7 +233,7 @@ func (n *Node) foreseeGossip(l *link, speaker *peer, t bus.Type, body *bus.Ping,
 			} else if first == nil && g.Flags.Any(bus.FlagMyself) {
 				found.add(UnsafeMyselfGossiped)
 			}
-		case p.out == l && t == bus.TypePong && !(p.failed() && n.recovery(p) == ""): // by then it is well
+		case p.out == l && t == bus.TypePong && !(p.failed() && n.recovery(p) == ""): // the PONG will have cleared its failure by then
 		case !g.Flags.Any(flagsFailing) && p.flags.Any(flagsFailing) && !n.hasAddress(p, g):
 			if !ipSafe(&g.IP, bus.IPLen) {
 				found.add(UnsafeAddress)
@@ -243,7 +244,7 @@ func (n *Node) foreseeGossip(l *link, speaker *peer, t bus.Type, body *bus.Ping,
 	}
 }
 
-// firstAbout is the entry that makes a node known, nil: none does.
+// firstAbout returns the entry that adds the node with this id, or nil.
 func firstAbout(gossip []bus.Gossip, id bus.ID) *bus.Gossip {
 	for i := range gossip {
 		if g := &gossip[i]; g.ID == id && !g.Flags.Any(bus.FlagNoAddr) && ipSafe(&g.IP, bus.IPLen) {
@@ -253,7 +254,7 @@ func firstAbout(gossip []bus.Gossip, id bus.ID) *bus.Gossip {
 	return nil
 }
 
-// foreseeExtensions goes with handleExtensions.
+// foreseeExtensions must be kept in step with handleExtensions.
 func (n *Node) foreseeExtensions(speaker *peer, body *bus.Ping, found *UnsafeSet) {
 	for i := range body.Exts {
 		switch body.Exts[i].Type {
@@ -278,7 +279,7 @@ func (n *Node) foreseeExtensions(speaker *peer, body *bus.Ping, found *UnsafeSet
 	}
 }
 
-// refuse takes of a packet that its sender lives, and answers a PING.
+// refuse only records that a packet's sender is alive, and answers a PING.
 func (n *Node) refuse(l *link, sender *peer, pkt *bus.Packet, found UnsafeSet) {
 	for u := range found.All() {
 		n.unsafe(u, "nothing of a packet from %s is taken", l.remote)
@@ -296,10 +297,11 @@ func (n *Node) refuse(l *link, sender *peer, pkt *bus.Packet, found UnsafeSet) {
 	}
 }
 
-// announcedSafely reports whether the address that a packet announces, if any, can stand in nodes.conf.
+// announcedSafely reports whether the address that a packet announces, if any, can be saved in nodes.conf.
 func announcedSafely(pkt *bus.Packet) bool { return ipSafe(&pkt.IP, bus.IPLen-1) }
 
-// ipSafe reports whether the first bytes of an address, up to its end, can stand in nodes.conf. One that takes the whole field has no end.
+// ipSafe reports whether an address, read up to its terminator or to most bytes, can be saved in nodes.conf. One that fills the field has
+// no terminator.
 func ipSafe(ip *bus.IP, most int) bool {
 	for _, c := range ip[:most] {
 		if c == 0 {

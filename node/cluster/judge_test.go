@@ -21,7 +21,7 @@ func newOddWorld(t *testing.T, seed uint64) *oddWorld {
 	w := &oddWorld{stage: newStage(t), r: rand.New(rand.NewPCG(seed, 1))}
 	for _, c := range "pqr" {
 		p := w.know(byte(c))
-		w.dialled(byte(c))
+		w.dialed(byte(c))
 		w.links = append(w.links, p.out.id, w.accept())
 		switch w.r.IntN(5) {
 		case 0, 4:
@@ -46,7 +46,7 @@ func (w *oddWorld) id() bus.ID {
 	return pickOf(w.r, puppetID('p'), puppetID('q'), puppetID('r'), puppetID('s'), w.n.ID(), puppetID('!'))
 }
 
-// link is any, or the one that the core dialled to whom a packet is from.
+// link returns an arbitrary link, or the outbound one to the packet's sender.
 func (w *oddWorld) link(p *bus.Packet) LinkID {
 	if i := strings.IndexByte("pqr", p.Sender[0]); i >= 0 && w.r.IntN(2) == 0 {
 		return w.links[2*i]
@@ -84,7 +84,7 @@ func (w *oddWorld) packet() *bus.Packet {
 	})
 }
 
-// What Redis does not survive in a packet is known before it is taken, no more and no less than is found when it is.
+// Foresee finds exactly the rules that processing the packet finds.
 func TestForeseen(t *testing.T) {
 	met := map[Unsafe]int{}
 	for seed := range uint64(600) {
@@ -95,7 +95,7 @@ func TestForeseen(t *testing.T) {
 			foreseen := w.n.Foresee(l, frame)
 			w.marks = nil
 			w.step(Recv{Link: l, Frame: frame})
-			if got, whole := toldBefore(w.marks); whole && got != foreseen {
+			if got, whole := foreseeable(w.marks); whole && got != foreseen {
 				text, _ := p.MarshalText()
 				t.Fatalf("seed %d, link %d: meets %v, foreseen were %v\n%s\nknown were\n%s", seed, l, slices.Collect(got.All()), slices.Collect(foreseen.All()), text, before)
 			}
@@ -114,12 +114,12 @@ func TestForeseen(t *testing.T) {
 	}
 }
 
-// state is what the core would save, but for who is failing: an answer clears that.
+// state returns what the core would save, except for failure flags, which a reply clears.
 func (w *oddWorld) state() string {
 	return strings.ReplaceAll(foldTimes(string(w.n.AppendConfig(nil))), ",fail", "")
 }
 
-// Of a packet that is refused nothing is taken, but a PING is answered, and its sender is not suspected.
+// A refused packet has no effect, except that a PING is answered and its sender is not suspected.
 func TestRefuse(t *testing.T) {
 	refused := 0
 	for seed := range uint64(200) {

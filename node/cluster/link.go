@@ -8,22 +8,22 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// link is one connection (struct clusterLink). A dialled link always has its node, an accepted one
-// gets it with the first packet from a known node.
+// link is one connection (struct clusterLink). An outbound link always has its node; an inbound one gets it with the first packet from a
+// known node.
 type link struct {
 	id      LinkID
 	peer    *peer
 	created Time
 	up      bool
 	closed  bool
-	local   string // address of this end, "": not known
-	remote  string // address of the other end, "": not known
-	queued  int64  // bytes not yet written, of the last report
+	local   string // the local address; empty if unknown
+	remote  string // the remote address; empty if unknown
+	queued  int64  // bytes not yet written, as of the last report
 }
 
 func (l *link) inbound() bool { return l.id.Inbound() }
 
-// isHostName reports whether an address that is none may be looked up.
+// isHostName reports whether a string that is not an IP address may be resolved.
 func isHostName(s string) bool {
 	return s != "" && !strings.ContainsFunc(s, func(c rune) bool {
 		return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && c != '-' && c != '.' && c != '_'
@@ -72,14 +72,13 @@ func (n *Node) forgetLink(l *link) {
 	}
 	if l.peer.out == l {
 		l.peer.out = nil
-		n.heed(l.peer)
+		n.markDue(l.peer)
 	} else if l.peer.in == l {
 		l.peer.in = nil
 	}
 }
 
-// bindInbound says whose accepted link it is; an older one of the same node is closed.
-// Mirrors setClusterNodeToInboundClusterLink.
+// bindInbound assigns an inbound link to a node, and closes the node's older one. Mirrors setClusterNodeToInboundClusterLink.
 func (n *Node) bindInbound(p *peer, l *link) {
 	n.closeLink(p.in)
 	p.in = l
@@ -94,8 +93,8 @@ func addrText(a netip.Addr) string {
 	return a.Unmap().WithZone("").String()
 }
 
-// handleLinkUp takes an accepted link, or greets the node that was dialled.
-// Mirrors clusterConnAcceptHandler and clusterLinkConnectHandler.
+// handleLinkUp registers an inbound link, or sends the first ping on an outbound one. Mirrors clusterConnAcceptHandler and
+// clusterLinkConnectHandler.
 func (n *Node) handleLinkUp(ev LinkUp) {
 	if ev.Link.Inbound() {
 		if n.links[ev.Link] != nil {
@@ -106,7 +105,7 @@ func (n *Node) handleLinkUp(ev LinkUp) {
 	}
 	l := n.links[ev.Link]
 	if l == nil {
-		return // closed while it was being dialled
+		return // closed while it was being dialed
 	}
 	l.up, l.local, l.remote = true, addrText(ev.Local), addrText(ev.Peer)
 	p := l.peer
@@ -117,16 +116,15 @@ func (n *Node) handleLinkUp(ev LinkUp) {
 	}
 	n.sendPing(l, typ)
 	if pending != 0 {
-		// The first ping that was not answered stays the one that counts for the timeout.
+		// The timeout still counts from the first unanswered ping.
 		n.setPingSent(p, pending)
 	}
 	n.setFlags(p, 0, bus.FlagMeet)
 	n.logf(LevelDebug, "Connected with node %s at %s:%d", p.id, p.ip, p.cport)
 }
 
-// handleLinkDown forgets a link. That a node could not be dialled is no reason to suspect it: the
-// next tick dials again, and pings over the link that is being dialled once the node was silent for
-// long enough, which starts the count for PFAIL.
+// handleLinkDown removes a link. A failed dial is no reason to suspect a node. The next tick dials again and, once the node has been silent
+// long enough, queues a ping on the connecting link, which starts the PFAIL timeout.
 func (n *Node) handleLinkDown(ev LinkDown) {
 	l := n.links[ev.Link]
 	if l == nil {
@@ -140,7 +138,7 @@ func (n *Node) handleLinkDown(ev LinkDown) {
 	n.logf(LevelVerbose, "Connection with Node %s at %s:%d failed: %s", l.peer.id, l.peer.ip, l.peer.cport, ev.Reason)
 }
 
-// handleReport takes the facts of the data plane.
+// handleReport records the facts about the data plane.
 func (n *Node) handleReport(ev Report) {
 	n.report = ev
 	n.report.SendQueues = nil
@@ -155,7 +153,7 @@ func (n *Node) handleReport(ev Report) {
 		if l := n.links[q.Link]; l != nil {
 			l.queued = q.Bytes
 			n.queued = append(n.queued, l)
-			n.heed(l.peer)
+			n.markDue(l.peer)
 		}
 	}
 }

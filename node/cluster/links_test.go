@@ -154,7 +154,7 @@ func TestPorts(t *testing.T) {
 	}
 }
 
-// An answer of the peer, be it to another packet, puts off the suspicion.
+// Any data from the peer postpones PFAIL, even a reply to another packet.
 func TestSuspicionNeedsSilence(t *testing.T) {
 	s := newStage(t)
 	p := s.know('p')
@@ -200,8 +200,8 @@ func TestLinksOfKillLink(t *testing.T) {
 	}
 }
 
-// What was queued for a link that is closed at once is neither sent nor is the link dialled.
-func TestCloseTakesBackDialAndSend(t *testing.T) {
+// What was queued for a link that is closed at once is neither sent nor is the link dialed.
+func TestCloseCancelsDialAndSend(t *testing.T) {
 	s := newStage(t)
 	p := s.know('p')
 	s.n.dial(p)

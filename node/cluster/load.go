@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// load takes over what an earlier run of the node saved. Lines may name nodes whose own line comes
-// later. Mirrors the part of clusterLoadConfig behind the parsing.
+// load restores what an earlier run of the node saved. Lines may name nodes whose own line comes later. Mirrors the part of
+// clusterLoadConfig after the parsing.
 func (n *Node) load(f *nodesconf.File) error {
 	for i := range f.Nodes {
 		if err := n.loadLine(&f.Nodes[i]); err != nil {
@@ -18,11 +18,11 @@ func (n *Node) load(f *nodesconf.File) error {
 	}
 	switch {
 	case n.myself == nil:
-		return errors.New("no node is myself")
+		return errors.New("no node has the myself flag")
 	case !n.myself.flags.Any(flagMaster | flagReplica):
 		return errors.New("myself is neither master nor replica")
 	case n.myself.isReplica() && n.myself.master == nil:
-		return errors.New("myself is a replica of nobody")
+		return errors.New("myself is a replica but has no master")
 	}
 	n.currentEpoch, n.lastVoteEpoch = f.CurrentEpoch, f.VoteEpoch
 	n.currentEpoch = n.maxEpoch()
@@ -91,7 +91,7 @@ func (n *Node) loadLine(line *nodesconf.Node) error {
 	return nil
 }
 
-// loadPeer is the node with that id, made if need be.
+// loadPeer returns the node with an id, creating it if necessary.
 func (n *Node) loadPeer(id bus.ID) *peer {
 	p := n.byID[id]
 	if p == nil {

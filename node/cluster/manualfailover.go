@@ -5,10 +5,10 @@ import "github.com/slotdiff/slotdiff/wire/bus"
 // manualFailover is a failover that an operator asked for, seen by the replica that does it or by
 // the master that gives way (mf_*).
 type manualFailover struct {
-	end          Time  // time limit; 0: none is going on
-	replica      *peer // for the master: who does it
-	masterOffset int64 // for the replica: how far it must read first; -1: not yet known
-	canStart     bool  // for the replica: votes may be asked for
+	end          Time  // the deadline; zero if none is in progress
+	replica      *peer // on the master: the replica that takes over
+	masterOffset int64 // on the replica: the offset to reach first; -1 until it is known
+	canStart     bool  // on the replica: votes may be requested
 }
 
 // resetManualFailover mirrors resetManualFailover.
@@ -27,9 +27,9 @@ func (n *Node) checkManualFailover() {
 	}
 }
 
-// handleManualFailover starts the election once all that the paused master wrote was read.
-// Mirrors clusterHandleManualFailover, but for one thing: Redis looks again before every sleep
-// until then, this node at the next Report or Tick, so that a Ready is not due for ever.
+// handleManualFailover starts the election once the replica has processed all that the paused master wrote. Mirrors
+// clusterHandleManualFailover, with one difference: until then Redis checks before every sleep, and this node at the next Report or Tick,
+// so that a Ready is not always due.
 func (n *Node) handleManualFailover() {
 	if n.manual.end == 0 || n.manual.canStart || n.manual.masterOffset == -1 {
 		return
@@ -41,7 +41,7 @@ func (n *Node) handleManualFailover() {
 	}
 }
 
-// learnPausedOffset takes from the paused master how far this replica must read.
+// learnPausedOffset records the offset that this replica must reach, from its paused master.
 func (n *Node) learnPausedOffset(sender *peer, pkt *bus.Packet) {
 	if n.manual.end == 0 || n.manual.masterOffset != -1 || !n.myself.isReplica() ||
 		n.myself.master != sender || !pkt.MFlags.Has(bus.MFlagPaused) {
@@ -52,13 +52,13 @@ func (n *Node) learnPausedOffset(sender *peer, pkt *bus.Packet) {
 	n.logf(LevelNotice, "Received replication offset for paused master manual failover: %d", sender.replOffset)
 }
 
-// FailoverDue reports whether this replica knows how far it must read before it asks for votes in a manual failover: when it does so is
-// up to its clock and its replication.
+// FailoverDue reports whether this replica is in a manual failover and knows the offset to reach. The start of the election then depends
+// only on its clock and its replication.
 func (n *Node) FailoverDue() bool {
 	return n.manual.end != 0 && n.manual.masterOffset != -1 && n.myself.isReplica()
 }
 
-// handleMFStart pauses this master for one of its replicas and tells it the offset.
+// handleMFStart pauses this master for one of its replicas and sends it the offset.
 func (n *Node) handleMFStart(l *link, sender *peer) {
 	if sender.master != n.myself {
 		return

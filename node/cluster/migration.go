@@ -9,9 +9,8 @@ import (
 // replicaMigrationDelay is how long a master must be orphaned (CLUSTER_SLAVE_MIGRATION_DELAY), ms.
 const replicaMigrationDelay = 5000
 
-// handleReplicaMigration moves this replica to a master that lost all of its own, if its present
-// master can spare it and it has the smallest id among the replicas of the best served masters.
-// most is how many working replicas those have. Mirrors clusterHandleSlaveMigration.
+// handleReplicaMigration moves this replica to an orphaned master, if its current master can spare it and it has the smallest id among the
+// replicas of the masters with the most working replicas. most is that number. Mirrors clusterHandleSlaveMigration.
 func (n *Node) handleReplicaMigration(most int) {
 	mine := n.myself.master
 	if n.state != bus.StateOK || mine == nil {

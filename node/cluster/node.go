@@ -13,23 +13,23 @@ type Node struct {
 	rand     Random
 	set      Settings
 	logLevel Level
-	judge    func(*Suspect) Response // that of Config; nil: there is none
+	judge    func(*Suspect) Response // from Config; may be nil
 
 	now      Time
 	nextTick Time
 	ticks    uint64
 
 	myself       *peer
-	peers        []*peer // in the order in which they were learned, myself too
-	due          []Time  // of each of peers: see nextLook
+	peers        []*peer // in order of discovery, including myself
+	due          []Time  // parallel to peers; see nextCheck
 	byID         map[bus.ID]*peer
-	shards       []*shard // in the order in which they were learned
+	shards       []*shard // in order of discovery
 	shardByID    map[bus.ID]*shard
 	blacklist    []forgotten
 	links        map[LinkID]*link // for look-up only
 	queued       []*link          // those with unwritten bytes in the last report
 	lastLink     LinkID
-	pings        uint64 // packets with gossip that were sent, ever
+	pings        uint64 // the total number of packets sent with gossip
 	secret       bus.ID // internal secret
 	currentEpoch uint64
 
@@ -41,7 +41,7 @@ type Node struct {
 
 	state         bus.State
 	size          int // masters that own slots
-	pfails        int // nodes with an address in PFAIL, of the last tick
+	pfails        int // nodes with an address that are in PFAIL, as of the last tick
 	orphans       orphanCount
 	firstUpdate   Time // when the state was first computed, 0: not yet
 	minorityTime  Time // when this node was last in a minority
@@ -49,15 +49,15 @@ type Node struct {
 
 	manual  manualFailover
 	vote    election
-	follows bool // the data plane was told to follow a master
+	follows bool // a Follow effect is in force
 
 	report Report
 	stats  Stats
 
-	todo   todo
-	dec    bus.Decoder
-	taking taking
-	about  []*peer // whom the gossip that is being taken is about, nil: not known
+	todo  todo
+	dec   bus.Decoder
+	frame frameState
+	about []*peer // the nodes that the current gossip entries describe; nil for unknown ones
 	// What is being sent.
 	pkt      bus.Packet
 	ping     bus.Ping
@@ -67,19 +67,19 @@ type Node struct {
 	extBytes []byte
 
 	ready   Ready
-	spare   Ready // the one that the driver has
+	spare   Ready // the previous Ready, which the driver holds
 	frames  frames
-	spent   frames // those of spare
+	spent   frames // its frames
 	persist bool
 	sync    bool
 	text    []byte
-	changed slot.Set // slots whose owner changed: their shard channels go
-	// anyChanged says that changed is not empty; lastChanged is the last of them. They rise.
+	changed slot.Set // slots whose owner changed and whose shard channels must be dropped
+	// anyChanged is set if changed is not empty. Slots are added in ascending order, and lastChanged is the last.
 	anyChanged  bool
 	lastChanged uint16
 	slotChanges uint64
-	openChanges uint64     // of open
-	decisions   *decisions // nil: none are remembered
+	openChanges uint64     // counts the changes to open
+	decisions   *decisions // the route cache; nil while it is off
 }
 
 // New makes a node that knows only itself, or what cfg.Saved says.
@@ -135,11 +135,11 @@ func New(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// Step takes one event. now must be positive and must not be less than it was before.
-// The error is that of a driver that breaks these rules; the event is then not taken.
+// Step processes one event. now must be positive and must not decrease. If the driver breaks these rules, Step returns an error and ignores
+// the event.
 func (n *Node) Step(now Time, ev Event) error {
 	if now <= 0 || now < n.now {
-		return fmt.Errorf("cluster: step: time %d after %d", now, n.now)
+		return fmt.Errorf("cluster: step: time %d is before the previous time %d, or not positive", now, n.now)
 	}
 	n.now = now
 	switch ev := ev.(type) {
@@ -158,7 +158,7 @@ func (n *Node) Step(now Time, ev Event) error {
 	case Report:
 		n.handleReport(ev)
 	default:
-		return fmt.Errorf("cluster: step: no event: %T", ev)
+		return fmt.Errorf("cluster: step: unknown event: %T", ev)
 	}
 	n.forget()
 	return nil
@@ -168,7 +168,7 @@ func (n *Node) Step(now Time, ev Event) error {
 // answer may be sent only after the effects of the next Ready were performed.
 func (n *Node) Do(now Time, req Request) (Answer, error) {
 	if now <= 0 || now < n.now {
-		return Answer{}, fmt.Errorf("cluster: do: time %d after %d", now, n.now)
+		return Answer{}, fmt.Errorf("cluster: do: time %d is before the previous time %d, or not positive", now, n.now)
 	}
 	n.now = now
 	defer n.forget()
@@ -188,8 +188,8 @@ func (n *Node) Unsent() (bytes int64) {
 	return bytes
 }
 
-// Ready finishes what was put off while events were taken, and drains all effects. A driver calls it
-// when it has stepped all events that were there, as Redis calls clusterBeforeSleep.
+// Ready finishes deferred work and drains all effects. A driver calls it after stepping all pending events, as Redis calls
+// clusterBeforeSleep.
 func (n *Node) Ready() Ready {
 	n.beforeSleep()
 	n.forget()
@@ -200,7 +200,7 @@ func (n *Node) Ready() Ready {
 	}
 	n.dropChannels()
 	rd := n.ready
-	clear(n.spare.Send) // frames of a large broadcast would live on
+	clear(n.spare.Send) // or the frames of a large broadcast would stay reachable
 	n.ready = Ready{
 		Log: n.spare.Log[:0], Marks: n.spare.Marks[:0], Data: n.spare.Data[:0], Close: n.spare.Close[:0],
 		Dial: n.spare.Dial[:0], Send: n.spare.Send[:0], Answers: n.spare.Answers[:0],
@@ -226,10 +226,10 @@ func (n *Node) State() bus.State { return n.state }
 // Replica reports whether this node is a replica.
 func (n *Node) Replica() bool { return n.myself.isReplica() }
 
-// Secret is what the nodes of the cluster share and no client knows: the smallest secret of all.
+// Secret returns the internal secret, which nodes share and clients do not know. The cluster converges on the smallest one.
 func (n *Node) Secret() bus.ID { return n.secret }
 
-// Knows reports whether a node of that id is known; this node is.
+// Knows reports whether a node is known, including this one.
 func (n *Node) Knows(id bus.ID) bool { return n.lookup(id) != nil }
 
 // Owns reports whether this node, or the master that it is a replica of, owns slot s.
@@ -241,11 +241,10 @@ func (n *Node) Importing(s uint16) bool { return n.open.Has(s) && n.importing[s]
 // Owned are the slots that this node owns itself.
 func (n *Node) Owned() slot.Set { return *n.myself.owned() }
 
-// SlotChanges is how often any slot got or lost an owner. While it stays, so does [Node.Owned],
-// unless this node becomes another one by a hard reset.
+// SlotChanges counts the changes of slot ownership. While it is unchanged, so is [Node.Owned], except after a hard reset.
 func (n *Node) SlotChanges() uint64 { return n.slotChanges }
 
-// shardMaster is this node, or the master that it is a replica of; nil where that is not known.
+// shardMaster returns this node if it is a master, and otherwise its master, or nil if that is unknown.
 func (n *Node) shardMaster() *peer {
 	if n.myself.isMaster() {
 		return n.myself
@@ -261,9 +260,8 @@ func (n *Node) saveNow() {
 	n.persist, n.sync = true, true
 }
 
-// beforeSleep mirrors clusterBeforeSleep, but for one point: what a failover wants to be saved is
-// saved now. Redis saves it before it sleeps again, when the request for votes that names the new
-// epoch may have been written.
+// beforeSleep mirrors clusterBeforeSleep, with one difference: a save that a failover requests happens now. Redis does it before its next
+// sleep, when the vote request with the new epoch may already have been written.
 func (n *Node) beforeSleep() {
 	t := n.todo
 	n.todo = 0
@@ -289,7 +287,7 @@ func (n *Node) beforeSleep() {
 	}
 }
 
-// logf records one line, if anyone listens.
+// logf records one line, if its level is enabled.
 func (n *Node) logf(level Level, format string, args ...any) {
 	if level < n.logLevel {
 		return

@@ -7,24 +7,24 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// peer is one known node, this one too (struct _clusterNode). What gossip about a node and the ticks
-// look at stands first: in a large cluster nothing else of most nodes is touched.
+// peer is one known node, possibly this one (struct _clusterNode). The fields that gossip and ticks read come first, for cache locality: in
+// a large cluster, nothing else of most nodes is touched.
 type peer struct {
 	pingSent     Time // 0: no ping is outstanding
 	pongReceived Time
 	reports      []failReport
-	out          *link  // dialled by this node
+	out          *link  // dialed by this node
 	gossiped     uint64 // number of the last packet whose gossip section named it
 	flags        bus.NodeFlags
 	id           bus.ID
-	index        int // in Node.peers, -1: not there
+	index        int // in Node.peers, or -1
 
 	ip      string // "": not known
 	port    int    // plain client port
 	tlsPort int
 	cport   int
 
-	in           *link // accepted from it, once it is known that it is from it
+	in           *link // inbound; set once a packet has identified the sender
 	dataReceived Time
 
 	numSlots    int       // slots.Len()
@@ -37,14 +37,14 @@ type peer struct {
 	created      Time
 	failTime     Time // when FAIL was set
 	votedTime    Time // when this node last voted for a replica of it
-	orphanedTime Time // since when it is a master without replicas that work, 0: it is not
+	orphanedTime Time // when it was left without working replicas; zero if it has some
 
 	hostname string
 	nodename string
 	shardID  bus.ID
 }
 
-// failReport is what a master said: that a node is failing.
+// failReport is a master's report that a node is failing.
 type failReport struct {
 	from *peer
 	time Time
@@ -68,8 +68,7 @@ func (p *peer) clientPort(tls bool) int {
 // name is how a node is called in log records.
 func (p *peer) name() string { return string(p.id[:]) + " (" + p.nodename + ")" }
 
-// topMaster mirrors clusterNodeGetMaster, which follows masters for ever where replicas name each
-// other; here the walk ends at the first node that it meets again.
+// topMaster mirrors clusterNodeGetMaster, which loops forever if replicas name each other. Here the walk stops at the first repeated node.
 func (p *peer) topMaster() *peer {
 	slow, top := p, p
 	for step := 1; top.master != nil; step++ {
@@ -102,8 +101,7 @@ func (p *peer) owned() *slot.Set {
 
 var noSlots slot.Set
 
-// setFlags sets and clears flags of a node, in this order of the arguments but clear first. All flags
-// are set here, because what the ticks know of a node depends on them.
+// setFlags clears and then sets flags of a node. All flag changes go through it, because the state that ticks cache depends on them.
 func (n *Node) setFlags(p *peer, set, clear bus.NodeFlags) {
 	flags := p.flags&^clear | set
 	if flags == p.flags {
@@ -111,13 +109,13 @@ func (n *Node) setFlags(p *peer, set, clear bus.NodeFlags) {
 	}
 	p.flags = flags
 	n.orphans.stale = true
-	n.heed(p)
+	n.markDue(p)
 }
 
 // setPingSent notes that a ping was sent, or with 0 that none is outstanding.
 func (n *Node) setPingSent(p *peer, at Time) {
 	p.pingSent = at
-	n.heed(p)
+	n.markDue(p)
 }
 
 // addReplica mirrors clusterNodeAddSlave.
@@ -162,7 +160,7 @@ func (n *Node) newPeer(id bus.ID, flags bus.NodeFlags) *peer {
 	return &peer{id: id, shardID: n.randomID(), flags: flags, created: n.now, index: -1}
 }
 
-// lookup finds a node by its id (clusterLookupNode); ids that no node can have are not found.
+// lookup finds a node by its id (clusterLookupNode); invalid ids are not found.
 func (n *Node) lookup(id bus.ID) *peer {
 	if !id.Valid() {
 		return nil
@@ -278,8 +276,8 @@ func (n *Node) randomID() (id bus.ID) {
 	return id
 }
 
-// chance is a random number in 0..below-1.
-func (n *Node) chance(below int) int { return int(n.rand.Uint64() % uint64(below)) }
+// randomBelow returns a random number in [0, below).
+func (n *Node) randomBelow(below int) int { return int(n.rand.Uint64() % uint64(below)) }
 
-// Known is how many nodes are known, this one and those in handshake too.
+// Known returns the number of known nodes, including this one and those in handshake.
 func (n *Node) Known() int { return len(n.peers) }

@@ -20,12 +20,12 @@ func (n *Node) sendPing(l *link, t bus.Type) {
 	n.send(l, t, n.build(t, &n.ping))
 }
 
-// pickGossip chooses the nodes to speak of: some at random that work, then all that seem to fail.
+// pickGossip chooses the nodes for a gossip section: some healthy ones at random, then all that are in PFAIL.
 func (n *Node) pickGossip(l *link) {
 	fresh := len(n.peers) - 2
 	wanted := min(max(len(n.peers)/gossipFraction, gossipMin), fresh)
 	for tries := wanted * gossipTriesMult; fresh > 0 && len(n.ping.Gossip) < wanted && tries > 0; tries-- {
-		p := n.peers[n.chance(len(n.peers))]
+		p := n.peers[n.randomBelow(len(n.peers))]
 		switch {
 		case p == n.myself || p == l.peer || p.timedOut():
 			continue
@@ -117,7 +117,7 @@ func (n *Node) send(l *link, t bus.Type, frame []byte) {
 	n.stats.Sent[t]++
 }
 
-// broadcast sends one frame to every node that this one has dialled. Mirrors clusterBroadcastMessage.
+// broadcast sends one frame to every node with an outbound link. Mirrors clusterBroadcastMessage.
 func (n *Node) broadcast(t bus.Type, frame []byte) {
 	for _, p := range n.peers {
 		if !p.flags.Any(bus.FlagMyself | bus.FlagHandshake) {
@@ -126,8 +126,7 @@ func (n *Node) broadcast(t bus.Type, frame []byte) {
 	}
 }
 
-// broadcastPong tells all nodes, or only those that replicate this node or its master, what changed.
-// Mirrors clusterBroadcastPong.
+// broadcastPong sends a PONG to all nodes, or only to the replicas of this node or of its master. Mirrors clusterBroadcastPong.
 func (n *Node) broadcastPong(siblingsOnly bool) {
 	for _, p := range n.peers {
 		if p.out == nil || p == n.myself || p.inHandshake() {

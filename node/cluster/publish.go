@@ -6,8 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// propagate tells other nodes a message: every node, or those of this shard.
-// Mirrors clusterPropagatePublish.
+// propagate sends a Pub/Sub message to every node, or to those of this shard. Mirrors clusterPropagatePublish.
 func (n *Node) propagate(r Publish) {
 	body := &bus.Publish{Channel: r.Channel, Message: r.Message}
 	if !r.Shard {

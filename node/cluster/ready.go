@@ -10,9 +10,8 @@ type Ready struct {
 	Log []LogRecord
 	// Marks are inputs that Redis does not survive, in the order in which they came. They have no effect; a driver logs them.
 	Marks []Mark
-	// Persist is the text that nodes.conf must have, nil: as it is. It replaces the file
-	// atomically. A driver that cannot do it stops, except where an answer to [SaveConfig]
-	// waits, which then fails.
+	// Persist is the new text of nodes.conf, or nil if it is unchanged. It replaces the file atomically. If that fails, the driver must
+	// stop, unless an answer to [SaveConfig] is pending, which then fails instead.
 	Persist []byte
 	// Sync asks that Persist is on disk, directory too, before anything else is done.
 	Sync bool
@@ -22,7 +21,7 @@ type Ready struct {
 	Close []LinkID
 	// Dial are links to connect. Each is answered by LinkUp or LinkDown.
 	Dial []Dial
-	// Send are frames to write. One for a link that is still being dialled is written once the
+	// Send are frames to write. One for a link that is still being dialed is written once the
 	// link is up, before anything that is sent later; if the dial fails it is lost.
 	Send []Send
 	// Answers are the answers to [Admin] events.
@@ -35,8 +34,7 @@ func (r *Ready) Empty() bool {
 		len(r.Dial) == 0 && len(r.Send) == 0 && len(r.Answers) == 0
 }
 
-// Dial is a link to connect. Host is an address without a port; one that is no IP address
-// must fail to connect, never be looked up.
+// Dial is a link to connect. Host is an address without a port; if it is not an IP address, the dial must fail without a lookup.
 type Dial struct {
 	Link LinkID
 	Host string

@@ -4,29 +4,29 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// handleRecv takes one frame. Its order is that of cluster_legacy.c:clusterProcessPacket.
+// handleRecv processes one frame, in the order of cluster_legacy.c:clusterProcessPacket.
 func (n *Node) handleRecv(ev Recv) {
 	l := n.links[ev.Link]
 	if l == nil {
-		return // the driver had it in hand when the core closed the link
+		return // the driver had already read it when the core closed the link
 	}
-	n.taking = taking{link: ev.Link, frame: ev.Frame}
-	n.takeFrame(l, ev.Frame)
-	n.taking = taking{}
+	n.frame = frameState{link: ev.Link, frame: ev.Frame}
+	n.processFrame(l, ev.Frame)
+	n.frame = frameState{}
 }
 
-// taking is the frame that is being taken. Its zero value is none.
-type taking struct {
+// frameState describes the frame being processed. It is zero between frames.
+type frameState struct {
 	link  LinkID
 	frame []byte
-	// rule is the one of package bus that makes its sections unsafe to read: they are left out.
+	// rule is the bus rule that makes the frame's sections unsafe to read, so that they are skipped.
 	rule bus.Rule
-	// foreseen are the rules that it was known to meet before it was taken, and response what was decided about them.
+	// foreseen holds the rules that the frame was known to match before processing, and response the decision about them.
 	foreseen UnsafeSet
 	response Response
 }
 
-func (n *Node) takeFrame(l *link, frame []byte) {
+func (n *Node) processFrame(l *link, frame []byte) {
 	verdict := bus.CheckFiltered(frame, n.set.DropPacketFilter)
 	if verdict.Action == bus.CloseLink {
 		n.logf(LevelWarning, "Bad message length or signature received on the Cluster bus from %s: %s", l.remote, verdict.Rule)
@@ -37,11 +37,11 @@ func (n *Node) takeFrame(l *link, frame []byte) {
 		n.logf(LevelWarning, "Frame of %d bytes ignored: %s", len(frame), verdict.Rule)
 		return
 	}
-	// Counted before it is judged.
+	// A packet is counted before it is validated.
 	if t := frameType(frame); t.Known() {
 		n.stats.Received[t]++
 	}
-	if verdict.Action == bus.Ignore && !answeredAllTheSame(verdict.Rule) {
+	if verdict.Action == bus.Ignore && !answeredRegardless(verdict.Rule) {
 		n.ignore(l, frame, verdict.Rule)
 		return
 	}
@@ -57,9 +57,9 @@ func (n *Node) takeFrame(l *link, frame []byte) {
 	n.handlePacket(l, pkt)
 }
 
-// answeredAllTheSame reports whether Redis never reads what breaks rule r as long as it does not
-// know the sender, so that an unknown sender's PING gets its PONG.
-func answeredAllTheSame(r bus.Rule) bool {
+// answeredRegardless reports whether Redis never reads the part that breaks rule r while the sender is unknown, so that such a PING still
+// gets its PONG.
+func answeredRegardless(r bus.Rule) bool {
 	return r == bus.RuleExtWithoutFlag || r == bus.RuleExtTextUnterminated || r == bus.RuleExtShort
 }
 
@@ -67,22 +67,22 @@ func frameType(frame []byte) bus.Type { return bus.Type(frame[12])<<8 | bus.Type
 
 func frameSender(frame []byte) bus.ID { return bus.ID(frame[40:]) }
 
-// ignore takes a frame that breaks a rule, which comes to nothing unless Redis would read beyond it: see takeHeader.
+// ignore handles a frame that breaks a rule. It is dropped, unless Redis would read beyond it: see processHeader.
 func (n *Node) ignore(l *link, frame []byte, r bus.Rule) {
 	switch {
-	case r == bus.RuleVersion: // Redis says nothing
+	case r == bus.RuleVersion: // Redis logs nothing
 	case r.Unsafe():
-		n.taking.rule = r
+		n.frame.rule = r
 		if n.unsafe(UnsafeFrame, "%s packet of length %d from %s", frameType(frame), len(frame), l.remote) == Defend && frameType(frame).Gossips() {
-			n.takeHeader(l, frame)
+			n.processHeader(l, frame)
 		}
 	default:
 		n.logf(LevelWarning, "Received invalid %s packet of length %d from %s: %s", frameType(frame), len(frame), l.remote, r)
 	}
 }
 
-// takeHeader takes a PING, PONG or MEET without its gossip and extensions.
-func (n *Node) takeHeader(l *link, frame []byte) {
+// processHeader processes a PING, PONG or MEET without its gossip and extensions.
+func (n *Node) processHeader(l *link, frame []byte) {
 	pkt, err := n.dec.Decode(bus.Bare(frame))
 	if err != nil {
 		panic("cluster: a header does not parse: " + err.Error())
@@ -90,8 +90,8 @@ func (n *Node) takeHeader(l *link, frame []byte) {
 	n.handlePacket(l, pkt)
 }
 
-// senderOf is the node that a packet is from, nil: unknown. A link that belongs to a node makes the
-// id in the header meaningless. Mirrors getNodeFromLinkAndMsg without its effect.
+// senderOf returns the sender of a packet, or nil if it is unknown. If the link belongs to a node, the id in the header is ignored. Mirrors
+// getNodeFromLinkAndMsg without its side effect.
 func (n *Node) senderOf(l *link, pkt *bus.Packet) *peer {
 	if l.peer != nil && !l.peer.inHandshake() {
 		return l.peer
@@ -99,15 +99,15 @@ func (n *Node) senderOf(l *link, pkt *bus.Packet) *peer {
 	return n.lookup(pkt.Sender)
 }
 
-// handlePacket is the part of clusterProcessPacket behind the checks of length.
+// handlePacket is the part of clusterProcessPacket after the length checks.
 func (n *Node) handlePacket(l *link, pkt *bus.Packet) {
 	sender := n.senderOf(l, pkt)
 	if sender != nil && l.peer == nil {
 		n.bindInbound(sender, l)
 	}
 	if found := n.foresee(l, sender, pkt); found != 0 {
-		n.taking.foreseen, n.taking.response = found, n.decide(found)
-		if n.taking.response == Refuse {
+		n.frame.foreseen, n.frame.response = found, n.decide(found)
+		if n.frame.response == Refuse {
 			n.refuse(l, sender, pkt, found)
 			return
 		}
@@ -159,7 +159,7 @@ func (n *Node) handlePacket(l *link, pkt *bus.Packet) {
 	}
 }
 
-// learnEpochs believes the epochs and the offset that every packet of a known node carries.
+// learnEpochs records the epochs and the offset that every packet from a known node carries.
 func (n *Node) learnEpochs(sender *peer, pkt *bus.Packet) {
 	n.currentEpoch = max(n.currentEpoch, pkt.CurrentEpoch)
 	if pkt.ConfigEpoch > sender.configEpoch {
@@ -170,7 +170,7 @@ func (n *Node) learnEpochs(sender *peer, pkt *bus.Packet) {
 	n.learnPausedOffset(sender, pkt)
 }
 
-// handlePing takes PING, PONG and MEET.
+// handlePing processes PING, PONG and MEET.
 func (n *Node) handlePing(l *link, sender *peer, pkt *bus.Packet, body *bus.Ping) {
 	if pkt.Type != bus.TypePong {
 		n.learnMyIP(l, pkt.Type)
@@ -209,11 +209,11 @@ func (n *Node) handlePing(l *link, sender *peer, pkt *bus.Packet, body *bus.Ping
 	if n.myself.isMaster() && sender.isMaster() && pkt.ConfigEpoch == n.myself.configEpoch {
 		n.handleEpochCollision(sender)
 	}
-	// What is said of others, and the names of the sender, count as said by whom the link belongs to, even where that node's handshake,
-	// which made the id in the header count for all else, is not over.
+	// Gossip and the sender's names are attributed to the node that the link belongs to. That holds even during that node's handshake, when
+	// everything else goes by the id in the header.
 	speaker := l.peer
 	n.handleGossip(l, speaker, body)
-	if n.taking.rule == bus.RuleNone {
+	if n.frame.rule == bus.RuleNone {
 		n.handleExtensions(speaker, body)
 	}
 }
@@ -230,8 +230,8 @@ func (n *Node) handlePong(p *peer) {
 	}
 }
 
-// learnRole believes the sender about its own role and master. It does not believe who calls
-// himself by this node's own id: Redis lets such a packet turn it into a replica of nobody.
+// learnRole records the sender's own role and master. It ignores a sender that uses this node's id: Redis lets such a packet turn it into a
+// replica without a master.
 func (n *Node) learnRole(sender *peer, pkt *bus.Packet) {
 	if sender == n.myself {
 		if n.wouldChangeRole(pkt.ReplicaOf) {
@@ -265,7 +265,7 @@ func (n *Node) learnRole(sender *peer, pkt *bus.Packet) {
 	}
 }
 
-// wouldChangeRole reports whether this node would be in another role, or have another master, as a replica of id; zero: as a master.
+// wouldChangeRole reports whether becoming a replica of id, or a master if id is zero, would change this node's role or master.
 func (n *Node) wouldChangeRole(id bus.ID) bool {
 	if id.IsZero() || n.myself.isMaster() {
 		return id.IsZero() != n.myself.isMaster()

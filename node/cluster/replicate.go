@@ -28,13 +28,13 @@ func (n *Node) becomeReplicaOf(p *peer) {
 	n.resetManualFailover()
 }
 
-// follow tells the data plane whose replica it is (replicationSetMaster).
+// follow makes the data plane replicate p (replicationSetMaster).
 func (n *Node) follow(p *peer) {
 	n.follows = true
 	n.ready.Data = append(n.ready.Data, Follow{Host: p.ip, Port: p.clientPort(n.set.TLSReplication)})
 }
 
-// unfollow tells the data plane that it is nobody's replica (replicationUnsetMaster).
+// unfollow makes the data plane stop replicating (replicationUnsetMaster).
 func (n *Node) unfollow() {
 	if n.follows {
 		n.follows = false
@@ -42,7 +42,7 @@ func (n *Node) unfollow() {
 	}
 }
 
-// mendSplitRole ends the replication of a node that a packet made a master, which Redis forgets.
+// mendSplitRole stops replication on a node that a packet has made a master. Redis omits this.
 func (n *Node) mendSplitRole(format string, args ...any) {
 	if n.follows {
 		n.unsafe(UnsafeRoleSplit, format, args...)

@@ -2,20 +2,19 @@ package cluster
 
 import "github.com/slotdiff/slotdiff/slot"
 
-// Request is an administrative command, its arguments already counted and split. The core validates
-// in the order of clusterCommandSpecial; what an argument is worth before the core sees it is said
-// at each field. Node ids are the raw argument: any other text is an unknown node.
+// Request is an administrative command whose arguments have been counted and split. The core validates it in the order of
+// clusterCommandSpecial; each type says what the caller must have checked. Node ids are the raw argument, and a malformed one is an unknown
+// node.
 type Request interface{ request() }
 
-// Meet is CLUSTER MEET ip port [cport]. The caller has answered ports that are no integers
-// ("ERR Invalid base port specified: <arg>", "ERR Invalid bus port specified: <arg>", in this order),
-// and CPort is Port+10000 where none was given.
+// Meet is CLUSTER MEET ip port [cport]. The caller has rejected ports that are not integers ("ERR Invalid base port specified: <arg>", "ERR
+// Invalid bus port specified: <arg>", in this order), and CPort is Port+10000 where none was given.
 type Meet struct {
 	IP          string
 	Port, CPort int64
 }
 
-// BadSlot stands for a slot argument that is no integer in 0..16383.
+// BadSlot stands for a slot argument that is not an integer in 0..16383.
 const BadSlot = -1
 
 // AddSlots is CLUSTER ADDSLOTS; a slot that does not parse is [BadSlot].
@@ -59,7 +58,7 @@ type SetSlot struct {
 // BumpEpoch is CLUSTER BUMPEPOCH, answered with "BUMPED n" or "STILL n".
 type BumpEpoch struct{}
 
-// SetConfigEpoch is CLUSTER SET-CONFIG-EPOCH. The caller has answered what is no integer.
+// SetConfigEpoch is CLUSTER SET-CONFIG-EPOCH. The caller has rejected a non-integer.
 type SetConfigEpoch struct{ Epoch int64 }
 
 // SaveConfig is CLUSTER SAVECONFIG. The Ready that answers it persists and syncs.
@@ -101,7 +100,7 @@ type Reset struct {
 	Keys int // in the whole keyspace
 }
 
-// Publish tells the other nodes a message: all of them, or those of this shard.
+// Publish sends a Pub/Sub message to all other nodes, or to those of this shard.
 type Publish struct {
 	Channel, Message []byte
 	Shard            bool
@@ -128,9 +127,8 @@ type KillLink struct {
 	Node      string
 }
 
-// Claim brings the slot table and the loaded keys together, once after the data is loaded: a master
-// takes those of the populated slots that nobody owns, and gives up its keys in slots of others
-// ([DropKeys]); slots that it imports stay as they are. Mirrors cluster.c:verifyClusterConfigWithData.
+// Claim reconciles the slot table with the keys, once after loading. A master claims the populated slots that are unowned, and drops its
+// keys in other nodes' slots ([DropKeys]). Slots that it imports are left alone. Mirrors cluster.c:verifyClusterConfigWithData.
 type Claim struct{ Populated slot.Set }
 
 func (Meet) request()                {}

@@ -8,10 +8,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Query is a command that is about to run, as much of it as decides where it must run.
+// Query holds the properties of a command that decide where it must run.
 //
-// An EXEC is asked about as one query with the keys of all queued commands in order; a command
-// that is being queued is asked about for itself, as Redis does.
+// EXEC is one query with the keys of all queued commands, in order. A command that is being queued is its own query, as in Redis.
 type Query struct {
 	// Keys are the keys and shard channels. Without any the command is served here. The caller
 	// leaves them out for commands without key specs and for a link from this node's master.
@@ -23,8 +22,8 @@ type Query struct {
 	Write     bool // the command's own WRITE flag (of a script: the one that it declares); never set for EXEC
 	ExecWrite bool // an EXEC that has queued a write
 	Migrate   bool // the command is MIGRATE
-	// ShardPubSub says that the command, or one queued for the EXEC, publishes or subscribes to
-	// shard channels. The keys from ShardFrom on are its own and those of the commands behind it.
+	// ShardPubSub says that the command, or one queued for the EXEC, publishes or subscribes to shard channels. The keys from ShardFrom on
+	// are its own and those of the commands after it.
 	ShardPubSub bool
 	ShardFrom   int
 
@@ -35,7 +34,7 @@ type Query struct {
 
 	Asking   bool // the client sent ASKING, or the command has the ASKING flag
 	ReadOnly bool // the client sent READONLY
-	TLS      bool // the client came over TLS and is told TLS ports
+	TLS      bool // the client uses TLS and gets TLS ports
 }
 
 // RouteKind says what to do with a command.
@@ -98,8 +97,8 @@ func (r Route) AppendError(b []byte) []byte {
 	return strconv.AppendInt(b, int64(r.Port), 10)
 }
 
-// Route says where the command of q must run. It changes nothing but what is remembered of such answers; see [Node.SetRemember].
-// Mirrors cluster.c:getNodeByQuery.
+// Route returns where the command of q must run. It changes nothing but the route cache; see [Node.SetRemember]. Mirrors
+// cluster.c:getNodeByQuery.
 func (n *Node) Route(q Query) Route {
 	if len(q.Keys) == 0 {
 		return Route{Slot: -1}
@@ -207,8 +206,8 @@ type BlockedQuery struct {
 	TLS      bool
 }
 
-// RouteBlocked says whether a client that waits for keys may go on waiting (RouteServe) or
-// what it is told instead. Mirrors cluster.c:clusterRedirectBlockedClientIfNeeded.
+// RouteBlocked returns RouteServe if a blocked client may keep waiting, and otherwise its redirection or error. Mirrors
+// cluster.c:clusterRedirectBlockedClientIfNeeded.
 func (n *Node) RouteBlocked(q BlockedQuery) Route {
 	if n.state != bus.StateOK {
 		return Route{Kind: RouteDown, Slot: -1}

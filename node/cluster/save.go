@@ -19,8 +19,7 @@ func (n *Node) AppendConfig(b []byte) []byte {
 	return nodesconf.AppendVars(b, n.currentEpoch, n.lastVoteEpoch)
 }
 
-// AppendNodes appends the text of CLUSTER NODES. tls asks for the TLS ports, as clients that
-// came over TLS are told. Mirrors clusterGenNodesDescription.
+// AppendNodes appends the text of CLUSTER NODES. tls selects the TLS ports, for clients that use TLS. Mirrors clusterGenNodesDescription.
 func (n *Node) AppendNodes(b []byte, tls bool) []byte {
 	for _, p := range n.peers {
 		b = n.appendLine(b, p, nodesconf.Form{TLS: tls})
@@ -75,8 +74,7 @@ var statNames = [bus.TypeCount]string{
 	bus.TypePublishShard: "publishshard",
 }
 
-// MigrationInfo are the lines of CLUSTER INFO about atomic slot migration, which the core knows nothing of: how many tasks go on, and
-// the keys that go one after another when the slots are another's.
+// MigrationInfo holds the CLUSTER INFO counters of atomic slot migration, which the core does not track: active tasks, and active trims.
 type MigrationInfo struct{ Tasks, Trims, TrimKeys, Trimmed, Started, Completed, Cancelled int }
 
 // AppendInfo appends the text of CLUSTER INFO of a node that never migrates slots atomically.

@@ -50,8 +50,8 @@ func (n *Node) assignShard(p *peer, id bus.ID, t todo) {
 	n.later(t)
 }
 
-// updateShard believes a node's shard id: a master takes its replicas along, a replica must agree
-// with its master. Mirrors updateShardId.
+// updateShard applies a node's shard id. A master takes its replicas along, and a replica must agree with its master. Mirrors
+// updateShardId.
 func (n *Node) updateShard(p *peer, id bus.ID) {
 	if p.shardID == id {
 		return

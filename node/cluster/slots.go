@@ -48,8 +48,7 @@ func (n *Node) delSlot(s uint16) {
 	n.anyChanged, n.lastChanged = true, s
 }
 
-// dropChannels tells the data plane of the slots that changed hands so far: subscribers hear of it in this order, and before messages that
-// come later.
+// dropChannels emits the slots that have changed owner so far. Subscribers are unsubscribed in this order, and before any later message.
 func (n *Node) dropChannels() {
 	if n.anyChanged {
 		n.ready.Data = append(n.ready.Data, DropShardChannels{Slots: n.changed})
@@ -87,12 +86,12 @@ func (n *Node) closeSlots() {
 	n.openChanges++
 }
 
-// setMigrating says to whom a slot migrates, nil: to nobody.
+// setMigrating sets the node that a slot migrates to. nil clears it.
 func (n *Node) setMigrating(s uint16, to *peer) {
 	n.markOpen(n.migrating, s, to)
 }
 
-// setImporting says from whom a slot is imported, nil: from nobody.
+// setImporting sets the node that a slot is imported from. nil clears it.
 func (n *Node) setImporting(s uint16, from *peer) {
 	n.markOpen(n.importing, s, from)
 }
@@ -283,9 +282,8 @@ func (n *Node) setSlotOwner(r SetSlot) Answer {
 	return ok
 }
 
-// reconcile gives a master the slots of nobody that it has keys in, and drops its keys in slots of
-// others. Slots that it imports are left alone.
-// Mirrors clusterClaimUnassignedSlots and cluster.c:clusterDeleteKeysInUnownedSlots.
+// reconcile gives a master the unowned slots that it has keys in, and drops its keys in slots of others. Slots that it imports are left
+// alone. Mirrors clusterClaimUnassignedSlots and cluster.c:clusterDeleteKeysInUnownedSlots.
 func (n *Node) reconcile(r Claim) {
 	if n.myself.isReplica() {
 		return

@@ -7,10 +7,9 @@ import (
 // quorum is the majority of the masters that own slots, as of the last time they were counted.
 func (n *Node) quorum() int { return n.size/2 + 1 }
 
-// updateState decides whether the cluster is up: slots are covered, a majority of masters is
-// reachable, and a master that starts or rejoins has waited long enough for the others to tell it
-// that its slots are no longer its own. While it waits nothing is counted.
-// Mirrors clusterUpdateState.
+// updateState decides whether the cluster is up: slots are covered, a majority of masters is reachable, and a master that starts or rejoins
+// has waited long enough for the others to report that it has lost its slots. While it waits nothing is counted. Mirrors
+// clusterUpdateState.
 func (n *Node) updateState() {
 	n.todo &^= todoUpdateState
 	if n.firstUpdate == 0 {

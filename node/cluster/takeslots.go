@@ -28,13 +28,13 @@ func (n *Node) handleTakeSlots(r TakeSlots) Answer {
 	return ok
 }
 
-// SlotsLost says that another master has won slots of this one, before [DropKeys] asks for the end of their keys, if it does: an atomic slot
-// migration may have gone to its end.
+// SlotsLost reports that another master has won slots of this one, which may complete an atomic slot migration. It precedes any [DropKeys]
+// for them.
 type SlotsLost struct{ Slots slot.Set }
 
 func (SlotsLost) dataOp() {}
 
-// Owner is the node that owns a slot, zero: nobody.
+// Owner returns the owner of a slot, or the zero ID.
 func (n *Node) Owner(s uint16) bus.ID {
 	if p := n.slots[s]; p != nil {
 		return p.id
@@ -45,13 +45,13 @@ func (n *Node) Owner(s uint16) bus.ID {
 // Resharding reports whether any slot is marked as migrating or importing.
 func (n *Node) Resharding() bool { return !n.open.Empty() }
 
-// KnowsMaster reports whether a node is known, and as a master.
+// KnowsMaster reports whether a node is a known master.
 func (n *Node) KnowsMaster(id bus.ID) bool {
 	p := n.lookup(id)
 	return p != nil && p.isMaster()
 }
 
-// ClientAddr is where a node serves those that copy its keys; without a host it is not known.
+// ClientAddr returns the address at which a node serves replication and migration. host is empty if it is unknown.
 func (n *Node) ClientAddr(id bus.ID) (host string, port int) {
 	if p := n.lookup(id); p != nil {
 		return p.ip, p.clientPort(n.set.TLSReplication)

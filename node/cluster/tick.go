@@ -62,7 +62,7 @@ func (n *Node) keepLinks() {
 func (n *Node) pingSilent() {
 	var oldest *peer
 	for range pingCandidates {
-		p := n.peers[n.chance(len(n.peers))]
+		p := n.peers[n.randomBelow(len(n.peers))]
 		if p.out == nil || p.pingSent != 0 || p.flags.Any(bus.FlagMyself|bus.FlagHandshake) {
 			continue
 		}
@@ -75,16 +75,16 @@ func (n *Node) pingSilent() {
 	}
 }
 
-// watchPeers pings who was silent too long, reconnects who does not answer, and
-// suspects who still does not. It reports whether a new suspect was found.
+// watchPeers pings nodes that have been silent too long, reconnects to those that do not answer, and marks those that still do not as
+// PFAIL. It reports whether it marked any.
 func (n *Node) watchPeers() (failing bool) {
-	n.heed(n.manual.replica)
+	n.markDue(n.manual.replica)
 	for i, p := range n.peers {
 		if n.due[i] > n.now {
 			continue
 		}
 		failing = n.watchPeer(p) || failing
-		n.due[i] = n.nextLook(p)
+		n.due[i] = n.nextCheck(p)
 	}
 	return failing
 }
@@ -130,12 +130,10 @@ func (n *Node) pingInterval() Time {
 // never is later than any tick.
 const never Time = 1<<63 - 1
 
-// nextLook is the first moment at which a tick may have something to do for p if nothing befalls p
-// until then; a tick before it passes p over. In a quiet cluster that is nearly every tick for nearly
-// every node. Redis looks at every node at every tick, so whatever could bring the moment closer
-// must call heed: a ping that is sent or answered, a link that is lost, a flag that changes. What only
-// puts it off need not.
-func (n *Node) nextLook(p *peer) Time {
+// nextCheck returns the earliest time at which a tick may have work for p, if nothing happens to p until then. Earlier ticks skip p, which
+// in a quiet cluster is nearly every node at nearly every tick. Redis checks every node at every tick, so anything that could bring the
+// time closer must call markDue: a ping sent or answered, a lost link, a changed flag. What only postpones it need not.
+func (n *Node) nextCheck(p *peer) Time {
 	timeout := n.set.NodeTimeout
 	switch {
 	case p.out != nil && p.out.queued > 0, p.in != nil && p.in.queued > 0:
@@ -155,8 +153,8 @@ func (n *Node) nextLook(p *peer) Time {
 	return next
 }
 
-// heed has the next tick look at p. A nil p, or one that is not known, is no error.
-func (n *Node) heed(p *peer) {
+// markDue makes the next tick check p. p may be nil or unknown.
+func (n *Node) markDue(p *peer) {
 	if p != nil && p.index >= 0 {
 		n.due[p.index] = 0
 	}
@@ -164,11 +162,10 @@ func (n *Node) heed(p *peer) {
 
 // orphanCount is what replica migration needs to know of other masters.
 type orphanCount struct {
-	masters int // without a working replica, once they had one
-	most    int // working replicas that some master has
+	masters int // masters that have lost all working replicas
+	most    int // the most working replicas that any master has
 	mine    int // working replicas that this node's master has
-	// stale asks for another count: a flag, a node's replicas, this node's master, or whether a node
-	// owns slots has changed since.
+	// stale is set when a recount is needed: a flag, a node's replicas, this node's master, or whether a node owns slots has changed.
 	stale bool
 }
 

@@ -20,8 +20,8 @@ type Step struct {
 	Event Event
 }
 
-// AppendTrace appends the text form of a run to b: one line an event, with the milliseconds since
-// the one before it (of the first: since start), and behind a packet its indented lines.
+// AppendTrace appends the text form of a run to b: one line per event, with the milliseconds since the previous event or since start. A
+// packet's indented lines follow its event.
 //
 //	+0 tick
 //	+3 up 1 local=10.0.0.1 peer=10.0.0.2
@@ -61,7 +61,7 @@ func appendEvent(b []byte, ev Event) []byte {
 	case Report:
 		return appendJSON(append(b, "report "...), ev)
 	}
-	panic(fmt.Sprintf("cluster: no event: %T", ev))
+	panic(fmt.Sprintf("cluster: unknown event: %T", ev))
 }
 
 func appendJSON(b []byte, v any) []byte {
@@ -114,7 +114,7 @@ func ParseTrace(text string, start Time) ([]Step, error) {
 		delta, rest, _ := strings.Cut(first, " ")
 		ms, err := strconv.ParseInt(strings.TrimPrefix(delta, "+"), 10, 64)
 		if err != nil || delta[0] != '+' || ms < 0 {
-			return nil, fmt.Errorf("trace:%d: %q is no +milliseconds", at, delta)
+			return nil, fmt.Errorf("trace:%d: want +milliseconds, got %q", at, delta)
 		}
 		start += ms
 		ev, err := parseEvent(rest, packet.String())
@@ -161,7 +161,7 @@ func parseEvent(line, packet string) (Event, error) {
 		req, err := parseRequest(name, args)
 		return eventOr(err, &Admin{Tag: number, Request: req})
 	}
-	return nil, fmt.Errorf("no event %q", verb)
+	return nil, fmt.Errorf("unknown event %q", verb)
 }
 
 func eventOr[E Event](err error, ev *E) (Event, error) {
@@ -174,7 +174,7 @@ func eventOr[E Event](err error, ev *E) (Event, error) {
 func parseTraceAddr(word, key string) (netip.Addr, error) {
 	text, ok := strings.CutPrefix(word, key)
 	if !ok {
-		return netip.Addr{}, fmt.Errorf("%q is no %s", word, key)
+		return netip.Addr{}, fmt.Errorf("%q does not begin with %s", word, key)
 	}
 	if text == "-" {
 		return netip.Addr{}, nil
@@ -228,7 +228,7 @@ func parseRequest(name, args string) (Request, error) {
 			return v.Elem().Interface().(Request), nil
 		}
 	}
-	return nil, fmt.Errorf("no request %q", name)
+	return nil, fmt.Errorf("unknown request %q", name)
 }
 
 // claimText is [Claim] with its slots as text.

@@ -107,14 +107,14 @@ func TestTraceForms(t *testing.T) {
 
 func TestParseTraceRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		"tick\n":                      `trace:1: "tick" is no +milliseconds`,
-		"+0 tick\n-1 tick\n":          `trace:2: "-1" is no +milliseconds`,
-		"+0 tock 1\n":                 `trace:1: no event "tock"`,
+		"tick\n":                      `trace:1: want +milliseconds, got "tick"`,
+		"+0 tick\n-1 tick\n":          `trace:2: want +milliseconds, got "-1"`,
+		"+0 tock 1\n":                 `trace:1: unknown event "tock"`,
 		"+0 tick\n  PING sender=-\n":  `trace:1: tick takes no packet`,
 		"+0 up x\n":                   `trace:1: up: strconv.ParseUint: parsing "x": invalid syntax`,
-		"+0 up 1 here=1 peer=-\n":     `trace:1: "here=1" is no local=`,
+		"+0 up 1 here=1 peer=-\n":     `trace:1: "here=1" does not begin with local=`,
 		"+0 recv 1 hex=0\n":           `trace:1: encoding/hex: odd length hex string`,
-		"+0 admin 1 Dance {}\n":       `trace:1: no request "Dance"`,
+		"+0 admin 1 Dance {}\n":       `trace:1: unknown request "Dance"`,
 		"+0 admin 1 Forget {\n":       `trace:1: Forget: unexpected end of JSON input`,
 		"+0 report\n":                 `trace:1: unexpected end of JSON input`,
 		"+0 report {\"ReplOffset\":}": `trace:1: invalid character '}' looking for beginning of value`,

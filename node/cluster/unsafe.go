@@ -6,18 +6,17 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Unsafe names an input that real Redis answers with a crash, a hang, an access out of bounds or a
-// table that it cannot read again. The core ignores what the rule names and goes on. It says so with a
-// [Mark].
+// Unsafe names an input that makes real Redis crash, hang, access memory out of bounds or save a nodes.conf that it cannot load. The core
+// ignores the offending part and continues, and reports that with a [Mark].
 type Unsafe uint8
 
 // The rules.
 const (
 	UnsafeNone Unsafe = iota
-	// UnsafeEpochOverflow: an epoch would go on from 2^64-1 to 0.
+	// UnsafeEpochOverflow: an epoch would wrap from 2^64-1 to 0.
 	UnsafeEpochOverflow
-	// UnsafeForgetsItself: a FORGOTTEN_NODE extension names its own sender, which Redis goes on
-	// to use after it was freed. It is forgotten, and nothing more of the packet is read.
+	// UnsafeForgetsItself: a FORGOTTEN_NODE extension names its own sender, which Redis then uses after freeing it. It is forgotten, and
+	// nothing more of the packet is read.
 	UnsafeForgetsItself
 	// UnsafeOwnMaster: this node would follow itself, or follow while it owns slots (assertion).
 	UnsafeOwnMaster
@@ -26,9 +25,9 @@ const (
 	UnsafeLostMaster
 	// UnsafeOwnID: a packet in this node's own name would change its role (nodes.conf).
 	UnsafeOwnID
-	// UnsafeSenderID: a node introduces itself with an id that no node can have (nodes.conf).
+	// UnsafeSenderID: a node introduces itself with an invalid id (nodes.conf).
 	UnsafeSenderID
-	// UnsafeShardID: a shard id that no shard can have (nodes.conf).
+	// UnsafeShardID: an invalid shard id (nodes.conf).
 	UnsafeShardID
 	// UnsafeName: a host name or node name with bytes that end a field or a line (nodes.conf).
 	UnsafeName
@@ -45,15 +44,16 @@ const (
 	// UnsafeEpochFalls: a replica hands its slots to this node at an epoch below this node's own, which Redis takes over: its
 	// claims are then older than those that it has made (two owners of a slot).
 	UnsafeEpochFalls
-	// UnsafeRoleSplit: a packet makes this node, a replica, a master, while Redis goes on to replicate (ROLE and CLUSTER NODES disagree for ever).
+	// UnsafeRoleSplit: a packet makes this node, a replica, a master, while Redis keeps replicating (ROLE and CLUSTER NODES disagree
+	// forever).
 	UnsafeRoleSplit
 	// UnsafeRolelessReplica: a node that gossip made known without a role says that it is a replica. Redis puts it among the replicas of its
 	// master and leaves it there when it is forgotten, since it does not have their flag (use after free).
 	UnsafeRolelessReplica
 	// UnsafeLayout: a packet that Check accepts and that cannot be laid out.
 	UnsafeLayout
-	// UnsafeLinkFreed: gossip gives the sender, which this node takes for failed, another address. Redis closes the link on which the packet
-	// came, and reads on (use after free).
+	// UnsafeLinkFreed: gossip gives the sender, which this node considers failed, another address. Redis closes the link on which the
+	// packet came, and reads on (use after free).
 	UnsafeLinkFreed
 	// UnsafeModuleType: a message for modules of type 255, one more than the table of receivers has (access out of bounds).
 	UnsafeModuleType
@@ -96,19 +96,19 @@ func (u Unsafe) String() string {
 	return fmt.Sprintf("unsafe(%d)", uint8(u))
 }
 
-// Mark says that an input met a rule of [Unsafe], or one of package bus by which Redis reads beyond a packet.
+// Mark reports that an input matched a rule of [Unsafe], or a bus rule under which Redis reads beyond a packet.
 type Mark struct {
 	Unsafe Unsafe
 	// Rule is the rule that a frame breaks. Only UnsafeFrame has one.
 	Rule bus.Rule
-	// Link is the link on which the packet came; 0: it was no packet but a command or the clock.
+	// Link is the link on which the packet arrived. It is zero if a command or the clock caused the mark.
 	Link LinkID
 	// Type and Sender are what the packet's header says.
 	Type   bus.Type
 	Sender bus.ID
 	// Response is what was done about it.
 	Response Response
-	// Detail is for people; "" where Config.LogLevel wants no warnings.
+	// Detail is a description for people. It is empty if Config.LogLevel excludes warnings.
 	Detail string
 }
 
@@ -126,20 +126,20 @@ func (m *Mark) String() string {
 	return "unsafe " + m.Name() + ", " + did + ": " + m.Detail
 }
 
-// unsafe marks that a rule applied, for the frame that is being taken if one is, and says what is to be done about it.
+// unsafe records that a rule matched, for the frame being processed if there is one, and returns the response.
 func (n *Node) unsafe(u Unsafe, format string, args ...any) Response {
-	m := Mark{Unsafe: u, Response: n.taking.response}
-	if !n.taking.foreseen.Has(u) {
+	m := Mark{Unsafe: u, Response: n.frame.response}
+	if !n.frame.foreseen.Has(u) {
 		m.Response = n.decide(1 << u)
 	}
 	if n.logLevel <= LevelWarning {
 		m.Detail = fmt.Sprintf(format, args...)
 	}
-	if f := n.taking.frame; f != nil {
-		m.Link, m.Type, m.Sender = n.taking.link, frameType(f), frameSender(f)
+	if f := n.frame.frame; f != nil {
+		m.Link, m.Type, m.Sender = n.frame.link, frameType(f), frameSender(f)
 	}
 	if u == UnsafeFrame {
-		m.Rule = n.taking.rule
+		m.Rule = n.frame.rule
 	}
 	n.ready.Marks = append(n.ready.Marks, m)
 	return m.Response

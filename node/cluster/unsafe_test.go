@@ -54,8 +54,8 @@ func packet(c byte, edit ...func(*bus.Packet, *bus.Ping)) *bus.Packet {
 	return p.Seal()
 }
 
-// dialled opens the link of the core to a puppet.
-func (s *stage) dialled(c byte) {
+// dialed opens the link of the core to a puppet.
+func (s *stage) dialed(c byte) {
 	s.n.dial(s.n.lookup(puppetID(c)))
 	s.n.Ready()
 	s.step(LinkUp{Link: s.n.lastLink, Local: s.ip, Peer: netip.MustParseAddr("10.0.0.50")})
@@ -220,7 +220,7 @@ func TestUnsafe(t *testing.T) {
 		},
 	}
 	cases[UnsafeLinkFreed] = func(s *stage) {
-		s.dialled('p')
+		s.dialed('p')
 		p := s.n.lookup(puppetID('p'))
 		s.n.setFlags(p, bus.FlagFail, 0)
 		s.recv(p.out.id, packet('p', withGossip(
@@ -283,7 +283,7 @@ func TestUnsafe(t *testing.T) {
 }
 
 // Replicas that name each other in a ring do not stop the node: Redis would look for
-// the ring's master for ever.
+// the ring's master forever.
 func TestRingOfReplicas(t *testing.T) {
 	s := newStage(t)
 	for _, c := range "pqr" {
@@ -300,9 +300,8 @@ func TestRingOfReplicas(t *testing.T) {
 	s.n.View()
 }
 
-// Whom real Redis does not know gets its PONG even with extensions that Redis would read from beyond
-// the packet, because it does not read those of strangers.
-func TestStrangersExtensionsAreNotRead(t *testing.T) {
+// As in Redis, an unknown sender gets its PONG even with out-of-bounds extensions, because those of unknown senders are not read.
+func TestUnknownSendersExtensionsAreNotRead(t *testing.T) {
 	for _, known := range []bool{false, true} {
 		s := newStage(t)
 		if known {

@@ -57,7 +57,7 @@ func (v *NodeView) Replica() bool { return v.Flags.Any(bus.FlagReplica) }
 type LinkView struct {
 	ID      LinkID
 	Created Time
-	Up      bool // false: still being dialled
+	Up      bool // false: still being dialed
 	Queued  int64
 }
 
@@ -94,7 +94,7 @@ func (n *Node) Stats() Stats { return n.stats }
 // Size is how many masters own slots, as of the last time the node counted them.
 func (n *Node) Size() int { return n.size }
 
-// Sight is what a node knows of one node. It copies no slots, unlike [View].
+// Sight is a node's view of one node. Unlike [View], it does not copy the slots.
 type Sight struct {
 	ID          bus.ID
 	Myself      bool
@@ -102,10 +102,10 @@ type Sight struct {
 	Master      bus.ID // zero: a master, or a replica of an unknown master
 	ConfigEpoch uint64
 	Slots       *slot.Set // must not be changed, and holds until the next Step
-	In, Out     LinkID    // links accepted from it and dialled to it, 0: none
+	In, Out     LinkID    // links accepted from it and dialed to it, 0: none
 }
 
-// See is what this node knows of another one, or of itself; false: nothing.
+// See returns this node's view of a node, possibly itself. It returns false if the node is unknown.
 func (n *Node) See(id bus.ID) (Sight, bool) {
 	p := n.lookup(id)
 	if p == nil {
@@ -114,7 +114,7 @@ func (n *Node) See(id bus.ID) (Sight, bool) {
 	return n.sight(p), true
 }
 
-// Sights are what this node knows of every node, itself too, in the order in which it learned of them.
+// Sights yields this node's view of every node, including itself, in order of discovery.
 func (n *Node) Sights() iter.Seq[Sight] {
 	return func(yield func(Sight) bool) {
 		for _, p := range n.peers {
@@ -221,7 +221,7 @@ func viewShard(sh *shard, index map[*peer]int) ShardView {
 	return v
 }
 
-// Place is where a node says that another one is.
+// Place is a node's address, as another node knows it.
 type Place struct {
 	Myself      bool
 	Flags       bus.NodeFlags
@@ -229,7 +229,7 @@ type Place struct {
 	Port, CPort int // Port is that of the plain protocol, or of TLS where clients use it
 }
 
-// Places are those of every known node, in the order in which this one learned of them.
+// Places yields the address of every known node, in order of discovery.
 func (n *Node) Places() iter.Seq[Place] {
 	return func(yield func(Place) bool) {
 		for _, p := range n.peers {

@@ -48,7 +48,7 @@ func (n *Node) handleAuthRequest(sender *peer, pkt *bus.Packet) {
 	n.logf(LevelNotice, "Failover auth granted to %s for epoch %d", sender.name(), n.currentEpoch)
 }
 
-// handleAuthAck counts a vote. Redis counts one master as often as it answers, and so does this.
+// handleAuthAck counts a vote. Like Redis, it counts a master as often as it answers.
 func (n *Node) handleAuthAck(sender *peer, pkt *bus.Packet) {
 	if sender.isMaster() && sender.numSlots > 0 && pkt.CurrentEpoch >= n.vote.epoch {
 		n.vote.count++

@@ -1,5 +1,5 @@
-// Package embedded runs a Redis Cluster of the bundled node inside a test of a client: on free ports of
-// loopback, ready when Start returns, gone when the test ends. It needs no Redis and no other process.
+// Package embedded runs a Redis Cluster of the bundled node inside a client's test. The cluster listens on free loopback ports, is ready
+// when Start returns, and stops when the test ends. It needs no Redis and no other process.
 package embedded
 
 import (
@@ -26,7 +26,7 @@ type Cluster struct {
 	nodes   []*node
 }
 
-// TB is what [Start] needs of a testing.TB.
+// TB is the part of testing.TB that [Start] uses.
 type TB interface {
 	Helper()
 	Errorf(format string, args ...any)
@@ -34,7 +34,7 @@ type TB interface {
 	Cleanup(f func())
 }
 
-// Start is [New] for a test, which fails where the cluster cannot be had. The cluster is closed when the test ends.
+// Start is [New] for a test. It fails the test if the cluster cannot start, and closes the cluster when the test ends.
 func Start(t TB, masters, replicas int, directives ...string) *Cluster {
 	t.Helper()
 	c, err := New(masters, replicas, directives...)
@@ -49,11 +49,11 @@ func Start(t TB, masters, replicas int, directives ...string) *Cluster {
 	return c
 }
 
-// readyTime bounds how long a cluster may take to be ready, on a machine that is very busy.
+// readyTime is how long a cluster may take to become ready, even on a very busy machine.
 const readyTime = 60 * time.Second
 
-// New runs a cluster with so many masters, which share the slots, and so many replicas of each master. It returns
-// when every node finds the cluster up and every replica follows its master. Directives are lines of redis.conf for all nodes, such as
+// New starts a cluster with the given number of masters, which share the slots, and of replicas per master. It returns when every node
+// reports the cluster as up and every replica is connected to its master. Directives are lines of redis.conf for all nodes, such as
 // "cluster-node-timeout 1000".
 func New(masters, replicas int, directives ...string) (*Cluster, error) {
 	if masters < 1 || replicas < 0 || masters > slot.Count {
@@ -72,14 +72,14 @@ func New(masters, replicas int, directives ...string) (*Cluster, error) {
 	}
 }
 
-// errPort says that another program has taken a port before its node could listen.
+// errPort reports that another program took a port before its node could listen.
 var errPort = errors.New("a port is taken")
 
 func (c *Cluster) start(count int, directives []string) (err error) {
 	if c.dir, err = os.MkdirTemp("", "slotnode-"); err != nil {
 		return err
 	}
-	if err := c.place(count); err != nil {
+	if err := c.allocate(count); err != nil {
 		return err
 	}
 	for i, n := range c.nodes {
@@ -108,16 +108,16 @@ func (c *Cluster) start(count int, directives []string) (err error) {
 	return nil
 }
 
-// place gives every node its id and its two ports, all different.
-func (c *Cluster) place(count int) error {
+// allocate gives every node its id and two distinct ports.
+func (c *Cluster) allocate(count int) error {
 	for range count {
-		n := &node{adult: make(chan struct{}), done: make(chan struct{})}
+		n := &node{caughtUp: make(chan struct{}), done: make(chan struct{})}
 		for _, port := range []*int{&n.port, &n.busPort} {
 			l, err := net.Listen("tcp4", "127.0.0.1:0")
 			if err != nil {
 				return err
 			}
-			defer l.Close() // held until all are known
+			defer l.Close() // held until all ports are chosen, so that none repeats
 			*port = l.Addr().(*net.TCPAddr).Port
 		}
 		var id [bus.IDLen / 2]byte
@@ -128,7 +128,7 @@ func (c *Cluster) place(count int) error {
 	return nil
 }
 
-// conf is the nodes.conf with which a node begins: that of a cluster which has met.
+// conf returns a node's initial nodes.conf, in which it already knows all others.
 func (c *Cluster) conf(self int) []byte {
 	f := nodesconf.File{CurrentEpoch: uint64(c.masters)}
 	for i, n := range c.nodes {
@@ -149,7 +149,7 @@ func (c *Cluster) conf(self int) []byte {
 	return f.Append(nil)
 }
 
-// Addrs are the client addresses of all nodes, HOST:PORT, the masters first.
+// Addrs returns the client addresses of all nodes as HOST:PORT, masters first.
 func (c *Cluster) Addrs() []string {
 	out := make([]string, len(c.nodes))
 	for i, n := range c.nodes {
@@ -158,7 +158,7 @@ func (c *Cluster) Addrs() []string {
 	return out
 }
 
-// Stop ends the node with that address. The others are not told: they find out.
+// Stop stops the node with the given address. The others are not notified and must detect the failure.
 func (c *Cluster) Stop(addr string) error {
 	for _, n := range c.nodes {
 		if n.addr() == addr {
@@ -166,17 +166,17 @@ func (c *Cluster) Stop(addr string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("embedded: no node has the address %s; there are %s", addr, strings.Join(c.Addrs(), " "))
+	return fmt.Errorf("embedded: no node has the address %s; the addresses are %s", addr, strings.Join(c.Addrs(), " "))
 }
 
-// Close ends the cluster and removes its files. The error tells of nodes that had crashed.
+// Close stops the cluster and removes its files. The error reports any nodes that had crashed.
 func (c *Cluster) Close() error {
 	var errs []error
 	for _, n := range c.nodes {
 		select {
 		case <-n.done:
 			if n.err != nil {
-				errs = append(errs, fmt.Errorf("embedded: node %s has ended: %w\n%s", n.addr(), n.err, n.log.String()))
+				errs = append(errs, fmt.Errorf("embedded: node %s exited: %w\n%s", n.addr(), n.err, n.log.String()))
 			}
 		default:
 		}

@@ -25,7 +25,7 @@ func TestClusterClient(t *testing.T) {
 	if len(addrs) != 6 {
 		t.Fatalf("%d nodes, want 6", len(addrs))
 	}
-	c := client(t, redis.ClusterOptions{Addrs: addrs[3:4]}) // a replica tells of all
+	c := client(t, redis.ClusterOptions{Addrs: addrs[3:4]}) // one replica is enough to discover all nodes
 	ctx := t.Context()
 	served := map[string]bool{}
 	for i := range 100 {
@@ -54,7 +54,7 @@ func TestClusterClient(t *testing.T) {
 	if nodes, err := c.ClusterNodes(ctx).Result(); err != nil || strings.Count(nodes, " slave ") != 3 && strings.Count(nodes, ",slave ") != 1 {
 		t.Errorf("%v, want three replicas\n%s", err, nodes)
 	}
-	// No node's time is ahead: a key lives as long as it is told to.
+	// No node's clock is ahead, so a key lives for its full TTL.
 	now, err := c.Time(ctx).Result()
 	if err != nil || now.After(time.Now().Add(time.Second)) {
 		t.Errorf("a node's clock shows %v, %v", now, err)
@@ -91,7 +91,7 @@ func TestReplicaTakesOver(t *testing.T) {
 	}
 }
 
-func TestMistakes(t *testing.T) {
+func TestErrors(t *testing.T) {
 	c := embedded.Start(t, 1, 0)
 	for want, err := range map[string]error{
 		"want at least one master": second(embedded.New(0, 1)),

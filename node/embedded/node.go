@@ -27,14 +27,14 @@ type node struct {
 	timeout       string // cluster-node-timeout, once the node is ready
 	log           logTail
 
-	cancel context.CancelFunc // nil: not started
-	ctx    context.Context
-	adult  chan struct{} // closed when its clock is the wall's
-	done   chan struct{} // closed when it has ended
-	err    error         // why; set before done is closed
+	cancel   context.CancelFunc // nil until the node is started
+	ctx      context.Context
+	caughtUp chan struct{} // closed when its clock has caught up with real time
+	done     chan struct{} // closed when it has ended
+	err      error         // the reason; set before done is closed
 }
 
-// writableDelay is how long a master waits after its start before it serves (CLUSTER_WRITABLE_DELAY, 2 s), and a little more.
+// writableDelay is slightly more than the time that a new master waits before it serves (CLUSTER_WRITABLE_DELAY, 2 s).
 const writableDelay = 2500 * time.Millisecond
 
 func (n *node) addr() string { return fmt.Sprintf("127.0.0.1:%d", n.port) }
@@ -45,7 +45,8 @@ func (n *node) start(dir string, conf []byte, directives []string) error {
 		return err
 	}
 	cfg := config.New()
-	text := fmt.Sprintf("cluster-enabled yes\nbind 127.0.0.1\nport %d\ncluster-port %d\nsave \"\"\n%s\n", n.port, n.busPort, strings.Join(directives, "\n"))
+	text := fmt.Sprintf("cluster-enabled yes\nbind 127.0.0.1\nport %d\ncluster-port %d\nsave \"\"\n%s\n",
+		n.port, n.busPort, strings.Join(directives, "\n"))
 	if err := cfg.Load(text, nil); err != nil {
 		return err
 	}
@@ -59,7 +60,7 @@ func (n *node) start(dir string, conf []byte, directives []string) error {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	go func() {
 		defer close(n.done)
-		n.err = server.RunAged(n.ctx, cfg, "", &n.log, writableDelay, func() { close(n.adult) })
+		n.err = server.RunAged(n.ctx, cfg, "", &n.log, writableDelay, func() { close(n.caughtUp) })
 	}()
 	return nil
 }
@@ -70,15 +71,15 @@ func (n *node) stop() {
 	<-n.done
 }
 
-// ready waits until the clock of the node is the wall's and its answer to a command has these lines.
+// ready waits until the node's clock has caught up with real time and its reply to command contains the given lines.
 func (n *node) ready(ctx context.Context, command string, lines ...string) error {
-	adult := n.adult
+	caughtUp := n.caughtUp
 	look := time.NewTicker(5 * time.Millisecond)
 	defer look.Stop()
 	for {
 		info, err := n.ask(strings.Fields(command)...)
 		missing := func(line string) bool { return !strings.Contains(info, line+"\r\n") }
-		if adult == nil && err == nil && !slices.ContainsFunc(lines, missing) {
+		if caughtUp == nil && err == nil && !slices.ContainsFunc(lines, missing) {
 			return nil
 		}
 		select {
@@ -86,17 +87,17 @@ func (n *node) ready(ctx context.Context, command string, lines ...string) error
 			if n.err != nil && strings.HasPrefix(n.err.Error(), "Failed listening on port") {
 				return fmt.Errorf("%w: %w", errPort, n.err)
 			}
-			return fmt.Errorf("node %s ended at its start: %w\n%s", n.addr(), n.err, n.log.String())
+			return fmt.Errorf("node %s exited during startup: %w\n%s", n.addr(), n.err, n.log.String())
 		case <-ctx.Done():
 			return fmt.Errorf("node %s is not ready after %v: %w\n%s%s", n.addr(), readyTime, err, info, n.log.String())
-		case <-adult:
-			adult = nil
+		case <-caughtUp:
+			caughtUp = nil
 		case <-look.C:
 		}
 	}
 }
 
-// ask sends a command on a connection of its own and returns the text that it answers.
+// ask sends a command on a new connection and returns the text of the reply.
 func (n *node) ask(words ...string) (string, error) {
 	c, err := net.DialTimeout("tcp4", n.addr(), time.Second)
 	if err != nil {
@@ -130,7 +131,7 @@ type logTail struct {
 	text []byte
 }
 
-// tailLen is how much of a log is kept at least.
+// tailLen is the minimum number of log bytes kept.
 const tailLen = 16 << 10
 
 func (l *logTail) Write(p []byte) (int, error) {

@@ -2,14 +2,14 @@ package geo
 
 import "math"
 
-// earthRadius is the quadratic mean for WGS-84, in metres.
+// earthRadius is the quadratic mean for WGS-84, in meters.
 const earthRadius = 6372797.560856
 
-// Distance is the length of the great circle between two points, in metres. Products are rounded before they are added, as on every
-// machine of Redis. Mirrors geohash_helper.c:geohashGetDistance.
+// Distance returns the great-circle distance between two points, in meters. Products are rounded before they are added, as in every build
+// of Redis. Mirrors geohash_helper.c:geohashGetDistance.
 func Distance(a, b Point) float64 { return distance(a, b, sin, cos, asin) }
 
-// roughly is a quick Distance whose last digits may differ.
+// roughly is a faster Distance whose last digits may differ.
 func roughly(a, b Point) float64 { return distance(a, b, math.Sin, math.Cos, math.Asin) }
 
 func distance(a, b Point, sin, cos, asin func(float64) float64) float64 {
@@ -22,7 +22,7 @@ func distance(a, b Point, sin, cos, asin func(float64) float64) float64 {
 	return 2 * earthRadius * asin(math.Sqrt(float64(u*u)+float64(cos(from)*cos(to)*v*v)))
 }
 
-// northward is the distance between the latitudes of two points.
+// northward returns the distance between the latitudes of two points.
 func northward(a, b Point) float64 {
 	return earthRadius * math.Abs(radians(b.Latitude)-radians(a.Latitude))
 }

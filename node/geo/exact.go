@@ -2,10 +2,10 @@ package geo
 
 import "math"
 
-// The C library that Redis uses gives the nearest number for nearly every argument of sin, cos and asin, package math only one near
-// it. So these compute with twice the digits.
+// The C library that Redis uses rounds sin, cos and asin correctly for nearly every argument, and package math does not. The functions here
+// therefore compute with twice the precision.
 
-// wide is the sum of two numbers, the second below half the last digit of the first.
+// wide is a double-double number: hi + lo, where lo is less than half a unit in the last place of hi.
 type wide struct{ hi, lo float64 }
 
 func twoSum(a, b float64) wide {
@@ -26,13 +26,13 @@ func (a wide) mul(b wide) wide {
 
 func (a wide) neg() wide { return wide{-a.hi, -a.lo} }
 
-// div divides by a whole number.
+// div divides by an integer.
 func (a wide) div(n float64) wide {
 	q := a.hi / n
 	return twoSum(q, (math.FMA(-q, n, a.hi)+a.lo)/n)
 }
 
-// inverse has 1/n! for every n.
+// inverse[n] is 1/n!.
 var inverse = func() (out [30]wide) {
 	out[0] = wide{hi: 1}
 	for n := 1; n < len(out); n++ {
@@ -41,14 +41,14 @@ var inverse = func() (out [30]wide) {
 	return out
 }()
 
-// sineOf is the sine of x plus so many right angles, for |x| up to 2π.
+// sineOf returns the sine of x plus the given number of right angles, for |x| up to 2π.
 func sineOf(x float64, angles int) wide {
 	rightAngle := wide{math.Pi / 2, 6.123233995736766e-17}
 	n := math.Round(x / rightAngle.hi)
 	r := wide{hi: x}.add(rightAngle.mul(wide{hi: -n}))
 	square := r.mul(r).neg()
 	quadrant := (int(n) + angles) & 3
-	first := 1 - quadrant&1 // of the series of the sine, or of the cosine
+	first := 1 - quadrant&1 // the first power of the series: that of the sine or of the cosine
 	sum := wide{}
 	for k := len(inverse) - 2 + first; k >= 0; k -= 2 {
 		sum = sum.mul(square).add(inverse[k])

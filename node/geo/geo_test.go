@@ -110,7 +110,7 @@ func TestExact(t *testing.T) {
 	}
 }
 
-// Any score is somewhere on the map: a sorted set may hold others than ours.
+// Any score maps to a valid position, since a sorted set may hold scores that are not geohashes.
 func TestAnyScore(t *testing.T) {
 	for _, f := range []float64{-1, 0, 0.5, 1 << 52, 1 << 63, 1e300, math.Inf(1), math.Inf(-1)} {
 		if p := At(f); !p.Valid() {

@@ -1,15 +1,14 @@
-// Package geo finds places on the globe by the hashes that Redis keeps as the scores of a sorted set, and measures how far they are
-// from each other, to the last digit that Redis shows.
+// Package geo implements the geohashes that Redis stores as sorted set scores, and distances that agree with Redis to the last digit shown.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package geo
 
 import "math"
 
-// Point is a place, in degrees.
+// Point is a position, in degrees.
 type Point struct{ Longitude, Latitude float64 }
 
-// The limits of what can be stored. There is nothing at the poles.
+// The range of valid coordinates, which excludes the poles.
 const (
 	MaxLongitude = 180
 	MaxLatitude  = 85.05112878
@@ -20,17 +19,17 @@ func (p Point) Valid() bool {
 	return p.Longitude >= -MaxLongitude && p.Longitude <= MaxLongitude && p.Latitude >= -MaxLatitude && p.Latitude <= MaxLatitude
 }
 
-// cell is a part of the map: each step halves both sides. The even bits say where it is from south to north, the odd ones from west
-// to east. The zero cell is none.
+// cell is a geohash area: each step halves both sides. The even bits encode the latitude and the odd bits the longitude. The zero cell is
+// invalid.
 type cell struct {
 	bits  uint64
 	steps uint
 }
 
-// finest is how many steps a score has.
+// finest is the number of steps in a score.
 const finest = 26
 
-// cellOf is the cell of a point on a map that ends at some latitude. Mirrors geohash.c:geohashEncode.
+// cellOf returns the cell of a point, on a map whose latitudes end at top. Mirrors geohash.c:geohashEncode.
 func cellOf(p Point, top float64, steps uint) cell {
 	scale := float64(uint64(1) << steps)
 	y := (p.Latitude + top) / (top + top) * scale
@@ -38,10 +37,10 @@ func cellOf(p Point, top float64, steps uint) cell {
 	return cell{spread(uint32(y)) | spread(uint32(x))<<1, steps}
 }
 
-// box is what a cell covers.
+// box is the area that a cell covers.
 type box struct{ west, east, south, north float64 }
 
-// box mirrors geohash.c:geohashDecode. Products are rounded before they are added, as on every machine of Redis.
+// box mirrors geohash.c:geohashDecode. Products are rounded before they are added, as in every build of Redis.
 func (c cell) box() box {
 	scale := float64(uint64(1) << c.steps)
 	edge := func(low float64, i uint32) float64 { return low + float64(float64(i)/scale*(-low-low)) }
@@ -49,13 +48,13 @@ func (c cell) box() box {
 	return box{edge(-MaxLongitude, x), edge(-MaxLongitude, x+1), edge(-MaxLatitude, y), edge(-MaxLatitude, y+1)}
 }
 
-// scores are those of the points in a cell: from low up to before high.
+// scores returns the range [low, high) of the scores in a cell.
 func (c cell) scores() (low, high float64) {
 	shift := 2 * (finest - c.steps)
 	return float64(c.bits << shift), float64((c.bits + 1) << shift)
 }
 
-// move is the cell so many to the east and to the north. Beyond an edge of the map is the other one.
+// move returns the cell that is the given number of cells to the east and north, wrapping around at the edges.
 func (c cell) move(east, north int) cell {
 	mask := uint32(1)<<c.steps - 1
 	x, y := gather(c.bits>>1), gather(c.bits)
@@ -68,17 +67,17 @@ func (c cell) move(east, north int) cell {
 	return cell{spread(y) | spread(x)<<1, c.steps}
 }
 
-// Score is what stands for a point in a sorted set.
+// Score returns the sorted set score of a point.
 func Score(p Point) uint64 { return cellOf(p, MaxLatitude, finest).bits }
 
-// At is the point in the middle of the cell of a score. Any number has one.
+// At returns the center of a score's cell. It accepts any number.
 func At(score float64) Point {
 	b := cell{toBits(score), finest}.box()
 	clamp := func(v, most float64) float64 { return min(max(v, -most), most) }
 	return Point{clamp((b.west+b.east)/2, MaxLongitude), clamp((b.south+b.north)/2, MaxLatitude)}
 }
 
-// toBits converts a score as x86 does, also where it is no hash.
+// toBits converts a score to an integer as x86 does, even if it is not a valid hash.
 func toBits(f float64) uint64 {
 	const half = 1 << 63
 	switch {
@@ -92,7 +91,7 @@ func toBits(f float64) uint64 {
 	return half
 }
 
-// Geohash is the usual text for the place of a score, whose map reaches the poles. Mirrors geo.c:geohashCommand.
+// Geohash returns the standard geohash string for a score. The standard's latitudes extend to the poles. Mirrors geo.c:geohashCommand.
 func Geohash(score float64) string {
 	const alphabet = "0123456789bcdefghjkmnpqrstuvwxyz"
 	bits := cellOf(At(score), 90, finest).bits
@@ -100,11 +99,11 @@ func Geohash(score float64) string {
 	for i := range 10 {
 		out[i] = alphabet[bits>>(47-5*i)&31]
 	}
-	out[10] = alphabet[0] // of its bits only two are known
+	out[10] = alphabet[0] // only two of its bits are known
 	return string(out[:])
 }
 
-// spread puts the bits of a number at the even places of another.
+// spread moves bit i of v to bit 2i.
 func spread(v uint32) (out uint64) {
 	out = uint64(v)
 	out = (out | out<<16) & 0x0000ffff0000ffff
@@ -114,7 +113,7 @@ func spread(v uint32) (out uint64) {
 	return (out | out<<1) & 0x5555555555555555
 }
 
-// gather takes the bits at the even places of a number.
+// gather is the inverse of spread.
 func gather(v uint64) uint32 {
 	v &= 0x5555555555555555
 	v = (v | v>>1) & 0x3333333333333333

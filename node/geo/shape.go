@@ -2,17 +2,16 @@ package geo
 
 import "math"
 
-// Shape is what lies around a point: a circle, or a box with sides to the north and to the east.
+// Shape is a search area around a point: a circle, or a box aligned with the meridians.
 type Shape struct {
 	Center        Point
 	Radius        float64
 	Box           bool
 	Width, Height float64
-	Unit          float64 // of the lengths, in metres
+	Unit          float64 // the unit of the lengths, in meters
 }
 
-// Holds returns the distance of a point from the center, in metres, and whether the point is in the shape.
-// Mirrors geo.c:geoWithinShape.
+// Holds returns the distance of a point from the center, in meters, and whether the point is in the shape. Mirrors geo.c:geoWithinShape.
 func (s *Shape) Holds(p Point) (distance float64, ok bool) {
 	if s.Box {
 		if northward(s.Center, p) > s.Height*s.Unit/2 || Distance(p, Point{s.Center.Longitude, p.Latitude}) > s.Width*s.Unit/2 {
@@ -28,13 +27,13 @@ func (s *Shape) Holds(p Point) (distance float64, ok bool) {
 	return distance, distance <= radius
 }
 
-// Ranges returns the scores, from low up to before high, between which all points of the shape are, in the order in which Redis looks
-// through them. Mirrors geohash_helper.c:geohashCalculateAreasByShapeWGS84 and geo.c:membersOfAllNeighbors.
+// Ranges returns half-open ranges of scores that cover the shape, in the order in which Redis searches them. Mirrors
+// geohash_helper.c:geohashCalculateAreasByShapeWGS84 and geo.c:membersOfAllNeighbors.
 func (s *Shape) Ranges() (ranges [][2]float64) {
 	around := s.bounds()
 	steps := s.steps()
 	middle := cellOf(s.Center, MaxLatitude, steps)
-	if steps > 1 && !middle.neighboursReach(around) {
+	if steps > 1 && !middle.neighborsCover(around) {
 		steps--
 		middle = cellOf(s.Center, MaxLatitude, steps)
 	}
@@ -48,7 +47,7 @@ func (s *Shape) Ranges() (ranges [][2]float64) {
 		}
 		c := middle.move(east, north)
 		if last != nil && *last == c {
-			continue // on a small map a neighbour may come twice
+			continue // with very large cells, a neighbor may appear twice
 		}
 		if i > 0 { // the middle is not compared
 			last = &c
@@ -59,8 +58,8 @@ func (s *Shape) Ranges() (ranges [][2]float64) {
 	return ranges
 }
 
-// neighboursReach reports whether a cell and those beside it cover a box.
-func (c cell) neighboursReach(b box) bool {
+// neighborsCover reports whether a cell and its neighbors cover a box.
+func (c cell) neighborsCover(b box) bool {
 	return c.move(0, 1).box().north >= b.north && c.move(0, -1).box().south <= b.south &&
 		c.move(1, 0).box().east >= b.east && c.move(-1, 0).box().west <= b.west
 }
@@ -80,9 +79,9 @@ func (s *Shape) bounds() box {
 	return box{s.Center.Longitude - aside, s.Center.Longitude + aside, s.Center.Latitude - up, s.Center.Latitude + up}
 }
 
-// steps is how fine cells may be so that few cover the shape. Mirrors geohash_helper.c:geohashEstimateStepsByRadius.
+// steps returns the precision at which a few cells cover the shape. Mirrors geohash_helper.c:geohashEstimateStepsByRadius.
 func (s *Shape) steps() uint {
-	const equator = 20037726.37 // half of it, in metres
+	const equator = 20037726.37 // half its length, in meters
 	reach := s.Radius
 	if s.Box {
 		reach = math.Sqrt(s.Width/2*(s.Width/2) + float64(s.Height/2*(s.Height/2)))

@@ -2,10 +2,10 @@ package hyperloglog
 
 import "math"
 
-// histogram says how many registers have each rank.
+// histogram counts the registers of each rank.
 type histogram [1 << width]int
 
-// Count estimates how many different elements were added. It is not ok if the runs of a sparse HLL are wrong.
+// Count estimates the number of distinct elements added. ok is false if a sparse HLL is corrupt.
 func (h HLL) Count() (n uint64, ok bool) {
 	var ranks histogram
 	if h.Dense() {
@@ -18,7 +18,7 @@ func (h HLL) Count() (n uint64, ok bool) {
 	return ranks.estimate(), true
 }
 
-// Count estimates how many different elements the merged HLLs have.
+// Count estimates the number of distinct elements in the merged HLLs.
 func (u *Union) Count() uint64 {
 	var ranks histogram
 	for _, r := range u {
@@ -27,8 +27,8 @@ func (u *Union) Count() uint64 {
 	return ranks.estimate()
 }
 
-// estimate is the improved raw estimator of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches".
-// Products are rounded before they are added, as on every machine of Redis. Mirrors hyperloglog.c:hllCount.
+// estimate is the improved raw estimator of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches". Products are
+// rounded before they are added, as in every build of Redis. Mirrors hyperloglog.c:hllCount.
 func (ranks *histogram) estimate() uint64 {
 	const m = float64(Registers)
 	const alpha = 0.721347520444481703680 // 0.5/ln(2)

@@ -1,8 +1,7 @@
-// Package hyperloglog estimates how many different elements were added to a set from 16384 registers, in the strings in which
-// Redis keeps them, byte for byte.
+// Package hyperloglog implements HyperLogLog with 16384 registers, in the same string format as Redis, byte for byte.
 //
-// A string has a header of 16 bytes: "HYLL", the encoding, three bytes of nothing, and the last estimate, whose highest bit says that
-// it is out of date. Behind it a dense string has 6 bits for each register; a sparse one has runs of equal registers.
+// A string has a 16-byte header: "HYLL", the encoding, three unused bytes, and the cached estimate, whose highest bit marks it as stale.
+// After the header, a dense string has 6 bits per register, and a sparse one has runs of equal registers.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package hyperloglog
@@ -13,10 +12,10 @@ import (
 )
 
 const (
-	// Registers is how many there are.
+	// Registers is the number of registers.
 	Registers = 1 << indexBits
 	indexBits = 14
-	rankBits  = 64 - indexBits // of a hash, those that are no index
+	rankBits  = 64 - indexBits // the bits of a hash that remain after the register index
 	width     = 6              // bits of a dense register
 
 	headerSize = 16
@@ -27,7 +26,7 @@ const (
 	sparse = 1
 )
 
-// HLL is such a string. Methods that change it return it anew: it may be another one then.
+// HLL is a HyperLogLog string. Methods that modify it return the result, which may be a new slice.
 type HLL []byte
 
 // New returns an empty sparse HLL, whose estimate of 0 is up to date.
@@ -37,12 +36,12 @@ func New() HLL {
 	return appendZeros(h, Registers)
 }
 
-// Valid reports whether a string begins as an HLL and has its length. The runs of a sparse one may be wrong nevertheless.
+// Valid reports whether a string has the header and length of an HLL. It does not check the runs of a sparse one.
 func Valid(s []byte) bool {
 	return len(s) >= headerSize && string(s[:4]) == "HYLL" && (s[4] == sparse || s[4] == dense && len(s) == denseSize)
 }
 
-// Dense reports whether it has all registers.
+// Dense reports whether h has the dense encoding.
 func (h HLL) Dense() bool { return h[4] == dense }
 
 // Estimate returns the last estimate and whether it is up to date.
@@ -51,20 +50,20 @@ func (h HLL) Estimate() (n uint64, ok bool) {
 	return n, n>>63 == 0
 }
 
-// SetEstimate keeps an estimate.
+// SetEstimate caches an estimate.
 func (h HLL) SetEstimate(n uint64) { binary.LittleEndian.PutUint64(h[estimateAt:], n) }
 
-// Outdate says that the estimate is out of date.
+// Outdate marks the cached estimate as stale.
 func (h HLL) Outdate() { h[estimateAt+7] |= 0x80 }
 
-// Add adds an element, and reports whether a register changed. A sparse HLL that would be longer than limit bytes becomes dense. It
-// is not ok if the runs are wrong.
+// Add adds an element, and reports whether a register changed. A sparse HLL that would be longer than limit bytes becomes dense. ok is
+// false if h is corrupt.
 func (h HLL) Add(element []byte, limit int) (_ HLL, changed, ok bool) {
-	register, rank := place(element)
+	register, rank := locate(element)
 	return h.Raise(register, rank, limit)
 }
 
-// Raise is Add for an element of a register and rank.
+// Raise is Add for an element whose register and rank are known.
 func (h HLL) Raise(register int, rank byte, limit int) (_ HLL, changed, ok bool) {
 	if h.Dense() {
 		if h.register(register) >= rank {
@@ -76,8 +75,9 @@ func (h HLL) Raise(register int, rank byte, limit int) (_ HLL, changed, ok bool)
 	return h.raiseSparse(register, rank, limit)
 }
 
-// place is the register of an element, and how many zeros its hash has there, plus one. Mirrors hyperloglog.c:hllPatLen.
-func place(element []byte) (register int, rank byte) {
+// locate returns an element's register and rank: the number of trailing zeros in the rest of its hash, plus one. Mirrors
+// hyperloglog.c:hllPatLen.
+func locate(element []byte) (register int, rank byte) {
 	h := hash(element)
 	return int(h % Registers), byte(bits.TrailingZeros64(h>>indexBits|1<<rankBits) + 1)
 }
@@ -122,7 +122,7 @@ func (h HLL) setRegister(i int, rank byte) {
 	}
 }
 
-// MakeDense gives a sparse HLL all registers. It is not ok if its runs are wrong.
+// MakeDense converts a sparse HLL to the dense encoding. ok is false if h is corrupt.
 func (h HLL) MakeDense() (_ HLL, ok bool) {
 	if h.Dense() {
 		return h, true
@@ -141,10 +141,10 @@ func (h HLL) MakeDense() (_ HLL, ok bool) {
 	return out, true
 }
 
-// Union has the highest rank of every register.
+// Union holds the highest rank of every register.
 type Union [Registers]byte
 
-// Merge adds an HLL. It is not ok if the runs of that are wrong.
+// Merge adds an HLL. It returns false if h is corrupt.
 func (u *Union) Merge(h HLL) (ok bool) {
 	if h.Dense() {
 		for i := range u {

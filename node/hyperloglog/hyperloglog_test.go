@@ -35,7 +35,7 @@ func TestSparseBytes(t *testing.T) {
 	}
 }
 
-// Runs are split where a register rises, and joined where neighbours become equal.
+// Runs are split where a register rises, and joined where neighbors become equal.
 func TestRuns(t *testing.T) {
 	type raise struct {
 		register int

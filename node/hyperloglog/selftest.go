@@ -7,7 +7,7 @@ import (
 	"math"
 )
 
-// SelfTest adds many elements to a sparse and to a dense HLL, which must agree, and be about right.
+// SelfTest adds many elements to a sparse and a dense HLL, and checks that their estimates agree and are close to the truth.
 func SelfTest(seed uint64) error {
 	const elements, limit = 100_000, 3000
 	thin := New()
@@ -28,7 +28,7 @@ func SelfTest(seed uint64) error {
 		}
 		most := math.Ceil(6 * 1.04 / math.Sqrt(Registers) * float64(i))
 		if err := math.Abs(float64(a) - float64(i)); err > most {
-			return fmt.Errorf("Too big error. card:%d abserr:%.0f", i, err) //nolint:staticcheck // the words of Redis
+			return fmt.Errorf("Too big error. card:%d abserr:%.0f", i, err) //nolint:staticcheck // Redis's wording
 		}
 	}
 	return nil

@@ -6,24 +6,25 @@ import (
 	"strings"
 )
 
-// Runs of a sparse HLL: 00llllll is a run of l+1 zeros, 01llllll llllllll a long one, and 1vvvvvll are l+1 registers of rank v+1.
+// The opcodes of a sparse HLL: 00llllll is a run of l+1 zeros, 01llllll llllllll is a long run of zeros, and 1vvvvvll is l+1 registers of
+// rank v+1.
 const (
 	longRun   = 0x40
 	rankRun   = 0x80
-	maxZeros  = 64 // of a short run
-	maxRanks  = 4  // registers of a run with a rank
+	maxZeros  = 64 // the length of a short run of zeros
+	maxRanks  = 4  // the length of a run with a rank
 	maxSparse = 32 // the highest rank
 )
 
-// run is one of a sparse HLL.
+// run is one opcode of a sparse HLL.
 type run struct {
 	length int
-	rank   byte // 0: zeros
+	rank   byte // zero for a run of zeros
 	bytes  int
 	long   bool
 }
 
-// runAt reads the run at a place. A long one whose second byte is missing has 0 there, as the byte behind a string of Redis.
+// runAt decodes the run at an offset. If the second byte of a long run is missing it reads 0, as Redis reads the string's terminator.
 func (h HLL) runAt(at int) run {
 	b := h[at]
 	switch {
@@ -39,7 +40,7 @@ func (h HLL) runAt(at int) run {
 	return run{length: length + 1, bytes: 2, long: true}
 }
 
-// runs calls f for every run. It is not ok if they are not those of all registers.
+// runs calls f for every run. It returns false unless they cover exactly all registers.
 func (h HLL) runs(f func(from, length int, rank byte)) (ok bool) {
 	from := 0
 	for at := headerSize; at < len(h); {
@@ -113,7 +114,7 @@ func (h HLL) raiseSparse(register int, rank byte, limit int) (_ HLL, changed, ok
 	return h, true, true
 }
 
-// join makes one run of neighbours with the same rank, in the five runs from a place on.
+// join merges adjacent runs of the same rank, among the five runs that start at an offset.
 func (h HLL) join(at int) HLL {
 	for range 5 {
 		if at >= len(h) {

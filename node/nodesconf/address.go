@@ -7,8 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// parseAddress reads ip:port@cport,hostname,key=value... All behind the port may be missing, as in
-// files of older versions.
+// parseAddress reads ip:port@cport,hostname,key=value... Everything after the port is optional, as in files of older versions.
 func (p *parser) parseAddress(n *Node, w word) error {
 	parts := strings.Split(w.text, ",")
 	col := w.col + len(parts[0])
@@ -16,7 +15,7 @@ func (p *parser) parseAddress(n *Node, w word) error {
 	for i, part := range parts[1:] {
 		col++
 		if i == 0 {
-			n.Hostname = part // Redis checks it nowhere
+			n.Hostname = part // Redis does not validate it
 		} else if err := p.parseAux(n, word{part, col}, &tcp, &tls); err != nil {
 			return err
 		}
@@ -33,7 +32,7 @@ func (p *parser) parseEndpoint(n *Node, w word, tcp, tls int) error {
 	}
 	n.IP = w.text[:at]
 	if len(n.IP) >= bus.IPLen {
-		return p.errorf(w.col, "an address has less than %d characters, %q has %d", bus.IPLen, n.IP, len(n.IP))
+		return p.errorf(w.col, "an address must be shorter than %d characters; %q has %d", bus.IPLen, n.IP, len(n.IP))
 	}
 	client, cport, hasBus := strings.Cut(w.text[at+1:], "@")
 	col := w.col + at + 1
@@ -93,11 +92,11 @@ func (p *parser) parseAux(n *Node, w word, tcp, tls *int) error {
 		}
 		return nil
 	}
-	return p.errorf(w.col, "%q is no auxiliary field", key)
+	return p.errorf(w.col, "unknown auxiliary field %q", key)
 }
 
-// BadValueByte is where a text has a byte that may not stand in a node name, or in any field with a key; -1: nowhere.
-// Mirrors cluster.c:isValidAuxChar.
+// BadValueByte returns the index of the first byte that is not allowed in a node name or another auxiliary value, or -1. Mirrors
+// cluster.c:isValidAuxChar.
 func BadValueByte[T string | []byte](s T) int {
 	for i := range len(s) {
 		if c := s[i]; c < 0x20 || c == 0x7f || strings.IndexByte("!#$%&()*+:;<>?@[]^{|}~,= \"'\\", c) >= 0 {

@@ -5,8 +5,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// File is the content of nodes.conf. Nodes stand in the order of their lines, which means
-// nothing: Redis writes them in the order of a hash table.
+// File is the content of nodes.conf. Nodes are in line order, which has no meaning: Redis writes them in hash table order.
 type File struct {
 	Nodes        []Node
 	CurrentEpoch uint64
@@ -16,22 +15,22 @@ type File struct {
 // Node is one line.
 type Node struct {
 	ID       bus.ID
-	IP       string // "": not known
+	IP       string // empty if unknown
 	Port     int    // plain client port
 	TLSPort  int
 	CPort    int
-	Hostname string // "": none
-	Nodename string // human node name, "": none
+	Hostname string // may be empty
+	Nodename string // the human-readable node name; may be empty
 	// ShardID is zero where the line has none, as in files before 7.2.
 	ShardID bus.ID
 	Flags   bus.NodeFlags
-	Master  bus.ID // zero: "-"
-	// PingSent and PongReceived are milliseconds of Unix time, 0: never.
+	Master  bus.ID // zero for "-"
+	// PingSent and PongReceived are in milliseconds of Unix time. Zero means never.
 	PingSent, PongReceived int64
-	ConfigEpoch            uint64 // of the master where Master is known
+	ConfigEpoch            uint64 // the master's epoch if Master is known
 	Connected              bool
-	Slots                  *slot.Set // nil: none
-	Open                   []Open    // only of the node that wrote the file
+	Slots                  *slot.Set // may be nil
+	Open                   []Open    // set only for the node that wrote the file
 }
 
 // Myself reports whether the line is that of the node that wrote the file.
@@ -44,16 +43,15 @@ type Open struct {
 	Node      bus.ID
 }
 
-// Form says which of the three texts of a node is wanted.
+// Form selects one of the three formats of a node's line.
 type Form struct {
-	// Saved asks for the form of nodes.conf, with shard id and further ports.
+	// Saved selects the format of nodes.conf, with the shard id and additional ports.
 	Saved bool
-	// TLS makes the TLS port the first one. Redis never saves so.
+	// TLS puts the TLS port first. Redis never saves a file that way.
 	TLS bool
 }
 
-// FlagNames are the names of flags in the order in which they are listed. Flags without a name
-// are not shown, and a node without a flag that has one shows "noflags".
+// FlagNames lists the names of flags in display order. Flags without a name are not shown, and a node with no named flag shows "noflags".
 // Source: cluster_legacy.c:redisNodeFlagsTable of 8.6.3.
 var FlagNames = []struct {
 	Flag bus.NodeFlags

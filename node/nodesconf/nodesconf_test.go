@@ -110,8 +110,8 @@ func TestParseOldForms(t *testing.T) {
 	}
 }
 
-// Redis starts from what people write, and from what a power cut leaves.
-func TestFilesOfPeople(t *testing.T) {
+// Redis starts from hand-written files and from what a power failure leaves.
+func TestEditedFiles(t *testing.T) {
 	line := id('a') + " 127.0.0.1:7000@17000 myself,master - 0 0 7 connected 0-16383\n"
 	const vars = "vars currentEpoch 1 lastVoteEpoch 2"
 	for name, text := range map[string]string{
@@ -137,7 +137,7 @@ func TestParseRefuses(t *testing.T) {
 	for _, c := range []struct {
 		name, old, new string
 		line           int
-		at             string // text at the column, "$": behind the line
+		at             string // the text at the column; "$" is the end of the line
 		cause          string
 	}{
 		{
@@ -145,22 +145,22 @@ func TestParseRefuses(t *testing.T) {
 			1, "$", "3 fields, a node has at least 8",
 		},
 		{"short id", id('a'), "abc", 1, "abc", `a node id has 40 characters, "abc" has 3`},
-		{"bad id", id('a'), strings.Repeat("A", 40), 1, "AAA", `"` + strings.Repeat("A", 40) + `" is no node id`},
+		{"bad id", id('a'), strings.Repeat("A", 40), 1, "AAA", `"` + strings.Repeat("A", 40) + `" is not a node id`},
 		{"no port", "127.0.0.1:7002@17002,", "nowhere,", 2, "nowhere", `"nowhere" has no port`},
-		{"port", ":7002@", ":70020@", 2, "70020", `"70020" is no number in 0..65535`},
-		{"bus port", "@17002", "@-1", 2, "-1,", `"-1" is no number in 0..65535`},
+		{"port", ":7002@", ":70020@", 2, "70020", `"70020" is not a number in 0..65535`},
+		{"bus port", "@17002", "@-1", 2, "-1,", `"-1" is not a number in 0..65535`},
 		{"aux", "tls-port=0,nodename", "tls-port,nodename", 1, "tls-port", `"tls-port" is not key=value`},
-		{"aux key", "nodename=", "surname=", 1, "surname", `"surname" is no auxiliary field`},
+		{"aux key", "nodename=", "surname=", 1, "surname", `unknown auxiliary field "surname"`},
 		{"aux value", "human-a", "human*a", 1, "*", `unexpected character '*'`},
 		{"flag", "master,fail?", "master,sick", 2, "sick", `"sick" is no flag`},
-		{"two selves", "master,fail?", "myself,master", 2, "myself", "line 1 is myself already"},
-		{"no self", "myself,", "", 4, "vars", "no node is myself"},
+		{"two selves", "master,fail?", "myself,master", 2, "myself", "line 1 already has the myself flag"},
+		{"no self", "myself,", "", 4, "vars", "no node has the myself flag"},
 		{"no role", "myself,master", "myself", 1, "aaa", "myself is neither master nor replica"},
-		{"orphan self", "myself,master", "myself,slave", 1, "aaa", "myself is a replica of nobody"},
+		{"orphan self", "myself,master", "myself,slave", 1, "aaa", "myself is a replica but has no master"},
 		{"own replica", "nofailover " + id('b'), "nofailover " + id('c'), 3, id('c') + " 0", "a replica of itself"},
 		{"slot", "0-5460", "0-16384", 1, "0-16384", `"0-16384" is neither a slot nor a range of slots`},
-		{"open slot", "5462->-", "99999->-", 1, "99999", `"99999" is no number in 0..16383`},
-		{"open node", "5462->-b", "5462->-B", 1, "Bbbb", `"B` + id('b')[1:] + `" is no node id`},
+		{"open slot", "5462->-", "99999->-", 1, "99999", `"99999" is not a number in 0..16383`},
+		{"open node", "5462->-b", "5462->-B", 1, "Bbbb", `"B` + id('b')[1:] + `" is not a node id`},
 		{"vars", "lastVoteEpoch 2", "lastVoteEpoch", 4, "lastVoteEpoch", "variable lastVoteEpoch has no value"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -199,7 +199,7 @@ func TestBackwardRange(t *testing.T) {
 	}
 }
 
-// Redis shows the line that it read last, be the damage in it or in the file as a whole.
+// Redis logs the last line read, whether the damage is in that line or in the file as a whole.
 func TestErrorsShowWhatWasRead(t *testing.T) {
 	lines := strings.SplitAfter(sample, "\n")
 	for text, want := range map[string]string{
@@ -254,8 +254,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// Every cut is refused, or the file does not look whole.
-func TestEveryCut(t *testing.T) {
+// Every truncated file is rejected, or is recognized as incomplete.
+func TestEveryTruncation(t *testing.T) {
 	if !Whole([]byte(sample)) {
 		t.Error("the whole file does not look whole")
 	}

@@ -12,20 +12,19 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// ErrEmpty says that a file is there and has nothing in it: the node never ran. Redis makes the
-// file so, to lock it, before it writes it for the first time.
+// ErrEmpty reports an empty file, which means that the node has never run. Redis creates the file empty to lock it, before the first save.
 var ErrEmpty = errors.New("nodes.conf: empty")
 
-// Error says where a file is damaged, and how. Line and column count from 1, the column in bytes.
+// Error describes where and how a file is damaged. Line and column count from 1, the column in bytes.
 type Error struct {
 	Line, Column int
 	Cause        string
-	// Read is the line that was read last, with its end if it has one: Redis shows that one. It is
-	// line Line unless something is missing from the whole file.
+	// Read is the last line read, with its newline if any, which is what Redis logs. It is line Line, unless the error is that the file as
+	// a whole lacks something.
 	Read string
 }
 
-// Error begins with the place.
+// Error returns the position and the cause.
 func (e *Error) Error() string {
 	return fmt.Sprintf("nodes.conf:%d:%d: %s", e.Line, e.Column, e.Cause)
 }
@@ -45,7 +44,7 @@ func Parse(text []byte) (*File, error) {
 		if whole {
 			p.read += "\n"
 		}
-		line, _, _ = bytes.Cut(line, []byte{0}) // a power cut may leave zeros behind the text
+		line, _, _ = bytes.Cut(line, []byte{0}) // a power failure may leave zeros after the text
 		if err := p.parseLine(line); err != nil {
 			return nil, err
 		}
@@ -56,8 +55,8 @@ func Parse(text []byte) (*File, error) {
 	return p.file, nil
 }
 
-// Whole reports whether a text ends as every saved file does, with a line of variables. Parse takes what was cut off within a list of
-// slots, as Redis does.
+// Whole reports whether text ends with a vars line, as every saved file does. Parse, like Redis, also accepts a file that was truncated
+// within a list of slots.
 func Whole(text []byte) bool {
 	lines := bytes.Split(bytes.TrimRight(text, "\x00"), []byte("\n"))
 	n := len(lines)
@@ -66,13 +65,13 @@ func Whole(text []byte) bool {
 
 type parser struct {
 	file   *File
-	line   int    // from 1
-	read   string // its text, with its end
-	myself int    // line of this node, 0: not yet seen
-	me     int    // index in file.Nodes
+	line   int    // the current line number, from 1
+	read   string // its text, with the newline
+	myself int    // the number of the myself line; zero until it is seen
+	me     int    // the index of that node in file.Nodes
 }
 
-// word is one field of a line with its place.
+// word is one field of a line, with its column.
 type word struct {
 	text string
 	col  int // from 0
@@ -91,7 +90,7 @@ func (p *parser) parseLine(line []byte) error {
 		if len(line) == 0 {
 			return nil
 		}
-		return p.errorf(0, "a line of blanks")
+		return p.errorf(0, "the line has only whitespace")
 	}
 	if strings.EqualFold(words[0].text, "vars") {
 		return p.parseVars(words)
@@ -99,7 +98,7 @@ func (p *parser) parseLine(line []byte) error {
 	return p.parseNode(words)
 }
 
-// split cuts a line at blanks. Redis would also take quotes, which it never writes.
+// split splits a line at whitespace. Redis also accepts quotes, but never writes them.
 func (p *parser) split(line []byte) ([]word, error) {
 	var words []word
 	start := -1
@@ -121,7 +120,7 @@ func (p *parser) split(line []byte) ([]word, error) {
 
 func isBlank(c byte) bool { return c == ' ' || c == '\t' || c == '\r' }
 
-// parseVars reads the line of variables. Unknown ones are skipped, as Redis does.
+// parseVars reads the vars line. Unknown variables are skipped, as in Redis.
 func (p *parser) parseVars(words []word) error {
 	if len(words)%2 == 0 {
 		return p.errorf(words[len(words)-1].col, "variable %s has no value", words[len(words)-1].text)
@@ -141,7 +140,7 @@ func (p *parser) parseVars(words []word) error {
 func (p *parser) number(w word, limit int64) (uint16, error) {
 	v := strtoll(w.text)
 	if v < 0 || v > limit {
-		return 0, p.errorf(w.col, "%q is no number in 0..%d", w.text, limit)
+		return 0, p.errorf(w.col, "%q is not a number in 0..%d", w.text, limit)
 	}
 	return uint16(v), nil
 }
@@ -171,7 +170,7 @@ func (p *parser) id(w word) (bus.ID, error) {
 	}
 	id := bus.ID([]byte(w.text))
 	if !id.Valid() {
-		return bus.ID{}, p.errorf(w.col, "%q is no node id", w.text)
+		return bus.ID{}, p.errorf(w.col, "%q is not a node id", w.text)
 	}
 	return id, nil
 }
@@ -186,7 +185,7 @@ const (
 	fieldPong
 	fieldEpoch
 	fieldLink
-	fieldSlots // and all that follow
+	fieldSlots // and all later fields
 )
 
 func (p *parser) parseNode(words []word) error {
@@ -210,12 +209,12 @@ func (p *parser) parseNode(words []word) error {
 			return err
 		}
 		if n.Master == n.ID {
-			return p.errorf(w.col, "a replica of itself")
+			return p.errorf(w.col, "the node is a replica of itself")
 		}
 	}
 	n.PingSent, n.PongReceived = strtoll(words[fieldPing].text), strtoll(words[fieldPong].text)
 	n.ConfigEpoch = strtoull(words[fieldEpoch].text)
-	n.Connected = words[fieldLink].text == "connected" // Redis does not look at it
+	n.Connected = words[fieldLink].text == "connected" // Redis ignores it
 	for _, w := range words[fieldSlots:] {
 		if err := p.parseSlots(&n, w); err != nil {
 			return err
@@ -233,12 +232,12 @@ func (p *parser) parseFlags(n *Node, w word) error {
 	for name := range strings.SplitSeq(w.text, ",") {
 		flag, ok := flagNamed(name)
 		if !ok {
-			return p.errorf(col, "%q is no flag", name)
+			return p.errorf(col, "unknown flag %q", name)
 		}
 		n.Flags |= flag
 		if flag == bus.FlagMyself {
 			if p.myself != 0 {
-				return p.errorf(col, "line %d is myself already", p.myself)
+				return p.errorf(col, "line %d already has the myself flag", p.myself)
 			}
 			p.myself = p.line
 		}
@@ -274,7 +273,7 @@ func (p *parser) parseSlots(n *Node, w word) error {
 		return p.errorf(w.col, "%q is neither a slot nor a range of slots", w.text)
 	}
 	if lo > hi {
-		return nil // a range that runs backwards is empty
+		return nil // a reversed range is empty
 	}
 	if n.Slots == nil {
 		n.Slots = new(slot.Set)
@@ -283,12 +282,13 @@ func (p *parser) parseSlots(n *Node, w word) error {
 	return nil
 }
 
-// parseOpen reads [slot->-id] or [slot-<-id]. As Redis does it takes any direction but '>' for an import, and does not look at what follows it.
+// parseOpen reads [slot->-id] or [slot-<-id]. Like Redis, it treats any direction other than '>' as an import, and ignores the character
+// after it.
 func (p *parser) parseOpen(n *Node, w word) error {
 	number, peer, _ := strings.Cut(strings.TrimPrefix(w.text, "["), "-")
 	peer, _, closed := strings.Cut(peer, "]")
 	if !closed || len(peer) < 3 {
-		return p.errorf(w.col, "%q is no open slot", w.text)
+		return p.errorf(w.col, "%q is not a valid migrating or importing slot", w.text)
 	}
 	s, err := p.number(word{number, w.col + 1}, slot.Count-1)
 	if err != nil {
@@ -302,10 +302,10 @@ func (p *parser) parseOpen(n *Node, w word) error {
 	return nil
 }
 
-// checkMyself demands what a node needs to know of itself.
+// checkMyself checks that the file describes this node and its role.
 func (p *parser) checkMyself() error {
 	if p.myself == 0 {
-		return p.errorf(0, "no node is myself")
+		return p.errorf(0, "no node has the myself flag")
 	}
 	p.line = p.myself
 	me := &p.file.Nodes[p.me]
@@ -313,7 +313,7 @@ func (p *parser) checkMyself() error {
 		return p.errorf(0, "myself is neither master nor replica")
 	}
 	if me.Flags.Any(bus.FlagReplica) && me.Master.IsZero() {
-		return p.errorf(0, "myself is a replica of nobody")
+		return p.errorf(0, "myself is a replica but has no master")
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func (f *File) Append(b []byte) []byte {
 	return AppendVars(b, f.CurrentEpoch, f.VoteEpoch)
 }
 
-// AppendVars appends the line of variables that ends the file.
+// AppendVars appends the vars line that ends the file.
 func AppendVars(b []byte, currentEpoch, voteEpoch uint64) []byte {
 	b = append(b, "vars currentEpoch "...)
 	b = strconv.AppendUint(b, currentEpoch, 10)
@@ -76,9 +76,8 @@ func (n *Node) Append(b []byte, form Form) []byte {
 	return b
 }
 
-// appendAux writes the auxiliary fields in the order of Redis, which is that of its table of them
-// from the end. The port that stands before the '@' is left out; the other one is
-// always there, be it 0.
+// appendAux writes the auxiliary fields in Redis's order, which is the reverse of its table. The port that precedes the '@' is left out;
+// the other is always written, even if it is 0.
 func (n *Node) appendAux(b []byte, tls bool) []byte {
 	if tls {
 		b = append(b, ",tcp-port="...)

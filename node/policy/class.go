@@ -2,31 +2,31 @@ package policy
 
 import "github.com/slotdiff/slotdiff/node/cluster"
 
-// Class is a class of defences that the contract allows.
+// Class is a class of defenses that the contract allows.
 type Class uint8
 
 // The classes. Every other deviation from Redis is rejected.
 const (
 	None                     Class = iota
-	BoundedParserDiagnostics       // a packet is read as far as it is sound
-	MetadataSanitization           // what no node can have as a name, address, id or role is left out
-	ResourceClamp                  // a number or a walk stops at its end
+	BoundedParserDiagnostics       // the valid part of a packet is read
+	MetadataSanitization           // an invalid name, address, id or role is dropped
+	ResourceClamp                  // a counter or a traversal stops at its limit
 	classes
 )
 
 var classNames = [classes]string{"", "BoundedParserDiagnostics", "MetadataSanitization", "ResourceClamp"}
 
-// String is the class's name in the contract; "" for None.
+// String returns the class's name in the contract, or "" for None.
 func (c Class) String() string { return classNames[c] }
 
-// drifts say what each sign of drift is evidence of. None has a defence.
+// drifts maps each sign of drift to its kind of evidence. None has a defense.
 var drifts = map[cluster.Drift]Evidence{
 	cluster.DriftCrossSlotWrite:      CrossSlotDrift,
 	cluster.DriftRedirectToSelf:      RedirectDrift,
 	cluster.DriftRedirectToNoAddress: RedirectDrift,
 }
 
-// rules say what each rule of the core is evidence of, and which class its defence belongs to.
+// rules maps each of the core's rules to its kind of evidence and to the class of its defense.
 var rules = map[cluster.Unsafe]struct {
 	evidence Evidence
 	class    Class

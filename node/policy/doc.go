@@ -1,14 +1,15 @@
-// Package policy decides what a node does about input that Redis does not survive.
+// Package policy decides how a node handles input that crashes or corrupts Redis.
 //
-// In strict mode it does what Redis does as long as Redis goes on, and fails closed where Redis would not. In hardened mode it weighs the
-// evidence: the state that an input is in ([State]) is believed by Bayes' rule from what was seen ([Evidence]), and of the three actions
-// ([Action]) the one with the least expected loss is taken. A defence ([A1]) must belong to one of three allowlisted classes ([Class]), and each
-// class has a budget. Without either the node fails closed, as strict mode does.
+// In strict mode the node behaves as Redis does where Redis survives, and fails closed where it would not. In hardened mode the policy
+// applies Bayes' rule to the [Evidence] in an input to estimate its [State], and takes the [Action] with the least expected loss. Priors,
+// likelihoods and losses are constants. A defense ([A1]) must belong to one of three allowlisted classes ([Class]), and each class has a
+// budget. If there is no class or no budget left, the node fails closed, as in strict mode.
 //
-// Two things end the defences for good ([Policy.Off]): an input that is more likely than not to be let alone diverges from the cluster
-// (P(S2) of [FallbackAt] or more), and two windows in a row in which too many such inputs were let through.
+// Two things turn the defenses off until a restart ([Policy.Off]): one input whose probability of unsafe divergence, P(S2), is at least
+// [FallbackAt], or two consecutive windows in which too many defended inputs still did something unsafe.
 //
-// Every decision of hardened mode is a [Record]. The package keeps no file and no clock: records and times are its caller's.
+// Every decision of hardened mode is a [Record]. The package has no files and no clock: the caller stores the records and supplies the
+// time.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package policy

@@ -10,35 +10,35 @@ import (
 // Record is one decision of hardened mode, a line of the ledger.
 type Record struct {
 	Seq  uint64 `json:"seq"`   // from 1, without gaps
-	Time int64  `json:"ts_ms"` // of Unix time
-	// Unsafe are the rules that the input met; for a packet, what it was and whose.
+	Time int64  `json:"ts_ms"` // Unix time
+	// Unsafe lists the rules that the input matched. For a packet, the fields below it give its type and sender.
 	Unsafe []string `json:"unsafe"`
 	Packet string   `json:"packet,omitempty"`
 	Sender string   `json:"sender,omitempty"`
-	// Evidence is what they speak for, and what follows.
+	// Evidence lists the kinds of evidence that those rules provide.
 	Evidence     []string   `json:"evidence"`
 	Posterior    Belief     `json:"posterior"`     // of S0, S1, S2
 	ExpectedLoss [3]float64 `json:"expected_loss"` // of A0, A1, A2
 	Action       string     `json:"action"`
-	// Classes are those of the defence, and BudgetLeft what the last of them has left.
+	// Classes lists the classes of the defense. BudgetLeft is the remaining budget of the last one.
 	Classes    []string `json:"classes,omitempty"`
 	BudgetLeft int      `json:"budget_left"`
-	// ReasonCode says why no defence was applied where one would have had the least expected loss.
+	// ReasonCode says why no defense was applied although one had the least expected loss.
 	ReasonCode string `json:"reason_code,omitempty"`
-	// Late means that a packet did this which had been defended against for something else.
+	// Late is set if the packet had already been defended against for another rule.
 	Late   bool   `json:"late,omitempty"`
 	Window Window `json:"window"`
-	// Fallback says why the defences end with this decision.
+	// Fallback says why the defenses end with this decision.
 	Fallback string `json:"fallback,omitempty"`
 
 	suspect  *cluster.Suspect
 	evidence []Evidence
 	classes  [classes]bool
 	action   Action
-	silent   bool // it has been said before
+	silent   bool // an equivalent decision has been recorded before
 }
 
-// record hands over a decision.
+// record passes a decision to Config.Record.
 func (p *Policy) record(r *Record) {
 	if r.silent || p.cfg.Record == nil {
 		return
@@ -73,12 +73,12 @@ func (p *Policy) record(r *Record) {
 func (r *Record) AppendLine(b []byte) []byte {
 	line, err := json.Marshal(r)
 	if err != nil {
-		panic("policy: " + err.Error()) // it has nothing that cannot be written
+		panic("policy: " + err.Error()) // a Record always marshals
 	}
 	return append(append(b, line...), '\n')
 }
 
-// String is the record as a line for the server's log.
+// String formats the record for the server's log.
 func (r *Record) String() string {
 	s := fmt.Sprintf("hardened mode, decision %d: %s for %v", r.Seq, r.Action, r.Unsafe)
 	switch {
@@ -88,7 +88,7 @@ func (r *Record) String() string {
 		s += fmt.Sprintf(", %v, %d left", r.Classes, r.BudgetLeft)
 	}
 	if r.Fallback != "" {
-		s += "; strict mode from here on: " + r.Fallback
+		s += "; falling back to strict mode: " + r.Fallback
 	}
 	return s
 }

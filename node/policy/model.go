@@ -1,12 +1,12 @@
 package policy
 
-// State is what an input may be in truth.
+// State is the hidden, true nature of an input.
 type State uint8
 
 // The states.
 const (
-	S0 State = iota // the contract is kept
-	S1              // a bounded condition that can be recovered from
+	S0 State = iota // the contract holds
+	S1              // a bounded, recoverable condition
 	S2              // routing, state or failover diverge unsafely
 	states
 )
@@ -14,46 +14,46 @@ const (
 // String is "S0", "S1" or "S2".
 func (s State) String() string { return "S" + string('0'+rune(s)) }
 
-// Action is what is done about an input.
+// Action is a response to an input.
 type Action uint8
 
 // The actions.
 const (
-	A0 Action = iota // go on as Redis does
-	A1               // apply an allowlisted, bounded defence, and record it
-	A2               // fail closed: take nothing of it
+	A0 Action = iota // proceed as Redis does
+	A1               // apply an allowlisted, bounded defense, and record it
+	A2               // fail closed: ignore the input
 	actions
 )
 
 // String is "A0", "A1" or "A2".
 func (a Action) String() string { return "A" + string('0'+rune(a)) }
 
-// Loss is what an action costs in a state.
+// Loss is the cost of each action in each state.
 var Loss = [states][actions]float64{
 	S0: {A0: 0, A1: 1, A2: 7},
 	S1: {A0: 8, A1: 2, A2: 4},
 	S2: {A0: 10, A1: 8, A2: 1},
 }
 
-// Evidence is a kind of thing that an input shows.
+// Evidence is a kind of anomaly that an input can show.
 type Evidence uint8
 
-// The kinds of evidence. The first three are anomalies that leave slots where they are and speak for S1, the others speak for S2.
+// The kinds of evidence. The first three leave slot ownership unchanged and indicate S1. The others indicate S2.
 const (
-	ParserAnomaly   Evidence = iota // a packet does not hold what it announces
+	ParserAnomaly   Evidence = iota // a packet does not contain what it announces
 	MetadataAnomaly                 // a name, address or id that no node can have
-	ResourceAnomaly                 // a number or a chain of nodes beyond its end
-	IdentityDrift                   // someone speaks in this node's own name
-	SlotOwnerDrift                  // a slot changes hands around an owner that is not known, or that may not follow
+	ResourceAnomaly                 // a counter or a chain of nodes exceeds its limit
+	IdentityDrift                   // a peer uses this node's own id
+	SlotOwnerDrift                  // a slot changes owner through a node that is unknown or may not follow
 	FailoverDrift                   // a role changes without an election, or is left without its master
 	CrossSlotDrift                  // a write to keys of several slots got past routing
-	RedirectDrift                   // a client was sent elsewhere than the slot's owner is
+	RedirectDrift                   // a client was redirected to a node that does not own the slot
 	kinds
 )
 
 var evidence = [kinds]struct {
 	name string
-	// likelihood of seeing it in an input of each state.
+	// likelihood is the probability of this evidence in each state.
 	likelihood Belief
 }{
 	ParserAnomaly:   {"parser-anomaly", Belief{1e-4, 0.30, 0.02}},
@@ -78,14 +78,14 @@ func Kinds() []Evidence {
 	return all
 }
 
-// Belief is how likely each state is. As a posterior it adds up to 1.
+// Belief is the probability of each state. A posterior sums to 1.
 type Belief [states]float64
 
-// Prior is the belief about an input before anything odd was seen in it.
+// Prior is the belief about an input before any evidence.
 var Prior = Belief{S0: 0.97, S1: 0.02, S2: 0.01}
 
-// Posterior is the belief about an input that shows such evidence. Kinds count once each, whatever the order, as if they were independent
-// within a state.
+// Posterior returns the belief about an input with the given evidence. Each kind counts once, in any order, and the kinds are treated as
+// independent given the state.
 func Posterior(seen ...Evidence) Belief {
 	b := Prior
 	var counted [kinds]bool
@@ -100,13 +100,13 @@ func Posterior(seen ...Evidence) Belief {
 			sum += b[s]
 		}
 		for s := range b {
-			b[s] /= sum // at every step: a long product would vanish
+			b[s] /= sum // normalize at every step, or a long product would underflow
 		}
 	}
 	return b
 }
 
-// Expected is the expected loss of each action.
+// Expected returns the expected loss of each action.
 func (b Belief) Expected() (loss [actions]float64) {
 	for a := range loss {
 		for s, p := range b {
@@ -116,7 +116,7 @@ func (b Belief) Expected() (loss [actions]float64) {
 	return loss
 }
 
-// Choose is the action with the least expected loss; of equals the most careful.
+// Choose returns the action with the least expected loss. A tie goes to the more cautious action.
 func (b Belief) Choose() Action {
 	loss, best := b.Expected(), A2
 	for a := range actions {

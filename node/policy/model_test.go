@@ -23,7 +23,7 @@ func seen(f *fuzz.Fuzzer) (list []Evidence) {
 	return list
 }
 
-// The action that is chosen has the least expected loss, and of two with the same the more careful one is taken.
+// The chosen action has the least expected loss, and a tie goes to the more cautious one.
 func TestLeastExpectedLoss(t *testing.T) {
 	f := fuzz.NewWithSeed(1)
 	chosen := map[Action]int{}

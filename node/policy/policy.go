@@ -13,24 +13,24 @@ const (
 	ReasonBudgetExhausted = "cluster.hardened_budget_exhausted_failclosed"
 )
 
-// When the defences end for good.
+// The thresholds for falling back to strict mode.
 const (
-	// FallbackAt is how likely S2 must be.
+	// FallbackAt is the probability of S2 at which a single input ends the defenses.
 	FallbackAt = fallback.UnsafeAt
-	// BreachAt is the share of the inputs of a window that were defended against and did something unsafe all the same.
+	// BreachAt is the limit on the share of a window's defended inputs that still did something unsafe.
 	BreachAt = fallback.BreachAt
-	// Breaches is how many windows in a row must have had that share.
+	// Breaches is the number of consecutive breached windows that ends the defenses.
 	Breaches = fallback.Breaches
 )
 
-// Config is what [New] needs. Its zero value is strict mode.
+// Config configures [New]. The zero Config is strict mode.
 type Config struct {
 	Hardened bool
-	// Budget is how many inputs each class may be used for; 0: DefaultBudget.
+	// Budget is the number of inputs for which each class may be used. Zero means DefaultBudget.
 	Budget int
-	// Window is how many inputs that were defended against make a window; 0: DefaultWindow.
+	// Window is the number of defended inputs in a window. Zero means DefaultWindow.
 	Window int
-	// Record is given every decision of hardened mode, nil: nobody is. There are never many: budgets bound them.
+	// Record, if not nil, receives every decision of hardened mode. The budgets bound their number.
 	Record func(*Record)
 }
 
@@ -44,10 +44,10 @@ const (
 type Policy struct {
 	cfg       Config
 	left      [classes]int
-	exhausted [classes]bool // and said so
+	exhausted [classes]bool // the exhaustion has been recorded
 	off       string
 	window    Window
-	breached  int // windows in a row until now
+	breached  int // consecutive breached windows so far
 	seq       uint64
 }
 
@@ -55,7 +55,7 @@ type Policy struct {
 type Window struct {
 	Number   int `json:"number"`   // from 1
 	Defended int `json:"defended"` // so far
-	Missed   int `json:"missed"`   // of these, did something unsafe all the same
+	Missed   int `json:"missed"`   // defended inputs that still did something unsafe
 }
 
 // Breached reports whether too many were missed.
@@ -63,7 +63,7 @@ func (w Window) Breached() bool {
 	return w.Missed > 0 && float64(w.Missed) >= BreachAt*float64(w.Defended)
 }
 
-// New makes the policy of a node.
+// New returns the policy for a node.
 func New(cfg Config) *Policy {
 	if cfg.Budget == 0 {
 		cfg.Budget = DefaultBudget
@@ -78,13 +78,13 @@ func New(cfg Config) *Policy {
 	return p
 }
 
-// Hardened reports whether the node is in hardened mode and still defends itself.
+// Hardened reports whether the node is in hardened mode and its defenses are still on.
 func (p *Policy) Hardened() bool { return p.cfg.Hardened && p.off == "" }
 
-// Off says why the defences of hardened mode have ended; "": they have not, or never were there.
+// Off returns why the defenses of hardened mode have ended. It returns "" if they have not, and in strict mode.
 func (p *Policy) Off() string { return p.off }
 
-// End ends the defences for good, for a reason that the policy cannot know.
+// End turns the defenses off permanently, for a reason outside the policy.
 func (p *Policy) End(why string) {
 	if p.Hardened() {
 		p.off = why
@@ -121,7 +121,7 @@ func (p *Policy) Decide(s *cluster.Suspect) cluster.Response {
 	return response
 }
 
-// Observe weighs a sign of drift. The node's reply is that of strict mode in any case, so all that can follow is the end of the defences.
+// Observe evaluates a sign of drift. The node replies as in strict mode regardless, so the only possible effect is to end the defenses.
 func (p *Policy) Observe(now cluster.Time, d cluster.Drift) {
 	if !p.Hardened() {
 		return
@@ -132,7 +132,7 @@ func (p *Policy) Observe(now cluster.Time, d cluster.Drift) {
 	p.record(r)
 }
 
-// strict does what Redis does as long as that goes on.
+// strict proceeds as Redis does if Redis survives the input, and otherwise fails closed.
 func strict(s *cluster.Suspect) cluster.Response {
 	if s.Unsafe.Survived() {
 		return cluster.Allow
@@ -140,7 +140,7 @@ func strict(s *cluster.Suspect) cluster.Response {
 	return cluster.Refuse
 }
 
-// weigh begins the record of a decision with what is believed of an input, and the action of the least expected loss.
+// weigh starts the record of a decision with the input's posterior and the action of least expected loss.
 func (p *Policy) weigh(s *cluster.Suspect) *Record {
 	r := &Record{Time: s.Now, Late: s.Late, suspect: s}
 	var seen []Evidence
@@ -161,7 +161,7 @@ func (r *Record) weigh(seen []Evidence) {
 	r.action = r.Posterior.Choose()
 }
 
-// defend takes a defence from the budget of its class, or says why that is not to be had.
+// defend charges a defense to the budget of its class, or records why it cannot.
 func (p *Policy) defend(r *Record) cluster.Response {
 	if r.classes[None] {
 		r.action, r.ReasonCode = A2, ReasonNotAllowlisted
@@ -184,7 +184,7 @@ func (p *Policy) defend(r *Record) cluster.Response {
 	return cluster.Defend
 }
 
-// fallBack ends the defences if it is time, and closes a window that is full.
+// fallBack ends the defenses if a threshold has been reached, and closes a full window.
 func (p *Policy) fallBack(r *Record) {
 	if b := r.Posterior[S2]; b >= FallbackAt {
 		p.off = fmt.Sprintf("P(S2|e) is %.2f", b)

@@ -32,7 +32,7 @@ func every() (all []cluster.Unsafe) {
 	return all
 }
 
-// Strict mode does what Redis does where that goes on, fails closed otherwise, and records nothing.
+// Strict mode follows Redis where Redis survives, fails closed otherwise, and records nothing.
 func TestStrict(t *testing.T) {
 	var l ledger
 	p := New(Config{Record: l.add})
@@ -53,7 +53,7 @@ func TestStrict(t *testing.T) {
 	}
 }
 
-// Each rule of the core has evidence and, if it speaks for S1, an allowlisted class: it is defended against. The others fail closed.
+// Every rule of the core has evidence. One that indicates S1 has an allowlisted class and is defended against; the others fail closed.
 func TestEveryRule(t *testing.T) {
 	for _, u := range every() {
 		rule, known := rules[u]
@@ -78,7 +78,7 @@ func TestEveryRule(t *testing.T) {
 	}
 }
 
-// A budget that is used up is said once, and its class is then treated as in strict mode; the other classes go on.
+// An exhausted budget is recorded once, and its class then behaves as in strict mode. The other classes are unaffected.
 func TestBudget(t *testing.T) {
 	var l ledger
 	p := New(Config{Hardened: true, Budget: 3, Record: l.add})
@@ -107,7 +107,7 @@ func TestBudget(t *testing.T) {
 	}
 }
 
-// Whatever comes: the defences end when they must and never come back, the record that ends them says why, and the ledger has an end.
+// For any inputs, the defenses end when they must and never return, the last record says why, and the ledger is finite.
 func TestFallback(t *testing.T) {
 	f := fuzz.NewWithSeed(3)
 	all := every()

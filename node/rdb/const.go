@@ -34,7 +34,7 @@ const (
 	lastType             = typeStream4
 )
 
-// What may stand before a value in a file (RDB_OPCODE_*).
+// The opcodes that may precede a value in a file (RDB_OPCODE_*).
 const (
 	opKeyMeta       = 243
 	opSlotInfo      = 244
@@ -57,7 +57,7 @@ const (
 	nodePacked = 2
 )
 
-// The encodings of a string that is no plain one (RDB_ENC_*), and what marks them in a length.
+// The special string encodings (RDB_ENC_*), and the length prefix that marks them.
 const (
 	encInt8  = 0
 	encInt16 = 1

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// A file that is cut anywhere, or has one byte changed, is refused, and takes no memory for what it cannot hold. Without its checksum it
-// may be another file.
+// A file that is truncated anywhere or has one byte changed is rejected, without oversized allocations. Without a checksum it may load as
+// different data.
 func TestDamagedFiles(t *testing.T) {
 	whole, err := os.ReadFile("testdata/dump.rdb")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 // Encoder writes values. The zero Encoder is not usable; use [NewEncoder]. It is not safe for concurrent use.
 type Encoder struct {
-	// Limits are those by which Redis would hold a value, and save it as it holds it.
+	// Limits decides the encoding in which Redis would hold, and therefore save, a value.
 	Limits store.Limits
 	// Compress is rdbcompression.
 	Compress bool
@@ -58,7 +58,7 @@ func (e *Encoder) appendString(b, s []byte) []byte {
 	return append(appendLength(b, uint64(len(s))), s...)
 }
 
-// compress is s in LZF, valid until the next call; ok is false where s is to be written as it is.
+// compress returns s in LZF, valid until the next call. ok is false if s must be written uncompressed.
 func (e *Encoder) compress(s []byte) (packed []byte, ok bool) {
 	if !e.Compress || len(s) <= 20 {
 		return nil, false
@@ -82,7 +82,7 @@ func (e *Encoder) Append(b []byte, o *store.Object) []byte {
 	return e.appendBody(append(b, kind), o, kind, body)
 }
 
-// form is the type under which o is saved, and, for one that is one string, that string.
+// form returns the RDB type of o and, for a packed encoding, its bytes.
 func (e *Encoder) form(o *store.Object) (kind byte, packed []byte) {
 	encoding := o.EncodingName(&e.Limits)
 	switch o.Kind {
@@ -167,7 +167,7 @@ func (e *Encoder) appendBody(b []byte, o *store.Object, kind byte, packed []byte
 	return b
 }
 
-// safeNode is up to how many bytes a node has where its elements are counted (SIZE_SAFETY_LIMIT).
+// safeNode is the byte limit of a quicklist node when list-max-listpack-size counts elements (SIZE_SAFETY_LIMIT).
 const safeNode = 8192
 
 // appendQuicklist writes the nodes of a list.
@@ -185,8 +185,8 @@ func (e *Encoder) appendQuicklist(b []byte, o *store.Object) []byte {
 	return append(appendLength(b, uint64(nodes)), out...)
 }
 
-// ListNodes gives the nodes that a list has to which its items were added one by one at the tail. A plain one is one large item that is in
-// no listpack. The items are not kept. Mirrors quicklist.c:quicklistPushTail.
+// ListNodes calls each for every quicklist node that the list would have if its items had been pushed to the tail one by one. A plain node
+// is a single large item outside of a listpack. The items must not be retained. Mirrors quicklist.c:quicklistPushTail.
 func (e *Encoder) ListNodes(o *store.Object, each func(items [][]byte, plain bool)) {
 	most, bytes := math.MaxInt, safeNode
 	if n := e.Limits.ListSize; n >= 0 {
@@ -231,8 +231,8 @@ func (e *Encoder) AppendDump(b []byte, o *store.Object) []byte {
 	return binary.LittleEndian.AppendUint64(b, checksum(0, b[start:]))
 }
 
-// DumpOK reports whether a payload has a version that is read here and the right checksum; one of 0 is not looked at.
-// Mirrors cluster.c:verifyDumpPayload.
+// DumpOK reports whether a payload has a supported version and the right checksum. A checksum of 0 is not verified. Mirrors
+// cluster.c:verifyDumpPayload.
 func DumpOK(b []byte) bool {
 	if !DumpReadable(b) {
 		return false
@@ -246,8 +246,8 @@ func DumpReadable(b []byte) bool {
 	return len(b) >= 10 && binary.LittleEndian.Uint16(b[len(b)-10:]) <= Version
 }
 
-// ParseDump is the value of a payload for which DumpOK holds. Redis reads on into version and checksum where a value is too
-// short, and does not look at what is behind it.
+// ParseDump returns the value in a payload that passes DumpOK. Like Redis, it reads on into the version and checksum if the value is too
+// short, and ignores anything after the value.
 func ParseDump(b []byte) (o *store.Object, err error) {
 	defer catch(&err)
 	in := fromBytes(b)

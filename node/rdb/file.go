@@ -12,32 +12,32 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Head is what a file says of itself before its keys.
+// Head holds the metadata of an RDB file.
 type Head struct {
 	RedisVersion string // redis-ver
 	Created      int64  // ctime, seconds of Unix time
 	UsedMemory   int64  // used-mem, bytes
-	// ReplID and ReplOffset are the place in a replication stream at which the file was made; ReplID "": none.
+	// ReplID and ReplOffset are the replication position at which the file was made. ReplID is empty if there is none.
 	ReplID     string
 	ReplOffset int64
 	AOFBase    bool // aof-base: it is the base of an append-only file
 	// Functions are the libraries of FUNCTION LOAD, as source.
 	Functions [][]byte
-	// SlotTask is the atomic slot migration that goes on, "": none.
+	// SlotTask is the active atomic slot migration, if any.
 	SlotTask string
-	// Size is how many bytes the file had, where it was read.
+	// Size is the length of the file in bytes. It is set by Read.
 	Size int64
 }
 
 // Key is a key of a file.
 type Key struct {
 	Name   []byte
-	Value  *store.Object // nil: a collection without elements, which Redis passes over
+	Value  *store.Object // nil for an empty collection, which Redis skips
 	Expire int64         // ms of Unix time, 0: never
 }
 
-// Read reads a file and gives every key to take, whose error ends it. It stops behind the checksum. verify is rdbchecksum.
-// The error is an [Error], or that of take. Mirrors rdb.c:rdbLoadRio.
+// Read reads a file up to the end of its checksum and passes every key to take. verify is rdbchecksum. The error is an [Error], or the
+// first one that take returns. Mirrors rdb.c:rdbLoadRio.
 func Read(from io.Reader, verify bool, take func(Key) error) (h Head, err error) {
 	defer catch(&err)
 	in := &input{from: from}
@@ -47,7 +47,7 @@ func Read(from io.Reader, verify bool, take func(Key) error) (h Head, err error)
 	switch {
 	case magic[:5] != "REDIS":
 		in.pos = 0
-		in.fail("wrong signature: this is no RDB file")
+		in.fail("wrong signature: not an RDB file")
 	case e != nil || version < 1 || version > Version:
 		in.pos = 5
 		in.fail("can't handle RDB format version %s", magic[5:])
@@ -80,11 +80,11 @@ func Read(from io.Reader, verify bool, take func(Key) error) (h Head, err error)
 		case opFunction:
 			h.Functions = append(h.Functions, in.string())
 		case opFunctionPreGA:
-			in.fail("a function in a form from before its release")
+			in.fail("a function in a pre-release format")
 		case opModuleAux:
-			in.fail("data of the module %q, which slotnode does not have", moduleName(in.count()))
+			in.fail("data of the module %q; slotnode does not support modules", moduleName(in.count()))
 		case opKeyMeta:
-			in.fail("a key with data of modules, which slotnode does not have")
+			in.fail("a key with module metadata; slotnode does not support modules")
 		case opEOF:
 			in.checkSum(version, verify)
 			h.Size = in.offset()
@@ -115,7 +115,7 @@ func (in *input) checkSum(version int, verify bool) {
 }
 
 func (h *Head) learn(name, value string) {
-	n, _ := strconv.ParseInt(value, 10, 64) // 0 where it is no number, as atoi has it
+	n, _ := strconv.ParseInt(value, 10, 64) // 0 for a non-number, as with atoi
 	switch strings.ToLower(name) {
 	case "redis-ver":
 		h.RedisVersion = value
@@ -152,7 +152,7 @@ type Writer struct {
 // NewWriter returns a writer with the default settings of Redis.
 func NewWriter(to io.Writer) *Writer { return &Writer{Encoder: NewEncoder(), Checksum: true, to: to} }
 
-// Start writes the head, and how many keys are expected, and how many of them with an expiry. Mirrors rdb.c:rdbSaveRio.
+// Start writes the header, with the expected numbers of keys and of keys with an expiry. Mirrors rdb.c:rdbSaveRio.
 func (w *Writer) Start(h Head, keys, expires int) {
 	w.buf = fmt.Appendf(w.buf, "REDIS%04d", Version)
 	aux := func(name, value string) {
@@ -188,7 +188,7 @@ func (w *Writer) Slot(s uint16, keys, expires int) {
 	w.buf = appendLength(appendLength(w.buf, uint64(keys)), uint64(expires))
 }
 
-// Key writes a key. Once writing has failed it does nothing; End tells. Mirrors rdb.c:rdbSaveKeyValuePair.
+// Key writes a key. Once writing has failed it does nothing; End returns the error. Mirrors rdb.c:rdbSaveKeyValuePair.
 func (w *Writer) Key(name string, o *store.Object, expire int64) {
 	if w.err != nil {
 		return
@@ -208,7 +208,7 @@ func (w *Writer) Key(name string, o *store.Object, expire int64) {
 	}
 }
 
-// long writes a string without a copy of it in between.
+// long writes a string without buffering a copy.
 func (w *Writer) long(s []byte) {
 	packed, ok := w.compress(s)
 	if !ok {
@@ -249,5 +249,5 @@ func (w *Writer) End() (size int64, err error) {
 	return w.written, w.err
 }
 
-// SetOutput changes where the file goes; nothing may be written yet.
+// SetOutput changes the destination. It must be called before anything is written.
 func (w *Writer) SetOutput(to io.Writer) { w.to = to }

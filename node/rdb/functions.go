@@ -17,7 +17,7 @@ func AppendFunctions(b []byte, libraries [][]byte) []byte {
 	return binary.LittleEndian.AppendUint64(b, checksum(0, b[start:]))
 }
 
-// ErrNoFunction says, in the words of Redis, that a payload has something else than libraries.
+// ErrNoFunction reports, in Redis's wording, that a payload contains something other than libraries.
 var ErrNoFunction = errors.New("given type is not a function")
 
 // ParseFunctions reads the libraries of a payload for which [DumpOK] holds.
@@ -33,7 +33,7 @@ func ParseFunctions(b []byte) (libraries [][]byte, err error) {
 	return libraries, nil
 }
 
-// AppendBareDump appends what AppendDump does, without its checksum: it is for those who made it themselves a moment ago.
+// AppendBareDump is AppendDump without the checksum, for payloads that never leave the process.
 func (e *Encoder) AppendBareDump(b []byte, o *store.Object) []byte {
 	b = binary.LittleEndian.AppendUint16(e.Append(b, o), Version)
 	return append(b, 0, 0, 0, 0, 0, 0, 0, 0)

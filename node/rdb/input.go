@@ -9,11 +9,11 @@ import (
 	"strconv"
 )
 
-// Error says at which byte of the input something stands that cannot be read, and what.
+// Error describes what cannot be read, and at which offset of the input.
 type Error struct {
 	Offset int64
 	Reason string
-	Err    error // of the input, io.ErrUnexpectedEOF where it ended too soon; else nil
+	Err    error // the read error, if any; io.ErrUnexpectedEOF for truncated input
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("offset %d: %s", e.Offset, e.Reason) }
@@ -24,18 +24,18 @@ var crcTable = crc64.MakeTable(0x95ac9329ac4bc9b5)
 
 func checksum(sum uint64, b []byte) uint64 { return ^crc64.Update(^sum, crcTable, b) }
 
-// input reads what RDB is made of. What cannot be read ends the reading with a panic of *Error, which the functions of this
-// package that others call turn into an error.
+// input reads the primitives of RDB. It reports bad input by a panic with an *Error, which the package's exported functions recover and
+// return.
 type input struct {
 	from io.Reader
 	base int64 // offset of buf[0]
 	buf  []byte
 	pos  int
-	err  error // why nothing comes any more
-	size int64 // of all that from has, 0: unknown
+	err  error // the error that ended the source
+	size int64 // the total length of from; zero if unknown
 
 	sum    uint64
-	summed int // up to where buf is part of sum
+	summed int // the bytes of buf already included in sum
 }
 
 const chunk = 64 << 10
@@ -60,7 +60,7 @@ func (in *input) fail(format string, args ...any) {
 	panic(&Error{Offset: in.offset(), Reason: fmt.Sprintf(format, args...)})
 }
 
-// end fails because nothing comes any more.
+// end fails because the source has ended.
 func (in *input) end() {
 	err := in.err
 	if errors.Is(err, io.EOF) {
@@ -111,7 +111,7 @@ func (in *input) fixed(n int) []byte {
 	return b
 }
 
-// measure learns how much there is to read, if from can tell.
+// measure finds the length of the source, if that is possible.
 func (in *input) measure() {
 	if s, ok := in.from.(io.Seeker); ok {
 		if at, err := s.Seek(0, io.SeekCurrent); err == nil {
@@ -125,7 +125,7 @@ func (in *input) measure() {
 	}
 }
 
-// long reads n bytes, which are there, past the buffer.
+// long reads n bytes that are known to exist, bypassing the buffer.
 func (in *input) long(n int) []byte {
 	out := make([]byte, n)
 	have := copy(out, in.buf[in.pos:])
@@ -146,7 +146,7 @@ func (in *input) long(n int) []byte {
 	return out
 }
 
-// bytes reads n bytes into memory of their own. Where it is not known that they are there, that grows as they come.
+// bytes reads n bytes into a new slice. Unless they are known to exist, the slice grows as they arrive.
 func (in *input) bytes(n uint64) []byte {
 	left := uint64(len(in.buf) - in.pos)
 	if in.err != nil && n > left {
@@ -197,7 +197,7 @@ func (in *input) length() (n uint64, coded bool) {
 func (in *input) count() uint64 {
 	n, coded := in.length()
 	if coded {
-		in.fail("a special encoding where a length must be")
+		in.fail("expected a length, got a special encoding")
 	}
 	return n
 }

@@ -2,7 +2,7 @@ package rdb
 
 import "math"
 
-// The limits of LZF: how many bytes a run of literals and a reference have, and how far back one goes.
+// The limits of LZF: the lengths of a literal run and of a back reference, and a reference's distance.
 const (
 	lzfLiterals = 1 << 5
 	lzfBack     = 1 << 13
@@ -10,9 +10,9 @@ const (
 	lzfHashBits = 16
 )
 
-// compressor is the memory of compress. The zero compressor is ready.
+// compressor holds the hash table of compress. The zero compressor is ready to use.
 type compressor struct {
-	seen [1 << lzfHashBits]uint32 // by hash: base + place of the last three such bytes; up to base: none
+	seen [1 << lzfHashBits]uint32 // by hash of three bytes: base + their last offset; values up to base are empty
 	base uint32
 }
 
@@ -25,7 +25,7 @@ func (z *compressor) compress(out, b []byte, limit int) (packed []byte, ok bool)
 	if z.base > math.MaxUint32-uint32(len(b)) {
 		*z = compressor{}
 	}
-	base := z.base // the first place has no entry that counts: liblzf passes over it too
+	base := z.base // an entry for the first offset counts as empty, as in liblzf
 	z.base += uint32(len(b))
 	hash := func(i int) uint32 {
 		h := uint32(b[i])<<16 | uint32(b[i+1])<<8 | uint32(b[i+2])
@@ -91,8 +91,8 @@ func (z *compressor) compress(out, b []byte, limit int) (packed []byte, ok bool)
 	return out, true
 }
 
-// matching is how many bytes of two texts are alike, of which the first three are. liblzf looks at the next 16 without counting
-// where that many are left, and so finds one that it does not find elsewhere.
+// matching returns the length of the common prefix of two texts whose first three bytes match. If 16 more bytes remain, liblzf compares
+// them without a bounds check, and so finds a match one byte longer than it otherwise would.
 func matching(ref, at []byte) int {
 	n, most := 2, min(len(at)-2, lzfRef)
 	if most > 16 {
@@ -115,7 +115,7 @@ func b2i(b bool) int {
 	return 0
 }
 
-// expand undoes compress; what comes out must be size bytes. Memory grows with what is read, not with size.
+// expand undoes compress. The result must be size bytes long. Memory grows with the input, not with size.
 func expand(b []byte, size uint64) ([]byte, bool) {
 	if size > uint64(len(b))*lzfRef {
 		return nil, false

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/listpack"
 )
 
-// unpack is the list of elements of a listpack, or what is wrong with it.
+// unpack returns the elements of a listpack, or a description of its defect.
 func unpack(b []byte) (elements [][]byte, wrong string) {
 	packed, wrong := listpack.Parse(b)
 	elements = make([][]byte, len(packed))
@@ -18,7 +18,7 @@ func unpack(b []byte) (elements [][]byte, wrong string) {
 	return elements, wrong
 }
 
-// newIntset is a set of integers, which it sorts. Mirrors intset.c.
+// newIntset sorts members and returns them as an intset. Mirrors intset.c.
 func newIntset(members []int64) []byte {
 	slices.Sort(members)
 	size := 2
@@ -40,14 +40,14 @@ func newIntset(members []int64) []byte {
 	return b
 }
 
-// intset is the list of members of a set of integers, or what is wrong with it. Mirrors intset.c:intsetValidateIntegrity.
+// intset returns the members of an intset, or a description of its defect. Mirrors intset.c:intsetValidateIntegrity.
 func intset(b []byte) (members [][]byte, wrong string) {
 	if len(b) < 8 {
-		return nil, "an intset without its head"
+		return nil, "an intset with a missing or invalid header"
 	}
 	size, n := uint64(binary.LittleEndian.Uint32(b)), uint64(binary.LittleEndian.Uint32(b[4:]))
 	if size != 2 && size != 4 && size != 8 || n*size != uint64(len(b)-8) {
-		return nil, "an intset of another size than it says"
+		return nil, "an intset whose size does not match its header"
 	}
 	last := int64(0)
 	for b = b[8:]; len(b) > 0; b = b[size:] {

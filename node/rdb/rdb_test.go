@@ -112,7 +112,7 @@ func TestDumpsOfRedis(t *testing.T) {
 	}
 }
 
-// Every payload that is cut, or has a bit more or less, is refused or read, and never a panic.
+// A payload that is truncated or has a flipped bit is rejected or read, and never panics.
 func TestDamagedDumps(t *testing.T) {
 	for _, r := range load(t) {
 		body := r.Dump[:len(r.Dump)-10]
@@ -209,11 +209,11 @@ func write(t *testing.T, h Head, keys map[string]Key) []byte {
 func TestRefusedFiles(t *testing.T) {
 	const head = "REDIS0013"
 	for _, tc := range []struct{ text, want string }{
-		{"nonsense!", "offset 0: wrong signature: this is no RDB file"},
+		{"nonsense!", "offset 0: wrong signature: not an RDB file"},
 		{"REDIS0014", "offset 5: can't handle RDB format version 0014"},
 		{head + "\xfe\x01", "offset 11: keys of database 1: slotnode has only database 0"},
-		{head + "\x07\x01k\x81\x24\x2c\xad\x5c\x9a\x4e\x2c\x03", `offset 21: a value of the module type "JCytXJpOL", which slotnode does not have`},
-		{head + "\x1b\x01k", "offset 12: unknown type of a value 27"},
+		{head + "\x07\x01k\x81\x24\x2c\xad\x5c\x9a\x4e\x2c\x03", `offset 21: a value of the module type "JCytXJpOL"; slotnode does not support modules`},
+		{head + "\x1b\x01k", "offset 12: unknown value type 27"},
 		{head + "\x00\x01k\x05abc", "offset 16: unexpected EOF"},
 		{head + "\xff12345678", "offset 10: wrong checksum: want"},
 		{head + "\x12\x01k\x01\x01\x00", "offset 15: Quicklist integrity check failed: an empty node"},

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// empty is what a collection without elements is read as: Redis once wrote some, and passes them over.
+// empty stands for a collection without elements. Old versions of Redis wrote such keys, and Redis skips them.
 var empty = &store.Object{}
 
 // value reads a value of a type. Mirrors rdb.c:rdbLoadObject.
@@ -31,15 +31,15 @@ func (in *input) value(kind byte) *store.Object {
 	case typeListpackTTL, typeListpackTTLPreGA:
 		return in.timedListpack(kind)
 	case typeModulePreGA:
-		in.fail("a value of a module, in a form from before its release")
+		in.fail("a module value in a pre-release format")
 	case typeModule2:
-		in.fail("a value of the module type %q, which slotnode does not have", moduleName(in.count()))
+		in.fail("a value of the module type %q; slotnode does not support modules", moduleName(in.count()))
 	}
-	in.fail("unknown type of a value %d", kind)
+	in.fail("unknown value type %d", kind)
 	return nil
 }
 
-// plain reads a list, set or hash whose elements stand one by one.
+// plain reads a list, set or hash that is saved element by element.
 func (in *input) plain(kind byte) *store.Object {
 	n := in.count()
 	if n == 0 {
@@ -48,7 +48,7 @@ func (in *input) plain(kind byte) *store.Object {
 	var elements [][]byte
 	if kind == typeHash {
 		if n > math.MaxInt64/2 {
-			in.fail("%d fields of a hash", n)
+			in.fail("a hash with too many fields (%d)", n)
 		}
 		n *= 2
 	}
@@ -99,7 +99,7 @@ func (in *input) packed(kind byte) *store.Object {
 	return in.collection(store.Hash, elements).AsListpack()
 }
 
-// collection makes a value of its elements, of which it takes copies where they are kept.
+// collection builds a value from its elements, copying those that it keeps.
 func (in *input) collection(kind store.Kind, elements [][]byte) *store.Object {
 	if len(elements) == 0 {
 		return empty
@@ -130,7 +130,7 @@ func (in *input) collection(kind store.Kind, elements [][]byte) *store.Object {
 		for i := 0; i < len(elements); i += 2 {
 			score, err := strconv.ParseFloat(string(elements[i+1]), 64)
 			if err != nil {
-				in.fail("a score that is no number")
+				in.fail("a score that is not a number")
 			}
 			in.score(o.ZSet, elements[i], score)
 		}
@@ -140,7 +140,7 @@ func (in *input) collection(kind store.Kind, elements [][]byte) *store.Object {
 
 func (in *input) score(z *store.ZSet, member []byte, score float64) {
 	if _, twice := z.Score(string(member)); twice || math.IsNaN(score) {
-		in.fail("a sorted set with a member twice, or with a score that is no number")
+		in.fail("a sorted set with a duplicate member or a score that is not a number")
 	}
 	z.Set(string(member), score)
 }
@@ -150,7 +150,7 @@ func (in *input) sortedSet(kind byte) *store.Object {
 	if n == 0 {
 		return empty
 	}
-	z := store.NewLarge() // so that a score of -0 is one
+	z := store.NewLarge() // keeps a score of -0
 	for ; n > 0; n-- {
 		member := in.string()
 		if kind == typeZSet2 {
@@ -174,7 +174,7 @@ func (in *input) decimal() float64 {
 	default:
 		f, err := strconv.ParseFloat(string(in.bytes(uint64(n))), 64)
 		if err != nil {
-			in.fail("a score that is no number")
+			in.fail("a score that is not a number")
 		}
 		return f
 	}
@@ -215,7 +215,7 @@ func (in *input) quicklist(kind byte) *store.Object {
 	return in.collection(store.List, items)
 }
 
-// moduleName mirrors module.c:moduleTypeNameByID: nine letters of six bits above ten of a version.
+// moduleName decodes a module id: nine 6-bit characters above a 10-bit version. Mirrors module.c:moduleTypeNameByID.
 func moduleName(id uint64) string {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	var name [9]byte

@@ -67,7 +67,7 @@ func (in *input) stream(kind byte) *store.Object {
 	for n := in.count(); n > 0; n-- {
 		key := in.string()
 		if len(key) != 16 {
-			in.fail("a stream with a node whose name is no ID")
+			in.fail("a stream node whose key is not an ID")
 		}
 		if wrong := s.LoadNode(stream.ParseID(key), in.string()); wrong != "" {
 			in.fail("Stream listpack integrity check failed: %s", wrong)
@@ -85,7 +85,7 @@ func (in *input) stream(kind byte) *store.Object {
 		}
 	}
 	if s.Length > 0 && s.TreeKeys() == 0 {
-		in.fail("a stream of %d entries without any", s.Length)
+		in.fail("a stream of length %d that has no entries", s.Length)
 	}
 	for groups := in.count(); groups > 0; groups-- {
 		in.group(s, kind)
@@ -116,12 +116,12 @@ func (in *input) group(s *stream.Stream, kind byte) {
 	}
 	g, isNew := s.AddGroup(name, last, read)
 	if !isNew {
-		in.fail("a stream with the consumer group %q twice", name)
+		in.fail("duplicate consumer group %q", name)
 	}
 	for n := in.count(); n > 0; n-- {
 		id := in.rawID()
 		if g.Pending.Get(id) != nil {
-			in.fail("a consumer group with an entry that is pending twice")
+			in.fail("a consumer group with a duplicate PEL entry")
 		}
 		at := in.millis()
 		g.Deliver(id, nil, at, int64(in.count()))
@@ -139,7 +139,7 @@ func (in *input) group(s *stream.Stream, kind byte) {
 		for n := in.count(); n > 0; n-- {
 			p := g.Pending.Get(in.rawID())
 			if p == nil {
-				in.fail("a consumer with an entry that its group does not know")
+				in.fail("a consumer's PEL entry is missing from the group's PEL")
 			}
 			if p.Consumer == c {
 				in.fail("Duplicated consumer PEL entry")
@@ -149,7 +149,7 @@ func (in *input) group(s *stream.Stream, kind byte) {
 	}
 	g.Pending.From(stream.ID{}, func(p *stream.Pending) bool {
 		if p.Consumer == nil {
-			in.fail("a consumer group with a pending entry that is nobody's")
+			in.fail("a consumer group with a PEL entry that has no consumer")
 		}
 		return true
 	})
@@ -159,7 +159,7 @@ func (in *input) group(s *stream.Stream, kind byte) {
 func (in *input) idempotence(i *stream.Idempotence) {
 	duration, most := in.count(), in.count()
 	if duration < 1 || duration > maxDuration || most < 1 || most > maxNames {
-		in.fail("a stream that knows %d names of a producer for %d s", most, duration)
+		in.fail("invalid IDMP settings: %d entries per producer for %d s", most, duration)
 	}
 	i.Duration, i.MaxEntries = int64(duration), int64(most)
 	for n := in.count(); n > 0; n-- {
@@ -167,12 +167,12 @@ func (in *input) idempotence(i *stream.Idempotence) {
 		for names := in.count(); names > 0; names-- {
 			name := string(in.string())
 			if !p.Load(name, in.id()) {
-				in.fail("a producer with the name %q twice", name)
+				in.fail("a producer with the duplicate idempotent ID %q", name)
 			}
 		}
 	}
 	i.Named, i.Duplicates = in.count(), in.count()
 	if i.Named > math.MaxInt64 || i.Duplicates > math.MaxInt64 {
-		in.fail("a stream with more names than there can be")
+		in.fail("a stream whose IDMP counters are out of range")
 	}
 }

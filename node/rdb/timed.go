@@ -7,22 +7,22 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// latestField is the latest time at which a field of a hash may be gone (EB_EXPIRE_TIME_MAX).
+// latestField is the latest possible expiry time of a hash field (EB_EXPIRE_TIME_MAX).
 const latestField = 0x0000ffffffffffff
 
-// firstField reads when the next field of a hash is gone, which older versions do not have.
+// firstField reads a hash's earliest field expiry time, which older formats lack.
 func (in *input) firstField(has bool) uint64 {
 	if !has {
 		return 0
 	}
 	first := uint64(in.millis())
 	if first > latestField+1 {
-		in.fail("a hash whose next field is gone in %d ms of Unix time", first)
+		in.fail("invalid minimum field expiry time %d", first)
 	}
 	return first
 }
 
-// timedHash reads a hash some of whose fields have a time to live, one by one: times count from the first, 1 being that.
+// timedHash reads a hash with expiring fields, field by field. Times are relative to the earliest one, which is saved as 1.
 func (in *input) timedHash(kind byte) *store.Object {
 	first := in.firstField(kind == typeHashTTL)
 	n := in.count()
@@ -36,14 +36,14 @@ func (in *input) timedHash(kind byte) *store.Object {
 			when += first - 1
 		}
 		if when > latestField {
-			in.fail("a field that is gone in %d ms of Unix time", when)
+			in.fail("invalid field expiry time %d", when)
 		}
 		in.timedField(d, in.string(), in.string(), int64(when), false)
 	}
 	return &store.Object{Kind: store.Hash, Dict: d}
 }
 
-// timedListpack reads one that is small.
+// timedListpack reads a listpack hash with expiring fields.
 func (in *input) timedListpack(kind byte) *store.Object {
 	in.firstField(kind == typeListpackTTL)
 	elements, wrong := unpack(in.string())
@@ -54,13 +54,13 @@ func (in *input) timedListpack(kind byte) *store.Object {
 		return empty
 	}
 	if len(elements)%3 != 0 {
-		in.fail("a hash of fields, values and times with %d elements", len(elements))
+		in.fail("a hash listpack with %d elements, not triples of field, value and expiry time", len(elements))
 	}
 	d, previous := store.NewDict(), int64(0)
 	for i := 0; i < len(elements); i += 3 {
 		when, ok := store.ParseInt(elements[i+2])
 		if !ok || when < 0 || when > latestField {
-			in.fail("a field that is gone in %q ms of Unix time", elements[i+2])
+			in.fail("invalid field expiry time %q", elements[i+2])
 		}
 		rank := cmp.Or(when, latestField+1) // fields that never expire come last
 		if rank < previous {

@@ -5,11 +5,11 @@ import (
 	"strconv"
 )
 
-// ziplist is the list of elements of a ziplist, which Redis wrote until 7.0, or what is wrong with it. They refer to b.
+// ziplist returns the elements of a ziplist, the format before Redis 7.0, or a description of its defect. The elements point into b.
 // Mirrors ziplist.c:ziplistValidateIntegrity.
 func ziplist(b []byte) (elements [][]byte, wrong string) {
 	if len(b) < 11 || uint64(binary.LittleEndian.Uint32(b)) != uint64(len(b)) {
-		return nil, "a ziplist of another size than it says"
+		return nil, "a ziplist whose size does not match its header"
 	}
 	count := int(binary.LittleEndian.Uint16(b[8:]))
 	size, tail := len(b), int(binary.LittleEndian.Uint32(b[4:]))
@@ -18,23 +18,23 @@ func ziplist(b []byte) (elements [][]byte, wrong string) {
 		head, said := 1, int(b[0])
 		if b[0] == 0xfe {
 			if len(b) < 5 {
-				return nil, "a ziplist that does not end"
+				return nil, "a truncated ziplist"
 			}
 			head, said = 5, int(binary.LittleEndian.Uint32(b[1:]))
 		}
 		if said != before {
-			return nil, "a ziplist with an element of another size than it says"
+			return nil, "a ziplist with a wrong previous-element length"
 		}
 		el, n := ziplistElement(b[head:])
 		if n == 0 || head+n >= len(b) {
-			return nil, "a ziplist with an element that does not end"
+			return nil, "a ziplist with an invalid or truncated element"
 		}
 		elements = append(elements, el)
 		before = head + n
 		b = b[before:]
 	}
 	if len(b) != 1 || count != 0xffff && count != len(elements) {
-		return nil, "a ziplist with another number of elements than it says"
+		return nil, "a ziplist whose element count does not match its header"
 	}
 	if len(elements) > 0 && tail != size-1-before {
 		return nil, "a ziplist with a wrong tail offset"
@@ -42,7 +42,7 @@ func ziplist(b []byte) (elements [][]byte, wrong string) {
 	return elements, ""
 }
 
-// ziplistElement is the element whose encoding begins at b[0], and its size; 0: none.
+// ziplistElement decodes the element at b[0]. size is 0 if the element is invalid.
 func ziplistElement(b []byte) (el []byte, size int) {
 	text := func(head, n int) ([]byte, int) {
 		if n > len(b)-head {
@@ -87,39 +87,39 @@ func ziplistElement(b []byte) (el []byte, size int) {
 	return nil, 0
 }
 
-// zipmap is the list of fields and values of a zipmap, which Redis wrote until 2.4, or what is wrong with it. They refer to b.
-// Mirrors zipmap.c:zipmapValidateIntegrity.
+// zipmap returns the fields and values of a zipmap, the format up to Redis 2.4, or a description of its defect. They point into b. Mirrors
+// zipmap.c:zipmapValidateIntegrity.
 func zipmap(b []byte) (elements [][]byte, wrong string) {
 	if len(b) < 2 {
-		return nil, "a zipmap without its head"
+		return nil, "a zipmap with a missing or invalid header"
 	}
 	count := int(b[0])
 	for b = b[1:]; len(b) > 0 && b[0] != 0xff; {
 		size, head := int(b[0]), 1
 		if size == 0xfe {
 			if len(b) < 5 {
-				return nil, "a zipmap that does not end"
+				return nil, "a truncated zipmap"
 			}
 			if size, head = int(binary.LittleEndian.Uint32(b[1:])), 5; size < 0xfe {
 				return nil, "a zipmap with a short length in the long encoding"
 			}
 		}
 		free := 0
-		if len(elements)%2 == 1 { // a value may have room behind it
+		if len(elements)%2 == 1 { // a value may be followed by free bytes
 			if len(b) <= head {
-				return nil, "a zipmap that does not end"
+				return nil, "a truncated zipmap"
 			}
 			free = int(b[head])
 			head++
 		}
 		if size+free > len(b)-head {
-			return nil, "a zipmap with an element that does not end"
+			return nil, "a zipmap with a truncated element"
 		}
 		elements = append(elements, b[head:head+size:head+size])
 		b = b[head+size+free:]
 	}
 	if len(b) != 1 || len(elements)%2 != 0 || count < 0xfe && count != len(elements)/2 {
-		return nil, "a zipmap with another number of fields than it says"
+		return nil, "a zipmap whose field count does not match its header"
 	}
 	return elements, ""
 }

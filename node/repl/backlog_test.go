@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Since gives exactly the bytes behind an offset, or refuses.
-func TestHistorySince(t *testing.T) {
+// Since returns exactly the bytes after an offset, or refuses.
+func TestBacklogSince(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	a, b := strings.Repeat("a", 40), strings.Repeat("b", 40)
 	h := NewBacklog(a)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// play is a follower with its master played by the test.
-type play struct {
+// rig is a replica whose master is scripted by the test.
+type rig struct {
 	t                    *testing.T
 	f                    *Replica
 	h                    *Backlog
@@ -16,13 +16,13 @@ type play struct {
 	dials, closes, loads int
 }
 
-func newPlay(t *testing.T) *play {
+func newRig(t *testing.T) *rig {
 	h := NewBacklog(strings.Repeat("a", 40))
-	return &play{t: t, f: NewReplica(h), h: h, now: 1000}
+	return &rig{t: t, f: NewReplica(h), h: h, now: 1000}
 }
 
-// take performs what is due; a snapshot is loaded at once, if load says so.
-func (p *play) take(load bool) {
+// take performs the pending effects. If load is true, a snapshot is loaded at once.
+func (p *rig) take(load bool) {
 	for {
 		r := p.f.Ready()
 		if r.Empty() {
@@ -52,11 +52,11 @@ const (
 	mark   = "cccccccccccccccccccccccccccccccccccccccc"
 )
 
-// A snapshot comes whole, and the stream behind it, however the bytes are cut.
+// The snapshot and the stream after it arrive intact, however the bytes are split.
 func TestFullSync(t *testing.T) {
 	for name, body := range map[string]string{"length": "$12\r\nREDIS + data", "mark": "$EOF:" + mark + "\r\nREDIS + data" + mark} {
 		for _, size := range []int{1, 2, 7, 39, 41, 1000} {
-			p := newPlay(t)
+			p := newRig(t)
 			p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Port: 7001, Timeout: 60_000, Password: "secret"})
 			p.f.Dialed(p.now)
 			text := "+PONG\r\n+OK\r\n+OK\r\n+OK\r\n\n\n+FULLRESYNC " + theirs + " 700\r\n\n" + body
@@ -83,9 +83,9 @@ func TestFullSync(t *testing.T) {
 	}
 }
 
-// A replica that was away goes on where it was, under the new id of its master.
+// A reconnecting replica resumes at its offset, under its master's new ID.
 func TestPartialSync(t *testing.T) {
-	p := newPlay(t)
+	p := newRig(t)
 	p.h.Resize(100)
 	p.h.Adopt(theirs, 50)
 	p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Timeout: 60_000})
@@ -121,7 +121,7 @@ func TestPartialSync(t *testing.T) {
 	}
 }
 
-// What is no master, or one that cannot serve now, is left and tried again; nothing is lost by it.
+// A server that is not a master or cannot serve now is disconnected and retried, and nothing is lost.
 func TestRefusals(t *testing.T) {
 	const hello = "+PONG\r\n+OK\r\n+OK\r\n"
 	for _, text := range []string{
@@ -134,7 +134,7 @@ func TestRefusals(t *testing.T) {
 		strings.Repeat("x", 2000),
 		hello + " \r\n",
 	} {
-		p := newPlay(t)
+		p := newRig(t)
 		p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Timeout: 60_000})
 		p.take(true)
 		p.f.Dialed(p.now)
@@ -144,7 +144,7 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%.60q: %s, %d closed", text, p.f.State(), p.closes)
 		}
 	}
-	p := newPlay(t)
+	p := newRig(t)
 	p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Timeout: 5000})
 	p.f.Tick(p.now+5001, Settings{Timeout: 5000})
 	if p.f.State() != Connect {
@@ -152,13 +152,13 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// FuzzRecv gives a follower any bytes in any pieces: no panic, and never more out than came in.
+// FuzzRecv gives a replica arbitrary bytes in arbitrary pieces. It must not panic or output more than it received.
 func FuzzRecv(f *testing.F) {
 	f.Add([]byte("+PONG\r\n+OK\r\n+OK\r\n+FULLRESYNC "+theirs+" 7\r\n$3\r\nabcPING"), uint8(3))
 	f.Add([]byte("+PONG\r\n+OK\r\n+OK\r\n+FULLRESYNC "+theirs+" 7\r\n$EOF:"+mark+"\r\nabc"+mark), uint8(9))
 	f.Add([]byte("+PONG\r\n+OK\r\n+OK\r\n+CONTINUE\r\nabc"), uint8(1))
 	f.Fuzz(func(t *testing.T, b []byte, size uint8) {
-		p := newPlay(t)
+		p := newRig(t)
 		p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Timeout: 60_000})
 		p.f.Dialed(p.now)
 		total := len(b)

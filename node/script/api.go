@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// The version that scripts see (version.h of 8.6.3).
+// The Redis version that scripts see (version.h of 8.6.3).
 const (
 	redisVersion    = "8.6.3"
 	redisVersionNum = 8<<16 | 6<<8 | 3
@@ -107,7 +107,7 @@ func (m *machine) commandRoom(size, args int) ([]byte, [][]byte) {
 
 // call is redis.call, which raises errors, or redis.pcall, which returns them. Mirrors script_lua.c:luaRedisGenericCommand.
 func (m *machine) call(th *lua.Thread, raises bool) int {
-	const steps = 100 // what a command counts for
+	const steps = 100 // the number of instructions that a command counts as
 	th.Work(steps)
 	var result lua.Value
 	if argv, wrong := m.command(th); wrong != "" {

@@ -10,18 +10,17 @@ import (
 	"github.com/slotdiff/slotdiff/node/script/internal/lualib"
 )
 
-// Flags are those that a function may be registered with, in the order in which Redis lists them.
+// Flags lists the flags that a function may be registered with, in Redis's order.
 var Flags = []string{"no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"}
 
-// Function is what a library registered.
+// Function is a function that a library has registered.
 type Function struct {
 	Name        string
-	Description *string // nil: none was given
+	Description *string // nil if none was given
 	Flags       []string
 }
 
-// Library is a loaded text whose functions can be called, one at a time. What they know from the loading and from earlier calls
-// stays with it.
+// Library is a loaded library whose functions can be called, one at a time. Their Lua state persists between calls.
 type Library struct {
 	Functions []Function // as registered
 
@@ -29,10 +28,10 @@ type Library struct {
 	code *lua.Table // the functions by name
 }
 
-// Home is the Lua state that libraries share. They see nothing of each other, since all globals are read-only. The zero Home is ready.
+// Home is the Lua state that libraries share. They cannot see each other, because all globals are read-only. The zero Home is ready to use.
 type Home struct {
 	machine *machine
-	env     *lua.Table // what libraries have as their globals: it is empty, and forwards to loadAPI or to those of the machine
+	env     *lua.Table // the libraries' globals: an empty table that forwards to loadAPI or to the machine's globals
 	loadAPI *lua.Table
 	loading *Library
 }
@@ -49,13 +48,16 @@ func (h *Home) open(host Host) {
 	m.Main().Globals = h.env
 }
 
-// LoadLibrary is [Home.Load] into a Lua of its own.
+// LoadLibrary is [Home.Load] into a new Lua state.
+//
+// Deprecated: Use [Home.Load].
 func LoadLibrary(text string, host Host) (*Library, error) { return new(Home).Load(text, host) }
 
-// Load runs the text of a library, which is to register functions. The host only logs. Mirrors function_lua.c:luaEngineCreate.
+// Load runs the source of a library, which must register functions. It uses the host only for logging. Mirrors
+// function_lua.c:luaEngineCreate.
 func (h *Home) Load(text string, host Host) (*Library, error) {
 	if h.machine != nil && h.machine.Running() { // a function has called a command that loads libraries
-		return LoadLibrary(text, host)
+		return new(Home).Load(text, host)
 	}
 	p, err := lua.Compile(text, "@user_function")
 	if err != nil {
@@ -184,7 +186,7 @@ func namedArguments(v lua.Value) (f Function, code *lua.Function, wrong string) 
 	return f, code, wrong
 }
 
-// functionFlags are those of the list, once each, in the order of [Flags].
+// functionFlags returns the distinct flags in a list, in the order of [Flags].
 func functionFlags(v lua.Value) (flags []string, wrong string) {
 	t := v.Table()
 	if t == nil {
@@ -210,10 +212,10 @@ func functionFlags(v lua.Value) (flags []string, wrong string) {
 	return flags, ""
 }
 
-// InvalidName is what Redis says of names of libraries and functions that are not [ValidName].
+// InvalidName is Redis's error for a library or function name that fails [ValidName].
 const InvalidName = "Library names can only contain letters, numbers, or underscores(_) and must be at least one character long"
 
-// ValidName says whether a library or function may have a name.
+// ValidName reports whether name is allowed for a library or function.
 func ValidName(name string) bool {
 	return name != "" && strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == ""
 }

@@ -16,12 +16,12 @@ type machine struct {
 	legacy    bool
 
 	host        Host
-	interrupter Interrupter // nil if the host is none
+	interrupter Interrupter // nil if the host is not an Interrupter
 	transient   bool
 	protocol    int     // of the replies that the script sees
 	random      *uint64 // the state of math.random
 	ownRandom   uint64  // for a host that keeps none
-	polls       int     // how many are left, without an interrupter
+	polls       int     // polls left before the script is aborted, if there is no interrupter
 
 	// Memory that is reused if the run is transient.
 	replyBytes [1024]byte

@@ -1,10 +1,10 @@
-// Package script runs the scripts of EVAL: Lua 5.1 in a sandbox, the table
-// "redis" in it, and the conversion of values between Lua and RESP, both ways.
+// Package script runs the scripts of EVAL and FCALL: Lua 5.1 in a sandbox with the table "redis", and the conversions between Lua values
+// and RESP.
 //
-// A script has no files, sockets or clock: it can do only what its Host does for it. The language is in internal/lua, and its libraries are
-// in internal/lualib.
+// A script has no files, sockets or clock: it acts only through its Host. The language is in internal/lua, and its libraries are in
+// internal/lualib.
 //
-// It knows nothing of commands, keys, users, clusters or the cache of scripts.
+// The package knows nothing of commands, keys, users, clusters or the script cache.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package script
@@ -13,8 +13,7 @@ import "github.com/slotdiff/slotdiff/node/script/internal/lualib"
 
 // Engine compiles scripts of one language.
 type Engine interface {
-	// Compile returns a program for a text. The error's text is the first syntax
-	// error, "user_script:LINE: what is wrong".
+	// Compile compiles a script. The error is the first syntax error, as "user_script:LINE: message".
 	Compile(text string) (Program, error)
 }
 
@@ -24,12 +23,12 @@ type Program interface {
 	Run(in Input, host Host) Reply
 }
 
-// Input is what one run is given.
+// Input is the input of one run.
 type Input struct {
-	Name       string    // by which errors name the script: its SHA-1
+	Name       string    // the script's name in errors: its SHA-1
 	Keys, Args [][]byte  // KEYS and ARGV
-	Protocol   int       // of the client that is answered, 2 or 3
-	Seed       [2]uint64 // of math.random, if Random is nil
+	Protocol   int       // the caller's RESP version, 2 or 3
+	Seed       [2]uint64 // seeds math.random if Random is nil
 	Random     *Random
 	// Transient lets the engine reuse memory: the host does not keep the arguments of Call and MayCall, and the reply is needed only
 	// until the next run. The engine of NewLua ignores it.
@@ -49,37 +48,36 @@ func (r *Random) state() *uint64 {
 	return &r.bits
 }
 
-// Host is what a script asks of the node.
+// Host is the node as a script sees it.
 type Host interface {
-	// Call runs a command and returns its reply in a version of RESP. If the script
-	// is not allowed to run it, refused says why: a text without a code, or "-",
-	// the code and the text.
+	// Call runs a command and returns its reply in the given RESP version. If the script may not run it, refused gives the reason, either
+	// as plain text or as "-CODE text".
 	Call(argv [][]byte, protocol int) (reply []byte, refused string)
-	// MayCall answers redis.acl_check_cmd: an error, or whether the user may.
+	// MayCall implements redis.acl_check_cmd. It reports whether the user may run the command, or returns an error text.
 	MayCall(argv [][]byte) (ok bool, wrong string)
 	// Log writes to the server's log; levels are those of redis.log.
 	Log(level int, text string)
-	// Clock is the processor time that os.clock answers, in seconds.
+	// Clock returns the CPU time for os.clock, in seconds.
 	Clock() float64
 }
 
-// Interrupter is a host that decides how long a script may run. Without it a script ends after some number of instructions.
+// Interrupter is a host that decides how long a script may run. Without one, a script is aborted after a fixed number of instructions.
 type Interrupter interface {
 	Host
-	// Interrupted is asked again and again while the script runs. It says why the script must end, "": it may go on.
+	// Interrupted is polled while the script runs. It returns why the script must end, or "" to let it continue.
 	Interrupted() (why string)
 }
 
 // ReplHost is a Host that obeys redis.set_repl.
 type ReplHost interface {
-	// SetRepl says where the later writes of this run go.
+	// SetRepl sets whether the later writes of this run are propagated to the AOF and to replicas.
 	SetRepl(log, replicas bool)
 }
 
 // LegacyHost is a host that may let scripts use getfenv, setfenv and newproxy.
 type LegacyHost interface {
 	Host
-	// Legacy is lua-enable-deprecated-api.
+	// Legacy returns lua-enable-deprecated-api.
 	Legacy() bool
 }
 
@@ -91,13 +89,12 @@ type MemoryHost interface {
 	ScriptMemory() uint64
 }
 
-// Reply is the end of a run.
+// Reply is the result of a run.
 type Reply struct {
-	Bytes []byte // RESP in the version of the client
-	// Counted says that the reply is an error that was counted when it arose: the
-	// reply of a command, or its refusal.
+	Bytes []byte // RESP, in the caller's version
+	// Counted is set for an error that the statistics already include: a command's error reply, or its rejection.
 	Counted bool
-	// Nested are the errors among the elements of the reply.
+	// Nested lists the errors among the elements of the reply.
 	Nested []Reply
 }
 

@@ -12,8 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// answer is a script and what redis 8.6.3 answered. All bytes of strings stand as
-// the code points below 256.
+// answer is a script and what redis 8.6.3 answered. Strings hold each byte as a code point below 256.
 type answer struct {
 	Script   string   `json:"script"`
 	Keys     []string `json:"keys"`
@@ -201,7 +200,7 @@ func TestDeprecatedFunctions(t *testing.T) {
 	}
 }
 
-// TestHostPanic: a fault of the node is no error that a script can catch.
+// A panic in the node is not an error that a script can catch.
 func TestHostPanic(t *testing.T) {
 	defer func() {
 		if p := recover(); p != "the host's own" {
@@ -276,8 +275,8 @@ func TestExhaustion(t *testing.T) {
 	}
 }
 
-// TestSameAgain: a run leaves nothing behind for the next.
-func TestSameAgain(t *testing.T) {
+// A run leaves nothing behind for the next.
+func TestRunsAreRepeatable(t *testing.T) {
 	p, err := NewLua().Compile("KEYS[1] = 'changed' table.insert(ARGV, 'x') return {KEYS[1], #ARGV, math.random(1000000)}")
 	if err != nil {
 		t.Fatal(err)
@@ -319,7 +318,7 @@ func TestNothingIsLeft(t *testing.T) {
 	}
 }
 
-// TestEndlessReply: a table that holds itself has an end, where redis 8.6.3 has it.
+// The reply for a table that contains itself ends where it does in Redis 8.6.3.
 func TestEndlessReply(t *testing.T) {
 	for script, levels := range map[string]int{
 		"local t = {} t[1] = t return t":                7995,

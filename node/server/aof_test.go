@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// What was written while appendonly was on is there after a restart, what was written
-// before it was switched on too, and nothing that was written after it was switched off.
+// A restart restores the writes from before and while appendonly was on, and none from after it was turned off.
 func TestAppendOnlyFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -50,7 +49,7 @@ func TestAppendOnlyFile(t *testing.T) {
 	}
 }
 
-// A log that cannot be read is refused in the words of Redis, and left as it is.
+// An unreadable AOF is rejected with Redis's message and left unchanged.
 func TestAppendOnlyFileRefused(t *testing.T) {
 	t.Parallel()
 	const whole = "*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\n1\r\n"
@@ -78,8 +77,8 @@ func TestAppendOnlyFileRefused(t *testing.T) {
 	}
 }
 
-// BGREWRITEAOF leaves one base and one increment, which hold what was written before, while and after.
-func TestRewriteLog(t *testing.T) {
+// BGREWRITEAOF leaves one base and one incremental file, which hold the writes from before, during and after it.
+func TestRewriteAOF(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := start(t, dir, "--appendonly", "yes", "--save", "")
@@ -107,8 +106,8 @@ func TestRewriteLog(t *testing.T) {
 	}
 }
 
-// A log that is switched on holds what was there before, however soon the node ends, and so does one that is only rewritten.
-func TestLogOfWhatIsThere(t *testing.T) {
+// An AOF that is turned on, or only rewritten, holds the existing keys however soon the node stops.
+func TestAOFHoldsExistingKeys(t *testing.T) {
 	t.Parallel()
 	for name, begin := range map[string][]string{"switched on": {"CONFIG", "SET", "appendonly", "yes"}, "rewritten": {"BGREWRITEAOF"}} {
 		t.Run(name, func(t *testing.T) {

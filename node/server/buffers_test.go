@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// CLIENT LIST shows who makes the node hold what: half a command, a transaction, output that nobody reads.
+// CLIENT LIST shows each client's memory: a partial command, a transaction, and unread output.
 func TestBuffersOfClients(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "--client-output-buffer-limit", "pubsub 0 0 0")
@@ -41,7 +41,7 @@ func TestBuffersOfClients(t *testing.T) {
 	eventually(t, "the node holds a transaction", func() bool { return field("multi", "multi-mem") == len("SETk12345") })
 	eventually(t, "the node has a subscriber", func() bool { return n.do("PUBLISH", "c", "") == ":1\r\n" })
 	message := strings.Repeat("x", 1<<20)
-	const times = 32 // more than the system takes
+	const times = 32 // more than the kernel buffers
 	for range times {
 		n.do("PUBLISH", "c", message)
 	}
@@ -60,11 +60,11 @@ func TestBuffersOfClients(t *testing.T) {
 	}
 }
 
-// replyPiece is at most what one piece of output takes up.
+// replyPiece is the most memory that one piece of output takes.
 const replyPiece = 20504
 
 // What a client watches and subscribes to counts for maxmemory-clients.
-func TestNamesOfClientsAreMemory(t *testing.T) {
+func TestWatchesAndSubscriptionsCountAsMemory(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "--maxmemory-clients", "200000")
 	own(t, n)
@@ -86,7 +86,7 @@ func TestNamesOfClientsAreMemory(t *testing.T) {
 }
 
 // The log says who may connect without a password.
-func TestWarnsOfOpenDoors(t *testing.T) {
+func TestWarnsIfInsecure(t *testing.T) {
 	t.Parallel()
 	const warning = "WARNING: Redis does not require authentication"
 	for args, want := range map[string]string{
@@ -115,12 +115,12 @@ func TestConnectionFacts(t *testing.T) {
 		}
 		return string(v.Str)
 	}
-	errno := func(text, name string) int {
+	number := func(text, name string) int {
 		_, rest, _ := strings.Cut(text, name)
 		v, _ := strconv.Atoi(regexp.MustCompile(`^\d+`).FindString(rest))
 		return v
 	}
-	peer, err := syscall.Getpeername(errno(ask("CLIENT", "INFO"), " fd=")) // the node runs in this process
+	peer, err := syscall.Getpeername(number(ask("CLIENT", "INFO"), " fd=")) // the node runs in this process
 	if addr, is := peer.(*syscall.SockaddrInet4); err != nil || !is || addr.Port != c.LocalAddr().(*net.TCPAddr).Port {
 		t.Errorf("the descriptor is connected to %v, not to %s: %v", peer, c.LocalAddr(), err)
 	}
@@ -131,7 +131,7 @@ func TestConnectionFacts(t *testing.T) {
 		"client_recent_max_input_buffer:": 100_000, "client_recent_max_output_buffer:": 100_000, "total_reads_processed:": 2,
 		"total_writes_processed:": 2, "reply_buffer_shrinks:": 1, "reply_buffer_expands:": 1, "eventloop_duration_sum:": 1,
 	} {
-		if got := errno(info, name); got < least {
+		if got := number(info, name); got < least {
 			t.Errorf("%s%d, want at least %d", name, got, least)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// While a script goes on, others are told so and may end it. The answers are those of redis 8.6.3.
+// While a script runs, other clients get BUSY and may kill it. The answers are those of Redis 8.6.3.
 func TestBusyScript(t *testing.T) {
 	t.Parallel()
 	const busy = "-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.\r\n"
@@ -33,7 +33,7 @@ func TestBusyScript(t *testing.T) {
 	}
 }
 
-// A client that waits for what a script pushes is served when the script is over, whoever is told meanwhile that the node is busy.
+// A client blocked on a key that a script pushes to is served when the script ends, even if others got BUSY meanwhile.
 func TestBusyScriptPushes(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "--busy-reply-threshold", "1")

@@ -12,15 +12,14 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-func TestPace(t *testing.T) {
+func TestClockRate(t *testing.T) {
 	now := time.Now().UnixMicro()
 	r := rate{times: 10, at: now, shows: now + 1_000_000}
 	a, b := newClock(r), newClock(r) // of two nodes
 	for range 3 {
 		before := time.Now()
 		x, y := a.micros(), b.micros()
-		// Two looks at a clock ten times as fast as the wall's, whose microseconds are
-		// cut off before.
+		// Two readings of a clock that runs ten times faster than real time, truncated to microseconds first.
 		if d := y - x; d < -20 || d > 10*time.Since(before).Microseconds()+100 {
 			t.Errorf("two nodes are %d us apart", d)
 		}
@@ -32,14 +31,14 @@ func TestPace(t *testing.T) {
 		t.Errorf("5 s of the clock are %v of the wall's", got)
 	}
 
-	// Told late that it has not run so fast since long, it stands still.
+	// If a slower rate is set retroactively, the clock stands still.
 	shown := a.micros()
 	a.set(rate{times: 1, at: now, shows: now})
 	<-a.changed
 	if got := a.micros(); got < shown || got > shown+1000 {
 		t.Errorf("it showed %d, then %d", shown, got)
 	}
-	// What it shows is the wall's time again when that is later.
+	// It follows real time again once that has caught up.
 	a.set(rate{times: 1, at: 0, shows: 3_600_000_000})
 	if got := a.micros() - time.Now().UnixMicro(); got < 3_500_000_000 || got > 3_600_000_000 {
 		t.Errorf("ahead of the wall by %d us, want an hour", got)
@@ -61,8 +60,8 @@ func TestParseRate(t *testing.T) {
 	}
 }
 
-// When the machine's clock is set, keys and clients go by the new time. The cluster does not notice.
-func TestClockIsSet(t *testing.T) {
+// When the system clock is stepped, keys and clients follow the new time. The cluster is not affected.
+func TestSystemClockStep(t *testing.T) {
 	t.Parallel()
 	var step atomic.Int64 // microseconds
 	c := newClock(realTimeRate)

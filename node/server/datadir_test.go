@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A node whose directory is renamed goes on in it, as Redis does, and leaves nothing under the old name.
+// A node whose directory is renamed keeps working in it, as Redis does, and leaves nothing under the old name.
 func TestDirectoryRenamed(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS != "linux" {
@@ -54,7 +54,7 @@ func TestDirectoryRenamed(t *testing.T) {
 	}
 }
 
-// A log file that got another name is followed by a new one, as tools that rotate logs want it.
+// After the log file is renamed, a new one is created, as log rotation requires.
 func TestLogRotated(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

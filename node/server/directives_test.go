@@ -19,8 +19,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// A log without RDB consists of commands and times, and the files that it replaces stay if they shall.
-func TestFormOfTheLog(t *testing.T) {
+// An AOF without an RDB preamble consists of commands and timestamps. Superseded files are kept if configured.
+func TestAOFFormat(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	args := []string{"--appendonly", "yes", "--save", "", "--aof-use-rdb-preamble", "no", "--aof-timestamp-enabled", "yes"}
@@ -52,13 +52,13 @@ func TestFormOfTheLog(t *testing.T) {
 	eventually(t, "the list is there", func() bool { return n.do("LRANGE", "list", "0", "-1") == "*2\r\n$1\r\n1\r\n$1\r\n2\r\n" })
 }
 
-// The file that a replica gets from its master becomes its own, unless the directives say otherwise.
-func TestFileOfSync(t *testing.T) {
+// A replica keeps the RDB file from its master as its own, unless the directives say otherwise.
+func TestReplicaKeepsSyncFile(t *testing.T) {
 	t.Parallel()
 	a := start(t, t.TempDir())
 	own(t, a)
 	for i := range 100 {
-		a.do("SET", fmt.Sprint("key", i), strings.Repeat("x", 1<<17)) // more than waits for a loader
+		a.do("SET", fmt.Sprint("key", i), strings.Repeat("x", 1<<17)) // more than the loader's pipe holds
 	}
 	for args, want := range map[string]bool{
 		"--repl-diskless-load disabled":                            true,
@@ -82,7 +82,7 @@ func TestFileOfSync(t *testing.T) {
 	}
 }
 
-// A master that no replica comes back to gives up what it keeps for them.
+// A master frees its backlog if no replica returns within repl-backlog-ttl.
 func TestBacklogTTL(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "--repl-backlog-ttl", "1")
@@ -112,7 +112,7 @@ func TestDefaultProtocol(t *testing.T) {
 	}
 }
 
-// The log says what a node does that attends to nobody.
+// The watchdog logs the stack of a blocked event loop.
 func TestWatchdog(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
@@ -128,7 +128,7 @@ func TestWatchdog(t *testing.T) {
 	}
 }
 
-// An error of a command in the log is counted, or refused.
+// A failed command in the AOF is counted or rejected.
 func TestPropagationErrors(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -160,7 +160,7 @@ func TestParseCPUs(t *testing.T) {
 	}
 }
 
-// A process shows what it is, and runs where it shall; its environment stays.
+// The process sets its title and CPU affinity, and keeps its environment.
 func TestProcess(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -208,7 +208,7 @@ func TestProcess(t *testing.T) {
 	}
 }
 
-// The system's log gets every line, with the names that the directives give.
+// Syslog gets every line, with the configured ident and facility.
 func TestSyslog(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -240,7 +240,7 @@ func TestSyslog(t *testing.T) {
 	}
 }
 
-// Who renames the log finds the next lines in a new file.
+// After the log is renamed, the next lines go to a new file.
 func TestLogIsRenamed(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "log")

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/config"
 )
 
-// include takes a pattern, which may match nothing; a name must be there.
+// include accepts a pattern that matches nothing, but a plain file name must exist.
 func TestInclude(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{"a.conf": "port 1", "b.conf": "\ufefftimeout 2\r\n", "c.txt": "nonsense"} {

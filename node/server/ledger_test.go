@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// peerLine is a nodes.conf in which the node knows one other, of which it has heard nothing yet.
+// peerLine returns a nodes.conf with one other node, from which nothing has been received yet.
 func peerLine(self, peer bus.ID) string {
 	return self.String() + " 127.0.0.1:0@0 myself,master - 0 0 0 connected\n" + peer.String() + " 127.0.0.1:1@2 master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n"
 }
@@ -53,14 +53,14 @@ func oddName(from bus.ID) *bus.Packet {
 	return p
 }
 
-// In hardened mode the sound part of an unsafe packet is taken, and the ledger says so before anybody learns of it; in strict mode, and where
-// there can be no ledger, none of it is. The packet is answered in any case.
+// In hardened mode, the valid part of an unsafe packet is applied, and the ledger records that before any effect is visible. In strict
+// mode, or if the ledger cannot be written, none of it is. The packet is always answered.
 func TestModes(t *testing.T) {
 	self, peer := bus.IDFrom(strings.Repeat("a", bus.IDLen)), bus.IDFrom(strings.Repeat("b", bus.IDLen))
 	for _, tc := range []struct {
 		name     string
 		args     []string
-		takes    []bool // whether the slot of each packet is taken
+		takes    []bool // whether each packet's slot claim is applied
 		log      string
 		recorded []string
 	}{
@@ -88,7 +88,7 @@ func TestModes(t *testing.T) {
 			if !strings.Contains(n.log.String(), tc.log) {
 				t.Errorf("the log does not say %q:\n%s", tc.log, n.log.String())
 			}
-			text, _ := os.ReadFile(filepath.Join(dir, "hardened.jsonl")) // none is none
+			text, _ := os.ReadFile(filepath.Join(dir, "hardened.jsonl")) // a missing file counts as empty
 			var actions []string
 			for line := range strings.Lines(string(text)) {
 				var r policy.Record

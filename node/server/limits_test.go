@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// sends writes on a connection of its own, and returns how many bytes came back until the node ended it, or until want came.
+// sends writes text on a new connection, and returns how many bytes came back before the node closed it or want was reached.
 func (n *testNode) sends(t *testing.T, want int, text string) (got int, ended bool) {
 	t.Helper()
 	c, _ := n.dialClient()
@@ -44,7 +44,7 @@ func TestUnauthenticatedLimits(t *testing.T) {
 	}
 }
 
-// Limits that change apply to the clients that are there; what replies take up is counted as redis 8.6.3 counts it.
+// Changed limits apply to existing clients, and reply memory is counted as in Redis 8.6.3.
 func TestLimitsOfClients(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
@@ -80,7 +80,7 @@ func TestLimitsOfClients(t *testing.T) {
 	}
 }
 
-// A client that lags behind its soft limit is ended after that time, though nobody sends it more.
+// A client over its soft limit is closed after the configured time, even without new output.
 func TestSoftLimit(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "--client-output-buffer-limit", "normal 0 100000 1")
@@ -95,13 +95,13 @@ func TestSoftLimit(t *testing.T) {
 	})
 }
 
-// The clients that take up most go first, and those with CLIENT NO-EVICT stay.
+// The largest clients are evicted first, and those with CLIENT NO-EVICT stay.
 func TestMaxMemoryClients(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "--maxmemory-clients", "10mb")
 	own(t, n)
 	part := bytes.Repeat([]byte("x"), 3<<20)
-	hold := func(first string) func() bool { // a client whose command is not whole
+	hold := func(first string) func() bool { // a client with an incomplete command
 		c, r := n.dialClient()
 		io.WriteString(c, first)
 		for range strings.Count(first, "\n") {

@@ -40,8 +40,8 @@ func frame(n int, fill byte) []byte {
 	return b
 }
 
-// A turn takes what is there: the buffer grows where a read fills it, up to its bound, and stays as it is for a quiet link.
-func TestFrameReaderGrowsWithWhatComes(t *testing.T) {
+// The buffer grows up to its bound while reads fill it, and stays the same for a quiet link.
+func TestFrameReaderGrowsWithInput(t *testing.T) {
 	one := frame(bus.HeaderLen, 1)
 	for _, tc := range []struct{ frames, want int }{{1, linkBuffer}, {4 * busyLinkBuffer / bus.HeaderLen, busyLinkBuffer}} {
 		r := frameReader{}
@@ -75,7 +75,7 @@ func TestFrameReader(t *testing.T) {
 			}
 		}
 	}
-	// Bytes that begin no packet are the last frame, eight of them.
+	// If the input does not start a packet, its first eight bytes are the last frame.
 	got := readAll(t, &chunked{data: append(frame(bus.HeaderLen, 1), "GET / HTTP/1.1"...), n: 3}, true)
 	if len(got) != 2 || string(got[1]) != "GET / HT" {
 		t.Errorf("got %d frames, the last %q", len(got), got[len(got)-1])
@@ -111,8 +111,8 @@ func readAll(t *testing.T, c net.Conn, wantBad bool) (got [][]byte) {
 	}
 }
 
-// A link whose source address this machine does not have is dialled without it.
-func TestDialFromNowhere(t *testing.T) {
+// If this machine lacks the source address, the link is dialed without it.
+func TestDialFromUnavailableAddress(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -131,8 +131,8 @@ func TestDialFromNowhere(t *testing.T) {
 	nc.Close()
 }
 
-// Frames for a link that is being dialled count as its queue, as cluster-link-sendbuf-limit wants.
-func TestHeldFramesCount(t *testing.T) {
+// Frames for a link that is still connecting count toward cluster-link-sendbuf-limit.
+func TestEarlyFramesCountAsQueued(t *testing.T) {
 	l := &link{id: 2}
 	s := &server{busState: busState{links: map[cluster.LinkID]*link{2: l}}}
 	for range 3 {
@@ -166,8 +166,8 @@ func TestDialHostName(t *testing.T) {
 	nc.Close()
 }
 
-// maxclients counts two connections to each other node, whether they stand or not.
-func TestClientsBesideNodes(t *testing.T) {
+// maxclients counts two connections for each other node, whether or not they are established.
+func TestMaxClientsCountsBusLinks(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	text := fmt.Sprintf("%040d 127.0.0.1:0@0 myself,master - 0 0 1 connected\n%040d 127.0.0.1:1@1 master,noaddr - 0 0 2 disconnected\nvars currentEpoch 2 lastVoteEpoch 0\n", 1, 2)

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// nodes.conf is saved where its directory went, over what a killed process left there; where it cannot be, CLUSTER SAVECONFIG says so
-// and the node lives on.
+// nodes.conf is saved in its renamed directory, over the leftovers of a killed process. If it cannot be, CLUSTER SAVECONFIG fails and the
+// node keeps running.
 func TestSaveConfig(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// What a slot counts of a command depends on its form on the wire; 8.6.3 counts 9, 9 and 22 bytes here.
+// The bytes counted for a slot depend on the command's wire form; Redis 8.6.3 counts 9, 9 and 22 here.
 func TestBytesOfInlineCommands(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
@@ -51,7 +51,7 @@ func TestPipelineAndInline(t *testing.T) {
 	}
 }
 
-// The limits for clients without a password end with the AUTH that stands before a command, not with the next packet.
+// The limits for unauthenticated clients end right after AUTH in a pipeline, not at the next read.
 func TestAuthWithinPipeline(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "--requirepass", "secret")

@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// A node listens on a socket in the file system, and names its process in a file, as long as it runs.
+// The Unix socket and the pid file exist as long as the node runs.
 func TestUnixSocketAndPIDFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// dirWithLog returns a directory with an append-only file of the commands, followed by tail.
-func dirWithLog(t *testing.T, tail string, commands ...string) string {
+// dirWithAOF returns a directory with an append-only file of the commands, followed by tail.
+func dirWithAOF(t *testing.T, tail string, commands ...string) string {
 	t.Helper()
 	var b []byte
 	for _, command := range commands {
@@ -26,21 +26,21 @@ func dirWithLog(t *testing.T, tail string, commands ...string) string {
 	return dir
 }
 
-func TestLogWithAMillionArguments(t *testing.T) {
+func TestAOFWithAMillionArguments(t *testing.T) {
 	t.Parallel()
-	dir := dirWithLog(t, "", "SADD s"+strings.Repeat(" x", 1<<20))
+	dir := dirWithAOF(t, "", "SADD s"+strings.Repeat(" x", 1<<20))
 	standalone(t, dir, "--appendonly", "yes").expect("SCARD s", ":1")
 }
 
-func TestLogWithScripts(t *testing.T) {
+func TestAOFWithScripts(t *testing.T) {
 	t.Parallel()
-	dir := dirWithLog(t, "", "EVAL redis.call('SET','k','v') 0")
+	dir := dirWithAOF(t, "", "EVAL redis.call('SET','k','v') 0")
 	start(t, dir, "--appendonly", "yes", "--min-replicas-to-write", "1").expect("DBSIZE", ":1")
 }
 
 func TestCorruptTailInTransaction(t *testing.T) {
 	t.Parallel()
-	dir := dirWithLog(t, "junk", "SET a 1", "MULTI", "SET b 1")
+	dir := dirWithAOF(t, "junk", "SET a 1", "MULTI", "SET b 1")
 	n := standalone(t, dir, "--appendonly", "yes", "--aof-load-corrupt-tail-max-size", "100")
 	n.expect("SET c 1", "+OK")
 	n.stop()

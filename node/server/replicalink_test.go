@@ -79,7 +79,7 @@ func TestReplicaOutputIsReported(t *testing.T) {
 	n.expect("INFO memory", "mem_not_counted_for_evict:10")
 }
 
-func TestWaitAOFEndsWithTheLog(t *testing.T) {
+func TestWaitAOFEndsWithTheAOF(t *testing.T) {
 	t.Parallel()
 	n := standalone(t, t.TempDir(), "--appendonly", "yes", "--appendfsync", "no")
 	reply := n.pipeline("SET k v", "WAITAOF 1 0 0")

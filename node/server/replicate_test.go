@@ -105,7 +105,7 @@ func fakeMaster(t *testing.T, l net.Listener) (net.Conn, string) {
 	}
 }
 
-// A write that this node does not execute makes it ask for everything anew, not serve something else than its master.
+// An unsupported write from the master makes the replica ask for a full sync rather than diverge.
 func TestUnknownWriteOfMaster(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -133,7 +133,7 @@ func TestUnknownWriteOfMaster(t *testing.T) {
 	}
 }
 
-// A tool that asks with SYNC, as redis-cli --rdb of old did, gets the length, a file and then the stream, without any answer before.
+// A tool that sends SYNC, as old versions of redis-cli --rdb did, gets the length, the file and the stream, with no reply before them.
 func TestPlainSync(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
@@ -163,7 +163,7 @@ func TestPlainSync(t *testing.T) {
 	}
 }
 
-// replicate asks a node for its stream, as a replica does that has nothing, and returns a reader that is behind the snapshot.
+// replicate asks a node for a full sync, and returns a reader positioned after the snapshot.
 func replicate(t *testing.T, n *testNode) (net.Conn, *bufio.Reader) {
 	t.Helper()
 	nc, err := net.Dial("tcp", n.addr())
@@ -188,9 +188,9 @@ func replicate(t *testing.T, n *testNode) (net.Conn, *bufio.Reader) {
 	return nc, in
 }
 
-// A link that ends within a command or a transaction costs nothing: what had come of it comes again, and no replica of the replica is
-// told of it before it is whole.
-func TestLinkEndsWithin(t *testing.T) {
+// A link that breaks within a command or transaction loses nothing: the partial data is sent again, and is not passed to sub-replicas until
+// it is complete.
+func TestLinkBreaksMidCommand(t *testing.T) {
 	t.Parallel()
 	set := string(resp.AppendCommandStrings(nil, "SET", "int8", "first"))
 	multi := string(resp.AppendCommandStrings(nil, "MULTI")) + string(resp.AppendCommandStrings(nil, "SET", "int8", "second")) +
@@ -237,9 +237,8 @@ func TestLinkEndsWithin(t *testing.T) {
 	}
 }
 
-// A replica that has to take a new snapshot, or whose master goes on under another id, ends the links of its own replicas: they must
-// not go on with what they have.
-func TestReplicasComeBack(t *testing.T) {
+// A replica that needs a full sync, or whose master changes its ID, disconnects its own replicas, so that they resynchronize.
+func TestSubReplicasResync(t *testing.T) {
 	t.Parallel()
 	dump, err := os.ReadFile("../rdb/testdata/dump.rdb")
 	if err != nil {

@@ -21,7 +21,7 @@ func TestBackgroundSave(t *testing.T) {
 	own(t, n)
 	c, r := n.dialClient()
 	var b []byte
-	const keys = 5000 // more than the owner gives out at once
+	const keys = 5000 // more than one batch
 	for i := range keys {
 		b = resp.AppendCommandStrings(b, "RPUSH", fmt.Sprint("list", i), "a", "b")
 	}
@@ -59,7 +59,7 @@ func TestBackgroundSave(t *testing.T) {
 	}
 }
 
-// A file that is damaged is refused with the place of the damage, and left as it is.
+// A damaged file is rejected with the offset of the damage, and left unchanged.
 func TestDamagedDump(t *testing.T) {
 	t.Parallel()
 	whole, err := os.ReadFile("../rdb/testdata/dump.rdb")

@@ -69,7 +69,7 @@ func freePort(t testing.TB) int {
 	return 0
 }
 
-// eventually waits for a condition, which is what it says.
+// eventually waits until ok returns true. what describes the condition.
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(15 * time.Second)
@@ -108,8 +108,7 @@ func (n *testNode) do(words ...string) string {
 	return string(raw)
 }
 
-// TestGarbage sends what is no command and no packet; the node answers as Redis
-// does and lives on.
+// TestGarbage sends invalid commands and packets. The node must answer as Redis does and keep running.
 func TestGarbage(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
@@ -133,7 +132,7 @@ func TestGarbage(t *testing.T) {
 	for i := range random {
 		random[i] = byte(rand.Uint32())
 	}
-	random[0] = 'X' // no packet begins so
+	random[0] = 'X' // no packet starts with this byte
 	for _, in := range [][]byte{[]byte("GET / HTTP/1.1\r\n\r\n"), random, []byte("RCmb\x00\x00\x00\x07")} {
 		c, err := net.Dial("tcp", bus)
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// A master that is told to end takes no writes and waits until its replicas have everything, unless it is told otherwise.
+// On shutdown, a master pauses writes and waits for its replicas to catch up, unless NOW is given.
 func TestShutdownWaitsForReplicas(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "--shutdown-timeout", "600", "--save", "")

@@ -18,7 +18,7 @@ func start(t testing.TB, dir string, args ...string) *testNode {
 	return startAs(t, Main, dir, args...)
 }
 
-// startAs runs something in the place of Main.
+// startAs runs another function in place of Main.
 func startAs(t testing.TB, main func(ctx context.Context, args []string, stdout, stderr io.Writer) int, dir string, args ...string) *testNode {
 	t.Helper()
 	n := launch(t, main, dir, args...)

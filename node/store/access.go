@@ -2,19 +2,19 @@ package store
 
 import "math/rand/v2"
 
-// Access is how the keyspace notes when, or how often, values are used. Like Redis it keeps one of both, as the policy wants it.
+// Access controls how the keyspace tracks the use of values. Like Redis, it keeps either LRU or LFU data, as the eviction policy requires.
 type Access struct {
-	// Quiet leaves values as if nobody had looked at them.
+	// Quiet disables the tracking, so that a lookup does not count as an access.
 	Quiet bool
 	// Now is the time in seconds.
 	Now uint32
 }
 
-// used is a moment in seconds, or with [Limits.Frequency] the minute of the last use above a count of 8 bits, whose step is
-// less probable the higher it is.
+// used is the LRU time in seconds. With [Limits.Frequency], it is the LFU state instead: the minute of the last access, above an 8-bit
+// logarithmic counter.
 type used uint32
 
-// firstCount is that of a new value (server.h:LFU_INIT_VAL).
+// firstCount is the LFU counter of a new value (server.h:LFU_INIT_VAL).
 const firstCount = 5
 
 func (db *DB) fresh() used {
@@ -24,7 +24,7 @@ func (db *DB) fresh() used {
 	return used(db.Access.Now)
 }
 
-// use notes that a value was looked at. Mirrors db.c:updateLFU.
+// use records an access to a value. Mirrors db.c:updateLFU.
 func (db *DB) use(o *Object) {
 	switch {
 	case db.Access.Quiet || db.Limits.Changes:
@@ -39,7 +39,7 @@ func (db *DB) use(o *Object) {
 	}
 }
 
-// Changed notes that the value of a key, if there is one, was changed.
+// Changed records that the value of a key, if it exists, was modified.
 func (db *DB) Changed(key string) {
 	if db.Limits.Changes {
 		if o := db.Held(key); o != nil {
@@ -50,15 +50,15 @@ func (db *DB) Changed(key string) {
 
 func (db *DB) minute() uint32 { return db.Access.Now / 60 & 0xffff }
 
-// Idle is for how many seconds nobody has looked at a value.
+// Idle returns the seconds since a value was last accessed.
 func (db *DB) Idle(o *Object) int64 { return max(int64(db.Access.Now)-int64(o.used), 0) }
 
-// SetIdle says for how long.
+// SetIdle sets a value's idle time.
 func (db *DB) SetIdle(o *Object, seconds int64) {
 	o.used = used(max(int64(db.Access.Now)-seconds, 0))
 }
 
-// Count is about the logarithm of how often a value was used; it falls with time. Mirrors evict.c:LFUDecrAndReturn.
+// Count returns a value's LFU counter: roughly the logarithm of its accesses, decaying over time. Mirrors evict.c:LFUDecrAndReturn.
 func (db *DB) Count(o *Object) int {
 	elapsed := int(uint16(db.minute() - uint32(o.used>>8)))
 	if db.Limits.DecayTime > 0 {
@@ -67,5 +67,5 @@ func (db *DB) Count(o *Object) int {
 	return int(o.used & 255)
 }
 
-// SetCount says how often, up to 255.
+// SetCount sets a value's LFU counter, which is at most 255.
 func (db *DB) SetCount(o *Object, n int) { o.used = used(db.minute()<<8 | uint32(n)) }

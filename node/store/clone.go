@@ -19,12 +19,12 @@ func (o *Object) Clone() *Object {
 // It may run while another goroutine reads the value.
 func (o *Object) fork() *Object {
 	c := &Object{Kind: o.Kind, Str: slices.Clone(o.Str), Encoding: o.Encoding, Items: slices.Clone(o.Items)}
-	if o.row != nil {
-		c.row = &row{limits: o.row.limits, quick: o.row.quick, chunks: o.row.chunks.fork()}
+	if o.listState != nil {
+		c.listState = &listState{limits: o.listState.limits, quick: o.listState.quick, chunks: o.listState.chunks.fork()}
 	}
 	if o.Dict != nil {
 		c.Dict = o.Dict.fork()
-		c.Dict.look = o.Dict.look
+		c.Dict.nextCheck = o.Dict.nextCheck
 	}
 	if o.ZSet != nil {
 		c.ZSet = o.ZSet.Clone()
@@ -61,8 +61,8 @@ func (d *Dict) fork() *Dict {
 
 // Clone returns a copy.
 func (z *ZSet) Clone() *ZSet {
-	c := *z                                                           // a copy has the encoding of its source (t_zset.c:zsetDup)
-	c.members, c.index = slices.Clone(z.members), maps.Clone(z.index) // in the same order, so that a scan can go on in the copy
+	c := *z                                                           // a copy keeps the encoding of its source (t_zset.c:zsetDup)
+	c.members, c.index = slices.Clone(z.members), maps.Clone(z.index) // the same order, so that a scan can continue in the copy
 	c.order = z.order.Copy()
 	return &c
 }

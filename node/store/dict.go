@@ -6,29 +6,29 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// form is how Redis holds a collection. It follows from what was done to it, not only from what it holds.
+// form is the encoding that Redis would use for a collection. It depends on the collection's history, not only on its contents.
 type form uint8
 
 const (
-	loose  form = iota // in no keyspace: the limits will say
-	ints               // an intset: members in the order of their numbers
-	packed             // a listpack: elements in the order in which they came
-	table              // a hash table, or a skiplist: in no order that is Redis's
+	loose  form = iota // not in a keyspace yet; the limits will decide
+	ints               // an intset, in numeric order
+	packed             // a listpack, in insertion order
+	table              // a hash table or skiplist, whose order need not match Redis's
 )
 
-// Dict is what a set holds, whose values are nil, or a hash. While it is small it remembers the order of insertion.
+// Dict holds the fields of a hash, or the members of a set with nil values. While it is small, it keeps insertion order.
 type Dict struct {
-	limits *Limits // nil while it is in no keyspace
-	form   form
-	index  map[string]int // nil while it is quicker to look through names
-	names  []string
-	vals   [][]byte
-	times  []int64                   // when the fields of a hash are gone, 0: never; nil: none ever had a time to live
-	due    *btree.BTreeG[timedField] // those that have one, while the form is table
-	look   int64                     // when the DB looks for fields that are gone, 0: never
+	limits    *Limits // nil until it is in a keyspace
+	form      form
+	index     map[string]int // nil while a linear search of names is faster
+	names     []string
+	vals      [][]byte
+	times     []int64                   // each field's expiry time, or zero; nil if no field ever had one
+	due       *btree.BTreeG[timedField] // the fields with an expiry time, if form is table
+	nextCheck int64                     // when the DB next checks for expired fields; zero means never
 }
 
-// indexed is from how many names on there is an index.
+// indexed is the number of names from which a Dict has an index.
 const indexed = 32
 
 // NewDict returns an empty Dict.
@@ -37,7 +37,7 @@ func NewDict() *Dict { return &Dict{} }
 // Len returns the number of fields.
 func (d *Dict) Len() int { return len(d.names) }
 
-// find is where a name stands, -1: nowhere.
+// find returns the position of a name, or -1.
 func (d *Dict) find(name []byte) int {
 	if d.index != nil {
 		if i, ok := d.index[string(name)]; ok {
@@ -46,7 +46,7 @@ func (d *Dict) find(name []byte) int {
 		return -1
 	}
 	if d.form == ints {
-		if i, ok := d.place(name); ok {
+		if i, ok := d.search(name); ok {
 			return i
 		}
 		return -1
@@ -77,7 +77,7 @@ func (d *Dict) Set(name, val []byte) bool {
 	return true
 }
 
-// insert puts a name that is not there at a place.
+// insert adds a new name at a position.
 func (d *Dict) insert(at int, name string, val []byte) {
 	d.names = slices.Insert(d.names, at, name)
 	d.vals = slices.Insert(d.vals, at, val)
@@ -93,7 +93,7 @@ func (d *Dict) insert(at int, name string, val []byte) {
 	}
 }
 
-// reindex says where the names from a place on stand.
+// reindex updates the index for the names from a position on.
 func (d *Dict) reindex(from int) {
 	for i := from; i < len(d.names); i++ {
 		d.index[d.names[i]] = i
@@ -117,7 +117,7 @@ func (d *Dict) removeAt(i int) {
 		delete(d.index, d.names[i])
 	}
 	last := len(d.names) - 1
-	if d.form == table && i < last { // whose last takes its place
+	if d.form == table && i < last { // the last field takes its position
 		d.names[i], d.vals[i] = d.names[last], d.vals[last]
 		if d.times != nil {
 			d.times[i] = d.times[last]
@@ -149,11 +149,11 @@ func (d *Dict) All(f func(name string, val []byte)) {
 	}
 }
 
-// At is the field at a place below Len.
+// At returns the field at a position below Len.
 func (d *Dict) At(i int) (name string, val []byte) { return d.names[i], d.vals[i] }
 
-// spread turns the elements into those of a hash table.
-func (d *Dict) spread() {
+// convertToTable changes the encoding to a hash table.
+func (d *Dict) convertToTable() {
 	if d.form == table {
 		return
 	}

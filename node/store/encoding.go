@@ -1,6 +1,6 @@
 package store
 
-// Limits are the directives that decide how Redis encodes a value, and what it notes of its use.
+// Limits holds the directives that decide how Redis encodes a value and tracks its use.
 type Limits struct {
 	IntsetEntries          int // set-max-intset-entries
 	SetEntries, SetValue   int // set-max-listpack-entries and -value
@@ -14,10 +14,10 @@ type Limits struct {
 	// ChunkLists stores long lists compactly. Their [Object.Items] is then nil; [Object.Walk] reads lists of both kinds.
 	ChunkLists bool
 
-	Frequency bool // maxmemory-policy is one that looks at how often keys are used
-	Changes   bool // it is one that looks at when they were changed
+	Frequency bool // maxmemory-policy is an LFU policy
+	Changes   bool // maxmemory-policy is an LRM policy, which goes by the last modification
 	LogFactor int  // lfu-log-factor
-	DecayTime int  // lfu-decay-time, in minutes; 0: never
+	DecayTime int  // lfu-decay-time, in minutes; zero means no decay
 }
 
 // DefaultLimits are those of a Redis without a configuration file.
@@ -26,7 +26,7 @@ var DefaultLimits = Limits{
 	ZSetEntries: 128, ZSetValue: 64, ListSize: -2,
 }
 
-// EncodingName is what OBJECT ENCODING calls the value. The limits count for one that is in no keyspace.
+// EncodingName returns the value's OBJECT ENCODING. l applies if the value is not in a keyspace.
 func (o *Object) EncodingName(l *Limits) string {
 	switch o.Kind {
 	case String:
@@ -91,7 +91,7 @@ func (o *Object) AsQuicklist() *Object {
 	return o
 }
 
-// isLoose reports whether no keyspace has had a collection yet.
+// isLoose reports whether a collection has never been in a keyspace.
 func (o *Object) isLoose() bool {
 	switch o.Kind {
 	case List:
@@ -104,7 +104,7 @@ func (o *Object) isLoose() bool {
 	return false
 }
 
-// settle gives a collection that was built or loaded the form that it has under some limits. Mirrors rdb.c:rdbLoadObject.
+// settle chooses the encoding of a built or loaded collection under the given limits. Mirrors rdb.c:rdbLoadObject.
 func (o *Object) settle(l *Limits) {
 	switch o.Kind {
 	case List:
@@ -132,7 +132,7 @@ func (d *Dict) settleSet(l *Limits) {
 	case loose:
 		d.form = packed
 		if d.Pack(); d.form == packed && (len(d.names) > l.SetEntries || d.longest() > l.SetValue) {
-			d.spread()
+			d.convertToTable()
 		}
 	default:
 		d.Expect(len(d.names))
@@ -148,7 +148,7 @@ func (d *Dict) settleHash(l *Limits) {
 	tooLong := d.form == loose && d.longest() > l.HashValue
 	d.form = packed
 	if len(d.names) > l.HashEntries || tooLong {
-		d.spread()
+		d.convertToTable()
 	} else if mixed {
 		d.arrange()
 	}

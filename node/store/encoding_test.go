@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A collection keeps the form that its history gave it, whatever is left of it.
+// A collection keeps its encoding when elements are removed.
 func TestEncodings(t *testing.T) {
 	db := New()
 	set := func(members string) *Object {
@@ -58,7 +58,7 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-// The fields of a small hash stand in the order in which they go, and are taken in it from a large one too.
+// The fields of a small hash are kept in expiry order, and a large hash expires them in that order too.
 func TestFieldTimes(t *testing.T) {
 	for _, n := range []int{6, 1000} {
 		db := New()
@@ -82,7 +82,7 @@ func TestFieldTimes(t *testing.T) {
 	}
 }
 
-// An element that is there all the time is found, whatever comes and goes meanwhile.
+// An element that exists throughout a scan is found, whatever is added and removed meanwhile.
 func TestScanElements(t *testing.T) {
 	db := New()
 	o := db.NewHash()

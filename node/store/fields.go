@@ -1,24 +1,25 @@
 package store
 
-// listFields notes when the DB looks at the fields of a hash.
+// listFields schedules the check for a hash's expired fields.
 func (db *DB) listFields(o *Object) {
-	if o.Dict.look == 0 && o.Dict.times != nil {
+	if o.Dict.nextCheck == 0 && o.Dict.times != nil {
 		if t := o.Dict.Next(); t != Never {
-			o.Dict.look = t
+			o.Dict.nextCheck = t
 		}
 	}
-	if o.Dict.look != 0 {
+	if o.Dict.nextCheck != 0 {
 		db.fields.Set(o)
 	}
 }
 
-// slack is how late the DB may look at fields that are gone, in ms, so that not every change of a time moves the hash
+// slack is how late the DB may check for expired fields, in ms, so that not every new expiry time reschedules the hash
 // (HASH_NEW_EXPIRE_DIFF_THRESHOLD).
 const slack = 4000
 
-// FieldsTimed says that fields of a hash got other times, of which first was or is the earliest. Mirrors t_hash.c:hashTypeSetExDone.
+// FieldsTimed must be called after field expiry times have changed. first is the earliest of the old and new times. Mirrors
+// t_hash.c:hashTypeSetExDone.
 func (db *DB) FieldsTimed(o *Object, first int64) {
-	before := o.Dict.look
+	before := o.Dict.nextCheck
 	if before == 0 {
 		before = Never
 	}
@@ -30,49 +31,49 @@ func (db *DB) FieldsTimed(o *Object, first int64) {
 	}
 }
 
-// Timeless says that fields of a hash are gone: without one that has a time the DB looks at it no more.
+// Timeless must be called after fields were removed from a hash. If no field with an expiry time is left, it unschedules the hash.
 func (db *DB) Timeless(o *Object) {
-	if o.Dict.look != 0 && o.Dict.Next() == Never {
+	if o.Dict.nextCheck != 0 && o.Dict.Next() == Never {
 		db.schedule(o, Never)
 	}
 }
 
 func (db *DB) schedule(o *Object, t int64) {
-	if o.Dict.look != 0 {
+	if o.Dict.nextCheck != 0 {
 		db.fields.Delete(o)
 	}
-	if o.Dict.look = 0; t != Never {
-		o.Dict.look = t
+	if o.Dict.nextCheck = 0; t != Never {
+		o.Dict.nextCheck = t
 		db.fields.Set(o)
 	}
 }
 
-// NextField is when the DB looks at the fields of a hash, 0: never.
+// NextField returns when the DB next checks a hash for expired fields, or 0 for never.
 func (o *Object) NextField() int64 {
 	if o.Dict == nil {
 		return 0
 	}
-	return o.Dict.look
+	return o.Dict.nextCheck
 }
 
 // WithFields returns the number of hashes that have fields with a time to live.
 func (db *DB) WithFields() int { return db.fields.Len() }
 
-// TakeFields removes up to most fields of a hash that are gone, and returns their names. Mirrors t_hash.c:hashTypeExpire.
+// TakeFields removes up to most expired fields of a hash, and returns their names. Mirrors t_hash.c:hashTypeExpire.
 func (db *DB) TakeFields(o *Object, now int64, most int) []string {
 	names := o.Dict.TakeDue(now, most)
 	db.schedule(o, o.Dict.Next())
 	return names
 }
 
-// DueFields returns up to most hashes that have fields that are gone, or had.
+// DueFields returns up to most hashes whose check for expired fields is due.
 func (db *DB) DueFields(now int64, most int) []*Object {
 	var out []*Object
 	if db.fields.Len() == 0 {
 		return nil
 	}
 	db.fields.Scan(func(o *Object) bool {
-		if o.Dict.look > now || len(out) == most {
+		if o.Dict.nextCheck > now || len(out) == most {
 			return false
 		}
 		out = append(out, o)

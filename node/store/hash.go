@@ -7,7 +7,7 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// timedField is a field that will be gone.
+// timedField is a field with an expiry time.
 type timedField struct {
 	when int64
 	name string
@@ -18,22 +18,22 @@ func (db *DB) NewHash() *Object {
 	return &Object{Kind: Hash, Dict: &Dict{limits: db.Limits, form: packed}}
 }
 
-// ExpectFields prepares a hash for names and values, in any order, some of which it may have.
-// Mirrors t_hash.c:hashTypeTryConversion.
+// ExpectFields converts a hash's encoding, if necessary, before the given names and values are set. They may be in any order, and some may
+// exist already. Mirrors t_hash.c:hashTypeTryConversion.
 func (d *Dict) ExpectFields(words [][]byte) {
 	if d.form == table {
 		return
 	}
 	if len(words)/2 > d.limits.HashEntries || slices.ContainsFunc(words, func(w []byte) bool { return len(w) > d.limits.HashValue }) {
-		d.spread()
+		d.convertToTable()
 	}
 }
 
-// SetField gives a field of a hash in a keyspace a value, and reports whether it is new. It lives for ever from then on,
-// unless it is to keep its time to live. Mirrors t_hash.c:hashTypeSet.
+// SetField sets a field of a hash in a keyspace, and reports whether it is new. It clears the field's expiry time unless keep is true.
+// Mirrors t_hash.c:hashTypeSet.
 func (d *Dict) SetField(name, val []byte, keep bool) bool {
 	if d.form != table && max(len(name), len(val)) > d.limits.HashValue {
-		d.spread()
+		d.convertToTable()
 	}
 	i := d.find(name)
 	if i >= 0 {
@@ -45,7 +45,7 @@ func (d *Dict) SetField(name, val []byte, keep bool) bool {
 	}
 	d.insert(len(d.names), string(name), slices.Clone(val))
 	if d.form != table && len(d.names) > d.limits.HashEntries {
-		d.spread()
+		d.convertToTable()
 	}
 	return true
 }
@@ -58,7 +58,7 @@ func (d *Dict) KeepTimes() {
 	}
 }
 
-// Time is when a field is gone, 0: never. It reports whether the field is there.
+// Time returns a field's expiry time, or 0 if it has none, and whether the field exists.
 func (d *Dict) Time(name []byte) (when int64, ok bool) {
 	i := d.find(name)
 	if i < 0 || d.times == nil {
@@ -67,7 +67,7 @@ func (d *Dict) Time(name []byte) (when int64, ok bool) {
 	return d.times[i], true
 }
 
-// TimeAt is when the field at a place below Len is gone, 0: never.
+// TimeAt returns the expiry time of the field at a position below Len, or 0 if it has none.
 func (d *Dict) TimeAt(i int) int64 {
 	if d.times == nil {
 		return 0
@@ -75,8 +75,8 @@ func (d *Dict) TimeAt(i int) int64 {
 	return d.times[i]
 }
 
-// SetTime says when a field that is there is gone, 0: never. In a listpack the next to go stands first.
-// Mirrors t_hash.c:listpackExUpdateExpiry.
+// SetTime sets the expiry time of an existing field; 0 clears it. A listpack is kept in order of expiry. Mirrors
+// t_hash.c:listpackExUpdateExpiry.
 func (d *Dict) SetTime(name []byte, when int64) {
 	i := d.find(name)
 	if d.times == nil && when == 0 || d.TimeAt(i) == when && (when == 0 || d.form == table) {
@@ -99,7 +99,8 @@ func (d *Dict) SetTime(name []byte, when int64) {
 	d.times[at] = when
 }
 
-// Load adds a field as RDB has it, and reports whether it is new. Redis puts those of a hash table in order; a listpack has one.
+// Load adds a field from an RDB file, and reports whether it is new. Redis sorts the fields that were saved from a hash table by expiry;
+// those from a listpack are already in order.
 func (d *Dict) Load(name, val []byte, when int64, inOrder bool) bool {
 	if inOrder {
 		d.form = packed
@@ -112,7 +113,7 @@ func (d *Dict) Load(name, val []byte, when int64, inOrder bool) bool {
 	return true
 }
 
-// arrange puts the fields in the order of a listpack, as if they came one by one.
+// arrange puts the fields in listpack order, as if they had been added one by one.
 func (d *Dict) arrange() {
 	names, vals, times := d.names, d.vals, d.times
 	d.names, d.vals, d.times, d.index = nil, nil, []int64{}, nil
@@ -134,7 +135,7 @@ func (d *Dict) setTime(i int, when int64) {
 	d.times[i] = when
 }
 
-// schedule notes the fields of a hash table that will be gone.
+// schedule indexes the fields of a hash table by expiry time.
 func (d *Dict) schedule() {
 	if d.times == nil || d.form != table {
 		return
@@ -149,10 +150,10 @@ func (d *Dict) schedule() {
 	}
 }
 
-// Never is when a hash without such fields has one that is gone.
+// Never is the result of [Dict.Next] if no field expires.
 const Never = math.MaxInt64
 
-// Next is when the next field is gone, or Never. Mirrors t_hash.c:hashTypeGetMinExpire.
+// Next returns the earliest expiry time of a field, or Never. Mirrors t_hash.c:hashTypeGetMinExpire.
 func (d *Dict) Next() int64 {
 	if d.due != nil {
 		if f, ok := d.due.Min(); ok {
@@ -166,7 +167,7 @@ func (d *Dict) Next() int64 {
 	return d.times[0]
 }
 
-// TakeDue removes up to most fields whose time has come, and returns their names.
+// TakeDue removes up to most expired fields, and returns their names.
 func (d *Dict) TakeDue(now int64, most int) []string {
 	var out []string
 	for len(out) < most && d.Next() <= now {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// An index holds what a map holds, also where many hashes begin at the same place.
+// An index behaves like a map, even if many hashes share a home bucket.
 func TestIndex(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	x, want := &index{}, map[string]*Object{}

@@ -12,34 +12,34 @@ import (
 // longList is the length above which [Limits.ChunkLists] moves a list from [Object.Items] to chunks.
 const longList = 16
 
-// row is what a list has beside [Object.Items].
-type row struct {
+// listState holds the state of a list apart from [Object.Items].
+type listState struct {
 	limits *Limits
 	quick  bool    // it is a quicklist: several listpacks
-	size   int     // in bytes as one listpack, 0: to be counted
+	size   int     // the size as a single listpack, in bytes; zero if not yet computed
 	chunks *chunks // if not nil, it has the items
 }
 
-// list returns the row of a list, which one that was put together by hand has not got yet.
-func (o *Object) list() *row {
-	if o.row == nil {
-		o.row = &row{}
+// list returns a list's state, creating it for an Object that was built as a literal.
+func (o *Object) list() *listState {
+	if o.listState == nil {
+		o.listState = &listState{}
 	}
-	return o.row
+	return o.listState
 }
 
 // NewList returns an empty list.
-func (db *DB) NewList() *Object { return &Object{Kind: List, row: &row{limits: db.Limits}} }
+func (db *DB) NewList() *Object { return &Object{Kind: List, listState: &listState{limits: db.Limits}} }
 
-// NewItems returns a list of items, which it owns from now on.
+// NewItems returns a list that takes ownership of items.
 func NewItems(items [][]byte) *Object { return &Object{Kind: List, Items: items} }
 
 // chunked returns the chunks of a list, or nil if its items are in [Object.Items].
 func (o *Object) chunked() *chunks {
-	if o.row == nil {
+	if o.listState == nil {
 		return nil
 	}
-	return o.row.chunks
+	return o.listState.chunks
 }
 
 // chunkIfLong moves the items of a long list to chunks, if its keyspace allows that.
@@ -118,8 +118,8 @@ func (o *Object) delete(i int) (item []byte) {
 	return item
 }
 
-// count notes that the list has n more items like this one.
-func (r *row) count(n int, item []byte) {
+// count updates the list's size for n more items like this one.
+func (r *listState) count(n int, item []byte) {
 	if r.size > 0 {
 		r.size += n * listpack.Size(item)
 	}
@@ -131,10 +131,10 @@ func (o *Object) PushHead(item []byte) { o.Insert(0, item) }
 // PushTail adds a copy of item at the tail of a list.
 func (o *Object) PushTail(item []byte) { o.Insert(o.Len(), item) }
 
-// PopHead removes the first item of a list that has one.
+// PopHead removes the first item of a nonempty list.
 func (o *Object) PopHead() []byte { return o.delete(0) }
 
-// PopTail removes the last item of a list that has one.
+// PopTail removes the last item of a nonempty list.
 func (o *Object) PopTail() []byte { return o.delete(o.Len() - 1) }
 
 // Replace sets item i of a list to a copy of item.
@@ -166,7 +166,7 @@ func (o *Object) Remove(item []byte, most int, fromTail bool) (removed int) {
 	return removed
 }
 
-// Trim removes so many items from the head and from the tail of a list that has them.
+// Trim removes the given numbers of items from the head and the tail. The list must have that many.
 func (o *Object) Trim(head, tail int) {
 	for range head {
 		o.PopHead()
@@ -176,7 +176,7 @@ func (o *Object) Trim(head, tail int) {
 	}
 }
 
-// Grow prepares a list for more items. Mirrors t_list.c:listTypeTryConvertListpack.
+// Grow converts a list's encoding, if necessary, before items are added. Mirrors t_list.c:listTypeTryConvertListpack.
 func (o *Object) Grow(items ...[]byte) {
 	if o.list().quick {
 		return
@@ -189,13 +189,13 @@ func (o *Object) Grow(items ...[]byte) {
 	o.list().quick = size > bytes || o.Len()+len(items) > most
 }
 
-// Shrunk says that a list lost items: it may fit one listpack. Mirrors t_list.c:listTypeTryConvertQuicklist, but for lists whose
-// items are few and still in several listpacks.
+// Shrunk must be called after a list has lost items, since it may now fit one listpack. Mirrors t_list.c:listTypeTryConvertQuicklist,
+// except for short lists that Redis still holds in several listpacks.
 func (o *Object) Shrunk() {
 	if l := o.chunked(); l != nil && l.len <= longList/4 {
 		o.Items = o.Slice(0, l.len)
 		cloneEach(o.Items) // so that they do not keep whole chunks alive
-		o.row.chunks = nil
+		o.listState.chunks = nil
 	}
 	if o.list().quick {
 		bytes, most := o.list().limits.list()
@@ -203,7 +203,7 @@ func (o *Object) Shrunk() {
 	}
 }
 
-// packedSize is the size of a listpack with all items, in bytes.
+// packedSize returns the size of the list as a single listpack, in bytes.
 func (o *Object) packedSize() int {
 	if o.list().size == 0 {
 		o.list().size = 7
@@ -214,10 +214,10 @@ func (o *Object) packedSize() int {
 	return o.list().size
 }
 
-// safeNode is up to how many bytes a listpack of a list has where its items are counted (SIZE_SAFETY_LIMIT).
+// safeNode is the byte limit of a list's listpack when list-max-listpack-size counts items (SIZE_SAFETY_LIMIT).
 const safeNode = 8192
 
-// list is how large one listpack of a list may be, in bytes and items. Mirrors quicklist.c:quicklistNodeLimit.
+// list returns the limits of one listpack of a list, in bytes and items. Mirrors quicklist.c:quicklistNodeLimit.
 func (l *Limits) list() (bytes, items int) {
 	if l.ListSize >= 0 {
 		return safeNode, max(l.ListSize, 1)

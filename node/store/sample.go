@@ -2,7 +2,7 @@ package store
 
 import "github.com/slotdiff/slotdiff/slot"
 
-// Sample calls f for up to n keys, beginning at some random place. With volatile they are keys that expire.
+// Sample calls f for up to n keys, starting at a random position. With volatile, it visits only keys with an expiry.
 func (db *DB) Sample(n int, volatile bool, random func(n int) int, f func(o *Object)) {
 	if volatile {
 		for range min(n, db.expires.Len()) {
@@ -18,7 +18,7 @@ func (db *DB) Sample(n int, volatile bool, random func(n int) int, f func(o *Obj
 		if s < 0 {
 			s = db.used.Next(0)
 		}
-		places := db.slots[s].places
+		places := db.slots[s].buckets
 		for i, first := 0, random(len(places)); i < len(places) && n > 0; i++ {
 			if o := places[(first+i)%len(places)].o; o != nil {
 				f(o)
@@ -28,7 +28,7 @@ func (db *DB) Sample(n int, volatile bool, random func(n int) int, f func(o *Obj
 	}
 }
 
-// FirstToExpire is the key whose time is over first, of those that may be it; nil: there is none.
+// FirstToExpire returns the key that expires first among those for which may is true, or nil.
 func (db *DB) FirstToExpire(may func(*Object) bool) (first *Object) {
 	db.expires.Scan(func(o *Object) bool {
 		if may(o) {
@@ -61,7 +61,7 @@ func (db *DB) Any(r func(n int) int) *Object {
 		i -= db.slots[s].size
 	}
 	if x := db.slots[s]; x.size > SmallSlot {
-		return x.next(r(len(x.places)))
+		return x.next(r(len(x.buckets)))
 	}
 	return db.inSlot(uint16(s))[i]
 }

@@ -2,10 +2,9 @@ package store
 
 import "github.com/slotdiff/slotdiff/slot"
 
-// Scan returns about count keys from a cursor on, and the next cursor, 0 at the
-// end. A key that is there from the first call to the last is returned at least
-// once. A cursor is the slot in its low 14 bits, as in Redis, and above it the
-// first 48 bits of a position in the slot's index.
+// Scan returns about count keys starting at a cursor, and the next cursor, which is 0 at the end. A key that exists from the first call to
+// the last is returned at least once. A cursor has the slot in its low 14 bits, as in Redis, and above it the first 48 bits of a position
+// in the slot's index.
 func (db *DB) Scan(cursor uint64, count int) (next uint64, objects []*Object) {
 	const slotBits, droppedBits = 14, 16
 	first := int(cursor % slot.Count)
@@ -25,9 +24,9 @@ func (db *DB) Scan(cursor uint64, count int) (next uint64, objects []*Object) {
 	return 0, objects
 }
 
-// ScanElements gives out about count elements of a set, hash or sorted set from a cursor on, and returns the next cursor, 0 at the
-// end. What is not in a hash table comes all at once. An element that is there from the first call to the last is given out at least once:
-// what is deleted gives its place to the last, which has been given out, or will be.
+// ScanElements yields about count elements of a set, hash or sorted set starting at a cursor, and returns the next cursor, which is 0 at
+// the end. A collection that is not a hash table is yielded all at once. An element that exists from the first call to the last is yielded
+// at least once: the scan runs backward, and a deletion only moves the last element to an earlier position.
 func (o *Object) ScanElements(cursor uint64, count int, f func(name string, val []byte, score float64)) uint64 {
 	switch {
 	case o.Kind == SortedSet && o.ZSet.large:
@@ -46,7 +45,7 @@ func (o *Object) ScanElements(cursor uint64, count int, f func(name string, val 
 	return 0
 }
 
-// backwards calls f for count places below the cursor, which is 0 at the start.
+// backwards calls f for count positions below the cursor, which is 0 at the start.
 func backwards(cursor uint64, count, size int, f func(i int)) uint64 {
 	i := size
 	if cursor != 0 {

@@ -37,7 +37,7 @@ func TestScanAcrossResizes(t *testing.T) {
 }
 
 // A write during a snapshot replaces a value by its copy. A scan that has begun must not miss members because of that.
-func TestScanGoesOnInACopy(t *testing.T) {
+func TestScanContinuesInACopy(t *testing.T) {
 	const members = 1000
 	db, key := New(), []byte("z")
 	db.Put(key, db.NewSortedSet(members, 1), 0)

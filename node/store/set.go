@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// NewSet returns an empty set that will hold member and about so many others. Mirrors t_set.c:setTypeCreate.
+// NewSet returns an empty set, encoded for member and a total of about size members. Mirrors t_set.c:setTypeCreate.
 func (db *DB) NewSet(member []byte, size int) *Object {
 	d := &Dict{limits: db.Limits}
 	_, isInt := ParseInt(member)
@@ -15,25 +15,25 @@ func (db *DB) NewSet(member []byte, size int) *Object {
 	case size <= d.limits.SetEntries:
 		d.form = packed
 	default:
-		d.spread()
+		d.convertToTable()
 	}
 	return &Object{Kind: Set, Dict: d}
 }
 
-// NewMembers returns an empty set for the result of an operation: one of integers as long as it can be.
+// NewMembers returns an empty set for the result of a set operation. It stays an intset as long as it can.
 func (db *DB) NewMembers() *Object {
 	return &Object{Kind: Set, Dict: &Dict{limits: db.Limits, form: ints}}
 }
 
-// Expect prepares a set for so many members more. Mirrors t_set.c:setTypeMaybeConvert.
+// Expect converts a set's encoding, if necessary, before size members are added. Mirrors t_set.c:setTypeMaybeConvert.
 func (d *Dict) Expect(size int) {
 	if d.form == packed && size > d.limits.SetEntries || d.form == ints && size > d.limits.IntsetEntries {
-		d.spread()
+		d.convertToTable()
 	}
 }
 
-// place is where a number stands in an intset, or would.
-func (d *Dict) place(member []byte) (int, bool) {
+// search returns the position that a number has, or would have, in an intset.
+func (d *Dict) search(member []byte) (int, bool) {
 	n, ok := ParseInt(member)
 	if !ok {
 		return 0, false
@@ -41,7 +41,7 @@ func (d *Dict) place(member []byte) (int, bool) {
 	return slices.BinarySearchFunc(d.names, n, func(name string, n int64) int { return cmp.Compare(number(name), n) })
 }
 
-// number is that of a member of an intset.
+// number returns the value of an intset member.
 func number(name string) int64 {
 	n, _ := ParseInt([]byte(name))
 	return n
@@ -51,32 +51,32 @@ func number(name string) int64 {
 func (d *Dict) Add(member []byte) bool {
 	if d.form == ints {
 		if _, isInt := ParseInt(member); isInt {
-			at, there := d.place(member)
+			at, there := d.search(member)
 			if there {
 				return false
 			}
 			d.insert(at, string(member), nil)
 			if len(d.names) > d.limits.IntsetEntries {
-				d.spread()
+				d.convertToTable()
 			}
 			return true
 		}
 		d.form = packed
 		if d.longest() > d.limits.SetValue {
-			d.spread()
+			d.convertToTable()
 		}
 	}
 	if d.find(member) >= 0 {
 		return false
 	}
 	if len(d.names) >= d.limits.SetEntries || len(member) > d.limits.SetValue {
-		d.spread()
+		d.convertToTable()
 	}
 	d.insert(len(d.names), string(member), nil)
 	return true
 }
 
-// Pack turns a set of integers that is no intset into one, if it fits. Mirrors t_set.c:maybeConvertToIntset.
+// Pack converts a set of integers to an intset, if it fits. Mirrors t_set.c:maybeConvertToIntset.
 func (d *Dict) Pack() {
 	if d.form == ints || len(d.names) > d.limits.IntsetEntries || !d.allInts() {
 		return

@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Bytes is how much memory a key takes in Redis, with jemalloc: to the byte for strings and for what is packed, about that for the
-// rest. Mirrors object.c:kvobjAllocSize.
+// Bytes returns the memory that a key takes in Redis with jemalloc. It is exact for strings and packed encodings, and approximate
+// otherwise. Mirrors object.c:kvobjAllocSize.
 func (o *Object) Bytes() int64 {
 	const head, timeBytes, longKey = 16, 8, 128
 	n := head + 1 + textBytes(len(o.key))
@@ -39,7 +39,7 @@ func (o *Object) Bytes() int64 {
 	return int64(allocated(n) + value)
 }
 
-// textBytes is the size of a string of n bytes with its length and its end. Mirrors sds.c:sdsReqSize.
+// textBytes returns the size of an sds string of n bytes, with its header and terminator. Mirrors sds.c:sdsReqSize.
 func textBytes(n int) int {
 	switch {
 	case n < 1<<5:
@@ -52,7 +52,7 @@ func textBytes(n int) int {
 	return n + 10
 }
 
-// allocated is what jemalloc gives where n bytes are wanted: there are four sizes between a power of two and the next.
+// allocated returns jemalloc's size class for n bytes. There are four classes per power of two.
 func allocated(n int) int {
 	unit := 16
 	switch {
@@ -64,7 +64,7 @@ func allocated(n int) int {
 	return (n + unit - 1) / unit * unit
 }
 
-const packedHead = 7 // of a listpack, with its end
+const packedHead = 7 // a listpack's header and terminator
 
 func (o *Object) listBytes() int {
 	size := o.packedSize()
@@ -80,7 +80,7 @@ func (o *Object) listBytes() int {
 	return quicklist + nodes*(node+packedHead) + size - packedHead
 }
 
-// tableBytes is the size of a hash table with so many entries, without what they hold.
+// tableBytes returns the size of a hash table with the given number of entries, excluding their contents.
 func tableBytes(entries int) int {
 	const dict, entry, bucket, least = 56, 24, 8, 4
 	buckets := least
@@ -91,7 +91,7 @@ func tableBytes(entries int) int {
 }
 
 func (d *Dict) bytes(isHash bool) int {
-	const timed = 24 // what a listpack has beside it where fields have a time to live
+	const timed = 24 // the extra header of a listpack whose fields can expire
 	switch d.form {
 	case ints:
 		width := 2
@@ -125,7 +125,7 @@ func (d *Dict) bytes(isHash bool) int {
 	return n
 }
 
-// intBytes is how many bytes an intset takes for each of its numbers if this is one.
+// intBytes returns the element width of an intset that contains n.
 func intBytes(n int64) int {
 	switch {
 	case n == int64(int16(n)):
@@ -144,7 +144,7 @@ func (z *ZSet) bytes() int {
 		}
 		return n
 	}
-	const skiplist, node, level = 728, 32, 5 // a node has a third level more than one
+	const skiplist, node, level = 728, 32, 5 // a node has 4/3 levels on average
 	n := skiplist + tableBytes(len(z.members))
 	for _, m := range z.members {
 		n += allocated(node+textBytes(len(m.Member))+1) + level
@@ -152,7 +152,7 @@ func (z *ZSet) bytes() int {
 	return n
 }
 
-// BytesInSlot is how much memory the keys of a slot take in Redis, see [Object.Bytes].
+// BytesInSlot returns the memory that a slot's keys take in Redis; see [Object.Bytes].
 func (db *DB) BytesInSlot(s uint16) (n int64) {
 	for _, o := range db.slots[s].all() {
 		n += o.Bytes()
@@ -160,7 +160,7 @@ func (db *DB) BytesInSlot(s uint16) (n int64) {
 	return n
 }
 
-// Size is how many elements a value has, or bytes.
+// Size returns the number of elements in a value, or the length of a string.
 func (o *Object) Size() int {
 	if o.Kind != String {
 		return o.Len()
@@ -168,11 +168,11 @@ func (o *Object) Size() int {
 	return len(o.Str)
 }
 
-// Places is how many objects the tables of the keyspace have room for.
+// Places returns the number of buckets in the keyspace's hash tables.
 func (db *DB) Places() int {
 	n := 0
 	for s := db.used.Next(0); s >= 0; s = db.used.Next(s + 1) {
-		n += len(db.slots[s].places)
+		n += len(db.slots[s].buckets)
 	}
 	return n
 }

@@ -10,7 +10,7 @@ import (
 func (db *DB) SnapshotOf(slots *slot.Set) *Snapshot {
 	s := db.Snapshot()
 	of := *slots
-	s.of, s.Keys, s.Expires = &of, 0, 0
+	s.slots, s.Keys, s.Expires = &of, 0, 0
 	for n := range of.All() {
 		s.Keys += db.slots[n].len()
 	}
@@ -18,22 +18,22 @@ func (db *DB) SnapshotOf(slots *slot.Set) *Snapshot {
 }
 
 // has reports whether the keys of a slot are in the snapshot.
-func (s *Snapshot) has(n uint16) bool { return s.of == nil || s.of.Has(n) }
+func (s *Snapshot) has(n uint16) bool { return s.slots == nil || s.slots.Has(n) }
 
 // shared reports whether an open snapshot has the keys of a slot.
 func (db *DB) shared(n uint16) bool {
 	return slices.ContainsFunc(db.snapshots, func(s *Snapshot) bool { return s.has(n) })
 }
 
-// mostAwaited bounds what [DB.Await] believes.
-const mostAwaited = 1 << 20
+// maxReserve bounds the size hint that [DB.Await] accepts.
+const maxReserve = 1 << 20
 
-// Await says that so many keys of a slot are about to come, so that its table need not grow with each few of them.
+// Await announces how many keys of a slot are about to be added, so that its table is sized only once.
 func (db *DB) Await(s uint16, keys int) {
-	db.awaited.slot, db.awaited.keys = s, min(keys, mostAwaited)
+	db.sizeHint.slot, db.sizeHint.keys = s, min(keys, maxReserve)
 }
 
-// ExpiresInSlot is the number of keys of a slot with an expiry.
+// ExpiresInSlot returns the number of keys in a slot that have an expiry.
 func (db *DB) ExpiresInSlot(s uint16) int {
 	n := 0
 	if db.expires.Len() > 0 {
@@ -44,7 +44,7 @@ func (db *DB) ExpiresInSlot(s uint16) int {
 	return n
 }
 
-// ClearSlot deletes the keys of a slot and returns how many there were. Other than [DB.DropSlot] it names none, so that many keys go at once.
+// ClearSlot deletes the keys of a slot and returns their number. Unlike [DB.DropSlot] it does not list them, so it is fast for many keys.
 func (db *DB) ClearSlot(s uint16) int {
 	keys := db.slots[s]
 	if keys == nil {
@@ -76,7 +76,7 @@ func (db *DB) SomeKeys(s uint16, max int) []string {
 	return keys
 }
 
-// Len is how many elements a value has; 1 for a string.
+// Len returns the number of elements in a value, or 1 for a string.
 func (o *Object) Len() int {
 	switch o.Kind {
 	case List:
@@ -94,7 +94,7 @@ func (o *Object) Len() int {
 	return 1
 }
 
-// ExpireDueExcept is [DB.ExpireDue], but the keys of some slots stay.
+// ExpireDueExcept is like [DB.ExpireDue], but skips the keys in the given slots.
 func (db *DB) ExpireDueExcept(slots *slot.Set, now int64, max int) int {
 	if db.KeepExpired {
 		return 0

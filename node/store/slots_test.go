@@ -45,7 +45,7 @@ func TestClearSlotUnderASnapshot(t *testing.T) {
 	}
 }
 
-// A table that was told how many keys come never grows while they do; what nobody can mean costs little.
+// A table that was sized for its keys never grows while they are added, and an absurd hint costs little.
 func TestAwait(t *testing.T) {
 	for _, n := range []int{1, 3, 1000} {
 		db := New()
@@ -53,7 +53,7 @@ func TestAwait(t *testing.T) {
 		first := 0
 		for i := range n {
 			db.Put(fmt.Appendf(nil, "{a}%d", i), &Object{Kind: String}, 0)
-			if size := len(db.slots[slot.Of([]byte("{a}"))].places); i == 0 {
+			if size := len(db.slots[slot.Of([]byte("{a}"))].buckets); i == 0 {
 				first = size
 			} else if size != first {
 				t.Fatalf("%d keys: the table grows from %d to %d", n, first, size)
@@ -64,7 +64,7 @@ func TestAwait(t *testing.T) {
 	for _, n := range []int{-1, 0, 1 << 62} {
 		db.Await(0, n)
 	}
-	if db.awaited.keys > mostAwaited {
-		t.Errorf("%d keys are awaited", db.awaited.keys)
+	if db.sizeHint.keys > maxReserve {
+		t.Errorf("%d keys are awaited", db.sizeHint.keys)
 	}
 }

@@ -2,22 +2,22 @@ package store
 
 import "github.com/slotdiff/slotdiff/slot"
 
-// Snapshot is the keyspace as it was at one moment, given out slot by slot while the DB goes on. Making one takes no time: a value
-// is copied only when it changes while a snapshot that has it is open ([DB.Change]), so that memory grows by what is changed
-// meanwhile, whole values at a time.
+// Snapshot is a point-in-time view of the keyspace, read slot by slot while the DB keeps changing. It is copy-on-write: creating one is
+// immediate, and a value is copied only if it changes while a snapshot that has it is open ([DB.Change]). Memory therefore grows by the
+// full size of each value changed meanwhile.
 //
-// The objects that it gives out may be read by another goroutine: nobody changes them any more.
+// The objects that it returns are no longer modified, so another goroutine may read them.
 type Snapshot struct {
-	Keys, Expires int // how many there are
+	Keys, Expires int // the number of keys, and of those with an expiry
 
-	db   *DB
-	of   *slot.Set                     // whose keys it has, nil: all
-	next int                           // slots from here on are still to come
-	kept map[uint16]map[string]*Object // of those, keys as they were before they changed; nil: there was none
-	old  *[slot.Count]*index           // all slots, where the DB was flushed meanwhile
+	db    *DB
+	slots *slot.Set                     // the slots included; nil means all
+	next  int                           // the first slot not yet returned
+	kept  map[uint16]map[string]*Object // the old values of changed keys in later slots; nil for a key that was absent
+	old   *[slot.Count]*index           // the tables of all slots, if the DB was flushed meanwhile
 }
 
-// Snapshot makes one, to be closed.
+// Snapshot opens a snapshot. The caller must close it.
 func (db *DB) Snapshot() *Snapshot {
 	s := &Snapshot{Keys: db.size, Expires: db.expires.Len(), db: db, kept: map[uint16]map[string]*Object{}}
 	db.snapshots = append(db.snapshots, s)
@@ -25,7 +25,7 @@ func (db *DB) Snapshot() *Snapshot {
 	return s
 }
 
-// Close ends a snapshot. The objects that it gave out stay as they are if nothing reads them any more.
+// Close ends a snapshot. The objects that it returned may change afterward, so nothing may still be reading them.
 func (s *Snapshot) Close() {
 	for i, x := range s.db.snapshots {
 		if x == s {
@@ -35,7 +35,7 @@ func (s *Snapshot) Close() {
 	}
 }
 
-// Next gives out the keys of the next slot that had any, expired ones too; none: there is no more.
+// Next returns the keys of the next nonempty slot, including expired ones. It returns no objects at the end.
 func (s *Snapshot) Next() (of uint16, objects []*Object) {
 	for ; s.next < slot.Count; s.next++ {
 		of = uint16(s.next)
@@ -66,7 +66,7 @@ func (s *Snapshot) Next() (of uint16, objects []*Object) {
 	return 0, nil
 }
 
-// keep notes what a key of a slot to come is before that changes.
+// keep saves the old value of a key that is about to change, if its slot has not been returned yet.
 func (s *Snapshot) keep(of uint16, key string, o *Object) {
 	if int(of) < s.next || s.old != nil || !s.has(of) {
 		return
@@ -81,7 +81,7 @@ func (s *Snapshot) keep(of uint16, key string, o *Object) {
 	}
 }
 
-// keep tells every snapshot what a key is before that changes.
+// keep saves the old value of a key in every open snapshot.
 func (db *DB) keep(of uint16, key string, o *Object) {
 	for _, s := range db.snapshots {
 		s.keep(of, key, o)
@@ -91,8 +91,8 @@ func (db *DB) keep(of uint16, key string, o *Object) {
 // Shared reports whether a snapshot is open.
 func (db *DB) Shared() bool { return len(db.snapshots) > 0 }
 
-// Change must be called before the value of a key, or its expiry, is changed in place: where a snapshot may have the object, a copy
-// takes its place in the DB. Objects that were looked up before are not those of the DB any more.
+// Change must be called before a key's value or expiry is modified in place. If a snapshot may have the object, a copy replaces it in the
+// DB, so objects that were looked up earlier are stale.
 func (db *DB) Change(key []byte) {
 	if len(db.snapshots) == 0 {
 		return

@@ -46,7 +46,7 @@ func TestSnapshot(t *testing.T) {
 	type open struct {
 		s         *Snapshot
 		want, got map[string]string
-		objects   []*Object // that it gave out
+		objects   []*Object // the objects that it returned
 	}
 	var all []*open
 	for range 60_000 {
@@ -66,7 +66,7 @@ func TestSnapshot(t *testing.T) {
 		_, objects := o.s.Next()
 		o.objects = append(o.objects, objects...)
 		if objects == nil {
-			for _, x := range o.objects { // read as late as can be
+			for _, x := range o.objects { // read them as late as possible
 				if _, twice := o.got[x.Key()]; twice {
 					t.Fatalf("%s came twice", x.Key())
 				}

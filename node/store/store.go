@@ -2,7 +2,7 @@
 // expiry and an index of keys by slot. Time is an argument everywhere, in
 // milliseconds of Unix time.
 //
-// It is not safe for concurrent use, knows no replies and redirects nobody.
+// It is not safe for concurrent use, and knows nothing of replies or redirection.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package store
@@ -21,7 +21,7 @@ import (
 // Kind is the type of a value.
 type Kind uint8
 
-// The kinds of values that the node executes.
+// The kinds of values that the node supports.
 const (
 	String Kind = iota
 	List
@@ -31,12 +31,12 @@ const (
 	Stream
 )
 
-// String is the name that TYPE answers.
+// String returns the name that TYPE reports.
 func (k Kind) String() string {
 	return [...]string{"string", "list", "set", "hash", "zset", "stream"}[k]
 }
 
-// Encoding is what the history of a string says about its encoding.
+// Encoding records how a string was produced, which affects its OBJECT ENCODING.
 type Encoding uint8
 
 // The encodings.
@@ -46,30 +46,30 @@ const (
 	Raw                     // changed in place
 )
 
-// Object is a value. Only the field of its kind is used; the owner of a DB may
-// change it in place between calls, never keep it across commands.
+// Object is a value. Only the field for its kind is used. The DB's owner may modify it in place between calls, but must not keep it across
+// commands.
 type Object struct {
-	Items  [][]byte // List, head first; but see [Limits.ChunkLists]
-	row    *row     // what else a list has, see list
-	Dict   *Dict    // Set (values are nil) and Hash
-	ZSet   *ZSet    // SortedSet
-	Stream *stream.Stream
-	age    uint64 // that of the DB when it was put there
+	Items     [][]byte   // List, head first; but see [Limits.ChunkLists]
+	listState *listState // the rest of a list's state; see list
+	Dict      *Dict      // Set (values are nil) and Hash
+	ZSet      *ZSet      // SortedSet
+	Stream    *stream.Stream
+	age       uint64 // the DB's age when the object was stored
 
 	Kind Kind
 	// Encoding narrows what OBJECT ENCODING may call a string.
 	Encoding Encoding
-	bin      uint8 // under which the census has counted it
+	bin      uint8 // its histogram bin in the census
 	used     used  // see [Access]
-	expire   int64 // 0: never
+	expire   int64 // zero means never
 	key      string
 	Str      []byte
 }
 
-// Key is the name under which the object is stored.
+// Key returns the name under which the object is stored.
 func (o *Object) Key() string { return o.key }
 
-// Expire is the moment from which the key is gone, 0: never.
+// Expire returns the key's expiry time, or 0 if it has none.
 func (o *Object) Expire() int64 { return o.expire }
 
 func (o *Object) expired(now int64) bool { return o.expire != 0 && now > o.expire }
@@ -79,30 +79,31 @@ type DB struct {
 	// KeepExpired leaves expired keys in place, invisible, as a replica does
 	// until its master deletes them.
 	KeepExpired bool
-	// ShowExpired lets Lookup and Peek find expired keys, as for the commands of a master or a log: those say when a key is gone.
+	// ShowExpired lets Lookup and Peek find expired keys. It is set for commands from a master or the AOF, which delete expired keys
+	// explicitly.
 	ShowExpired bool
-	// OnExpire, if set, is told of every key that a lookup or ExpireDue deletes.
+	// OnExpire, if set, is called for every key that a lookup or ExpireDue deletes.
 	OnExpire func(key string)
-	// Limits say how values are held from now on.
+	// Limits decides how values are encoded from now on.
 	Limits *Limits
-	// Access notes the use of values.
+	// Access controls LRU and LFU tracking.
 	Access Access
 
-	slots   [slot.Count]*index // nil where there is no key
-	used    slot.Set
-	size    int
-	expires *btree.BTreeG[*Object]
-	fields  *btree.BTreeG[*Object] // hashes by when it looks at them
-	named   map[string]struct{}    // streams with names, see Name
-	seed    maphash.Seed
+	slots      [slot.Count]*index // nil for an empty slot
+	used       slot.Set
+	size       int
+	expires    *btree.BTreeG[*Object]
+	fields     *btree.BTreeG[*Object] // hashes, by their next check for expired fields
+	idempotent map[string]struct{}    // the keys of streams that track idempotent IDs
+	seed       maphash.Seed
 
-	census   census
-	foreseen int // see Foresee
+	census       census
+	prefetchSink int // a sink that keeps prefetches from being optimized away
 
-	snapshots []*Snapshot // that are open
-	age       uint64      // how many there were
+	snapshots []*Snapshot // the open ones
+	age       uint64      // the number of snapshots taken so far
 
-	awaited struct { // see Await
+	sizeHint struct { // the pending size hint for a slot's table
 		slot uint16
 		keys int
 	}
@@ -117,10 +118,10 @@ func New() *DB {
 			return a.expire < b.expire || a.expire == b.expire && a.key < b.key
 		}, btree.Options{NoLocks: true}),
 		fields: btree.NewBTreeGOptions(func(a, b *Object) bool {
-			return a.Dict.look < b.Dict.look || a.Dict.look == b.Dict.look && a.key < b.key
+			return a.Dict.nextCheck < b.Dict.nextCheck || a.Dict.nextCheck == b.Dict.nextCheck && a.key < b.key
 		}, btree.Options{NoLocks: true}),
-		named: map[string]struct{}{},
-		seed:  maphash.MakeSeed(),
+		idempotent: map[string]struct{}{},
+		seed:       maphash.MakeSeed(),
 	}
 }
 
@@ -165,10 +166,10 @@ func (db *DB) Lookup(key []byte, now int64) *Object {
 	return nil
 }
 
-// Holds reports whether a key is there, expired or not.
+// Holds reports whether a key exists, expired or not.
 func (db *DB) Holds(key string) bool { return db.Held(key) != nil }
 
-// Held is the value of a key, expired or not; nil if there is none.
+// Held returns the value of a key, expired or not, or nil.
 func (db *DB) Held(key string) *Object {
 	return db.find([]byte(key))
 }
@@ -180,8 +181,8 @@ func (db *DB) Put(key []byte, o *Object, expire int64) {
 	x := db.slots[s]
 	if x == nil {
 		x = &index{}
-		if db.awaited.slot == s {
-			x.reserve(db.awaited.keys)
+		if db.sizeHint.slot == s {
+			x.reserve(db.sizeHint.keys)
 		}
 		db.slots[s] = x
 		db.used.Add(s)
@@ -233,7 +234,7 @@ func (db *DB) unlist(o *Object) {
 	}
 }
 
-// SetExpire changes when o is gone; 0 means never.
+// SetExpire sets the expiry time of o. Zero clears it.
 func (db *DB) SetExpire(o *Object, expire int64) {
 	if o.expire != 0 {
 		db.expires.Delete(o)

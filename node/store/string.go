@@ -2,7 +2,7 @@ package store
 
 import "unsafe"
 
-// room is how many bytes a small string and its key may have together to be in one piece of memory with their object.
+// room is the combined length of key and value up to which a string is embedded in its object's allocation.
 const room = 24
 
 type small struct {
@@ -17,12 +17,12 @@ func NewString(key, val []byte) *Object {
 	}
 	s := &small{}
 	n := copy(s.room[:], key)
-	s.key = unsafe.String(&s.room[0], n) // nobody writes to these bytes any more: Str begins behind them
+	s.key = unsafe.String(&s.room[0], n) // these bytes are never written again: Str starts after them
 	s.Str = append(s.room[n:n], val...)
 	return &s.Object
 }
 
-// SetString is Put with a copy of val. It takes the memory of the string that is there, unless that is much too large.
+// SetString is Put with a copy of val. It reuses the memory of the existing string, unless that is much too large.
 func (db *DB) SetString(key, val []byte, expire int64) {
 	o := db.find(key)
 	if o == nil || o.Kind != String || len(db.snapshots) > 0 || cap(o.Str) < len(val) || cap(o.Str) > 2*len(val)+room {

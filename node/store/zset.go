@@ -15,12 +15,12 @@ type Scored struct {
 // ZSet is a sorted set: members in the order of their scores, those of equal
 // score in the order of their bytes. The zero ZSet is not usable; use NewZSet.
 type ZSet struct {
-	limits       *Limits // nil while it is in no keyspace
-	large        bool    // is in a skiplist, as it is once it was beyond the limits of a listpack
+	limits       *Limits // nil until it is in a keyspace
+	large        bool    // Redis would use a skiplist; set once the listpack limits have been exceeded
 	undecided    bool    // see Undecided
 	loadedPacked bool    // see [Object.AsListpack]
 	members      []Scored
-	index        map[string]int // of members
+	index        map[string]int // each member's position
 	order        *btree.BTreeG[Scored]
 }
 
@@ -34,7 +34,8 @@ func NewZSet() *ZSet {
 	}
 }
 
-// NewSortedSet returns an empty sorted set that will hold about so many members, the first of a length. Mirrors t_zset.c:zsetTypeCreate.
+// NewSortedSet returns an empty sorted set, encoded for about size members of which the first has the given length. Mirrors
+// t_zset.c:zsetTypeCreate.
 func (db *DB) NewSortedSet(size, length int) *Object {
 	z := NewZSet()
 	z.limits = db.Limits
@@ -42,7 +43,7 @@ func (db *DB) NewSortedSet(size, length int) *Object {
 	return &Object{Kind: SortedSet, ZSet: z}
 }
 
-// Expect prepares a sorted set for so many members more. Mirrors t_zset.c:zsetTypeMaybeConvert.
+// Expect converts the encoding, if necessary, before size members are added. Mirrors t_zset.c:zsetTypeMaybeConvert.
 func (z *ZSet) Expect(size int) { z.large = z.large || size > z.limits.ZSetEntries }
 
 // NewLarge is NewZSet for the result of a set operation, which Redis builds outside of a listpack.
@@ -52,17 +53,18 @@ func NewLarge() *ZSet {
 	return z
 }
 
-// Undecided marks a large set that was loaded: it is in a listpack if it fits one under the limits of the keyspace that it gets into.
+// Undecided marks a loaded set as a listpack if it fits the limits of the keyspace that it is later stored in.
 func (z *ZSet) Undecided() *ZSet {
 	z.undecided = true
 	return z
 }
 
-// Stored is StoredBy with the limits that a new keyspace has.
+// Stored is StoredBy with the default limits.
+//
+// Deprecated: Use [ZSet.StoredBy] with [DefaultLimits].
 func (z *ZSet) Stored() *ZSet { return z.StoredBy(&DefaultLimits) }
 
-// StoredBy is z as it is after it was stored: in a listpack where it fits one.
-// Mirrors t_zset.c:zsetConvertToListpackIfNeeded.
+// StoredBy returns z as it is after being stored: a listpack if it fits the limits. Mirrors t_zset.c:zsetConvertToListpackIfNeeded.
 func (z *ZSet) StoredBy(l *Limits) *ZSet {
 	out := NewZSet()
 	out.limits, out.large = l, z.Len() > l.ZSetEntries || z.longest() > l.ZSetValue
@@ -72,8 +74,7 @@ func (z *ZSet) StoredBy(l *Limits) *ZSet {
 	return out
 }
 
-// Unpack leaves the listpack for good, as Redis does with a set that SORT reads
-// (sort.c:sortCommandGeneric).
+// Unpack converts to a skiplist permanently, as Redis does with a set that SORT reads (sort.c:sortCommandGeneric).
 func (z *ZSet) Unpack() { z.large = true }
 
 // Packed reports whether the set is in a listpack.
@@ -94,13 +95,13 @@ func (z *ZSet) Score(member string) (float64, bool) {
 func (z *ZSet) Set(member string, score float64) {
 	i, ok := z.index[member]
 	if ok && z.members[i].Score == score {
-		return // also where one of them is -0
+		return // even if one of them is -0
 	}
 	if l := z.limits; !ok && l != nil {
 		z.large = z.large || len(member) > l.ZSetValue || len(z.members) >= l.ZSetEntries
 	}
 	if score == 0 && !z.large {
-		score = 0 // a listpack keeps whole numbers as integers, which have no -0 (t_zset.c:zzlInsertAt)
+		score = 0 // a listpack keeps integral scores as integers, which have no -0 (t_zset.c:zzlInsertAt)
 	}
 	if ok {
 		z.order.Delete(z.members[i])
@@ -121,7 +122,7 @@ func (z *ZSet) Delete(member string) bool {
 	z.order.Delete(z.members[i])
 	delete(z.index, member)
 	last := len(z.members) - 1
-	if i < last { // the last takes its place
+	if i < last { // the last member takes its position
 		z.members[i] = z.members[last]
 		z.index[z.members[i].Member] = i
 	}

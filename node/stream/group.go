@@ -7,40 +7,40 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// Group is a consumer group: what it has read, and the entries that it was given and has not acknowledged.
+// Group is a consumer group: its read position, and the entries that were delivered but not acknowledged.
 type Group struct {
-	Last      ID    // that was given to anybody
-	Read      int64 // how many entries were up to it; Unknown: it cannot be told
+	Last      ID    // the last ID delivered to any consumer
+	Read      int64 // the number of entries up to Last, or Unknown
 	Pending   PendingList
 	Consumers map[string]*Consumer
 
-	oldest, newest *Pending // by the time of delivery
+	oldest, newest *Pending // the ends of a list ordered by delivery time
 }
 
 // Consumer is a member of a group.
 type Consumer struct {
 	Name    string
-	Seen    int64 // when it last asked for something, ms
-	Active  int64 // when it last got something, ms; -1: never
+	Seen    int64 // its last attempted interaction, in ms
+	Active  int64 // its last successful interaction, in ms; -1 means never
 	Pending PendingList
 }
 
-// Pending is an entry that a consumer was given and has not acknowledged.
+// Pending is an entry that was delivered to a consumer and not acknowledged.
 type Pending struct {
 	ID        ID
-	Delivered int64 // when last, ms; changed by Group.Redeliver
-	Count     int64 // how often
+	Delivered int64 // the last delivery, in ms; change it with Group.Redeliver
+	Count     int64 // the number of deliveries
 	Consumer  *Consumer
 
 	older, newer *Pending
 }
 
-// PendingList is a set of pending entries in the order of their IDs. The zero list is empty.
+// PendingList is a PEL: a set of pending entries, ordered by ID. The zero list is empty.
 type PendingList struct{ tree *btree.BTreeG[*Pending] }
 
 func byID(a, b *Pending) bool { return a.ID.Compare(b.ID) < 0 }
 
-// Len is how many there are.
+// Len returns the number of pending entries.
 func (l *PendingList) Len() int {
 	if l.tree == nil {
 		return 0
@@ -48,7 +48,7 @@ func (l *PendingList) Len() int {
 	return l.tree.Len()
 }
 
-// Get finds the pending entry of an ID, nil: there is none.
+// Get returns the pending entry with an ID, or nil.
 func (l *PendingList) Get(id ID) *Pending {
 	if l.tree == nil {
 		return nil
@@ -57,7 +57,7 @@ func (l *PendingList) Get(id ID) *Pending {
 	return p
 }
 
-// From calls f for every pending entry from an ID on, until it returns false. f may remove the one that it is given.
+// From calls f for every pending entry at or after an ID, until it returns false. f may remove the entry that it is given.
 func (l *PendingList) From(id ID, f func(p *Pending) bool) {
 	for p := l.first(id); p != nil; {
 		next, more := p.ID.Next()
@@ -68,7 +68,7 @@ func (l *PendingList) From(id ID, f func(p *Pending) bool) {
 	}
 }
 
-// first is the first pending entry from an ID on.
+// first returns the first pending entry at or after an ID.
 func (l *PendingList) first(id ID) (out *Pending) {
 	if l.tree != nil {
 		l.tree.Ascend(&Pending{ID: id}, func(p *Pending) bool { out = p; return false })
@@ -76,7 +76,7 @@ func (l *PendingList) first(id ID) (out *Pending) {
 	return out
 }
 
-// Ends are the first and the last, nil: there are none.
+// Ends returns the first and last entries, or nil if the list is empty.
 func (l *PendingList) Ends() (first, last *Pending) {
 	if l.tree != nil {
 		first, _ = l.tree.Min()
@@ -94,7 +94,7 @@ func (l *PendingList) add(p *Pending) {
 
 func (l *PendingList) remove(p *Pending) { l.tree.Delete(p) }
 
-// AddGroup makes a group; false: there is one of that name. Mirrors t_stream.c:streamCreateCG.
+// AddGroup creates a group. It returns false if the name is taken. Mirrors t_stream.c:streamCreateCG.
 func (s *Stream) AddGroup(name string, last ID, read int64) (*Group, bool) {
 	if s.Groups[name] != nil {
 		return nil, false
@@ -107,7 +107,7 @@ func (s *Stream) AddGroup(name string, last ID, read int64) (*Group, bool) {
 	return g, true
 }
 
-// AddConsumer makes a consumer; false: there is one of that name. Mirrors t_stream.c:streamCreateConsumer.
+// AddConsumer creates a consumer. It returns false if the name is taken. Mirrors t_stream.c:streamCreateConsumer.
 func (g *Group) AddConsumer(name string, now int64) (*Consumer, bool) {
 	if c := g.Consumers[name]; c != nil {
 		return c, false
@@ -117,13 +117,13 @@ func (g *Group) AddConsumer(name string, now int64) (*Consumer, bool) {
 	return c, true
 }
 
-// RemoveConsumer forgets a consumer and what it was given.
+// RemoveConsumer deletes a consumer and its pending entries.
 func (g *Group) RemoveConsumer(c *Consumer) {
 	c.Pending.From(ID{}, func(p *Pending) bool { g.Acknowledge(p); return true })
 	delete(g.Consumers, c.Name)
 }
 
-// Deliver gives an entry to a consumer, which may be nil for Assign to name it later.
+// Deliver makes an entry pending for a consumer. to may be nil if Assign sets it later.
 func (g *Group) Deliver(id ID, to *Consumer, now, count int64) *Pending {
 	p := &Pending{ID: id, Delivered: now, Count: count}
 	g.Pending.add(p)
@@ -134,7 +134,7 @@ func (g *Group) Deliver(id ID, to *Consumer, now, count int64) *Pending {
 	return p
 }
 
-// Assign makes a pending entry that of another consumer.
+// Assign moves a pending entry to another consumer.
 func (g *Group) Assign(p *Pending, to *Consumer) {
 	if p.Consumer == to {
 		return
@@ -153,7 +153,7 @@ func (g *Group) Redeliver(p *Pending, at int64) {
 	g.insert(p)
 }
 
-// Acknowledge forgets a pending entry.
+// Acknowledge removes a pending entry.
 func (g *Group) Acknowledge(p *Pending) {
 	g.unlink(p)
 	g.Pending.remove(p)
@@ -162,8 +162,8 @@ func (g *Group) Acknowledge(p *Pending) {
 	}
 }
 
-// Oldest calls f for the pending entries from the one delivered first on, until it returns false or has seen those that were there. f may
-// redeliver or acknowledge the one that it is given.
+// Oldest calls f for the pending entries in delivery order, until it returns false or has seen all that existed at the start. f may
+// redeliver or acknowledge the entry that it is given.
 func (g *Group) Oldest(f func(p *Pending) bool) {
 	last := g.newest
 	for p := g.oldest; p != nil; {
@@ -175,7 +175,7 @@ func (g *Group) Oldest(f func(p *Pending) bool) {
 	}
 }
 
-// insert puts a pending entry behind those delivered at the same time. Mirrors t_stream.c:pelListInsertSorted.
+// insert puts a pending entry after those delivered at the same time. Mirrors t_stream.c:pelListInsertSorted.
 func (g *Group) insert(p *Pending) {
 	before := g.newest
 	for before != nil && before.Delivered > p.Delivered {
@@ -219,12 +219,12 @@ func (g *Group) clone() *Group {
 	return out
 }
 
-// Names are the keys of groups, consumers or producers in the order in which Redis lists them, that of their bytes.
+// Names returns the names of groups, consumers or producers in byte order, as Redis lists them.
 func Names[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// Read notes that a group was given an entry behind its last one. Mirrors that part of t_stream.c:streamReplyWithRange.
+// Read advances a group's position to a newly delivered entry. Mirrors that part of t_stream.c:streamReplyWithRange.
 func (s *Stream) Read(g *Group, id ID) {
-	if g.Read != Unknown && g.Last.Compare(s.First) >= 0 && !s.deletedBehind(g.Last) {
+	if g.Read != Unknown && g.Last.Compare(s.First) >= 0 && !s.hasTombstonesFrom(g.Last) {
 		g.Read++
 	} else if s.Added > 0 {
 		g.Read = s.Estimate(id)
@@ -232,14 +232,14 @@ func (s *Stream) Read(g *Group, id ID) {
 	g.Last = id
 }
 
-// Lag is how many entries a group has still to read; false: that cannot be told. Mirrors t_stream.c:streamReplyWithCGLag.
+// Lag returns how many entries a group has yet to read, or false if that is unknown. Mirrors t_stream.c:streamReplyWithCGLag.
 func (s *Stream) Lag(g *Group) (int64, bool) {
 	switch {
 	case s.Added == 0, s.Length == 0:
 		return 0, true
 	case g.Last.Compare(s.First) < 0 && s.MaxDeleted.Compare(s.First) < 0:
 		return int64(s.Length), true
-	case g.Read != Unknown && !s.deletedBehind(g.Last):
+	case g.Read != Unknown && !s.hasTombstonesFrom(g.Last):
 		return int64(s.Added) - g.Read, true
 	}
 	if read := s.Estimate(g.Last); read != Unknown {
@@ -259,7 +259,7 @@ func (s *Stream) Referenced(id ID) bool {
 	return false
 }
 
-// Release makes every group forget an entry. Mirrors t_stream.c:streamCleanupEntryCGroupRefs.
+// Release removes an entry from the pending lists of all groups. Mirrors t_stream.c:streamCleanupEntryCGroupRefs.
 func (s *Stream) Release(id ID) {
 	for _, g := range s.Groups {
 		if p := g.Pending.Get(id); p != nil {

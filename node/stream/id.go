@@ -7,10 +7,10 @@ import (
 	"strconv"
 )
 
-// ID names an entry: a time in ms, and a number among those of that time.
+// ID identifies an entry: a time in ms, and a sequence number within that millisecond.
 type ID struct{ MS, Seq uint64 }
 
-// MaxID is the last one there is.
+// MaxID is the largest possible ID.
 var MaxID = ID{math.MaxUint64, math.MaxUint64}
 
 // Compare orders IDs.
@@ -24,7 +24,7 @@ func (id ID) Compare(other ID) int {
 // Zero reports whether the ID is 0-0, which no entry has.
 func (id ID) Zero() bool { return id == ID{} }
 
-// Next is the ID behind id; there is none behind the last one, whose next is 0-0.
+// Next returns the ID after id. For MaxID it returns 0-0 and false.
 func (id ID) Next() (ID, bool) {
 	switch {
 	case id == MaxID:
@@ -35,7 +35,7 @@ func (id ID) Next() (ID, bool) {
 	return ID{id.MS, id.Seq + 1}, true
 }
 
-// Prev is the ID before id; there is none before 0-0, whose previous one is the last.
+// Prev returns the ID before id. For 0-0 it returns MaxID and false.
 func (id ID) Prev() (ID, bool) {
 	switch {
 	case id.Zero():
@@ -54,10 +54,10 @@ func (id ID) Append(b []byte) []byte {
 
 func (id ID) String() string { return string(id.Append(nil)) }
 
-// Bytes is the ID as it is saved: its order is that of the bytes. Mirrors t_stream.c:streamEncodeID.
+// Bytes returns the saved form of the ID, which sorts bytewise. Mirrors t_stream.c:streamEncodeID.
 func (id ID) Bytes() []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, id.MS), id.Seq)
 }
 
-// ParseID reads what Bytes made.
+// ParseID is the inverse of Bytes.
 func ParseID(b []byte) ID { return ID{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])} }

@@ -2,28 +2,28 @@ package stream
 
 import "slices"
 
-// Idempotence is what a stream knows of producers that name what they add, so that the same thing is added once.
+// Idempotence is a stream's state for XADD IDMP, with which a producer names each entry by an idempotent ID so that it is added only once.
 type Idempotence struct {
-	Duration   int64 // how long a name is known, s
-	MaxEntries int64 // how many of a producer
+	Duration   int64 // how long an idempotent ID is kept, in seconds
+	MaxEntries int64 // how many are kept per producer
 	Producers  map[string]*Producer
-	Named      uint64 // how many names were given, ever
-	Duplicates uint64 // how many of them again
+	Named      uint64 // the total number of idempotent IDs added
+	Duplicates uint64 // the total number of duplicates detected
 }
 
-// Producer has the names that it gave, the oldest first.
+// Producer holds one producer's idempotent IDs, oldest first.
 type Producer struct {
 	Names []Named
 	ids   map[string]ID
 }
 
-// Named is a name of an entry.
+// Named maps an idempotent ID to its entry.
 type Named struct {
 	Name string
 	ID   ID
 }
 
-// Producer returns a producer, which is made where there is none.
+// Producer returns the named producer, creating it if necessary.
 func (i *Idempotence) Producer(name string) *Producer {
 	p := i.Producers[name]
 	if p == nil {
@@ -36,13 +36,13 @@ func (i *Idempotence) Producer(name string) *Producer {
 	return p
 }
 
-// ID is the entry that a producer named so.
+// ID returns the entry that has the given idempotent ID.
 func (p *Producer) ID(name string) (ID, bool) {
 	id, ok := p.ids[name]
 	return id, ok
 }
 
-// Load adds a name that was saved; false: it is there.
+// Load adds a saved idempotent ID. It returns false for a duplicate.
 func (p *Producer) Load(name string, id ID) bool {
 	if _, twice := p.ids[name]; twice {
 		return false
@@ -52,7 +52,7 @@ func (p *Producer) Load(name string, id ID) bool {
 	return true
 }
 
-// Name notes the name of an entry, and forgets the oldest where there are too many. Mirrors t_stream.c:idmpInsertEntry.
+// Name records an entry's idempotent ID, and drops the oldest if there are too many. Mirrors t_stream.c:idmpInsertEntry.
 func (i *Idempotence) Name(p *Producer, name string, id ID) {
 	p.Load(name, id)
 	i.Named++
@@ -78,10 +78,10 @@ func (i *Idempotence) Stale(now int64) bool {
 	return false
 }
 
-// oldest is the time up to which names of entries are too old.
+// oldest returns the entry time up to which idempotent IDs have expired.
 func (i *Idempotence) oldest(now int64) uint64 { return uint64(now - i.Duration*1000) }
 
-// Expire forgets names of entries that are too old. Mirrors t_stream.c:handleExpiredIdmpEntries.
+// Expire drops expired idempotent IDs. Mirrors t_stream.c:handleExpiredIdmpEntries.
 func (i *Idempotence) Expire(now int64) {
 	until := i.oldest(now)
 	for name, p := range i.Producers {
@@ -97,7 +97,7 @@ func (i *Idempotence) Expire(now int64) {
 	}
 }
 
-// Tracked is how many names are known.
+// Tracked returns the number of idempotent IDs kept.
 func (i *Idempotence) Tracked() (n int) {
 	for _, p := range i.Producers {
 		n += len(p.Names)

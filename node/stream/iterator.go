@@ -2,24 +2,24 @@ package stream
 
 import "github.com/slotdiff/slotdiff/node/listpack"
 
-// Iterator goes through entries. The stream must not change meanwhile.
+// Iterator iterates over entries. The stream must not change meanwhile.
 type Iterator struct {
 	ID     ID
-	Fields int // of the entry; Pair gives them
+	Fields int // the number of fields in the current entry; Pair returns them
 
 	s        *Stream
 	from, to ID
 	reverse  bool
-	deleted  bool // deleted entries, too
+	deleted  bool // include deleted entries
 
-	index   int // of the node
-	at      int // where the next entry begins, or, in reverse, where the one before ends; 0: in a node not yet looked at
+	index   int // the current node
+	at      int // the offset of the next entry, or in reverse the end of the previous one; zero at a new node
 	flagsAt int
 	pairAt  int
-	fieldAt int // of the fields of the node; 0: the entry has its own
+	fieldAt int // the offset in the node's master fields; zero if the entry has its own
 }
 
-// Range goes from one ID to another, both included, or back. Mirrors t_stream.c:streamIteratorStart.
+// Range returns an iterator over the IDs in [from, to], in either direction. Mirrors t_stream.c:streamIteratorStart.
 func (s *Stream) Range(from, to ID, reverse bool) Iterator {
 	it := Iterator{s: s, from: from, to: to, reverse: reverse}
 	if reverse {
@@ -30,7 +30,7 @@ func (s *Stream) Range(from, to ID, reverse bool) Iterator {
 	return it
 }
 
-// Next goes to the next entry; false: there is none.
+// Next advances to the next entry. It returns false at the end.
 func (it *Iterator) Next() bool {
 	for it.index >= 0 && it.index < len(it.s.nodes) {
 		n := it.s.nodes[it.index]
@@ -81,7 +81,7 @@ func (it *Iterator) Next() bool {
 	return false
 }
 
-// Pair is the next field of the entry, and its value, as often as there are Fields.
+// Pair returns the entry's next field and value. It may be called Fields times.
 func (it *Iterator) Pair() (field, value listpack.Element) {
 	lp := it.s.nodes[it.index].lp
 	if it.fieldAt != 0 {
@@ -93,7 +93,7 @@ func (it *Iterator) Pair() (field, value listpack.Element) {
 	return field, value
 }
 
-// skip is the place some elements behind another.
+// skip returns the offset that is the given number of elements after at.
 func skip(lp []byte, at, elements int) int {
 	for range elements {
 		_, at = listpack.At(lp, at)
@@ -101,14 +101,14 @@ func skip(lp []byte, at, elements int) int {
 	return at
 }
 
-// begin is the place of the first entry: behind the fields stands a zero.
+// begin returns the offset of the first entry, which follows the master fields and a zero.
 func (n *node) begin() int {
 	at, count := n.fields()
 	return skip(n.lp, at, count+1)
 }
 
-// entryBefore is where the entry begins that ends at a place, 0: there is none before. Its last element says of how many it is, but for
-// itself; that of the node's own fields is zero.
+// entryBefore returns the offset of the entry that ends at end, or 0 if there is none. An entry's last element is the number of its other
+// elements; after the master fields it is zero.
 func (n *node) entryBefore(end int) int {
 	at := listpack.Before(n.lp, end)
 	count := n.int(at)

@@ -2,18 +2,19 @@ package stream
 
 import "github.com/slotdiff/slotdiff/node/listpack"
 
-// LoadNode adds a node that was saved, and says what is wrong with it, "": nothing. Mirrors t_stream.c:streamValidateListpackIntegrity.
+// LoadNode adds a saved node. It returns a description of the defect, or "" if the node is valid. Mirrors
+// t_stream.c:streamValidateListpackIntegrity.
 func (s *Stream) LoadNode(id ID, lp []byte) (wrong string) {
 	elements, wrong := listpack.Parse(lp)
 	if wrong != "" {
 		return wrong
 	}
 	if !wellFormed(elements) {
-		return "a stream with a node that does not consist of entries"
+		return "a stream with a malformed node"
 	}
 	i := s.find(id)
 	if i >= 0 && s.nodes[i].id == id {
-		return "a stream with a node twice"
+		return "a stream with a duplicate node"
 	}
 	s.nodes = append(s.nodes, nil)
 	copy(s.nodes[i+2:], s.nodes[i+1:])
@@ -21,7 +22,7 @@ func (s *Stream) LoadNode(id ID, lp []byte) (wrong string) {
 	return ""
 }
 
-// wellFormed reports whether elements are a node.
+// wellFormed reports whether elements form a valid node.
 func wellFormed(elements []listpack.Element) bool {
 	ok := true
 	take := func(n int64) {

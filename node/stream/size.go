@@ -1,6 +1,6 @@
 package stream
 
-// Bytes is about how much memory the stream takes in Redis.
+// Bytes estimates the memory that the stream takes in Redis.
 func (s *Stream) Bytes() int64 {
 	const empty, nodeBytes, groupBytes, consumerBytes, pendingBytes = 240, 16, 208, 120, 64
 	n := int64(empty)

@@ -1,7 +1,7 @@
-// Package stream is the value of a stream: its entries, and the groups and producers that know them. Entries are kept as Redis keeps
-// them, in nodes that are listpacks, since clients see where a node ends: trimming with ~ removes whole ones.
+// Package stream implements the stream type: entries, consumer groups and idempotent producers. Entries are stored as in Redis, in nodes
+// that are listpacks, because clients can see node boundaries: trimming with ~ removes only entire nodes.
 //
-// It knows no commands, keys or clients. Time is an argument, in ms of Unix time.
+// It knows nothing of commands, keys or clients. Time is an argument, in ms of Unix time.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package stream
@@ -13,30 +13,30 @@ import (
 	"github.com/slotdiff/slotdiff/node/listpack"
 )
 
-// Stream is the value. The zero Stream is empty; its limits of idempotence are up to the caller. Its fields are set by their owner
-// when it is loaded, and by the methods later.
+// Stream is a stream value. The zero Stream is empty, and the caller sets its idempotence limits. The caller sets the fields when it loads
+// a stream; afterward the methods maintain them.
 type Stream struct {
 	Length     uint64
-	First      ID     // of the entries that are there, 0-0: none
-	Last       ID     // the highest that ever was
-	MaxDeleted ID     // the highest that was deleted by name
-	Added      uint64 // how many entries there ever were
+	First      ID     // the first existing entry, or 0-0
+	Last       ID     // the highest ID ever added
+	MaxDeleted ID     // the highest ID deleted explicitly, as by XDEL
+	Added      uint64 // the number of entries ever added
 
 	Groups map[string]*Group
 	Idempotence
 
-	nodes []*node // none is without entries
+	nodes []*node // each has at least one entry
 }
 
-// node holds some entries that follow each other. Its listpack begins with how many entries there are, how many are deleted, and the
-// fields of the first one, which later ones with the same fields do not repeat.
+// node holds consecutive entries. Its listpack starts with the numbers of live and deleted entries and with the master fields: the first
+// entry's field names, which later entries with the same fields omit.
 type node struct {
-	id     ID // of the first entry that it had
+	id     ID // the ID of its original first entry
 	lp     []byte
 	shared bool // a clone has the same listpack
 }
 
-// own returns the listpack to change.
+// own returns the listpack for modification, copying it if it is shared.
 func (n *node) own() []byte {
 	if n.shared {
 		n.lp, n.shared = slices.Clone(n.lp), false
@@ -50,17 +50,16 @@ const (
 	sameFields   = 2
 )
 
-// Limits say when a node is full: stream-node-max-bytes and stream-node-max-entries, 0: no limit.
+// Limits holds stream-node-max-bytes and stream-node-max-entries. Zero means no limit.
 type Limits struct{ NodeBytes, NodeEntries int64 }
 
 // DefaultLimits are those of a Redis without a configuration file.
 var DefaultLimits = Limits{NodeBytes: 4096, NodeEntries: 100}
 
-// MaxBytes bounds what one entry has, in bytes (STREAM_LISTPACK_MAX_SIZE).
+// MaxBytes is the maximum size of an entry (STREAM_LISTPACK_MAX_SIZE).
 const MaxBytes = 1 << 30
 
-// Append adds an entry whose ID is higher than Last; words are its fields and values in turn.
-// Mirrors t_stream.c:streamAppendItem.
+// Append adds an entry whose ID is higher than Last; words alternate between fields and values. Mirrors t_stream.c:streamAppendItem.
 func (s *Stream) Append(id ID, words [][]byte, l Limits) {
 	if id.Compare(s.Last) <= 0 {
 		panic("stream: IDs fall")
@@ -112,7 +111,7 @@ func (s *Stream) Append(id ID, words [][]byte, l Limits) {
 	}
 }
 
-// newNode is a listpack with the fields of its first entry, and without any. Its count is already that of the entry to come.
+// newNode returns a listpack with the master fields and no entries. Its count already includes the entry about to be added.
 func newNode(words [][]byte) []byte {
 	b := listpack.Open(nil)
 	b = listpack.AppendInt(b, 1)
@@ -124,7 +123,7 @@ func newNode(words [][]byte) []byte {
 	return listpack.Close(listpack.AppendInt(b, 0), 4+len(words)/2)
 }
 
-// full reports whether an entry of so many bytes begins a new node.
+// full reports whether an entry of the given size must start a new node.
 func (n *node) full(size int64, l Limits) bool {
 	most := l.NodeBytes
 	if most <= 0 || most > MaxBytes {
@@ -133,7 +132,7 @@ func (n *node) full(size int64, l Limits) bool {
 	return int64(len(n.lp))+size >= most || l.NodeEntries != 0 && n.entries()+n.deleted() >= l.NodeEntries
 }
 
-// int is the integer at a place. An integer is never kept as a text.
+// int returns the integer at an offset. Integers are never stored as strings.
 func (n *node) int(at int) int64 {
 	el, _ := listpack.At(n.lp, at)
 	return el.Int
@@ -146,14 +145,14 @@ func (n *node) deleted() int64 {
 	return n.int(at)
 }
 
-// count changes how many entries there are and how many are deleted.
+// count moves removed entries from the live count to the deleted count.
 func (n *node) count(removed int64) {
 	n.lp = replaceInt(n.own(), listpack.Head, n.entries()-removed)
 	_, at := listpack.At(n.lp, listpack.Head)
 	n.lp = replaceInt(n.lp, at, n.int(at)+removed)
 }
 
-// fields is the place of the first field, and how many there are.
+// fields returns the offset of the first master field, and their number.
 func (n *node) fields() (at, count int) {
 	_, at = listpack.At(n.lp, listpack.Head)
 	_, at = listpack.At(n.lp, at)
@@ -161,7 +160,7 @@ func (n *node) fields() (at, count int) {
 	return at, int(el.Int)
 }
 
-// hasFields reports whether an entry has the fields of the node's first one.
+// hasFields reports whether an entry has the node's master fields.
 func (n *node) hasFields(words [][]byte) bool {
 	at, count := n.fields()
 	if count != len(words)/2 {
@@ -194,7 +193,7 @@ func replaceInt(lp []byte, at int, value int64) []byte {
 	return listpack.Resized(slices.Replace(lp, at, next, el...))
 }
 
-// find is the index of the last node whose first ID is not above id, -1: none.
+// find returns the index of the last node whose first ID is not above id, or -1.
 func (s *Stream) find(id ID) int {
 	i, found := slices.BinarySearchFunc(s.nodes, id, func(n *node, id ID) int { return n.id.Compare(id) })
 	if found {
@@ -203,14 +202,14 @@ func (s *Stream) find(id ID) int {
 	return i - 1
 }
 
-// Exists reports whether an entry is there.
+// Exists reports whether an entry exists.
 func (s *Stream) Exists(id ID) bool {
 	it := s.Range(id, id, false)
 	return it.Next()
 }
 
-// Edge is the first or last ID that is there, deleted ones too unless they are to be passed over; without any it is the last or first one
-// that could be. Mirrors t_stream.c:streamGetEdgeID.
+// Edge returns the first or last ID, including deleted entries if deleted is true. For an empty stream it returns the opposite extreme.
+// Mirrors t_stream.c:streamGetEdgeID.
 func (s *Stream) Edge(first, deleted bool) ID {
 	it := s.Range(ID{}, MaxID, !first)
 	it.deleted = deleted
@@ -223,8 +222,7 @@ func (s *Stream) Edge(first, deleted bool) ID {
 	return ID{}
 }
 
-// Delete removes an entry and reports whether it was there. The owner of the stream then calls Shrunk.
-// Mirrors t_stream.c:streamIteratorRemoveEntry.
+// Delete removes an entry and reports whether it existed. The caller then calls Deleted. Mirrors t_stream.c:streamIteratorRemoveEntry.
 func (s *Stream) Delete(id ID) bool {
 	it := s.Range(id, id, false)
 	if !it.Next() {
@@ -242,7 +240,7 @@ func (s *Stream) Delete(id ID) bool {
 	return true
 }
 
-// Deleted notes an entry that Delete removed by name, and which no longer may be the first.
+// Deleted updates MaxDeleted and First after Delete has removed an entry.
 func (s *Stream) Deleted(id ID) {
 	if id.Compare(s.MaxDeleted) > 0 {
 		s.MaxDeleted = id
@@ -250,7 +248,7 @@ func (s *Stream) Deleted(id ID) {
 	s.shrunk(id == s.First)
 }
 
-// shrunk sets First after entries went.
+// shrunk updates First after entries were removed.
 func (s *Stream) shrunk(atFront bool) {
 	if s.Length == 0 {
 		s.First = ID{}
@@ -259,7 +257,7 @@ func (s *Stream) shrunk(atFront bool) {
 	}
 }
 
-// Clone is a copy, which shares what does not change.
+// Clone returns a copy that shares unmodified nodes.
 func (s *Stream) Clone() *Stream {
 	c := *s
 	c.nodes = make([]*node, len(s.nodes))
@@ -279,17 +277,17 @@ func (s *Stream) Clone() *Stream {
 	return &c
 }
 
-// Nodes calls f for each node: the ID by which it is saved, and its listpack.
+// Nodes calls f with the ID and the listpack of each node, as they are saved.
 func (s *Stream) Nodes(f func(id ID, lp []byte)) {
 	for _, n := range s.nodes {
 		f(n.id, n.lp)
 	}
 }
 
-// TreeKeys and TreeNodes are how many nodes the radix tree has in which Redis keeps the listpacks (rax.c): those that hold one, and all.
+// TreeKeys returns the number of keys in the radix tree in which Redis stores the listpacks (rax.c).
 func (s *Stream) TreeKeys() int { return len(s.nodes) }
 
-// TreeNodes counts the nodes of a compressed tree over the bytes of the IDs.
+// TreeNodes returns the number of nodes in that tree, which is compressed and keyed by the bytes of the IDs.
 func (s *Stream) TreeNodes() int {
 	if len(s.nodes) == 0 {
 		return 1
@@ -301,15 +299,15 @@ func (s *Stream) TreeNodes() int {
 	return treeNodes(keys, 0)
 }
 
-// treeNodes counts the nodes for sorted keys that are equal up to a byte: one for what they go on to share, one for where they part, and
-// one for the end of each.
+// treeNodes counts the nodes for sorted keys that are equal before byte from: one for their common prefix, one where they branch, and one
+// for the end of each.
 func treeNodes(keys [][]byte, from int) int {
 	first, last := keys[0], keys[len(keys)-1]
 	at := from
 	for at < len(first) && first[at] == last[at] {
 		at++
 	}
-	n := 1 // the node in which they part, or the end of the only one
+	n := 1 // the branch node, or the end of the only key
 	if at > from {
 		n++
 	}
@@ -327,8 +325,7 @@ func treeNodes(keys [][]byte, from int) int {
 	return n
 }
 
-// Estimate is how many entries were added up to an ID, Unknown where that cannot be told.
-// Mirrors t_stream.c:streamEstimateDistanceFromFirstEverEntry.
+// Estimate returns how many entries were added up to an ID, or Unknown. Mirrors t_stream.c:streamEstimateDistanceFromFirstEverEntry.
 func (s *Stream) Estimate(id ID) int64 {
 	switch last := id.Compare(s.Last); {
 	case s.Added == 0:
@@ -351,15 +348,15 @@ func (s *Stream) Estimate(id ID) int64 {
 	return Unknown
 }
 
-// Unknown stands for a number of entries that cannot be told (SCG_INVALID_ENTRIES_READ).
+// Unknown is a number of entries that cannot be determined (SCG_INVALID_ENTRIES_READ).
 const Unknown = -1
 
-// deletedBehind reports whether an entry at or behind an ID was deleted by name. Mirrors t_stream.c:streamRangeHasTombstones.
-func (s *Stream) deletedBehind(id ID) bool {
+// hasTombstonesFrom reports whether an entry at or after an ID was deleted explicitly. Mirrors t_stream.c:streamRangeHasTombstones.
+func (s *Stream) hasTombstonesFrom(id ID) bool {
 	return s.Length > 0 && !s.MaxDeleted.Zero() && id.Compare(s.MaxDeleted) <= 0
 }
 
-// NextID is the ID of an entry that is added at a time, in ms; false: there is none any more. Mirrors t_stream.c:streamNextID.
+// NextID returns the ID for an entry added at now, in ms, or false if the IDs are exhausted. Mirrors t_stream.c:streamNextID.
 func (s *Stream) NextID(now int64) (ID, bool) {
 	if uint64(now) > s.Last.MS {
 		return ID{MS: uint64(now)}, true
@@ -367,5 +364,5 @@ func (s *Stream) NextID(now int64) (ID, bool) {
 	return s.Last.Next()
 }
 
-// Exhausted reports whether the last ID there is was given.
+// Exhausted reports whether the largest possible ID has been used.
 func (s *Stream) Exhausted() bool { return s.Last.MS == math.MaxUint64 && s.Last.Seq == math.MaxUint64 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// entry is one of the obvious twin: a list of entries.
+// entry is an element of the reference model, a plain list of entries.
 type entry struct {
 	id    ID
 	words []string
@@ -96,7 +96,7 @@ func TestEntries(t *testing.T) {
 	}
 }
 
-// The times of delivery are in order whatever becomes of the entries, and those of consumers are those of their group.
+// Delivery times stay in order whatever happens to the entries, and the consumers' pending entries match their group's.
 func TestPending(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	s := &Stream{}

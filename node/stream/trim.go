@@ -6,27 +6,27 @@ import (
 	"github.com/slotdiff/slotdiff/node/listpack"
 )
 
-// References say what becomes of the groups' references to entries that are deleted.
+// References says what happens to the groups' references to deleted entries.
 type References uint8
 
-// The ways.
+// The strategies KEEPREF, DELREF and ACKED.
 const (
-	KeepReferences   References = iota // they stay
-	DeleteReferences                   // they go
-	Acknowledged                       // only entries without any are deleted
+	KeepReferences   References = iota // the references stay
+	DeleteReferences                   // the references are removed
+	Acknowledged                       // only entries without references are deleted
 )
 
-// Trim says which entries at the front go.
+// Trim selects the oldest entries to delete.
 type Trim struct {
 	ByID   bool
-	Length int64 // how many stay, unless by ID
-	From   ID    // the first that stays
-	Whole  bool  // only whole nodes, as "~" asks
-	Limit  int64 // at most so many, 0: no limit
+	Length int64 // how many to keep, unless trimming by ID
+	From   ID    // the first ID to keep
+	Whole  bool  // delete only entire nodes, as for "~"
+	Limit  int64 // the most entries to delete; zero means no limit
 	References
 }
 
-// Trim deletes entries at the front and returns how many. Mirrors t_stream.c:streamTrim.
+// Trim deletes the oldest entries and returns their number. Mirrors t_stream.c:streamTrim.
 func (s *Stream) Trim(t Trim) int64 {
 	deleted := int64(0)
 	for i := 0; i < len(s.nodes) && !(!t.ByID && int64(s.Length) <= t.Length); {
@@ -66,7 +66,7 @@ func (s *Stream) Trim(t Trim) int64 {
 	return deleted
 }
 
-// trimNode marks entries of a node as deleted and returns how many; the node does not count them yet.
+// trimNode marks entries of a node as deleted and returns their number. It does not update the node's counts.
 func (s *Stream) trimNode(n *node, t Trim) (gone int64) {
 	one := Stream{nodes: []*node{n}}
 	it := one.Range(ID{}, MaxID, false)
@@ -87,7 +87,7 @@ func (s *Stream) trimNode(n *node, t Trim) (gone int64) {
 	return gone
 }
 
-// last is the ID of the last entry that a node had, deleted or not. Mirrors t_stream.c:lpGetEdgeStreamID.
+// last returns the ID of a node's last entry, deleted or not. Mirrors t_stream.c:lpGetEdgeStreamID.
 func (n *node) last() ID {
 	at := n.entryBefore(listpack.Tail(n.lp))
 	_, at = listpack.At(n.lp, at)

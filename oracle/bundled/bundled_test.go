@@ -52,8 +52,7 @@ func TestBuilt(t *testing.T) {
 	}
 }
 
-// Nodes that share a process end one by one: by a crash, by an order of ours, by
-// themselves.
+// Nodes that share a process end independently: by a crash, by a kill, or by themselves.
 func TestShared(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	d := oracletest.Bundled(t)
@@ -101,7 +100,7 @@ func TestShared(t *testing.T) {
 	if err := nodes["c"].Kill(); err != nil || ended("c") != nil || strings.Contains(nodes["c"].Log(), "bye bye") {
 		t.Errorf("after Kill: %v, %v, log %q", err, nodes["c"].Err(), nodes["c"].Log())
 	}
-	// A kill comes through a command that keeps the node busy.
+	// A kill interrupts a command that keeps the node busy.
 	busy := make(chan struct{})
 	go func() { defer close(busy); do("d", "DEBUG", "SLEEP", "60") }()
 	if err := nodes["d"].Stop(); err != nil {
@@ -124,7 +123,7 @@ func TestShared(t *testing.T) {
 		}
 	}
 
-	// A host that ends takes its nodes with it, and each says so.
+	// When a host exits, all its nodes end, and each reports that.
 	for pid := range pids {
 		if err := syscall.Kill(pid, syscall.SIGABRT); err != nil {
 			t.Fatal(err)
@@ -141,7 +140,7 @@ func TestShared(t *testing.T) {
 	oracletest.Start(t, d, oracle.NodeSpec{Name: "again", Shared: true})
 }
 
-// The clock of a node may run faster than the wall's, and in its next life too.
+// A node's clock can run faster than real time, and keeps its rate over a restart.
 func TestPaced(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	d := oracletest.Bundled(t)
@@ -156,7 +155,7 @@ func TestPaced(t *testing.T) {
 		t.Helper()
 		c := probe.Client(n.Addr())
 		defer c.Close()
-		for { // what was told is heard soon
+		for { // the new rate takes effect shortly
 			now, err := c.Time(t.Context()).Result()
 			ahead := time.Until(now)
 			if err != nil || ahead > most {

@@ -19,7 +19,7 @@ func spec(t *testing.T, s string) oracle.Spec {
 	return sp
 }
 
-// bare is a machine that can reach no server.
+// bare sets up a machine on which no server is available.
 func bare(t *testing.T) {
 	t.Helper()
 	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "dead.sock"))
@@ -42,7 +42,7 @@ func TestAutoOnABareMachine(t *testing.T) {
 			t.Errorf("%q is not in:\n%s", want, why)
 		}
 	}
-	// What is asked for by name is not replaced.
+	// A server that is requested by name is never replaced by another.
 	for _, s := range []string{"container", "process", "debian:valkey@9", "process:/absent"} {
 		if _, err := choose.Open(t.Context(), spec(t, s), nil); err == nil || !strings.HasPrefix(err.Error(), s+": ") {
 			t.Errorf("%s: %v", s, err)

@@ -261,7 +261,7 @@ func TestReuse(t *testing.T) {
 	}
 }
 
-// Nodes that will not become idle are removed with their containers.
+// Nodes that cannot become idle are removed with their containers.
 func TestStubborn(t *testing.T) {
 	d := open(t)
 	for name, cmds := range map[string][][]any{
@@ -338,8 +338,7 @@ func TestTwentyCyclesOfSix(t *testing.T) {
 	}
 }
 
-// Starts that are given up half way leave nothing, nor does a driver that is closed
-// meanwhile.
+// Neither an interrupted start nor closing the driver during one leaves anything behind.
 func TestInterrupted(t *testing.T) {
 	d := open(t)
 	for delay := range 8 {
@@ -400,7 +399,7 @@ func TestSweepAfterSIGKILL(t *testing.T) {
 	if n := len(containers(t)); n != 2 {
 		t.Fatalf("the tool has %d containers", n)
 	}
-	// The containers of a tool that lives are let alone.
+	// The containers of a running tool are left alone.
 	d, err := container.Open(t.Context(), container.Options{})
 	if err != nil {
 		t.Fatal(err)

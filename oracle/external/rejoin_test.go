@@ -12,8 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// A server that runs serves its slots as soon as one that was started for the case, and has its node timeout afterwards; where the
-// cluster relapses it takes its own time.
+// A reused server serves its slots as soon as a new one would, and gets its node timeout back. If the cluster relapses, it is not sped up.
 func TestRejoin(t *testing.T) {
 	real := oracletest.Redis(t)
 	var addrs []netip.AddrPort

@@ -56,7 +56,7 @@ func tool(argv []string) error {
 	return d.Close()
 }
 
-// startTool returns the tool and the process numbers of its nodes.
+// startTool returns the tool and the pids of its nodes.
 func startTool(t *testing.T) (*exec.Cmd, []int) {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])

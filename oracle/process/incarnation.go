@@ -37,7 +37,7 @@ type incarnation struct {
 
 	mu       sync.Mutex
 	reaped   bool           // its pid may have been reused
-	ended    bool           // the server has ended, so a later kill is not the cause
+	exited   bool           // the server has ended, so a later kill is not the cause
 	wanted   bool           // it was stopped on purpose
 	addr     netip.AddrPort // where a user's server has answered; invalid until it has
 	server   int            // the member of the family that answered; zero if unknown
@@ -89,7 +89,7 @@ func (inc *incarnation) reap(r *os.File, logDone <-chan struct{}) {
 func (inc *incarnation) waitProcess() string {
 	err := inc.cmd.Wait()
 	inc.mu.Lock()
-	inc.reaped, inc.ended = true, inc.family == nil
+	inc.reaped, inc.exited = true, inc.family == nil
 	inc.mu.Unlock()
 	if inc.cmd.ProcessState == nil {
 		return err.Error()
@@ -130,7 +130,7 @@ func (inc *incarnation) waitFamily() string {
 		}
 	}
 	inc.mu.Lock()
-	inc.ended = true
+	inc.exited = true
 	inc.mu.Unlock()
 	if left && !inc.spares() {
 		inc.leftover = inc.family.End()
@@ -173,7 +173,7 @@ const killTimeout = 10 * time.Second
 // kill ends the server as SIGKILL does, and waits. A hosted server that does not end is abandoned.
 func (inc *incarnation) kill() error {
 	inc.mu.Lock()
-	inc.wanted = inc.wanted || !inc.ended
+	inc.wanted = inc.wanted || !inc.exited
 	reaped := inc.reaped
 	inc.mu.Unlock()
 	timeout := killTimeout

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// What was printed before catchUp has been passed on after it, once and in order, whoever read it.
+// Everything printed before catchUp has been forwarded when it returns, once and in order, whichever goroutine read it.
 func TestOutputCatchUp(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {

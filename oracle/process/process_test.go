@@ -326,8 +326,7 @@ func TestStartIsCancelled(t *testing.T) {
 	}
 }
 
-// A server of somebody else takes the port between its being reserved and its being
-// bound: the driver must not be fooled, and takes another.
+// Another server takes the port between its reservation and the bind. The driver must notice, and take another.
 func TestPortClash(t *testing.T) {
 	bin := oracletest.Binary(t)
 	noLeftovers(t)

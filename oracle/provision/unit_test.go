@@ -14,7 +14,7 @@ import (
 )
 
 func TestCompareDeb(t *testing.T) {
-	// In rising order; equal neighbours are joined by "=".
+	// In rising order; equal neighbors are joined by "=".
 	rising := []string{
 		"1.0~~", "1.0~rc1", "1.0 = 1.0-0 = 0:1.0 = 1.00", "1.0-1~deb12u1", "1.0-1", "1.0-1+b1", "1.0-2", "1.0-10",
 		"1.0a", "1.0+dfsg-1", "1.0.1", "1.2", "1.10", "2.43-7", "1:0.1", "5:7.0.15-1~deb12u7", "5:8.0.6-3", "5:8.6.3-1",
@@ -227,7 +227,7 @@ func TestMergeUsr(t *testing.T) {
 	if err := mergeUsr(root); err != nil {
 		t.Fatal(err)
 	}
-	// The tree is whole wherever it stands.
+	// The tree works wherever it is moved.
 	moved := filepath.Join(t.TempDir(), "elsewhere")
 	if err := os.Rename(root, moved); err != nil {
 		t.Fatal(err)
@@ -349,7 +349,7 @@ func TestDamagedRoot(t *testing.T) {
 	}
 }
 
-// Who has no home keeps servers in a directory of his own among the temporary ones.
+// A user without a home directory gets a private temporary cache.
 func TestCacheDirWithoutHome(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", "")
 	t.Setenv("HOME", "")

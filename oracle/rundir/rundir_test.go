@@ -142,7 +142,7 @@ func TestSweepAfterSIGKILL(t *testing.T) {
 	}
 }
 
-func TestSweepSparesStrangers(t *testing.T) {
+func TestSweepSparesOtherProcesses(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	run, path, pid := startChild(t, "stranger")
 	run.Process.Kill()

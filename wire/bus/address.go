@@ -5,12 +5,11 @@ import (
 	"iter"
 )
 
-// OfSender is the place of the sender's own address in [Addresses].
+// OfSender is the index at which [Addresses] yields the sender's own address.
 const OfSender = -1
 
-// Addresses yields every address field from which a node may learn where to dial: the sender's, then
-// that of each gossip entry, by its index. It reads what is there, whatever [Check] says of the frame,
-// and allocates nothing. A frame without a whole header has none.
+// Addresses yields every address field from which a node may learn where to dial: the sender's, then that of each gossip entry, by its
+// index. It ignores whether the frame passes [Check], and allocates nothing. A frame without a complete header has none.
 func Addresses(frame []byte) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
 		if len(frame) < HeaderLen || !yield(OfSender, frame[offIP:offIP+IPLen]) {

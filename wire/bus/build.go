@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// BuildWord is a key that [Build] knows besides those of [HeaderWords], for generated documentation.
+// BuildWord is a key that [Build] accepts besides those of [HeaderWords], for generated documentation.
 type BuildWord struct{ Key, Doc string }
 
 // BuildWords is every such key.
@@ -28,13 +28,11 @@ func BuildWords() []BuildWord {
 	}
 }
 
-// Build makes the bytes of one packet, right or deliberately wrong: words[0] is the type, the other
-// words are key=value of the text form or one of [BuildWords], and lines are body lines of the text form
-// (gossip, ext, ...). Fields that no word sets come from tmpl (signature
-// and version may be zero there); what follows from the rest (length, counts,
-// the ext message flag where extensions are given) is filled in unless a word says otherwise. Words that
-// work on finished bytes (type raw@ truncate append) do so in the order given. A value may be quoted
-// as in the text form. The error names the word or line.
+// Build returns the bytes of one packet, valid or deliberately malformed. words[0] is the type, and the other words are key=value pairs of
+// the text form or of [BuildWords]. lines are body lines of the text form (gossip, ext, ...). Fields that no word sets come from tmpl,
+// where the signature and version may be zero. Derived fields (the length, the counts, and the ext message flag if there are extensions)
+// are filled in unless a word overrides them. Words that modify the finished bytes (type, raw@, truncate, append) apply in the order given.
+// A value may be quoted as in the text form. The error names the word or line.
 func Build(tmpl Header, words, lines []string) ([]byte, error) {
 	if len(words) == 0 {
 		return nil, errors.New("bus: the packet type is missing")

@@ -17,8 +17,8 @@ func mustBuild(t *testing.T, words string, lines ...string) []byte {
 	return b
 }
 
-// A lie changes what it names and nothing else.
-func TestBuildLies(t *testing.T) {
+// An override changes the field that it names and nothing else.
+func TestBuildOverrides(t *testing.T) {
 	honest := mustBuild(t, "PING port=7000", gossipLine)
 	for _, c := range []struct {
 		words string

@@ -8,10 +8,9 @@ import (
 // NoFilter is the drop filter of [CheckFiltered] that drops nothing.
 const NoFilter = -1
 
-// Check judges one raw frame as Redis does before it asks who sent it, in Redis's order: framing
-// first, then the sanity part of cluster_legacy.c:clusterProcessPacket. Where Redis would read
-// beyond the frame, the verdict names an unsafe rule and is what a safe node does instead.
-// It allocates nothing. A frame that is accepted also parses.
+// Check validates one raw frame as Redis does before it looks at the sender, in Redis's order: framing first, then the sanity checks of
+// cluster_legacy.c:clusterProcessPacket. Where Redis would read beyond the frame, the verdict names an unsafe rule and gives the action of
+// a safe node. Check allocates nothing. A frame that is accepted also parses.
 func Check(frame []byte) Verdict { return CheckFiltered(frame, NoFilter) }
 
 // CheckFiltered is [Check] with the packet type that DEBUG DROP-CLUSTER-PACKET-FILTER names, or
@@ -123,7 +122,7 @@ func checkPing(frame []byte) Rule {
 			return RuleExtExceedsPacket
 		case be.Uint16(frame[at:]) != 0 && i < n-1:
 			return RuleExtLengthWide
-		case size == 0: // the walk stands still, so the sum can only be right at the very end
+		case size == 0: // the walk does not advance, so the sum can match only at the very end
 			return RuleLengthMismatch
 		}
 		at += size
@@ -134,8 +133,7 @@ func checkPing(frame []byte) Rule {
 	return checkExtPayloads(frame[want:])
 }
 
-// checkExtPayloads judges what clusterProcessPingExtensions reads of each extension. The lengths
-// are known to be right.
+// checkExtPayloads validates what clusterProcessPingExtensions reads of each extension. The lengths have been checked.
 func checkExtPayloads(exts []byte) Rule {
 	be := binary.BigEndian
 	for len(exts) > 0 {

@@ -225,8 +225,8 @@ func TestFrameLen(t *testing.T) {
 	}
 }
 
-// slowCheck is the twin of Check for gossip packets: the same walk in the 32-bit arithmetic of the C source, as if
-// zero bytes followed the frame. It gives false where it had to look at those.
+// slowCheck is a reference implementation of Check for gossip packets, in the 32-bit arithmetic of the C source, as if zero bytes followed
+// the frame. inside is false if it had to read those.
 func slowCheck(frame []byte) (rule bus.Rule, inside bool) {
 	be := binary.BigEndian
 	total := uint32(len(frame))
@@ -279,7 +279,7 @@ func TestCheckAgreesWithItsSlowTwin(t *testing.T) {
 		case !inside:
 			want = bus.RuleExtOutOfBounds
 		case want == bus.RuleNone && got.Unsafe():
-			want = got // the twin knows nothing of payloads
+			want = got // slowCheck ignores payloads
 		}
 		if got != want {
 			t.Fatalf("Check says %s, its twin %s:\n%s", got, want, bus.FrameText(frame))

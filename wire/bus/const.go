@@ -12,7 +12,7 @@ const (
 	Version = 1
 	// PrefixLen is how many bytes must be there before the length of a packet is known.
 	PrefixLen = 8
-	// HeaderLen is the length of the header and the least length of a packet.
+	// HeaderLen is the length of the header and the minimum length of a packet.
 	HeaderLen = 2256
 	// IDLen is the length of a node id, of a shard id and of the internal secret.
 	IDLen = 40

@@ -1,8 +1,7 @@
 package bus
 
-// Decoder parses packets into memory that it uses again, so that a node which receives gossip
-// allocates nothing once the decoder has seen its largest packet. The zero value is ready.
-// It must not be used by two goroutines at once.
+// Decoder parses packets into reused memory, so that a node which receives gossip allocates nothing once the decoder has seen its largest
+// packet. The zero value is ready. It must not be used by two goroutines at once.
 type Decoder struct {
 	pkt     Packet
 	ping    Ping

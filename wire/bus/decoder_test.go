@@ -45,7 +45,7 @@ func TestHotPathAllocatesNothing(t *testing.T) {
 	}
 }
 
-// A packet of a decoder is as one of Parse, whatever the decoder held before.
+// A Decoder gives the same packet as Parse, whatever it held before.
 func TestDecoderForgetsWhatItHeld(t *testing.T) {
 	var d bus.Decoder
 	all := fixture.Captures()

@@ -11,7 +11,6 @@
 // [Packet.MarshalText] gives the form that people read in cases and transcripts, and
 // [Build] makes the packets, right or deliberately wrong, that a test sends.
 //
-// It refuses to know what a packet means: who the sender is, whether its claims are
-// believed, and what is answered are the business of a node. It opens no connection and
-// keeps no state between packets.
+// The package does not interpret packets: a node decides who the sender is, whether to accept its claims, and what to answer. It opens no
+// connections and keeps no state between packets.
 package bus

@@ -24,7 +24,7 @@ func (e *Extension) append(b []byte) []byte {
 	return append(b, e.Payload...)
 }
 
-// read takes one extension from the start of b and says how long it is, or why it is none.
+// read decodes one extension from the start of b. It returns its length, or the reason why it is invalid.
 func (e *Extension) read(b []byte, last bool) (n int, reason string) {
 	if len(b) < ExtHeaderLen {
 		return 0, fmt.Sprintf("%d bytes of %d", len(b), ExtHeaderLen)
@@ -80,8 +80,8 @@ func makeExt(t ExtType, payload []byte) Extension {
 	return e
 }
 
-// payloadFrom is what lies in the packet from the payload of extension i on, extensions behind
-// it included: Redis bounds no read by the extension's own length.
+// payloadFrom returns the packet from the payload of extension i to its end, including later extensions, because Redis does not limit a
+// read to the extension's own length.
 func (p *Ping) payloadFrom(i int) []byte {
 	b := bytes.Clone(p.Exts[i].Payload)
 	for j := i + 1; j < len(p.Exts); j++ {
@@ -90,9 +90,8 @@ func (p *Ping) payloadFrom(i int) []byte {
 	return b
 }
 
-// ExtText is the text of extension i as Redis reads it: up to the first NUL, which may lie
-// behind the extension. ok is false where no NUL follows in the whole packet; Redis then reads
-// beyond the packet, and [Check] refuses it as [RuleExtTextUnterminated].
+// ExtText is the text of extension i as Redis reads it: up to the first NUL, which may lie beyond the extension. ok is false where no NUL
+// follows in the whole packet; Redis then reads beyond the packet, and [Check] refuses it as [RuleExtTextUnterminated].
 func (p *Ping) ExtText(i int) (text []byte, ok bool) {
 	b := p.Exts[i].Payload
 	n := bytes.IndexByte(b, 0)

@@ -5,12 +5,10 @@ import (
 	"encoding/binary"
 )
 
-// FrameLen is the length of the packet that begins with b. It is 0 while b is shorter than
-// PrefixLen: more bytes are needed. The error is a [*RuleError] whose rule closes the link.
-// There is no upper limit: Redis buffers whatever length is announced. The one length
-// below a header that it takes is PrefixLen itself: with its eighth byte such a packet is
-// whole, and is handled before its length is looked at; see [RulePrefixOnly].
-// Mirrors cluster_legacy.c:clusterReadHandler, which looks when it has exactly eight bytes.
+// FrameLen returns the length of the packet that begins with b, or 0 if b is shorter than PrefixLen and more bytes are needed. The error is
+// a [*RuleError] whose rule closes the link. There is no upper limit: Redis buffers any announced length. The only length below a header
+// that it accepts is PrefixLen itself, because such a packet is complete after eight bytes and is handled before its length is checked; see
+// [RulePrefixOnly]. Mirrors cluster_legacy.c:clusterReadHandler, which checks when it has exactly eight bytes.
 func FrameLen(b []byte) (int, error) {
 	if len(b) < PrefixLen {
 		return 0, nil
@@ -28,8 +26,7 @@ func FrameLen(b []byte) (int, error) {
 	return int(n), nil
 }
 
-// CutFrame cuts the packet that b begins with from what is behind it. frame is nil, and rest all of b, while the packet is not whole,
-// and with the error of [FrameLen].
+// CutFrame splits the first packet off b. If the packet is incomplete, or [FrameLen] returns an error, frame is nil and rest is all of b.
 func CutFrame(b []byte) (frame, rest []byte, err error) {
 	n, err := FrameLen(b)
 	if err != nil || n == 0 || n > len(b) {
@@ -43,7 +40,8 @@ var (
 	errLengthBelowHeader = &RuleError{Rule: RuleLengthBelowHeader}
 )
 
-// Bare is a PING, PONG or MEET with its header alone: without gossip and extensions, whatever is wrong with those. The frame has a whole header.
+// Bare returns a PING, PONG or MEET with only its header, dropping the gossip and extensions even if they are malformed. frame must have a
+// complete header.
 func Bare(frame []byte) []byte {
 	b := bytes.Clone(frame[:HeaderLen])
 	be := binary.BigEndian

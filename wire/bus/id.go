@@ -12,7 +12,7 @@ func IDFrom(s string) (id ID) {
 	return id
 }
 
-// IsZero reports whether id is all NUL bytes, the wire's word for "none".
+// IsZero reports whether id is all NUL bytes, which means "none" on the wire.
 func (id ID) IsZero() bool { return id == ID{} }
 
 // Valid reports whether Redis accepts id in a gossip entry: 40 characters of 0-9 and a-z,

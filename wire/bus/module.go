@@ -2,7 +2,7 @@ package bus
 
 import "encoding/binary"
 
-// Module is the body of MODULE: a message from one module to its like in another node.
+// Module is the body of MODULE: a message from a module to the same module on another node.
 type Module struct {
 	// ModuleID is raw: the sender writes it in its own byte order.
 	ModuleID [8]byte

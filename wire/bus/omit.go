@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Omit says what is left out of packets before they are compared: what servers of one version say in nearly every packet
-// and those of another never. The zero Omit leaves nothing out.
+// Omit selects the parts of packets to drop before they are compared: those that one server version sends in nearly every packet and
+// another never sends. The zero Omit drops nothing.
 type Omit struct {
 	Flags  NodeFlags // of the header
 	MFlags MFlags
@@ -98,7 +98,7 @@ func (o Omit) IsZero() bool {
 	return o.Flags == 0 && o.MFlags == (MFlags{}) && len(o.Exts) == 0 && !o.IP
 }
 
-// Join is what either leaves out.
+// Join returns the union of o and p.
 func (o Omit) Join(p Omit) Omit {
 	o.Flags |= p.Flags
 	o.IP = o.IP || p.IP
@@ -111,8 +111,8 @@ func (o Omit) Join(p Omit) Omit {
 	return o
 }
 
-// Apply leaves it out of a frame: in place, and shorter where extensions were left out, whose count and the length of the packet
-// then say so. The flag for extensions stays where there are still some. What is no whole packet stays as it is.
+// Apply removes the selected parts from a frame, in place. If it removes extensions, it shortens the frame and updates the extension count
+// and the length; the extension flag stays if any remain. An incomplete packet is left unchanged.
 func (o Omit) Apply(frame []byte) []byte {
 	if o.IsZero() || len(frame) < HeaderLen {
 		return frame

@@ -25,7 +25,7 @@ func TestOmitText(t *testing.T) {
 	}
 }
 
-// What is left out is gone, the rest stands, and the packet is one as before.
+// The omitted parts are gone, the rest is unchanged, and the packet is still valid.
 func TestOmitApply(t *testing.T) {
 	text := []string{"gossip r1 addr=127.0.0.1:1@2", `ext hostname "h"`, "ext shardid s1", `ext nodename "n"`, "ext shardid s2"}
 	build := func(words string, lines ...string) []byte {

@@ -30,7 +30,7 @@ type Body interface {
 	seal(h *Header)
 }
 
-// FormatError says why bytes are not a packet.
+// FormatError describes why bytes are not a packet.
 type FormatError struct {
 	Field  string // as in fixtures/bus/offsets.txt, e.g. "totlen" or "gossip[2]"
 	Offset int    // of the field, in bytes from the start of the packet
@@ -42,9 +42,9 @@ func (e *FormatError) Error() string {
 	return fmt.Sprintf("%s at offset %d: %s", e.Field, e.Offset, e.Reason)
 }
 
-// Parse reads one whole packet. It judges layout only: every field must be there and nothing
-// may follow, but any value is taken, also those that [Check] refuses. Append of the result
-// gives b back. The packet shares no memory with b. The error is a [*FormatError].
+// Parse reads one complete packet. It checks only the layout: every field must be present and nothing may follow, but any value is
+// accepted, even one that [Check] rejects. Append of the result gives b back. The packet shares no memory with b. The error is a
+// [*FormatError].
 func Parse(b []byte) (*Packet, error) {
 	if err := checkExtent(b); err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func Parse(b []byte) (*Packet, error) {
 	return p, nil
 }
 
-// checkExtent demands a whole header and the length that it announces.
+// checkExtent requires a complete header and the length that it announces.
 func checkExtent(b []byte) *FormatError {
 	if len(b) < HeaderLen {
 		return short("header", 0, len(b), HeaderLen)
@@ -129,7 +129,7 @@ func trailing(off, n int) *FormatError {
 	return &FormatError{Field: "body", Offset: off, Reason: fmt.Sprintf("%d bytes too many", n)}
 }
 
-// short is the error for a field of want bytes at offset off of which only have are there.
+// short returns the error for a field of want bytes at offset off, of which only have are present.
 func short(field string, off, have, want int) *FormatError {
 	return &FormatError{Field: field, Offset: off, Reason: fmt.Sprintf("%d bytes of %d", have, want)}
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Ping is the body of PING, PONG and MEET: gossip entries, then extensions. How many of
-// each there are stands in the header (Count; Extensions where MFlagExtData is set).
+// Ping is the body of PING, PONG and MEET: gossip entries, then extensions. The header has their numbers: Count, and Extensions if
+// MFlagExtData is set.
 type Ping struct {
 	Gossip []Gossip
 	Exts   []Extension

@@ -1,11 +1,11 @@
 package bus
 
-// Action is what Redis does with a packet before it asks who sent it.
+// Action is what Redis does with a packet before it looks at the sender.
 type Action uint8
 
 // The actions, from mild to severe.
 const (
-	Accept    Action = iota // go on to the packet's meaning
+	Accept    Action = iota // process the packet
 	Ignore                  // drop the packet, keep the link
 	CloseLink               // drop the link
 )
@@ -70,7 +70,8 @@ var rules = [ruleCount]ruleInfo{
 	},
 	RuleLengthBelowHeader: {
 		"length-below-header", CloseLink, false,
-		"The announced length is less than the header's 2256 bytes, and not eight (see prefix-only). Seen as soon as eight bytes are there: the same " +
+		"The announced length is less than the header's 2256 bytes, and not eight (see prefix-only). " +
+			"Seen as soon as eight bytes are there: the same " +
 			"warning as for a wrong signature, and the link is closed. There is no upper limit. (clusterReadHandler)",
 	},
 
@@ -128,7 +129,8 @@ var rules = [ruleCount]ruleInfo{
 	},
 	RuleExtWithoutFlag: {
 		"ext-without-flag", Ignore, true,
-		"The header counts extensions, but the EXT_DATA flag is not set. Redis skips the check of their lengths, accepts the packet and, if the " +
+		"The header counts extensions, but the EXT_DATA flag is not set. Redis skips the check of their lengths, " +
+			"accepts the packet and, if the " +
 			"sender is known, processes that many extensions from beyond the packet's end. A safe node drops the packet. " +
 			"(clusterProcessPacket, clusterProcessPingExtensions)",
 	},
@@ -185,10 +187,9 @@ func (r Rule) Doc() string { return rules[r].doc }
 // this is exactly what Redis does.
 func (r Rule) Action() Action { return rules[r].action }
 
-// Unsafe reports whether Redis reads beyond the packet here, so that its behaviour is not
-// defined by the packet alone. For ext-without-flag, ext-text-unterminated, ext-short and
-// publish-length-wraps that is so only if the sender is known (see Doc): a PING of an unknown
-// sender is answered all the same.
+// Unsafe reports whether Redis reads beyond the packet here, so that its behavior is not defined by the packet alone. For ext-without-flag,
+// ext-text-unterminated, ext-short and publish-length-wraps that is so only if the sender is known (see Doc): a PING of an unknown sender
+// is answered regardless.
 func (r Rule) Unsafe() bool { return rules[r].unsafe }
 
 // RuleError is a [Rule] as an error.

@@ -148,8 +148,8 @@ func (c *composer) finish() *Packet {
 	return p
 }
 
-// FrameText is the text form of a frame. Bytes that are no packet come as "BYTES" with their number and
-// the reason, then as hex lines, so that a transcript can show whatever was on the wire.
+// FrameText returns the text form of a frame. Bytes that are not a packet are shown as "BYTES" with their length and the reason, followed
+// by hex lines, so that a transcript can show whatever was on the wire.
 func FrameText(frame []byte) string {
 	var d Decoder
 	p, err := d.Decode(frame)

@@ -145,7 +145,7 @@ func TestMarshalTextRefusesAStrangeBody(t *testing.T) {
 	}
 }
 
-func TestFrameTextShowsWhatIsNoPacket(t *testing.T) {
+func TestFrameTextShowsInvalidBytes(t *testing.T) {
 	got := bus.FrameText([]byte(strings.Repeat("x", 33)))
 	want := "BYTES len=33 # header at offset 0: 33 bytes of 2256\n  raw " + strings.Repeat("78", 32) + "\n  raw 78\n"
 	if got != want {

@@ -66,8 +66,7 @@ func (g *Gossip) appendText(b []byte) []byte {
 	return append(b, '\n')
 }
 
-// appendText writes an extension that is exactly as Redis writes it by its meaning, any other by
-// its bytes.
+// appendText writes an extension by its meaning if it is encoded exactly as Redis would, and otherwise as raw bytes.
 func (e *Extension) appendText(b []byte) []byte {
 	b = extNames.append(append(b, "  ext "...), uint64(e.Type))
 	start := len(b)
@@ -280,7 +279,7 @@ func (p *Ping) parseExt(words []string) error {
 		return fmt.Errorf("type %d has no value form, want payload=HEX", t)
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("%s is too much", rest[0])
+		return fmt.Errorf("unexpected word %s", rest[0])
 	}
 	p.Exts = append(p.Exts, e)
 	return nil

@@ -14,12 +14,11 @@ import (
 type headerField struct {
 	key string
 	doc string
-	// line is the line of the text form the word stands in, counted from 0; words of the last
-	// line are left out when they are usual.
+	// line is the word's line in the text form, counted from 0. Words of the last line are omitted when they have their usual value.
 	line   int
 	append func(b []byte, h *Header) []byte
 	parse  func(h *Header, v string) error
-	// usual reports whether a word of the last line says nothing new.
+	// usual reports whether a word of the last line has its usual value.
 	usual func(p *Packet) bool
 }
 

@@ -12,7 +12,7 @@ func (u *Unknown) append(b []byte) []byte { return append(b, u.Raw...) }
 
 func (u *Unknown) reset() { *u = Unknown{} }
 
-// seal leaves the counts alone: nobody knows what they mean here.
+// seal leaves the counts unchanged, because their meaning is unknown for this type.
 func (*Unknown) seal(*Header) {}
 
 func (u *Unknown) decode(_ *Header, b []byte) *FormatError {

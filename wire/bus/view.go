@@ -6,11 +6,11 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// View reads and changes single fields of a raw frame where they are, without parsing or allocating anything. It judges nothing.
-// Methods panic where the frame ends before the field: who may have a shorter one asks [View.Whole] first.
+// View reads and modifies single fields of a raw frame in place, without parsing, validating or allocating. Its methods panic if the frame
+// ends before the field, so check [View.Whole] first if it may be short.
 type View []byte
 
-// Whole reports whether the frame has a whole header.
+// Whole reports whether the frame has a complete header.
 func (v View) Whole() bool { return len(v) >= HeaderLen }
 
 func (v View) u16(off int) uint16       { return binary.BigEndian.Uint16(v[off:]) }
@@ -72,7 +72,7 @@ func (v View) Sender() ID { return ID(v[offSender:]) }
 // SetSender sets the sender's id.
 func (v View) SetSender(id ID) { copy(v[offSender:], id[:]) }
 
-// SlotBytes is the sender's slot map as it stands in the frame, which it shares.
+// SlotBytes returns the sender's slot map. The result aliases the frame.
 func (v View) SlotBytes() []byte { return v[offSlots : offSlots+SlotsLen] }
 
 // SetSlots sets the sender's slots.
@@ -115,13 +115,13 @@ func (v View) CopyAddress(from View) {
 	copy(v[offPPort:offFlags], from[offPPort:])
 }
 
-// GossipEnd is where the gossip entries end that the header announces, which may be beyond the frame.
+// GossipEnd returns the end offset of the gossip entries that the header announces, which may be beyond the frame.
 func (v View) GossipEnd() int { return HeaderLen + v.Count()*GossipLen }
 
-// Entries is the number of gossip entries that are announced and whole.
+// Entries returns the number of gossip entries that are both announced and complete.
 func (v View) Entries() int { return min(v.Count(), (len(v)-HeaderLen)/GossipLen) }
 
-// Entry is gossip entry i, which must be whole.
+// Entry returns gossip entry i, which must be complete.
 func (v View) Entry(i int) EntryView { return EntryView(v[HeaderLen+i*GossipLen:][:GossipLen]) }
 
 // EntryView is [View] for one gossip entry.

@@ -84,7 +84,7 @@ func hexDigit(n byte) byte { return "0123456789abcdef"[n] }
 func parseText(s string) ([]byte, error) {
 	if !strings.HasPrefix(s, `"`) {
 		if strings.ContainsAny(s, `"\`) {
-			return nil, fmt.Errorf("%s has a quote or a backslash and must be quoted whole", s)
+			return nil, fmt.Errorf("%s has a quote or a backslash and must be quoted as a whole", s)
 		}
 		return []byte(s), nil
 	}

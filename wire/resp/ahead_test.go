@@ -10,7 +10,7 @@ import (
 	"testing/iotest"
 )
 
-// Commands are the same where memory is lent, others write to it between two uses, and commands are read ahead and left.
+// Commands parse the same with a shared buffer that others overwrite between uses, and with read-ahead that is abandoned.
 func TestFillInAndAhead(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {

@@ -2,7 +2,7 @@ package resp
 
 import "strconv"
 
-// Append appends v as it stands on the wire.
+// Append appends the wire form of v.
 //
 // It panics on a Value that has no wire form: an unknown Kind, a Map with a key
 // that has no value, a line break in a SimpleString, Error, Double or BigNumber.
@@ -144,6 +144,8 @@ func AppendBigNumber(b []byte, digits string) []byte {
 }
 
 // AppendBlobError appends an error that may hold any byte.
+//
+// Deprecated: Use [Value.Append] with the kind [BlobError].
 func AppendBlobError(b, p []byte) []byte { return appendBlob(b, byte(BlobError), p) }
 
 // AppendVerbatim appends text as a verbatim string in the given format.

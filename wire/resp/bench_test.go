@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// endless repeats b for ever.
+// endless repeats b forever.
 type endless struct {
 	b   []byte
 	pos int

@@ -7,8 +7,7 @@ import (
 	"slices"
 )
 
-// What networking.c fixes of redis 8.6.3: PROTO_INLINE_MAX_SIZE, and what an
-// unauthenticated client may send before AUTH.
+// Limits that are fixed in networking.c of Redis 8.6.3: PROTO_INLINE_MAX_SIZE, and what a client may send before AUTH.
 const (
 	maxCommandLine       = 64 << 10
 	maxUnauthArgs        = 10
@@ -28,27 +27,26 @@ type CommandLimits struct {
 // after a length and a payload are skipped unseen) and its exact protocol errors.
 // Mirrors networking.c:processInputBuffer.
 //
-// Two uses: ReadCommand for one command after another; or Fill once and Next until it
-// finds no more, for pipelines in bulk.
+// Call ReadCommand for one command at a time. For pipelines, call Fill once and then Next until it finds no more.
 type CommandReader struct {
 	// Unauthenticated says that the client still has to AUTH: the stricter limits of
 	// networking.c:authRequired apply. It may be changed between any two calls.
 	Unauthenticated bool
 
-	// StallOnSplitError makes the reader as silent as 8.6.3 is about a bad argument that
-	// arrives in a later read than the start of its array. The server then marks the error
-	// on a command that it holds to be incomplete and never looks at it again: no reply,
-	// no close, every later byte is buffered in vain until the query buffer limit.
+	// StallOnSplitError imitates a bug of Redis 8.6.3, which stays silent about a bad argument that arrives in a later read than the start
+	// of its array. The server marks the error on a command that it considers incomplete and never checks it again. It neither replies nor
+	// closes, and buffers every later byte up to the query buffer limit.
 	StallOnSplitError bool
 
-	// Kept is how many bytes of earlier commands their owner still has (those of a transaction), which count for the query buffer.
+	// Kept is the size of earlier commands that the caller still holds, such as those of a transaction. It counts toward the query buffer
+	// limit.
 	Kept int64
 
 	src    io.Reader
 	limits CommandLimits
 
 	buf     []byte
-	own     []byte // the reader's memory while buf is lent; see FillIn
+	own     []byte // the reader's own buffer while buf is the caller's; see FillIn
 	lent    bool
 	start   int   // in buf, of the command that is being read
 	pos     int   // in buf, of the first byte not consumed by it
@@ -56,12 +54,12 @@ type CommandReader struct {
 	missing int   // arguments of the array still to come; 0 between commands
 	bulk    int64 // length of the argument at pos, -1 while its length line is unread
 	spans   []span
-	inline  bool     // the command that Next returned last was one
+	inline  bool     // the last command returned by Next was inline
 	args    [][]byte // arguments handed out since the last Fill
 	text    []byte   // bytes of inline arguments handed out since the last Fill
 	ahead   []parsed // commands that Ahead has shown and Next has not returned
-	shown   []parsed // memory for them
-	split   bool     // the array's arguments were waited for at the end of an earlier read
+	shown   []parsed // the backing array of ahead
+	split   bool     // an earlier read ended before all of the array's arguments had arrived
 	stalled bool     // see StallOnSplitError
 	err     error    // sticky
 }
@@ -76,7 +74,7 @@ type parsed struct {
 	inline bool
 }
 
-// NewCommandReader returns a reader of the commands that src brings.
+// NewCommandReader returns a reader of the commands in src.
 func NewCommandReader(src io.Reader, limits CommandLimits) *CommandReader {
 	r := &CommandReader{src: src, bulk: -1}
 	r.SetLimits(limits)
@@ -98,10 +96,8 @@ func (r *CommandReader) SetLimits(limits CommandLimits) {
 // There is at least one. They are valid until the next call of ReadCommand or Fill.
 // Empty commands (a bare line end, "*0", "*-1") are skipped, as the server skips them.
 //
-// The error is a *ProtocolError, whose reply the server sends before it closes;
-// ErrQueryBufferLimit, for which it closes without a word; io.EOF between two commands,
-// io.ErrUnexpectedEOF inside one; or the stream's own. The first two come again at every
-// later call.
+// The error is a *ProtocolError, whose reply the server sends before it closes; ErrQueryBufferLimit, for which it closes without a reply;
+// io.EOF between two commands; io.ErrUnexpectedEOF inside one; or the stream's own. The first two are returned again by every later call.
 func (r *CommandReader) ReadCommand() ([][]byte, error) {
 	for {
 		args, ok, err := r.Next()
@@ -117,9 +113,8 @@ func (r *CommandReader) ReadCommand() ([][]byte, error) {
 	}
 }
 
-// Next returns the next command that is wholly in the buffer, without reading the stream;
-// ok is false when there is none. Its arguments are valid until the next Fill.
-// Its error is a *ProtocolError or ErrQueryBufferLimit.
+// Next returns the next command that is complete in the buffer, without reading the stream; ok is false when there is none. Its arguments
+// are valid until the next Fill. Its error is a *ProtocolError or ErrQueryBufferLimit.
 func (r *CommandReader) Next() (args [][]byte, ok bool, err error) {
 	if len(r.ahead) == 0 {
 		return r.next()
@@ -131,8 +126,8 @@ func (r *CommandReader) Next() (args [][]byte, ok bool, err error) {
 	return p.args, true, nil
 }
 
-// Ahead appends to list the next commands that Next will return, up to some number, for who can prepare for them. It adds none while
-// Next has not returned all that it has shown before.
+// Ahead appends to list up to most of the commands that Next will return, so that the caller can prefetch for them. It appends nothing
+// until Next has returned all those from the previous call.
 func (r *CommandReader) Ahead(list [][][]byte, most int) [][][]byte {
 	if len(r.ahead) > 0 {
 		return list
@@ -140,7 +135,7 @@ func (r *CommandReader) Ahead(list [][][]byte, most int) [][][]byte {
 	start, offset := r.start, r.offset
 	shown := r.shown[:0]
 	for len(shown) < most {
-		args, ok, _ := r.next() // an error comes again when its turn has come
+		args, ok, _ := r.next() // Next returns the error again when it gets there
 		if !ok {
 			break
 		}
@@ -148,14 +143,14 @@ func (r *CommandReader) Ahead(list [][][]byte, most int) [][][]byte {
 		list = append(list, args)
 	}
 	if n := len(shown); n > 0 {
-		shown[n-1].end = r.start // behind what was empty too
+		shown[n-1].end = r.start // also skip any empty commands
 		r.start, r.offset = start, offset
 	}
 	r.ahead, r.shown = shown, shown
 	return list
 }
 
-// goBack forgets what was read ahead, to read it once more.
+// goBack discards the commands that were read ahead, so that they are parsed again.
 func (r *CommandReader) goBack() {
 	if len(r.ahead) > 0 {
 		r.ahead, r.spans = nil, r.spans[:0]
@@ -228,8 +223,8 @@ func (r *CommandReader) Fill() error {
 	return nil
 }
 
-// FillIn is Fill with memory of the caller's, which the reader uses until Leave, so that many readers can share it. Only a command
-// that is longer than half of it is read into memory of the reader's own.
+// FillIn is like Fill, but reads into the caller's buffer and uses it until Leave, so that many readers can share one. Only a command
+// longer than half of that buffer is read into the reader's own memory.
 func (r *CommandReader) FillIn(b []byte) error {
 	r.goBack()
 	if rest := r.buf[r.start:]; len(rest) <= len(b)/2 {
@@ -243,8 +238,7 @@ func (r *CommandReader) FillIn(b []byte) error {
 	return r.Fill()
 }
 
-// Leave ends the use of what FillIn was given: the reader keeps a copy of what no command has taken. It invalidates all arguments
-// that Next has returned.
+// Leave releases the buffer that FillIn was given, after copying the unconsumed bytes. It invalidates all arguments that Next has returned.
 func (r *CommandReader) Leave() {
 	r.goBack()
 	if r.lent {
@@ -263,15 +257,15 @@ func (r *CommandReader) Leave() {
 // took up, together with the empty ones between them.
 func (r *CommandReader) Offset() int64 { return r.offset }
 
-// Buffered returns the bytes read from the stream that belong to no command returned so
-// far, for one who takes the stream over. They are valid until the next Fill.
+// Buffered returns the bytes read from the stream that belong to no command returned so far, for a caller that takes the stream over. They
+// are valid until the next Fill.
 func (r *CommandReader) Buffered() []byte { return r.buf[r.start:] }
 
-// A buffer that one large command has grown beyond this is never written to again where a command was: see Large.
+// keepBuffer is the size above which a buffer, grown by one large command, is never overwritten where a command was; see Large.
 const keepBuffer = 1 << 20
 
-// Large is the argument of the command that Next returned last for which most of the buffer was needed, nil if there is none. Its memory
-// is the caller's, so that a long value need not be copied.
+// Large returns the argument of the last command that took up most of the buffer, or nil. The caller may keep its memory, so that a long
+// value need not be copied.
 func (r *CommandReader) Large(args [][]byte) []byte {
 	if cap(r.buf) <= keepBuffer || r.lent {
 		return nil
@@ -292,7 +286,7 @@ func (r *CommandReader) makeRoom() {
 		}
 	}
 	if r.bulk > keepBuffer && r.missing > 0 {
-		r.reserve(r.pos - r.start + r.believed() + 2)
+		r.reserve(r.pos - r.start + r.trustedLength() + 2)
 		return
 	}
 	if cap(r.buf)-len(r.buf) >= readerBuffer/4 {
@@ -312,9 +306,9 @@ func (r *CommandReader) makeRoom() {
 	}
 }
 
-// believed is how much of the announced argument gets memory now. Beyond the default limit of an argument, memory follows the bytes that
-// have arrived, in powers of two: a length alone must not exhaust it.
-func (r *CommandReader) believed() int {
+// trustedLength returns how much memory the announced argument gets now. Beyond the default argument limit, memory follows the bytes that
+// have arrived, in powers of two, so that a length alone cannot exhaust it.
+func (r *CommandReader) trustedLength() int {
 	n := defaultMaxBulk
 	for n <= len(r.buf)-r.pos {
 		n *= 2
@@ -322,15 +316,15 @@ func (r *CommandReader) believed() int {
 	return int(min(r.bulk, int64(n)))
 }
 
-// reserve makes room for so many bytes of the command that is being read, because a long argument is on its way: a buffer that
-// grew with it would be copied over and over. There is some more for short arguments behind it.
+// reserve makes room for size bytes of the current command, plus some for short arguments after it. A buffer that grew along with a long
+// argument would be copied repeatedly.
 func (r *CommandReader) reserve(size int) {
 	if cap(r.buf)-r.start < size {
 		r.move(size + readerBuffer)
 	}
 }
 
-// move takes what no command has taken to a new buffer.
+// move copies the unconsumed bytes to a new buffer.
 func (r *CommandReader) move(size int) {
 	b := make([]byte, len(r.buf)-r.start, size)
 	copy(b, r.buf[r.start:])
@@ -429,7 +423,7 @@ func (r *CommandReader) readLength() (done bool) {
 	return true
 }
 
-// collect turns the spans of a whole command into its arguments.
+// collect turns the spans of a complete command into its arguments.
 func (r *CommandReader) collect() [][]byte {
 	first := len(r.args)
 	for _, s := range r.spans {

@@ -118,7 +118,7 @@ func TestUnauthenticatedQueryBuffer(t *testing.T) {
 	}
 }
 
-func TestLargeBufferIsGivenBack(t *testing.T) {
+func TestLargeBufferIsReleased(t *testing.T) {
 	in := AppendCommandStrings(nil, "ECHO", strings.Repeat("x", 3*keepBuffer))
 	r := NewCommandReader(io.MultiReader(bytes.NewReader(in), strings.NewReader("PING\n")), CommandLimits{})
 	for range 2 {
@@ -131,7 +131,7 @@ func TestLargeBufferIsGivenBack(t *testing.T) {
 	}
 }
 
-func TestCommandReaderGoesOnAfterATimeout(t *testing.T) {
+func TestCommandReaderResumesAfterATimeout(t *testing.T) {
 	timeout := errors.New("timeout")
 	r := NewCommandReader(&interrupted{[]string{"*2\r\n$4\r\nEC", "", "HO\r\n$1\r\n", "", "x\r\n"}, timeout}, CommandLimits{})
 	for range 2 {

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// FormatDouble appends f as Redis writes doubles in replies, mirroring util.c:d2string:
-// whole numbers up to 2^62 as integers, others as [FormatShort] does.
+// FormatDouble appends f as Redis writes doubles in replies, mirroring util.c:d2string: integral values up to 2^62 without a point, others
+// as [FormatShort] does.
 func FormatDouble(b []byte, f float64) []byte {
 	if math.Abs(f) <= 1<<62 && f == math.Trunc(f) && (f != 0 || !math.Signbit(f)) {
 		return strconv.AppendInt(b, int64(f), 10)
@@ -38,7 +38,7 @@ func FormatShort(b []byte, f float64) []byte {
 // positionDigits writes the number digits x 10^exponent as fpconv's emit_digits does.
 func positionDigits(b, digits []byte, exponent int) []byte {
 	n := len(digits)
-	scientific := exponent + n - 1 // the exponent behind one leading digit
+	scientific := exponent + n - 1 // the exponent after one leading digit
 	magnitude := max(scientific, -scientific)
 	switch {
 	case exponent >= 0 && magnitude < n+7:

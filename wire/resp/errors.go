@@ -8,8 +8,8 @@ import (
 // ErrIncomplete says that the bytes end inside a value that is well formed so far.
 var ErrIncomplete = errors.New("resp: the value is incomplete")
 
-// FormatError says which byte of a reply cannot be what Redis writes. After it the
-// rest of the stream cannot be read: nothing tells where the next value begins.
+// FormatError reports a byte of a reply that Redis could not have written. The rest of the stream is then unreadable, because the start of
+// the next value is unknown.
 type FormatError struct {
 	Offset int64  // of the offending byte, from the start of the input or stream
 	Reason string // a phrase without punctuation at its end
@@ -22,7 +22,7 @@ func (e *FormatError) Error() string {
 // ProtocolError is a command that a Redis server refuses to read. The server sends
 // Reply and closes the connection.
 type ProtocolError struct {
-	Reason string // in the server's words, "unbalanced quotes in request"
+	Reason string // Redis's text, such as "unbalanced quotes in request"
 }
 
 func (e *ProtocolError) Error() string { return "resp: protocol error: " + e.Reason }

@@ -7,11 +7,10 @@ import (
 	"sync"
 )
 
-// Redis finds the digits of a double with Grisu2 (Loitsch, "Printing floating-point
-// numbers quickly and accurately with integers", 2010), as deps/fpconv of 8.6.3 does it.
-// The digits always read back to the same double; for about one double in a thousand
-// they are not the shortest that do, 1e23 being the best known. To write what Redis
-// writes, it takes the same algorithm and the same choice among its cached powers.
+// Redis finds the digits of a double with Grisu2 (Loitsch, "Printing floating-point numbers quickly and accurately with integers", 2010),
+// as deps/fpconv of 8.6.3 does it. The digits always read back to the same double; for about one double in a thousand they are not the
+// shortest that do, 1e23 being the best known. Matching Redis therefore takes the same algorithm and the same choice among its cached
+// powers.
 
 // extended is the number frac x 2^exp.
 type extended struct {

@@ -1,10 +1,9 @@
 package resp
 
-// SplitArgs splits a line into words as Redis splits inline commands and lines of its
-// configuration file, mirroring sds.c:sdssplitargs: words stand between white space; within
-// double quotes \n \r \t \b \a \xNN and \ before any other byte are escapes; within single
-// quotes only \' is. A closing quote must be followed by white space or the end; ok is
-// false otherwise, and when a quote is not closed. A NUL byte ends the line.
+// SplitArgs splits a line into words as Redis splits inline commands and lines of its configuration file, mirroring sds.c:sdssplitargs:
+// white space separates words; within double quotes \n \r \t \b \a \xNN and \ before any other byte are escapes; within single quotes only
+// \' is. A closing quote must be followed by white space or the end; ok is false otherwise, and when a quote is not closed. A NUL byte ends
+// the line.
 func SplitArgs(line []byte) (words [][]byte, ok bool) {
 	words, _, ok = splitArgs(nil, nil, line)
 	return words, ok

@@ -15,7 +15,7 @@ func ParseLimited(b []byte, lim Limits) (v Value, n int, err error) {
 	return p.value(), n, nil
 }
 
-// builder builds the value of bytes that a Scanner has found to be one whole value.
+// builder builds the Value for bytes that a Scanner has accepted as one complete value.
 type builder struct {
 	rest []byte
 	lim  Limits

@@ -15,7 +15,7 @@ type TextError struct {
 
 func (e *TextError) Error() string { return fmt.Sprintf("resp: line %d: %s", e.Line, e.Reason) }
 
-// errText is a cause without its place, which the caller adds.
+// errText is an error without its line number, which the caller adds.
 type errText string
 
 func (e errText) Error() string { return string(e) }
@@ -28,12 +28,12 @@ func ParseText(text string) (Value, error) {
 		return Value{}, err
 	}
 	if len(vs) != 1 {
-		return Value{}, &TextError{1, fmt.Sprintf("%d values where one is wanted", len(vs))}
+		return Value{}, &TextError{1, fmt.Sprintf("want one value, got %d", len(vs))}
 	}
 	return vs[0], nil
 }
 
-// ParseTexts reads any number of values that stand below one another.
+// ParseTexts reads any number of consecutive values.
 func ParseTexts(text string) ([]Value, error) {
 	text = strings.TrimSuffix(text, "\n")
 	if text == "" {
@@ -70,7 +70,7 @@ func (p *textParser) line(indent int) (string, error) {
 	p.next++
 	body := strings.TrimLeft(line, " ")
 	if len(line)-len(body) != 2*indent {
-		return "", errText(fmt.Sprintf("indented by %d spaces where %d are wanted", len(line)-len(body), 2*indent))
+		return "", errText(fmt.Sprintf("indented by %d spaces, want %d", len(line)-len(body), 2*indent))
 	}
 	return body, nil
 }
@@ -101,7 +101,7 @@ func (p *textParser) value(indent int) (Value, error) {
 // rest reads a value without attributes whose first line is line.
 func (p *textParser) rest(line string, indent int) (v Value, err error) {
 	if line == "" {
-		return Value{}, errText("an empty line is no value")
+		return Value{}, errText("an empty line is not a value")
 	}
 	v.Kind = Kind(line[0])
 	arg := line[1:]
@@ -171,7 +171,7 @@ func (p *textParser) members(header string, each, indent int) ([]Value, error) {
 	if indent == maxTextDepth {
 		return nil, errText(fmt.Sprintf("over %d values inside one another", maxTextDepth))
 	}
-	// Each member has a line: no more are worth room than lines are left.
+	// Each member takes a line, so never allocate for more members than there are lines left.
 	if left := int64(len(p.lines) - p.next); n > left/int64(each) {
 		what := " values"
 		if each == 2 {

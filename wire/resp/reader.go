@@ -26,13 +26,11 @@ func NewReader(src io.Reader, lim Limits) *Reader {
 	return &Reader{src: src, scan: Scanner{Limits: lim}}
 }
 
-// ReadRaw returns the bytes of the next value, framed but not parsed. They are valid
-// until the next call of a Read method.
+// ReadRaw returns the bytes of the next value, framed but not parsed. They are valid until the next call of a Read method.
 //
-// The error is io.EOF between two values, io.ErrUnexpectedEOF inside one, a *FormatError
-// with its offset in the stream, or an error of the stream. A *FormatError comes again at
-// every later call; an error of the stream does not, so a read that a deadline cut short
-// can be taken up again and no byte is lost.
+// The error is io.EOF between two values, io.ErrUnexpectedEOF inside one, a *FormatError with its offset in the stream, or an error of the
+// stream. Every later call returns a *FormatError again. An error of the stream is not sticky, so a read that hit a deadline can be retried
+// without losing bytes.
 func (r *Reader) ReadRaw() ([]byte, error) {
 	r.raw = nil
 	if r.err != nil {

@@ -243,7 +243,7 @@ func (r *interrupted) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func TestReaderGoesOnAfterATimeout(t *testing.T) {
+func TestReaderResumesAfterATimeout(t *testing.T) {
 	timeout := errors.New("timeout")
 	r := NewReader(&interrupted{[]string{"*2\r\n$3\r\nab", "", "c\r\n", "", ":1\r\n+x"}, timeout}, Limits{})
 	for range 2 {
@@ -275,20 +275,20 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 func TestParseTextRejects(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                       "resp: line 1: 0 values where one is wanted",
-		"+a\n+b":                 "resp: line 1: 2 values where one is wanted",
-		"\n+a":                   "resp: line 1: an empty line is no value",
+		"":                       "resp: line 1: want one value, got 0",
+		"+a\n+b":                 "resp: line 1: want one value, got 2",
+		"\n+a":                   "resp: line 1: an empty line is not a value",
 		"OK":                     `resp: line 1: no value begins with "O"`,
-		" +OK":                   "resp: line 1: indented by 1 spaces where 0 are wanted",
+		" +OK":                   "resp: line 1: indented by 1 spaces, want 0",
 		"*1":                     "resp: line 1: the header promises 1 values, fewer lines follow",
-		"*1\n:1":                 "resp: line 2: indented by 0 spaces where 2 are wanted",
-		"*1\n    :1":             "resp: line 2: indented by 4 spaces where 2 are wanted",
+		"*1\n:1":                 "resp: line 2: indented by 0 spaces, want 2",
+		"*1\n    :1":             "resp: line 2: indented by 4 spaces, want 2",
 		"*2\n  :1":               "resp: line 1: the header promises 2 values, fewer lines follow",
 		"*x":                     `resp: line 1: "x" is not a count`,
 		"*-2":                    `resp: line 1: "-2" is not a count`,
 		"*9223372036854775807":   "resp: line 1: the header promises 9223372036854775807 values, fewer lines follow",
 		"%9223372036854775807":   "resp: line 1: the header promises 9223372036854775807 entries, fewer lines follow",
-		"%1\n  :1\n  :2\n  :3":   "resp: line 4: indented by 2 spaces where 0 are wanted",
+		"%1\n  :1\n  :2\n  :3":   "resp: line 4: indented by 2 spaces, want 0",
 		"*1\n  >1\n    :1":       "resp: line 2: a push inside another value",
 		"|1\n  :1\n  :2":         "resp: line 3: the text ends where a value is missing",
 		"|0\n|0\n:1":             "resp: line 2: attributes describe a reply, not attributes or a push",
@@ -298,12 +298,12 @@ func TestParseTextRejects(t *testing.T) {
 		"(x":                     `resp: line 1: "x" is not a big number`,
 		"#x":                     "resp: line 1: a boolean is t or f",
 		"_x":                     "resp: line 1: a null is followed by its line end",
-		`"a`:                     "resp: line 1: a quoted string has no end",
-		`"a\`:                    "resp: line 1: a quoted string has no end",
+		`"a`:                     "resp: line 1: a quoted string has no closing quote",
+		`"a\`:                    "resp: line 1: a quoted string has no closing quote",
 		`"a"b`:                   "resp: line 1: text follows the closing quote",
 		`"\q"`:                   `resp: line 1: unknown escape \q`,
 		`"\x4"`:                  `resp: line 1: unknown escape \x`,
-		"\"\t\"":                 "resp: line 1: an unprintable byte stands in a quoted string",
+		"\"\t\"":                 "resp: line 1: an unprintable byte in a quoted string",
 		"+\t":                    "resp: line 1: an unprintable byte outside quotes",
 		`+"a\r\n"`:               "resp: line 1: a line break in a one-line value",
 		"$foo":                   `resp: line 1: "foo" says neither text nor crlf`,
@@ -313,7 +313,7 @@ func TestParseTextRejects(t *testing.T) {
 		"=txt-text":              `resp: line 1: a verbatim string is =txt:"..." or =txt text`,
 		"=TXT:\"\"":              `resp: line 1: "TXT" is not the format of a verbatim string`,
 		"=\"ab\"":                "resp: line 1: a verbatim string begins with a format of three bytes and ':'",
-		strings.Repeat(" ", 600): "resp: line 1: indented by 600 spaces where 0 are wanted",
+		strings.Repeat(" ", 600): "resp: line 1: indented by 600 spaces, want 0",
 		"$text\n|\"a\\q\"":       `resp: line 2: unknown escape \q`,
 	} {
 		v, err := ParseText(text)
@@ -350,7 +350,7 @@ func TestUnquoteReadsWhatQuoteWrites(t *testing.T) {
 	}
 }
 
-func TestAppendPanicsOnOurMistakes(t *testing.T) {
+func TestAppendPanicsOnInvalidValues(t *testing.T) {
 	for name, f := range map[string]func(){
 		"simple string":  func() { AppendSimple(nil, "a\nb") },
 		"error value":    func() { Value{Kind: Error, Str: []byte("a\r")}.Append(nil) },

@@ -83,7 +83,7 @@ func parseElement(b []byte, lim *Limits) (e element, err error) {
 	return e, nil
 }
 
-// parseLine returns what stands between b[0] and the first CRLF.
+// parseLine returns the bytes between b[0] and the first CRLF.
 func parseLine(b []byte, lim *Limits) ([]byte, error) {
 	rest := b[1:]
 	if i := bytes.IndexByte(rest, '\r'); i >= 0 {
@@ -268,13 +268,12 @@ func trimDigits(b []byte) (rest []byte, ok bool) {
 	return b[i:], i > 0
 }
 
-// Scanner finds where one value ends without building it, and remembers how far it got:
-// a value that arrives in many pieces is looked at once. The zero value is ready and
-// has the default limits.
+// Scanner finds the end of one value without building it. It keeps its position, so a value that arrives in pieces is scanned only once.
+// The zero value is ready to use and has the default limits.
 type Scanner struct {
 	Limits Limits
 
-	pos  int     // bytes of the value that are whole elements
+	pos  int     // the bytes of the value's complete elements so far
 	open []int64 // values still missing in each aggregate around pos, outermost first
 	attr bool    // the last element was the end of an attribute map
 }

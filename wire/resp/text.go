@@ -100,8 +100,8 @@ func appendIndent(b []byte, indent int) []byte {
 	return b
 }
 
-// lineSeparator tells what separates the lines of s: "\n" or "\r\n", or "" when s is not
-// a text of printable lines that each end with the same separator.
+// lineSeparator returns the line separator of s, "\n" or "\r\n". It returns "" unless s consists of printable lines that all end with the
+// same one.
 func lineSeparator(s []byte) string {
 	if len(s) == 0 || s[len(s)-1] != '\n' {
 		return ""
@@ -220,7 +220,7 @@ func unquote(text string) ([]byte, error) {
 			}
 			return s, nil
 		case !isPrintable(c):
-			return nil, errText("an unprintable byte stands in a quoted string")
+			return nil, errText("an unprintable byte in a quoted string")
 		case c != '\\':
 			s = append(s, c)
 			continue
@@ -240,5 +240,5 @@ func unquote(text string) ([]byte, error) {
 		}
 		s = append(s, "\\\"\n\r\t\a\b"[j])
 	}
-	return nil, errText("a quoted string has no end")
+	return nil, errText("a quoted string has no closing quote")
 }

@@ -1,6 +1,5 @@
-// Package resp speaks the Redis serialisation protocol, versions 2 and 3: it reads and
-// writes replies without losing a byte, reads commands exactly as a Redis server does,
-// and has a text form of replies that people read in cases and diffs.
+// Package resp implements the Redis serialization protocol, versions 2 and 3: it reads and writes replies without losing a byte, reads
+// commands exactly as a Redis server does, and has a text form of replies that people read in cases and diffs.
 //
 // It refuses what Redis never writes: streamed aggregates, integers and lengths that
 // are not in their shortest form, a push inside another value. For every input b that
@@ -12,7 +11,7 @@ import (
 	"strconv"
 )
 
-// Kind tells the type of a Value. Its number is the type's first byte on the wire.
+// Kind is the type of a Value. Its number is the type's first byte on the wire.
 type Kind byte
 
 // The kinds of RESP2, then those that RESP3 adds.
@@ -69,8 +68,7 @@ type Value struct {
 	Nil bool
 	// Format is the three-byte encoding name of a Verbatim, "txt" or "mkd".
 	Format [3]byte
-	// Str holds the bytes of a SimpleString, Error, Bulk, BlobError or Verbatim, and
-	// the digits as they stand on the wire of a Double or BigNumber.
+	// Str holds the bytes of a SimpleString, Error, Bulk, BlobError or Verbatim, and the wire text of a Double or BigNumber.
 	Str []byte
 	// Int is the value of an Integer, and 1 or 0 for a Boolean.
 	Int int64

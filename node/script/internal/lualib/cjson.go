@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/script/internal/lua"
 )
 
-// jsonConfig is what the functions of one cjson table agree on (lua_cjson.c:json_config_t).
+// jsonConfig holds the settings of one cjson table (lua_cjson.c:json_config_t).
 type jsonConfig struct {
 	sparseConvert, keepBuffer, decodeInvalid, arrayMeta bool
 	sparseRatio, sparseSafe, encodeDepth, decodeDepth   int
@@ -16,7 +16,7 @@ type jsonConfig struct {
 	encodeInvalid                                       int // 0: an error, 1: as they are, 2: null
 }
 
-// isArray marks the metatable of a table that is an array, also where it is empty.
+// isArray marks the metatable of a table that is an array even when it is empty.
 const isArray = "__is_cjson_array"
 
 func (cfg *jsonConfig) reset() {
@@ -57,7 +57,7 @@ func (cfg *jsonConfig) library() *lua.Table {
 	)
 }
 
-// atMost refuses more arguments than n, and makes the others nil.
+// atMost rejects more than n arguments, and pads fewer with nil.
 func atMost(th *lua.Thread, n int) {
 	if th.Top() > n {
 		th.ArgError(n+1, "found too many arguments")
@@ -65,7 +65,7 @@ func atMost(th *lua.Thread, n int) {
 	th.SetTop(n)
 }
 
-// numberSetting changes a setting if an argument says so, and returns it.
+// numberSetting changes a setting if argument n is given, and returns it.
 func numberSetting(th *lua.Thread, n int, setting *int, low, high int) int {
 	if !th.Arg(n).IsNil() {
 		v := th.Int(n)
@@ -122,7 +122,8 @@ func (w *jsonWriter) fail(v lua.Value, reason string) {
 	w.th.Errorf("Cannot serialise %s: %s", v.Type(), reason)
 }
 
-// value writes a value at a depth of tables, with so much on Lua's stack. Mirrors lua_cjson.c:json_append_data.
+// value writes v. depth is the table nesting, and stack the number of slots that Redis would be using. Mirrors
+// lua_cjson.c:json_append_data.
 func (w *jsonWriter) value(v lua.Value, depth, stack int) {
 	w.th.Work(1)
 	w.out = w.th.Grow(w.out, 32)

@@ -24,7 +24,7 @@ func jsonDecode(th *lua.Thread, cfg *jsonConfig) int {
 	return th.Return(v)
 }
 
-// jsonKind is what a token is. Errors call it by its name.
+// jsonKind is the type of a token, named as in error messages.
 type jsonKind string
 
 const (
@@ -55,16 +55,16 @@ type jsonReader struct {
 	cfg   *jsonConfig
 	text  string
 	at    int
-	depth int // of tables
+	depth int // table nesting
 
 	kind  jsonKind // the last token
-	start int      // where it is, or what is wrong with it
+	start int      // the offset of that token, or of its error
 	str   string
 	num   float64
 	truth bool
 }
 
-// byteAt is the byte at a place: behind the text there is a 0, which ends it wherever it stands.
+// byteAt returns the byte at offset i, or 0 past the end. As in C, a 0 anywhere ends the text.
 func (r *jsonReader) byteAt(i int) byte {
 	if i < len(r.text) {
 		return r.text[i]
@@ -114,7 +114,7 @@ func (r *jsonReader) next() {
 	}
 }
 
-// oddNumber reports whether a number is one that strtod takes, but not JSON. Mirrors lua_cjson.c:json_is_invalid_number.
+// oddNumber reports whether a number is one that strtod accepts but JSON does not. Mirrors lua_cjson.c:json_is_invalid_number.
 func oddNumber(s string) bool {
 	if strings.HasPrefix(s, "+") {
 		return true
@@ -179,7 +179,7 @@ func (r *jsonReader) string() {
 	r.kind, r.str = jsonString, string(out)
 }
 
-// unicode reads \uXXXX, or two of them that make one letter. Length 0: it is wrong.
+// unicode reads \uXXXX or a surrogate pair. length is 0 if the escape is invalid.
 func (r *jsonReader) unicode(at int) (letter []byte, length int) {
 	hex := func(at int) int {
 		if at+4 > len(r.text) {
@@ -216,14 +216,14 @@ func (r *jsonReader) expected(what string) {
 	r.th.Errorf("Expected %s but found %s at character %d", what, r.kind, r.start+1)
 }
 
-// descend counts a table, which needs some of Lua's stack.
+// descend enters a table, which needs some slots of Lua's stack.
 func (r *jsonReader) descend(stack, needs int) {
 	if r.depth++; r.depth > r.cfg.decodeDepth || stack+needs > lua.MaxSlots {
 		r.th.Errorf("Found too many nested data structures (%d) at character %d", r.depth, r.at)
 	}
 }
 
-// value is what begins with the last token, with so much on Lua's stack.
+// value reads the value that starts with the last token. stack is the number of slots that Redis would be using.
 func (r *jsonReader) value(stack int) lua.Value {
 	r.th.Work(1)
 	switch r.kind {
@@ -276,7 +276,7 @@ func (r *jsonReader) array(stack int) lua.Value {
 	return t.Value()
 }
 
-// elements reads what stands between commas, each from its first token on, up to the end of the table.
+// elements calls read at the first token of each comma-separated element, until the end token.
 func (r *jsonReader) elements(end jsonKind, wanted string, read func()) {
 	if r.next(); r.kind != end {
 		for read(); ; read() {

@@ -20,7 +20,7 @@ func msgpackLibrary() *lua.Table {
 	)
 }
 
-// maxNesting is from which depth on tables are packed as nil.
+// maxNesting is the depth from which tables are packed as nil.
 const maxNesting = 16
 
 func msgpackPack(th *lua.Thread) int {
@@ -69,7 +69,8 @@ func (w *packer) value(v lua.Value, level int) {
 	}
 }
 
-// head writes a length: below few in one byte, else behind a code for its size. Only strings have one for a single byte.
+// head writes a length. One below few is packed into the type byte; a larger one follows a code for its size. Only strings have a code for
+// a one-byte length.
 func (w *packer) head(n int, short byte, few int, code byte) {
 	switch {
 	case n < few:
@@ -83,7 +84,7 @@ func (w *packer) head(n int, short byte, few int, code byte) {
 	}
 }
 
-// wider is the code for a length of two bytes.
+// wider returns the code for a two-byte length.
 func wider(code byte) byte {
 	if code == 0xd9 {
 		return 0xda
@@ -124,7 +125,7 @@ func (w *packer) float(f float64) {
 	}
 }
 
-// table writes an array if the keys are the numbers from 1 on, else a map.
+// table writes an array if the keys are 1 to n, and otherwise a map.
 func (w *packer) table(t *lua.Table, level int) {
 	count, most, numbers := 0, 0.0, true
 	for key := range t.All {
@@ -147,8 +148,8 @@ func (w *packer) table(t *lua.Table, level int) {
 	}
 }
 
-// msgpackUnpack returns the values of a string from an offset on, at most limit. If one of both is given, the offset of what follows comes
-// first, -1 at the end. Mirrors lua_cmsgpack.c:mp_unpack_full.
+// msgpackUnpack returns up to limit values of a string, starting at offset. If either is given, the first result is the next offset, or -1
+// at the end. Mirrors lua_cmsgpack.c:mp_unpack_full.
 func msgpackUnpack(th *lua.Thread, limit, offset int64) int {
 	s := th.Str(1)
 	switch {
@@ -189,7 +190,7 @@ func (r *unpacker) take(n int) string {
 	return b
 }
 
-// number reads an unsigned number of so many bytes.
+// number reads an unsigned integer of size bytes.
 func (r *unpacker) number(size int) (v uint64) {
 	for _, b := range []byte(r.take(size)) {
 		v = v<<8 | uint64(b)
@@ -197,7 +198,7 @@ func (r *unpacker) number(size int) (v uint64) {
 	return v
 }
 
-// value reads one, with so much on Lua's stack.
+// value reads one value. stack is the number of slots that Redis would be using.
 func (r *unpacker) value(stack int) lua.Value {
 	r.th.Work(1)
 	if stack >= lua.MaxSlots-1 {

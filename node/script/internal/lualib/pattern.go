@@ -26,7 +26,7 @@ const (
 	placeCapture = -2 // "()": a position
 )
 
-// classEnd returns the index behind the single-character class at p.
+// classEnd returns the index after the single-character class at p.
 func (m *matcher) classEnd(p int) int {
 	c := m.pat[p]
 	p++
@@ -54,7 +54,7 @@ func (m *matcher) classEnd(p int) int {
 	return p
 }
 
-// at is the byte of the pattern, 0 behind it.
+// at returns a byte of the pattern, or 0 past its end.
 func (m *matcher) at(p int) byte {
 	if p < len(m.pat) {
 		return m.pat[p]
@@ -62,7 +62,7 @@ func (m *matcher) at(p int) byte {
 	return 0
 }
 
-// inClass is %a and its kin, in the locale C.
+// inClass implements %a and the other classes, in the C locale.
 func inClass(c, class byte) bool {
 	var in bool
 	lower := class | 0x20
@@ -305,7 +305,7 @@ func (m *matcher) balanced(s, p int) int {
 	return -1
 }
 
-// back matches what a capture before has matched.
+// back matches a back reference to an earlier capture.
 func (m *matcher) back(s int, digit byte) int {
 	l := int(digit) - '1'
 	if l < 0 || l >= m.level || m.capture[l].size == openCapture {

@@ -10,7 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/node/script/internal/lua"
 )
 
-// layout reads a format of the struct library: letters for values, and signs that say how the next ones lie. Mirrors lua_struct.c.
+// layout parses a format of the struct library: letters for values, and control characters for endianness and alignment. Mirrors
+// lua_struct.c.
 type layout struct {
 	th    *lua.Thread
 	rest  string
@@ -28,7 +29,7 @@ func newLayout(th *lua.Thread) *layout {
 	return &layout{th: th, rest: lua.CString(th.Str(1)), align: 1}
 }
 
-// next is a letter and the size of its value, with the bytes that are left out before it. It is not ok at the end.
+// next returns the next letter, the size of its value, and the padding before it. ok is false at the end.
 func (f *layout) next() (letter byte, size, gap int, ok bool) {
 	if f.rest == "" {
 		return 0, 0, 0, false
@@ -72,7 +73,7 @@ func (f *layout) number(def int) int {
 	return n
 }
 
-// control is a sign that has no value.
+// control applies a format character that has no value.
 func (f *layout) control(sign byte) {
 	switch sign {
 	case ' ':
@@ -89,7 +90,7 @@ func (f *layout) control(sign byte) {
 	}
 }
 
-// ordered turns bytes that have the lowest first into the order of the format, or back.
+// ordered converts between little-endian bytes and the format's byte order.
 func (f *layout) ordered(b []byte) []byte {
 	if f.big {
 		slices.Reverse(b)
@@ -99,7 +100,7 @@ func (f *layout) ordered(b []byte) []byte {
 
 func structPack(th *lua.Thread) int {
 	f := newLayout(th)
-	th.Push(lua.Nil) // which stands for a first argument that is missing
+	th.Push(lua.Nil) // stands for a missing first argument
 	var out []byte
 	arg := 1
 	for {

@@ -6,11 +6,11 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Foreseen is how many keys Foresee takes at once.
+// Foreseen is the most keys that one prefetch handles.
 const Foreseen = 16
 
-// Foresee fetches from memory what keys hold that are about to be looked up, up to Foreseen of them. Together they take little longer
-// than one: no fetch waits for another.
+// Foresee prefetches the values of keys that are about to be looked up into the CPU cache. The loads are independent, so together they take
+// little longer than one.
 func (db *DB) Foresee(keys [][]byte) {
 	var at [Foreseen]struct {
 		x    *index
@@ -23,8 +23,8 @@ func (db *DB) Foresee(keys [][]byte) {
 	}
 	for i := range list {
 		if l := &list[i]; l.x.len() > 0 {
-			p := &l.x.places[l.hash&uint64(len(l.x.places)-1)]
-			l.o = p.o // nearly always that of the key
+			p := &l.x.buckets[l.hash&uint64(len(l.x.buckets)-1)]
+			l.o = p.o // nearly always the key's own object
 		}
 	}
 	n := 0
@@ -33,5 +33,5 @@ func (db *DB) Foresee(keys [][]byte) {
 			n += len(o.key) + len(o.Str)
 		}
 	}
-	db.foreseen = n // or the compiler would leave it all out
+	db.prefetchSink = n // keeps the compiler from removing the loads
 }
