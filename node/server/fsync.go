@@ -18,7 +18,8 @@ type fsynced struct {
 // maybeSync starts a background fsync if one is due. All writes must have been appended. Mirrors aof.c:aof_background_fsync.
 func (s *server) maybeSync() {
 	f := &s.fsync
-	if f.running || !s.aof.Unsynced() || s.now-f.began < 1000 || s.fsyncSuspended() || s.cfg.Text("appendfsync") != "everysec" && f.err == nil {
+	if f.running || !s.aof.Unsynced() || s.now-f.began < 1000 || s.fsyncSuspended() ||
+		s.cfg.Text("appendfsync") != "everysec" && f.err == nil {
 		return
 	}
 	f.running, f.stale, f.began = true, s.aof.Aside(), s.now

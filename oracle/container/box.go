@@ -156,7 +156,8 @@ func (b *box) log() string {
 func (b *box) output(ctx context.Context, lines string) string {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	res, err := b.d.eng.api.ContainerLogs(ctx, b.c.GetContainerID(), client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: lines})
+	res, err := b.d.eng.api.ContainerLogs(ctx, b.c.GetContainerID(),
+		client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: lines})
 	if err != nil {
 		return ""
 	}

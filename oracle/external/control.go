@@ -136,7 +136,9 @@ func wipe(ctx context.Context, c *redis.Conn) error {
 }
 
 // lacksCommand matches the errors of a server that does not have a command. Any other error means that the command failed.
-var lacksCommand = regexp.MustCompile(`(?i)unknown|unsupported|not (supported|implemented|allowed)|disabled|invalid|syntax|wrong number|^NOPERM`)
+var lacksCommand = regexp.MustCompile(
+	`(?i)unknown|unsupported|not (supported|implemented|allowed)|disabled|invalid|syntax|wrong number|^NOPERM`,
+)
 
 // flush deletes all keys with the first of FLUSHALL, FLUSHDB and DEL that the server has.
 func flush(ctx context.Context, c *redis.Conn) error {

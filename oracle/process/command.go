@@ -52,7 +52,10 @@ func newCommand(words, env []string) (*command, error) {
 	if first < 0 || words[first] == "{conf}" {
 		return nil, errors.New("the command has only variable assignments and no program")
 	}
-	c := &command{env: slices.Concat(env, crash.Env(env)), assigns: words[:first], argv: words[first:], here: here, inPlace: launch.Uses(words, "{dir}")}
+	c := &command{
+		env: slices.Concat(env, crash.Env(env)), assigns: words[:first], argv: words[first:],
+		here: here, inPlace: launch.Uses(words, "{dir}"),
+	}
 	c.name = programName(c.argv)
 	if c.argv[0], err = findProgram(c.argv[0]); err != nil {
 		return nil, err

@@ -217,7 +217,10 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 	if err != nil {
 		return nil, fail("reserve ports", err)
 	}
-	n := &node{d: d, name: spec.Name, port: port, releasePort: release, log: new(oracle.LogBuffer), shared: spec.Shared && d.opt.Hosting != nil, pace: spec.Pace}
+	n := &node{
+		d: d, name: spec.Name, port: port, releasePort: release, log: new(oracle.LogBuffer),
+		shared: spec.Shared && d.opt.Hosting != nil, pace: spec.Pace,
+	}
 	n.ops.Lock()
 	defer n.ops.Unlock()
 	defer func() {

@@ -126,5 +126,7 @@ func (n *node) abandon(inc *incarnation, stage string, cause error) error {
 }
 
 func (n *node) startError(stage string, cause error) error {
-	return &oracle.StartError{Node: n.name, Stage: stage, Cause: cause, Log: oracle.LogExcerpt(n.log.String()), Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.dir}
+	return &oracle.StartError{
+		Node: n.name, Stage: stage, Cause: cause, Log: oracle.LogExcerpt(n.log.String()), Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.dir,
+	}
 }

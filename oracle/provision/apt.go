@@ -83,7 +83,9 @@ func (a *apt) hostNetwork(ctx context.Context) (string, error) {
 	}
 	var keep strings.Builder
 	for line := range strings.Lines(string(out)) {
-		for _, p := range []string{"Acquire::http", "Acquire::ftp", "Acquire::tor", "Acquire::Force", "Acquire::Check-", "Acquire::Proxy", "APT::Architecture"} {
+		for _, p := range []string{
+			"Acquire::http", "Acquire::ftp", "Acquire::tor", "Acquire::Force", "Acquire::Check-", "Acquire::Proxy", "APT::Architecture",
+		} {
 			if strings.HasPrefix(line, p) {
 				keep.WriteString(line)
 			}

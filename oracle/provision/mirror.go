@@ -163,7 +163,9 @@ func readDeb822(text string) (sources []aptSource) {
 			continue
 		}
 		for uri := range strings.FieldsSeq(fields["uris"]) {
-			sources = append(sources, aptSource{uri, strings.TrimSpace(fields["signed-by"]), strings.Fields(fields["suites"]), strings.Fields(fields["components"])})
+			sources = append(sources, aptSource{
+				uri, strings.TrimSpace(fields["signed-by"]), strings.Fields(fields["suites"]), strings.Fields(fields["components"]),
+			})
 		}
 	}
 	return sources

@@ -13,7 +13,8 @@ import (
 
 // ps runs ps with BSD options, which macOS and Linux share, and returns the processes that have not ended.
 func ps(args ...string) (list []Status) {
-	cmd := exec.Command("ps", append(args, "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "state=", "-o", "tty=", "-o", "lstart=", "-o", "command=")...)
+	cmd := exec.Command("ps",
+		append(args, "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "state=", "-o", "tty=", "-o", "lstart=", "-o", "command=")...)
 	cmd.Env = append(os.Environ(), "LC_ALL=C", "TZ=UTC")
 	out, _ := cmd.Output() // ps fails if it finds no process
 	for line := range strings.Lines(string(out)) {

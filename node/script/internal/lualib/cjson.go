@@ -20,7 +20,9 @@ type jsonConfig struct {
 const isArray = "__is_cjson_array"
 
 func (cfg *jsonConfig) reset() {
-	*cfg = jsonConfig{keepBuffer: true, decodeInvalid: true, sparseRatio: 2, sparseSafe: 10, encodeDepth: 1000, decodeDepth: 1000, precision: 14}
+	*cfg = jsonConfig{
+		keepBuffer: true, decodeInvalid: true, sparseRatio: 2, sparseSafe: 10, encodeDepth: 1000, decodeDepth: 1000, precision: 14,
+	}
 }
 
 // library returns a cjson table whose functions use cfg. Mirrors lua_cjson.c:lua_cjson_new.

@@ -6,7 +6,8 @@ import (
 	"github.com/slotdiff/slotdiff/node/script/internal/lua"
 )
 
-// matcher matches a pattern of Lua 5.1 against a subject, by the rules of lstrlib.c. Backtracking can take very long, so it counts its steps.
+// matcher matches a pattern of Lua 5.1 against a subject, by the rules of lstrlib.c. Backtracking can take very long, so it counts its
+// steps.
 type matcher struct {
 	th         *lua.Thread
 	src, pat   string

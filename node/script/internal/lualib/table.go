@@ -108,7 +108,8 @@ func tableSort(th *lua.Thread) int {
 	return 0
 }
 
-// sorter is a quicksort with the median of three. Scripts see the order of equal items, so it compares and swaps exactly what ltablib.c does.
+// sorter is a quicksort with the median of three. Scripts see the order of equal items, so it compares and swaps exactly what ltablib.c
+// does.
 type sorter struct {
 	th    *lua.Thread
 	t     *lua.Table
