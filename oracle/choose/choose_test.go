@@ -37,7 +37,7 @@ func TestAutoOnABareMachine(t *testing.T) {
 		t.Errorf("chose %s", c.Identity)
 	}
 	why := strings.Join(c.Why, "\n")
-	for _, want := range []string{"NO SERVER RUNS", "no container: ", "dead.sock", "no process: ", "no redis-server", "no apt-get"} {
+	for _, want := range []string{"NO SERVER RUNS", "no container: ", "dead.sock", "no process: ", "no redis-server", "apt-get is not installed"} {
 		if !strings.Contains(why, want) {
 			t.Errorf("%q is not in:\n%s", want, why)
 		}

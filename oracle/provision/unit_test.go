@@ -291,7 +291,7 @@ func TestNoApt(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("PATH", t.TempDir())
 	_, err := Find(t.Context(), Baseline, nil)
-	for _, want := range []string{"no redis-server", "has no apt-get", mirrorVariable, "has no make", "process:PATH"} {
+	for _, want := range []string{"no redis-server", "apt-get is not installed", mirrorVariable, "needs make", "process:PATH"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is not in: %v", want, err)
 		}

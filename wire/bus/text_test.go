@@ -120,7 +120,7 @@ func TestUnmarshalTextErrorsNameTheLine(t *testing.T) {
 		{`ext hostname "h.example"`, "ext hostname", `bus: line 9: ext: want a type and a value`},
 		{`ext hostname "h.example"`, `ext 9 "x"`, `bus: line 9: ext: type 9 has no value form`},
 		{`ext hostname "h.example"`, `ext hostname payload=abc`, `bus: line 9: ext: payload: "abc" is not hex`},
-		{`ext hostname "h.example"`, `ext hostname "a" b`, `bus: line 9: ext: b is too much`},
+		{`ext hostname "h.example"`, `ext hostname "a" b`, `bus: line 9: ext: unexpected word b`},
 		{"ttl=", "tll=", `bus: line 11: ext: unknown key "tll"`},
 	} {
 		text := strings.Replace(good, c.from, c.to, 1)
