@@ -10,12 +10,13 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// A wait that only the oracle satisfies is a difference if the state lasts, but not if it ends by itself.
+// A wait that only the oracle satisfies is a difference if the state lasts, but not if the next poll no longer sees it.
 func TestTransientStatesAreFiltered(t *testing.T) {
 	redis := oracletest.Redis(t)
 	e := &Engine{env: campaign.Env{Oracle: redis, Target: faketest.New(nil)}}
-	for set, want := range map[string]outcome{"SET k v": confirmed, "SET k v PX 250": transient} {
-		c, err := scenario.Parse("x.case", []byte("node a cluster-enabled=no\n----\n\na "+set+"\n----\n\nwait a within=1s\nGET k\n----\n\"v\"\n"))
+	for query, want := range map[string]outcome{"INCRBY k 0": confirmed, "INCRBY k 1": transient} {
+		const setup = "node a cluster-enabled=no\n----\n\nwait a within=5s\n"
+		c, err := scenario.Parse("x.case", []byte(setup+query+"\n----\n:"+query[len(query)-1:]+"\n"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -24,7 +25,7 @@ func TestTransientStatesAreFiltered(t *testing.T) {
 		cfg.Target = redis
 		res := runner.Run(t.Context(), c, cfg)
 		if got := e.lastsOnOracle(t.Context(), c, 1, res); got != want {
-			t.Errorf("%s: outcome %d, want %d (%s %s)", set, got, want, res.Verdict, res.Cause)
+			t.Errorf("%s: outcome %d, want %d (%s %s)", query, got, want, res.Verdict, res.Cause)
 		}
 	}
 }

@@ -185,12 +185,17 @@ func TestOracleFaults(t *testing.T) {
 	}{
 		{"a crash", map[string]string{"GET FOO": "die"}, nil, triage.OracleCrash, "lives", 1},
 		{
-			"a crash of both", map[string]string{"GET FOO": "die"}, map[string]string{"GET FOO": "die"}, triage.OracleCrash, "target-crash",
+			"a crash of both",
+			map[string]string{"GET FOO": "die"},
+			map[string]string{"GET FOO": "die"},
+			triage.OracleCrash, "target-crash",
 			2,
 		},
 		{
-			"the same corruption of both", map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"},
-			map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}, triage.OracleCorrupt, "shows the same", 1,
+			"the same corruption of both",
+			map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"},
+			map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"},
+			triage.OracleCorrupt, "shows the same", 1,
 		},
 		{"a corruption", map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}, nil, triage.OracleCorrupt, "lives", 1},
 	} {
