@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// Speed is how many command pairs a second an engine does, and the ceiling of the same bytes over plain sockets:
-// written to both sides, read, compared, with no generator and no look at any reply or state.
+// Speed is the number of command pairs that an engine compares in a second. Its ceiling is the rate for the same bytes over plain sockets,
+// without the generator and without any check of replies or state.
 type Speed struct{ Pairs, Ceiling float64 }
 
-// Ratio is the part of the ceiling that is reached.
+// Ratio returns the fraction of the ceiling that is reached.
 func (s Speed) Ratio() float64 { return s.Pairs / s.Ceiling }
 
-// Bench plays the stream of a seed, and its bytes once more over plain sockets, in turns, and returns the medians of the speed
-// and of the ratio: what else the machine does slows both of a round. The set-up of topologies is not counted. The target must agree with the oracle.
+// Bench alternates between running the stream of a seed and resending its bytes over plain sockets, so that other load slows both alike. It
+// returns the medians of the speed and of the ratio. Set-up is not timed, and the target must agree with the oracle.
 func (e *Engine) Bench(ctx context.Context, seed uint64, rounds int) (Speed, error) {
 	e.bed.bind(ctx)
 	if err := e.prepare(ctx); err != nil {
@@ -60,8 +60,7 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, rounds int) (Speed, err
 	return Speed{Pairs: median, Ceiling: median / ratios[len(ratios)/2]}, nil
 }
 
-// resend sends what was played once more and says how long that takes. The replies are counted, because their sizes may
-// be others than the first time, and compared as a whole; nothing else is done with them.
+// resend sends the session's windows again and returns how long that took. It only counts the replies and compares their bytes.
 func (p *session) resend(ctx context.Context) (time.Duration, error) {
 	start := time.Now()
 	mute := &session{bed: p.bed, coverage: p.coverage, lockstep: p.lockstep}
@@ -83,7 +82,7 @@ func (p *session) resend(ctx context.Context) (time.Duration, error) {
 	return time.Since(start), nil
 }
 
-// raw plays a window of modeCount.
+// raw exchanges a window of modeCount.
 func (p *session) raw(w *window) error {
 	if w.waits {
 		defer p.bed.keepAwake()()
@@ -118,6 +117,6 @@ func (p *session) exchange(conn int, out []byte, n int) error {
 			return err
 		}
 	}
-	_ = bytes.Equal(got[0], got[1]) // what differs is known from the first time
+	_ = bytes.Equal(got[0], got[1]) // the comparison is only timed
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// BenchmarkEpisode plays streams against real Redis and the bundled node; its CPU profile is that of the fuzzer alone.
+// BenchmarkEpisode runs streams against Redis and the bundled node. Its CPU profile shows only the fuzzer.
 func BenchmarkEpisode(b *testing.B) {
 	redis := oracletest.Redis(b)
 	exe := filepath.Join(b.TempDir(), "slotnode")

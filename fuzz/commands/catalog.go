@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 )
 
-// kind is the type of an argument, after the argument types of COMMAND DOCS.
+// kind is the type of an argument in COMMAND DOCS.
 type kind uint8
 
 const (
@@ -29,24 +29,24 @@ var kinds = map[string]kind{
 	"integer": kindInteger, "double": kindDouble, "unix-time": kindUnixTime, "pattern": kindPattern,
 }
 
-// arg is one argument of a command, ready to be filled in.
+// arg is a node of a command's argument tree.
 type arg struct {
 	kind     kind
 	use      use
-	token    []byte // nil: none
+	token    []byte // nil if the argument has no keyword
 	optional bool
 	multiple bool
-	repeat   bool // the token stands before each of the multiple
+	repeat   bool // the token precedes each repetition
 	kids     []arg
 }
 
 // command is one entry of the catalog.
 type command struct {
 	commands.Info
-	id       uint16 // its place in the catalog
+	id       uint16 // its index in the catalog
 	words    [][]byte
 	group    string // of COMMAND DOCS: "string", "sorted-set", ...
-	family   family // which keys suit it
+	family   family // the type of key that it works on
 	args     []arg
 	keyed    bool // some argument is a key or a shard channel, so the cluster routes it
 	write    bool
@@ -54,7 +54,7 @@ type command struct {
 	handling handling
 }
 
-// catalog is every command and subcommand of the recorded table, in its order; containers are not among them.
+// catalog holds the commands and subcommands of the recorded table, in its order. Containers are left out.
 type catalog struct {
 	all    []command
 	byName map[string]*command
@@ -84,7 +84,7 @@ var loadCatalog = sync.OnceValue(func() *catalog {
 		c.all = append(c.all, cmd)
 	}
 	for i := range c.all {
-		c.byName[strings.ToLower(c.all[i].Name)] = &c.all[i] // those of modules are in capitals
+		c.byName[strings.ToLower(c.all[i].Name)] = &c.all[i] // the names of module commands are in upper case
 	}
 	return c
 })
@@ -110,10 +110,10 @@ func compile(in []commands.Arg, group string) []arg {
 	return out
 }
 
-// name is the command as an error reply names it: "config|get".
+// name returns the name that error replies use: "config|get".
 func (c *command) name() string { return strings.ToLower(c.Name) }
 
-// kind is the command as masks know it: "CONFIG GET".
+// kind returns the name that masks use: "CONFIG GET".
 func (c *command) kind() string { return strings.ToUpper(strings.ReplaceAll(c.Name, "|", " ")) }
 
 // arityOK mirrors server.c:commandCheckArity.
@@ -121,10 +121,10 @@ func (c *command) arityOK(argc int) bool {
 	return c.Arity > 0 && argc == c.Arity || c.Arity < 0 && argc >= -c.Arity
 }
 
-// blocks reports whether the command with a number may block.
+// blocks reports whether the command with an id may block.
 func (c *catalog) blocks(id uint16) bool { return id != noCommand && c.all[id].blocks }
 
-// lookup finds the command that argv names, nil if there is none.
+// lookup returns the command that argv names, or nil.
 func (c *catalog) lookup(argv [][]byte) *command {
 	if len(argv) == 0 || bytes.ContainsRune(argv[0], '|') { // see quirkFullName
 		return nil

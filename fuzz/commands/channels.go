@@ -7,9 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// inChannelOrder sorts the channels of every run of sunsubscribe messages, and the patterns of every run of pmessages: when a node
-// loses a slot it tells of the slot's channels in the order of a hash table, and a message that fits several patterns comes in such
-// an order. The counts and texts in the messages stay where they are.
+// inChannelOrder sorts the channels in each run of sunsubscribe messages, and the patterns in each run of pmessages. Redis sends both in
+// hash table order: when a node loses a slot, and when a message matches several patterns. Counts and payloads stay in place.
 func inChannelOrder(raw []byte, ends []int) (sorted []byte, sortedEnds []int) {
 	var run []resp.Value
 	flush := func() {
@@ -49,7 +48,7 @@ var (
 	pmessage     = []byte("\r\n$8\r\npmessage\r\n")
 )
 
-// channelMessage parses a message whose place in a run means nothing.
+// channelMessage parses a message whose position in a run is unspecified.
 func channelMessage(frame []byte) (resp.Value, bool) {
 	if !bytes.Contains(frame, sunsubscribe) && !bytes.Contains(frame, pmessage) {
 		return resp.Value{}, false
@@ -58,7 +57,7 @@ func channelMessage(frame []byte) (resp.Value, bool) {
 	return v, err == nil && (len(v.Elems) == 3 || len(v.Elems) == 4) && v.Elems[1].Kind == resp.Bulk && !v.Elems[1].Nil
 }
 
-// sameRun reports whether two messages are of one run: both of a lost slot, or both of one published message.
+// sameRun reports whether two messages are both about a lost slot, or both about one published message.
 func sameRun(a, b resp.Value) bool {
 	if len(a.Elems) != len(b.Elems) || !a.Elems[0].Equal(b.Elems[0]) {
 		return false

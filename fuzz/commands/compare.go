@@ -11,21 +11,19 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// outcome is the closer look at one pair of replies.
+// outcome is the result of comparing two replies whose bytes differ.
 type outcome uint8
 
 const (
 	outcomeEqual outcome = iota
 	outcomeDiffers
-	outcomeNotRun // the target did not run it
+	outcomeNotRun // the target declined to execute the command
 )
 
-// clockSlack is by how many milliseconds, or seconds where that is the unit, two times may be apart that
-// were made from the same span at nearly the same moment.
+// clockSlack is the allowed difference between two times that were computed from the same TTL, in the unit of the reply.
 const clockSlack = 20_000
 
-// compareReplies compares the replies of both sides to a command, of which only the bytes are known to differ. queue holds the
-// commands that an EXEC ran.
+// compareReplies compares two replies whose bytes differ. For EXEC, queue holds the commands that it ran.
 func compareReplies(c *command, oracle, target []byte, fold [2]folder, queue []*command) outcome {
 	if bytes.HasPrefix(target, []byte(cause.NotExecuted)) {
 		if cause.BeforeItRan(string(oracle)) {
@@ -91,7 +89,7 @@ func equal(b bool) outcome {
 	return outcomeDiffers
 }
 
-// canonical is a reply as text, names for what differs from side to side, masked.
+// canonical returns a reply as lines of text, with ids and ports replaced by names, and with masks applied.
 func canonical(kind string, v resp.Value, fold folder) []string {
 	text := resp.Text(v)
 	if fold != nil {
@@ -101,7 +99,7 @@ func canonical(kind string, v resp.Value, fold folder) []string {
 	return lines
 }
 
-// near compares numbers, and arrays of numbers, that are times.
+// near reports whether two times, or two arrays of times, are within clockSlack.
 func near(o, t resp.Value) bool {
 	if o.Kind != t.Kind || len(o.Elems) != len(t.Elems) {
 		return false
@@ -121,7 +119,7 @@ func near(o, t resp.Value) bool {
 	return -clockSlack <= d && d <= clockSlack
 }
 
-// inOrder sorts the elements of a reply whose order means nothing; those of a flat list of pairs stay together.
+// inOrder sorts the elements of an unordered reply. Pairs in a flat list stay together.
 func inOrder(c *command, v resp.Value) resp.Value {
 	if !v.Kind.IsAggregate() {
 		return v

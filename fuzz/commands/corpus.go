@@ -9,21 +9,21 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// discovery is a command of an episode that reached a pair which the episode had not reached before.
+// discovery locates the command with which an episode first reached a pair of command and reply class.
 type discovery struct {
 	window, command int
 	pair            uint32
 }
 
-// Bounds of a case for the corpus: how many new tokens it shows, how many commands lead to each, and how far back those are looked for.
+// These limit a corpus case: the new tokens that it shows, the commands that lead up to each, and how far back those are looked for.
 const (
 	keepTokens   = 40
 	keepBefore   = 3
 	keepLookback = 400
 )
 
-// corpusCase makes a case of what an episode reached that none of the engine had: each command that did, and what was last done
-// to its key before. It is nil if that is nothing.
+// corpusCase returns a case of the commands that reached tokens which are new to the engine, each after the last commands on its slot. It
+// returns nil if there are none.
 func (e *Engine) corpusCase(ep *episode) func() *scenario.Case {
 	var ops []op
 	n := 0
@@ -40,19 +40,19 @@ func (e *Engine) corpusCase(ep *episode) func() *scenario.Case {
 	if n == 0 {
 		return nil
 	}
-	c := caseOf(ep.topo, ops, "What reached a token first.", ep.seed)
+	c := caseOf(ep.topo, ops, "The commands that first reached a coverage token.", ep.seed)
 	point, ok := contract.ScenarioByID("E003")
 	if !ok {
 		panic("fuzz/commands: no scenario E003")
 	}
 	c.Header = scenario.Header{
 		Scenario: contract.Full("E003"), Contract: point.Row, Anchors: slices.Clone(point.Anchors), Class: contract.Edge,
-		Reason: point.Reason, Source: fmt.Sprintf("slotdiff fuzz commands, seed of the episode %d", ep.seed),
+		Reason: point.Reason, Source: fmt.Sprintf("slotdiff fuzz commands, episode seed %d", ep.seed),
 	}
 	return func() *scenario.Case { return c }
 }
 
-// leadingOps are the commands that lead to a piece of news, and the one that made it.
+// leadingOps returns the command of a discovery, after the last commands on the same slot.
 func (ep *episode) leadingOps(s discovery) []op {
 	w := ep.p.sent[s.window]
 	last := op{conn: w.conn, argv: w.argv(s.command)}

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// What an episode reached first becomes an entry of a corpus, once, that reads back with its tokens.
+// An episode with new coverage becomes one corpus entry, which reads back with its tokens.
 func TestCorpusCase(t *testing.T) {
 	e := New(Options{})
 	ep := e.newEpisode(5)

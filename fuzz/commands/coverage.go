@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// coverage is what an episode has reached: pairs of a command and a class of answer.
+// coverage holds the pairs of command and reply class that an episode has reached.
 type coverage struct {
 	cat   *catalog
 	kinds *classes
@@ -17,7 +17,7 @@ func newCoverage() *coverage {
 	return &coverage{cat: loadCatalog(), kinds: newClasses(), seen: map[uint32]bool{}}
 }
 
-// record adds an answer and reports whether the pair is new.
+// record adds a reply and reports whether its pair is new.
 func (t *coverage) record(id uint16, frame []byte) bool {
 	k := t.pair(id, frame)
 	if t.seen[k] {
@@ -31,7 +31,7 @@ func (t *coverage) pair(id uint16, frame []byte) uint32 {
 	return uint32(id)<<16 | uint32(t.kinds.of(frame))
 }
 
-// name is the token of a pair.
+// name returns the token of a pair.
 func (t *coverage) name(pair uint32) string {
 	name := "unknown"
 	if id := uint16(pair >> 16); id != noCommand {
@@ -40,7 +40,7 @@ func (t *coverage) name(pair uint32) string {
 	return "answer:" + name + ":" + oneWord(t.kinds.text[pair&0xffff])
 }
 
-// oneWord makes one printable word of a class: a corpus keeps tokens in a text, separated by blanks.
+// oneWord turns text into one printable word, because a corpus separates tokens with spaces.
 func oneWord(text string) string {
 	b := []byte(strings.Join(strings.Fields(text), "_"))
 	for i, c := range b {
@@ -51,7 +51,7 @@ func oneWord(text string) string {
 	return string(b)
 }
 
-// tokens are what was reached, sorted: "command:get", "answer:get:$", "error:-WRONGTYPE_Operation_against", "route:moved".
+// tokens returns what was reached, sorted: "command:get", "answer:get:$", "error:-WRONGTYPE_Operation_against", "route:moved".
 func (t *coverage) tokens() []string {
 	set := map[string]bool{}
 	for k := range t.seen {
@@ -77,7 +77,7 @@ func (t *coverage) tokens() []string {
 	return out
 }
 
-// queued follows transactions: what each EXEC will answer for.
+// queued tracks transactions, so that each element of a reply to EXEC can be matched with its command.
 func (t *coverage) queued(conn int, id uint16, frame []byte) {
 	switch {
 	case len(frame) == 9 && string(frame) == "+QUEUED\r\n":
@@ -87,14 +87,14 @@ func (t *coverage) queued(conn int, id uint16, frame []byte) {
 		}
 		t.queue[conn] = append(t.queue[conn], c)
 	case len(t.queue[conn]) > 0 && frame[0] != '-':
-		// Anything else that is answered in a transaction ends it, or is MULTI's or WATCH's error.
+		// Inside a transaction, any other reply that is not an error ends it.
 		t.queue[conn] = t.queue[conn][:0]
 	case len(t.queue[conn]) > 0 && strings.HasPrefix(string(frame), "-EXECABORT"):
 		t.queue[conn] = t.queue[conn][:0]
 	}
 }
 
-// AllTokens are the tokens of which a summary can say that they were not reached: every command, every route, and every fault of the oracle that is hunted.
+// AllTokens implements [campaign.Total]. It lists every command, every kind of redirect, and every Redis bug that is checked for.
 func (e *Engine) AllTokens() []string {
 	var out []string
 	for i := range loadCatalog().all {

@@ -7,20 +7,21 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 )
 
-// difference is where the sides part.
+// difference is a pair of replies that differ, or a failure of one side.
 type difference struct {
-	window  int // index in player.played, and the command in it; -1: not by a command of the stream
+	// window is an index into session.sent, and command one into that window. window is -1 if no command of the stream showed it.
+	window  int
 	command int
-	sent    int // how many windows had been played when it was seen
+	sent    int // the number of windows that had been sent when it was seen
 	id      uint16
 	fault   fault
-	side    int // whose fault it is, where it is not a plain difference
+	side    int // the side that failed, unless fault is faultDiffers
 	// argv is the command whose replies differ. It is nil if that is not known.
 	argv    [][]byte
 	what    string
-	answers [2]string // as text, folded
-	after   []op      // questions behind the stream that show it
-	// harmless: both sides hold the same data and connections in spite of it.
+	answers [2]string // the canonical text of each side's reply
+	after   []op      // the state queries that show it after the stream
+	// harmless is set if both sides still have the same data and connections.
 	harmless bool
 }
 
@@ -35,7 +36,7 @@ const (
 	faultReport // a server has logged a crash report and keeps running
 )
 
-// cause tells differences of one fault from others, as package cause does.
+// cause returns a key that is equal for all hits of one bug, like the keys of package cause.
 func (d *difference) cause() string {
 	switch d.fault {
 	case faultInvariant, faultReport:
@@ -52,7 +53,7 @@ func (d *difference) slow() bool {
 	return d.fault != faultDiffers || d.answers[targetSide] == "nothing"
 }
 
-// note is one line for people.
+// note describes the difference in one line.
 func (d *difference) note() string {
 	switch d.fault {
 	case faultCrash:
@@ -66,7 +67,7 @@ func (d *difference) note() string {
 	return fmt.Sprintf("%s: %s, not %s", d.what, oneLine(t), oneLine(o))
 }
 
-// firstDifferentLine is the first line of either text that the other does not have in its place.
+// firstDifferentLine returns the first pair of lines in which two texts differ.
 func firstDifferentLine(a, b string) (fromA, fromB string) {
 	as, bs := strings.Split(a, "\n"), strings.Split(b, "\n")
 	for i := range min(len(as), len(bs)) {

@@ -1,25 +1,24 @@
-// Package commands fuzzes what clients see: it makes streams of commands for a cluster node, sends
-// them to two nodes of the same topology, and compares the replies and the state they leave.
+// Package commands fuzzes what clients see. It generates streams of commands, sends each to two cluster nodes with the same topology, and
+// compares the replies and the resulting state.
 //
-// Each side is one node and two scripted peers. The topology follows from the episode's seed: slots that the node owns, that others
-// own, that are migrating, importing or unassigned; one node in eight is a replica, one in twelve demands full coverage.
+// Each side is one node and two puppets. The episode's seed determines which slots are owned, foreign, migrating, importing or unassigned,
+// whether the node is a replica, and its configuration (config.go). For a target without Redis's bus the peers are real nodes, or there are
+// none (testbed.go).
 //
-// A stream follows from a seed. Its commands come from the recorded command table with its argument
-// trees, so every command that Redis has is asked for its route, its arity and its keys; which commands the
-// target runs as the oracle does is probed once, before the first episode. Keys are chosen by what the topology does with their slots. Transactions, scripts (also generated ones), RESP3,
-// blocked clients, subscribers, CLUSTER SETSLOT and runs of commands from recorded cases are part of it.
+// Commands are generated from the argument trees of the recorded command table, so the routing, arity and keys of every Redis command are
+// compared. Streams also have transactions, scripts, RESP3, blocked clients, subscribers, CLUSTER SETSLOT and snippets of recorded cases. A
+// probe before the first episode decides what they leave out for the target (probe.go).
 //
-// Replies are compared as raw bytes, a window of up to 512 commands at a time, while the next window is made. Only a window that
-// differs is looked at closer: what has no order is sorted, times may be a little off, masks apply. After each window the number of keys in
-// each slot is compared, and now and then every key with its content and time to live, the views of the cluster, and the invariants.
+// Replies are compared as raw bytes, a window of up to 512 commands at a time. Only a window whose bytes differ is parsed: unordered
+// replies are sorted, times may differ slightly, and masks apply. The number of keys in each slot is compared after each window; key
+// contents, expiry times, cluster views and invariants less often.
 //
-// Now and then an episode is no stream but one large value, command or reply, which real nodes replicate or migrate (large.go).
+// Some episodes instead write one large value, command or reply, which real nodes replicate or migrate (large.go).
 //
-// A difference that leaves the same data on both sides does not end an episode. New ones are shortened on the live nodes when the
-// episode is over. What an episode sends never depends on those before it.
+// A difference that leaves the same data on both sides does not end an episode. New differences are shrunk on the live nodes afterward.
+// What an episode sends never depends on earlier episodes.
 //
-// It refuses to confirm, group or save what it finds: that is package triage's, which gets complete cases. It knows
-// nothing of the bundled node beyond the words of its refusal.
+// Confirming, grouping and saving findings is left to package triage, which receives complete cases.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package commands

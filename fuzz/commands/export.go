@@ -7,11 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// caseOf is a stream as a case that needs nothing but itself.
+// caseOf returns a self-contained case that sends ops.
 func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
 	c := &scenario.Case{
 		Path:     fmt.Sprintf("fuzz/commands-%d.case", seed),
-		Comments: []string{"Found by slotdiff fuzz commands, seed of the episode " + fmt.Sprint(seed) + ".", note},
+		Comments: []string{"Found by slotdiff fuzz commands, episode seed " + fmt.Sprint(seed) + ".", note},
 	}
 	if t.layout != layoutPuppets {
 		c.Header.Scenario = contract.Full("E003") // the runner replaces puppets only in a scenario that is visible to clients
@@ -26,7 +26,7 @@ func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
 		s := scenario.Step{Actor: actorOf(o.conn)}
 		if o.mode == modeAwait {
 			if i == 0 || !replyPending(ops[:i], o.conn) {
-				continue // what was to be awaited is not sent any more
+				continue // the command that it waits for was dropped
 			}
 			s.Words = scenario.Words("recv", "within=500ms")
 			sec.Steps = append(sec.Steps, s)

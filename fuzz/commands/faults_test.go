@@ -17,8 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
-// faultsEnv chooses the planted faults to look for: "all", or names separated by commas. Without it a few
-// are looked for; all of them take minutes.
+// faultsEnv selects the injected faults to look for: "all", which takes minutes, or names separated by commas. The default is a few.
 const faultsEnv = "SLOTDIFF_PLANTS"
 
 // faultNames are faults of harness/calibrate that commands can show. The first few are quick to find, and each is of another kind.
@@ -33,13 +32,13 @@ var faultNames = []string{
 
 const quickFaults = 3
 
-// maxEpisodes is within how many episodes a fault is found, and medianSteps to how many commands faults are reduced.
+// A fault must be found within maxEpisodes, and the median finding must shrink to medianSteps commands.
 const (
 	maxEpisodes = 120
 	medianSteps = 5
 )
 
-// Every planted fault is found and reduced.
+// Every injected fault is found and shrunk.
 func TestFaultsAreFound(t *testing.T) {
 	longtest.Skip(t)
 	redis := oracletest.Redis(t)
@@ -78,14 +77,14 @@ func TestFaultsAreFound(t *testing.T) {
 	}
 	slices.Sort(steps)
 	if most := steps[len(steps)-1]; most >= maxTail {
-		t.Errorf("a fault was found and did not show again when its stream was played once more")
+		t.Errorf("a fault was found and did not reproduce")
 	}
 	if m := steps[len(steps)/2]; m > medianSteps {
 		t.Errorf("reduced to %v commands, median %d, want at most %d", steps, m, medianSteps)
 	}
 }
 
-// open makes a driver of the node with a fault, 0: with none.
+// open returns a driver for the node with the numbered fault, or with none for 0.
 func open(t testing.TB, exe string, fault int) oracle.Driver {
 	t.Helper()
 	d, err := process.Open(context.Background(), process.Options{
@@ -102,8 +101,8 @@ func open(t testing.TB, exe string, fault int) oracle.Driver {
 	return d
 }
 
-// findFault plays episodes until one shows the fault, and returns to how many commands that was reduced. What the
-// node without the fault shows as well is not it.
+// findFault runs episodes until one shows the fault, and returns the number of commands that it shrank to. A difference that the healthy
+// node also shows does not count.
 func findFault(t *testing.T, redis, faulty oracle.Driver, healthy *Engine) int {
 	ctx := context.Background()
 	e := New(Options{Oracle: redis, Target: faulty, ShrinkBudget: 30 * time.Second})

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// filler makes the arguments of one command after another. Its slices are reused.
+// filler generates the arguments of commands. Each command overwrites the slice of the previous one.
 type filler struct {
 	r    *rand.Rand
 	topo *topology
@@ -14,23 +14,23 @@ type filler struct {
 
 	target          *support
 	argv            [][]byte
-	main            *group // where the keys of the command are
-	mix             bool   // some keys are elsewhere
+	main            *group // the slot of the command's keys
+	mix             bool   // some keys may be in other slots
 	fam             family
-	announced       int      // how many a count has announced, -1: nothing
-	without         []string // options that the target does not take of the command at hand
+	announced       int      // the count that the last numkeys argument gave, or -1
+	without         []string // the options that are forbidden for the current command
 	blocks          bool     // the command may block
-	noBlock         bool     // it must not: its option BLOCK is left out
-	time            bool     // some argument is a time: a mutation could make it a near one
-	optionalPercent int      // in 100: how often an optional argument is there
+	noBlock         bool     // the option BLOCK is left out
+	time            bool     // some argument is a time, which a mutation could bring close to the present
+	optionalPercent int      // the probability of each optional argument
 }
 
-// placeWeights is how often keys are where, in 100.
+// placeWeights is the percentage of commands whose keys are in each place.
 var placeWeights = [places]int{placeOwned: 55, placeForeign: 8, placeMigrating: 13, placeImporting: 10, placeUncovered: 4, placeFree: 10}
 
 func pick[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }
 
-// chooseSlot chooses where the keys of the next command are.
+// chooseSlot chooses the slot of the next command's keys.
 func (f *filler) chooseSlot() {
 	n := f.r.IntN(100)
 	p := placeOwned
@@ -48,7 +48,7 @@ func (f *filler) at(p place) {
 	f.mix = false
 }
 
-// key is a key of the group aimed at, mostly of the command's own family.
+// key returns a key of the chosen slot, usually of the command's own family.
 func (f *filler) key() []byte {
 	g := f.main
 	if f.mix && f.r.IntN(3) == 0 {
@@ -64,7 +64,7 @@ func (f *filler) key() []byte {
 	return pick(f.r, g.keys[fam])
 }
 
-// command fills in a whole command.
+// command returns a complete call of c.
 func (f *filler) command(c *command) [][]byte {
 	f.argv = append(f.argv[:0], c.words...)
 	f.fam, f.announced, f.time, f.blocks = c.family, -1, false, c.blocks
@@ -95,7 +95,7 @@ func (f *filler) fill(args []arg) {
 	}
 }
 
-// banned reports whether the target does not take an option.
+// banned reports whether an option must be left out.
 func (f *filler) banned(a *arg) bool {
 	if f.noBlock && string(a.token) == "BLOCK" {
 		return true
@@ -103,7 +103,7 @@ func (f *filler) banned(a *arg) bool {
 	return len(f.without) > 0 && len(a.token) > 0 && slices.Contains(f.without, string(a.token))
 }
 
-// few is mostly 0, seldom up to 3.
+// few returns a number from 0 to 4, usually 0.
 func (f *filler) few() int {
 	n := f.r.IntN(16)
 	switch {
@@ -118,7 +118,7 @@ func (f *filler) few() int {
 func (f *filler) one(a *arg) {
 	switch a.kind {
 	case kindToken:
-		// its token is all there is
+		// A pure token has no value.
 	case kindOneOf:
 		if k := &a.kids[f.r.IntN(len(a.kids))]; !f.banned(k) {
 			f.fill1(k)
@@ -132,7 +132,7 @@ func (f *filler) one(a *arg) {
 	}
 }
 
-// fill1 fills one alternative, which is there although it may be called optional.
+// fill1 fills the chosen alternative, even if it is marked optional.
 func (f *filler) fill1(a *arg) {
 	if len(a.token) > 0 {
 		f.argv = append(f.argv, f.option(a.token))
@@ -140,9 +140,9 @@ func (f *filler) fill1(a *arg) {
 	f.one(a)
 }
 
-// option is the word of an option, seldom with a NUL in or behind it: Redis compares such words as C strings, so that what follows a
-// NUL does not count. The name of a command or subcommand never has one: dict.c looks in the place of the hash of all its bytes, with a
-// seed of the process, but compares up to the NUL, so that by chance it is found.
+// option returns an option keyword, rarely with a NUL inside or after it: Redis compares keywords as C strings, and ignores what follows a
+// NUL. Command names never get one. dict.c hashes all their bytes with a random seed but compares only up to the NUL, so whether it finds
+// such a name is random.
 func (f *filler) option(word []byte) []byte {
 	if string(word) == "*" {
 		return pick(f.r, autoIDs)
@@ -162,7 +162,7 @@ func (f *filler) option(word []byte) []byte {
 	return append(out, pick(f.r, f.vals.words)...)
 }
 
-// isOption reports whether Redis takes a for the word of an option.
+// isOption reports whether Redis reads a as the keyword.
 func isOption(a []byte, word string) bool {
 	a, _, _ = bytes.Cut(a, []byte{0})
 	return bytes.EqualFold(a, []byte(word))

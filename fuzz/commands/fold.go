@@ -2,8 +2,7 @@ package commands
 
 import "regexp"
 
-// folder names what differs from side to side: the node's id and ports. Only whole words are such: the digits of a port may be a part of
-// a time.
+// folder maps the ids and ports of one side to names. It replaces only entire words, because the digits of a port may be part of a time.
 type folder map[string]string
 
 var words = regexp.MustCompile(`\w+`)

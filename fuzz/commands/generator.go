@@ -10,39 +10,39 @@ import (
 	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
-// generator makes the stream of one episode: windows that follow from the seed, from what the target
-// executes and from what it has answered so far (see reached).
+// generator makes the stream of one episode. Its windows depend on the seed, on what the target supports, and on the replies so far (see
+// reached).
 type generator struct {
 	f    filler
 	r    *rand.Rand
-	lua  *rand.Rand // for generated programs, so that a change to their grammar leaves the rest of a stream alone
+	lua  *rand.Rand // for generated programs, so that a change to their grammar does not change the rest of a stream
 	cat  *catalog
 	topo *topology
 	vals *values
 
 	target   *support
-	run      []uint16 // commands of this episode's choice that are run
+	run      []uint16 // the commands that this episode executes
 	keyed    []uint16 // every command with keys
 	all      []uint16
 	snippets []snippet
-	unserved []*group // groups of slots that are never served here, whatever the stream does
-	hot      []uint16 // commands that lately reached something new, the oldest first
+	unserved []*group // the slots that the node never serves, whatever the stream does
+	hot      []uint16 // the commands that recently reached new coverage, oldest first
 
-	held    map[string]uint64 // inputs that were left out, or made harmless, by quirk
+	held    map[string]uint64 // counts the inputs that were left out or made harmless, by quirk
 	inMulti [conns]bool
-	maxLen  int // commands of a window at most
+	maxLen  int // the maximum number of commands in a window
 	pending []scene
 
 	flushedSlots bool // FLUSHSLOTS took the slots; the next admin scene gives them back
 }
 
-// scene is a window that must follow.
+// scene fills a window that must follow the previous one.
 type scene func(g *generator, w *window)
 
-// hotLen bounds generator.hot.
+// hotLen is the capacity of generator.hot.
 const hotLen = 16
 
-// newGenerator makes the generator of a seed. nodes are the ids of a, p and q. A nil target runs everything.
+// newGenerator returns the generator of a seed. nodes are the ids of a, p and q. A nil target supports everything.
 func newGenerator(seed uint64, t *topology, nodes [][]byte, target *support, maxLen int) *generator {
 	if target == nil {
 		target = newSupport()
@@ -52,7 +52,7 @@ func newGenerator(seed uint64, t *topology, nodes [][]byte, target *support, max
 		vals: newValues(seed, t, nodes), held: map[string]uint64{}, lua: rand.New(rand.NewPCG(seed, 51)),
 	}
 	g.f = filler{r: g.r, topo: t, vals: g.vals, target: target, optionalPercent: 10 + g.r.IntN(40)}
-	// Each episode runs a part of the commands only: what they do to each other is then met more often.
+	// Each episode executes only some of the commands, so that they interact more often.
 	share := 20 + g.r.IntN(81)
 	for i := range g.cat.all {
 		c := &g.cat.all[i]
@@ -86,7 +86,7 @@ func newGenerator(seed uint64, t *topology, nodes [][]byte, target *support, max
 	return g
 }
 
-// only keeps to the commands with some names or of some groups, and to SET, which every kind of stream has.
+// only restricts the stream to SET and the commands with these names or of these groups.
 func (g *generator) only(names []string) {
 	if len(names) == 0 {
 		return
@@ -105,8 +105,8 @@ func (g *generator) only(names []string) {
 
 func (g *generator) runs(id uint16) bool { return !g.target.skipped[id] }
 
-// reached tells the generator that a command had an answer of a kind that it had not had before in the
-// episode. Such commands come more often for a while.
+// reached notifies the generator that a command got a class of reply that is new in this episode. The command then comes up more often for
+// a while.
 func (g *generator) reached(id uint16) {
 	if id == noCommand || !g.cat.all[id].handling.run || !g.runs(id) {
 		return
@@ -138,7 +138,7 @@ func (g *generator) next(w *window) {
 	}
 }
 
-// common is a window of whatever comes on a general connection.
+// common fills a window with assorted commands for a general connection.
 func (g *generator) common(w *window) {
 	w.reset(g.r.IntN(general), modeCount)
 	n := 1 + g.maxLen/8 + g.r.IntN(max(1, g.maxLen*7/8))
@@ -208,7 +208,7 @@ func (g *generator) item(w *window) {
 
 func (g *generator) id(name string) uint16 { return g.cat.byName[name].id }
 
-// word adds a command of words without values.
+// word adds a command that is given as text.
 func (g *generator) word(w *window, text string) {
 	argv := bytes.Fields([]byte(text))
 	id := uint16(noCommand)
@@ -229,7 +229,7 @@ func (g *generator) plain(w *window) {
 	g.runOne(w, c)
 }
 
-// runHot runs a command that reached something new lately.
+// runHot runs a command that recently reached new coverage.
 func (g *generator) runHot(w *window) {
 	g.f.chooseSlot()
 	if len(g.hot) == 0 {
@@ -239,8 +239,7 @@ func (g *generator) runHot(w *window) {
 	g.runOne(w, &g.cat.all[pick(g.r, g.hot)])
 }
 
-// runOne runs a command with the keys aimed at. One that may block is only run where it can not: with a time
-// of a few milliseconds or in a transaction.
+// runOne runs a command on the chosen slot. A blocking command has a timeout of a few milliseconds, and is rare outside a transaction.
 func (g *generator) runOne(w *window, c *command) {
 	g.f.noBlock = c.blocks && g.r.IntN(40) > 0 && !g.inMulti[w.conn]
 	if g.f.noBlock && c.family != famStream {
@@ -250,7 +249,7 @@ func (g *generator) runOne(w *window, c *command) {
 	g.put(w, c, g.f.command(c))
 }
 
-// put adds a command that is run, unless the oracle is known not to bear it (see quirks.go).
+// put adds a command to execute, unless it would trigger a known bug of Redis (see quirks.go) or have an unspecified reply.
 func (g *generator) put(w *window, c *command, argv [][]byte) {
 	switch c.Name {
 	case "xadd":
@@ -274,12 +273,12 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 			break
 		}
 		if by := sortPattern(argv); by != nil && !bytes.Contains(by, []byte("*")) {
-			return // keeps the order of a hash table
+			return // the result would be in hash table order
 		}
 		if !g.target.has("xrange") {
 			return
 		}
-		// The number that can not be read takes an earlier one's error away; see quirkErrno. The command is served wherever SORT_RO is.
+		// Parsing this invalid ID resets errno; see quirkErrno. XRANGE is served wherever SORT_RO is.
 		g.held[quirkErrno]++
 		g.first(w, "XRANGE", argv[1], []byte("x"), []byte("+"))
 	}
@@ -296,7 +295,7 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 	w.add(c.id, argv...)
 }
 
-// first adds a command before one that is to find what it leaves. If the connection has asked, it asks again.
+// first adds a command that prepares the next one. It repeats an ASKING that it uses up.
 func (g *generator) first(w *window, name string, args ...[]byte) {
 	asked := w.len() > 0 && w.ids[w.len()-1] == g.id("asking")
 	argv := append([][]byte{[]byte(name)}, args...)
@@ -306,9 +305,8 @@ func (g *generator) first(w *window, name string, args ...[]byte) {
 	}
 }
 
-// lexKey is the key of the sorted set of which a command takes a range of members, nil if it takes none. Where scores differ such a
-// range is not defined: in a skip list Redis begins at a place that the heights of its nodes decide, which are chance
-// (t_zset.c:zslDeleteRangeByLex). So all scores are made equal before.
+// lexKey returns the key of which a command takes a lexicographic range, or nil. Such a range is unspecified if scores differ: where Redis
+// starts depends on the random heights of its skip list nodes (t_zset.c:zslDeleteRangeByLex). So all scores are made equal first.
 func lexKey(c *command, argv [][]byte) []byte {
 	at := 1
 	switch c.Name {
@@ -329,7 +327,7 @@ func lexKey(c *command, argv [][]byte) []byte {
 	return argv[at]
 }
 
-// sortPattern is the pattern of SORT BY, nil if there is none.
+// sortPattern returns the pattern of SORT BY, or nil.
 func sortPattern(argv [][]byte) []byte {
 	for i := 2; i+1 < len(argv); i++ {
 		if isOption(argv[i], "BY") {
@@ -339,8 +337,8 @@ func sortPattern(argv [][]byte) []byte {
 	return nil
 }
 
-// unservedCommand names any command of the table with keys that are not served here: what comes back is a
-// route, whether or not the target could execute it.
+// unservedCommand adds any command with keys that the node does not serve. The reply is a redirect, even if the target cannot execute the
+// command.
 func (g *generator) unservedCommand(w *window) {
 	c := &g.cat.all[pick(g.r, g.keyed)]
 	if g.runs(c.id) && c.handling.run && g.r.IntN(3) > 0 {
@@ -351,8 +349,8 @@ func (g *generator) unservedCommand(w *window) {
 	g.route(w, c)
 }
 
-// route adds a command with keys in away slots only, so that it is redirected or refused before it runs. That holds
-// for arguments from which Redis takes keys: COMMAND GETKEYS takes the others.
+// route adds a command whose keys are all in unserved slots, so that it is redirected or refused before it runs. If that cannot be
+// guaranteed, it asks COMMAND GETKEYS about the command instead.
 func (g *generator) route(w *window, c *command) {
 	if !c.keyed || c.blocks || !g.firstArgIsKey(c) || g.unserved == nil {
 		g.wrapInGetKeys(w, c)
@@ -362,7 +360,7 @@ func (g *generator) route(w *window, c *command) {
 	g.put(w, c, g.f.command(c))
 }
 
-// firstArgIsKey says that the first argument is a key by the table, whatever the others are.
+// firstArgIsKey reports whether the first argument is a key, whatever the others are.
 func (g *generator) firstArgIsKey(c *command) bool {
 	s := c.KeySpecs[0]
 	return s.BeginSearch == "index" && s.FindKeys == "range" && !c.handling.scene &&
@@ -394,7 +392,7 @@ func (g *generator) wrapInGetKeys(w *window, c *command) {
 	w.add(g.cat.lookup(wrapped).id, wrapped...)
 }
 
-// arity calls a command with too few or too many arguments, which is refused before anything else.
+// arity calls a command with too few or too many arguments, which a server checks first.
 func (g *generator) arity(w *window) {
 	c := &g.cat.all[pick(g.r, g.all)]
 	argv := append([][]byte(nil), c.words...)
@@ -414,13 +412,13 @@ func (g *generator) arity(w *window) {
 		argv[i] = []byte("127.0.0.1") // a server that does not count arguments may dial
 	}
 	if len(argv) != max(n, 0) || c.arityOK(len(argv)) {
-		return // the bare name is enough for it
+		return // no number of arguments is too small
 	}
 	w.add(c.id, argv...)
 }
 
-// mutated is a command with one argument dropped, doubled, exchanged or replaced. Commands with times are let be:
-// another argument in a time's place could be a near one.
+// mutated adds a command with one argument dropped, repeated, swapped or replaced. Commands with times are not mutated, because a key could
+// then expire during the episode.
 func (g *generator) mutated(w *window) {
 	g.f.chooseSlot()
 	c := g.pickRun()
@@ -443,7 +441,7 @@ func (g *generator) mutated(w *window) {
 	}
 }
 
-// refusedWord reports whether argv has an option that the target does not take.
+// refusedWord reports whether argv has a forbidden option.
 func (g *generator) refusedWord(c *command, argv [][]byte) bool {
 	for _, w := range g.target.forbidden[c.id] {
 		for _, a := range argv {
@@ -455,7 +453,7 @@ func (g *generator) refusedWord(c *command, argv [][]byte) bool {
 	return false
 }
 
-// mutate changes argv behind its first word.
+// mutate changes argv after its first word.
 func (g *generator) mutate(argv [][]byte) [][]byte {
 	if len(argv) < 2 {
 		return append(argv, pick(g.r, g.vals.words))

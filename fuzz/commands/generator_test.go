@@ -18,7 +18,7 @@ func testTopology(seed uint64) *topology {
 	return newTopology(rand.New(rand.NewPCG(seed, 1)), layoutPuppets)
 }
 
-// stream is the bytes of the first windows of a seed. Feedback that depends on the stream alone stands for a server's.
+// stream returns the bytes of the first windows of a seed. Feedback that depends only on the stream replaces a server's.
 func stream(seed uint64, windows int) []byte {
 	g := newGenerator(seed, testTopology(seed), testNodes, nil, 256)
 	var out []byte
@@ -36,7 +36,7 @@ func stream(seed uint64, windows int) []byte {
 	return out
 }
 
-// A seed governs everything it is printed for.
+// A seed determines its stream.
 func TestSameSeedSameBytes(t *testing.T) {
 	for seed := range uint64(20) {
 		a, b := stream(seed, 60), stream(seed, 60)
@@ -49,7 +49,7 @@ func TestSameSeedSameBytes(t *testing.T) {
 	}
 }
 
-// Windows are what they say: so many commands, each of which parses back.
+// Every command of a window parses back.
 func TestWindowsParse(t *testing.T) {
 	g := newGenerator(7, testTopology(7), testNodes, nil, 256)
 	w := &window{}
@@ -88,7 +88,7 @@ func eachCommand(seeds uint64, windows int, f func(g *generator, w *window, i in
 	return held
 }
 
-// Every command of the table comes in streams: run, routed, asked for its keys, or with a wrong number of arguments.
+// Every command of the table appears in streams: executed, routed, asked for its keys, or with a wrong number of arguments.
 func TestEveryCommandIsUsed(t *testing.T) {
 	seen := map[string]bool{}
 	eachCommand(40, 60, func(g *generator, w *window, i int) {
@@ -112,8 +112,7 @@ func TestEveryCommandIsUsed(t *testing.T) {
 	}
 }
 
-// What is refused is never run: it comes with a wrong number of arguments, or with keys of slots that
-// are not served here, or not at all.
+// A refused command is never executed: it has a wrong number of arguments, or keys in slots that the node does not serve.
 func TestRefusedCommandsAreNotRun(t *testing.T) {
 	eachCommand(30, 40, func(g *generator, w *window, i int) {
 		argv := w.argv(i)
@@ -128,7 +127,7 @@ func TestRefusedCommandsAreNotRun(t *testing.T) {
 					t.Fatalf("%q may begin a migration", argv)
 				}
 			}
-			return // it is refused, or asks
+			return // it is refused, or only a query
 		}
 		if c == nil || c.handling.reason == "" || !c.arityOK(len(argv)) {
 			return
@@ -191,7 +190,7 @@ func TestCaseOfStream(t *testing.T) {
 	}
 }
 
-// Some words of options have a NUL and more behind it, and no name of a command has.
+// Some option keywords have a NUL inside or after them.
 func TestOptionWordsWithNUL(t *testing.T) {
 	f := &filler{r: rand.New(rand.NewPCG(1, 2)), vals: &values{words: texts("abc", "")}}
 	behind, within := 0, 0

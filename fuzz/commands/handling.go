@@ -7,19 +7,18 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 )
 
-// handling says how a command is used in a stream. Every command of the table is asked for its route (with keys that
-// are not served here), its arity and its keys; the ways are about running it.
+// handling says whether streams execute a command, and how its replies are compared. The routing, arity and keys of every command are
+// compared regardless.
 type handling struct {
-	run     bool   // the plain way: run with arguments of its tree
-	scene   bool   // only scenes of the generator run it, because it changes what a connection or the table is
-	reason  string // why it is not run at all; empty when run or scene is set
+	run     bool   // it is executed with arguments from its tree
+	scene   bool   // only scenes execute it, because it changes the state of a connection or the slot table
+	reason  string // why it is never executed; empty if run or scene is set
 	order   bool   // the reply's elements come in no particular order
-	clock   bool   // the reply has what is left of a time, or a moment made from it
-	elapsed bool   // the reply tells how long ago something was
+	clock   bool   // the reply has a remaining TTL, or a time computed from a TTL
+	elapsed bool   // the reply has the time since some event
 }
 
-// scenes are the commands that change the connection, the transaction or the slot table: the generator
-// knows where each may stand.
+// scenes are the commands that change the connection, the transaction or the slot table. The generator decides where each may appear.
 var scenes = []string{
 	"multi", "exec", "discard", "watch", "unwatch", "asking", "readonly", "readwrite", "hello", "reset",
 	"eval", "eval_ro", "evalsha", "evalsha_ro", "fcall", "fcall_ro", "script|load", "script|exists", "function|load",
@@ -29,7 +28,7 @@ var scenes = []string{
 	"cluster|getkeysinslot", "config|get", "command|getkeys", "command|getkeysandflags", "flushall", "flushdb",
 }
 
-// comparableCommands are commands that would be refused for their flags and tips, but are comparable.
+// comparableCommands are executed although their flags or tips would exclude them.
 var comparableCommands = []string{
 	"acl|cat", "acl|whoami", "acl|users", "cluster|countkeysinslot", "cluster|keyslot", "cluster|myid", "cluster|links",
 	"cluster|count-failure-reports", "cluster|replicas", "cluster|slaves", "ttl", "pttl", "httl", "hpttl",
@@ -38,7 +37,7 @@ var comparableCommands = []string{
 	"xadd", "xautoclaim", "xclaim", "xtrim", "xpending", "xinfo|consumers",
 }
 
-// handlingOf decides by name first (package fuzz/varies has the reasons), then by what the table says of the command.
+// handlingOf decides by name first (package fuzz/varies has the reasons), then by the command's flags and tips.
 func handlingOf(c *command) (w handling) {
 	w.order = slices.Contains(c.Tips, "nondeterministic_output_order") || varies.In(c.Name)&varies.Unordered != 0
 	w.clock, w.elapsed = varies.In(c.Name)&varies.Span != 0, varies.In(c.Name)&varies.Ago != 0
@@ -57,11 +56,11 @@ func handlingOf(c *command) (w handling) {
 	case slices.Contains(c.Tips, "nondeterministic_output"):
 		w.reason = "the table says nondeterministic_output"
 	case slices.Contains(c.Flags, "admin"):
-		w.reason = "the table says admin: it is about the server, not the cluster"
+		w.reason = "it is an admin command, about the server and not the cluster"
 	case slices.Contains(c.Flags, "pubsub") && !slices.Contains([]string{"publish", "spublish"}, c.Name):
-		w.reason = "a listing of subscribers, in no order"
+		w.reason = "it lists subscribers in no particular order"
 	case strings.HasSuffix(c.Name, "|help"):
-		w.reason = "a text that never changes; fixtures/commands has it"
+		w.reason = "its text never changes, and fixtures/commands has it"
 	case slices.Contains(c.Categories, "@dangerous") && !c.keyed:
 		w.reason = "the table says dangerous, and it has no keys"
 	default:
@@ -70,10 +69,10 @@ func handlingOf(c *command) (w handling) {
 	return w
 }
 
-// Refusal is one command that no stream runs.
+// Refusal is a command that streams never execute.
 type Refusal struct{ Command, Reason string }
 
-// Refusals lists what is not run, with the reasons, in the order of the table.
+// Refusals lists the commands that are never executed, in the order of the table.
 func Refusals() []Refusal {
 	var out []Refusal
 	for _, c := range loadCatalog().all {

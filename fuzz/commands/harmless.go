@@ -6,8 +6,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// harmless reports whether both sides hold the same data and connections behind two answers that differ. c may be nil;
-// queue holds what EXEC ran.
+// harmless reports whether both sides still have the same data and connections after two replies that differ. c may be nil. For EXEC, queue
+// holds the commands that it ran.
 func harmless(c *command, o, t resp.Value, queue []*command) bool {
 	if o.Kind == resp.Push || t.Kind == resp.Push {
 		return false

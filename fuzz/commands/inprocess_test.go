@@ -114,10 +114,8 @@ func (n *inProcess) do(conn int, argv [][]byte) []byte {
 	return c.Out
 }
 
-// FuzzStream runs the streams of the live fuzzer against the node in this process. What is held against each reply are
-// rules that recordings of Redis state: it is one or more whole replies; keys of two slots that are both
-// known are never served; a served key's slot is one of the node's own, its master's, or open; a MOVED names
-// the key's slot; and the keyspace is indexed by slot as it is.
+// FuzzStream runs the streams of the live fuzzer against the node in this process. It checks rules that recordings of Redis show: the
+// output consists of complete replies, GET is redirected exactly when another node owns the slot, and the slot index matches the keyspace.
 func FuzzStream(f *testing.F) {
 	for seed := range uint64(12) {
 		f.Add(binary.BigEndian.AppendUint64(nil, seed), uint8(4))
@@ -142,7 +140,7 @@ func FuzzStream(f *testing.F) {
 	})
 }
 
-// check holds one reply against the rules.
+// check verifies the output of one command.
 func (n *inProcess) check(topo *topology, argv [][]byte, out []byte) {
 	n.t.Helper()
 	for rest := out; len(rest) > 0; {
@@ -169,7 +167,7 @@ func (n *inProcess) check(topo *topology, argv [][]byte, out []byte) {
 	}
 }
 
-// pubsubError is what a subscribed connection of RESP2 says to most commands.
+// pubsubError reports whether out is the error of a subscribed RESP2 connection.
 func pubsubError(out []byte) bool { return len(out) > 12 && string(out[:12]) == "-ERR Can't e" }
 
 func (t *topology) groupIs(p place, s uint16) bool {
@@ -181,7 +179,7 @@ func (t *topology) groupIs(p place, s uint16) bool {
 	return false
 }
 
-// checkIndex holds the slots' lists of keys against the keys.
+// checkIndex compares the key list of each slot with the keyspace.
 func (n *inProcess) checkIndex() {
 	n.t.Helper()
 	c := n.e.Connect("127.0.0.1:5001", "127.0.0.1:7000")

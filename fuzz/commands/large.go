@@ -31,11 +31,11 @@ func (e *Engine) isLarge(seed uint64) bool {
 // targetRuns reports whether the target has a command and runs it as the oracle does.
 func (e *Engine) targetRuns(name string) bool {
 	c := loadCatalog().byName[strings.ToLower(name)]
-	return !e.target.absent[c.id] && (!e.target.skipped[c.id] || c.handling.reason != "") // streams leave those out for any target
+	return !e.target.absent[c.id] && (!e.target.skipped[c.id] || c.handling.reason != "") // streams skip those for any target
 }
 
-// largeEpisode writes one large thing, moves it to another node and reads it. It is a case from the start, because it needs real nodes
-// where a stream has puppets, and has too few commands to be worth shortening.
+// largeEpisode writes one large value, moves it to another node and reads it. It is a case from the start, because it needs real peers and
+// has too few commands to be worth shrinking.
 func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats, error) {
 	c, tokens := largeCase(seed, e.targetRuns)
 	if c == nil {
@@ -49,7 +49,7 @@ func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats,
 		return stats, ctx.Err()
 	}
 	for _, step := range res.Steps {
-		if step.Verdict == verdict.Pass && unanswered(step.Oracle) { // both sides alike, so nothing was compared
+		if step.Verdict == verdict.Pass && unanswered(step.Oracle) { // neither side replied, so nothing was compared
 			res.Verdict, res.Cause = verdict.Unknown, "no readable reply to "+oneLine(step.Text)
 			break
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// An option is left out only if it is to blame; where none is, the command is not run.
+// An option is left out only if it is to blame. If none is, the command is skipped.
 func TestLearn(t *testing.T) {
 	set := loadCatalog().byName["set"]
 	for _, tt := range []struct {

@@ -12,16 +12,16 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// quirkCheckEvery is how many episodes there are to one that ends with a hunt.
+// quirkCheckEvery is the number of episodes to one that ends with the quirk checks.
 const quirkCheckEvery = 16
 
-// quirkCheck is an input that streams leave out (see quirks.go), played on purpose: whether the oracle still has the fault, and what the target
-// makes of it.
+// quirkCheck sends an input that streams leave out (see quirks.go), to see whether the oracle still has the bug and whether the target
+// shares it.
 type quirkCheck struct {
 	name string
-	// commands are sent in one write. The keys k and l are of different slots of the node.
+	// commands are sent in one write. The keys k and l are in different slots of the node.
 	commands func(k, l string) [][]string
-	// faulty looks at the replies to them and says whether a server that gave them has the fault.
+	// faulty reports whether the replies show the bug.
 	faulty func(replies []resp.Value, k string) bool
 }
 
@@ -43,14 +43,14 @@ var quirkChecks = []quirkCheck{
 	}, func(r []resp.Value, _ string) bool { return len(r) != 2 || r[1].Int != 1 }},
 }
 
-// quirkCheck plays every hunt on both sides. It returns a token for each fault that the oracle still has, and a candidate for each that the
-// target has as well, if that is a product of its own. Nothing is comparable afterwards: both sides are stopped.
+// quirkCheck runs every check on both sides. It returns a token for each bug that the oracle still has, and queues a candidate for each
+// that the target has, if that is another product. The sides cannot be compared afterward, so both are stopped.
 func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, err error) {
 	owned := ep.topo.groups[placeOwned]
 	own := e.opts.Oracle.Identity().Product != e.opts.Target.Identity().Product
 	for _, s := range e.bed.sides {
 		for _, g := range owned[:2] { // the stream may have taken slots away
-			k := "{" + g.tag + "}hunt"
+			k := "{" + g.tag + "}quirk"
 			if v, err := s.probe.Pipeline([]string{"FLUSHALL"}, []string{"SET", k, "v"}, []string{"DEL", k}); err != nil || v[1].IsError() {
 				return nil, ctx.Err() // the next set-up finds a server that has failed
 			}
@@ -62,7 +62,7 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 		}
 	}()
 	for i, h := range quirkChecks {
-		k, l := "{"+owned[0].tag+"}hunt"+itoa16(uint16(i)), "{"+owned[1].tag+"}hunt"
+		k, l := "{"+owned[0].tag+"}quirk"+itoa16(uint16(i)), "{"+owned[1].tag+"}quirk"
 		commands := h.commands(k, l)
 		for side, s := range e.bed.sides {
 			if s.node == nil || client.Ended(s.node) != nil {
@@ -80,7 +80,7 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 				for _, c := range commands {
 					ops = append(ops, op{argv: texts(c...)})
 				}
-				note := "target: has the oracle's fault " + h.name
+				note := "target: has the Redis bug " + h.name
 				c := caseOf(ownsAll().withConfig(ep.topo.config), ops, note, ep.seed)
 				e.queued = append(e.queued, triage.Candidate{Case: c, Kind: triage.Invariant, Note: note, Small: true})
 			}
@@ -89,20 +89,20 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 	return tokens, nil
 }
 
-// isNotExecuted reports whether a reply, or a part of it, says that the target does not run the command: that is no fault.
+// isNotExecuted reports whether a reply, or a part of it, says that the target does not execute the command.
 func isNotExecuted(v resp.Value) bool {
 	return notExecuted(v) || isUnknown(v) || slices.ContainsFunc(v.Elems, isNotExecuted)
 }
 
-// repliesTo sends commands in one write and returns what comes back before the reply to a last one: as many replies as there are
-// commands, from a sound server.
+// repliesTo sends commands and a marker in one write, and returns the replies before the marker's. A correct server sends one for each
+// command.
 func (s *side) repliesTo(commands [][]string) ([]resp.Value, error) {
 	c, err := s.dial()
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	const mark = "the end of the hunt"
+	const mark = "the end of the check"
 	var b []byte
 	for _, cmd := range append(commands, []string{"ECHO", mark}) {
 		b = resp.AppendCommandStrings(b, cmd...)

@@ -38,7 +38,7 @@ func TestStaleErrno(t *testing.T) {
 	}
 }
 
-// Streams have none of the inputs that the oracle does not bear, and each comes near: something is held back.
+// Streams have none of the inputs that trigger known bugs of Redis, and each of those is held back at least once.
 func TestQuirksAreHeldBack(t *testing.T) {
 	lexed := 0
 	held := eachCommand(60, 60, func(g *generator, w *window, i int) {

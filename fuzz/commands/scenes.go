@@ -7,8 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/luagen"
 )
 
-// transaction is MULTI, some commands, and an end. One that is left open is ended by the window, or by a
-// later one of its connection.
+// transaction adds MULTI, some commands, and usually an end. One that is left open ends with this window or a later one of its connection.
 func (g *generator) transaction(w *window) {
 	g.word(w, "MULTI")
 	g.inMulti[w.conn] = true
@@ -53,7 +52,7 @@ func (g *generator) transaction(w *window) {
 	g.inMulti[w.conn] = false
 }
 
-// modes changes what the connection is.
+// modes changes the state of the connection.
 func (g *generator) modes(w *window) {
 	text := pick(g.r, []string{
 		"READONLY", "READONLY", "READWRITE", "HELLO 3", "HELLO 2", "HELLO", "HELLO 3 SETNAME n", "HELLO 4", "HELLO 2 NOSUCH",
@@ -113,7 +112,7 @@ func (g *generator) script(w *window) {
 	w.add(id, argv...)
 }
 
-// view asks for what the node says of the cluster.
+// view asks for the node's view of the cluster.
 func (g *generator) view(w *window) {
 	if g.r.IntN(6) == 0 {
 		g.migration(w)
@@ -125,8 +124,8 @@ func (g *generator) view(w *window) {
 	}))
 }
 
-// migration asks about atomic slot migrations. None ever begins, since it would go on by itself: where slots are asked for, one is the
-// node's own.
+// migration sends CLUSTER MIGRATION. Every import names one of the node's own slots and is refused, because a migration would continue on
+// its own.
 func (g *generator) migration(w *window) {
 	own := g.topo.groups[placeOwned]
 	if len(own) == 0 || g.r.IntN(3) == 0 {
@@ -146,7 +145,7 @@ func (g *generator) migration(w *window) {
 	w.add(g.id("cluster|migration"), argv...)
 }
 
-// keysInSlot counts or lists the keys of a slot: all of them, since a part would be in no order.
+// keysInSlot counts or lists the keys of a slot. It lists all or none, because a subset would be arbitrary.
 func (g *generator) keysInSlot(w *window) {
 	s := pick(g.r, g.vals.slots)
 	if g.r.IntN(2) == 0 {
@@ -157,8 +156,8 @@ func (g *generator) keysInSlot(w *window) {
 	w.add(g.id("cluster|getkeysinslot"), []byte("CLUSTER"), []byte("GETKEYSINSLOT"), s, []byte(n))
 }
 
-// admin changes the slot table. Only what belongs to nobody else is played with: the free slots, and the marks of the
-// open ones. The change is the last of its window: the cluster's state follows when Redis has done with what it read.
+// admin changes the slot table. It touches only the free slots and the state of the open ones, which no peer claims. The change is the last
+// command of its window, because Redis updates the cluster state only after the commands that it has read.
 func (g *generator) admin(w *window) {
 	w.reset(g.r.IntN(general), modeCount)
 	if g.inMulti[w.conn] {
@@ -229,7 +228,7 @@ func (g *generator) admin(w *window) {
 	}
 }
 
-// pubsub is a window of the subscribing connection, with messages from another behind it.
+// pubsub fills a window for the subscribing connection, and schedules one that publishes and one that reads the messages.
 func (g *generator) pubsub(w *window) {
 	w.reset(connPubSub, modeMark)
 	g.f.fam = famAny
@@ -265,7 +264,7 @@ func (g *generator) pubsub(w *window) {
 	})
 }
 
-// blocking lets a client wait for a key, another one serve it, and reads what it got.
+// blocking makes a client wait for a key, and schedules a window that serves it and one that reads its reply.
 func (g *generator) blocking(w *window) {
 	var can []*command
 	for i := range g.cat.all {
@@ -283,7 +282,7 @@ func (g *generator) blocking(w *window) {
 	g.f.chooseSlot()
 	argv := append([][]byte(nil), g.f.command(c)...)
 	last, moved := g.f.main, g.f.mix
-	// It waits for ever: until it is served, or hung up on.
+	// The client waits until it is served or disconnected.
 	for i, a := range c.args {
 		if a.use == useTimeout && i == len(c.args)-1 {
 			argv[len(argv)-1] = []byte("0")

@@ -5,8 +5,8 @@ import (
 	"encoding/hex"
 )
 
-// scripts are what EVAL runs: with declared keys and others, with and without flags, that fail and that do not
-// compile. None has a result that depends on a hash table's order or on time.
+// scripts are the bodies for EVAL. They use declared and undeclared keys and various flags, and some fail. No result depends on hash table
+// order or on time.
 var scripts = texts(
 	"return redis.call('GET',KEYS[1])",
 	"return redis.call('SET',KEYS[1],ARGV[1])",
@@ -41,7 +41,7 @@ var scripts = texts(
 	"return nil",
 )
 
-// library is what FUNCTION LOAD loads.
+// library is the source for FUNCTION LOAD.
 var library = []byte("#!lua name=l\nredis.register_function('f', function(k,a) return redis.call('GET',k[1]) end)\n" +
 	"redis.register_function{function_name='g', callback=function(k,a) return #k end, flags={'no-writes'}}")
 

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// configured is a server with directives of its own: one that differs from the same server without them.
+// configured is a driver that adds directives, so that its servers differ from the plain ones.
 type configured struct {
 	oracle.Driver
 	directives [][2]string
@@ -30,7 +30,7 @@ func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
 		{"user", "default on nopass sanitize-payload ~* &* +@all -lpush"}, // stores other data
 		{"cluster-allow-replica-migration", "no"},                         // answers CONFIG GET otherwise
 	}}
-	play := func(seeds ...uint64) (last [sha256.Size]byte, notes []string) {
+	run := func(seeds ...uint64) (last [sha256.Size]byte, notes []string) {
 		e := New(Options{Oracle: redis, Target: other, Commands: 4000, ShrinkBudget: -1})
 		defer e.Close()
 		for _, seed := range seeds {
@@ -45,8 +45,8 @@ func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
 		}
 		return last, notes
 	}
-	alone, _ := play(5)
-	later, notes := play(3, 4, 5)
+	alone, _ := run(5)
+	later, notes := run(3, 4, 5)
 	if alone == [sha256.Size]byte{} {
 		t.Fatalf("the stream ended before its time; found %q", notes)
 	}

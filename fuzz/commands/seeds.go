@@ -10,20 +10,20 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// snippet is a run of commands of one section of a case, which belong together. Its keys are still those of the case.
+// snippet is a run of commands from one section of a case. It still has the keys of the case.
 type snippet []seed
 
 // seed is one command of a snippet.
 type seed struct {
 	c    *command
 	argv [][]byte
-	keys []int // which of argv are keys, as far as the table says so plainly
+	keys []int // the indexes of keys in argv, as far as [keysOf] finds them
 }
 
-// maxSnippet is how many commands of a snippet are played together at most.
+// maxSnippet is the maximum number of commands in a snippet.
 const maxSnippet = 8
 
-// snippets takes the commands out of cases: all that are said to a node, that the table knows, and that a stream may run.
+// snippets extracts from cases the commands that are sent to a node and that a stream may execute.
 func snippets(cases []*scenario.Case) []snippet {
 	cat := loadCatalog()
 	seen := map[string]bool{}
@@ -57,7 +57,7 @@ func snippets(cases []*scenario.Case) []snippet {
 	return out
 }
 
-// text tells snippets apart.
+// text identifies a snippet.
 func (s snippet) text() string {
 	var b strings.Builder
 	for _, sd := range s {
@@ -67,14 +67,14 @@ func (s snippet) text() string {
 	return b.String()
 }
 
-// plainScenes are scenes that stand anywhere in a stream.
+// plainScenes are the scene commands that may appear anywhere in a stream.
 var plainScenes = []string{
 	"multi", "exec", "discard", "watch", "unwatch", "asking", "readonly", "readwrite", "eval", "eval_ro", "evalsha", "evalsha_ro",
 	"script|load", "script|exists", "cluster|nodes", "cluster|info", "cluster|slots", "cluster|shards",
 	"command|getkeys", "command|getkeysandflags",
 }
 
-// seedOf makes a seed of a step's words.
+// seedOf returns the seed for a step's words, if a stream may send them.
 func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
 	before, fields := scenario.SplitPipe(words)
 	if len(fields) > 0 {
@@ -95,7 +95,7 @@ func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
 	return seed{c: c, argv: argv, keys: keysOf(c, argv)}, true
 }
 
-// nondeterministic reports whether a script could take time, read fields that need a mask, or give chance or messages to others.
+// nondeterministic reports whether a script could be slow, read fields that need a mask, return random values or send messages.
 func nondeterministic(argv [][]byte) bool {
 	for _, a := range argv {
 		lower := bytes.ToLower(a)
@@ -108,7 +108,7 @@ func nondeterministic(argv [][]byte) bool {
 	return false
 }
 
-// large reports whether a command could make a string of many megabytes: replies of which take seconds. Greater numbers are refused.
+// large reports whether a command could create a string of many megabytes, whose replies take seconds. Redis refuses even greater offsets.
 func large(c *command, argv [][]byte) bool {
 	var offsets [][]byte
 	switch c.Name {
@@ -117,7 +117,7 @@ func large(c *command, argv [][]byte) bool {
 	case "bitfield":
 		for i := 2; i < len(argv); i++ {
 			if t := argv[i-1]; len(t) > 1 && strings.IndexByte("uUiI", t[0]) >= 0 {
-				offsets = append(offsets, argv[i]) // behind a type
+				offsets = append(offsets, argv[i]) // an offset follows a type
 			}
 		}
 	}
@@ -127,7 +127,7 @@ func large(c *command, argv [][]byte) bool {
 	})
 }
 
-// keysOf are the places of keys in argv by the first key specification, where that gives a range.
+// keysOf returns the indexes of keys in argv by the first key specification, if that is a range.
 func keysOf(c *command, argv [][]byte) (out []int) {
 	if len(c.KeySpecs) == 0 {
 		return nil
@@ -146,7 +146,7 @@ func keysOf(c *command, argv [][]byte) (out []int) {
 	return out
 }
 
-// fromSnippet plays a snippet, its keys put where the topology has some, and now and then one of its commands changed.
+// fromSnippet adds a snippet, usually with keys of the topology, and sometimes mutates a command.
 func (g *generator) fromSnippet(w *window) {
 	if len(g.snippets) == 0 {
 		g.plain(w)

@@ -63,12 +63,12 @@ func (p *session) send(w *window) {
 	}
 }
 
-// markText is the word of the present window's mark.
+// markText returns the argument of the PING that ends the current window.
 func (p *session) markText() []byte {
 	return strconv.AppendInt([]byte("mark:"), int64(len(p.sent)), 10)
 }
 
-// receive reads what came back for the window sent last, and compares. A nil difference means that all is equal.
+// receive reads and compares the replies to the last window. It returns nil if there is no difference to stop at.
 func (p *session) receive(ctx context.Context) (*difference, error) {
 	w := p.sent[len(p.sent)-1]
 	switch {
@@ -101,7 +101,7 @@ func (p *session) receive(ctx context.Context) (*difference, error) {
 	return p.compare(ctx, w, 0, w.len(), nil)
 }
 
-// compare reads n replies to the commands of w from first on, or all up to the mark.
+// compare reads and compares n replies to the commands of w from first on, or all replies up to the mark.
 func (p *session) compare(ctx context.Context, w *window, first, n int, mark []byte) (*difference, error) {
 	oc, tc := p.bed.sides[oracleSide].conns[w.conn], p.bed.sides[targetSide].conns[w.conn]
 	if w.waits && (n != 1 || p.coverage.cat.blocks(p.idOf(w, first))) {
@@ -121,7 +121,7 @@ func (p *session) compare(ctx context.Context, w *window, first, n int, mark []b
 	return p.compareFrames(ctx, w, first, raw, errs)
 }
 
-// idOf is the command that reply i of a window answers.
+// idOf returns the command that reply i of a window answers.
 func (p *session) idOf(w *window, i int) uint16 {
 	if w.mode == modeAwait {
 		for k := len(p.sent) - 2; k >= 0; k-- {
@@ -136,8 +136,8 @@ func (p *session) idOf(w *window, i int) uint16 {
 	return noCommand
 }
 
-// markedID is the command that a reply in a marked window answers, as far as that matters: confirmations come in any
-// number, but only HELLO's answer differs from side to side.
+// markedID returns the command whose masks apply to a reply in a marked window. Replies cannot be matched with commands there, but only
+// that of HELLO needs masks.
 func (p *session) markedID(frame []byte) uint16 {
 	if bytes.Contains(frame, []byte("\r\nserver\r\n")) {
 		return p.coverage.cat.byName["hello"].id
@@ -145,7 +145,7 @@ func (p *session) markedID(frame []byte) uint16 {
 	return p.coverage.cat.byName["ping"].id
 }
 
-// recordAll tells the tally of replies that are equal.
+// recordAll adds replies that are equal to the coverage.
 func (p *session) recordAll(w *window, first int, raw []byte, ends []int) {
 	from, i := 0, first
 	for _, end := range ends {
@@ -167,7 +167,7 @@ func (p *session) recordAll(w *window, first int, raw []byte, ends []int) {
 	}
 }
 
-// discovered notes that command i of the window sent last reached something new in the episode.
+// discovered records that command i of the last window reached new coverage.
 func (p *session) discovered(w *window, i int, id uint16, frame []byte) {
 	if p.gen == nil {
 		return
@@ -178,7 +178,7 @@ func (p *session) discovered(w *window, i int, id uint16, frame []byte) {
 	}
 }
 
-// compareFrames looks at a window whose bytes differ, reply by reply.
+// compareFrames compares a window whose bytes differ, reply by reply.
 func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [2][]byte, errs [2]error) (*difference, error) {
 	fold := p.bed.folders()
 	from := [2]int{}
@@ -246,8 +246,8 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 	}
 }
 
-// dataDiverged reports whether a command may have changed something on the oracle that the target did not run: c itself, or where that is
-// EXEC, what the target refuses of its queue.
+// dataDiverged reports whether a command that the target declined may have changed something on the oracle. For EXEC, that is any declined
+// command of the queue.
 func dataDiverged(c *command, target []byte, queue []*command) bool {
 	changes := func(c *command) bool { return c == nil || c.write || c.handling.scene }
 	if c == nil || c.Name != "exec" {
@@ -265,28 +265,28 @@ func dataDiverged(c *command, target []byte, queue []*command) bool {
 	return false
 }
 
-// differs makes the difference of a reply pair. c is the command that is answered, nil if it is none of the table.
+// differs returns the difference between two replies to c, which is nil for an unknown command.
 func (p *session) differs(w *window, i int, c *command, frame [2][]byte, fold [2]folder) *difference {
 	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}
 	if w.mode == modeCount && i < w.len() {
 		d.argv = w.argv(i)
 	}
 	var values [2]resp.Value
-	whole := true
+	complete := true
 	for s := range frame {
 		if frame[s] == nil {
-			d.answers[s], whole = "nothing", false
+			d.answers[s], complete = "nothing", false
 			continue
 		}
 		v, _, err := resp.Parse(frame[s])
 		if err != nil {
-			d.answers[s], whole = "malformed reply", false
+			d.answers[s], complete = "malformed reply", false
 			continue
 		}
 		values[s] = v
 		d.answers[s] = p.answer(d.id, v, fold[s])
 	}
-	d.harmless = whole && harmless(c, values[oracleSide], values[targetSide], p.coverage.queue[w.conn])
+	d.harmless = complete && harmless(c, values[oracleSide], values[targetSide], p.coverage.queue[w.conn])
 	p.blameQueued(d, w, values, fold)
 	return d
 }
@@ -308,8 +308,8 @@ func (p *session) eventDiffers(w *window, frame [2][]byte, fold [2]folder) *diff
 	return d
 }
 
-// blameQueued names the command of a transaction whose part of EXEC's answer differs, as package cause does: as it is named outside
-// of one, so that the stream is shortened to the command alone if that shows the same.
+// blameQueued renames a difference in EXEC after the queued command whose reply differs, as package cause does. The stream can then shrink
+// to that command alone.
 func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value, fold [2]folder) {
 	queue := p.coverage.queue[w.conn]
 	o, t := values[oracleSide].Elems, values[targetSide].Elems
@@ -326,7 +326,7 @@ func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value, fo
 	}
 }
 
-// answer is a reply as people see it, folded and masked.
+// answer returns the canonical text of a reply.
 func (p *session) answer(id uint16, v resp.Value, fold folder) string {
 	kind := ""
 	if id != noCommand {

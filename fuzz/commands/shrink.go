@@ -84,7 +84,7 @@ func (s *shrinker) settings() {
 	}
 }
 
-// ends takes what is related to the last command, or stands near it.
+// ends tries the commands that are related to the last one, and then short tails.
 func (s *shrinker) ends() {
 	if few := related(s.ops); len(few) < len(s.ops) {
 		s.try(s.topo, few)
@@ -96,7 +96,7 @@ func (s *shrinker) ends() {
 	}
 }
 
-// runs drops runs of commands, from the end: what came last matters least to what came before it.
+// runs drops runs of commands, starting at the end, because earlier commands do not depend on later ones.
 func (s *shrinker) runs() {
 	for chunk := (len(s.ops) + 1) / 2; chunk >= 1; {
 		dropped := false
@@ -115,7 +115,7 @@ func (s *shrinker) runs() {
 	}
 }
 
-// arguments drops words of commands, the last first.
+// arguments drops arguments, the last first.
 func (s *shrinker) arguments() {
 	for i := len(s.ops) - 1; i >= 0; i-- {
 		if s.ops[i].mode != modeCount {
@@ -125,13 +125,13 @@ func (s *shrinker) arguments() {
 			less := slices.Clone(s.ops)
 			less[i].argv = slices.Delete(slices.Clone(less[i].argv), at, at+1)
 			if s.try(s.topo, less); i >= len(s.ops) {
-				return // the difference came sooner, and all behind it is gone
+				return // the difference came earlier, and the stream was cut there
 			}
 		}
 	}
 }
 
-// cutAt ends a stream where its difference came, if that was by a command.
+// cutAt ends a stream at the command whose replies differ.
 func cutAt(ops []op, d *difference) []op {
 	if d.window < 0 || d.fault != faultDiffers || d.command < 0 || d.command+1 > len(ops) {
 		return ops
@@ -139,15 +139,15 @@ func cutAt(ops []op, d *difference) []op {
 	return ops[:d.command+1]
 }
 
-// stateful are the commands that change what a connection is.
+// stateful are the commands that change the state of a connection.
 var stateful = []string{"MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH", "ASKING", "READONLY", "READWRITE", "HELLO", "RESET"}
 
-// is reports whether an op is the command of that name.
+// is reports whether an op is the command with this name.
 func (o *op) is(name string) bool {
 	return len(o.argv) > 0 && bytes.EqualFold(o.argv[0], []byte(name))
 }
 
-// related keeps the commands that share a slot, by any argument, or the connection's state with the last one.
+// related keeps the commands that share a slot with the last one, by any argument, or that change the state of its connection.
 func related(ops []op) []op {
 	last := ops[len(ops)-1]
 	slots := map[uint16]bool{}
@@ -183,11 +183,11 @@ func related(ops []op) []op {
 	return out
 }
 
-// replay plays ops on a fresh topology and returns the difference they make. Its command is the index in ops.
+// replay runs ops on empty nodes and returns the difference that they show. Its command is an index into ops.
 func (e *Engine) replay(ctx context.Context, t *topology, ops []op, want *difference) (*difference, error) {
 	p := &session{bed: e.bed, coverage: newCoverage()}
 	if want.what != "" {
-		p.pass = func(d *difference) bool { // another one is in the way
+		p.pass = func(d *difference) bool { // other differences must not hide the wanted one
 			d.adoptName(want)
 			return d.cause() != want.cause()
 		}
@@ -210,7 +210,7 @@ func (e *Engine) replay(ctx context.Context, t *topology, ops []op, want *differ
 	return d, err
 }
 
-// execute has p play ops on a fresh topology.
+// execute runs ops in a session, on empty nodes with the topology t.
 func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op) (*difference, error) {
 	if err := e.setUp(ctx, func() error { return e.bed.reuse(ctx, t, ops) }); err != nil {
 		return nil, err
@@ -219,7 +219,7 @@ func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op)
 	done := 0
 	for done < len(ops) {
 		if ops[done].mode == modeAwait && !replyPending(ops[:done], ops[done].conn) {
-			done++ // what was to be awaited is not sent any more
+			done++ // the command that it waits for was dropped
 			continue
 		}
 		w := &window{}
@@ -243,7 +243,7 @@ func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op)
 		}
 		p.send(w)
 		d, err := p.receive(ctx)
-		if errors.Is(err, errBothSilent) { // a client waits for ever whose rescue was dropped
+		if errors.Is(err, errBothSilent) { // the command that would unblock a client was dropped
 			e.bed.intact = false
 			return nil, nil
 		}
@@ -268,14 +268,14 @@ func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op)
 	return nil, nil
 }
 
-// adoptName gives a difference the name of another, if that was seen in the state and the question about it is a command here.
+// adoptName renames a difference after want, if that was found by a state query which is now a command of the stream.
 func (d *difference) adoptName(want *difference) {
 	if d.id == want.id && want.window < 0 && want.fault == faultDiffers {
 		d.what = want.what
 	}
 }
 
-// joins reports whether command n after done may stand in the window that begins there.
+// joins reports whether ops[done+n] may be in the window that begins at done.
 func joins(ops []op, done, n int) bool {
 	if n == 0 {
 		return true

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// streamUses are the arguments of commands on streams, whose names mean something else in other commands.
+// streamUses are the arguments of stream commands whose names mean something else in other commands.
 var streamUses = map[string]use{
 	"id": useStreamID, "stream-id": useStreamID, "last-id": useStreamID, "lastid": useStreamID, "max-deleted-id": useStreamID,
 	"start": useStreamID, "end": useStreamID, "threshold": useStreamID,
@@ -16,20 +16,20 @@ var streamUses = map[string]use{
 }
 
 var (
-	// streamIDs are few, so that they meet, and rise: most streams end up below the highest.
+	// streamIDs are few, so that commands often name the same entry. Most streams end below the highest.
 	streamIDs = texts("1-1", "1-2", "2-0", "2", "3-1", "5-0", "5-1", "5-2", "7-3", "9", "0", "0-0", "-", "+", "$", ">", "(1-1", "(5", "(-",
 		"9-*", "x", "1-x", "-1", "01", "18446744073709551615-18446744073709551615", "(18446744073709551615-18446744073709551615", "99999999999999999999-1")
-	// autoIDs stand for "*", whose IDs would be of another moment on each side.
+	// autoIDs replace "*", which would give each side another timestamp.
 	autoIDs = texts("1-*", "2-*", "5-*", "5-*", "7-*", "7-*", "7-*", "9-*", "9-*")
 	members = texts("g", "g", "g", "h", "c1", "c2", "", "nosuch")
-	// idles are none, or more than any stream lives.
+	// idles are zero, invalid, or longer than any episode.
 	idles = texts("0", "0", "0", "1000000000", "-1", "x", "9223372036854775807")
 )
 
-// elapsedFields are the fields of XINFO that tell how long ago something was, or when, and those that count what a cron run expires.
+// elapsedFields are the fields of XINFO that hold times, or that count what the cron expires.
 var elapsedFields = []string{"idle", "inactive", "seen-time", "active-time", "pids-tracked", "iids-tracked"}
 
-// withoutTimes is a reply without what depends on the moment. -1, which stands for never, stays.
+// withoutTimes returns a reply with its times set to zero. It keeps -1, which means never.
 func withoutTimes(v resp.Value) resp.Value {
 	if !v.Kind.IsAggregate() || len(v.Elems) == 0 {
 		return v
@@ -53,7 +53,7 @@ func isPending(elems []resp.Value, i int) bool {
 		elems[0].Kind == resp.Bulk && bytes.IndexByte(elems[0].Str, '-') > 0
 }
 
-// prime gives a stream of the keys aimed at a group that has read some entries: by chance alone that hardly comes about.
+// prime gives a stream in the chosen slot a consumer group with pending entries, which random commands rarely do.
 func (g *generator) prime(w *window) {
 	if !g.runs(g.id("xreadgroup")) || !g.runs(g.id("xgroup|create")) {
 		return

@@ -36,8 +36,8 @@ func expiredAlready(argv [][]byte) bool {
 	return false
 }
 
-// comparesTTLs reports whether a command sets a span from now where an earlier one is less, or more: two equal spans may be of one
-// millisecond on one side only.
+// comparesTTLs reports whether a command sets a relative TTL with GT or LT. Two equal TTLs may be set in the same millisecond on one side
+// only.
 func comparesTTLs(c *command, argv [][]byte) bool {
 	switch c.Name {
 	case "expire", "pexpire", "hexpire", "hpexpire":
@@ -46,7 +46,7 @@ func comparesTTLs(c *command, argv [][]byte) bool {
 	return false
 }
 
-// timed reports whether a command always has a time: one of a case is mostly so near that it ends while a stream runs.
+// timed reports whether a command always has a time argument. Those in cases are usually short enough to expire during a stream.
 func timed(args []arg) bool {
 	for _, a := range args {
 		if !a.optional && (a.use == useDuration || a.use == useUnixTime || a.use == useTimeout || timed(a.kids)) {
@@ -58,7 +58,7 @@ func timed(args []arg) bool {
 
 var riskyWords = []string{"EX", "PX", "EXAT", "PXAT", "IFDEQ", "IFDNE"}
 
-// risky reports whether some argument could make the next one a time, or the hash of a value (see hashes).
+// risky reports whether an argument could turn the next one into a time or a digest (see hashes).
 func risky(argv [][]byte) bool {
 	for _, a := range argv {
 		for _, w := range riskyWords {

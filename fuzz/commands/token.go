@@ -5,15 +5,14 @@ import (
 	"strings"
 )
 
-// class is the class of a reply: its type, and for an error its code and its wording up to the first quote or
-// number. Classes of one stream are small numbers; names turns them back.
+// class numbers a class of replies: their type, and for errors the text up to the first quote or digit.
 type class uint16
 
-// classes gives numbers to classes as they are met.
+// classes numbers the classes in the order in which they are seen.
 type classes struct {
 	byText map[string]class
 	text   []string
-	types  [256]class // of replies that are no errors, by first byte; 0: not met
+	types  [256]class // the classes of replies other than errors, by first byte; 0 if not seen yet
 }
 
 func newClasses() *classes { return &classes{byText: map[string]class{"": 0}, text: []string{""}} }
@@ -28,7 +27,7 @@ func (k *classes) named(text []byte) class {
 	return c
 }
 
-// of is the class of a framed reply.
+// of returns the class of a reply.
 func (k *classes) of(frame []byte) class {
 	if frame[0] != '-' {
 		b := frame[0]
@@ -44,10 +43,10 @@ func (k *classes) of(frame []byte) class {
 	return k.named(wording(frame))
 }
 
-// maxWording bounds how much of an error's text tells classes apart.
+// maxWording limits how much of an error's text distinguishes classes.
 const maxWording = 48
 
-// wording is an error reply up to what varies in it.
+// wording returns an error reply up to its first variable part.
 func wording(frame []byte) []byte {
 	text := frame[:min(len(frame)-2, maxWording)]
 	if i := bytes.IndexAny(text, "'\"0123456789:\\"); i > 0 {
@@ -56,7 +55,7 @@ func wording(frame []byte) []byte {
 	return bytes.TrimRight(text, " ,")
 }
 
-// routes are the beginnings of errors that say where a command has to go; each is a token of its own. The first that fits counts.
+// routes maps the prefixes of routing errors to their tokens. The first match counts.
 var routes = [][2]string{
 	{"-MOVED", "route:moved"},
 	{"-ASK", "route:ask"},
@@ -67,7 +66,7 @@ var routes = [][2]string{
 	{"-CLUSTERDOWN The cluster is down", "route:down"},
 }
 
-// routeOf is the token of an error's class, empty if it says no route.
+// routeOf returns the token of a routing error, or "" for any other class.
 func routeOf(text string) string {
 	for _, r := range routes {
 		if strings.HasPrefix(text, r[0]) {

@@ -10,16 +10,16 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// place says what the topology does with a slot.
+// place is the role of a slot in the topology.
 type place uint8
 
 const (
-	placeOwned     place = iota // by the node under test, and nothing ever changes that
-	placeForeign                // of p or q, and nothing ever changes that
-	placeMigrating              // owned, on its way to p
-	placeImporting              // of p, on its way here
-	placeUncovered              // of nobody
-	placeFree                   // what CLUSTER admin commands of the stream play with
+	placeOwned     place = iota // always owned by the node under test
+	placeForeign                // always owned by p or q
+	placeMigrating              // owned, and migrating to p
+	placeImporting              // owned by p, and being imported
+	placeUncovered              // unassigned
+	placeFree                   // changed by the stream's CLUSTER commands
 	places
 )
 
@@ -27,14 +27,13 @@ func (p place) String() string {
 	return [...]string{"owned", "foreign", "migrating", "importing", "uncovered", "free"}[p]
 }
 
-// topology is the cluster of an episode as the node "a" sees it: two puppets own what it does not.
-// The puppets claim their slots once and then claim nothing, so that no packet that comes at its own time changes
-// the table. It follows from the seed.
+// topology is the cluster of an episode, as the node "a" sees it. The peers p and q own the slots that it does not. Puppets claim their
+// slots only once, so that no later packet changes the slot table at a random time.
 type topology struct {
 	fullCoverage  bool // cluster-require-full-coverage
 	readsWhenDown bool // cluster-allow-reads-when-down
-	replica       bool // a follows p, which serves no replication: it stays empty
-	alone         bool // there are no puppets: a owns every slot, or none; see ownsAll and bare
+	replica       bool // a replicates p, which sends no data
+	alone         bool // there are no peers, and a owns every slot
 	mine          slot.Set
 	ofP, ofQ      slot.Set
 	migrating     []uint16
@@ -47,17 +46,17 @@ type topology struct {
 	base *topology
 }
 
-// group is the keys of one slot.
+// group holds the keys of one slot.
 type group struct {
 	slot uint16
 	tag  string
-	keys [families + 1][][]byte // by family; the last has keys that are names of options and near misses of hash tags
+	keys [families + 1][][]byte // by family; famAny has option keywords and near misses of hash tags
 }
 
-// groupsWanted is how many slots of each place have keys.
+// groupsWanted is the minimum number of slots with keys in each place.
 var groupsWanted = [places]int{placeOwned: 4, placeForeign: 3, placeMigrating: 2, placeImporting: 2, placeUncovered: 1, placeFree: 3}
 
-// optionWords are key names that a parser of arguments could take for its own.
+// optionWords are key names that an argument parser could mistake for keywords.
 var optionWords = []string{
 	"KEYS", "STREAMS", "COUNT", "STORE", "LIMIT", "GET", "BY", "BLOCK", "GROUP", "WEIGHTS", "AGGREGATE", "WITHSCORES",
 	"NX", "XX", "EX", "PX", "MATCH", "FIELDS", "IDS", "REPLACE", "ASC", "ALPHA", "MIN", "MAX", "LEFT", "1", "0", "-1", "2",
@@ -67,7 +66,7 @@ var optionWords = []string{
 // newTopology draws a topology. Without puppets only the keys and the open slots vary, so that no slot ever changes its owner.
 func newTopology(r *rand.Rand, l layout) *topology {
 	t := &topology{fullCoverage: r.IntN(12) == 0, readsWhenDown: r.IntN(2) == 0, replica: r.IntN(8) == 0}
-	// Three cuts, far enough from each other for every place to find its slots.
+	// The three boundaries are far enough apart for every place to find its slots.
 	cut := [3]int{3000 + r.IntN(2500), 8000 + r.IntN(2500), 13500 + r.IntN(1500)}
 	if l != layoutPuppets {
 		t, cut = &topology{layout: l, fullCoverage: true}, [3]int{5460, 10922, 15000}
@@ -130,15 +129,14 @@ func (t *topology) keyNames() (names []string) {
 	return slices.Compact(names)
 }
 
-// ownsAll is a topology in which a difference is easier to read, and faster to play, if it shows there: the node owns every
-// slot and knows nobody.
+// ownsAll returns a topology of one node with every slot. A case that uses it is shorter and faster.
 func ownsAll() *topology {
 	t := &topology{alone: true, fullCoverage: true}
 	t.mine.AddRange(0, slot.Count-1)
 	return t
 }
 
-// peers are the names of the puppets.
+// peers returns the names of the other members.
 func (t *topology) peers() []string {
 	if t.alone {
 		return nil
@@ -155,7 +153,7 @@ func (t *topology) complete() bool {
 	return true
 }
 
-// placeSlot makes a slot the home of keys, in the first place that still wants one.
+// placeSlot adds a group for a slot to the first place that needs one.
 func (t *topology) placeSlot(tag string, s uint16) {
 	var wanted []place
 	switch {
@@ -196,7 +194,7 @@ func newGroup(tag string, s uint16) group {
 	return g
 }
 
-// addWord makes an option word a key of some group: of its own slot, in the place where that is.
+// addWord makes an option word a key in the group of its slot, which is created if necessary.
 func (t *topology) addWord(w string) {
 	s := slot.Of([]byte(w))
 	p := placeUncovered
@@ -221,26 +219,26 @@ func (t *topology) addWord(w string) {
 	t.groups[p] = append(t.groups[p], g)
 }
 
-// Names of the actors of a topology.
+// nodeName is the actor name of the node under test.
 const (
 	nodeName = "a"
 )
 
 var puppetNames = [...]string{"p", "q"}
 
-// noActiveExpiry lets a key that has expired (SET with a past time makes one) stay until somebody looks at it: when the
-// server would find it by itself is chance.
+// noActiveExpiry keeps an expired key, which SET with a past time creates, until it is accessed. Active expiry would delete it at a random
+// time.
 var noActiveExpiry = []string{"DEBUG", "SET-ACTIVE-EXPIRE", "0"}
 
-// firstTimeout is cluster-node-timeout, in milliseconds, while a topology is made: as long as the node has been in a
-// minority before, which every node without slots is, it waits for that time before it serves. It is at least the two seconds for
-// which a master is silent after its start anyway. settledTimeout is what it is set to then: nobody fails.
+// firstTimeout is cluster-node-timeout, in milliseconds, while a case builds its topology. A node without slots is in a minority, and
+// afterward waits that long before it serves; a new master waits two seconds anyway. settledTimeout replaces it, so that no node is ever
+// suspected.
 const (
 	firstTimeout   = "2000"
 	settledTimeout = "60000"
 )
 
-// directives are the node's, in this order.
+// directives returns the node's cluster directives.
 func (t *topology) directives() [][2]string {
 	return [][2]string{
 		{"cluster-node-timeout", firstTimeout},
@@ -263,8 +261,8 @@ func (t *topology) slotsOf(puppet string) *slot.Set {
 	return &t.ofQ
 }
 
-// claimedBy is what a puppet claims once the topology stands: nothing that the stream may give to another, but the slots that
-// come from it. Valkey takes over an importing slot as soon as its source does not claim it any more.
+// claimedBy returns what a puppet claims once the topology is built: only the slots that are imported from it. Valkey takes over an
+// importing slot as soon as its source stops claiming it.
 func (t *topology) claimedBy(puppet string) *slot.Set {
 	var out slot.Set
 	if puppet == "p" {
@@ -275,7 +273,7 @@ func (t *topology) claimedBy(puppet string) *slot.Set {
 	return &out
 }
 
-// commands are the node's own part of the set-up, after the puppets' claims. $p.id stands for p's id.
+// commands returns the set-up commands that follow the puppets' claims.
 func (t *topology) commands(pID string) [][]string {
 	var out [][]string
 	if t.replica {
@@ -290,7 +288,7 @@ func (t *topology) commands(pID string) [][]string {
 	return out
 }
 
-// addMine gives the node its slots, nil where it has none.
+// addMine returns the command that gives the node its slots, or nil if it has none.
 func (t *topology) addMine() []string {
 	if t.mine.Empty() {
 		return nil
@@ -302,10 +300,10 @@ func (t *topology) addMine() []string {
 	return add
 }
 
-// covered is how many slots have an owner once the topology stands.
+// covered returns the number of slots that have an owner.
 func (t *topology) covered() int { return t.mine.Len() + t.ofP.Len() + t.ofQ.Len() }
 
-// size is how many masters have slots.
+// size returns the number of masters with slots.
 func (t *topology) size() (n int) {
 	for _, s := range []*slot.Set{&t.mine, &t.ofP, &t.ofQ} {
 		if !s.Empty() {
@@ -315,7 +313,7 @@ func (t *topology) size() (n int) {
 	return n
 }
 
-// state is the cluster_state of the topology.
+// state returns the cluster_state of the topology.
 func (t *topology) state() string {
 	if t.fullCoverage && t.covered() < slot.Count || t.covered() == 0 {
 		return "fail"

@@ -2,7 +2,7 @@ package commands
 
 import "testing"
 
-// What a puppet goes on claiming is what the node imports, and nothing that the stream may give away.
+// A puppet keeps claiming the slots that the node imports, and none that the stream may reassign.
 func TestSourcesGoOnClaiming(t *testing.T) {
 	some := false
 	for seed := range uint64(50) {

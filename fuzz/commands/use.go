@@ -2,23 +2,23 @@ package commands
 
 import "strings"
 
-// use says which values an argument takes, after its type and name in COMMAND DOCS.
+// use selects the values of an argument, by its type and name in COMMAND DOCS.
 type use uint8
 
 const (
-	useWord     use = iota // a value, member, field
-	useCount               // how many of the argument behind it follow
-	useIndex               // a place in a list, string or sorted set, or a small number of things
-	useBig                 // an increment or the like: any 64-bit number, and none
+	useWord     use = iota // a value, member or field
+	useCount               // the number of repetitions of the next argument
+	useIndex               // an index into a list, string or sorted set, or a small count
+	useBig                 // an increment or the like: any 64-bit number, or an invalid one
 	useBit                 // 0 or 1
 	useBits                // a bit offset: small, so that no string grows large
-	useDuration            // a duration from now: so long that no run sees its end, or none
+	useDuration            // a TTL: longer than any episode, or invalid
 	useUnixTime            // a Unix time: far ahead or long past
 	useTimeout             // of a blocking command: a few milliseconds
 	useCursor              // where a scan starts: 0
 	useSlot                // a hash slot
 	useScore               // a double
-	useBound               // a border of a range of scores or members
+	useBound               // a bound of a range of scores or members
 	useEncoding            // of BITFIELD
 	useProtocol            // 2 or 3
 	useScript
@@ -28,10 +28,10 @@ const (
 	usePattern
 	useCommand // a command's name
 	useDB
-	useHash // of a value, as DIGEST answers it
+	useHash // of a value, as DIGEST returns it
 	useStreamID
 	useMember // a name of a group, a consumer or a producer
-	useIdle   // how long ago something was: none, or longer than any stream lasts
+	useIdle   // an idle time: zero, or longer than any episode
 )
 
 var useByName = map[string]use{
@@ -81,7 +81,7 @@ func useOf(k kind, name, group string) use {
 	return useWord
 }
 
-// family says what a key holds, so that most commands meet keys of their own type.
+// family is the type of value that a key usually holds, so that most commands get keys of their own type.
 type family uint8
 
 const (

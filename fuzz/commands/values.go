@@ -7,15 +7,15 @@ import (
 	fuzz "github.com/google/gofuzz"
 )
 
-// values are the typed values of an episode, drawn once. Arguments pick among them: so that values meet again,
-// and because making a value costs more than sending it.
+// values are the pools of an episode, from which arguments are picked. Pools make values recur, and generating a value costs more than
+// sending it.
 type values struct {
 	words, bigs, indexes, durations, unixTimes, scores, bounds, bits, patterns, cursors []([]byte)
 	timeouts, encodings, slots, protocols, dbs, counts                                  []([]byte)
 	scripts, functions, digests, nodes, names                                           []([]byte)
 }
 
-// drawn is what gofuzz fills.
+// drawn holds the values that gofuzz generates.
 type drawn struct {
 	Words   [24]word
 	Numbers [12]number
@@ -34,8 +34,7 @@ var edges = []int64{
 	math.MaxInt64, math.MinInt64, math.MaxInt64 - 1, math.MaxUint32,
 }
 
-// hashes are well-formed: 8.6 answers SET with GET and an ill-formed one twice (docs/findings.md), which no stream
-// survives.
+// hashes are all well-formed. Redis 8.6 replies twice to SET with GET and a malformed one (docs/findings.md), which would end a stream.
 var hashes = texts("0123456789abcdef", "b6acb9d84a38ff74", "FFFFFFFFFFFFFFFF")
 
 // newValues draws the values of a seed.
@@ -131,7 +130,7 @@ func texts(ss ...string) [][]byte {
 	return out
 }
 
-// of is the pool for a use.
+// of returns the pool for a use.
 func (v *values) of(u use) [][]byte {
 	switch u {
 	case useCount:

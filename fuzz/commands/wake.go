@@ -5,12 +5,11 @@ import (
 	"time"
 )
 
-// wakeEvery is how often a server is poked: about as long as a stream's commands block.
+// wakeEvery is about as long as the commands of a stream block.
 const wakeEvery = 2 * time.Millisecond
 
-// keepAwake sends PINGs to both sides, on connections of their own, until the function that it returns is called. Redis looks for
-// clients whose time is over whenever it has something to do, or else ten times a second: so a
-// client that waits for 2 ms gets its answer after up to 100, unless somebody pokes the server.
+// keepAwake sends PINGs to both sides on separate connections until end is called. Redis times out blocked clients whenever it handles an
+// event, but an idle server only ten times a second. Without the PINGs, a timeout of 2 ms would take up to 100.
 func (bed *testbed) keepAwake() (end func()) {
 	done := make(chan struct{})
 	var wg sync.WaitGroup
@@ -18,7 +17,7 @@ func (bed *testbed) keepAwake() (end func()) {
 		if s.waker == nil {
 			c, err := s.dial()
 			if err != nil {
-				continue // reading says what that means
+				continue // the read of the window fails too
 			}
 			s.waker = c
 		}

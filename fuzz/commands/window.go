@@ -8,9 +8,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// The connections of a stream.
+// These are the connections of a stream.
 const (
-	connPubSub = 3 // the only one that subscribes
+	connPubSub = 3 // subscribes to the stream's channels
 	connBlock  = 4 // the only one that blocks for longer than a moment
 	connEvents = 5 // receives keyspace notifications, if they are on
 	conns      = 6
@@ -20,18 +20,18 @@ const (
 // subscribes reports whether a connection receives messages, so that its windows have modeMark.
 func subscribes(conn int) bool { return conn == connPubSub || conn == connEvents }
 
-// mode says how a window is read back.
+// mode says how the replies to a window are read.
 type mode uint8
 
 const (
-	modeCount mode = iota // one reply a command
-	modeMark              // a PING with a word of its own ends it: pushes and confirmations come in any number
+	modeCount mode = iota // one reply for each command
+	modeMark              // any number of replies and messages, up to the reply to a PING with a unique argument
 	modeSend              // one command that may block: nothing is read
 	modeAwait             // no command: the reply to the last modeSend is read
 )
 
-// window is a run of commands on one connection. The next begins when every reply of this one is read,
-// so that commands of different connections have one order.
+// window is a run of commands on one connection. The next one is sent when all its replies have been read, so both sides execute the
+// commands of all connections in the same order.
 type window struct {
 	// target says which commands to leave out. If it is nil, none are.
 	target *support
@@ -40,10 +40,10 @@ type window struct {
 	mode        mode
 	buf         []byte   // the commands as they are sent
 	ends        []int    // where each ends in buf
-	blocked     bool     // modeSend: its client waited, on both sides
-	ids         []uint16 // of each in the catalog, noCommand for one that is not in it
+	blocked     bool     // modeSend: the client blocked on both sides
+	ids         []uint16 // each command's index in the catalog, or noCommand
 	waits       bool     // modeCount: some command may block for a moment
-	nonLoopback uint64   // commands that were left out, for a server could have dialled beyond loopback
+	nonLoopback uint64   // counts the commands that were left out because a server could have dialed beyond loopback
 }
 
 const noCommand = 0xffff
@@ -54,7 +54,7 @@ func (w *window) reset(conn int, m mode) {
 	w.buf, w.ends, w.ids = w.buf[:0], w.ends[:0], w.ids[:0]
 }
 
-// add adds a command, unless a server could leave loopback for it. Scripts are looked at where they come from.
+// add adds a command, unless the target lacks it or a server could leave loopback for it. Scripts are checked where they are made.
 func (w *window) add(id uint16, argv ...[]byte) {
 	if w.target != nil && w.target.omits(id, argv) {
 		return
@@ -76,10 +76,9 @@ func staysLocal(argv [][]byte) bool {
 	return loopback.Guard{}.Command(args...) == nil
 }
 
-// len is the number of commands.
 func (w *window) len() int { return len(w.ends) }
 
-// bytes are those of command i.
+// bytes returns the encoding of command i.
 func (w *window) bytes(i int) []byte {
 	from := 0
 	if i > 0 {
@@ -88,7 +87,7 @@ func (w *window) bytes(i int) []byte {
 	return w.buf[from:w.ends[i]]
 }
 
-// argv takes command i apart again.
+// argv decodes command i. The result points into the window's buffer.
 func (w *window) argv(i int) [][]byte {
 	v, _, err := resp.Parse(w.bytes(i))
 	if err != nil {
@@ -101,16 +100,16 @@ func (w *window) argv(i int) [][]byte {
 	return out
 }
 
-// op is one command of an episode, for a case and for reduction.
+// op is one command of an episode, in the form that cases and the shrinker use.
 type op struct {
 	conn    int
 	mode    mode // modeCount, modeSend or modeAwait
 	argv    [][]byte
-	blocked bool // modeSend: its client waited, on both sides
-	last    bool // of its window
+	blocked bool // modeSend: the client blocked on both sides
+	last    bool // it ends its window
 }
 
-// changesTable reports whether a command is one of CLUSTER that may change the slot table or the epoch.
+// changesTable reports whether the command may change the slot table or the epoch.
 func (o *op) changesTable() bool {
 	if len(o.argv) < 2 || !bytes.EqualFold(o.argv[0], []byte("CLUSTER")) {
 		return false
@@ -122,7 +121,7 @@ func (o *op) changesTable() bool {
 	return false
 }
 
-// ops is the window as single commands. A marked window's PING is the reader's, not the stream's.
+// ops returns the commands of the window, without the PING that ends a marked one.
 func (w *window) ops() []op {
 	if w.mode == modeAwait {
 		return []op{{conn: w.conn, mode: modeAwait}}
