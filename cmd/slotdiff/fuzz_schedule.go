@@ -101,8 +101,8 @@ func (f *scheduleFuzz) run(cmd *cobra.Command) (err error) {
 
 // options returns the options of a simulation with the fault that --plant names.
 func (f *scheduleFuzz) options() (sim.Options, error) {
-	opts := sim.Options{Plant: sim.Plant(f.fault)}
-	if f.fault != "" && !slices.ContainsFunc(sim.Plants(), func(p sim.PlantedFault) bool { return p.Name == opts.Plant }) {
+	opts := sim.Options{Plant: sim.Fault(f.fault)}
+	if f.fault != "" && !slices.ContainsFunc(sim.Faults(), func(p sim.FaultInfo) bool { return p.Name == opts.Plant }) {
 		return opts, fmt.Errorf("--plant %s: no such fault; docs/simulation.md lists them", f.fault)
 	}
 	return opts, nil
@@ -198,7 +198,7 @@ func (f *scheduleFuzz) printStats(seeds uint64, st sim.Stats, took time.Duration
 
 // save reduces a finding, writes it to its file and prints the command that replays it.
 func (f *scheduleFuzz) save(ctx context.Context, s *sim.Schedule, violation *sim.Broken) error {
-	text, err := schedule.Save(ctx, s, sim.Plant(f.fault), violation)
+	text, err := schedule.Save(ctx, s, sim.Fault(f.fault), violation)
 	if err != nil {
 		return err
 	}

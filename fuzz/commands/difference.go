@@ -44,6 +44,11 @@ func (d *difference) cause() string {
 	case faultHang: // the first command without a reply need not be the one that hangs
 		return fmt.Sprintf("%d %d", d.fault, d.side)
 	}
+	// A wrong slot or address in redirects is one bug, whichever command shows it.
+	o, t := strings.Fields(d.answers[oracleSide]), strings.Fields(d.answers[targetSide])
+	if len(o) == 3 && len(t) == 3 && o[0] == t[0] && (o[0] == "-MOVED" || o[0] == "-ASK") {
+		return fmt.Sprintf("%s: same slot %v, same address %v", o[0], o[1] == t[1], o[2] == t[2])
+	}
 	class := cause.Difference(strings.Split(d.answers[oracleSide], "\n"), strings.Split(d.answers[targetSide], "\n"))
 	return fmt.Sprintf("%d %d %s: %s", d.fault, d.side, d.what, class)
 }

@@ -72,16 +72,16 @@ func (e *Engine) probeNotExecuted(t *topology) error {
 		if err != nil {
 			return fmt.Errorf("target: probing %s: %w", c.name(), err)
 		}
-		from, telling := 0, calls[:0]
+		from, conclusive := 0, calls[:0]
 		for i, end := range ends {
 			frame := raw[from:end]
 			from = end
 			calls[i].failed = bytes.HasPrefix(frame, []byte(cause.NotExecuted))
 			if calls[i].failed || frame[0] != byte(resp.Error) { // another error proves nothing
-				telling = append(telling, calls[i])
+				conclusive = append(conclusive, calls[i])
 			}
 		}
-		sup.learn(c, telling)
+		sup.learn(c, conclusive)
 	}
 	return nil
 }

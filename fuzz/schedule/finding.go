@@ -22,7 +22,7 @@ const maxTries = 2000
 
 // Save reduces a schedule that violates an invariant, until ctx ends, and returns the text of its file. The file names the fault that
 // was injected, so that it replays without flags.
-func Save(ctx context.Context, s *sim.Schedule, fault sim.Plant, violation *sim.Broken) ([]byte, error) {
+func Save(ctx context.Context, s *sim.Schedule, fault sim.Fault, violation *sim.Broken) ([]byte, error) {
 	small := Reduce(s, maxTries, func(try *sim.Schedule) bool {
 		if ctx.Err() != nil {
 			return false
@@ -57,9 +57,9 @@ func IsFinding(file string) bool {
 }
 
 // FaultOf returns the injected fault that the text of a saved finding names, or "".
-func FaultOf(text []byte) sim.Plant {
+func FaultOf(text []byte) sim.Fault {
 	if m := faultLine.FindSubmatch(text); m != nil {
-		return sim.Plant(m[1])
+		return sim.Fault(m[1])
 	}
 	return ""
 }

@@ -1,7 +1,5 @@
-// Package schedule makes the fault schedules of `slotdiff fuzz schedule` from seeds, and reduces
-// those that break an invariant to the events that it takes.
-//
-// It refuses to know what is right: harness/sim plays a schedule and judges it.
+// Package schedule generates the fault schedules of `slotdiff fuzz schedule` from seeds, and reduces and saves those that violate an
+// invariant. Running and judging a schedule is left to harness/sim.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package schedule
@@ -16,16 +14,16 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// DefaultNodes is how many nodes a cluster has if nothing else is asked for.
+// DefaultNodes is the default size of a cluster.
 const DefaultNodes = 7
 
-// source gives gofuzz the chance of a PCG.
+// source adapts a PCG to the random source of gofuzz.
 type source struct{ *rand.PCG }
 
 func (s source) Int63() int64 { return int64(s.Uint64() >> 1) }
 func (s source) Seed(int64)   { panic("fuzz/schedule: a run has one seed") }
 
-// weights say how often an op is picked. Ops that are not named end a round or are part of its plan.
+// weights say how often each op is picked. The ops that are not listed end a round or are a fixed part of it.
 var weights = []struct {
 	op     sim.Op
 	weight int
@@ -53,37 +51,37 @@ var weights = []struct {
 	{op: &sim.ForceFailover{}, weight: 4},
 	{op: &sim.Replicate{}, weight: 2},
 	{op: &sim.Wait{}, weight: 6},
-	{op: &sim.Takeover{}, weight: 3, in: alone},
-	{op: &sim.Bump{}, weight: 3, in: alone},
-	{op: &sim.Move{}, weight: 6, in: alone},
-	{op: &sim.Import{}, weight: 20, in: moving},
+	{op: &sim.Takeover{}, weight: 3, in: noElection},
+	{op: &sim.Bump{}, weight: 3, in: noElection},
+	{op: &sim.Move{}, weight: 6, in: noElection},
+	{op: &sim.Import{}, weight: 20, in: migrating},
 	{op: &sim.Forget{}, weight: 8, in: leaving},
 	{op: &sim.Reset{}, weight: 8, in: leaving},
 	{op: &sim.Blackout{}, weight: 6, in: machines},
 }
 
-// kind is what only some runs have, as bits.
+// kind is a set of the groups of ops that only some runs have.
 type kind uint8
 
 const (
-	// alone: ops that take a config epoch without asking a majority. Redis does not promise
-	// then that no two masters claim a slot at one epoch.
-	alone kind = 1 << iota
-	// leaving: nodes are forgotten or reset, and meet the others again after the faults.
+	// noElection allows ops that take a config epoch without a vote. Redis then does not promise that no two masters claim a slot at one
+	// epoch.
+	noElection kind = 1 << iota
+	// leaving allows nodes to be forgotten or reset. They meet the others again after the faults.
 	leaving
-	// machines: several nodes share a machine.
+	// machines puts several nodes on each machine.
 	machines
-	// moving: slots move atomically, with their keys.
-	moving
+	// migrating allows atomic slot migrations, with keys.
+	migrating
 )
 
-// Rounds and times of a schedule, ms.
+// These limit a schedule. Times are in milliseconds.
 const (
 	maxRounds    = 3
 	maxFaults    = 12
 	quiet        = 3000    // before the first fault
 	convergeTime = 120_000 // for all views to agree after the faults
-	forgetTime   = 100_000 // until nobody refuses a forgotten node, also by a slow clock
+	forgetTime   = 100_000 // until every blacklist has expired, even on a slow clock
 )
 
 type generator struct {
@@ -93,9 +91,9 @@ type generator struct {
 	out   []sim.Event
 }
 
-// Generate makes the schedule of a seed for a cluster of so many nodes: rounds of faults, after each
-// of which the network heals, everything is started, and all views must agree; at last an
-// operator replaces a master, and one falls silent for good and must be replaced. The same arguments give the same schedule.
+// Generate returns the schedule of a seed for a cluster of so many nodes. It has rounds of faults, after each of which the network heals,
+// every node is started, and all views must agree. At the end an operator replaces one master, and another fails for good and must be
+// replaced. The same arguments give the same schedule.
 func Generate(seed uint64, nodes int) *sim.Schedule {
 	src := source{rand.NewPCG(seed, 0x7363686564)}
 	g := &generator{Rand: rand.New(src), setup: sim.DefaultSetup(seed)}
@@ -114,13 +112,13 @@ func Generate(seed uint64, nodes int) *sim.Schedule {
 	}
 	g.fill = g.fuzzer(src)
 	if g.IntN(3) == 0 {
-		in |= alone
+		in |= noElection
 	}
 	if g.IntN(5) == 0 {
 		in |= leaving
 	}
 	if seed%4 == 1 {
-		in |= moving
+		in |= migrating
 	}
 	g.add(quiet, &sim.Wait{})
 	for range 1 + g.IntN(maxRounds) {
@@ -133,14 +131,14 @@ func Generate(seed uint64, nodes int) *sim.Schedule {
 			g.add(forgetTime, &sim.Join{})
 		}
 		g.add(0, &sim.Converge{Within: convergeTime})
-		if in&moving != 0 { // without any fault
+		if in&migrating != 0 { // without any fault
 			move := &sim.Import{}
 			g.fill.Fuzz(move)
 			g.add(0, move)
 			g.add(2000, &sim.Converge{Within: convergeTime})
 		}
 	}
-	// Until no voter remembers a vote about the master, and no replica lags.
+	// The delay lets every voter forget its vote about the master, and every replica catch up.
 	g.add(10*g.setup.Timeout, &sim.Switch{Slot: g.IntN(slot.Count)})
 	g.add(0, &sim.Converge{Within: convergeTime})
 	g.add(g.gap(), &sim.Behead{Slot: g.IntN(slot.Count)})
@@ -152,7 +150,7 @@ func (g *generator) add(after int64, op sim.Op) {
 	g.out = append(g.out, sim.Event{After: after, Op: op})
 }
 
-// gap is the time between two faults: often none, sometimes enough for an election.
+// gap returns the time between two faults: often none, sometimes enough for an election.
 func (g *generator) gap() int64 {
 	switch g.IntN(4) {
 	case 0:
@@ -166,7 +164,7 @@ func (g *generator) gap() int64 {
 	}
 }
 
-// op picks an op and has its fields filled.
+// op picks an op and fills its fields.
 func (g *generator) op(in kind) sim.Op {
 	total := 0
 	for _, w := range weights {

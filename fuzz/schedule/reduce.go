@@ -6,9 +6,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sim"
 )
 
-// Reduce makes a schedule as small as it can while fails holds of it, in at most so many tries.
-// Events are dropped in ever smaller runs (ddmin of Zeller and Hildebrandt), then the times
-// between those that are left are shortened. fails must hold of s.
+// Reduce shrinks a schedule while fails returns true, in at most so many tries. It drops shorter and shorter runs of events (the ddmin of
+// Zeller and Hildebrandt), then shortens the delays between the rest. fails must be true for s.
 func Reduce(s *sim.Schedule, tries int, fails func(*sim.Schedule) bool) *sim.Schedule {
 	r := &reducer{best: *s, tries: tries, fails: fails}
 	r.drop()
@@ -22,7 +21,7 @@ type reducer struct {
 	fails func(*sim.Schedule) bool
 }
 
-// accept takes events for the best if they still fail.
+// accept keeps events if they still fail.
 func (r *reducer) accept(events []sim.Event) bool {
 	if r.tries == 0 {
 		return false
@@ -37,8 +36,7 @@ func (r *reducer) accept(events []sim.Event) bool {
 	return true
 }
 
-// drop leaves events out, half of them at first and one at a time in the end. The time of what is
-// left out is kept if need be.
+// drop removes events, half of them at first and one at a time in the end. It keeps their delay if the failure needs it.
 func (r *reducer) drop() {
 	for size := max(1, len(r.best.Events)/2); ; size = max(1, size/2) {
 		dropped := false
@@ -56,7 +54,7 @@ func (r *reducer) drop() {
 	}
 }
 
-// without leaves events[lo:hi] out. keep gives their time to the event behind them.
+// without removes events[lo:hi]. With keep, their delay is added to the next event.
 func without(events []sim.Event, lo, hi int, keep bool) []sim.Event {
 	out := slices.Concat(events[:lo], events[hi:])
 	if keep && hi < len(events) {

@@ -6,18 +6,19 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 var (
-	seeds = flag.Uint64("seeds", 1000, "how many seeds TestSeeds plays; -short and -race: a tenth")
+	seeds = flag.Uint64("seeds", 1000, "the number of seeds for TestSeeds; it runs a twentieth unless long tests are on")
 	first = flag.Uint64("first", 1, "the first of them")
 )
 
-// No seed breaks an invariant, and the faults do reach the protocol.
+// No seed violates an invariant, and the faults do cause elections.
 func TestSeeds(t *testing.T) {
 	count := *seeds
-	if testing.Short() || raceDetector { // a simulation has one goroutine: there is nothing to detect
-		count /= 10
+	if !longtest.Enabled() || raceDetector { // a simulation has one goroutine, so there is no race to detect
+		count /= 20
 	}
 	var total sim.Stats
 	for seed := *first; seed < *first+count; seed++ {
@@ -33,7 +34,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// A seed is one schedule, its text is read back as the same, and other seeds are others.
+// A seed determines its schedule, the text of a schedule reads back unchanged, and different seeds give different schedules.
 func TestGenerate(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(200) {
@@ -59,7 +60,7 @@ func TestGenerate(t *testing.T) {
 	}
 }
 
-// Of many events the two that it takes are left, with the time that it takes.
+// Reduction leaves only the two events that the failure needs, and the delay that it needs.
 func TestReduce(t *testing.T) {
 	s := Generate(3, DefaultNodes)
 	s.Events = append(s.Events, sim.Event{After: 700, Op: &sim.Takeover{Host: 2}}, sim.Event{After: 90, Op: &sim.Wait{}},

@@ -4,34 +4,34 @@ import (
 	"strings"
 )
 
-// Reply is what differs in the replies to a command although both servers are right.
+// Reply is a set of ways in which the replies of two correct servers may differ.
 type Reply uint8
 
 const (
-	// Unordered replies come in the order of a hash table.
+	// Unordered replies come in hash table order.
 	Unordered Reply = 1 << iota
-	// Span replies tell what is left of a time that was given as a span, or the moment made of it.
+	// Span replies have a remaining TTL, or a time computed from a TTL.
 	Span
-	// Ago replies tell how long ago something was, or when.
+	// Ago replies have the time of an event, or the time since it.
 	Ago
 )
 
-// replies are those that no tip of the table of Redis tells of.
+// replies lists what the tips in Redis's command table do not say.
 var replies = map[string]Reply{
 	"acl|users": Unordered, "config|get": Unordered, "command|info": Unordered,
 	"ttl": Span, "pttl": Span, "httl": Span, "hpttl": Span, "expiretime": Span, "pexpiretime": Span, "hexpiretime": Span, "hpexpiretime": Span,
 	"xpending": Ago, "xreadgroup": Ago, "xinfo|consumers": Ago, "xinfo|stream": Ago,
 }
 
-// In tells what varies in the replies to a command, named as for [NotSent].
+// In returns what varies in the replies to a command, which is named as for [NotSent].
 func In(name string) Reply { return replies[name] }
 
-// settings are directives of a server under which no two answer alike.
+// settings are directives under which no two servers reply alike.
 var settings = []struct{ directive, but, reason string }{
-	{"cluster-slot-stats-enabled=", "cluster-slot-stats-enabled=net", "metrics of slots count processor time and memory of the allocator"},
+	{"cluster-slot-stats-enabled=", "cluster-slot-stats-enabled=net", "slot statistics include CPU time and allocator memory"},
 }
 
-// Setting says why servers that are started as a step says can not be compared; "": they can.
+// Setting returns why servers that are started by this step cannot be compared, or "" if they can.
 func Setting(step string) (reason string) {
 	for _, s := range settings {
 		if strings.Contains(step, s.directive) && !strings.Contains(step, s.but) {
@@ -41,10 +41,10 @@ func Setting(step string) (reason string) {
 	return ""
 }
 
-// linkStates are those of a link to a master that serves no replication: a replica tries again and again, at its own time.
+// linkStates are the states that a replica cycles through while its master serves no replication.
 var linkStates = strings.NewReplacer(`"connecting"`, `"connect"`, `"handshake"`, `"connect"`)
 
-// Hide takes out of the text of a reply what goes with a clock and no mask hides, because cases wait for it. kind is as in a mask's context.
+// Hide removes from a reply the timing-dependent parts that no mask hides, because cases wait for them. kind is as in a mask's context.
 func Hide(kind, text string) string {
 	switch kind {
 	case "CLUSTER INFO":
@@ -55,8 +55,8 @@ func Hide(kind, text string) string {
 	return text
 }
 
-// withoutTraffic drops the counters of bus packets from CLUSTER INFO: a type is listed from its first packet on, and
-// pings go out at their own time.
+// withoutTraffic drops the counters of bus packets from CLUSTER INFO. A type is listed only after its first packet, and pings are sent on
+// timers.
 func withoutTraffic(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {

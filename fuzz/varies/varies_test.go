@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 )
 
-// The table speaks of commands that Redis has, and says why.
+// The table names only commands that Redis has, and gives a reason for each.
 func TestTable(t *testing.T) {
 	table := commands.Table()
 	known := func(name string) bool {

@@ -7,28 +7,27 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// end is one end of a connection, and the stream of what is on its way to it. TCP keeps the order
-// within a stream, and loses nothing of it but with the connection; what is sent into a cut
-// arrives once that is healed.
+// end is one end of a connection, and the stream of items on their way to it. As in TCP, a stream keeps its order and loses nothing while
+// the connection lasts. What is sent into a cut arrives after the cut has healed.
 type end struct {
-	host  *host
-	peer  *host // at the other end; nil: nobody has the address
-	other *end  // nil: not accepted
-	link  cluster.LinkID
-	open  bool // this end holds it open
-	up    bool // of the dialling end: connected
-	early []*frame
-	leaky bool   // a frame that it sent was lost
-	back  *frame // sent, and held back until the next one has overtaken it
-	again bool   // of an end that is no more: it is in host.again
+	host     *host
+	peer     *host // the host at the other end; nil if no host has the address
+	other    *end  // nil until the connection is accepted
+	link     cluster.LinkID
+	open     bool // this end has not closed it
+	up       bool // the dialing end is connected
+	early    []*frame
+	leaky    bool   // a frame that it sent was lost
+	back     *frame // a frame that is held back until the next one has overtaken it
+	orphaned bool   // the end is gone, and is listed in host.orphans
 
 	in      []item
 	head    int   // in[:head] is delivered
 	last    int64 // when the last item arrives
-	pending bool  // an event for the first item exists, or the stream is held
+	pending bool  // an event for the first item is scheduled, or the stream is held
 }
 
-// item is one thing that arrives at an end.
+// item is a frame or a change of the connection's state.
 type item struct {
 	at    int64
 	kind  itemKind
@@ -45,16 +44,16 @@ const (
 	itemRefused
 )
 
-// frame is one frame, shared by all links that it was sent to.
+// frame is shared by all links that it was sent to.
 type frame struct {
 	bytes []byte
 	refs  int
 }
 
-// spareFrames is how many frames are kept to be used again.
+// spareFrames is the capacity of the free list of frames.
 const spareFrames = 4096
 
-// newFrame takes a copy: the core reuses the bytes.
+// newFrame copies the bytes, because the core reuses them.
 func (s *Sim) newFrame(b []byte) *frame {
 	var f *frame
 	if n := len(s.frames); n > 0 {
@@ -86,7 +85,7 @@ func (h *host) dial(d cluster.Dial) {
 	h.sim.queue.push(event{at: h.sim.now + h.sim.travel(h, e.peer), kind: evDial, end: e})
 }
 
-// arrive is a SYN at its destination. One that does not get there is sent again later.
+// arrive handles a SYN at its destination. One that cannot get there is retransmitted later.
 func (s *Sim) arrive(e *end) {
 	if !e.open {
 		return
@@ -114,7 +113,7 @@ func (s *Sim) accept(e *end) {
 	s.turn(to)
 }
 
-// travel is how long something takes from one host to another now.
+// travel returns the current travel time from one host to another.
 func (s *Sim) travel(from, to *host) int64 {
 	p := s.paths.get(from.index, to.index)
 	d := latency + p.delay
@@ -124,7 +123,7 @@ func (s *Sim) travel(from, to *host) int64 {
 	return d
 }
 
-// push queues an item that arrives at e, behind those on the way.
+// push queues an item for e, after those in flight.
 func (e *end) push(it item) {
 	it.at = max(it.at, e.last)
 	e.last = it.at
@@ -132,7 +131,7 @@ func (e *end) push(it item) {
 	e.expect()
 }
 
-// expect makes the event for the first item.
+// expect schedules the event for the first item.
 func (e *end) expect() {
 	if e.pending || e.head == len(e.in) {
 		return
@@ -162,11 +161,11 @@ func (s *Sim) newWake(at int64, e *end) *wake {
 	return w
 }
 
-// wake lets a host take what arrives, also what comes to arrive in the same moment meanwhile.
+// wake lets a host read everything that arrives at this moment, including what is sent to it meanwhile.
 func (s *Sim) wake(h *host, w *wake) {
 	taken := false
 	if h.running() {
-		h.report() // what is sent in answer carries the offset of now
+		h.report() // replies must carry the current offset
 	}
 	for i := 0; i < len(w.ends) && s.broken == nil; i++ {
 		taken = s.deliver(w.ends[i]) || taken
@@ -190,28 +189,28 @@ func (e *end) pop() item {
 	return it
 }
 
-// send puts a frame on its way from e to the other end.
+// send sends a frame from e to the other end.
 func (e *end) send(f *frame) {
 	s := e.host.sim
 	if e.other == nil {
 		s.release(f)
 		return
 	}
-	if s.befalls(s.paths.get(e.host.index, e.peer.index).drop) {
+	if s.hits(s.paths.get(e.host.index, e.peer.index).drop) {
 		e.leaky = true
 		s.release(f)
 		return
 	}
-	if e.back == nil && s.befalls(s.paths.get(e.host.index, e.peer.index).late) {
+	if e.back == nil && s.hits(s.paths.get(e.host.index, e.peer.index).late) {
 		e.back = f
 		return
 	}
 	e.transmit(f)
-	if twice := s.paths.get(e.host.index, e.peer.index).twice; peekType(f.bytes) != bus.TypeAuthAck && s.befalls(twice) {
+	if twice := s.paths.get(e.host.index, e.peer.index).twice; peekType(f.bytes) != bus.TypeAuthAck && s.hits(duplicate) {
 		f.refs++
 		e.transmit(f)
 	}
-	e.letGo()
+	e.sendHeldBack()
 }
 
 func (e *end) transmit(f *frame) {
@@ -219,24 +218,24 @@ func (e *end) transmit(f *frame) {
 	e.other.push(item{at: s.now + s.travel(e.host, e.peer), frame: f})
 }
 
-// letGo sends what was held back.
-func (e *end) letGo() {
+// sendHeldBack sends the frame that was held back.
+func (e *end) sendHeldBack() {
 	if f := e.back; f != nil {
 		e.back = nil
 		e.transmit(f)
 	}
 }
 
-// impaired reports whether e changes when its way is mended.
+// impaired reports whether e changes when its path is mended.
 func (e *end) impaired() bool { return e.leaky || e.back != nil }
 
-// befalls decides about one frame.
-func (s *Sim) befalls(permille int) bool { return permille > 0 && s.net.IntN(1000) < permille }
+// hits decides whether a fault with a probability in thousandths affects one frame.
+func (s *Sim) hits(permille int) bool { return permille > 0 && s.net.IntN(1000) < permille }
 
-// hangUp closes e. The other end learns it behind all that was sent; with a reset too.
+// hangUp closes e. The other end sees that after all data that was sent, even if it is a reset.
 func (e *end) hangUp(how itemKind) {
 	if how == itemEOF {
-		e.letGo()
+		e.sendHeldBack()
 	}
 	e.vanish()
 	if e.other != nil && e.other.open {
@@ -245,7 +244,7 @@ func (e *end) hangUp(how itemKind) {
 	}
 }
 
-// vanish closes e and tells nobody.
+// vanish closes e without notifying the other end.
 func (e *end) vanish() {
 	e.open = false
 	h := e.host
@@ -269,13 +268,13 @@ func (h *host) attach(e *end) {
 	h.ends = append(h.ends, e)
 }
 
-// held is a stream, or a SYN, that waits for a way.
+// held is a stream, or a SYN, that waits for its path to heal.
 type held struct {
 	end  *end
 	dial bool
 }
 
-// deliver takes what arrives at e. It reports whether the host's core took it.
+// deliver delivers the first item of e. It reports whether the host's core received it.
 func (s *Sim) deliver(e *end) bool {
 	h := e.host
 	if e.peer != nil && e.in[e.head].kind != itemRefused && s.paths.blocked(e.peer.index, h.index) {
@@ -292,7 +291,7 @@ func (s *Sim) deliver(e *end) bool {
 	defer e.expect()
 	if !e.open {
 		if it.kind == itemFrame && e.other != nil && e.other.open {
-			e.unheard()
+			e.resetPeer()
 		}
 		return false
 	}
@@ -302,7 +301,7 @@ func (s *Sim) deliver(e *end) bool {
 			s.checkLateVote(h, it.frame.bytes)
 		}
 		h.step(cluster.Recv{Link: e.link, Frame: it.frame.bytes})
-		s.plant.onRequest(h, e, it.frame.bytes)
+		s.fault.onRequest(h, e, it.frame.bytes)
 	case itemUp:
 		e.up = true
 		for _, f := range e.early {
@@ -323,25 +322,25 @@ func (s *Sim) deliver(e *end) bool {
 	return true
 }
 
-// unheard is a frame that came to an end that is no more: the other one is reset. A machine without power
-// says so when it is back, because what it did not acknowledge is sent again until then.
-func (e *end) unheard() {
+// resetPeer answers a frame for an end that is gone with a reset. A machine without power does so when it is back, because unacknowledged
+// data is retransmitted until then.
+func (e *end) resetPeer() {
 	h := e.host
 	switch {
 	case h.on:
 		e.other.push(item{at: h.sim.now + h.sim.travel(h, e.peer), kind: itemReset})
-	case !e.again:
-		e.again = true
-		h.again = append(h.again, e)
+	case !e.orphaned:
+		e.orphaned = true
+		h.orphans = append(h.orphans, e)
 	}
 }
 
-// resetLeaky resets the connections from a host to another that lost frames, when the way is mended:
-// TCP would never deliver what was sent behind them.
+// resetLeaky resets the connections from one host to another that have lost frames, when the path is mended. TCP would never deliver the
+// data after a gap.
 func (s *Sim) resetLeaky(from, to *host) {
 	for _, e := range between(from, to) {
 		if e.open {
-			e.letGo()
+			e.sendHeldBack()
 		}
 		if e.leaky && e.open {
 			if e.other.open {
@@ -352,16 +351,16 @@ func (s *Sim) resetLeaky(from, to *host) {
 	}
 }
 
-// hold keeps w until a way may be clear. SYNs of connections that were given up are dropped now and then.
+// hold keeps w until a path may have healed. It occasionally drops the SYNs of abandoned connections.
 func (s *Sim) hold(w held) {
-	if len(s.held) > s.heldMost {
+	if len(s.held) > s.pruneAt {
 		s.held = slices.DeleteFunc(s.held, func(w held) bool { return w.dial && !w.end.open })
-		s.heldMost = 2*len(s.held) + 1000
+		s.pruneAt = 2*len(s.held) + 1000
 	}
 	s.held = append(s.held, w)
 }
 
-// retry gives all that was held another try.
+// retry tries again to deliver everything that is held.
 func (s *Sim) retry() {
 	list := s.held
 	s.held = nil

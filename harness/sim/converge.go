@@ -11,8 +11,7 @@ import (
 
 func (o *Converge) apply(s *Sim) { s.converge(int64(o.Within)) }
 
-// switchTime is how long a manual failover may take, ms: Redis gives up after five seconds, and an
-// operator tries again.
+// switchTime is the time that a manual failover may take, in milliseconds. Redis gives up after five seconds, and an operator then retries.
 const (
 	switchTime  = 6000
 	switchTries = 3
@@ -33,10 +32,10 @@ func (o *Switch) apply(s *Sim) {
 			}
 		}
 	}
-	s.broke(Switches, h, "%d times CLUSTER FAILOVER, and it is a replica still", switchTries)
+	s.violate(Switches, h, "is still a replica after %d tries of CLUSTER FAILOVER", switchTries)
 }
 
-// switchable is a running replica with a stream from the owner of a slot.
+// switchable returns a running replica that is connected to the owner of a slot.
 func (s *Sim) switchable(n uint16) *host {
 	for _, h := range s.hosts {
 		if from := h.data.from; h.running() && h.core.Replica() && h.data.up && from != nil && from.running() && !from.core.Replica() {
@@ -58,7 +57,7 @@ func (s *Sim) converge(within int64) {
 			return
 		}
 		if s.now >= end {
-			s.broke(Converges, nil, "not within %d ms: %v", within, why)
+			s.violate(Converges, nil, "not within %d ms: %v", within, why)
 		}
 	}
 }
@@ -86,7 +85,7 @@ func (s *Sim) disagreement() error {
 	}
 	whole := claimed == slot.Full()
 	masters := s.mastersOfReplicas()
-	// The last one that was found wrong is looked at first.
+	// The host that disagreed last is checked first.
 	for i := range s.hosts {
 		s.suspect = (s.suspect + min(i, 1)) % len(s.hosts)
 		x := s.hosts[s.suspect]
@@ -114,18 +113,17 @@ func (s *Sim) disagreement() error {
 	return s.orphan(masters)
 }
 
-// exists reports whether a host is, or was when it last ran, the node with that id. A replica that was
-// forgotten when its master was reset goes on to follow that, and nobody else can know whom it means.
+// exists reports whether a host has an id, or had it when it last ran. A replica that had been forgotten when its master was reset keeps
+// following the old id, which nobody else knows.
 func (s *Sim) exists(id bus.ID) bool {
 	return slices.ContainsFunc(s.hosts, func(h *host) bool { return h.seen != nil && h.seen.id == id })
 }
 
-// orphan is an error if a master has no replica and another can spare one, by the rule of
-// clusterHandleSlaveMigration. A replica that does not run may be the one that should move, so then
-// nothing is asked. masters are those of replicas, by host.
+// orphan returns an error if a master has no replica and another can spare one, by the rule of clusterHandleSlaveMigration. It checks
+// nothing while a replica is down, because that may be the one to move. masters holds the master of each replica, by host.
 func (s *Sim) orphan(masters []bus.ID) error {
 	if len(s.ledger.names) > len(s.hosts) {
-		return nil // who was reset lives on as a replica without an address, which never fails
+		return nil // a node that was reset remains as a replica without an address, which never fails
 	}
 	replicas := map[bus.ID]int{}
 	most := 0
@@ -182,12 +180,12 @@ func (s *Sim) apartFromAny(x *host) bool {
 // dataTooOld reports whether a replica never takes over because it never reached its master.
 func (h *host) dataTooOld() bool { return h.sim.setup.Validity != 0 && h.data.seen == 0 }
 
-// mayTakeOver is an error if a replica has a master whose slots nobody claims: it must replace it.
+// mayTakeOver returns an error if nobody claims the slots of a replica's master, because the replica must then replace it.
 func (s *Sim) mayTakeOver(x *host, claimed *slot.Set) error {
 	self, _ := x.core.See(x.core.ID())
 	master, ok := x.core.See(self.Master)
 	if !ok {
-		return fmt.Errorf("%s is a replica of nobody", x.name())
+		return fmt.Errorf("%s is a replica without a master", x.name())
 	}
 	if left := master.Slots.Minus(claimed); !left.Empty() {
 		return fmt.Errorf("nobody claims slots %s, and %s is a replica of their last master", left, x.name())
@@ -195,7 +193,7 @@ func (s *Sim) mayTakeOver(x *host, claimed *slot.Set) error {
 	return nil
 }
 
-// mastersOfReplicas are the masters that running replicas say they have, by host.
+// mastersOfReplicas returns the master that each running replica names, by host.
 func (s *Sim) mastersOfReplicas() []bus.ID {
 	masters := make([]bus.ID, len(s.hosts))
 	for i, h := range s.hosts {
@@ -207,7 +205,7 @@ func (s *Sim) mastersOfReplicas() []bus.ID {
 	return masters
 }
 
-// compareViews compares what x knows of each with what that knows of itself.
+// compareViews compares x's view of each host with that host's view of itself.
 func (s *Sim) compareViews(x *host, masters []bus.ID) error {
 	for _, y := range s.hosts {
 		if y == x || !y.running() || s.paths.apart(x.index, y.index) {
@@ -233,7 +231,7 @@ func (s *Sim) compareViews(x *host, masters []bus.ID) error {
 		if *v.Slots != y.core.Owned() {
 			return fmt.Errorf("%s is wrong about the slots of %s", x.name(), y.name())
 		}
-		// An epoch without slots claims nothing. Redis may remember that of a former master of it.
+		// An epoch without slots claims nothing. Redis may remember the epoch of the node's former master.
 		if !v.Slots.Empty() && v.ConfigEpoch != y.core.Epochs().Config {
 			return fmt.Errorf("%s is wrong about the config epoch of %s: %d, not %d", x.name(), y.name(), v.ConfigEpoch, y.core.Epochs().Config)
 		}
@@ -241,7 +239,7 @@ func (s *Sim) compareViews(x *host, masters []bus.ID) error {
 	return nil
 }
 
-// anyoneSeesReplica reports whether anyone has a host that does not run for a replica.
+// anyoneSeesReplica reports whether any node lists a stopped host as a replica.
 func (s *Sim) anyoneSeesReplica(gone *host) bool {
 	for _, h := range s.hosts {
 		if h.running() && gone.seen != nil {

@@ -2,24 +2,24 @@ package sim
 
 import "github.com/slotdiff/slotdiff/node/cluster"
 
-// data is what a host has of a data plane: how far its replication stream goes, and from whom
-// it comes. Masters write at a constant rate; a replica that reaches its master has what that has.
+// data is a host's data plane: its replication offset and its master. Masters write at a constant rate, and a replica that can reach its
+// master is up to date.
 type data struct {
 	offset     int64
-	written    int64 // world time up to which offset counts
-	from       *host // whom it replicates, nil: nobody, or nobody at that address
+	written    int64 // the virtual time up to which offset counts
+	from       *host // its master; nil if it has none, or no host has that address
 	follows    bool
-	seen       cluster.Time // when the master was last heard, local time; 0: never
+	seen       cluster.Time // the local time of the last I/O with the master; 0 if there was none
 	up         bool
-	pauseUntil cluster.Time // writes are paused, local time
-	stalled    int64        // the stream is not read until then, world time
+	pauseUntil cluster.Time // the local time until which writes are paused
+	stalled    int64        // the virtual time until which the stream is not read
 	reported   cluster.Report
 }
 
-// writeRate is how many bytes a master's clients write in a millisecond.
+// writeRate is the number of bytes that a master's clients write in a millisecond.
 const writeRate = 3
 
-// catchUp brings the offset of a host up to now.
+// catchUp brings the offset of a host up to date.
 func (h *host) catchUp() {
 	d, s := &h.data, h.sim
 	defer func() { d.written = s.now }()
@@ -44,7 +44,7 @@ func (h *host) catchUp() {
 	}
 }
 
-// report tells the core what it cannot see of the data plane, if that changed.
+// report sends the core the state of the data plane, if that has changed.
 func (h *host) report() {
 	h.catchUp()
 	r := cluster.Report{ReplOffset: h.data.offset, MasterLinkUp: h.data.up, MasterSeen: h.data.seen}

@@ -2,14 +2,14 @@ package sim
 
 import "github.com/slotdiff/slotdiff/node/nodesconf"
 
-// disk holds a host's nodes.conf. The file is replaced atomically; what was not synced is
-// in the page cache, which outlives the process but not the machine's power.
+// disk holds a host's nodes.conf. The file is replaced atomically. Until it is synced it is in the page cache, which survives the process
+// but not a power failure.
 type disk struct {
-	cached  []byte // nil: no file
+	cached  []byte // nil if there is no file
 	durable []byte
-	synced  bool   // cached is durable, the same memory
-	spare   []byte // memory of a file that is no more
-	parsed  bool   // facts are those of durable
+	synced  bool   // cached and durable are the same slice
+	spare   []byte // a buffer to reuse
+	parsed  bool   // facts is up to date with durable
 	facts   promises
 }
 
@@ -23,7 +23,7 @@ func (d *disk) write(text []byte, sync bool) {
 	}
 }
 
-// losePower leaves what was synced. The page cache may have been written back in time.
+// losePower keeps only what was synced, unless the page cache was written back in time.
 func (d *disk) losePower(writtenBack bool) {
 	if writtenBack {
 		d.durable, d.parsed = d.cached, false
@@ -31,14 +31,14 @@ func (d *disk) losePower(writtenBack bool) {
 	d.cached, d.synced, d.spare = d.durable, true, nil
 }
 
-// promises are the epochs that a file remembers. All are 0 where there is no file that parses.
+// promises are the epochs in a file. All are 0 if there is no file that parses.
 type promises struct {
 	current uint64
 	vote    uint64
-	config  uint64 // of the node itself, as a master
+	config  uint64 // the node's own config epoch, if it is a master
 }
 
-// promised is what the durable file remembers.
+// promised returns the epochs in the durable file.
 func (d *disk) promised() promises {
 	if d.parsed {
 		return d.facts

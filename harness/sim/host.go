@@ -19,32 +19,32 @@ type host struct {
 	ip      netip.Addr
 	set     cluster.Settings
 
-	on   bool          // the machine has power
-	core *cluster.Node // nil: the process does not run
-	life int           // how often it was started
-	disk disk
+	on     bool          // the machine has power
+	core   *cluster.Node // nil while the process is not running
+	starts int           // the number of times it was started
+	disk   disk
 
 	clock    clock
-	nextTick cluster.Time // the tick that is scheduled, local time
-	tickGen  uint32       // ticks of older generations are void
+	nextTick cluster.Time // the local time of the scheduled tick
+	tickGen  uint32       // ticks of older generations are ignored
 
-	wakes   []*wake                 // that are due, in no order
-	links   map[cluster.LinkID]*end // for look-up only
-	ends    []*end                  // the same, in an order that the run determines
-	again   []*end                  // that were lost with the power, and that frames came to since
+	wakes   []*wake                 // the scheduled ones, in no order
+	links   map[cluster.LinkID]*end // never iterated
+	ends    []*end                  // the values of links, in a deterministic order
+	orphans []*end                  // ends that were lost in a power failure and have received frames since
 	accepts uint64
 
 	paused  bool
 	pauses  uint32
-	waiting []held // what arrived meanwhile
-	late    bool   // a tick was due meanwhile
+	waiting []held // what has arrived during the pause
+	late    bool   // a tick was due during the pause
 
-	armed *Crash // the power fails at this point of a Ready
-	data  data
-	mover *mover             // of the process, nil: it knows of no migration
-	keys  map[uint16][]int   // by slot: the writes that are in it; each is on disk at once
-	seen  *memory            // of the node that it is now
-	past  map[bus.ID]*memory // of all that it was: a hard reset makes another node of it
+	armed    *Crash // the power fails at this point of a Ready
+	data     data
+	migrator *migrator               // nil until the process takes part in a migration
+	keys     map[uint16][]int        // the writes in each slot; they are durable at once
+	seen     *nodeHistory            // the history of its current node id
+	past     map[bus.ID]*nodeHistory // the history of every id that it has had; a hard reset gives it a new one
 }
 
 func (h *host) name() string { return Host(h.index).String() }
@@ -54,21 +54,21 @@ func (h *host) boot() {
 	s := h.sim
 	var saved *nodesconf.File
 	if h.disk.cached != nil {
-		text := s.plant.onLoad(h, h.disk.cached)
+		text := s.fault.onLoad(h, h.disk.cached)
 		f, err := nodesconf.Parse(text)
 		if err != nil {
-			s.broke(Restarts, h, "nodes.conf does not parse: %v", err)
+			s.violate(Restarts, h, "nodes.conf does not parse: %v", err)
 			return
 		}
 		saved = f
 	}
-	h.life++
+	h.starts++
 	core, err := cluster.New(cluster.Config{
-		Rand: rand.NewPCG(s.setup.Seed, uint64(h.index)<<32|uint64(h.life)), Now: h.clock.local(s.now),
+		Rand: rand.NewPCG(s.setup.Seed, uint64(h.index)<<32|uint64(h.starts)), Now: h.clock.local(s.now),
 		Saved: saved, Settings: h.set, LogLevel: s.logLevel,
 	})
 	if err != nil {
-		s.broke(Restarts, h, "%v", err)
+		s.violate(Restarts, h, "%v", err)
 		return
 	}
 	h.core = core
@@ -78,44 +78,44 @@ func (h *host) boot() {
 	s.checkBoot(h)
 	h.reconcile()
 	s.tracef("%d %s boot %s\n", s.now, h.name(), core.ID())
-	// Ticks of hosts that start together do not come together.
+	// Hosts that start together tick at different phases.
 	h.tickGen++
 	h.nextTick = core.NextTick()
 	s.queue.push(event{at: s.now + s.net.Int64N(tickPeriod), kind: evTick, host: h, gen: h.tickGen})
 	s.turn(h)
 }
 
-// tickPeriod is how often a node ticks, ms.
+// tickPeriod is the time between two ticks, in milliseconds.
 const tickPeriod = 100
 
 // expectTick schedules the next tick.
-func (h *host) expectTick(anew bool) {
+func (h *host) expectTick(force bool) {
 	next := h.core.NextTick()
-	if next == h.nextTick && !anew {
+	if next == h.nextTick && !force {
 		return
 	}
 	h.nextTick = next
 	h.tickGen++
-	h.sim.queue.push(event{at: h.clock.world(next, h.sim.now), kind: evTick, host: h, gen: h.tickGen})
+	h.sim.queue.push(event{at: h.clock.virtual(next, h.sim.now), kind: evTick, host: h, gen: h.tickGen})
 }
 
-// step feeds the core.
+// step passes an event to the core.
 func (h *host) step(ev cluster.Event) {
 	s := h.sim
 	s.stats.Steps++
 	s.acting = h
 	s.traceEvent(h, ev)
 	if err := h.core.Step(h.clock.local(s.now), ev); err != nil {
-		panic(err) // the time never falls: our bug
+		panic(err) // only a clock that goes back fails, which would be our bug
 	}
 }
 
-// turn does what is due after the events that were there.
+// turn applies the effects of the events that the core has just received.
 func (s *Sim) turn(h *host) {
 	for h.core != nil && h.core.HasReady() {
 		rd := h.core.Ready()
 		s.traceReady(h, &rd)
-		s.plant.onReady(h, &rd)
+		s.fault.onReady(h, &rd)
 		if h.armed != nil && rd.Sync {
 			h.performAndCrash(&rd)
 			return
@@ -129,9 +129,9 @@ func (s *Sim) turn(h *host) {
 	h.expectTick(false)
 }
 
-// performReady performs the effects of the core in their order.
+// performReady applies the effects of the core in order.
 func (h *host) performReady(rd *cluster.Ready) {
-	if h.sim.plant.sendsFirst() {
+	if h.sim.fault.sendsFirst() {
 		h.sendAll(rd.Send)
 		rd.Send = nil
 	}
@@ -151,12 +151,12 @@ func (h *host) performReady(rd *cluster.Ready) {
 }
 
 func (h *host) persist(rd *cluster.Ready) {
-	if rd.Persist != nil && h.sim.plant.writes() {
-		h.disk.write(h.sim.plant.onPersist(h, rd.Persist), rd.Sync && !h.sim.plant.skipsSync())
+	if rd.Persist != nil && h.sim.fault.writes() {
+		h.disk.write(h.sim.fault.onPersist(h, rd.Persist), rd.Sync && !h.sim.fault.skipsSync())
 	}
 }
 
-// sendAll puts frames on their way. A broadcast is one frame on many links.
+// sendAll sends frames. A broadcast shares one frame among its links.
 func (h *host) sendAll(sends []cluster.Send) {
 	s := h.sim
 	var last *frame
@@ -177,13 +177,13 @@ func (h *host) sendAll(sends []cluster.Send) {
 			continue
 		}
 		s.stats.Frames++
-		s.plant.rewrite(h, last.bytes)
+		s.fault.rewrite(h, last.bytes)
 		s.checkFrame(h, e, last.bytes)
 		if s.opt.Tap != nil {
 			s.opt.Tap(Host(h.index), last.bytes)
 		}
-		s.plant.onAsked(h, e, last.bytes)
-		times := s.plant.onSend(h, last.bytes)
+		s.fault.onAsked(h, e, last.bytes)
+		times := s.fault.onSend(h, last.bytes)
 		for range times {
 			last.refs++
 			if e.up {
@@ -198,7 +198,7 @@ func (h *host) sendAll(sends []cluster.Send) {
 	}
 }
 
-// performAndCrash performs a Ready up to the point where the power fails.
+// performAndCrash applies a Ready up to the point where the power fails.
 func (h *host) performAndCrash(rd *cluster.Ready) {
 	at := h.armed
 	h.armed = nil
@@ -214,14 +214,14 @@ func (h *host) performAndCrash(rd *cluster.Ready) {
 	h.losePower()
 }
 
-// losePower ends the machine. Nobody is told.
+// losePower stops the machine. Its peers are not notified.
 func (h *host) losePower() {
 	s := h.sim
 	s.tracef("%d %s loses power\n", s.now, h.name())
 	for _, e := range slices.Clone(h.ends) {
 		e.vanish()
 	}
-	h.on, h.core, h.mover = false, nil, nil
+	h.on, h.core, h.migrator = false, nil, nil
 	h.disk.losePower(s.net.IntN(2) == 0)
 	h.stop()
 }
@@ -233,8 +233,8 @@ func (h *host) kill() {
 	for _, e := range slices.Clone(h.ends) {
 		e.hangUp(itemEOF)
 	}
-	h.hangUpMoves()
-	h.core, h.mover = nil, nil
+	h.closeMigrations()
+	h.core, h.migrator = nil, nil
 	h.stop()
 }
 
@@ -245,23 +245,23 @@ func (h *host) stop() {
 	h.resume()
 }
 
-// start brings the machine and its process up.
+// start powers the machine on and starts its process.
 func (h *host) start() {
 	if h.core != nil {
 		return
 	}
 	h.on = true
-	for _, e := range h.again {
+	for _, e := range h.orphans {
 		if e.other.open {
-			e.unheard()
+			e.resetPeer()
 		}
 	}
-	h.again = nil
+	h.orphans = nil
 	h.sim.retry()
 	h.boot()
 }
 
-// pause stops the process for a span: nothing is read and nothing ticks, and nobody is told.
+// pause freezes the process for span milliseconds. It neither reads nor ticks, and its connections stay open.
 func (h *host) pause(span int64) {
 	h.paused = true
 	h.pauses++
@@ -288,8 +288,7 @@ func (h *host) resume() {
 	}
 }
 
-// do gives the core a request of an operator. It reports whether it was accepted; a host that does
-// not run accepts nothing.
+// do passes an operator's request to the core, and reports whether it was accepted. A host that is not running accepts nothing.
 func (h *host) do(r cluster.Request) bool {
 	if h.core == nil || h.paused {
 		return false
@@ -317,8 +316,8 @@ func hostIP(i int) netip.Addr {
 	return netip.AddrFrom4([4]byte{10, byte(i / 62500), byte(i / 250 % 250), byte(i%250 + 1)})
 }
 
-// Host is the number of a host, from 0. Its text is n0, n1, ...
+// Host is the index of a host. Its text is n0, n1 and so on.
 type Host int
 
-// String is the host's name.
+// String returns the host's name.
 func (h Host) String() string { return fmt.Sprintf("n%d", int(h)) }

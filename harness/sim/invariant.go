@@ -8,35 +8,35 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Invariant names what must hold in every run.
+// Invariant names a property that must hold in every run.
 type Invariant string
 
-// The invariants.
+// These are the invariants.
 const (
 	OneOwner     Invariant = "one-owner"     // two masters that a majority elected never claim one slot at one config epoch
 	OneWinner    Invariant = "one-winner"    // no two nodes win elections of the same epoch
-	EpochsRise   Invariant = "epochs-rise"   // the epochs of a node never fall, also over a restart as far as they were promised
-	OneVote      Invariant = "one-vote"      // a master votes once in an epoch, also over a restart
+	EpochsRise   Invariant = "epochs-rise"   // a node's epochs never decrease; after a restart, not below what it has promised
+	OneVote      Invariant = "one-vote"      // a master votes once in an epoch, even across a restart
 	PersistFirst Invariant = "persist-first" // votes, requests for votes and new claims are durable before they are sent
-	Quorum       Invariant = "quorum"        // who wins an election has the votes of a majority, each of another master
-	Converges    Invariant = "converges"     // after faults all views agree again in time
+	Quorum       Invariant = "quorum"        // the winner of an election has votes from a majority of distinct masters
+	Converges    Invariant = "converges"     // after the faults, all views agree in time
 	Switches     Invariant = "switches"      // a manual failover in a healthy cluster succeeds
 	Restarts     Invariant = "restarts"      // a node starts from what it wrote
-	KeepsKeys    Invariant = "keeps-keys"    // an atomic slot migration loses and doubles no write that a client was told of
+	KeepsKeys    Invariant = "keeps-keys"    // an atomic slot migration neither loses nor repeats an acknowledged write
 	NoPanic      Invariant = "no-panic"      // the core does not crash
 )
 
-// Invariants are all of them.
+// Invariants returns all invariants.
 func Invariants() []Invariant {
 	return []Invariant{OneOwner, OneWinner, EpochsRise, OneVote, PersistFirst, Quorum, Converges, Switches, Restarts, KeepsKeys, NoPanic}
 }
 
-// Broken is an invariant that a run broke.
+// Broken is the violation of an invariant.
 type Broken struct {
 	Invariant Invariant
-	At        int64  // virtual ms
-	Event     int    // index of the schedule's event during or before which it broke
-	Host      string // where, "": in no one place
+	At        int64  // virtual milliseconds
+	Event     int    // the index of the event during or before which it happened
+	Host      string // empty if no single host is to blame
 	Detail    string
 }
 
@@ -49,8 +49,7 @@ func (b *Broken) Error() string {
 	return fmt.Sprintf("%s: %d ms%s: %s", b.Invariant, b.At, where, b.Detail)
 }
 
-// Cause is the invariant and the detail without numbers and names: two runs with the same cause
-// broke for the same reason.
+// Cause returns the invariant and the detail without numbers. Runs that fail for the same reason have the same cause.
 func (b *Broken) Cause() string {
 	out := []byte(b.Invariant + " ")
 	for _, c := range []byte(b.Detail) {
@@ -64,8 +63,8 @@ func (b *Broken) Cause() string {
 	return string(out)
 }
 
-// broke notes the first invariant that is broken; the run ends.
-func (s *Sim) broke(inv Invariant, h *host, format string, args ...any) {
+// violate records the first violation, which ends the run.
+func (s *Sim) violate(inv Invariant, h *host, format string, args ...any) {
 	if s.broken != nil {
 		return
 	}
@@ -76,42 +75,42 @@ func (s *Sim) broke(inv Invariant, h *host, format string, args ...any) {
 	s.tracef("%d broken %v\n", s.now, s.broken)
 }
 
-// memory is what was seen of one node. A hard reset makes another node of a host.
-type memory struct {
+// nodeHistory is what was observed of one node id. A hard reset gives a host a new one.
+type nodeHistory struct {
 	id        bus.ID
-	ident     int // its number among all nodes that there ever were
+	ident     int // its index among all nodes that have ever existed
 	current   uint64
 	config    uint64
 	vote      uint64
 	master    bool
 	owned     slot.Set
-	changes   uint64 // cluster.Node.SlotChanges when owned was seen
-	voted     uint64 // the highest epoch in which a vote of it was sent, ever
-	requested uint64 // the highest epoch in which it asked for votes, ever
-	asked     int64  // when it did, local time
-	before    int    // late, of the attempt before
+	changes   uint64 // cluster.Node.SlotChanges when owned was read
+	voted     uint64 // the highest epoch in which it has ever sent a vote
+	requested uint64 // the highest epoch in which it has ever asked for votes
+	asked     int64  // the local time of that request
+	before    int    // the value of late for the previous attempt
 	late      int    // votes for that epoch that came after the next attempt was scheduled
-	claimed   uint64 // the highest config epoch at which it called itself a master in a frame, ever
+	claimed   uint64 // the highest config epoch at which it has ever sent a frame as a master
 	checked   uint64 // config epochs up to this are known to be durable
 }
 
-// ledger is what was seen of all.
+// ledger is what was observed of all nodes.
 type ledger struct {
-	names   []string             // of nodes, by memory.ident: their hosts
-	votes   map[ballot]int       // whom a node voted for
-	voters  map[ballot]*electors // who voted for a node
-	winners map[uint64]int       // who won the election of an epoch
-	claims  map[uint64][]claim   // by config epoch
-	alone   map[ballot]bool      // config epochs that a node took without an election
+	names     []string             // the host of each node, by nodeHistory.ident
+	votes     map[ballot]int       // whom a node voted for
+	voters    map[ballot]*electors // who voted for a node
+	winners   map[uint64]int       // who won the election of an epoch
+	claims    map[uint64][]claim   // by config epoch
+	unelected map[ballot]bool      // config epochs that a node took without an election
 }
 
 // ballot is a node and an epoch.
 type ballot struct {
-	node  int // memory.ident
+	node  int // nodeHistory.ident
 	epoch uint64
 }
 
-// electors are nodes, as bits.
+// electors is a bit set of nodes.
 type electors []uint64
 
 func (e *electors) add(node int) {
@@ -142,11 +141,11 @@ type claim struct {
 func newLedger() ledger {
 	return ledger{
 		votes: map[ballot]int{}, voters: map[ballot]*electors{}, winners: map[uint64]int{},
-		claims: map[uint64][]claim{}, alone: map[ballot]bool{},
+		claims: map[uint64][]claim{}, unelected: map[ballot]bool{},
 	}
 }
 
-// peekType is the type of a frame, one that there is not where the frame ends before it.
+// peekType returns the type of a frame, or an invalid type if the frame is too short.
 func peekType(frame []byte) bus.Type {
 	if !bus.View(frame).Whole() {
 		return bus.Type(0xffff)
@@ -154,7 +153,7 @@ func peekType(frame []byte) bus.Type {
 	return bus.View(frame).Type()
 }
 
-// checkFrame looks at a frame that h sends, at the moment when it leaves.
+// checkFrame checks a frame at the moment when h sends it.
 func (s *Sim) checkFrame(h *host, e *end, frame []byte) {
 	v := bus.View(frame)
 	current, config := v.CurrentEpoch(), v.ConfigEpoch()
@@ -167,7 +166,7 @@ func (s *Sim) checkFrame(h *host, e *end, frame []byte) {
 			m.before, m.late = m.late, 0
 			m.requested, m.asked = current, h.clock.local(s.now)
 			if h.disk.promised().current < current {
-				s.broke(PersistFirst, h, "asks for votes in epoch %d, which is not durable", current)
+				s.violate(PersistFirst, h, "asks for votes in epoch %d, which is not durable", current)
 			}
 		}
 	}
@@ -175,7 +174,7 @@ func (s *Sim) checkFrame(h *host, e *end, frame []byte) {
 		return
 	}
 	if durable := h.disk.promised().config; durable < config {
-		s.broke(PersistFirst, h, "claims config epoch %d, and %d is durable", config, durable)
+		s.violate(PersistFirst, h, "claims config epoch %d, and %d is durable", config, durable)
 	}
 	m.checked = config
 	m.claimed = max(m.claimed, config)
@@ -183,14 +182,14 @@ func (s *Sim) checkFrame(h *host, e *end, frame []byte) {
 
 func (s *Sim) checkVote(h *host, e *end, epoch uint64) {
 	if h.disk.promised().vote < epoch {
-		s.broke(PersistFirst, h, "votes in epoch %d, and that is not durable", epoch)
+		s.violate(PersistFirst, h, "votes in epoch %d, and that is not durable", epoch)
 	}
 	if e.peer == nil || e.peer.seen == nil {
 		return
 	}
 	vote := ballot{h.seen.ident, epoch}
 	if before, ok := s.ledger.votes[vote]; ok {
-		s.broke(OneVote, h, "votes for %s in epoch %d, and voted for %s before", e.peer.name(), epoch, s.ledger.names[before])
+		s.violate(OneVote, h, "votes for %s in epoch %d, and voted for %s before", e.peer.name(), epoch, s.ledger.names[before])
 		return
 	}
 	s.stats.Votes++
@@ -203,23 +202,23 @@ func (s *Sim) checkVote(h *host, e *end, epoch uint64) {
 	s.ledger.voters[got].add(h.seen.ident)
 }
 
-// checkBoot looks at a node that was just started.
+// checkBoot checks a node that has just started.
 func (s *Sim) checkBoot(h *host) {
 	ep := h.core.Epochs()
 	first := h.past[h.core.ID()] == nil
 	if first && h.seen != nil {
-		s.broke(Restarts, h, "was %s and is now %s", h.seen.id, h.core.ID())
+		s.violate(Restarts, h, "was %s and is now %s", h.seen.id, h.core.ID())
 	}
 	m := s.remember(h)
 	if !first {
 		if ep.Vote < m.voted {
-			s.broke(EpochsRise, h, "voted in epoch %d, and remembers %d after a restart", m.voted, ep.Vote)
+			s.violate(EpochsRise, h, "voted in epoch %d, and remembers %d after a restart", m.voted, ep.Vote)
 		}
 		if ep.Current < m.requested {
-			s.broke(EpochsRise, h, "asked for votes in epoch %d, and is in epoch %d after a restart", m.requested, ep.Current)
+			s.violate(EpochsRise, h, "asked for votes in epoch %d, and is in epoch %d after a restart", m.requested, ep.Current)
 		}
 		if !h.core.Replica() && ep.Config < m.claimed {
-			s.broke(EpochsRise, h, "claimed slots at config epoch %d, and is at %d after a restart", m.claimed, ep.Config)
+			s.violate(EpochsRise, h, "claimed slots at config epoch %d, and is at %d after a restart", m.claimed, ep.Config)
 		}
 	}
 	switch {
@@ -227,25 +226,25 @@ func (s *Sim) checkBoot(h *host) {
 	case !h.core.Replica() && ep.Config == m.requested: // won, saved, and lost power
 		s.checkWin(h, ep.Config)
 	default:
-		s.ledger.alone[ballot{m.ident, ep.Config}] = true
+		s.ledger.unelected[ballot{m.ident, ep.Config}] = true
 	}
 	m.current, m.config, m.vote = ep.Current, ep.Config, ep.Vote
 	m.master, m.owned, m.changes = !h.core.Replica(), h.core.Owned(), h.core.SlotChanges()
 	m.checked = min(m.checked, ep.Config)
 	if h.core.Replica() {
-		// Its own line in nodes.conf has its master's epoch, so what it claimed as a master is forgotten here,
-		// by Redis too. As a master again it has an epoch that it won, or claims nothing (CLUSTER RESET).
+		// A replica's own line in nodes.conf has its master's epoch, so its claims as a master are forgotten here, by Redis too. If it
+		// becomes a master again, it has won an epoch or claims nothing (CLUSTER RESET).
 		m.claimed = min(m.claimed, ep.Config)
 	}
 	s.noteClaim(h)
 }
 
-// remember is what was seen of the node that h is now.
-func (s *Sim) remember(h *host) *memory {
+// remember returns the history of h's current node id.
+func (s *Sim) remember(h *host) *nodeHistory {
 	id := h.core.ID()
 	m := h.past[id]
 	if m == nil {
-		m = &memory{id: id, ident: len(s.ledger.names)}
+		m = &nodeHistory{id: id, ident: len(s.ledger.names)}
 		s.ledger.names = append(s.ledger.names, h.name())
 		h.past[id] = m
 	}
@@ -253,8 +252,8 @@ func (s *Sim) remember(h *host) *memory {
 	return m
 }
 
-// noteReset begins to look at the node that a hard reset made of h. If the power fails before that is
-// saved, h is again what it was.
+// noteReset starts to observe the new node id that a hard reset has given h. If the power fails before that is saved, h has its old id
+// again.
 func (s *Sim) noteReset(h *host) {
 	if h.core.ID() != h.seen.id {
 		s.remember(h).master = true
@@ -262,7 +261,7 @@ func (s *Sim) noteReset(h *host) {
 	}
 }
 
-// check looks at a node after every turn.
+// check checks a node after every turn.
 func (s *Sim) check(h *host) {
 	m := h.seen
 	ep := h.core.Epochs()
@@ -273,17 +272,17 @@ func (s *Sim) check(h *host) {
 	}
 	switch {
 	case ep.Current < m.current:
-		s.broke(EpochsRise, h, "the current epoch falls from %d to %d", m.current, ep.Current)
+		s.violate(EpochsRise, h, "the current epoch decreases from %d to %d", m.current, ep.Current)
 	case ep.Config < m.config:
-		s.broke(EpochsRise, h, "the config epoch falls from %d to %d", m.config, ep.Config)
+		s.violate(EpochsRise, h, "the config epoch decreases from %d to %d", m.config, ep.Config)
 	case ep.Vote < m.vote:
-		s.broke(EpochsRise, h, "the vote epoch falls from %d to %d", m.vote, ep.Vote)
+		s.violate(EpochsRise, h, "the vote epoch decreases from %d to %d", m.vote, ep.Vote)
 	}
 	if ep.Config > m.config {
 		if master && !m.master && ep.Config == m.requested {
 			s.checkWin(h, ep.Config)
 		} else {
-			s.ledger.alone[ballot{m.ident, ep.Config}] = true
+			s.ledger.unelected[ballot{m.ident, ep.Config}] = true
 		}
 	}
 	m.current, m.config, m.vote, m.master = ep.Current, ep.Config, ep.Vote, master
@@ -293,10 +292,9 @@ func (s *Sim) check(h *host) {
 	s.noteClaim(h)
 }
 
-// checkLateVote looks at a vote that arrives. Redis forgets the votes of an attempt when it schedules
-// the next one, 500 ms or more before it takes the new epoch and asks again. What comes between
-// has the epoch of the old attempt, and counts for the new one: so an election may be won without
-// a majority of one epoch. The core does as Redis does; see [Stats].Unsound.
+// checkLateVote checks a vote that arrives. Redis forgets the votes of an attempt when it schedules the next one, at least 500 ms before it
+// takes the new epoch and asks again. A vote that arrives in between has the old epoch but counts for the new attempt, so an election may
+// be won without a majority in any one epoch. The core does as Redis does; see [Stats].Unsound.
 func (s *Sim) checkLateVote(h *host, frame []byte) {
 	m := h.seen
 	retry := 2 * max(h.set.NodeTimeout*2, 2000)
@@ -305,35 +303,34 @@ func (s *Sim) checkLateVote(h *host, frame []byte) {
 	}
 }
 
-// checkWin looks at a node that has just won an election. Who won one may vote for another winner of the
-// same epoch: Redis notes an epoch as voted in only where it gives a vote (lastVoteEpoch), and a
-// candidate gives none to itself. A master that was replaced votes no more, its successor does, so two
-// majorities need not meet. The two have different slots, and their epochs collide and are told apart.
-// The core does as Redis does; see [Stats].Unsound.
+// checkWin checks a node that has just won an election. A winner may vote for another candidate of the same epoch: Redis sets lastVoteEpoch
+// only when it grants a vote, and a candidate does not vote for itself. A replaced master no longer votes, but its successor does, so two
+// majorities need not overlap. The winners have different slots, and their epoch collision is resolved later. The core does as Redis does;
+// see [Stats].Unsound.
 func (s *Sim) checkWin(h *host, epoch uint64) {
 	s.stats.Elections++
 	s.tracef("%d %s wins epoch %d\n", s.now, h.name(), epoch)
 	votes := s.ledger.voters[ballot{h.seen.ident, epoch}].count()
 	if need := h.core.Size()/2 + 1; votes < need {
 		if votes+h.seen.before < need {
-			s.broke(Quorum, h, "is a master by the election of epoch %d with %d votes of %d", epoch, votes, need)
+			s.violate(Quorum, h, "is a master by the election of epoch %d with %d votes of %d", epoch, votes, need)
 		}
 		s.stats.Unsound++
-		s.ledger.alone[ballot{h.seen.ident, epoch}] = true
+		s.ledger.unelected[ballot{h.seen.ident, epoch}] = true
 		return
 	}
 	if other, ok := s.ledger.winners[epoch]; ok && other != h.seen.ident {
 		if !s.ledger.voters[ballot{h.seen.ident, epoch}].has(other) {
-			s.broke(OneWinner, h, "wins epoch %d, which %s won", epoch, s.ledger.names[other])
+			s.violate(OneWinner, h, "wins epoch %d, which %s won", epoch, s.ledger.names[other])
 		}
 		s.stats.Unsound++
-		s.ledger.alone[ballot{h.seen.ident, epoch}] = true
+		s.ledger.unelected[ballot{h.seen.ident, epoch}] = true
 		return
 	}
 	s.ledger.winners[epoch] = h.seen.ident
 }
 
-// noteClaim notes which slots a master claims at which config epoch, for ever.
+// noteClaim permanently records which slots a master claims at which config epoch.
 func (s *Sim) noteClaim(h *host) {
 	m := h.seen
 	if !m.master || m.config == 0 || m.owned.Empty() {
@@ -347,9 +344,9 @@ func (s *Sim) noteClaim(h *host) {
 			mine = i
 			continue
 		}
-		if c.slots.Intersects(&m.owned) && !s.ledger.alone[ballot{c.node, m.config}] && !s.ledger.alone[ballot{m.ident, m.config}] {
+		if c.slots.Intersects(&m.owned) && !s.ledger.unelected[ballot{c.node, m.config}] && !s.ledger.unelected[ballot{m.ident, m.config}] {
 			both := c.slots.Intersect(&m.owned)
-			s.broke(OneOwner, h, "claims slots %s at config epoch %d, as %s did", both, m.config, s.ledger.names[c.node])
+			s.violate(OneOwner, h, "claims slots %s at config epoch %d, as %s did", both, m.config, s.ledger.names[c.node])
 		}
 	}
 	if mine < 0 {

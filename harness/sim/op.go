@@ -9,97 +9,95 @@ import (
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 )
 
-// Op is something that befalls a cluster: a fault of the network, of a machine or of a clock, an
-// operator's command, or a check. Ops are pointers to the types in [Ops].
+// Op is one event of a schedule: a fault of the network, a machine or a clock, an operator's command, or a check. Ops are pointers to the
+// types in [Ops].
 type Op interface{ apply(s *Sim) }
 
-// Millis is a span of virtual time in milliseconds.
+// Millis is a duration of virtual time in milliseconds.
 type Millis int64
 
 // Permille is a share in thousandths.
 type Permille int
 
-// Flag is yes or no.
+// Flag is a boolean field of an op.
 type Flag bool
 
-// Hosts are hosts without repetition.
+// Hosts is a set of hosts.
 type Hosts []Host
 
-// CrashPoint is where in the work of one Ready the power fails.
+// CrashPoint is the point in applying a Ready at which the power fails.
 type CrashPoint uint8
 
-// The points.
+// These are the crash points.
 const (
 	Now           CrashPoint = iota // at once, between two Readys
 	BeforePersist                   // when the core next wants to sync, before the file is written
 	AfterPersist                    // after that, before anything is sent
-	AfterSends                      // after some of the frames behind it
+	AfterSends                      // after some of the frames that follow
 )
 
-// Ops of the network. What is not said to be both ways is one way.
+// These are the network faults. Each affects one direction, unless it says otherwise.
 type (
-	// Cut holds back all that goes from one host to another. It arrives after a [Heal] or [Mend].
+	// Cut holds back all traffic from one host to another. It arrives after a [Heal] or [Mend].
 	Cut struct{ From, To Host }
-	// Split parts some hosts from the rest.
+	// Split partitions some hosts from the rest.
 	Split struct{ Side Hosts }
-	// Delay adds to the latency. Connections are independent: jitter reorders what goes
-	// over several of them, never what goes over one.
+	// Delay adds latency. Jitter reorders traffic between connections, but never within one.
 	Delay struct {
 		From, To      Host
 		Ms, MaxJitter Millis
 	}
-	// Drop loses single frames. A connection that lost one is reset when the way is mended.
+	// Drop loses single frames. A connection that has lost one is reset when the path is mended.
 	Drop struct {
 		From, To Host
 		Share    Permille
 	}
-	// Duplicate delivers single frames twice, but for votes, which Redis counts as often as they come.
+	// Duplicate delivers single frames twice. It spares votes, because Redis counts a vote each time it arrives.
 	Duplicate struct {
 		From, To Host
 		Share    Permille
 	}
-	// Reorder lets single frames be overtaken by the next one of their connection.
+	// Reorder swaps single frames with the next one on their connection.
 	Reorder struct {
 		From, To Host
 		Share    Permille
 	}
-	// Mend makes the ways between two hosts clear, but for a split.
+	// Mend removes all faults between two hosts, except a split.
 	Mend struct{ From, To Host }
-	// Heal makes all ways clear.
+	// Heal removes all network faults.
 	Heal struct{}
-	// Sever resets all connections between two hosts, both ways.
+	// Sever resets all connections between two hosts, in both directions.
 	Sever struct{ From, To Host }
-	// HalfOpen makes one host lose its connections to and from another that is not told, and so
-	// keeps the old ones beside the new.
+	// HalfOpen makes one host lose its connections to and from another. The other is not notified, and keeps the old ones as well as the
+	// new.
 	HalfOpen struct{ From, To Host }
 )
 
-// Ops of machines and clocks.
+// These are the faults of machines and clocks.
 type (
-	// Kill ends the process of a node. Its connections are closed; what it wrote stays.
+	// Kill ends the process of a node. Its connections are closed, and its writes survive.
 	Kill struct{ Host Host }
-	// Crash takes the power from a machine, at a point in the work of a Ready that syncs. What
-	// was not synced may be lost.
+	// Crash cuts a machine's power at a point in a Ready that syncs. Unsynced writes may be lost.
 	Crash struct {
 		Host  Host
 		Point CrashPoint
-		Sends int // of AfterSends: how many frames are sent
+		Sends int // for AfterSends, the number of frames that are sent
 	}
-	// Behead takes the power from the owner of a slot.
+	// Behead cuts the power of the owner of a slot.
 	Behead struct{ Slot int }
-	// Blackout takes the power from machines with all nodes on them.
+	// Blackout cuts the power of machines, with all nodes on them.
 	Blackout struct{ From, Count int }
-	// Tear is a disk that gives back the first part of a file, up to the middle of a line. A node that
-	// does not run must not take it, and says where it ends; then the file is whole again.
+	// Tear truncates the file of a stopped node in the middle of a line. The node must refuse it and report the location. The file is then
+	// restored.
 	Tear struct {
 		Host  Host
 		Share Permille
 	}
-	// Start starts a node that does not run.
+	// Start starts a node that is not running.
 	Start struct{ Host Host }
-	// StartAll starts all that do not run, and ends all pauses.
+	// StartAll starts every node that is not running, and ends all pauses.
 	StartAll struct{}
-	// Pause stops a process for a time.
+	// Pause freezes a process for a time.
 	Pause struct {
 		Host Host
 		Ms   Millis
@@ -117,7 +115,7 @@ type (
 	}
 )
 
-// Ops of operators. A node that does not run or refuses is no error.
+// These are operators' commands. It is not an error if the node is down or refuses.
 type (
 	// Failover is CLUSTER FAILOVER.
 	Failover struct{ Host Host }
@@ -127,13 +125,14 @@ type (
 	Takeover struct{ Host Host }
 	// Bump is CLUSTER BUMPEPOCH.
 	Bump struct{ Host Host }
-	// Move moves slots to a master as redis-cli does, and has that master save them before the source
-	// lets go: Redis does not sync the new owner's file, so a loss of power could lose the slots.
+	// Move moves slots to a master as redis-cli does, but has that master save them before the source gives them up. Redis does not sync
+	// the new owner's file, so a power failure could otherwise lose the slots.
 	Move struct {
 		Lo, Hi int
 		To     Host
 	}
-	// Import is CLUSTER MIGRATION IMPORT of those slots that belong to the owner of the first one. Clients write to that one from then on.
+	// Import is CLUSTER MIGRATION IMPORT of those slots in the range that have the same owner as the first. Clients write to the first from
+	// then on.
 	Import struct {
 		Lo, Hi int
 		To     Host
@@ -147,19 +146,19 @@ type (
 		Host Host
 		Hard Flag
 	}
-	// Join is CLUSTER MEET, from every node that the first one does not know or that does not know it.
+	// Join sends CLUSTER MEET from every node that does not know the first one, or that the first one does not know.
 	Join struct{}
-	// Wait lets time pass and does nothing.
+	// Wait only lets time pass.
 	Wait struct{}
 )
 
-// Ops that check.
+// These are the checks.
 type (
-	// Converge checks that all views agree within a time. Hosts that do not run are not asked, and
-	// between hosts that cannot talk agreement is not wanted.
+	// Converge checks that all views agree within a time. It ignores hosts that are not running, and pairs of hosts that cannot
+	// communicate.
 	Converge struct{ Within Millis }
-	// Switch is CLUSTER FAILOVER at the first replica that has the data of the owner of a slot, and a check
-	// that it becomes the master. Where there is none, nothing is done.
+	// Switch sends CLUSTER FAILOVER to the first up-to-date replica of a slot's owner, and checks that it becomes the master. It does
+	// nothing if there is no such replica.
 	Switch struct{ Slot int }
 )
 
@@ -170,7 +169,7 @@ func (o *Delay) apply(s *Sim) {
 	p.delay, p.jitter = int64(o.Ms), int64(o.MaxJitter)
 }
 func (o *Drop) apply(s *Sim)      { s.paths.at(int(o.From), int(o.To)).drop = int(o.Share) }
-func (o *Duplicate) apply(s *Sim) { s.paths.at(int(o.From), int(o.To)).twice = int(o.Share) }
+func (o *Duplicate) apply(s *Sim) { s.paths.at(int(o.From), int(o.To)).duplicate = int(o.Share) }
 func (o *Reorder) apply(s *Sim)   { s.paths.at(int(o.From), int(o.To)).late = int(o.Share) }
 func (o *Mend) apply(s *Sim) {
 	*s.paths.at(int(o.From), int(o.To)) = path{}
@@ -208,7 +207,7 @@ func (o *HalfOpen) apply(s *Sim) {
 	}
 }
 
-// between are the ends that a has of connections to or from b.
+// between returns a's ends of the connections to and from b.
 func between(a, b *host) (ends []*end) {
 	for _, e := range a.ends {
 		if e.peer == b && e.up {
@@ -218,7 +217,7 @@ func between(a, b *host) (ends []*end) {
 	return ends
 }
 
-// lose takes an end from its host.
+// lose removes an end from its host.
 func (s *Sim) lose(e *end) {
 	h := e.host
 	e.vanish()
@@ -275,7 +274,7 @@ func (o *Tear) apply(s *Sim) {
 	}
 	_, err := nodesconf.Parse(h.disk.cached[:cut])
 	if place := new(nodesconf.Error); !errors.As(err, &place) {
-		s.broke(Restarts, h, "takes the first %d bytes of %d of its file: %v", cut, len(h.disk.cached), err)
+		s.violate(Restarts, h, "accepts a file truncated to %d of %d bytes: %v", cut, len(h.disk.cached), err)
 	}
 }
 
@@ -316,7 +315,7 @@ func (o *Takeover) apply(s *Sim) {
 }
 
 func (o *Bump) apply(s *Sim) {
-	s.excuse("a node took an epoch without asking, which may be above that of an import")
+	s.excuse("a node took an epoch without a vote, which may exceed that of an import")
 	s.admin(o.Host, cluster.BumpEpoch{})
 }
 
@@ -392,7 +391,7 @@ func (o *Move) apply(s *Sim) {
 		owned := from.core.Owned()
 		var moved []int
 		for n := owned.Next(o.Lo); n >= 0 && n <= o.Hi; n = owned.Next(n + 1) {
-			if slices.Contains(s.written, uint16(n)) { // it would have to take the keys along
+			if slices.Contains(s.written, uint16(n)) { // the keys would have to move too
 				continue
 			}
 			if to.do(cluster.SetSlot{Slot: n, Action: cluster.SetSlotImporting, Node: source.String()}) &&
@@ -412,7 +411,7 @@ func (o *Move) apply(s *Sim) {
 	}
 }
 
-// check says what of an op does not fit a cluster.
+// check returns an error if an op does not fit the cluster.
 func (s *Setup) checkOp(op Op) error {
 	for _, h := range opHosts(op) {
 		if h < 0 || int(h) >= s.Nodes {
@@ -422,11 +421,11 @@ func (s *Setup) checkOp(op Op) error {
 	switch o := op.(type) {
 	case *Move:
 		if o.Lo < 0 || o.Hi < o.Lo || o.Hi > 16383 {
-			return fmt.Errorf("no slots: %d-%d", o.Lo, o.Hi)
+			return fmt.Errorf("invalid slot range %d-%d", o.Lo, o.Hi)
 		}
 	case *Import:
 		if o.Lo < 0 || o.Hi < o.Lo || o.Hi > 16383 {
-			return fmt.Errorf("no slots: %d-%d", o.Lo, o.Hi)
+			return fmt.Errorf("invalid slot range %d-%d", o.Lo, o.Hi)
 		}
 	case *Behead:
 		return checkSlot(o.Slot)
@@ -438,11 +437,11 @@ func (s *Setup) checkOp(op Op) error {
 			machines = s.Nodes
 		}
 		if o.From < 0 || o.Count < 1 || o.From+o.Count > machines {
-			return fmt.Errorf("no machines: %d from %d", o.Count, o.From)
+			return fmt.Errorf("invalid range of %d machines from %d", o.Count, o.From)
 		}
 	case *Skew:
 		if o.Rate < 1 || o.Jump < 0 {
-			return fmt.Errorf("a clock neither stops nor falls: jump=%d rate=%d", o.Jump, o.Rate)
+			return fmt.Errorf("jump=%d rate=%d: a clock can neither stop nor go back", o.Jump, o.Rate)
 		}
 	}
 	return nil
@@ -450,7 +449,7 @@ func (s *Setup) checkOp(op Op) error {
 
 func checkSlot(s int) error {
 	if s < 0 || s > 16383 {
-		return fmt.Errorf("no slot: %d", s)
+		return fmt.Errorf("invalid slot %d", s)
 	}
 	return nil
 }

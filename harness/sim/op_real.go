@@ -1,6 +1,7 @@
 package sim
 
-// Ops that `slotdiff fuzz cluster` needs for real servers. The simulator does the nearest thing, so that it can run those schedules too.
+// These are ops that `slotdiff fuzz cluster` needs for real servers. The simulator approximates them, so that it can run those schedules
+// too.
 type (
 	// CutBus is a [Cut] that spares replication.
 	CutBus struct{ From, To Host }

@@ -1,23 +1,23 @@
 package sim
 
-// path is the condition of the way from one host to another, in this direction only.
+// path holds the faults in one direction between two hosts.
 type path struct {
-	cut    bool
-	drop   int   // frames in a thousand that are lost
-	twice  int   // that come twice
-	late   int   // that the next one overtakes
-	delay  int64 // ms on top of the latency
-	jitter int64 // ms, at most so much more at random
+	cut       bool
+	drop      int   // frames in a thousand that are lost
+	duplicate int   // frames in a thousand that are duplicated
+	late      int   // frames in a thousand that the next one overtakes
+	delay     int64 // milliseconds on top of the latency
+	jitter    int64 // the maximum random extra delay, in milliseconds
 }
 
-// latency is how long a frame is on its way at least, ms.
+// latency is the minimum travel time of a frame, in milliseconds.
 const latency = 1
 
-// paths are the conditions between all hosts.
+// paths holds the faults between all hosts.
 type paths struct {
-	rows  [][]path // by sender, then receiver; a nil row is clear
-	group []int    // hosts of different groups do not reach each other
-	next  int      // the next group
+	rows  [][]path // by sender, then receiver; a nil row has no faults
+	group []int    // hosts in different groups cannot reach each other
+	next  int      // the next unused group
 }
 
 func newPaths(hosts int) paths {
@@ -43,7 +43,7 @@ func (p *paths) blocked(from, to int) bool {
 	return p.group[from] != p.group[to] || p.get(from, to).cut
 }
 
-// apart reports whether two hosts cannot talk in both directions.
+// apart reports whether at least one direction between two hosts is blocked.
 func (p *paths) apart(a, b int) bool { return p.blocked(a, b) || p.blocked(b, a) }
 
 // split puts hosts into a group of their own.

@@ -2,39 +2,39 @@ package sim
 
 import "github.com/slotdiff/slotdiff/node/asm"
 
-// pipe is a connection of a slot migration: the node that imports has made it. It keeps the order, and what is sent into a cut arrives when
-// the way is clear.
+// pipe is a connection of a slot migration, opened by the importing node. It keeps the order of messages, and what is sent into a cut
+// arrives after the cut has healed.
 type pipe struct {
 	ch     asm.Channel
-	client asm.Client // its number at the source
+	client asm.Client // its client id at the source
 	dest   pipeEnd
 	source pipeEnd
 }
 
-// pipeEnd is one end of it, and what is on its way there.
+// pipeEnd is one end of a pipe, and the messages on their way to it.
 type pipeEnd struct {
 	host   *host
-	life   int // of the process that has it
+	starts int // the host.starts of the process that owns it
 	open   bool
-	in     []letter
-	last   int64 // when the last letter arrives
-	coming bool  // an event for the first one exists
+	in     []message
+	last   int64 // when the last message arrives
+	coming bool  // an event for the first message is scheduled
 }
 
-// letter is something that is said at once; at the end of a connection nothing is.
-type letter struct {
+// message is the data of one write. An empty one stands for the end of the connection.
+type message struct {
 	at   int64
 	text string
 	end  bool
 }
 
-// resendTime is how long it takes until something is sent again that did not arrive, ms.
+// resendTime is the retransmission timeout, in milliseconds.
 const resendTime = 50
 
-// dialPipe connects to a node. Whoever asked is told what came of it.
-func (v *mover) dialPipe(ch asm.Channel, host string, port int) {
+// dialPipe connects to a node, and notifies the caller of the result.
+func (v *migrator) dialPipe(ch asm.Channel, host string, port int) {
 	s := v.h.sim
-	p := &pipe{ch: ch, dest: pipeEnd{host: v.h, life: v.h.life, open: true}}
+	p := &pipe{ch: ch, dest: pipeEnd{host: v.h, starts: v.h.starts, open: true}}
 	v.to[ch] = p
 	began := s.now
 	var arrive func()
@@ -44,15 +44,15 @@ func (v *mover) dialPipe(ch asm.Channel, host string, port int) {
 		case !p.dest.open || !p.dest.alive():
 		case to != nil && to.running() && !s.paths.apart(v.h.index, to.index):
 			v.clients++
-			p.client = uint64(to.life)<<32 | uint64(v.h.index)<<20 | v.clients
-			p.source = pipeEnd{host: to, life: to.life, open: true}
-			to.moves().from[p.client] = p
+			p.client = uint64(to.starts)<<32 | uint64(v.h.index)<<20 | v.clients
+			p.source = pipeEnd{host: to, starts: to.starts, open: true}
+			to.migrations().from[p.client] = p
 			v.m.Connected(v.now(), ch, "secret")
 			v.run()
 		case to != nil && to.on && to.core == nil && !s.paths.apart(v.h.index, to.index):
 			v.m.Lost(v.now(), ch, "Connection refused")
 			v.run()
-		case s.now-began > moveTimeout:
+		case s.now-began > migrationTimeout:
 			v.m.Lost(v.now(), ch, "Connection timed out")
 			v.run()
 		default:
@@ -62,11 +62,13 @@ func (v *mover) dialPipe(ch asm.Channel, host string, port int) {
 	s.call(latency, arrive)
 }
 
-// alive reports whether the process that has an end still runs.
-func (e *pipeEnd) alive() bool { return e.host != nil && e.host.core != nil && e.host.life == e.life }
+// alive reports whether the process that owns the end is still running.
+func (e *pipeEnd) alive() bool {
+	return e.host != nil && e.host.core != nil && e.host.starts == e.starts
+}
 
-// send puts a letter on its way from one end to the other.
-func (p *pipe) send(from, to *pipeEnd, l letter) {
+// send sends a message from one end to the other.
+func (p *pipe) send(from, to *pipeEnd, l message) {
 	if !from.open || to.host == nil {
 		return
 	}
@@ -85,7 +87,7 @@ func (p *pipe) expect(from, to *pipeEnd, at int64) {
 	}
 }
 
-// arrive is the first letter at its end.
+// arrive delivers the first message to its end.
 func (p *pipe) arrive(from, to *pipeEnd) {
 	s := to.host.sim
 	to.coming = false
@@ -96,7 +98,7 @@ func (p *pipe) arrive(from, to *pipeEnd) {
 	case !to.host.on || to.host.paused || s.paths.blocked(from.host.index, to.host.index):
 		p.expect(from, to, s.now+resendTime)
 		return
-	case !to.alive(): // nobody has this connection any more
+	case !to.alive(): // no process has this connection any more
 		to.open, to.in = false, nil
 		if from.open && from.alive() {
 			p.ended(from)
@@ -107,12 +109,12 @@ func (p *pipe) arrive(from, to *pipeEnd) {
 	to.in = to.in[1:]
 	if l.end {
 		p.ended(to)
-	} else if v := to.host.moves(); to == &p.dest {
+	} else if v := to.host.migrations(); to == &p.dest {
 		v.m.Received(v.now(), p.ch, []byte(l.text))
 		v.run()
 	} else {
 		v.taken += int64(len(l.text))
-		v.asked(p, l.text)
+		v.handleSyncSlots(p, l.text)
 		v.run()
 	}
 	if len(to.in) > 0 {
@@ -120,10 +122,10 @@ func (p *pipe) arrive(from, to *pipeEnd) {
 	}
 }
 
-// ended tells the process at an end that the other one is gone.
+// ended notifies the process at an end that the other end is gone.
 func (p *pipe) ended(at *pipeEnd) {
 	at.open = false
-	v := at.host.moves()
+	v := at.host.migrations()
 	if at == &p.dest {
 		v.m.Lost(v.now(), p.ch, "Success")
 	} else {
@@ -133,11 +135,11 @@ func (p *pipe) ended(at *pipeEnd) {
 	v.run()
 }
 
-// keepAlive is tcp-keepalive, ms.
+// keepAlive is tcp-keepalive, in milliseconds.
 const keepAlive = 10_000
 
-// probe finds connections whose other end is no more, though nothing is sent there.
-func (v *mover) probe() {
+// probe detects idle connections whose other end is gone.
+func (v *migrator) probe() {
 	s := v.h.sim
 	if s.now-v.probed < keepAlive {
 		return
@@ -154,10 +156,10 @@ func (v *mover) probe() {
 	}
 }
 
-// close closes one end; the other learns it behind all that was sent.
+// close closes one end. The other sees that after all data that was sent.
 func (p *pipe) close(from, to *pipeEnd) {
 	if from.open {
-		p.send(from, to, letter{end: true})
+		p.send(from, to, message{end: true})
 		from.open = false
 	}
 }

@@ -1,37 +1,35 @@
 package sim
 
-// eventKind says what an event of the world is.
 type eventKind uint8
 
 const (
-	evTick   eventKind = iota // the core of a host is due
+	evTick   eventKind = iota // a host's core is due to tick
 	evWake                    // items arrive at a host
 	evDial                    // a SYN arrives
-	evResume                  // a paused host goes on
-	evCall                    // something of a slot migration is due
+	evResume                  // a paused host resumes
+	evCall                    // a step of a slot migration is due
 )
 
-// event is something that happens at a time. Events of one time happen in the order in which
-// they were made.
+// event is something that happens at a virtual time. Simultaneous events happen in the order in which they were scheduled.
 type event struct {
 	at   int64
 	seq  uint64
 	kind eventKind
-	gen  uint32 // of a tick: see host.tickGen; of a resume: host.pauses
+	gen  uint32 // host.tickGen for evTick, host.pauses for evResume
 	host *host  // evTick, evWake, evResume
 	end  *end   // evDial
 	wake *wake  // evWake
 	call func() // evCall
 }
 
-// wake is what arrives at a host at one time: the first item of each of these streams. The host
-// takes it all before its core is asked for effects, as a server reads all sockets that are readable.
+// wake lists the streams whose first items arrive at a host at the same time. The host reads them all before it asks its core for effects,
+// as a server reads all sockets that are readable.
 type wake struct {
 	at   int64
 	ends []*end
 }
 
-// queue is a binary heap of events, the next one first.
+// queue is a binary heap of events, with the next one first.
 type queue struct {
 	heap []event
 	seq  uint64

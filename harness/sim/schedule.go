@@ -8,19 +8,19 @@ import (
 	"unicode"
 )
 
-// Event is an op and when it happens: so many milliseconds after the one before it.
+// Event is an op and its delay after the previous one, in milliseconds.
 type Event struct {
 	After int64
 	Op    Op
 }
 
-// Schedule is a whole run.
+// Schedule describes an entire run.
 type Schedule struct {
 	Setup
 	Events []Event
 }
 
-// Ops are all ops, in the order of the help, as pointers to zero values.
+// Ops returns all ops, in the order of the help, as pointers to zero values.
 func Ops() []Op {
 	return []Op{
 		&Cut{}, &Split{}, &Delay{}, &Drop{}, &Duplicate{}, &Reorder{}, &Mend{}, &Heal{}, &Sever{}, &HalfOpen{},
@@ -43,7 +43,7 @@ var opTypes = func() map[string]reflect.Type {
 
 var pointNames = [...]string{Now: "now", BeforePersist: "before-persist", AfterPersist: "after-persist", AfterSends: "after-sends"}
 
-// String is the point's name.
+// String returns the point's name.
 func (p CrashPoint) String() string { return pointNames[p] }
 
 // kebab turns a Go name into a word of the text form.
@@ -58,7 +58,7 @@ func kebab(name string) string {
 	return b.String()
 }
 
-// FormatOp is the text of an op: its verb and its fields.
+// FormatOp returns the text of an op: its verb and its fields.
 func FormatOp(op Op) string {
 	v := reflect.ValueOf(op).Elem()
 	var b strings.Builder
@@ -92,7 +92,7 @@ func ParseOp(text string) (Op, error) {
 	}
 	t := opTypes[words[0]]
 	if t == nil {
-		return nil, fmt.Errorf("no op is called %q", words[0])
+		return nil, fmt.Errorf("unknown op %q", words[0])
 	}
 	v := reflect.New(t)
 	seen := map[string]bool{}
@@ -137,11 +137,11 @@ func parseField(f reflect.Value, text string) error {
 				return nil
 			}
 		}
-		return fmt.Errorf("no point is called %q", text)
+		return fmt.Errorf("unknown crash point %q", text)
 	}
 	n, err := strconv.ParseInt(text, 10, 48)
 	if err != nil || n < 0 {
-		return fmt.Errorf("%q is no number that fits", text)
+		return fmt.Errorf("%q is not a number in range", text)
 	}
 	f.SetInt(n)
 	return nil
@@ -151,13 +151,13 @@ func parseHost(h *Host, text string) error {
 	num, ok := strings.CutPrefix(text, "n")
 	n, err := strconv.Atoi(num)
 	if !ok || err != nil || n < 0 || num != strconv.Itoa(n) {
-		return fmt.Errorf("%q is no host, such as n0", text)
+		return fmt.Errorf("%q is not a host such as n0", text)
 	}
 	*h = Host(n)
 	return nil
 }
 
-// opHosts are all hosts that an op names.
+// opHosts returns the hosts that an op names.
 func opHosts(op Op) (hosts []Host) {
 	v := reflect.ValueOf(op).Elem()
 	for _, field := range v.Fields() {
@@ -171,7 +171,7 @@ func opHosts(op Op) (hosts []Host) {
 	return hosts
 }
 
-// setupFields are the words of the first line, in their order.
+// setupFields are the fields of the first line, in order.
 func (s *Setup) fields() []setupField {
 	return []setupField{
 		{"seed", func() string { return strconv.FormatUint(s.Seed, 10) }, func(t string) (err error) { s.Seed, err = strconv.ParseUint(t, 10, 64); return }},
@@ -218,8 +218,8 @@ func (s *Schedule) MarshalText() ([]byte, error) {
 	return b, nil
 }
 
-// UnmarshalText reads what MarshalText writes. Blank lines and lines that begin with # do not
-// count. The error names the line, and the schedule is then as it was.
+// UnmarshalText reads what MarshalText writes. It ignores blank lines and lines that begin with #. An error names the line, and leaves the
+// schedule unchanged.
 func (s *Schedule) UnmarshalText(text []byte) error {
 	var out Schedule
 	begun := false
@@ -235,7 +235,7 @@ func (s *Schedule) UnmarshalText(text []byte) error {
 		begun = true
 	}
 	if !begun {
-		return fmt.Errorf("schedule: empty: it begins with a line \"cluster seed=...\"")
+		return fmt.Errorf("schedule: empty; it must begin with a line \"cluster seed=...\"")
 	}
 	*s = out
 	return nil
@@ -249,7 +249,7 @@ func (s *Schedule) parseLine(line string, first bool) error {
 	num, plus := strings.CutPrefix(after, "+")
 	ms, err := strconv.ParseInt(num, 10, 48)
 	if !plus || err != nil || ms < 0 {
-		return fmt.Errorf("%q is no time: +milliseconds", after)
+		return fmt.Errorf("%q is not a delay such as +500", after)
 	}
 	parsed, err := ParseOp(op)
 	if err != nil {
@@ -265,7 +265,7 @@ func (s *Schedule) parseLine(line string, first bool) error {
 func (s *Schedule) parseSetup(line string) error {
 	words := strings.Fields(line)
 	if words[0] != "cluster" {
-		return fmt.Errorf("%q: the first line is \"cluster seed=...\"", words[0])
+		return fmt.Errorf("%q: the first line must be \"cluster seed=...\"", words[0])
 	}
 	s.Setup = DefaultSetup(0)
 	fields := s.fields()

@@ -10,33 +10,31 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// clientPort is the client port of every host; each has its own address.
+// clientPort is the client port of every host. Each host has its own address.
 const clientPort = 6379
 
-// Setup says what cluster a run begins with. Masters own equal runs of slots, have distinct
-// config epochs from 1, and the other hosts replicate them in turn.
+// Setup describes the cluster that a run begins with. The masters own equal ranges of slots and have distinct config epochs from 1. The
+// other hosts replicate them in turn.
 type Setup struct {
 	Seed    uint64
 	Nodes   int
 	Masters int
-	// Machines is how many machines the nodes run on; 0: one each. A master and its replicas
-	// run on machines that lie as far apart as can be, as in zones of a data centre.
+	// Machines is the number of machines that the nodes run on. Zero means one for each node. A master and its replicas are as far apart as
+	// possible, as in the zones of a data center.
 	Machines int
-	// Timeout is cluster-node-timeout, ms.
+	// Timeout is cluster-node-timeout, in milliseconds.
 	Timeout int64
-	// Validity is cluster-replica-validity-factor. 0: data of any age will do.
+	// Validity is cluster-replica-validity-factor. Zero allows data of any age.
 	Validity int
 	// Barrier is cluster-migration-barrier.
 	Barrier int
-	// Meet lets the hosts find each other by CLUSTER MEET; else they begin with a saved
-	// configuration, as after a restart.
+	// Meet makes the hosts find each other with CLUSTER MEET. Otherwise they begin with a saved configuration, as after a restart.
 	Meet bool
-	// Config lists further directives for real servers, as "appendonly:yes,repl-diskless-load:swapdb".
-	// The simulator has nothing that they would change.
+	// Config lists further directives for real servers, such as "appendonly:yes,repl-diskless-load:swapdb". The simulator ignores them.
 	Config string
 }
 
-// DefaultSetup is a cluster of seven nodes, three of them masters.
+// DefaultSetup returns a cluster of seven nodes, three of them masters.
 func DefaultSetup(seed uint64) Setup {
 	return Setup{Seed: seed, Nodes: 7, Masters: 3, Timeout: 1000, Barrier: 1}
 }
@@ -65,11 +63,11 @@ func (s *Setup) settings(int) cluster.Settings {
 	return set
 }
 
-// single says that a host takes one thing that arrives at a time, and does what follows from it before it
-// takes the next: the other extreme of what a server under load and an idle one do.
+// single reports whether hosts apply the effects of each input before they read the next, as an idle server does. Otherwise they batch all
+// simultaneous inputs, as a busy one does.
 func (s *Setup) single() bool { return s.Seed%3 == 0 }
 
-// machine is where a node runs.
+// machine returns the machine that a node runs on.
 func (s *Setup) machine(node int) int {
 	if s.Machines == 0 {
 		return node
@@ -78,7 +76,7 @@ func (s *Setup) machine(node int) int {
 	return (node%s.Masters + node/s.Masters*s.Machines/copies) % s.Machines
 }
 
-// share is the run of slots that a master begins with.
+// share returns the range of slots that a master begins with.
 func (s *Setup) share(master int) (lo, hi int) {
 	return master * slot.Count / s.Masters, (master+1)*slot.Count/s.Masters - 1
 }
@@ -101,13 +99,13 @@ func (s *Sim) form() {
 	}
 }
 
-// firstLines are the lines of nodes.conf of all hosts.
+// firstLines returns the initial nodes.conf lines of all hosts.
 func (s *Sim) firstLines() []nodesconf.Node {
-	chance := rand.New(rand.NewPCG(s.setup.Seed, 0x69647321))
+	rng := rand.New(rand.NewPCG(s.setup.Seed, 0x69647321))
 	lines := make([]nodesconf.Node, len(s.hosts))
 	for i, h := range s.hosts {
 		n := &lines[i]
-		n.ID, n.ShardID = hexID(chance), hexID(chance)
+		n.ID, n.ShardID = hexID(rng), hexID(rng)
 		n.IP, n.Port, n.CPort, n.Connected = h.ip.String(), clientPort, clientPort+10000, true
 		if i < s.setup.Masters {
 			lo, hi := s.setup.share(i)
@@ -123,14 +121,14 @@ func (s *Sim) firstLines() []nodesconf.Node {
 	return lines
 }
 
-func hexID(chance *rand.Rand) (id bus.ID) {
+func hexID(rng *rand.Rand) (id bus.ID) {
 	for i := range id {
-		id[i] = "0123456789abcdef"[chance.IntN(16)]
+		id[i] = "0123456789abcdef"[rng.IntN(16)]
 	}
 	return id
 }
 
-// formTime is how long hosts may take to find each other, ms.
+// formTime is the time that hosts have to find each other, in milliseconds.
 const formTime = 120_000
 
 // meet forms the cluster as redis-cli does: slots and epochs first, then MEET, then REPLICATE.
@@ -149,7 +147,7 @@ func (s *Sim) meet() {
 	for _, h := range s.hosts[1:] {
 		first.do(cluster.Meet{IP: h.ip.String(), Port: clientPort, CPort: clientPort + 10000})
 		s.turn(first)
-		s.pace(h)
+		s.throttle(h)
 	}
 	s.eventually(formTime, "all hosts know each other", func() bool {
 		for _, h := range s.hosts {
@@ -166,7 +164,7 @@ func (s *Sim) meet() {
 		id := s.hosts[(s.setup.Masters+i)%s.setup.Masters].core.ID()
 		h.do(cluster.Replicate{Node: id.String()})
 		s.turn(h)
-		s.pace(h)
+		s.throttle(h)
 	}
 	for _, h := range s.hosts {
 		h.do(cluster.SaveConfig{})
@@ -175,9 +173,8 @@ func (s *Sim) meet() {
 	s.converge(formTime)
 }
 
-// pace lets an operator who goes from host to host take eight in a millisecond: what all hosts broadcast
-// at once would fill the memory of a simulated thousand.
-func (s *Sim) pace(h *host) {
+// throttle limits an operator to eight hosts a millisecond. If a thousand hosts broadcast at once, the frames would not fit into memory.
+func (s *Sim) throttle(h *host) {
 	if h.index%8 == 7 {
 		s.run(s.now + 1)
 	}
@@ -187,11 +184,11 @@ func (s *Sim) pace(h *host) {
 func (s *Sim) eventually(within int64, what string, cond func() bool) {
 	for end := s.now + within; s.broken == nil && !cond(); s.run(s.now + checkPeriod) {
 		if s.now >= end {
-			s.broke(Converges, nil, "not within %d ms: %s", within, what)
+			s.violate(Converges, nil, "not within %d ms: %s", within, what)
 			return
 		}
 	}
 }
 
-// checkPeriod is how often a condition is looked at, ms.
+// checkPeriod is the time between two checks of a condition, in milliseconds.
 const checkPeriod = 250

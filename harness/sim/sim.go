@@ -11,59 +11,59 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Options say how a run is watched.
+// Options control how a run is observed, and which fault is injected.
 type Options struct {
-	// Trace gets a line for every event, effect and operation, nil: nothing is written.
+	// Trace receives a line for every event, effect and op. It may be nil.
 	Trace io.Writer
 	// Log adds the cores' log records to the trace.
 	Log bool
-	// Tap is shown every frame that a host sends, nil: nobody. The bytes are not to be kept.
+	// Tap is called with every frame that a host sends, and must not keep the bytes. It may be nil.
 	Tap func(from Host, frame []byte)
-	// Plant breaks the simulated driver on purpose, to see that the invariants notice.
-	Plant Plant
+	// Plant is the fault to inject. It is empty for none.
+	Plant Fault
 }
 
-// Stats are what a run did.
+// Stats count what happened in a run.
 type Stats struct {
-	Steps     uint64 // events that cores took
+	Steps     uint64 // events and requests that cores handled
 	Frames    uint64 // frames that cores sent
 	Votes     uint64 // votes that were given
 	Elections uint64 // elections that were won
-	Unsound   uint64 // of these, won with votes of an earlier epoch or of another winner, as Redis lets it happen
+	Unsound   uint64 // elections won with votes of an earlier epoch or of another winner, which Redis allows
 	Millis    int64  // virtual time
 }
 
-// Sim is a world: hosts, the network between them, and the time. It is owned by one goroutine.
+// Sim is the hosts, the network between them, and the virtual time. It is not safe for concurrent use.
 type Sim struct {
 	setup    Setup
 	opt      Options
 	logLevel cluster.Level
 	now      int64 // virtual milliseconds since the beginning
 	queue    queue
-	net      *rand.Rand // chance of the network and of disks
+	net      *rand.Rand // the random source of the network and the disks
 
 	hosts        []*host
-	byAddr       map[addr]*host // by bus address, for look-up only
+	byAddr       map[addr]*host // by bus address; never iterated
 	byClientAddr map[addr]*host
 	paths        paths
-	held         []held   // streams and SYNs whose way is cut
-	suspect      int      // who was found to disagree last
-	heldMost     int      // when to look for those that nobody waits for
-	frames       []*frame // spare
-	wakes        []*wake  // spare
+	held         []held   // streams and SYNs whose path is cut
+	suspect      int      // the host whose view disagreed last
+	pruneAt      int      // the length of held at which abandoned SYNs are dropped
+	frames       []*frame // a free list
+	wakes        []*wake  // a free list
 
-	acting *host // whose core runs, for panics
+	acting *host // the host whose core is running, to blame for a panic
 	ledger ledger
-	plant  planted
+	fault  injector
 	broken *Broken
 	stats  Stats
 
-	written []uint16         // slots that clients write to: one of each import
-	writes  int              // so far
-	acked   map[uint16][]int // the writes that clients were told of
-	excused string           // why some of them may be lost since all agreed last, "": none may
-	full    bool             // no socket takes any more from a migration
-	watch   func(h *host)    // is called when a migration has got on, nil: nobody
+	written []uint16         // the slots that clients write to, one for each import
+	writes  int              // the number of writes so far
+	acked   map[uint16][]int // the acknowledged writes, by slot
+	excused string           // why some may have been lost since the last convergence; empty if none may
+	full    bool             // the send buffers of migrations are full
+	watch   func(h *host)    // called when a migration makes progress; may be nil
 }
 
 // New sets a cluster up and starts its hosts.
@@ -80,10 +80,10 @@ func New(setup Setup, opt Options) (*Sim, error) {
 	if opt.Log {
 		s.logLevel = cluster.LevelDebug
 	}
-	s.plant.is = opt.Plant
+	s.fault.is = opt.Plant
 	for i := range setup.Nodes {
-		h := &host{sim: s, index: i, machine: setup.machine(i), past: make(map[bus.ID]*memory), ip: hostIP(i), set: setup.settings(i), clock: clock{base: epoch, rate: 1000}, on: true}
-		s.plant.settings(&h.set)
+		h := &host{sim: s, index: i, machine: setup.machine(i), past: make(map[bus.ID]*nodeHistory), ip: hostIP(i), set: setup.settings(i), clock: clock{base: epoch, rate: 1000}, on: true}
+		s.fault.settings(&h.set)
 		s.hosts = append(s.hosts, h)
 		s.byAddr[addr{h.ip.String(), clientPort + 10000}] = h
 		s.byClientAddr[addr{h.ip.String(), clientPort}] = h
@@ -95,17 +95,17 @@ func New(setup Setup, opt Options) (*Sim, error) {
 	return s, nil
 }
 
-// Stats are what was done so far.
+// Stats returns the counts so far.
 func (s *Sim) Stats() Stats {
 	st := s.stats
 	st.Millis = s.now
 	return st
 }
 
-// File is the nodes.conf of a host, nil: it has none.
+// File returns the nodes.conf of a host, or nil if it has none.
 func (s *Sim) File(h Host) []byte { return bytes.Clone(s.hosts[h].disk.cached) }
 
-// Advance lets a span of virtual time pass, in milliseconds. The error is a [*Broken].
+// Advance lets span milliseconds of virtual time pass. The error is a [*Broken].
 func (s *Sim) Advance(span int64) error {
 	s.guard(func() { s.run(s.now + span) })
 	if s.broken != nil {
@@ -114,7 +114,7 @@ func (s *Sim) Advance(span int64) error {
 	return nil
 }
 
-// Apply does one operation now. The error is a [*Broken].
+// Apply performs one op now. The error is a [*Broken].
 func (s *Sim) Apply(op Op) error {
 	s.guard(func() {
 		s.tracef("%d op %s\n", s.now, FormatOp(op))
@@ -126,7 +126,7 @@ func (s *Sim) Apply(op Op) error {
 	return nil
 }
 
-// Run plays a schedule. The error is a [*Broken], or says what is wrong with the setup.
+// Run runs a schedule. The error is a [*Broken], or says what is wrong with the setup.
 func Run(sched *Schedule, opt Options) (Stats, error) {
 	s, err := New(sched.Setup, opt)
 	if err != nil {
@@ -144,11 +144,11 @@ func Run(sched *Schedule, opt Options) (Stats, error) {
 	return s.Stats(), err
 }
 
-// guard runs f, and takes a panic for what it is: a bug that this run has found.
+// guard runs f, and turns a panic into a violation of [NoPanic].
 func (s *Sim) guard(f func()) {
 	defer func() {
 		if p := recover(); p != nil {
-			s.broke(NoPanic, s.acting, "%v", p)
+			s.violate(NoPanic, s.acting, "%v", p)
 		}
 	}()
 	if s.broken == nil {
@@ -178,7 +178,7 @@ func (s *Sim) handle(ev event) {
 			h.report()
 			h.step(cluster.Tick{})
 			s.turn(h)
-			h.tickMoves()
+			h.tickMigrations()
 		}
 	case evWake:
 		s.wake(ev.host, ev.wake)
@@ -193,7 +193,7 @@ func (s *Sim) handle(ev event) {
 	}
 }
 
-// call has something done after a time, in ms.
+// call schedules f to run after so many milliseconds.
 func (s *Sim) call(after int64, f func()) {
 	s.queue.push(event{at: s.now + after, kind: evCall, call: f})
 }

@@ -109,17 +109,17 @@ func TestScheduleErrors(t *testing.T) {
 		"cluster nodes=3 masters=4":    "4 masters among 3",
 		"cluster sed=3":                `no field "sed"`,
 		head + "heal":                  "line 2",
-		head + "+-1 heal":              "is no time",
-		head + "+1 hale":               `called "hale"`,
+		head + "+-1 heal":              "is not a delay",
+		head + "+1 hale":               `unknown op "hale"`,
 		head + "+1 kill host=n3":       "no host n3",
-		head + "+1 kill host=n03":      "is no host",
+		head + "+1 kill host=n03":      "is not a host",
 		head + "+1 kill hst=n1":        `no field "hst"`,
 		head + "+1 kill host=n1 host=": "new field=value",
-		head + "+1 skew host=n1":       "neither stops nor falls",
-		head + "+1 blackout count=4":   "no machines",
+		head + "+1 skew host=n1":       "neither stop nor go back",
+		head + "+1 blackout count=4":   "invalid range",
 		head + "+1 reset hard=maybe":   "invalid syntax",
-		head + "+1 crash point=later":  `called "later"`,
-		head + "+1 move lo=9 hi=3":     "no slots",
+		head + "+1 crash point=later":  `crash point "later"`,
+		head + "+1 move lo=9 hi=3":     "invalid slot range",
 	} {
 		var s Schedule
 		if err := s.UnmarshalText([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
@@ -128,7 +128,7 @@ func TestScheduleErrors(t *testing.T) {
 	}
 }
 
-// Data that was not synced is lost with the power, and only with it.
+// Unsynced data is lost in a power failure, and only then.
 func TestDisk(t *testing.T) {
 	var d disk
 	d.write([]byte("a"), true)
@@ -149,14 +149,14 @@ func TestClock(t *testing.T) {
 		t.Errorf("local time %d", got-epoch)
 	}
 	for want := epoch + 150; want < epoch+200; want++ {
-		if w := c.world(want, 0); c.local(w) < want || c.local(w-1) >= want {
+		if w := c.virtual(want, 0); c.local(w) < want || c.local(w-1) >= want {
 			t.Errorf("the clock shows %d first at %d", want-epoch, w)
 		}
 	}
 }
 
-// BenchmarkSecond is the cost of a virtual second of a quiet cluster with the default node timeout. Other
-// load on the machine does not count: xreal is virtual time by CPU time of the process.
+// BenchmarkSecond measures a virtual second of a quiet cluster with the default node timeout. xreal is virtual time divided by the CPU time
+// of the process, so other load does not count.
 func BenchmarkSecond(b *testing.B) {
 	for _, nodes := range []int{10, 30, 100, 300, 1000} {
 		b.Run(fmt.Sprint(nodes), func(b *testing.B) {
@@ -181,7 +181,7 @@ func BenchmarkSecond(b *testing.B) {
 	}
 }
 
-// heap is what is in use.
+// heap returns the bytes in use.
 func heap() uint64 {
 	var m runtime.MemStats
 	runtime.GC()
@@ -189,7 +189,7 @@ func heap() uint64 {
 	return m.HeapAlloc
 }
 
-// cpuTime is what the process has used of its processors.
+// cpuTime returns the CPU time that the process has used.
 func cpuTime(tb testing.TB) time.Duration {
 	tb.Helper()
 	var u syscall.Rusage
@@ -199,7 +199,7 @@ func cpuTime(tb testing.TB) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// settled is a cluster whose members are all connected.
+// settled returns a cluster whose members are all connected.
 func settled(tb testing.TB, nodes int) *Sim {
 	tb.Helper()
 	s, err := New(Setup{Seed: 1, Nodes: nodes, Masters: max(3, nodes/3), Timeout: 15_000, Barrier: 1}, Options{})

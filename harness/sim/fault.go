@@ -9,20 +9,19 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Plant names a fault that is made on purpose between the core and its world, so that a run shows
-// whether the invariants notice.
-type Plant string
+// Fault names a bug that is injected between the core and its environment, to show that the invariants detect it.
+type Fault string
 
-// PlantedFault is one entry of the registry of planted faults.
-type PlantedFault struct {
-	Name    Plant
+// FaultInfo describes a fault that can be injected.
+type FaultInfo struct {
+	Name    Fault
 	Text    string      // one sentence
-	Noticed []Invariant // by which it is noticed
+	Noticed []Invariant // the invariants that may detect it
 }
 
-// Plants are all planted faults.
-func Plants() []PlantedFault {
-	return []PlantedFault{
+// Faults returns all faults that can be injected.
+func Faults() []FaultInfo {
+	return []FaultInfo{
 		{"vote-always", "A master grants every vote request.", []Invariant{OneVote, PersistFirst}},
 		{"vote-again", "A master sends each vote to the candidate and to another node.", []Invariant{OneVote}},
 		{"forget-vote", "A node forgets the epoch of its last vote when it restarts.", []Invariant{EpochsRise, OneVote}},
@@ -64,9 +63,9 @@ func Plants() []PlantedFault {
 	}
 }
 
-type planted struct {
-	is   Plant
-	late map[*host][]byte // save-late: what is written next
+type injector struct {
+	is   Fault
+	late map[*host][]byte // for save-late, the file that is written next
 }
 
 var (
@@ -78,7 +77,7 @@ var (
 	myEpoch  = regexp.MustCompile(`(myself,master - \d+ \d+ )(\d+)`)
 )
 
-// lower replaces the number in the last group of what re matches by one less.
+// lower subtracts one from the number in the last group that re matches.
 func lower(re *regexp.Regexp, text []byte, by uint64) []byte {
 	m := re.FindSubmatchIndex(text)
 	if m == nil {
@@ -92,9 +91,9 @@ func lower(re *regexp.Regexp, text []byte, by uint64) []byte {
 	return bytes.Join([][]byte{text[:at[0]], strconv.AppendUint(nil, n-by, 10), text[at[1]:]}, nil)
 }
 
-// onLoad gives the text of the file that a node starts from.
-func (p *planted) onLoad(h *host, text []byte) []byte {
-	if h.life == 0 {
+// onLoad returns the text of the file that a node starts from.
+func (p *injector) onLoad(h *host, text []byte) []byte {
+	if h.starts == 0 {
 		return text
 	}
 	switch p.is {
@@ -113,8 +112,8 @@ func (p *planted) onLoad(h *host, text []byte) []byte {
 	return text
 }
 
-// onPersist gives the text that is written.
-func (p *planted) onPersist(h *host, text []byte) []byte {
+// onPersist returns the text that is written.
+func (p *injector) onPersist(h *host, text []byte) []byte {
 	switch p.is {
 	case "save-old-config":
 		return lower(myEpoch, text, 1)
@@ -139,18 +138,18 @@ func (p *planted) onPersist(h *host, text []byte) []byte {
 	return text
 }
 
-// settings changes how a host is set up.
-func (p *planted) settings(set *cluster.Settings) {
+// settings changes a host's configuration.
+func (p *injector) settings(set *cluster.Settings) {
 	if p.is == "no-migration" {
 		set.MigrationBarrier = 1000
 	}
 }
 
 // writes reports whether the file is written at all.
-func (p *planted) writes() bool { return p.is != "no-save" }
+func (p *injector) writes() bool { return p.is != "no-save" }
 
-// onSend says how often a frame is sent: once, but for planted faults.
-func (p *planted) onSend(h *host, frame []byte) int {
+// onSend returns how often a frame is sent, which is once without a fault.
+func (p *injector) onSend(h *host, frame []byte) int {
 	typ := peekType(frame)
 	switch p.is {
 	case "double-ack":
@@ -183,7 +182,7 @@ func (p *planted) onSend(h *host, frame []byte) int {
 }
 
 // onReady changes what the core asks for.
-func (p *planted) onReady(h *host, rd *cluster.Ready) {
+func (p *injector) onReady(h *host, rd *cluster.Ready) {
 	if p.is != "vote-again" {
 		return
 	}
@@ -200,8 +199,8 @@ func (p *planted) onReady(h *host, rd *cluster.Ready) {
 	}
 }
 
-// onRequest reports whether h votes for who asks for it at e, whatever the core says.
-func (p *planted) onRequest(h *host, e *end, frame []byte) {
+// onRequest reports whether h grants the vote request that arrived at e, whatever the core decides.
+func (p *injector) onRequest(h *host, e *end, frame []byte) {
 	if p.is != "vote-always" || peekType(frame) != bus.TypeAuthRequest || h.core.Replica() {
 		return
 	}
@@ -215,8 +214,8 @@ func (p *planted) onRequest(h *host, e *end, frame []byte) {
 	}
 }
 
-// onAsked gives a candidate votes that nobody gave: its own request comes back in the names of others.
-func (p *planted) onAsked(h *host, e *end, frame []byte) {
+// onAsked forges votes for a candidate: its own request comes back in the names of others.
+func (p *injector) onAsked(h *host, e *end, frame []byte) {
 	if p.is != "forge-quorum" || peekType(frame) != bus.TypeAuthRequest || e.peer == nil || e.peer.core == nil || e.peer.core.Replica() || e.other == nil {
 		return
 	}
@@ -226,7 +225,7 @@ func (p *planted) onAsked(h *host, e *end, frame []byte) {
 	e.push(item{at: h.sim.now + latency, frame: f})
 }
 
-// setHeader makes a frame of the same layout one of another node and type.
+// setHeader changes the sender and the type of a frame.
 func setHeader(h *host, frame []byte, typ bus.Type) {
 	pkt, err := bus.Parse(frame)
 	if err != nil {
@@ -237,5 +236,20 @@ func setHeader(h *host, frame []byte, typ bus.Type) {
 	pkt.Append(frame[:0])
 }
 
-func (p *planted) sendsFirst() bool { return p.is == "send-first" }
-func (p *planted) skipsSync() bool  { return p.is == "no-sync" }
+func (p *injector) sendsFirst() bool { return p.is == "send-first" }
+func (p *injector) skipsSync() bool  { return p.is == "no-sync" }
+
+// Plant is the old name of [Fault].
+//
+// Deprecated: use [Fault].
+type Plant = Fault
+
+// PlantedFault is the old name of [FaultInfo].
+//
+// Deprecated: use [FaultInfo].
+type PlantedFault = FaultInfo
+
+// Plants is the old name of [Faults].
+//
+// Deprecated: use [Faults].
+func Plants() []FaultInfo { return Faults() }

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/asm"
 )
 
-// The states in which a process can be found, by the side that it plays.
+// These are the states that a process can be in, by its role in the migration.
 var (
 	importing = []asm.State{
 		asm.Connecting, asm.AuthReply, asm.HandshakeReply, asm.SyncSlotsReply, asm.InitSnapshotChannel, asm.AccumulateBuffer,
@@ -18,8 +18,7 @@ var (
 	}
 )
 
-// Whatever befalls either side of a migration in whatever state, its slots have one owner at the end, with every write that a client was
-// told of.
+// After any fault on either side of a migration, in any state, the slots have one owner that holds every acknowledged write.
 func TestImportFaultsInEveryState(t *testing.T) {
 	const source, dest = 1, 0
 	for _, side := range []struct {
@@ -41,17 +40,17 @@ func TestImportFaultsInEveryState(t *testing.T) {
 	}
 }
 
-// faultAt has a fault befall when a host gets to a state, and mends all a little later.
+// faultAt injects a fault when a host reaches a state, and heals everything a little later.
 func faultAt(t *testing.T, at Host, state asm.State, fault Op, begin *Import) {
 	s, err := New(Setup{Seed: 1, Nodes: 3, Masters: 3, Timeout: 1000}, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.written = []uint16{uint16(begin.Lo)} // clients write from the beginning
-	s.full = state == asm.Handoff          // a source goes on from there when all is written
+	s.full = state == asm.Handoff          // a source leaves that state once its output is written
 	reached := false
 	s.watch = func(h *host) {
-		if list := h.mover.m.Tasks(); !reached && h.index == int(at) && len(list) > 0 && list[0].State == state {
+		if list := h.migrator.m.Tasks(); !reached && h.index == int(at) && len(list) > 0 && list[0].State == state {
 			reached = true
 			s.call(0, func() {
 				fault.apply(s)

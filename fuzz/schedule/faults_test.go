@@ -13,20 +13,19 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sim"
 )
 
-var update = flag.Bool("update", false, "write the table of planted faults into docs/simulation.md")
+var update = flag.Bool("update", false, "write the table of injected faults into docs/simulation.md")
 
-// The table stands between these lines of the page.
+// The table is between these lines of the page.
 const (
-	tableBegin = "<!-- planted faults: go test ./fuzz/schedule -run Plants -update -->\n"
-	tableEnd   = "<!-- end of planted faults -->\n"
+	tableBegin = "<!-- injected faults: go test ./fuzz/schedule -run FaultsAreDetected -update -->\n"
+	tableEnd   = "<!-- end of injected faults -->\n"
 )
 
-// Each planted fault is noticed by an invariant that is named for it, within a few seeds, and the page
-// about the simulation says so.
-func TestPlantsAreNoticed(t *testing.T) {
+// Each injected fault is detected within a few seeds, by an invariant that is listed for it, and docs/simulation.md says so.
+func TestFaultsAreDetected(t *testing.T) {
 	const most = 60
 	var rows strings.Builder
-	rows.WriteString("| fault | what goes wrong | noticed by | seeds |\n|---|---|---|---|\n")
+	rows.WriteString("| fault | what goes wrong | detected by | seeds |\n|---|---|---|---|\n")
 	page := filepath.Join("..", "..", "docs", "simulation.md")
 	text, err := os.ReadFile(page)
 	if err != nil {
@@ -35,21 +34,21 @@ func TestPlantsAreNoticed(t *testing.T) {
 	head, rest, begun := strings.Cut(string(text), tableBegin)
 	table, tail, ended := strings.Cut(rest, tableEnd)
 	if !begun || !ended {
-		t.Fatalf("%s has no table of planted faults", page)
+		t.Fatalf("%s has no table of injected faults", page)
 	}
-	if len(sim.Plants()) < 25 {
-		t.Errorf("only %d faults are planted", len(sim.Plants()))
+	if len(sim.Faults()) < 25 {
+		t.Errorf("only %d faults can be injected", len(sim.Faults()))
 	}
-	for _, p := range sim.Plants() {
-		seed, b := notice(t, p.Name, most)
+	for _, p := range sim.Faults() {
+		seed, b := firstViolation(t, p.Name, most)
 		if b == nil {
-			t.Errorf("%s: %d seeds and nothing was noticed", p.Name, most)
+			t.Errorf("%s: %d seeds and nothing was detected", p.Name, most)
 			continue
 		}
 		if !slices.Contains(p.Noticed, b.Invariant) {
 			t.Errorf("%s: seed %d breaks %v, want one of %v", p.Name, seed, b, p.Noticed)
 		}
-		// How many seeds it takes may change with the core, and is written down for the reader only.
+		// The number of seeds may change with the core, so it is not compared.
 		row := fmt.Sprintf("| `%s` | %s | `%s` | ", p.Name, p.Text, b.Invariant)
 		if !strings.Contains(table, row) && !*update {
 			t.Errorf("%s: the page has no row %q", p.Name, row)
@@ -64,8 +63,8 @@ func TestPlantsAreNoticed(t *testing.T) {
 	}
 }
 
-// notice plays seeds from 1 until one breaks an invariant.
-func notice(t *testing.T, p sim.Plant, most uint64) (uint64, *sim.Broken) {
+// firstViolation runs seeds from 1 until one violates an invariant.
+func firstViolation(t *testing.T, p sim.Fault, most uint64) (uint64, *sim.Broken) {
 	t.Helper()
 	for seed := uint64(1); seed <= most; seed++ {
 		_, err := sim.Run(Generate(seed, DefaultNodes), sim.Options{Plant: p})

@@ -15,25 +15,25 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// mover is what a process has of atomic slot migration. It serves the machine of node/asm as node/command does, with keys that are lists of
-// the numbers of writes.
-type mover struct {
+// migrator is the atomic slot migration of one process. It drives the state machine of node/asm as the real node does. Its keys are lists
+// of write numbers.
+type migrator struct {
 	h       *host
 	m       *asm.Manager
 	to      [2]*pipe              // to the source, by channel
-	from    map[asm.Client]*pipe  // to those that import, for look-up only
-	nodes   map[asm.Client]bus.ID // who they say they are
-	clients uint64                // connections that were made
-	taken   int64                 // bytes that arrived
-	paused  bool                  // writes, for a hand-off
-	kept    slot.Set              // lost slots whose keys are the migration's business
+	from    map[asm.Client]*pipe  // to the importing nodes; never iterated
+	nodes   map[asm.Client]bus.ID // the ids that they have announced
+	clients uint64                // the number of connections so far
+	taken   int64                 // bytes received
+	paused  bool                  // writes are paused for a handoff
+	kept    slot.Set              // lost slots whose keys the migration will trim
 	waking  bool
-	probed  int64 // when the connections were last looked at, world time
-	written int64 // when clients last wrote, world time
+	probed  int64 // the virtual time of the last keepalive probe
+	written int64 // the virtual time of the clients' last write
 }
 
-// moveTimeout is repl-timeout, ms.
-const moveTimeout = 5000
+// migrationTimeout is repl-timeout, in milliseconds.
+const migrationTimeout = 5000
 
 func (o *Import) apply(s *Sim) {
 	h := s.hosts[o.To]
@@ -45,51 +45,51 @@ func (o *Import) apply(s *Sim) {
 	for n := o.Lo; n <= o.Hi && h.core.Owner(uint16(n)) == owner; n++ {
 		slots.Add(uint16(n))
 	}
-	if _, reason := h.moves().m.Import(h.moves().now(), &slots); reason != "" {
+	if _, reason := h.migrations().m.Import(h.migrations().now(), &slots); reason != "" {
 		s.tracef("%d %s refuses to import: %s\n", s.now, h.name(), reason)
 		return
 	}
 	if !slices.Contains(s.written, uint16(o.Lo)) {
 		s.written = append(s.written, uint16(o.Lo))
 	}
-	h.moves().run()
+	h.migrations().run()
 }
 
-// moves is the mover of a host that runs.
-func (h *host) moves() *mover {
-	if h.mover == nil {
-		h.mover = &mover{h: h, from: map[asm.Client]*pipe{}, nodes: map[asm.Client]bus.ID{}}
-		h.mover.m = asm.New(moveNode{h}, rand.NewPCG(h.sim.setup.Seed, uint64(h.index)<<32|uint64(h.life)))
+// migrations returns the migrator of a running host.
+func (h *host) migrations() *migrator {
+	if h.migrator == nil {
+		h.migrator = &migrator{h: h, from: map[asm.Client]*pipe{}, nodes: map[asm.Client]bus.ID{}}
+		h.migrator.m = asm.New(migrationNode{h}, rand.NewPCG(h.sim.setup.Seed, uint64(h.index)<<32|uint64(h.starts)))
 	}
-	return h.mover
+	return h.migrator
 }
 
-func (v *mover) now() int64 { return v.h.clock.local(v.h.sim.now) }
+func (v *migrator) now() int64 { return v.h.clock.local(v.h.sim.now) }
 
-// moveNode is what the machine sees of its node.
-type moveNode struct{ *host }
+// migrationNode is the state machine's view of its node.
+type migrationNode struct{ *host }
 
-func (n moveNode) ID() bus.ID                   { return n.core.ID() }
-func (n moveNode) Replica() bool                { return n.core.Replica() }
-func (n moveNode) Owner(s uint16) bus.ID        { return n.core.Owner(s) }
-func (n moveNode) Resharding() bool             { return n.core.Resharding() }
-func (n moveNode) Master(id bus.ID) bool        { return n.core.KnowsMaster(id) }
-func (n moveNode) Knows(id bus.ID) bool         { return n.core.Knows(id) }
-func (n moveNode) Addr(id bus.ID) (string, int) { return n.core.ClientAddr(id) }
-func (n moveNode) Tracked() bool                { return false }
-func (n moveNode) Paused() bool                 { return n.writesPaused() }
-func (n moveNode) Written(asm.Client) (taken, waiting int64) {
+func (n migrationNode) ID() bus.ID                   { return n.core.ID() }
+func (n migrationNode) Replica() bool                { return n.core.Replica() }
+func (n migrationNode) Owner(s uint16) bus.ID        { return n.core.Owner(s) }
+func (n migrationNode) Resharding() bool             { return n.core.Resharding() }
+func (n migrationNode) Master(id bus.ID) bool        { return n.core.KnowsMaster(id) }
+func (n migrationNode) Knows(id bus.ID) bool         { return n.core.Knows(id) }
+func (n migrationNode) Addr(id bus.ID) (string, int) { return n.core.ClientAddr(id) }
+func (n migrationNode) Tracked() bool                { return false }
+func (n migrationNode) Paused() bool                 { return n.writesPaused() }
+func (n migrationNode) Written(asm.Client) (taken, waiting int64) {
 	if n.sim.full {
 		waiting = 1
 	}
-	return n.mover.taken, waiting
+	return n.migrator.taken, waiting
 }
 
-func (n moveNode) Settings() asm.Settings {
-	return asm.Settings{MaxLag: 1 << 20, PauseTimeout: 10_000, DrainTimeout: 60_000, MaxArchived: 32, Timeout: moveTimeout, BufferLimit: 1 << 30}
+func (n migrationNode) Settings() asm.Settings {
+	return asm.Settings{MaxLag: 1 << 20, PauseTimeout: 10_000, DrainTimeout: 60_000, MaxArchived: 32, Timeout: migrationTimeout, BufferLimit: 1 << 30}
 }
 
-func (n moveNode) Keys(slots *slot.Set) (count int) {
+func (n migrationNode) Keys(slots *slot.Set) (count int) {
 	for s := range n.keys {
 		if slots.Has(s) {
 			count++
@@ -99,26 +99,26 @@ func (n moveNode) Keys(slots *slot.Set) (count int) {
 }
 
 func (h *host) writesPaused() bool {
-	return h.clock.local(h.sim.now) < h.data.pauseUntil || h.mover != nil && h.mover.paused
+	return h.clock.local(h.sim.now) < h.data.pauseUntil || h.migrator != nil && h.migrator.paused
 }
 
-// run does what follows from an event, as long as the process lives.
-func (v *mover) run() {
+// run applies the effects of an event, for as long as the process lives.
+func (v *migrator) run() {
 	h, s := v.h, v.h.sim
-	if h.mover != v || !h.running() || s.broken != nil {
+	if h.migrator != v || !h.running() || s.broken != nil {
 		return
 	}
 	v.perform()
-	if h.mover == v && v.written != s.now { // whenever something happens, so that each state meets a write
+	if h.migrator == v && v.written != s.now { // at every event, so that each state sees a write
 		v.written = s.now
 		h.write()
 		v.perform()
 	}
-	if h.mover == v {
+	if h.migrator == v {
 		v.m.BeforeSleep(v.now())
 		v.perform()
 	}
-	if h.mover != v {
+	if h.migrator != v {
 		return
 	}
 	if s.watch != nil {
@@ -126,24 +126,24 @@ func (v *mover) run() {
 	}
 	if wake := v.m.NextWake(); wake != 0 && !v.waking {
 		v.waking = true
-		s.call(max(1, h.clock.world(wake, s.now)-s.now), func() {
+		s.call(max(1, h.clock.virtual(wake, s.now)-s.now), func() {
 			v.waking = false
 			v.run()
 		})
 	}
 }
 
-func (v *mover) perform() {
-	for list := v.m.Effects(); len(list) > 0 && v.h.mover == v; list = v.m.Effects() {
+func (v *migrator) perform() {
+	for list := v.m.Effects(); len(list) > 0 && v.h.migrator == v; list = v.m.Effects() {
 		for _, e := range list {
-			if v.do(e); v.h.mover != v {
+			if v.do(e); v.h.migrator != v {
 				return // the power failed
 			}
 		}
 	}
 }
 
-func (v *mover) do(e asm.Effect) {
+func (v *migrator) do(e asm.Effect) {
 	h, s := v.h, v.h.sim
 	switch e := e.(type) {
 	case asm.Log:
@@ -168,7 +168,7 @@ func (v *mover) do(e asm.Effect) {
 	case asm.Trim:
 		maps.DeleteFunc(h.keys, func(n uint16, _ []int) bool { return e.Slots.Has(n) })
 	case asm.Write:
-		if s.plant.is == "forget-write" && s.writes%4 == 0 {
+		if s.fault.is == "forget-write" && s.writes%4 == 0 {
 			return
 		}
 		v.say(e.Client, string(e.Bytes))
@@ -182,33 +182,33 @@ func (v *mover) do(e asm.Effect) {
 	case asm.SendSlots:
 		v.sendSlots(e)
 	case asm.PauseWrites:
-		v.paused = s.plant.is != "never-pause"
+		v.paused = s.fault.is != "never-pause"
 	case asm.ResumeWrites:
 		v.paused = false
-	case asm.TellReplicas, asm.TellTrim: // replicas have what their master has
+	case asm.TellReplicas, asm.TellTrim: // replicas copy their master's keys
 	default:
 		panic(fmt.Sprintf("harness/sim: unknown effect %T", e))
 	}
 }
 
-func (v *mover) say(to asm.Client, text string) {
+func (v *migrator) say(to asm.Client, text string) {
 	if p := v.from[to]; p != nil {
-		p.send(&p.source, &p.dest, letter{text: text})
+		p.send(&p.source, &p.dest, message{text: text})
 	}
 }
 
-// sendTime is how long a source sends keys, ms: clients write meanwhile.
+// sendTime is the time that a source takes to send its snapshot, in milliseconds. Clients write meanwhile.
 const sendTime = 250
 
-// sendSlots sends the keys of this moment, and says a little later that they are sent.
-func (v *mover) sendSlots(e asm.SendSlots) {
+// sendSlots sends a snapshot of the keys, and reports its end a little later.
+func (v *migrator) sendSlots(e asm.SendSlots) {
 	for _, n := range v.h.sim.written {
 		if e.Slots.Has(n) && v.h.keys[n] != nil {
 			v.say(e.Client, fmt.Sprintf("keys %d %s\n", n, strings.Trim(fmt.Sprint(v.h.keys[n]), "[]")))
 		}
 	}
 	v.h.sim.call(sendTime, func() {
-		if v.h.mover == v && v.from[e.Client] != nil {
+		if v.h.migrator == v && v.from[e.Client] != nil {
 			v.say(e.Client, "SNAPSHOT-EOF\n")
 			v.m.SnapshotSent(v.now(), e.Client, true)
 			v.do(asm.Drop{Client: e.Client})
@@ -218,8 +218,8 @@ func (v *mover) sendSlots(e asm.SendSlots) {
 	})
 }
 
-// apply runs what the source sent.
-func (v *mover) apply(ch asm.Channel, text string) {
+// apply executes what the source has sent.
+func (v *migrator) apply(ch asm.Channel, text string) {
 	for line := range strings.Lines(text) {
 		if !v.m.Accepts() {
 			return
@@ -248,13 +248,13 @@ func (v *mover) apply(ch asm.Channel, text string) {
 func number(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		panic(err) // this package has written it
+		panic(err) // this package wrote it
 	}
 	return n
 }
 
-// asked takes a command of a node that imports. Mirrors the driver's and node/command's part of CLUSTER SYNCSLOTS.
-func (v *mover) asked(p *pipe, text string) {
+// handleSyncSlots handles a command from an importing node, as the real node handles CLUSTER SYNCSLOTS.
+func (v *migrator) handleSyncSlots(p *pipe, text string) {
 	words := strings.Fields(text)
 	reply := func(text string) { v.say(p.client, text+"\r\n") }
 	switch {
@@ -282,17 +282,17 @@ func (v *mover) asked(p *pipe, text string) {
 	case words[2] == "ACK":
 		v.m.Ack(v.now(), p.client, words[3], int64(number(words[4])))
 	default:
-		panic("harness/sim: a node asks " + text)
+		panic("harness/sim: unexpected command " + text)
 	}
 }
 
-// dataOp does what an effect of the core means for migrations and keys.
+// dataOp applies an effect of the core to migrations and keys.
 func (h *host) dataOp(op cluster.DataOp) {
 	s := h.sim
 	if len(s.written) == 0 {
 		return
 	}
-	v := h.moves()
+	v := h.migrations()
 	switch op := op.(type) {
 	case cluster.SlotsLost:
 		if v.m.SlotsLost(v.now(), &op.Slots) {
@@ -310,24 +310,24 @@ func (h *host) dataOp(op cluster.DataOp) {
 		v.m.CancelAll(v.now(), "switching to replica")
 	case cluster.Unfollow:
 		v.m.Promoted(v.now())
-		s.excuse("a replica was promoted, which need not have had all")
+		s.excuse("a replica was promoted, and may lack the last writes")
 	case cluster.PauseWrites:
 		v.m.CancelAll(v.now(), "manual failover")
 	}
 }
 
-// tickMoves is the cron of migrations, and of the clients.
-func (h *host) tickMoves() {
+// tickMigrations is the cron of migrations and of the clients.
+func (h *host) tickMigrations() {
 	if len(h.sim.written) == 0 || !h.running() {
 		return
 	}
-	v := h.moves()
+	v := h.migrations()
 	v.probe()
 	v.m.Tick(v.now())
 	v.run()
 }
 
-// reconcile brings the keys of a process that starts and its slots together, as the driver does.
+// reconcile matches the keys of a starting process with its slots, as node/server does.
 func (h *host) reconcile() {
 	if h.keys == nil {
 		h.keys = map[uint16][]int{}
@@ -341,16 +341,16 @@ func (h *host) reconcile() {
 	}
 }
 
-// copyKeys gives a replica what its master has.
+// copyKeys gives a replica the keys of its master.
 func (h *host) copyKeys(from *host) {
 	if len(h.sim.written) > 0 && h.core != nil {
 		h.keys = maps.Clone(from.keys)
-		h.moves().m.MasterTask(from.moves().m.ActiveTask())
+		h.migrations().m.MasterTask(from.migrations().m.ActiveTask())
 	}
 }
 
-// pipes are all connections of a process, in an order that the run determines.
-func (v *mover) pipes() (list []*pipe) {
+// pipes returns all connections of a process, in a deterministic order.
+func (v *migrator) pipes() (list []*pipe) {
 	for _, p := range v.to {
 		if p != nil {
 			list = append(list, p)
@@ -362,9 +362,9 @@ func (v *mover) pipes() (list []*pipe) {
 	return list
 }
 
-// hangUpMoves closes the connections of a process that ends.
-func (h *host) hangUpMoves() {
-	if v := h.mover; v != nil {
+// closeMigrations closes the connections of a process that ends.
+func (h *host) closeMigrations() {
+	if v := h.migrator; v != nil {
 		for _, p := range v.pipes() {
 			if p.dest.host == h {
 				p.close(&p.dest, &p.source)
@@ -375,7 +375,7 @@ func (h *host) hangUpMoves() {
 	}
 }
 
-// excuse says that writes may be lost, and that Redis promises no better.
+// excuse records that writes may be lost in a way that Redis allows.
 func (s *Sim) excuse(why string) {
 	if len(s.written) > 0 && s.excused == "" {
 		s.tracef("%d writes may be lost: %s\n", s.now, why)
@@ -383,16 +383,16 @@ func (s *Sim) excuse(why string) {
 	}
 }
 
-// write lets clients write to the slots that migrate, at their owner.
+// write makes clients write to the migrating slots, at their owner.
 func (h *host) write() {
 	s := h.sim
 	for _, n := range s.written {
 		if owned := h.core.Owned(); h.core.Replica() || !owned.Has(n) || h.core.State() != bus.StateOK || h.writesPaused() {
 			continue
 		}
-		v := h.moves()
+		v := h.migrations()
 		if !v.m.Holds(n) && s.claimedElsewhere(h, n) || v.gaveUp(n) {
-			s.excuse("who gave slots away did not hear in time that they were taken")
+			s.excuse("the source stopped waiting for the claim")
 		}
 		s.writes++
 		h.keys[n] = append(h.keys[n], s.writes)
@@ -401,9 +401,9 @@ func (h *host) write() {
 	}
 }
 
-// gaveUp reports whether this node has told another that it may have a slot, and then did not wait for the claim. Redis does so after
-// cluster-slot-migration-write-pause-timeout, and where the task is cancelled.
-func (v *mover) gaveUp(n uint16) bool {
+// gaveUp reports whether this node has handed a slot off and then stopped waiting for the claim. Redis does so after
+// cluster-slot-migration-write-pause-timeout, and when the task is canceled.
+func (v *migrator) gaveUp(n uint16) bool {
 	for _, t := range v.m.Tasks() {
 		if t.Slots.Has(n) { // the last one
 			return !t.Import && strings.Contains(t.Error, "(state: "+asm.StreamEOF.String())
@@ -412,7 +412,7 @@ func (v *mover) gaveUp(n uint16) bool {
 	return false
 }
 
-// claimedElsewhere reports whether another node owns a slot at a higher epoch, and this one has not heard of it.
+// claimedElsewhere reports whether another node owns a slot at a higher epoch, and this one does not know that yet.
 func (s *Sim) claimedElsewhere(h *host, n uint16) bool {
 	mine := h.core.Epochs().Config
 	for _, x := range s.hosts {
@@ -435,17 +435,17 @@ func (s *Sim) claimedElsewhere(h *host, n uint16) bool {
 	return false
 }
 
-// unsettled is an error while any migration goes on, or the keys of one are about to go.
+// unsettled returns an error while a migration is running, or its keys are about to be trimmed.
 func (s *Sim) unsettled() error {
 	for _, h := range s.hosts {
-		if len(s.written) > 0 && h.running() && h.mover != nil && !h.core.Replica() && (h.mover.m.Active() > 0 || h.mover.m.AnyTrim()) {
-			return fmt.Errorf("%s moves slots still", h.name())
+		if len(s.written) > 0 && h.running() && h.migrator != nil && !h.core.Replica() && (h.migrator.m.Active() > 0 || h.migrator.m.AnyTrim()) {
+			return fmt.Errorf("%s is still migrating slots", h.name())
 		}
 	}
 	return nil
 }
 
-// checkKeys compares the keys of the slots that migrated with what clients were told, when all agree who owns them.
+// checkKeys compares the keys of the migrated slots with the acknowledged writes, once all nodes agree on the owners.
 func (s *Sim) checkKeys() {
 	for _, n := range s.written {
 		for _, h := range s.hosts {
@@ -454,11 +454,11 @@ func (s *Sim) checkKeys() {
 			}
 			owned := h.core.Owned()
 			switch keys := h.keys[n]; {
-			case !owned.Has(n): // Redis leaves keys there where a claim came before its time
+			case !owned.Has(n): // Redis leaves keys behind if a claim arrives early
 			case s.excused != "":
 				s.acked[n] = slices.Clone(keys)
 			case !slices.Equal(keys, s.acked[n]):
-				s.broke(KeepsKeys, h, "has %d writes in slot %d, and clients were told of %d", len(keys), n, len(s.acked[n]))
+				s.violate(KeepsKeys, h, "has %d writes in slot %d, and %d were acknowledged", len(keys), n, len(s.acked[n]))
 			}
 		}
 	}

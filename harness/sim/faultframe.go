@@ -7,9 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// rewrite changes a frame before it leaves. It may be given the same bytes again: a broadcast is one
-// frame on many links.
-func (p *planted) rewrite(h *host, frame []byte) {
+// rewrite changes a frame before it is sent. It may get the same bytes again, because a broadcast shares one frame among its links.
+func (p *injector) rewrite(h *host, frame []byte) {
 	if p.is == "" {
 		return
 	}
@@ -54,7 +53,7 @@ func (p *planted) rewrite(h *host, frame []byte) {
 	}
 }
 
-func (p *planted) rewriteGossip(frame []byte) {
+func (p *injector) rewriteGossip(frame []byte) {
 	for i := range bus.View(frame).Count() {
 		entry := bus.View(frame).Entry(i)
 		if p.is == "gossip-port" {
@@ -65,15 +64,15 @@ func (p *planted) rewriteGossip(frame []byte) {
 	}
 }
 
-// rewriteBody changes what it cannot find by its place.
-func (p *planted) rewriteBody(frame []byte) {
+// rewriteBody changes the fields that have no fixed offset.
+func (p *injector) rewriteBody(frame []byte) {
 	pkt, err := bus.Parse(frame)
 	if err != nil {
 		panic(err)
 	}
 	body := pkt.Body.(*bus.Ping)
 	if p.is == "no-gossip" {
-		// The sender speaks of nobody but itself, so that the length stays.
+		// The sender gossips only about itself, so that the length stays the same.
 		for i := range body.Gossip {
 			body.Gossip[i].ID, body.Gossip[i].Flags = pkt.Sender, pkt.Flags
 		}
