@@ -187,7 +187,8 @@ func largeCase(seed uint64, has func(command string) bool) (*scenario.Case, []st
 	p := planLarge(seed)
 	b := &largeBuilder{r: rand.New(rand.NewPCG(seed, 4)), has: has, data: p.shape.make(p.size)}
 	b.data.reads = slices.DeleteFunc(b.data.reads, func(read []string) bool { return !has(read[0]) })
-	if len(b.data.reads) == 0 || slices.ContainsFunc(append([]string{b.data.write[0]}, p.route.needs...), func(name string) bool { return !has(name) }) {
+	if len(b.data.reads) == 0 ||
+		slices.ContainsFunc(append([]string{b.data.write[0]}, p.route.needs...), func(name string) bool { return !has(name) }) {
 		return nil, nil
 	}
 	b.tokens = []string{largeToken(p.shape.name, p.power), largeToken(p.route.name, p.power)}

@@ -89,7 +89,8 @@ func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
 		argv = append(argv, []byte(text))
 	}
 	c := cat.lookup(argv)
-	if c == nil || !c.handling.run && !slices.Contains(plainScenes, c.Name) || c.blocks || timed(c.args) || risky(argv) || nondeterministic(argv) || !staysLocal(argv) {
+	if c == nil || !c.handling.run && !slices.Contains(plainScenes, c.Name) || c.blocks || timed(c.args) || risky(argv) ||
+		nondeterministic(argv) || !staysLocal(argv) {
 		return seed{}, false
 	}
 	return seed{c: c, argv: argv, keys: keysOf(c, argv)}, true
@@ -99,7 +100,8 @@ func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
 func nondeterministic(argv [][]byte) bool {
 	for _, a := range argv {
 		lower := bytes.ToLower(a)
-		for _, w := range texts("time", "random", "publish", "while", "for ", "blpop", "sleep", "string.rep", "xadd", "'nodes'", "'links'", "'info'") {
+		for _, w := range texts("time", "random", "publish", "while", "for ", "blpop", "sleep", "string.rep", "xadd",
+			"'nodes'", "'links'", "'info'") {
 			if len(a) > 20 && bytes.Contains(lower, w) {
 				return true
 			}
@@ -175,7 +177,8 @@ func (g *generator) fromSnippet(w *window) {
 		c := sd.c
 		if g.r.IntN(4) == 0 && !c.handling.scene {
 			argv = g.mutate(argv)
-			if c = g.cat.lookup(argv); c == nil || !c.handling.run || !g.runs(c.id) || risky(argv) || g.refusedWord(c, argv) || timed(c.args) || c.blocks {
+			if c = g.cat.lookup(argv); c == nil || !c.handling.run || !g.runs(c.id) || risky(argv) || g.refusedWord(c, argv) ||
+				timed(c.args) || c.blocks {
 				continue
 			}
 		}

@@ -18,7 +18,8 @@ var streamUses = map[string]use{
 var (
 	// streamIDs are few, so that commands often name the same entry. Most streams end below the highest.
 	streamIDs = texts("1-1", "1-2", "2-0", "2", "3-1", "5-0", "5-1", "5-2", "7-3", "9", "0", "0-0", "-", "+", "$", ">", "(1-1", "(5", "(-",
-		"9-*", "x", "1-x", "-1", "01", "18446744073709551615-18446744073709551615", "(18446744073709551615-18446744073709551615", "99999999999999999999-1")
+		"9-*", "x", "1-x", "-1", "01", "18446744073709551615-18446744073709551615",
+		"(18446744073709551615-18446744073709551615", "99999999999999999999-1")
 	// autoIDs replace "*", which would give each side another timestamp.
 	autoIDs = texts("1-*", "2-*", "5-*", "5-*", "7-*", "7-*", "7-*", "9-*", "9-*")
 	members = texts("g", "g", "g", "h", "c1", "c2", "", "nosuch")
@@ -36,7 +37,7 @@ func withoutTimes(v resp.Value) resp.Value {
 	}
 	v.Elems = slices.Clone(v.Elems)
 	for i := range v.Elems {
-		ago := i > 0 && v.Elems[i-1].Kind == resp.Bulk && slices.ContainsFunc(elapsedFields, func(f string) bool { return string(v.Elems[i-1].Str) == f })
+		ago := i > 0 && v.Elems[i-1].Kind == resp.Bulk && slices.Contains(elapsedFields, string(v.Elems[i-1].Str))
 		if ago || isPending(v.Elems, i) {
 			v.Elems[i].Int = min(v.Elems[i].Int, 0)
 		} else {
@@ -64,5 +65,6 @@ func (g *generator) prime(w *window) {
 	for range 1 + g.r.IntN(3) {
 		add("xadd", "XADD", string(key), string(pick(g.r, autoIDs)), "f1", "v", pick(g.r, []string{"f1", "f2", "1"}), "w")
 	}
-	add("xreadgroup", "XREADGROUP", "GROUP", "g", pick(g.r, []string{"c1", "c2"}), "COUNT", pick(g.r, []string{"1", "2", "0"}), "STREAMS", string(key), ">")
+	add("xreadgroup", "XREADGROUP", "GROUP", "g", pick(g.r, []string{"c1", "c2"}), "COUNT", pick(g.r, []string{"1",
+		"2", "0"}), "STREAMS", string(key), ">")
 }

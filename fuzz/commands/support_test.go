@@ -20,7 +20,8 @@ func TestTargetWithoutBus(t *testing.T) {
 	redis := oracletest.Redis(t)
 	target := configured{redis, [][2]string{{"rename-command", `GETRANGE ""`}, {"rename-command", `ZADD ""`}}}
 	file := filepath.Join(t.TempDir(), "baseline.txt")
-	if err := os.WriteFile(file, []byte("ok | divergence ZADD: -ERR unknown command | later\nok | divergence COMMAND *: * | fewer\n"), 0o644); err != nil {
+	const entries = "ok | divergence ZADD: -ERR unknown command | later\nok | divergence COMMAND *: * | fewer\n"
+	if err := os.WriteFile(file, []byte(entries), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	known, err := baseline.Load([]string{file}, false)
@@ -78,7 +79,8 @@ func TestCasesFitTheirLayout(t *testing.T) {
 		topo := e.newEpisode(1).topo.withConfig([][2]string{{"appendonly", "yes"}})
 		c := caseOf(topo, []op{{argv: texts("GET", "k")}}, "note", 1)
 		text := string(scenario.Format(c))
-		if lacks := runner.DemandOf(c).Blocking(tc.server, tc.hook != "", redis); lacks != 0 || !strings.Contains(text, "CONFIG SET appendonly yes") {
+		lacks := runner.DemandOf(c).Blocking(tc.server, tc.hook != "", redis)
+		if lacks != 0 || !strings.Contains(text, "CONFIG SET appendonly yes") {
 			t.Errorf("%+v: the case needs %q:\n%s", tc, lacks, text)
 		}
 	}

@@ -42,7 +42,8 @@ var useByName = map[string]use{
 	"min": useBound, "max": useBound, "encoding": useEncoding, "protover": useProtocol,
 	"script": useScript, "function": useFunction, "sha1": useDigest, "node-id": useNode,
 	"importing": useNode, "migrating": useNode, "node": useNode, "command": useCommand, "command-name": useCommand,
-	"destination-db": useDB, "db": useDB, "ifdeq-digest": useHash, "ifdne-digest": useHash, "index1": useDB, "index2": useDB, "weight": useScore,
+	"destination-db": useDB, "db": useDB, "ifdeq-digest": useHash, "ifdne-digest": useHash, "index1": useDB,
+	"index2": useDB, "weight": useScore,
 }
 
 func useOf(k kind, name, group string) use {

@@ -36,6 +36,7 @@ var entries = []entry{
 	{"debug|sleep", Streams | Cases, "stalls the server"},
 	{"debug|loop", Streams | Cases, "stalls the server"},
 	{"debug|populate", Streams | Cases, "may take longer than a case"},
+	{"memory|purge", Streams, "stalls a server with a garbage collector"},
 	{"client|pause", Streams | Cases, "stalls the server"},
 	{"monitor", Streams | Cases, "its lines come at no fixed place in the stream"},
 	{"psync", Streams | Cases, "takes over the connection"},

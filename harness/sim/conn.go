@@ -206,7 +206,7 @@ func (e *end) send(f *frame) {
 		return
 	}
 	e.transmit(f)
-	if twice := s.paths.get(e.host.index, e.peer.index).twice; peekType(f.bytes) != bus.TypeAuthAck && s.hits(duplicate) {
+	if share := s.paths.get(e.host.index, e.peer.index).duplicate; peekType(f.bytes) != bus.TypeAuthAck && s.hits(share) {
 		f.refs++
 		e.transmit(f)
 	}

@@ -216,7 +216,8 @@ func (p *injector) onRequest(h *host, e *end, frame []byte) {
 
 // onAsked forges votes for a candidate: its own request comes back in the names of others.
 func (p *injector) onAsked(h *host, e *end, frame []byte) {
-	if p.is != "forge-quorum" || peekType(frame) != bus.TypeAuthRequest || e.peer == nil || e.peer.core == nil || e.peer.core.Replica() || e.other == nil {
+	if p.is != "forge-quorum" || peekType(frame) != bus.TypeAuthRequest || e.peer == nil || e.peer.core == nil ||
+		e.peer.core.Replica() || e.other == nil {
 		return
 	}
 	f := h.sim.newFrame(frame)

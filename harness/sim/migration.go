@@ -86,7 +86,8 @@ func (n migrationNode) Written(asm.Client) (taken, waiting int64) {
 }
 
 func (n migrationNode) Settings() asm.Settings {
-	return asm.Settings{MaxLag: 1 << 20, PauseTimeout: 10_000, DrainTimeout: 60_000, MaxArchived: 32, Timeout: migrationTimeout, BufferLimit: 1 << 30}
+	return asm.Settings{MaxLag: 1 << 20, PauseTimeout: 10_000, DrainTimeout: 60_000, MaxArchived: 32,
+		Timeout: migrationTimeout, BufferLimit: 1 << 30}
 }
 
 func (n migrationNode) Keys(slots *slot.Set) (count int) {
@@ -152,7 +153,7 @@ func (v *migrator) do(e asm.Effect) {
 		v.dialPipe(e.Channel, e.Host, e.Port)
 	case asm.Send:
 		if p := v.to[e.Channel]; p != nil {
-			p.send(&p.dest, &p.source, letter{text: strings.Join(e.Words, " ")})
+			p.send(&p.dest, &p.source, message{text: strings.Join(e.Words, " ")})
 		}
 	case asm.Hangup:
 		if p := v.to[e.Channel]; p != nil {

@@ -28,7 +28,8 @@ func TestImportFaultsInEveryState(t *testing.T) {
 		faults := []Op{
 			&Kill{side.host}, &Crash{Host: side.host}, &Pause{side.host, 3000}, &Pause{side.host, 15_000}, &Split{Hosts{side.host}},
 			&Cut{source, dest}, &Cut{dest, source}, &Skew{side.host, 3_600_000, 1000}, &Skew{side.host, 0, 300},
-			&Crash{Host: side.host, Point: BeforePersist}, &Crash{Host: side.host, Point: AfterPersist}, &Crash{Host: side.host, Point: AfterSends, Sends: 1},
+			&Crash{Host: side.host, Point: BeforePersist}, &Crash{Host: side.host, Point: AfterPersist},
+			&Crash{Host: side.host, Point: AfterSends, Sends: 1},
 		}
 		for _, state := range side.states {
 			for _, fault := range faults {

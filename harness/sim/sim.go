@@ -82,7 +82,10 @@ func New(setup Setup, opt Options) (*Sim, error) {
 	}
 	s.fault.is = opt.Plant
 	for i := range setup.Nodes {
-		h := &host{sim: s, index: i, machine: setup.machine(i), past: make(map[bus.ID]*nodeHistory), ip: hostIP(i), set: setup.settings(i), clock: clock{base: epoch, rate: 1000}, on: true}
+		h := &host{
+			sim: s, index: i, machine: setup.machine(i), past: make(map[bus.ID]*nodeHistory), ip: hostIP(i),
+			set: setup.settings(i), clock: clock{base: epoch, rate: 1000}, on: true,
+		}
 		s.fault.settings(&h.set)
 		s.hosts = append(s.hosts, h)
 		s.byAddr[addr{h.ip.String(), clientPort + 10000}] = h
