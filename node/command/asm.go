@@ -149,8 +149,8 @@ func (e *Engine) performMigrationEffect(effect asm.Effect) {
 	}
 }
 
-// sendPendingTask tells the replicas of the last state of a migration. In a manual failover it waits: the replica has been told at which
-// offset the stream ends, and would wait for it in vain.
+// sendPendingTask sends the replicas the last state of a migration. It waits during a manual failover, because the replica expects the
+// stream to end at the announced offset.
 func (e *Engine) sendPendingTask() {
 	if e.migration.pendingTask != nil && e.clock.Mono >= e.pause.failover && !e.Cluster.Replica() {
 		e.downstream.Send(e.migration.pendingTask)

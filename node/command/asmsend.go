@@ -16,9 +16,9 @@ import (
 
 // SlotSnapshot is the keys of some slots at one moment, on their way to the node that imports them.
 type SlotSnapshot struct {
-	Keys  *store.Snapshot // to be closed
-	Head  []byte          // what comes first
-	Delay int64           // of every key, in microseconds (rdb-key-save-delay)
+	Keys  *store.Snapshot // the driver must close it
+	Head  []byte          // the commands that precede the keys
+	Delay int64           // the pause after each key, in microseconds (rdb-key-save-delay)
 
 	encoder *rdb.Encoder
 }

@@ -44,7 +44,7 @@ func (e *Engine) awaitsTrim(key []byte) bool {
 	return doomed.Has(slot.Of(key))
 }
 
-// propagateTrim makes the append-only file and the replicas delete the keys of slots, too. Mirrors cluster_asm.c:propagateTrimSlots.
+// propagateTrim makes the append-only file and the replicas delete the keys of slots too. Mirrors cluster_asm.c:propagateTrimSlots.
 func (e *Engine) propagateTrim(slots *slot.Set) {
 	var bounds [][]byte
 	for lo, hi := range slots.Ranges() {

@@ -68,7 +68,7 @@ func (e *Engine) debugReplPause(c *client.Conn) {
 	c.OK()
 }
 
-// debugReplyBuffer changes when the reply buffer of an idle client shrinks, see [Engine.buffersOf].
+// debugReplyBuffer changes when the reply buffer of an idle client shrinks, see [client.Registry.Buffers].
 func (e *Engine) debugReplyBuffer(c *client.Conn) {
 	d, value := e.clients, c.Argv[3]
 	switch what := table.Option(c.Argv[2]); {

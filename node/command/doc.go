@@ -1,14 +1,12 @@
-// Package command executes commands: the checks that come before execution in
-// Redis's order, the routing question to node/cluster before a key is touched,
-// transactions, pub/sub, blocking, and the handlers of the commands that the
-// node executes. A command of the table without a handler is checked and routed
-// like any other and then refused by name.
+// Package command is the command engine. It checks each command in Redis's order, asks node/cluster where it must run, and dispatches it
+// through one table. It implements the commands that involve the whole node: transactions, blocking, CLIENT, CLUSTER, CONFIG, DEBUG, slot
+// migration and persistence. A command without a handler is checked and routed like any other, and then refused by name.
 //
-// It has no socket, goroutine, file or clock: the driver hands in whole argument
-// vectors and the time, and takes the reply bytes of each client.
+// The other commands are in packages under node/internal. Each declares what it needs from the engine as an interface, and services.go
+// implements those.
 //
-// Package table underneath it knows what each command is; package config holds
-// the directives.
+// The engine has no socket, goroutine or file, and reads no clock: the driver passes in complete commands and the time, and takes each
+// client's reply bytes.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package command

@@ -5,7 +5,7 @@ import "github.com/slotdiff/slotdiff/node/repl"
 // SetLogError says why the append-only file cannot be written, "": it can. Until it can there are no writes.
 func (e *Engine) SetLogError(reason string) { e.persistence.aofError = reason }
 
-// SetJournal says whether changes are kept for AppendJournal. What was kept is forgotten.
+// SetJournal turns the buffering for the append-only file on or off, and drops what was buffered.
 func (e *Engine) SetJournal(on bool) {
 	e.propagation.SetAOF(on)
 	if !on {
@@ -17,7 +17,7 @@ func (e *Engine) SetJournal(on bool) {
 // TimeStamp is with what a log of commands begins: nothing, or the time.
 func (e *Engine) TimeStamp() []byte { return e.propagation.Timestamp() }
 
-// AppendJournal appends to b the commands that repeat what changed since the last call.
+// AppendJournal appends to b the commands for the append-only file that reproduce the changes since the last call.
 func (e *Engine) AppendJournal(b []byte) []byte { return e.propagation.AppendAOF(b) }
 
 // Keep says that the memory of an argument of the next command is nobody else's, so that a long value may stay where it is.

@@ -32,7 +32,7 @@ type Facts struct {
 	PID        int
 	RunID      string // 40 hex digits
 	TCPPort    int
-	StartTime  int64 // ms
+	StartTime  int64 // in Unix milliseconds
 	Executable string
 	ConfigFile string
 	OS         string // name, release and machine

@@ -49,7 +49,7 @@ type DataHost interface {
 // LogState is what INFO says about the append-only file. Sizes are in bytes.
 type LogState struct {
 	Size      int64
-	BaseSize  int64 // after the last rewrite, or at the start
+	BaseSize  int64 // the size after the last rewrite, or at startup
 	Unwritten int
 	Syncing   bool
 	Initial   bool // the first base is not on disk yet

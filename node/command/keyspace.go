@@ -80,7 +80,7 @@ func (e *Engine) expireDue() {
 	}
 }
 
-// keyModified tells those who watch a key, or may have a copy of it, that it is another. Mirrors db.c:keyModified.
+// keyModified notifies the clients that watch or cache a key. Mirrors db.c:keyModified.
 func (e *Engine) keyModified(key []byte) {
 	e.DB.Resized(key)
 	e.keyChanged(key)

@@ -13,8 +13,8 @@ import (
 // loading is what is known about reading files into the keyspace.
 type loading struct {
 	on            bool  // the keyspace is incomplete, so nothing may save or evict it
-	keys, expired int   // of the last RDB file
-	read, total   int64 // bytes
+	keys, expired int   // how many keys of the last RDB file were stored, and how many had expired
+	read, total   int64 // the progress, in bytes
 }
 
 // SetLoadProgress says how many bytes of the files have been read.

@@ -14,11 +14,11 @@ import (
 // Transfer is what MIGRATE has to say to another server.
 type Transfer struct {
 	Host, Port string
-	Timeout    int64  // of every step, in ms
-	DB         int64  // to select first, where the connection has another one
-	Auth       []byte // an AUTH command, nil: none
+	Timeout    int64  // the limit for each step, in milliseconds
+	DB         int64  // it is selected first if the connection uses another one
+	Auth       []byte // an AUTH command, or nil
 	Commands   []byte
-	Replies    int // lines that answer Commands
+	Replies    int // how many reply lines Commands cause
 }
 
 // TransferError says what went wrong with a [Transfer], in the words of Redis.

@@ -21,7 +21,7 @@ func monitor(e *Engine, c *client.Conn) {
 	}
 }
 
-// feedMonitors tells the monitors of a command. Mirrors replication.c:replicationFeedMonitors.
+// feedMonitors sends a command to the monitors. Mirrors replication.c:replicationFeedMonitors.
 func (e *Engine) feedMonitors(c *client.Conn) {
 	if len(e.monitors) == 0 || e.propagation.Loading || e.clients.Resumed && c == e.clients.Current || c.Cmd.Has(table.Admin) {
 		return

@@ -190,12 +190,12 @@ const saveFailedText = "MISCONF Redis is configured to save RDB snapshots, but i
 type job struct {
 	running  bool
 	due      bool // it starts when no transaction and no other job is in the way
-	failed   bool // the last one
+	failed   bool // the last job failed
 	began    int64
-	ended    bool  // one ever has
-	took     int64 // the last one that ended
-	count    int   // of starts
-	failures int   // in a row
+	ended    bool  // some job has ended since startup
+	took     int64 // the duration of the last job that ended
+	count    int   // how many jobs were started
+	failures int   // how many have failed in a row
 }
 
 func (j *job) begin(now clock.Real) {

@@ -26,16 +26,16 @@ type luaState struct {
 // scriptRun is one execution of a script: the host of its language.
 type scriptRun struct {
 	e        *Engine
-	outer    *client.Conn // called the script
-	inner    *client.Conn // runs the commands of the script
+	outer    *client.Conn // the client that called the script
+	inner    *client.Conn // the client that runs the script's commands
 	readOnly bool
-	slot     int // of the keys so far, -1: none
+	slot     int // the slot of the keys accessed so far, or -1
 	oneSlot  bool
 	dirty    bool
 	allowOOM bool
 	watch    scriptWatch
 
-	noLog, noReplicas bool // by redis.set_repl
+	noLog, noReplicas bool // redis.set_repl sets these
 }
 
 // runScript mirrors script.c:scriptPrepareForRun and eval.c:evalGenericCommand.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
 // merge joins the words of a selector in parentheses to one rule. bad is the word with a parenthesis that nothing closes, -1: none.
@@ -33,12 +35,12 @@ func merge(words []string) (rules []string, bad int) {
 func (u *User) With(words []string, allChannels bool) (changed *User, wrong string) {
 	rules, bad := merge(words)
 	if bad >= 0 {
-		return nil, "Unmatched parenthesis in acl selector starting at '" + cString(words[bad]) + "'."
+		return nil, "Unmatched parenthesis in acl selector starting at '" + cstr.String(words[bad]) + "'."
 	}
 	c := u.Clone()
 	for _, r := range rules {
 		if fault := c.apply(r, allChannels); fault != "" {
-			return nil, "Error in ACL SETUSER modifier '" + cString(r) + "': " + string(fault)
+			return nil, "Error in ACL SETUSER modifier '" + cstr.String(r) + "': " + string(fault)
 		}
 	}
 	return c, ""

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/command/glob"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -87,7 +88,7 @@ func (s *selector) apply(rule string) Fault {
 	case '&':
 		return s.applyChannel(rule[1:])
 	case '+', '-':
-		name := cString(rule[1:])
+		name := cstr.String(rule[1:])
 		if strings.HasPrefix(name, "@") {
 			return s.applyCategory(name, rule[0] == '+')
 		}

@@ -199,9 +199,3 @@ func (u *User) String() string {
 
 // HasSpaces mirrors acl.c:ACLStringHasSpaces, for which a NUL is one.
 func HasSpaces(s string) bool { return strings.ContainsAny(s, " \t\n\v\f\r\x00") }
-
-// cString is a text as C reads it: up to a NUL.
-func cString(s string) string {
-	s, _, _ = strings.Cut(s, "\x00")
-	return s
-}

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/node/command/glob"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
 // directives is the table of 8.6.3, one line each: name, alias or "-", kind,
@@ -154,7 +155,7 @@ func (c *Config) Get(patterns ...string) []Entry {
 			}
 			continue
 		}
-		p = cString(p)
+		p = cstr.String(p)
 		for _, d := range all {
 			if d.is("h") || d.is("o") {
 				continue
@@ -182,7 +183,7 @@ func (c *Config) Set(pairs []string, protectedOK bool, apply func(changed []stri
 		d := byName[lower(pairs[i])]
 		switch {
 		case d == nil || d.is("o"):
-			return fmt.Sprintf("Unknown option or number of arguments for CONFIG SET - '%s'", cString(pairs[i]))
+			return fmt.Sprintf("Unknown option or number of arguments for CONFIG SET - '%s'", cstr.String(pairs[i]))
 		case d.is("i"):
 			return failed(pairs[i], "can't set immutable config")
 		case d.is("p") && !protectedOK:
@@ -225,12 +226,6 @@ func (c *Config) Set(pairs []string, protectedOK bool, apply func(changed []stri
 		return failed(name, reason)
 	}
 	return ""
-}
-
-// cString is a text as C reads it: up to a NUL.
-func cString(s string) string {
-	s, _, _ = strings.Cut(s, "\x00")
-	return s
 }
 
 // lower makes the letters A to Z small.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
 // parse checks the arguments of a directive and returns the text that CONFIG
@@ -18,7 +20,7 @@ func (d *Directive) parse(args []string, old string, starting bool) (value, errT
 	}
 	switch kind, unsigned := strings.CutSuffix(d.kind, "-unsigned"); kind {
 	case "bool":
-		switch lower(cString(args[0])) {
+		switch lower(cstr.String(args[0])) {
 		case "yes":
 			value = "yes"
 		case "no":
@@ -36,7 +38,7 @@ func (d *Directive) parse(args []string, old string, starting bool) (value, errT
 		}
 	case "string":
 		if value = args[0]; !whole[d.Name] {
-			value = cString(value)
+			value = cstr.String(value)
 		}
 	case "special":
 		if value, errText = d.parseSpecial(args, old); errText != "" {
@@ -66,7 +68,7 @@ var clamps = map[string][2]int64{"hz": {1, 500}, "repl-backlog-size": {16 << 10,
 func (d *Directive) parseEnum(args []string) (value, errText string) {
 	var bits []int
 	for _, a := range args {
-		i := slices.IndexFunc(d.limits, func(c string) bool { return lower(c) == lower(cString(a)) })
+		i := slices.IndexFunc(d.limits, func(c string) bool { return lower(c) == lower(cstr.String(a)) })
 		if i < 0 {
 			bits = nil
 			break
@@ -90,7 +92,7 @@ func (d *Directive) parseNumber(kind string, unsigned bool, s string) (value, er
 	var ok, percent bool
 	switch kind {
 	case "memory", "percent":
-		n, ok = ParseMemory(cString(s))
+		n, ok = ParseMemory(cstr.String(s))
 		if p, isPercent := strings.CutSuffix(s, "%"); !ok && isPercent && kind == "percent" && p != "" {
 			n, ok = parseDecimal(p)
 			ok, percent = ok && n >= 0, true

@@ -3,12 +3,14 @@ package config
 import (
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
 // parseSpecial handles the directives with a syntax of their own. old is the value that they have.
 func (d *Directive) parseSpecial(args []string, old string) (value, errText string) {
 	for i := range args {
-		args[i] = cString(args[i])
+		args[i] = cstr.String(args[i])
 	}
 	if len(args) == 1 && args[0] == "" {
 		args = nil

@@ -14,7 +14,7 @@ import (
 type bitfieldOp struct {
 	name     string // get, set or incrby
 	kind     integer
-	offset   int64 // of the highest bit
+	offset   int64 // the position of the highest bit
 	value    int64
 	overflow string // wrap, sat or fail
 }

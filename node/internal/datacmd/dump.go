@@ -35,7 +35,7 @@ func dump(ks *Keyspace, c *client.Conn) {
 // restoreOptions are the words behind the payload of RESTORE.
 type restoreOptions struct {
 	replace, absolute bool
-	idle, freq        int64 // seconds and a count, -1: none was given
+	idle, freq        int64 // IDLETIME in seconds, and FREQ; -1 if absent
 }
 
 func parseRestoreOptions(c *client.Conn) (o restoreOptions, ok bool) {

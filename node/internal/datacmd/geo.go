@@ -163,7 +163,7 @@ type place struct {
 	member   string
 	score    float64
 	at       geo.Point
-	distance float64 // from the center of a search, in metres
+	distance float64 // the distance from the center of a search, in meters
 }
 
 // placesIn returns the members in a shape, most of them or a few more than none; most 0: all.

@@ -14,18 +14,18 @@ import (
 // geoQuery is a search for places.
 type geoQuery struct {
 	key    []byte
-	rest   [][]byte // options
-	search bool     // GEOSEARCH and its kin, whose options say where
-	stores bool     // GEORADIUS and its kin may store
+	rest   [][]byte // the options
+	search bool     // the command is GEOSEARCH or GEOSEARCHSTORE
+	stores bool     // the command accepts STORE and STOREDIST
 
 	shape        geo.Shape
-	center, area string // the options that said so
-	store        []byte // where to, nil: nowhere
-	distances    bool   // are stored, not places
+	center, area string // the options that set the center and the area
+	store        []byte // the destination key, or nil
+	distances    bool   // distances are stored in place of positions
 	withDist     bool
 	withHash     bool
 	withCoord    bool
-	order        int // 1: the nearest first, -1: the farthest first, 0: none
+	order        int // 1 is nearest first, -1 farthest first, 0 unsorted
 	count        int64
 	any          bool
 }

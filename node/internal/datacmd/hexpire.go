@@ -48,7 +48,7 @@ type timing struct {
 	hash
 	when  int64
 	only  condition
-	first int64 // the earliest time that was or is that of a field that changed
+	first int64 // the earliest old or new expiry among the changed fields
 }
 
 // The answers for a field. A time that is over deletes it.
@@ -108,7 +108,7 @@ func (h *hash) dropEmpty() {
 
 // hexpireArgs are the words behind the time.
 type hexpireArgs struct {
-	fields int // where FIELDS stands
+	fields int // the index of FIELDS
 	count  int
 	only   condition
 }

@@ -12,13 +12,13 @@ import (
 
 // fieldOptions are the words of HSETEX and HGETEX.
 type fieldOptions struct {
-	when     int64 // if timed
-	timed    bool  // EX, PX, EXAT or PXAT
-	at       int   // where the time stands, if timed
+	when     int64 // the expiry, if timed is set
+	timed    bool  // EX, PX, EXAT or PXAT was given
+	at       int   // the index of its argument
 	persist  bool
 	keep     bool // KEEPTTL
 	fxx, fnx bool
-	first    int // where the fields begin
+	first    int // the index of the first field
 	count    int
 }
 

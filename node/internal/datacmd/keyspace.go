@@ -85,7 +85,8 @@ func (ks *Keyspace) setKey(key []byte, o *store.Object, expire int64) {
 	}
 }
 
-// addKey puts a value under a key that was deleted for it, and tells so by the name of what was done. Mirrors db.c:renameGenericCommand.
+// addKey stores a value under a key that may exist, and calls done to send the command's own notification. Mirrors
+// db.c:renameGenericCommand.
 func (ks *Keyspace) addKey(key []byte, o *store.Object, expire int64, done func()) {
 	old := ks.DB.Lookup(key, ks.now())
 	ks.DB.Put(key, o, expire)
@@ -119,17 +120,17 @@ func (ks *Keyspace) storeResult(dst []byte, o *store.Object, class event.Class, 
 	}
 }
 
-// Modified says that the running command has changed a key: for those who watch it, for save points and for the journal.
-// Mirrors db.c:keyModified with a higher server.dirty.
+// Modified says that the running command has changed a key, for watchers, save points and propagation. Mirrors db.c:keyModified with an
+// increment of server.dirty.
 func (ks *Keyspace) Modified(key []byte) { ks.modifiedBy(key, 1) }
 
-// modifiedBy is touched for a command that counts as n changes. With 0 the key is signalled, but nobody repeats the command.
+// modifiedBy is Modified for a command that counts as n changes. With zero the key is signaled, but the command is not propagated.
 func (ks *Keyspace) modifiedBy(key []byte, n int) {
 	ks.server.KeyModified(key)
 	ks.propagation.AddChanges(n)
 }
 
-// Deleted is touched for a key that the command has deleted.
+// Deleted is Modified for a key that the command has deleted.
 func (ks *Keyspace) Deleted(key []byte) {
 	ks.Modified(key)
 	ks.Notify(event.Generic, "del", key)
@@ -170,7 +171,7 @@ func (ks *Keyspace) lookupRead(key []byte) *store.Object {
 	return o
 }
 
-// Notify tells subscribers what has happened to a key. Mirrors notify.c:notifyKeyspaceEvent.
+// Notify publishes a keyspace notification. Mirrors notify.c:notifyKeyspaceEvent.
 func (ks *Keyspace) Notify(class event.Class, name string, key []byte) {
 	if ks.Settings.Events&class == 0 {
 		return

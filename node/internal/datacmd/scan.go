@@ -16,7 +16,7 @@ import (
 type scanOptions struct {
 	count    int
 	match    string
-	kind     string // of keys
+	kind     string // the argument of TYPE
 	typed    bool
 	noValues bool
 }

@@ -16,10 +16,10 @@ import (
 
 // sorting is what the options of SORT say.
 type sorting struct {
-	desc, alpha, keep bool // keep: BY a constant leaves the order as it is
+	desc, alpha, keep bool // keep is set if BY is a constant, which leaves the order as it is
 	by                []byte
 	gets              [][]byte
-	start, count      int64 // count -1: all
+	start, count      int64 // a count of -1 means all
 	store             []byte
 }
 

@@ -31,7 +31,7 @@ func checkType(c *client.Conn, o *store.Object, kind store.Kind) (_ *store.Objec
 	return o, true
 }
 
-// lookupWrite is lookup for a command that changes the value: it counts as neither hit nor miss. Mirrors db.c:lookupKeyWrite.
+// lookupWrite is lookup for a command that changes the value. It counts as neither hit nor miss. Mirrors db.c:lookupKeyWrite.
 func (ks *Keyspace) lookupWrite(c *client.Conn, key []byte, kind store.Kind) (o *store.Object, ok bool) {
 	return checkType(c, ks.DB.Lookup(key, ks.now()), kind)
 }
@@ -69,7 +69,7 @@ func (ks *Keyspace) replyString(c *client.Conn, key []byte) bool {
 type options struct {
 	nx, xx, get, keepTTL, persist bool
 	expire                        []byte // argument of EX, PX, EXAT or PXAT
-	unit                          string // in small letters
+	unit                          string // that option, in lower case
 	compare                       string // ifeq, ifne, ifdeq or ifdne
 	match                         []byte
 }

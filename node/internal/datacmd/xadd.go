@@ -16,17 +16,17 @@ import (
 
 // addition is what stands before the fields of XADD, and behind the key of XTRIM.
 type addition struct {
-	at     int // of the ID in the arguments
+	at     int // the index of the ID
 	id     stream.ID
-	auto   bool // the ID is to be made
-	anySeq bool // only its number is to be made
+	auto   bool // the ID is generated
+	anySeq bool // only its sequence number is generated
 
 	noCreate      bool
-	producer      []byte // nil: the entry has no name
-	name          []byte // nil: made of the fields
+	producer      []byte // the idempotent producer, or nil
+	name          []byte // the idempotency ID; nil derives it from the fields
 	trims         bool
 	trim          stream.Trim
-	trimAt        int // of the length or ID in the arguments
+	trimAt        int // the index of the trim threshold
 	hasReferences bool
 }
 

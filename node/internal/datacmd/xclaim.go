@@ -12,11 +12,11 @@ import (
 
 // claiming is what XCLAIM and XAUTOCLAIM say.
 type claiming struct {
-	idle    int64 // only entries that were delivered so many ms ago
-	at      int64 // the time of delivery that they get, ms
-	count   int64 // how often they were delivered, -1: once more
-	force   bool  // also entries that nobody was given
-	onlyIDs bool  // the answer has no entries, and they do not count as delivered
+	idle    int64 // the minimum idle time, in milliseconds
+	at      int64 // the new delivery time, in Unix milliseconds
+	count   int64 // the new delivery count; -1 increments it
+	force   bool  // entries that are not pending are claimed too
+	onlyIDs bool  // JUSTID was given, so the delivery count stays
 }
 
 // idleArg reads how long ago an entry must have been delivered.

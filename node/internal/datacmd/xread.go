@@ -15,21 +15,21 @@ import (
 
 // reading is what the words of XREAD and XREADGROUP say.
 type reading struct {
-	group, consumer []byte // nil: XREAD
+	group, consumer []byte // nil for XREAD
 	noAck           bool
-	claim           int64 // also what others had for so many ms, -1: not
-	count           int64 // 0: all
+	claim           int64 // the minimum idle time of CLAIM in milliseconds, or -1
+	count           int64 // zero means no limit
 	blocks          bool
-	until           int64 // when to give up, ms; 0: never
-	first           int   // of the keys in the arguments
+	until           int64 // the deadline in Unix milliseconds; zero means none
+	first           int   // the index of the first key
 	keys            [][]byte
 	sources         []readSource
 }
 
 // readSource is one of the streams.
 type readSource struct {
-	after   stream.ID // entries behind it are wanted
-	history bool      // of the consumer, instead of new ones
+	after   stream.ID // entries after this ID are read
+	history bool      // the consumer's pending entries are read in place of new ones
 	group   *stream.Group
 }
 

@@ -25,7 +25,7 @@ type bound struct {
 	score float64
 	lex   string
 	open  bool // the bound itself is not in the range
-	inf   int  // of lex: -1 before everything, 1 behind it
+	inf   int  // -1 is the lexical minimum "-", and 1 the maximum "+"
 }
 
 func parseBound(t rangeType, b []byte) (bound, bool) {

@@ -22,7 +22,7 @@ const (
 
 // source is one operand: a sorted set, or a set whose members all score 1.
 type source struct {
-	value  *store.Object // nil: there is no such key
+	value  *store.Object // nil if the key does not exist
 	weight float64
 }
 
@@ -69,7 +69,7 @@ func (s source) members(yield func(store.Scored) bool) {
 type combination struct {
 	aggregate func(a, b float64) float64
 	scores    bool
-	limit     int64 // 0: none
+	limit     int64 // zero means no limit
 }
 
 // zcombine mirrors t_zset.c:zunionInterDiffGenericCommand.

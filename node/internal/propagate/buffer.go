@@ -106,12 +106,12 @@ func WithSelect(unit []byte) []byte {
 // MaxScratch is the largest buffer that is kept for the next use, in bytes.
 const MaxScratch = 1 << 20
 
-// Enabled reports whether anybody wants to know.
+// Enabled reports whether the append-only file or a backlog takes propagated commands.
 func (b *Buffer) Enabled() bool {
 	return !b.Loading && (b.AOF || b.backlog.Active() && !b.stream.Following())
 }
 
-// Replace says what repeats the running command, in its place. Mirrors networking.c:rewriteClientCommandVector.
+// Replace propagates a command in place of the running one. Mirrors networking.c:rewriteClientCommandVector.
 func (b *Buffer) Replace(name string, args ...[]byte) {
 	b.replaced = true
 	start := len(b.unit)
@@ -133,7 +133,7 @@ func (b *Buffer) restrict(start int) {
 	}
 }
 
-// Also adds a command to what repeats the running one. Mirrors server.c:alsoPropagate.
+// Also adds a command to the current unit. Mirrors server.c:alsoPropagate.
 func (b *Buffer) Also(name string, args ...[]byte) {
 	if !b.Enabled() {
 		return
@@ -194,7 +194,7 @@ func transaction(commands []byte) []byte {
 	return resp.AppendCommandStrings(append(resp.AppendCommandStrings(nil, "MULTI"), commands...), "EXEC")
 }
 
-// Prevent says that nothing repeats the running command but what it adds itself. Mirrors server.c:preventCommandPropagation.
+// Prevent keeps the running command itself from being propagated. Mirrors server.c:preventCommandPropagation.
 func (b *Buffer) Prevent() { b.replaced = true }
 
 // End ends a command. Mirrors the end of server.c:call.
@@ -261,7 +261,7 @@ func (b *Buffer) Timestamp() []byte {
 	return appendStamp(nil, b.lastTimestamp)
 }
 
-// AppendAOF appends to dst the commands that repeat what changed since the last call.
+// AppendAOF appends to dst the commands that reproduce the changes since the last call.
 func (b *Buffer) AppendAOF(dst []byte) []byte {
 	b.Commit()
 	if len(dst) == 0 && cap(b.aof) > MaxScratch {
@@ -275,7 +275,7 @@ func (b *Buffer) AppendAOF(dst []byte) []byte {
 	return dst
 }
 
-// AddChanges counts changes, for save points and for the journal. Mirrors server.dirty.
+// AddChanges counts changes for the save points. With n above zero the running command is propagated. Mirrors server.dirty.
 func (b *Buffer) AddChanges(n int) {
 	b.Changes += int64(n)
 	b.Changed = b.Changed || n > 0

@@ -118,8 +118,8 @@ func (h *Hub) subscribe(c *client.Conn, s *space, name string) {
 	h.notifySubscription(c, s, s.subscribe, &name)
 }
 
-// notifySubscription tells a client of a subscription that it has now or has no more, even if it wants no replies. Without a name it is that it
-// had none. Mirrors pubsub.c:addReplyPubsubSubscribed and addReplyPubsubUnsubscribed.
+// notifySubscription confirms a subscription or its end, even under CLIENT REPLY OFF. A nil name means that the client had none. Mirrors
+// pubsub.c:addReplyPubsubSubscribed and addReplyPubsubUnsubscribed.
 func (h *Hub) notifySubscription(c *client.Conn, s *space, what string, name *string) {
 	if c.Has(client.ReplyOff | client.ReplySkip) {
 		defer h.Clients.PushTo(c)()

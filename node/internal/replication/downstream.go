@@ -180,7 +180,7 @@ func (d *Downstream) Feed(b []byte) {
 	}
 }
 
-// goodReplicas is how many replicas were heard of lately. Mirrors replication.c:refreshGoodSlavesCount.
+// goodReplicas returns how many replicas have acknowledged within min-replicas-max-lag. Mirrors replication.c:refreshGoodSlavesCount.
 func (d *Downstream) goodReplicas() int64 {
 	n := int64(0)
 	for _, c := range d.Replicas {
@@ -197,7 +197,7 @@ func (d *Downstream) TooFew() bool {
 	return want > 0 && d.upstream.Following() == nil && d.goodReplicas() < want
 }
 
-// Cron pings replicas that nothing was sent to, and ends those that say nothing. Mirrors replication.c:replicationCron.
+// Cron pings idle replicas if mayPing is set, and disconnects those that have timed out. Mirrors replication.c:replicationCron.
 func (d *Downstream) Cron(mayPing bool) {
 	if len(d.Replicas) == 0 {
 		d.dropIdleBacklog()
@@ -229,8 +229,8 @@ func (d *Downstream) RefuseReply(c *client.Conn, start int) {
 	c.Flags |= client.CloseNow
 }
 
-// dropIdleBacklog gives up what a master without replicas keeps for them, when none has come for long. What it writes from then on is not
-// counted in bytes, and so the stream gets another id. Mirrors that part of replication.c:replicationCron.
+// dropIdleBacklog frees the backlog of a master that has had no replicas for repl-backlog-ttl. The offset stops counting bytes, so the
+// stream gets a new ID. Mirrors that part of replication.c:replicationCron.
 func (d *Downstream) dropIdleBacklog() {
 	limit := d.Settings.ReplBacklogTTL
 	if !d.Backlog.Active() || d.upstream.Following() != nil || limit == 0 || (d.Clock.Mono.Sub(d.noReplicasSince))/1000 <= limit {
@@ -240,7 +240,7 @@ func (d *Downstream) dropIdleBacklog() {
 	d.Logf(cluster.LevelNotice, "Replication backlog freed after %d seconds without connected replicas.", limit)
 }
 
-// CreateBacklog makes this node remember its stream: it has replicas, or may get them.
+// CreateBacklog starts to keep the end of the stream, or applies a new repl-backlog-size.
 func (d *Downstream) CreateBacklog() {
 	if !d.Backlog.Active() {
 		d.noReplicasSince = d.Clock.Mono

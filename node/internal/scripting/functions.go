@@ -22,7 +22,7 @@ type functions []*library
 // library is one text of FUNCTION LOAD.
 type library struct {
 	name   string
-	source []byte // as it was given
+	source []byte // the text as it was loaded
 	loaded *script.Library
 }
 

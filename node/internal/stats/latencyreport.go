@@ -90,7 +90,7 @@ func ago(seconds int64) string {
 func (s *Stats) latencyReport() string {
 	threshold := s.Settings.LatencyMonitorThreshold
 	if threshold == 0 && len(s.latencies) == 0 {
-		return "Latency is not monitored. CONFIG SET latency-monitor-threshold MILLISECONDS begins it.\n"
+		return "Latency is not monitored. Enable it with CONFIG SET latency-monitor-threshold MILLISECONDS.\n"
 	}
 	if len(s.latencies) == 0 {
 		return fmt.Sprintf("Nothing took %d ms or longer so far.\n", threshold)

@@ -11,11 +11,11 @@ import (
 // slowlog has the commands that took long, the newest first.
 type slowlog struct {
 	entries []slowCommand
-	next    int64 // id of the next one
+	next    int64 // the ID of the next entry
 }
 
 type slowCommand struct {
-	id, at, micros int64 // at: seconds of Unix time
+	id, at, micros int64 // at is in Unix seconds
 	argv           [][]byte
 	peer, name     string
 }

@@ -29,7 +29,7 @@ func (t *Table) Used() bool { return t.Keys != nil }
 // prefix is one that clients want to be told of in broadcasting mode.
 type prefix struct {
 	clients []*client.Conn
-	changed map[string]*client.Conn // since the last broadcast: the keys, and who changed them last; nil: no client by itself
+	changed map[string]*client.Conn // the keys changed since the last broadcast, with the last writer or nil
 }
 
 const invalidateChannel = "__redis__:invalidate"
@@ -101,8 +101,7 @@ func (t *Table) RememberKeys(reader, executing *client.Conn) {
 	}
 }
 
-// Invalidate tells the clients that may hold a key that it has changed. by is the client that did it, nil: none by itself.
-// Mirrors tracking.c:trackingInvalidateKey.
+// Invalidate notifies the clients that may cache a key. by is the client that changed it, or nil. Mirrors tracking.c:trackingInvalidateKey.
 func (t *Table) Invalidate(key []byte, by *client.Conn) {
 	for name, p := range t.Prefixes {
 		if strings.HasPrefix(string(key), name) {
@@ -129,7 +128,7 @@ func (t *Table) forgetReaders(key []byte) {
 	}
 }
 
-// InvalidateAll tells every client that tracks that no key is left. Mirrors tracking.c:trackingInvalidateKeysOnFlush.
+// InvalidateAll notifies every tracking client of a flush. Mirrors tracking.c:trackingInvalidateKeysOnFlush.
 func (t *Table) InvalidateAll() {
 	if t.Trackers > 0 {
 		for _, c := range t.Clients.All {
@@ -173,8 +172,8 @@ func (t *Table) sendInvalidation(c *client.Conn, keys func(to *client.Conn)) {
 	keys(to)
 }
 
-// Broadcast tells the clients in broadcasting mode what has changed in this turn.
-// Mirrors tracking.c:trackingBroadcastInvalidationMessages.
+// Broadcast sends the clients in broadcasting mode the keys that changed in this iteration of the event loop. Mirrors
+// tracking.c:trackingBroadcastInvalidationMessages.
 func (t *Table) Broadcast() {
 	if len(t.Prefixes) == 0 {
 		return

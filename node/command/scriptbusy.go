@@ -8,11 +8,11 @@ import (
 
 // scriptWatch is how long a script runs, and what is done about it.
 type scriptWatch struct {
-	name     string // its SHA-1, or that of the function
+	name     string // the script's SHA-1, or the function's name
 	function bool
-	since    int64 // on the clock of Gauges, microseconds
+	since    int64 // when it began, by Gauges.Micros
 	looks    int
-	slow     bool // it runs longer than busy-reply-threshold: others get an answer
+	slow     bool // it has exceeded busy-reply-threshold, so other clients are served meanwhile
 	killed   bool
 }
 
@@ -55,8 +55,7 @@ func (r *scriptRun) Interrupted() (why string) {
 	return ""
 }
 
-// serveOthers runs f, which may execute commands of other clients, while a command goes on. The client of that command is left alone: what
-// it is told meanwhile comes after its reply.
+// serveOthers runs f, which may execute commands of other clients, in the middle of a script.
 func (e *Engine) serveOthers(f func()) {
 	us := e.clock.NowMicros
 	ready := e.blocking.readyKeys // clients that wait for these keys are served when the command is over

@@ -12,7 +12,7 @@ import (
 type hash struct {
 	ks  *Keyspace
 	key []byte
-	o   *store.Object // nil: there is none
+	o   *store.Object // nil if the key does not exist
 }
 
 // fieldState is what a look at a field has found.
