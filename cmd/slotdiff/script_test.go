@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 		os.Unsetenv(name)
 	}
 	// The tests mostly wait for servers. A -parallel on the command line still wins, because it is parsed later.
-	if err := flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0))); err != nil {
+	if err := flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))); err != nil {
 		panic(err)
 	}
 	testscript.Main(m, map[string]func(){
