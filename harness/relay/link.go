@@ -14,7 +14,7 @@ import (
 const (
 	// queueLen bounds the frames under way in one direction of a link; more than that
 	// stay in the sender's socket.
-	queueLen = 1024
+	queueLen = 256
 	// maxFrame bounds what is buffered of one packet, in bytes. What announces more, or
 	// is no packet, is passed on as it comes.
 	maxFrame = 16 << 20
@@ -95,8 +95,8 @@ func (l *link) end() {
 // direction is the pair whose rule holds for a frame: the dialler may have got its
 // name only after it dialled.
 func (l *link) direction(forth bool) direction {
-	l.net.mu.Lock()
-	defer l.net.mu.Unlock()
+	l.net.mu.RLock()
+	defer l.net.mu.RUnlock()
 	d := direction{l.diallerName(), l.relay.name}
 	if !forth {
 		d.from, d.to = d.to, d.from
@@ -122,7 +122,7 @@ func (l *link) read(c *net.TCPConn, forth bool, queue chan<- item) {
 	}
 	for {
 		frame, err := next(r)
-		if forth && !l.net.cfg.Stream && len(frame) >= bus.HeaderLen {
+		if forth && !l.net.cfg.Stream && len(frame) >= bus.HeaderLen && bus.View(frame).Sender() != l.dialler { // only this goroutine writes it
 			l.net.mu.Lock()
 			l.dialler = bus.View(frame).Sender()
 			l.net.mu.Unlock()
@@ -236,9 +236,9 @@ func (l *link) open(forth bool, frame []byte) bool {
 // dial returns the connection to the node, making it at first. Without one the dialler
 // is refused. Only the writer of the way forth calls it.
 func (l *link) dial() *net.TCPConn {
-	l.net.mu.Lock()
+	l.net.mu.RLock()
 	back, target := l.back, l.relay.target
-	l.net.mu.Unlock()
+	l.net.mu.RUnlock()
 	if back != nil {
 		return back
 	}

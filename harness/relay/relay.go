@@ -88,7 +88,7 @@ type Net struct {
 	cfg Config
 	wg  sync.WaitGroup
 
-	mu      sync.Mutex
+	mu      sync.RWMutex
 	relays  map[string]*relay
 	names   map[bus.ID]string     // every id a node was ever known by
 	sources map[netip.Addr]string // the address that each node dials from
@@ -224,8 +224,8 @@ func (n *Net) relay(name string) (*relay, error) {
 
 // look is the rule of a direction now, and a channel that is closed when rules change.
 func (n *Net) look(d direction) (rule, <-chan struct{}) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.mu.RLock()
+	defer n.mu.RUnlock()
 	return n.rules[d], n.changed
 }
 

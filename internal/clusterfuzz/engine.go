@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"sync"
 
@@ -150,6 +151,9 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	if target.Complete || len(target.Violations) > 0 {
 		stats.Commands = target.Operations
 	}
+	if target.Starved || judge.Starved {
+		stats.Remarks = append(stats.Remarks, "a cluster was given up because the machine was too busy")
+	}
 	var found []triage.Candidate
 	for _, v := range judge.Violations {
 		if v.Check == record.Crash {
@@ -201,13 +205,20 @@ func measures(target, judge *record.Run) map[string]float64 {
 	return m
 }
 
-// runAll runs a schedule on several clusters at once, so that all meet the same load of the machine.
+// nodesPerCPU bounds the nodes that run at once. Many more would starve the relays, and the clusters would fail by themselves.
+const nodesPerCPU = 12
+
+// runAll runs a schedule on several clusters. At least two run at once, so that the sides meet the same load of the machine.
 func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) ([]*record.Run, error) {
 	opts.Without = e.without
 	runs, errs := make([]*record.Run, len(sides)), make([]error, len(sides))
+	atOnce := 2 * max(1, nodesPerCPU*runtime.GOMAXPROCS(0)/(2*s.Nodes))
 	var wg sync.WaitGroup
 	for i, side := range sides {
 		wg.Go(func() { runs[i], errs[i] = e.run(ctx, s, side, opts) })
+		if (i+1)%atOnce == 0 {
+			wg.Wait()
+		}
 	}
 	wg.Wait()
 	return runs, errors.Join(errs...)

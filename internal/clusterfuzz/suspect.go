@@ -66,8 +66,9 @@ type proof struct {
 }
 
 // racy reports whether Redis itself fails a check now and then, through races in its gossip or on a starved machine.
-func racy(check record.Check) bool {
-	return slices.Contains([]record.Check{record.Hang, record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves}, check)
+func racy(v *record.Violation) bool {
+	checks := []record.Check{record.Hang, record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves}
+	return slices.Contains(checks, v.Check) || v.Cause == live.ConfigEpochFalls
 }
 
 // racyRounds is how many rounds a violation gets that does not come every time, and racyHits how often a racy one must come in them.
@@ -77,8 +78,8 @@ const (
 	racyHits   = 5
 )
 
-func (p *proof) holds(check record.Check) bool {
-	return p.noise == 0 && p.confirmed > 0 && (!racy(check) || p.confirmed == p.times || p.confirmed >= racyHits)
+func (p *proof) holds(v *record.Violation) bool {
+	return p.noise == 0 && p.confirmed > 0 && (!racy(v) || p.confirmed == p.times || p.confirmed >= racyHits)
 }
 
 // prove runs a schedule in rounds until the result is clear. The error is ctx's or the harness's own.
@@ -99,7 +100,7 @@ func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, times, rounds 
 				p.noise++
 			}
 		}
-		if p.noise > 0 || p.holds(s.violation.Check) || p.confirmed == 0 && racy(s.violation.Check) {
+		if p.noise > 0 || p.holds(s.violation) || p.confirmed == 0 && racy(s.violation) {
 			break
 		}
 	}
@@ -114,10 +115,10 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (*triage
 		return nil, err
 	}
 	g := triage.Group{OutOfTime: err != nil}
-	if p.holds(check) && s.opts.Schedule == nil {
+	if p.holds(s.violation) && s.opts.Schedule == nil {
 		small, tries := s.reduce(reducing)
 		if len(small.Events) < len(s.schedule.Events) {
-			if reduced, err := s.prove(ctx, small, times, 1); err == nil && reduced.holds(check) {
+			if reduced, err := s.prove(ctx, small, times, 1); err == nil && reduced.holds(s.violation) {
 				p = reduced
 			}
 		}
@@ -130,7 +131,7 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (*triage
 		p.failed, p.other = s.failed, s.other
 	}
 	g.Confirmed, g.Times, g.Noise, g.Steps = p.confirmed, p.times, p.noise, len(p.schedule.Events)
-	g.Flaky = p.confirmed > 0 && p.noise == 0 && !p.holds(check)
+	g.Flaky = p.confirmed > 0 && p.noise == 0 && !p.holds(s.violation)
 	res := &verdict.Result{
 		Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: "strict", Started: began, Duration: time.Since(began),
 		InputDigest: fmt.Sprintf("%x", sha256.Sum256(marshal(p.schedule))), OutputDigest: fmt.Sprintf("%x", sha256.Sum256([]byte(s.violation.Key()))),

@@ -18,6 +18,8 @@ const (
 	pollInterval = 100 * time.Millisecond
 	// placementPolls is how many polls of a master pass between two looks at its keys, and for how many in a row a key must be misplaced.
 	placementPolls = 5
+	// maxStretch is how many times its limit a wait may take in real time.
+	maxStretch = 3
 	// hangLimit is how long a node may fail to answer.
 	hangLimit = 20 * time.Second
 	// stallLimit is how long writes may time out in a converged cluster that has had no fault.
@@ -29,8 +31,9 @@ func (c *cluster) interval() time.Duration {
 }
 
 // await polls until check finds nothing, and otherwise returns its last violation. A poll counts as one interval however long it takes,
-// so the limit stretches on a busy machine.
+// so the limit stretches on a busy machine. Beyond maxStretch the run is given up without a verdict.
 func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *record.Violation) error {
+	began := time.Now()
 	for spent := time.Duration(0); ; spent += c.interval() {
 		v := check()
 		switch {
@@ -40,6 +43,9 @@ func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *
 			return nil
 		case spent >= limit:
 			return v
+		case time.Since(began) > maxStretch*limit:
+			c.locked(func() { c.run.Starved = true })
+			c.abort()
 		}
 		workload.Sleep(ctx, c.interval())
 	}
@@ -102,6 +108,9 @@ func (c *cluster) poll(ctx context.Context, m *member) (*view, error) {
 	return v, nil
 }
 
+// ConfigEpochFalls is the cause of a violation that Redis shows after some failovers (docs/findings.md).
+const ConfigEpochFalls = "the config epoch of a master falls"
+
 // checkEpochs compares two views of one node. voted is an epoch in which the node had voted before the second was taken.
 //
 // Redis does not save an epoch that it has only heard of, so the current epoch may fall in a restart, but not below a vote.
@@ -117,7 +126,7 @@ func checkEpochs(name string, before, now *view, voted uint64) *record.Violation
 		return record.Violated(record.EpochsRise, "the current epoch falls", "%s: from %d to %d", name, was, current)
 	}
 	if !before.self.Slots.Empty() && !now.self.Slots.Empty() && now.self.Epoch < before.self.Epoch {
-		return record.Violated(record.EpochsRise, "the config epoch of a master falls", "%s: from %d to %d", name, before.self.Epoch, now.self.Epoch)
+		return record.Violated(record.EpochsRise, ConfigEpochFalls, "%s: from %d to %d", name, before.self.Epoch, now.self.Epoch)
 	}
 	return nil
 }

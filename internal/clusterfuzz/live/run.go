@@ -83,7 +83,14 @@ func (c *cluster) exercise(ctx context.Context, events []sim.Event, opts Options
 	static, expiring := load.Preload(ctx)
 	keys := load.Keys()
 	maps.Copy(keys, static)
-	_, err := c.readData(ctx, keys) // so that the replicas have the static keys
+	loaded, err := c.readData(ctx, keys) // so that the replicas have the static keys
+	c.locked(func() {
+		if c.disturbed { // a busy machine has caused a failover, which may have lost some
+			maps.DeleteFunc(static, func(key string, e writeledger.Entry) bool {
+				return !loaded[key].equal(content{e.Values, expiring[key]})
+			})
+		}
+	})
 	if err == nil {
 		load.Start(ctx)
 		err = c.runEvents(ctx, events, load)

@@ -95,7 +95,9 @@ type Run struct {
 	Lanes  []Lane
 	Events []Event
 	// Complete is set if the run got as far as checking the history.
-	Complete   bool
+	Complete bool
+	// Starved is set if the run was given up because the machine was too busy.
+	Starved    bool
 	Violations []*Violation
 	// Recovery is the longest time that the cluster took to converge after a fault. It is zero if there was no fault.
 	Recovery time.Duration
