@@ -47,6 +47,8 @@ type Engine struct {
 	opts           Options
 	oracle, target live.Side
 	baseline       *baseline.Baseline
+	// control is set if the target is the oracle's own server, so that its crashes are the oracle's.
+	control bool
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
 	// LeftOut says which of the requested faults are not injected, and why.
@@ -61,6 +63,7 @@ type Engine struct {
 func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run}
 	e.opts.Plan.Upgrade = opts.Old != nil
+	e.control = opts.Old == nil && env.Target.Identity().String() == env.Oracle.Identity().String()
 	judge, err := e.probe(ctx, env.Oracle, nil, "")
 	if err != nil {
 		return nil, err
@@ -165,6 +168,9 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	for _, v := range target.Violations {
 		sus := &suspect{e, s, v, target, judge, false}
 		switch ca := sus.Cause(); {
+		case v.Check == record.Crash && e.control && judge.Find(v.Key()) == nil:
+			sus.ofOracle = true
+			found = append(found, triage.Candidate{Subject: sus})
 		case judge.Find(v.Key()) != nil:
 			stats.Remarks = append(stats.Remarks, "the target failed as the oracle did: "+v.Key())
 		case ca.Kind == cause.Invariant && e.baseline != nil && e.baseline.Listed(verdict.Cause{Key: cause.Stable(ca.Key())}) != "":

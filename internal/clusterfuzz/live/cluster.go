@@ -46,6 +46,8 @@ type cluster struct {
 	timeout time.Duration
 	durable bool
 
+	// sleep is workload.Sleep, except in tests.
+	sleep func(context.Context, time.Duration) bool
 	// abort ends the run. background waits for monitors and timers, and migration for the migration in progress.
 	abort                 context.CancelFunc
 	background, migration sync.WaitGroup

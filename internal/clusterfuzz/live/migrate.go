@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
-	"github.com/slotdiff/slotdiff/internal/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -148,7 +147,7 @@ func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *member
 			if _, err := from.do(ctx, args...); err != nil {
 				return err
 			}
-			workload.Sleep(ctx, keyPause)
+			c.sleep(ctx, keyPause)
 		}
 		if _, err := to.do(ctx, "CLUSTER", "SETSLOT", number, "NODE", to.self.Name); err != nil {
 			return err

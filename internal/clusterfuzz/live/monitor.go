@@ -9,7 +9,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
-	"github.com/slotdiff/slotdiff/internal/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/feature"
 )
 
@@ -47,7 +46,7 @@ func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *
 			c.locked(func() { c.run.Starved = true })
 			c.abort()
 		}
-		workload.Sleep(ctx, c.interval())
+		c.sleep(ctx, c.interval())
 	}
 }
 
@@ -55,7 +54,7 @@ func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *
 func (c *cluster) monitor(ctx context.Context, m *member) {
 	var silence time.Duration
 	misplaced := 0
-	for polls := 1; workload.Sleep(ctx, c.interval()); polls++ {
+	for polls := 1; c.sleep(ctx, c.interval()); polls++ {
 		v, err := c.poll(ctx, m)
 		if err == nil && v.self.Master == "" && (polls%placementPolls == 0 || misplaced > 0) {
 			if wrong, _ := c.misplaced(ctx, m, v, false); wrong == nil { // the next poll reports a node that does not answer

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
-	"github.com/slotdiff/slotdiff/internal/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/crash"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -257,7 +256,7 @@ func (c *cluster) resume(m *member) error {
 // after calls f in the background once d has passed, unless the run ends first.
 func (c *cluster) after(ctx context.Context, d time.Duration, f func()) {
 	c.background.Go(func() {
-		if workload.Sleep(ctx, d) {
+		if c.sleep(ctx, d) {
 			f()
 		}
 	})

@@ -45,7 +45,7 @@ func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options) (*
 	ctx, abort := context.WithCancel(outer)
 	defer abort()
 	c := &cluster{
-		Side: side, setup: s.Setup, began: time.Now(), votes: newElections(), abort: abort,
+		Side: side, setup: s.Setup, began: time.Now(), votes: newElections(), abort: abort, sleep: workload.Sleep,
 		everMasters: map[*member]bool{}, tokens: map[string]bool{},
 		exposure: exposure{shards: make([]shardExposure, s.Masters), migrated: map[uint16]bool{}},
 	}
@@ -134,7 +134,7 @@ func (c *cluster) newWorkload(without feature.Set) *workload.Workload {
 // runEvents applies the events, heals the cluster and stops the clients.
 func (c *cluster) runEvents(ctx context.Context, events []sim.Event, load *workload.Workload) error {
 	for _, ev := range events {
-		if !workload.Sleep(ctx, time.Duration(ev.After)*time.Millisecond) {
+		if !c.sleep(ctx, time.Duration(ev.After)*time.Millisecond) {
 			return ctx.Err()
 		}
 		if err := c.apply(ctx, ev.Op); err != nil {

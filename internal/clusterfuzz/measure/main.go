@@ -1,6 +1,6 @@
 // Measure injects faults into the bundled node and reports which of them `slotdiff fuzz cluster` finds. Run it at the root of a checkout:
 //
-//	go run ./internal/clusterfuzz/measure [-draw 20] [-seed 1] [-limit 5m] [-jobs 1] [-list] [FAULT...]
+//	go run ./internal/clusterfuzz/measure [-draw 20] [-seed 1] [-limit 5m | -episodes N] [-jobs 1] [-list] [FAULT...]
 //
 // Without names it draws among the registry's S2 faults in epochs, failover and migration. The name data-loss stands for the faults
 // that no case catches.
@@ -32,12 +32,13 @@ import (
 )
 
 var (
-	draw  = flag.Int("draw", 20, "how many faults to draw")
-	seed  = flag.Uint64("seed", 1, "the seed of the draw and of the campaigns")
-	limit = flag.Duration("limit", 5*time.Minute, "the time for each fault")
-	jobs  = flag.Int("jobs", 1, "how many faults to look for at once")
-	list  = flag.Bool("list", false, "only print the faults")
-	out   = flag.String("out", "", "keep the campaigns in this `folder`")
+	draw     = flag.Int("draw", 20, "how many faults to draw")
+	seed     = flag.Uint64("seed", 1, "the seed of the draw and of the campaigns")
+	limit    = flag.Duration("limit", 5*time.Minute, "the time for each fault")
+	episodes = flag.Uint64("episodes", 0, "limit each fault to this many episodes instead, so that a busy machine finds as much as an idle one")
+	jobs     = flag.Int("jobs", 1, "how many faults to look for at once")
+	list     = flag.Bool("list", false, "only print the faults")
+	out      = flag.String("out", "", "keep the campaigns in this `folder`")
 )
 
 func main() {
@@ -117,8 +118,12 @@ func hunt(ctx context.Context, env campaign.Env, dir string) (string, error) {
 		return "", err
 	}
 	engine.Replay = func(string) string { return "" }
+	duration := *limit
+	if *episodes > 0 {
+		duration = 0
+	}
 	sum, err := campaign.Run(ctx, engine, campaign.Options{
-		Seed: *seed, Duration: *limit, UntilFinding: true, Serial: true, Dir: dir,
+		Seed: *seed, Duration: duration, Execs: *episodes, UntilFinding: true, Serial: true, Dir: dir,
 		Triage: triage.Options{Oracle: env.Oracle, Target: env.Target, ReduceBudget: time.Nanosecond},
 	})
 	if err != nil {
@@ -126,7 +131,8 @@ func hunt(ctx context.Context, env campaign.Env, dir string) (string, error) {
 	}
 	for _, g := range sum.Findings {
 		if g.Reproducible() && g.Noise == 0 && !g.Kind.OfOracle() {
-			return fmt.Sprintf("found in %d s, reproduced %d of %d: %s", sum.TookMS/1000, g.Confirmed, g.Times, g.Cause), nil
+			return fmt.Sprintf("found in episode %d, after %d s, reproduced %d of %d: %s",
+				g.Episode+1, sum.TookMS/1000, g.Confirmed, g.Times, g.Cause), nil
 		}
 	}
 	return fmt.Sprintf("missed in %d episodes, with %d unconfirmed violations", sum.Totals.Episodes, len(sum.Findings)), nil
