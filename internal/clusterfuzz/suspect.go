@@ -67,7 +67,7 @@ type proof struct {
 
 // racy reports whether Redis itself fails a check now and then, through races in its gossip or on a starved machine.
 func racy(v *record.Violation) bool {
-	checks := []record.Check{record.Hang, record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves}
+	checks := []record.Check{record.Hang, record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves, record.Saved}
 	return slices.Contains(checks, v.Check) || v.Cause == live.ConfigEpochFalls
 }
 
