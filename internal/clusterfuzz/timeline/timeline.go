@@ -153,7 +153,7 @@ func (c *chart) drawLane(lane *record.Lane, y float64, end time.Duration) {
 	}
 }
 
-// drawEvents numbers the steps. A series of delays is one step, and waits are left out.
+// drawEvents numbers the steps. A series of delays or of bus cuts is one step, and waits are left out.
 func (c *chart) drawEvents(run *record.Run) {
 	previous := ""
 	for _, ev := range run.Events {
@@ -161,7 +161,7 @@ func (c *chart) drawEvents(run *record.Run) {
 		if verb == "wait" {
 			continue
 		}
-		if verb == "delay" && previous == verb {
+		if (verb == "delay" || verb == "cut-bus") && previous == verb {
 			c.Steps[len(c.Steps)-1].Text += "\n" + ev.Text
 		} else {
 			n := len(c.Steps) + 1
