@@ -49,6 +49,8 @@ func (e *Engine) judge(ctx context.Context, ep campaign.Episode, j *joined, res 
 		stats.Held = map[string]uint64{taskByClock: 1}
 	case writesToSnapshotChannel(res):
 		stats.Held = map[string]uint64{writeAfterSnapshot: 1}
+	case repliesOnMainChannel(res):
+		stats.Held = map[string]uint64{replyOnMainChannel: 1}
 	default:
 		switch c, o := e.candidate(ctx, ep.Seed, j, res, key); o {
 		case dismissed:

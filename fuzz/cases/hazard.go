@@ -104,3 +104,24 @@ func writesToSnapshotChannel(res *verdict.Result) bool {
 	}
 	return false
 }
+
+// replyOnMainChannel names a difference after a command on the main channel of a slot migration whose snapshot has not begun. Redis does
+// not send the reply, and the stream of writes stalls behind it.
+const replyOnMainChannel = "reply-on-main-channel"
+
+// repliesOnMainChannel reports whether a run had such a command. An acknowledgment has no reply, so it does not count.
+func repliesOnMainChannel(res *verdict.Result) bool {
+	waiting := "" // the main channel, until the snapshot begins
+	for _, st := range res.Steps {
+		conn, words, _ := strings.Cut(st.Text, " ")
+		switch {
+		case st.Oracle != nil && slices.Equal(st.Oracle.Lines, []string{"+RDBCHANNELSYNCSLOTS"}):
+			waiting = conn
+		case st.Oracle != nil && slices.Equal(st.Oracle.Lines, []string{"+SLOTSSNAPSHOT"}), conn == waiting && strings.HasPrefix(words, "close"):
+			waiting = ""
+		case conn == waiting && !strings.HasPrefix(words, "recv") && !strings.Contains(words, "SYNCSLOTS ACK"):
+			return true
+		}
+	}
+	return false
+}

@@ -120,3 +120,20 @@ func TestWritesToSnapshotChannel(t *testing.T) {
 		}
 	}
 }
+
+func TestRepliesOnMainChannel(t *testing.T) {
+	replies := map[string]string{"a/m SYNC": "+RDBCHANNELSYNCSLOTS", "a/r RDBCHANNEL": "+SLOTSSNAPSHOT"}
+	for steps, want := range map[string]bool{
+		"a/m SYNC,a/m PING": true, "a/m SYNC,a/m send PING,a/r RDBCHANNEL,a/m recv within=1s": true,
+		"a/m PING,a/m SYNC": false, "a/m SYNC,a/m recv within=1s": false, "a/m SYNC,a PING": false, "a/m SYNC,a/m close,a/m PING": false,
+		"a/m SYNC,a/r RDBCHANNEL,a/m PING": false, "a/m SYNC,a/m send CLUSTER SYNCSLOTS ACK streaming-buffer 0": false,
+	} {
+		res := &verdict.Result{}
+		for text := range strings.SplitSeq(steps, ",") {
+			res.Steps = append(res.Steps, verdict.Step{Text: text, Oracle: &verdict.Answer{Lines: []string{replies[text]}}})
+		}
+		if got := repliesOnMainChannel(res); got != want {
+			t.Errorf("%s: %t, want %t", steps, got, want)
+		}
+	}
+}
