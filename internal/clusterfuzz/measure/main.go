@@ -135,5 +135,8 @@ func hunt(ctx context.Context, env campaign.Env, dir string) (string, error) {
 				g.Episode+1, sum.TookMS/1000, g.Confirmed, g.Times, g.Cause), nil
 		}
 	}
+	if sum.Interrupted {
+		return fmt.Sprintf("interrupted after %d episodes", sum.Totals.Episodes), nil
+	}
 	return fmt.Sprintf("missed in %d episodes, with %d unconfirmed violations", sum.Totals.Episodes, len(sum.Findings)), nil
 }
