@@ -242,7 +242,7 @@ func (f *campaignFlags) writeLists(s *session, b *baseline.Baseline, target orac
 	if f.learn {
 		var file string
 		var n int
-		file, n, err = campaign.Learn(baseline.Dir, target, sum.Findings)
+		file, n, err = campaign.Learn(baseline.Dir, target, sum.Learnable())
 		note = fmt.Sprintf("added %d differences to %s; review each, add its reason, and change new to ok", n, file)
 	}
 	if err == nil && note != "" {

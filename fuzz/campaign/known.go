@@ -3,6 +3,7 @@ package campaign
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -69,6 +70,8 @@ type Lack struct {
 	Cause    string `json:"cause"`    // as in a baseline: "lacks scripts"
 	Evidence string `json:"evidence"` // what the probe tried, and the result
 	Known    string `json:"known,omitempty"`
+	// Differences are the causes that a lack of several commands stands for, as far as nothing accepts them.
+	Differences []verdict.Cause `json:"-"`
 }
 
 // Lacking lists those of the features that the target lacks, and adds them to a baseline that is being updated.
@@ -81,6 +84,17 @@ func (env *Env) Lacking(features feature.Set) (out []Lack) {
 		out = append(out, l)
 	}
 	return out
+}
+
+// Learnable returns the findings for [Learn], and one more for each missing command, which the probe before the campaign has confirmed.
+func (s *Summary) Learnable() []*triage.Group {
+	groups := slices.Clone(s.Findings)
+	for _, l := range s.Lacks {
+		for _, d := range l.Differences {
+			groups = append(groups, &triage.Group{Kind: cause.Divergence, Cause: d.Key, Title: d.Title, Confirmed: 1, Times: 1})
+		}
+	}
+	return groups
 }
 
 // Learn appends a campaign's new confirmed differences to the list for the target's version in dir. Crashes and hangs are never added.

@@ -108,6 +108,7 @@ type missingCommand struct {
 // A baseline that is being updated gets an entry for each.
 func (e *Engine) Lacks() (lacks []campaign.Lack) {
 	var accepted, others []string
+	var differences []verdict.Cause
 	reason, sameReason := "", true
 	for _, m := range e.missing {
 		why := ""
@@ -115,7 +116,7 @@ func (e *Engine) Lacks() (lacks []campaign.Lack) {
 			why = e.opts.Baseline.AddFinding(m.cause)
 		}
 		if why == "" {
-			others = append(others, m.name)
+			others, differences = append(others, m.name), append(differences, m.cause)
 		} else {
 			accepted, reason = append(accepted, m.name), cmp.Or(reason, why)
 			sameReason = sameReason && why == reason
@@ -124,14 +125,14 @@ func (e *Engine) Lacks() (lacks []campaign.Lack) {
 	if !sameReason {
 		reason += ", and others"
 	}
-	add := func(names []string, known string) {
+	add := func(names []string, known string, differences []verdict.Cause) {
 		if slices.Sort(names); len(names) > 0 {
 			cause := verdict.Lacks + " " + count(len(names), "command")
-			lacks = append(lacks, campaign.Lack{Cause: cause, Evidence: strings.Join(names, ", "), Known: known})
+			lacks = append(lacks, campaign.Lack{Cause: cause, Evidence: strings.Join(names, ", "), Known: known, Differences: differences})
 		}
 	}
-	add(accepted, reason)
-	add(others, "")
+	add(accepted, reason, nil)
+	add(others, "", differences)
 	return lacks
 }
 
