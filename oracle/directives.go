@@ -72,7 +72,7 @@ var owned = map[string]bool{
 	"dir": true, "logfile": true, "daemonize": true, "unixsocket": true, "include": true, "pidfile": true,
 }
 
-// FreePort, as the value of cluster-port, stands for a port that the driver reserves.
+// FreePort is a value of cluster-port that stands for a port that the driver reserves.
 const FreePort = "free"
 
 // CheckDirectives rejects directives that only a driver may set, text that would span lines, and addresses and ports that would move the

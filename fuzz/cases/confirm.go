@@ -205,7 +205,7 @@ func (e *Engine) lastsOnOracle(ctx context.Context, c *scenario.Case, seed uint6
 	hold.Actor, hold.Words = "hold", append(hold.Words[:1], scenario.Lit("for=300ms"))
 	extended := *c
 	extended.Sections = []scenario.Section{{Steps: append(steps, hold)}}
-	valid, err := runner.Sound(&extended)
+	valid, err := runner.Validate(&extended)
 	if err != nil {
 		return confirmed
 	}

@@ -212,8 +212,10 @@ func TestOptionWordsWithNUL(t *testing.T) {
 }
 
 func TestShortExpiriesAreHeldBack(t *testing.T) {
-	for text, want := range map[string]int{"MSETEX 1 PX 23 PX 500": 0, "MSETEX 1 k v ex 2": 0, "SET PX 23": 1,
-		"SET k v PX 10000000": 1, "SET k v EX 0": 1} {
+	for text, want := range map[string]int{
+		"MSETEX 1 PX 23 PX 500": 0, "MSETEX 1 k v ex 2": 0, "SET PX 23": 1,
+		"SET k v PX 10000000": 1, "SET k v EX 0": 1,
+	} {
 		g, w, argv := newGenerator(1, testTopology(1), testNodes, nil, 256), &window{}, bytes.Fields([]byte(text))
 		if g.put(w, g.cat.lookup(argv), argv); w.len() != want {
 			t.Errorf("%s: %d commands are sent, want %d", text, w.len(), want)

@@ -18,8 +18,10 @@ func TestLearn(t *testing.T) {
 		{name: "nothing went wrong", ok: []string{"SET k v", "SET k v GET"}},
 		{
 			name:  "two options",
-			wrong: []string{"SET k v IFDEQ x GET", "SET k v IFDNE x", "SET k v GET IFDEQ x"}, ok: []string{"SET k v",
-				"SET k v GET", "SET k v NX GET"},
+			wrong: []string{"SET k v IFDEQ x GET", "SET k v IFDNE x", "SET k v GET IFDEQ x"}, ok: []string{
+				"SET k v",
+				"SET k v GET", "SET k v NX GET",
+			},
 			forbidden: []string{"IFDEQ", "IFDNE"},
 		},
 		{name: "the command itself", wrong: []string{"SET k v", "SET k v GET", "SET k v NX"}, skipped: true},

@@ -68,8 +68,10 @@ func (g *generator) modes(w *window) {
 func (g *generator) script(w *window) {
 	g.f.chooseSlot()
 	g.f.fam = famString
-	name := pick(g.r, []string{"EVAL", "EVAL", "EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "SCRIPT", "EXISTS",
-		"FCALL", "FCALL_RO", "FUNCTION"})
+	name := pick(g.r, []string{
+		"EVAL", "EVAL", "EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "SCRIPT", "EXISTS",
+		"FCALL", "FCALL_RO", "FUNCTION",
+	})
 	switch name {
 	case "SCRIPT":
 		w.add(g.id("script|load"), []byte("SCRIPT"), []byte("LOAD"), pick(g.r, scripts))
@@ -235,8 +237,10 @@ func (g *generator) pubsub(w *window) {
 	g.f.fam = famAny
 	for range 1 + g.r.IntN(6) {
 		g.f.chooseSlot()
-		name := pick(g.r, []string{"SUBSCRIBE", "SSUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE", "UNSUBSCRIBE",
-			"SUNSUBSCRIBE", "PUNSUBSCRIBE", "PING", "HELLO", "GET", "RESET"})
+		name := pick(g.r, []string{
+			"SUBSCRIBE", "SSUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE", "UNSUBSCRIBE",
+			"SUNSUBSCRIBE", "PUNSUBSCRIBE", "PING", "HELLO", "GET", "RESET",
+		})
 		argv := [][]byte{[]byte(name)}
 		switch name {
 		case "PING":

@@ -65,6 +65,8 @@ func (g *generator) prime(w *window) {
 	for range 1 + g.r.IntN(3) {
 		add("xadd", "XADD", string(key), string(pick(g.r, autoIDs)), "f1", "v", pick(g.r, []string{"f1", "f2", "1"}), "w")
 	}
-	add("xreadgroup", "XREADGROUP", "GROUP", "g", pick(g.r, []string{"c1", "c2"}), "COUNT", pick(g.r, []string{"1",
-		"2", "0"}), "STREAMS", string(key), ">")
+	add("xreadgroup", "XREADGROUP", "GROUP", "g", pick(g.r, []string{"c1", "c2"}), "COUNT", pick(g.r, []string{
+		"1",
+		"2", "0",
+	}), "STREAMS", string(key), ">")
 }

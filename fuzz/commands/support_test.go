@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -55,6 +56,10 @@ func TestTargetWithoutBus(t *testing.T) {
 	lacks := e.Lacks()
 	if len(lacks) != 2 || lacks[0].Evidence != "ZADD" || lacks[0].Known == "" || lacks[1].Evidence != "GETRANGE" || lacks[1].Known != "" {
 		t.Errorf("the target lacks %+v", lacks)
+	}
+	summary := campaign.Summary{Lacks: lacks}
+	if list := summary.Learnable(); len(list) != 1 || !list[0].Learnable() || list[0].Cause != "divergence GETRANGE: -ERR unknown command" {
+		t.Errorf("--learn would add %+v, want only GETRANGE", list)
 	}
 }
 

@@ -323,6 +323,8 @@ func (t *topology) state() string {
 
 // puppetFields returns the fields with which the i-th puppet starts.
 func (t *topology) puppetFields(i int) []string {
-	return []string{"role=master", "slots=" + t.slotsOf(puppetNames[i]).String(), "currentEpoch=2",
-		fmt.Sprintf("configEpoch=%d", i+1), "auto=pong"}
+	return []string{
+		"role=master", "slots=" + t.slotsOf(puppetNames[i]).String(), "currentEpoch=2",
+		fmt.Sprintf("configEpoch=%d", i+1), "auto=pong",
+	}
 }

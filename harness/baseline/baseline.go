@@ -104,6 +104,8 @@ func (b *Baseline) Bind(id oracle.Identity, mode string) {
 	b.Set = known.NewSet(b.lists, id.Product, id.Version, mode, time.Now())
 }
 
+// Hold is the former name of [Baseline.Bind].
+//
 // Deprecated: Use [Baseline.Bind].
 func (b *Baseline) Hold(id oracle.Identity, mode string) { b.Bind(id, mode) }
 

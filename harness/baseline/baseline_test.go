@@ -49,7 +49,7 @@ func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 	name := file(t, "")
 	b := load(t, true, name)
 	hits := []hit{{"x/once", wrongType, "aaaaaa", "11111111"}}
-	for _, c := range strings.Fields("x/a x/b x/c x/d x/e x/f x/g") {
+	for c := range strings.FieldsSeq("x/a x/b x/c x/d x/e x/f x/g") {
 		hits = append(hits, hit{c, wrongSlot, "aaaaaa", "11111111"})
 	}
 	sum := &evidence.Summary{Causes: []evidence.CauseEntry{{Cause: wrongSlot}, {Cause: wrongType}}}

@@ -12,6 +12,8 @@ import (
 // Dir is the directory of the built-in lists in a checkout.
 const Dir = "fixtures/versions"
 
+// Brought is the former name of [BuiltIn].
+//
 // Deprecated: Use [BuiltIn].
 func Brought() ([]*known.Differences, error) { return BuiltIn() }
 

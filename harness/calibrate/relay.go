@@ -16,9 +16,13 @@ type RelayFault struct {
 // RelayFaults returns all of them, by scenario.
 func RelayFaults() []RelayFault { return relayFaults }
 
+// Lie is the former name of [RelayFault].
+//
 // Deprecated: Use [RelayFault].
 type Lie = RelayFault
 
+// Lies is the former name of [RelayFaults].
+//
 // Deprecated: Use [RelayFaults].
 func Lies() []Lie { return relayFaults }
 

@@ -41,8 +41,10 @@ func TestReleasedKeys(t *testing.T) {
 		for _, st := range c.Steps() {
 			last = st
 		}
-		step := verdict.Step{Line: last.Line, Text: last.Text(), Verdict: verdict.Fail,
-			Oracle: &verdict.Answer{Lines: want.Oracle}, Target: &verdict.Answer{Lines: want.Target, Fault: want.Fault}}
+		step := verdict.Step{
+			Line: last.Line, Text: last.Text(), Verdict: verdict.Fail,
+			Oracle: &verdict.Answer{Lines: want.Oracle}, Target: &verdict.Answer{Lines: want.Target, Fault: want.Fault},
+		}
 		res := &verdict.Result{Verdict: verdict.Fail, Steps: []verdict.Step{step}}
 		if key := cause.Of(c, res)[0].Key(); key != want.Key {
 			t.Errorf("%s: key %q, want %q", last.Text(), key, want.Key)

@@ -26,6 +26,8 @@ func Digest(cause string) string {
 	return fmt.Sprintf("%04x", uint16(crc32.ChecksumIEEE([]byte(cause))))
 }
 
+// Mistake is the former name of [Fault].
+//
 // Deprecated: Use [Fault].
 type Mistake = Fault
 

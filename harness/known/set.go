@@ -36,6 +36,8 @@ func NewSet(lists []*Differences, product, version, mode string, now time.Time) 
 // SetMode continues with the same server in another mode. No case may be running.
 func (s *Set) SetMode(mode string) { s.mode, s.modes = mode, append(s.modes, mode) }
 
+// Turn is the former name of [Set.SetMode].
+//
 // Deprecated: Use [Set.SetMode].
 func (s *Set) Turn(mode string) { s.SetMode(mode) }
 

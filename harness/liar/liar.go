@@ -19,6 +19,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
+// Lie is the former name of [Fault].
+//
 // Deprecated: Use [Fault].
 type Lie = Fault
 
@@ -45,7 +47,7 @@ func (l *Fault) Check() error {
 	case (l.Reply == nil) == (len(l.Set) == 0):
 		return errors.New("a fault must change either replies or packets")
 	case l.Packet != "" && l.Reply != nil, l.Command != "" && l.Reply == nil:
-		return errors.New("Command needs Reply, and Packet needs Set")
+		return errors.New("a fault with Command needs Reply, and one with Packet needs Set")
 	}
 	return l.set(new(bus.Header))
 }

@@ -86,8 +86,10 @@ func (n migrationNode) Written(asm.Client) (taken, waiting int64) {
 }
 
 func (n migrationNode) Settings() asm.Settings {
-	return asm.Settings{MaxLag: 1 << 20, PauseTimeout: 10_000, DrainTimeout: 60_000, MaxArchived: 32,
-		Timeout: migrationTimeout, BufferLimit: 1 << 30}
+	return asm.Settings{
+		MaxLag: 1 << 20, PauseTimeout: 10_000, DrainTimeout: 60_000, MaxArchived: 32,
+		Timeout: migrationTimeout, BufferLimit: 1 << 30,
+	}
 }
 
 func (n migrationNode) Keys(slots *slot.Set) (count int) {

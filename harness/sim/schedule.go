@@ -174,13 +174,17 @@ func opHosts(op Op) (hosts []Host) {
 // setupFields are the fields of the first line, in order.
 func (s *Setup) fields() []setupField {
 	return []setupField{
-		{"seed", func() string { return strconv.FormatUint(s.Seed, 10) },
-			func(t string) (err error) { s.Seed, err = strconv.ParseUint(t, 10, 64); return }},
+		{
+			"seed", func() string { return strconv.FormatUint(s.Seed, 10) },
+			func(t string) (err error) { s.Seed, err = strconv.ParseUint(t, 10, 64); return },
+		},
 		{"nodes", intText(&s.Nodes), setInt(&s.Nodes)},
 		{"masters", intText(&s.Masters), setInt(&s.Masters)},
 		{"machines", intText(&s.Machines), setInt(&s.Machines)},
-		{"timeout", func() string { return strconv.FormatInt(s.Timeout, 10) },
-			func(t string) (err error) { s.Timeout, err = strconv.ParseInt(t, 10, 48); return }},
+		{
+			"timeout", func() string { return strconv.FormatInt(s.Timeout, 10) },
+			func(t string) (err error) { s.Timeout, err = strconv.ParseInt(t, 10, 48); return },
+		},
 		{"validity", intText(&s.Validity), setInt(&s.Validity)},
 		{"barrier", intText(&s.Barrier), setInt(&s.Barrier)},
 		{"meet", func() string { return strconv.FormatBool(s.Meet) }, func(t string) (err error) { s.Meet, err = strconv.ParseBool(t); return }},

@@ -13,6 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
+// Again is the former name of [Retry].
+//
 // Deprecated: Use [Retry].
 type Again = Retry
 

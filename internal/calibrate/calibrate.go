@@ -211,13 +211,13 @@ func (e *engine) forEach(ctx context.Context, faults []registry.Fault, try tryFu
 			return nil
 		})
 	}
-	errs = append(errs, group.Wait())
+	err := errors.Join(group.Wait(), errors.Join(errs...))
 	outcomes := present(done)
 	if ctx.Err() != nil {
-		errs = append(errs, fmt.Errorf("interrupted: %d of %d faults were tried", len(outcomes), len(faults)))
+		err = errors.Join(err, fmt.Errorf("interrupted: %d of %d faults were tried", len(outcomes), len(faults)))
 	}
 	fmt.Fprintln(e.Progress)
-	return registry.Summarize(outcomes), errors.Join(errs...)
+	return registry.Summarize(outcomes), err
 }
 
 func printOutcome(w io.Writer, o *registry.Outcome) {

@@ -25,13 +25,14 @@ const (
 )
 
 func (k Key) String() string {
-	text := k.Kind
+	var text strings.Builder
+	text.WriteString(k.Kind)
 	for _, field := range [][2]string{{beforeSubject, k.Subject}, {beforeGot, k.Got}, {beforeWant, k.Want}, {beforeAfter, k.After}} {
 		if field[1] != "" {
-			text += field[0] + field[1]
+			text.WriteString(field[0] + field[1])
 		}
 	}
-	return text
+	return text.String()
 }
 
 // Parse returns a key whose String is text. The text of an error may contain a separator, so After is only looked for in the last field.

@@ -53,7 +53,6 @@ func (n migrationView) Written(id asm.Client) (taken, waiting int64) {
 }
 
 func (n migrationView) Settings() asm.Settings {
-
 	return asm.Settings{
 		MaxLag:       n.e.settings.MigrationHandoffMaxLagBytes,
 		PauseTimeout: n.e.settings.MigrationWritePauseTimeout,

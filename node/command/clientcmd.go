@@ -145,7 +145,7 @@ func clientKill(e *Engine, c *client.Conn) {
 				c.Err("ERR maxage should be greater than 0")
 				return
 			}
-			match = append(match, func(x *client.Conn) bool { return (e.clock.Now.Sub(x.Created))/1000 >= age })
+			match = append(match, func(x *client.Conn) bool { return e.clock.Now.Sub(x.Created)/1000 >= age })
 		case "type":
 			t := clientType(arg)
 			if t == "" {

@@ -267,7 +267,6 @@ func Supported() []Support {
 // refusal returns why a command has no handler.
 func refusal(c *table.Command) string {
 	switch {
-
 	case refusals[c.Name] != "":
 		return refusals[c.Name]
 	case c.Has(table.Module):

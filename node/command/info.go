@@ -63,7 +63,7 @@ func (e *Engine) info(words []string) string {
 }
 
 func (e *Engine) infoServer(add func(string, any)) {
-	up := (e.clock.Now.Sub(clock.Real(e.Facts.StartTime))) / 1000
+	up := e.clock.Now.Sub(clock.Real(e.Facts.StartTime)) / 1000
 	add("redis_version", Version)
 	add("redis_git_sha1", "00000000")
 	add("redis_git_dirty", 0)

@@ -63,6 +63,6 @@ func (e *Engine) infoPersistence(add func(string, any)) {
 		add("loading_total_bytes", l.total)
 		add("loading_loaded_bytes", l.read)
 		add("loading_loaded_perc", fmt.Sprintf("%.2f", stats.Percent(l.read, l.total)))
-		add("loading_eta_seconds", max((e.clock.Mono.Sub(clock.Mono(e.Facts.StartTime)))/1000*(l.total-l.read)/(l.read+1), 1))
+		add("loading_eta_seconds", max(e.clock.Mono.Sub(clock.Mono(e.Facts.StartTime))/1000*(l.total-l.read)/(l.read+1), 1))
 	}
 }

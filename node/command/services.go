@@ -81,7 +81,7 @@ func (s services) MemoryUse() stats.MemoryUse {
 	total := e.reportedMemory() // this may evict keys, so it comes first
 	use := e.scripts.MemoryUse()
 	use.Total, use.AOFBuffer = total, int64(e.propagation.Buffered())
-	use.Backlog, use.FullSyncBuffer = int64(e.downstream.Backlog.Len()), int64(e.upstream.Link.Buffered())
+	use.Backlog, use.FullSyncBuffer = int64(e.downstream.Backlog.Len()), e.upstream.Link.Buffered()
 	use.MigrationOut, use.MigrationIn, use.MigrationPeak = e.migrationBuffers()
 	return use
 }

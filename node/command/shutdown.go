@@ -96,7 +96,7 @@ func (e *Engine) finishShutdown() {
 	for _, c := range e.downstream.Replicas {
 		if r := c.Repl; r.Acked != e.downstream.Backlog.Offset {
 			e.env.Logf(cluster.LevelNotice, "Lagging replica %s reported offset %d behind master, lag=%d, state=%s.",
-				c.Peer, e.downstream.Backlog.Offset-r.Acked, (e.clock.Mono.Sub(r.LastAck))/1000, r.State)
+				c.Peer, e.downstream.Backlog.Offset-r.Acked, e.clock.Mono.Sub(r.LastAck)/1000, r.State)
 		}
 	}
 	if n := len(e.downstream.Replicas); n > 0 {

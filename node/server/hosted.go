@@ -12,7 +12,7 @@ import (
 	"sync"
 )
 
-// HostedFlag, as the first argument of Main, selects hosted mode: one process runs many nodes, controlled by lines on its standard input. A
+// HostedFlag selects hosted mode as the first argument of Main: one process runs many nodes, controlled by lines on its standard input. A
 // test harness starts and stops hundreds of short-lived nodes, and most of their cost would be starting a process and its runtime. Further
 // arguments are ignored; they only label the process.
 //

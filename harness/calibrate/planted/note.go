@@ -7,7 +7,7 @@ const (
 	PlayEnv = "SLOTNODE_PLAY"
 )
 
-// Start, if set, receives the configuration of each new core, and may change it.
+// Start receives the configuration of each new core, and may change it. It may be nil.
 var Start func(cfg any)
 
 // Note passes a call to the core's random source, if that is a recorder.

@@ -152,7 +152,6 @@ func (us *Users) Start() error {
 // Load puts the users of the ACL file in the place of those that are there: all or none. Who has another user's rights now keeps
 // his connection. Mirrors acl.c:ACLLoadFromFile.
 func (us *Users) Load() error {
-
 	text, err := us.file.ReadUsers()
 	if err != nil {
 		return err
@@ -182,6 +181,5 @@ func (us *Users) Load() error {
 }
 
 func (us *Users) save() error {
-
 	return us.file.WriteUsers(strings.Join(acl.Lines(us.ByName), "\n") + "\n")
 }

@@ -48,6 +48,7 @@ func (c *Conn) RangeArg(b []byte, low int64, wrong string) (int64, bool) {
 	return n, true
 }
 
+// NotInt is Redis's error for an argument that is not an integer.
 const NotInt = "ERR value is not an integer or out of range"
 
 // CloneArgs copies an argument vector into memory of its own.

@@ -135,6 +135,7 @@ func (c *Conn) Touched() bool { return c.touched }
 // MustObey reports whether the client is a master or a log, whose commands are not questioned. Mirrors server.c:mustObeyClient.
 func (c *Conn) MustObey() bool { return c.ID == 0 }
 
+// Has reports whether any of the flags is set.
 func (c *Conn) Has(f Flag) bool { return c.Flags&f != 0 }
 
 // IsLocal reports whether the client is on this machine.
@@ -146,6 +147,7 @@ func (c *Conn) IsLocal() bool {
 // written Out.
 func (c *Conn) Closing() bool { return c.Has(CloseAfterReply | CloseNow) }
 
+// Subscriptions counts the client's channels, patterns and shard channels.
 func (c *Conn) Subscriptions() int { return len(c.Channels) + len(c.Patterns) + len(c.ShardChannels) }
 
 // OutputClass is the class by which client-output-buffer-limit knows the client. Mirrors networking.c:getClientType.

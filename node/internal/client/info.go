@@ -58,7 +58,7 @@ func (r *Registry) AppendInfo(b []byte, c *Conn) []byte {
 	return fmt.Appendf(b, "id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=0 sub=%d psub=%d ssub=%d multi=%d watch=%d"+
 		" qbuf=%d qbuf-free=%d argv-mem=%d multi-mem=%d rbs=%d rbp=%d obl=%d oll=%d omem=%d tot-mem=%d events=%s cmd=%s user=%s redir=%d resp=%d"+
 		" lib-name=%s lib-ver=%s io-thread=0 tot-net-in=%d tot-net-out=%d tot-cmds=%d\n",
-		c.ID, c.Peer, c.Local, c.FD, c.Name, (r.clock.Now.Sub(c.Created))/1000, (r.clock.Now.Sub(c.LastActive))/1000, flags,
+		c.ID, c.Peer, c.Local, c.FD, c.Name, r.clock.Now.Sub(c.Created)/1000, r.clock.Now.Sub(c.LastActive)/1000, flags,
 		len(c.Channels), len(c.Patterns), len(c.ShardChannels), multi, len(c.Watched),
 		m.Query, m.QueryFree, m.Args, m.Multi, m.Reply, m.ReplyPeak, m.InReply, m.Blocks, m.BlockBytes, m.Total, m.events(), cmd, c.User.Name, c.RedirectID(), c.Proto, c.LibName, c.LibVersion, c.BytesIn, c.BytesOut, c.Commands)
 }

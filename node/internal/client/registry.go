@@ -110,6 +110,7 @@ func (r *Registry) Touch(c *Conn) {
 	}
 }
 
+// ByID returns nil if no client has the id.
 func (r *Registry) ByID(id int64) *Conn {
 	i, found := slices.BinarySearchFunc(r.All, id, func(c *Conn, id int64) int { return cmp.Compare(int64(c.ID), id) })
 	if !found {

@@ -9,19 +9,34 @@ import (
 
 // The reply functions. RESP2 clients get the RESP2 form of every type.
 
-func (c *Conn) OK()             { c.Out = append(c.Out, "+OK\r\n"...) }
+// OK replies +OK.
+func (c *Conn) OK() { c.Out = append(c.Out, "+OK\r\n"...) }
+
+// Status replies with a simple string.
 func (c *Conn) Status(s string) { c.Out = resp.AppendSimple(c.Out, s) }
-func (c *Conn) Int(n int64)     { c.Out = resp.AppendInt(c.Out, n) }
-func (c *Conn) Bulk(b []byte)   { c.Out = resp.AppendBulk(c.Out, b) }
-func (c *Conn) Text(s string)   { c.Out = resp.AppendBulkString(c.Out, s) }
-func (c *Conn) Array(n int)     { c.Out = resp.AppendArray(c.Out, n) }
+
+// Int replies with an integer.
+func (c *Conn) Int(n int64) { c.Out = resp.AppendInt(c.Out, n) }
+
+// Bulk replies with a bulk string.
+func (c *Conn) Bulk(b []byte) { c.Out = resp.AppendBulk(c.Out, b) }
+
+// Text is Bulk for a string.
+func (c *Conn) Text(s string) { c.Out = resp.AppendBulkString(c.Out, s) }
+
+// Array begins an array of n elements.
+func (c *Conn) Array(n int) { c.Out = resp.AppendArray(c.Out, n) }
 
 // Err replies with an error; text begins with its code.
 func (c *Conn) Err(text string) { c.Out = resp.AppendError(c.Out, text) }
 
+// SyntaxError replies with Redis's shared.syntaxerr.
 func (c *Conn) SyntaxError() { c.Err("ERR syntax error") }
-func (c *Conn) ArityError()  { c.Err("ERR " + c.Cmd.WrongArity()) }
 
+// ArityError rejects the number of arguments of the current command.
+func (c *Conn) ArityError() { c.Err("ERR " + c.Cmd.WrongArity()) }
+
+// Null replies with a null, in RESP2 a null bulk string.
 func (c *Conn) Null() {
 	if c.Proto == 3 {
 		c.Out = resp.AppendNull(c.Out)
@@ -30,6 +45,7 @@ func (c *Conn) Null() {
 	}
 }
 
+// NullArray replies with a null, in RESP2 a null array.
 func (c *Conn) NullArray() {
 	if c.Proto == 3 {
 		c.Out = resp.AppendNull(c.Out)
@@ -38,6 +54,7 @@ func (c *Conn) NullArray() {
 	}
 }
 
+// Map begins a map of n pairs, in RESP2 an array of 2n elements.
 func (c *Conn) Map(n int) {
 	if c.Proto == 3 {
 		c.Out = resp.AppendMap(c.Out, n)
@@ -46,6 +63,7 @@ func (c *Conn) Map(n int) {
 	}
 }
 
+// Set begins a set of n elements, in RESP2 an array.
 func (c *Conn) Set(n int) {
 	if c.Proto == 3 {
 		c.Out = resp.AppendSet(c.Out, n)
@@ -54,6 +72,7 @@ func (c *Conn) Set(n int) {
 	}
 }
 
+// Push begins a push message of n elements, in RESP2 an array.
 func (c *Conn) Push(n int) {
 	if c.Proto == 3 {
 		c.Out = resp.AppendPush(c.Out, n)
@@ -79,6 +98,7 @@ func (c *Conn) Lines(ls []string) {
 	}
 }
 
+// Texts replies with an array of bulk strings.
 func (c *Conn) Texts(list []string) {
 	c.Array(len(list))
 	for _, t := range list {
@@ -86,6 +106,7 @@ func (c *Conn) Texts(list []string) {
 	}
 }
 
+// Double replies with a double, in RESP2 a bulk string.
 func (c *Conn) Double(f float64) {
 	if c.Proto == 3 {
 		c.Out = resp.AppendDouble(c.Out, f)

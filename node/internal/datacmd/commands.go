@@ -6,7 +6,7 @@ import (
 )
 
 // Commands returns the handlers of this package, by full command name.
-func Commands() map[string]handler {
+func Commands() map[string]func(*Keyspace, *client.Conn) {
 	return map[string]handler{
 		"del":             del,
 		"unlink":          del,

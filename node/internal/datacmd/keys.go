@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// The node has one database. In standalone mode it answers as Redis does with "databases 1".
+// NoSuchDB is the error for any database but 0. In standalone mode the node answers as Redis does with "databases 1".
 const NoSuchDB = "ERR DB index is out of range"
 
 func del(ks *Keyspace, c *client.Conn) {

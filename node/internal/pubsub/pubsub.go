@@ -31,7 +31,7 @@ type handler = func(h *Hub, c *client.Conn)
 type subscribers struct{ list []*client.Conn }
 
 // Commands returns the handlers of this package, by full command name.
-func Commands() map[string]handler {
+func Commands() map[string]func(*Hub, *client.Conn) {
 	return map[string]handler{
 		"subscribe":            subscribeTo(channelSpace),
 		"psubscribe":           subscribeTo(patternSpace),
@@ -164,6 +164,7 @@ func (h *Hub) unsubscribeSpace(c *client.Conn, s *space, notify bool) {
 	}
 }
 
+// UnsubscribeAll ends a client's subscriptions without notifying it.
 func (h *Hub) UnsubscribeAll(c *client.Conn) {
 	for _, s := range []*space{channelSpace, patternSpace, shardSpace} {
 		h.unsubscribeSpace(c, s, false)

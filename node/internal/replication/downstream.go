@@ -105,6 +105,7 @@ func Commands() map[string]func(*Downstream, *client.Conn) {
 	}
 }
 
+// TooFewReplicas is the error for a write while min-replicas-to-write is not met.
 const TooFewReplicas = "NOREPLICAS Not enough good replicas to write."
 
 // NewID is the id of a new stream.
@@ -184,7 +185,7 @@ func (d *Downstream) Feed(b []byte) {
 func (d *Downstream) goodReplicas() int64 {
 	n := int64(0)
 	for _, c := range d.Replicas {
-		if c.Repl.State == client.Online && (d.Clock.Mono.Sub(c.Repl.LastAck))/1000 <= d.Settings.MinReplicasMaxLag {
+		if c.Repl.State == client.Online && d.Clock.Mono.Sub(c.Repl.LastAck)/1000 <= d.Settings.MinReplicasMaxLag {
 			n++
 		}
 	}
@@ -233,7 +234,7 @@ func (d *Downstream) RefuseReply(c *client.Conn, start int) {
 // stream gets a new ID. Mirrors that part of replication.c:replicationCron.
 func (d *Downstream) dropIdleBacklog() {
 	limit := d.Settings.ReplBacklogTTL
-	if !d.Backlog.Active() || d.upstream.Following() != nil || limit == 0 || (d.Clock.Mono.Sub(d.noReplicasSince))/1000 <= limit {
+	if !d.Backlog.Active() || d.upstream.Following() != nil || limit == 0 || d.Clock.Mono.Sub(d.noReplicasSince)/1000 <= limit {
 		return
 	}
 	d.Backlog.Drop(d.NewID())

@@ -44,6 +44,7 @@ func role(d *Downstream, c *client.Conn) {
 	}
 }
 
+// Info adds the fields of INFO replication.
 func (d *Downstream) Info(add func(string, any)) {
 	if m := d.upstream.Following(); m != nil {
 		d.upstream.info(m, add)
@@ -66,7 +67,7 @@ func (d *Downstream) Info(add func(string, any)) {
 		ip, port := c.ReplicaAddr()
 		lag := int64(0)
 		if c.Repl.State == client.Online {
-			lag = (d.Clock.Mono.Sub(c.Repl.LastAck)) / 1000
+			lag = d.Clock.Mono.Sub(c.Repl.LastAck) / 1000
 		}
 		add("slave"+strconv.Itoa(shown), fmt.Sprintf("ip=%s,port=%d,state=%s,offset=%d,lag=%d,io-thread=0", ip, port, c.Repl.State, c.Repl.Acked, lag))
 		shown++
@@ -94,7 +95,7 @@ func (d *Downstream) Info(add func(string, any)) {
 // info is what a replica says of the link to its master.
 func (u *Upstream) info(m *Addr, add func(string, any)) {
 	f := u.Link
-	seconds := func(since int64) int64 { return (u.Clock.Mono.Sub(clock.Mono(since))) / 1000 }
+	seconds := func(since int64) int64 { return u.Clock.Mono.Sub(clock.Mono(since)) / 1000 }
 	syncs := f.State() == repl.Sync
 	add("role", "slave")
 	add("master_host", m.Host)

@@ -17,6 +17,7 @@ type Stream struct {
 	begun  []byte     // their bytes, which are passed on only with the EXEC
 }
 
+// NewStream returns an empty stream.
 func NewStream() *Stream {
 	f := &Stream{}
 	f.CommandReader = resp.NewCommandReader(f, resp.CommandLimits{MaxBulk: maxStreamBulk, MaxQueryBuffer: maxStreamBulk})

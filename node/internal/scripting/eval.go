@@ -181,6 +181,7 @@ func (st *Store) addScript(c *client.Conn, text string, loaded bool) *Script {
 	return s
 }
 
+// Touch marks a script as the most recently used, so that it is evicted last.
 func (st *Store) Touch(s *Script) {
 	st.uses++
 	s.used = st.uses

@@ -130,7 +130,7 @@ func Parse(c *config.Config) (s Settings) {
 	s.AllChannelsByDefault = c.Text("acl-pubsub-default") == "allchannels"
 	s.Bind = strings.Fields(c.Text("bind"))
 	s.Events = event.Parse(c.Text("notify-keyspace-events"))
-	for _, text := range strings.Fields(c.Text("latency-tracking-info-percentiles")) {
+	for text := range strings.FieldsSeq(c.Text("latency-tracking-info-percentiles")) {
 		if value, err := strconv.ParseFloat(text, 64); err == nil {
 			s.LatencyPercentiles = append(s.LatencyPercentiles, Percentile{text, value})
 		}

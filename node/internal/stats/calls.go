@@ -64,6 +64,7 @@ func (s *Stats) RecordDuration(c *client.Conn, n *CommandStats, micros int64) {
 	}
 }
 
+// InfoCommands adds the fields of INFO commandstats.
 func (s *Stats) InfoCommands(add func(string, any)) {
 	for _, cmd := range s.calledCommands() {
 		if n := cmd.calls; n.Calls+n.Rejected+n.Failed > 0 {
@@ -79,7 +80,6 @@ func (s *Stats) InfoCommands(add func(string, any)) {
 
 // InfoLatencies mirrors server.c:genRedisInfoStringLatencyStats.
 func (s *Stats) InfoLatencies(add func(string, any)) {
-
 	for _, cmd := range s.calledCommands() {
 		if cmd.calls.latency == nil {
 			continue
@@ -156,6 +156,7 @@ const (
 	noErrorCodes  = "ERRORSTATS_DISABLED"
 )
 
+// InfoErrors adds the fields of INFO errorstats.
 func (s *Stats) InfoErrors(add func(string, any)) {
 	for _, code := range slices.Sorted(maps.Keys(s.byError)) {
 		add("errorstat_"+code, fmt.Sprintf("count=%d", s.byError[code]))

@@ -59,12 +59,13 @@ func (h *Heap) Measure(limit int64) int64 {
 	if h.Own && limit <= smallHeap && h.Live <= limit { // collections are cheap, and a megabyte would be much
 		slack = max(limit-h.Live, 32<<10)
 	}
-	if used-h.allocated > slack || (h.Clock.Now.Sub(h.cleaned))*1000 > cleanPause*h.took {
+	if used-h.allocated > slack || h.Clock.Now.Sub(h.cleaned)*1000 > cleanPause*h.took {
 		h.Collect()
 	}
 	return h.Live
 }
 
+// Collect runs the garbage collector and measures what is still in use.
 func (h *Heap) Collect() {
 	began := h.Gauges.Micros()
 	runtime.GC()

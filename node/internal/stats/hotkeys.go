@@ -114,6 +114,7 @@ func (s *Stats) ExpireHotkeys() {
 	}
 }
 
+// InfoHotkeys adds the fields of INFO hotkeys.
 func (s *Stats) InfoHotkeys(add func(string, any)) {
 	if s.hotkeys != nil {
 		add("hotkeys-tracking-active", cstr.BoolInt(s.hotkeys.active))

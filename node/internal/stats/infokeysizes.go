@@ -81,6 +81,7 @@ func binName(length int) string {
 	return fmt.Sprintf("%d%s", 1<<(power%10), unit)
 }
 
+// InfoKeyspace adds the fields of INFO keyspace.
 func (s *Stats) InfoKeyspace(add func(string, any)) {
 	if n := s.DB.Len(); n > 0 {
 		ttl, _ := s.DB.Expiry(s.Clock.Now.Ms())

@@ -18,6 +18,7 @@ func Human(n int64) string {
 	return fmt.Sprintf("%.2f%c", size, units[0])
 }
 
+// Percent returns part as a percentage of whole, or zero if whole is zero.
 func Percent(part, whole int64) float64 {
 	if whole == 0 {
 		return 0
