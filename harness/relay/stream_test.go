@@ -114,7 +114,7 @@ func TestAbandonedAttemptNeverArrives(t *testing.T) {
 	s.awaitHeld("a")
 	must(t, a.(*net.TCPConn).CloseWrite())
 	must(t, a.SetDeadline(time.Now().Add(testTime)))
-	if _, err := a.Read(make([]byte, 1)); err != io.EOF { //nolint:errorlint // Read returns it unwrapped
+	if _, err := a.Read(make([]byte, 1)); err != io.EOF {
 		t.Fatalf("the relay keeps the link: %v", err)
 	}
 	must(t, s.Heal("a", "c"))

@@ -21,7 +21,7 @@ func checkSaved(name, dir string, packet bus.View) *record.Violation {
 	_, vars, _ := strings.Cut(string(text), "\nvars ")
 	var current, lastVote uint64
 	if _, err := fmt.Sscanf(vars, "currentEpoch %d lastVoteEpoch %d\n", &current, &lastVote); err != nil {
-		return nil //nolint:nilerr // see above
+		return nil
 	}
 	for text := range strings.Lines(string(text)) {
 		sender := packet.Sender()

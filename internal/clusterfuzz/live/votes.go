@@ -114,7 +114,7 @@ func (e *elections) observe(ev relay.TraceEvent) *record.Violation {
 	case bus.TypeAuthRequest:
 		p, err := bus.Parse(ev.Bytes)
 		if err != nil {
-			return nil //nolint:nilerr // its receiver drops it too
+			return nil // its receiver drops it too
 		}
 		r := &request{
 			candidate: ev.From, voter: ev.To, epoch: p.CurrentEpoch, master: p.ReplicaOf, at: ev.At,
