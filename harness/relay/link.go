@@ -22,19 +22,19 @@ const (
 	strayLen = 16 << 10
 )
 
-// link is one connection to a node, from whoever dialled its relay. The connection to
+// link is one connection to a node, from whoever dialed its relay. The connection to
 // the node itself is made for the first frame that may pass: while a pair is cut, the
-// node does not even hear of an attempt.
+// node does not even see a connection attempt.
 type link struct {
 	net   *Net
 	relay *relay
-	front *net.TCPConn    // to the dialler
+	front *net.TCPConn    // to the dialer
 	ctx   context.Context // ends with the link
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 
 	dialler bus.ID       // as its last frame said; zero until one came. Guarded by net.mu
-	back    *net.TCPConn // to the node; nil until dialled. Guarded by net.mu
+	back    *net.TCPConn // to the node; nil until dialed. Guarded by net.mu
 }
 
 // item is a frame under way.
@@ -60,7 +60,7 @@ func (l *link) run() {
 	l.net.mu.Unlock()
 }
 
-// pump starts moving what comes in on c: from the dialler to the node, or back.
+// pump starts moving what comes in on c: from the dialer to the node, or back.
 func (l *link) pump(c *net.TCPConn, forth bool) {
 	queue := make(chan item, queueLen)
 	l.wg.Go(func() { l.read(c, forth, queue) })
@@ -92,8 +92,8 @@ func (l *link) end() {
 	l.close()
 }
 
-// direction is the pair whose rule holds for a frame: the dialler may have got its
-// name only after it dialled.
+// direction is the pair whose rule holds for a frame: the dialer may have got its
+// name only after it dialed.
 func (l *link) direction(forth bool) direction {
 	l.net.mu.RLock()
 	defer l.net.mu.RUnlock()
@@ -233,7 +233,7 @@ func (l *link) open(forth bool, frame []byte) bool {
 	}
 }
 
-// dial returns the connection to the node, making it at first. Without one the dialler
+// dial returns the connection to the node, making it at first. Without one the dialer
 // is refused. Only the writer of the way forth calls it.
 func (l *link) dial() *net.TCPConn {
 	l.net.mu.RLock()

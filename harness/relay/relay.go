@@ -32,43 +32,40 @@ type How uint8
 // The ways to cut. The zero value lets everything pass.
 const (
 	None How = iota
-	// Silence holds every frame back, and the end of a link too, until it is healed: both
-	// ends keep their connections and hear nothing. Nothing is lost, since TCP sends again
-	// what did not arrive: a node that hears its peer on one link and waits on another for
-	// an answer that can never come is in a state that no network brings about.
+	// Silence holds back every frame, and the closing of a link, until the cut is healed. Both ends keep their connections and receive
+	// nothing. No frame is dropped, because TCP would retransmit it: a connection that works but has lost data cannot occur.
 	Silence
 	// Reset resets every link of the pair, and each new one at its first frame.
 	Reset
 )
 
-// Fate is what became of a frame.
+// Fate is what the relay did with a frame.
 type Fate uint8
 
 // The fates of a frame.
 const (
 	Passed  Fate = iota // written to its receiver
-	Held                // held back by Silence; it is told of again when it gets on
+	Held                // held back by Silence; it is reported again when it is delivered
 	Refused             // its link was reset
 )
 
 // TraceEvent is one frame and its fate.
 type TraceEvent struct {
 	At       time.Time
-	From, To string         // names; From or To is "" while a dialling stranger is unknown
-	Src, Dst netip.AddrPort // of the link as its dialler sees it
+	From, To string         // names; From or To is "" while a dialing stranger is unknown
+	Src, Dst netip.AddrPort // of the link as its dialer sees it
 	Fate     Fate
 	Bytes    []byte // must not be kept or changed
 }
 
 // Config describes a network of relays.
 type Config struct {
-	// Trace, if set, is told of every frame. It is called from several goroutines at
-	// once and must not call the network.
+	// Trace, if set, is called for every frame. Calls are concurrent, and must not call methods of the [Net].
 	Trace func(TraceEvent)
-	// Stream passes bytes on as they come instead of looking for bus frames. The dialler
+	// Stream passes bytes on as they come instead of looking for bus frames. The dialer
 	// must speak first, and has a name only through [Net.KnowSource].
 	Stream bool
-	// DropUnopened discards a link that its dialler opens and closes again while the direction is silent.
+	// DropUnopened discards a link that its dialer opens and closes again while the direction is silent.
 	// On a real network that connection would never have been made.
 	DropUnopened bool
 }

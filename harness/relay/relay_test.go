@@ -179,7 +179,7 @@ func TestSilenceHoldsAttemptsAndEnds(t *testing.T) {
 	must(t, p.net.Heal("a", "b"))
 	must(t, p.net.Heal("b", "a"))
 	wantClosed(t, p.b, "in1")            // what became of the old link comes through
-	want(t, p.b, "in2", bus.TypeMeet, 2) // the node hears of the new link only now
+	want(t, p.b, "in2", bus.TypeMeet, 2) // the node sees the new link only now
 	send(t, p.a, "new", "PING currentEpoch=4")
 	want(t, p.b, "in2", bus.TypePing, 4)
 }

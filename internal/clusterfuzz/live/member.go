@@ -34,7 +34,7 @@ type member struct {
 	server *Server
 	node   oracle.Node
 	id     string
-	// life changes whenever the node is killed, started or reset, so that a reply from before can be told apart.
+	// life changes whenever the node is killed, started or reset, so that a reply from before can be recognized.
 	life         int
 	down, paused bool
 	// outside is set once the node has been reset, so that it must be introduced to the others again.

@@ -112,7 +112,7 @@ const ConfigEpochFalls = "the config epoch of a master falls"
 
 // checkEpochs compares two views of one node. voted is an epoch in which the node had voted before the second was taken.
 //
-// Redis does not save an epoch that it has only heard of, so the current epoch may fall in a restart, but not below a vote.
+// Redis does not save an epoch that it has only seen in a packet, so the current epoch may fall in a restart, but not below a vote.
 func checkEpochs(name string, before, now *view, voted uint64) *record.Violation {
 	current, err := strconv.ParseUint(field(now.info, "cluster_current_epoch"), 10, 64)
 	if err == nil && current < voted {

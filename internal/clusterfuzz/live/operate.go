@@ -147,7 +147,7 @@ func (c *cluster) reset(ctx context.Context, m *member, hard, forget bool) error
 	}
 	for _, v := range all {
 		if forget && v.member != m {
-			_, _ = v.do(ctx, "CLUSTER", "FORGET", id) // it may have heard of that already; join tries again
+			_, _ = v.do(ctx, "CLUSTER", "FORGET", id) // it may have forgotten the node already; join retries
 		}
 	}
 	_, refused := m.do(ctx, "CLUSTER", "RESET", mode)

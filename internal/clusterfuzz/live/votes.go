@@ -43,7 +43,7 @@ type request struct {
 	candidate, voter, voterID string
 	epoch                     uint64
 	master                    bus.ID
-	// known is set if the voter had been told of that master, and stale if it knew a newer owner of the slots.
+	// known is set if the voter knew that master, and stale if it knew a newer owner of the slots.
 	forced, known, stale bool
 	// granted is zero while no vote has been seen.
 	at, granted time.Time

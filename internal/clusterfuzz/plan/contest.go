@@ -88,7 +88,7 @@ func (g *generator) rivalCandidates() {
 	g.add(g.between(1000, 1500), &sim.Heal{})
 }
 
-// collideEpochs bumps the epochs of all masters before they hear of each other's.
+// collideEpochs bumps the epochs of all masters before they see each other's.
 func (g *generator) collideEpochs() {
 	for a := range g.Shards {
 		for b := range g.Shards {

@@ -14,7 +14,7 @@ var idle = map[string]string{
 		"active-defrag-threshold-lower active-defrag-threshold-upper activerehashing crash-memcheck-enabled disable-thp jemalloc-bg-thread " +
 		"lazyfree-lazy-user-del replica-lazy-flush",
 	"one thread runs all commands":                     "bio-cpulist io-threads lookahead prefetch-batch-max-size",
-	"this work is not cut into parts by a limit":       "active-expire-effort dynamic-hz max-new-connections-per-cycle maxmemory-eviction-tenacity",
+	"slotnode does not throttle this work":             "active-expire-effort dynamic-hz max-new-connections-per-cycle maxmemory-eviction-tenacity",
 	"every replica gets a snapshot of its own at once": "repl-diskless-sync-delay repl-diskless-sync-max-replicas",
 	"a crash always ends the process with exit code 1": "use-exit-on-panic",
 	"every payload is checked":                         "sanitize-dump-payload",

@@ -75,7 +75,7 @@ func TestIdle(t *testing.T) {
 	if err := c.Load("io-threads 4\nuse-exit-on-panic no\nactivedefrag yes\nactive-expire-effort 2\nhz 20", nil); err != nil {
 		t.Fatal(err)
 	}
-	want := "active-expire-effort has no effect: this work is not cut into parts by a limit\nactivedefrag has no effect: Go manages the memory\nio-threads has no effect: one thread runs all commands"
+	want := "active-expire-effort has no effect: slotnode does not throttle this work\nactivedefrag has no effect: Go manages the memory\nio-threads has no effect: one thread runs all commands"
 	if got := strings.Join(c.Idle(c.Touched()...), "\n"); got != want {
 		t.Errorf("%s", got)
 	}
