@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// AppendState appends to b the commands that make all keys but those that are about to go with their slots, and the functions.
+// AppendState appends to b the commands that recreate the functions and all keys, except keys in slots that await trimming.
 func (e *Engine) AppendState(b []byte) []byte {
 	b = AppendLibraries(b, e.scripts.Libraries.Sources())
 	doomed := e.migration.Doomed()
@@ -22,10 +22,10 @@ func (e *Engine) AppendState(b []byte) []byte {
 	return b
 }
 
-// wordsPerCommand bounds a command of the log (server.h:AOF_REWRITE_ITEMS_PER_CMD).
+// wordsPerCommand limits the size of a rewritten command (server.h:AOF_REWRITE_ITEMS_PER_CMD).
 const wordsPerCommand = 64
 
-// AppendLibraries appends the commands that make libraries of functions.
+// AppendLibraries appends a FUNCTION LOAD command for each library.
 func AppendLibraries(b []byte, sources [][]byte) []byte {
 	for _, s := range sources {
 		b = resp.AppendCommand(b, []byte("FUNCTION"), []byte("LOAD"), s)
@@ -33,8 +33,7 @@ func AppendLibraries(b []byte, sources [][]byte) []byte {
 	return b
 }
 
-// AppendObject appends the commands that make a key that is not there.
-// Mirrors aof.c:rewriteObject.
+// AppendObject appends the commands that recreate a key, which must not exist yet. Mirrors aof.c:rewriteObject.
 func AppendObject(b []byte, o *store.Object) []byte {
 	if o.Kind == store.Stream {
 		return resp.AppendCommand(b, []byte("RESTORE"), []byte(o.Key()), strconv.AppendInt(nil, o.Expire(), 10),
@@ -78,7 +77,7 @@ func appendExpire(b []byte, o *store.Object) []byte {
 	return b
 }
 
-// appendTimedHash appends what makes a hash some of whose fields have a time to live. Mirrors aof.c:rewriteHashObject.
+// appendTimedHash appends the commands that recreate a hash with field TTLs. Mirrors aof.c:rewriteHashObject.
 func appendTimedHash(b []byte, o *store.Object) []byte {
 	for i := range o.Dict.Len() {
 		field, value := o.Dict.At(i)

@@ -15,13 +15,13 @@ import (
 // migration is the engine's side of atomic slot migration. The protocol is in the embedded manager.
 type migration struct {
 	*asm.Manager
-	// keptForTrim are slots that were lost to a task. Their keys are trimmed, not dropped.
+	// keptForTrim are slots that a migration task moved away. Their keys are trimmed, not dropped.
 	keptForTrim slot.Set
 	// inbox holds the source's stream for each channel. An entry is nil until bytes arrive.
 	inbox [2]*replication.Stream
 	// nextTrim is when active trimming deletes the next batch.
 	nextTrim clock.Mono
-	// paused is set while writes wait for the hand-off, and resume from its end until the waiting commands have run.
+	// paused is set while writes are paused for the handoff. resume is set from the end of the pause until postponed commands have run.
 	paused, resume bool
 	// pendingTask is the task state that the replicas get if a manual failover's pause ends without a failover.
 	pendingTask []byte
@@ -29,7 +29,7 @@ type migration struct {
 
 var errNoSlotHost = errors.New("Operation not supported") //nolint:staticcheck // as the C library words it
 
-// moveNode is what the migrations see of the engine.
+// migrationView is the engine as the migration manager sees it.
 type migrationView struct{ e *Engine }
 
 func (n migrationView) ID() bus.ID                       { return n.e.Cluster.ID() }
@@ -64,7 +64,6 @@ func (n migrationView) Settings() asm.Settings {
 	}
 }
 
-// keysIn is how many keys there are in slots.
 func (e *Engine) keysIn(slots *slot.Set) (count int) {
 	used := e.DB.Populated()
 	for s := range used.All() {
@@ -75,7 +74,7 @@ func (e *Engine) keysIn(slots *slot.Set) (count int) {
 	return count
 }
 
-// performMigration performs the effects of the migrations, and those that follow from them.
+// performMigration performs the migration manager's effects until none are left.
 func (e *Engine) performMigration() {
 	for list := e.migration.Effects(); len(list) > 0; list = e.migration.Effects() {
 		for _, effect := range list {
@@ -157,7 +156,7 @@ func (e *Engine) sendPendingTask() {
 	}
 }
 
-// claimSlots makes the imported slots this node's own.
+// claimSlots takes ownership of the imported slots.
 func (e *Engine) claimSlots(slots slot.Set) {
 	if r := e.host.recorder; r != nil {
 		r.WriteJournal()
@@ -169,7 +168,7 @@ func (e *Engine) claimSlots(slots slot.Set) {
 	e.migration.Claimed(e.clock.Mono.Ms())
 }
 
-// MigrationCron looks after migrations that do not get on. The driver calls it every 100 ms.
+// MigrationCron runs the periodic work of slot migration, such as timeouts and trimming. The driver calls it every 100 ms.
 func (e *Engine) MigrationCron() {
 	e.migration.Tick(e.clock.Mono.Ms())
 	e.performMigration()
@@ -177,13 +176,12 @@ func (e *Engine) MigrationCron() {
 	e.trimSome()
 }
 
-// cancelMigration cancels the migration that goes on, if any.
 func (e *Engine) cancelMigration(reason string) {
 	e.migration.CancelAll(e.clock.Mono.Ms(), reason)
 	e.performMigration()
 }
 
-// slotsLost notes which keys the loss of slots in the cluster leaves to a migration.
+// slotsLost notifies the migration manager of lost slots, and records them if it will trim their keys.
 func (e *Engine) slotsLost(lost slot.Set) {
 	if e.migration.SlotsLost(e.clock.Mono.Ms(), &lost) {
 		e.migration.keptForTrim = lost

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// doomedRig is an engine with a key whose slot belongs to the other node, and which does not go yet, and one that stays.
+// doomedRig returns an engine with one key that awaits trimming in the other node's slot, and one key that stays.
 func doomedRig(t *testing.T) *rig {
 	r := newRig(t)
 	r.run(`x DEBUG ASM-TRIM-METHOD active -1 => +OK`)
@@ -26,7 +26,7 @@ func doomedRig(t *testing.T) *rig {
 	return r
 }
 
-// What the master writes to a slot that comes back waits until the old keys are gone, else it would go with them. All behind it waits too.
+// The master's stream stops at a write to a slot under trimming, which would otherwise delete the new key too.
 func TestStreamWaitsForTrim(t *testing.T) {
 	r := doomedRig(t)
 	stream := slices.Concat(resp.AppendCommandStrings(nil, "SET", "{b}1", "x"), resp.AppendCommandStrings(nil, "SET", "a", "new"),
@@ -51,7 +51,7 @@ func TestStreamWaitsForTrim(t *testing.T) {
 	}
 }
 
-// Keys that go with their slots are in no file: nothing that follows in the log would delete them.
+// Files omit keys that await trimming, because nothing later in the append-only file would delete them.
 func TestFilesLeaveDoomedKeys(t *testing.T) {
 	r := doomedRig(t)
 	if keys, left := r.e.Snapshot(); keys.Keys != 1 || left != 1 {
@@ -62,7 +62,7 @@ func TestFilesLeaveDoomedKeys(t *testing.T) {
 	}
 }
 
-// Clients that track keys are told of each that goes with its slot.
+// Tracking clients get an invalidation for each trimmed key.
 func TestTrimTellsTrackers(t *testing.T) {
 	r := newRig(t)
 	r.client("reader").Proto = 3
@@ -78,12 +78,12 @@ func TestTrimTellsTrackers(t *testing.T) {
 	}
 }
 
-// recorder is the file of an engine that imports slots.
+// recorder stands in for the append-only file of an importing engine.
 type recorder struct {
 	SlotHost
 	e       *Engine
 	written string
-	owned   bool // the slots were this node's when it was written
+	owned   bool // the node owned the slots at the time of the write
 }
 
 func (r *recorder) HangUpSource(asm.Channel) {}
@@ -93,7 +93,7 @@ func (r *recorder) WriteJournal() {
 	r.owned = r.e.Cluster.Owner(slot.Of([]byte("{a}"))) == r.e.Cluster.ID()
 }
 
-// What came with slots is in the file before the node claims them: a node that ends in between must not have slots without their keys.
+// Imported keys reach the append-only file before the slots are claimed, so that a crash cannot leave slots without their keys.
 func TestKeysBeforeClaim(t *testing.T) {
 	r := newRig(t)
 	r.run(`x CLUSTER SETSLOT 866 STABLE => +OK`)

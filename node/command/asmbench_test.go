@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// BenchmarkImport runs what a source sends of small keys.
+// BenchmarkImport applies a source's stream of small keys.
 func BenchmarkImport(b *testing.B) {
 	const keys = 10_000
 	var stream []byte

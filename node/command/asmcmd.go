@@ -112,7 +112,7 @@ func (e *Engine) importSlots(c *client.Conn) {
 	c.Text(id)
 }
 
-// slotRanges reads pairs of slots, or says what is wrong with them. Mirrors cluster.c:parseSlotRangesOrReply.
+// slotRanges parses start and end slot pairs, or returns an error text. Mirrors cluster.c:parseSlotRangesOrReply.
 func slotRanges(args [][]byte) (slots slot.Set, refusal string) {
 	var ranges []cluster.Range
 	for i := 0; i+1 < len(args); i += 2 {
@@ -131,7 +131,7 @@ func slotRanges(args [][]byte) (slots slot.Set, refusal string) {
 	return slots, ""
 }
 
-// clusterSyncSlots takes what one node says to another of a slot migration. Mirrors cluster_asm.c:clusterSyncSlotsCommand.
+// clusterSyncSlots handles the node-to-node messages of a slot migration. Mirrors cluster_asm.c:clusterSyncSlotsCommand.
 func clusterSyncSlots(e *Engine, c *client.Conn) {
 	refuse := func(text string) {
 		c.Err(text)
@@ -139,7 +139,7 @@ func clusterSyncSlots(e *Engine, c *client.Conn) {
 	}
 	n := len(c.Argv)
 	switch sub := table.Option(c.Argv[2]); {
-	case c.MustObey() && sub != "conf": // of this replica's master
+	case c.MustObey() && sub != "conf": // ignored when it comes from this replica's master
 	case !c.MustObey() && !c.Has(client.Internal):
 		refuse("ERR CLUSTER SYNCSLOTS subcommands are only allowed for internal clients")
 	case !c.MustObey() && e.Cluster.Replica():
@@ -149,7 +149,7 @@ func clusterSyncSlots(e *Engine, c *client.Conn) {
 	case sub == "sync" && n >= 6:
 		e.syncSlots(c)
 	case sub == "rdbchannel" && n == 4:
-		e.propagation.Commit() // the snapshot has what was done before
+		e.propagation.Commit() // earlier writes belong to the snapshot, not the stream
 		refusal := e.migration.OpenSnapshot(e.clock.Mono.Ms(), c.ID, cstr.String(c.Argv[3]))
 		if refusal != "" {
 			c.Err("ERR " + refusal)
@@ -158,7 +158,7 @@ func clusterSyncSlots(e *Engine, c *client.Conn) {
 			c.Status("SLOTSSNAPSHOT")
 		}
 		e.performMigration()
-	case (sub == "snapshot-eof" || sub == "stream-eof") && n == 3: // only the source of an import may say so
+	case (sub == "snapshot-eof" || sub == "stream-eof") && n == 3: // only an import's source may send these
 		e.env.Logf(cluster.LevelWarning, "Unexpected CLUSTER SYNCSLOTS %s command", strings.ToUpper(sub))
 		c.Flags |= client.CloseNow
 	case sub == "ack" && n == 5:
@@ -172,7 +172,7 @@ func clusterSyncSlots(e *Engine, c *client.Conn) {
 	}
 }
 
-// syncSlots is CLUSTER SYNCSLOTS SYNC: the other node wants slots.
+// syncSlots handles CLUSTER SYNCSLOTS SYNC, with which a destination requests slots.
 func (e *Engine) syncSlots(c *client.Conn) {
 	if len(c.Argv)%2 == 1 {
 		c.ArityError()
@@ -190,19 +190,20 @@ func (e *Engine) syncSlots(c *client.Conn) {
 		e.performMigration()
 		return
 	}
-	e.downstream.CreateBacklog() // writes are noted from now on
+	e.downstream.CreateBacklog() // writes are propagated from now on
 	c.Flags |= client.Importer
 	e.performMigration()
 	c.Status("RDBCHANNELSYNCSLOTS")
 }
 
-// nodeOf is the id that an argument names, if it is that of a known node.
+// nodeOf parses a node ID and reports whether the node is known.
 func (e *Engine) nodeOf(arg []byte) (id bus.ID, known bool) {
 	id = bus.ID(arg)
 	return id, e.Cluster.Knows(id)
 }
 
-// reassign gives slots to nobody or to this node. A migration of any of them is over. Mirrors cluster_legacy.c:clusterUpdateSlots.
+// reassign assigns slots to this node or unassigns them, and cancels any migration that involves them. Mirrors
+// cluster_legacy.c:clusterUpdateSlots.
 func (e *Engine) reassign(c *client.Conn, req cluster.Request, ranges []cluster.Range) {
 	if e.do(c, req).Err() {
 		return
@@ -216,7 +217,7 @@ func (e *Engine) reassign(c *client.Conn, req cluster.Request, ranges []cluster.
 	e.performMigration()
 }
 
-// refusesSetSlot says why a slot cannot be moved key by key now, "": it can. Mirrors the beginning of CLUSTER SETSLOT.
+// refusesSetSlot returns the error text if a slot cannot be migrated key by key now, or "". Mirrors the first checks of CLUSTER SETSLOT.
 func (e *Engine) refusesSetSlot(s int) string {
 	if s < 0 || e.Cluster.Replica() {
 		return ""
@@ -234,7 +235,7 @@ func (e *Engine) refusesSetSlot(s int) string {
 	return ""
 }
 
-// migrationBuffers are the bytes of a migration's stream that wait here, on their way out or in, and the most that ever came in.
+// migrationBuffers returns the bytes of migration stream buffered for sending and for applying, and the peak of the latter.
 func (e *Engine) migrationBuffers() (out, in, peak int64) {
 	for _, c := range e.clients.All {
 		if c.Has(client.Importer) {
@@ -246,8 +247,7 @@ func (e *Engine) migrationBuffers() (out, in, peak int64) {
 	return out, in, peak
 }
 
-// syncSlotsConf checks the settings that a node names for its connection. An option that is not
-// known is told, and the answer that all is well follows nevertheless.
+// syncSlotsConf handles CLUSTER SYNCSLOTS CONF. An unknown option gets an error reply, which is still followed by +OK.
 func syncSlotsConf(e *Engine, c *client.Conn) {
 	for i := 3; i < len(c.Argv); i += 2 {
 		if i+1 == len(c.Argv) {

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// SlotSnapshot is the keys of some slots at one moment, on their way to the node that imports them.
+// SlotSnapshot is a point-in-time view of some slots' keys, to be sent to the importing node.
 type SlotSnapshot struct {
 	Keys  *store.Snapshot // the driver must close it
 	Head  []byte          // the commands that precede the keys
@@ -38,7 +38,7 @@ func (e *Engine) sendSlots(f asm.SendSlots) {
 	e.host.slots.SendSlots((*Client)(c), s)
 }
 
-// AppendSlot appends what comes before the keys of a slot.
+// AppendSlot appends the SLOT-INFO command that precedes a slot's keys.
 func (s *SlotSnapshot) AppendSlot(b []byte, n uint16, keys []*store.Object) []byte {
 	expires := 0
 	for _, o := range keys {
@@ -47,11 +47,11 @@ func (s *SlotSnapshot) AppendSlot(b []byte, n uint16, keys []*store.Object) []by
 	return resp.AppendCommandStrings(b, "CLUSTER", "SYNCSLOTS", "CONF", "SLOT-INFO", strconv.Itoa(int(n))+":"+strconv.Itoa(len(keys))+":"+strconv.Itoa(expires))
 }
 
-// maxRestored is the length up to which a value goes as one: a longer one would keep the other node busy for too long
+// maxRestored is the most elements that a value sent with RESTORE may have. A larger one would block the destination for too long
 // (ASM_AOF_MIN_ITEMS_PER_KEY).
 const maxRestored = 512
 
-// AppendKey appends the commands that make a key. Mirrors cluster_asm.c:slotSnapshotSaveKeyValuePair.
+// AppendKey appends the commands that recreate a key. Mirrors cluster_asm.c:slotSnapshotSaveKeyValuePair.
 func (s *SlotSnapshot) AppendKey(b []byte, o *store.Object) []byte {
 	switch {
 	case o.Kind == store.String:
@@ -67,12 +67,12 @@ func (s *SlotSnapshot) AppendKey(b []byte, o *store.Object) []byte {
 	return AppendObject(b, o)
 }
 
-// AppendEnd appends what comes behind all keys.
+// AppendEnd appends the SNAPSHOT-EOF marker.
 func (s *SlotSnapshot) AppendEnd(b []byte) []byte {
 	return resp.AppendCommandStrings(b, "CLUSTER", "SYNCSLOTS", "SNAPSHOT-EOF")
 }
 
-// SlotsSent says that a client has the keys, or that they could not be sent. Its connection is of no use any more.
+// SlotsSent records the end of a slot snapshot transfer and closes its connection. whole is false if the transfer failed.
 func (e *Engine) SlotsSent(cl *Client, whole bool) {
 	c := cl.conn()
 	e.migration.SnapshotSent(e.clock.Mono.Ms(), c.ID, whole)
@@ -80,7 +80,7 @@ func (e *Engine) SlotsSent(cl *Client, whole bool) {
 	e.clients.Close(c)
 }
 
-// feedMigration gives the writes of a unit to the node that imports their slots.
+// feedMigration forwards the writes of an execution unit to the node that is importing their slots.
 func (e *Engine) feedMigration(unit []byte) {
 	if !e.migration.Feeds() {
 		return
@@ -105,9 +105,9 @@ func (e *Engine) feedMigration(unit []byte) {
 	e.performMigration()
 }
 
-// slotOfWrite is the slot of a command's keys, asm.CrossSlot if they are of several. Mirrors db.c:getSlotFromCommand.
+// slotOfWrite returns the slot of a command's keys, or asm.CrossSlot if they span several. Mirrors db.c:getSlotFromCommand.
 func (e *Engine) slotOfWrite(argv [][]byte) (of int, hasKeys bool) {
-	cmd := cmp.Or(e.env.Command(argv), table.Lookup(argv)) // a client's command has its new name, one that the node wrote has the original
+	cmd := cmp.Or(e.env.Command(argv), table.Lookup(argv)) // clients use renamed commands, the node uses the original names
 	if cmd == nil || !cmd.ArityOK(len(argv)) {             // a module may propagate anything
 		return 0, false
 	}

@@ -10,32 +10,32 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/replication"
 )
 
-// SourceUp says that a connection stands to the node that slots are imported from.
+// SourceUp notifies the engine that a connection to the import's source is established.
 func (e *Engine) SourceUp(ch asm.Channel) {
 	secret := e.Cluster.Secret()
 	e.migration.Connected(e.clock.Mono.Ms(), ch, string(secret[:]))
 	e.performMigration()
 }
 
-// SourceData takes what came from there; b is not kept.
+// SourceData handles bytes received from the source. It does not retain b.
 func (e *Engine) SourceData(ch asm.Channel, b []byte) {
 	e.migration.Received(e.clock.Mono.Ms(), ch, b)
 	e.performMigration()
 }
 
-// SourceLost says that the connection is gone, or could not be made; why is as the C library words it, "Success" for one that was closed.
+// SourceLost notifies the engine that a connection to the source failed or closed. why is the strerror text, "Success" after a clean close.
 func (e *Engine) SourceLost(ch asm.Channel, why string) {
 	e.migration.Lost(e.clock.Mono.Ms(), ch, why)
 	e.performMigration()
 }
 
-// SourceHungry reports whether the driver may read on from the source.
+// SourceHungry reports whether the driver may read more from the source.
 func (e *Engine) SourceHungry() bool { return e.migration.Hungry() }
 
 // errStrayMarker is an end marker in the wrong place. Redis closes the connection, which fails the attempt but not the task.
 var errStrayMarker = errors.New("unexpected end marker")
 
-// applySource runs commands of the source, one after another. They are no client's: they are not routed, and no key expires for them.
+// applySource runs the commands received from the source. Unlike a client's commands, they are not routed and do not expire keys.
 func (e *Engine) applySource(ch asm.Channel, b []byte) {
 	if e.migration.inbox[ch] == nil {
 		e.migration.inbox[ch] = replication.NewStream()
@@ -57,7 +57,7 @@ func (e *Engine) applySource(ch asm.Channel, b []byte) {
 				e.migration.Applied(int(in.Offset() - at))
 			}
 			if err == nil && !e.migration.Accepts() {
-				return // it is over, by what this command did
+				return // this command ended the import
 			}
 		}
 		if errors.Is(err, errStrayMarker) {
@@ -71,7 +71,7 @@ func (e *Engine) applySource(ch asm.Channel, b []byte) {
 	}
 }
 
-// awaitSlot takes SLOT-INFO: a slot, and how many of its keys and keys with a time to live come next, between colons.
+// awaitSlot handles SLOT-INFO slot:keys:expires, which announces how many keys of a slot follow.
 func (e *Engine) awaitSlot(conf [][]byte) {
 	if len(conf) != 2 || !table.IsOption(conf[0], "slot-info") {
 		return
@@ -84,7 +84,7 @@ func (e *Engine) awaitSlot(conf [][]byte) {
 	}
 }
 
-// applySlotCommand runs one of them.
+// applySlotCommand runs one command from the source.
 func (e *Engine) applySlotCommand(argv [][]byte) error {
 	switch word := table.Option(argv[0]); {
 	case word == "cluster" && len(argv) > 2 && table.IsOption(argv[1], "syncslots"):
@@ -92,7 +92,7 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 		switch sub := table.Option(argv[2]); {
 		case sub == "conf":
 			e.awaitSlot(argv[3:])
-		case len(argv) != 3: // Redis takes a marker with arguments for a syntax error, and the import continues
+		case len(argv) != 3: // Redis treats a marker with arguments as a syntax error, and the import continues
 		case sub == "snapshot-eof":
 			known = e.migration.SnapshotEnded(e.clock.Mono.Ms())
 		case sub == "stream-eof":

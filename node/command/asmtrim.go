@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// clearSlots deletes the keys of slots that are not served any more. Nobody is told but those who watch one of them.
-// Mirrors cluster_asm.c:asmTriggerBackgroundTrim.
+// clearSlots deletes the keys of slots that are no longer served. It emits no keyspace events, but invalidates WATCH and tracking. Mirrors
+// cluster_asm.c:asmTriggerBackgroundTrim.
 func (e *Engine) clearSlots(slots *slot.Set) {
 	for k := range e.watchers.byKey {
 		if slots.Has(slot.Of([]byte(k))) && e.DB.Holds(k) {
@@ -26,8 +26,8 @@ func (e *Engine) clearSlots(slots *slot.Set) {
 	}
 }
 
-// Snapshot is all keys but those that are about to go with their slots; left is how many these are.
-// Mirrors what rdb.c:rdbSaveDb and aof.c:rewriteAppendOnlyFileRio leave out.
+// Snapshot returns all keys except those in slots that await trimming; left counts the omitted keys. Mirrors what rdb.c:rdbSaveDb and
+// aof.c:rewriteAppendOnlyFileRio leave out.
 func (e *Engine) Snapshot() (s *store.Snapshot, left int) {
 	if !e.migration.AnyTrim() {
 		return e.DB.Snapshot(), 0
@@ -38,7 +38,7 @@ func (e *Engine) Snapshot() (s *store.Snapshot, left int) {
 	return s, e.DB.Len() - s.Keys
 }
 
-// awaitsTrim reports whether a key is about to go with its slot. Mirrors cluster_asm.c:asmIsKeyInTrimJob.
+// awaitsTrim reports whether a key's slot is about to be trimmed. Mirrors cluster_asm.c:asmIsKeyInTrimJob.
 func (e *Engine) awaitsTrim(key []byte) bool {
 	doomed := e.migration.Doomed()
 	return doomed.Has(slot.Of(key))
@@ -54,15 +54,14 @@ func (e *Engine) propagateTrim(slots *slot.Set) {
 	e.propagation.CommitIfIdle()
 }
 
-// Keys that go one after another: how many at a time, and how long the next wait, in ms (databasesCron; asmActiveTrimCycle looks at the
-// clock after every 32).
+// Active trimming deletes a batch of keys every trimPeriod ms (databasesCron; asmActiveTrimCycle checks the clock every 32 keys).
 const (
 	trimKeys     = 20_000
 	slowTrimKeys = 32
 	trimPeriod   = 100
 )
 
-// trimSome deletes some of the keys that are to go one after another. Mirrors cluster_asm.c:asmActiveTrimCycle.
+// trimSome deletes the next batch of keys for active trimming. Mirrors cluster_asm.c:asmActiveTrimCycle.
 func (e *Engine) trimSome() {
 	if e.clock.Mono < e.migration.nextTrim {
 		return

@@ -32,7 +32,7 @@ func BenchmarkCommand(b *testing.B) {
 			}
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
-				if c.Out = c.Out[:0]; i%64 == 0 { // a turn
+				if c.Out = c.Out[:0]; i%64 == 0 { // a new event loop iteration
 					r.e.TakeDirty()
 				}
 				r.e.Execute(c, work[i%keys])

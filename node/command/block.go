@@ -21,7 +21,7 @@ type blocking struct {
 	byKey map[string][]*client.Conn
 	// readyKeys are served when the running command ends.
 	readyKeys []string
-	// postponed counts the commands that a pause has ever held back.
+	// postponed counts all commands ever postponed by a pause.
 	postponed uint64
 }
 
@@ -40,7 +40,7 @@ func (e *Engine) paused(mayReplicate bool) bool {
 	return e.clock.Now < p.until && (!p.writeOnly || mayReplicate) || (e.clock.Mono < p.failover || e.migration.paused || e.shutdown.pending != nil) && mayReplicate
 }
 
-// unblock ends the wait with an answer. Mirrors blocked.c:unblockClientOnTimeout and unblockClientOnError.
+// unblock ends a client's wait with the reply that answer writes. Mirrors blocked.c:unblockClientOnTimeout and unblockClientOnError.
 func (e *Engine) unblock(c *client.Conn, answer func(c *client.Conn)) {
 	b := e.blocking.release(c)
 	start := len(c.Out)
@@ -66,8 +66,8 @@ func (e *Engine) proceed(c *client.Conn) {
 	e.clients.Unblocked = append(e.clients.Unblocked, c)
 }
 
-// serveReady lets those that wait for what was added in this turn run their commands again, the longest waiting first.
-// Mirrors blocked.c:handleClientsBlockedOnKeys.
+// serveReady reruns the commands of clients blocked on keys that became ready, longest waiting first. Mirrors
+// blocked.c:handleClientsBlockedOnKeys.
 func (e *Engine) serveReady() {
 	for len(e.blocking.readyKeys) > 0 {
 		k := e.blocking.readyKeys[0]
@@ -82,11 +82,11 @@ func (e *Engine) serveReady() {
 
 func holds(o *store.Object, kind store.Kind) bool { return o != nil && o.Kind == kind }
 
-// rerun runs the command of a client that waits once more, from its first check on. If it blocks once more, its time is over when it
-// was to be. Mirrors blocked.c:unblockClientOnKey.
+// rerun runs a blocked client's command again, including all checks. If it blocks again, it keeps its original deadline. Mirrors
+// blocked.c:unblockClientOnKey.
 func (e *Engine) rerun(c *client.Conn) {
 	b := e.blocking.release(c)
-	if c.Closing() { // killed earlier in this turn
+	if c.Closing() { // killed earlier in this event loop iteration
 		return
 	}
 	c.Argv = b.Argv
@@ -101,9 +101,8 @@ func (e *Engine) rerun(c *client.Conn) {
 	}
 }
 
-// disconnectBlocked ends every wait, but those for the end of a pause, with an error and the
-// connection with it: this node follows another master now. Mirrors
-// blocked.c:disconnectAllBlockedClients.
+// disconnectBlocked unblocks all blocked clients with an error and closes them, because the node has a new master. Clients postponed by a
+// pause are left alone. Mirrors blocked.c:disconnectAllBlockedClients.
 func (e *Engine) disconnectBlocked() {
 	for _, c := range slices.Clone(e.clients.All) {
 		if b := c.Wait; b != nil && b.Postponed == 0 {
@@ -115,7 +114,7 @@ func (e *Engine) disconnectBlocked() {
 	}
 }
 
-// checkBlocked ends what clients have waited for long enough.
+// checkBlocked times out, retries or redirects blocked clients, and resumes postponed ones.
 func (e *Engine) checkBlocked() {
 	var clients []*client.Conn
 	if len(e.blocking.blocked) > 0 {
@@ -136,12 +135,12 @@ func (e *Engine) checkBlocked() {
 	e.resumeAll(clients)
 }
 
-// resumeAll runs postponed commands in the order in which they came (networking.c:unblockPostponedClients).
+// resumeAll runs postponed commands in arrival order (networking.c:unblockPostponedClients).
 func (e *Engine) resumeAll(clients []*client.Conn) {
 	clients = slices.DeleteFunc(clients, func(c *client.Conn) bool { return c.Wait == nil || c.Wait.Postponed == 0 })
 	slices.SortFunc(clients, func(a, b *client.Conn) int { return cmp.Compare(a.Wait.Postponed, b.Wait.Postponed) })
 	for _, c := range clients {
-		if c.Wait != nil && c.Wait.Postponed > 0 { // what one runs may end another
+		if c.Wait != nil && c.Wait.Postponed > 0 { // an earlier command may have unblocked this client
 			e.resume(c)
 		}
 	}
@@ -173,7 +172,7 @@ func (e *Engine) redirectBlocked(c *client.Conn) {
 	}
 }
 
-// NextWake is when Tick should be called at the latest, in ms; 0: no hurry.
+// NextWake returns the latest time for the next Tick, in monotonic ms, or 0 if there is no deadline.
 func (e *Engine) NextWake() int64 {
 	next := e.clock.ToReal(clock.Mono(e.migration.NextWake()))
 	earlier := func(t clock.Real) {
@@ -217,7 +216,7 @@ func (bl *blocking) block(c *client.Conn, b *client.Wait) {
 	}
 }
 
-// release takes the client out of what it waits for.
+// release unblocks the client and returns what it was waiting for.
 func (bl *blocking) release(c *client.Conn) *client.Wait {
 	b := c.Wait
 	c.Wait = nil
@@ -236,8 +235,7 @@ func (bl *blocking) release(c *client.Conn) *client.Wait {
 	return b
 }
 
-// Tick does what depends on time alone: expiry, timeouts of blocked clients, the
-// end of pauses, and the redirection of clients that wait for a slot which is no
+// Tick does the periodic work: it expires keys, times out blocked clients, ends pauses, and redirects clients blocked on a slot that is no
 // longer served. The driver calls it at least every 100 ms.
 func (e *Engine) Tick() {
 	if e.debug.noCron {

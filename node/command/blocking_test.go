@@ -35,7 +35,7 @@ func TestBlockingForms(t *testing.T) {
 	`)
 }
 
-// A key of a stream is never written here: who waits for one is redirected or runs out of time.
+// The test never writes to the stream, so a blocked client times out or is redirected.
 func TestBlockingXRead(t *testing.T) {
 	r := newRig(t)
 	r.run(`

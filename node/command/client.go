@@ -27,7 +27,7 @@ func driverClients(conns []*client.Conn) []*Client {
 	return out
 }
 
-// Blocked reports whether the client waits, so that its next command must too.
+// Blocked reports whether the client is blocked, in which case its next command must wait.
 func (c *Client) Blocked() bool { return c.Wait != nil }
 
 // Closing reports whether the driver must close the connection after it has written Out.
@@ -45,7 +45,7 @@ func (c *Client) Subscribed() bool { return c.conn().Subscriptions() > 0 }
 // Replica reports whether the client gets the replication stream.
 func (c *Client) Replica() bool { return c.conn().IsReplica() }
 
-// Pending returns how many bytes of the stream wait until the client has its snapshot.
+// Pending returns how many bytes of the replication stream are held back until the replica has its snapshot.
 func (c *Client) Pending() int64 { return c.conn().Pending() }
 
 // Held returns the size of the client's queued commands, in bytes.
@@ -59,7 +59,7 @@ func (c *Client) Evictable() bool {
 // TakeDirty returns the clients that got output or began to close since the last call. The driver takes Out and leaves it empty.
 func (e *Engine) TakeDirty() []*Client { return driverClients(e.clients.TakeTouched()) }
 
-// TakeUnblocked returns the clients that may go on with their next command.
+// TakeUnblocked returns the clients that were unblocked and may run their next command.
 func (e *Engine) TakeUnblocked() []*Client {
 	taken := driverClients(e.clients.Unblocked)
 	e.clients.Unblocked = e.clients.Unblocked[:0]
@@ -82,7 +82,7 @@ func (e *Engine) Connect(peer, local string) *Client {
 	return (*Client)(c)
 }
 
-// Disconnect forgets a client, whose connection is gone or must go.
+// Disconnect removes a client whose connection is closed or about to be.
 func (e *Engine) Disconnect(cl *Client) {
 	c := cl.conn()
 	if c.Gone {
@@ -110,14 +110,13 @@ func (e *Engine) Disconnect(cl *Client) {
 // Clients returns how many clients are connected.
 func (e *Engine) Clients() int { return len(e.clients.All) }
 
-// Rejected counts a connection that was turned away.
+// Rejected counts a rejected connection.
 func (e *Engine) Rejected() { e.stats.Rejected++ }
 
-// Connections is what maxclients bounds.
+// Connections returns the number of client and cluster bus connections, which maxclients limits.
 func (e *Engine) Connections() int { return len(e.clients.All) + e.clusterConnections() }
 
-// ProtocolError ends a client that sent what is no command; reply is the answer.
-// Mirrors networking.c:setProtocolError.
+// ProtocolError sends reply to a client that sent malformed input, and then closes it. Mirrors networking.c:setProtocolError.
 func (e *Engine) ProtocolError(cl *Client, reply []byte) {
 	c := cl.conn()
 	c.Out = append(c.Out, reply...)
@@ -126,29 +125,28 @@ func (e *Engine) ProtocolError(cl *Client, reply []byte) {
 	e.clients.Touch(c)
 }
 
-// ReplyMemory is what so much output takes up, as client-output-buffer-limit counts it: what fits the first buffer is free.
-// Mirrors networking.c:getClientOutputBufferMemoryUsage.
+// ReplyMemory returns the memory that client-output-buffer-limit charges for output bytes. The static reply buffer is free. Mirrors
+// networking.c:getClientOutputBufferMemoryUsage.
 func ReplyMemory(output int64) int64 { return client.ReplyMemory(output) }
 
-// MemoryOf is what a client takes up, as maxmemory-clients counts it, in bytes.
+// MemoryOf returns a client's memory usage in bytes, as maxmemory-clients counts it.
 func (e *Engine) MemoryOf(c *Client) int64 { return e.clients.Buffers(c.conn()).Total }
 
-// The driver says so when it ends a client for what it takes up.
-
-// OutputLimitReached says that more output waits than client-output-buffer-limit allows.
+// OutputLimitReached logs and counts a client that the driver closes for exceeding client-output-buffer-limit.
 func (e *Engine) OutputLimitReached(c *Client) {
 	e.stats.OutputLimitDisconnects++
 	e.env.Logf(cluster.LevelWarning, "Client %s scheduled to be closed ASAP for overcoming of output buffer limits.", e.clients.Describe(c.conn()))
 }
 
-// QueryLimitReached says that the client sent more than client-query-buffer-limit allows, which begins with start.
+// QueryLimitReached logs and counts a client that the driver closes for exceeding client-query-buffer-limit. start is the beginning of its
+// query buffer.
 func (e *Engine) QueryLimitReached(c *Client, start []byte) {
 	e.stats.QueryLimitDisconnects++
 	e.env.Logf(cluster.LevelWarning, "Closing client that reached max query buffer length: %s (qbuf initial bytes: %s)",
 		e.clients.Describe(c.conn()), e.env.Redact(strconv.Quote(string(start[:min(len(start), 64)]))))
 }
 
-// Evicted says that the clients together take up more than maxmemory-clients.
+// Evicted logs and counts a client that the driver closes because of maxmemory-clients.
 func (e *Engine) Evicted(c *Client) {
 	e.stats.EvictedClients++
 	e.env.Logf(cluster.LevelNotice, "Evicting client: %s", e.clients.Describe(c.conn()))

@@ -58,7 +58,7 @@ func clientSetInfo(_ *Engine, c *client.Conn) {
 	c.OK()
 }
 
-// clientType is normal or pubsub, "" for a word that is no type at all.
+// clientType returns the canonical name of a client type, or "" if b is not one.
 func clientType(b []byte) string {
 	switch t := table.Option(b); t {
 	case "normal", "pubsub", "master", "replica":
@@ -261,7 +261,7 @@ func clientPause(e *Engine, c *client.Conn) {
 		return
 	}
 	e.cancelMigration("client pause requested")
-	// Mirrors networking.c:pauseActions: a pause never shrinks while it lasts.
+	// Mirrors networking.c:pauseActions: an active pause is never shortened or weakened.
 	end := e.clock.Now.Add(n)
 	if n == 0 {
 		end = 0

@@ -161,7 +161,7 @@ func normalize(ranges *[]cluster.Range) string {
 	return ""
 }
 
-// saveConfig answers when nodes.conf is on disk, and goes on where it cannot be.
+// saveConfig replies once nodes.conf is on disk. A failed save is an error reply, not fatal.
 func saveConfig(e *Engine, c *client.Conn) {
 	start := len(c.Out)
 	e.do(c, cluster.SaveConfig{})
@@ -171,8 +171,7 @@ func saveConfig(e *Engine, c *client.Conn) {
 	}
 }
 
-// modeCommand makes h do nothing inside a script, where the caller's modes apply to every call
-// (script.c:scriptVerifyClusterState).
+// modeCommand makes h do nothing inside a script, where the caller's modes apply to every call (script.c:scriptVerifyClusterState).
 func modeCommand(h handler) handler {
 	return func(e *Engine, c *client.Conn) {
 		if c.Has(client.InScript) {
@@ -187,7 +186,7 @@ func modeCommand(h handler) handler {
 func (e *Engine) request(req cluster.Request) cluster.Answer {
 	a, err := e.Cluster.Do(e.clock.Mono.Ms(), req)
 	if err != nil {
-		panic(err) // the driver's time went backwards: our bug
+		panic(err) // the driver's clock went backward, which is our bug
 	}
 	return a
 }
@@ -208,5 +207,5 @@ func (e *Engine) do(c *client.Conn, req cluster.Request) cluster.Answer {
 	return a
 }
 
-// clusterConnections are two to each other node, whether they stand or not. Mirrors cluster_legacy.c:getClusterConnectionsCount.
+// clusterConnections counts two links per peer, connected or not. Mirrors cluster_legacy.c:getClusterConnectionsCount.
 func (e *Engine) clusterConnections() int { return 2 * (e.Cluster.Known() - 1) }

@@ -62,7 +62,7 @@ func clusterGetKeysInSlot(e *Engine, c *client.Conn) {
 		n = int(limit)
 	}
 	list := e.DB.KeysInSlot
-	if e.DB.CountInSlot(uint16(s)) > store.SmallSlot { // a resharding asks once for every few keys
+	if e.DB.CountInSlot(uint16(s)) > store.SmallSlot { // resharding calls this once per batch, so it must be cheap
 		list = e.DB.SomeKeys
 	}
 	keys := list(uint16(s), n)
@@ -196,7 +196,7 @@ func shardNode(e *Engine, c *client.Conn, n *cluster.NodeView) {
 	c.Text(role)
 	c.Text("replication-offset")
 	if n.Flags.Has(bus.FlagMyself) && !n.Replica() {
-		n.ReplOffset = e.downstream.Backlog.Offset // of now, not of the last report
+		n.ReplOffset = e.downstream.Backlog.Offset // the current offset, not the last reported one
 	}
 	c.Int(n.ReplOffset)
 	c.Text("health")

@@ -233,7 +233,7 @@ func clusterDisabled(_ *Engine, c *client.Conn) {
 // containerHelp answers X HELP with the recorded lines.
 func containerHelp(c *client.Conn) { c.Lines(table.Help(c.Cmd.Parent.Name)) }
 
-// refusals say why commands of the table do not run.
+// refusals holds the reason why each of these commands is not implemented.
 var refusals = map[string]string{
 	"module|load":   "modules are machine code for Redis's own process",
 	"module|loadex": "modules are machine code for Redis's own process",
@@ -241,13 +241,13 @@ var refusals = map[string]string{
 	"script|debug":  "there is no debugger for scripts",
 }
 
-// Support is whether a command or subcommand of the table runs.
+// Support describes whether the node implements a command or subcommand.
 type Support struct {
 	Name    string
-	Refused string // why it does not, "": it runs
+	Refused string // why it is not implemented; empty if it is
 }
 
-// Supported returns every command and subcommand of the table, as this node treats it. A container runs by its subcommands.
+// Supported returns the status of every command and subcommand. A container command is represented by its subcommands.
 func Supported() []Support {
 	handlers := new(Engine).commandTable(false)
 	var out []Support

@@ -66,7 +66,7 @@ func (e *Engine) apply(changed []string) (name, reason string) {
 				return n, err.Error()
 			}
 			if e.busPort == 0 {
-				e.busPort = e.Facts.TCPPort + 10000 // it stays where it is
+				e.busPort = e.Facts.TCPPort + 10000 // the bus keeps its port
 			}
 			e.Facts.TCPPort = int(e.settings.Port)
 			reconfigure = true
@@ -115,7 +115,7 @@ func (e *Engine) configure() {
 	e.request(cluster.Configure{Settings: set})
 }
 
-// Settings are the directives that the cluster core obeys.
+// Settings returns the directives that the cluster core uses.
 func Settings(c *config.Config) cluster.Settings {
 	endpoint := cluster.EndpointIP
 	switch c.Text("cluster-preferred-endpoint-type") {
@@ -181,7 +181,7 @@ func configResetStat(e *Engine, c *client.Conn) {
 	c.OK()
 }
 
-// encodingLimits are the directives by which values are encoded.
+// encodingLimits returns the directives that decide how values are encoded.
 func (e *Engine) encodingLimits() store.Limits {
 	n := func(directive string) int { return int(min(e.Config.Int(directive), math.MaxInt32)) }
 	return store.Limits{

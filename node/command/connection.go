@@ -96,7 +96,7 @@ func hello(e *Engine, c *client.Conn) {
 
 // reset mirrors networking.c:clearClientConnectionState.
 func reset(e *Engine, c *client.Conn) {
-	e.discardTransaction(c) // outside of one, too: it ends a WATCH that has failed
+	e.discardTransaction(c) // even outside MULTI, to clear a dirty WATCH
 	e.pubsub.UnsubscribeAll(c)
 	e.tracking.Disable(c)
 	c.Flags &^= client.ReadOnly | client.Asking | client.ReplyOff | client.ReplySkip | client.ReplySkipNext | client.NoEvict | client.NoTouch

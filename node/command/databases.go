@@ -44,7 +44,7 @@ func swapDB(e *Engine, c *client.Conn) {
 	}
 }
 
-// errOtherDB stops a replay that uses another database. Going on would mix its keys into database 0.
+// errOtherDB stops a replay that uses another database. Continuing would mix its keys into database 0.
 func errOtherDB(cmd *table.Command) error {
 	return fmt.Errorf("'%s' names another database, and slotnode has only database 0", cmd.Name)
 }

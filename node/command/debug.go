@@ -101,7 +101,7 @@ func debugKeys(run func(*datacmd.Keyspace, *client.Conn)) handler {
 	return func(e *Engine, c *client.Conn) { run(e.keys, c) }
 }
 
-// debugFixed returns a switch of which the node has only one position.
+// debugFixed returns an on/off subcommand for which the node supports only one setting.
 func debugFixed(on bool, reason string) handler {
 	return func(_ *Engine, c *client.Conn) { okIf(c, (cstr.Atof(c.Argv[2]) != 0) == on, reason) }
 }
@@ -116,7 +116,7 @@ func debugKnown(sub string) bool {
 	return false
 }
 
-// okIf replies OK if the node already works as a subcommand of DEBUG asks, and otherwise refuses with the reason.
+// okIf replies OK if the node already behaves as the DEBUG subcommand asks, and otherwise an error with the reason.
 func okIf(c *client.Conn, already bool, reason string) {
 	if already {
 		c.OK()

@@ -7,8 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// debugProtocol answers DEBUG PROTOCOL: a sample of each reply type.
-// Mirrors the PROTOCOL part of debug.c:debugCommand.
+// debugProtocol answers DEBUG PROTOCOL: a sample of each reply type. Mirrors the PROTOCOL part of debug.c:debugCommand.
 func debugProtocol(c *client.Conn) {
 	switch table.Option(c.Argv[2]) {
 	case "string":

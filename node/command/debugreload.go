@@ -58,13 +58,13 @@ func (e *Engine) debugLoadAOF(c *client.Conn) {
 	c.OK()
 }
 
-// discardKeys empties the keyspace and tells nobody: what is read next takes its place.
+// discardKeys empties the keyspace before a reload, without notifications or propagation.
 func (e *Engine) discardKeys() {
 	e.DB.Flush()
 	e.stats.Slots.Reset()
 }
 
-// ForgetData is for a host that reads its files again.
+// ForgetData drops all keys and functions before the host reloads its files.
 func (e *Engine) ForgetData() {
 	e.discardKeys()
 	e.scripts.Libraries = nil

@@ -54,8 +54,8 @@ func (e *Engine) debugKillLink(c *client.Conn) {
 	}
 }
 
-// debugReplPause is DEBUG REPL-PAUSE: the process stops when it gets to the named point, until SIGCONT. Where it is shared with others, an
-// import stops there until the pause is cleared. At the other points nothing stops.
+// debugReplPause implements DEBUG REPL-PAUSE. At on-streaming-repl-buf the process stops until SIGCONT; if the node shares its process,
+// only the import stops, until the pause is cleared. The other points have no effect.
 func (e *Engine) debugReplPause(c *client.Conn) {
 	switch at := table.Option(c.Argv[2]); at {
 	case "clear", "on-streaming-repl-buf":

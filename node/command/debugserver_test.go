@@ -2,7 +2,7 @@ package command
 
 import "testing"
 
-// The answers are those of redis 8.6.3, but for sizes of memory.
+// The replies are those of Redis 8.6.3, except for memory sizes.
 func TestDebugServer(t *testing.T) {
 	r := newRig(t)
 	r.run(`

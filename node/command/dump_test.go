@@ -34,13 +34,13 @@ func dumps(t *testing.T) map[string][]byte {
 	}
 }
 
-// What Redis dumps can be restored, is dumped again with the same bytes, and survives the log.
+// A Redis DUMP payload can be restored, dumps to the same bytes, and survives the append-only file.
 func TestRestoreWhatRedisDumps(t *testing.T) {
 	r := newRig(t)
 	r.e.SetJournal(true)
 	for name, payload := range dumps(t) {
 		if name == "old_quicklist" {
-			continue // Redis keeps the nodes that came
+			continue // Redis preserves the payload's list nodes
 		}
 		if got := r.eval("RESTORE", "b", "0", string(payload), "REPLACE"); got != "+OK\r\n" {
 			t.Fatalf("%s: %q", name, got)

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Perform does an effect of the cluster core on the data plane.
+// Perform applies an effect of the cluster core to the data plane.
 func (e *Engine) Perform(op cluster.DataOp) {
 	defer e.propagation.Commit()
 	switch op := op.(type) {
@@ -37,7 +37,7 @@ func (e *Engine) Perform(op cluster.DataOp) {
 		e.beforeFlush()
 		e.DB.Flush()
 		e.stats.Slots.Reset()
-		e.propagation.ToAOFOnly("FLUSHALL") // Redis does not say so, and its log brings the keys back
+		e.propagation.ToAOFOnly("FLUSHALL") // Redis omits this, so its AOF brings the keys back
 	case cluster.Deliver:
 		e.pubsub.Deliver(op.Channel, op.Message, op.Shard)
 	case cluster.PauseWrites:

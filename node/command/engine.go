@@ -23,11 +23,10 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// Version is the release of Redis whose behaviour the node has, and which it
-// names where clients ask.
+// Version is the Redis release that the node imitates and reports.
 const Version = compat.Version
 
-// Facts are what INFO shows of the process.
+// Facts describe the process for INFO.
 type Facts struct {
 	PID        int
 	RunID      string // 40 hex digits
@@ -39,7 +38,7 @@ type Facts struct {
 	Supervisor string // systemd or upstart; empty if there is none
 }
 
-// Options are what New needs; all but Standalone are required.
+// Options are the arguments of New. All but Standalone are required.
 type Options struct {
 	Cluster *cluster.Node
 	DB      *store.DB
@@ -131,11 +130,11 @@ func New(o Options) *Engine {
 // OnDrift sets the function that is called for every sign that routing has gone wrong.
 func (e *Engine) OnDrift(observe func(cluster.Time, cluster.Drift)) { e.onDrift = observe }
 
-// SetStep says how far the machine's clock was set ahead, or back where it is negative, since the time of SetNow began, in microseconds.
-// Keys and clients go by the machine's clock, the cluster, replication and slot migration do not.
+// SetStep sets the offset of real time from the monotonic time given to SetNow, in microseconds. It is negative if the system clock was set
+// back. Keys and clients use real time; the cluster, replication and slot migration use monotonic time.
 func (e *Engine) SetStep(us int64) { e.clock.Step = us }
 
-// SetNow moves the engine's time, in microseconds of Unix time. It never falls. All commands of a turn see the same time.
+// SetNow advances the engine's clock, in Unix microseconds. It never goes back. All commands of one event loop iteration see the same time.
 func (e *Engine) SetNow(us int64) {
 	e.clock.Set(us)
 	e.DB.Access.Now = uint32(e.clock.Now.Seconds())
@@ -143,8 +142,8 @@ func (e *Engine) SetNow(us int64) {
 	e.keepExpired()
 }
 
-// BeforeSleep does what was put off while commands ran. The driver calls it when it has handled all events that were there, and then
-// performs what the cluster core has ready.
+// BeforeSleep runs deferred work. The driver calls it after it has handled all pending events, and then performs the cluster core's
+// effects.
 func (e *Engine) BeforeSleep() {
 	e.downstream.AdvanceFailover()
 	e.tracking.Limit()
@@ -158,8 +157,7 @@ func (e *Engine) BeforeSleep() {
 	}
 }
 
-// keepExpired lets keys expire or not: a replica waits for its master, and nothing changes while writes are paused
-// (PAUSE_ACTION_EXPIRE).
+// keepExpired disables expiration on a replica, which waits for its master's DEL, and while writes are paused (PAUSE_ACTION_EXPIRE).
 func (e *Engine) keepExpired() {
 	e.DB.KeepExpired = e.upstream.Master != nil || e.Cluster.Replica() || e.migration.paused || e.shutdown.pending != nil || e.clock.Now < e.pause.until || e.clock.Mono < e.pause.failover
 }

@@ -26,7 +26,7 @@ const (
 // testHost records what the engine asks for.
 type testHost struct {
 	slept int64
-	saves int // in the background
+	saves int // background saves
 	log   []string
 }
 
@@ -81,7 +81,7 @@ func newRig(t testing.TB, directives ...string) *rig {
 	return r
 }
 
-// advance moves the time in steps of the cron.
+// advance advances the time, one cron tick after another.
 func (r *rig) advance(ms int64) {
 	for end := r.now + ms; r.now < end; {
 		r.now = min(r.now+100, end)
@@ -118,9 +118,8 @@ func (r *rig) take(name string) string {
 	return out
 }
 
-// run plays lines of the form "client WORDS... => reply", where the reply has "|"
-// for CRLF and is empty when nothing is answered; "client <= reply" only reads;
-// "advance MS" lets time pass.
+// run executes lines of the form "client ARGS... => reply". In the reply, "|" stands for CRLF, and empty means no reply. "client <= reply"
+// only reads, and "advance MS" lets time pass.
 func (r *rig) run(script string) {
 	r.t.Helper()
 	for line := range strings.SplitSeq(script, "\n") {
@@ -270,8 +269,7 @@ func TestScripts(t *testing.T) {
 	`)
 }
 
-// TestSlotLostWhileWatched checks that taking a slot's keys away is a change to
-// its watchers.
+// TestSlotLostWhileWatched checks that dropping a slot's keys makes a WATCH on them fail.
 func TestSlotLostWhileWatched(t *testing.T) {
 	r := newRig(t)
 	r.run("a SET b 1 => +OK\na WATCH b => +OK")
@@ -389,8 +387,7 @@ func TestReplica(t *testing.T) {
 	`)
 }
 
-// TestRoleChangesAtOnce asks for the role before the core's effects are performed,
-// as a pipeline does.
+// TestRoleChangesAtOnce asks for the role before the core's effects are performed, as a pipeline does.
 func TestRoleChangesAtOnce(t *testing.T) {
 	r := newRig(t)
 	r.run("a CLUSTER DELSLOTSRANGE 0 8191 => +OK")
@@ -408,8 +405,7 @@ func TestRoleChangesAtOnce(t *testing.T) {
 	}
 }
 
-// TestEveryCommandAnswers runs each command of the table with several argument
-// counts: one reply each, whole, and no panic.
+// TestEveryCommandAnswers runs each command with several argument counts, and expects one complete reply and no panic.
 func TestEveryCommandAnswers(t *testing.T) {
 	for _, s := range Supported() {
 		if name := s.Name; s.Refused == "" && !slices.Contains([]string{"shutdown", "client|reply", "sync"}, name) {
@@ -462,7 +458,7 @@ func testAnswers(t *testing.T, name string) {
 
 var onceRig *rig
 
-// newRigOnce shares one rig, which the commands that are tried out change.
+// newRigOnce returns one shared rig, which the tested commands modify.
 func newRigOnce(t testing.TB) *rig {
 	if onceRig == nil {
 		onceRig = newRig(t)

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// evict deletes keys as maxmemory-policy says until about so many bytes are free, and says whether it could. Mirrors
+// evict deletes keys by maxmemory-policy until it has freed about bytes, and reports whether it succeeded. Mirrors
 // evict.c:performEvictions.
 func (e *Engine) evict(bytes int64) bool {
 	if e.settings.MaxMemoryPolicy == "noeviction" {
@@ -40,7 +40,6 @@ func (e *Engine) applyMaxMemory() {
 	}
 }
 
-// evictKey deletes a key for want of memory.
 func (e *Engine) evictKey(o *store.Object) {
 	key := []byte(o.Key())
 	e.stats.Evicted++
@@ -50,16 +49,16 @@ func (e *Engine) evictKey(o *store.Object) {
 	e.keys.Notify(event.Evicted, "evicted", key)
 	e.propagation.AlsoDelete(e.settings.LazyFreeLazyEviction, key)
 	running := e.clients.Current
-	e.clients.Current = nil // it is no part of what the client does
+	e.clients.Current = nil // the eviction is not part of the client's command
 	e.propagation.Commit()
 	e.clients.Current = running
 }
 
-// evictRounds is how often keys are sampled until one may go.
+// evictRounds limits how many samples are taken to find an evictable key.
 const evictRounds = 16
 
-// evictionCandidate is the key to evict next, the worst of maxmemory-samples; nil: there is none. Keys on their way here or away stay: they are not
-// this node's to delete. Mirrors evict.c:evictionPoolPopulate.
+// evictionCandidate returns the best key to evict among maxmemory-samples, or nil. It skips keys that are being imported or trimmed, which
+// this node does not own. Mirrors evict.c:evictionPoolPopulate.
 func (e *Engine) evictionCandidate() (worst *store.Object) {
 	by := e.settings.EvictBy
 	if by == "ttl" {
@@ -89,22 +88,22 @@ func (e *Engine) evictionCandidate() (worst *store.Object) {
 // oomText is shared.oomerr.
 const oomText = "OOM command not allowed when used memory > 'maxmemory'."
 
-// SetOwnHeap says that the process holds nothing but this node, so INFO may collect its garbage.
+// SetOwnHeap declares whether the node has the process to itself, in which case INFO may run the garbage collector.
 func (e *Engine) SetOwnHeap(own bool) { e.stats.Heap.Own = own }
 
-// reportedMemory is used_memory. Most of a small heap may be garbage, so that is collected first: a maxmemory that someone derives
-// from the figure then means what it does in Redis.
+// reportedMemory returns used_memory. A small heap may be mostly garbage, so it is collected first. A maxmemory derived from the figure
+// then behaves as in Redis.
 func (e *Engine) reportedMemory() int64 {
 	if !e.stats.Heap.CheapToCollect() {
 		return int64(stats.UsedMemory())
 	}
 	if e.stats.Heap.Collect(); e.clients.Depth == 1 && e.lua.running == nil {
-		e.outOfMemory() // the check before this command went by an older figure
+		e.outOfMemory() // the check before this command used a stale figure
 	}
 	return e.stats.Heap.Live
 }
 
-// outOfMemory reports whether the server holds more than maxmemory, in bytes, allows, when it has evicted what it may; 0: no limit.
+// outOfMemory evicts what it may, a little more than needed, and reports whether memory usage still exceeds maxmemory.
 func (e *Engine) outOfMemory() bool {
 	limit := e.settings.MaxMemory
 	if limit == 0 || e.persistence.loading.on || e.paused(true) || e.upstream.Following() != nil && e.settings.ReplicaIgnoreMaxMemory {
@@ -112,11 +111,11 @@ func (e *Engine) outOfMemory() bool {
 	}
 	live := e.stats.Heap.Measure(limit)
 	limit += e.stats.Heap.Exempt
-	return live > limit && !e.evict(live-limit+max(limit-e.stats.StartupMemory, 0)/stats.CollectPart) && e.stats.Heap.Live > limit // it evicts a little ahead, if it can
+	return live > limit && !e.evict(live-limit+max(limit-e.stats.StartupMemory, 0)/stats.CollectPart) && e.stats.Heap.Live > limit
 }
 
-// oomRefuses reports whether a command that takes up memory is refused for want of it, and notes
-// whether there is any for scripts. Mirrors server.c:processCommand, pre_command_oom_state.
+// oomRefuses reports whether a denyoom command must be refused, and records the OOM state for scripts. Mirrors server.c:processCommand,
+// pre_command_oom_state.
 func (e *Engine) oomRefuses(c *client.Conn, cmd *table.Command, flags table.Flag) bool {
 	e.oom = e.outOfMemory()
 	e.stats.OverLimit(e.oom)

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// Of a few keys, those go first that the policy names.
+// Each policy evicts the expected key first.
 func TestEvictionPolicies(t *testing.T) {
 	for policy, want := range map[string]string{
 		"allkeys-lru": "{b}old", "volatile-lru": "{b}soon", "volatile-ttl": "{b}soon",
@@ -33,7 +33,7 @@ func TestEvictionPolicies(t *testing.T) {
 	}
 }
 
-// Keys of slots that are on their way here are not evicted: they would be lost for all.
+// Keys of slots being imported are not evicted, because they would be lost for good.
 func TestImportedKeysAreNotEvicted(t *testing.T) {
 	for _, policy := range []string{"allkeys-lru", "allkeys-random", "volatile-ttl"} {
 		r := newRig(t, "maxmemory-policy "+policy)
@@ -45,10 +45,10 @@ func TestImportedKeysAreNotEvicted(t *testing.T) {
 	}
 }
 
-// A limit holds, and what is evicted is told.
+// maxmemory is enforced by eviction, or by an OOM error under noeviction.
 func TestMaxmemory(t *testing.T) {
 	r := newRig(t, "maxmemory-policy allkeys-lru")
-	runtime.GC() // what other tests have left
+	runtime.GC() // collect the garbage of other tests
 	limit := stats.UsedMemory() + 8<<20
 	r.eval("CONFIG", "SET", "maxmemory", fmt.Sprint(limit))
 	value := strings.Repeat("x", 100_000)
@@ -61,7 +61,7 @@ func TestMaxmemory(t *testing.T) {
 		t.Errorf("%d keys of 100 kB are left of 300 under a limit of 8 MB", n)
 	}
 	r.eval("CONFIG", "SET", "maxmemory", "1")
-	if n := r.e.DB.Len(); n > 0 { // no command has to come first
+	if n := r.e.DB.Len(); n > 0 { // CONFIG SET itself evicts
 		t.Errorf("%d keys stay under a limit of 1 byte", n)
 	}
 	r.eval("CONFIG", "SET", "maxmemory-policy", "noeviction")
@@ -88,7 +88,7 @@ func TestUsedMemoryLeavesOutGarbage(t *testing.T) {
 	}
 }
 
-// Under a tight limit a buffer costs no key, and data still counts.
+// Under a tight limit, working buffers cause no eviction, but data still counts.
 func TestWorkingBuffersDoNotCount(t *testing.T) {
 	r := newRig(t)
 	r.e.SetOwnHeap(true)
@@ -102,7 +102,7 @@ func TestWorkingBuffersDoNotCount(t *testing.T) {
 	}
 }
 
-// A manual failover relies on data that stands still (evict.c:isSafeToPerformEvictions).
+// A manual failover needs the dataset to stay unchanged (evict.c:isSafeToPerformEvictions).
 func TestNoEvictionInAPause(t *testing.T) {
 	newRig(t, "maxmemory-policy allkeys-lru").run(`a SET b v => +OK
 		a CLIENT PAUSE 60000 WRITE => +OK

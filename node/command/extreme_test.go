@@ -67,7 +67,7 @@ func extremeCommand(r *rand.Rand, names, keys []string) []string {
 		return append(argv, allDirectives[r.IntN(len(allDirectives))].Name, pick(slices.Concat(extremeNumbers, []string{"yes", "no", ""})))
 	case "debug":
 		argv = append(argv, pick(slices.Sorted(maps.Keys(debugCommands))))
-		if slices.Contains([]string{"panic", "segfault", "assert", "oom", "stringmatch-test"}, argv[1]) { // they do what they say, or take long
+		if slices.Contains([]string{"panic", "segfault", "assert", "oom", "stringmatch-test"}, argv[1]) { // these crash or are slow
 			return argv[:1]
 		}
 		for range r.IntN(3) {
@@ -87,7 +87,7 @@ func extremeCommand(r *rand.Rand, names, keys []string) []string {
 
 var allDirectives = config.New().Get("*")
 
-// damagedRestore puts back the value of a key with one byte of its payload changed, and without a checksum.
+// damagedRestore returns a RESTORE of a key's value, with one payload byte changed and no checksum.
 func damagedRestore(r *rand.Rand, e *Engine, key string) []string {
 	o := e.DB.Held(key)
 	if o == nil {
@@ -99,7 +99,7 @@ func damagedRestore(r *rand.Rand, e *Engine, key string) []string {
 	return []string{"RESTORE", key, "0", string(payload), "REPLACE"}
 }
 
-// No command ends the node or breaks its statistics, whether it comes from a client, a script, a master or an append-only file.
+// No command crashes the node or breaks its statistics, whether it comes from a client, a script, a master or an append-only file.
 func TestExtremeArguments(t *testing.T) {
 	var names []string
 	for _, s := range Supported() {
@@ -121,7 +121,7 @@ func TestExtremeArguments(t *testing.T) {
 				out = out[n:]
 			}
 		},
-		"master": func(r *rig, argv []string) { _ = r.e.Apply(resp.AppendCommandStrings(nil, argv...)) }, // an error asks for a new snapshot
+		"master": func(r *rig, argv []string) { _ = r.e.Apply(resp.AppendCommandStrings(nil, argv...)) }, // an error causes a full resync
 		"file":   func(r *rig, argv []string) { _ = r.e.Replay(bytesOf(argv)) },                          // an error refuses the file
 	}
 	routes["script"] = func(r *rig, argv []string) {
@@ -174,7 +174,7 @@ func bytesOf(words []string) (argv [][]byte) {
 	return argv
 }
 
-// What the master has stored is stored, whatever the replica's own limit for clients is.
+// A replica applies its master's writes regardless of its own proto-max-bulk-len.
 func TestReplicaIgnoresItsBulkLimit(t *testing.T) {
 	r := newRig(t, "proto-max-bulk-len 1mb")
 	stream := resp.AppendCommandStrings(resp.AppendCommandStrings(nil, "SETRANGE", "b", "2000000", "x"), "APPEND", "b", "y")
@@ -186,7 +186,7 @@ func TestReplicaIgnoresItsBulkLimit(t *testing.T) {
 		a APPEND b z => -ERR string exceeds maximum allowed size (proto-max-bulk-len)`)
 }
 
-// A length that a master announces takes no more memory than a client's may.
+// A bulk length announced by a master allocates no more memory than a client's may.
 func TestAnnouncedLengthIsNotAllocated(t *testing.T) {
 	r := newRig(t)
 	for _, part := range []string{"*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$900000000000000\r\n", "x"} {

@@ -9,8 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// FuzzExecute runs a stream of inline commands from two clients: no panic, and
-// what each client gets parses as replies.
+// FuzzExecute runs a stream of inline commands from two clients: no panic, and what each client gets parses as replies.
 func FuzzExecute(f *testing.F) {
 	for _, s := range []string{
 		"SET b 1\nGET b\nMULTI\nINCR b\nEXEC",

@@ -11,42 +11,40 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/env"
 )
 
-// Host is what the engine asks of the process around it.
+// Host is what the engine needs from the surrounding process.
 type Host interface {
 	// Log writes a line to the server's log.
 	Log(level cluster.Level, text string)
-	// Sleep stops the whole node for some microseconds (DEBUG SLEEP).
+	// Sleep blocks the whole node (DEBUG SLEEP).
 	Sleep(microseconds int64)
-	// Apply puts a directive with an effect on the process into effect; CONFIG SET
-	// fails with the error's text and undoes everything.
+	// Apply applies a changed directive that affects the process. On an error, CONFIG SET replies with its text and rolls back.
 	Apply(directive string) error
 	// Rewrite writes the text of CONFIG REWRITE to the configuration file.
 	Rewrite(cfg *config.Config) error
 }
 
-// DataHost is a [Host] with files and links to other servers. An engine whose host is none keeps its data in memory alone.
+// DataHost is a [Host] with files and links to other servers. Without one, the engine keeps its data only in memory.
 type DataHost interface {
 	Host
-	// Save writes the keyspace to its file; SaveInBackground does so while the node goes on, and then calls Engine.Saved. A save
-	// that runs already is given up.
+	// Save writes the RDB file. SaveInBackground does so asynchronously and then calls Engine.Saved. A running save is canceled.
 	Save() error
 	SaveInBackground()
-	// StopSaving gives up a save in the background, if there is one. Engine.Saved is not called for it.
+	// StopSaving cancels the background save, if any. Engine.Saved is not called for it.
 	StopSaving()
 	// LogState describes the append-only file, which must be on.
 	LogState() LogState
-	// RewriteLog begins to write the append-only file anew while the node goes on, and then calls Engine.Rewritten.
+	// RewriteLog starts a background rewrite of the append-only file, and calls Engine.Rewritten when it ends.
 	RewriteLog() error
-	// SendSnapshot sends the keyspace as it is now to a replica, behind what is in its Out, and then calls Engine.SnapshotSent.
+	// SendSnapshot sends a snapshot of the keyspace to a replica, after the bytes in its Out, and then calls Engine.SnapshotSent.
 	SendSnapshot(c *Client, want Snapshot)
-	// SaveNodes performs what the core has ready, nodes.conf first, and returns why that could not be saved.
+	// SaveNodes performs the cluster core's pending effects, writing nodes.conf first, and returns the error of that write.
 	SaveNodes() error
-	// Transfer asks another server and returns the lines it answered, without their ends, and a [TransferError] where
-	// some are missing. The whole node waits for it.
+	// Transfer sends commands to another server and returns its reply lines without CRLF, with a [TransferError] if some are missing. It
+	// blocks the whole node.
 	Transfer(t *Transfer) ([]string, error)
 }
 
-// LogState is what INFO says about the append-only file. Sizes are in bytes.
+// LogState describes the append-only file for INFO. Sizes are in bytes.
 type LogState struct {
 	Size      int64
 	BaseSize  int64 // the size after the last rewrite, or at startup
@@ -55,7 +53,7 @@ type LogState struct {
 	Initial   bool // the first base is not on disk yet
 }
 
-// memoryOnly stands in for what a host does not have: nothing is saved, sent or fetched, and who asks for it is told so.
+// memoryOnly stands in for a missing DataHost or UserFile. Attempts to save or transfer data fail with an error.
 type memoryOnly struct {
 	Host
 	e *Engine
@@ -67,18 +65,18 @@ func (memoryOnly) Save() error                          { return errMemoryOnly }
 func (m memoryOnly) SaveInBackground()                  { m.e.persistence.saved(errMemoryOnly) }
 func (memoryOnly) RewriteLog() error                    { return errMemoryOnly }
 func (memoryOnly) SendSnapshot(*Client, Snapshot)       {}             // no replica gets that far
-func (memoryOnly) SaveNodes() error                     { return nil } // who drives the engine does, after the command
+func (memoryOnly) SaveNodes() error                     { return nil } // the driver saves after the command
 func (memoryOnly) Transfer(*Transfer) ([]string, error) { return nil, ErrTransferConnect }
 func (memoryOnly) StopSaving()                          {}
 func (memoryOnly) LogState() LogState                   { return LogState{} }
 
-// UserFile is a host with the file that the directive aclfile names.
+// UserFile is a host that can read and write the aclfile.
 type UserFile interface {
 	ReadUsers() (string, error)
 	WriteUsers(text string) error
 }
 
-// Snapshot is how a replica wants the keyspace.
+// Snapshot describes the kind of snapshot that a replica asked for.
 type Snapshot struct {
 	EOF                 bool // the replica understands an end marker; otherwise the length comes first
 	Plain               bool // nothing is compressed
@@ -87,7 +85,7 @@ type Snapshot struct {
 
 // capabilities are the host with its optional interfaces, which are resolved once. A nil field means that the host lacks one.
 type capabilities struct {
-	// DataHost is a memoryOnly if the host is none.
+	// DataHost is a memoryOnly if the host does not implement it.
 	DataHost
 	slots     SlotHost
 	stopper   Stopper
@@ -122,58 +120,57 @@ func (e *Engine) resolveHost(h Host) (users access.File, hasData bool) {
 func (memoryOnly) ReadUsers() (string, error) { return "", errMemoryOnly }
 func (memoryOnly) WriteUsers(string) error    { return errMemoryOnly }
 
-// SlotHost is a [Host] that takes part in atomic slot migration. Without it no node is found at the other end.
+// SlotHost is a [Host] that supports atomic slot migration. Without one, connecting to a source fails.
 type SlotHost interface {
 	// DialSource connects to the node that slots are imported from, and then calls Engine.SourceUp or SourceLost.
 	DialSource(ch asm.Channel, host string, port int)
 	SendSource(ch asm.Channel, b []byte)
 	HangUpSource(ch asm.Channel)
-	// SendSlots sends keys to a client, behind what is in its Out, and then calls Engine.SlotsSent.
+	// SendSlots sends a slot snapshot to a client, after the bytes in its Out, and then calls Engine.SlotsSent.
 	SendSlots(c *Client, s *SlotSnapshot)
-	// Written is how many bytes of the client's output the network has taken, and how many wait besides those in Out.
+	// Written returns how many bytes of the client's output were written to the socket, and how many are pending besides Out.
 	Written(c *Client) (taken, waiting int64)
 }
 
-// Stopper is a [SlotHost] that can stop as DEBUG REPL-PAUSE has it.
+// Stopper is a [SlotHost] that can stop the process for DEBUG REPL-PAUSE.
 type Stopper interface {
-	// StopProcess stops the whole process until it gets SIGCONT. It is false where the process is not this node's own: nothing stops then.
+	// StopProcess stops the process until SIGCONT. If the node shares its process, it does nothing and returns false.
 	StopProcess() bool
 }
 
 // Recorder is a [SlotHost] that keeps an append-only file.
 type Recorder interface {
-	// WriteJournal writes what has changed until now to the file. It comes before a claim of slots: the old owner deletes its keys when it
-	// hears of that.
+	// WriteJournal writes pending changes to the append-only file. It is called before slots are claimed, because the claim makes the old
+	// owner delete its keys.
 	WriteJournal()
 }
 
-// Buffering is a [Host] that knows what waits between it and a client, in bytes.
+// Buffering is a [Host] that reports the size of its per-client buffers.
 type Buffering interface {
-	// Buffers are what the client has sent of commands that did not run yet, and the output that it has not taken, without its Out.
+	// Buffers returns the bytes of input not yet executed and of output not yet written, excluding Out.
 	Buffers(c *Client) (input, output int64)
 }
 
-// Attendant is a host that can look after other clients while a command goes on. Scripts of another host end after some number of
-// instructions.
+// Attendant is a host that can serve other clients during a slow script. Without one, scripts are aborted after an instruction limit.
 type Attendant interface {
-	// Attend executes what clients have sent meanwhile, writes the replies, and does nothing else.
+	// Attend only executes the commands that clients have sent meanwhile, and writes the replies.
 	Attend()
 }
 
-// Reloader is a host that can read its files again while it runs, as Redis's tests want it.
+// Reloader is a host that can reload its files at run time, which Redis's tests need.
 type Reloader interface {
-	// Reload reads the file of the keyspace. A key that is there is replaced with merge, else it is an error.
+	// Reload loads the RDB file. An existing key is replaced if merge is set, and is an error otherwise.
 	Reload(merge bool) error
 	// ReloadLog reads the append-only file.
 	ReloadLog() error
 }
 
-// Gauges are what a host measures. An engine whose host is none has zeros to tell.
+// Gauges are a host's measurements. Without them, the engine reports zeros.
 type Gauges interface {
-	// Micros is a clock that only goes forward, in microseconds from any moment.
+	// Micros reads a monotonic clock, in microseconds from an arbitrary origin.
 	Micros() int64
 	Usage() Usage
-	// Traffic is the part of Usage that counts bytes, at less cost.
+	// Traffic is a cheaper Usage that fills in only the byte counters.
 	Traffic() Usage
 }
 

@@ -18,7 +18,7 @@ func (plainHost) Sleep(int64)                  {}
 func (plainHost) Apply(string) error           { return nil }
 func (plainHost) Rewrite(*config.Config) error { return nil }
 
-// An engine in a program that has no more than a Host runs commands, and refuses those that need files or other servers.
+// An engine with a minimal Host runs commands, and refuses those that need files or other servers.
 func TestPlainHost(t *testing.T) {
 	r := newRig(t)
 	r.e = New(Options{Cluster: r.e.Cluster, DB: store.New(), Config: r.e.Config, Host: plainHost{}, Rand: rand.NewPCG(1, 2)})

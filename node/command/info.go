@@ -39,8 +39,7 @@ func (e *Engine) infoSections() []infoSection {
 	}
 }
 
-// info makes the text of INFO. Mirrors server.c:genRedisInfoString in its
-// sections, names and order. A counter of something that this node never does is 0.
+// info returns the text of INFO. Mirrors server.c:genRedisInfoString in sections, names and order. Counters of unsupported features are 0.
 func (e *Engine) info(words []string) string {
 	all := slices.Contains(words, "all") || slices.Contains(words, "everything")
 	byDefault := len(words) == 0 || slices.Contains(words, "default")

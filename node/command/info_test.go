@@ -12,7 +12,7 @@ import (
 //go:embed testdata/info.txt
 var infoOfRedis string
 
-// leftOut are fields of Redis that this node has nothing to say about.
+// leftOut are the INFO fields of Redis that this node omits, with the reason.
 var leftOut = map[string]string{
 	"module":                   "there are no modules",
 	"used_cpu_sys_main_thread": "the test's host has no thread of its own", "used_cpu_user_main_thread": "the same",
@@ -52,7 +52,7 @@ func (s *stopwatch) Usage() Usage {
 }
 func (s *stopwatch) Traffic() Usage { return s.Usage() }
 
-// What commands take is counted for each command and for the slot of its keys.
+// Execution time is charged to the command and to the slot of its keys.
 func TestCommandTimes(t *testing.T) {
 	r := newRig(t)
 	r.e.env.Gauges = envGauges{&stopwatch{}}
@@ -71,7 +71,7 @@ func TestCommandTimes(t *testing.T) {
 	if got := r.eval("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "3300", "3300"); !strings.Contains(got, "cpu-usec\r\n:15\r\n") {
 		t.Errorf("%q", got)
 	}
-	for _, words := range [][]string{{"MULTI"}, {"SET", "b", "v"}, {"GET", "b"}, {"EXEC"}} { // the time of all is that of EXEC
+	for _, words := range [][]string{{"MULTI"}, {"SET", "b", "v"}, {"GET", "b"}, {"EXEC"}} { // only EXEC's time is charged
 		r.eval(words...)
 	}
 	if got := r.eval("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "3300", "3300"); !strings.Contains(got, "cpu-usec\r\n:40\r\n") {
@@ -79,7 +79,7 @@ func TestCommandTimes(t *testing.T) {
 	}
 }
 
-// What goes to the replicas counts for the slot as often as there are any, but for the name of the database.
+// Replication bytes are charged to the slot once per replica, except for the SELECT.
 func TestStreamBytes(t *testing.T) {
 	r := newRig(t)
 	r.eval("CONFIG", "SET", "cluster-slot-stats-enabled", "net")
@@ -104,7 +104,7 @@ func TestAppliedBytes(t *testing.T) {
 	}
 }
 
-// residentGauges report a resident set of so many bytes.
+// residentGauges report a fixed resident set size.
 type residentGauges struct {
 	noGauges
 	bytes int64

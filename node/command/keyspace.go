@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// flush mirrors db.c:flushallCommand; both do the same with one database.
+// flush mirrors db.c:flushallCommand. With one database, it also serves FLUSHDB.
 func flush(e *Engine, c *client.Conn) {
 	if len(c.Argv) > 2 || len(c.Argv) == 2 && !table.IsOption(c.Argv[1], "async") && !table.IsOption(c.Argv[1], "sync") {
 		c.SyntaxError()
@@ -20,7 +20,7 @@ func flush(e *Engine, c *client.Conn) {
 	e.cancelMigration(string(c.Argv[0]))
 	e.migration.CancelTrims()
 	e.beforeFlush()
-	e.propagation.Changed = true // also where nothing was there
+	e.propagation.Changed = true // propagated even if there were no keys
 	e.DB.Flush()
 	e.stats.Slots.Reset()
 	if c.Cmd.Name == "flushall" && e.persistence.saves.running {
@@ -31,14 +31,13 @@ func flush(e *Engine, c *client.Conn) {
 		_ = e.persistence.saveNow() // so that the old keys do not come back (db.c:flushAllDataAndResetRDB); a failure is logged
 	}
 	async := len(c.Argv) == 2 && table.IsOption(c.Argv[1], "async") || len(c.Argv) == 1 && e.settings.LazyFreeLazyUserFlush
-	if !async && !c.Has(client.DenyBlocking) { // Redis frees the memory first, in a thread, and the client waits for it: what it is told comes before
+	if !async && !c.Has(client.DenyBlocking) { // Redis blocks the client while a thread frees memory, so pushes come first
 		e.clients.FlushPushes(c)
 	}
 	c.OK()
 }
 
-// dbSize counts all keys on a master where none arrive or go with their slots, else the visible ones.
-// Mirrors db.c:dbSize.
+// dbSize counts the keys, except those in inaccessible slots on a replica or during an import or trim. Mirrors db.c:dbSize.
 func dbSize(e *Engine, c *client.Conn) {
 	total := e.DB.Len()
 	if e.Cluster.Replica() || e.migration.Importing() || e.migration.AnyTrim() {
@@ -55,8 +54,8 @@ func dbSize(e *Engine, c *client.Conn) {
 // expireBudget is how long one tick may spend on deleting keys, in microseconds: a quarter of its period, as in Redis.
 const expireBudget = 25_000
 
-// expireDue deletes keys and fields whose time is over, but none that are still on their way here: their owner says when they go.
-// Mirrors expire.c:activeExpireCycle.
+// expireDue deletes expired keys and hash fields. It skips slots being imported, whose source decides when keys expire. Mirrors
+// expire.c:activeExpireCycle.
 func (e *Engine) expireDue() {
 	const batch = 1000
 	for began := e.env.Gauges.Micros(); ; {
@@ -93,8 +92,7 @@ func (e *Engine) keyModified(key []byte) {
 	}
 }
 
-// keyChanged makes the transactions fail that watch a key. Mirrors multi.c:touchWatchedKey: setting the flag on each is the same in
-// any order.
+// keyChanged fails the transactions that watch a key. Mirrors multi.c:touchWatchedKey; the order of the clients does not matter.
 func (e *Engine) keyChanged(key []byte) {
 	if e.DB.Limits.Changes {
 		e.DB.Changed(string(key))
@@ -103,8 +101,8 @@ func (e *Engine) keyChanged(key []byte) {
 	e.watchers.touch(key)
 }
 
-// beforeFlush says that the whole keyspace is about to be emptied; only keys that are there count.
-// Mirrors multi.c:touchAllWatchedKeysInDb.
+// beforeFlush notifies blocked, watching and tracking clients before the keyspace is emptied. WATCH fails only for keys that exist. Mirrors
+// multi.c:touchAllWatchedKeysInDb.
 func (e *Engine) beforeFlush() {
 	e.blocking.signalFlush()
 	e.watchers.touchAll()
@@ -112,8 +110,8 @@ func (e *Engine) beforeFlush() {
 	e.propagation.AddChanges(e.DB.Len())
 }
 
-// keyExpired says that a key is gone because its time is over. It comes before what the running command does.
-// Mirrors db.c:deleteExpiredKeyAndPropagate.
+// keyExpired notifies clients of an expired key and propagates its deletion ahead of the running command. Mirrors
+// db.c:deleteExpiredKeyAndPropagate.
 func (e *Engine) keyExpired(key []byte) {
 	e.stats.Expired++
 	e.keys.Notify(event.Expired, "expired", key)
@@ -132,15 +130,15 @@ func (bl *blocking) signalReady(key []byte) {
 	}
 }
 
-// signalDeleted wakes the clients that wait for a group of a stream that is no more: they are told so.
-// Mirrors db.c:signalDeletedKeyAsReady.
+// signalDeleted wakes the clients blocked in XREADGROUP on a deleted stream, so that they get an error. Mirrors
+// db.c:signalDeletedKeyAsReady.
 func (bl *blocking) signalDeleted(key []byte) {
 	if len(bl.byKey) > 0 && !holds(bl.DB.Held(string(key)), store.Stream) && slices.ContainsFunc(bl.byKey[string(key)], waitsForGone) {
 		bl.readyKeys = append(bl.readyKeys, string(key))
 	}
 }
 
-// signalFlush wakes the clients that wait for a key to be deleted, because all keys are about to be.
+// signalFlush wakes the clients that unblock when their key is deleted, before a flush.
 func (bl *blocking) signalFlush() {
 	for k, clients := range bl.byKey {
 		if slices.ContainsFunc(clients, waitsForGone) {

@@ -10,22 +10,22 @@ import (
 	"github.com/slotdiff/slotdiff/node/rdb"
 )
 
-// loading is what is known about reading files into the keyspace.
+// loading is the state of loading the RDB or append-only file.
 type loading struct {
 	on            bool  // the keyspace is incomplete, so nothing may save or evict it
 	keys, expired int   // how many keys of the last RDB file were stored, and how many had expired
 	read, total   int64 // the progress, in bytes
 }
 
-// SetLoadProgress says how many bytes of the files have been read.
+// SetLoadProgress records how many bytes of the files have been read.
 func (e *Engine) SetLoadProgress(read, total int64) {
 	e.persistence.loading.read, e.persistence.loading.total = read, total
 }
 
-// SetLoading says whether the node is still reading its files after a start. Most commands are refused meanwhile.
+// SetLoading sets whether the node is still loading its files at startup. Most commands are refused meanwhile.
 func (e *Engine) SetLoading(on bool) { e.persistence.loading.on = on }
 
-// Loaded notes how many keys of an RDB file were stored, and how many had expired.
+// Loaded records how many keys of an RDB file were stored, and how many had expired.
 func (e *Engine) Loaded(keys, expired int) {
 	e.persistence.loading.keys, e.persistence.loading.expired = keys, expired
 }
@@ -45,8 +45,8 @@ func runsWhileLoading(c *client.Conn) bool {
 	return c.Cmd.Has(table.Loading)
 }
 
-// Load stores a key of a file. With expire false a key stays whose time is over: the rest of a log or a master sees to it.
-// Mirrors what rdb.c:rdbLoadRio does with a key. It reports whether the key is new.
+// Load stores a key from an RDB file; isNew is false for a duplicate. If expire is false, an expired key is kept, because the rest of the
+// append-only file or the master will delete it. Mirrors the handling of a key in rdb.c:rdbLoadRio.
 func (e *Engine) Load(k rdb.Key, expire bool) (loaded, isNew bool) {
 	switch {
 	case k.Value == nil, expire && k.Expire != 0 && k.Expire < e.clock.Now.Ms():
@@ -58,19 +58,19 @@ func (e *Engine) Load(k rdb.Key, expire bool) (loaded, isNew bool) {
 	return true, true
 }
 
-// AddHead takes over what a file says besides its keys, beside what is there. With merge a library replaces one of its name.
+// AddHead adds an RDB file's function libraries to the existing ones. With merge, a library replaces one of the same name.
 func (e *Engine) AddHead(h rdb.Head, merge bool) error {
 	return e.scripts.AddLibraries(h.Functions, merge)
 }
 
-// LoadHead keeps what a loaded file says besides its keys.
+// LoadHead installs an RDB file's function libraries and migration task.
 func (e *Engine) LoadHead(h rdb.Head) {
 	e.scripts.ReplaceLibraries(h.Functions)
 	e.migration.MasterTask(h.SlotTask)
 }
 
-// Resume goes on at the place in a replication stream at which a file was made that was loaded whole: a replica asks its master for
-// what followed, and the replicas of a master may do so. Mirrors server.c:loadDataFromDisk.
+// Resume restores the replication ID and offset of a completely loaded RDB file, so that this node or its replicas can do a partial resync.
+// Mirrors server.c:loadDataFromDisk.
 func (e *Engine) Resume(h rdb.Head) {
 	if h.ReplID == "" {
 		return
@@ -90,15 +90,15 @@ func (e *Engine) ExpiredWhileDown(keys [][]byte) {
 	}
 }
 
-// ResumeOffset continues at the replication offset of an append-only file. A cluster replica starts at 0: it needs a full
-// synchronization, and must rank last in an election until then.
+// ResumeOffset restores the replication offset of an append-only file. A cluster replica starts at 0: it needs a full resync, and must rank
+// last in an election until then.
 func (e *Engine) ResumeOffset(offset int64) {
 	if !e.Cluster.Replica() {
 		e.downstream.Backlog.Offset = offset
 	}
 }
 
-// SaveHead is what a file of the keyspace says of this node.
+// SaveHead returns the metadata and functions to write to an RDB file.
 func (e *Engine) SaveHead() rdb.Head {
 	h := rdb.Head{RedisVersion: Version, Created: e.clock.Now.Seconds(), UsedMemory: int64(stats.UsedMemory()), Functions: e.scripts.Libraries.Sources(), SlotTask: e.migration.ActiveTask()}
 	if e.downstream.Backlog.Active() {
@@ -107,14 +107,14 @@ func (e *Engine) SaveHead() rdb.Head {
 	return h
 }
 
-// SaveSettings puts the directives for files of the keyspace into effect.
+// SaveSettings configures w from the RDB directives.
 func (e *Engine) SaveSettings(w *rdb.Writer) {
 	w.Limits = *e.DB.Limits
 	w.Compress, w.Checksum = e.settings.RDBCompression, e.settings.RDBChecksum
 }
 
-// Reconcile brings the loaded keys and the slot table together: slots of nobody are claimed, keys
-// in slots of others go. Mirrors cluster.c:verifyClusterConfigWithData; there is one database.
+// Reconcile makes the slot table agree with the loaded keys: it claims unassigned slots that have keys, and deletes keys in other nodes'
+// slots. Mirrors cluster.c:verifyClusterConfigWithData for one database.
 func (e *Engine) Reconcile() {
 	e.request(cluster.Claim{Populated: e.DB.Populated()})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Transfer is what MIGRATE has to say to another server.
+// Transfer is the request that MIGRATE sends to the target.
 type Transfer struct {
 	Host, Port string
 	Timeout    int64  // the limit for each step, in milliseconds
@@ -21,7 +21,7 @@ type Transfer struct {
 	Replies    int // how many reply lines Commands cause
 }
 
-// TransferError says what went wrong with a [Transfer], in the words of Redis.
+// TransferError is Redis's error text for a failed [Transfer].
 type TransferError string
 
 func (e TransferError) Error() string { return string(e) }
@@ -33,14 +33,14 @@ const (
 	ErrTransferRead    TransferError = "IOERR error or timeout reading to target instance"
 )
 
-// migration is a MIGRATE that was read.
+// migrateArgs are the parsed arguments of MIGRATE.
 type migrateArgs struct {
 	to            Transfer
 	keys          [][]byte
 	copy, replace bool
 }
 
-// parseMigrate reads the words of MIGRATE, or replies.
+// parseMigrate parses the arguments of MIGRATE, or replies with an error.
 func parseMigrate(c *client.Conn) (m migrateArgs, ok bool) {
 	argv := c.Argv
 	m.keys = argv[3:4]
@@ -89,8 +89,7 @@ options:
 	return m, ok
 }
 
-// migrate mirrors cluster.c:migrateCommand. Like there, nothing else is done meanwhile, so that a key is at no moment on both
-// sides or on none.
+// migrate mirrors cluster.c:migrateCommand. As in Redis, it blocks the node, so no client sees a key on both nodes or on neither.
 func migrate(e *Engine, c *client.Conn) {
 	m, ok := parseMigrate(c)
 	if !ok {

@@ -5,8 +5,8 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/client"
 )
 
-// cmdReplicate is SLOTDIFF.REPLICATE word ...: it puts a command into the replication stream without running it, whatever its keys, as
-// modules of Redis can. It is there only with loadmodule ./slotdiff.so, for tests; real Redis has it from harness/testmodule.
+// cmdReplicate is SLOTDIFF.REPLICATE arg ..., which propagates a command with any keys without running it, as a Redis module can. It is for
+// tests and needs loadmodule ./slotdiff.so; real Redis gets it from harness/testmodule.
 var cmdReplicate = func() *table.Command {
 	c := &table.Command{Flags: table.Write}
 	c.Name, c.Arity = "slotdiff.replicate", -2

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// monitor makes the client one that is told of every command. Mirrors replication.c:monitorCommand.
+// monitor mirrors replication.c:monitorCommand.
 func monitor(e *Engine, c *client.Conn) {
 	if c.Has(client.DenyBlocking) {
 		c.Err("ERR MONITOR isn't allowed for DENY BLOCKING client")

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A command that has to wait is told of once, when it comes.
+// MONITOR shows a blocking command once, when it arrives.
 func TestMonitorOfWaiting(t *testing.T) {
 	r := newRig(t)
 	r.run(`

@@ -21,7 +21,7 @@ func exec(e *Engine, c *client.Conn) {
 	}
 	for k, wasExpired := range c.Watched {
 		if !wasExpired && e.DB.Peek([]byte(k), e.clock.Now.Ms()) == nil && e.DB.Holds(k) {
-			c.Flags |= client.DirtyCAS // the key expired and nobody has looked yet
+			c.Flags |= client.DirtyCAS // the key has expired but is not deleted yet
 		}
 	}
 	switch {
@@ -57,8 +57,7 @@ func exec(e *Engine, c *client.Conn) {
 	e.discardTransaction(c)
 }
 
-// execDenied words the refusal of a queued command whose permission was taken away
-// before EXEC.
+// execDenied returns the error for a queued command whose permission was revoked before EXEC.
 func execDenied(reason acl.Reason) string {
 	why := "no permission to execute the command or subcommand"
 	switch reason {

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/replication"
 )
 
-// The commands that the order of checks names.
+// These commands are special cases in the checks below.
 var (
 	cmdExec         = table.LookupName("exec")
 	cmdDiscard      = table.LookupName("discard")
@@ -35,9 +35,8 @@ var (
 	runInMulti = []*table.Command{cmdExec, cmdDiscard, cmdMulti, cmdWatch, cmdQuit, cmdReset}
 )
 
-// Execute runs one command; argv is not empty and is not kept. The client must
-// be neither blocked nor closing. The reply is in c.Out when Execute returns,
-// unless the client is blocked then.
+// Execute runs one command. argv must not be empty and is not retained. The client must be neither blocked nor closing. On return the reply
+// is in c.Out, unless the command blocked.
 func (e *Engine) Execute(cl *Client, argv [][]byte) {
 	c := cl.conn()
 	c.Argv = argv
@@ -49,7 +48,7 @@ func (e *Engine) Execute(cl *Client, argv [][]byte) {
 	e.serveReady()
 }
 
-// run runs c.argv. A command that blocks ends when its client is unblocked.
+// run runs c.Argv. A command that blocks is finished when its client is unblocked.
 func (e *Engine) run(c *client.Conn) {
 	start := len(c.Out)
 	e.clients.Current = c
@@ -78,7 +77,7 @@ func (e *Engine) run(c *client.Conn) {
 	}
 }
 
-// finish mirrors networking.c:resetClient: it ends what lasts for one command.
+// finish mirrors networking.c:resetClient: it clears the per-command state.
 func (e *Engine) finish(c *client.Conn, start int) {
 	if c.Cmd != cmdAsking && !c.Has(client.InMulti) {
 		c.Flags &^= client.Asking
@@ -203,7 +202,7 @@ func (e *Engine) process(c *client.Conn) {
 	e.call(c)
 }
 
-// roleRefuses says why a write may not run on this node as it is.
+// roleRefuses returns the error text if the node cannot accept this write now, or "".
 func (e *Engine) roleRefuses(c *client.Conn, cmd *table.Command, flags table.Flag) string {
 	writes := flags&table.Write != 0 || cmd == cmdExec && c.QueueFlags&table.Write != 0
 	switch {
@@ -218,17 +217,17 @@ func (e *Engine) roleRefuses(c *client.Conn, cmd *table.Command, flags table.Fla
 	return ""
 }
 
-// call runs c.cmd. Mirrors server.c:call as far as statistics go.
+// call runs c.Cmd. Mirrors the statistics of server.c:call.
 func (e *Engine) call(c *client.Conn) {
 	h := e.handlers[c.Cmd.ID]
 
 	script := c.Cmd.Has(table.SkipMonitor)
-	if script { // what it calls is told of after it
+	if script { // monitors see a script before the commands that it calls
 		e.feedMonitors(c)
 	}
 	c.CPUSlot = c.Slot
 	if e.clients.Depth > 0 && !c.Cmd.Has(table.Blocking) {
-		c.CPUSlot = client.NoSlot // its time is that of the transaction or script
+		c.CPUSlot = client.NoSlot // its time is charged to the transaction or script
 	}
 	e.clients.Depth++
 	start, began := len(c.Out), e.env.Gauges.Micros()
@@ -242,7 +241,7 @@ func (e *Engine) call(c *client.Conn) {
 		e.stats.AssertKeySizes(c)
 	}
 	e.propagation.End(c.Argv)
-	if r := e.clients.Current; r != nil && r.Tracking != nil && c.Cmd.Has(table.ReadOnly) && !c.Cmd.Has(table.SkipMonitor) { // not what runs scripts
+	if r := e.clients.Current; r != nil && r.Tracking != nil && c.Cmd.Has(table.ReadOnly) && !c.Cmd.Has(table.SkipMonitor) { // not EVAL_RO
 		e.tracking.RememberKeys(r, c)
 	}
 	failed := len(c.Out) > start && c.Out[start] == '-'
@@ -266,7 +265,7 @@ func (e *Engine) call(c *client.Conn) {
 	c.Flags &^= client.ErrorCounted
 }
 
-// invoke runs a handler. Values that it may change in place are those of the DB alone from then on.
+// invoke runs a handler. Values that it may modify in place are first unshared from any snapshot.
 func (e *Engine) invoke(c *client.Conn, h boundHandler) {
 	e.propagation.Begin()
 	e.DB.Access.Quiet = e.clients.Current != nil && e.clients.Current.Has(client.NoTouch) && c.Cmd != cmdTouch
@@ -298,8 +297,7 @@ func (e *Engine) reject(c *client.Conn, text string) {
 	e.stats.CountError(c.Out[start:])
 }
 
-// protectedAllowed mirrors server.c:allowProtectedAction; the reply is given
-// when it refuses.
+// protectedAllowed mirrors server.c:allowProtectedAction. It replies with the error if it returns false.
 func (e *Engine) protectedAllowed(c *client.Conn, cmd *table.Command) bool {
 	name, option, mode := "DEBUG", "enable-debug-command", e.settings.EnableDebugCommand
 	if cmd != cmdDebug {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Scripts can make up any number of error codes. INFO lists no more than 128, and then none until the statistics begin anew.
+// Scripts can invent any number of error codes. INFO lists at most 128, and then none until CONFIG RESETSTAT.
 func TestErrorCodesHaveAnEnd(t *testing.T) {
 	r := newRig(t)
 	fail := func(from, to int) {

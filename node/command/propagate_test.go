@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// mirror is an engine that knows another only by its journal.
+// mirror is an engine that is fed only another engine's propagated commands.
 type mirror struct {
 	of   *rig
 	copy *rig
@@ -22,7 +22,7 @@ func newMirror(t testing.TB, of *rig) mirror {
 	return mirror{of, newRig(t)}
 }
 
-// check replays what was journalled and compares the two keyspaces.
+// check replays the propagated commands and compares the two keyspaces.
 func (m mirror) check(t testing.TB, after string) {
 	t.Helper()
 	log := m.of.e.AppendJournal(nil)
@@ -44,7 +44,7 @@ func (m mirror) check(t testing.TB, after string) {
 	}
 }
 
-// command reads one command of a log.
+// command parses one propagated command.
 func command(t testing.TB, b []byte) ([][]byte, int) {
 	t.Helper()
 	v, n, err := resp.Parse(b)
@@ -58,7 +58,7 @@ func command(t testing.TB, b []byte) ([][]byte, int) {
 	return argv, n
 }
 
-// Whatever changes a key is in the journal, so that the log makes the same keyspace.
+// Every change is propagated, so replaying the append-only file reproduces the keyspace.
 func TestJournalKeepsEverything(t *testing.T) {
 	r := newRig(t)
 	m := newMirror(t, r)
@@ -140,7 +140,7 @@ func TestReplayRefuses(t *testing.T) {
 			t.Errorf("%s: %v, want %q", line, err, want)
 		}
 	}
-	// An error of a command that runs is logged; the log goes on, in the only database there is.
+	// An error reply is logged, and the replay continues in database 0.
 	for _, line := range []string{"SELECT 1", "SET b 1"} {
 		argv, _ := resp.SplitArgs([]byte(line))
 		if err := r.e.Replay(argv); err != nil {
@@ -155,10 +155,10 @@ func TestReplayRefuses(t *testing.T) {
 	}
 }
 
-// Keys in slots of nobody make them ours, keys in slots of others go, importing ones stay.
+// Unassigned slots with keys are claimed. Keys in other nodes' slots are deleted, unless the slot is being imported.
 func TestReconcile(t *testing.T) {
 	r := newRig(t)
-	for _, key := range []string{"b", "foo", "zzz", "k24"} { // ours, imported, another's, nobody's
+	for _, key := range []string{"b", "foo", "zzz", "k24"} { // owned, importing, another node's, unassigned
 		if err := r.e.Replay([][]byte{[]byte("SET"), []byte(key), []byte("1")}); err != nil {
 			t.Fatal(err)
 		}

@@ -17,8 +17,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Every recorded case that only sends commands to one node is played on the engine, without a server: a fault shows here with the line of
-// the case, and the file of the handler is a breakpoint away.
+// Every recorded case that only sends commands to one node runs directly on the engine, without a server. A failure names the line of the
+// case and is easy to debug.
 func TestRecordedCommands(t *testing.T) {
 	all, err := scenario.Load(cases.FS)
 	if err != nil {
@@ -37,10 +37,10 @@ func TestRecordedCommands(t *testing.T) {
 	}
 }
 
-// leastCases keeps the test from passing with nothing to play.
+// leastCases keeps the test from passing with nothing to run.
 const leastCases = 60
 
-// commandsAlone reports whether a case has one node, no peer, and nothing but commands whose answers come at once.
+// commandsAlone reports whether a case has one node, no peer, and only commands that reply at once.
 func commandsAlone(c *scenario.Case) bool {
 	nodes, commands := 0, 0
 	for _, st := range c.Steps() {
@@ -64,7 +64,7 @@ func commandsAlone(c *scenario.Case) bool {
 	return nodes == 1 && commands > 0 && len(c.Header.Needs) == 0
 }
 
-// ofServers are commands for which an engine needs a process around it, or whose answers tell of its sockets.
+// ofServers are commands that need a server process, or whose replies describe its sockets.
 var ofServers = []string{
 	"DEBUG RELOAD", "DEBUG LOADAOF", "CLUSTER RESET HARD", "CLUSTER NODES", "CLUSTER SHARDS", "CLUSTER SLOTS",
 	"CLIENT LIST", "CLIENT INFO", "DEBUG OBJECT", ".freeport",
@@ -135,7 +135,7 @@ func (s *stage) compare(st *scenario.Step, got, want []string) {
 	}
 }
 
-// ask runs a command and gives its answer as a case has it.
+// ask runs a command and returns its reply in the notation of a case file.
 func (s *stage) ask(conn string, words []scenario.Word) []string {
 	words, fields := scenario.SplitPipe(words)
 	args := make([]string, len(words))
@@ -172,7 +172,7 @@ func (s *stage) ask(conn string, words []scenario.Word) []string {
 	return lines
 }
 
-// kindOf is the name by which masks know a reply.
+// kindOf returns the command name that selects the masks for a reply.
 func kindOf(args []string) string {
 	if len(args) > 1 && containers()[strings.ToLower(args[0])] {
 		return strings.ToUpper(args[0] + " " + args[1])
@@ -191,7 +191,7 @@ var containers = sync.OnceValue(func() map[string]bool {
 	return names
 })
 
-// keep are the lines of a text that tell fields.
+// keep returns the lines of text that hold the named fields.
 func keep(text string, fields []string) (out []string) {
 	for line := range strings.Lines(text) {
 		if key, _, _ := strings.Cut(line, ":"); slices.Contains(fields, key) {

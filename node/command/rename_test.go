@@ -2,7 +2,7 @@ package command
 
 import "testing"
 
-// rename-command holds for clients and their scripts, and not for the rules of users. The answers are those of redis 8.6.3.
+// rename-command applies to clients and their scripts, but not to ACL rules. The replies are those of Redis 8.6.3.
 func TestRenameCommand(t *testing.T) {
 	newRig(t, "rename-command GET READ", "rename-command SET ''", "rename-command CONFIG settings").run(`
 		a GET => -ERR unknown command 'GET'

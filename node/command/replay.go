@@ -22,9 +22,8 @@ type replayer struct {
 	lastDiskWarning clock.Mono
 }
 
-// Replay runs a command of a log or of a master: no client sent it, so it is not routed, checked or counted, and
-// an error that it replies with is logged, as Redis does. For it no key has expired: a later command says when one has. The error is
-// that of a log that this node cannot run.
+// Replay runs a command from the append-only file or a master. The command is not routed, checked or counted, and an error reply is logged,
+// as in Redis. It sees expired keys, because a later command deletes them. An error means that this node cannot replay the file.
 func (e *Engine) Replay(argv [][]byte) error {
 	return e.replay(e.env.Command(argv), argv)
 }
@@ -54,13 +53,13 @@ func (e *Engine) replay(cmd *table.Command, argv [][]byte) error {
 			return err
 		}
 	}
-	if !c.Touched() && c.Watched == nil && c.Subscriptions() == 0 && cap(c.Out) <= maxKeptOut { // else something refers to it
+	if !c.Touched() && c.Watched == nil && c.Subscriptions() == 0 && cap(c.Out) <= maxKeptOut { // otherwise it is still referenced
 		e.replayer.conn = c
 	}
 	return nil
 }
 
-// replaySet does what is left of SET where it has no options, no client and no error. Most of what is replayed is that, where keys are small.
+// replaySet is a fast path for SET without options, which dominates the replay of small keys.
 func (e *Engine) replaySet(argv [][]byte) {
 	e.propagation.Begin()
 	e.keys.PutString(argv[1], argv[2], 0)
@@ -68,7 +67,7 @@ func (e *Engine) replaySet(argv [][]byte) {
 	e.serveReady()
 }
 
-// CheckReplay says what Replay would say of a command without running it.
+// CheckReplay returns the error that Replay would refuse a command with, without running it.
 func (e *Engine) CheckReplay(argv [][]byte) error { return e.replayable(e.env.Command(argv), argv) }
 
 // needConnection are the commands after which the node keeps sending to their client. A replayed command has none.
@@ -86,8 +85,8 @@ func (e *Engine) replayable(cmd *table.Command, argv [][]byte) error {
 	return nil
 }
 
-// failedReplay logs the error that a replayed command was answered with. The directive propagation-error-behavior may make it the end of
-// the node, which is the error. Mirrors networking.c:afterErrorReply.
+// failedReplay logs the error reply of a replayed command. It returns an error if propagation-error-behavior makes that fatal. Mirrors
+// networking.c:afterErrorReply.
 func (e *Engine) failedReplay(c *client.Conn) error {
 	if e.env.Standalone && string(c.Out) == "-"+datacmd.NoSuchDB+"\r\n" {
 		return errOtherDB(c.Cmd)
@@ -106,12 +105,12 @@ func (e *Engine) failedReplay(c *client.Conn) error {
 	return FatalReplay(fmt.Sprintf("This %s panicked sending an error to its %s after processing the command '%s'", from, to, c.Cmd.Name))
 }
 
-// FatalReplay is why a node ends whose data is not that of its log or master, as the directives want it.
+// FatalReplay is an error that the configuration makes fatal: the node's data has diverged from its append-only file or master.
 type FatalReplay string
 
 func (f FatalReplay) Error() string { return string(f) }
 
-// maxKeptOut is how much memory is kept for the replies to replayed commands, which nobody reads.
+// maxKeptOut limits the buffer kept for the discarded replies of replayed commands.
 const maxKeptOut = 64 << 10
 
 type errReplay string
@@ -120,16 +119,16 @@ func (e errReplay) Error() string {
 	return "slotnode does not execute '" + string(e) + "' of an append-only file"
 }
 
-// UnknownReplay names a command of a log that no server has.
+// UnknownReplay is the name of an unknown command in an append-only file.
 type UnknownReplay string
 
 func (e UnknownReplay) Error() string { return "Unknown command '" + string(e) + "'" }
 
-// applyCommand runs a command that changes the keyspace.
+// applyCommand runs a command from a master or a migration source.
 func (e *Engine) applyCommand(argv [][]byte) error {
 	cmd := table.Lookup(argv)
 	if cmd != nil && cmd.Has(table.PubSub) && !e.env.Standalone {
-		return nil // the bus has it too
+		return nil // the cluster bus delivers it too
 	}
 	run := cmd
 	if e.Config.Renames() != nil {
@@ -151,11 +150,11 @@ func (e *Engine) applyCommand(argv [][]byte) error {
 	return err
 }
 
-// unloggedPause is how often a replica says that its writes are not on disk, in ms.
+// unloggedPause is the interval between a replica's warnings that it cannot write to disk, in ms.
 const unloggedPause = 10000
 
-// checkReplicaDisk ends a replica that cannot write to its disk what its master sends, unless a directive says that it shall go on.
-// Mirrors that part of server.c:processCommand.
+// checkReplicaDisk panics if a replica cannot persist its master's writes, unless replica-ignore-disk-write-errors is set. Mirrors that
+// part of server.c:processCommand.
 func (e *Engine) checkReplicaDisk() {
 	if e.persistence.diskRefuses() == "" {
 		return

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// A save that the host has given up is no reason to refuse another, or writes.
+// A save that the host canceled blocks neither another save nor writes.
 func TestSaveGivenUp(t *testing.T) {
 	r := newRig(t)
 	r.run("a BGSAVE => +Background saving started\na BGSAVE => -ERR Background save already in progress")
@@ -15,7 +15,7 @@ func TestSaveGivenUp(t *testing.T) {
 	r.run("a SET b v => +OK\na BGSAVE => +Background saving started")
 }
 
-// A replica that cannot write to its disk ends, or goes on and says so; so does one that cannot do what its master did.
+// After a disk error or a failed replicated command, a replica either crashes or logs it and continues, as configured.
 func TestReplicaInTrouble(t *testing.T) {
 	set, wrong := resp.AppendCommandStrings(nil, "SET", "b", "v"), resp.AppendCommandStrings(nil, "INCR", "b")
 	for _, tc := range []struct {

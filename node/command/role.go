@@ -19,14 +19,14 @@ import (
 // goes to Apply.
 func (e *Engine) ConnectMaster(peer, local string) *Client {
 	c := e.Connect(peer, local).conn()
-	e.stats.Connections-- // it was not accepted
+	e.stats.Connections-- // an outgoing connection is not counted
 	c.Flags |= client.Master
 	c.User = access.Superuser
 	e.upstream.Conn = c
 	return (*Client)(c)
 }
 
-// follow makes this node a replica. Its own stream may be one that the master knows. Mirrors replicationSetMaster.
+// follow makes this node a replica. It keeps its replication ID and offset, which may allow a partial resync. Mirrors replicationSetMaster.
 func (e *Engine) follow(host string, port int) {
 	e.disconnectBlocked()
 	if e.upstream.Master == nil {
@@ -39,7 +39,7 @@ func (e *Engine) follow(host string, port int) {
 	e.upstream.Link.Follow(e.clock.Mono.Ms(), host, port, e.upstream.LinkSettings())
 }
 
-// unfollow makes this node a master that goes on with the stream of its own. Mirrors replicationUnsetMaster.
+// unfollow makes this node a master that continues its former master's replication stream. Mirrors replicationUnsetMaster.
 func (e *Engine) unfollow() {
 	e.upstream.Master, e.localExpiries = nil, nil
 
@@ -65,7 +65,7 @@ func (e *Engine) promote() {
 	e.unfollow()
 }
 
-// Replace puts the keyspace of a master's snapshot in the place of this one.
+// Replace replaces the keyspace with one loaded from a master's snapshot.
 func (e *Engine) Replace(db *store.DB, h rdb.Head) {
 	e.beforeFlush()
 	e.migration.CancelTrims()
@@ -73,7 +73,7 @@ func (e *Engine) Replace(db *store.DB, h rdb.Head) {
 	e.DB, e.env.DB = db, db
 	e.stats.Slots.Reset()
 	e.localExpiries = nil
-	e.persistence.aofSynced, e.upstream.Link.Synced = -1, -1 // the log on disk has the old keys
+	e.persistence.aofSynced, e.upstream.Link.Synced = -1, -1 // the AOF on disk has the old keys
 	e.LoadHead(h)
 	e.performMigration()
 	e.propagation.Changed = false

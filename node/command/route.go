@@ -6,10 +6,9 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/client"
 )
 
-// route asks the cluster where a command must run. For EXEC the keys are those of
-// all queued commands. Mirrors the call of cluster.c:getNodeByQuery in
-// server.c:processCommand, with the keys that preprocessCommand has found: keys
-// of one command in several slots are told before an unowned slot is.
+// route asks the cluster where a command must run. For EXEC it uses the keys of all queued commands. Mirrors the call of
+// cluster.c:getNodeByQuery in server.c:processCommand, with the keys from preprocessCommand: CROSSSLOT within one command takes precedence
+// over an unassigned slot.
 func (e *Engine) route(c *client.Conn, cmd *table.Command, flags table.Flag, keys []table.Key) cluster.Route {
 	q := cluster.Query{
 		Present:  func(key []byte) bool { return e.DB.Peek(key, e.clock.Now.Ms()) != nil },

@@ -76,8 +76,7 @@ func bgRewriteAOF(p *persistence, c *client.Conn) {
 	}
 }
 
-// rewriteAOF rewrites the append-only file in the background. It waits for a save, and for the end of a transaction, which a
-// snapshot would cut in two.
+// rewriteAOF starts a background rewrite. During a save, or a transaction that the snapshot would split, it only schedules one.
 func (p *persistence) rewriteAOF() error {
 	if p.saves.running || p.Clients.Depth > 1 {
 		p.rewrites.due = true
@@ -95,10 +94,9 @@ func (p *persistence) rewriteAOF() error {
 // rewriting reports whether a rewrite is running or scheduled.
 func (p *persistence) rewriting() bool { return p.rewrites.running || p.rewrites.due }
 
-// rewritten says that a rewrite has ended, and how.
 func (p *persistence) rewritten(err error) { p.rewrites.end(p.Clock.Now, err) }
 
-// cancelRewrite says that no rewrite is wanted any more. That is not a failure.
+// cancelRewrite cancels a running or scheduled rewrite without counting a failure.
 func (p *persistence) cancelRewrite() { p.rewrites.running, p.rewrites.due = false, false }
 
 func (p *persistence) saveInBackground() {
@@ -107,7 +105,7 @@ func (p *persistence) saveInBackground() {
 	p.host.SaveInBackground()
 }
 
-// saveNow saves while everything waits. Mirrors rdb.c:rdbSave.
+// saveNow saves synchronously. Mirrors rdb.c:rdbSave.
 func (p *persistence) saveNow() error {
 	p.saves.count++
 	err := p.host.Save()
@@ -118,7 +116,7 @@ func (p *persistence) saveNow() error {
 	return err
 }
 
-// saved says that SaveInBackground has ended, and how. Mirrors rdb.c:backgroundSaveDoneHandlerDisk.
+// saved records the result of a background save. Mirrors rdb.c:backgroundSaveDoneHandlerDisk.
 func (p *persistence) saved(err error) {
 	s := &p.saves
 	s.end(p.Clock.Now, err)
@@ -128,7 +126,7 @@ func (p *persistence) saved(err error) {
 	}
 }
 
-// cancelSave says that the host has ended what SaveInBackground began, and nothing went wrong: its file would be out of date.
+// cancelSave records that the host canceled a background save whose file would be stale. It is not a failure.
 func (p *persistence) cancelSave() { p.saves.running = false }
 
 // retrySave is how long a save point waits after a save that failed, in s (CONFIG_BGSAVE_RETRY_DELAY).
@@ -157,7 +155,7 @@ func (p *persistence) cron() {
 	}
 }
 
-// finalSave saves before the node ends, if there are save points or it is asked for.
+// finalSave saves before shutdown if there are save points or always is set, unless never is set.
 func (p *persistence) finalSave(always, never bool) error {
 	if p.loading.on || never || !always && len(p.Settings.Save) == 0 {
 		return nil
@@ -170,8 +168,7 @@ func (p *persistence) finalSave(always, never bool) error {
 	return err
 }
 
-// diskRefuses says why nothing is written because it could not be kept, "": it can. PING says so too.
-// Mirrors server.c:writeCommandsDeniedByDiskError.
+// diskRefuses returns the MISCONF error for writes and PING after a disk error, or "". Mirrors server.c:writeCommandsDeniedByDiskError.
 func (p *persistence) diskRefuses() string {
 	switch {
 	case p.saves.failed && p.Settings.StopWritesOnBgsaveError && len(p.Settings.Save) > 0:
@@ -218,7 +215,7 @@ func (j *job) seconds(now clock.Real) int64 {
 	return now.Seconds() - j.began
 }
 
-// lastSeconds is how long the last one took, -1 if there was none.
+// lastSeconds is the duration of the last job, or -1 if there was none.
 func (j *job) lastSeconds() int64 {
 	if !j.ended {
 		return -1

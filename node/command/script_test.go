@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// eval runs argument vectors, since scripts have spaces.
+// eval runs a command given as an argument vector, since scripts contain spaces.
 func (r *rig) eval(argv ...string) string {
 	var b [][]byte
 	for _, a := range argv {
@@ -66,8 +66,7 @@ func TestScriptCommands(t *testing.T) {
 	}
 }
 
-// TestScriptErrorsCountOnce: an error that a script hands on was counted when the
-// command made it.
+// An error that a script passes on is counted only once, by the command that raised it.
 func TestScriptErrorsCountOnce(t *testing.T) {
 	r := newRig(t)
 	r.eval("EVAL", "return redis.call('nosuch')", "0")
@@ -120,7 +119,7 @@ func TestScriptsDoNotNest(t *testing.T) {
 	}
 }
 
-// TestScriptsPermissions: a script has the rights of its caller.
+// A script has the permissions of its caller.
 func TestScriptsPermissions(t *testing.T) {
 	r := newRig(t)
 	r.eval("ACL", "SETUSER", "alice", "on", ">secret", "~b", "+@all", "-set")
@@ -138,8 +137,7 @@ func TestScriptsPermissions(t *testing.T) {
 	}
 }
 
-// TestScriptCache: of the scripts that only EVAL has seen the last 500 stay, and
-// all that were loaded.
+// The cache keeps the last 500 scripts from EVAL, and all from SCRIPT LOAD.
 func TestScriptCache(t *testing.T) {
 	const maxEvaluated = 500
 	r := newRig(t)

@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/script"
 )
 
-// scriptWatch is how long a script runs, and what is done about it.
+// scriptWatch tracks a script's running time and whether it is slow or killed.
 type scriptWatch struct {
 	name     string // the script's SHA-1, or the function's name
 	function bool
@@ -16,7 +16,7 @@ type scriptWatch struct {
 	killed   bool
 }
 
-// mostLooks bounds a script whose host attends to nobody meanwhile.
+// mostLooks limits the calls to Interrupted, and so a script's length, if the host is not an Attendant.
 const mostLooks = 512
 
 var _ script.Interrupter = (*scriptRun)(nil)
@@ -46,7 +46,7 @@ func (r *scriptRun) Interrupted() (why string) {
 	e.serveOthers(host.Attend)
 	switch {
 	case e.shutdown.done:
-		e.propagation.Discard() // half a script is nothing
+		e.propagation.Discard() // a partial script is not propagated
 		return "server shutdown"
 	case w.killed:
 		e.env.Logf(cluster.LevelNotice, "Lua script killed by user with SCRIPT KILL.")
@@ -68,7 +68,7 @@ func (e *Engine) serveOthers(f func()) {
 	e.keepExpired()
 }
 
-// busyText is the answer to those who have to wait for a script.
+// busyText returns the BUSY error for other clients during a slow script.
 func (e *Engine) busyText() string {
 	kill := "SCRIPT KILL"
 	if e.lua.running.watch.function {

@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// luaState is what lasts from one script to the next.
+// luaState is the state that persists between scripts.
 type luaState struct {
 	running *scriptRun    // nil between scripts
 	random  script.Random // shared by scripts and functions
@@ -23,7 +23,7 @@ type luaState struct {
 	client client.Conn
 }
 
-// scriptRun is one execution of a script: the host of its language.
+// scriptRun is one execution of a script. It implements script.Host.
 type scriptRun struct {
 	e        *Engine
 	outer    *client.Conn // the client that called the script
@@ -83,7 +83,7 @@ func (e *Engine) runScript(c *client.Conn, s *scripting.Script, numKeys int) {
 	e.countNested(cmd, reply.Nested)
 }
 
-// end lets go of whatever could be large.
+// end releases references and buffers that may be large.
 func (r *scriptRun) end() {
 	const small = 16 << 10
 	c := r.inner
@@ -94,8 +94,8 @@ func (r *scriptRun) end() {
 	}
 }
 
-// countNested counts the errors inside a reply. Each one that a command made marks the call as failed, and all others together do so once.
-// Mirrors networking.c:afterErrorReply and server.c:incrCommandStatsOnError.
+// countNested counts the errors nested in a script's reply. Each error from a command counts as a failed call; all others together count as
+// one. Mirrors networking.c:afterErrorReply and server.c:incrCommandStatsOnError.
 func (e *Engine) countNested(cmd *table.Command, errors []script.Reply) {
 	own := false
 	for _, nested := range errors {
@@ -113,8 +113,7 @@ func (e *Engine) countNested(cmd *table.Command, errors []script.Reply) {
 
 const scriptsBlocked = "but it's currently unable to persist to disk. Writable scripts are blocked. Use 'no-writes' flag for read only scripts."
 
-// refusesScript says why a script may not run at all. One without a shebang may
-// do what it does until it does something wrong.
+// refusesScript returns the error text if a script may not start, or "". A script without a shebang is checked command by command instead.
 func (e *Engine) refusesScript(s *scripting.Script, ro bool) string {
 	replica := e.upstream.Following() != nil
 	stale := e.upstream.RefusesStale()
@@ -171,7 +170,7 @@ func (r *scriptRun) Call(argv [][]byte, protocol int) (reply []byte, refused str
 		return nil, refused
 	}
 	c.Out = c.Out[:0]
-	// What a script calls counts for the slot of its own keys, and nothing of the script any more.
+	// A script's commands count toward the slots of their own keys, and the script itself then counts toward none.
 	r.outer.Slot, c.Slot = client.NoSlot, client.NoSlot
 	if !r.oneSlot {
 		r.outer.CPUSlot = client.NoSlot
@@ -251,8 +250,7 @@ func (r *scriptRun) misrouted(cmd *table.Command) string {
 	return ""
 }
 
-// MayCall implements script.Host. Mirrors
-// script_lua.c:luaRedisAclCheckCmdPermissionsCommand.
+// MayCall implements script.Host. Mirrors script_lua.c:luaRedisAclCheckCmdPermissionsCommand.
 func (r *scriptRun) MayCall(argv [][]byte) (ok bool, wrong string) {
 	cmd := r.e.env.Command(argv)
 	switch {

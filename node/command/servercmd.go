@@ -14,7 +14,7 @@ func timeCmd(e *Engine, c *client.Conn) {
 	c.Text(strconv.FormatInt(e.clock.NowMicros%1e6, 10))
 }
 
-// lolwut tells the version. Redis draws something before it, another thing each time.
+// lolwut replies with the version only. Redis also draws random art.
 func lolwut(_ *Engine, c *client.Conn) {
 	if len(c.Argv) >= 3 && table.IsOption(c.Argv[1], "version") {
 		if _, ok := c.IntArg(c.Argv[2]); !ok {

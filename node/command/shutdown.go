@@ -58,8 +58,8 @@ func shutdown(e *Engine, c *client.Conn) {
 
 const notEnded = "ERR Errors trying to SHUTDOWN. Check logs."
 
-// Shutdown ends the node, with the words of SHUTDOWN. Unless NOW is among them, writes wait and replicas get all that there was, for
-// shutdown-timeout at most. Mirrors server.c:prepareForShutdown.
+// Shutdown shuts the node down; how holds the options of SHUTDOWN. Without NOW, it pauses writes and waits up to shutdown-timeout for the
+// replicas to catch up. Mirrors server.c:prepareForShutdown.
 func (e *Engine) Shutdown(how ...string) {
 	if e.shutdown.pending != nil {
 		if slices.Contains(how, "now") && !e.shutdown.done {
@@ -83,14 +83,14 @@ func (e *Engine) Shutdown(how ...string) {
 	e.env.Logf(cluster.LevelNotice, "Waiting for replicas before shutting down.")
 }
 
-// shutdownIfReady ends the node if that was only waiting for the replicas.
+// shutdownIfReady finishes a pending shutdown once the replicas have caught up or the deadline has passed.
 func (e *Engine) shutdownIfReady() {
 	if e.shutdown.pending != nil && !e.shutdown.done && (e.downstream.Lagging() == 0 || e.clock.Mono >= e.shutdown.pending.deadline) {
 		e.finishShutdown()
 	}
 }
 
-// finishShutdown saves what is to be saved. If that fails the node stays up, unless it is forced. Mirrors server.c:finishShutdown.
+// finishShutdown does the final save. If that fails, the node stays up unless FORCE was given. Mirrors server.c:finishShutdown.
 func (e *Engine) finishShutdown() {
 	how := e.shutdown.pending.how
 	for _, c := range e.downstream.Replicas {
@@ -115,7 +115,7 @@ func (e *Engine) finishShutdown() {
 	e.shutdown.done = true
 }
 
-// cancelShutdown gives up a shutdown. Mirrors server.c:cancelShutdown.
+// cancelShutdown mirrors server.c:cancelShutdown.
 func (e *Engine) cancelShutdown() {
 	e.shutdown.pending = nil
 	e.keepExpired()

@@ -43,7 +43,7 @@ func TestSlowlogAndLatency(t *testing.T) {
 	}
 }
 
-// A monitor hears of commands in the order in which Redis tells of them: a script before what it calls.
+// MONITOR shows commands in Redis's order: a script before the commands that it calls.
 func TestMonitor(t *testing.T) {
 	r := newRig(t)
 	r.e.Execute(r.client("m"), [][]byte{[]byte("MONITOR")})

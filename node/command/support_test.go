@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Every command runs or is refused for a reason that is true: what it answers says which.
+// Every command either runs or is refused with the correct reason.
 func TestSupported(t *testing.T) {
 	r := newRig(t)
 	refused := map[string]bool{}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Expiry is bounded by time, not by a number of keys: a cache that writes more than that would grow without end.
+// Active expiration is bounded by time, not by key count; otherwise a busy cache could grow without limit.
 func TestExpiryKeepsUp(t *testing.T) {
 	const each = 2500
 	r := newRig(t)

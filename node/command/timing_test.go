@@ -15,7 +15,7 @@ type slowGauges struct {
 
 func (g *slowGauges) Micros() int64 { g.micros += 1e6; return g.micros }
 
-// While commands run time passes for keys, but not for the cluster core, whose time is that of the turn.
+// Within one event loop iteration, time advances for keys but not for the cluster core.
 func TestTimePassesInATurn(t *testing.T) {
 	r := newRig(t)
 	r.e.env.Gauges = envGauges{&slowGauges{}}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A client of RESP2 has another connection told in its place. Every answer is one of redis 8.6.3.
+// A RESP2 client's invalidations go to its redirect connection. The replies are those of Redis 8.6.3.
 func TestTrackingRedirected(t *testing.T) {
 	newRig(t).run(`
 		other CLIENT ID => :4
@@ -27,7 +27,7 @@ func TestTrackingRedirected(t *testing.T) {
 	`)
 }
 
-// Where that connection is gone, a client of RESP3 is told so.
+// A RESP3 client is notified when its redirect connection is gone.
 func TestTrackingRedirectionBreaks(t *testing.T) {
 	r := newRig(t)
 	r.run(`
@@ -49,7 +49,7 @@ func TestTrackingRedirectionBreaks(t *testing.T) {
 	`)
 }
 
-// Beyond tracking-table-max-keys clients are told to forget keys that have not changed.
+// Above tracking-table-max-keys, clients get invalidations for unchanged keys.
 func TestTrackingLimit(t *testing.T) {
 	r := newRig(t, "tracking-table-max-keys 2")
 	r.client("a").Proto = 3

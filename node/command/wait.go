@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// countAcks is how many replicas have it, and whether this node has it on disk.
+// countAcks returns how many replicas have reached the offset, and 1 in local if this node has synced it to disk.
 func (e *Engine) countAcks(a *client.Acks) (replicas, local int64) {
 	for _, c := range e.downstream.Replicas {
 		at := c.Repl.Acked
@@ -33,7 +33,7 @@ func (e *Engine) answerAcks(c *client.Conn, a *client.Acks) {
 
 const noLocalLog = "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled."
 
-// serveAcks answers those that have what they wait for. Mirrors replication.c:processClientsWaitingReplicas.
+// serveAcks unblocks the clients whose WAIT or WAITAOF is satisfied. Mirrors replication.c:processClientsWaitingReplicas.
 func (e *Engine) serveAcks() {
 	if len(e.blocking.blocked) == 0 {
 		return
@@ -54,7 +54,7 @@ func (e *Engine) acksReached(a *client.Acks) bool {
 	return replicas >= a.Replicas && local >= a.Local
 }
 
-// LogSynced says that the append-only file is on disk up to a replication offset.
+// LogSynced records that the append-only file is synced up to a replication offset.
 func (e *Engine) LogSynced(offset int64) {
 	e.upstream.Link.Synced = offset
 	if e.persistence.aofSynced != offset {
@@ -90,7 +90,7 @@ func waitAOF(e *Engine, c *client.Conn) {
 	}
 }
 
-// waitFor answers at once, or when a is met or the time is over.
+// waitFor replies at once if it can, and otherwise blocks until a is satisfied or the timeout expires.
 func (e *Engine) waitFor(c *client.Conn, a *client.Acks, arg []byte) {
 	timeout, ok := table.ParseInt(arg)
 	switch {
@@ -116,8 +116,8 @@ func (e *Engine) waitFor(c *client.Conn, a *client.Acks, arg []byte) {
 	}
 }
 
-// requestAcks makes replicas say how far they are; they do so each second anyway. In a manual failover the stream stays as it is, or it
-// would fail. Mirrors server.c:sendGetackToReplicas.
+// requestAcks asks the replicas for an ACK, which they also send every second. It does nothing during a manual failover, which would fail
+// if the offset moved. Mirrors server.c:sendGetackToReplicas.
 func (e *Engine) requestAcks() {
 	if e.clock.Mono < e.pause.failover {
 		return

@@ -11,7 +11,7 @@ type watchers struct {
 	byKey map[string]map[*client.Conn]bool
 }
 
-// touch makes the transactions fail that watch a key. Mirrors multi.c:touchWatchedKey; the order of the clients does not matter.
+// touch fails the transactions that watch a key. Mirrors multi.c:touchWatchedKey; the order of the clients does not matter.
 func (w *watchers) touch(key []byte) {
 	for c := range w.byKey[string(key)] {
 		if c.Watched[string(key)] && !w.DB.Holds(string(key)) {

@@ -21,7 +21,7 @@ func (e *Engine) writeOnReplica(c *client.Conn, h boundHandler) {
 	}
 }
 
-// expireLocally deletes a key if it has expired. It returns the expiry that is still to come, or 0.
+// expireLocally deletes a key if it has expired. It returns the key's future expiry time, or 0.
 func (e *Engine) expireLocally(key string) int64 {
 	o := e.DB.Held(key)
 	if o == nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Every line that is written down makes the same user again.
+// Parsing a user's line recreates the same user.
 func TestLines(t *testing.T) {
 	text := `user default on nopass sanitize-payload ~* &* +@all
 user a off sanitize-payload resetchannels -@all

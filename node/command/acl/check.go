@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 )
 
-// Reason is why a command is denied, in the order in which one of several is told (acl.c:ACL_DENIED_*).
+// Reason is why a command is denied. If several apply, the highest is reported (acl.c:ACL_DENIED_*).
 type Reason int
 
 // The reasons.
@@ -18,10 +18,10 @@ const (
 	DeniedChannel
 )
 
-// String is the word of ACL LOG.
+// String returns the reason as ACL LOG shows it.
 func (r Reason) String() string { return [...]string{"", "command", "key", "auth", "channel"}[r] }
 
-// Check says whether the user may run a command, and else the argument that is to blame. Mirrors acl.c:ACLCheckAllUserCommandPerm.
+// Check returns Allowed, or why the command is denied and the index of the offending argument. Mirrors acl.c:ACLCheckAllUserCommandPerm.
 func (u *User) Check(cmd *table.Command, argv [][]byte) (why Reason, arg int) {
 	if r := u.root(); r.all && r.allKeys && r.allChannels {
 		return Allowed, 0
@@ -39,7 +39,8 @@ func (u *User) Check(cmd *table.Command, argv [][]byte) (why Reason, arg int) {
 	return why, arg
 }
 
-// Refusal words a reason, without its code. With named it names the key or channel, too. Mirrors acl.c:getAclErrorMessage.
+// Refusal returns the error text for a denial, without the error code. If named is set, the text includes the key or channel. Mirrors
+// acl.c:getAclErrorMessage.
 func (u *User) Refusal(why Reason, cmd *table.Command, object []byte, named bool) string {
 	kind := " key"
 	switch why {
@@ -54,8 +55,7 @@ func (u *User) Refusal(why Reason, cmd *table.Command, object []byte, named bool
 	return "No permissions to access a" + kind
 }
 
-// ReadsAll reports whether the user may run the command and read any key with it.
-// Mirrors acl.c:ACLUserCheckCmdWithUnrestrictedKeyAccess.
+// ReadsAll reports whether the user may run the command and read any key with it. Mirrors acl.c:ACLUserCheckCmdWithUnrestrictedKeyAccess.
 func (u *User) ReadsAll(cmd *table.Command, argv [][]byte) bool {
 	return slices.ContainsFunc(u.selectors, func(s *selector) bool {
 		if !s.allKeys && !slices.ContainsFunc(s.keys, func(p keyPattern) bool { return p.read && p.pattern == "*" }) {
@@ -66,8 +66,8 @@ func (u *User) ReadsAll(cmd *table.Command, argv [][]byte) bool {
 	})
 }
 
-// Narrowed returns the channels that the user may still use where old, the same user before, was allowed another one; false: it
-// was not. Mirrors acl.c:getUpcomingChannelList.
+// Narrowed reports whether the user has lost a channel permission that its previous version old had, and returns the channels that remain
+// allowed. Mirrors acl.c:getUpcomingChannelList.
 func (u *User) Narrowed(old *User) (channels []string, yes bool) {
 	for _, s := range u.selectors {
 		if s.allChannels {
@@ -81,7 +81,7 @@ func (u *User) Narrowed(old *User) (channels []string, yes bool) {
 	return channels, yes
 }
 
-// AllowsChannel reports whether one of the patterns allows a channel or, as it is, a pattern.
+// AllowsChannel reports whether one of the patterns allows a channel. If name is itself a pattern, it must match literally.
 func AllowsChannel(patterns []string, name string, isPattern bool) bool {
 	return allowsChannel(patterns, name, isPattern)
 }

@@ -2,21 +2,21 @@ package acl
 
 import "slices"
 
-// Log has the last times that somebody was denied something, the newest first.
+// Log holds the most recent denials, newest first.
 type Log struct {
 	Entries []*Entry
 	next    int64
 }
 
-// Entry counts equal denials that followed each other within a minute.
+// Entry groups identical denials that are at most a minute apart.
 type Entry struct {
 	ID              int64
 	Count           int64
 	Reason          Reason
 	Context         string // toplevel, multi or lua
 	Object, User    string
-	Client          string // as CLIENT INFO shows it, of the last time
-	Created, Latest int64  // ms of Unix time
+	Client          string // the CLIENT INFO line at the latest denial
+	Created, Latest int64  // Unix milliseconds
 }
 
 const (
@@ -24,7 +24,7 @@ const (
 	groupAmong  = 10     // entries
 )
 
-// Add notes a denial, and keeps at most so many entries. Mirrors acl.c:addACLLogEntry.
+// Add records a denial and trims the log to most entries. Mirrors acl.c:addACLLogEntry.
 func (l *Log) Add(e Entry, most int64) {
 	if most > 0 {
 		recent := l.Entries[:min(len(l.Entries), groupAmong)]

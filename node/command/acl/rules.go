@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// merge joins the words of a selector in parentheses to one rule. bad is the word with a parenthesis that nothing closes, -1: none.
-// Mirrors acl.c:ACLMergeSelectorArguments.
+// merge joins the words of a parenthesized selector into one rule. bad is the index of an unmatched "(", or -1. Mirrors
+// acl.c:ACLMergeSelectorArguments.
 func merge(words []string) (rules []string, bad int) {
 	bad = -1
 	for i, w := range words {
@@ -30,8 +30,7 @@ func merge(words []string) (rules []string, bad int) {
 	return rules, bad
 }
 
-// With returns the user as the rules of ACL SETUSER make it, or what is wrong with them; u stays as it is.
-// Mirrors acl.c:ACLStringSetUser.
+// With returns a copy of u with the ACL SETUSER rules applied, or an error text. Mirrors acl.c:ACLStringSetUser.
 func (u *User) With(words []string, allChannels bool) (changed *User, wrong string) {
 	rules, bad := merge(words)
 	if bad >= 0 {
@@ -46,8 +45,8 @@ func (u *User) With(words []string, allChannels bool) (changed *User, wrong stri
 	return c, ""
 }
 
-// CheckLine says what is wrong with the words behind "user" of a line of redis.conf. A command that nobody knows is a matter of the start:
-// modules come later. Mirrors acl.c:ACLAppendUserForLoading.
+// CheckLine validates the arguments of a "user" line in redis.conf and returns an error text or "". Unknown commands are only rejected at
+// startup, because modules load later. Mirrors acl.c:ACLAppendUserForLoading.
 func CheckLine(words []string) string {
 	rules, bad := merge(words[1:])
 	if bad >= 0 {
@@ -62,7 +61,7 @@ func CheckLine(words []string) string {
 	return ""
 }
 
-// FromLine makes the user of such a line. Mirrors acl.c:ACLLoadConfiguredUsers.
+// FromLine creates a user from the arguments of a "user" line. Mirrors acl.c:ACLLoadConfiguredUsers.
 func FromLine(words []string, allChannels bool) (*User, error) {
 	if HasSpaces(words[0]) {
 		return nil, fmt.Errorf("spaces are not allowed in the name of a user: %q", words[0])
@@ -77,7 +76,7 @@ func FromLine(words []string, allChannels bool) (*User, error) {
 	return u, nil
 }
 
-// ParseFile reads the text of a file of users, called name in the text of what is wrong with it. Mirrors acl.c:ACLLoadFromFile.
+// ParseFile parses an ACL file. name is used only in the error text. Mirrors acl.c:ACLLoadFromFile.
 func ParseFile(name, text string, allChannels bool) (users map[string]*User, wrong string) {
 	users = map[string]*User{}
 	var faults strings.Builder
@@ -110,7 +109,7 @@ func ParseFile(name, text string, allChannels bool) (users map[string]*User, wro
 		for _, r := range rules {
 			r = strings.Trim(r, "\t\r\n")
 			switch fault := u.apply(r, allChannels); {
-			case fault == unknown: // it holds no secret
+			case fault == unknown: // safe to quote: the rule is not a password
 				fmt.Fprintf(&faults, "%s: Error in applying operation '%s': %s. ", place, r, fault)
 			case fault != "" && !told:
 				fmt.Fprintf(&faults, "%s: %s. ", place, fault)
@@ -127,7 +126,7 @@ func ParseFile(name, text string, allChannels bool) (users map[string]*User, wro
 	return users, ""
 }
 
-// Lines are the lines that make the users, by name.
+// Lines returns the users' ACL file lines, sorted by name.
 func Lines(users map[string]*User) []string {
 	var out []string
 	for _, u := range users {

@@ -13,11 +13,11 @@ import (
 
 // selector is one set of permissions. A command may run if a single selector of the user allows all of it.
 type selector struct {
-	all       bool                    // every command, without a look at them
-	future    bool                    // those of which commands says nothing
-	commands  map[*table.Command]bool // allowed or not
+	all       bool                    // every command is allowed, so no lookup is needed
+	future    bool                    // the default for commands that are not in the map
+	commands  map[*table.Command]bool // true if allowed
 	firstArgs map[*table.Command][]string
-	rules     []string // what was said about commands since +@all or -@all, as it is shown
+	rules     []string // the command rules since +@all or -@all, for display
 
 	allKeys     bool
 	keys        []keyPattern
@@ -206,8 +206,7 @@ func (s *selector) set(c *table.Command, allow bool) {
 	}
 }
 
-// note keeps what was said of a command or category, in the place of what was said of it and its subcommands before.
-// Mirrors acl.c:ACLUpdateCommandRules.
+// note records a rule for a command or category, replacing earlier rules for it and its subcommands. Mirrors acl.c:ACLUpdateCommandRules.
 func (s *selector) note(name string, allow bool) {
 	s.rules = slices.DeleteFunc(s.rules, func(r string) bool { return r[1:] == name || strings.HasPrefix(r[1:], name+"|") })
 	sign := "-"
@@ -224,7 +223,7 @@ func (s *selector) allows(c *table.Command) bool {
 	return s.future
 }
 
-// check says what a selector has against a command, and the argument that is to blame. Mirrors acl.c:ACLSelectorCheckCmd.
+// check returns Allowed, or why the selector denies the command and the index of the offending argument. Mirrors acl.c:ACLSelectorCheckCmd.
 func (s *selector) check(cmd *table.Command, argv [][]byte) (Reason, int) {
 	if !s.all && !cmd.Has(table.NoAuth) && !s.allows(cmd) {
 		if len(argv) < 2 || !slices.ContainsFunc(s.firstArgs[cmd], func(a string) bool { return table.IsOption(argv[1], a) }) {
@@ -258,7 +257,7 @@ func (s *selector) mayUse(key string, flags table.KeyFlag) bool {
 	})
 }
 
-// allowsChannel mirrors acl.c:ACLCheckChannelAgainstList: a pattern must be in the list as it is.
+// allowsChannel mirrors acl.c:ACLCheckChannelAgainstList: a pattern must match a list entry literally.
 func allowsChannel(list []string, name string, isPattern bool) bool {
 	return slices.ContainsFunc(list, func(p string) bool {
 		if isPattern {
@@ -268,7 +267,7 @@ func allowsChannel(list []string, name string, isPattern bool) bool {
 	})
 }
 
-// Description of a selector's parts, as ACL GETUSER shows them.
+// commandRules, keyRules and channelRules format the selector for ACL GETUSER.
 
 func (s *selector) commandRules() string {
 	base := "-@all"

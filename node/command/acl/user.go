@@ -1,6 +1,4 @@
-// Package acl is the access control list: its users, the rules that make them, and what they may do with a command.
-//
-// It keeps no connection and reads no file: it turns text into users and users into text.
+// Package acl implements ACL users, their rules and the permission checks. It knows no connections and does no I/O.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package acl
@@ -53,7 +51,7 @@ func (u *User) Clone() *User {
 	return &c
 }
 
-// Fault is what is wrong with a rule, in the words of acl.c:ACLSetUserStringError; "": nothing.
+// Fault is the error text for an invalid rule, as in acl.c:ACLSetUserStringError. It is empty for a valid rule.
 type Fault string
 
 const (
@@ -66,7 +64,7 @@ const (
 	firstArgOfSub    Fault = "Allowing first-arg of a subcommand is not supported"
 )
 
-// apply changes the user by one rule, and says what is wrong with it. Mirrors acl.c:ACLSetUser.
+// apply applies one rule to the user. Mirrors acl.c:ACLSetUser.
 func (u *User) apply(rule string, allChannels bool) Fault {
 	if rule == "" {
 		return ""
@@ -131,7 +129,7 @@ func digest(password string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// SetPassword gives the user one password alone, or with "" the right to have none. Mirrors acl.c:ACLUpdateDefaultUserPassword.
+// SetPassword replaces all of the user's passwords with one; "" sets nopass. Mirrors acl.c:ACLUpdateDefaultUserPassword.
 func (u *User) SetPassword(password string) {
 	u.NoPass, u.passwords = password == "", nil
 	if password != "" {
@@ -151,7 +149,7 @@ func (u *User) Admits(password string) bool {
 	return ok
 }
 
-// Flags are those that ACL GETUSER shows.
+// Flags returns the flags that ACL GETUSER shows.
 func (u *User) Flags() []string {
 	flags := []string{"off"}
 	if u.On {
@@ -166,13 +164,13 @@ func (u *User) Flags() []string {
 	return append(flags, "sanitize-payload")
 }
 
-// Passwords are the digests of the passwords.
+// Passwords returns the password hashes.
 func (u *User) Passwords() []string { return u.passwords }
 
-// Permissions are the rules of a selector by what they are about.
+// Permissions are a selector's rules, grouped by kind.
 type Permissions struct{ Commands, Keys, Channels string }
 
-// Permissions returns those of the user, and then those of each further selector.
+// Permissions returns the permissions of each selector, the root selector first.
 func (u *User) Permissions() []Permissions {
 	var out []Permissions
 	for _, s := range u.selectors {
@@ -181,7 +179,7 @@ func (u *User) Permissions() []Permissions {
 	return out
 }
 
-// String is the line of a file that makes the user. Mirrors acl.c:ACLDescribeUser.
+// String returns the user's ACL file line. Mirrors acl.c:ACLDescribeUser.
 func (u *User) String() string {
 	out := append([]string{"user", u.Name}, u.Flags()...)
 	for _, p := range u.passwords {
@@ -197,5 +195,5 @@ func (u *User) String() string {
 	return strings.Join(out, " ")
 }
 
-// HasSpaces mirrors acl.c:ACLStringHasSpaces, for which a NUL is one.
+// HasSpaces mirrors acl.c:ACLStringHasSpaces, which counts NUL as a space.
 func HasSpaces(s string) bool { return strings.ContainsAny(s, " \t\n\v\f\r\x00") }

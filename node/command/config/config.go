@@ -1,9 +1,7 @@
-// Package config is the directives of redis.conf: their names, kinds, limits
-// and defaults, the reading of a configuration file and of a command line, and
-// CONFIG GET and SET. Values are kept as the text that CONFIG GET shows.
+// Package config defines the redis.conf directives (names, kinds, limits and defaults), parses configuration files and command lines, and
+// implements CONFIG GET and SET. Values are stored as the text that CONFIG GET shows.
 //
-// It opens no file and has no effect of its own: who changes a directive acts
-// on the names that Set returns.
+// It does no I/O and applies nothing: the caller of Set puts the changed directives into effect.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package config
@@ -20,10 +18,9 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// directives is the table of 8.6.3, one line each: name, alias or "-", kind,
-// flags (i immutable, h hidden, m many arguments, o ours, p protected, s sensitive,
-// v volatile), limits (numbers) or choices (enums), default. Facts of
-// config.c:static_configs and of the modules that are built in.
+// directives is the table for Redis 8.6.3, taken from config.c:static_configs and the built-in modules. Each line has: name, alias or "-",
+// kind, flags (i immutable, h hidden, m multiple arguments, o slotnode only, p protected, s sensitive, v volatile), limits (numbers) or
+// choices (enums), default.
 //
 //go:embed directives.txt
 var directives string
@@ -61,22 +58,22 @@ var byName, all = func() (map[string]*Directive, []*Directive) {
 // Config is a set of values. The zero Config is not usable; use New.
 type Config struct {
 	values  map[*Directive]string
-	changes uint64          // how often any of them was set
-	touched map[string]bool // directives that a file or command line named
-	module  bool            // loadmodule names the module that slotdiff tests with
-	users   [][]string      // the words behind "user" of each such line
+	changes uint64          // incremented whenever a value is set
+	touched map[string]bool // directives set by a file or the command line
+	module  bool            // loadmodule named slotdiff's test module
+	users   [][]string      // the arguments of each "user" line
 	renamed *Renamed
 
 	watchers []func()
 
-	userLines []string // that Rewrite writes; nil: those that are there stay
+	userLines []string // the "user" lines for Rewrite; nil keeps the existing ones
 	writeAll  bool     // Rewrite adds defaults, too
 }
 
-// Users are the lines that make users, each without the word "user".
+// Users returns the arguments of each "user" line.
 func (c *Config) Users() [][]string { return c.users }
 
-// TestModule reports whether loadmodule named slotdiff's own module, the only one there is here.
+// TestModule reports whether loadmodule named slotdiff's test module, the only one supported.
 func (c *Config) TestModule() bool { return c.module }
 
 // New returns the defaults.
@@ -88,13 +85,13 @@ func New() *Config {
 	return c
 }
 
-// Text returns a value. It panics on a name that is no directive.
+// Text returns a value. It panics on an unknown directive.
 func (c *Config) Text(name string) string { return c.values[must(name)] }
 
 // Bool returns a yes/no value.
 func (c *Config) Bool(name string) bool { return c.Text(name) == "yes" }
 
-// Int returns a numeric value, and the largest there is for one of 64 bits without sign that is beyond it.
+// Int returns a numeric value. An unsigned value above math.MaxInt64 is clamped.
 func (c *Config) Int(name string) int64 {
 	n, err := strconv.ParseInt(c.Text(name), 10, 64)
 	if err != nil && !errors.Is(err, strconv.ErrRange) {
@@ -103,8 +100,7 @@ func (c *Config) Int(name string) int64 {
 	return n
 }
 
-// Force sets a value without any check, for facts that the node itself
-// establishes (the absolute dir, one database in cluster mode).
+// Force sets a value without validation. It is for values that the node derives itself (the absolute dir, one database in cluster mode).
 func (c *Config) Force(name, value string) { c.put(must(name), value) }
 
 func (c *Config) put(d *Directive, value string) {
@@ -121,7 +117,7 @@ func (c *Config) Watch(changed func()) {
 	changed()
 }
 
-// Changes grows whenever a value is set, so that who needs some for every command can keep them until then.
+// Changes returns a counter that grows whenever a value is set, so that callers can cache values.
 func (c *Config) Changes() uint64 { return c.changes }
 
 func must(name string) *Directive {
@@ -135,9 +131,8 @@ func must(name string) *Directive {
 // Entry is one name and value of CONFIG GET.
 type Entry struct{ Name, Value string }
 
-// Get answers CONFIG GET: the directives that match, each once, under the name
-// or alias that matched. Mirrors config.c:configGetCommand, except that the
-// order, which is a hash table's there, is that of the table here.
+// Get implements CONFIG GET. It returns each match once, under the name or alias that matched. Mirrors config.c:configGetCommand, but uses
+// table order instead of hash order.
 func (c *Config) Get(patterns ...string) []Entry {
 	var out []Entry
 	seen := map[string]bool{}
@@ -171,11 +166,9 @@ func (c *Config) Get(patterns ...string) []Entry {
 	return out
 }
 
-// Set answers CONFIG SET with name, value pairs: all or nothing. It returns the
-// names (never aliases) whose value changed, or the error text without code.
-// apply is called after every value is checked and may still refuse, which
-// undoes everything; it names the directive that it refuses.
-// Mirrors config.c:configSetCommand.
+// Set implements CONFIG SET for name, value pairs, atomically. It returns an error text without the error code, or "". Once all values are
+// valid, it calls apply with the names (never aliases) that changed. If apply rejects a directive, everything is rolled back. Mirrors
+// config.c:configSetCommand.
 func (c *Config) Set(pairs []string, protectedOK bool, apply func(changed []string) (name, reason string)) (errText string) {
 	ds := make([]*Directive, 0, len(pairs)/2)
 	var names []string
@@ -188,7 +181,7 @@ func (c *Config) Set(pairs []string, protectedOK bool, apply func(changed []stri
 			return failed(pairs[i], "can't set immutable config")
 		case d.is("p") && !protectedOK:
 			return failed(pairs[i], "can't set protected config")
-		case slices.Contains(names, lower(pairs[i])): // a name and its alias are no duplicates
+		case slices.Contains(names, lower(pairs[i])): // a name and its alias are not duplicates
 			return failed(pairs[i], "duplicate parameter")
 		}
 		ds, names = append(ds, d), append(names, lower(pairs[i]))
@@ -206,7 +199,7 @@ func (c *Config) Set(pairs []string, protectedOK bool, apply func(changed []stri
 	for i, d := range ds {
 		args := []string{pairs[2*i+1]}
 		if d.is("m") {
-			args = strings.Split(args[0], " ") // here quotes mean nothing
+			args = strings.Split(args[0], " ") // quotes are not interpreted here
 		}
 		v, err := d.parse(args, c.values[d], false)
 		if err != "" {
@@ -221,14 +214,14 @@ func (c *Config) Set(pairs []string, protectedOK bool, apply func(changed []stri
 	if name, reason := apply(changed); name != "" {
 		restore()
 		if i := slices.Index(changed, name); i > 0 {
-			apply(changed[:i]) // as they were
+			apply(changed[:i]) // reapply the old values
 		}
 		return failed(name, reason)
 	}
 	return ""
 }
 
-// lower makes the letters A to Z small.
+// lower converts ASCII letters to lower case.
 func lower(s string) string {
 	return strings.Map(func(r rune) rune {
 		if 'A' <= r && r <= 'Z' {

@@ -67,7 +67,7 @@ func TestSet(t *testing.T) {
 	if got := c.Set([]string{"timeout", "5"}, false, refuse); got == "" || c.Int("timeout") != 0 {
 		t.Errorf("a refused Set left timeout %d (%q)", c.Int("timeout"), got)
 	}
-	// What was in effect before another directive was refused is so no more.
+	// A directive that was already applied is rolled back when a later one is rejected.
 	inEffect := int64(0)
 	second := func(changed []string) (string, string) {
 		if inEffect = c.Int("timeout"); len(changed) > 1 {
@@ -80,7 +80,7 @@ func TestSet(t *testing.T) {
 	}
 }
 
-// Directives that Redis does not have work in a file, and are not there for clients and in a file that is written anew.
+// The node's own directives work in a file, but are hidden from clients and not added by CONFIG REWRITE.
 func TestOwnDirectives(t *testing.T) {
 	c := New()
 	if err := c.Load("mode hardened\nhardened-budget 5", nil); err != nil || c.Text("mode") != "hardened" || c.Int("hardened-budget") != 5 {

@@ -7,9 +7,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// LineError is a configuration that cannot be used, with the line to blame.
+// LineError is a configuration error and the line that caused it.
 type LineError struct {
-	Line   int // 1-based; 0 where no single line is to blame
+	Line   int // 1-based; 0 if no single line is at fault
 	Text   string
 	Reason string
 }
@@ -24,19 +24,17 @@ func (e *LineError) Error() string {
 	return b.String()
 }
 
-// ignored directives take effect nowhere in a cluster node of ours: deprecated
-// ones, and those that the server handles apart from the table.
+// ignored lists the deprecated directives that are accepted and have no effect.
 var ignored = map[string]bool{
 	"list-max-ziplist-entries": true, "list-max-ziplist-value": true,
 	"lua-replicate-commands": true, "io-threads-do-reads": true,
 }
 
-// bom is what some editors put before a text.
+// bom is the byte order mark that some editors write.
 const bom = "\ufeff"
 
-// Load reads the text of a configuration file, with the directives of the
-// command line at its end. include is called for include directives; nil
-// refuses them. It returns a *LineError.
+// Load parses a configuration file, with the command-line directives appended. include reads included files; nil rejects include
+// directives. An error is a *LineError.
 func (c *Config) Load(text string, include func(path string) (string, error)) error {
 	for i, line := range strings.Split(strings.TrimPrefix(text, bom), "\n") {
 		line = strings.Trim(line, " \t\r\n")
@@ -109,9 +107,8 @@ func (c *Config) loadLine(line string, include func(string) (string, error)) (re
 // Named reports whether a file or the command line set the directive.
 func (c *Config) Named(name string) bool { return c.touched[must(name).Name] }
 
-// CommandLine turns "--name value ..." words into lines of configuration text.
-// Mirrors server.c:main: a word that starts with "--" opens a directive only
-// when the one before has an argument.
+// CommandLine converts "--name value ..." arguments to configuration lines. Mirrors server.c:main: "--" starts a new directive only if the
+// previous one has an argument.
 func CommandLine(args []string) string {
 	var b strings.Builder
 	complete := true // the last directive has an argument

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// idle are the directives that a file may have and that change nothing here, by the reason. docs/node.md has the same table.
+// idle lists the directives that are accepted but have no effect, grouped by reason. docs/node.md has the same table.
 var idle = map[string]string{
 	"there is no TLS": "tls-auth-clients tls-auth-clients-user tls-ca-cert-dir tls-ca-cert-file tls-cert-file tls-ciphers tls-ciphersuites tls-client-cert-file " +
 		"tls-client-key-file tls-dh-params-file tls-key-file tls-prefer-server-ciphers tls-protocols tls-session-cache-size tls-session-cache-timeout " +
@@ -23,7 +23,7 @@ var idle = map[string]string{
 	"the warning that it silences does not exist":      "ignore-warnings",
 }
 
-// idleReason says why a directive changes nothing, "": it is followed.
+// idleReason maps each directive in idle to its reason.
 var idleReason = func() map[string]string {
 	m := map[string]string{}
 	for reason, names := range idle {
@@ -34,12 +34,11 @@ var idleReason = func() map[string]string {
 	return m
 }()
 
-// Idle says of each of the directives that have another value than by default and change nothing why that is so, in the order of their
-// names.
+// Idle returns a sorted list of notices, one for each named directive that has a non-default value but no effect.
 func (c *Config) Idle(names ...string) []string {
 	var out []string
 	for _, name := range names {
-		if d := must(name); idleReason[d.Name] != "" && c.values[d] != d.Default && c.values[d] != "no" { // what is not wanted is not missed
+		if d := must(name); idleReason[d.Name] != "" && c.values[d] != d.Default && c.values[d] != "no" { // "no" asks for nothing
 			out = append(out, d.Name+" has no effect: "+idleReason[d.Name])
 		}
 	}
@@ -47,7 +46,7 @@ func (c *Config) Idle(names ...string) []string {
 	return out
 }
 
-// Touched are the directives that a file or the command line set.
+// Touched returns the directives that a file or the command line set.
 func (c *Config) Touched() []string {
 	var out []string
 	for name := range c.touched {

@@ -14,13 +14,13 @@ import (
 //go:embed testdata/names.txt
 var namesOfRedis string
 
-// Directives that are followed without any code that names them.
+// elsewhereRead lists the directives that take effect although the node's code does not name them.
 var elsewhereRead = map[string]string{
 	"it is read in this package":                           "client-output-buffer-limit",
 	"it is refused but for the value that changes nothing": "locale-collate",
 }
 
-// Every directive of Redis is known, and either the node reads it or a list says why not. docs/node.md has the list of those that change nothing.
+// Every Redis directive is known, and is either read by the node or listed with a reason. docs/node.md lists those without effect.
 func TestEveryDirectiveHasAMeaning(t *testing.T) {
 	for name := range strings.FieldsSeq(namesOfRedis) {
 		if byName[name] == nil {

@@ -7,11 +7,10 @@ import (
 	"strings"
 )
 
-// OutputLimit is how much output may wait for the clients of a class: never more than Hard bytes, and more than Soft bytes for at most
-// Seconds. 0: any.
+// OutputLimit limits a client's pending output: never above Hard bytes, and above Soft bytes for at most Seconds. Zero means no limit.
 type OutputLimit struct{ Hard, Soft, Seconds int64 }
 
-// outputClasses are the classes of clients that have such a limit, as CONFIG GET names them.
+// outputClasses are the client classes, as CONFIG GET names them.
 var outputClasses = []string{"normal", "slave", "pubsub"}
 
 func outputClass(name string) int {
@@ -47,10 +46,10 @@ func parseOutputLimits(args []string, old string) (value, errText string) {
 	return strings.Join(out, " "), ""
 }
 
-// readOutputLimits reads the value of the directive: four words for each class, in their order.
+// readOutputLimits parses the stored value, which has four words per class in the order of outputClasses.
 func readOutputLimits(value string) (limits [3]OutputLimit) {
 	f := strings.Fields(value)
-	n := func(i int) int64 { v, _ := strconv.ParseInt(f[i], 10, 64); return v } // they were numbers when they were set
+	n := func(i int) int64 { v, _ := strconv.ParseInt(f[i], 10, 64); return v } // validated when set
 	for i := range limits {
 		limits[i] = OutputLimit{n(4*i + 1), n(4*i + 2), n(4*i + 3)}
 	}

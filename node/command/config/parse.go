@@ -12,8 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// parse checks the arguments of a directive and returns the text that CONFIG
-// GET shows for them, or the legacy error text. old is the value so far.
+// parse validates a directive's arguments and returns the value as CONFIG GET shows it, or Redis's error text. old is the current value.
 func (d *Directive) parse(args []string, old string, starting bool) (value, errText string) {
 	if !d.is("m") && len(args) != 1 {
 		return "", "wrong number of arguments"
@@ -58,10 +57,10 @@ func (d *Directive) parse(args []string, old string, starting bool) (value, errT
 	return value, ""
 }
 
-// lenient are the directives whose check is for CONFIG SET alone: files of a Redis that can do more start this one, too.
+// lenient lists the directives that only CONFIG SET checks, so that a file written for a Redis with more features still loads.
 var lenient = map[string]bool{"activedefrag": true}
 
-// clamps are the bounds of numbers that Redis puts right without a word.
+// clamps are the ranges to which Redis silently clamps values.
 var clamps = map[string][2]int64{"hz": {1, 500}, "repl-backlog-size": {16 << 10, math.MaxInt64}}
 
 // parseEnum accepts several words only for directives of flag set type.
@@ -155,18 +154,18 @@ func ParseMemory(s string) (int64, bool) {
 	for i < len(s) && '0' <= s[i] && s[i] <= '9' {
 		i++
 	}
-	n, err := strconv.ParseUint("0"+s[:i], 10, 64) // no digit is 0
+	n, err := strconv.ParseUint("0"+s[:i], 10, 64) // no digits means 0
 	mul, ok := map[string]uint64{"": 1, "b": 1, "k": 1000, "kb": 1 << 10, "m": 1e6, "mb": 1 << 20, "g": 1e9, "gb": 1 << 30}[lower(s[i:])]
-	if !ok || err != nil && mul != 1 || n > math.MaxUint64/mul { // too large a number is the largest
+	if !ok || err != nil && mul != 1 || n > math.MaxUint64/mul { // an overflow without a unit saturates
 		return 0, false
 	}
 	return int64(n * mul), true
 }
 
-// whole are the strings of which a NUL does not end the value (config.c: SDS configs, and a check that looks at all).
+// whole lists the string directives that are not truncated at a NUL (config.c: SDS configs, and one check that reads the full length).
 var whole = map[string]bool{"masterauth": true, "requirepass": true, "cluster-announce-human-nodename": true}
 
-// events are the classes of key events in the order of notify.c:keyspaceEventsFlagsToString; A is all up to d.
+// events are the keyspace event classes in the order of notify.c:keyspaceEventsFlagsToString. A stands for g through d.
 const events = "g$lshzxetdnoc"
 
 func eventClasses(chars string) string {
@@ -185,7 +184,7 @@ func eventClasses(chars string) string {
 	return keep(events + "KEm")
 }
 
-// shown is a value as clients and files see it: classes of key events that are beside A are in effect, but Redis does not tell of them.
+// shown returns a value as CONFIG GET and REWRITE show it. With A, Redis omits the event classes n, o and c although they are in effect.
 func (d *Directive) shown(v string) string {
 	if rest, all := strings.CutPrefix(v, "A"); all && d.Name == "notify-keyspace-events" {
 		return "A" + strings.TrimLeft(rest, "noc")
@@ -203,7 +202,7 @@ func signalFlags(v string) string {
 	return ""
 }
 
-// checks are the directives that refuse some values of their kind.
+// checks holds the extra validation of individual directives.
 var checks = map[string]func(v string) string{
 	"cluster-announce-ip": func(v string) string {
 		if a, err := netip.ParseAddr(v); v != "" && (err != nil || a.Zone() != "") {
@@ -247,13 +246,13 @@ var checks = map[string]func(v string) string{
 		return ""
 	},
 	"locale-collate": func(v string) string {
-		if !slices.Contains([]string{"", "C", "POSIX", "C.UTF-8", "C.utf8"}, v) { // texts are compared by their bytes alone
+		if !slices.Contains([]string{"", "C", "POSIX", "C.UTF-8", "C.utf8"}, v) { // strings are only compared bytewise
 			return "Invalid locale name"
 		}
 		return ""
 	},
 	"activedefrag": func(v string) string {
-		if v == "yes" { // as the Redis of Debian answers, whose allocator cannot do it either
+		if v == "yes" { // the reply of Debian's Redis, whose allocator cannot defragment either
 			return "Active defragmentation cannot be enabled: it requires a Redis server compiled with a modified Jemalloc like the one shipped by default with the Redis source distribution"
 		}
 		return ""

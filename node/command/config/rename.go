@@ -2,16 +2,16 @@ package config
 
 import "github.com/slotdiff/slotdiff/node/command/table"
 
-// Renamed are the commands that rename-command gives another name, by that name; under "" are those that nobody can call.
+// Renamed holds the effect of the rename-command directives.
 type Renamed struct {
-	To   map[string]string // what clients call, in small letters, to what it is
-	Gone map[string]bool   // names that are no commands any more
+	To   map[string]string // maps a new name, in lower case, to the original
+	Gone map[string]bool   // names that were renamed or disabled
 }
 
-// Renames returns what rename-command says; nil: nothing.
+// Renames returns the renamed commands, or nil if there are none.
 func (c *Config) Renames() *Renamed { return c.renamed }
 
-// rename takes a line of rename-command. Mirrors that part of config.c:loadServerConfigFromString.
+// rename applies a rename-command line. Mirrors that part of config.c:loadServerConfigFromString.
 func (c *Config) rename(from, to string) (wrong string) {
 	from, to = lower(from), lower(to)
 	r := c.renamed

@@ -13,7 +13,7 @@ var (
 	after string // as redis 8.6.3 rewrites it after the CONFIG SET of the test
 )
 
-// What CONFIG REWRITE makes of a file is what Redis makes of it. Redis adds lines in any order.
+// CONFIG REWRITE produces the same file as Redis, except for the order of the added lines.
 func TestRewrite(t *testing.T) {
 	c := New()
 	if err := c.Load(before, nil); err != nil {
@@ -54,7 +54,7 @@ func TestRewrite(t *testing.T) {
 	}
 }
 
-// A file is read the same as editors on other systems save it.
+// CRLF, a byte order mark and tabs do not change how a file is read.
 func TestLineEnds(t *testing.T) {
 	clean := "port 7000\nsave 900 1\nsave 300 10\ncluster-enabled yes\n"
 	for name, text := range map[string]string{
@@ -93,7 +93,7 @@ func TestRename(t *testing.T) {
 	}
 }
 
-// What is rewritten starts Redis, and the lines of the user stay: the same as redis 8.6.3 makes of them, or the same as before.
+// A rewritten file is valid for Redis and keeps the user's lines, either unchanged or as Redis 8.6.3 rewrites them.
 func TestRewriteKeepsLines(t *testing.T) {
 	old := "include no*.conf\nrename-command DEBUG 'my debug'\nslaveof no one\nclient-output-buffer-limit pubsub 32mb 8mb 60\nrequirepass \"\"\nmasteruser 'it\\'s'\n"
 	c := New()

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// parseSpecial handles the directives with a syntax of their own. old is the value that they have.
+// parseSpecial parses the directives that have their own syntax. old is the current value.
 func (d *Directive) parseSpecial(args []string, old string) (value, errText string) {
 	for i := range args {
 		args[i] = cstr.String(args[i])

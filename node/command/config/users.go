@@ -2,13 +2,13 @@ package config
 
 import "github.com/slotdiff/slotdiff/node/command/acl"
 
-// WriteUsers says which lines make the users as they are now; none where they have a file of their own.
+// WriteUsers sets the "user" lines that Rewrite writes. lines is empty if the users are in an ACL file.
 func (c *Config) WriteUsers(lines []string) { c.userLines = append([]string{}, lines...) }
 
-// WriteAll says whether Rewrite adds directives that have their default, too.
+// WriteAll sets whether Rewrite also adds directives that have their default value.
 func (c *Config) WriteAll(yes bool) { c.writeAll = yes }
 
-// addUser takes a line that makes a user. Mirrors acl.c:ACLAppendUserForLoading.
+// addUser records a "user" line. Mirrors acl.c:ACLAppendUserForLoading.
 func (c *Config) addUser(words []string) (wrong string) {
 	for _, u := range c.users {
 		if u[0] == words[0] {

@@ -1,20 +1,16 @@
-// Package glob is Redis's pattern matching (util.c:stringmatchlen). It is not
-// path/filepath's: "*" crosses every byte, "[^" negates, and a class that is
-// never closed still matches.
+// Package glob implements Redis's pattern matching (util.c:stringmatchlen). Unlike in path/filepath, "*" matches any byte, "[^" negates,
+// and an unclosed class still matches.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package glob
 
-// Match reports whether s matches the pattern; fold ignores ASCII case.
-// The time is bounded: a pattern of many stars gives up a star that cannot help
-// as the original does.
+// Match reports whether s matches the pattern; fold ignores ASCII case. As in Redis, backtracking is pruned to bound the running time.
 func Match(pattern, s string, fold bool) bool {
 	skip := false
 	return match(pattern, s, fold, &skip, 0)
 }
 
-// match returns early with skip set when no longer match of an earlier star can
-// succeed. nesting bounds the recursion at 1000 stars as the original does.
+// match sets skip when letting an earlier star match more cannot help. nesting limits the recursion to 1000 stars, as in Redis.
 func match(p, s string, fold bool, skip *bool, nesting int) bool {
 	if nesting > 1000 {
 		return false

@@ -6,11 +6,10 @@ import (
 	"strings"
 )
 
-// maxEcho is how many bytes of a client's word an error repeats.
+// maxEcho is how many bytes of an argument an error message quotes.
 const maxEcho = 128
 
-// Unknown returns the error text (without code) for an argv that Lookup did not
-// find. Mirrors server.c:commandCheckExistence.
+// Unknown returns the error text (without code) for an argv that Lookup did not find. Mirrors server.c:commandCheckExistence.
 func Unknown(argv [][]byte) string {
 	var buf [32]byte
 	if byName[string(lower(buf[:0], argv[0]))] == nil {
@@ -54,8 +53,7 @@ func NoNewlines(s string) string {
 	return strings.NewReplacer("\r", " ", "\n", " ").Replace(s)
 }
 
-// ArityOK reports whether argc (with the name) suits the command.
-// Mirrors server.c:commandCheckArity.
+// ArityOK reports whether argc (with the name) suits the command. Mirrors server.c:commandCheckArity.
 func (c *Command) ArityOK(argc int) bool {
 	return !(c.Arity > 0 && c.Arity != argc || argc < -c.Arity)
 }

@@ -1,7 +1,6 @@
 package table
 
-// getKeysFunc appends the places of the keys; it is what Redis calls when the
-// key specs do not tell everything (db.c, the *GetKeys functions).
+// getKeysFunc appends the key positions of a command whose key specs are not sufficient (db.c, the *GetKeys functions).
 type getKeysFunc func(argv [][]byte, keys []Key) []Key
 
 var getKeysFuncs = map[string]getKeysFunc{
@@ -35,8 +34,7 @@ var getKeysFuncs = map[string]getKeysFunc{
 	"zunionstore":       numbered(1, 2, 3),
 }
 
-// numbered finds keys behind a count; store 0 means that there is no
-// destination key. Mirrors db.c:genericGetKeys.
+// numbered finds the keys that follow a numkeys argument; store is 0 if there is no destination key. Mirrors db.c:genericGetKeys.
 func numbered(store, count, first int) getKeysFunc {
 	return func(argv [][]byte, keys []Key) []Key {
 		if count >= len(argv) {
@@ -56,8 +54,7 @@ func numbered(store, count, first int) getKeysFunc {
 	}
 }
 
-// atoi is C's: leading spaces, a sign, digits, then anything; values that do not
-// fit an int32 wrap as the cast from strtol does.
+// atoi behaves like C's: it skips leading spaces and ignores trailing text. A value outside int32 wraps, as the cast from strtol does.
 func atoi(b []byte) int {
 	i := 0
 	for i < len(b) && (b[i] == ' ' || b[i] >= '\t' && b[i] <= '\r') {
@@ -91,8 +88,7 @@ func sortROKeys(_ [][]byte, keys []Key) []Key {
 	return append(keys, Key{1, KeyRO | KeyAccess})
 }
 
-// sortKeys skips the arguments of LIMIT, GET and BY; the last STORE wins.
-// Mirrors db.c:sortGetKeys.
+// sortKeys skips the arguments of LIMIT, GET and BY; the last STORE wins. Mirrors db.c:sortGetKeys.
 func sortKeys(argv [][]byte, keys []Key) []Key {
 	keys = append(keys, Key{1, KeyRO | KeyAccess})
 	store := 0

@@ -32,8 +32,7 @@ func getKeysAndFlags(words []string) string {
 	return strings.Join(out, " ")
 }
 
-// TestGetKeysAsRecorded compares key extraction of the whole table with what
-// real Redis answered.
+// TestGetKeysAsRecorded compares key extraction of the whole table with what real Redis answered.
 func TestGetKeysAsRecorded(t *testing.T) {
 	text, err := os.ReadFile("../../../fixtures/commands/getkeys.txt")
 	if err != nil {

@@ -1,7 +1,6 @@
 package table
 
-// hiddenFlags are the flags that COMMAND does not show (server.c:
-// addReplyFlagsForCommand "Hidden on purpose"), from the command_flags of
+// hiddenFlags are the flags that COMMAND omits ("Hidden on purpose" in server.c:addReplyFlagsForCommand). They come from command_flags in
 // src/commands/*.json of 8.6.3.
 var hiddenFlags = map[string]Flag{
 	"debug":         Protected,
@@ -16,8 +15,7 @@ var hiddenFlags = map[string]Flag{
 	"spublish":      MayReplicate,
 }
 
-// channelSpec says which arguments of a pub/sub command are channels
-// (db.c:commands_with_channels); Count -1 means all that follow.
+// channelSpec says which arguments of a pub/sub command are channels (db.c:commands_with_channels); Count -1 means all that follow.
 type channelSpec struct {
 	Start, Count int
 	routes       bool // CMD_CHANNEL_PUBLISH or CMD_CHANNEL_SUBSCRIBE: takes part in slot extraction

@@ -7,8 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// KeyFlag is a set of flags of a key spec (server.h CMD_KEY_*), in the order in
-// which COMMAND names them.
+// KeyFlag is a set of flags of a key spec (server.h CMD_KEY_*), in the order in which COMMAND names them.
 type KeyFlag uint16
 
 // How a command uses a key.
@@ -61,29 +60,26 @@ func parseSpecs(in []commands.KeySpec) []Spec {
 	return out
 }
 
-// Key is the place of a key (or shard channel) in an argv.
+// Key is the position of a key (or shard channel) in an argv.
 type Key struct {
 	Pos   int
 	Flags KeyFlag
 }
 
-// HasKeys reports whether the command can have keys at all.
-// Mirrors db.c:doesCommandHaveKeys.
+// HasKeys reports whether the command can have keys at all. Mirrors db.c:doesCommandHaveKeys.
 func (c *Command) HasKeys() bool { return c.getKeys != nil || c.hasKeySpec }
 
 // Routed reports whether the cluster looks at the command's keys before it runs
 // (the condition around getNodeByQuery in server.c:processCommand, EXEC aside).
 func (c *Command) Routed() bool { return c.Has(MovableKeys) || len(c.Specs) > 0 }
 
-// ShardChannels reports whether the arguments that route the command are shard
-// channels and not keys.
+// ShardChannels reports whether the arguments that route the command are shard channels and not keys.
 func (c *Command) ShardChannels() bool {
 	return c.channels != nil && c.channels.routes
 }
 
-// Keys appends the places of the keys in argv to buf[:0]; none where the
-// arguments name none or are wrong. argv must satisfy the arity.
-// Mirrors db.c:getKeysFromCommandWithSpecs.
+// Keys appends the key positions in argv to buf[:0], or nothing if the arguments are invalid. argv must satisfy the arity. Mirrors
+// db.c:getKeysFromCommandWithSpecs.
 func (c *Command) Keys(argv [][]byte, buf []Key) []Key {
 	buf = buf[:0]
 	if c.hasKeySpec && !c.varFlags {
@@ -97,8 +93,7 @@ func (c *Command) Keys(argv [][]byte, buf []Key) []Key {
 	return buf
 }
 
-// RoutingKeys is Keys, but for sharded pub/sub it appends the channels.
-// Mirrors db.c:extractKeysAndSlot.
+// RoutingKeys is Keys, but for sharded pub/sub it appends the channels. Mirrors db.c:extractKeysAndSlot.
 func (c *Command) RoutingKeys(argv [][]byte, buf []Key) []Key {
 	if !c.ShardChannels() {
 		return c.Keys(argv, buf)
@@ -117,8 +112,7 @@ func (c *Command) RoutingKeys(argv [][]byte, buf []Key) []Key {
 	return buf
 }
 
-// keysBySpecs mirrors db.c:getKeysUsingKeySpecs; false means that some spec did
-// not apply or is incomplete.
+// keysBySpecs mirrors db.c:getKeysUsingKeySpecs; false means that some spec did not apply or is incomplete.
 func (c *Command) keysBySpecs(argv [][]byte, keys []Key) ([]Key, bool) {
 	argc := len(argv)
 	for i := range c.Specs {
@@ -178,8 +172,7 @@ func (c *Command) keysBySpecs(argv [][]byte, keys []Key) ([]Key, bool) {
 	return keys, true
 }
 
-// findKeyword returns the index after the keyword, 0 when it is absent. A
-// negative start counts from the end and searches backwards.
+// findKeyword returns the index after the keyword, 0 when it is absent. A negative start counts from the end and searches backwards.
 func findKeyword(argv [][]byte, word string, from int) int {
 	argc := len(argv)
 	start, end := from, argc-1
@@ -201,8 +194,7 @@ func findKeyword(argv [][]byte, word string, from int) int {
 // ParseInt is [store.ParseInt]: arguments and values follow one rule.
 func ParseInt(b []byte) (int64, bool) { return store.ParseInt(b) }
 
-// GetKeys answers COMMAND GETKEYS: the keys, or an error text (without code).
-// Mirrors server.c:getKeysSubcommandImpl.
+// GetKeys answers COMMAND GETKEYS: the keys, or an error text (without code). Mirrors server.c:getKeysSubcommandImpl.
 func (c *Command) GetKeys(argv [][]byte) (keys []Key, errText string) {
 	switch {
 	case !c.HasKeys():

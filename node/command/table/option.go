@@ -2,10 +2,8 @@ package table
 
 import "bytes"
 
-// Option is the word of an argument that Redis compares with strcasecmp, as it does with the words
-// of options and keywords: what stands before the first NUL, with the letters A to Z made small.
-// So "EX\x00y" is the option EX, and "\x00EX" is the empty word. Names of commands, subcommands,
-// keys, users and directives are looked up whole instead; see Lookup.
+// Option normalizes an argument that Redis compares with strcasecmp, such as a keyword: it cuts at the first NUL and lowercases ASCII. So
+// "EX\x00y" is the option EX, and "\x00EX" is empty. Names of commands, subcommands, keys, users and directives are not cut; see Lookup.
 func Option(b []byte) string {
 	var buf [32]byte
 	return string(lower(buf[:0], beforeNUL(b)))
@@ -17,7 +15,7 @@ func beforeNUL(b []byte) []byte {
 	return before
 }
 
-// IsOption reports whether an argument is the option of a name, as strcasecmp has it.
+// IsOption reports whether an argument equals name under strcasecmp.
 func IsOption(b []byte, name string) bool {
 	b = beforeNUL(b)
 	if len(b) != len(name) {

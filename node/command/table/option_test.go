@@ -5,7 +5,7 @@ import "testing"
 func TestOption(t *testing.T) {
 	for arg, want := range map[string]string{
 		"EX": "ex", "eX\x00": "ex", "EX\x00abc": "ex", "\x00EX": "", "": "",
-		"STREAM\u017f": "stream\u017f", "\u212aEYS": "\u212aeys", "B\xc4": "b\xc4", // a letter of another alphabet stays itself
+		"STREAM\u017f": "stream\u017f", "\u212aEYS": "\u212aeys", "B\xc4": "b\xc4", // non-ASCII letters are unchanged
 	} {
 		if got := Option([]byte(arg)); got != want {
 			t.Errorf("Option(%q) = %q, want %q", arg, got, want)

@@ -1,9 +1,6 @@
-// Package table is what a Redis node knows of every command before it runs
-// one: arity, flags, ACL categories, key specs, subcommands; lookup, the errors
-// of a command that cannot be run as written, and key extraction. The data is
-// recorded (fixtures/commands); what COMMAND hides stands in hidden.go.
-//
-// It executes nothing and decides no routing.
+// Package table holds the metadata of every command (arity, flags, ACL categories, key specs, subcommands), and implements lookup, key
+// extraction and the unknown-command and arity errors. The data is recorded from Redis (fixtures/commands); hidden.go adds what COMMAND
+// omits. It neither executes nor routes commands.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package table
@@ -20,8 +17,7 @@ import (
 // Flag is a set of command flags (server.h CMD_*).
 type Flag uint32
 
-// The command flags, in the order in which COMMAND names them; the last four
-// are those that COMMAND does not show.
+// The command flags are in COMMAND's order. COMMAND does not show MayReplicate and Protected.
 const (
 	Write Flag = 1 << iota
 	ReadOnly
@@ -56,7 +52,7 @@ var flagNames = []string{
 // Command is one command or subcommand. Commands are shared and immutable.
 type Command struct {
 	commands.Info
-	ID     int // from 1 on and below IDs, for slices by command; 0 is for one that is not in the table
+	ID     int // a slice index in [1, IDs); 0 for a command that is not in the table
 	Flags  Flag
 	Specs  []Spec
 	Parent *Command            // nil for a top-level command
@@ -78,7 +74,7 @@ func (c *Command) Container() bool { return c.Subs != nil }
 // SubCommands returns the subcommands sorted by name.
 func (c *Command) SubCommands() []*Command { return c.subsInOrder }
 
-// Names of the parsed table: byName by lower-case top-level name.
+// byName indexes the top-level commands by lower-case name.
 var (
 	byName   map[string]*Command
 	topLevel []*Command
@@ -138,8 +134,7 @@ func parseFlags(names []string) Flag {
 // All returns every top-level command, sorted by name.
 func All() []*Command { return topLevel }
 
-// Lookup finds the command or subcommand that argv names, nil if there is none.
-// argv must not be empty. Mirrors server.c:lookupCommand.
+// Lookup finds the command or subcommand that argv names, nil if there is none. argv must not be empty. Mirrors server.c:lookupCommand.
 func Lookup(argv [][]byte) *Command {
 	var buf [32]byte
 	base := byName[string(lower(buf[:0], argv[0]))]

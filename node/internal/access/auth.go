@@ -8,8 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// Superuser is who an internal connection runs as: nobody in the ACL, and nothing is denied.
-// Redis has no user at all in its place.
+// Superuser is the user of internal connections. It is not in the ACL and may do everything. Redis uses a NULL user instead.
 var Superuser = func() *acl.User {
 	u := acl.Default()
 	u.Name = "(superuser)"
@@ -22,14 +21,12 @@ func (us *Users) DefaultIsOpen() bool {
 	return u.On && u.NoPass
 }
 
-// SetRequirePass gives the default user the password of the requirepass directive,
-// or none. Mirrors acl.c:ACLUpdateDefaultUserPassword.
+// SetRequirePass gives the default user the password of the requirepass directive, or none. Mirrors acl.c:ACLUpdateDefaultUserPassword.
 func (us *Users) SetRequirePass() {
 	us.Default().SetPassword(us.Settings.RequirePass)
 }
 
-// Authenticate checks a user and password or replies. Mirrors
-// acl.c:ACLAuthenticateUser.
+// Authenticate checks a user and password or replies. Mirrors acl.c:ACLAuthenticateUser.
 func (us *Users) Authenticate(c *client.Conn, name, password string) bool {
 	u := us.ByName[name]
 	if u == nil || !u.Admits(password) {
@@ -80,6 +77,6 @@ func authInternal(us *Users, c *client.Conn) {
 	c.OK()
 }
 
-// internalUser is the name by which a node of the same cluster authenticates, with the cluster's
-// secret for a password. No user can be called so, since names have no spaces.
+// internalUser is the name with which a node of the same cluster authenticates; the password is the cluster secret. It cannot clash with a
+// real user, because user names have no spaces.
 const internalUser = "internal connection"

@@ -114,7 +114,7 @@ func aclGetUser(us *Users, c *client.Conn) {
 	}
 }
 
-// aclWhoAmI answers nothing where nobody is: an internal connection has no user.
+// aclWhoAmI replies with null for an internal connection, which has no user.
 func aclWhoAmI(_ *Users, c *client.Conn) {
 	if c.User == Superuser {
 		c.Null()
@@ -123,8 +123,7 @@ func aclWhoAmI(_ *Users, c *client.Conn) {
 	c.Text(c.User.Name)
 }
 
-// aclCat answers the categories in the order of acl.c:ACLDefaultCommandCategories,
-// or the commands of one.
+// aclCat lists the categories in the order of acl.c:ACLDefaultCommandCategories, or the commands in one category.
 func aclCat(_ *Users, c *client.Conn) {
 	if len(c.Argv) > 3 {
 		c.SubcommandSyntaxError()

@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/stats"
 )
 
-// File is the file that the directive aclfile names.
+// File reads and writes the aclfile.
 type File interface {
 	ReadUsers() (string, error)
 	WriteUsers(text string) error
@@ -29,7 +29,7 @@ type Users struct {
 	stats  *stats.Counters
 }
 
-// New returns the default user, with the password of requirepass.
+// New returns a set that holds only the default user, with the password of requirepass.
 func New(e *env.Env, file File, counters *stats.Counters) *Users {
 	us := &Users{Env: e, ByName: map[string]*acl.User{"default": acl.Default()}, file: file, stats: counters}
 	us.SetRequirePass()
@@ -42,7 +42,7 @@ func (us *Users) Default() *acl.User { return us.ByName["default"] }
 // NeedsAuth reports whether a client must authenticate before it may run most commands.
 func (us *Users) NeedsAuth(c *client.Conn) bool { return !c.Authenticated && !us.DefaultIsOpen() }
 
-// Context is where a client's command runs, for the log of what was denied.
+// Context returns the ACL LOG context of a client's command.
 func Context(c *client.Conn) string {
 	if c.Has(client.InMulti) {
 		return "multi"
@@ -50,7 +50,7 @@ func Context(c *client.Conn) string {
 	return "toplevel"
 }
 
-// Check says why the user of a client may not run its command, "": he may. What is denied is counted and logged.
+// Check returns the error text if the client's user may not run its command, or "". It counts and logs denials.
 func (us *Users) Check(c *client.Conn, context string) string {
 	why, arg := c.User.Check(c.Cmd, c.Argv)
 	if why == acl.Allowed {
@@ -80,8 +80,8 @@ func (us *Users) log(c *client.Conn, why acl.Reason, context, object, user strin
 	}, us.Settings.ACLLogMaxLen)
 }
 
-// disconnect ends the connection of a client whose user is gone or may no longer do what it does: after its reply, where its own command did
-// that. Mirrors networking.c:deauthenticateAndCloseClient.
+// disconnect closes a client whose user was deleted or lost a permission. The current client gets its reply first. Mirrors
+// networking.c:deauthenticateAndCloseClient.
 func (us *Users) disconnect(c *client.Conn) {
 	c.User, c.Authenticated = us.Default(), false
 	if c == us.Clients.Current {
@@ -91,8 +91,7 @@ func (us *Users) disconnect(c *client.Conn) {
 	us.Clients.Close(c)
 }
 
-// dropSubscribers ends the connections of a user that have subscribed to what he may no longer use.
-// Mirrors acl.c:ACLKillPubsubClientsIfNeeded.
+// dropSubscribers disconnects a user's clients that subscribe to channels it may no longer use. Mirrors acl.c:ACLKillPubsubClientsIfNeeded.
 func (us *Users) dropSubscribers(changed, old *acl.User) {
 	channels, narrowed := changed.Narrowed(old)
 	if !narrowed {
@@ -117,7 +116,7 @@ func listensBeyond(c *client.Conn, allowed []string) bool {
 	return false
 }
 
-// loadConfiguredUsers makes the users of the configuration. Mirrors acl.c:ACLLoadConfiguredUsers.
+// loadConfiguredUsers creates the users of the configuration's "user" lines. Mirrors acl.c:ACLLoadConfiguredUsers.
 func (us *Users) loadConfiguredUsers() error {
 	for _, line := range us.Config.Users() {
 		u, err := acl.FromLine(line, us.Settings.AllChannelsByDefault)
@@ -128,7 +127,7 @@ func (us *Users) loadConfiguredUsers() error {
 			us.Logf(cluster.LevelNotice, "The user '%s' is disabled (there is no 'on' modifier in the user description). Make sure this is not a configuration error.", u.Name)
 		}
 		if old := us.ByName[u.Name]; old != nil {
-			*old = *u // the default user is there already
+			*old = *u // the default user already exists
 		} else {
 			us.ByName[u.Name] = u
 		}
@@ -136,8 +135,7 @@ func (us *Users) loadConfiguredUsers() error {
 	return nil
 }
 
-// Start makes the users that the configuration names, or those of the file that it names.
-// Mirrors acl.c:ACLLoadUsersAtStartup.
+// Start creates the users from the configuration or the ACL file. Mirrors acl.c:ACLLoadUsersAtStartup.
 func (us *Users) Start() error {
 	file := us.Settings.ACLFile != ""
 	if file && len(us.Config.Users()) > 0 {
@@ -149,8 +147,8 @@ func (us *Users) Start() error {
 	return us.Load()
 }
 
-// Load puts the users of the ACL file in the place of those that are there: all or none. Who has another user's rights now keeps
-// his connection. Mirrors acl.c:ACLLoadFromFile.
+// Load atomically replaces the users with those in the ACL file. A client whose user only changed permissions stays connected. Mirrors
+// acl.c:ACLLoadFromFile.
 func (us *Users) Load() error {
 	text, err := us.file.ReadUsers()
 	if err != nil {

@@ -9,8 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// IntArg parses a 64-bit integer argument or replies. Mirrors
-// object.c:getLongLongFromObjectOrReply.
+// IntArg parses a 64-bit integer argument or replies. Mirrors object.c:getLongLongFromObjectOrReply.
 func (c *Conn) IntArg(b []byte) (int64, bool) {
 	n, ok := table.ParseInt(b)
 	if !ok {
@@ -28,7 +27,7 @@ func (c *Conn) Int32Arg(b []byte) (n int64, ok bool) {
 	return n, ok
 }
 
-// CountArg is an integer whose negative is one as well: it mirrors object.c:getRangeLongFromObjectOrReply of -LONG_MAX to LONG_MAX.
+// CountArg parses an integer that can be negated. Mirrors object.c:getRangeLongFromObjectOrReply for -LONG_MAX to LONG_MAX.
 func (c *Conn) CountArg(b []byte) (n int64, ok bool) {
 	if n, ok = c.IntArg(b); ok && n == math.MinInt64 {
 		c.Err("ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807")
@@ -37,8 +36,7 @@ func (c *Conn) CountArg(b []byte) (n int64, ok bool) {
 	return n, ok
 }
 
-// RangeArg parses an integer that is at least low or replies with an error of its
-// own. Mirrors object.c:getRangeLongFromObjectOrReply.
+// RangeArg parses an integer >= low, or replies with the error text wrong. Mirrors object.c:getRangeLongFromObjectOrReply.
 func (c *Conn) RangeArg(b []byte, low int64, wrong string) (int64, bool) {
 	n, ok := table.ParseInt(b)
 	if !ok || n < low {
@@ -51,7 +49,7 @@ func (c *Conn) RangeArg(b []byte, low int64, wrong string) (int64, bool) {
 // NotInt is Redis's error for an argument that is not an integer.
 const NotInt = "ERR value is not an integer or out of range"
 
-// CloneArgs copies an argument vector into memory of its own.
+// CloneArgs returns a deep copy of argv.
 func CloneArgs(argv [][]byte) [][]byte {
 	out := make([][]byte, len(argv))
 	for i, a := range argv {
@@ -63,7 +61,7 @@ func CloneArgs(argv [][]byte) [][]byte {
 	return out
 }
 
-// ParseSlot parses a slot, cluster.BadSlot if it is none.
+// ParseSlot parses a slot number, or returns cluster.BadSlot.
 func ParseSlot(b []byte) int {
 	n, ok := table.ParseInt(b)
 	if !ok || n < 0 || n >= slot.Count {

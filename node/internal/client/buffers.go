@@ -10,7 +10,7 @@ type Buffers struct {
 	InReply            int64 // its current use
 	Blocks, BlockBytes int64 // the number and size of the further reply blocks
 	Total              int64
-	waits              bool // output waits for the connection
+	waits              bool // output is pending on the socket
 }
 
 // ReplyMemory mirrors networking.c:getClientOutputBufferMemoryUsage.
@@ -26,7 +26,7 @@ func (r *Registry) ReplicaOutput() (n int64) {
 	return n
 }
 
-// Buffers mirrors networking.c:getClientMemoryUsage for what a client of Redis would take up.
+// Buffers returns the memory that the client would use in Redis. Mirrors networking.c:getClientMemoryUsage.
 func (r *Registry) Buffers(c *Conn) (b Buffers) {
 	output := c.Pending()
 	if r.Queued != nil {
@@ -60,8 +60,8 @@ func (r *Registry) Buffers(c *Conn) (b Buffers) {
 	return b
 }
 
-// stateBytes is the size of the transaction, the watched keys, the subscriptions and the tracked prefixes. It does not look at each of them, as it
-// is asked for after every command. Mirrors networking.c:multiStateMemOverhead and pubsubMemOverhead.
+// stateBytes returns the memory of the transaction, watched keys, subscriptions and tracked prefixes. It runs after every command, so it
+// does not iterate over them. Mirrors networking.c:multiStateMemOverhead and pubsubMemOverhead.
 func (c *Conn) stateBytes() int64 {
 	n := compat.QueuedCommand*len(c.Queued) + compat.WatchedKey*len(c.Watched) +
 		tableSize(len(c.Channels)) + tableSize(len(c.Patterns)) + tableSize(len(c.ShardChannels))
@@ -71,12 +71,12 @@ func (c *Conn) stateBytes() int64 {
 	return c.QueuedBytes + int64(n)
 }
 
-// replyPieces is how many pieces so much output has beside the first buffer.
+// replyBlocks returns how many blocks output bytes need beyond the static buffer.
 func replyBlocks(output int64) int64 {
 	return (max(output-compat.ReplyBuffer, 0) + compat.ReplyBlockRoom - 1) / compat.ReplyBlockRoom
 }
 
-// events are those that the connection waits for: it can be read, and written where output waits.
+// events returns the events field of CLIENT LIST.
 func (b *Buffers) events() string {
 	if b.waits {
 		return "rw"
@@ -94,7 +94,7 @@ func digits(n int) (d int) {
 	return d
 }
 
-// tableSize is the size of a hash table with so many names, without them.
+// tableSize returns the overhead of a hash table with that many entries, excluding the names themselves.
 func tableSize(names int) int {
 	if names == 0 {
 		return 0

@@ -22,7 +22,7 @@ const (
 	DirtyCAS           // a watched key changed
 	DenyBlocking       // EXEC or a script is running
 	InScript           // the client runs the commands of a script
-	ErrorCounted       // the error in the reply was counted when it arose
+	ErrorCounted       // the reply's error is already counted
 	Asking             // the previous command was ASKING
 	ReadOnly           // READONLY was sent
 	ReplyOff           // CLIENT REPLY OFF was sent
@@ -43,7 +43,7 @@ const NoSlot = -1
 
 // Conn is one connection. The driver sees it as a command.Client and uses the first group of fields. The rest belong to the engine.
 type Conn struct {
-	ID                uint64 // zero for the client that replays a log or the master's stream
+	ID                uint64 // zero for the client that replays the AOF or the master's stream
 	Peer, Local       string // ip:port of the two ends
 	FD                int    // the descriptor, or -1 if the driver has set none
 	Unix              bool   // the connection is a Unix socket
@@ -100,7 +100,7 @@ type Wait struct {
 	Kind      store.Kind
 	OrDeleted bool       // deleting a key also ends the wait, as for XREADGROUP
 	Deadline  clock.Real // zero means forever
-	Retry     clock.Real // when to run the command again although nothing came; zero means never
+	Retry     clock.Real // when to rerun the command even if no key is ready; zero means never
 	OnTimeout func(c *Conn)
 	// Postponed is the position among the commands that a pause has held back before they ran. It is zero for any other wait.
 	Postponed uint64
@@ -132,7 +132,8 @@ type Tracking struct {
 // Touched reports whether the client is on the list that the driver takes next.
 func (c *Conn) Touched() bool { return c.touched }
 
-// MustObey reports whether the client is a master or a log, whose commands are not questioned. Mirrors server.c:mustObeyClient.
+// MustObey reports whether the client replays the master's stream or the AOF, whose commands are never refused. Mirrors
+// server.c:mustObeyClient.
 func (c *Conn) MustObey() bool { return c.ID == 0 }
 
 // Has reports whether any of the flags is set.
@@ -143,14 +144,13 @@ func (c *Conn) IsLocal() bool {
 	return c.Unix || strings.HasPrefix(c.Peer, "127.") || strings.HasPrefix(c.Peer, "[::1]")
 }
 
-// Closing reports whether the driver must close the connection after it has
-// written Out.
+// Closing reports whether the driver must close the connection after it has written Out.
 func (c *Conn) Closing() bool { return c.Has(CloseAfterReply | CloseNow) }
 
 // Subscriptions counts the client's channels, patterns and shard channels.
 func (c *Conn) Subscriptions() int { return len(c.Channels) + len(c.Patterns) + len(c.ShardChannels) }
 
-// OutputClass is the class by which client-output-buffer-limit knows the client. Mirrors networking.c:getClientType.
+// OutputClass returns the client's class in client-output-buffer-limit. Mirrors networking.c:getClientType.
 func (c *Conn) OutputClass() string {
 	switch {
 	case c.IsReplica() || c.Has(Importer):

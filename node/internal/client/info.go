@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// RedirectID is the client that is told of changes, 0: this one, -1: none.
+// RedirectID returns the ID of the client that receives invalidations: 0 for this client, -1 if tracking is off.
 func (c *Conn) RedirectID() int64 {
 	if c.Tracking == nil {
 		return -1

@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 )
 
-// Redacted is a command with names and passwords of users left out. Mirrors the calls of networking.c:redactClientCommandArgument.
+// Redacted returns the current command with user names and passwords hidden. Mirrors the calls of networking.c:redactClientCommandArgument.
 func (c *Conn) Redacted() [][]byte {
 	var secret []int
 	from := func(i int) {
@@ -49,5 +49,5 @@ func (c *Conn) Redacted() [][]byte {
 	return out
 }
 
-// secretSettings are the directives whose values are nobody's business.
+// secretSettings are the directives whose values are redacted.
 var secretSettings = []string{"masteruser", "masterauth", "requirepass", "tls-key-file-pass", "tls-client-key-file-pass"}

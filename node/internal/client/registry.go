@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// Registry holds the connected clients, and knows which of them runs a command and which have output.
+// Registry holds the connected clients, and tracks which one is running a command and which have output.
 type Registry struct {
 	// All are sorted by ID.
 	All []*Conn
@@ -22,7 +22,7 @@ type Registry struct {
 	// Unblocked are the clients that may send their next command, until the driver takes them.
 	Unblocked []*Conn
 
-	// Queued returns the bytes that the driver holds for a client, apart from Out. It is nil if the driver cannot say.
+	// Queued returns the bytes that the driver buffers for a client, apart from Out. It is nil if the driver does not report them.
 	Queued func(c *Conn) (input, output int64)
 	// A reply buffer shrinks after ReplyPeakReset idle milliseconds, unless FixedReplyBuffer is set (DEBUG REPLYBUFFER).
 	ReplyPeakReset   int64
@@ -46,7 +46,7 @@ func (r *Registry) Add(c *Conn) {
 	r.All = append(r.All, c)
 }
 
-// Remove forgets a client.
+// Remove unregisters a client.
 func (r *Registry) Remove(c *Conn) {
 	if i := slices.Index(r.All, c); i >= 0 {
 		r.All = slices.Delete(r.All, i, i+1)
@@ -85,8 +85,8 @@ func (r *Registry) FlushPushes(c *Conn) {
 	}
 }
 
-// Aside runs f, which may execute commands of other clients, in the middle of a command. The driver does not see the current client
-// meanwhile, and what is pushed to that client follows its reply.
+// Aside runs f, which may execute other clients' commands, in the middle of a command. Meanwhile the current client is hidden from the
+// driver, and pushes to it are held until after its reply.
 func (r *Registry) Aside(f func()) {
 	c, pushes, depth := r.Current, r.pushes, r.Depth
 	r.Current, r.pushes, r.Depth = nil, nil, 0
@@ -102,7 +102,7 @@ func (r *Registry) Aside(f func()) {
 	r.Current, r.pushes, r.Depth = c, pushes, depth
 }
 
-// Touch marks a client as having output (or an end) for the driver.
+// Touch flags a client for the driver because it has output or is closing.
 func (r *Registry) Touch(c *Conn) {
 	if !c.touched {
 		c.touched = true
@@ -119,9 +119,8 @@ func (r *Registry) ByID(id int64) *Conn {
 	return r.All[i]
 }
 
-// PushTo makes what is written to a client a push: to the client whose command
-// runs it comes after the command's own reply (networking.c, CLIENT_PUSHING and
-// pending_push_messages). The function that it returns ends the push.
+// PushTo starts a push to a client and returns the function that ends it. A push to the current client is held until after its reply
+// (networking.c, CLIENT_PUSHING and pending_push_messages).
 func (r *Registry) PushTo(to *Conn) (end func()) {
 	r.Touch(to)
 	if to != r.Current {

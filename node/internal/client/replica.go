@@ -13,7 +13,7 @@ type Replica struct {
 	Want       Snapshot
 	PSync2     bool  // it accepts a new replication ID with CONTINUE
 	RDBChannel bool  // it can take the snapshot over a second connection
-	Main       *Conn // on that second connection, the one that gets the stream
+	Main       *Conn // set on the RDB channel: the replica's main connection
 	RDBOnly    bool  // it wants a snapshot and no stream
 	Legacy     bool  // it sent SYNC, so it never acknowledges
 
@@ -33,17 +33,17 @@ type ReplicaState uint8
 // The steps of a synchronization.
 const (
 	NotReplica     ReplicaState = iota
-	WaitRDBChannel              // the connection for the snapshot has not come yet
+	WaitRDBChannel              // the RDB channel has not connected yet
 	SendSnapshot
 	WaitAck               // the snapshot is sent, and the stream follows the first acknowledgment
 	SendSnapshotAndStream // the stream flows while the RDB channel carries the snapshot
 	Online
 )
 
-// IsReplica reports whether the client gets the stream.
+// IsReplica reports whether the client receives the replication stream.
 func (c *Conn) IsReplica() bool { return c.Repl != nil && c.Repl.State != NotReplica }
 
-// ReplicaAddr is the address under which a replica is known.
+// ReplicaAddr returns the replica's announced IP, or else its peer IP, and its listening port.
 func (c *Conn) ReplicaAddr() (ip string, port int) {
 	if c.Repl.IP != "" {
 		return c.Repl.IP, c.Repl.Port
@@ -51,7 +51,7 @@ func (c *Conn) ReplicaAddr() (ip string, port int) {
 	return strings.Trim(c.Peer[:strings.LastIndexByte(c.Peer, ':')], "[]"), c.Repl.Port
 }
 
-// Pending is how much output the client gets behind the snapshot that it is being sent.
+// Pending returns the bytes of replication stream held back until the snapshot is sent.
 func (c *Conn) Pending() int64 {
 	if c.Repl == nil {
 		return 0

@@ -81,7 +81,7 @@ func (c *Conn) Push(n int) {
 	}
 }
 
-// Verbatim replies with a text; RESP2 has only bulk strings for it.
+// Verbatim replies with a verbatim string, or a bulk string in RESP2.
 func (c *Conn) Verbatim(text []byte) {
 	if c.Proto == 3 {
 		c.Out = resp.AppendVerbatim(c.Out, [3]byte{'t', 'x', 't'}, text)
@@ -115,13 +115,13 @@ func (c *Conn) Double(f float64) {
 	}
 }
 
-// Deferred replies with an array whose length is known when its elements are written: that is what elements returns.
-// Mirrors networking.c:addReplyDeferredLen.
+// Deferred replies with an array of unknown length: elements writes the items and returns their count. Mirrors
+// networking.c:addReplyDeferredLen.
 func (c *Conn) Deferred(elements func() int) {
 	c.DeferredAs(c.Array, elements)
 }
 
-// DeferredAs is deferred with another header, which is that of so many elements.
+// DeferredAs is Deferred with a custom header.
 func (c *Conn) DeferredAs(header func(n int), elements func() int) {
 	const room = 4 // "*0\r\n"
 	start := len(c.Out)
@@ -133,7 +133,7 @@ func (c *Conn) DeferredAs(header func(n int), elements func() int) {
 	head := append(buf[:0], c.Out[end:]...)
 	c.Out = c.Out[:end]
 	if more := len(head) - room; more > 0 {
-		c.Out = append(c.Out, head[:more]...) // any bytes: to make room
+		c.Out = append(c.Out, head[:more]...) // grow the buffer; the bytes are overwritten
 		copy(c.Out[start+len(head):], c.Out[start+room:end])
 	}
 	copy(c.Out[start:], head)

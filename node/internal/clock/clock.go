@@ -15,7 +15,7 @@ func (t Real) Add(ms int64) Real { return t + Real(ms) }
 // Sub returns the milliseconds since an earlier time.
 func (t Real) Sub(earlier Real) int64 { return int64(t - earlier) }
 
-// Ms returns Unix milliseconds, as node/store and replies have them.
+// Ms returns Unix milliseconds, the unit of node/store and of replies.
 func (t Real) Ms() int64 { return int64(t) }
 
 // Seconds returns Unix seconds.

@@ -25,8 +25,8 @@ func BoolInt(b bool) int {
 // FormatInt returns the decimal text of a number.
 func FormatInt(n int64) []byte { return strconv.AppendInt(nil, n, 10) }
 
-// ParseUint mirrors util.c:string2ull: what strtoull takes whole, with spaces before it and a sign that may
-// wrap, except a number that is a negative one of 64 bits.
+// ParseUint mirrors util.c:string2ull. Like strtoull, it allows leading spaces and a sign that may wrap, but it rejects a valid negative
+// int64.
 func ParseUint(s string) (uint64, bool) {
 	if n, ok := store.ParseInt([]byte(s)); ok {
 		return uint64(n), n >= 0

@@ -11,8 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// ParseFloat mirrors object.c:getLongDoubleFromObject: what strtold takes, whole,
-// and no NaN. Spaces are refused.
+// ParseFloat mirrors object.c:getLongDoubleFromObject: strtold must consume all of b. NaN and spaces are rejected.
 func ParseFloat(b []byte) (float64, bool) {
 	if len(b) == 0 || len(b) >= maxLongDouble {
 		return 0, false
@@ -28,13 +27,13 @@ func ParseFloat(b []byte) (float64, bool) {
 		return 0, false
 	}
 	if f == 0 && !isZero(s) {
-		return math.Copysign(math.SmallestNonzeroFloat64, f), !isTiny(s) // as a long double it is not 0
+		return math.Copysign(math.SmallestNonzeroFloat64, f), !isTiny(s) // it may be nonzero as a long double
 	}
 	return f, true
 }
 
-// FastFloat mirrors util.c:fast_float_strtod as sort.c and the bounds of ranges by score use it: up to a NUL, nothing is 0, with no
-// hexadecimal digits, and what overflows is infinite.
+// FastFloat mirrors util.c:fast_float_strtod as SORT and score ranges use it: it stops at a NUL, reads "" as 0, rejects hexadecimal, and
+// overflows to infinity.
 func FastFloat(b []byte) (float64, bool) {
 	text := String(b)
 	if text == "" {
@@ -47,7 +46,7 @@ func FastFloat(b []byte) (float64, bool) {
 	return f, (err == nil || errors.Is(err, strconv.ErrRange)) && !math.IsNaN(f)
 }
 
-// ParseDouble takes what strtod takes whole, except NaN and numbers that overflow or underflow.
+// ParseDouble parses all of b like strtod, but rejects NaN, overflow and underflow.
 func ParseDouble(b []byte) (float64, bool) {
 	s := string(b)
 	if len(s) == 0 || strings.ContainsRune(s, '_') || s[0] <= ' ' {
@@ -60,7 +59,7 @@ func ParseDouble(b []byte) (float64, bool) {
 	return f, !math.IsNaN(f) && (f != 0 || isZero(s))
 }
 
-// ParseLongDouble reads what strtold takes whole, except NaN.
+// ParseLongDouble parses all of b like strtold, but rejects NaN.
 func ParseLongDouble(b []byte) (*big.Float, bool) {
 	f, ok := ParseFloat(b)
 	switch {
@@ -73,7 +72,7 @@ func ParseLongDouble(b []byte) (*big.Float, bool) {
 	return val, err == nil
 }
 
-// IsHuge reports whether b is a number beyond float64 that a long double holds.
+// IsHuge reports whether b overflows a float64 but fits a long double.
 func IsHuge(b []byte) bool {
 	if len(b) >= maxLongDouble || bytes.ContainsAny(b, "_ ") {
 		return false
@@ -86,7 +85,7 @@ func IsHuge(b []byte) bool {
 	return exp >= 1024 && exp <= 16384
 }
 
-// Atof is C's strtod for the arguments of DEBUG: what does not parse is 0.
+// Atof is C's strtod for the arguments of DEBUG. It returns 0 for invalid input.
 func Atof(b []byte) float64 {
 	for n := len(b); n > 0; n-- {
 		if f, ok := ParseFloat(b[:n]); ok {
@@ -96,7 +95,7 @@ func Atof(b []byte) float64 {
 	return 0
 }
 
-// FormatLongDouble is a double as a long double is printed with 17 digits. Mirrors util.c:ld2string of LD_STR_AUTO.
+// FormatLongDouble formats f with 17 significant digits. Mirrors util.c:ld2string with LD_STR_AUTO.
 func FormatLongDouble(f float64) []byte {
 	if math.IsInf(f, 0) {
 		return resp.FormatDouble(nil, f)
@@ -104,10 +103,10 @@ func FormatLongDouble(f float64) []byte {
 	return strconv.AppendFloat(nil, f, 'g', 17, 64)
 }
 
-// maxLongDouble is how long the text of a long double may not be, in bytes (util.h:MAX_LONG_DOUBLE_CHARS).
+// maxLongDouble is the exclusive limit on the length of a long double's text (util.h:MAX_LONG_DOUBLE_CHARS).
 const maxLongDouble = 5 * 1024
 
-// isZero reports whether a number has no digit but 0, so that it is not one that underflows.
+// isZero reports whether all mantissa digits are 0, which distinguishes zero from an underflow.
 func isZero(s string) bool {
 	digits, exponent := strings.TrimLeft(strings.ToLower(s), "+-"), "e"
 	if hex, ok := strings.CutPrefix(digits, "0x"); ok {
@@ -117,16 +116,16 @@ func isZero(s string) bool {
 	return strings.Trim(digits, "0.") == ""
 }
 
-// leastLongDouble is half the least long double but 0, which is rounded to 0.
+// leastLongDouble is half the smallest positive long double. It rounds to 0.
 var leastLongDouble = new(big.Float).SetMantExp(big.NewFloat(1), -16446)
 
-// isTiny reports whether a number other than 0 is 0 as a long double.
+// isTiny reports whether a nonzero number underflows a long double.
 func isTiny(s string) bool {
 	f, err := bigFloat(s)
 	return err != nil || f.Abs(f).Cmp(leastLongDouble) <= 0
 }
 
-// withExponent completes a hexadecimal number, of which C asks no exponent.
+// withExponent adds the exponent that Go requires of a hexadecimal float and C does not.
 func withExponent(s string) string {
 	if isHex(s) && !strings.ContainsAny(s, "pP") {
 		return s + "p0"
@@ -145,7 +144,7 @@ func bigFloat(s string) (*big.Float, error) {
 	if isHex(s) {
 		base = 0
 	} else if strings.ContainsAny(s, "pP") {
-		return nil, strconv.ErrSyntax // an exponent of 2 is for hexadecimal digits
+		return nil, strconv.ErrSyntax // only hexadecimal numbers have a binary exponent
 	}
 	f, _, err := big.ParseFloat(strings.ToLower(withExponent(s)), base, 64, big.ToNearestEven)
 	return f, err

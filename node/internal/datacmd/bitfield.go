@@ -19,7 +19,7 @@ type bitfieldOp struct {
 	overflow string // wrap, sat or fail
 }
 
-// bitfieldOps reads the subcommands or replies.
+// bitfieldOps parses the subcommands, or replies with an error.
 func (ks *Keyspace) bitfieldOps(c *client.Conn) (ops []bitfieldOp, ok bool) {
 	overflow := "wrap"
 	for i := 2; i < len(c.Argv); i++ {
@@ -57,7 +57,7 @@ func (ks *Keyspace) bitfieldOps(c *client.Conn) (ops []bitfieldOp, ok bool) {
 	return ops, true
 }
 
-// integerType reads a type such as i16 or replies. Mirrors bitops.c:getBitfieldTypeFromArgument.
+// integerType parses a type such as i16, or replies with an error. Mirrors bitops.c:getBitfieldTypeFromArgument.
 func integerType(c *client.Conn, arg []byte) (t integer, ok bool) {
 	text := cstr.String(arg)
 	if text != "" {
@@ -156,13 +156,13 @@ func writeBits(s []byte, offset int64, bits uint, v uint64) {
 	}
 }
 
-// integer is a type of 1 to 64 bits, or to 63 without a sign.
+// integer is a BITFIELD type: 1 to 64 bits if signed, 1 to 63 if unsigned.
 type integer struct {
 	signed bool
 	bits   uint
 }
 
-// extend is the value of bits.
+// extend converts the low bits of v to a value of the type, extending the sign.
 func (t integer) extend(v uint64) int64 {
 	if shift := 64 - t.bits; t.signed {
 		return int64(v<<shift) >> shift
@@ -170,7 +170,6 @@ func (t integer) extend(v uint64) int64 {
 	return int64(v & (1<<t.bits - 1))
 }
 
-// limits are the least and the greatest value.
 func (t integer) limits() (low, high int64) {
 	if t.signed {
 		return math.MinInt64 >> (64 - t.bits), math.MaxInt64 >> (64 - t.bits)
@@ -178,8 +177,8 @@ func (t integer) limits() (low, high int64) {
 	return 0, 1<<t.bits - 1
 }
 
-// add returns the sum, and whether it fits: else it is the nearest value, or has its lowest bits. Without a sign a value that is
-// negative counts as one that is too great. Mirrors bitops.c:checkSignedBitfieldOverflow and checkUnsignedBitfieldOverflow.
+// add returns the sum and whether it fits. On overflow it saturates if nearest is set, and wraps otherwise. For an unsigned type, a
+// negative v counts as too large. Mirrors bitops.c:checkSignedBitfieldOverflow and checkUnsignedBitfieldOverflow.
 func (t integer) add(v, by int64, nearest bool) (sum int64, fits bool) {
 	low, high := t.limits()
 	sum = v + by // wraps around

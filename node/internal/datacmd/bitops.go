@@ -68,14 +68,14 @@ func bitPos(ks *Keyspace, c *client.Conn) {
 	}
 	at := firstBit(o.Str, start*unit, (end+1)*unit, byte(bit))
 	if at < 0 && bit == 0 && len(c.Argv) < 5 {
-		at = int64(len(o.Str)) * 8 // zeros follow
+		at = int64(len(o.Str)) * 8 // the string is treated as zero-padded
 	}
 	c.Int(at)
 }
 
-// firstBit is the first bit of a value from one offset to before another, -1 if there is none.
+// firstBit returns the offset of the first bit in [from, to) that equals bit, or -1.
 func firstBit(s []byte, from, to int64, bit byte) int64 {
-	flip := bit - 1 // so that 1 is looked for
+	flip := bit - 1 // always search for a 1
 	for i := from / 8; i*8 < to; i++ {
 		b := s[i] ^ flip
 		if i == from/8 {
@@ -91,7 +91,7 @@ func firstBit(s []byte, from, to int64, bit byte) int64 {
 	return -1
 }
 
-// bitOps combine the bytes of two or more strings at one place; the others of those after the first come as their disjunction.
+// bitOps combine the bytes at one offset of the source strings. DIFF, DIFF1 and ANDOR combine the first with the OR of the rest.
 var bitOps = map[string]func(bytes []byte) byte{
 	"and":   func(bs []byte) byte { return fold(bs, func(a, b byte) byte { return a & b }) },
 	"or":    func(bs []byte) byte { return fold(bs, func(a, b byte) byte { return a | b }) },
@@ -122,7 +122,7 @@ func anyOf(bs []byte) byte {
 	return fold(append([]byte{0}, bs...), func(a, b byte) byte { return a | b })
 }
 
-// bitOp mirrors bitops.c:bitopCommand. A shorter string has zeros behind it.
+// bitOp mirrors bitops.c:bitopCommand. Shorter strings are zero-padded.
 func bitOp(ks *Keyspace, c *client.Conn) {
 	name := table.Option(c.Argv[1])
 	op := bitOps[name]

@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// bitOffset reads an offset or replies. One behind a # counts units of so many bits; with 0 there is no such form.
-// Mirrors bitops.c:getBitOffsetFromArgument.
+// bitOffset parses a bit offset, or replies with an error. "#n" means n*unit bits, and is invalid if unit is 0. Mirrors
+// bitops.c:getBitOffsetFromArgument.
 func (ks *Keyspace) bitOffset(c *client.Conn, arg []byte, unit int64) (int64, bool) {
 	scale := int64(1)
 	if unit > 0 && len(arg) > 0 && arg[0] == '#' {
@@ -27,7 +27,7 @@ func (ks *Keyspace) bitOffset(c *client.Conn, arg []byte, unit int64) (int64, bo
 	return n, !c.Cmd.Has(table.Write) || !ks.tooLarge(c, n>>3)
 }
 
-// setBit mirrors bitops.c:setbitCommand: a bit that is as it was is no change.
+// setBit mirrors bitops.c:setbitCommand. Setting a bit to its current value is not a change.
 func setBit(ks *Keyspace, c *client.Conn) {
 	at, ok := ks.bitOffset(c, c.Argv[2], 0)
 	if !ok {

@@ -10,21 +10,21 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// blockingForm is a command that takes something from the first of some keys that has it.
+// blockingForm describes a blocking command that pops from the first non-empty key.
 type blockingForm struct {
 	kind store.Kind
 	keys [][]byte
-	// until is when to give up, in ms; 0: never.
+	// until is the deadline in Unix milliseconds; 0 means none.
 	until int64
-	// take answers from a key that holds an object of that kind.
+	// take pops from a key that holds an object of kind, and replies.
 	take func(ks *Keyspace, c *client.Conn, key []byte, o *store.Object)
-	// none answers that nothing is there and nobody may wait; that nothing came in time is a missing array,
-	// whatever the command (blocked.c:replyToBlockedClientOnTimeout).
+	// none replies if all keys are empty and the client may not block. A timeout always gets a null array instead
+	// (blocked.c:replyToBlockedClientOnTimeout).
 	none func(c *client.Conn)
 }
 
-// takeOrWait takes from the first key that exists, or waits until one gets something of the kind and then runs the
-// command again. Mirrors t_list.c:blockingPopGenericCommand.
+// takeOrWait pops from the first key that exists, or blocks until one is ready and then reruns the command. Mirrors
+// t_list.c:blockingPopGenericCommand.
 func (ks *Keyspace) takeOrWait(c *client.Conn, f blockingForm) {
 	var keys []string
 	for _, k := range f.keys {
@@ -77,7 +77,7 @@ func bzpop(ks *Keyspace, c *client.Conn, highest bool) {
 	}
 }
 
-// manyArgs reads what BLMPOP and BZMPOP have in common: the words of LMPOP or ZMPOP, and then the timeout before them.
+// manyArgs parses the arguments of BLMPOP or BZMPOP: first those of LMPOP or ZMPOP, then the leading timeout.
 func (ks *Keyspace) manyArgs(c *client.Conn, first, second string) (f blockingForm, where string, count int64, ok bool) {
 	all := c.Argv
 	c.Argv = c.Argv[1:]
@@ -155,7 +155,7 @@ func (ks *Keyspace) moveNow(c *client.Conn, fromHead, toHead bool) {
 	}
 }
 
-// moveOrWait mirrors t_list.c:blmoveGenericCommand; the word at the given place is the timeout.
+// moveOrWait mirrors t_list.c:blmoveGenericCommand; at is the index of the timeout.
 func (ks *Keyspace) moveOrWait(c *client.Conn, fromHead, toHead bool, at int) {
 	until, ok := ks.timeoutArg(c, c.Argv[at])
 	if !ok {
@@ -170,8 +170,8 @@ func (ks *Keyspace) moveOrWait(c *client.Conn, fromHead, toHead bool, at int) {
 	})
 }
 
-// move takes an item from a list that is there and answers it. The two may be the same list, which is then never empty.
-// Mirrors t_list.c:lmoveGenericCommand.
+// move moves an item from an existing list and replies with it. If source and destination are the same, the list is never deleted. Mirrors
+// t_list.c:lmoveGenericCommand.
 func (ks *Keyspace) move(c *client.Conn, from, to []byte, o *store.Object, fromHead, toHead bool) {
 	dst, ok := ks.lookupWrite(c, to, store.List)
 	if !ok {

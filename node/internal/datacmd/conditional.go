@@ -19,7 +19,8 @@ import (
 // stringDigest mirrors t_string.c:stringDigest.
 func stringDigest(s []byte) string { return fmt.Sprintf("%016x", xxh3.Hash(s)) }
 
-// meetsCondition reports whether a string meets IFEQ, IFNE, IFDEQ or IFDNE; ok is false for a digest that is none, which is answered.
+// meetsCondition reports whether a string meets IFEQ, IFNE, IFDEQ or IFDNE. For a malformed digest, it replies with an error and ok is
+// false.
 func meetsCondition(c *client.Conn, value []byte, compare string, match []byte) (met, ok bool) {
 	equal := bytes.Equal(value, match)
 	if strings.HasPrefix(compare, "ifd") {

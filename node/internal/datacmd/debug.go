@@ -41,7 +41,7 @@ func (ks *Keyspace) DebugPopulate(c *client.Conn) {
 			val = append(val, make([]byte, max(size-int64(len(val)), 0))...)[:size]
 		}
 		ks.DB.Put(key, &store.Object{Str: val}, 0)
-		ks.server.KeyModified(key) // no other server is told
+		ks.server.KeyModified(key) // not propagated
 	}
 	c.OK()
 }
@@ -55,7 +55,7 @@ func (ks *Keyspace) DebugObject(c *client.Conn) {
 	}
 	encoder := rdb.NewEncoder()
 	encoder.Limits = *ks.DB.Limits
-	// A dump has the type before the value, and a version and checksum behind it.
+	// A dump adds a type byte before the value, and a version and checksum after it.
 	length := len(encoder.AppendDump(nil, o)) - 11
 	text := fmt.Sprintf("Value at:%p refcount:1 encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d",
 		o, o.EncodingName(ks.DB.Limits), length, (ks.now()/1000-ks.DB.Idle(o))&(1<<24-1), ks.DB.Idle(o))
@@ -75,7 +75,7 @@ func (ks *Keyspace) DebugObject(c *client.Conn) {
 	c.Status(text)
 }
 
-// DebugTables tells of the tables of the keyspace. Those of this node have no chains, which FULL is about.
+// DebugTables implements DEBUG HTSTATS. The node's tables have no chains, so FULL adds nothing.
 func (ks *Keyspace) DebugTables(c *client.Conn) {
 	if db, ok := c.IntArg(c.Argv[2]); !ok {
 		return
@@ -94,7 +94,7 @@ func (ks *Keyspace) DebugTables(c *client.Conn) {
 	c.Verbatim([]byte(section("Dictionary", ks.DB.Places(), ks.DB.Len()) + section("Expires", expires, expires)))
 }
 
-// DebugString tells how long a key and its string are, and how much memory they have.
+// DebugString implements DEBUG SDSLEN: the lengths and allocations of a key and its string value.
 func (ks *Keyspace) DebugString(c *client.Conn) {
 	o := ks.DB.Held(string(c.Argv[2]))
 	switch {

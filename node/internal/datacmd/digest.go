@@ -13,23 +13,23 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// dataDigest is a sum of data that two servers with the same keys have in common. Mirrors debug.c:computeDatasetDigest.
+// dataDigest is a checksum that is equal on servers with the same data. Mirrors debug.c:computeDatasetDigest.
 type dataDigest [sha1.Size]byte
 
-// add adds data in no order.
+// add folds in data so that order does not matter.
 func (d *dataDigest) add(data []byte) {
 	for i, b := range sha1.Sum(data) {
 		d[i] ^= b
 	}
 }
 
-// mix adds data behind what is there.
+// mix folds in data so that order matters.
 func (d *dataDigest) mix(data []byte) {
 	d.add(data)
 	*d = sha1.Sum(d[:])
 }
 
-// typeNumbers are those of Redis (OBJ_*).
+// typeNumbers are Redis's OBJ_* constants.
 var typeNumbers = map[store.Kind]uint32{store.String: 0, store.List: 1, store.Set: 2, store.SortedSet: 3, store.Hash: 4, store.Stream: 6}
 
 // mixValue mixes the type, the value and whether it expires. Mirrors debug.c:xorObjectDigest.
@@ -92,7 +92,7 @@ func (ks *Keyspace) DebugDigest(c *client.Conn) {
 	c.Status(hex.EncodeToString(all[:]))
 }
 
-// DebugDigestValue is DEBUG DIGEST-VALUE: the digest of each key's value, zeros for one that is not there.
+// DebugDigestValue is DEBUG DIGEST-VALUE: the digest of each key's value, or zeros for a missing key.
 func (ks *Keyspace) DebugDigestValue(c *client.Conn) {
 	c.Array(len(c.Argv) - 2)
 	for _, k := range c.Argv[2:] {

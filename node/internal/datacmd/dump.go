@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/rdb"
 )
 
-// Encoder writes values with the present settings.
+// Encoder returns an RDB encoder with the current settings.
 func (ks *Keyspace) Encoder() *rdb.Encoder {
 	if ks.encoder == nil {
 		ks.encoder = rdb.NewEncoder()
@@ -32,7 +32,6 @@ func dump(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// restoreOptions are the words behind the payload of RESTORE.
 type restoreOptions struct {
 	replace, absolute bool
 	idle, freq        int64 // IDLETIME in seconds, and FREQ; -1 if absent

@@ -10,8 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/propagate"
 )
 
-// expire mirrors expire.c:expireGenericCommand. base is added to the argument,
-// which counts units of so many ms.
+// expire mirrors expire.c:expireGenericCommand. The expiry time is base + argument*unit, in ms.
 func expire(ks *Keyspace, c *client.Conn, base, unit int64) {
 	var nx, xx, gt, lt bool
 	for _, a := range c.Argv[3:] {
@@ -71,7 +70,7 @@ func expire(ks *Keyspace, c *client.Conn, base, unit int64) {
 	c.Int(1)
 }
 
-// alreadyExpired reports whether a key that is to expire at a time goes at once. Mirrors expire.c:checkAlreadyExpired.
+// alreadyExpired reports whether setting this expiry time deletes the key at once. Mirrors expire.c:checkAlreadyExpired.
 func (ks *Keyspace) alreadyExpired(when int64) bool { return when <= ks.now() && !ks.DB.KeepExpired }
 
 // ttl mirrors expire.c:ttlGenericCommand.

@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// pointArg reads a longitude and a latitude or replies. Mirrors geo.c:extractLongLatOrReply.
+// pointArg parses a longitude and a latitude, or replies with an error. Mirrors geo.c:extractLongLatOrReply.
 func pointArg(c *client.Conn, args [][]byte) (p geo.Point, ok bool) {
 	if p.Longitude, ok = scoreArg(c, args[0]); !ok {
 		return p, false
@@ -28,7 +28,7 @@ func pointArg(c *client.Conn, args [][]byte) (p geo.Point, ok bool) {
 	return p, true
 }
 
-// sixDecimals is the %f of C.
+// sixDecimals formats f like C's %f.
 func sixDecimals(f float64) string {
 	if math.IsInf(f, 0) {
 		return strings.TrimPrefix(strings.ToLower(fmt.Sprint(f)), "+")
@@ -36,7 +36,7 @@ func sixDecimals(f float64) string {
 	return strconv.FormatFloat(f, 'f', 6, 64)
 }
 
-// unitArg reads a unit, in metres, or replies. Mirrors geo.c:extractUnitOrReply.
+// unitArg returns the length of a unit in meters, or replies with an error. Mirrors geo.c:extractUnitOrReply.
 func unitArg(c *client.Conn, arg []byte) (metres float64, ok bool) {
 	switch table.Option(arg) {
 	case "m":
@@ -57,7 +57,7 @@ func replyDistance(c *client.Conn, d float64) {
 	c.Text(strconv.FormatFloat(math.RoundToEven(d*10000)/10000, 'f', 4, 64))
 }
 
-// geoAdd mirrors geo.c:geoaddCommand: it is a ZADD of scores, and is repeated as one.
+// geoAdd mirrors geo.c:geoaddCommand: it runs and is propagated as a ZADD.
 func geoAdd(ks *Keyspace, c *client.Conn) {
 	at := 2
 	nx, xx := false, false
@@ -94,7 +94,7 @@ options:
 	}
 }
 
-// scores replies with something for each member that is named, or with what stands for a missing one.
+// scores replies with an array, calling reply or missing for each member in the arguments.
 func (ks *Keyspace) scores(c *client.Conn, missing func(), reply func(score float64)) {
 	z, ok := ks.zset(c, c.Argv[1])
 	if !ok {
@@ -110,7 +110,7 @@ func (ks *Keyspace) scores(c *client.Conn, missing func(), reply func(score floa
 	}
 }
 
-// scoreOf is the score of a member of a set that may be nil.
+// scoreOf returns a member's score. z may be nil.
 func scoreOf(z *store.ZSet, member []byte) (float64, bool) {
 	if z == nil {
 		return 0, false
@@ -158,7 +158,7 @@ func geoDist(ks *Keyspace, c *client.Conn) {
 	replyDistance(c, geo.Distance(geo.At(from), geo.At(to))/unit)
 }
 
-// place is a member of a sorted set with where it is.
+// place is a sorted set member with its position.
 type place struct {
 	member   string
 	score    float64
@@ -166,8 +166,7 @@ type place struct {
 	distance float64 // the distance from the center of a search, in meters
 }
 
-// placesIn returns the members in a shape, most of them or a few more than none; most 0: all.
-// Mirrors geo.c:geoGetPointsInRange.
+// placesIn returns the members inside a shape. most limits the results, unless it is 0. Mirrors geo.c:geoGetPointsInRange.
 func placesIn(z *store.ZSet, shape *geo.Shape, most int) (out []place) {
 	for _, r := range shape.Ranges() {
 		if most > 0 && len(out) >= most {

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// geoQuery is a search for places.
+// geoQuery holds the arguments of GEORADIUS, GEOSEARCH and their variants.
 type geoQuery struct {
 	key    []byte
 	rest   [][]byte // the options
@@ -30,7 +30,7 @@ type geoQuery struct {
 	any          bool
 }
 
-// geoRadius reads what GEORADIUS and its kin have before their options. Mirrors the beginning of geo.c:georadiusGeneric.
+// geoRadius parses the positional arguments of GEORADIUS and its variants. Mirrors the beginning of geo.c:georadiusGeneric.
 func (ks *Keyspace) geoRadius(c *client.Conn, byMember, stores bool) {
 	q := geoQuery{key: c.Argv[1], stores: stores}
 	z, ok := ks.zset(c, q.key)
@@ -41,7 +41,7 @@ func (ks *Keyspace) geoRadius(c *client.Conn, byMember, stores bool) {
 	switch {
 	case !byMember:
 		q.shape.Center, ok = pointArg(c, c.Argv[2:])
-	case z == nil: // the distance is not even looked at
+	case z == nil: // the radius is not even validated
 		q.rest = c.Argv[5:]
 		ks.findPlaces(c, nil, q)
 		return
@@ -61,7 +61,7 @@ func (ks *Keyspace) searchPlaces(c *client.Conn, q geoQuery) {
 	}
 }
 
-// memberArg is where a member is, or replies.
+// memberArg returns a member's position, or replies with an error.
 func memberArg(c *client.Conn, z *store.ZSet, member []byte) (p geo.Point, ok bool) {
 	score, ok := z.Score(string(member))
 	if !ok {
@@ -71,7 +71,6 @@ func memberArg(c *client.Conn, z *store.ZSet, member []byte) (p geo.Point, ok bo
 	return geo.At(score), true
 }
 
-// lengthArg reads a length or replies that it needs one.
 func lengthArg(c *client.Conn, arg []byte, name string) (f float64, ok bool) {
 	if f, ok = cstr.ParseDouble(arg); !ok {
 		c.Err("ERR need numeric " + name)
@@ -79,7 +78,7 @@ func lengthArg(c *client.Conn, arg []byte, name string) (f float64, ok bool) {
 	return f, ok
 }
 
-// radiusArg reads a radius and its unit or replies.
+// radiusArg parses a radius and its unit, or replies with an error.
 func radiusArg(c *client.Conn, args [][]byte, s *geo.Shape) (ok bool) {
 	if s.Radius, ok = lengthArg(c, args[0], "radius"); !ok {
 		return false
@@ -92,7 +91,7 @@ func radiusArg(c *client.Conn, args [][]byte, s *geo.Shape) (ok bool) {
 	return ok
 }
 
-// boxArg reads a width, a height and their unit or replies.
+// boxArg parses a width, a height and their unit, or replies with an error.
 func boxArg(c *client.Conn, args [][]byte, s *geo.Shape) (ok bool) {
 	s.Box = true
 	if s.Width, ok = lengthArg(c, args[0], "width"); !ok {
@@ -109,7 +108,6 @@ func boxArg(c *client.Conn, args [][]byte, s *geo.Shape) (ok bool) {
 	return ok
 }
 
-// options reads the options or replies.
 func (q *geoQuery) options(c *client.Conn, z *store.ZSet) (ok bool) {
 	for i := 0; i < len(q.rest); i++ {
 		rest := q.rest[i+1:]
@@ -151,7 +149,7 @@ func (q *geoQuery) options(c *client.Conn, z *store.ZSet) (ok bool) {
 	return true
 }
 
-// where reads an option of GEOSEARCH that says where to search, and returns how many words follow it, or replies.
+// where parses a FROM* or BY* option of GEOSEARCH and returns its number of arguments, or replies with an error.
 func (q *geoQuery) where(c *client.Conn, z *store.ZSet, opt string, rest [][]byte) (words int, ok bool) {
 	words = map[string]int{"frommember": 1, "fromlonlat": 2, "byradius": 2, "bybox": 3}[opt]
 	from := opt == "frommember" || opt == "fromlonlat"
@@ -179,7 +177,7 @@ func (q *geoQuery) where(c *client.Conn, z *store.ZSet, opt string, rest [][]byt
 	return words, ok
 }
 
-// complete reports whether the options fit each other, or replies.
+// complete reports whether the options are consistent, and replies with an error if not.
 func (q *geoQuery) complete(c *client.Conn) bool {
 	switch name := cstr.String(c.Argv[0]); {
 	case q.store != nil && (q.withDist || q.withHash || q.withCoord):
@@ -251,7 +249,7 @@ func (ks *Keyspace) findPlaces(c *client.Conn, z *store.ZSet, q geoQuery) {
 	}
 }
 
-// storePlaces keeps what was found as a sorted set.
+// storePlaces stores the results as a sorted set.
 func (ks *Keyspace) storePlaces(c *client.Conn, found []place, q geoQuery) {
 	z := store.NewLarge()
 	for _, p := range found {

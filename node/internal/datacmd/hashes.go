@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// hashTarget is the hash under a key, which it makes where there is none. Mirrors t_hash.c:hashTypeLookupWriteOrCreate.
+// hashTarget returns the hash at key, creating it if needed. Mirrors t_hash.c:hashTypeLookupWriteOrCreate.
 func (ks *Keyspace) hashTarget(c *client.Conn, key []byte) (*hash, bool) {
 	o, ok := ks.lookupWrite(c, key, store.Hash)
 	if !ok {
@@ -23,7 +23,7 @@ func (ks *Keyspace) hashTarget(c *client.Conn, key []byte) (*hash, bool) {
 	return h, true
 }
 
-// create makes the hash if there is none.
+// create creates the hash if the key does not exist.
 func (h *hash) create() {
 	if h.o == nil {
 		h.o = h.ks.DB.NewHash()
@@ -31,7 +31,7 @@ func (h *hash) create() {
 	}
 }
 
-// hashRead is the hash under a key for a command that reads it; without one its o is nil.
+// hashRead looks up a hash for reading. Its o is nil if the key does not exist.
 func (ks *Keyspace) hashRead(c *client.Conn) (hash, bool) {
 	o, ok := ks.lookup(c, c.Argv[1], store.Hash)
 	return hash{ks: ks, key: c.Argv[1], o: o}, ok
@@ -84,7 +84,7 @@ func hget(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// hmget mirrors t_hash.c:hmgetCommand: events come at the end, and none where only the last field was gone.
+// hmget mirrors t_hash.c:hmgetCommand. Events are sent at the end, and not at all if only the hash's last field expired.
 func hmget(ks *Keyspace, c *client.Conn) {
 	h, ok := ks.hashRead(c)
 	if !ok {
@@ -200,7 +200,7 @@ func hincrBy(ks *Keyspace, c *client.Conn) {
 	c.Int(n + by)
 }
 
-// setSum gives a field a value that was made of its old one.
+// setSum stores the result of an increment, keeping the field's TTL.
 func (h *hash) setSum(field, value []byte, eventName string) {
 	h.create()
 	h.o.Dict.SetField(field, value, true)
@@ -239,7 +239,7 @@ func hincrByFloat(ks *Keyspace, c *client.Conn) {
 		out = "0"
 	}
 	h.setSum(c.Argv[2], []byte(out), "hincrbyfloat")
-	// not a sum that another server may round in another way
+	// The result is propagated, because another server might round the sum differently.
 	ks.propagation.Replace("HSETEX", h.key, []byte("KEEPTTL"), []byte("FIELDS"), []byte("1"), c.Argv[2], []byte(out))
 	c.Text(out)
 }

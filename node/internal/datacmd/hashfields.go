@@ -8,36 +8,36 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// hash is the hash under a key, some of whose fields may be gone although they are still there: who looks at one deletes it.
+// hash is the hash at a key. It may still hold expired fields, which are deleted lazily on access.
 type hash struct {
 	ks  *Keyspace
 	key []byte
 	o   *store.Object // nil if the key does not exist
 }
 
-// fieldState is what a look at a field has found.
+// fieldState is the outcome of a field lookup.
 type fieldState uint8
 
 const (
 	absent fieldState = iota
 	present
-	expired // and deleted, if this server may
-	emptied // the same, and the hash with it
+	expired // and deleted, unless expiration is disabled
+	emptied // expired, and the emptied hash was deleted too
 )
 
-// manner is how a field that is gone is deleted.
+// manner holds the flags for the lazy deletion of an expired field.
 type manner uint8
 
 const (
-	noEvents manner = 1 << iota // the command tells them
-	noSignal                    // the command signals the key
-	keepHash                    // the command deletes an empty one
+	noEvents manner = 1 << iota // the caller sends the keyspace events
+	noSignal                    // the caller calls KeyModified
+	keepHash                    // the caller deletes an emptied hash
 )
 
-// batch is the manner of commands that look at several fields and then see to the hash.
+// batch is for commands that access several fields and do all of that once at the end.
 const batch = noEvents | noSignal | keepHash
 
-// get looks at a field. Mirrors t_hash.c:hashTypeGetValue.
+// get returns a field's value, lazily deleting the field if it has expired. Mirrors t_hash.c:hashTypeGetValue.
 func (h *hash) get(field []byte, how manner) ([]byte, fieldState) {
 	if h.o == nil {
 		return nil, absent
@@ -75,7 +75,7 @@ func (h *hash) get(field []byte, how manner) ([]byte, fieldState) {
 	return nil, out
 }
 
-// reply answers the value of a field, or null.
+// reply replies with a field's value, or null.
 func (h *hash) reply(c *client.Conn, field []byte, how manner) fieldState {
 	v, s := h.get(field, how)
 	if s == present {
@@ -86,22 +86,21 @@ func (h *hash) reply(c *client.Conn, field []byte, how manner) fieldState {
 	return s
 }
 
-// propagateFieldExpiry says that a field is gone because its time is over. Mirrors t_hash.c:propagateHashFieldDeletion.
+// propagateFieldExpiry counts an expired field and propagates an HDEL. Mirrors t_hash.c:propagateHashFieldDeletion.
 func (ks *Keyspace) propagateFieldExpiry(key, field []byte) {
 	ks.stats.ExpiredFields++
 	ks.propagation.Also("HDEL", key, field)
 	ks.propagation.CommitIfIdle()
 }
 
-// fieldExpired reports whether the time of a field is.
 func (ks *Keyspace) fieldExpired(when int64) bool {
 	return when != 0 && when < ks.now() && !ks.DB.ShowExpired
 }
 
-// hidden reports whether the field at a place is gone.
+// hidden reports whether the field at index i has expired.
 func (h *hash) hidden(i int) bool { return h.ks.fieldExpired(h.o.Dict.TimeAt(i)) }
 
-// len counts the fields that are not gone.
+// len counts the unexpired fields.
 func (h *hash) len() int {
 	n := h.o.Dict.Len()
 	if h.o.NextField() != 0 {
@@ -112,7 +111,7 @@ func (h *hash) len() int {
 	return n
 }
 
-// each calls f for the fields that are not gone.
+// each calls f for the unexpired fields.
 func (h *hash) each(f func(name string, value []byte)) {
 	for i := range h.o.Dict.Len() {
 		if !h.hidden(i) {
@@ -121,7 +120,7 @@ func (h *hash) each(f func(name string, value []byte)) {
 	}
 }
 
-// expireFields deletes up to most fields of a hash that are gone, and the hash if none is left. Mirrors t_hash.c:hashTypeExpire.
+// expireFields deletes a limited number of a hash's expired fields, and the hash if it becomes empty. Mirrors t_hash.c:hashTypeExpire.
 func (ks *Keyspace) expireFields(o *store.Object, most int) int {
 	key := []byte(o.Key())
 	ks.DB.Change(key)
@@ -142,7 +141,7 @@ func (ks *Keyspace) expireFields(o *store.Object, most int) int {
 	return len(gone)
 }
 
-// ExpireDueFields deletes up to most fields that are gone. Mirrors expire.c:activeSubexpires.
+// ExpireDueFields deletes a limited number of expired fields, skipping the importing slots. Mirrors expire.c:activeSubexpires.
 func (ks *Keyspace) ExpireDueFields(most int, importing *slot.Set) (deleted int) {
 	if ks.DB.KeepExpired {
 		return 0

@@ -11,10 +11,10 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// latestField is the latest time at which a field may be gone, in ms (HFE_MAX_ABS_TIME_MSEC).
+// latestField is the maximum expiry time of a field, in ms (HFE_MAX_ABS_TIME_MSEC).
 const latestField = 0x0000ffffffffffff >> 2
 
-// fieldTime parses when fields are gone, or replies: units of so many ms after base. Mirrors t_hash.c:parseExpireTime.
+// fieldTime parses a field's expiry time as base + arg*unit ms, or replies with an error. Mirrors t_hash.c:parseExpireTime.
 func fieldTime(c *client.Conn, arg []byte, base, unit int64) (int64, bool) {
 	n, ok := c.IntArg(arg)
 	switch {
@@ -30,7 +30,7 @@ func fieldTime(c *client.Conn, arg []byte, base, unit int64) (int64, bool) {
 	return n*unit + base, true
 }
 
-// condition says when the time of a field is changed.
+// condition restricts when a field's TTL is changed.
 type condition uint8
 
 const (
@@ -38,12 +38,12 @@ const (
 	ifSome                          // XX
 	ifLater                         // GT
 	ifSooner                        // LT
-	unlimited = -1                  // as a time: the field stays
+	unlimited = -1                  // as an expiry time, it removes the TTL
 )
 
 var conditions = map[string]condition{"nx": ifNone, "xx": ifSome, "gt": ifLater, "lt": ifSooner}
 
-// timing gives fields of a hash a time, and remembers what the keyspace must know of that. Mirrors t_hash.c:HashTypeSetEx.
+// timing sets the expiry time of hash fields, and collects what active expiration needs to know. Mirrors t_hash.c:HashTypeSetEx.
 type timing struct {
 	hash
 	when  int64
@@ -51,7 +51,7 @@ type timing struct {
 	first int64 // the earliest old or new expiry among the changed fields
 }
 
-// The answers for a field. A time that is over deletes it.
+// These are the per-field replies. An expiry time in the past deletes the field.
 const (
 	fieldAbsent  = -2
 	fieldKept    = 0 // a condition is not met
@@ -95,7 +95,7 @@ func (t *timing) set(field []byte) int64 {
 	return fieldChanged
 }
 
-// done tells the keyspace when to look at the hash.
+// done schedules the hash for active expiration.
 func (t *timing) done() { t.ks.DB.FieldsTimed(t.o, t.first) }
 
 // dropEmpty deletes the hash if it has no fields any more.
@@ -106,7 +106,7 @@ func (h *hash) dropEmpty() {
 	}
 }
 
-// hexpireArgs are the words behind the time.
+// hexpireArgs are the arguments after the expiry time.
 type hexpireArgs struct {
 	fields int // the index of FIELDS
 	count  int
@@ -157,7 +157,7 @@ func parseHexpireArgs(c *client.Conn) (a hexpireArgs, ok bool) {
 	return a, false
 }
 
-// fieldCount parses a number of fields or replies that it is wrong.
+// fieldCount parses numfields, or replies with the error text wrong.
 func fieldCount(c *client.Conn, arg []byte, wrong string) (int, bool) {
 	n, ok := c.RangeArg(arg, 1, wrong)
 	if ok && n > math.MaxInt32 {
@@ -221,7 +221,7 @@ func hexpire(ks *Keyspace, c *client.Conn, base, unit int64) {
 	ks.propagation.Replace("HPEXPIREAT", slices.Concat([][]byte{key, cstr.FormatInt(when)}, c.Argv[3:a.fields+1], [][]byte{cstr.FormatInt(int64(len(changed)))}, changed, c.Argv[first+a.count:])...)
 }
 
-// listedFields reads FIELDS, a number and so many fields, which end the command. Mirrors the beginning of t_hash.c:httlGenericCommand.
+// listedFields parses the trailing "FIELDS numfields field ...". Mirrors the beginning of t_hash.c:httlGenericCommand.
 func listedFields(c *client.Conn) ([][]byte, bool) {
 	if !table.IsOption(c.Argv[2], "fields") {
 		c.Err("ERR Mandatory argument FIELDS is missing or not at the right position")
@@ -235,7 +235,7 @@ func listedFields(c *client.Conn) ([][]byte, bool) {
 	return c.Argv[4:], ok
 }
 
-// forever is the answer for a field without a time to live.
+// forever is the reply for a field without a TTL.
 const forever = -1
 
 // httl mirrors t_hash.c:httlGenericCommand. Times count from base.

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// fieldOptions are the words of HSETEX and HGETEX.
+// fieldOptions are the options of HSETEX and HGETEX.
 type fieldOptions struct {
 	when     int64 // the expiry, if timed is set
 	timed    bool  // EX, PX, EXAT or PXAT was given
@@ -25,7 +25,7 @@ type fieldOptions struct {
 // fieldOptions mirrors t_hash.c:parseHashFieldExpireArgs.
 func (ks *Keyspace) fieldOptions(c *client.Conn) (o fieldOptions, ok bool) {
 	sets := c.Cmd.Name == "hsetex"
-	words := 1 + cstr.BoolInt(sets) // of a field
+	words := 1 + cstr.BoolInt(sets) // arguments per field
 	argv := c.Argv
 	fail := func(text string) (fieldOptions, bool) {
 		c.Err("ERR " + text)

@@ -13,7 +13,7 @@ import (
 
 const wrongRuns = "INVALIDOBJ Corrupted HLL object detected"
 
-// checkHLL returns the HyperLogLog of an object, or replies. Mirrors hyperloglog.c:isHLLObjectOrReply.
+// checkHLL returns an object's HyperLogLog, or replies with an error. Mirrors hyperloglog.c:isHLLObjectOrReply.
 func checkHLL(c *client.Conn, o *store.Object) (h hyperloglog.HLL, ok bool) {
 	if _, ok = checkType(c, o, store.String); !ok {
 		return nil, false
@@ -58,7 +58,7 @@ func pfadd(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(min(changes, 1)))
 }
 
-// pfcount mirrors hyperloglog.c:pfcountCommand. The estimate of a single key is kept with it, which is a change.
+// pfcount mirrors hyperloglog.c:pfcountCommand. Caching the estimate of a single key counts as a write.
 func pfcount(ks *Keyspace, c *client.Conn) {
 	if len(c.Argv) > 2 {
 		if u, _, ok := ks.union(c, c.Argv[1:]); ok {
@@ -90,7 +90,7 @@ func pfcount(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(n))
 }
 
-// union merges what the keys hold, or replies. One that is missing is empty.
+// union merges the keys' HyperLogLogs, or replies with an error. A missing key counts as empty.
 func (ks *Keyspace) union(c *client.Conn, keys [][]byte) (u *hyperloglog.Union, dense, ok bool) {
 	u = new(hyperloglog.Union)
 	for _, k := range keys {
@@ -125,7 +125,7 @@ func pfmerge(ks *Keyspace, c *client.Conn) {
 	}
 	h := hyperloglog.HLL(o.Str)
 	if dense {
-		h, _ = h.MakeDense() // its runs are right: it was merged
+		h, _ = h.MakeDense() // cannot fail: the merge validated it
 	}
 	limit := int(ks.Settings.HLLSparseMaxBytes)
 	for i, rank := range u {
@@ -147,7 +147,7 @@ func pfdebug(ks *Keyspace, c *client.Conn) {
 		if !slices.Contains([]string{"on", "off"}, table.Option(c.Argv[2])) {
 			c.Err("ERR Argument must be ON or OFF")
 		}
-		c.Status("disabled") // this node has no such code
+		c.Status("disabled") // this node has no SIMD code
 		return
 	}
 	o := ks.DB.Lookup(c.Argv[2], ks.now())
@@ -188,7 +188,7 @@ func pfdebug(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// makeDense gives a value all its registers, or replies.
+// makeDense converts a value to the dense encoding, or replies with an error.
 func (ks *Keyspace) makeDense(c *client.Conn, o *store.Object) (h hyperloglog.HLL, changed, ok bool) {
 	h = o.Str
 	if changed = !h.Dense(); changed {

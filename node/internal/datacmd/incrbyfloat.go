@@ -39,7 +39,7 @@ func incrByFloat(ks *Keyspace, c *client.Conn) {
 		out = "0"
 	}
 	ks.replaceString(c.Argv[1], o, []byte(out), store.NotInt)
-	ks.propagation.Replace("SET", c.Argv[1], []byte(out), []byte("KEEPTTL")) // not a sum that another server may round in another way
+	ks.propagation.Replace("SET", c.Argv[1], []byte(out), []byte("KEEPTTL")) // replicas may round differently
 	ks.Notify(event.String, "incrbyfloat", c.Argv[1])
 	c.Text(out)
 }

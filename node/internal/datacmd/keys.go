@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// NoSuchDB is the error for any database but 0. In standalone mode the node answers as Redis does with "databases 1".
+// NoSuchDB is the error for any database but 0. In standalone mode the node behaves like Redis with "databases 1".
 const NoSuchDB = "ERR DB index is out of range"
 
 func del(ks *Keyspace, c *client.Conn) {
@@ -24,7 +24,7 @@ func del(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(n))
 }
 
-// quietly runs a command that does not count as a use of its keys (db.c:LOOKUP_NOTOUCH).
+// quietly wraps a command that does not update its keys' LRU or LFU data (db.c:LOOKUP_NOTOUCH).
 func quietly(h handler) handler {
 	return func(ks *Keyspace, c *client.Conn) {
 		ks.DB.Access.Quiet = true
@@ -49,7 +49,7 @@ func typeCmd(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// keysCmd mirrors db.c:keysCommand, with the slot of a pattern that hashes to one.
+// keysCmd mirrors db.c:keysCommand. It scans only one slot if the pattern allows that.
 func keysCmd(ks *Keyspace, c *client.Conn) {
 	p := string(c.Argv[1])
 	var names []string
@@ -69,10 +69,9 @@ func keysCmd(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// patternSlot is the slot that all matches of a pattern have, -1 if they may
-// have several. Mirrors cluster.c:patternHashSlot.
+// patternSlot returns the slot of all keys that match a pattern, or -1 if they may differ. Mirrors cluster.c:patternHashSlot.
 func patternSlot(p string) int {
-	open := -1 // of the first '{'; -2 when its tag is empty
+	open := -1 // the index of the first '{'; -2 if its tag is empty
 	for i := range len(p) {
 		switch p[i] {
 		case '*', '?', '[', '\\':
@@ -102,7 +101,7 @@ func randomKey(ks *Keyspace, c *client.Conn) {
 			c.Null()
 			return
 		}
-		// Where expired keys stay and there may be no others, one of them has to do.
+		// If expired keys cannot be deleted and all keys may be expired, return one anyway.
 		if volatile && ks.DB.KeepExpired && n >= tries || ks.DB.Lookup([]byte(o.Key()), ks.now()) != nil {
 			c.Text(o.Key())
 			return
@@ -110,7 +109,7 @@ func randomKey(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// randomVisible is a key of a slot that this node serves, nil if it finds none.
+// randomVisible returns a random visible key, or nil if it finds none.
 func (ks *Keyspace) randomVisible() *store.Object {
 	for range 16 {
 		o := ks.DB.Any(func(n int) int { return int(ks.Rand.Uint64() % uint64(n)) })
@@ -121,8 +120,8 @@ func (ks *Keyspace) randomVisible() *store.Object {
 	return nil
 }
 
-// anyKeys runs a command that comes upon keys which nobody named, and so deletes expired ones. Each of them goes by itself, not in a
-// transaction; in one they stay where lazyexpire-nested-arbitrary-keys says so. Mirrors db.c:confAllowsExpireDel and
+// anyKeys wraps a command that visits arbitrary keys and so may expire them. The deletions are propagated without MULTI. Inside a
+// transaction or script, they happen only with lazyexpire-nested-arbitrary-keys. Mirrors db.c:confAllowsExpireDel and
 // server.c:propagatePendingCommands.
 func anyKeys(h handler) handler {
 	return quietly(func(ks *Keyspace, c *client.Conn) {
@@ -137,9 +136,7 @@ func anyKeys(h handler) handler {
 	})
 }
 
-// Visible reports whether KEYS, SCAN and RANDOMKEY show a key: those of a slot
-// that this node neither serves nor imports are hidden
-// (db.c:accessKeysShouldSkipDictIndex).
+// Visible reports whether KEYS, SCAN and RANDOMKEY show a key: its slot must be served or imported (db.c:accessKeysShouldSkipDictIndex).
 func (ks *Keyspace) Visible(o *store.Object) bool {
 	return ks.server.Accessible(slot.Of([]byte(o.Key())))
 }
@@ -217,7 +214,7 @@ func copyCmd(ks *Keyspace, c *client.Conn) {
 	c.Int(1)
 }
 
-// objectEncoding answers the names that Redis has for values of this size.
+// objectEncoding replies with the encoding that the value would have in Redis.
 func objectEncoding(ks *Keyspace, c *client.Conn) {
 	o := ks.DB.Peek(c.Argv[2], ks.now())
 	if o == nil {

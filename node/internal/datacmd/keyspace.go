@@ -19,7 +19,7 @@ import (
 type Server interface {
 	// KeyModified notifies the clients that watch or cache a key.
 	KeyModified(key []byte)
-	// KeyReady says that a key has something for the clients that are blocked on it.
+	// KeyReady wakes the clients that are blocked on a key.
 	KeyReady(key []byte)
 	// Block suspends a client. Its command runs again when one of the keys is ready.
 	Block(c *client.Conn, w *client.Wait)
@@ -53,7 +53,7 @@ func New(e *env.Env, server Server, counters *stats.Counters, propagation *propa
 
 type handler = func(ks *Keyspace, c *client.Conn)
 
-// now returns real time in Unix milliseconds, the only clock that keys know.
+// now returns real time in Unix milliseconds, the only clock that keys use.
 func (ks *Keyspace) now() int64 { return ks.Clock.Now.Ms() }
 
 // tooLarge replies with an error if a number in a command asks for one allocation that the machine cannot provide. Go cannot recover
@@ -70,7 +70,7 @@ func (ks *Keyspace) tooLarge(c *client.Conn, bytes int64) bool {
 // assumedMachine is the memory of a machine that does not report it, in bytes.
 const assumedMachine = 16 << 30
 
-// setKey puts a value in the place of what a key holds. Mirrors db.c:setKeyByLink, but for keyModified.
+// setKey stores a value, replacing any old one. Mirrors db.c:setKeyByLink without its call of keyModified.
 func (ks *Keyspace) setKey(key []byte, o *store.Object, expire int64) {
 	if ks.Settings.Events == 0 {
 		ks.DB.Put(key, o, expire)
@@ -106,8 +106,8 @@ func (ks *Keyspace) overwritten(key []byte, old, o *store.Object) {
 	}
 }
 
-// storeResult puts the result of a command under its destination, where an empty one, nil, deletes what is there. Mirrors the end of
-// t_set.c:sinterGenericCommand and its kin.
+// storeResult stores a command's result at dst. A nil (empty) result deletes dst. Mirrors the end of t_set.c:sinterGenericCommand and
+// similar functions.
 func (ks *Keyspace) storeResult(dst []byte, o *store.Object, class event.Class, name string) {
 	if o != nil {
 		ks.setKey(dst, o, 0)
@@ -120,8 +120,8 @@ func (ks *Keyspace) storeResult(dst []byte, o *store.Object, class event.Class, 
 	}
 }
 
-// Modified says that the running command has changed a key, for watchers, save points and propagation. Mirrors db.c:keyModified with an
-// increment of server.dirty.
+// Modified records that the running command changed a key, for WATCH, save points and propagation. Mirrors db.c:keyModified plus
+// server.dirty++.
 func (ks *Keyspace) Modified(key []byte) { ks.modifiedBy(key, 1) }
 
 // modifiedBy is Modified for a command that counts as n changes. With zero the key is signaled, but the command is not propagated.
@@ -136,7 +136,7 @@ func (ks *Keyspace) Deleted(key []byte) {
 	ks.Notify(event.Generic, "del", key)
 }
 
-// afterRemoval ends a command that has taken elements out of a collection, whose size is what is left: an empty one goes.
+// afterRemoval sends the events after elements were removed from a collection, and deletes the key if the remaining size is 0.
 func (ks *Keyspace) afterRemoval(key []byte, size, removed int, class event.Class, name string) {
 	ks.Notify(class, name, key)
 	if size == 0 {
@@ -146,17 +146,17 @@ func (ks *Keyspace) afterRemoval(key []byte, size, removed int, class event.Clas
 	ks.modifiedBy(key, removed)
 }
 
-// Keep says that the memory of an argument of the next command is nobody else's, so that a long value may stay where it is.
+// Keep takes ownership of an argument of the next command, so that a large value can be stored without a copy.
 func (ks *Keyspace) Keep(arg []byte) {
 	if ks.donated = arg; len(arg) < worthKeeping {
 		ks.donated = nil
 	}
 }
 
-// worthKeeping is from how many bytes on a value is not copied if it need not be.
+// worthKeeping is the smallest value, in bytes, for which Keep avoids the copy.
 const worthKeeping = 64 << 10
 
-// lookupRead is a look-up that counts as a hit or a miss.
+// lookupRead looks up a key and counts a keyspace hit or miss.
 func (ks *Keyspace) lookupRead(key []byte) *store.Object {
 	o := ks.DB.Lookup(key, ks.now())
 	if o != nil && ks.server.AwaitsTrim(key) {

@@ -93,7 +93,7 @@ func lcs(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// common has the length of the longest common subsequence of the beginnings of two texts.
+// common is the table of LCS lengths for all prefixes of two strings.
 type common struct {
 	a, b    []byte
 	lengths []uint32
@@ -118,10 +118,10 @@ func newCommon(a, b []byte) *common {
 // at is the length for the first i bytes of a and j of b.
 func (t *common) at(i, j int) uint32 { return t.lengths[i*(len(t.b)+1)+j] }
 
-// match is a range that both texts have in common, at a in the one and b in the other.
+// match is a common range, at offset a in the first string and b in the second.
 type match struct{ a, b, length int }
 
-// back goes through the common bytes from the last to the first.
+// back calls f for each byte of the LCS, from last to first.
 func (t *common) back(f func(i, j int)) {
 	for i, j := len(t.a), len(t.b); i > 0 && j > 0; {
 		switch {

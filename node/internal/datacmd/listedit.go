@@ -26,7 +26,7 @@ func lset(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	o.Grow(c.Argv[3])
-	i = int64(int32(i)) // as t_list.c:listTypeReplaceAtIndex takes it
+	i = int64(int32(i)) // truncated as in t_list.c:listTypeReplaceAtIndex
 	if i < 0 {
 		i += int64(o.Len())
 	}
@@ -90,7 +90,7 @@ func lrem(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(removed))
 }
 
-// listShrunk is shrunk for a list, which may fit one listpack again.
+// listShrunk is afterRemoval for a list, which may fit in one listpack again.
 func (ks *Keyspace) listShrunk(key []byte, o *store.Object, removed int, name string) {
 	o.Shrunk()
 	ks.afterRemoval(key, o.Len(), removed, event.List, name)
@@ -106,7 +106,7 @@ func ltrim(ks *Keyspace, c *client.Conn) {
 		n := o.Len()
 		from, to := rankSpan(start, end, n)
 		o.Trim(from, n-to)
-		ks.listShrunk(c.Argv[1], o, n-(to-from), "ltrim") // also where nothing went
+		ks.listShrunk(c.Argv[1], o, n-(to-from), "ltrim") // even if nothing was removed
 	}
 	c.OK()
 }
@@ -179,8 +179,8 @@ func lpos(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// positions are those of an item from its match of a rank on, which counts from the end if it is negative: up to count, 0: all, among the
-// first most items, 0: all.
+// positions returns the indexes of item, starting at its rank-th match (from the tail if rank is negative). count limits the results and
+// most the items examined; 0 means no limit.
 func positions(o *store.Object, item []byte, rank, count, most int64) []int64 {
 	var out []int64
 	first, n, step := 0, o.Len(), 1

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// signalReady wakes the clients that wait for what a key holds: a list, a sorted set or a stream.
+// signalReady wakes the clients blocked on a key that holds a list, a sorted set or a stream.
 func (ks *Keyspace) signalReady(key []byte, o *store.Object) {
 	if o.Kind == store.List || o.Kind == store.SortedSet || o.Kind == store.Stream {
 		ks.server.KeyReady(key)
@@ -49,7 +49,7 @@ func pushEvent(head bool) string {
 	return "rpush"
 }
 
-// popName is the event of taking something from an end of a list, and in capitals the command.
+// popName returns the event name of a pop, which is also the command name in lower case.
 func popName(head bool) string {
 	if head {
 		return "lpop"
@@ -57,7 +57,6 @@ func popName(head bool) string {
 	return "rpop"
 }
 
-// takeItem removes the item at an end of a list.
 func takeItem(o *store.Object, head bool) (item []byte) {
 	if head {
 		return o.PopHead()
@@ -65,7 +64,6 @@ func takeItem(o *store.Object, head bool) (item []byte) {
 	return o.PopTail()
 }
 
-// putItem adds an item at an end of a list.
 func putItem(o *store.Object, item []byte, head bool) {
 	if head {
 		o.PushHead(item)
@@ -84,7 +82,7 @@ func (ks *Keyspace) take(key []byte, o *store.Object, head bool, n int) [][]byte
 	return out
 }
 
-// takeMany is take for a command that names several keys: LPOP or RPOP repeats it.
+// takeMany is take for a multi-key pop, which is propagated as LPOP or RPOP.
 func (ks *Keyspace) takeMany(key []byte, o *store.Object, head bool, count int64) [][]byte {
 	n := min(count, int64(o.Len()))
 	ks.propagation.Replace(strings.ToUpper(popName(head)), key, cstr.FormatInt(n))
@@ -151,8 +149,8 @@ func lrange(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// timeoutArg reads seconds and returns a moment in ms, 0 for ever, or replies.
-// Mirrors timeout.c:getTimeoutFromObjectOrReply.
+// timeoutArg converts a timeout in seconds to a deadline in ms (0 for none), or replies with an error. Mirrors
+// timeout.c:getTimeoutFromObjectOrReply.
 func (ks *Keyspace) timeoutArg(c *client.Conn, arg []byte) (int64, bool) {
 	f, ok := cstr.ParseFloat(arg)
 	if !ok && cstr.IsHuge(arg) {

@@ -1,7 +1,7 @@
 package datacmd
 
-// sortWindow sorts as far as the elements from one place to another, both included, need it. Which of equal elements comes first is as
-// in Redis. Mirrors pqsort.c, the quicksort of Bentley and McIlroy.
+// sortWindow sorts just enough that a[from] through a[to] are in their final positions. Equal elements end up in the same order as in
+// Redis. Mirrors pqsort.c, the quicksort of Bentley and McIlroy.
 func sortWindow[T any](a []T, compare func(a, b T) int, from, to int) {
 	for {
 		n := len(a)
@@ -24,12 +24,12 @@ func sortWindow[T any](a []T, compare func(a, b T) int, from, to int) {
 	}
 }
 
-// partition puts what is less than some element before low, and what is greater from high on.
+// partition moves the elements less than the pivot to a[:low], and the greater ones to a[high:].
 func partition[T any](a []T, compare func(a, b T) int) (low, high int) {
 	n := len(a)
 	p := pivot(a, compare)
 	a[0], a[p] = a[p], a[0]
-	// Equal elements are kept before left and behind right until the rest is split.
+	// Elements equal to the pivot are parked before left and after right until the rest is partitioned.
 	left, i, j, right := 1, 1, n-1, n-1
 	for {
 		for ; i <= j; i++ {
@@ -64,14 +64,14 @@ func partition[T any](a []T, compare func(a, b T) int) (low, high int) {
 	return i - left, n - (right - j)
 }
 
-// exchange swaps the first n elements from a place on with the last n before another.
+// exchange swaps a[from:from+n] with a[end-n:end].
 func exchange[T any](a []T, from, end, n int) {
 	for i := range n {
 		a[from+i], a[end-n+i] = a[end-n+i], a[from+i]
 	}
 }
 
-// pivot is the place of an element that is probably in the middle.
+// pivot returns the index of an approximate median.
 func pivot[T any](a []T, compare func(a, b T) int) int {
 	median := func(i, j, k int) int {
 		rises := compare(a[i], a[j]) < 0

@@ -10,13 +10,13 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// randomIndex is a number from 0 to n-1, by chance.
+// randomIndex returns a random number in [0, n).
 func (ks *Keyspace) randomIndex(n int) int { return int(ks.Rand.Uint64() % uint64(n)) }
 
-// draw is count different numbers below size, in order.
+// draw returns count distinct random numbers in [0, size), sorted.
 func (ks *Keyspace) draw(size, count int) []int {
 	out := make([]int, 0, count)
-	if count*3 > size { // most of them: each has its chance in turn
+	if count*3 > size { // a large share: use selection sampling
 		for i := 0; len(out) < count; i++ {
 			if ks.randomIndex(size-i) < count-len(out) {
 				out = append(out, i)
@@ -48,11 +48,11 @@ func pickedBytes(o *store.Object, picks []int, values bool) (n int64) {
 	return n
 }
 
-// mostRandom bounds how many elements one command draws with repetition. Redis goes on until memory is full.
+// mostRandom limits how many elements one command draws with repetition. Redis continues until it runs out of memory.
 const mostRandom = 1 << 24
 
-// randomElements mirrors t_set.c:srandmemberCommand, t_hash.c:hrandfieldCommand and t_zset.c:zrandmemberCommand. With is the option that
-// asks for values, "": there is none.
+// randomElements mirrors t_set.c:srandmemberCommand, t_hash.c:hrandfieldCommand and t_zset.c:zrandmemberCommand. with names the option that
+// asks for values, if the command has one.
 func randomElements(ks *Keyspace, c *client.Conn, kind store.Kind, with string) {
 	count, counted, values := int64(1), len(c.Argv) > 2, false
 	if with == "" && len(c.Argv) > 3 {
@@ -133,7 +133,7 @@ func randomElements(ks *Keyspace, c *client.Conn, kind store.Kind, with string) 
 	}
 }
 
-// withoutGone is a hash after its fields that are gone were deleted, nil if none is left. Mirrors t_hash.c:hashTypeExpireIfNeeded.
+// withoutGone deletes a hash's expired fields and returns the hash, or nil if it became empty. Mirrors t_hash.c:hashTypeExpireIfNeeded.
 func (ks *Keyspace) withoutGone(key []byte, o *store.Object) *store.Object {
 	if o.Dict.Next() >= ks.now() || ks.DB.KeepExpired || ks.DB.ShowExpired {
 		return o

@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// scanOptions are the words behind the cursor.
 type scanOptions struct {
 	count    int
 	match    string
@@ -25,7 +24,7 @@ func (o *scanOptions) matches(name string) bool {
 	return o.match == "*" || glob.Match(o.match, name, false)
 }
 
-// parseScanOptions mirrors the first step of db.c:scanGenericCommand. Of is what is scanned, nil for the keyspace.
+// parseScanOptions mirrors the first step of db.c:scanGenericCommand. of is the scanned object, or nil for the keyspace.
 func parseScanOptions(c *client.Conn, argv [][]byte, of *store.Object) (o scanOptions, ok bool) {
 	o.count, o.match = 10, "*"
 	for i := 0; i < len(argv); i++ {
@@ -95,7 +94,7 @@ func scan(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// scanElements mirrors db.c:scanGenericCommand for what a key holds.
+// scanElements mirrors db.c:scanGenericCommand for HSCAN, SSCAN and ZSCAN.
 func scanElements(ks *Keyspace, c *client.Conn, kind store.Kind) {
 	cursor, ok := cursorArg(c, c.Argv[2])
 	if !ok {

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// sets reads the operands, nil where there is no key; false when one is no set.
+// sets looks up the operands, with nil for a missing key. It returns false after a WRONGTYPE reply.
 func (ks *Keyspace) sets(c *client.Conn, keys [][]byte) ([]*store.Dict, bool) {
 	out := make([]*store.Dict, len(keys))
 	for i, k := range keys {
@@ -23,8 +23,7 @@ func (ks *Keyspace) sets(c *client.Conn, keys [][]byte) ([]*store.Dict, bool) {
 	return out, true
 }
 
-// combineSets mirrors t_set.c:sinterGenericCommand and sunionDiffGenericCommand;
-// dst is nil where the result is the reply.
+// combineSets mirrors t_set.c:sinterGenericCommand and sunionDiffGenericCommand. If dst is nil, it replies with the result.
 func combineSets(ks *Keyspace, c *client.Conn, keys [][]byte, op setOp, dst []byte) {
 	src, ok := ks.sets(c, keys)
 	if !ok {

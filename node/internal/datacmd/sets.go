@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// set is the set under a key for a command that reads it, nil if there is none.
+// set looks up a set for reading. It returns nil for a missing key.
 func (ks *Keyspace) set(c *client.Conn, key []byte) (*store.Dict, bool) {
 	o, ok := ks.lookup(c, key, store.Set)
 	if o == nil {
@@ -188,10 +188,10 @@ func spop(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// spopBatch is how many members one SREM names at most.
+// spopBatch is the most members in one propagated SREM.
 const spopBatch = 1024
 
-// repeatSpop repeats by name what was taken by chance.
+// repeatSpop propagates SPOP deterministically, as SREM or as the deletion of the key.
 func (ks *Keyspace) repeatSpop(key []byte, names []string, all bool) {
 	ks.propagation.Prevent()
 	if all {

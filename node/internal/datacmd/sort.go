@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// sorting is what the options of SORT say.
+// sorting holds the options of SORT.
 type sorting struct {
 	desc, alpha, keep bool // keep is set if BY is a constant, which leaves the order as it is
 	by                []byte
@@ -43,7 +43,7 @@ func sortCmd(ks *Keyspace, c *client.Conn, readOnly bool) {
 		o.ZSet.Unpack()
 	}
 	if s.keep && o.Kind == store.Set && (s.store != nil || c.Has(client.InScript)) {
-		s.keep, s.alpha, s.by = false, true, nil // the order of a set must not reach a script or a key
+		s.keep, s.alpha, s.by = false, true, nil // a script or STORE needs a deterministic order
 	}
 	from, end := window(0, o.Len(), max(s.start, 0), s.count, false)
 	var items [][]byte
@@ -57,7 +57,7 @@ func sortCmd(ks *Keyspace, c *client.Conn, readOnly bool) {
 		}
 		items = items[from:end]
 	}
-	var out [][]byte // nil: no such value
+	var out [][]byte // a nil element is a missing value
 	for _, it := range items {
 		if len(s.gets) == 0 {
 			out = append(out, it)
@@ -174,8 +174,8 @@ func sortable(o *store.Object, from, to int, reversed bool) (items [][]byte) {
 	return items
 }
 
-// order sorts items in place, at least those from one place to before another; false when a weight is no number.
-// Mirrors sort.c:sortCompare.
+// order sorts items so that at least [from, end) is in its final order. It returns false if a weight is not a number. Mirrors
+// sort.c:sortCompare.
 func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
 	type weighed struct {
 		item, by []byte
@@ -197,7 +197,7 @@ func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
 	}
 	compare := bytes.Compare
 	if s.store == nil {
-		compare = func(a, b []byte) int { return cmp.Compare(cstr.String(a), cstr.String(b)) } // strcoll, in the locale C
+		compare = func(a, b []byte) int { return cmp.Compare(cstr.String(a), cstr.String(b)) } // strcoll in the C locale
 	}
 	order := func(a, b weighed) int {
 		var r int
@@ -227,8 +227,8 @@ func (ks *Keyspace) order(s sorting, items [][]byte, from, end int) bool {
 	return true
 }
 
-// byPattern returns the value that a pattern names for an element, nil if there is
-// none. The star and the arrow count before a NUL only. Mirrors sort.c:lookupKeyByPattern.
+// byPattern returns the value that a pattern selects for an element, or nil. "*" and "->" count only before a NUL. Mirrors
+// sort.c:lookupKeyByPattern.
 func (ks *Keyspace) byPattern(pattern, item []byte) []byte {
 	if cstr.String(pattern) == "#" {
 		return item

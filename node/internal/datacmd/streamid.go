@@ -26,11 +26,11 @@ func replyElement(c *client.Conn, el listpack.Element) {
 
 const badStreamID = "ERR Invalid stream ID specified as stream command argument"
 
-// maxStreamID is how long the text of an ID may not be, in bytes.
+// maxStreamID is the exclusive limit on the length of an ID's text.
 const maxStreamID = 128
 
-// parseStreamID reads MS or MS-SEQ; seq stands in for a number that is missing. With auto, MS-* leaves it to be made, which any tells.
-// Mirrors t_stream.c:streamGenericParseIDOrReply.
+// parseStreamID parses MS or MS-SEQ; seq is the default sequence number. With auto it also accepts MS-*, and then sets anySeq. Mirrors
+// t_stream.c:streamGenericParseIDOrReply.
 func parseStreamID(b []byte, seq uint64, auto bool) (id stream.ID, anySeq, ok bool) {
 	if len(b) >= maxStreamID {
 		return id, false, false
@@ -50,7 +50,7 @@ func parseStreamID(b []byte, seq uint64, auto bool) (id stream.ID, anySeq, ok bo
 	return id, false, ok
 }
 
-// streamIDArg reads an ID, of which "-" and "+" are none, or replies. Mirrors t_stream.c:streamParseStrictIDOrReply.
+// streamIDArg parses an ID other than "-" and "+", or replies with an error. Mirrors t_stream.c:streamParseStrictIDOrReply.
 func streamIDArg(c *client.Conn, b []byte) (stream.ID, bool) {
 	id, _, ok := parseStreamID(b, 0, false)
 	if !ok {
@@ -59,7 +59,7 @@ func streamIDArg(c *client.Conn, b []byte) (stream.ID, bool) {
 	return id, ok
 }
 
-// streamIDArgs reads several IDs, all before anything is done, or replies.
+// streamIDArgs parses several IDs up front, or replies with an error.
 func streamIDArgs(c *client.Conn, args [][]byte) ([]stream.ID, bool) {
 	ids := make([]stream.ID, len(args))
 	for i, a := range args {
@@ -86,7 +86,8 @@ func anyIDArg(c *client.Conn, b []byte, seq uint64) (stream.ID, bool) {
 	return id, ok
 }
 
-// streamStart reads the lower end of an interval, which "(" leaves out, or replies. Mirrors t_stream.c:streamParseIntervalIDOrReply.
+// streamStart parses the start of an interval, which is exclusive after "(", or replies with an error. Mirrors
+// t_stream.c:streamParseIntervalIDOrReply.
 func streamStart(c *client.Conn, b []byte) (id stream.ID, ok bool) {
 	if len(b) < 2 || b[0] != '(' {
 		return anyIDArg(c, b, 0)
@@ -100,7 +101,7 @@ func streamStart(c *client.Conn, b []byte) (id stream.ID, ok bool) {
 	return id, ok
 }
 
-// streamEnd reads the upper end.
+// streamEnd is streamStart for the end of an interval.
 func streamEnd(c *client.Conn, b []byte) (id stream.ID, ok bool) {
 	if len(b) < 2 || b[0] != '(' {
 		return anyIDArg(c, b, math.MaxUint64)
@@ -121,7 +122,7 @@ func replyStreamID(c *client.Conn, id stream.ID) {
 	c.Bulk(id.Append(buf[:0]))
 }
 
-// stream returns the stream under a key, nil if there is none; ok is false when the key holds something else, which is then answered.
+// stream looks up a stream for reading. It returns nil for a missing key; ok is false after a WRONGTYPE reply.
 func (ks *Keyspace) stream(c *client.Conn, key []byte) (s *stream.Stream, ok bool) {
 	o, ok := ks.lookup(c, key, store.Stream)
 	if o == nil {
@@ -130,7 +131,7 @@ func (ks *Keyspace) stream(c *client.Conn, key []byte) (s *stream.Stream, ok boo
 	return o.Stream, ok
 }
 
-// streamTarget is stream for a command that changes it.
+// streamTarget is stream for a write command.
 func (ks *Keyspace) streamTarget(c *client.Conn, key []byte) (s *stream.Stream, ok bool) {
 	o, ok := ks.lookupWrite(c, key, store.Stream)
 	if o == nil {
@@ -147,13 +148,13 @@ func (ks *Keyspace) newStream(key []byte) *stream.Stream {
 	return s
 }
 
-// nonNegativeArg reads a number of which less than none is none.
+// nonNegativeArg parses an integer and clamps a negative one to 0.
 func nonNegativeArg(c *client.Conn, b []byte) (int64, bool) {
 	n, ok := c.IntArg(b)
 	return max(n, 0), ok
 }
 
-// replyStreamEntry replies with the entry at which an iterator is: its ID, and its fields and values.
+// replyStreamEntry replies with the ID, fields and values of the iterator's current entry.
 func replyStreamEntry(c *client.Conn, it *stream.Iterator) {
 	replyStreamID(c, it.ID)
 	c.Array(2 * it.Fields)

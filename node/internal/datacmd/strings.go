@@ -16,8 +16,7 @@ import (
 
 const wrongType = "WRONGTYPE Operation against a key holding the wrong kind of value"
 
-// lookup returns the value of a key if it has the wanted kind; ok is false when
-// it has another one, which is then answered. A missing key is nil and ok.
+// lookup looks up a key of the given kind for reading. It returns nil for a missing key; ok is false after a WRONGTYPE reply.
 func (ks *Keyspace) lookup(c *client.Conn, key []byte, kind store.Kind) (o *store.Object, ok bool) {
 	return checkType(c, ks.lookupRead(key), kind)
 }
@@ -36,7 +35,7 @@ func (ks *Keyspace) lookupWrite(c *client.Conn, key []byte, kind store.Kind) (o 
 	return checkType(c, ks.DB.Lookup(key, ks.now()), kind)
 }
 
-// PutString stores val or a copy of it, without expiry unless expire is not 0.
+// PutString stores val, or a copy of it. An expire of 0 means no TTL.
 func (ks *Keyspace) PutString(key, val []byte, expire int64) {
 	if ks.donated != nil && len(val) == len(ks.donated) && &val[0] == &ks.donated[0] {
 		ks.donated = nil
@@ -50,7 +49,7 @@ func (ks *Keyspace) PutString(key, val []byte, expire int64) {
 	ks.Notify(event.String, "set", key)
 }
 
-// replyString answers a string value or null; false when it was an error.
+// replyString replies with a string value or null. It returns false after a WRONGTYPE reply.
 func (ks *Keyspace) replyString(c *client.Conn, key []byte) bool {
 	o, ok := ks.lookup(c, key, store.String)
 	switch {
@@ -64,8 +63,7 @@ func (ks *Keyspace) replyString(c *client.Conn, key []byte) bool {
 	return true
 }
 
-// options are those of SET and GETEX. Mirrors
-// t_string.c:parseExtendedStringArgumentsOrReply.
+// options are those of SET and GETEX. Mirrors t_string.c:parseExtendedStringArgumentsOrReply.
 type options struct {
 	nx, xx, get, keepTTL, persist bool
 	expire                        []byte // argument of EX, PX, EXAT or PXAT
@@ -106,7 +104,7 @@ func parseSetOptions(c *client.Conn, from int, forSet bool) (o options, ok bool)
 	return o, true
 }
 
-// expireAt turns the argument of EX and its kin into ms of Unix time, or replies.
+// expireAt converts the argument of EX, PX, EXAT or PXAT to Unix milliseconds, or replies with an error.
 func (ks *Keyspace) expireAt(c *client.Conn, arg []byte, unit string) (int64, bool) {
 	n, ok := c.IntArg(arg)
 	if !ok {
@@ -154,7 +152,7 @@ func set(ks *Keyspace, c *client.Conn) {
 		}
 		refused = !met
 	}
-	// Behind every other answer: legacy gives two to a digest that is none.
+	// GET replies after all error checks. Redis sends two replies for a malformed digest.
 	if o.get && !ks.replyString(c, key) {
 		return
 	}
@@ -291,7 +289,7 @@ func mset(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// tooLong replies when a string of size bytes may not exist. Mirrors t_string.c:checkStringLength.
+// tooLong replies with an error if a string of size+more bytes exceeds the limit. Mirrors t_string.c:checkStringLength.
 func (ks *Keyspace) tooLong(c *client.Conn, size, more int64) bool {
 	total := size + more
 	if !c.MustObey() && total > ks.Settings.ProtoMaxBulkLen || total < size || total < more {
@@ -331,7 +329,7 @@ func strlen(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// rangeArgs reads the words KEY START END: the numbers are looked at before the key, as Redis does. Not ok: the client has its error.
+// rangeArgs parses KEY START END. As in Redis, it checks the numbers before the key. ok is false after an error reply.
 func (ks *Keyspace) rangeArgs(c *client.Conn, kind store.Kind) (start, end int64, o *store.Object, ok bool) {
 	if start, ok = c.IntArg(c.Argv[2]); !ok {
 		return start, end, nil, false
@@ -401,8 +399,7 @@ func setRange(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(len(o.Str)))
 }
 
-// growString makes the string at least size bytes long, creating it where o is
-// nil, and reports whether that changed it.
+// growString makes the string at least size bytes long, creating it where o is nil, and reports whether that changed it.
 func (ks *Keyspace) growString(key []byte, o *store.Object, size int) (_ *store.Object, grown bool) {
 	if o == nil {
 		o = &store.Object{}

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/stream"
 )
 
-// addition is what stands before the fields of XADD, and behind the key of XTRIM.
+// addition holds the options of XADD and XTRIM.
 type addition struct {
 	at     int // the index of the ID
 	id     stream.ID
@@ -87,7 +87,7 @@ options:
 	case !add && !a.trims:
 		c.Err("ERR syntax error, XTRIM must be called with a trimming strategy")
 	case c.MustObey():
-		a.trim.Limit = 0 // what it was is part of the length that the master names
+		a.trim.Limit = 0 // the master's threshold already reflects its LIMIT
 		return a, true
 	case limited && !a.trim.Whole:
 		c.Err("ERR syntax error, LIMIT cannot be used without the special ~ option")
@@ -100,7 +100,7 @@ options:
 	return a, false
 }
 
-// defaultTrim is how many entries a trimming with ~ removes at most: those of a hundred nodes, within bounds.
+// defaultTrim returns the default LIMIT of approximate trimming: 100 nodes' worth of entries, within bounds.
 func defaultTrim(nodeEntries int64) int64 {
 	if nodeEntries <= 0 {
 		return 10_000
@@ -108,7 +108,7 @@ func defaultTrim(nodeEntries int64) int64 {
 	return min(100*nodeEntries, 1_000_000)
 }
 
-// trimArgs reads MAXLEN or MINID at a place and returns that of its last word.
+// trimArgs parses MAXLEN or MINID at index i and returns the index of its last argument.
 func trimArgs(c *client.Conn, a *addition, i int) (at int, ok bool) {
 	if a.trims {
 		c.Err("ERR syntax error, MAXLEN and MINID options at the same time are not compatible")
@@ -132,7 +132,7 @@ func trimArgs(c *client.Conn, a *addition, i int) (at int, ok bool) {
 	return i, ok
 }
 
-// nameArgs reads the producer, and with IDMP the name, of an entry.
+// nameArgs parses the producer ID and, for IDMP, the idempotency ID.
 func nameArgs(c *client.Conn, a *addition, i int, named bool) (at int, ok bool) {
 	option := "IDMPAUTO"
 	if named {
@@ -242,7 +242,7 @@ func xadd(ks *Keyspace, c *client.Conn) {
 	switch {
 	case !a.auto && !a.anySeq && !a.trim.Whole:
 	case !ks.propagation.Enabled():
-		ks.propagation.Prevent() // nobody wants to know, so the words are not made
+		ks.propagation.Prevent() // there is no AOF or replica, so skip the rewrite
 	default:
 		args := slices.Clone(c.Argv[1:])
 		args[a.at-1] = id.Append(nil)
@@ -252,7 +252,7 @@ func xadd(ks *Keyspace, c *client.Conn) {
 	ks.server.KeyReady(key)
 }
 
-// entryID is the ID of a new entry; false: it is not above the last one.
+// entryID returns the ID of a new entry; ok is false if it is not greater than the last ID.
 func (ks *Keyspace) entryID(s *stream.Stream, a *addition) (id stream.ID, ok bool) {
 	switch {
 	case a.auto:
@@ -264,7 +264,7 @@ func (ks *Keyspace) entryID(s *stream.Stream, a *addition) (id stream.ID, ok boo
 	return a.id, a.id.Compare(s.Last) > 0
 }
 
-// repeatTrim makes a trimming that stopped at the end of a node one to what is left. args are without the command.
+// repeatTrim rewrites an approximate trim as an exact one for propagation. args excludes the command name.
 func (a *addition) repeatTrim(s *stream.Stream, args [][]byte) {
 	if !a.trim.Whole {
 		return
@@ -277,7 +277,7 @@ func (a *addition) repeatTrim(s *stream.Stream, args [][]byte) {
 	}
 }
 
-// nameOf is the name of an entry that has none: of its fields and values in any order. Mirrors t_stream.c:createIdempotencyHash.
+// nameOf derives an idempotency ID from an entry's field-value pairs, ignoring their order. Mirrors t_stream.c:createIdempotencyHash.
 func nameOf(words [][]byte) string {
 	var sum, xor xxh3.Uint128
 	for i := 0; i < len(words); i += 2 {

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/stream"
 )
 
-// claiming is what XCLAIM and XAUTOCLAIM say.
+// claiming holds the options of XCLAIM and XAUTOCLAIM.
 type claiming struct {
 	idle    int64 // the minimum idle time, in milliseconds
 	at      int64 // the new delivery time, in Unix milliseconds
@@ -19,7 +19,7 @@ type claiming struct {
 	onlyIDs bool  // JUSTID was given, so the delivery count stays
 }
 
-// idleArg reads how long ago an entry must have been delivered.
+// idleArg parses min-idle-time.
 func idleArg(c *client.Conn, b []byte) (int64, bool) {
 	n, ok := table.ParseInt(b)
 	if !ok {
@@ -32,7 +32,7 @@ func idleArg(c *client.Conn, b []byte) (int64, bool) {
 	return max(n, 0), ok
 }
 
-// claimer finds or makes the consumer that claims.
+// claimer looks up or creates the claiming consumer.
 func (ks *Keyspace) claimer(c *client.Conn, g *stream.Group) *stream.Consumer {
 	consumer, isNew := g.AddConsumer(string(c.Argv[3]), ks.now())
 	if isNew {
@@ -43,7 +43,7 @@ func (ks *Keyspace) claimer(c *client.Conn, g *stream.Group) *stream.Consumer {
 	return consumer
 }
 
-// claim gives a pending entry to a consumer and answers it; false: it was delivered too lately.
+// claim assigns a pending entry to a consumer and replies with it. It returns false if the entry has not been idle long enough.
 func (ks *Keyspace) claim(c *client.Conn, s *stream.Stream, g *stream.Group, p *stream.Pending, to *stream.Consumer, how *claiming) bool {
 	if p.Consumer != nil && how.idle != 0 && ks.now()-p.Delivered < how.idle {
 		return false
@@ -68,7 +68,7 @@ func (ks *Keyspace) claim(c *client.Conn, s *stream.Stream, g *stream.Group, p *
 	return true
 }
 
-// claimed repeats what became of a pending entry.
+// claimed propagates the new state of a pending entry.
 func (ks *Keyspace) claimed(c *client.Conn, g *stream.Group, p *stream.Pending) {
 	ks.alsoClaim(c.Argv[1], c.Argv[2], p, g.Last.Append(nil))
 	ks.propagation.AddChanges(1)
@@ -124,7 +124,7 @@ func xclaim(ks *Keyspace, c *client.Conn) {
 				continue
 			}
 			if ks.claim(c, s, g, p, to, &how) {
-				moved = false // what repeats it says so
+				moved = false // the propagated XCLAIM carries the last ID
 				n++
 			}
 		}
@@ -136,7 +136,7 @@ func xclaim(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// claimOptions reads what stands behind the IDs of XCLAIM.
+// claimOptions parses the options after the IDs of XCLAIM.
 func (ks *Keyspace) claimOptions(c *client.Conn, i int, how *claiming) (last stream.ID, ok bool) {
 	at := int64(-1)
 	for ; i < len(c.Argv); i++ {
@@ -184,7 +184,7 @@ func (ks *Keyspace) claimOptions(c *client.Conn, i int, how *claiming) (last str
 
 // xautoClaim mirrors t_stream.c:xautoclaimCommand.
 func xautoClaim(ks *Keyspace, c *client.Conn) {
-	ks.DB.Lookup(c.Argv[1], ks.now()) // an expired key goes even if an argument is wrong
+	ks.DB.Lookup(c.Argv[1], ks.now()) // an expired key is deleted even if an argument is invalid
 	how := claiming{count: -1, at: ks.now()}
 	var ok bool
 	if how.idle, ok = idleArg(c, c.Argv[4]); !ok {
@@ -223,7 +223,7 @@ func xautoClaim(ks *Keyspace, c *client.Conn) {
 	}
 	ks.propagation.Prevent()
 	to := ks.claimer(c, g)
-	attempts := count * 10 // since not every one that is looked at is claimed
+	attempts := count * 10 // not every entry examined is claimed
 	var next stream.ID
 	var gone []stream.ID
 	start := len(c.Out)

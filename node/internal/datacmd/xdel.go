@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/stream"
 )
 
-// deletedEntries ends a command that has deleted entries by name.
+// deletedEntries records that a command deleted n entries by ID, and sends the event.
 func (ks *Keyspace) deletedEntries(key []byte, n int) {
 	if n > 0 {
 		ks.modifiedBy(key, n)
@@ -18,7 +18,7 @@ func (ks *Keyspace) deletedEntries(key []byte, n int) {
 	}
 }
 
-// deleteEntry reports whether the entry was there.
+// deleteEntry deletes an entry and reports whether it existed.
 func deleteEntry(s *stream.Stream, id stream.ID) bool {
 	deleted := s.Delete(id)
 	if deleted {
@@ -49,7 +49,7 @@ func xdel(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(n))
 }
 
-// idsArg reads [KEEPREF|DELREF|ACKED] IDS n id... from a place on. Mirrors t_stream.c:streamParseAckDelArgsOrReply.
+// idsArg parses [KEEPREF|DELREF|ACKED] IDS n id..., starting at index from. Mirrors t_stream.c:streamParseAckDelArgsOrReply.
 func idsArg(c *client.Conn, from int) (ids [][]byte, refs stream.References, ok bool) {
 	argv := c.Argv
 	hasRefs := false
@@ -80,14 +80,14 @@ func idsArg(c *client.Conn, from int) (ids [][]byte, refs stream.References, ok 
 	return ids, refs, ids != nil
 }
 
-// What XDELEX and XACKDEL say of an entry.
+// These are the per-entry replies of XDELEX and XACKDEL.
 const (
 	noEntry         = -1
 	entryDeleted    = 1
 	entryReferenced = 2
 )
 
-// replyNoEntries answers for a key or a group that is not there.
+// replyNoEntries replies for a missing key or group.
 func replyNoEntries(c *client.Conn, n int) {
 	c.Array(n)
 	for range n {
@@ -95,7 +95,7 @@ func replyNoEntries(c *client.Conn, n int) {
 	}
 }
 
-// mayDelete looks after the references of groups to an entry, and reports whether it may go.
+// mayDelete applies KEEPREF, DELREF or ACKED to an entry, and reports whether the entry may be deleted.
 func mayDelete(s *stream.Stream, id stream.ID, refs stream.References) bool {
 	if refs == stream.DeleteReferences {
 		s.Release(id)

@@ -41,7 +41,7 @@ func parseGroupOptions(c *client.Conn) (o groupOptions, ok bool) {
 	return o, true
 }
 
-// groupStream is the stream that a subcommand of XGROUP names; it must be there.
+// groupStream returns the stream of an XGROUP subcommand, or replies with an error and returns nil.
 func (ks *Keyspace) groupStream(c *client.Conn) *stream.Stream {
 	s, ok := ks.streamTarget(c, c.Argv[2])
 	if ok && s == nil {
@@ -50,7 +50,7 @@ func (ks *Keyspace) groupStream(c *client.Conn) *stream.Stream {
 	return s
 }
 
-// theGroup is the group that a subcommand of XGROUP names; it must be there.
+// theGroup returns the group of an XGROUP subcommand, or replies with an error and returns nil.
 func (ks *Keyspace) theGroup(c *client.Conn) (*stream.Stream, *stream.Group) {
 	s := ks.groupStream(c)
 	if s == nil {
@@ -63,7 +63,7 @@ func (ks *Keyspace) theGroup(c *client.Conn) (*stream.Stream, *stream.Group) {
 	return s, g
 }
 
-// groupChanged ends a subcommand of XGROUP: those who watch the key are not told.
+// groupChanged records a change by XGROUP, which does not affect WATCH.
 func (ks *Keyspace) groupChanged(c *client.Conn, eventName string) {
 	ks.propagation.AddChanges(1)
 	ks.Notify(event.Stream, eventName, c.Argv[2])
@@ -141,7 +141,7 @@ func xgroupDestroy(ks *Keyspace, c *client.Conn) {
 		delete(s.Groups, string(c.Argv[3]))
 		c.Int(1)
 		ks.groupChanged(c, "xgroup-destroy")
-		ks.server.KeyReady(c.Argv[2]) // who waits for the group is told
+		ks.server.KeyReady(c.Argv[2]) // clients blocked on the group get an error
 	}
 }
 
@@ -171,7 +171,7 @@ func xgroupDelConsumer(ks *Keyspace, c *client.Conn) {
 	c.Int(int64(pending))
 }
 
-// groupOf finds a group by its key and name, nil: one of them is not there; false: the key holds something else, which is answered.
+// groupOf looks up a group by key and name. g is nil if either is missing; ok is false after a WRONGTYPE reply.
 func (ks *Keyspace) groupOf(c *client.Conn) (s *stream.Stream, g *stream.Group, ok bool) {
 	if s, ok = ks.stream(c, c.Argv[1]); s != nil {
 		g = s.Groups[string(c.Argv[2])]

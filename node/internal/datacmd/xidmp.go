@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// xcfgSet mirrors t_stream.c:xcfgsetCommand: another setting forgets all names.
+// xcfgSet mirrors t_stream.c:xcfgsetCommand. Changing a setting clears all idempotency IDs.
 func xcfgSet(ks *Keyspace, c *client.Conn) {
 	key := c.Argv[1]
 	s, ok := ks.streamTarget(c, key)

@@ -9,7 +9,7 @@ import (
 
 const noSuchKey = "ERR no such key"
 
-// infoStream is the stream that XINFO names; it must be there.
+// infoStream returns the stream of an XINFO subcommand, or replies with an error and returns nil.
 func (ks *Keyspace) infoStream(c *client.Conn) *stream.Stream {
 	s, ok := ks.stream(c, c.Argv[2])
 	if ok && s == nil {
@@ -18,7 +18,6 @@ func (ks *Keyspace) infoStream(c *client.Conn) *stream.Stream {
 	return s
 }
 
-// replyField replies with a name and a number.
 func replyField(c *client.Conn, name string, n int64) {
 	c.Text(name)
 	c.Int(n)
@@ -29,7 +28,6 @@ func replyIDField(c *client.Conn, name string, id stream.ID) {
 	replyStreamID(c, id)
 }
 
-// replyIfKnown replies with a number, or with nothing where it cannot be told.
 func replyIfKnown(c *client.Conn, n int64, ok bool) {
 	if ok {
 		c.Int(n)
@@ -96,7 +94,7 @@ func xinfoStream(ks *Keyspace, c *client.Conn) {
 	}
 }
 
-// replyFullGroup replies with a group, its consumers, and what is pending: up to count of each, 0: all.
+// replyFullGroup replies with a group and its consumers, listing up to count pending entries for each (0 for all).
 func replyFullGroup(c *client.Conn, s *stream.Stream, name string, count int64) {
 	g := s.Groups[name]
 	c.Map(7)

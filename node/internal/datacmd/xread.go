@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/stream"
 )
 
-// reading is what the words of XREAD and XREADGROUP say.
+// reading holds the arguments of XREAD and XREADGROUP.
 type reading struct {
 	group, consumer []byte // nil for XREAD
 	noAck           bool
@@ -26,7 +26,7 @@ type reading struct {
 	sources         []readSource
 }
 
-// readSource is one of the streams.
+// readSource is the read position in one stream.
 type readSource struct {
 	after   stream.ID // entries after this ID are read
 	history bool      // the consumer's pending entries are read in place of new ones
@@ -39,7 +39,7 @@ const (
 		"by specifying a proper ID, or use the > ID to get new messages. The %s ID would just return an empty result set."
 )
 
-// xread mirrors t_stream.c:xreadCommand. What repeats it are the changes of the groups alone.
+// xread mirrors t_stream.c:xreadCommand. Only the changes to groups are propagated.
 func xread(ks *Keyspace, c *client.Conn, grouped bool) {
 	r := reading{claim: -1}
 	if !ks.readingArgs(c, &r, grouped) || !ks.readSources(c, &r) {
@@ -47,7 +47,7 @@ func xread(ks *Keyspace, c *client.Conn, grouped bool) {
 	}
 	ks.propagation.Prevent()
 	served := 0
-	wake := int64(math.MaxInt64) // when something can be claimed
+	wake := int64(math.MaxInt64) // the oldest delivery time, for CLAIM
 	header := c.Array
 	if c.Proto == 3 {
 		header = c.Map
@@ -81,14 +81,13 @@ func xread(ks *Keyspace, c *client.Conn, grouped bool) {
 		b.Retry = clock.Real(wake + min(r.claim, math.MaxInt64-1-wake))
 	}
 	ks.server.Block(c, b)
-	for i := range r.sources { // "$" is what it was when the client began to wait
+	for i := range r.sources { // pin "$" to the last ID at the time of blocking
 		if at := r.first + len(r.keys) + i; string(b.Argv[at]) == "$" {
 			b.Argv[at] = r.sources[i].after.Append(nil)
 		}
 	}
 }
 
-// readingArgs reads the options.
 func (ks *Keyspace) readingArgs(c *client.Conn, r *reading, grouped bool) (ok bool) {
 	argv := c.Argv
 	only := func(option string) bool {
@@ -163,7 +162,7 @@ func (ks *Keyspace) readingArgs(c *client.Conn, r *reading, grouped bool) (ok bo
 	return false
 }
 
-// blockArg turns milliseconds into a moment, 0 for ever, or replies. Mirrors timeout.c:getTimeoutFromObjectOrReply.
+// blockArg converts a timeout in ms to a deadline (0 for none), or replies with an error. Mirrors timeout.c:getTimeoutFromObjectOrReply.
 func (ks *Keyspace) blockArg(c *client.Conn, ms int64, isInt bool) (until int64, ok bool) {
 	switch {
 	case !isInt:
@@ -180,7 +179,7 @@ func (ks *Keyspace) blockArg(c *client.Conn, ms int64, isInt bool) (until int64,
 	return 0, false
 }
 
-// readSources finds the groups and reads the IDs.
+// readSources looks up the groups and parses the IDs.
 func (ks *Keyspace) readSources(c *client.Conn, r *reading) bool {
 	r.sources = make([]readSource, len(r.keys))
 	for i, key := range r.keys {
@@ -226,8 +225,8 @@ func (ks *Keyspace) readSources(c *client.Conn, r *reading) bool {
 	return true
 }
 
-// readStream replies with what a stream has for the client, and reports whether it has something. wake becomes when the first
-// entry was delivered that can be claimed later.
+// readStream replies with one stream's entries, and reports whether it replied. It lowers wake to the delivery time of the oldest entry
+// that may become claimable.
 func (ks *Keyspace) readStream(c *client.Conn, r *reading, i int, s *stream.Stream, wake *int64) bool {
 	src, key := &r.sources[i], r.keys[i]
 	if src.group == nil {
@@ -267,7 +266,6 @@ func (ks *Keyspace) readStream(c *client.Conn, r *reading, i int, s *stream.Stre
 	return true
 }
 
-// replyReadHeader begins what a stream has.
 func replyReadHeader(c *client.Conn, key []byte) {
 	if c.Proto == 2 {
 		c.Array(2)
@@ -275,7 +273,7 @@ func replyReadHeader(c *client.Conn, key []byte) {
 	c.Bulk(key)
 }
 
-// claimable reports whether the pending entry that was delivered first was so long enough ago. Entries that are deleted do not count.
+// claimable reports whether the oldest pending entry has been idle long enough. Deleted entries are skipped.
 func (ks *Keyspace) claimable(s *stream.Stream, g *stream.Group, idle int64, wake *int64) (yes bool) {
 	g.Oldest(func(p *stream.Pending) bool {
 		if !s.Exists(p.ID) {
@@ -288,7 +286,7 @@ func (ks *Keyspace) claimable(s *stream.Stream, g *stream.Group, idle int64, wak
 	return yes
 }
 
-// readHistory replies with what a consumer was given before. Mirrors t_stream.c:streamReplyWithRangeFromConsumerPEL.
+// readHistory replies with a consumer's pending entries. Mirrors t_stream.c:streamReplyWithRangeFromConsumerPEL.
 func (ks *Keyspace) readHistory(c *client.Conn, s *stream.Stream, src *readSource, consumer *stream.Consumer, count int64) {
 	from, _ := src.after.Next()
 	c.Deferred(func() (n int) {
@@ -312,10 +310,10 @@ func (ks *Keyspace) readHistory(c *client.Conn, s *stream.Stream, src *readSourc
 	})
 }
 
-// readGroup gives entries to a consumer: first what others had for long, then new ones. It reports whether that changed what is
-// pending or read. Mirrors t_stream.c:streamReplyWithRange.
+// readGroup delivers entries to a consumer: first claimed ones, then new ones. It reports whether the PEL or the last delivered ID changed.
+// Mirrors t_stream.c:streamReplyWithRange.
 func (ks *Keyspace) readGroup(c *client.Conn, r *reading, key []byte, s *stream.Stream, g *stream.Group, consumer *stream.Consumer, fresh bool) (changed bool) {
-	last := g.Last.Append(nil) // what it was before: XGROUP SETID brings it up to date
+	last := g.Last.Append(nil) // the old value; a propagated XGROUP SETID updates it
 	given := func(p *stream.Pending) {
 		consumer.Active = ks.now()
 		ks.alsoClaim(key, r.group, p, last)
@@ -371,7 +369,7 @@ func (ks *Keyspace) readGroup(c *client.Conn, r *reading, key []byte, s *stream.
 			p := g.Pending.Get(it.ID)
 			if p == nil {
 				p = g.Deliver(it.ID, consumer, ks.now(), 1)
-			} else { // XGROUP SETID went back
+			} else { // XGROUP SETID moved the last ID back
 				g.Assign(p, consumer)
 				p.Count = 1
 				g.Redeliver(p, ks.now())
@@ -387,7 +385,7 @@ func (ks *Keyspace) readGroup(c *client.Conn, r *reading, key []byte, s *stream.
 	return changed
 }
 
-// alsoClaim repeats that a consumer was given an entry, and up to where its group has read. Mirrors t_stream.c:streamPropagateXCLAIM.
+// alsoClaim propagates the delivery of an entry and the group's last delivered ID. Mirrors t_stream.c:streamPropagateXCLAIM.
 func (ks *Keyspace) alsoClaim(key, group []byte, p *stream.Pending, last []byte) {
 	if !ks.propagation.Enabled() {
 		return
@@ -396,7 +394,7 @@ func (ks *Keyspace) alsoClaim(key, group []byte, p *stream.Pending, last []byte)
 		[]byte("RETRYCOUNT"), cstr.FormatInt(p.Count), []byte("FORCE"), []byte("JUSTID"), []byte("LASTID"), last)
 }
 
-// alsoSetID repeats up to where a group has read. Mirrors t_stream.c:streamPropagateGroupID.
+// alsoSetID propagates a group's last delivered ID. Mirrors t_stream.c:streamPropagateGroupID.
 func (ks *Keyspace) alsoSetID(key, group []byte, g *stream.Group) {
 	ks.propagation.Also("XGROUP", []byte("SETID"), key, group, g.Last.Append(nil), []byte("ENTRIESREAD"), cstr.FormatInt(g.Read))
 }

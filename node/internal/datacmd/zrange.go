@@ -10,11 +10,11 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// rangeType says what the bounds of a range are.
+// rangeType is the kind of a range's bounds.
 type rangeType int
 
 const (
-	byAuto rangeType = iota // an option says it, else ranks
+	byAuto rangeType = iota // chosen by an option; ranks by default
 	byRank
 	byScore
 	byLex
@@ -53,8 +53,8 @@ const (
 	badLexRange   = "ERR min or max not valid string range item"
 )
 
-// parseBounds parses both ends or replies. Mirrors t_zset.c:zslParseRange and
-// zslParseLexRange, for which an integer is no item.
+// parseBounds parses both ends, or replies with an error. Mirrors t_zset.c:zslParseRange and zslParseLexRange, which rejects a bare
+// integer.
 func parseBounds(c *client.Conn, t rangeType, low, high []byte) (lo, hi bound, ok bool) {
 	lo, ok1 := parseBound(t, low)
 	hi, ok2 := parseBound(t, high)
@@ -85,9 +85,8 @@ func (b bound) above(t rangeType, m store.Scored) bool {
 	return b.inf == -1 || b.inf == 0 && (m.Member > b.lex || b.open && m.Member == b.lex)
 }
 
-// span returns the ranks [from, to) of a range, from <= to. A range by members
-// supposes equal scores; where they differ, Redis still answers, as it walks from
-// one end (t_zset.c:zslNthInLexRange), and so does this.
+// span returns the ranks [from, to) of a range, from <= to. A lexical range assumes equal scores. If they differ, span walks from one end,
+// as Redis does (t_zset.c:zslNthInLexRange).
 func span(z *store.ZSet, t rangeType, lo, hi bound, reverse bool) (from, to int) {
 	if t == byScore || z.Len() == 0 || z.At(0).Score == z.At(z.Len()-1).Score {
 		from = z.Rank(func(m store.Scored) bool { return !lo.below(t, m) })
@@ -116,8 +115,7 @@ func span(z *store.ZSet, t rangeType, lo, hi bound, reverse bool) (from, to int)
 	return from, to
 }
 
-// rankSpan turns the ranks of an argument, where negative ones count from the end,
-// into [from, to).
+// rankSpan converts inclusive start and end indexes, where negative ones count from the end, to [from, to).
 func rankSpan(start, end int64, n int) (from, to int) {
 	size := int64(n)
 	if start < 0 {
@@ -133,8 +131,7 @@ func rankSpan(start, end int64, n int) (from, to int) {
 	return int(start), int(end + 1)
 }
 
-// zrange mirrors t_zset.c:zrangeGenericCommand. The source key is argv[at]; fixed
-// says that type and direction are no options.
+// zrange mirrors t_zset.c:zrangeGenericCommand. The source key is argv[at]. If fixed is set, no option may change type or direction.
 func zrange(ks *Keyspace, c *client.Conn, at int, stores bool, t rangeType, reverse, fixed bool) {
 	argv := c.Argv
 	withScores, offset, limit := false, int64(0), int64(-1)
@@ -214,7 +211,7 @@ func zrange(ks *Keyspace, c *client.Conn, at int, stores bool, t rangeType, reve
 		replyScored(c, out, withScores)
 		return
 	}
-	result := ks.DB.NewSortedSet(len(out)*cstr.BoolInt(t == byRank), 0).ZSet // how many others give is not known before
+	result := ks.DB.NewSortedSet(len(out)*cstr.BoolInt(t == byRank), 0).ZSet // Redis presizes only for ranks
 	for _, m := range out {
 		result.Set(m.Member, m.Score)
 	}
@@ -236,7 +233,7 @@ func window(from, to int, offset, limit int64, reverse bool) (int, int) {
 	return from + int(offset), from + int(offset+n)
 }
 
-// storeZSet puts a result under a key and answers its size; an empty one deletes.
+// storeZSet stores a result and replies with its size. An empty result deletes the key.
 func (ks *Keyspace) storeZSet(c *client.Conn, key []byte, z *store.ZSet, eventName string) {
 	var o *store.Object
 	if z.Len() > 0 {
@@ -301,7 +298,7 @@ func zremRange(ks *Keyspace, c *client.Conn, t rangeType) {
 	c.Int(int64(to - from))
 }
 
-// zrangeBy returns the handler of an older command whose name says what the options of ZRANGE say.
+// zrangeBy returns the handler of a legacy command with a fixed range type and direction.
 func zrangeBy(t rangeType, reverse bool) handler {
 	return func(ks *Keyspace, c *client.Conn) { zrange(ks, c, 1, false, t, reverse, true) }
 }

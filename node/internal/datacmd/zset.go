@@ -11,8 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// zset returns the sorted set under a key, nil if there is none; ok is false when
-// the key holds something else, which is then answered.
+// zset looks up a sorted set for reading. It returns nil for a missing key; ok is false after a WRONGTYPE reply.
 func (ks *Keyspace) zset(c *client.Conn, key []byte) (z *store.ZSet, ok bool) {
 	o, ok := ks.lookup(c, key, store.SortedSet)
 	if o == nil {
@@ -21,7 +20,7 @@ func (ks *Keyspace) zset(c *client.Conn, key []byte) (z *store.ZSet, ok bool) {
 	return o.ZSet, ok
 }
 
-// zsetTarget is zset for a command that changes it.
+// zsetTarget is zset for a write command.
 func (ks *Keyspace) zsetTarget(c *client.Conn, key []byte) (z *store.ZSet, ok bool) {
 	o, ok := ks.lookupWrite(c, key, store.SortedSet)
 	if o == nil {
@@ -282,7 +281,7 @@ func (ks *Keyspace) zpopFrom(key []byte, z *store.ZSet, max bool, n int64) []sto
 	return out
 }
 
-// zpopName is the event of taking members from an end of a sorted set, and in capitals the command.
+// zpopName returns the event name of a pop, which is also the command name in lower case.
 func zpopName(max bool) string {
 	if max {
 		return "zpopmax"
@@ -290,7 +289,7 @@ func zpopName(max bool) string {
 	return "zpopmin"
 }
 
-// zpopMany is zpopFrom for a command that names several keys: ZPOPMIN or ZPOPMAX repeats it.
+// zpopMany is zpopFrom for a multi-key pop, which is propagated as ZPOPMIN or ZPOPMAX.
 func (ks *Keyspace) zpopMany(key []byte, z *store.ZSet, max bool, n int64) []store.Scored {
 	ks.propagation.Replace(strings.ToUpper(zpopName(max)), key, cstr.FormatInt(min(n, int64(z.Len()))))
 	return ks.zpopFrom(key, z, max, n)
@@ -344,7 +343,6 @@ func zmpop(ks *Keyspace, c *client.Conn) {
 	c.NullArray()
 }
 
-// zmpopReply answers what was taken from a key.
 func zmpopReply(c *client.Conn, key []byte, ms []store.Scored) {
 	c.Array(2)
 	c.Bulk(key)

@@ -26,7 +26,7 @@ type source struct {
 	weight float64
 }
 
-// source reads an operand; false when the key holds neither kind, which is answered.
+// source looks up an operand. It returns false after a WRONGTYPE reply.
 func (ks *Keyspace) source(c *client.Conn, key []byte) (source, bool) {
 	o := ks.lookupRead(key)
 	if o != nil && o.Kind != store.SortedSet && o.Kind != store.Set {
@@ -65,7 +65,7 @@ func (s source) members(yield func(store.Scored) bool) {
 	}
 }
 
-// combination is the part of a command behind its keys.
+// combination holds the options that follow the keys.
 type combination struct {
 	aggregate func(a, b float64) float64
 	scores    bool
@@ -162,10 +162,10 @@ func parseCombination(c *client.Conn, argv [][]byte, src []source, op setOp, sto
 	return how, true
 }
 
-// sum is 0 where infinities of both signs meet.
+// sum returns a + b, or 0 for opposite infinities.
 func sum(a, b float64) float64 { return number(a + b) }
 
-// better is b if that is, else a: so of two zeros the first stays, and NaN, which no comparison finds better, counts for nothing.
+// better returns b if is holds, and otherwise a. Unlike min and max, this keeps the first of two zeros and ignores a NaN in b.
 func better(a, b float64, is bool) float64 {
 	if is {
 		return b

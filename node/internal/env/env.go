@@ -1,5 +1,5 @@
-// Package env holds what every part of the command engine needs: the time, the settings, the clients, the keys and the log. It knows none
-// of those parts. What one part needs from another is an interface in its own package.
+// Package env holds the state that all parts of the command engine share: the time, settings, clients, keys and log. It imports none of
+// those parts. A part that needs another declares an interface in its own package.
 package env
 
 import (
@@ -20,7 +20,7 @@ type Env struct {
 	Settings settings.Settings
 	Config   *config.Config
 	Clients  client.Registry
-	// DB is replaced by a full synchronization, so nobody may keep it between commands.
+	// DB is replaced by a full resync, so the pointer must not be kept between commands.
 	DB *store.DB
 	// Cluster serves every slot if Standalone is set.
 	Cluster    *cluster.Node
@@ -35,7 +35,7 @@ func (e *Env) Logf(level cluster.Level, format string, args ...any) {
 	e.Log(level, fmt.Sprintf(format, args...))
 }
 
-// Redact returns what the log may show of a user's data. Mirrors server.h:redactLogCstr.
+// Redact returns text, or a placeholder if hide-user-data-from-log is set. Mirrors server.h:redactLogCstr.
 func (e *Env) Redact(text string) string {
 	if e.Settings.HideUserDataFromLog {
 		return "*redacted*"

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 )
 
-// Command is [table.Lookup] with the names that rename-command gives.
+// Command is [table.Lookup] with rename-command applied.
 func (e *Env) Command(argv [][]byte) *table.Command {
 	r := e.Config.Renames()
 	if r == nil {
@@ -22,8 +22,7 @@ func (e *Env) Command(argv [][]byte) *table.Command {
 	return table.Lookup(argv)
 }
 
-// CommandAfter is commandOf for a client whose last command was another: the same name again needs no look-up, and is read as C reads it.
-// Mirrors server.c:isCommandReusable.
+// CommandAfter is Command, but reuses the client's last command if the name matches it as a C string. Mirrors server.c:isCommandReusable.
 func (e *Env) CommandAfter(last *table.Command, argv [][]byte) *table.Command {
 	if last != nil && last.Subs == nil && table.IsOption(argv[0], last.Name) {
 		return last
@@ -31,7 +30,7 @@ func (e *Env) CommandAfter(last *table.Command, argv [][]byte) *table.Command {
 	return e.Command(argv)
 }
 
-// CommandNamed is [table.LookupName] with those names.
+// CommandNamed is [table.LookupName] with rename-command applied.
 func (e *Env) CommandNamed(name string) *table.Command {
 	r := e.Config.Renames()
 	if r == nil {
@@ -49,7 +48,7 @@ func (e *Env) CommandNamed(name string) *table.Command {
 	return table.LookupName(base)
 }
 
-// UnknownCommand is [table.Unknown] with those names.
+// UnknownCommand is [table.Unknown] with rename-command applied.
 func (e *Env) UnknownCommand(argv [][]byte) string {
 	if r := e.Config.Renames(); r != nil {
 		name := strings.ToLower(string(argv[0]))

@@ -1,8 +1,8 @@
 // Package propagate collects the commands that reproduce each change of the keyspace, for the append-only file and for replicas.
 //
-// A command that changed something is propagated as it came, unless it would have another effect at another time or on another server.
-// Such a command supplies its replacement with [Buffer.Replace]. Everything that one command of a client propagates forms a unit, which is
-// wrapped in MULTI and EXEC if it has several commands.
+// A command that changed something is propagated verbatim, unless its effect depends on the time or the server. Such a command supplies a
+// replacement with [Buffer.Replace]. Everything that one client command propagates forms a unit, which is wrapped in MULTI and EXEC if it
+// has several commands.
 package propagate
 
 import (
@@ -17,7 +17,7 @@ import (
 
 // Stream is where units go, apart from the append-only file.
 type Stream interface {
-	// Following reports whether the node has a master, whose stream it passes on in place of its own.
+	// Following reports whether the node has a master, whose stream it forwards instead of producing its own.
 	Following() bool
 	// FeedMigration takes the commands of a unit, without MULTI and EXEC.
 	FeedMigration(unit []byte)
@@ -71,7 +71,7 @@ func Del(lazy bool) string {
 // SetAOF turns the append-only file on or off, and drops what was buffered for it.
 func (b *Buffer) SetAOF(on bool) { b.AOF, b.aof, b.selected = on, nil, false }
 
-// StartFile says that the following units go to a new append-only file.
+// StartFile makes the next unit begin with a SELECT, for a new append-only file.
 func (b *Buffer) StartFile() { b.selected = false }
 
 // Buffered returns how many bytes wait for the append-only file.
@@ -97,7 +97,7 @@ func (b *Buffer) Suspend() (resume func()) {
 	}
 }
 
-// WithSelect returns a unit that names its database. Redis does so after the MULTI of a transaction.
+// WithSelect returns the unit with SELECT 0 inserted at the start, or after its MULTI, as in Redis.
 func WithSelect(unit []byte) []byte {
 	rest := bytes.TrimPrefix(unit, resp.AppendCommandStrings(nil, "MULTI"))
 	return slices.Concat(unit[:len(unit)-len(rest)], resp.AppendCommandStrings(nil, "SELECT", "0"), rest)
@@ -177,7 +177,7 @@ func (b *Buffer) without(ranges [][2]int) (unit []byte) {
 	return append(unit, b.unit[from:]...)
 }
 
-// takeLogged returns the part of the unit that is for the log.
+// takeLogged returns the part of the unit that goes to the append-only file.
 func (b *Buffer) takeLogged() []byte {
 	unit := b.without(b.replicasOnly)
 	b.replicasOnly, b.aofOnly = b.replicasOnly[:0], b.aofOnly[:0]
@@ -187,7 +187,7 @@ func (b *Buffer) takeLogged() []byte {
 	return transaction(unit)
 }
 
-// Discard forgets the unit.
+// Discard drops the current unit.
 func (b *Buffer) Discard() { b.unit, b.commands, b.replicasOnly, b.aofOnly = nil, 0, nil, nil }
 
 func transaction(commands []byte) []byte {
@@ -208,8 +208,8 @@ func (b *Buffer) End(argv [][]byte) {
 	b.Changed, b.replaced = false, false
 }
 
-// Commit ends a unit: it goes to the log and to the replicas. Without a replica or one that may come back the offset counts
-// commands. Mirrors server.c:propagatePendingCommands and replication.c:replicationFeedSlaves.
+// Commit ends the unit and passes it to the append-only file and the replicas. Without a backlog, the replication offset counts commands.
+// Mirrors server.c:propagatePendingCommands and replication.c:replicationFeedSlaves.
 func (b *Buffer) Commit() {
 	apart := b.NoTransaction
 	b.NoTransaction = false
@@ -239,7 +239,7 @@ func (b *Buffer) Commit() {
 	}
 	switch {
 	case !b.AOF:
-	case len(b.aof) == 0 && cap(unit) > MaxScratch: // nobody writes to it any more
+	case len(b.aof) == 0 && cap(unit) > MaxScratch: // no copy needed: the unit is not reused
 		b.aof = unit
 	default:
 		b.aof = append(b.aof, unit...)
@@ -249,10 +249,10 @@ func (b *Buffer) Commit() {
 	}
 }
 
-// appendStamp adds a line that no reader of a log executes. Mirrors aof.c:genAofTimestampAnnotationIfNeeded.
+// appendStamp appends a timestamp annotation, which loaders skip. Mirrors aof.c:genAofTimestampAnnotationIfNeeded.
 func appendStamp(b []byte, seconds int64) []byte { return fmt.Appendf(b, "#TS:%d\r\n", seconds) }
 
-// Timestamp is with what a log of commands begins: nothing, or the time.
+// Timestamp returns the annotation that starts an append-only file, or nil if timestamps are disabled.
 func (b *Buffer) Timestamp() []byte {
 	if !b.Settings.AOFTimestampEnabled {
 		return nil

@@ -47,12 +47,12 @@ func Commands() map[string]func(*Hub, *client.Conn) {
 	}
 }
 
-// space is one of the three name spaces of pub/sub.
+// space is one of the three pub/sub namespaces.
 type space struct {
 	subscribe, unsubscribe string
 	index                  func(h *Hub) map[string]*subscribers
 	own                    func(c *client.Conn) *map[string]bool
-	count                  func(c *client.Conn) int // what a subscription's reply counts
+	count                  func(c *client.Conn) int // the count in a (un)subscribe reply
 }
 
 func global(c *client.Conn) int { return len(c.Channels) + len(c.Patterns) }
@@ -79,7 +79,7 @@ var (
 
 func subscribeTo(s *space) handler {
 	return func(h *Hub, c *client.Conn) {
-		// The others are let through in a transaction, for old clients' sake.
+		// SUBSCRIBE and PSUBSCRIBE are allowed in a transaction for backward compatibility.
 		if s == shardSpace && c.Has(client.DenyBlocking) {
 			c.Err("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client")
 			return
@@ -173,7 +173,7 @@ func (h *Hub) UnsubscribeAll(c *client.Conn) {
 
 // Deliver gives a message to the local subscribers and returns their number.
 func (h *Hub) Deliver(ch, msg []byte, shard bool) int {
-	n, sharded := 0, client.NoSlot // sharded: the slot that a message counts for
+	n, sharded := 0, client.NoSlot // sharded is the slot charged for the message
 	send := func(to *client.Conn, kind string, pattern string) {
 		words := 3
 		if kind == "pmessage" {

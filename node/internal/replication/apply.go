@@ -11,16 +11,15 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// errDiverged says that this node cannot go on with the stream.
+// errDiverged means that this node cannot continue the replication stream.
 var errDiverged = errors.New("a command of the master does not run here")
 
-// CutStream says that the master's stream goes on elsewhere, or behind what was run last: what came of a command or a transaction
-// comes again.
+// CutStream discards any partially received command or transaction. The stream resumes after the last applied command, or at a new
+// position.
 func (u *Upstream) CutStream() { u.stream, u.held = nil, nil }
 
-// Apply runs the stream of the master. It passes it on to the replicas of this node as it came, so that all have one stream, but only
-// whole transactions: they must never be further than this node is. After an error the data is not the master's any more: only a
-// snapshot helps.
+// Apply executes bytes of the master's replication stream and forwards them unchanged to this node's replicas. Only complete transactions
+// are forwarded, so that those replicas are never ahead. After an error the data has diverged and needs a full resync.
 func (u *Upstream) Apply(b []byte) error {
 	if u.held != nil {
 		u.held.bytes = append(u.held.bytes, b...)
@@ -41,7 +40,7 @@ func (u *Upstream) Apply(b []byte) error {
 					u.stream = nil
 					return nil
 				}
-				if len(u.downstream.Replicas) == 0 { // they are given what came, not a copy
+				if len(u.downstream.Replicas) == 0 { // replicas would share these bytes
 					u.executor.Keep(in.Large(argv))
 				}
 				err = u.applyOne(argv)
@@ -68,7 +67,7 @@ func (u *Upstream) Apply(b []byte) error {
 	return nil
 }
 
-// applyOne runs a command of the stream; those of a transaction when its end came.
+// applyOne runs one command of the stream. A transaction's commands are queued until its EXEC.
 func (u *Upstream) applyOne(argv [][]byte) error {
 	in := u.stream
 	if c := u.Conn; c != nil {
@@ -94,21 +93,21 @@ func (u *Upstream) applyOne(argv [][]byte) error {
 		in.queued = append(in.queued, client.CloneArgs(argv))
 	case word == "ping", word == "select" && len(argv) == 2 && string(argv[1]) == "0":
 	case word == "replconf":
-		u.ackDue = true // behind this command
+		u.ackDue = true // the ACK's offset includes this command
 	default:
 		return u.executor.Execute(argv)
 	}
 	return nil
 }
 
-// TakeAck reports whether the master wants to know how far this node is.
+// TakeAck reports whether the master has requested an ACK since the last call.
 func (u *Upstream) TakeAck() bool {
 	due := u.ackDue
 	u.ackDue = false
 	return due
 }
 
-// Unread is how much came of a command or a transaction that is not whole yet.
+// Unread returns how many bytes of the stream were received but not yet applied.
 func (u *Upstream) Unread() int64 {
 	if u.held != nil {
 		return int64(len(u.held.bytes))
@@ -119,15 +118,15 @@ func (u *Upstream) Unread() int64 {
 	return int64(len(u.stream.begun) + len(u.stream.Buffered()))
 }
 
-// heldStream is the part of the master's stream that waits for the end of CLIENT PAUSE, or until the old keys of a slot are gone.
+// heldStream is the part of the master's stream that waits for CLIENT PAUSE to end, or for a slot to be trimmed.
 type heldStream struct {
 	paused bool
 	slot   uint16
 	bytes  []byte
 }
 
-// holdStream reports whether a command of the master has to wait, and all behind it: it writes to a slot whose old keys still go one after
-// another, and what it writes would go with them. That happens where slots come back soon. CLIENT PAUSE holds the stream, too.
+// holdStream reports whether a command from the master, and all after it, must wait. It waits during CLIENT PAUSE, or if it writes to a
+// slot under active trimming, which would delete the new keys too. That happens when a slot migrates back soon.
 func (u *Upstream) holdStream(argv [][]byte) bool {
 	if paused, writeOnly := u.executor.ClientPause(); paused {
 		if cmd := table.Lookup(argv); !writeOnly || cmd != nil && cmd.Flags&(table.Write|table.MayReplicate) != 0 {
@@ -154,7 +153,7 @@ func (u *Upstream) holdStream(argv [][]byte) bool {
 	return false
 }
 
-// ReleaseStream lets the master's stream go on when its wait is over.
+// ReleaseStream applies the held stream once its wait is over.
 func (u *Upstream) ReleaseStream() {
 	held := u.held
 	if held == nil {

@@ -21,9 +21,9 @@ import (
 
 // Server is what [Downstream] needs from the rest of the engine.
 type Server interface {
-	// SendSnapshot starts to send the keyspace to a replica, after what is in its output.
+	// SendSnapshot starts sending a snapshot to a replica, after its pending output.
 	SendSnapshot(c *client.Conn)
-	// Acknowledged says that a replica has reported its offset, which may end a WAIT.
+	// Acknowledged is called when a replica has reported its offset, which may end a WAIT.
 	Acknowledged()
 	// Promote makes this replica a master at the request of PSYNC FAILOVER.
 	Promote()
@@ -42,7 +42,7 @@ type Downstream struct {
 	stats       *stats.Stats
 	propagation *propagate.Buffer
 
-	// Backlog holds the replication IDs, the offset and the end of the stream.
+	// Backlog holds the replication IDs, the offset and the most recent bytes of the stream.
 	Backlog *repl.Backlog
 	// Replicas are the clients that have asked to synchronize, with their RDB channels.
 	Replicas []*client.Conn
@@ -108,7 +108,7 @@ func Commands() map[string]func(*Downstream, *client.Conn) {
 // TooFewReplicas is the error for a write while min-replicas-to-write is not met.
 const TooFewReplicas = "NOREPLICAS Not enough good replicas to write."
 
-// NewID is the id of a new stream.
+// NewID returns a random replication ID.
 func (d *Downstream) NewID() string {
 	var b [20]byte
 	for i := range b {
@@ -117,15 +117,15 @@ func (d *Downstream) NewID() string {
 	return hex.EncodeToString(b[:])
 }
 
-// DisconnectAll makes the replicas of this node come back: only so do they learn that its stream has another id.
-// Mirrors replication.c:disconnectSlaves.
+// DisconnectAll disconnects the replicas, so that they learn the new replication ID when they reconnect. Mirrors
+// replication.c:disconnectSlaves.
 func (d *Downstream) DisconnectAll() {
 	for _, c := range d.Replicas {
 		d.Clients.Close(c)
 	}
 }
 
-// Send gives the replicas a command that changes no key. Without any it still counts (replication.c:replicationFeedSlaves).
+// Send propagates a command that changes no key. Without a backlog it still advances the offset (replication.c:replicationFeedSlaves).
 func (d *Downstream) Send(cmd []byte) {
 	if d.Backlog.Active() {
 		d.Feed(cmd)
@@ -134,7 +134,7 @@ func (d *Downstream) Send(cmd []byte) {
 	}
 }
 
-// Lagging is how many replicas do not have everything.
+// Lagging returns how many replicas have not acknowledged the current offset.
 func (d *Downstream) Lagging() (n int) {
 	for _, c := range d.Replicas {
 		n += cstr.BoolInt(c.Repl.Acked != d.Backlog.Offset)
@@ -142,8 +142,8 @@ func (d *Downstream) Lagging() (n int) {
 	return n
 }
 
-// Remove forgets a replica. Where it has two connections, that for the snapshot is of no use without the other. It may well go first:
-// the replica ends it when it has all.
+// Remove unregisters a replica connection. Removing a main connection closes its RDB channel, but not the reverse, because the replica
+// closes the RDB channel once it has the snapshot.
 func (d *Downstream) Remove(c *client.Conn) {
 	i := slices.Index(d.Replicas, c)
 	if i < 0 {
@@ -161,14 +161,14 @@ func (d *Downstream) Remove(c *client.Conn) {
 	}
 }
 
-// Feed adds to the stream of this master and gives it to its replicas. Mirrors replication.c:replicationFeedSlaves.
+// Feed appends to the backlog and sends the bytes to the replicas. Mirrors replication.c:replicationFeedSlaves.
 func (d *Downstream) Feed(b []byte) {
 	d.Backlog.Append(b)
 	d.lastFed = d.Clock.Mono
 	for _, c := range d.Replicas {
 		switch r := c.Repl; {
 		case r.State == client.Online || r.State == client.SendSnapshotAndStream:
-			if len(c.Out) == 0 && len(b) > propagate.MaxScratch { // one copy is for all: nobody writes to it
+			if len(c.Out) == 0 && len(b) > propagate.MaxScratch { // all replicas share b, which is never modified
 				c.Out = slices.Clip(b)
 			} else {
 				c.Out = append(c.Out, b...)
@@ -176,7 +176,7 @@ func (d *Downstream) Feed(b []byte) {
 			d.Clients.Touch(c)
 		case r.State != client.WaitRDBChannel && !r.RDBOnly:
 			r.Pending = append(r.Pending, b...)
-			d.Clients.Touch(c) // it may be too much
+			d.Clients.Touch(c) // so that the driver checks the output limit
 		}
 	}
 }
@@ -241,7 +241,7 @@ func (d *Downstream) dropIdleBacklog() {
 	d.Logf(cluster.LevelNotice, "Replication backlog freed after %d seconds without connected replicas.", limit)
 }
 
-// CreateBacklog starts to keep the end of the stream, or applies a new repl-backlog-size.
+// CreateBacklog creates the backlog, or applies a new repl-backlog-size.
 func (d *Downstream) CreateBacklog() {
 	if !d.Backlog.Active() {
 		d.noReplicasSince = d.Clock.Mono
@@ -249,7 +249,7 @@ func (d *Downstream) CreateBacklog() {
 	d.Backlog.Resize(int(min(max(d.Settings.ReplBacklogSize, 16<<10), math.MaxInt32)))
 }
 
-// acknowledged takes a replica's word for how far it is.
+// acknowledged records a replica's REPLCONF ACK.
 func (d *Downstream) acknowledged(c *client.Conn, offset, logged int64) {
 	r := c.Repl
 	if r == nil || r.State == client.NotReplica {

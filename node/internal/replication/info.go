@@ -62,7 +62,7 @@ func (d *Downstream) Info(add func(string, any)) {
 	shown := 0
 	for _, c := range d.Replicas {
 		if c.Repl.Main != nil {
-			continue // the other connection is shown
+			continue // only the main connection is listed
 		}
 		ip, port := c.ReplicaAddr()
 		lag := int64(0)
@@ -92,7 +92,7 @@ func (d *Downstream) Info(add func(string, any)) {
 	add("repl_backlog_histlen", h.Len())
 }
 
-// info is what a replica says of the link to its master.
+// info adds a replica's INFO fields about the link to its master.
 func (u *Upstream) info(m *Addr, add func(string, any)) {
 	f := u.Link
 	seconds := func(since int64) int64 { return u.Clock.Mono.Sub(clock.Mono(since)) / 1000 }

@@ -12,7 +12,7 @@ import (
 // maxHostLen bounds the address of a replica, in bytes (NET_HOST_STR_LEN).
 const maxHostLen = 256
 
-// replconf mirrors replication.c:replconfCommand; ACK and GETACK have no answer.
+// replconf mirrors replication.c:replconfCommand. ACK and GETACK get no reply.
 func replconf(d *Downstream, c *client.Conn) {
 	if len(c.Argv)%2 == 0 {
 		c.Err("ERR syntax error")
@@ -43,7 +43,7 @@ func replconf(d *Downstream, c *client.Conn) {
 	c.OK()
 }
 
-// describeReplica takes one option, and answers only what is wrong with it.
+// describeReplica applies one REPLCONF option. It replies only on an error.
 func (d *Downstream) describeReplica(c *client.Conn, name, value []byte) (ok bool) {
 	r := c.Repl
 	switch table.Option(name) {
@@ -69,7 +69,7 @@ func (d *Downstream) describeReplica(c *client.Conn, name, value []byte) (ok boo
 	case "rdb-only":
 		return switchArg(c, value, &r.RDBOnly)
 	case "rdb-channel":
-		var isChannel bool // what it carries is said by main-ch-client-id
+		var isChannel bool // unused: main-ch-client-id identifies the RDB channel
 		return switchArg(c, value, &isChannel)
 	case "rdb-no-compress":
 		return switchArg(c, value, &r.Want.Plain)
@@ -104,7 +104,7 @@ func switchArg(c *client.Conn, value []byte, to *bool) bool {
 	return ok
 }
 
-// filterSnapshot reads the only parts that a snapshot shall have; there is one to choose from.
+// filterSnapshot parses rdb-filter-only, for which "functions" is the only value.
 func filterSnapshot(c *client.Conn, value []byte) bool {
 	parts, ok := resp.SplitArgs(value)
 	if !ok {

@@ -6,15 +6,15 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Stream cuts the bytes of another node into commands as they arrive.
+// Stream parses the bytes from another node into commands as they arrive.
 type Stream struct {
 	*resp.CommandReader
 	// Input is what the reader has not taken yet.
 	Input []byte
 
-	open   bool       // a MULTI has come without its EXEC
+	open   bool       // MULTI was received, but not yet EXEC
 	queued [][][]byte // the commands since then
-	begun  []byte     // their bytes, which are passed on only with the EXEC
+	begun  []byte     // their bytes, which are forwarded only with the EXEC
 }
 
 // NewStream returns an empty stream.
@@ -24,8 +24,7 @@ func NewStream() *Stream {
 	return f
 }
 
-// maxStreamBulk bounds what another server sends at once, in bytes. Redis has no limit there; this one is far from where sums of lengths
-// overflow.
+// maxStreamBulk limits a command from another server, in bytes. Redis has no such limit; this one keeps sums of lengths from overflowing.
 const maxStreamBulk = 1 << 50
 
 var errNoMore = errors.New("all that came is read")

@@ -76,7 +76,7 @@ func sync(d *Downstream, c *client.Conn) {
 	}
 }
 
-// maySync refuses a client that cannot be a replica now, and is false for one that is one.
+// maySync reports whether a client may start a sync. It replies with an error if not, unless the client is already a replica.
 func (d *Downstream) maySync(c *client.Conn) bool {
 	if c.Repl == nil {
 		c.Repl = &client.Replica{}
@@ -101,13 +101,13 @@ func (d *Downstream) maySync(c *client.Conn) bool {
 	return true
 }
 
-// fullSync sends a snapshot, and then what happens from now on.
+// fullSync sends a snapshot, followed by the stream from the current offset.
 func (d *Downstream) fullSync(c *client.Conn) {
 	d.propagation.Commit()
 	d.CreateBacklog()
 	d.stats.FullSyncs++
-	d.Selected = false       // the stream names the database anew
-	d.lastFed = d.Clock.Mono // and begins without a PING
+	d.Selected = false       // the stream repeats its SELECT
+	d.lastFed = d.Clock.Mono // and does not start with a PING
 	if !c.Repl.Legacy {
 		c.Status("FULLRESYNC " + d.Backlog.ID + " " + strconv.FormatInt(d.Backlog.Offset, 10))
 	}
@@ -117,10 +117,10 @@ func (d *Downstream) fullSync(c *client.Conn) {
 	c.Repl.State, c.Repl.LastAck = client.SendSnapshot, d.Clock.Mono
 	d.Replicas = append(d.Replicas, c)
 	d.server.SendSnapshot(c)
-	d.Clients.Touch(c) // also where nothing was answered: the snapshot begins when the client's output is written
+	d.Clients.Touch(c) // even without a reply: the snapshot starts once the output is flushed
 }
 
-// SnapshotSent says that a client has its snapshot.
+// SnapshotSent advances a replica's state after its snapshot has been sent.
 func (d *Downstream) SnapshotSent(c *client.Conn) {
 	r := c.Repl
 	if r.State != client.SendSnapshot {
@@ -140,7 +140,7 @@ func (d *Downstream) SnapshotSent(c *client.Conn) {
 	}
 }
 
-// SnapshotFailed says that a client cannot be given its snapshot. The connection for the stream, if it has one, is of no use then.
+// SnapshotFailed closes the main connection of a replica whose RDB channel could not get its snapshot.
 func (d *Downstream) SnapshotFailed(c *client.Conn) {
 	if m := c.Repl.Main; m != nil {
 		d.Clients.Close(m)

@@ -12,7 +12,7 @@ import (
 type Executor interface {
 	// Execute runs a command of the master. An error means that this node cannot follow the stream.
 	Execute(argv [][]byte) error
-	// Keep says that an argument of the next command may be stored without a copy.
+	// Keep lets the engine store an argument of the next command without a copy.
 	Keep(arg []byte)
 	// Monitor shows the current command of the master's client to MONITOR.
 	Monitor(c *client.Conn)
@@ -52,9 +52,8 @@ func (u *Upstream) IsReplica() bool {
 	return u.Standalone && u.Master != nil || u.Cluster.Replica() && !u.Promoted
 }
 
-// Following returns the master that this node replicates, nil for a master. Where
-// the core has changed the role in this turn, the answer does not wait for the
-// effect to be performed: Redis changes both at once.
+// Following returns this node's master, or nil on a master. It reflects a role change in the cluster core at once, even before the effect
+// is performed, because Redis changes both together.
 func (u *Upstream) Following() *Addr {
 	if !u.IsReplica() {
 		return nil
@@ -70,7 +69,7 @@ func (u *Upstream) Following() *Addr {
 	return &Addr{Host: v.Nodes[i].IP, Port: v.Nodes[i].Port}
 }
 
-// LinkSettings are the directives that the link obeys.
+// LinkSettings returns the directives for the link to the master.
 func (u *Upstream) LinkSettings() repl.Settings {
 	port := u.Settings.ReplicaAnnouncePort
 	if port == 0 {
@@ -83,7 +82,7 @@ func (u *Upstream) LinkSettings() repl.Settings {
 	}
 }
 
-// LinkUp reports whether the master's stream arrives.
+// LinkUp reports whether the node is receiving its master's replication stream.
 func (u *Upstream) LinkUp() bool { return u.Link.State() == repl.Connected }
 
 // Resyncing reports whether a snapshot is replacing the data of this replica, other than by repl-diskless-load swapdb. The old keys still
@@ -110,7 +109,7 @@ func (u *Upstream) RefusesStale() bool {
 	return u.Following() != nil && !u.LinkUp() && !u.Settings.ReplicaServeStaleData
 }
 
-// MasterSeen is when the master was heard of, or when the link to it went down, in ms; 0: never.
+// MasterSeen returns the time of the last I/O with the master, or when the link went down, in ms. Zero means never.
 func (u *Upstream) MasterSeen() int64 {
 	if u.LinkUp() {
 		return u.Link.Heard

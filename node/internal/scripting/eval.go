@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// set sets a flag by its name, or says that there is none.
+// set sets a flag by name. It returns false for an unknown name.
 func (d *Flags) set(flag string) bool {
 	switch flag {
 	case "no-writes":
@@ -68,8 +68,7 @@ func parseScript(text string) (s *Script, wrong string) {
 	return s, ""
 }
 
-// CommandFlags are the flags of a command as it stands: a script that declares its own
-// replaces those of EVAL. Mirrors server.c:getCommandFlags.
+// CommandFlags returns a command's effective flags: those that a script declares replace those of EVAL. Mirrors server.c:getCommandFlags.
 func (st *Store) CommandFlags(cmd *table.Command, argv [][]byte) table.Flag {
 	var s *Script
 	switch cmd.Name {
@@ -101,7 +100,7 @@ func (st *Store) CommandFlags(cmd *table.Command, argv [][]byte) table.Flag {
 	return f
 }
 
-// scriptOf returns the script with a SHA-1 in either case, or nil.
+// scriptOf returns the script with a SHA-1, ignoring case, or nil.
 func (st *Store) scriptOf(sha []byte) *Script {
 	if s := st.cache[string(sha)]; s != nil {
 		return s
@@ -135,8 +134,7 @@ func evalSHA(st *Store, c *client.Conn) {
 	}
 }
 
-// scriptKeys reads the number of keys or replies. Mirrors
-// eval.c:evalGenericCommand.
+// scriptKeys parses numkeys, or replies with an error. Mirrors eval.c:evalGenericCommand.
 func scriptKeys(c *client.Conn) (int, bool) {
 	n, ok := c.IntArg(c.Argv[2])
 	switch {
@@ -151,12 +149,10 @@ func scriptKeys(c *client.Conn) (int, bool) {
 	return 0, false
 }
 
-// maxEvaluated is how many scripts that only EVAL has seen are remembered
-// (eval.c:LRU_LIST_LENGTH).
+// maxEvaluated limits the cached scripts that came from EVAL rather than SCRIPT LOAD (eval.c:LRU_LIST_LENGTH).
 const maxEvaluated = 500
 
-// addScript compiles and remembers a text, or replies. Mirrors
-// eval.c:luaCreateFunction.
+// addScript compiles and caches a script, or replies with an error. Mirrors eval.c:luaCreateFunction.
 func (st *Store) addScript(c *client.Conn, text string, loaded bool) *Script {
 	sum := sha1.Sum([]byte(text))
 	if s := st.cache[hex.EncodeToString(sum[:])]; s != nil {
@@ -191,7 +187,7 @@ func (st *Store) Touch(s *Script) {
 func (st *Store) evictScripts() {
 	var oldest *Script
 	n := 0
-	for _, s := range st.cache { // the least of distinct numbers: any order will do
+	for _, s := range st.cache { // used is unique, so the map order does not matter
 		if s.loaded {
 			continue
 		}

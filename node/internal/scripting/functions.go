@@ -15,11 +15,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// functions are the loaded libraries by name, so that nodes with equal libraries dump the same. It is never changed in place: who has
-// one keeps it.
+// functions are the loaded libraries, sorted by name so that equal nodes produce equal dumps. The slice is never modified in place.
 type functions []*library
 
-// library is one text of FUNCTION LOAD.
+// library is one library loaded by FUNCTION LOAD.
 type library struct {
 	name   string
 	source []byte // the text as it was loaded
@@ -35,7 +34,7 @@ func (fs functions) library(name string) *library {
 	return nil
 }
 
-// find returns a function by its name in any case.
+// find looks up a function by name, ignoring case.
 func (fs functions) find(name string) (*library, *script.Function) {
 	for _, l := range fs {
 		for i := range l.loaded.Functions {
@@ -54,7 +53,7 @@ func (fs functions) Count() (n int) {
 	return n
 }
 
-// Sources are the libraries as they are saved.
+// Sources returns the source code of each library.
 func (fs functions) Sources() (out [][]byte) {
 	for _, l := range fs {
 		out = append(out, l.source)
@@ -62,11 +61,11 @@ func (fs functions) Sources() (out [][]byte) {
 	return out
 }
 
-// with returns the functions with more libraries, each in the place of one of its name, or says why they do not go together.
-// Mirrors functions.c:libraryJoin.
+// with returns fs plus more, or an error if names conflict. With replace, a library replaces one of the same name. Mirrors
+// functions.c:libraryJoin.
 func (fs functions) with(more functions, replace bool) (functions, error) {
 	out := make(functions, 0, len(fs)+len(more))
-	for _, l := range fs { // by name
+	for _, l := range fs { // sorted by name
 		switch {
 		case more.library(l.name) == nil:
 			out = append(out, l)
@@ -127,7 +126,7 @@ func (st *Store) loadLibrary(source []byte) (l *library, wrong string) {
 	return l, ""
 }
 
-// ReplaceLibraries puts the libraries of a file in the place of those that are there. One that does not load is logged and left out.
+// ReplaceLibraries replaces all libraries with those of an RDB file. One that fails to load is logged and skipped.
 func (st *Store) ReplaceLibraries(sources [][]byte) {
 	st.Libraries = nil
 	for _, s := range sources {
@@ -153,7 +152,7 @@ func functionLoad(st *Store, c *client.Conn) {
 			return
 		}
 	}
-	// The library that is there goes only when the new one is whole, and is named before that is compiled.
+	// An existing library is replaced only once the new one has loaded. A name conflict takes precedence over a compile error.
 	l, wrong := st.loadLibrary([]byte(string(source)))
 	if name := libraryName(source); len(options) == 0 && st.Libraries.library(name) != nil {
 		wrong = "Library '" + name + "' already exists"
@@ -288,7 +287,7 @@ func functionRestore(st *Store, c *client.Conn) {
 	c.OK()
 }
 
-// restoreFunctions takes over the libraries of a payload of FUNCTION DUMP, all or none.
+// restoreFunctions atomically loads the libraries of a FUNCTION DUMP payload.
 func (st *Store) restoreFunctions(payload []byte, flush, replace bool) error {
 	if !rdb.DumpOK(payload) {
 		return errors.New("DUMP payload version or checksum are wrong")
@@ -334,7 +333,7 @@ func fcall(st *Store, c *client.Conn) {
 	}
 }
 
-// declaredBy are the flags that a function was registered with.
+// declaredBy returns the flags that a function was registered with.
 func declaredBy(f *script.Function) Flags {
 	d := Flags{Shebang: true}
 	for _, flag := range f.Flags {
@@ -343,7 +342,7 @@ func declaredBy(f *script.Function) Flags {
 	return d
 }
 
-// calledFunction makes a program of a function, whose name the input has.
+// calledFunction adapts a library to script.Program. Input.Name selects the function.
 type calledFunction struct{ *script.Library }
 
 func (f calledFunction) Run(in script.Input, host script.Host) script.Reply {

@@ -69,7 +69,7 @@ func (st *Store) MemoryUse() stats.MemoryUse {
 	return use
 }
 
-// AddLibraries adds all of the libraries of a file or none. With replace, each may replace one of its name.
+// AddLibraries atomically adds the libraries of an RDB file. With replace, a library replaces one of the same name.
 func (st *Store) AddLibraries(sources [][]byte, replace bool) error {
 	var more functions
 	for _, s := range sources {

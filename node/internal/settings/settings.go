@@ -97,8 +97,8 @@ type Settings struct {
 	EvictBy       string
 	// MinReplicas is how many good replicas a write needs. It is zero if min-replicas-max-lag is.
 	MinReplicas int64
-	// SyncBufferLimit is how many bytes of a stream are buffered while the snapshot before it loads. The rest waits at the sender.
-	// Mirrors replication.c:replDataBufReadFromConn.
+	// SyncBufferLimit limits the stream bytes buffered while the snapshot loads; the rest waits at the sender. Mirrors
+	// replication.c:replDataBufReadFromConn.
 	SyncBufferLimit int64
 }
 
@@ -108,7 +108,7 @@ type Percentile struct {
 	Value float64
 }
 
-// SavePoint asks for a snapshot after so many seconds if there were so many changes.
+// SavePoint triggers a snapshot after Seconds if there were at least Changes changes.
 type SavePoint struct{ Seconds, Changes int64 }
 
 // SlotStats are the metrics that cluster-slot-stats-enabled turns on.

@@ -39,7 +39,7 @@ const (
 	latencyDigits             = 2
 )
 
-// RecordDuration counts the time of a call, for the command and for the slot of its keys. Mirrors the end of server.c:call.
+// RecordDuration charges a call's duration to the command and to its slot. Mirrors the end of server.c:call.
 func (s *Stats) RecordDuration(c *client.Conn, n *CommandStats, micros int64) {
 	event := "command"
 	if c.Cmd.Has(table.Fast) {
@@ -97,7 +97,7 @@ type commandCalls struct {
 	calls *CommandStats
 }
 
-// calledCommands are those that anybody has called, by name.
+// calledCommands returns the commands that have statistics, sorted by name.
 func (s *Stats) calledCommands() (out []commandCalls) {
 	for _, n := range s.perCommand {
 		if n != nil {
@@ -108,7 +108,7 @@ func (s *Stats) calledCommands() (out []commandCalls) {
 	return out
 }
 
-// Of is what is known of the calls of a command.
+// Of returns a command's statistics, creating them on first use.
 func (s *Stats) Of(cmd *table.Command) *CommandStats {
 	n := s.perCommand[cmd.ID]
 	if n == nil {
@@ -118,7 +118,7 @@ func (s *Stats) Of(cmd *table.Command) *CommandStats {
 	return n
 }
 
-// CountCall counts a command that ran to its end.
+// CountCall counts a completed command.
 func (s *Stats) CountCall(c *client.Conn, failed bool) *CommandStats {
 	n := s.Of(c.Cmd)
 	n.Calls++
@@ -134,7 +134,7 @@ func (s *Stats) CountCall(c *client.Conn, failed bool) *CommandStats {
 // CountError counts an error reply under its code, the first word. Mirrors server.c:incrementErrorCount.
 func (s *Stats) CountError(reply []byte) {
 	s.Errors++
-	code := []byte("ERR") // what has no code in its first 32 bytes
+	code := []byte("ERR") // the default if the first 32 bytes have no code
 	if end := bytes.IndexByte(reply[:min(len(reply), 32)], ' '); end > 0 {
 		code = reply[1:end]
 	}
@@ -150,7 +150,7 @@ func (s *Stats) CountError(reply []byte) {
 	}
 }
 
-// INFO errorstats has so many codes at most. One more, and there are none until CONFIG RESETSTAT, but for a word that says so.
+// INFO errorstats tracks at most maxErrorCodes codes. Beyond that, it shows only noErrorCodes until CONFIG RESETSTAT.
 const (
 	maxErrorCodes = 128
 	noErrorCodes  = "ERRORSTATS_DISABLED"

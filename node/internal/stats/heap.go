@@ -18,11 +18,11 @@ type Heap struct {
 	Own bool
 	// Live is the size after the last collection, less what was freed since. All sizes are in bytes.
 	Live int64
-	// Exempt is the part of Live that waited for replicas. Evicting keys would only add to it.
+	// Exempt is the part of Live that is replica output. Evicting keys would only add to it.
 	Exempt int64
-	// overhead is what was neither keys, subscriptions nor client input when the limit began to apply.
+	// overhead is the memory other than keys, subscriptions and client input when the limit took effect.
 	overhead int64
-	// The last collection ended at cleaned, took so many microseconds and left allocated in use.
+	// cleaned is when the last collection ended, took its duration in microseconds, and allocated the bytes left in use.
 	cleaned         clock.Real
 	took, allocated int64
 }
@@ -36,27 +36,26 @@ func (h *Heap) CheapToCollect() bool { return h.Own && readMetric(heapLive) <= s
 // UsedMemory is an upper bound of used_memory, in bytes.
 func UsedMemory() uint64 { return readMetric(heapInUse) }
 
-// Footprint estimates the memory of a key: what it takes in Redis, and the larger header that it has here.
+// Footprint estimates the memory of a key: its size in Redis plus this node's larger object header.
 func Footprint(o *store.Object) int64 { return o.Bytes() + int64(unsafe.Sizeof(*o)) }
 
 // SubscriptionSize counts the name and its entries in the client's and the engine's maps.
 func SubscriptionSize(name string) int64 { return int64(len(name)) + 128 }
 
-// What must have happened before the heap is cleaned again: a part of the limit was allocated, or many times as long as it took has
-// passed.
+// The heap is collected again once 1/CollectPart of the limit has been allocated, or after cleanPause times the last collection's duration.
 const (
 	CollectPart = 16
 	cleanPause  = 20
 )
 
-// Measure is what is in use, in bytes, as far as it matters for a limit: above it, garbage is told from the rest.
+// Measure returns the bytes in use, for comparison with a limit. Above the limit, it may run the garbage collector to exclude garbage.
 func (h *Heap) Measure(limit int64) int64 {
 	used := int64(UsedMemory())
 	if used <= limit {
 		return used
 	}
 	slack := max(limit/CollectPart, 1<<20)
-	if h.Own && limit <= smallHeap && h.Live <= limit { // collections are cheap, and a megabyte would be much
+	if h.Own && limit <= smallHeap && h.Live <= limit { // collections are cheap, and 1 MB of slack is too coarse
 		slack = max(limit-h.Live, 32<<10)
 	}
 	if used-h.allocated > slack || h.Clock.Now.Sub(h.cleaned)*1000 > cleanPause*h.took {
@@ -106,8 +105,8 @@ func allocatorMemory() (allocated, active, resident int64) {
 	return allocated, active, active + int64(s[2].Value.Uint64())
 }
 
-// workingRoom is by how much the node's own buffers may grow under a small maxmemory without costing keys, in bytes. Redis leaves those
-// of replication and migration out too (evict.c:freeMemoryGetNotCountedMemory).
+// workingRoom is how far the node's own buffers may grow under a small maxmemory without causing evictions, in bytes. Redis also excludes
+// its replication and migration buffers (evict.c:freeMemoryGetNotCountedMemory).
 const workingRoom = 4 << 20
 
 // subscriptionBytes estimates the memory of a client's subscriptions.

@@ -18,7 +18,7 @@ type hotkeys struct {
 	count  int // how many keys are reported
 	// duration is in milliseconds: the limit while the session is active, where zero means none, and its length afterwards.
 	duration      int64
-	ratio         int64     // one command in so many is sampled
+	ratio         int64     // one command in ratio is sampled
 	slots         *slot.Set // nil means all
 	cpu, net      *heavy    // nil if the metric is not tracked
 	began         clock.Real
@@ -27,7 +27,7 @@ type hotkeys struct {
 	ownMicros     int64 // the cost of the tracking itself
 }
 
-// spent is what commands with keys have cost.
+// spent is the total cost of commands with keys.
 type spent struct{ all, selected, sampled int64 }
 
 func (s *spent) add(n int64, selected, sampled bool) {
@@ -40,15 +40,15 @@ func (s *spent) add(n int64, selected, sampled bool) {
 	}
 }
 
-// heavy finds the keys with the largest sums among any number of keys. It knows few of them: the lightest makes room for a new one, which
-// inherits its sum, so that a key that comes again and again is never missed (the space-saving algorithm).
+// heavy finds the keys with the largest sums in bounded memory (the Space-Saving algorithm). A new key replaces the one with the smallest
+// sum and inherits that sum, so a frequent key is never missed.
 type heavy struct {
 	most  int
 	sums  map[string]int64
 	total int64
 }
 
-// heavyPerKey is how many keys are known for each that is shown.
+// heavyPerKey is how many keys are tracked for each one reported.
 const heavyPerKey = 100
 
 func newHeavy(count int) *heavy { return &heavy{most: count * heavyPerKey, sums: map[string]int64{}} }
@@ -69,14 +69,14 @@ func (h *heavy) add(key []byte, n int64) {
 	h.sums[string(key)] = sum + n
 }
 
-// top are the heaviest keys, the heaviest first.
+// top returns the keys with the largest sums, in descending order.
 func (h *heavy) top(count int) []string {
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(h.sums)), func(k string) bool { return h.sums[k] == 0 })
 	slices.SortStableFunc(keys, func(a, b string) int { return cmp.Compare(h.sums[b], h.sums[a]) })
 	return keys[:min(count, len(keys))]
 }
 
-// RecordHotkeys counts what a command has cost for its keys, in equal parts. Commands of scripts count with their script. Mirrors
+// RecordHotkeys splits a command's cost evenly among its keys. A script's commands are charged with the script. Mirrors
 // hotkeys.c:hotkeyStatsUpdateCurrentCmd.
 func (s *Stats) RecordHotkeys(c *client.Conn, micros int64, replied int) {
 	h := s.hotkeys
@@ -107,7 +107,7 @@ func (s *Stats) RecordHotkeys(c *client.Conn, micros int64, replied int) {
 	h.ownMicros += s.Gauges.Micros() - began
 }
 
-// ExpireHotkeys ends a measurement whose time is over.
+// ExpireHotkeys ends a session that has reached its duration.
 func (s *Stats) ExpireHotkeys() {
 	if h := s.hotkeys; h != nil && h.active && h.duration > 0 && s.Clock.Now.Sub(h.began) >= h.duration {
 		h.active, h.duration = false, s.Clock.Now.Sub(h.began)

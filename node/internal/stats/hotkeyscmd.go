@@ -96,7 +96,7 @@ func (s *Stats) hotOptions(c *client.Conn, h *hotkeys) bool {
 	return true
 }
 
-// hotSlots reads the count at i and the slots behind it, and returns the count.
+// hotSlots parses the count at index i and the slots after it, and returns the count.
 func (s *Stats) hotSlots(c *client.Conn, h *hotkeys, i int) (int, bool) {
 	if s.Standalone {
 		c.Err("ERR SLOTS parameter cannot be used in non-cluster mode")
@@ -134,7 +134,7 @@ func (s *Stats) hotSlots(c *client.Conn, h *hotkeys, i int) (int, bool) {
 	return int(count), true
 }
 
-// boundedArg reads a number from 1 to high, or replies what is wrong.
+// boundedArg parses a number from 1 to high, or replies with the error text wrong.
 func boundedArg(c *client.Conn, b []byte, high int64, wrong string) (int64, bool) {
 	n, ok := table.ParseInt(b)
 	if !ok || n < 1 || n > high {
@@ -214,7 +214,7 @@ func hotkeysGet(s *Stats, c *client.Conn) {
 	if h.net != nil {
 		add("by-net-bytes", func() { replyHeaviest(c, h.net, h.count) })
 	}
-	c.Array(1) // so that the answers of several nodes can be joined
+	c.Array(1) // so that the replies of several nodes can be concatenated
 	c.Map(len(fields))
 	for _, f := range fields {
 		c.Text(f.name)

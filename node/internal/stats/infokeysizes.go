@@ -21,7 +21,7 @@ var sizedKinds = []struct {
 	{store.Hash, "hashes", "items"},
 }
 
-// InfoKeySizes says how many values of each type have how many elements or bytes, by powers of two. Mirrors server.c:sdscatHistograms.
+// InfoKeySizes adds a power-of-two histogram of value sizes for each type. Mirrors server.c:sdscatHistograms.
 func (s *Stats) InfoKeySizes(add func(string, any)) {
 	for _, k := range sizedKinds {
 		showHistogram("db0_distrib_"+k.name+"_"+k.unit, &s.DB.Sizes()[k.kind], add)
@@ -44,15 +44,14 @@ func (s *Stats) InfoKeyMemory(add func(string, any)) {
 	}
 }
 
-// AssertKeySizes ends the node if the histograms are not those of the keys (DEBUG KEYSIZES-HIST-ASSERT).
-// Mirrors db.c:dbgAssertKeysizesHist.
+// AssertKeySizes panics if the histograms do not match the keys (DEBUG KEYSIZES-HIST-ASSERT). Mirrors db.c:dbgAssertKeysizesHist.
 func (s *Stats) AssertKeySizes(c *client.Conn) {
 	if kept, counted := s.DB.Sizes(), s.DB.CountSizes(); *kept != *counted {
 		panic(fmt.Sprintf("node/command: after %s the key size histograms are %v, but the keys give %v", c.Cmd.Name, *kept, *counted))
 	}
 }
 
-// WantsMemoryTracked reports whether a directive asks for what values take up. Mirrors config.c:updateMemoryTrackingEnabled.
+// WantsMemoryTracked reports whether a directive needs the memory usage of values. Mirrors config.c:updateMemoryTrackingEnabled.
 func (s *Stats) WantsMemoryTracked() bool {
 	return s.Settings.SlotStats.Memory || s.Settings.KeyMemoryHistograms
 }
@@ -69,7 +68,7 @@ func showHistogram(name string, h *store.Histogram, add func(string, any)) {
 	}
 }
 
-// binName is the least number of so many bits, with a unit.
+// binName formats the smallest number of that bit length, with a unit suffix.
 func binName(length int) string {
 	if length == 0 {
 		return "0"

@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/compat"
 )
 
-// Human writes bytes as people read them. Mirrors util.c:bytesToHuman.
+// Human formats a byte count with a unit. Mirrors util.c:bytesToHuman.
 func Human(n int64) string {
 	if n < 1024 {
 		return fmt.Sprintf("%dB", n)
@@ -107,7 +107,7 @@ func (s *Stats) InfoMemory(add func(string, any)) {
 	add("lazyfreed_objects", s.LazyFreed)
 }
 
-// linkMemory is what the links of the bus take up.
+// linkMemory returns the memory of the cluster bus links.
 func (s *Stats) linkMemory() int64 {
 	n := s.Cluster.Unsent()
 	for _, node := range s.Cluster.View().Nodes {

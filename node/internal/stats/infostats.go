@@ -6,8 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/acl"
 )
 
-// InfoStats mirrors the section of server.c:genRedisInfoString. What this node never does is counted with 0: it
-// defragments nothing, has one thread for commands and forks no process.
+// InfoStats mirrors the section of server.c:genRedisInfoString. The counters for defragmentation, I/O threads and forks are always 0.
 func (s *Stats) InfoStats(add func(string, any)) {
 	u, base, p := s.Gauges.Traffic(), &s.trafficAtReset, &s.rates
 	sizes := s.source.TableSizes()

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// latencyEvent is when something took as long as latency-monitor-threshold: at most one sample a second, the longest.
+// latencyEvent holds an event's spikes of at least latency-monitor-threshold. It keeps the longest one of each second.
 type latencyEvent struct {
 	name    string
 	samples []latencySample // the oldest first
@@ -18,7 +18,7 @@ type latencyEvent struct {
 
 type latencySample struct{ at, ms int64 }
 
-// latencySamples is how many are kept of an event (latency.h:LATENCY_TS_LEN).
+// latencySamples is how many samples are kept per event (latency.h:LATENCY_TS_LEN).
 const latencySamples = 160
 
 // noteLatency mirrors latency.c:latencyAddSample.
@@ -108,7 +108,7 @@ func latencyHistogram(s *Stats, c *client.Conn) {
 	}
 }
 
-// replyDistribution replies with how many calls took at most 1, 2, 4... microseconds, as far as there are more of them. Mirrors
+// replyDistribution replies with cumulative call counts at 1, 2, 4... microseconds, omitting empty buckets. Mirrors
 // latency.c:fillCommandCDF.
 func replyDistribution(c *client.Conn, n *CommandStats) {
 	c.Map(2)
@@ -134,7 +134,7 @@ func replyDistribution(c *client.Conn, n *CommandStats) {
 	c.Out = append(c.Out, steps...)
 }
 
-// highestEquivalent is the highest value that a histogram of [latencyDigits] counts with another.
+// highestEquivalent returns the highest value in v's bucket of a histogram with [latencyDigits].
 func highestEquivalent(v int64) int64 {
 	const subBuckets = 256 // the power of two above 2 * 10^latencyDigits
 	size := int64(1) << max(0, bits.Len64(uint64(v)|(subBuckets-1))-bits.Len64(subBuckets-1))

@@ -9,8 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// latencyGraph draws the samples of an event as columns, the oldest first, with how long ago each was below it. Mirrors
-// latency.c:latencyCommandGenSparkeline.
+// latencyGraph draws an event's samples as columns, oldest first, each labeled with its age. Mirrors latency.c:latencyCommandGenSparkeline.
 func latencyGraph(s *Stats, c *client.Conn) {
 	name := string(c.Argv[2])
 	l := s.latencyEvent(name)
@@ -86,7 +85,7 @@ func ago(seconds int64) string {
 	return fmt.Sprintf("%dd", seconds/(24*3600))
 }
 
-// latencyReport says in plain words what was slow and what helps.
+// latencyReport returns the text of LATENCY DOCTOR.
 func (s *Stats) latencyReport() string {
 	threshold := s.Settings.LatencyMonitorThreshold
 	if threshold == 0 && len(s.latencies) == 0 {

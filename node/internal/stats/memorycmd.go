@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 )
 
-// memoryUsage mirrors object.c:memoryCommand. Samples are only counted: all is looked at.
+// memoryUsage mirrors object.c:memoryCommand. SAMPLES is validated but ignored: every element is measured.
 func memoryUsage(s *Stats, c *client.Conn) {
 	for i := 3; i < len(c.Argv); i++ {
 		if !table.IsOption(c.Argv[i], "samples") || i+1 == len(c.Argv) {
@@ -30,7 +30,7 @@ func memoryUsage(s *Stats, c *client.Conn) {
 	}
 }
 
-// memoryFacts are the numbers of INFO memory by their names.
+// memoryFacts returns the numeric fields of INFO memory by name.
 func (s *Stats) memoryFacts() map[string]int64 {
 	out := map[string]int64{}
 	s.InfoMemory(func(name string, v any) {

@@ -45,7 +45,7 @@ func memoryIssues(m map[string]int64, clients int64) (issues []string) {
 	return issues
 }
 
-// holds reports whether the keys and the clients take so many bytes. The heap says nothing about a few MB: it has garbage, and other nodes.
+// holds reports whether keys and clients use at least bytes. The heap is no guide at a few MB, because it includes garbage and other nodes.
 func (s *Stats) holds(bytes int64) bool {
 	for _, c := range s.Clients.All {
 		bytes -= s.Clients.Buffers(c).Total

@@ -10,7 +10,7 @@ type rate struct {
 	next    int
 }
 
-// sampleInterval is how many ms lie between two samples.
+// sampleInterval is in ms.
 const sampleInterval = 100
 
 func (p *rate) sample(value int64, now clock.Mono) {
@@ -32,10 +32,10 @@ func (p *rate) perSecond() int64 {
 	return sum / int64(len(p.samples))
 }
 
-// rates are those that INFO shows.
+// rates are the instantaneous metrics of INFO.
 type rates struct{ commands, received, sent, masterIn, replicaIn, turns, busy rate }
 
-// Sample measures what INFO shows by the second, and the peak of the memory.
+// Sample updates the instantaneous metrics and the memory peak.
 func (s *Stats) Sample() {
 	if s.Clock.Mono.Sub(s.rates.commands.at) < sampleInterval {
 		return
@@ -51,7 +51,7 @@ func (s *Stats) Sample() {
 	s.peak.note(int64(UsedMemory()), s.Clock.Now)
 }
 
-// highWater is the most memory that was ever in use, and when.
+// highWater is the peak memory usage and its time.
 type highWater struct {
 	bytes int64
 	at    clock.Real

@@ -30,8 +30,7 @@ func (sl *Slots) Forget(s int) { delete(sl.use, s) }
 // Empty reports whether no slot has metrics.
 func (sl *Slots) Empty() bool { return len(sl.use) == 0 }
 
-// Assign says what slot a client's command counts for: that of all its keys, whether it is served or not. Mirrors
-// server.c:preprocessCommand.
+// Assign sets the slot that a client's command is charged to, even if this node does not serve it. Mirrors server.c:preprocessCommand.
 func (sl *Slots) Assign(c *client.Conn) {
 	if k := sl.Settings.SlotStats; !k.Net && !k.CPU || !c.Cmd.Routed() {
 		return
@@ -40,7 +39,7 @@ func (sl *Slots) Assign(c *client.Conn) {
 	c.Slot = SlotOfKeys(c.Argv, c.KeyBuf)
 }
 
-// Of is the count of a slot of this node, or nil.
+// Of returns a slot's metrics, or nil if this node does not own it.
 func (sl *Slots) Of(s int) *SlotUse {
 	if s == client.NoSlot || !sl.Cluster.Owns(uint16(s)) {
 		return nil
@@ -54,15 +53,15 @@ func (sl *Slots) Of(s int) *SlotUse {
 	return sl.use[s]
 }
 
-// CountReply counts what a client was told since its command began: after each command of a transaction, so that the first
-// replies count again with those behind. Mirrors cluster_slot_stats.c:clusterSlotStatsAddNetworkBytesOutForUserClient.
+// CountReply counts the reply bytes since the client's command began. It runs after each command of a transaction, so earlier replies are
+// counted repeatedly. Mirrors cluster_slot_stats.c:clusterSlotStatsAddNetworkBytesOutForUserClient.
 func (sl *Slots) CountReply(c *client.Conn) {
 	if n := sl.Of(c.Slot); n != nil && sl.Settings.SlotStats.Net && !c.Has(client.ReplyOff|client.ReplySkip) {
 		n.Out += int64(len(c.Out) - c.ReplyStart)
 	}
 }
 
-// CountStream counts what a command has put into the replication stream: it goes to each replica. Mirrors
+// CountStream counts a command's replication bytes, once per replica. Mirrors
 // cluster_slot_stats.c:clusterSlotStatsUpdateNetworkBytesOutForReplication.
 func (sl *Slots) CountStream(c *client.Conn, bytes int64, withSelect bool, replicas int) {
 	n := sl.Of(c.Slot)
@@ -75,7 +74,7 @@ func (sl *Slots) CountStream(c *client.Conn, bytes int64, withSelect bool, repli
 	n.Out += bytes * int64(replicas)
 }
 
-// CountRequest counts a command that has ended: an array of bulk strings, or words with a blank between them. Mirrors
+// CountRequest counts the request bytes of a finished command, in RESP or inline form. Mirrors
 // cluster_slot_stats.c:clusterSlotStatsAddNetworkBytesInForUserClient.
 func (sl *Slots) CountRequest(c *client.Conn) {
 	n := sl.Of(c.Slot)
@@ -95,7 +94,7 @@ func (sl *Slots) CountRequest(c *client.Conn) {
 	}
 }
 
-// countApplied counts a command of the master for the slot of its keys, as the master has counted it.
+// countApplied charges a replicated command to its slot, as the master did.
 func (sl *Slots) countApplied(cmd *table.Command, argv [][]byte, micros int64) {
 	k := sl.Settings.SlotStats
 	if !k.Net && !k.CPU {
@@ -113,7 +112,6 @@ func (sl *Slots) countApplied(cmd *table.Command, argv [][]byte, micros int64) {
 	}
 }
 
-// metric is a metric of a slot by its name.
 func (sl *Slots) metric(name string, s int) int64 {
 	n := sl.use[s]
 	switch {
@@ -152,7 +150,7 @@ func (sl *Slots) reply(c *client.Conn, slots []int) {
 	}
 }
 
-// selectBytes is the length of the SELECT that a stream begins with, which counts for no slot.
+// selectBytes is the length of the stream's initial SELECT, which is charged to no slot.
 const selectBytes = 23
 
 // multiBytes is the length of a MULTI, which counts with its EXEC.
@@ -168,7 +166,7 @@ func requestSize(argv [][]byte) int {
 	return size
 }
 
-// SlotOfKeys is noSlot where there is no key, or keys are of several slots.
+// SlotOfKeys returns the keys' slot, or client.NoSlot if there are no keys or they span several slots.
 func SlotOfKeys(argv [][]byte, keys []table.Key) int {
 	s := client.NoSlot
 	for _, k := range keys {

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/client"
 )
 
-// slowlog has the commands that took long, the newest first.
+// slowlog holds the slow commands, newest first.
 type slowlog struct {
 	entries []slowCommand
 	next    int64 // the ID of the next entry
@@ -20,13 +20,13 @@ type slowCommand struct {
 	peer, name     string
 }
 
-// Bounds of what is kept of a command (slowlog.h).
+// These limit how much of a command is kept (slowlog.h).
 const (
 	slowWords = 32
 	slowBytes = 128
 )
 
-// noteSlow keeps a command that took as long as slowlog-log-slower-than. Mirrors slowlog.c:slowlogPushEntryIfNeeded.
+// noteSlow logs a command that took at least slowlog-log-slower-than. Mirrors slowlog.c:slowlogPushEntryIfNeeded.
 func (s *Stats) noteSlow(c *client.Conn, micros int64) {
 	least, most := s.Settings.SlowlogLogSlowerThan, s.Settings.SlowlogMaxLen
 	if least < 0 || most == 0 || c.Cmd.Has(table.SkipSlowlog) {
@@ -43,7 +43,7 @@ func (s *Stats) noteSlow(c *client.Conn, micros int64) {
 	}
 }
 
-// shortened is a copy of a command without most of what is long.
+// shortened returns a copy of argv, truncated to slowWords arguments of slowBytes each.
 func shortened(argv [][]byte) [][]byte {
 	out := make([][]byte, 0, min(len(argv), slowWords))
 	for i, a := range argv {

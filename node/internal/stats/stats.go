@@ -65,13 +65,13 @@ type Counters struct {
 	ExpireTimeCapped                                           int64 // cycles that used up their budget
 	Evicted, EvictedScripts, EvictedClients                    int64
 	QueryLimitDisconnects, OutputLimitDisconnects              int64
-	LazyFreed                                                  int64 // keys of migrated slots, which were left to the garbage collector in bulk
+	LazyFreed                                                  int64 // keys of migrated slots, left to the garbage collector in bulk
 	PayloadsChecked                                            int64 // payloads that RESTORE has validated
 	FullSyncs, PartialSyncs, PartialSyncsDenied                int64
 	ACLDenied                                                  [acl.DeniedChannel + 1]int64 // indexed by reason
 
-	// overLimit is for how many milliseconds memory was above maxmemory, without the period that began at overLimitSince.
-	// That is zero while memory is below the limit.
+	// overLimit is the total ms spent above maxmemory, excluding the current period. That began at overLimitSince, which is zero while
+	// memory is below the limit.
 	overLimit      int64
 	overLimitSince clock.Mono
 	trafficAtReset env.Usage

@@ -74,7 +74,7 @@ func clientTracking(t *Table, c *client.Conn) {
 	c.OK()
 }
 
-// refusesTracking says which options do not go together, or not with those that hold.
+// refusesTracking returns the error text if the options conflict with each other or with the current ones, or "".
 func refusesTracking(c *client.Conn, want *client.Tracking, prefixes []string) string {
 	const again = " mode%s before disabling tracking for this client, and then re-enabling it with a different mode."
 	old := c.Tracking
@@ -93,7 +93,7 @@ func refusesTracking(c *client.Conn, want *client.Tracking, prefixes []string) s
 	return collides(c, prefixes)
 }
 
-// collides says which prefixes begin with another. Mirrors tracking.c:checkPrefixCollisionsOrReply.
+// collides returns the error text if two prefixes overlap, or "". Mirrors tracking.c:checkPrefixCollisionsOrReply.
 func collides(c *client.Conn, prefixes []string) string {
 	overlap := func(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
 	const end = "'. Prefixes for a single client must not overlap."

@@ -26,7 +26,7 @@ type Table struct {
 // Used reports whether any client has ever turned tracking on.
 func (t *Table) Used() bool { return t.Keys != nil }
 
-// prefix is one that clients want to be told of in broadcasting mode.
+// prefix is a key prefix that clients track in BCAST mode.
 type prefix struct {
 	clients []*client.Conn
 	changed map[string]*client.Conn // the keys changed since the last broadcast, with the last writer or nil
@@ -66,7 +66,7 @@ func (t *Table) enable(c *client.Conn, want *client.Tracking, prefixes []string)
 	}
 }
 
-// Disable ends tracking. What the client has read is forgotten when it changes. Mirrors tracking.c:disableTracking.
+// Disable turns tracking off. The client's entries in Keys are removed lazily, when the keys change. Mirrors tracking.c:disableTracking.
 func (t *Table) Disable(c *client.Conn) {
 	if c.Tracking == nil {
 		return
@@ -81,7 +81,7 @@ func (t *Table) Disable(c *client.Conn) {
 	t.Trackers--
 }
 
-// RememberKeys notes that a client has read what its command, or one of its script, names. Mirrors tracking.c:trackingRememberKeys.
+// RememberKeys records that reader has read the keys of a command, which its script may have run. Mirrors tracking.c:trackingRememberKeys.
 func (t *Table) RememberKeys(reader, executing *client.Conn) {
 	w := reader.Tracking
 	if w.Broadcast || w.OptIn && !w.Caching || w.OptOut && w.Caching || executing.Cmd.Has(table.PubSub) {
@@ -111,7 +111,7 @@ func (t *Table) Invalidate(key []byte, by *client.Conn) {
 	t.forgetReaders(key)
 }
 
-// forgetReaders tells those who have read a key to forget it, and forgets them.
+// forgetReaders sends an invalidation to the clients that have read a key, and removes the key from the table.
 func (t *Table) forgetReaders(key []byte) {
 	ids := t.Keys[string(key)]
 	if ids == nil {
@@ -141,8 +141,8 @@ func (t *Table) InvalidateAll() {
 	t.Items = 0
 }
 
-// sendInvalidation sends an invalidation message. One of RESP2 can only be sent to another connection, which has subscribed.
-// Mirrors tracking.c:sendTrackingMessage.
+// sendInvalidation sends an invalidation message. In RESP2 it can only go to a subscribed redirect connection. Mirrors
+// tracking.c:sendTrackingMessage.
 func (t *Table) sendInvalidation(c *client.Conn, keys func(to *client.Conn)) {
 	to := c
 	if id := c.Tracking.Redirect; id != 0 {
@@ -202,13 +202,13 @@ func (t *Table) Broadcast() {
 	}
 }
 
-// Limit forgets keys while there are more than tracking-table-max-keys, 0: any number. Mirrors tracking.c:trackingLimitUsedSlots.
+// Limit invalidates keys until at most tracking-table-max-keys are tracked; 0 means no limit. Mirrors tracking.c:trackingLimitUsedSlots.
 func (t *Table) Limit() {
 	most := t.Settings.TrackingTableMaxKeys
 	if most == 0 || int64(len(t.Keys)) <= most {
 		return
 	}
-	for key := range t.Keys { // which ones is left to chance, as in Redis
+	for key := range t.Keys { // in random order, as in Redis
 		if int64(len(t.Keys)) <= most {
 			return
 		}
