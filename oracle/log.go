@@ -114,12 +114,12 @@ func (l *LogBuffer) Listen(want string, seen chan<- struct{}) func(p []byte) {
 
 // Follow copies r into the log until r ends or fails; see Listen.
 func (l *LogBuffer) Follow(r io.Reader, want string, seen chan<- struct{}) {
-	hear := l.Listen(want, seen)
+	feed := l.Listen(want, seen)
 	buf := make([]byte, 4<<10)
 	for {
 		n, err := r.Read(buf)
 		if n > 0 {
-			hear(buf[:n])
+			feed(buf[:n])
 		}
 		if err != nil {
 			return

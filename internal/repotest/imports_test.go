@@ -27,7 +27,7 @@ type importRule struct {
 	Reason string
 }
 
-var clockSocketLockLogChance = []string{
+var impurePackages = []string{
 	"net", "net/", "os", "os/", "io/ioutil", "sync", "sync/", "log", "log/", "syscall", "runtime", "runtime/",
 	"math/rand", "crypto/rand", "context", "testing", "unsafe", "golang.org/x/sys/", "golang.org/x/sync/",
 }
@@ -44,11 +44,11 @@ var importRules = []importRule{
 	{
 		// nodesconf is text and back, as pure as the core whose snapshot it writes.
 		From: []string{"node/cluster", "node/asm", "node/nodesconf"}, Ours: []string{"slot", "wire/bus", "node/cluster", "node/asm", "node/nodesconf"},
-		NotDirectly: clockSocketLockLogChance, But: []string{"net/netip"},
+		NotDirectly: impurePackages, But: []string{"net/netip"},
 		Reason: "the core is a deterministic state machine: events in, effects out; a clock, socket, lock, log or random source of its own cannot be simulated",
 	},
 	{
-		From: []string{"node/policy"}, Ours: []string{"node/cluster", "internal/fallback"}, NotDirectly: clockSocketLockLogChance,
+		From: []string{"node/policy"}, Ours: []string{"node/cluster", "internal/fallback"}, NotDirectly: impurePackages,
 		Reason: "decisions follow from the evidence alone, so that they can be computed again from the ledger",
 	},
 	{
@@ -57,12 +57,12 @@ var importRules = []importRule{
 		Reason:      "the log is bytes in files: commands get their meaning, and syncing its time, elsewhere",
 	},
 	{
-		From: []string{"node/repl"}, Ours: []string{"wire/resp"}, NotDirectly: clockSocketLockLogChance,
+		From: []string{"node/repl"}, Ours: []string{"wire/resp"}, NotDirectly: impurePackages,
 		Reason: "replication is a state machine like the core: bytes and the time in, bytes and effects out",
 	},
 	{
 		From: []string{"node/rdb"}, Ours: []string{"slot", "wire/resp", "node/store", "node/stream", "node/listpack"},
-		NotDirectly: clockSocketLockLogChance,
+		NotDirectly: impurePackages,
 		Reason:      "a codec of values: files, sockets and the clock belong to its callers",
 	},
 	{

@@ -98,7 +98,7 @@ func (r *rig) check() {
 func TestAnyOrder(t *testing.T) {
 	reached := map[State]bool{}
 	for seed := range uint64(600) {
-		chance := rand.New(rand.NewPCG(seed, 1))
+		random := rand.New(rand.NewPCG(seed, 1))
 		r := newRig(t)
 		if n := int(seed) % (len(importStates) + len(migrateStates)); n < len(importStates) {
 			r.importUntil(importStates[n])
@@ -106,7 +106,7 @@ func TestAnyOrder(t *testing.T) {
 			r.migrateUntil(migrateStates[n-len(importStates)])
 		}
 		for range 150 {
-			actions[chance.IntN(len(actions))](r, chance.IntN(4000))
+			actions[random.IntN(len(actions))](r, random.IntN(4000))
 			r.check()
 			for _, task := range r.m.Tasks() {
 				reached[task.State] = true
@@ -145,8 +145,8 @@ func FuzzMasterTask(f *testing.F) {
 			}
 			return
 		}
-		if told := r.m.ActiveTask(); told != "" && !r.m.MasterTask(told) {
-			t.Fatalf("%q is told on as %q, which nobody takes", text, told)
+		if active := r.m.ActiveTask(); active != "" && !r.m.MasterTask(active) {
+			t.Fatalf("%q is propagated as %q, which a replica rejects", text, active)
 		}
 		r.node.replica = false
 		r.m.Promoted(r.now)

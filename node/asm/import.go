@@ -360,9 +360,9 @@ func (m *Manager) Applied(bytes int) {
 // The buffer is applied in slices, so that clients are served in between. The source gets an ACK after every interval
 // (loading-process-events-interval-bytes).
 const (
-	bufferSlice    = 256 << 10
-	slowSlice      = 16 << 10 // with key-load-delay
-	tellAfterBytes = 2 << 20
+	bufferSlice   = 256 << 10
+	slowSlice     = 16 << 10 // with key-load-delay
+	ackAfterBytes = 2 << 20
 )
 
 // wakeImport mirrors the first half of asmBeforeSleep.
@@ -405,7 +405,7 @@ func (m *Manager) drain(t *Task) {
 		}
 		s.size -= int64(len(part))
 		m.do(Apply{Main, part})
-		if s.applied/tellAfterBytes != s.acked/tellAfterBytes {
+		if s.applied/ackAfterBytes != s.acked/ackAfterBytes {
 			s.acked = s.applied
 			m.ack(t)
 		}

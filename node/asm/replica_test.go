@@ -26,7 +26,7 @@ func TestPromoted(t *testing.T) {
 				t.Fatalf("%q is refused", text)
 			}
 			if active := r.m.ActiveTask(); tc.state != "completed" && tc.state != "failed" && active != text {
-				t.Errorf("its own replicas are told %q", active)
+				t.Errorf("its own replicas receive %q", active)
 			}
 			r.node.replica = false
 			r.m.Promoted(r.now)

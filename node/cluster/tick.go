@@ -145,10 +145,10 @@ func (n *Node) nextCheck(p *peer) Time {
 	case p.pingSent == 0:
 		return p.pongReceived + n.pingInterval() + 1
 	}
-	heard := max(p.pingSent, p.dataReceived)
-	next := max(p.out.created+timeout, heard+timeout/2) + 1
+	lastActivity := max(p.pingSent, p.dataReceived)
+	next := max(p.out.created+timeout, lastActivity+timeout/2) + 1
 	if !p.failed() {
-		next = min(next, heard+timeout+1)
+		next = min(next, lastActivity+timeout+1)
 	}
 	return next
 }

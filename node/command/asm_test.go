@@ -74,7 +74,7 @@ func TestTrimTellsTrackers(t *testing.T) {
 	r.e.MigrationCron()
 	r.e.BeforeSleep()
 	if got := r.take("reader"); r.e.DB.Len() != 0 || !strings.Contains(got, "invalidate") || !strings.Contains(got, "\r\na\r\n") {
-		t.Errorf("%d keys are left, and the client is told %q", r.e.DB.Len(), got)
+		t.Errorf("%d keys are left, and the client received %q", r.e.DB.Len(), got)
 	}
 }
 

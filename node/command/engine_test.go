@@ -68,12 +68,12 @@ func newRig(t testing.TB, directives ...string) *rig {
 		t.Fatal(err)
 	}
 	r := &rig{t: t, host: &testHost{}, now: 1_000_000, clients: map[string]*Client{}}
-	chance := rand.NewPCG(1, 2)
-	core, err := cluster.New(cluster.Config{Now: r.now, Rand: chance, Saved: saved, Settings: Settings(cfg)})
+	random := rand.NewPCG(1, 2)
+	core, err := cluster.New(cluster.Config{Now: r.now, Rand: random, Saved: saved, Settings: Settings(cfg)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.e = New(Options{Cluster: core, DB: store.New(), Config: cfg, Host: r.host, Rand: chance})
+	r.e = New(Options{Cluster: core, DB: store.New(), Config: cfg, Host: r.host, Rand: random})
 	r.advance(6000) // past the delay after which a restarted master writes
 	if !strings.Contains(string(core.AppendInfo(nil)), "cluster_state:ok") {
 		t.Fatalf("the cluster is not up:\n%s", core.AppendInfo(nil))

@@ -14,12 +14,12 @@ func TestMonitorOfWaiting(t *testing.T) {
 		d RPUSH b 1 => :1
 		a <= *2|$1|b|$1|1
 	`)
-	var told []string
+	var received []string
 	for line := range strings.Lines(string(r.clients["m"].Out)) {
 		_, words, _ := strings.Cut(strings.TrimSpace(line), "] ")
-		told = append(told, words)
+		received = append(received, words)
 	}
-	if got, want := strings.Join(told, "\n"), "\"BLPOP\" \"b\" \"0\"\n\"RPUSH\" \"b\" \"1\""; got != want {
-		t.Errorf("told:\n%s\nwant:\n%s", got, want)
+	if got, want := strings.Join(received, "\n"), "\"BLPOP\" \"b\" \"0\"\n\"RPUSH\" \"b\" \"1\""; got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
 }

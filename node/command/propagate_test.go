@@ -59,7 +59,7 @@ func command(t testing.TB, b []byte) ([][]byte, int) {
 }
 
 // Every change is propagated, so replaying the append-only file reproduces the keyspace.
-func TestJournalKeepsEverything(t *testing.T) {
+func TestAOFKeepsEverything(t *testing.T) {
 	r := newRig(t)
 	m := newMirror(t, r)
 	for line := range strings.Lines(`SET b 1

@@ -24,16 +24,16 @@ func TestRecordedCommands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	played := 0
+	ran := 0
 	for _, c := range all {
 		if !commandsAlone(c) {
 			continue
 		}
-		played++
-		t.Run(c.Name(), func(t *testing.T) { newStage(t, c).play() })
+		ran++
+		t.Run(c.Name(), func(t *testing.T) { newStage(t, c).run() })
 	}
-	if played < leastCases {
-		t.Errorf("%d cases were played, want at least %d", played, leastCases)
+	if ran < leastCases {
+		t.Errorf("%d cases ran, want at least %d", ran, leastCases)
 	}
 }
 
@@ -98,7 +98,7 @@ func newStage(t *testing.T, c *scenario.Case) *stage {
 	return &stage{t, c, n, map[string]*command.Client{}}
 }
 
-func (s *stage) play() {
+func (s *stage) run() {
 	for _, st := range s.c.Steps() {
 		switch st.Actor {
 		case "node":

@@ -59,6 +59,6 @@ func TestTrackingLimit(t *testing.T) {
 	`)
 	r.e.BeforeSleep()
 	if got := r.take("a"); strings.Count(got, "invalidate") != 2 || len(r.e.tracking.Keys) != 2 || r.e.tracking.Items != 2 {
-		t.Errorf("%d keys are left, and the client is told %q", len(r.e.tracking.Keys), got)
+		t.Errorf("%d keys are left, and the client received %q", len(r.e.tracking.Keys), got)
 	}
 }

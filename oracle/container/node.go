@@ -21,13 +21,13 @@ import (
 )
 
 type node struct {
-	d     *Driver
-	name  string
-	port  *oracle.Port
-	spare *oracle.Port // an extra bus port if the case asks for one, or nil
-	lent  bool         // the caller owns the ports, and may give them to another server
-	conf  string
-	box   *box // written only by start
+	d             *Driver
+	name          string
+	port          *oracle.Port
+	spare         *oracle.Port // an extra bus port if the case asks for one, or nil
+	borrowedPorts bool         // the caller owns the ports, and may give them to another server
+	conf          string
+	box           *box // written only by start
 
 	directives  [][2]string // from NodeSpec
 	releasePort func()
@@ -78,7 +78,7 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 	if err != nil {
 		return nil, &oracle.StartError{Node: spec.Name, Stage: stage, Cause: err}
 	}
-	n := &node{d: d, name: spec.Name, port: port, releasePort: release, lent: spec.Port != nil, started: time.Now()}
+	n := &node{d: d, name: spec.Name, port: port, releasePort: release, borrowedPorts: spec.Port != nil, started: time.Now()}
 	n.ops.Lock()
 	defer n.ops.Unlock()
 	d.mu.Lock()
@@ -425,7 +425,7 @@ func (n *node) stop(reuse bool) error {
 	switch {
 	case n.box == nil:
 		release()
-	case reuse && !n.d.custom() && !paused && !n.lent && !n.limited && n.box.alive() && n.d.closing.Err() == nil && n.retire(release) == nil:
+	case reuse && !n.d.custom() && !paused && !n.borrowedPorts && !n.limited && n.box.alive() && n.d.closing.Err() == nil && n.retire(release) == nil:
 		n.d.giveBack(n.box)
 	default:
 		err = n.box.remove()

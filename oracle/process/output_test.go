@@ -13,8 +13,8 @@ func TestOutputCatchUp(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var heard bytes.Buffer
-	out := newOutput(r, func(p []byte) { heard.Write(p) })
+	var received bytes.Buffer
+	out := newOutput(r, func(p []byte) { received.Write(p) })
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -26,16 +26,16 @@ func TestOutputCatchUp(t *testing.T) {
 		fmt.Fprintf(w, "line %d\n", i)
 		out.catchUp()
 		out.mu.Lock()
-		got := heard.Len()
+		got := received.Len()
 		out.mu.Unlock()
 		if got != want.Len() {
-			t.Fatalf("after line %d: %d bytes heard, %d printed", i, got, want.Len())
+			t.Fatalf("after line %d: %d bytes received, %d printed", i, got, want.Len())
 		}
 	}
 	w.Close()
 	<-done
 	out.catchUp() // of a closed pipe: nothing
-	if !bytes.Equal(heard.Bytes(), want.Bytes()) {
+	if !bytes.Equal(received.Bytes(), want.Bytes()) {
 		t.Error("the output was not passed on as it was printed")
 	}
 }

@@ -228,7 +228,7 @@ func lockDir(ctx context.Context, dir string, waiting func()) (unlock func(), er
 	if err != nil {
 		return nil, err
 	}
-	for told := false; ; told = true {
+	for reported := false; ; reported = true {
 		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		switch {
 		case err == nil:
@@ -236,7 +236,7 @@ func lockDir(ctx context.Context, dir string, waiting func()) (unlock func(), er
 		case err != syscall.EWOULDBLOCK && err != syscall.EINTR:
 			f.Close()
 			return nil, fmt.Errorf("lock %s: %w", f.Name(), err)
-		case !told:
+		case !reported:
 			waiting()
 		}
 		select {

@@ -45,23 +45,23 @@ type CommandReader struct {
 	src    io.Reader
 	limits CommandLimits
 
-	buf     []byte
-	own     []byte // the reader's own buffer while buf is the caller's; see FillIn
-	lent    bool
-	start   int   // in buf, of the command that is being read
-	pos     int   // in buf, of the first byte not consumed by it
-	offset  int64 // in the stream, of buf[start]
-	missing int   // arguments of the array still to come; 0 between commands
-	bulk    int64 // length of the argument at pos, -1 while its length line is unread
-	spans   []span
-	inline  bool     // the last command returned by Next was inline
-	args    [][]byte // arguments handed out since the last Fill
-	text    []byte   // bytes of inline arguments handed out since the last Fill
-	ahead   []parsed // commands that Ahead has shown and Next has not returned
-	shown   []parsed // the backing array of ahead
-	split   bool     // an earlier read ended before all of the array's arguments had arrived
-	stalled bool     // see StallOnSplitError
-	err     error    // sticky
+	buf      []byte
+	own      []byte // the reader's own buffer while buf is the caller's; see FillIn
+	borrowed bool
+	start    int   // in buf, of the command that is being read
+	pos      int   // in buf, of the first byte not consumed by it
+	offset   int64 // in the stream, of buf[start]
+	missing  int   // arguments of the array still to come; 0 between commands
+	bulk     int64 // length of the argument at pos, -1 while its length line is unread
+	spans    []span
+	inline   bool     // the last command returned by Next was inline
+	args     [][]byte // arguments handed out since the last Fill
+	text     []byte   // bytes of inline arguments handed out since the last Fill
+	ahead    []parsed // commands that Ahead has shown and Next has not returned
+	shown    []parsed // the backing array of ahead
+	split    bool     // an earlier read ended before all of the array's arguments had arrived
+	stalled  bool     // see StallOnSplitError
+	err      error    // sticky
 }
 
 // span is an argument of the command being read, as offsets from its start.
@@ -228,7 +228,7 @@ func (r *CommandReader) Fill() error {
 func (r *CommandReader) FillIn(b []byte) error {
 	r.goBack()
 	if rest := r.buf[r.start:]; len(rest) <= len(b)/2 {
-		if r.own, r.lent = r.buf[:0], true; cap(r.own) > keepBuffer {
+		if r.own, r.borrowed = r.buf[:0], true; cap(r.own) > keepBuffer {
 			r.own = nil
 		}
 		r.buf = b[:copy(b, rest):len(b)]
@@ -241,9 +241,9 @@ func (r *CommandReader) FillIn(b []byte) error {
 // Leave releases the buffer that FillIn was given, after copying the unconsumed bytes. It invalidates all arguments that Next has returned.
 func (r *CommandReader) Leave() {
 	r.goBack()
-	if r.lent {
+	if r.borrowed {
 		r.own = append(r.own, r.buf[r.start:]...)
-		r.buf, r.own, r.lent = r.own, nil, false
+		r.buf, r.own, r.borrowed = r.own, nil, false
 		r.pos -= r.start
 		r.start = 0
 	}
@@ -267,7 +267,7 @@ const keepBuffer = 1 << 20
 // Large returns the argument of the last command that took up most of the buffer, or nil. The caller may keep its memory, so that a long
 // value need not be copied.
 func (r *CommandReader) Large(args [][]byte) []byte {
-	if cap(r.buf) <= keepBuffer || r.lent {
+	if cap(r.buf) <= keepBuffer || r.borrowed {
 		return nil
 	}
 	for _, a := range args {

@@ -105,15 +105,15 @@ func ParseFile(name, text string, allChannels bool) (users map[string]*User, wro
 			fmt.Fprintf(&faults, "%s: Unmatched parenthesis in selector definition.", place)
 			continue
 		}
-		told := false
+		reported := false
 		for _, r := range rules {
 			r = strings.Trim(r, "\t\r\n")
 			switch fault := u.apply(r, allChannels); {
 			case fault == unknown: // safe to quote: the rule is not a password
 				fmt.Fprintf(&faults, "%s: Error in applying operation '%s': %s. ", place, r, fault)
-			case fault != "" && !told:
+			case fault != "" && !reported:
 				fmt.Fprintf(&faults, "%s: %s. ", place, fault)
-				told = true
+				reported = true
 			}
 		}
 	}

@@ -117,7 +117,7 @@ func replyDistribution(c *client.Conn, n *CommandStats) {
 	c.Text("histogram_usec")
 	bars := n.latency.Distribution()
 	var steps []byte
-	told, count := 0, int64(0)
+	buckets, count := 0, int64(0)
 	for level := int64(1024); len(bars) > 0 && level <= 2*mostLatency; level *= 2 {
 		before := count
 		for len(bars) > 0 && bars[0].From <= level {
@@ -127,10 +127,10 @@ func replyDistribution(c *client.Conn, n *CommandStats) {
 		if count > before {
 			steps = resp.AppendInt(steps, highestEquivalent(level)/1000)
 			steps = resp.AppendInt(steps, count)
-			told++
+			buckets++
 		}
 	}
-	c.Map(told)
+	c.Map(buckets)
 	c.Out = append(c.Out, steps...)
 }
 

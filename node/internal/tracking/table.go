@@ -185,14 +185,14 @@ func (t *Table) Broadcast() {
 		}
 		names := slices.Sorted(maps.Keys(p.changed))
 		for _, c := range p.clients {
-			told := names
+			keys := names
 			if c.Tracking.NoLoop {
-				told = slices.DeleteFunc(slices.Clone(names), func(n string) bool { return p.changed[n] == c })
+				keys = slices.DeleteFunc(slices.Clone(names), func(n string) bool { return p.changed[n] == c })
 			}
-			if len(told) > 0 {
+			if len(keys) > 0 {
 				t.sendInvalidation(c, func(to *client.Conn) {
-					to.Out = resp.AppendArray(to.Out, len(told))
-					for _, n := range told {
+					to.Out = resp.AppendArray(to.Out, len(keys))
+					for _, n := range keys {
 						to.Text(n)
 					}
 				})

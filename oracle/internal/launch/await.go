@@ -40,7 +40,7 @@ func (w Wait) Await(ctx context.Context) error {
 	go func() { result <- w.poll(ctx, &reason) }()
 	look := time.NewTimer(patience)
 	defer look.Stop()
-	for told := false; ; told = true {
+	for reported := false; ; reported = true {
 		select {
 		case err := <-result:
 			return err
@@ -54,7 +54,7 @@ func (w Wait) Await(ctx context.Context) error {
 				return err
 			}
 		}
-		if w.Progress != nil && !told {
+		if w.Progress != nil && !reported {
 			w.Progress("still waiting for the server: " + why.Error())
 		}
 		look.Reset(patience / 3)
