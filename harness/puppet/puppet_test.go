@@ -247,7 +247,7 @@ func TestBrokenFramesEndALinkWithTheirBytes(t *testing.T) {
 			var re *bus.RuleError
 			return errors.As(err, &re) && re.Rule == bus.RuleSignature
 		}},
-		{huge, huge, func(err error) bool { return strings.Contains(fmt.Sprint(err), "4294967295 bytes is more") }},
+		{huge, huge, func(err error) bool { return strings.Contains(fmt.Sprint(err), "4294967295 bytes exceeds") }},
 		{nil, nil, func(err error) bool { return err == nil }},
 	} {
 		p := newPuppet(t, "p")
