@@ -82,7 +82,7 @@ func CheckDirectives(ds [][2]string) error {
 		name := strings.ToLower(d[0])
 		switch {
 		case owned[name]:
-			return fmt.Errorf("directive %s: set by the driver, not by a case", d[0])
+			return fmt.Errorf("directive %s: set by the driver, not by a case; remove it", d[0])
 		case d[0] == "" || strings.ContainsAny(d[0], " \t\r\n") || strings.ContainsAny(d[1], "\r\n"):
 			return fmt.Errorf("directive %q %q: want a name without spaces and a single-line value", d[0], d[1])
 		case name == "bind":
@@ -135,7 +135,7 @@ func checkBind(value string) error {
 		case !addr.IsLoopback() && !netip.MustParsePrefix("192.0.2.0/24").Contains(addr):
 			return fmt.Errorf("%s is not on loopback", w)
 		case i == 0 && addr.IsLoopback() && addr != netip.AddrFrom4([4]byte{127, 0, 0, 1}):
-			return fmt.Errorf("%s: want 127.0.0.1 first", w)
+			return fmt.Errorf("%s: want 127.0.0.1 first, because slotdiff connects to that address", w)
 		}
 	}
 	return nil

@@ -113,7 +113,8 @@ func (a *allocator) acquire() (*Port, error) {
 		case p != nil || err != nil:
 			return p, err
 		case a.clock.now().After(late):
-			return nil, fmt.Errorf("ports: no free pair between %d and %d for %v", PortMin, PortMax, acquireTimeout)
+			return nil, fmt.Errorf("ports: no free pair of client and bus ports between %d and %d after waiting %v",
+				PortMin, PortMax, acquireTimeout)
 		}
 	}
 }

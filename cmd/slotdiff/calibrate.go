@@ -146,7 +146,7 @@ func (c *calibration) runMutants(ctx context.Context) error {
 	}
 	trials, err := calibrate.Mutants(ctx, c.Options, c.mutation)
 	if len(trials) == 0 {
-		return cmp.Or(err, errors.New("no mutant was tried"))
+		return cmp.Or(err, errors.New("nothing was measured: no mutant was tried"))
 	}
 	fmt.Fprintln(c.Progress)
 	err = errors.Join(err, c.print(trials, func(w io.Writer) error { return registry.WriteTrials(w, trials) }))

@@ -43,7 +43,7 @@ slotdiff fuzz garbage --socket --execs 1000000`,
 		})
 		switch {
 		case other != "" && *socket:
-			return fmt.Errorf("fuzz garbage: --socket belongs to the leak check, which does not take --%s", other)
+			return fmt.Errorf("fuzz garbage: --socket belongs to the leak check, which does not take --%s; remove one of them", other)
 		case other != "":
 			return runCampaign(cmd, args)
 		}

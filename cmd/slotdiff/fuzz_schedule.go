@@ -163,7 +163,7 @@ func (f *scheduleFuzz) search(ctx context.Context) error {
 	}
 	f.printStats(seeds, total, time.Since(start))
 	if seeds == 0 {
-		return errors.New("no schedule was run")
+		return errors.New("nothing was tested: no schedule was run")
 	}
 	return nil
 }

@@ -55,12 +55,12 @@ func isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, serve
 // prepareIsolation downloads the servers, which is not possible in the namespace. It fails for those that run outside it.
 func prepareIsolation(ctx context.Context, specs []oracle.Spec, progress func(string)) error {
 	if len(loopback.In(ctx).Nets()) > 0 {
-		return errors.New("the networks of --allow-net would not be reachable")
+		return errors.New("the networks of --allow-net would not be reachable from a network namespace")
 	}
 	for _, spec := range specs {
 		switch spec.Kind {
 		case oracle.SpecAddr, oracle.SpecContainer:
-			return fmt.Errorf("%s runs outside slotdiff's network namespace", spec)
+			return fmt.Errorf("%s runs outside slotdiff's network namespace; to run these cases, name a process: or cmd: server", spec)
 		case oracle.SpecAuto:
 			spec.Kind = oracle.SpecProcess
 			fallthrough

@@ -85,7 +85,7 @@ func leverVerdict(w io.Writer, r *lever.Results, out string) error {
 	fmt.Fprintf(w, "written to %s\n", out)
 	switch {
 	case !r.Same():
-		return &exitError{verdict.ExitDivergence, fmt.Errorf("lever: answers differ: %v", r.Cases.Different)}
+		return &exitError{verdict.ExitDivergence, fmt.Errorf("lever: answers differ with the route cache: %v", r.Cases.Different)}
 	case r.On && !r.Worth():
 		return &exitError{verdict.ExitDivergence, errors.New("lever: the route cache is on by default, but is not faster")}
 	case !r.On && r.Worth():

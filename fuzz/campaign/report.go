@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The pages of an engine that draws its episodes.
+// These HTML files are written only for engines that render episodes as timelines. The report links to the timelines.
 const (
 	reportFile   = "report.html"
 	timelineFile = "timeline.html"

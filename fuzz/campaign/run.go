@@ -161,7 +161,8 @@ func (r *runner) resume() error {
 		{"corpus", s.Corpus, r.state.Corpus},
 	} {
 		if same.was != same.is && !(same.what == "corpus" && r.onlyBuiltInChanged(s)) {
-			return fmt.Errorf("resume: %s: its %s is %s, not %s", dir, same.what, same.was, same.is)
+			return fmt.Errorf("resume: %s: its %s is %s, not %s; resume with the same settings, or start a new campaign",
+				dir, same.what, same.was, same.is)
 		}
 	}
 	if s.Corpus != r.state.Corpus && !r.opts.JSON && r.opts.Out != nil {

@@ -13,7 +13,7 @@ import (
 // directive is a setting that episodes vary with CONFIG SET.
 type directive struct {
 	name string
-	// oneIn is the number of episodes to one that changes it.
+	// oneIn sets how often it is changed: in one of oneIn episodes, on average.
 	oneIn  int
 	values []string
 	// defaults holds each side's own value. It is set by the probe.

@@ -1,6 +1,8 @@
 // Package commands fuzzes what clients see. It generates streams of commands, sends each to two cluster nodes with the same topology, and
 // compares the replies and the resulting state.
 //
+// An episode is one stream of commands, generated from one seed and sent to both sides. A campaign runs many episodes.
+//
 // Each side is one node and two puppets. The episode's seed determines which slots are owned, foreign, migrating, importing or unassigned,
 // whether the node is a replica, and its configuration (config.go). For a target without Redis's bus the peers are real nodes, or there are
 // none (testbed.go).

@@ -77,7 +77,8 @@ func (e *Engine) chooseLayout(ctx context.Context) (*topology, error) {
 // needPuppets are the commands whose replies depend on how the cluster was built: they show epochs, links or migrations.
 var needPuppets = []string{"cluster|nodes", "cluster|info", "cluster|slots", "cluster|shards", "cluster|migration"}
 
-// probeCommands finds the commands that either side lacks. A command that a command table does not vouch for is called.
+// probeCommands finds the commands that either side lacks. If the target has no command table, or its table omits a
+// command, a harmless call decides, where there is one.
 func (e *Engine) probeCommands(ctx context.Context, t *topology) error {
 	sup, cat := e.bed.support, loadCatalog()
 	tables, err := e.commandTables(ctx, t)

@@ -208,7 +208,7 @@ func (s *socket) begin() error {
 		case strings.Count(text, "\n")-1 >= nodes && !strings.Contains(text, "handshake"):
 			return nil
 		case time.Now().After(end):
-			return fmt.Errorf("after a reset the node does not meet the others:\n%s", text)
+			return fmt.Errorf("timed out waiting for the node's handshakes after a reset; CLUSTER NODES shows:\n%s", text)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func hide(names []string) (hidden, error) {
 	h := hidden{}
 	for _, name := range names {
 		if !slices.Contains(hideable, name) {
-			return nil, fmt.Errorf("view %q: want one of %s", name, strings.Join(hideable, " "))
+			return nil, fmt.Errorf("cannot hide unknown view %q: want one of %s", name, strings.Join(hideable, " "))
 		}
 		h[name] = true
 	}

@@ -163,5 +163,5 @@ func canonicalRef(ref scenario.Ref) (string, error) {
 	case "addr":
 		return fmt.Sprintf("127.0.0.1:%d", port), nil
 	}
-	return "", fmt.Errorf("no field %q", ref.Field)
+	return "", fmt.Errorf("a seed case refers to the unsupported actor field %q", ref.Field)
 }

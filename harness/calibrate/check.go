@@ -72,7 +72,7 @@ func (c *checker) check(o *Overlay) (map[int]error, error) {
 func (c *checker) checkPackage(o *Overlay, dir string, wrong map[int]error) error {
 	p := c.packages["github.com/slotdiff/slotdiff/"+dir]
 	if p == nil {
-		return fmt.Errorf("%s is not part of the node", dir)
+		return fmt.Errorf("cannot inject a fault: package %s is not part of the node", dir)
 	}
 	fset := token.NewFileSet()
 	note := func(err error) {

@@ -216,7 +216,7 @@ func (c *combiner) addConst(number int, ch change, spec *ast.ValueSpec) error {
 		})
 		for _, d := range f.Decls {
 			if d, ok := d.(*ast.GenDecl); ok && d.Tok == token.CONST && uses(d) {
-				return fmt.Errorf("%s: other constants depend on this one", c.at(ch))
+				return fmt.Errorf("%s: cannot change this constant, because other constants depend on this one", c.at(ch))
 			}
 		}
 	}

@@ -83,7 +83,7 @@ func (p *faultParser) read(line string) error {
 		p.faults = append(p.faults, Fault{Name: value, Scenario: p.scenario})
 		return nil
 	case len(p.faults) == 0:
-		return fmt.Errorf("%q comes before the first fault", line)
+		return fmt.Errorf("%q comes before the first fault; put it after a \"fault: NAME\" line", line)
 	}
 	switch f := &p.faults[len(p.faults)-1]; key {
 	case "doc":
@@ -105,7 +105,7 @@ func (p *faultParser) read(line string) error {
 // readSource reads a line of an edit. A "$" at its end is dropped: it keeps editors from trimming the blanks before it.
 func (p *faultParser) readSource(line string) error {
 	if len(p.faults) == 0 || len(p.faults[len(p.faults)-1].Edits) == 0 {
-		return errors.New("source text comes before edit: FILE")
+		return errors.New("source text comes before edit: FILE; name the file to edit first")
 	}
 	text, spaced := strings.CutPrefix(line[1:], " ")
 	if !spaced && text != "" {

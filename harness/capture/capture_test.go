@@ -269,9 +269,11 @@ func TestWriterErrors(t *testing.T) {
 		t.Error("a writer without a side")
 	}
 	for want, ev := range map[string]capture.Event{
-		`capture: no side "left"`:                                  data("left", peer, nodeBus, nil, ""),
-		"capture: cannot send from 127.0.0.1:40001 to [::1]:7000":  data("oracle", peer, nodeV6, nil, ""),
-		"capture: cannot send from invalid AddrPort to [::1]:7000": data("oracle", netip.AddrPort{}, nodeV6, nil, ""),
+		`capture: no side "left" was declared when the file was started`: data("left", peer, nodeBus, nil, ""),
+		"capture: cannot send from 127.0.0.1:40001 to [::1]:7000: want valid addresses of one IP version": data(
+			"oracle", peer, nodeV6, nil, ""),
+		"capture: cannot send from invalid AddrPort to [::1]:7000: want valid addresses of one IP version": data(
+			"oracle", netip.AddrPort{}, nodeV6, nil, ""),
 	} {
 		w, err := capture.NewWriter(io.Discard, "", "oracle")
 		if err != nil {

@@ -69,7 +69,7 @@ type flowState struct {
 // NewWriter starts a file with an interface for each side. There must be at least one. The comment goes into the file header.
 func NewWriter(w io.Writer, comment string, sides ...string) (*Writer, error) {
 	if len(sides) == 0 {
-		return nil, fmt.Errorf("capture: no side given")
+		return nil, fmt.Errorf("capture: no side given; a capture file needs at least one")
 	}
 	c := &Writer{sides: make(map[string]int), flows: make(map[flow]*flowState)}
 	for i, side := range sides {
@@ -117,10 +117,10 @@ func (w *Writer) Flush() error {
 
 func (w *Writer) write(ev Event) error {
 	if _, ok := w.sides[ev.Side]; !ok {
-		return fmt.Errorf("capture: no side %q", ev.Side)
+		return fmt.Errorf("capture: no side %q was declared when the file was started", ev.Side)
 	}
 	if !ev.From.IsValid() || !ev.To.IsValid() || ev.From.Addr().Is4() != ev.To.Addr().Is4() {
-		return fmt.Errorf("capture: cannot send from %s to %s", ev.From, ev.To)
+		return fmt.Errorf("capture: cannot send from %s to %s: want valid addresses of one IP version", ev.From, ev.To)
 	}
 	f := flow{side: ev.Side, from: ev.From, to: ev.To}
 	switch ev.Kind {

@@ -52,13 +52,13 @@ func parseListed(text string) (l Listed, err error) {
 		l.Case, text = words[0], text[len(words[0]):]
 	}
 	if l.Case == "" {
-		return l, errors.New("want in CASE [STEP[=VALUE]...]")
+		return l, errors.New("want in CASE [STEP[=VALUE]...], but the case name is missing or badly quoted")
 	}
 	l.Case = listedName(l.Case)
 	for word := range strings.FieldsSeq(text) {
 		m := stepWord.FindStringSubmatch(word)
 		if m == nil {
-			return l, fmt.Errorf("%.40q: want STEP or STEP=VALUE as --update-baseline writes them, such as 3fa2c1=9b0e77d4", word)
+			return l, fmt.Errorf("%.40q: want STEP or STEP=VALUE, both hashes, such as 3fa2c1=9b0e77d4; --update-baseline writes them", word)
 		}
 		l.Steps = append(l.Steps, Step{m[1], m[2]})
 	}

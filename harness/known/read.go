@@ -44,7 +44,7 @@ func Read(file string, text []byte) (*Differences, error) {
 			}
 		}
 		if len(errs) == maxErrors {
-			errs = append(errs, fmt.Errorf("%s: too many errors", file))
+			errs = append(errs, fmt.Errorf("%s: too many errors; the rest of the file was not checked", file))
 			break
 		}
 	}

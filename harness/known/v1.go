@@ -68,7 +68,7 @@ func Parse(file string, text []byte) (*List, error) {
 func parseEntry(line string) (Entry, error) {
 	f := strings.Fields(line)
 	if len(f) < 7 {
-		return Entry{}, fmt.Errorf("%d fields, want PATTERN PRODUCT VERSION MODE EXPIRES LINK REASON", len(f))
+		return Entry{}, fmt.Errorf("%d fields are too few; want PATTERN PRODUCT VERSION MODE EXPIRES LINK REASON", len(f))
 	}
 	e := Entry{Pattern: f[0], Product: f[1], Version: f[2], Mode: f[3], Link: f[5], Reason: strings.Join(f[6:], " ")}
 	if _, err := path.Match(e.Pattern, ""); err != nil {
@@ -133,7 +133,7 @@ func (l *List) Stale(outcomes []Outcome, product, version, mode string, fullRun 
 		}
 		at := fmt.Sprintf("%s:%d: %s", l.File, e.Line, e.Pattern)
 		if now.After(e.Expires) {
-			errs = append(errs, fmt.Errorf("%s: expired on %s", at, e.Expires.Format(time.DateOnly)))
+			errs = append(errs, fmt.Errorf("%s: expired on %s; extend the date or delete the entry", at, e.Expires.Format(time.DateOnly)))
 		}
 		matched, diverged := 0, 0
 		for _, o := range outcomes {
@@ -146,7 +146,7 @@ func (l *List) Stale(outcomes []Outcome, product, version, mode string, fullRun 
 		}
 		switch {
 		case matched == 0 && fullRun:
-			errs = append(errs, fmt.Errorf("%s: matches no case", at))
+			errs = append(errs, fmt.Errorf("%s: matches no case; correct the pattern or delete the entry", at))
 		case matched > 0 && diverged == 0:
 			errs = append(errs, fmt.Errorf("%s: every case it matches passes now: delete the entry", at))
 		}

@@ -208,7 +208,7 @@ func (s *sender) read(buf []byte, first byte) error {
 	}
 	s.lines -= bytes.Count(got, []byte{'\n'})
 	if s.lines < 0 {
-		return fmt.Errorf("more replies than commands: %q", got[:min(n, 200)])
+		return fmt.Errorf("the server sent more replies than commands: %q", got[:min(n, 200)])
 	}
 	return nil
 }

@@ -108,7 +108,7 @@ func fill(c *client.Conn, keys int) error {
 			return err
 		}
 		if len(got) != n*len("+OK\r\n") {
-			return fmt.Errorf("SET answers %q", got[:min(len(got), 200)])
+			return fmt.Errorf("cannot fill the server with keys: SET answers %q, want +OK", got[:min(len(got), 200)])
 		}
 	}
 	return nil

@@ -128,7 +128,7 @@ func listen(client uint16) (net.Listener, error) {
 	lc := net.ListenConfig{KeepAlive: -1} // over loopback it only costs system calls
 	if client != 0 {
 		if int(client)+bus.PortIncrement > 65535 {
-			return nil, fmt.Errorf("client port %d has no bus port", client)
+			return nil, fmt.Errorf("client port %d has no bus port: adding %d exceeds 65535", client, bus.PortIncrement)
 		}
 		return lc.Listen(context.Background(), "tcp4", fmt.Sprintf("127.0.0.1:%d", int(client)+bus.PortIncrement))
 	}
@@ -138,7 +138,7 @@ func listen(client uint16) (net.Listener, error) {
 	}
 	if port := l.Addr().(*net.TCPAddr).Port; port <= bus.PortIncrement {
 		l.Close()
-		return nil, fmt.Errorf("free port %d is too small for a bus port", port)
+		return nil, fmt.Errorf("free port %d is too small for a bus port, which must be above %d", port, bus.PortIncrement)
 	}
 	return l, nil
 }

@@ -126,7 +126,7 @@ func (n *Net) Listen(name string, port uint16) (netip.AddrPort, error) {
 		if n.closed {
 			return netip.AddrPort{}, fmt.Errorf("relay %s: %w", name, net.ErrClosed)
 		}
-		return netip.AddrPort{}, fmt.Errorf("relay %s: it is there already", name)
+		return netip.AddrPort{}, fmt.Errorf("relay %s: this node already has a relay", name)
 	}
 	r := &relay{name: name, listener: l}
 	n.relays[name] = r
@@ -216,7 +216,7 @@ func (n *Net) relay(name string) (*relay, error) {
 	if r := n.relays[name]; r != nil {
 		return r, nil
 	}
-	return nil, fmt.Errorf("relay: no node %q has one", name)
+	return nil, fmt.Errorf("relay: node %q has no relay", name)
 }
 
 // look is the rule of a direction now, and a channel that is closed when rules change.

@@ -16,7 +16,7 @@ func nodeFiles(lines []string, lookup func(scenario.Ref) (string, error)) (map[s
 	name, form := "nodes.conf", ""
 	end := func() error {
 		if files[name] == nil {
-			return fmt.Errorf("file %s has no lines", name)
+			return fmt.Errorf("file %s has no lines; a node's file needs at least one", name)
 		}
 		if form == "torn" {
 			files[name] = files[name][:len(files[name])-1]

@@ -41,7 +41,7 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 	}
 	for _, st := range c.Steps() {
 		if _, reached := answers[st.Line]; !reached && len(st.Conds) == 0 {
-			return nil, res, fmt.Errorf("%s:%d: the step was not reached: %s", path, st.Line, res.Cause)
+			return nil, res, fmt.Errorf("%s:%d: cannot record an answer, because the step was not reached: %s", path, st.Line, res.Cause)
 		}
 	}
 	for _, st := range readMasked(c) {
@@ -49,8 +49,9 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 		case reached && slices.Equal(answer, st.Step.Expect):
 			delete(answers, st.Step.Line) // a new text with the same meaning would outdate the answer sets
 		case reached && HasCondition(st.Step):
-			return nil, res, fmt.Errorf("%s:%d: Redis does not meet the condition of this %s: it %s; correct the expected block, "+
-				"or delete it to record the answer", path, st.Step.Line, st.Step.Actor, firstDifference(st.Step.Expect, answer))
+			return nil, res, fmt.Errorf("%s:%d: Redis does not meet the condition of this %s step, so nothing was recorded: its answer %s; "+
+				"correct the expected block, or delete it to record the answer",
+				path, st.Step.Line, st.Step.Actor, firstDifference(st.Step.Expect, answer))
 		}
 	}
 	out, err := scenario.Rewrite(path, src, answers)

@@ -35,7 +35,7 @@ func (op *closeConn) run(_ context.Context, c *call) (output, error) {
 	}
 	switch conn := n.conns[c.Conn]; {
 	case conn == nil:
-		return output{}, fmt.Errorf("%s: no step has used this connection", c.Step.Actor)
+		return output{}, fmt.Errorf("%s: nothing to close: no step has used this connection", c.Step.Actor)
 	case op.reset:
 		conn.Reset()
 	default:

@@ -56,7 +56,7 @@ func readPartition(words []word) (Partition, error) {
 			}
 			p.By = d
 		default:
-			return p, fmt.Errorf("%s is not one of way=both way=out how=silent how=reset by=D", text)
+			return p, fmt.Errorf("option %s is not one of way=both way=out how=silent how=reset by=D", text)
 		}
 	}
 	if len(names) < 2 {
@@ -89,7 +89,8 @@ func (*Partition) needs() oracle.Capabilities { return oracle.CapConf }
 func (p *Partition) check(r *dryRun, _ string) error {
 	for _, name := range p.names() {
 		if r.puppets[name] != nil {
-			return fmt.Errorf("%s is a puppet; use close or set auto=off instead", name)
+			return fmt.Errorf("%s is a puppet, but cut, heal and delay work only between nodes; use close or set auto=off instead",
+				name)
 		}
 	}
 	return nil

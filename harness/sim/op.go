@@ -415,17 +415,17 @@ func (o *Move) apply(s *Sim) {
 func (s *Setup) checkOp(op Op) error {
 	for _, h := range opHosts(op) {
 		if h < 0 || int(h) >= s.Nodes {
-			return fmt.Errorf("there is no host %s among %d", h, s.Nodes)
+			return fmt.Errorf("there is no host %s; the cluster has n0 to n%d", h, s.Nodes-1)
 		}
 	}
 	switch o := op.(type) {
 	case *Move:
 		if o.Lo < 0 || o.Hi < o.Lo || o.Hi > 16383 {
-			return fmt.Errorf("invalid slot range %d-%d", o.Lo, o.Hi)
+			return fmt.Errorf("invalid slot range %d-%d: want 0 <= lo <= hi <= 16383", o.Lo, o.Hi)
 		}
 	case *Import:
 		if o.Lo < 0 || o.Hi < o.Lo || o.Hi > 16383 {
-			return fmt.Errorf("invalid slot range %d-%d", o.Lo, o.Hi)
+			return fmt.Errorf("invalid slot range %d-%d: want 0 <= lo <= hi <= 16383", o.Lo, o.Hi)
 		}
 	case *Behead:
 		return checkSlot(o.Slot)
@@ -437,11 +437,11 @@ func (s *Setup) checkOp(op Op) error {
 			machines = s.Nodes
 		}
 		if o.From < 0 || o.Count < 1 || o.From+o.Count > machines {
-			return fmt.Errorf("invalid range of %d machines from %d", o.Count, o.From)
+			return fmt.Errorf("from=%d count=%d: a blackout must cover one or more of the machines 0 to %d", o.From, o.Count, machines-1)
 		}
 	case *Skew:
 		if o.Rate < 1 || o.Jump < 0 {
-			return fmt.Errorf("jump=%d rate=%d: a clock can neither stop nor go back", o.Jump, o.Rate)
+			return fmt.Errorf("jump=%d rate=%d: a clock can neither stop nor go back; want jump >= 0 and rate >= 1", o.Jump, o.Rate)
 		}
 	}
 	return nil
@@ -449,7 +449,7 @@ func (s *Setup) checkOp(op Op) error {
 
 func checkSlot(s int) error {
 	if s < 0 || s > 16383 {
-		return fmt.Errorf("invalid slot %d", s)
+		return fmt.Errorf("invalid slot %d: want 0 to 16383", s)
 	}
 	return nil
 }

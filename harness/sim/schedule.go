@@ -88,7 +88,7 @@ func FormatOp(op Op) string {
 func ParseOp(text string) (Op, error) {
 	words := strings.Fields(text)
 	if len(words) == 0 {
-		return nil, fmt.Errorf("no op")
+		return nil, fmt.Errorf("no op is given; want its name, then field=value pairs")
 	}
 	t := opTypes[words[0]]
 	if t == nil {
@@ -99,7 +99,7 @@ func ParseOp(text string) (Op, error) {
 	for _, w := range words[1:] {
 		key, value, ok := strings.Cut(w, "=")
 		if !ok || seen[key] {
-			return nil, fmt.Errorf("%s: %q is not a new field=value", words[0], w)
+			return nil, fmt.Errorf("%s: %q: want field=value, with each field at most once", words[0], w)
 		}
 		seen[key] = true
 		f := v.Elem().FieldByNameFunc(func(name string) bool { return kebab(name) == key })

@@ -42,15 +42,16 @@ func DefaultSetup(seed uint64) Setup {
 func (s *Setup) check() error {
 	switch {
 	case s.Nodes < 1 || s.Nodes > 60_000:
-		return fmt.Errorf("sim: setup: %d nodes", s.Nodes)
+		return fmt.Errorf("sim: setup: a cluster must have 1 to 60000 nodes, got %d", s.Nodes)
 	case s.Masters < 1 || s.Masters > s.Nodes || s.Masters > slot.Count:
-		return fmt.Errorf("sim: setup: %d masters among %d nodes", s.Masters, s.Nodes)
+		return fmt.Errorf("sim: setup: a cluster of %d nodes must have 1 to %d masters, got %d",
+			s.Nodes, min(s.Nodes, slot.Count), s.Masters)
 	case s.Machines < 0 || s.Machines > s.Nodes:
-		return fmt.Errorf("sim: setup: %d machines for %d nodes", s.Machines, s.Nodes)
+		return fmt.Errorf("sim: setup: machines must be 1 to %d, or 0 for one per node, got %d", s.Nodes, s.Machines)
 	case s.Timeout < 1:
-		return fmt.Errorf("sim: setup: node timeout of %d ms", s.Timeout)
+		return fmt.Errorf("sim: setup: node timeout must be at least 1 ms, got %d", s.Timeout)
 	case s.Validity < 0 || s.Barrier < 0:
-		return fmt.Errorf("sim: setup: validity factor %d, migration barrier %d", s.Validity, s.Barrier)
+		return fmt.Errorf("sim: setup: validity factor and migration barrier must not be negative, got %d and %d", s.Validity, s.Barrier)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ func InProfiles(cases []*scenario.Case, profiles []string) ([]*scenario.Case, er
 	kept := slices.DeleteFunc(slices.Clone(cases),
 		func(c *scenario.Case) bool { return !slices.Contains(profiles, runner.DemandOf(c).Profile) })
 	if len(kept) == 0 {
-		return nil, fmt.Errorf("none of the selected cases is in %s", strings.Join(profiles, " or "))
+		return nil, fmt.Errorf("none of the selected cases is in %s; change --profile or the case patterns", strings.Join(profiles, " or "))
 	}
 	return kept, nil
 }

@@ -111,7 +111,7 @@ func newReport(files []sourceFile) (*Report, error) {
 		for _, name := range anchorFunctions[a.ID] {
 			fn, ok := byName[name]
 			if !ok {
-				return nil, fmt.Errorf("anchor %s names %s, which %s does not have", a.ID, name, Redis)
+				return nil, fmt.Errorf("contract anchor %s names the function %s, which %s does not have", a.ID, name, Redis)
 			}
 			part.add(fn.Part)
 			if !slices.Contains(clusterFiles, fn.File) {

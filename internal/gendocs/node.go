@@ -19,7 +19,7 @@ func nodeTable(file string) error {
 	before, rest, _ := bytes.Cut(page, []byte(begin))
 	_, after, found := bytes.Cut(rest, []byte(end))
 	if !found {
-		return errors.New("the comments around the generated table are missing")
+		return errors.New("cannot update the page: the marker comments around the generated table are missing")
 	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s%s\n| where | what is reported | why |\n|---|---|---|\n", before, begin)

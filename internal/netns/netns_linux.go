@@ -123,7 +123,7 @@ func onlyLoopback() error {
 	all, err := net.Interfaces()
 	for _, i := range all {
 		if i.Flags&net.FlagUp != 0 && i.Flags&net.FlagLoopback == 0 {
-			return fmt.Errorf("the interface %s is up", i.Name)
+			return fmt.Errorf("the network is not isolated: the interface %s is up, and only loopback may be", i.Name)
 		}
 	}
 	return err

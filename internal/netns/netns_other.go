@@ -9,7 +9,7 @@ import (
 
 // Rerun fails: only Linux has network namespaces.
 func Rerun(context.Context) (code int, err error) {
-	return 0, fmt.Errorf("%w: they need Linux", ErrUnavailable)
+	return 0, fmt.Errorf("%w: namespaces need Linux", ErrUnavailable)
 }
 
 // Enter reports that this process was not started by Rerun.

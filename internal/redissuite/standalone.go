@@ -41,7 +41,7 @@ func applyEdits(tests string) error {
 			return err
 		}
 		if !pattern.Match(text) {
-			return fmt.Errorf("%s has changed: want %s", file, pattern)
+			return fmt.Errorf("cannot patch %s, because it has changed: nothing matches %s", file, pattern)
 		}
 		if err := os.WriteFile(file, pattern.ReplaceAll(text, []byte(e.with)), 0o644); err != nil {
 			return err

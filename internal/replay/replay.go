@@ -62,7 +62,7 @@ func parseRecord(text []byte, dir string) (Record, error) {
 		return Record{}, fmt.Errorf("not a line of %s or a %s: %w", logFile, findingFile, err)
 	}
 	if line.ReplayCmd == "" {
-		return Record{}, errors.New("it has no replay_cmd")
+		return Record{}, errors.New("the record cannot be replayed: it has no replay_cmd")
 	}
 	r := Record{Name: line.Case, Command: line.ReplayCmd, failed: line.Outcome != verdict.Pass && line.Outcome != verdict.Skip}
 	if line.Path != "" {
@@ -152,7 +152,7 @@ func Find(source, name string) (Record, error) {
 		return Record{}, err
 	}
 	if len(records) == 0 {
-		return Record{}, fmt.Errorf("%s has no case and no finding", source)
+		return Record{}, fmt.Errorf("nothing to replay: %s has no case and no finding", source)
 	}
 	named := records
 	if name != "" {

@@ -51,7 +51,7 @@ func run(args []string) error {
 	case len(args) == 3 && args[1] == "hex-slot":
 		return serve(filepath.Join(dir, "hex-slot"), args[0], args[2])
 	}
-	return errors.New("usage: standin prepare | standin hook | standin own-bus|fixed-topology [hex-slot] CONF")
+	return errors.New("invalid arguments; usage:\n  standin prepare\n  standin hook\n  standin {own-bus|fixed-topology} [hex-slot] CONF")
 }
 
 // prepare writes two changed copies of Redis, each with a file that holds the command line to start it.
@@ -81,7 +81,8 @@ func prepare(dir string) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("%s is not Redis's own executable", strings.Join(redis.Argv, " "))
+	return fmt.Errorf("cannot patch Redis: %s lacks the redirect format string; want the redis-server binary, not a wrapper",
+		strings.Join(redis.Argv, " "))
 }
 
 // operator is the user that may change the topology of the shape fixed-topology.
@@ -114,7 +115,7 @@ func serve(commandFile, shape, conf string) error {
 			}
 		}
 	default:
-		return fmt.Errorf("unknown shape %q", shape)
+		return fmt.Errorf("unknown shape %q; want own-bus or fixed-topology", shape)
 	}
 	conf = filepath.Join(dir, "own.conf")
 	if err := os.WriteFile(conf, []byte(own), 0o644); err != nil {

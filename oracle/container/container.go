@@ -189,7 +189,7 @@ func (d *Driver) watch() error {
 	})
 	select {
 	case err := <-res.Err:
-		return fmt.Errorf("engine's events: %w", err)
+		return fmt.Errorf("subscribe to the container engine's events: %w", err)
 	default:
 	}
 	d.events.Go(func() {

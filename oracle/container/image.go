@@ -147,7 +147,7 @@ func (e *engine) built(ctx context.Context, srv *provision.Server) (image, error
 		return image{}, err
 	}
 	if res.Config == nil || res.Config.Labels[labelRoot] != srv.Root.Digest {
-		return image{}, fmt.Errorf("image %s: built from different packages", name)
+		return image{}, fmt.Errorf("image %s: cannot be reused, because it was built from different packages", name)
 	}
 	img, err := e.inspect(ctx, name)
 	img.source += " of " + srv.Source

@@ -260,7 +260,7 @@ func (n *node) file(name string) (string, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.stopped {
-		return "", fmt.Errorf("node %s: %s: the node was stopped", n.name, name)
+		return "", fmt.Errorf("node %s: cannot access the file %s: the node was stopped and removed", n.name, name)
 	}
 	return filepath.Join(n.box.dir, name), nil
 }
@@ -350,7 +350,7 @@ func (n *node) Restart(ctx context.Context) error {
 	stopped := n.stopped
 	n.mu.Unlock()
 	if stopped {
-		return fmt.Errorf("node %s: restart: the node was stopped", n.name)
+		return fmt.Errorf("node %s: cannot restart: the node was stopped for good; only a running or killed node can restart", n.name)
 	}
 	if err := n.kill(); err != nil {
 		return err

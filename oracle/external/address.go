@@ -57,7 +57,8 @@ func Open(ctx context.Context, addrs []netip.AddrPort) (*Addresses, error) {
 			return nil, fmt.Errorf("address %s: %w", a, err)
 		}
 		if i > 0 && id.Short() != d.id.Short() {
-			return nil, fmt.Errorf("address %s: is %s, but %s is %s", a, id.Short(), addrs[0], d.id.Short())
+			return nil, fmt.Errorf("address %s: is %s, but %s is %s; all addresses must run the same product and version",
+				a, id.Short(), addrs[0], d.id.Short())
 		}
 		d.caps &= caps
 		d.id = id

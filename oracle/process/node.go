@@ -151,7 +151,7 @@ func (n *node) Restart(ctx context.Context) error {
 	stopped := n.stopped
 	n.mu.Unlock()
 	if stopped {
-		return fmt.Errorf("node %s: restart: the node was stopped", n.name)
+		return fmt.Errorf("node %s: cannot restart: the node was stopped for good; only a running or killed node can restart", n.name)
 	}
 	if err := n.kill(); err != nil {
 		return err
@@ -177,7 +177,7 @@ func (n *node) freeze(sig syscall.Signal) error {
 	defer n.ops.Unlock()
 	inc := n.current()
 	if inc.host != nil {
-		return fmt.Errorf("node %s: %v: the node shares its process with others", n.name, sig)
+		return fmt.Errorf("node %s: cannot pause or resume (signal %d): the node shares its process with others", n.name, sig)
 	}
 	if err := inc.freeze(sig); err != nil {
 		return fmt.Errorf("node %s: %v: %w", n.name, sig, err)

@@ -180,7 +180,7 @@ func (a *apt) download(ctx context.Context, pkgs []*pkg) (debs []string, err err
 	}
 	debs, err = filepath.Glob(filepath.Join(dir, "*.deb"))
 	if err == nil && len(debs) != len(pkgs) {
-		err = fmt.Errorf("apt-get download: %d files for %d packages", len(debs), len(pkgs))
+		err = fmt.Errorf("apt-get download: got %d files for %d packages, want one for each", len(debs), len(pkgs))
 	}
 	return debs, err
 }

@@ -92,7 +92,7 @@ func decompress(name string, r io.Reader) (io.Reader, error) {
 	case ".tar":
 		return r, nil
 	}
-	return nil, fmt.Errorf("%s: unknown compression", name)
+	return nil, fmt.Errorf("cannot unpack %s: unknown compression", name)
 }
 
 // extractDeb unpacks the member data.tar of a package, which is an ar archive (deb(5)).

@@ -72,7 +72,7 @@ func openURL(ctx context.Context, from string) (io.ReadCloser, error) {
 	req.Header.Set("Accept-Encoding", "identity") // the hash is that of the compressed file
 	client := http.Client{CheckRedirect: func(next *http.Request, via []*http.Request) error {
 		if len(via) >= 10 || via[0].URL.Scheme == "https" && next.URL.Scheme != "https" {
-			return fmt.Errorf("refused the redirect to %s", next.URL.Redacted())
+			return fmt.Errorf("refused the redirect to %s: it leaves HTTPS, or there are too many redirects", next.URL.Redacted())
 		}
 		return nil
 	}}

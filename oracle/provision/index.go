@@ -144,7 +144,7 @@ func (x *index) choose(group, base string, chosen map[string]*pkg) (*pkg, error)
 			return best, nil
 		}
 	}
-	return nil, fmt.Errorf("nothing satisfies %q", strings.TrimSpace(group))
+	return nil, fmt.Errorf("missing dependency: nothing satisfies %q", strings.TrimSpace(group))
 }
 
 // needed reports whether a dependency holds files that a running server loads. It relies on Debian's policy for library package names

@@ -65,7 +65,7 @@ func Ready(w Want) (*Server, error) {
 // CanBuild returns nil if the server could be built from a release archive here. It does not try the network.
 func CanBuild(w Want) error {
 	if !pinned.is(w) {
-		return fmt.Errorf("only the release archive of redis %s is known", pinned.version)
+		return fmt.Errorf("cannot build this version: only the release archive of redis %s is known", pinned.version)
 	}
 	for _, tool := range []string{"make", "cc", "c++", "tar"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -167,7 +167,7 @@ func (r release) compile(ctx context.Context, archive string) (*Server, error) {
 	}
 	s, err := At(ctx, filepath.Join(dir, "src", builtName))
 	if err == nil && s.Version != r.version {
-		err = fmt.Errorf("the archive holds version %s", s.Version)
+		err = fmt.Errorf("the archive holds version %s, want %s", s.Version, r.version)
 	}
 	return s, err
 }

@@ -79,7 +79,7 @@ func (m *manifest) complete(ctx context.Context, dir string) error {
 		return err
 	}
 	if product != m.Product || version != upstreamVersion(m.PackageVersion) {
-		return fmt.Errorf("package %s %s holds %s %s", m.Package, m.PackageVersion, product, version)
+		return fmt.Errorf("package %s %s holds %s %s, which is not the server that it names", m.Package, m.PackageVersion, product, version)
 	}
 	m.Version = version
 	if m.Files, err = sums(root); err != nil {
@@ -188,7 +188,7 @@ func cached(dir string, w Want) (*Server, error) {
 		}
 	}
 	if best == nil {
-		return nil, fmt.Errorf("%s: not in %s", w, dir)
+		return nil, fmt.Errorf("%s: not in the cache %s", w, dir)
 	}
 	return load(bestDir)
 }

@@ -107,5 +107,5 @@ func (a *apt) source(ctx context.Context, suite string, w Want) (tarball string,
 			return file, nil
 		}
 	}
-	return "", fmt.Errorf("the suite has another version: %s", found)
+	return "", fmt.Errorf("the Debian suite has only the source of another version: %s", found)
 }

@@ -92,7 +92,7 @@ func moveTree(from, to string) error {
 		case err == nil && e.IsDir() && fi.IsDir():
 			err = moveTree(src, dst)
 		case err == nil:
-			err = fmt.Errorf("%s exists in both %s and %s", e.Name(), from, to)
+			err = fmt.Errorf("cannot merge the unpacked packages into /usr: %s exists in both %s and %s", e.Name(), from, to)
 		}
 		if err != nil {
 			return err

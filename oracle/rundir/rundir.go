@@ -114,7 +114,7 @@ func (d *Dir) Node(name string) (string, error) {
 		}
 	}
 	if name == "" {
-		return "", errors.New("node name: empty")
+		return "", errors.New("node name must not be empty")
 	}
 	d.mu.Lock()
 	d.seen[name]++

@@ -197,7 +197,7 @@ func (c *cluster) start(ctx context.Context, m *member, s *Server) error {
 	}
 	housed, ok := n.(oracle.Housed)
 	if !ok {
-		return fmt.Errorf("the files of %s are out of reach", m.name)
+		return fmt.Errorf("cannot access the files of %s: slotdiff does not know this server's directory", m.name)
 	}
 	return c.launch(ctx, m, s, housed.Dir())
 }

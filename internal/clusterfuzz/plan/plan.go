@@ -183,7 +183,7 @@ func validateOp(s *sim.Setup, op sim.Op, supported Faults) error {
 		lo, hi = o.Lo, o.Hi
 	}
 	if _, anchor := Share(s, ShardOf(s, uint16(lo))); hi >= int(anchor) || hi-lo >= maxMoved {
-		return fmt.Errorf("want at most %d slots, below slot %d, which stays with its shard", maxMoved, anchor)
+		return fmt.Errorf("a migration must move at most %d slots, all below slot %d, which stays with its shard", maxMoved, anchor)
 	}
 	return nil
 }
