@@ -72,7 +72,7 @@ func TestWindows(t *testing.T) {
 	if err := d.WriteText(&b); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"1       100       0", "3       100       1  breached", "4       100       1  breached", "strict mode from there on: 2 windows in a row were breached"} {
+	for _, want := range []string{"1       100       0", "3       100       1  breached", "4       100       1  breached", "fell back to strict mode: 2 windows in a row were breached"} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("no %q in\n%s", want, b.String())
 		}
