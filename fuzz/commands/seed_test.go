@@ -30,32 +30,36 @@ func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
 		{"user", "default on nopass sanitize-payload ~* &* +@all -lpush"}, // stores other data
 		{"cluster-allow-replica-migration", "no"},                         // answers CONFIG GET otherwise
 	}}
-	run := func(seeds ...uint64) (last [sha256.Size]byte, notes []string) {
-		e := New(Options{Oracle: redis, Target: other, Commands: 4000, ShrinkBudget: -1})
-		defer e.Close()
-		for _, seed := range seeds {
-			bed, found, err := e.Episode(t.Context(), seed)
-			if err != nil {
-				t.Fatal(err)
-			}
-			last = bed.Digest
-			for _, c := range found {
-				notes = append(notes, c.Note)
-			}
+	var notes []string
+	run := func(e *Engine, seed uint64) [sha256.Size]byte {
+		bed, found, err := e.Episode(t.Context(), seed)
+		if err != nil {
+			t.Fatal(err)
 		}
-		return last, notes
+		for _, c := range found {
+			notes = append(notes, c.Note)
+		}
+		return bed.Digest
 	}
-	alone, _ := run(5)
-	later, notes := run(3, 4, 5)
+	found := func(prefix string) bool {
+		return slices.ContainsFunc(notes, func(n string) bool { return strings.HasPrefix(n, prefix) })
+	}
+	opts := Options{Oracle: redis, Target: other, Commands: 4000, ShrinkBudget: -1}
+	fresh, used := New(opts), New(opts)
+	defer fresh.Close()
+	defer used.Close()
+	alone := run(fresh, 5)
 	if alone == [sha256.Size]byte{} {
-		t.Fatalf("the stream ended before its time; found %q", notes)
+		t.Fatalf("the stream ended early; found %q", notes)
 	}
-	if alone != later {
-		t.Errorf("seed 5 gives another stream after seeds 3 and 4, which found %q", notes)
-	}
-	for _, what := range []string{"config|get: ", "lpush: "} {
-		if !slices.ContainsFunc(notes, func(n string) bool { return strings.HasPrefix(n, what) }) {
-			t.Errorf("no finding is about %s: %q", what, notes)
+	notes = nil
+	for seed := uint64(6); !found("config|get: ") || !found("lpush: "); seed++ {
+		if seed == 40 {
+			t.Fatalf("want findings about config|get and lpush, got %q", notes)
 		}
+		run(used, seed)
+	}
+	if run(used, 5) != alone {
+		t.Errorf("seed 5 gives another stream after episodes that found %q", notes)
 	}
 }

@@ -427,7 +427,7 @@ func TestSweepAfterSIGKILL(t *testing.T) {
 	if err := d.Close(); err != nil {
 		t.Error(err)
 	}
-	if n := strings.Count(strings.Join(said, "\n"), "left: container"); n < 2 {
+	if n := strings.Count(strings.Join(said, "\n"), "killed run: container"); n < 2 {
 		t.Errorf("said: %q", said)
 	}
 }

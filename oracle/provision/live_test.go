@@ -30,7 +30,7 @@ func TestDebian(t *testing.T) {
 		defer mu.Unlock()
 		said = append(said, s)
 	}
-	downloads := func() int { return strings.Count(strings.Join(said, "\n"), "downloading") }
+	downloads := func() int { return strings.Count(strings.Join(said, "\n"), "downloading redis-server") }
 
 	servers := make([]*provision.Server, 3)
 	errs := make([]error, len(servers))
