@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 )
 
 // injected names the faults of harness/calibrate that packets can reveal.
@@ -84,6 +85,7 @@ func differs(e *Episode, fault int) string {
 
 // Every injected fault is found within a few hundred episodes and reduced to a few ops.
 func TestInjectedFaultsAreFound(t *testing.T) {
+	longtest.Skip(t)
 	faults, err := calibrate.Select(calibrate.Faults(), injected)
 	if err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 
 // redis-cli --cluster makes and changes clusters of the bundled node, of Redis and of both, and every key is where it says afterwards.
 func TestRedisCLI(t *testing.T) {
+	t.Parallel()
 	cli := newCLI(t)
 	ours, redis := oracletest.Bundled, oracletest.Redis
 	for _, test := range []struct {

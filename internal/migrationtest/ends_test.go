@@ -17,6 +17,7 @@ var ends = flag.Int("ends", 1, "at how many points of a migration TestEnds kills
 
 // Either side of a migration may be killed at any time. After its restart the slots have one owner, which has every acknowledged write.
 func TestEnds(t *testing.T) {
+	t.Parallel()
 	ours, redis := processes(t), oracletest.Redis(t)
 	for i, test := range []struct {
 		name  string

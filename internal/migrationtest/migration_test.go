@@ -9,6 +9,7 @@ import (
 
 // Slots that clients write to go to another node and back, with Redis and slotnode in either role, and no write is lost or done twice.
 func TestUnderLoad(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		name         string
 		source, dest func(testing.TB) oracle.Driver

@@ -20,6 +20,7 @@ var elements = flag.Int("elements", 200_000, "how many elements each value of Be
 
 // TestScale compares replies and data for values that have outgrown their compact encodings. The fuzzers rarely build those.
 func TestScale(t *testing.T) {
+	t.Parallel()
 	runScale(t, 3000, func(string, float64) {})
 }
 

@@ -12,6 +12,7 @@ import (
 // A replica that reads nothing is dropped before it costs the master more than client-output-buffer-limit allows, and has everything
 // when it goes on.
 func TestSlowReplica(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		name            string
 		master, replica func(testing.TB) oracle.Driver

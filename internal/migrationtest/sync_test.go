@@ -11,6 +11,7 @@ import (
 // A replica that joins while clients write, loses its link and comes back has every write in the end, with or without the RDB channel.
 // Redis and slotnode take both roles.
 func TestSyncUnderLoad(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		name            string
 		master, replica func(testing.TB) oracle.Driver
