@@ -233,7 +233,7 @@ func clusterDisabled(_ *Engine, c *client.Conn) {
 // containerHelp answers X HELP with the recorded lines.
 func containerHelp(c *client.Conn) { c.Lines(table.Help(c.Cmd.Parent.Name)) }
 
-// refusals holds the reason why each of these commands is not implemented.
+// refusals holds the reason why the node refuses each of these commands.
 var refusals = map[string]string{
 	"module|load":   "modules are machine code for Redis's own process",
 	"module|loadex": "modules are machine code for Redis's own process",
@@ -244,7 +244,7 @@ var refusals = map[string]string{
 // Support describes whether the node implements a command or subcommand.
 type Support struct {
 	Name    string
-	Refused string // why it is not implemented; empty if it is
+	Refused string // why the node refuses it; empty if it runs
 }
 
 // Supported returns the status of every command and subcommand. A container command is represented by its subcommands.
