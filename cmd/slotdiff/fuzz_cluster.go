@@ -80,10 +80,12 @@ func (c *clusterFuzz) flags(fl *pflag.FlagSet) {
 	fl.BoolVar(&c.opts.Plan.Rollback, "rollback", false, "with --upgrade-from: go back to the old version afterwards")
 	fl.StringVar(&c.replay, "replay", "", "run only the schedule in this `file`")
 	fl.Lookup("duration").Usage = "stop after this time (2m if --execs is not given either)"
+	workers := fl.Lookup("workers")
+	workers.Usage, workers.DefValue = "episodes to run at once (default: by the processors and the size of the clusters)", "0"
 	budget := fl.Lookup("reduce-budget")
 	budget.DefValue = clusterReduceBudget.String()
 	err := budget.Value.Set(budget.DefValue)
-	for _, unused := range []string{"corpus", "workers", "learn"} {
+	for _, unused := range []string{"corpus", "learn"} {
 		err = errors.Join(err, fl.MarkHidden(unused))
 	}
 	if err != nil {
@@ -101,10 +103,13 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 		return fmt.Errorf("--replicas %d: want 0 to %d", p.Replicas, plan.MaxReplicas)
 	case p.Rollback && c.upgradeFrom == "":
 		return errors.New("--rollback needs --upgrade-from")
-	case fl.Changed("corpus") || fl.Changed("workers"):
-		return errors.New("--corpus and --workers do not apply to clusters")
+	case fl.Changed("corpus"):
+		return errors.New("--corpus does not apply to clusters")
 	case !fl.Changed("replicas"):
 		p.Replicas = -1
+	}
+	if fl.Changed("workers") {
+		c.opts.Workers, _ = fl.GetInt("workers") // campaignCommand has defined it, and checks it
 	}
 	if p.Faults, err = plan.ParseFaults(c.faults); err != nil {
 		return fmt.Errorf("--faults: %w", err)
@@ -158,6 +163,7 @@ func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campai
 
 func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
 	opts.Serial, opts.Corpus, opts.Own = true, c.engine.Digest(), ""
+	opts.Concurrency = c.engine.Workers()
 	opts.Lacks = env.Lacking(feature.Transactions | feature.Scripts | feature.PubSub | c.opts.Plan.Faults.Features())
 	switch {
 	case opts.Duration > 0 || opts.Execs > 0:

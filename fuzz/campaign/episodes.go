@@ -38,6 +38,7 @@ func (r *runner) runEpisodes(ctx, filing context.Context, jobs chan<- job) {
 	defer running.Wait()
 	shard, first := r.state.Shard, r.state.Next
 	left := r.opts.Execs - min(r.opts.Execs, r.state.Totals.Episodes)
+	slots := make(chan struct{}, max(1, r.opts.Concurrency))
 	for i := first; ctx.Err() == nil; i = shard.after(i + 1) {
 		if r.opts.Execs > 0 {
 			if left == 0 {
@@ -49,10 +50,16 @@ func (r *runner) runEpisodes(ctx, filing context.Context, jobs chan<- job) {
 		report := func(c triage.Candidate) { r.report(filing, jobs, job{i, c}) }
 		eng, overlaps := r.eng.(Overlapping)
 		if !overlaps {
+			if slots <- struct{}{}; ctx.Err() != nil {
+				return
+			}
 			r.begin(i)
-			stats, found, err := r.eng.Episode(ctx, seed)
-			r.keepTimeline(&stats)
-			r.finish(ctx, i, stats, found, err, report)
+			running.Go(func() {
+				defer func() { <-slots }()
+				stats, found, err := r.eng.Episode(ctx, seed)
+				r.keepTimeline(&stats)
+				r.finish(ctx, i, stats, found, err, report)
+			})
 			continue
 		}
 		kept, ok := r.keptFor(ctx, i)

@@ -58,6 +58,8 @@ func (r *runner) keepTimeline(s *Stats) {
 	if s.Timeline == nil {
 		return
 	}
+	r.saving.Lock()
+	defer r.saving.Unlock()
 	if err := os.WriteFile(filepath.Join(r.dir, "timeline.html"), s.Timeline, 0o644); err != nil {
 		r.fail(fmt.Errorf("campaign: %w", err))
 	}

@@ -40,6 +40,8 @@ type Options struct {
 	Workers int
 	// Serial triages candidates between episodes, for drivers that cannot start more servers while the engine's are running.
 	Serial bool
+	// Concurrency is how many episodes of an engine that is not [Overlapping] run at once. Zero means 1.
+	Concurrency int
 	// Out receives the progress and the summary, as text or as JSON lines. Terminal redraws the progress in place.
 	Out      io.Writer
 	JSON     bool

@@ -53,3 +53,26 @@ func TestCorpusIsUsedDuringTriage(t *testing.T) {
 		t.Errorf("%d episodes, %d kept cases, exit code %d", sum.Totals.Episodes, sum.Kept, sum.ExitCode)
 	}
 }
+
+// inPairs is an engine whose episodes end only when another one is running too.
+type inPairs struct {
+	fake
+	meet chan struct{}
+}
+
+func (e *inPairs) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	select {
+	case e.meet <- struct{}{}:
+	case <-e.meet:
+	case <-ctx.Done():
+	}
+	return campaign.Stats{Commands: 1}, nil, ctx.Err()
+}
+
+func TestConcurrentEpisodes(t *testing.T) {
+	o := options(t, quiet())
+	o.Execs, o.Duration, o.Concurrency = 6, time.Minute, 2
+	if sum := run(t, &inPairs{meet: make(chan struct{})}, o); sum.Totals.Episodes != 6 || sum.Totals.Commands != 6 {
+		t.Errorf("%+v", sum.Totals)
+	}
+}

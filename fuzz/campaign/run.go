@@ -41,7 +41,7 @@ type runner struct {
 	start      time.Time
 	took       time.Duration // before the last resume
 
-	saving sync.Mutex // one episode at a time writes the state
+	saving sync.Mutex // one episode at a time writes the state or the timeline
 
 	mu         sync.Mutex
 	state      State

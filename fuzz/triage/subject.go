@@ -5,6 +5,7 @@ import (
 	"context"
 	"math/bits"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
@@ -41,6 +42,9 @@ func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Group, error) {
 	confirmed := c.Subject.Cause()
 	unconfirmed := confirmed
 	unconfirmed.Core = "unconfirmed " + confirmed.Core
+	turn, _ := t.subjects.LoadOrStore(confirmed.Key(), new(sync.Mutex))
+	turn.(*sync.Mutex).Lock()
+	defer turn.(*sync.Mutex).Unlock()
 	t.mu.Lock()
 	g, budget := t.byKey[confirmed.Key()], cmp.Or(t.budget, reduce.DefaultBudget)
 	if doubtful := t.byKey[unconfirmed.Key()]; g == nil && doubtful != nil && bits.OnesCount(uint(doubtful.Count+1)) != 1 {

@@ -161,6 +161,8 @@ type Triage struct {
 	opts Options
 
 	announcing sync.Mutex // orders the calls of OnGroup
+	// subjects has a *sync.Mutex for each cause key, so that episodes with one cause wait for a single investigation.
+	subjects sync.Map
 
 	mu     sync.Mutex
 	groups []*Group

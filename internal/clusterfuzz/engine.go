@@ -14,6 +14,8 @@ import (
 	"slices"
 	"sync"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
@@ -38,6 +40,8 @@ type Options struct {
 	Hook string
 	// Schedule, if not nil, is run in every episode, and is not reduced.
 	Schedule *sim.Schedule
+	// Workers is how many episodes run at once. Zero means as many as the processors can carry.
+	Workers int
 	// LazyOracle runs the oracle only on schedules that the target fails. That halves the load, and leaves no figures to compare.
 	LazyOracle bool
 }
@@ -55,6 +59,8 @@ type Engine struct {
 	LeftOut []string
 	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
 	Replay func(path string) string
+	// room has a unit for each cluster that may run.
+	room *semaphore.Weighted
 	// run is live.Run, except in tests.
 	run func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error)
 }
@@ -62,6 +68,7 @@ type Engine struct {
 // New probes the servers.
 func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run}
+	e.room = semaphore.NewWeighted(int64(2 * e.Workers()))
 	e.opts.Plan.Upgrade = opts.Old != nil
 	e.control = opts.Old == nil && env.Target.Identity().String() == env.Oracle.Identity().String()
 	judge, err := e.probe(ctx, env.Oracle, nil, "")
@@ -212,19 +219,35 @@ func measures(target, judge *record.Run) map[string]float64 {
 }
 
 // nodesPerCPU bounds the nodes that run at once. Many more would starve the relays, and the clusters would fail by themselves.
-const nodesPerCPU = 12
+const nodesPerCPU = 24
 
-// runAll runs a schedule on several clusters. At least two run at once, so that the sides meet the same load of the machine.
+// Workers returns how many episodes run at once. Confirmation and reduction take their clusters from the same allowance.
+func (e *Engine) Workers() int {
+	if e.opts.Workers > 0 {
+		return e.opts.Workers
+	}
+	nodes := e.opts.Plan.MaxNodes()
+	if s := e.opts.Schedule; s != nil {
+		nodes = s.Nodes
+	}
+	return max(1, nodesPerCPU*runtime.GOMAXPROCS(0)/(2*nodes))
+}
+
+// runAll runs a schedule on several clusters. They start in pairs, so that the sides meet the same load of the machine.
 func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) ([]*record.Run, error) {
 	opts.Without = e.without
 	runs, errs := make([]*record.Run, len(sides)), make([]error, len(sides))
-	atOnce := 2 * max(1, nodesPerCPU*runtime.GOMAXPROCS(0)/(2*s.Nodes))
 	var wg sync.WaitGroup
 	for i, side := range sides {
-		wg.Go(func() { runs[i], errs[i] = e.run(ctx, s, side, opts) })
-		if (i+1)%atOnce == 0 {
-			wg.Wait()
+		if i%2 == 0 {
+			if errs[i] = e.room.Acquire(ctx, int64(min(2, len(sides)-i))); errs[i] != nil {
+				break
+			}
 		}
+		wg.Go(func() {
+			defer e.room.Release(1)
+			runs[i], errs[i] = e.run(ctx, s, side, opts)
+		})
 	}
 	wg.Wait()
 	return runs, errors.Join(errs...)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/live"
@@ -17,6 +19,7 @@ import (
 // fakeEngine has a target that fails whenever n3 is upgraded. The oracle does so from its run number oracleFrom on.
 func fakeEngine(oracleFrom int) *Engine {
 	e := &Engine{opts: Options{Plan: plan.Options{Shards: 3, Replicas: 1, Upgrade: true}}, target: live.Side{New: &live.Server{}}}
+	e.room = semaphore.NewWeighted(2)
 	e.Replay = func(path string) string { return "replay " + path }
 	oracleRuns := make(chan struct{}, oracleFrom)
 	e.run = func(_ context.Context, s *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {

@@ -24,7 +24,7 @@ func (r *Result) add(v *record.Violation) {
 	}
 }
 
-// Check checks every key at its level, the published messages, and the writes of isolated masters.
+// Check checks every key at its level, the published messages, the writes of isolated masters, and how long writes were paused.
 func (h *History) Check() Result {
 	byKey := map[string][]*Op{}
 	for i := range h.Ops {
@@ -52,6 +52,7 @@ func (h *History) Check() Result {
 		r.add(v)
 	}
 	r.add(h.checkMessages())
+	r.add(h.checkPauses())
 	for _, iso := range h.Isolations {
 		r.add(h.checkIsolation(iso))
 	}
@@ -230,6 +231,28 @@ func (h *History) checkMessages() *record.Violation {
 			return record.Violated(record.Integrity, "a subscriber gets a message twice", "%s", o)
 		}
 		received[d] = true
+	}
+	return nil
+}
+
+// maxPause is how long a node may hold writes back, with a margin. Redis ends the pause of a manual failover or of an atomic migration's
+// handoff after ten seconds.
+const maxPause = 12 * time.Second
+
+// checkPauses adds up the time in which a node let writes time out, from one write that it answered to the next.
+func (h *History) checkPauses() *record.Violation {
+	paused, until := map[int]time.Duration{}, map[int]time.Duration{}
+	for i := range h.Ops {
+		switch o := &h.Ops[i]; {
+		case !o.Kind.Writes() || h.Suspended[o.Node]:
+		case !o.TimedOut:
+			paused[o.Node] = 0
+		case o.Return > until[o.Node]:
+			paused[o.Node] += o.Return - max(o.Call, until[o.Node])
+			if until[o.Node] = o.Return; paused[o.Node] > maxPause {
+				return record.Violated(record.Serves, "a node pauses writes for more than ten seconds", "%s", o)
+			}
+		}
 	}
 	return nil
 }

@@ -78,3 +78,27 @@ func TestIsolation(t *testing.T) {
 		}
 	}
 }
+
+func TestPauses(t *testing.T) {
+	for name, c := range map[string]struct {
+		seconds, answered int
+		suspended, fails  bool
+	}{
+		"as long as Redis": {seconds: 10},
+		"longer":           {seconds: 14, fails: true},
+		"two pauses":       {seconds: 20, answered: 10},
+		"suspended":        {seconds: 14, suspended: true},
+	} {
+		h := History{Suspended: map[int]bool{0: c.suspended}}
+		for at := 1; at <= c.seconds; at++ {
+			o := op(at, Incr, 0)
+			if at != c.answered {
+				o.Outcome, o.TimedOut, o.Return = Unknown, true, o.Call+1500*time.Millisecond
+			}
+			h.Ops = append(h.Ops, o, o) // clients wait side by side
+		}
+		if got := h.Check().Violations; (len(got) > 0) != c.fails {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

@@ -54,6 +54,8 @@ type Op struct {
 	Call, Return time.Duration
 	Outcome      Outcome
 	Err          string
+	// TimedOut is set if the client gave up waiting for the reply.
+	TimedOut bool
 	// Node is the index of the node that the operation was last sent to.
 	Node int
 	// Confirmed is set if WAIT reported the write on all replicas.
@@ -125,6 +127,8 @@ type History struct {
 	Ops        []Op
 	Keys       []Key
 	Isolations []Isolation
+	// Suspended has the nodes whose processes were stopped for a time.
+	Suspended map[int]bool
 	// NodeTimeout is the servers' cluster-node-timeout.
 	NodeTimeout time.Duration
 }

@@ -148,6 +148,7 @@ func (c *cluster) dispatchNetwork(ctx context.Context, op sim.Op) []*member {
 				c.fault()
 			}
 		})
+		c.votes.skew(c.members[a].name)
 		c.net.change(func(from, to int) bool { return from == int(a) && to == int(b) }, edit)
 		return []*member{c.members[a], c.members[b]}
 	}
@@ -157,7 +158,6 @@ func (c *cluster) dispatchNetwork(ctx context.Context, op sim.Op) []*member {
 	case *sim.CutBus:
 		return oneWay(o.From, o.To, true, func(p *path) { p.busCut = true })
 	case *sim.Delay:
-		c.votes.locked(func() { c.votes.skewed = true })
 		return oneWay(o.From, o.To, millis(o.Ms) > c.timeout/10, func(p *path) { p.delay = millis(o.Ms) })
 	case *sim.Mend:
 		c.locked(func() { c.endIsolation(nil) })
@@ -197,6 +197,7 @@ func (c *cluster) split(side sim.Hosts) (members []*member) {
 	shards := map[bool]map[int]bool{true: {}, false: {}}
 	for _, m := range c.members {
 		shards[inside(m.index)][m.shard] = true
+		c.votes.skew(m.name)
 	}
 	for _, m := range c.members {
 		if inside(m.index) {

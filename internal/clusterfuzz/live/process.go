@@ -220,7 +220,7 @@ func (c *cluster) pause(ctx context.Context, m *member, d time.Duration) error {
 	n, life, idle := m.node, m.life, m.down || m.paused
 	if !idle {
 		m.paused = true
-		c.votes.locked(func() { c.votes.skewed = true })
+		c.votes.skew(m.name)
 		c.fault()
 		c.show(m, record.Change{State: record.Paused})
 	}

@@ -173,7 +173,10 @@ func (c *cluster) runEvents(ctx context.Context, events []sim.Event, load *workl
 func (c *cluster) history(ops []history.Op, keys writeledger.Ledger, data dataset) *history.History {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	h := &history.History{Ops: ops, Isolations: c.isolations, NodeTimeout: c.timeout}
+	h := &history.History{Ops: ops, Isolations: c.isolations, NodeTimeout: c.timeout, Suspended: map[int]bool{}}
+	for _, m := range c.members {
+		h.Suspended[m.index] = slices.ContainsFunc(m.lane.Changes, func(ch record.Change) bool { return ch.State == record.Paused })
+	}
 	for _, name := range slices.Sorted(maps.Keys(keys)) {
 		s := slot.Of([]byte(name))
 		k := history.Key{Name: name, Shard: plan.ShardOf(&c.setup, s), Handoffs: c.exposure.handoffs, Final: data[name].values}

@@ -15,9 +15,7 @@ import (
 type elections struct {
 	mu sync.Mutex
 	// timeout is the node timeout. It is zero until it is known.
-	timeout time.Duration
-	// skewed is set once a pause or a delay has made the relay's times a poor measure of a candidate's.
-	skewed   bool
+	timeout  time.Duration
 	packets  uint64
 	nodes    map[string]*busNode // by name
 	requests []*request
@@ -30,6 +28,8 @@ type busNode struct {
 	// dir holds its nodes.conf. It is empty if the node is down or its files cannot be read.
 	dir  string
 	view *view
+	// skewed is set once a pause, or a cut or delay of what it sends, has made the relay's times a poor measure of its own.
+	skewed bool
 	// announced is the highest config epoch that it has sent as a master.
 	announced uint64
 	// failed has the ids that it may ever have flagged as failed.
@@ -74,6 +74,11 @@ func (e *elections) restarted(name, dir string) {
 	defer e.mu.Unlock()
 	n := e.node(name)
 	n.started, n.dir, n.view = time.Now(), dir, nil
+}
+
+// skew records that a node was paused, or that what it sends is held back.
+func (e *elections) skew(name string) {
+	e.locked(func() { e.node(name).skewed = true })
 }
 
 // polled records a node's latest view.
@@ -231,7 +236,7 @@ func (e *elections) checkWin(name string, epoch uint64, quorum int) *record.Viol
 	votes := 0
 	for _, r := range e.requests {
 		early := e.requests[i].at.Sub(r.granted)
-		late := r.epoch == previous && early > 0 && (e.skewed || early < maxElectionDelay)
+		late := r.epoch == previous && early > 0 && (e.node(name).skewed || early < maxElectionDelay)
 		if r.candidate == name && !r.granted.IsZero() && (r.epoch >= epoch || late) {
 			votes++
 		}

@@ -79,6 +79,7 @@ func TestVotesOfThePreviousAttempt(t *testing.T) {
 				b.send(bus.TypeAuthAck, "a", "c", 7)
 			}
 		}
+		b.skew("a") // what delays a voter says nothing about the candidate
 		at("long before")
 		at("just before")
 		at("")

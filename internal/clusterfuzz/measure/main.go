@@ -123,7 +123,7 @@ func hunt(ctx context.Context, env campaign.Env, dir string) (string, error) {
 		duration = 0
 	}
 	sum, err := campaign.Run(ctx, engine, campaign.Options{
-		Seed: *seed, Duration: duration, Execs: *episodes, UntilFinding: true, Serial: true, Dir: dir,
+		Seed: *seed, Duration: duration, Execs: *episodes, UntilFinding: true, Serial: true, Concurrency: engine.Workers(), Dir: dir,
 		Triage: triage.Options{Oracle: env.Oracle, Target: env.Target, ReduceBudget: time.Nanosecond},
 	})
 	if err != nil {

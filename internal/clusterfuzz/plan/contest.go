@@ -4,7 +4,7 @@ import "github.com/slotdiff/slotdiff/harness/sim"
 
 // contest stages the races and near misses of the protocol, which independent random faults rarely bring about.
 func (g *generator) contest() {
-	steps := []choice{
+	steps := once([]choice{
 		{Kill | Partition | Delay, 4, g.splitVote},
 		{Kill, 2, g.loseShard},
 		{Partition, 2, g.suspectMaster},
@@ -12,10 +12,7 @@ func (g *generator) contest() {
 		{Membership | Delay, 1, g.collideEpochs},
 		{Failover | Partition, 1, g.abandonFailover},
 		{AtomicMigrate, 2, g.interruptImport},
-	}
-	for i, step := range steps {
-		steps[i].add = func() { step.add(); steps[i].weight = 0 } // each is staged at most once
-	}
+	})
 	for range 3 {
 		g.pick(steps)
 		g.converge(0)
@@ -112,6 +109,21 @@ func (g *generator) abandonFailover() {
 	}
 	g.add(0, &sim.Failover{Host: replica})
 	g.add(g.between(5200, 5600), &sim.Heal{})
+}
+
+// stallHandoff keeps the source of an atomic migration from learning that the slots have arrived, for longer than it may pause writes.
+func (g *generator) stallHandoff() {
+	const silence = 15_000
+	g.Timeout = 2 * silence // so that no failover ends the migration
+	from := g.IntN(g.Shards)
+	to := sim.Host(g.otherShard(from))
+	for h := range sim.Host(g.Nodes) {
+		if h != to {
+			g.add(0, &sim.CutBus{From: to, To: h})
+		}
+	}
+	g.add(0, g.migration(true, from, to))
+	g.add(silence, &sim.Heal{})
 }
 
 // interruptImport replaces or pauses the master on one side of a slow atomic migration.

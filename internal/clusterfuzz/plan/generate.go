@@ -18,6 +18,16 @@ type Options struct {
 	Upgrade, Rollback bool
 }
 
+// MaxNodes returns the size of the largest cluster that a schedule can have.
+func (o Options) MaxNodes() int {
+	if o.Replicas < 0 {
+		return o.Shards * (1 + maxDrawnReplicas)
+	}
+	return o.Shards * (1 + o.Replicas)
+}
+
+const maxDrawnReplicas = 2
+
 // Node timeouts, in milliseconds.
 const (
 	shortTimeout = 1000
@@ -45,7 +55,7 @@ type choice struct {
 func Generate(seed uint64, opts Options) *sim.Schedule {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0x636c7573746572)), Options: opts}
 	if g.Replicas < 0 {
-		g.Replicas = 1 + g.IntN(2)
+		g.Replicas = 1 + g.IntN(maxDrawnReplicas)
 	}
 	g.Setup = sim.Setup{
 		Seed: seed, Nodes: g.Shards * (1 + g.Replicas), Masters: g.Shards, Timeout: shortTimeout, Validity: 10 * g.IntN(2), Barrier: 1, Meet: true,
@@ -78,6 +88,7 @@ func (g *generator) themes() []choice {
 		{0, weightIf(Failover|Migrate|AtomicMigrate|Membership, 8), g.maintenance},
 		{Kill, 3, g.loseMaster},
 		{Partition, 1, g.isolateMaster},
+		{Partition | AtomicMigrate, 2, g.stallHandoff},
 		{0, weightIf(Partition|Failover|AtomicMigrate, 7), g.contest},
 		{0, weightIf(All, 4), g.chaos},
 	}
@@ -100,6 +111,14 @@ func (g *generator) pick(choices []choice) bool {
 		}
 	}
 	return true
+}
+
+// once makes each choice drop out after it was drawn.
+func once(choices []choice) []choice {
+	for i, c := range choices {
+		choices[i].add = func() { c.add(); choices[i].weight = 0 }
+	}
+	return choices
 }
 
 // add appends an op, unless its kind of fault is disabled.
@@ -173,20 +192,22 @@ func (g *generator) maintenance() {
 			}
 		}
 	}
-	steps := []choice{
-		{Migrate, 4, migrate(false)},
-		{AtomicMigrate, 5, migrate(true)},
-		{Failover, 5, func() {
+	failover := func(hinder func(shard int)) func() {
+		return func() {
 			shard := g.IntN(g.Shards)
-			if g.IntN(2) == 0 {
-				g.slow(shard, shard)
-			} else {
-				for _, h := range g.members(shard) {
-					g.add(0, &sim.Lag{Host: h, Ms: g.millis(600, 1500)})
-				}
-			}
+			hinder(shard)
 			g.add(g.between(100, 400), &sim.Switch{Slot: g.anchor(shard)})
-		}},
+		}
+	}
+	steps := once([]choice{
+		{Migrate, 4, migrate(false)},
+		{AtomicMigrate, 6, migrate(true)},
+		{Failover, 2, failover(func(shard int) { g.slow(shard, shard) })},
+		{Failover | Lag, 6, failover(func(shard int) { // the master stays paused until its replicas have caught up
+			for _, h := range g.members(shard) {
+				g.add(0, &sim.Lag{Host: h, Ms: g.millis(1400, 2000)})
+			}
+		})},
 		{Membership, 2, g.rejoin},
 		{Partition | Lag, 2, func() { // a partial resynchronization, with writes that the replica has missed
 			shard := g.IntN(g.Shards)
@@ -199,7 +220,7 @@ func (g *generator) maintenance() {
 			g.add(0, &sim.Kill{Host: h})
 			g.add(g.between(0, 500), &sim.Start{Host: h})
 		}},
-	}
+	})
 	for range g.between(3, 4) {
 		g.add(g.between(100, 400), &sim.Wait{})
 		g.pick(steps)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -92,6 +93,7 @@ func (c *client) route(ctx context.Context, s uint16) int {
 type reply struct {
 	outcome history.Outcome
 	err     string
+	timeout bool
 	node    int
 	cmds    []*redis.Cmd
 }
@@ -151,7 +153,7 @@ func (c *client) sendTo(ctx context.Context, node int, asking bool, commands [][
 		if err == nil || errors.Is(err, redis.Nil) || commands[i][0] == "WAIT" {
 			continue
 		}
-		r.outcome, r.err = history.Unknown, err.Error()
+		r.outcome, r.err, r.timeout = history.Unknown, err.Error(), os.IsTimeout(err)
 		code, _, _ := strings.Cut(r.err, " ")
 		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" || isReply(err) && slices.Contains(refusals, code) {
 			r.outcome = history.Refused
@@ -197,7 +199,7 @@ func (c *client) run(ctx context.Context, op history.Op, wait bool) history.Op {
 	}
 	op.Client, op.Call = c.id, c.w.cfg.Now()
 	r := c.send(ctx, op.Key, commands...)
-	op.Return, op.Outcome, op.Err, op.Node = c.w.cfg.Now(), r.outcome, r.err, r.node
+	op.Return, op.Outcome, op.Err, op.TimedOut, op.Node = c.w.cfg.Now(), r.outcome, r.err, r.timeout, r.node
 	if op.Outcome == history.OK {
 		if err := readResult(&op, r.cmds[last]); err != nil {
 			op.Outcome, op.Err = history.Unknown, err.Error()
