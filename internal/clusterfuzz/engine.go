@@ -182,6 +182,8 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 			stats.Remarks = append(stats.Remarks, "the target failed as the oracle did: "+v.Key())
 		case ca.Kind == cause.Invariant && e.baseline != nil && e.baseline.Listed(verdict.Cause{Key: cause.Stable(ca.Key())}) != "":
 			stats.Accepted = map[string]uint64{ca.Key(): 1}
+		case sus.isRare(ctx):
+			stats.Remarks = append(stats.Remarks, "the target failed once in three runs, as Redis does now and then: "+v.Key())
 		default:
 			found = append(found, triage.Candidate{Subject: sus})
 		}
@@ -219,7 +221,7 @@ func measures(target, judge *record.Run) map[string]float64 {
 }
 
 // nodesPerCPU bounds the nodes that run at once. Many more would starve the relays, and the clusters would fail by themselves.
-const nodesPerCPU = 24
+const nodesPerCPU = 18
 
 // Workers returns how many episodes run at once. Confirmation and reduction take their clusters from the same allowance.
 func (e *Engine) Workers() int {

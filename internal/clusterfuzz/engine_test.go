@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/sync/semaphore"
@@ -70,5 +71,25 @@ func TestOracleIsTheJudge(t *testing.T) {
 	}
 	if g := investigate(t, fakeEngine(1)); g.Noise == 0 || g.Learnable() {
 		t.Errorf("the oracle fails in the reruns: %+v", g)
+	}
+}
+
+func TestKnownRaceMustComeAgain(t *testing.T) {
+	for _, c := range []struct {
+		check           record.Check
+		failures, found int
+	}{{record.Saved, 1, 0}, {record.Saved, 2, 1}, {record.Votes, 1, 1}} {
+		e := fakeEngine(0)
+		var runs atomic.Int32
+		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
+			run := &record.Run{Complete: true}
+			if side.New != nil && int(runs.Add(1)) <= c.failures {
+				run.Violations = append(run.Violations, record.Violated(c.check, "broken", ""))
+			}
+			return run, nil
+		}
+		if stats, found, err := e.Episode(t.Context(), 1); err != nil || len(found) != c.found || len(stats.Remarks) != 1-c.found {
+			t.Errorf("%+v: %d candidates, remarks %q, %v", c, len(found), stats.Remarks, err)
+		}
 	}
 }

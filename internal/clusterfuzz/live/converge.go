@@ -108,7 +108,7 @@ func compareViews(all views, members int, epochs bool) *record.Violation {
 	for i, v := range all {
 		if v.self.Master != "" {
 			if master := all.byID(v.self.Master); master == nil || master.self.Master != "" {
-				return fails("a replica follows a node that is not a running master", "%s follows %s", v.name, v.self.Master)
+				return fails(chainedReplica, "%s follows %s", v.name, v.self.Master)
 			}
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -21,6 +22,8 @@ const (
 	maxStretch = 3
 	// hangLimit is how long a node may fail to answer.
 	hangLimit = 20 * time.Second
+	// dataLimit is how long keys may be misplaced or differ on a replica while all nodes agree.
+	dataLimit = 6 * time.Second
 	// stallLimit is how long writes may time out in a converged cluster that has had no fault.
 	stallLimit = 2 * time.Second
 )
@@ -33,14 +36,18 @@ func (c *cluster) interval() time.Duration {
 // so the limit stretches on a busy machine. Beyond maxStretch the run is given up without a verdict.
 func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *record.Violation) error {
 	began := time.Now()
+	var wrongData time.Duration
 	for spent := time.Duration(0); ; spent += c.interval() {
 		v := check()
+		if wrongData += c.interval(); v == nil || v.Check != record.Placement && v.Check != record.ReplicasSame {
+			wrongData = 0
+		}
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case v == nil:
 			return nil
-		case spent >= limit:
+		case spent >= limit || wrongData > dataLimit:
 			return v
 		case time.Since(began) > maxStretch*limit:
 			c.locked(func() { c.run.Starved = true })
@@ -107,8 +114,15 @@ func (c *cluster) poll(ctx context.Context, m *member) (*view, error) {
 	return v, nil
 }
 
-// ConfigEpochFalls is the cause of a violation that Redis shows after some failovers (docs/findings.md).
-const ConfigEpochFalls = "the config epoch of a master falls"
+const (
+	configEpochFalls = "the config epoch of a master falls"
+	chainedReplica   = "a replica follows a node that is not a running master"
+)
+
+// KnownRace reports whether Redis itself is known to show a violation now and then (docs/findings.md).
+func KnownRace(v *record.Violation) bool {
+	return v.Check == record.Saved || v.Cause == configEpochFalls || strings.HasSuffix(v.Cause, chainedReplica)
+}
 
 // checkEpochs compares two views of one node. voted is an epoch in which the node had voted before the second was taken.
 //
@@ -125,7 +139,7 @@ func checkEpochs(name string, before, now *view, voted uint64) *record.Violation
 		return record.Violated(record.EpochsRise, "the current epoch falls", "%s: from %d to %d", name, was, current)
 	}
 	if !before.self.Slots.Empty() && !now.self.Slots.Empty() && now.self.Epoch < before.self.Epoch {
-		return record.Violated(record.EpochsRise, ConfigEpochFalls, "%s: from %d to %d", name, before.self.Epoch, now.self.Epoch)
+		return record.Violated(record.EpochsRise, configEpochFalls, "%s: from %d to %d", name, before.self.Epoch, now.self.Epoch)
 	}
 	return nil
 }

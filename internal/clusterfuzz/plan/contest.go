@@ -39,12 +39,12 @@ func (g *generator) delay(a, b int, ms sim.Millis) {
 // splitVote kills a master and leaves its replicas one vote short for two attempts: some requests or votes are held back, or the votes
 // arrive during the next attempt.
 func (g *generator) splitVote() {
-	shard, how := g.IntN(g.Shards), g.IntN(4)
+	shard, how := g.IntN(g.Shards), min(g.IntN(6), 2)
 	g.add(100, &sim.Behead{Slot: g.anchor(shard)})
 	for i := range g.Shards - 1 - g.Shards/2 {
 		g.eachLink(shard, (shard+1+i)%g.Shards, func(candidate, voter sim.Host) {
 			late := &sim.Delay{From: voter, To: candidate, Ms: 5400}
-			g.add(0, []sim.Op{&sim.CutBus{From: candidate, To: voter}, &sim.CutBus{From: voter, To: candidate}, late, late}[how])
+			g.add(0, []sim.Op{&sim.CutBus{From: candidate, To: voter}, &sim.CutBus{From: voter, To: candidate}, late}[how])
 		})
 	}
 	g.add(g.between(7500, 8500), &sim.Heal{})

@@ -39,6 +39,7 @@ func (w *Workload) connect(node int) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		Addr: w.cfg.Nodes[node].Addr.String(), Protocol: 2, DisableIdentity: true, MaxRetries: -1, DialerRetries: 1, PoolSize: 4,
 		DialTimeout: replyTimeout, ReadTimeout: replyTimeout, ReadBufferSize: 4 << 10, WriteBufferSize: 1 << 10,
+		PipelinePoolSize: -1, // WAIT must use the connection of the pipelined write before it
 	})
 }
 
