@@ -53,6 +53,7 @@ func (u *Upstream) Apply(b []byte) error {
 				came = in.begun
 			}
 			if !in.open {
+				u.downstream.propagation.Commit() // now, or a promotion would make the commands this node's own writes
 				u.downstream.Feed(came)
 				in.begun = nil
 			}

@@ -78,6 +78,7 @@ func (d *Downstream) FailingOver() bool { return d.failover != nil }
 func (d *Downstream) Propagate(unit []byte, commands int64, size int) {
 	switch {
 	case d.upstream.Following() != nil: // a replica's offset is that of its master's stream
+	case d.upstream.Master != nil: // so is that of a node whose promotion is pending
 	case d.Backlog.Active():
 		if c := d.Clients.Current; c != nil && c.Slot != client.NoSlot && d.Settings.SlotStats.Net {
 			if u := d.stats.Slots.Of(c.Slot); u != nil {
