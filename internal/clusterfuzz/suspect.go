@@ -124,7 +124,7 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (*triage
 		return nil, err
 	}
 	g := triage.Group{OutOfTime: err != nil}
-	if p.holds(s.violation) && s.opts.Schedule == nil {
+	if p.holds(s.violation) && s.opts.Schedule == nil && reducing.Err() == nil {
 		small, tries := s.reduce(reducing)
 		if len(small.Events) < len(s.schedule.Events) {
 			if reduced, err := s.prove(ctx, small, times, 1); err == nil && reduced.holds(s.violation) {
