@@ -118,11 +118,16 @@ type PacedNode interface {
 	SetPace(Pace)
 }
 
-// Telling is implemented by a node that can signal when its log grows.
-type Telling interface {
+// LogNotifier is implemented by a node that can signal when its log grows.
+type LogNotifier interface {
 	// Told returns a channel that is closed when the node next logs something.
 	Told() <-chan struct{}
 }
+
+// Telling is the former name of [LogNotifier].
+//
+// Deprecated: Use [LogNotifier].
+type Telling = LogNotifier
 
 // Housed is implemented by a node whose working directory is on this machine.
 type Housed interface {

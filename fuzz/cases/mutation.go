@@ -352,7 +352,7 @@ func excluded(c *scenario.Case, st *scenario.Step) bool {
 		return true
 	}
 	name, names := strings.ToLower(strings.ReplaceAll(what, " ", "|")), strings.Count(what, " ")+1
-	if varies.NotSent(varies.Cases, name) != "" || asksForAll(st, what, names) && varies.NotSent(varies.CasesWhole, name) != "" {
+	if varies.NotSent(varies.Cases, name) != "" || asksForAll(st, what, names) && varies.NotSent(varies.CasesComplete, name) != "" {
 		return true
 	}
 	return slices.ContainsFunc(st.Words[:min(names, len(st.Words))], hasNUL)

@@ -13,9 +13,14 @@ const (
 	Streams Engine = 1 << iota
 	// Cases is fuzz cases, which mutates recorded cases and masks the replies.
 	Cases
-	// CasesWhole is fuzz cases, but only for a call without arguments that narrow the reply.
-	CasesWhole
+	// CasesComplete is fuzz cases, but only for a call without arguments that narrow the reply.
+	CasesComplete
 )
+
+// CasesWhole is the former name of [CasesComplete].
+//
+// Deprecated: Use [CasesComplete].
+const CasesWhole = CasesComplete
 
 // entry is a command that some engines do not send.
 type entry struct {
@@ -62,7 +67,7 @@ var entries = []entry{
 	{"memory|usage", Streams, "it depends on the allocator"},
 	{"object|freq", Streams, "it is an estimate"},
 	{"function|stats", Streams, "lists engines with counts of memory"},
-	{"info", CasesWhole, "describes the server's own memory, threads and event loop"},
+	{"info", CasesComplete, "describes the server's own memory, threads and event loop"},
 
 	// These depend on the clock.
 	{"acl|log", Streams, "shows ages"},
@@ -73,9 +78,9 @@ var entries = []entry{
 	{"waitaof", Streams, "waits for a disk"},
 
 	// These never change, or come in hash table order.
-	{"command", Streams | CasesWhole, "a quarter of a megabyte that never changes, in no order; fixtures/commands has it"},
-	{"command|docs", Streams | CasesWhole, "half a megabyte that never changes, in no order; fixtures/commands has it"},
-	{"command|list", Streams | CasesWhole, "long, in no order, and never changes"},
+	{"command", Streams | CasesComplete, "a quarter of a megabyte that never changes, in no order; fixtures/commands has it"},
+	{"command|docs", Streams | CasesComplete, "half a megabyte that never changes, in no order; fixtures/commands has it"},
+	{"command|list", Streams | CasesComplete, "long, in no order, and never changes"},
 	{"command|info", Streams, "without names a quarter of a megabyte; a scene asks for some"},
 	{"function|list", Streams, "functions come in hash table order, in nested replies"},
 	{"script|kill", Streams, "there is never a running script"},

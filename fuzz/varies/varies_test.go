@@ -36,7 +36,7 @@ func TestNotSent(t *testing.T) {
 		{"shutdown", Cases, false},
 		{"restore", Streams, true},
 		{"restore", Cases, false},
-		{"info", CasesWhole, false},
+		{"info", CasesComplete, false},
 		{"info", Cases, true},
 		{"get", Streams, true},
 		{"acl|genpass", Cases, false},

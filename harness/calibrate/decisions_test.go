@@ -83,7 +83,7 @@ func TestWindows(t *testing.T) {
 func TestDecisions(t *testing.T) {
 	d := &Decisions{}
 	add := func(name, text string, s State) {
-		res := &verdict.Result{Case: name, Sides: map[verdict.Witness]*verdict.Side{verdict.Target: {Ledgers: map[string][]byte{"a": []byte(text)}}}}
+		res := &verdict.Result{Case: name, Sides: map[verdict.Source]*verdict.Side{verdict.Target: {Ledgers: map[string][]byte{"a": []byte(text)}}}}
 		if err := d.Add(res, s); err != nil {
 			t.Error(err)
 		}

@@ -55,7 +55,7 @@ func parse(t *testing.T) *scenario.Case {
 // result is what c came to if its step with that text went so.
 func result(t *testing.T, c *scenario.Case, text string, v verdict.Verdict, oracle, target *verdict.Answer) *verdict.Result {
 	t.Helper()
-	res := &verdict.Result{Verdict: v, Sides: map[verdict.Witness]*verdict.Side{}}
+	res := &verdict.Result{Verdict: v, Sides: map[verdict.Source]*verdict.Side{}}
 	for _, st := range c.Steps() {
 		step := verdict.Step{Line: st.Line, Text: st.Text(), Verdict: verdict.Pass, Oracle: &verdict.Answer{}, Target: &verdict.Answer{}}
 		if st.Text() == text {

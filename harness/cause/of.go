@@ -28,7 +28,7 @@ func OfStep(c *scenario.Case, res *verdict.Result, step *verdict.Step) []Cause {
 	}
 	var out []Cause
 	for _, side := range []struct {
-		w verdict.Witness
+		w verdict.Source
 		a *verdict.Answer
 	}{{verdict.Oracle, step.Oracle}, {verdict.Target, step.Target}} {
 		if side.a != nil && side.a.Fault != nil {
@@ -82,7 +82,7 @@ func Unexecuted(res *verdict.Result) bool {
 	return strings.HasPrefix(step.Target.Lines[0], NotExecuted) && !BeforeItRan(step.Oracle.Lines[0])
 }
 
-func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdict.Witness, f *verdict.Fault) Cause {
+func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdict.Source, f *verdict.Fault) Cause {
 	first, _, _ := strings.Cut(f.Detail, "\n")
 	out := Cause{Title: fmt.Sprintf("%s: %s at %s: %s", w, f.Kind, describe(c, step), first)}
 	oracle := w == verdict.Oracle

@@ -47,7 +47,7 @@ func result(v verdict.Verdict, name string) *verdict.Result {
 			},
 			{Line: 12, Phase: "one", Text: "a GET y", Verdict: verdict.Pass},
 		},
-		Sides: map[verdict.Witness]*verdict.Side{},
+		Sides: map[verdict.Source]*verdict.Side{},
 	}
 	if v == verdict.Pass {
 		return res
@@ -72,7 +72,7 @@ func result(v verdict.Verdict, name string) *verdict.Result {
 		res.Reason = "cluster.redirect_reply_contract_violation"
 	}
 	res.Steps = append(res.Steps, bad)
-	for _, w := range []verdict.Witness{verdict.Oracle, verdict.Target} {
+	for _, w := range []verdict.Source{verdict.Oracle, verdict.Target} {
 		res.Sides[w] = &verdict.Side{
 			Transcript: []byte("transcript of " + w),
 			Frames: []verdict.Frame{

@@ -11,9 +11,9 @@ import (
 
 // Capture returns the traffic of the sides as a pcapng file with one interface per side; see package capture. It returns nil if there is no
 // traffic.
-func Capture(sides map[verdict.Witness]*verdict.Side) ([]byte, error) {
+func Capture(sides map[verdict.Source]*verdict.Side) ([]byte, error) {
 	var names []string
-	for _, role := range []verdict.Witness{verdict.Oracle, verdict.Target} {
+	for _, role := range []verdict.Source{verdict.Oracle, verdict.Target} {
 		if side := sides[role]; side != nil && len(side.Frames) > 0 {
 			names = append(names, string(role))
 		}
@@ -27,7 +27,7 @@ func Capture(sides map[verdict.Witness]*verdict.Side) ([]byte, error) {
 		return nil, err
 	}
 	for _, name := range names {
-		for _, f := range sides[verdict.Witness(name)].Frames {
+		for _, f := range sides[verdict.Source(name)].Frames {
 			src, err := netip.ParseAddrPort(f.Src)
 			if err != nil {
 				return nil, fmt.Errorf("capture: %s: %w", name, err)

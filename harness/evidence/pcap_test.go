@@ -43,11 +43,11 @@ func TestCapture(t *testing.T) {
 	if none, err := Capture(nil); none != nil || err != nil {
 		t.Errorf("a capture of nothing: %d bytes, %v", len(none), err)
 	}
-	v6 := map[verdict.Witness]*verdict.Side{verdict.Target: {Frames: []verdict.Frame{{At: at, Src: "[::1]:1", Dst: "[::1]:2", Data: []byte("x")}}}}
+	v6 := map[verdict.Source]*verdict.Side{verdict.Target: {Frames: []verdict.Frame{{At: at, Src: "[::1]:1", Dst: "[::1]:2", Data: []byte("x")}}}}
 	if data, err := Capture(v6); err != nil || len(data) == 0 {
 		t.Errorf("IPv6: %v", err)
 	}
-	bad := map[verdict.Witness]*verdict.Side{verdict.Target: {Frames: []verdict.Frame{{Src: "p", Dst: "a", Data: []byte("x")}}}}
+	bad := map[verdict.Source]*verdict.Side{verdict.Target: {Frames: []verdict.Frame{{Src: "p", Dst: "a", Data: []byte("x")}}}}
 	if _, err := Capture(bad); err == nil {
 		t.Error("addresses that are none were accepted")
 	}

@@ -233,7 +233,7 @@ func CaseFiles(res *verdict.Result, entry *CaseEntry) ([]File, error) {
 	}
 	add("repro.case", res.CaseText)
 	add("diff.txt", []byte(DiffText(entry)))
-	for _, w := range []verdict.Witness{verdict.Oracle, verdict.Target} {
+	for _, w := range []verdict.Source{verdict.Oracle, verdict.Target} {
 		side := res.Sides[w]
 		if side == nil {
 			continue

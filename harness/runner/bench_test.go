@@ -21,7 +21,7 @@ func BenchmarkLockstep(b *testing.B) {
 	}{{"one-side", 1}, {"two-sides", 2}} {
 		b.Run(mode.name, func(b *testing.B) {
 			r := &run{c: c, res: &verdict.Result{}}
-			for _, w := range []verdict.Witness{verdict.Target, verdict.Oracle}[:mode.sides] {
+			for _, w := range []verdict.Source{verdict.Target, verdict.Oracle}[:mode.sides] {
 				s := newSide(w, &fakeDriver{Product: "redis"}, Config{Seed: 1}, nil, nil)
 				s.trace = nil // otherwise the trace of a million steps would be measured too
 				r.sides = append(r.sides, s)

@@ -120,7 +120,7 @@ func newLead(of bool) *lead {
 }
 
 // settle publishes the reference's answer.
-func (l *lead) settle(w verdict.Witness, a *verdict.Answer) {
+func (l *lead) settle(w verdict.Source, a *verdict.Answer) {
 	if l != nil && w == verdict.Oracle {
 		l.lines = a.Lines
 		close(l.done)

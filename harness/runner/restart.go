@@ -28,7 +28,7 @@ type proof struct {
 }
 
 // stateOf returns the cache key for a side, its server and the shape of a nodes.conf.
-func stateOf(w verdict.Witness, d oracle.Driver, shape string) string {
+func stateOf(w verdict.Source, d oracle.Driver, shape string) string {
 	return string(w) + "\n" + d.Identity().String() + "\n" + shape
 }
 

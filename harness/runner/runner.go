@@ -148,7 +148,7 @@ func newRun(c *scenario.Case, cfg Config) *run {
 	r := &run{cfg: cfg, foreign: !cfg.Explore && isForeign(c, cfg.Oracle), c: c, steps: readMasked(c), res: &verdict.Result{
 		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
 		Mode: cfg.Mode, Seed: cfg.Seed, Verdict: verdict.Pass, Started: time.Now(), CaseText: scenario.Format(c),
-		Sides: map[verdict.Witness]*verdict.Side{},
+		Sides: map[verdict.Source]*verdict.Side{},
 	}}
 	r.res.InputDigest = r.inputDigest()
 	return r

@@ -22,7 +22,7 @@ import (
 
 // side is the nodes of one driver and their puppets. Only one goroutine uses it at a time.
 type side struct {
-	role          verdict.Witness
+	role          verdict.Source
 	driver        oracle.Driver // starts its nodes
 	oracle        oracle.Driver // starts nodes with make=oracle; equals driver on the oracle side
 	seed          uint64
@@ -70,7 +70,7 @@ type side struct {
 }
 
 // newSide returns a side on which nothing has started. c may be nil. The steps determine which nodes get relays.
-func newSide(w verdict.Witness, d oracle.Driver, cfg Config, c *scenario.Case, steps []*Reading) *side {
+func newSide(w verdict.Source, d oracle.Driver, cfg Config, c *scenario.Case, steps []*Reading) *side {
 	s := &side{
 		role: w, driver: d, lag: lag(cfg.Lag), proven: cfg.Proven, retryPing: cfg.Again != nil, oracle: cfg.Oracle, seed: cfg.Seed,
 		starts: cfg.starts, names: newNames(),

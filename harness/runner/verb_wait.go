@@ -265,7 +265,7 @@ func (n *node) logged() <-chan struct{} {
 	if n == nil {
 		return nil
 	}
-	if t, ok := n.live.(oracle.Telling); ok {
+	if t, ok := n.live.(oracle.LogNotifier); ok {
 		return t.Told()
 	}
 	return nil

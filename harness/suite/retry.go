@@ -152,7 +152,7 @@ func (a *Retry) byCause(pending []int, cases []*scenario.Case, results []*verdic
 // rerun runs one case again, at most limit times, and returns the result that counts.
 func (s *suite) rerun(ctx context.Context, i, limit int) *verdict.Result {
 	first := s.results[i]
-	again := &verdict.Again{}
+	again := &verdict.Retries{}
 	var last *verdict.Result
 	for again.Plays < limit && again.Came == 0 {
 		last = s.Play(ctx, s.cases[i], s.admission.Starts(), true)

@@ -2,14 +2,19 @@ package verdict
 
 import "time"
 
-// Witness is the source of an answer.
-type Witness string
+// Source says where an answer comes from.
+type Source string
+
+// Witness is the former name of [Source].
+//
+// Deprecated: Use [Source].
+type Witness = Source
 
 // A step has up to three answers.
 const (
-	Recorded Witness = "recorded" // the expected block of the case file
-	Oracle   Witness = "oracle"   // real Redis, live
-	Target   Witness = "target"   // the server under test
+	Recorded Source = "recorded" // the expected block of the case file
+	Oracle   Source = "oracle"   // real Redis, live
+	Target   Source = "target"   // the server under test
 )
 
 // Answer is one side's answer to one step, in canonical text: values are folded to names ($a.id) and masks are applied. Raw is the same
@@ -90,7 +95,7 @@ type Result struct {
 	// Hurried is the discarded result of a run with an accelerated clock. It is empty unless the case was rerun in real time.
 	Hurried string
 	// Again counts the retries of a case that did not pass. It is nil if there were none.
-	Again *Again
+	Again *Retries
 	// Steps lists every step reached, in order.
 	Steps    []Step
 	Started  time.Time
@@ -100,7 +105,7 @@ type Result struct {
 	// CaseText is the case in canonical form, the content of repro.case.
 	CaseText []byte
 	// Sides holds what each live side leaves as evidence.
-	Sides map[Witness]*Side
+	Sides map[Source]*Side
 }
 
 // Cause is one difference between the sides, or one fault of a server.

@@ -2,16 +2,21 @@ package verdict
 
 import "fmt"
 
-// Again counts the retries of a case that did not pass. Each retry runs alone.
-type Again struct {
+// Retries counts the retries of a case that did not pass. Each retry runs alone.
+type Retries struct {
 	Plays int // the number of retries
 	Came  int // the retries that did not pass either
-	// First is the first result of a flaky case. It does not count; the result that holds this Again is that of the last retry. First is
+	// First is the first result of a flaky case. It does not count; the result that holds these counts is that of the last retry. First is
 	// nil if the first result counts.
 	First *Result
 }
 
-func (a *Again) String() string { return fmt.Sprintf("%d of %d", a.Came, a.Plays) }
+// Again is the former name of [Retries].
+//
+// Deprecated: Use [Retries].
+type Again = Retries
+
+func (a *Retries) String() string { return fmt.Sprintf("%d of %d", a.Came, a.Plays) }
 
 // Unsteady is the old name of [Result.Flaky].
 //

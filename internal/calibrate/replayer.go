@@ -27,7 +27,7 @@ const replayTimeout = 20 * time.Second
 
 func (p *replayer) start() error {
 	cmd := exec.Command(p.exe)
-	cmd.Env = append(os.Environ(), planted.PlayEnv+"=1")
+	cmd.Env = append(os.Environ(), planted.ReplayEnv+"=1")
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return err

@@ -124,9 +124,9 @@ func (n *loan) Log() string  { return strings.TrimPrefix(n.Node.Log(), n.earlier
 // NextReport implements crash.Watched.
 func (n *loan) NextReport() *crash.Report { return crash.Survived(n.Node) }
 
-// Told implements oracle.Telling.
+// Told implements oracle.LogNotifier.
 func (n *loan) Told() <-chan struct{} {
-	if t, ok := n.Node.(oracle.Telling); ok {
+	if t, ok := n.Node.(oracle.LogNotifier); ok {
 		return t.Told()
 	}
 	return nil

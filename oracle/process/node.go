@@ -86,7 +86,7 @@ func (n *node) watch(inc *incarnation, mark int) {
 	}, inc.done)
 }
 
-// Told implements oracle.Telling.
+// Told implements oracle.LogNotifier.
 func (n *node) Told() <-chan struct{} { return n.log.Grown() }
 
 func (n *node) ReadFile(name string) ([]byte, error) {

@@ -1,11 +1,16 @@
 package planted
 
-// TapeEnv names the directory in which a process records the inputs of its cores. With PlayEnv, a process replays such tapes instead of
+// TapeEnv names the directory in which a process records the inputs of its cores. With ReplayEnv, a process replays such tapes instead of
 // being a node. See package tape.
 const (
-	TapeEnv = "SLOTNODE_TAPES"
-	PlayEnv = "SLOTNODE_PLAY"
+	TapeEnv   = "SLOTNODE_TAPES"
+	ReplayEnv = "SLOTNODE_PLAY"
 )
+
+// PlayEnv is the former name of [ReplayEnv].
+//
+// Deprecated: Use [ReplayEnv].
+const PlayEnv = ReplayEnv
 
 // Start receives the configuration of each new core, and may change it. It may be nil.
 var Start func(cfg any)

@@ -10,7 +10,7 @@ import (
 
 // Main is called first by a node that was built with faults. It returns, unless the process is to replay tapes.
 func Main() {
-	if os.Getenv(planted.PlayEnv) != "" {
+	if os.Getenv(planted.ReplayEnv) != "" {
 		if err := Serve(os.Stdin, os.Stdout, func(fault int) { planted.Chosen = fault }); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
