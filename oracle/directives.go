@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -32,13 +33,7 @@ func Defaults(knows func(directive string) bool) [][2]string {
 		// Redis after 8.6 requires TLS on the bus unless this is off. Redis 8.6 does not have the directive.
 		{"cluster-bus-port-protected-mode", "no"},
 	}
-	var out [][2]string
-	for _, d := range all {
-		if knows == nil || knows(d[0]) {
-			out = append(out, d)
-		}
-	}
-	return out
+	return slices.DeleteFunc(all, func(d [2]string) bool { return knows != nil && !knows(d[0]) })
 }
 
 // ConfText returns a configuration file: base, then extra. A directive in extra overrides all those of the same name in base. Names are
@@ -50,10 +45,7 @@ func ConfText(base, extra [][2]string) string {
 	}
 	var b strings.Builder
 	line := func(d [2]string) {
-		v := d[1]
-		if v == "" {
-			v = `""`
-		}
+		v := cmp.Or(d[1], `""`)
 		b.WriteString(d[0] + " " + v + "\n")
 	}
 	for _, d := range base {

@@ -33,7 +33,7 @@ type Identity struct {
 
 // String returns the form used in logs: "redis 8.6.3, process, debian redis-server 5:8.6.3-1".
 func (id Identity) String() string {
-	parts := []string{strings.TrimSpace(id.Product + " " + id.Version), string(id.How)}
+	parts := []string{id.Short(), string(id.How)}
 	if id.Source != "" {
 		parts = append(parts, id.Source)
 	}

@@ -10,8 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/commands"
+	"github.com/slotdiff/slotdiff/fuzz/packets"
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
@@ -29,8 +32,10 @@ type reading struct {
 	goal          float64
 }
 
-// benchmarks is filled by the files of the engines.
-var benchmarks []benchmark
+var benchmarks = []benchmark{
+	{"bus", "fuzz bus with generation, comparison and state checks, against the same packets and fences alone", benchBus},
+	{"commands", "command pairs of fuzz commands with state checks, against the same bytes over plain sockets", benchCommands},
+}
 
 func benchCommand() *cobra.Command {
 	var s session
@@ -84,10 +89,7 @@ func bench(ctx context.Context, s *session, names []string, rounds int, check bo
 		}
 		missed = printReadings(s.stdout, b, got) || missed
 	}
-	if missed && check {
-		return &exitError{code: verdict.ExitDivergence}
-	}
-	return nil
+	return failIf(missed && check, nil)
 }
 
 // printReadings reports whether a goal was missed.
@@ -102,4 +104,40 @@ func printReadings(w io.Writer, b benchmark, got []reading) (missed bool) {
 		fmt.Fprintf(w, "  %-10s %9.0f %s, %.2f of %.0f (goal %.2f%s)\n", r.what, r.rate, r.unit, ratio, r.ceiling, r.goal, note)
 	}
 	return missed
+}
+
+// benchEpisodes is how many episodes each pair of nodes runs per round.
+const benchEpisodes = 6
+
+func benchBus(ctx context.Context, s *sides.Sides, rounds int) ([]reading, error) {
+	list, err := quirks.Load()
+	if err != nil {
+		return nil, err
+	}
+	e, err := packets.New(campaign.Env{Oracle: s.Oracle, Target: s.Target, Quirks: list}, 0)
+	if err != nil {
+		return nil, err
+	}
+	speed, err := e.Bench(ctx, 1, rounds, benchEpisodes)
+	if err := errors.Join(err, e.Close()); err != nil {
+		return nil, err
+	}
+	return []reading{{"fenced", speed.Packets, speed.Ceiling, "packets/s", 0.85}}, nil
+}
+
+func benchCommands(ctx context.Context, s *sides.Sides, rounds int) (out []reading, err error) {
+	for _, m := range []struct {
+		what     string
+		commands int
+		lockstep bool
+		goal     float64
+	}{{"windowed", 100_000, false, 0.7}, {"lockstep", 20_000, true, 0.9}} {
+		e := commands.New(commands.Options{Oracle: s.Oracle, Target: s.Target, Commands: m.commands, Lockstep: m.lockstep, ShrinkBudget: -1})
+		speed, err := e.Bench(ctx, 1, rounds)
+		if err := errors.Join(err, e.Close()); err != nil {
+			return nil, err
+		}
+		out = append(out, reading{m.what, speed.Pairs, speed.Ceiling, "pairs/s", m.goal})
+	}
+	return out, nil
 }

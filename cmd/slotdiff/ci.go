@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -89,10 +90,7 @@ func repoFile(file string) string {
 	if info, err := os.Stat(abs); err != nil || !info.Mode().IsRegular() {
 		return ""
 	}
-	root := os.Getenv("GITHUB_WORKSPACE")
-	if root == "" {
-		root = "."
-	}
+	root := cmp.Or(os.Getenv("GITHUB_WORKSPACE"), ".")
 	if root, err = filepath.Abs(root); err != nil {
 		return ""
 	}

@@ -50,10 +50,7 @@ the output. It does not hide keys, values or addresses.`,
 			if printer.ShowedPassword {
 				cmd.PrintErrln("warning: the output contains passwords; use --redact before you share it")
 			}
-			if err != nil {
-				return fmt.Errorf("decode %s: %w", args[0], err)
-			}
-			return nil
+			return prefixed("decode "+args[0], err)
 		},
 	}
 	cmd.Flags().StringSliceVar(&printer.Nodes, "node", nil, "show only the traffic of these `nodes`: id prefix, IP address, port or IP:PORT")

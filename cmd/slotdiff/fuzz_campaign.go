@@ -223,10 +223,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	if err != nil {
 		return &exitError{verdict.ExitUsage, err}
 	}
-	if sum.ExitCode == verdict.ExitOK {
-		return nil
-	}
-	return &exitError{code: sum.ExitCode}
+	return exitWith(sum.ExitCode, nil)
 }
 
 // afterSetUp charges a slow set-up to the campaign's duration, of which it leaves at least a third. It returns the rest of both.
@@ -302,12 +299,7 @@ func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 	if file, isFile := s.stdout.(*os.File); isFile {
 		opts.Terminal = report.Terminal(file).Live
 	}
-	if f.oracle != defaultOracle {
-		opts.Triage.OracleFlag = f.oracle
-	}
-	if f.target != defaultTarget {
-		opts.Triage.TargetFlag = f.target
-	}
+	opts.Triage.OracleFlag, opts.Triage.TargetFlag = f.namedServers()
 	if f.control {
 		opts.Triage.Command = "control"
 	}
@@ -322,11 +314,6 @@ func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 // replayOf returns the replay command for a case file, with the flags that differ from the defaults.
 func replayOf(ctx context.Context, file string, o *suiteOptions) string {
 	r := evidence.Replay{Case: filepath.ToSlash(file), Mode: "strict", Seed: o.seed, Flags: evidence.Flags(nil, loopback.In(ctx).Nets())}
-	if o.oracle != defaultOracle {
-		r.Oracle = o.oracle
-	}
-	if o.target != defaultTarget {
-		r.Target = o.target
-	}
+	r.Oracle, r.Target = o.namedServers()
 	return evidence.ReplayCommand(r)
 }

@@ -90,10 +90,7 @@ a crashing input to a live server, use slotdiff replay.`,
 			for _, line := range written {
 				fmt.Fprintln(cmd.OutOrStdout(), line)
 			}
-			if err != nil {
-				return fmt.Errorf("export: %w", err)
-			}
-			return nil
+			return prefixed("export", err)
 		},
 	}
 	cmd.Flags().StringVar(&format, "format", "all", "what to write: "+strings.Join(vectors.Formats(), ", "))

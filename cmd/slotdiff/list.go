@@ -48,10 +48,7 @@ func printList(w io.Writer, list []*scenario.Case, asJSON bool) error {
 	for i, c := range list {
 		rows[i] = listed{
 			Case: c.Name(), Mix: c.Mix, Scenario: c.Header.Scenario, Contract: c.Header.Contract, Anchors: c.Header.Anchors,
-			Class: string(c.Header.Class), Recorded: c.Header.Recorded,
-		}
-		for range c.Steps() {
-			rows[i].Steps++
+			Class: string(c.Header.Class), Recorded: c.Header.Recorded, Steps: len(c.StepList()),
 		}
 	}
 	if asJSON {

@@ -97,8 +97,7 @@ const maxError = 32 << 10
 
 // printError does not wrap lines, because they hold paths and commands that people copy.
 func printError(w io.Writer, err error) {
-	var e *exitError
-	if errors.As(err, &e) && e.err == nil {
+	if e, ok := errors.AsType[*exitError](err); ok && e.err == nil {
 		return // the command has reported what failed
 	}
 	fmt.Fprintln(w, "slotdiff:", safetext.Lines(safetext.Cut(err.Error(), maxError)))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -23,10 +24,7 @@ func reportCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			file := out
-			if file == "" {
-				file = filepath.Join(args[0], "report.html")
-			}
+			file := cmp.Or(out, filepath.Join(args[0], "report.html"))
 			if err := os.WriteFile(file, html, 0o644); err != nil {
 				return fmt.Errorf("report: %w", err)
 			}

@@ -188,11 +188,6 @@ func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evid
 	if opened.Oracle != nil {
 		opt.Oracle = new(opened.Oracle.Identity())
 	}
-	if s.oracle != defaultOracle {
-		opt.OracleFlag = s.oracle
-	}
-	if s.target != defaultTarget && !s.control {
-		opt.TargetFlag = s.target
-	}
+	opt.OracleFlag, opt.TargetFlag = s.namedServers() // a control has no target
 	return opt
 }

@@ -40,6 +40,17 @@ const (
 	defaultTarget = sides.DefaultTarget
 )
 
+// namedServers returns --oracle and --target for a replay command. Each is empty if it is the default.
+func (o *suiteOptions) namedServers() (oracleFlag, targetFlag string) {
+	if o.oracle != defaultOracle {
+		oracleFlag = o.oracle
+	}
+	if o.target != defaultTarget {
+		targetFlag = o.target
+	}
+	return oracleFlag, targetFlag
+}
+
 func (o *suiteOptions) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 	f.StringVar(&o.mode, "mode", runner.Strict,

@@ -100,12 +100,8 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
-	if opts.Dir == "" {
-		opts.Dir = DefaultDir
-	}
-	if opts.Workers == 0 {
-		opts.Workers = 2
-	}
+	opts.Dir = cmp.Or(opts.Dir, DefaultDir)
+	opts.Workers = cmp.Or(opts.Workers, 2)
 	if opts.Duration == 0 && opts.Execs == 0 {
 		opts.Duration = DefaultDuration
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // stateVersion is the schema version of state.json.
@@ -136,12 +137,8 @@ func writeJSON(path string, v any) error {
 	if err != nil {
 		panic(err) // our own types always marshal
 	}
-	tmp := path + ".partial"
-	if err := os.WriteFile(tmp, append(b, '\n'), 0o644); err != nil {
+	if err := fileutil.Replace(path, append(b, '\n')); err != nil {
 		return fmt.Errorf("campaign: %w", err)
-	}
-	if err := os.Rename(tmp, path); err != nil {
-		return errors.Join(fmt.Errorf("campaign: %w", err), os.Remove(tmp))
 	}
 	return nil
 }
@@ -170,12 +167,8 @@ func newDir(root, engine string, now time.Time) (string, error) {
 
 // pointLatest makes root/latest a link to dir.
 func pointLatest(root, dir string) error {
-	tmp := filepath.Join(root, ".latest-"+filepath.Base(dir))
-	if err := os.Symlink(filepath.Base(dir), tmp); err != nil {
+	if err := fileutil.PointLatest(root, filepath.Base(dir)); err != nil {
 		return fmt.Errorf("campaign: %w", err)
-	}
-	if err := os.Rename(tmp, filepath.Join(root, "latest")); err != nil {
-		return errors.Join(fmt.Errorf("campaign: %w", err), os.Remove(tmp))
 	}
 	return nil
 }

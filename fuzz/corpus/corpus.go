@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // Entry is one case of a corpus.
@@ -85,11 +86,7 @@ func Write(dir string, e *Entry) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("corpus: %w", err)
 	}
-	file := filepath.Join(dir, e.Name+scenario.Ext)
-	if err := os.WriteFile(file+".partial", scenario.Format(e.Case), 0o644); err != nil {
-		return fmt.Errorf("corpus: %w", err)
-	}
-	if err := os.Rename(file+".partial", file); err != nil {
+	if err := fileutil.Replace(filepath.Join(dir, e.Name+scenario.Ext), scenario.Format(e.Case)); err != nil {
 		return fmt.Errorf("corpus: %w", err)
 	}
 	return nil

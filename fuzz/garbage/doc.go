@@ -4,6 +4,8 @@
 // This package is an implementation detail of slotdiff and is not meant for import.
 package garbage
 
+import "cmp"
+
 // Options configure a leak check.
 type Options struct {
 	Seed    uint64
@@ -20,9 +22,6 @@ const packetsPerReset = 20_000
 
 // every returns the distance between samples. It is a multiple of packetsPerReset, because only a reset node holds no state from packets.
 func (o *Options) every() uint64 {
-	every := o.Every
-	if every == 0 {
-		every = o.Packets / 10
-	}
+	every := cmp.Or(o.Every, o.Packets/10)
 	return max(every/packetsPerReset, 1) * packetsPerReset
 }

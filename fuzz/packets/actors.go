@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -75,10 +76,5 @@ func template(a int) bus.Header {
 
 // actorOf returns the actor with that ID, or -1.
 func actorOf(id bus.ID) int {
-	for a, x := range actorIDs {
-		if x == id {
-			return a
-		}
-	}
-	return -1
+	return slices.Index(actorIDs[:], id)
 }

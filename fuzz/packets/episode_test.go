@@ -150,11 +150,7 @@ func TestEpisodesFindFaults(t *testing.T) {
 			if c := r.candidate; c.Kind != tc.kind || !strings.Contains(c.Note, tc.note) {
 				t.Errorf("%s: %s", c.Kind, c.Note)
 			}
-			steps := 0
-			for range r.candidate.Case.Steps() {
-				steps++
-			}
-			if size < 10 || steps > size {
+			if steps := len(r.candidate.Case.StepList()); size < 10 || steps > size {
 				t.Errorf("a case of %d steps from an episode of %d ops", steps, size)
 			}
 		})

@@ -370,12 +370,7 @@ func spellPacket(a int, frame []byte) (words, lines []string, ok bool) {
 
 // hasKey reports whether one of the words sets key.
 func hasKey(words []string, key string) bool {
-	for _, w := range words {
-		if strings.HasPrefix(w, key+"=") {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, key+"=") })
 }
 
 func textOf(p *bus.Packet) ([]string, error) {

@@ -7,15 +7,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// list returns pointers to the steps, for changing a cloned case in place.
-func list(c *scenario.Case) []*scenario.Step {
-	var out []*scenario.Step
-	for _, st := range c.Steps() {
-		out = append(out, st)
-	}
-	return out
-}
-
 // filter returns a copy with the steps that keep selects.
 func filter(c *scenario.Case, keep func(i int, st *scenario.Step) bool) *scenario.Case {
 	out := c.Clone()
@@ -50,7 +41,7 @@ func (r *reducer) actors() {
 
 func (r *reducer) steps() {
 	base := r.best
-	r.minimize(steps(base), func(keep []bool) *scenario.Case {
+	r.minimize(len(base.StepList()), func(keep []bool) *scenario.Case {
 		return filter(base, func(i int, _ *scenario.Step) bool { return keep[i] })
 	})
 }
@@ -58,11 +49,25 @@ func (r *reducer) steps() {
 // place is a word or a line of a case.
 type place struct{ step, at int }
 
+// dropPlaces minimizes the places of base, which are in ascending order. drop removes one from its step.
+func (r *reducer) dropPlaces(base *scenario.Case, places []place, drop func(st *scenario.Step, at int)) {
+	r.minimize(len(places), func(keep []bool) *scenario.Case {
+		out := base.Clone()
+		all := out.StepList()
+		for k, p := range slices.Backward(places) {
+			if !keep[k] {
+				drop(all[p.step], p.at)
+			}
+		}
+		return out
+	})
+}
+
 // lines drops input lines: gossip entries, extensions, commands of a pipeline.
 func (r *reducer) lines() {
 	base := r.best
 	var places []place
-	for i, st := range list(base) {
+	for i, st := range base.StepList() {
 		if st.Conditional() {
 			continue // the line is the command that is polled
 		}
@@ -70,16 +75,7 @@ func (r *reducer) lines() {
 			places = append(places, place{i, j})
 		}
 	}
-	r.minimize(len(places), func(keep []bool) *scenario.Case {
-		out := base.Clone()
-		all := list(out)
-		for k := len(places) - 1; k >= 0; k-- {
-			if p := places[k]; !keep[k] {
-				all[p.step].Input = slices.Delete(all[p.step].Input, p.at, p.at+1)
-			}
-		}
-		return out
-	})
+	r.dropPlaces(base, places, func(st *scenario.Step, at int) { st.Input = slices.Delete(st.Input, at, at+1) })
 }
 
 // words drops the words that a step can do without: arguments of commands, fields of packets and puppets, directives.
@@ -94,14 +90,5 @@ func (r *reducer) words() {
 			places = append(places, place{i, j})
 		}
 	}
-	r.minimize(len(places), func(keep []bool) *scenario.Case {
-		out := base.Clone()
-		all := list(out)
-		for k := len(places) - 1; k >= 0; k-- {
-			if p := places[k]; !keep[k] {
-				all[p.step].Words = slices.Delete(all[p.step].Words, p.at, p.at+1)
-			}
-		}
-		return out
-	})
+	r.dropPlaces(base, places, func(st *scenario.Step, at int) { st.Words = slices.Delete(st.Words, at, at+1) })
 }

@@ -6,6 +6,7 @@
 package reduce
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -54,12 +55,8 @@ func (r Report) String() string {
 // Case returns the smallest variant of c that satisfies shows, which c itself must. c is not changed. For a flaky failure the result may
 // not be minimal, because one passing run makes a part count as necessary.
 func Case(ctx context.Context, c *scenario.Case, opts Options, shows Shows) (*scenario.Case, Report) {
-	if opts.Budget == 0 {
-		opts.Budget = DefaultBudget
-	}
-	if opts.Parallel == 0 {
-		opts.Parallel = DefaultParallel
-	}
+	opts.Budget = cmp.Or(opts.Budget, DefaultBudget)
+	opts.Parallel = cmp.Or(opts.Parallel, DefaultParallel)
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, opts.Budget)
 	defer cancel()
@@ -68,21 +65,13 @@ func Case(ctx context.Context, c *scenario.Case, opts Options, shows Shows) (*sc
 		best = c.Clone()
 	}
 	r := &reducer{ctx: ctx, best: best, parallel: opts.Parallel, shows: shows, tried: map[string]bool{}}
-	rep := Report{StepsBefore: steps(best), BytesBefore: len(scenario.Format(best))}
+	rep := Report{StepsBefore: len(best.StepList()), BytesBefore: len(scenario.Format(best))}
 	for _, pass := range []func(){r.actors, r.steps, r.lines, r.words, r.slots, r.values, r.steps, r.rename} {
 		if ctx.Err() == nil {
 			pass()
 		}
 	}
 	rep.Tries, rep.Took, rep.OutOfTime = r.tries, time.Since(start), ctx.Err() != nil
-	rep.StepsAfter, rep.BytesAfter = steps(r.best), len(scenario.Format(r.best))
+	rep.StepsAfter, rep.BytesAfter = len(r.best.StepList()), len(scenario.Format(r.best))
 	return r.best, rep
-}
-
-func steps(c *scenario.Case) int {
-	n := 0
-	for range c.Steps() {
-		n++
-	}
-	return n
 }

@@ -138,8 +138,8 @@ func simpler(v string) string {
 
 // slots shortens the slot sets of packets and puppets.
 func (r *reducer) slots() {
-	for i := range list(r.best) {
-		for j := range list(r.best)[i].Words {
+	for i := range r.best.StepList() {
+		for j := range r.best.StepList()[i].Words {
 			r.slotWord(place{i, j})
 		}
 	}
@@ -147,7 +147,7 @@ func (r *reducer) slots() {
 
 func (r *reducer) slotWord(p place) {
 	for r.ctx.Err() == nil {
-		all := list(r.best)
+		all := r.best.StepList()
 		if p.step >= len(all) || p.at >= len(all[p.step].Words) {
 			return
 		}
@@ -159,7 +159,7 @@ func (r *reducer) slotWord(p place) {
 		var candidates []*scenario.Case
 		for _, s := range smallerSets(text) {
 			out := r.best.Clone()
-			list(out)[p.step].Words[p.at] = scenario.Lit("slots=" + s)
+			out.StepList()[p.step].Words[p.at] = scenario.Lit("slots=" + s)
 			candidates = append(candidates, out)
 		}
 		good := r.try(candidates)

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -63,12 +64,8 @@ func prepare(c Candidate, source string) (*scenario.Case, error) {
 	if len(h.Anchors) == 0 {
 		h.Anchors = slices.Clone(s.Anchors)
 	}
-	if h.Class == "" {
-		h.Class = contract.Adversarial
-	}
-	if h.Source == "" {
-		h.Source = source
-	}
+	h.Class = cmp.Or(h.Class, contract.Adversarial)
+	h.Source = cmp.Or(h.Source, source)
 	h.Rules = nil
 	if len(out.Comments) == 0 {
 		out.Comments = []string{"A finding."}

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -133,9 +134,7 @@ func (t *Triage) publish(g *Group, full Group, f *finding) error {
 	if err != nil {
 		return err
 	}
-	for range small.Steps() {
-		full.Steps++
-	}
+	full.Steps += len(small.StepList())
 	small.Comments = comments(&full, f)
 	full.Count = t.copy(g).Count
 	if t.opts.Dir != "" {
@@ -243,10 +242,7 @@ func (t *Triage) Flush() error {
 			continue
 		}
 		file := filepath.Join(t.opts.Dir, filepath.Base(g.Dir), findingFile) // a resumed campaign may have moved
-		err := os.WriteFile(file+".partial", now.marshal(), 0o644)
-		if err == nil {
-			err = os.Rename(file+".partial", file)
-		}
+		err := fileutil.Replace(file, now.marshal())
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the user may delete a finding
 			return fmt.Errorf("triage: %w", err)
 		}

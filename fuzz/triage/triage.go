@@ -176,9 +176,7 @@ type Triage struct {
 
 // New makes an empty Triage.
 func New(opts Options) *Triage {
-	if opts.Times == 0 {
-		opts.Times = DefaultTimes
-	}
+	opts.Times = cmp.Or(opts.Times, DefaultTimes)
 	t := &Triage{
 		opts: opts, budget: opts.ReduceBudget,
 		byKey: map[string]*Group{}, byNote: map[string]*seen{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},

@@ -1,6 +1,7 @@
 package twin
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 
@@ -97,9 +98,7 @@ func (s *simulation) dial(from, to *actor, name string) {
 	if from == nil || to == nil || to.node == nil || to.node.core == nil {
 		return
 	}
-	if name == "" {
-		name = puppet.Out
-	}
+	name = cmp.Or(name, puppet.Out)
 	if old := from.link(name); old != nil {
 		s.hangUp(old)
 	}

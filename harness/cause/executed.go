@@ -1,6 +1,9 @@
 package cause
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // NotExecuted is how the bundled node begins its refusal of a command that it knows but does not implement. For such a command, only the
 // checks before execution are compared: arity, permissions and routing.
@@ -15,10 +18,5 @@ var beforeRunning = []string{
 // BeforeItRan reports whether a reply, which begins with its type, refuses a command before it runs.
 func BeforeItRan(reply string) bool {
 	text, isError := strings.CutPrefix(reply, "-")
-	for _, e := range beforeRunning {
-		if isError && strings.HasPrefix(text, e) {
-			return true
-		}
-	}
-	return false
+	return isError && slices.ContainsFunc(beforeRunning, func(e string) bool { return strings.HasPrefix(text, e) })
 }

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -27,10 +28,7 @@ type Replay struct {
 
 // ReplayCommand returns one line that works when it is pasted into a POSIX shell where the run was started.
 func ReplayCommand(r Replay) string {
-	cmd := r.Command
-	if cmd == "" {
-		cmd = "replay"
-	}
+	cmd := cmp.Or(r.Command, "replay")
 	if strings.HasPrefix(r.Case, "-") { // it would be parsed as a flag
 		r.Case = "./" + r.Case
 	}

@@ -10,6 +10,7 @@
 package evidence
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -23,6 +24,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -79,9 +81,7 @@ type Run struct {
 
 // Create makes the temporary directory of a run and opens its log.
 func Create(opts Options) (*Run, error) {
-	if opts.Dir == "" {
-		opts.Dir = DefaultDir
-	}
+	opts.Dir = cmp.Or(opts.Dir, DefaultDir)
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
@@ -314,7 +314,7 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 		return r.dir, s, r.failed
 	}
 	r.dir = final
-	if err := pointLatest(r.opts.Dir, r.id); err != nil {
+	if err := fileutil.PointLatest(r.opts.Dir, r.id); err != nil {
 		return final, s, fmt.Errorf("evidence: %s is complete, but: %w", final, err)
 	}
 	return final, s, nil
@@ -347,18 +347,6 @@ func (r *Run) finalName() (string, error) {
 			return "", err
 		}
 	}
-}
-
-// pointLatest replaces the "latest" link atomically.
-func pointLatest(dir, id string) error {
-	tmp := filepath.Join(dir, ".latest-"+id)
-	if err := os.Symlink(id, tmp); err != nil {
-		return err
-	}
-	if err := os.Rename(tmp, filepath.Join(dir, "latest")); err != nil {
-		return errors.Join(err, os.Remove(tmp))
-	}
-	return nil
 }
 
 // write writes one file and reports whether it succeeded. It tries even after a failure, because a smaller file may still fit on the disk.

@@ -9,6 +9,7 @@
 package puppet
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha1"
 	"encoding/hex"
@@ -201,9 +202,7 @@ func (p *Puppet) accept() {
 // Dial opens a named link to the bus port at addr; "" means Out. It replaces a closed link of that name, with its unread events. An open
 // one is an error.
 func (p *Puppet) Dial(ctx context.Context, addr netip.AddrPort, name string) error {
-	if name == "" {
-		name = Out
-	}
+	name = cmp.Or(name, Out)
 	if !addr.Addr().IsLoopback() {
 		return p.errorf(name, "%s is not a loopback address", addr)
 	}

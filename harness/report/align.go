@@ -1,10 +1,8 @@
 package report
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/sergi/go-diff/diffmatchpatch"
 
@@ -192,24 +190,4 @@ func ends(want, got string) (a, b []Span) {
 }
 
 // visible escapes unprintable bytes: go-diff treats them all as equal, terminals interpret them, and XML rejects them.
-func visible(s string) string {
-	clean := utf8.ValidString(s) && strings.IndexFunc(s, unprintable) < 0
-	if clean {
-		return s
-	}
-	var b strings.Builder
-	for i := 0; i < len(s); {
-		r, n := utf8.DecodeRuneInString(s[i:])
-		if r == utf8.RuneError && n == 1 || unprintable(r) {
-			for _, c := range []byte(s[i : i+n]) {
-				fmt.Fprintf(&b, `\x%02x`, c)
-			}
-		} else {
-			b.WriteString(s[i : i+n])
-		}
-		i += n
-	}
-	return b.String()
-}
-
-func unprintable(r rune) bool { return safetext.Control(r) }
+func visible(s string) string { return safetext.EscapeAll(s) }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -47,10 +48,7 @@ func unfinished(s *evidence.Summary) string {
 	if !s.Interrupted {
 		return ""
 	}
-	why := s.Stopped
-	if why == "" {
-		why = "interrupted"
-	}
+	why := cmp.Or(s.Stopped, "interrupted")
 	if len(s.NotRun) == 0 {
 		return why + ": not every case was run"
 	}

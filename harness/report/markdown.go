@@ -105,21 +105,13 @@ func changed(step *evidence.StepEntry) []string {
 			return append(out, " …")
 		}
 		if r.WantLine > 0 {
-			out = append(out, "-"+plain(shorten(r.Want)))
+			out = append(out, "-"+text(shorten(r.Want)))
 		}
 		if r.GotLine > 0 {
-			out = append(out, "+"+plain(shorten(r.Got)))
+			out = append(out, "+"+text(shorten(r.Got)))
 		}
 	}
 	return out
-}
-
-func plain(list []Span) string {
-	var b strings.Builder
-	for _, s := range list {
-		b.WriteString(s.Text)
-	}
-	return b.String()
 }
 
 // block writes a fenced code block inside a list item.

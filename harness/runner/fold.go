@@ -1,9 +1,9 @@
 package runner
 
 import (
+	"maps"
 	"regexp"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
@@ -161,11 +161,7 @@ func (n *names) compiled() *folds {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	f = &folds{ids: map[string]string{}, ports: map[string]string{}}
-	actors := make([]string, 0, len(n.actors))
-	for a := range n.actors {
-		actors = append(actors, a)
-	}
-	sort.Strings(actors)
+	actors := slices.Sorted(maps.Keys(n.actors))
 	for a, ids := range n.laterIDs {
 		for i, id := range ids {
 			f.ids[id] = "$" + a + ".newid"

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -257,9 +258,7 @@ func referredTo(l topology.Line) (ids []string) {
 		ids = append(ids, l.Master)
 	}
 	for _, open := range []map[uint16]string{l.Migrating, l.Importing} {
-		for _, id := range open {
-			ids = append(ids, id)
-		}
+		ids = slices.AppendSeq(ids, maps.Values(open))
 	}
 	return ids
 }

@@ -46,12 +46,7 @@ func reusable(c *scenario.Case) bool {
 	if err != nil || len(c.Header.Needs) > 0 || needs&^(oracle.CapConf|oracle.CapFresh) != 0 || goesDownAgain(c) || mixed(Read(c)) {
 		return false
 	}
-	for _, st := range c.Steps() {
-		if outlivesReset.MatchString(st.Text()) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool { return outlivesReset.MatchString(st.Text()) })
 }
 
 // outlivesReset matches steps about state that CLUSTER RESET keeps.

@@ -164,6 +164,15 @@ func (c *Case) Steps() func(yield func(title string, s *Step) bool) {
 	}
 }
 
+// StepList returns pointers to the steps of all sections, in order.
+func (c *Case) StepList() []*Step {
+	var list []*Step
+	for _, s := range c.Steps() {
+		list = append(list, s)
+	}
+	return list
+}
+
 // Tags returns what the coverage matrix needs to know of the case.
 func (c *Case) Tags() contract.Tags {
 	return contract.Tags{

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"maps"
 	"slices"
 )
 
@@ -34,10 +35,5 @@ var keywords = map[string]operands{
 
 // Keywords returns the first words of a step that are not actors, sorted. They cannot be names of nodes or puppets.
 func Keywords() []string {
-	out := make([]string, 0, len(keywords))
-	for k := range keywords {
-		out = append(out, k)
-	}
-	slices.Sort(out)
-	return out
+	return slices.Sorted(maps.Keys(keywords))
 }

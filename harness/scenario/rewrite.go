@@ -93,10 +93,5 @@ func linesOf(src []byte) ([]string, textfile.Form) {
 }
 
 func hasStep(c *Case, line int) bool {
-	for _, s := range c.Steps() {
-		if s.Line == line {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.StepList(), func(s *Step) bool { return s.Line == line })
 }

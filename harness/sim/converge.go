@@ -169,12 +169,7 @@ func (s *Sim) orphan(masters []bus.ID) error {
 func (h *host) running() bool { return h.core != nil && !h.paused }
 
 func (s *Sim) apartFromAny(x *host) bool {
-	for _, y := range s.hosts {
-		if y != x && y.running() && s.paths.apart(x.index, y.index) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.hosts, func(y *host) bool { return y != x && y.running() && s.paths.apart(x.index, y.index) })
 }
 
 // dataTooOld reports whether a replica never takes over because it never reached its master.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -432,10 +433,7 @@ func (s *Setup) checkOp(op Op) error {
 	case *Switch:
 		return checkSlot(o.Slot)
 	case *Blackout:
-		machines := s.Machines
-		if machines == 0 {
-			machines = s.Nodes
-		}
+		machines := cmp.Or(s.Machines, s.Nodes)
 		if o.From < 0 || o.Count < 1 || o.From+o.Count > machines {
 			return fmt.Errorf("from=%d count=%d: a blackout must cover one or more of the machines 0 to %d", o.From, o.Count, machines-1)
 		}

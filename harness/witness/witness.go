@@ -20,6 +20,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -87,7 +88,7 @@ func Of(id oracle.Identity) (*Set, error) {
 // there are none.
 func (s *Set) Put(c *scenario.Case, answers map[int][]string, without string) (differ int) {
 	e := &entry{digest: digest(c), without: without, answers: map[int][]string{}}
-	for i, st := range steps(c) {
+	for i, st := range c.StepList() {
 		if a, ran := answers[st.Line]; ran && without == "" && !slices.Equal(a, st.Expect) {
 			e.answers[i+1] = edits(st.Expect, a)
 		}
@@ -112,7 +113,7 @@ func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 		out.Unrecorded = s.Server + " gave none: " + e.without
 	default:
 		out.Header.Recorded = s.Server
-		for i, st := range steps(out) {
+		for i, st := range out.StepList() {
 			if a, differs := e.answers[i+1]; differs {
 				st.Expect = apply(st.Expect, a)
 			}
@@ -149,11 +150,7 @@ func (s *Set) Save(dir string) error {
 		return err
 	}
 	for area, text := range s.format() {
-		file := filepath.Join(dir, area+Ext)
-		if err := os.WriteFile(file+".new", []byte(text), 0o644); err != nil {
-			return err
-		}
-		if err := os.Rename(file+".new", file); err != nil {
+		if err := fileutil.Replace(filepath.Join(dir, area+Ext), []byte(text)); err != nil {
 			return err
 		}
 	}
@@ -162,13 +159,6 @@ func (s *Set) Save(dir string) error {
 
 // key is the name by which a set knows a case, whatever its mix.
 func key(c *scenario.Case) string { return strings.TrimSuffix(c.Path, scenario.Ext) }
-
-func steps(c *scenario.Case) (out []*scenario.Step) {
-	for _, st := range c.Steps() {
-		out = append(out, st)
-	}
-	return out
-}
 
 // digest covers what is sent and what is recorded.
 func digest(c *scenario.Case) string {

@@ -8,6 +8,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -43,11 +44,7 @@ func run(redis, out, only string) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if cerr := driver.Close(); err == nil {
-			err = cerr
-		}
-	}()
+	defer func() { err = cmp.Or(err, driver.Close()) }()
 	for _, s := range scenes {
 		if only != "" && only != s.name {
 			continue

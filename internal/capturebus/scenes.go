@@ -1,6 +1,8 @@
 package main
 
 import (
+	"slices"
+
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -21,12 +23,7 @@ var scenes = []scene{
 // flagged matches a packet with a gossip entry about id that has all the flags.
 func flagged(id bus.ID, flags bus.NodeFlags) func(*bus.Packet, *bus.Ping) bool {
 	return func(_ *bus.Packet, p *bus.Ping) bool {
-		for _, g := range p.Gossip {
-			if g.ID == id && g.Flags.Has(flags) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(p.Gossip, func(g bus.Gossip) bool { return g.ID == id && g.Flags.Has(flags) })
 	}
 }
 

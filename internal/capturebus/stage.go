@@ -2,19 +2,19 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/hex"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // scene makes Redis send some packets. Its script panics with a failure at the first error.
@@ -47,10 +47,8 @@ func runScene(ctx context.Context, driver oracle.Driver, s scene) (captures []ca
 	defer cancel()
 	st := &stage{ctx: ctx, driver: driver}
 	defer func() {
-		for i := len(st.closers) - 1; i >= 0; i-- {
-			if cerr := st.closers[i](); err == nil {
-				err = cerr
-			}
+		for _, end := range slices.Backward(st.closers) {
+			err = cmp.Or(err, end())
 		}
 	}()
 	defer func() {
@@ -83,8 +81,7 @@ func (s *stage) capture(name string, frame []byte, how string) {
 type server struct {
 	stage *stage
 	node  oracle.Node
-	conn  net.Conn
-	in    *resp.Reader
+	conn  *client.Conn
 }
 
 // node starts a real node.
@@ -95,21 +92,17 @@ func (s *stage) node(name string, directives ...[2]string) *server {
 	})
 	s.must(err)
 	s.closers = append(s.closers, n.Stop)
-	conn, err := net.Dial("tcp", n.Addr().String())
+	conn, err := client.Dial(s.ctx, n.Addr(), sceneTime)
 	s.must(err)
-	s.closers = append(s.closers, conn.Close)
-	deadline, _ := s.ctx.Deadline()
-	s.must(conn.SetDeadline(deadline))
-	return &server{stage: s, node: n, conn: conn, in: resp.NewReader(conn, resp.Limits{})}
+	s.closers = append(s.closers, func() error { conn.Close(); return nil })
+	return &server{stage: s, node: n, conn: conn}
 }
 
 // do runs a command and returns its reply as text. An error reply ends the scene.
 func (n *server) do(words ...string) string {
-	_, err := n.conn.Write(resp.AppendCommandStrings(nil, words...))
+	v, err := n.conn.Do(words...)
 	n.stage.must(err)
-	v, err := n.in.Read()
-	n.stage.must(err)
-	if v.Kind == resp.Error {
+	if v.IsError() {
 		n.stage.fail("%s: %s: %s", n.node.Name(), strings.Join(words, " "), v.Str)
 	}
 	return string(v.Str)
@@ -214,10 +207,8 @@ func (s *stage) ask(p *puppet.Puppet, n *server, want func(*bus.Packet, *bus.Pin
 func (c capture) write(dir, source string) error {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "# source: %s\n# how: %s\n", source, c.how)
-	for rest := c.frame; len(rest) > 0; {
-		n := min(len(rest), 32)
-		b.WriteString(hex.EncodeToString(rest[:n]) + "\n")
-		rest = rest[n:]
+	for line := range slices.Chunk(c.frame, 32) {
+		fmt.Fprintf(&b, "%x\n", line)
 	}
 	base := filepath.Join(dir, c.name)
 	if err := os.WriteFile(base+".hex", b.Bytes(), 0o644); err != nil {

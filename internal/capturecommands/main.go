@@ -14,9 +14,10 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
-	"sort"
+	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -110,7 +111,7 @@ func captureInfos(ctx context.Context, c *redis.Client) ([]commands.Info, error)
 	for _, e := range reply {
 		infos = appendInfo(infos, e.([]any))
 	}
-	sort.Slice(infos, func(i, j int) bool { return infos[i].Name < infos[j].Name })
+	slices.SortFunc(infos, func(a, b commands.Info) int { return strings.Compare(a.Name, b.Name) })
 	return infos, nil
 }
 
@@ -180,13 +181,8 @@ func captureDocs(ctx context.Context, c *redis.Client) ([]byte, error) {
 	}
 	docs := map[string]commands.Doc{}
 	collectDocs(docs, reply.(map[any]any))
-	names := make([]string, 0, len(docs))
-	for n := range docs {
-		names = append(names, n)
-	}
-	sort.Strings(names)
 	var b bytes.Buffer
-	for _, n := range names {
+	for _, n := range slices.Sorted(maps.Keys(docs)) {
 		writeLine(&b, docs[n])
 	}
 	return b.Bytes(), nil
@@ -226,8 +222,7 @@ func docArgs(v any) []commands.Arg {
 		a := commands.Arg{Name: m["name"].(string), Type: m["type"].(string)}
 		a.DisplayText, _ = m["display_text"].(string)
 		if i, ok := m["key_spec_index"].(int64); ok {
-			n := int(i)
-			a.KeySpecIndex = &n
+			a.KeySpecIndex = new(int(i))
 		}
 		if t, ok := m["token"].(string); ok {
 			a.Token = &t
@@ -252,7 +247,7 @@ func captureHelp(ctx context.Context, c *redis.Client, infos []commands.Info) ([
 			names = append(names, in.Name)
 		}
 	}
-	sort.Strings(names)
+	slices.Sort(names)
 	var b bytes.Buffer
 	for _, n := range names {
 		lines, err := c.Do(ctx, n, "HELP").StringSlice()

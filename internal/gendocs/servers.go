@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -135,10 +136,7 @@ func (o *outcome) findings(b *bytes.Buffer) {
 		if len(lines) == 0 {
 			continue
 		}
-		title := r.ID
-		if title == "" {
-			title = "Other scenarios"
-		}
+		title := cmp.Or(r.ID, "Other scenarios")
 		fmt.Fprintf(b, "\n### %s\n\n", title)
 		for _, text := range lines {
 			fmt.Fprintf(b, "- %s: %s\n", text, links(cases[text]))

@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/catalog"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 // Job records many cases, and reports what it changed.
@@ -91,10 +92,7 @@ func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (diff string, err e
 	if diff = udiff.Unified(file, file, string(before), string(after)); diff == "" || j.DryRun {
 		return diff, nil
 	}
-	if err = os.WriteFile(file+".new", after, 0o644); err == nil {
-		err = os.Rename(file+".new", file)
-	}
-	if err != nil {
+	if err := fileutil.Replace(file, after); err != nil {
 		return diff, fmt.Errorf("record: %w", err)
 	}
 	return diff, nil

@@ -71,13 +71,6 @@ type variation struct {
 	settled     []string   // what every run answers a few seconds later; nil if they still differ
 }
 
-func steps(c *scenario.Case) (list []*scenario.Step) {
-	for _, s := range c.Steps() {
-		list = append(list, s)
-	}
-	return list
-}
-
 func (opt Options) config() runner.Config {
 	return runner.Config{Oracle: opt.Redis, Seed: opt.Seed, Mode: "strict", SkipEnd: true}
 }
@@ -85,7 +78,7 @@ func (opt Options) config() runner.Config {
 // compare repeats the recorded case c and returns the steps that were not always answered as recorded. Some steps start a little late,
 // which shows those that depend on timing.
 func (opt Options) compare(ctx context.Context, c, written *scenario.Case) ([]variation, error) {
-	recorded, original := steps(c), steps(written)
+	recorded, original := c.StepList(), written.StepList()
 	cfg := opt.config()
 	cfg.Lag = min(200*time.Millisecond, 8*time.Second/time.Duration(len(recorded)))
 	results := runner.Repeat(ctx, c, cfg, opt.Times-1)

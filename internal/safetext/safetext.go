@@ -19,13 +19,16 @@ var (
 )
 
 // Line escapes the control characters in s, including line ends, and defuses CI commands. Escaping twice changes nothing more.
-func Line(s string) string { return Defuse(escape(s, false)) }
+func Line(s string) string { return Defuse(EscapeAll(s)) }
 
 // Lines is [Line] for text whose newlines are kept.
 func Lines(s string) string { return Defuse(Escape(s)) }
 
 // Escape escapes the control characters in s, except newlines.
 func Escape(s string) string { return escape(strings.ReplaceAll(s, "\r\n", "\n"), true) }
+
+// EscapeAll escapes the control characters in s, including line ends.
+func EscapeAll(s string) string { return escape(s, false) }
 
 // Defuse puts a backslash into everything that a CI runner would take for a command.
 func Defuse(s string) string {

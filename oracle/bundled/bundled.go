@@ -9,18 +9,16 @@ package bundled
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime/debug"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
@@ -88,7 +86,7 @@ func OpenProgram(ctx context.Context, exe string, env []string, progress func(st
 }
 
 func openProgram(ctx context.Context, exe string, bin process.Binary, progress func(string)) (_ *process.Driver, err error) {
-	if bin.Digest, err = digest(exe); err != nil {
+	if bin.Digest, err = fileutil.Digest(exe); err != nil {
 		return nil, err
 	}
 	bin.Argv = []string{exe}
@@ -165,17 +163,4 @@ func revision() string {
 		return ""
 	}
 	return rev + dirty
-}
-
-func digest(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return "", err
-	}
-	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
 }

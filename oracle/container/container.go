@@ -16,6 +16,7 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,9 +86,7 @@ var (
 
 // Open connects to the engine, removes the leftovers of killed runs, gets the image, and starts the server once to identify it.
 func Open(ctx context.Context, opt Options) (*Driver, error) {
-	if opt.StartTimeout == 0 {
-		opt.StartTimeout = 30 * time.Second
-	}
+	opt.StartTimeout = cmp.Or(opt.StartTimeout, 30*time.Second)
 	if opt.Progress == nil {
 		opt.Progress = func(string) {}
 	}
@@ -154,32 +153,19 @@ func (d *Driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, 
 func (d *Driver) Close() error {
 	d.close()
 	d.mu.Lock()
-	nodes := make([]*node, 0, len(d.nodes))
-	for n := range d.nodes {
-		nodes = append(nodes, n)
-	}
+	nodes := slices.Collect(maps.Keys(d.nodes))
 	d.mu.Unlock()
-	errs := make([]error, len(nodes))
-	var wg sync.WaitGroup
-	for i, n := range nodes {
-		wg.Go(func() { errs[i] = n.Stop() })
-	}
-	wg.Wait()
+	stopErr := launch.EndAll(nodes, (*node).Stop)
+
 	d.mu.Lock()
-	var left []*box
-	for _, b := range d.boxes {
-		left = append(left, b)
-	}
+	left := slices.Collect(maps.Values(d.boxes))
 	d.idle = nil
 	d.mu.Unlock()
-	boxErrs := make([]error, len(left))
-	for i, b := range left {
-		wg.Go(func() { boxErrs[i] = b.remove() })
-	}
-	wg.Wait()
+	removeErr := launch.EndAll(left, (*box).remove)
+
 	d.stopEvents()
 	d.events.Wait()
-	return errors.Join(errors.Join(errs...), errors.Join(boxErrs...), d.run.Close(), d.eng.close())
+	return errors.Join(stopErr, removeErr, d.run.Close(), d.eng.close())
 }
 
 // watch follows the engine's events, to notice immediately when a container's server exits.
@@ -295,7 +281,5 @@ func (d *Driver) forget(b *box) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.boxes, b.c.GetContainerID())
-	if i := slices.Index(d.idle, b); i >= 0 {
-		d.idle = slices.Delete(d.idle, i, i+1)
-	}
+	d.idle = slices.DeleteFunc(d.idle, func(idle *box) bool { return idle == b })
 }

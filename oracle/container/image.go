@@ -39,10 +39,7 @@ const builtPrefix = "localhost/slotdiff-"
 // ensureImage returns the named image, pulling it if necessary. If the baseline's image cannot be pulled, it is built from Debian's
 // packages. An image built by an earlier run is preferred to a pull, which is slow to fail without a network.
 func (e *engine) ensureImage(ctx context.Context, opt Options) (image, error) {
-	name := opt.Image
-	if name == "" {
-		name = oracle.BaselineImage
-	}
+	name := cmp.Or(opt.Image, oracle.BaselineImage)
 	img, err := e.inspect(ctx, name)
 	if err == nil {
 		return img, nil

@@ -95,7 +95,7 @@ func (d *Driver) learnWith(ctx context.Context) (info probe.Info, err error) {
 		port.Release()
 		return info, err
 	}
-	b.client, b.leave = probe.Client(netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port.Client())), port.Release
+	b.client, b.leave = probe.Client(launch.Loopback(port.Client())), port.Release
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, b.remove())

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,16 +20,15 @@ import (
 )
 
 type node struct {
+	launch.Ports
+
 	d             *Driver
 	name          string
-	port          *oracle.Port
-	spare         *oracle.Port // an extra bus port if the case asks for one, or nil
-	borrowedPorts bool         // the caller owns the ports, and may give them to another server
+	borrowedPorts bool // the caller owns the ports, and may give them to another server
 	conf          string
 	box           *box // written only by start
 
-	directives  [][2]string // from NodeSpec
-	releasePort func()
+	directives [][2]string // from NodeSpec
 
 	ops sync.Mutex // serializes start, Kill, Restart, Pause, Resume and Stop
 	// limited is set once LimitFiles has changed the process, which the next node must not inherit. It is guarded by ops.
@@ -47,38 +45,20 @@ type node struct {
 	reports *crash.Watcher  // of the current incarnation
 }
 
-// start tries several ports, because another process may take one between its reservation and the bind.
 func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
-	if err := oracle.CheckDirectives(spec.Directives); err != nil {
-		return nil, &oracle.StartError{Node: spec.Name, Stage: "write configuration", Cause: err}
-	}
 	ctx, cancel := context.WithTimeout(ctx, d.opt.StartTimeout)
 	defer cancel()
 	defer context.AfterFunc(d.closing, cancel)()
-	const tries = 5
-	var err error
-	for range tries {
-		var n *node
-		n, err = d.startOnce(ctx, spec)
-		if err == nil {
-			return n, nil
-		}
-		if !errors.Is(err, errPortTaken) || oracle.SetsPlace(spec.Directives) {
-			break
-		}
-	}
-	return nil, err
+	return launch.Start(spec, func() (*node, error) { return d.startOnce(ctx, spec) })
 }
-
-var errPortTaken = errors.New("another process has the port")
 
 func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, err error) {
 	stage := "reserve ports"
-	port, release, err := spec.Ports()
+	ports, err := launch.Reserve(spec)
 	if err != nil {
 		return nil, &oracle.StartError{Node: spec.Name, Stage: stage, Cause: err}
 	}
-	n := &node{d: d, name: spec.Name, port: port, releasePort: release, borrowedPorts: spec.Port != nil, started: time.Now()}
+	n := &node{d: d, name: spec.Name, Ports: ports, borrowedPorts: spec.Port != nil, started: time.Now()}
 	n.ops.Lock()
 	defer n.ops.Unlock()
 	d.mu.Lock()
@@ -98,14 +78,14 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 	if d.closing.Err() != nil {
 		return nil, errors.New("the driver is closed")
 	}
-	if n.directives, n.spare, err = oracle.PlaceBus(spec.Directives); err != nil {
+	if n.directives, n.Spare, err = oracle.PlaceBus(spec.Directives); err != nil {
 		return nil, err
 	}
 	logfile := mount + "/" + logName
 	if d.custom() {
 		logfile = ""
 	}
-	n.conf = d.defaults.Conf(port, mount, logfile, n.directives)
+	n.conf = d.defaults.Conf(n.Port, mount, logfile, n.directives)
 	prepare := func(b *box) error {
 		if err := b.clear(); err != nil {
 			return err
@@ -114,7 +94,7 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 			return err
 		}
 		for name, data := range spec.Files {
-			if err := checkName(name); err != nil {
+			if err := launch.CheckName(name); err != nil {
 				return err
 			}
 			if err := b.write(name, data); err != nil {
@@ -151,7 +131,7 @@ func (n *node) occupy(ctx context.Context, prepare func(*box) error) error {
 	}
 	var cmd []string
 	if n.d.custom() {
-		cmd = launch.NewPlace(n.port, mount, n.directives).Expand(n.d.cmd)
+		cmd = launch.NewPlace(n.Port, mount, n.directives).Expand(n.d.cmd)
 	}
 	b, err := n.d.create(ctx, cmd)
 	if err != nil {
@@ -180,7 +160,7 @@ func (n *node) verify(ctx context.Context) error {
 	fail := func(stage string, cause error) error {
 		log := log()
 		if launch.AddressInUse(log) && (!n.d.learning || launch.Occupied(n.Addr(), n.BusAddr())) {
-			cause = fmt.Errorf("%w: %w", errPortTaken, cause)
+			cause = fmt.Errorf("%w: %w", launch.ErrPortTaken, cause)
 		}
 		if _, ok := errors.AsType[*oracle.ExitError](cause); ok {
 			log = "" // the cause already includes it
@@ -210,31 +190,12 @@ func (n *node) verify(ctx context.Context) error {
 		return fail("check identity", err)
 	}
 	if want := "config_file:" + mount + "/" + n.box.conf + "\r\n"; !strings.Contains(text, want) {
-		return fail("check identity", fmt.Errorf("%w: the server on port %d is not the started one", errPortTaken, n.port.Client()))
-	}
-	return nil
-}
-
-func checkName(name string) error {
-	if name != filepath.Base(name) || name == "." || name == ".." {
-		return fmt.Errorf("file name %q: want a name without directories", name)
+		return fail("check identity", fmt.Errorf("%w: the server on port %d is not the started one", launch.ErrPortTaken, n.Port.Client()))
 	}
 	return nil
 }
 
 func (n *node) Name() string { return n.name }
-
-func (n *node) Addr() netip.AddrPort {
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), n.port.Client())
-}
-
-func (n *node) BusAddr() netip.AddrPort {
-	bus := n.port.Bus()
-	if n.spare != nil {
-		bus = n.spare.Client()
-	}
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), bus)
-}
 
 func (n *node) Conf() string { return n.conf }
 
@@ -254,7 +215,7 @@ func (n *node) Log() string {
 }
 
 func (n *node) file(name string) (string, error) {
-	if err := checkName(name); err != nil {
+	if err := launch.CheckName(name); err != nil {
 		return "", fmt.Errorf("node %s: %w", n.name, err)
 	}
 	n.mu.Lock()
@@ -415,21 +376,15 @@ func (n *node) stop(reuse bool) error {
 	if was {
 		return nil
 	}
-	release := func() {
-		n.releasePort()
-		if n.spare != nil {
-			n.spare.Release()
-		}
-	}
 	var err error
 	switch {
 	case n.box == nil:
-		release()
-	case reuse && !n.d.custom() && !paused && !n.borrowedPorts && !n.limited && n.box.alive() && n.d.closing.Err() == nil && n.retire(release) == nil:
+		n.ReleasePorts()
+	case reuse && !n.d.custom() && !paused && !n.borrowedPorts && !n.limited && n.box.alive() && n.d.closing.Err() == nil && n.retire() == nil:
 		n.d.giveBack(n.box)
 	default:
 		err = n.box.remove()
-		release()
+		n.ReleasePorts()
 	}
 	n.d.mu.Lock()
 	delete(n.d.nodes, n)
@@ -437,11 +392,10 @@ func (n *node) stop(reuse bool) error {
 	return err
 }
 
-// retire turns the node's server into an idle one, which keeps its ports until it calls
-// release.
-func (n *node) retire(release func()) error {
+// retire turns the node's server into an idle one, which keeps its ports until it is reused or removed.
+func (n *node) retire() error {
 	// This is enough on a busy machine. A hung or hostile server is not worth a longer wait.
 	ctx, cancel := context.WithTimeout(n.d.closing, 2*time.Second)
 	defer cancel()
-	return n.box.becomeIdle(ctx, n.Addr(), release)
+	return n.box.becomeIdle(ctx, n.Addr(), n.ReleasePorts)
 }

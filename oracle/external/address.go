@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"net"
 	"net/netip"
@@ -179,10 +180,7 @@ func (d *Addresses) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Nod
 // Close implements oracle.Driver.
 func (d *Addresses) Close() error {
 	d.mu.Lock()
-	var left []*node
-	for n := range d.used {
-		left = append(left, n)
-	}
+	left := slices.Collect(maps.Keys(d.used))
 	d.mu.Unlock()
 	var errs []error
 	for _, n := range left {

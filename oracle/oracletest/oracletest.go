@@ -6,6 +6,7 @@
 package oracletest
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"sync"
@@ -76,9 +77,7 @@ func Bundled(t testing.TB) oracle.Driver {
 // Start starts a node and stops it after the test.
 func Start(t testing.TB, d oracle.Driver, spec oracle.NodeSpec) oracle.Node {
 	t.Helper()
-	if spec.Name == "" {
-		spec.Name = "a"
-	}
+	spec.Name = cmp.Or(spec.Name, "a")
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	n, err := d.Start(ctx, spec)

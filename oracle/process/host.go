@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -85,10 +86,7 @@ func (n *node) startIn(h *host, inc *incarnation, conf string) bool {
 
 // hostFor returns the host with the fewest nodes, or a new one if the limit allows.
 func (d *Driver) hostFor() (*host, error) {
-	most := d.opt.Hosting.Processes
-	if most == 0 {
-		most = runtime.NumCPU()
-	}
+	most := cmp.Or(d.opt.Hosting.Processes, runtime.NumCPU())
 	d.hosting.Lock()
 	defer d.hosting.Unlock()
 	var best *host
@@ -232,12 +230,7 @@ func (h *host) handleExit(stderr *bytes.Buffer) {
 		status = err.Error()
 	}
 	h.d.hosting.Lock()
-	for i, other := range h.d.hosts {
-		if other == h {
-			h.d.hosts = append(h.d.hosts[:i:i], h.d.hosts[i+1:]...)
-			break
-		}
-	}
+	h.d.hosts = slices.DeleteFunc(h.d.hosts, func(other *host) bool { return other == h })
 	h.d.hosting.Unlock()
 	h.mu.Lock()
 	left := h.nodes
@@ -256,7 +249,7 @@ func (h *host) handleExit(stderr *bytes.Buffer) {
 // endHosts kills every host and waits for it. No nodes are left by then.
 func (d *Driver) endHosts() error {
 	d.hosting.Lock()
-	left := append([]*host(nil), d.hosts...)
+	left := slices.Clone(d.hosts)
 	d.hosting.Unlock()
 	var errs []error
 	for _, h := range left {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,20 +18,18 @@ import (
 )
 
 type node struct {
-	d     *Driver
-	name  string
-	port  *oracle.Port
-	spare *oracle.Port // an extra bus port if the case asks for one, or nil
-	dir   string
-	conf  string
-	log   *oracle.LogBuffer
+	launch.Ports
+
+	d    *Driver
+	name string
+	dir  string
+	conf string
+	log  *oracle.LogBuffer
 	// directives are those of NodeSpec.
 	directives [][2]string
 	// shared is set if the server runs in a host with others.
 	shared bool
 	pace   oracle.Pace
-
-	releasePort func()
 
 	ops sync.Mutex // serializes start, Kill, Restart, Pause, Resume and Stop
 	// hasOrphans is set once KillParent has spared the children of a server. It is guarded by ops.
@@ -46,18 +43,6 @@ type node struct {
 
 func (n *node) Name() string { return n.name }
 
-func (n *node) Addr() netip.AddrPort {
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), n.port.Client())
-}
-
-func (n *node) BusAddr() netip.AddrPort {
-	bus := n.port.Bus()
-	if n.spare != nil {
-		bus = n.spare.Client()
-	}
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), bus)
-}
-
 func (n *node) Conf() string { return n.conf }
 
 // Dir implements oracle.Housed.
@@ -65,10 +50,7 @@ func (n *node) Dir() string { return n.dir }
 
 // Log includes everything that the server logged before its last reply.
 func (n *node) Log() string {
-	n.mu.Lock()
-	inc := n.inc
-	n.mu.Unlock()
-	if inc != nil {
+	if inc := n.current(); inc != nil {
 		inc.out.catchUp()
 	}
 	return n.log.String()
@@ -102,7 +84,7 @@ func (n *node) WriteFile(name string, data []byte) error {
 	if err != nil {
 		return fmt.Errorf("node %s: %w", n.name, err)
 	}
-	if err := writeFile(path, data); err != nil || filepath.Ext(name) != ".so" {
+	if err := os.WriteFile(path, data, 0o600); err != nil || filepath.Ext(name) != ".so" {
 		return err
 	}
 	return os.Chmod(path, 0o700) // Redis loads only executable modules
@@ -118,13 +100,10 @@ func (n *node) current() *incarnation {
 func (n *node) Done() <-chan struct{} { return n.current().done }
 
 func (n *node) Err() error {
-	inc := n.current()
-	select {
-	case <-inc.done:
+	if inc := n.current(); inc.hasEnded() {
 		return inc.err
-	default:
-		return nil
 	}
+	return nil
 }
 
 func (n *node) Kill() error {
@@ -203,10 +182,7 @@ func (n *node) stop() error {
 	if n.dir != "" {
 		err = errors.Join(err, n.d.run.Remove(n.dir))
 	}
-	n.releasePort()
-	if n.spare != nil {
-		n.spare.Release()
-	}
+	n.ReleasePorts()
 	n.d.mu.Lock()
 	delete(n.d.nodes, n)
 	n.d.mu.Unlock()
@@ -218,7 +194,7 @@ func (n *node) launch(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, n.d.opt.StartTimeout)
 	defer cancel()
 	defer context.AfterFunc(n.d.closing, cancel)()
-	place := launch.NewPlace(n.port, n.dir, n.directives)
+	place := launch.NewPlace(n.Port, n.dir, n.directives)
 	if n.shared {
 		inc, mark, err := n.launchHosted(place.Conf)
 		if err != nil {

@@ -53,7 +53,7 @@ func (n *node) KillParent() error {
 // serverAmong finds the first process that listens on the node's port. Parents come before their children.
 func (n *node) serverAmong(processes []proc.Status) (pid int, found bool) {
 	for _, p := range processes {
-		if slices.ContainsFunc(proc.Listeners(p.PID), func(a netip.AddrPort) bool { return a.Port() == n.port.Client() }) {
+		if slices.ContainsFunc(proc.Listeners(p.PID), func(a netip.AddrPort) bool { return a.Port() == n.Port.Client() }) {
 			return p.PID, true
 		}
 	}

@@ -11,11 +11,11 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -91,12 +91,8 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if len(opt.Binary.Argv) == 0 {
 		return nil, errors.New("process: no program given")
 	}
-	if opt.How == "" {
-		opt.How = oracle.Process
-	}
-	if opt.StartTimeout == 0 {
-		opt.StartTimeout = 20 * time.Second
-	}
+	opt.How = cmp.Or(opt.How, oracle.Process)
+	opt.StartTimeout = cmp.Or(opt.StartTimeout, 20*time.Second)
 	if opt.Binary.Env == nil {
 		opt.Binary.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C", "TZ=UTC"}
 	}
@@ -174,13 +170,7 @@ func (d *Driver) Close() error {
 	d.mu.Lock()
 	left := slices.Collect(maps.Keys(d.nodes))
 	d.mu.Unlock()
-	errs := make([]error, len(left))
-	var wg sync.WaitGroup
-	for i, n := range left {
-		wg.Go(func() { errs[i] = n.Stop() })
-	}
-	wg.Wait()
-	err := errors.Join(errs...)
+	err := launch.EndAll(left, (*node).Stop)
 	if d.scripts != nil {
 		// An engine may have made a container after its client was killed.
 		_, sweepErr := family.Sweep(d.run.Path())
@@ -189,36 +179,20 @@ func (d *Driver) Close() error {
 	return errors.Join(err, d.endHosts(), d.run.Close())
 }
 
-// start tries several ports, because another process may take one between its reservation and the bind.
 func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
-	if err := oracle.CheckDirectives(spec.Directives); err != nil {
-		return nil, &oracle.StartError{Node: spec.Name, Stage: "write configuration", Cause: err}
-	}
-	const tries = 5
-	var err error
-	for range tries {
-		var n *node
-		n, err = d.startOnce(ctx, spec)
-		if err == nil {
-			return n, nil
-		}
-		if !errors.Is(err, errPortTaken) || oracle.SetsPlace(spec.Directives) {
-			break
-		}
-	}
-	return nil, err
+	return launch.Start(spec, func() (*node, error) { return d.startOnce(ctx, spec) })
 }
 
 func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, err error) {
 	fail := func(stage string, cause error) error {
 		return &oracle.StartError{Node: spec.Name, Stage: stage, Cause: cause}
 	}
-	port, release, err := spec.Ports()
+	ports, err := launch.Reserve(spec)
 	if err != nil {
 		return nil, fail("reserve ports", err)
 	}
 	n := &node{
-		d: d, name: spec.Name, port: port, releasePort: release, log: new(oracle.LogBuffer),
+		d: d, name: spec.Name, Ports: ports, log: new(oracle.LogBuffer),
 		shared: spec.Shared && d.opt.Hosting != nil, pace: spec.Pace,
 	}
 	n.ops.Lock()
@@ -240,10 +214,10 @@ func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, 
 	if n.dir, err = d.run.Node(spec.Name); err != nil {
 		return nil, fail("make directory", err)
 	}
-	if n.directives, n.spare, err = oracle.PlaceBus(spec.Directives); err != nil {
+	if n.directives, n.Spare, err = oracle.PlaceBus(spec.Directives); err != nil {
 		return nil, fail("reserve ports", err)
 	}
-	n.conf = d.defaults.Conf(port, n.dir, "", n.directives)
+	n.conf = d.defaults.Conf(n.Port, n.dir, "", n.directives)
 	if err := launch.Inherit(n.dir, spec.Inherit); err != nil {
 		return nil, fail("copy the files of the earlier node", err)
 	}
@@ -273,16 +247,13 @@ func (d *Driver) process(place launch.Place) (*exec.Cmd, error) {
 }
 
 func filePath(dir, name string) (string, error) {
-	if name != filepath.Base(name) || name == "." || name == ".." {
-		return "", fmt.Errorf("file name %q: want a name without directories", name)
+	if err := launch.CheckName(name); err != nil {
+		return "", err
 	}
 	return filepath.Join(dir, name), nil
 }
 
 var (
-	errPortTaken  = errors.New("another process has the port")
 	errNotRunning = errors.New("the server is not running")
 	errNoEffect   = errors.New("the signal had no effect")
 )
-
-func writeFile(path string, data []byte) error { return os.WriteFile(path, data, 0o600) }

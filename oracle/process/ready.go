@@ -53,22 +53,20 @@ func (n *node) awaitRedis(ctx context.Context, inc *incarnation, mark int) (info
 	case <-inc.ready:
 	}
 	if info, err = probe.Ask(ctx, n.Addr()); err != nil {
-		select {
-		case <-inc.done:
+		if inc.hasEnded() {
 			return info, n.endedEarly(inc, mark)
-		default:
-			return info, n.abandon(inc, "check identity", err)
 		}
+		return info, n.abandon(inc, "check identity", err)
 	}
 	if pid := inc.cmd.Process.Pid; info.PID != 0 && info.PID != pid {
 		// A wrapper's server is in the wrapper's process group.
 		if pgid, err := syscall.Getpgid(info.PID); err != nil || pgid != pid {
-			return info, n.abandon(inc, "check identity", errPortTaken)
+			return info, n.abandon(inc, "check identity", launch.ErrPortTaken)
 		}
 		n.record(pid, info.PID)
 	}
-	if info.Port != 0 && info.Port != n.port.Client() {
-		return info, n.abandon(inc, "check identity", fmt.Errorf("the server says it listens on port %d, not %d", info.Port, n.port.Client()))
+	if info.Port != 0 && info.Port != n.Port.Client() {
+		return info, n.abandon(inc, "check identity", fmt.Errorf("the server says it listens on port %d, not %d", info.Port, n.Port.Client()))
 	}
 	return info, nil
 }
@@ -98,8 +96,8 @@ func (n *node) awaitCommand(ctx context.Context, inc *incarnation, mark int) (in
 	case info.PID == 0 || inc.family.UsesContainers():
 	case info.PID == inc.cmd.Process.Pid || inc.family.Has(info.PID):
 		server = info.PID
-	case slices.ContainsFunc(proc.Listeners(info.PID), func(a netip.AddrPort) bool { return a.Port() == n.port.Client() }):
-		return info, n.abandon(inc, "check identity", errPortTaken)
+	case slices.ContainsFunc(proc.Listeners(info.PID), func(a netip.AddrPort) bool { return a.Port() == n.Port.Client() }):
+		return info, n.abandon(inc, "check identity", launch.ErrPortTaken)
 	}
 	inc.serves(n.Addr(), server)
 	return info, nil
@@ -112,7 +110,7 @@ func (n *node) endedEarly(inc *incarnation, mark int) error {
 	}
 	// A user's server may have failed on a port of its own choice, and would do so again.
 	if launch.AddressInUse(n.log.Since(mark)) && (!n.d.learning || launch.Occupied(n.Addr(), n.BusAddr())) {
-		cause = fmt.Errorf("%w: %w", errPortTaken, cause)
+		cause = fmt.Errorf("%w: %w", launch.ErrPortTaken, cause)
 	}
 	return &oracle.StartError{Node: n.name, Stage: "wait for readiness", Cause: cause, Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.dir}
 }

@@ -10,6 +10,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 )
 
 const (
@@ -32,7 +34,7 @@ func download(ctx context.Context, from, path, sha256 string) error {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	got, err := fileSum(path)
+	got, err := fileutil.Sum(path)
 	if err == nil && got != sha256 {
 		err = fmt.Errorf("%s has the SHA-256 %s, want %s", redact(from), got, sha256)
 	}

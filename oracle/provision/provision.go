@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -93,7 +94,7 @@ func At(ctx context.Context, path string) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	sum, err := fileDigest(abs)
+	sum, err := fileutil.Digest(abs)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -93,7 +94,7 @@ func (r release) cached() (*Server, error) {
 		return nil, err
 	}
 	path := filepath.Join(dir, builtName)
-	digest, err := fileDigest(path)
+	digest, err := fileutil.Digest(path)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -18,6 +19,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -217,7 +219,7 @@ func load(dir string) (*Server, error) {
 		return nil, &badRootError{dir, err}
 	}
 	all := sha256.New()
-	for _, path := range sortedKeys(m.Files) {
+	for _, path := range slices.Sorted(maps.Keys(m.Files)) {
 		if have[path] != m.Files[path] {
 			return nil, &badRootError{dir, fmt.Errorf("%s has changed since it was unpacked", path)}
 		}
@@ -246,15 +248,6 @@ func load(dir string) (*Server, error) {
 			Packages: m.Packages, Digest: "sha256:" + hex.EncodeToString(all.Sum(nil)),
 		},
 	}, nil
-}
-
-func sortedKeys(m map[string]string) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }
 
 // sums returns the checksum of every file below root, and the target of every link.
@@ -288,7 +281,7 @@ func sums(root string) (map[string]string, error) {
 		wg.Go(func() {
 			gate <- struct{}{}
 			defer func() { <-gate }()
-			results[i], errs[i] = fileSum(filepath.Join(root, rel))
+			results[i], errs[i] = fileutil.Sum(filepath.Join(root, rel))
 		})
 	}
 	wg.Wait()
@@ -296,22 +289,4 @@ func sums(root string) (map[string]string, error) {
 		out[rel] = results[i]
 	}
 	return out, errors.Join(errs...)
-}
-
-func fileSum(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return "", err
-	}
-	return hex.EncodeToString(h.Sum(nil)), nil
-}
-
-func fileDigest(path string) (string, error) {
-	s, err := fileSum(path)
-	return "sha256:" + s, err
 }
