@@ -20,6 +20,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/container"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -144,12 +146,8 @@ func TestNothingLeavesLoopback(t *testing.T) {
 		}()
 		port := fmt.Sprint(l.Addr().(*net.TCPAddr).Port)
 		text := strings.ReplaceAll(caseHeader+steps, "PORT", port) + "\nhold a for=30s\nPING\n----\n+PONG\n"
-		if err := os.WriteFile(filepath.Join(dir, name+".case"), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(short, name+".case"), []byte(strings.Replace(text, "for=30s", "for=1s", 1)), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(dir, name+".case"), text)
+		setuptest.Write(t, filepath.Join(short, name+".case"), strings.Replace(text, "for=30s", "for=1s", 1))
 	}
 
 	if out, err := tool(t.Context(), short).CombinedOutput(); err != nil || !bytes.Contains(out, fmt.Appendf(nil, "\n%d pass", len(lures))) {
@@ -274,16 +272,7 @@ func TestEngineOfAnotherNetwork(t *testing.T) {
 	}
 }
 
-const caseHeader = `# A node is told of an address that is not on loopback.
-
-scenario: FR-P2C-007-E009
-contract: B09
-anchors:  A12
-class:    adversarial
-reason:   cluster.packet_parse_failclosed_violation
-source:   a test
-
-`
+const caseHeader = "# A node is told of an address that is not on loopback.\n\n" + casetest.PacketHeader + "\n"
 
 // tool runs all cases in dir with real Redis and the bundled node. It is interrupted when ctx ends.
 func tool(ctx context.Context, dir string, more ...string) *exec.Cmd {

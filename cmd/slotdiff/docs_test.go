@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -78,10 +79,7 @@ func TestExamplesOfPages(t *testing.T) {
 	pages = append(pages, filepath.Join(root, "README.md"), filepath.Join(root, "CONTRIBUTING.md"))
 	count := 0
 	for _, page := range pages {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := setuptest.Read(t, page)
 		for _, ex := range examplesOf(string(text)) {
 			count++
 			t.Run(filepath.Base(page)+"/"+ex.cmd, func(t *testing.T) {

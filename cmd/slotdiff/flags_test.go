@@ -3,13 +3,14 @@ package main
 import (
 	"flag"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 var freeze = flag.Bool("freeze", false, "add the current commands and flags to testdata/flags.txt, before a release")
@@ -17,10 +18,7 @@ var freeze = flag.Bool("freeze", false, "add the current commands and flags to t
 // Scripts that were written against a release keep working: each of its commands and flags is still accepted, with or without a value.
 func TestReleasedFlags(t *testing.T) {
 	const golden = "testdata/flags.txt"
-	text, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, golden)
 	accepted := map[string]bool{}
 	addUsages(accepted, "slotdiff", root())
 	for line := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n") {
@@ -29,9 +27,7 @@ func TestReleasedFlags(t *testing.T) {
 		}
 	}
 	if *freeze && !t.Failed() {
-		if err := os.WriteFile(golden, []byte(strings.Join(slices.Sorted(maps.Keys(accepted)), "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, golden, strings.Join(slices.Sorted(maps.Keys(accepted)), "\n")+"\n")
 	}
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,14 +8,13 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // A new command has to say what its exit code 0 proves.
 func TestEveryCommandIsInTheGreenList(t *testing.T) {
-	list, err := os.ReadFile("testdata/script/green.txtar")
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := setuptest.Read(t, "testdata/script/green.txtar")
 	var check func(*cobra.Command)
 	check = func(parent *cobra.Command) {
 		for _, cmd := range parent.Commands() {
@@ -31,15 +29,9 @@ func TestEveryCommandIsInTheGreenList(t *testing.T) {
 
 // Without the released commits, as in a shallow clone, .ci/api has compared nothing.
 func TestAPICheckNeedsTheReleases(t *testing.T) {
-	script, err := os.ReadFile("../../.ci/api")
-	if err != nil {
-		t.Fatal(err)
-	}
+	script := setuptest.Read(t, "../../.ci/api")
 	dir := t.TempDir()
-	file := filepath.Join(dir, ".ci", "api")
-	if err := errors.Join(os.Mkdir(filepath.Dir(file), 0o755), os.WriteFile(file, script, 0o644)); err != nil {
-		t.Fatal(err)
-	}
+	file := setuptest.Write(t, filepath.Join(dir, ".ci", "api"), script)
 	cmd := exec.CommandContext(t.Context(), "bash", file)
 	cmd.Env = append(os.Environ(), "GIT_DIR="+dir)
 	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "nothing was compared") {

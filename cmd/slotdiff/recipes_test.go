@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,6 +17,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // The recipes of docs/ci run as in their CI systems: each job in a directory of its own, shards as processes at once, and what
@@ -29,15 +30,7 @@ var selected = []string{
 	"redirect/moved_after_claim", "redirect/moved_slot_numbers", "redirect/moved_to_failed_owner", "cluster/myid", "broken.case",
 }
 
-const brokenCase = `# A wrong expectation.
-
-scenario: FR-P2C-007-E003
-contract: B03
-anchors:  A03
-class:    normal
-reason:   cluster.redirect_reply_contract_violation
-source:   none
-
+const brokenCase = "# A wrong expectation.\n\n" + casetest.RedirectHeader + `
 node a
 ----
 ok
@@ -80,13 +73,7 @@ chmod +x %[1]s/slotdiff
 
 func (w *workspace) write(t *testing.T, name, text string) {
 	t.Helper()
-	file := filepath.Join(w.dir, name)
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte(text), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.WriteProgram(t, filepath.Join(w.dir, name), text)
 }
 
 // run runs a script as the systems do and returns its exit code and output.
@@ -174,14 +161,9 @@ func wantMerged(t *testing.T, dir string, code int, out string) {
 	if code != verdict.ExitDivergence || !strings.Contains(out, "slotdiff replay broken.case") {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
-	b, err := os.ReadFile(filepath.Join(dir, "latest", "summary.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	b := setuptest.Read(t, filepath.Join(dir, "latest", "summary.json"))
 	var s evidence.Summary
-	if err := json.Unmarshal(b, &s); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Decode(t, b, &s)
 	var names []string
 	for _, c := range s.Cases {
 		names = append(names, c.Case)

@@ -21,19 +21,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
-const getFoo = `# A case.
-
-scenario: FR-P2C-007-E003
-contract: B03
-anchors:  A03
-class:    normal
-reason:   cluster.redirect_reply_contract_violation
-source:   a test
-
+const getFoo = "# A case.\n\n" + casetest.RedirectHeader + `
 node a
 ----
 
@@ -43,11 +37,7 @@ a GET foo
 
 func parse(t *testing.T, text string) *scenario.Case {
 	t.Helper()
-	c, err := scenario.Parse("x.case", []byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
+	return casetest.Parse(t, "x.case", text)
 }
 
 // fake is an engine that records the seeds it is given and finds something in some episodes.
@@ -247,14 +237,9 @@ func TestEvidence(t *testing.T) {
 	if err != nil || len(entries) != 1 || !slices.Equal(entries[0].Tokens, []string{"rule:a"}) {
 		t.Errorf("corpus: %v %v", entries, err)
 	}
-	text, err := os.ReadFile(filepath.Join(sum.Dir, "log.jsonl"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, filepath.Join(sum.Dir, "log.jsonl"))
 	var line evidence.Line
-	if err := json.Unmarshal(text, &line); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Decode(t, text, &line)
 	if line.ReplayCmd != g.Replay || line.OutputDigest != g.Digest || line.Outcome != "fail" || line.ReasonCode == "" || line.Seed != 5 {
 		t.Errorf("%+v", line)
 	}

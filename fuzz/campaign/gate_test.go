@@ -3,7 +3,6 @@ package campaign_test
 import (
 	"context"
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -42,10 +42,7 @@ func gated(t *testing.T, file string, update bool, answer string, lacks feature.
 
 func TestBaselineAcceptsWhatWasWrittenAndNoMore(t *testing.T) {
 	const otherSlot, otherPortToo = "-MOVED 1 127.0.0.1:7000\r\n", "-MOVED 1 127.0.0.1:7001\r\n"
-	file := filepath.Join(t.TempDir(), "baseline.txt")
-	if err := os.WriteFile(file, nil, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	file := setuptest.Write(t, filepath.Join(t.TempDir(), "baseline.txt"), "")
 	first := gated(t, file, false, otherSlot, 0, "")
 	if first.ExitCode != 1 || first.Findings[0].Cause != "divergence any redirect: slot" {
 		t.Fatalf("with an empty baseline: exit code %d, %+v", first.ExitCode, first.Findings[0])
@@ -54,10 +51,7 @@ func TestBaselineAcceptsWhatWasWrittenAndNoMore(t *testing.T) {
 		t.Errorf("the update exits with %d", sum.ExitCode)
 	}
 	gated(t, file, true, "die", 0, "")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, file)
 	want := "new | lacks scripts | it says so\n" +
 		"new case=fuzz | divergence any redirect: slot | GET: -MOVED 1 127.0.0.1:7000, not -MOVED 12182 127.0.0.1:7000\n"
 	if string(text) != want {
@@ -105,10 +99,7 @@ func TestOutOfTimeThenResumed(t *testing.T) {
 	if sum.ExitCode != 1 || len(sum.Findings) != 1 || sum.Findings[0].Count != 6 {
 		t.Fatalf("resumed: exit code %d\n%s", sum.ExitCode, out)
 	}
-	text, err := os.ReadFile(filepath.Join(sum.Findings[0].Dir, "finding.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, filepath.Join(sum.Findings[0].Dir, "finding.json"))
 	var saved triage.Group
 	if err := json.Unmarshal(text, &saved); err != nil || saved != *sum.Findings[0] {
 		t.Errorf("finding.json has %+v (%v), the summary %+v", saved, err, sum.Findings[0])

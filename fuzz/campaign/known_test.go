@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -27,10 +27,7 @@ func TestLearn(t *testing.T) {
 	if err != nil || n != 2 {
 		t.Fatalf("%d learnt, %v", n, err)
 	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, file)
 	const want = "new case=fuzz | divergence GET: nil, not bulk | of a hit\nnew case=fuzz | invariant x | of a hit\n"
 	if _, entries, _ := strings.Cut(string(text), "\n\n"); entries != want {
 		t.Errorf("%s has\n%swant\n%s", file, text, want)

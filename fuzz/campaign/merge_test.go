@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // shard runs part i of 3 of six episodes. finds says which of its two episodes has a finding.
@@ -49,10 +50,7 @@ func TestMerge(t *testing.T) {
 	if _, err := os.Stat(g.Path); err != nil {
 		t.Error(err)
 	}
-	text, err := os.ReadFile(filepath.Join(got.Dir, "log.jsonl"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, filepath.Join(got.Dir, "log.jsonl"))
 	var line evidence.Line
 	if err := json.Unmarshal(text, &line); err != nil || line.ReplayCmd != g.Replay || line.Outcome != verdict.Fail {
 		t.Errorf("log line %+v, %v", line, err)

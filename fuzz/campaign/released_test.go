@@ -2,7 +2,6 @@ package campaign_test
 
 import (
 	"compress/gzip"
-	"encoding/json"
 	"io"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -62,15 +62,11 @@ func TestReleasedCampaignsResume(t *testing.T) {
 	}{{"bus", 0, 24502, 1}, {"cases", 9, 2, 0}, {"commands", 50046, 0, 0}} {
 		text := gunzip(t, "testdata/4056f66/"+tc.engine+".json.gz")
 		var servers struct{ Oracle, Target string }
-		if err := json.Unmarshal(text, &servers); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Decode(t, text, &servers)
 		o := options(t, quiet())
 		o.Resume, o.Execs, o.Corpus, o.Own = t.TempDir(), 2, "today's cases", corpus.Digest(nil)
 		o.Triage.Oracle, o.Triage.Target = namedDriver{text: servers.Oracle}, namedDriver{text: servers.Target}
-		if err := os.WriteFile(filepath.Join(o.Resume, "state.json"), text, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(o.Resume, "state.json"), text)
 		e := &fake{t: t}
 		sum := run(t, namedEngine{e, tc.engine}, o)
 		if !slices.Equal(e.seeds, []uint64{campaign.EpisodeSeed(1, 1)}) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -16,10 +16,7 @@ func TestTransientStatesAreFiltered(t *testing.T) {
 	e := &Engine{env: campaign.Env{Oracle: redis, Target: faketest.New(nil)}}
 	for query, want := range map[string]outcome{"INCRBY k 0": confirmed, "INCRBY k 1": transient} {
 		const setup = "node a cluster-enabled=no\n----\n\nwait a within=5s\n"
-		c, err := scenario.Parse("x.case", []byte(setup+query+"\n----\n:"+query[len(query)-1:]+"\n"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := casetest.Parse(t, "x.case", setup+query+"\n----\n:"+query[len(query)-1:]+"\n")
 		c.Loose = true
 		cfg := e.patient(1)
 		cfg.Target = redis

@@ -10,15 +10,12 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cases"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
 func suite(t *testing.T) []*scenario.Case {
 	t.Helper()
-	cases, err := scenario.Load(os.DirFS("../../cases"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return cases
+	return casetest.Load(t, os.DirFS("../../cases"))
 }
 
 // The suite is the corpus, and an empty corpus is an error.

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -30,20 +31,9 @@ func episode(t *testing.T, seed uint64, steps string, env campaign.Env) (campaig
 
 func engine(t *testing.T, steps string, batch int, env campaign.Env) *cases.Engine {
 	t.Helper()
-	c, err := scenario.Parse("x.case", []byte(`# A case.
-
-scenario: FR-P2C-007-E009
-contract: B09
-anchors:  A12
-class:    adversarial
-reason:   cluster.packet_parse_failclosed_violation
-source:   a test
-
-`+steps))
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := casetest.Parse(t, "x.case", "# A case.\n\n"+casetest.PacketHeader+"\n"+steps)
 	env.Corpus = []*scenario.Case{c}
+	var err error
 	if env.Quirks, err = quirks.Load(); err != nil {
 		t.Fatal(err)
 	}
@@ -126,10 +116,7 @@ func TestRandomRepliesAreFiltered(t *testing.T) {
 
 // An episode mutates the cases that the campaign has kept, not only the seeds.
 func TestKeptCasesAreMutated(t *testing.T) {
-	kept, err := scenario.Parse("kept.case", []byte(strings.ReplaceAll(gets, "GET foo", "ECHO kept")))
-	if err != nil {
-		t.Fatal(err)
-	}
+	kept := casetest.Parse(t, "kept.case", strings.ReplaceAll(gets, "GET foo", "ECHO kept"))
 	e := engine(t, gets, 48, campaign.Env{Oracle: faketest.New(nil), Target: faketest.New(nil)})
 	for _, corpus := range [][]*scenario.Case{nil, {kept}} {
 		stats, _, err := campaign.Collect(t.Context(), e, 1, corpus)

@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
 // A complete packet gets a fence on its link if another actor's step follows.
 func TestFenced(t *testing.T) {
-	const head = "scenario: FR-P2C-007-E009\ncontract: B09\nanchors: A12\nclass: adversarial\nreason: cluster.packet_parse_failclosed_violation\nsource: by hand\n\n"
+	const head = casetest.PacketHeader + "\n"
 	const begin = "node a\n----\n\npuppet p\n----\n\np dial a\n----\n\n"
 	for _, tc := range []struct{ steps, want string }{
 		{begin + "p send PING\n----\n\na CLUSTER RESET\n----\n", "node puppet dial send fence CLUSTER"},
@@ -22,10 +22,7 @@ func TestFenced(t *testing.T) {
 		{begin + "a GET x\n----\n\np send PING\n----\n", ""},
 		{begin + "node b\n----\n\np send PING\n----\n\na GET x\n----\n", ""},
 	} {
-		c, err := scenario.Parse("x.case", []byte(head+tc.steps))
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := casetest.Parse(t, "x.case", head+tc.steps)
 		var got []string
 		if f := fenced(c); f != nil {
 			for _, st := range f.Steps() {

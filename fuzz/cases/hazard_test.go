@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
 // A command or packet that makes a node show an invalid address is a hazard.
 func TestHazard(t *testing.T) {
-	const head = "scenario: FR-P2C-007-E009\ncontract: B09\nanchors: A12\nclass: adversarial\nreason: cluster.packet_parse_failclosed_violation\nsource: by hand\n\n" +
+	const head = casetest.PacketHeader + "\n" +
 		"node a\n----\n\npuppet p\n----\n\np dial a\n----\n\n"
 	for _, tc := range []struct{ steps, want string }{
 		{"a CONFIG SET cluster-announce-ip 192.0.2.9\n----\n", ""},
@@ -34,10 +34,7 @@ func TestHazard(t *testing.T) {
 		{"p send MEET ip=127.\n----\n", quirks.NoAddress},
 		{"p send MEET port=0\n----\n", quirks.PortZero},
 	} {
-		c, err := scenario.Parse("x.case", []byte(head+tc.steps))
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := casetest.Parse(t, "x.case", head+tc.steps)
 		if got := hazard(c); got != tc.want {
 			t.Errorf("%s: %q, want %q", tc.steps, got, tc.want)
 		}
@@ -50,10 +47,7 @@ func TestRefusedCommandHasNoEffect(t *testing.T) {
 		"5555555555555555555555555555555555555555 127.0.0.1:0@0 myself,slave $p.id 0 0 1 connected\n" +
 		"$p.id $p.addr@$p.cport master - 0 0 1 connected\n$q.id $q.addr@$q.cport master - 0 0 2 connected\n----\n\na CLUSTER ADDSLOTS 0\n----\n\n"
 	for command, want := range map[string]string{"FLUSHSLOTS": "", "FLUSHSLOTS x": quirks.ReplicatesWithSlots} {
-		c, err := scenario.Parse("x.case", []byte(setup+"a CLUSTER "+command+"\n----\n\na CLUSTER REPLICATE $q.id\n----\n"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := casetest.Parse(t, "x.case", setup+"a CLUSTER "+command+"\n----\n\na CLUSTER REPLICATE $q.id\n----\n")
 		if got := hazard(c); got != want {
 			t.Errorf("after %s: %q, want %q", command, got, want)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/process"
@@ -93,12 +94,7 @@ func open(t testing.TB, exe string, fault int) oracle.Driver {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := d.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return d
+	return setuptest.CloseAtEnd(t, d)
 }
 
 // findFault runs episodes until one shows the fault, and returns the number of commands that it shrank to. A difference that the healthy

@@ -6,30 +6,18 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/internal/inprocess"
 	node "github.com/slotdiff/slotdiff/node/command"
-	"github.com/slotdiff/slotdiff/node/command/config"
-	"github.com/slotdiff/slotdiff/node/nodesconf"
-	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // inProcess is the bundled node without sockets, in a topology of a stream.
 type inProcess struct {
+	*inprocess.Node
 	t       testing.TB
-	e       *node.Engine
-	core    *cluster.Node
-	now     int64
 	clients [conns]*node.Client
 }
-
-type quietHost struct{}
-
-func (quietHost) Log(cluster.Level, string)    {}
-func (quietHost) Sleep(int64)                  {}
-func (quietHost) Apply(string) error           { return nil }
-func (quietHost) Rewrite(*config.Config) error { return nil }
 
 func newInProcess(t testing.TB, topo *topology) *inProcess {
 	t.Helper()
@@ -42,24 +30,13 @@ func newInProcess(t testing.TB, topo *topology) *inProcess {
 	conf += nodeID("p") + " 127.0.0.1:7001@17001 master - 0 0 1 connected " + spaced(topo.ofP) + "\n" +
 		nodeID("q") + " 127.0.0.1:7002@17002 master - 0 0 2 connected " + topo.ofQ.String() + "\n" +
 		"vars currentEpoch 3 lastVoteEpoch 0\n"
-	saved, err := nodesconf.Parse([]byte(conf))
+	directives := "cluster-node-timeout 60000\ncluster-require-full-coverage " + yesNo(topo.fullCoverage) +
+		"\ncluster-allow-reads-when-down " + yesNo(topo.readsWhenDown) + "\n"
+	n, err := inprocess.New(inprocess.Options{Conf: conf, Directives: directives, Rand: rand.NewPCG(1, 2)})
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, conf)
 	}
-	cfg := config.New()
-	text := "cluster-enabled yes\nport 7000\ncluster-node-timeout 60000\ncluster-require-full-coverage " + yesNo(topo.fullCoverage) +
-		"\ncluster-allow-reads-when-down " + yesNo(topo.readsWhenDown) + "\n"
-	if err := cfg.Load(text, nil); err != nil {
-		t.Fatal(err)
-	}
-	n := &inProcess{t: t, now: 1_000_000}
-	rng := rand.NewPCG(1, 2)
-	if n.core, err = cluster.New(cluster.Config{Now: n.now, Rand: rng, Saved: saved, Settings: node.Settings(cfg)}); err != nil {
-		t.Fatal(err)
-	}
-	n.e = node.New(node.Options{Cluster: n.core, DB: store.New(), Config: cfg, Host: quietHost{}, Rand: rng})
-	n.advance(6000) // past the delays after a start
-	return n
+	return &inProcess{Node: n, t: t}
 }
 
 func spaced(s slot.Set) string { return string(s.AppendRanges(nil, ' ')) }
@@ -77,40 +54,20 @@ func marks(topo *topology) string {
 
 func itoa(s uint16) string { return strconv.Itoa(int(s)) }
 
-func (n *inProcess) advance(ms int64) {
-	for end := n.now + ms; n.now < end; {
-		n.now = min(n.now+100, end)
-		n.e.SetNow(n.now * 1000)
-		if err := n.core.Step(n.now, cluster.Tick{}); err != nil {
-			n.t.Fatal(err)
-		}
-		n.e.Tick()
-		n.settle()
-	}
-}
-
-func (n *inProcess) settle() {
-	for n.core.HasReady() {
-		for _, op := range n.core.Ready().Data {
-			n.e.Perform(op)
-		}
-	}
-}
-
 // do runs one command and returns what its client got.
 func (n *inProcess) do(conn int, argv [][]byte) []byte {
 	c := n.clients[conn]
 	if c == nil || c.Closing() {
-		c = n.e.Connect("127.0.0.1:5000", "127.0.0.1:7000")
+		c = n.Connect()
 		n.clients[conn] = c
 	}
 	for c.Blocked() {
-		n.advance(1000)
+		n.Advance(1000)
 	}
 	c.Out = nil
-	n.e.SetNow(n.now * 1000)
-	n.e.Execute(c, argv)
-	n.settle()
+	n.Engine.SetNow(n.Now * 1000)
+	n.Engine.Execute(c, argv)
+	n.Settle()
 	return c.Out
 }
 
@@ -182,11 +139,11 @@ func (t *topology) groupIs(p place, s uint16) bool {
 // checkIndex compares the key list of each slot with the keyspace.
 func (n *inProcess) checkIndex() {
 	n.t.Helper()
-	c := n.e.Connect("127.0.0.1:5001", "127.0.0.1:7000")
-	defer n.e.Disconnect(c)
+	c := n.Engine.Connect("127.0.0.1:5001", "127.0.0.1:7000")
+	defer n.Engine.Disconnect(c)
 	ask := func(words ...string) resp.Value {
 		c.Out = nil
-		n.e.Execute(c, texts(words...))
+		n.Engine.Execute(c, texts(words...))
 		v, _, err := resp.Parse(c.Out)
 		if err != nil {
 			n.t.Fatalf("%q: %v in %q", words, err, c.Out)

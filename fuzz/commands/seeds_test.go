@@ -5,15 +5,12 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/cases"
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
 // The commands of the suite are seeds: each snippet comes up, with keys of the topology.
 func TestSuiteIsSeed(t *testing.T) {
-	all, err := scenario.Load(cases.FS)
-	if err != nil {
-		t.Fatal(err)
-	}
+	all := casetest.Load(t, cases.FS)
 	list := snippets(all)
 	names := map[string]bool{}
 	for _, s := range list {

@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -22,9 +22,7 @@ func TestTargetWithoutBus(t *testing.T) {
 	target := configured{redis, [][2]string{{"rename-command", `GETRANGE ""`}, {"rename-command", `ZADD ""`}}}
 	file := filepath.Join(t.TempDir(), "baseline.txt")
 	const entries = "ok | divergence ZADD: -ERR unknown command | later\nok | divergence COMMAND *: * | fewer\n"
-	if err := os.WriteFile(file, []byte(entries), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, file, entries)
 	known, err := baseline.Load([]string{file}, false)
 	if err != nil {
 		t.Fatal(err)

@@ -1,35 +1,24 @@
 package corpus_test
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func entry(t *testing.T, command string, tokens ...string) *corpus.Entry {
 	t.Helper()
-	c, err := scenario.Parse("x.case", []byte(`# A case.
-
-scenario: FR-P2C-007-E003
-contract: B03
-anchors:  A03
-class:    normal
-reason:   cluster.redirect_reply_contract_violation
-source:   a test
-
+	c := casetest.Parse(t, "x.case", "# A case.\n\n"+casetest.RedirectHeader+`
 node a
 ----
 
 a `+command+`
 ----
-`))
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 	e, err := corpus.New(c, tokens)
 	if err != nil {
 		t.Fatal(err)
@@ -57,9 +46,7 @@ func TestWriteAndRead(t *testing.T) {
 	if i < 0 || !slices.Equal(got[i].Tokens, many) || got[i].Name != entry(t, "GET k").Name {
 		t.Errorf("%+v", got)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "broken.case"), []byte("no case"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, filepath.Join(dir, "broken.case"), "no case")
 	if _, err := corpus.Read(dir); err == nil {
 		t.Error("a broken entry is read")
 	}

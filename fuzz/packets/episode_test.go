@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -17,14 +18,11 @@ import (
 // brokenDriver is real Redis with an injected fault.
 type brokenDriver struct {
 	oracle.Driver
-	// start starts a node with the fault. If it is nil, nodes start normally.
+	// start starts a node with the fault.
 	start func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error)
 }
 
 func (d brokenDriver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	if d.start == nil {
-		return d.Driver.Start(ctx, spec)
-	}
 	return d.start(ctx, d.Driver, spec)
 }
 
@@ -64,20 +62,7 @@ func (n deaf) Addr() netip.AddrPort { return n.at }
 func TestEpisodesFindFaults(t *testing.T) {
 	t.Parallel()
 	redis := oracletest.Redis(t)
-	hangsUp, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer hangsUp.Close()
-	go func() {
-		for {
-			c, err := hangsUp.Accept()
-			if err != nil {
-				return
-			}
-			c.Close()
-		}
-	}()
+	hangsUp := setuptest.Serve(t, func(net.Conn) {})
 	again := func(fault func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error)) brokenDriver {
 		return brokenDriver{redis, func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
 			if spec.Name != restarted {
@@ -131,16 +116,12 @@ func TestEpisodesFindFaults(t *testing.T) {
 		}), kind: triage.Invariant, note: "as another node"},
 		{what: "starts and does not answer", oracle: redis, target: again(func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
 			n, err := d.Start(ctx, spec)
-			return deaf{n, hangsUp.Addr().(*net.TCPAddr).AddrPort()}, err
+			return deaf{n, hangsUp}, err
 		}), kind: triage.Invariant, note: "does not answer once it has started"},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			t.Parallel()
-			e, err := New(campaign.Env{Oracle: tc.oracle, Target: tc.target}, 1)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer e.Close()
+			e := openEngine(t, campaign.Env{Oracle: tc.oracle, Target: tc.target}, 1)
 			ep := Generate(3, false, nil)
 			size := len(ep.Ops)
 			r := e.compareOn(t.Context(), e.lanes[0], ep)

@@ -15,10 +15,7 @@ import (
 
 // Known bugs and the cases in fixtures/findings correspond one to one.
 func TestEveryQuirkHasItsCase(t *testing.T) {
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := loadQuirks(t)
 	known := map[string]bool{}
 	for _, q := range list.All() {
 		file := strings.ReplaceAll(q.Name, "-", "_") + scenario.Ext
@@ -59,4 +56,13 @@ func TestRestartFindingsReproduce(t *testing.T) {
 			t.Errorf("%s: %s %s, want a fault of the oracle", name, res.Verdict, res.Cause)
 		}
 	}
+}
+
+func loadQuirks(t *testing.T) *quirks.List {
+	t.Helper()
+	list, err := quirks.Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list
 }

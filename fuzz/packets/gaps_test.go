@@ -31,11 +31,7 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	env := campaign.Env{Oracle: redis, Target: target, Server: *server}
-	e, err := Open(t.Context(), env, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
+	e := openEngine(t, env, 1)
 	if notes := strings.Join(e.Notes(), "\n"); !strings.Contains(notes, "CLUSTER RESET") ||
 		!strings.Contains(notes, "conf,links,messages,role,shards") {
 		t.Errorf("notes: %s", notes)
@@ -78,11 +74,7 @@ func differsInLinkState(res *verdict.Result) bool {
 // A difference in every packet of Redis 7.0 is reported once, and does not end later episodes.
 func TestPersistentDifferenceIsReportedOnce(t *testing.T) {
 	t.Parallel()
-	e, err := New(campaign.Env{Oracle: oracletest.Redis(t), Target: oracletest.Server(t, "redis", "7.0")}, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
+	e := openEngine(t, campaign.Env{Oracle: oracletest.Redis(t), Target: oracletest.Server(t, "redis", "7.0")}, 1)
 	ep := Generate(3, false, nil)
 	first := e.compareOn(t.Context(), e.lanes[0], ep)
 	if first.candidate == nil || first.candidate.Case.Header.Omit != "" || e.omitted().IsZero() {

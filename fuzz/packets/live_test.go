@@ -5,26 +5,28 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
+func openEngine(t *testing.T, env campaign.Env, lanes int) *Engine {
+	t.Helper()
+	e, err := Open(t.Context(), env, lanes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return setuptest.CloseAtEnd(t, e)
+}
+
 // With Redis on both sides, any finding or wrong prediction is a bug in the fuzzer.
 func TestOracleAgreesWithItself(t *testing.T) {
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := loadQuirks(t)
 	d := oracletest.Redis(t)
-	e, err := New(campaign.Env{Oracle: d, Target: d, Quirks: list}, 2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
+	e := openEngine(t, campaign.Env{Oracle: d, Target: d, Quirks: list}, 2)
 	var packets [2]uint64
 	var messages [2]int
-	err = e.onLanes(func(i int, ln *lane) error {
+	err := e.onLanes(func(i int, ln *lane) error {
 		for n := range uint64(8) {
 			ep := Generate(campaign.EpisodeSeed(uint64(i), n), false, list)
 			f, err := ln.run(context.Background(), ep, false)
@@ -51,11 +53,7 @@ func TestOracleAgreesWithItself(t *testing.T) {
 // A crash during the reset is a finding of the run before it.
 func TestCrashDuringReset(t *testing.T) {
 	d := oracletest.Redis(t)
-	e, err := New(campaign.Env{Oracle: d, Target: d}, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
+	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
 	ln := e.lanes[0]
 	if f, err := ln.run(t.Context(), Generate(1, false, nil), false); f != nil || err != nil {
 		t.Fatal(f, err)

@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -122,11 +121,7 @@ func TestServerWithOnlyPingIsFuzzed(t *testing.T) {
 		t.Fatal(err)
 	}
 	env := campaign.Env{Target: d, Server: *server}
-	e, err := Open(t.Context(), env, 16)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
+	e := openEngine(t, env, 16)
 	for _, ln := range e.solos {
 		ln.silent = true // or each would wait to be dialed once
 	}
@@ -153,24 +148,18 @@ func TestServerWithOnlyPingIsFuzzed(t *testing.T) {
 func TestKnownBugsGoToTheTarget(t *testing.T) {
 	t.Parallel()
 	wanted := []string{"wide-extension", "stale-lengths", "shard-id-short"}
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := loadQuirks(t)
 	var held []string
 	for _, q := range list.All() {
 		if !slices.Contains(append(wanted, "far-extension", "shard-id-malformed"), q.Name) { // their terms select the wanted ones too
 			held = append(held, q.Name)
 		}
 	}
-	if list, err = list.With([]string{"bug=" + strings.Join(held, ",")}); err != nil {
-		t.Fatal(err)
-	}
-	e, err := Open(t.Context(), campaign.Env{Target: oracletest.Redis(t), Quirks: list}, 0)
+	list, err := list.With([]string{"bug=" + strings.Join(held, ",")})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer e.Close()
+	e := openEngine(t, campaign.Env{Target: oracletest.Redis(t), Quirks: list}, 0)
 	stats, found, err := e.Episode(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
@@ -203,10 +192,7 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 // A campaign whose target crashes on an unsafe packet exits with 1 and says that Redis has the same bug.
 func TestUnsafePacketFailsTheCampaign(t *testing.T) {
 	t.Parallel()
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := loadQuirks(t)
 	var held []string
 	for _, q := range list.All() {
 		if q.Name != "module-type-255" {
@@ -214,14 +200,11 @@ func TestUnsafePacketFailsTheCampaign(t *testing.T) {
 		}
 	}
 	env := campaign.Env{Target: oracletest.Redis(t)}
+	var err error
 	if env.Quirks, err = list.With([]string{"bug=" + strings.Join(held, ","), "rule=ext-out-of-bounds,ext-length-wide"}); err != nil {
 		t.Fatal(err)
 	}
-	e, err := Open(t.Context(), env, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
+	e := openEngine(t, env, 1)
 	var out strings.Builder
 	opts := campaign.Options{Execs: 1, Dir: t.TempDir(), Out: &out, Triage: triage.Options{Target: env.Target, Times: 1}}
 	sum, err := campaign.Run(t.Context(), e, opts)
@@ -232,11 +215,7 @@ func TestUnsafePacketFailsTheCampaign(t *testing.T) {
 
 func TestControlSendsNothingUnsafe(t *testing.T) {
 	d := minimal{}
-	e, err := New(campaign.Env{Oracle: d, Target: d}, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
+	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
 	if results := e.hunt(t.Context(), 1); results != nil {
 		t.Errorf("%d hunts", len(results))
 	}
@@ -246,11 +225,7 @@ func TestControlSendsNothingUnsafe(t *testing.T) {
 func TestSweepReachesEveryRule(t *testing.T) {
 	t.Parallel()
 	d := minimal{fatal: bus.RuleExtPadding}
-	e, err := New(campaign.Env{Target: d}, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
+	e := openEngine(t, campaign.Env{Target: d}, 1)
 	r, failures := e.sweep(t.Context())
 	rules := slices.DeleteFunc(e.AllTokens(), func(token string) bool { return !strings.HasPrefix(token, "rule:") })
 	if r.err != nil || len(rules) != 18 || r.packets != 18 {

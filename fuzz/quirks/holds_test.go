@@ -9,10 +9,7 @@ import (
 
 // Holds apply to every version, and match with or without the oracle's bugs.
 func TestWith(t *testing.T) {
-	base, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
+	base := loadQuirks(t)
 	const malformed, forgotten = "sender=known & gossip(about=malformed)", "ext(type=forgotten,8)"
 	const open = "ext(type=hostname,nodename has=open)"
 	const cut = "ext(type=shardid,secret has=cut)"
@@ -57,10 +54,7 @@ func TestWith(t *testing.T) {
 
 // MatchOracle uses the default version unless For selects another.
 func TestFor(t *testing.T) {
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := loadQuirks(t)
 	q := list.All()[0]
 	for version, want := range map[string]bool{"": true, q.Version: true, "9.1.0": false} {
 		l := list

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -276,10 +277,7 @@ var near = map[string][]struct {
 
 // Each quirk matches its own pattern in its own version, and none of the nearby inputs.
 func TestEveryQuirk(t *testing.T) {
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := loadQuirks(t)
 	if len(list.All()) < 45 {
 		t.Errorf("%d quirks; entries are kept as long as their version is", len(list.All()))
 	}
@@ -340,11 +338,8 @@ func TestEveryQuirk(t *testing.T) {
 
 // A case's earlier steps determine how its packets match: their link, who has failed, and the node's master.
 func TestMatchCase(t *testing.T) {
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
-	const begin = "scenario: FR-P2C-007-E009\ncontract: B09\nanchors: A12\nclass: adversarial\nreason: cluster.packet_parse_failclosed_violation\nsource: by hand\n\npuppet p\n----\nok\n\n" +
+	list := loadQuirks(t)
+	const begin = casetest.PacketHeader + "\npuppet p\n----\nok\n\n" +
 		"node a\n5555555555555555555555555555555555555555 127.0.0.1:0@0 myself,master - 0 0 1 connected\n$p.id $p.addr@$p.cport master - 0 0 0 connected\n----\nok\n\np dial a\n----\nok\n\n"
 	back := "p send PING link=%s\ngossip $p.id addr=127.0.0.1:2@2 flags=master\n----\nok\n"
 	fails := "p send FAIL link=in\nabout $p.id\n----\nok\n\n"
@@ -379,10 +374,7 @@ func TestMatchCase(t *testing.T) {
 		{"p dial a\n----\nok\n\np send PING\n----\nok\n\np close\n----\nok\n\np dial a\n----\nok\n\n" + stranger, ""},
 		{strings.ReplaceAll(stranger, "PING", "PING link=in"), "own-master"},
 	} {
-		c, err := scenario.Parse("x.case", []byte(begin+tc.steps))
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := casetest.Parse(t, "x.case", begin+tc.steps)
 		got := ""
 		if q := list.MatchCase("8.6.3", c); q != nil {
 			got = q.Name
@@ -396,10 +388,7 @@ func TestMatchCase(t *testing.T) {
 // Header terms also apply to packets with extensions that Redis does not check. A term may list several senders, including the receiver
 // itself.
 func TestAlternatives(t *testing.T) {
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := loadQuirks(t)
 	for _, tc := range []struct {
 		from, pattern, want string
 	}{
@@ -432,10 +421,7 @@ func TestAlternatives(t *testing.T) {
 
 // Captured and plain packets match no quirk, whoever sends them.
 func TestPlainPacketsPass(t *testing.T) {
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := loadQuirks(t)
 	for typ := bus.TypePing; typ <= bus.TypeModule; typ++ {
 		for _, from := range []string{"p", "q", "u", "a"} {
 			if q := list.Match("8.6.3", world(packet(t, from, typ.String()))); q != nil {
@@ -478,4 +464,13 @@ func TestParseErrors(t *testing.T) {
 			t.Errorf("%s: %v, want %s", tc.line, err, tc.want)
 		}
 	}
+}
+
+func loadQuirks(t *testing.T) *quirks.List {
+	t.Helper()
+	list, err := quirks.Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list
 }

@@ -10,25 +10,14 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
-const header = `# A finding.
-
-scenario: FR-P2C-007-E009
-contract: B09
-anchors:  A12
-class:    adversarial
-reason:   cluster.packet_parse_failclosed_violation
-source:   a test
-`
+const header = "# A finding.\n\n" + casetest.PacketHeader
 
 func parse(t *testing.T, steps string) *scenario.Case {
 	t.Helper()
-	c, err := scenario.Parse("x.case", []byte(header+steps))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
+	return casetest.Parse(t, "x.case", header+steps)
 }
 
 // body is the steps of a case, without its header.

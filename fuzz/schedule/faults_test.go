@@ -4,13 +4,13 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 var update = flag.Bool("update", false, "write the table of injected faults into docs/simulation.md")
@@ -27,10 +27,7 @@ func TestFaultsAreDetected(t *testing.T) {
 	var rows strings.Builder
 	rows.WriteString("| fault | what goes wrong | detected by | seeds |\n|---|---|---|---|\n")
 	page := filepath.Join("..", "..", "docs", "simulation.md")
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, page)
 	head, rest, begun := strings.Cut(string(text), tableBegin)
 	table, tail, ended := strings.Cut(rest, tableEnd)
 	if !begun || !ended {
@@ -57,9 +54,7 @@ func TestFaultsAreDetected(t *testing.T) {
 		t.Logf("%s: seed %d: %v", p.Name, seed, b)
 	}
 	if *update && !t.Failed() {
-		if err := os.WriteFile(page, []byte(head+tableBegin+rows.String()+tableEnd+tail), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, page, head+tableBegin+rows.String()+tableEnd+tail)
 	}
 }
 

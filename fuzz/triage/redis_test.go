@@ -5,7 +5,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -16,15 +16,7 @@ func TestRealCrash(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := scenario.Parse("x.case", []byte(`# A crash among other things.
-
-scenario: FR-P2C-007-E009
-contract: B09
-anchors:  A12
-class:    adversarial
-reason:   cluster.packet_parse_failclosed_violation
-source:   a test
-
+	c := casetest.Parse(t, "x.case", "# A crash among other things.\n\n"+casetest.PacketHeader+`
 node a cluster-node-timeout=5000
 ----
 
@@ -48,10 +40,7 @@ ext shardid 1111111111111111111111111111111111111111
 
 p recv PONG within=2s link=out
 ----
-`))
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 	tri := triage.New(triage.Options{
 		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Dir: t.TempDir(), Times: 2, Quirks: list,
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -113,17 +114,9 @@ func TestFinding(t *testing.T) {
 func TestPromotion(t *testing.T) {
 	tri := newTriage(t, nil, moved, nil)
 	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Note: "GET"})
-	text, err := os.ReadFile(g.Path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, g.Path)
 	root := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(root, "regress"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(root, "regress", "get_of_nothing.case"), text, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, filepath.Join(root, "regress", "get_of_nothing.case"), text)
 	cases, err := scenario.Load(os.DirFS(root))
 	if err != nil || len(cases) != 1 {
 		t.Fatal(len(cases), err)

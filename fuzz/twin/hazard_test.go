@@ -4,9 +4,10 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
-const head = "scenario: FR-P2C-007-E009\ncontract: B09\nanchors: A12\nclass: adversarial\nreason: cluster.packet_parse_failclosed_violation\nsource: by hand\n\n"
+const head = casetest.PacketHeader + "\n"
 
 // A case is a hazard if a node adopts an invalid address from it. An address that is valid or is not adopted is harmless.
 func TestHazards(t *testing.T) {

@@ -6,15 +6,12 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/cases"
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
 // Every case that Redis does not survive is detected before it runs.
 func TestFindings(t *testing.T) {
-	all, err := scenario.Load(os.DirFS("../../fixtures/findings"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	all := casetest.Load(t, os.DirFS("../../fixtures/findings"))
 	if len(all) < 49 {
 		t.Errorf("%d cases", len(all))
 	}
@@ -27,10 +24,7 @@ func TestFindings(t *testing.T) {
 
 // Only the cases about inputs that break Redis are held back.
 func TestSuite(t *testing.T) {
-	all, err := scenario.Load(cases.FS)
-	if err != nil {
-		t.Fatal(err)
-	}
+	all := casetest.Load(t, cases.FS)
 	began := time.Now()
 	for _, c := range all {
 		// Redis 8.6 refuses a host name as the announced IP, but Valkey takes it, so the judge holds that case back too.

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -27,11 +28,7 @@ func load(t *testing.T, update bool, names ...string) *Baseline {
 
 func file(t *testing.T, text string) string {
 	t.Helper()
-	name := filepath.Join(t.TempDir(), "baseline.txt")
-	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return name
+	return setuptest.Write(t, filepath.Join(t.TempDir(), "baseline.txt"), text)
 }
 
 // hit is a cause in a step of a case, with the fingerprint of its values.

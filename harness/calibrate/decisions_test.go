@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -20,10 +21,7 @@ func known(_ *scenario.Case, _ *verdict.Result, step *verdict.Step) []verdict.Ca
 // The bundled node survives in both modes what ends, hangs or corrupts Redis, and serves its clients. In strict mode its log says what was done
 // about it. In hardened mode its ledger does: an allowed defense, or none where slots, roles or a failover would diverge.
 func TestFindings(t *testing.T) {
-	cases, err := scenario.Load(os.DirFS("../../fixtures/findings"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	cases := casetest.Load(t, os.DirFS("../../fixtures/findings"))
 	target := oracletest.Bundled(t)
 	for _, mode := range []string{runner.Strict, runner.Hardened} {
 		cfg := runner.Config{Target: target, Seed: 1, Mode: mode, Pace: 10, Causes: known}

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -25,10 +26,7 @@ func TestDriftEndsHardenedMode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := scenario.Parse(name+scenario.Ext, text)
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := casetest.Parse(t, name+scenario.Ext, string(text))
 		res := runner.Run(t.Context(), c, cfg)
 		records, err := ledger.Parse(res.Sides[verdict.Target].Ledgers["a"])
 		if err != nil || res.Verdict != verdict.Pass {

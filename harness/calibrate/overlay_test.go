@@ -1,8 +1,6 @@
 package calibrate
 
 import (
-	"errors"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -10,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 const root = "../.."
@@ -100,9 +99,7 @@ func Test(t *testing.T) {
 `,
 	} {
 		name = filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(text), 0o600)); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, name, text)
 	}
 	o, err := Combine(dir, []Fault{
 		{Name: "one", Edits: []Edit{{"main.go", "limit = 3", "limit = 2"}}},

@@ -7,17 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
-const src = `# A finding.
-
-scenario: FR-P2C-007-E009
-contract: B09
-anchors:  A12
-class:    adversarial
-reason:   cluster.packet_parse_failclosed_violation
-source:   a test
-
+const src = "# A finding.\n\n" + casetest.PacketHeader + `
 node a
 ----
 
@@ -45,11 +38,7 @@ p recv PONG within=1s
 
 func parse(t *testing.T) *scenario.Case {
 	t.Helper()
-	c, err := scenario.Parse("x.case", []byte(src))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
+	return casetest.Parse(t, "x.case", src)
 }
 
 // result is what c came to if its step with that text went so.
@@ -174,10 +163,7 @@ a/x EXEC
 // What differs in the answer to EXEC is said of the command that was queued, as if it stood alone, so that a smaller case may do
 // without the transaction.
 func TestExecNamesTheCommand(t *testing.T) {
-	c, err := scenario.Parse("x.case", []byte(transaction))
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := casetest.Parse(t, "x.case", transaction)
 	for _, tc := range []struct{ want, got, key string }{
 		{"*2\n  $text\n  | a:1\n  :1", "*2\n  $text\n  | a:1\n  :2", "divergence COMMAND COUNT: integer of another value after MULTI"},
 		{"*2\n  $text\n  | a:1\n  | b:1\n  :1", "*2\n  $text\n  | a:1\n  | b:2\n  :1", "divergence CLUSTER INFO: in text b after GET"},

@@ -1,8 +1,6 @@
 package cause_test
 
 import (
-	"encoding/json"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // goldenKey is one line of testdata/keys.jsonl: a case whose last step differs or fails, and the keys of its causes.
@@ -23,20 +23,12 @@ type goldenKey struct {
 
 // Users' baselines hold cause keys as text, so a reworded key turns an accepted difference into a new one.
 func TestReleasedKeys(t *testing.T) {
-	text, err := os.ReadFile("testdata/keys.jsonl")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, "testdata/keys.jsonl")
 	header, _, _ := strings.Cut(src, "node a")
 	for line := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n") {
 		var want goldenKey
-		if err := json.Unmarshal([]byte(line), &want); err != nil {
-			t.Fatal(err)
-		}
-		c, err := scenario.Parse("x.case", []byte(header+want.Steps))
-		if err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Decode(t, []byte(line), &want)
+		c := casetest.Parse(t, "x.case", header+want.Steps)
 		var last *scenario.Step
 		for _, st := range c.Steps() {
 			last = st

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -17,10 +17,7 @@ import (
 func parts(t *testing.T, step, want, got string) []verdict.Cause {
 	t.Helper()
 	head, _, _ := strings.Cut(src, "puppet p")
-	c, err := scenario.Parse("x.case", []byte(head+step+"\n----\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := casetest.Parse(t, "x.case", head+step+"\n----\n")
 	res := result(t, c, step, verdict.Fail, lines(want), lines(got))
 	found := cause.Parts(c, res, &res.Steps[len(res.Steps)-1])
 	for _, v := range found {

@@ -9,56 +9,36 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // server is a scripted in-process server.
 type server struct {
-	l    net.Listener
+	addr netip.AddrPort
 	done chan struct{}
 }
 
 // serve replies to each write with the result of answer. An empty result closes the connection.
 func serve(t *testing.T, answer func(command string) string) *server {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	go func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
+	addr := setuptest.Serve(t, func(c net.Conn) {
+		r := resp.NewReader(c, resp.Limits{})
+		for v, err := r.Read(); err == nil; v, err = r.Read() {
+			var words []string
+			for _, e := range v.Elems {
+				words = append(words, string(e.Str))
+			}
+			out := answer(strings.Join(words, " "))
+			if _, err := c.Write([]byte(out)); out == "" || err != nil {
 				return
 			}
-			go func() {
-				defer c.Close()
-				r := resp.NewReader(c, resp.Limits{})
-				for {
-					v, err := r.Read()
-					if err != nil {
-						return
-					}
-					var words []string
-					for _, e := range v.Elems {
-						words = append(words, string(e.Str))
-					}
-					out := answer(strings.Join(words, " "))
-					if out == "" {
-						return
-					}
-					if _, err := c.Write([]byte(out)); err != nil {
-						return
-					}
-				}
-			}()
 		}
-	}()
-	return &server{l, make(chan struct{})}
+	})
+	return &server{addr, make(chan struct{})}
 }
 
-func (s *server) Addr() netip.AddrPort  { return netip.MustParseAddrPort(s.l.Addr().String()) }
+func (s *server) Addr() netip.AddrPort  { return s.addr }
 func (s *server) Done() <-chan struct{} { return s.done }
 func (s *server) Err() error            { return errors.New("exit status 1") }
 

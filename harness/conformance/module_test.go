@@ -8,18 +8,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // wrong is a case whose recorded answer no server gives.
-const wrong = `# Says how a failure looks.
-
-scenario: FR-P2C-007-E003
-contract: B03
-anchors:  A03
-class:    normal
-reason:   cluster.redirect_reply_contract_violation
-source:   a test
-
+const wrong = "# Says how a failure looks.\n\n" + casetest.RedirectHeader + `
 node a
 ----
 ok
@@ -51,21 +46,11 @@ func TestOtherModule(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
-		file := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(dir, name), text)
 	}
 	read := func(name string) string {
 		t.Helper()
-		text, err := os.ReadFile(filepath.Join(root, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
+		return string(setuptest.Read(t, filepath.Join(root, name)))
 	}
 	command := func(args ...string) (string, error) {
 		cmd := exec.CommandContext(t.Context(), "go", args...)

@@ -1,7 +1,6 @@
 package conformance_test
 
 import (
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/conformance"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 const optionsVar = "SLOTDIFF_TEST_OPTIONS"
@@ -25,9 +25,7 @@ exec "$SLOTNODE" "$conf"
 func TestRules(t *testing.T) {
 	if text := os.Getenv(optionsVar); text != "" {
 		var o conformance.Options
-		if err := json.Unmarshal([]byte(text), &o); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Decode(t, []byte(text), &o)
 		conformance.Run(t, o)
 		return
 	}
@@ -43,9 +41,7 @@ func TestRules(t *testing.T) {
 		"strict.txt": "ok mode=strict | divergence PING: +PONG, not +GNOP | a test\n",
 		"skip.txt":   "skip | *.case | a test\n",
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(dir, name), text)
 	}
 	self, err := os.Executable()
 	if err != nil {

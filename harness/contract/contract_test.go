@@ -2,12 +2,13 @@ package contract
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func TestTablesAreComplete(t *testing.T) {
@@ -130,9 +131,7 @@ func TestCoverage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var back Matrix
-	if err := json.Unmarshal(again.Bytes(), &back); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Decode(t, again.Bytes(), &back)
 	if back.Cases != 3 || len(back.Anchors) != 30 || back.Anchors[29].Testable {
 		t.Errorf("JSON: %d cases, %d anchors", back.Cases, len(back.Anchors))
 	}

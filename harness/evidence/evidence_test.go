@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -19,6 +18,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -149,11 +149,7 @@ func validate(t *testing.T, s *jsonschema.Schema, doc []byte) error {
 
 func read(t *testing.T, parts ...string) []byte {
 	t.Helper()
-	b, err := os.ReadFile(filepath.Join(parts...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return b
+	return setuptest.Read(t, filepath.Join(parts...))
 }
 
 func TestRunDirectory(t *testing.T) {
@@ -182,9 +178,7 @@ func TestRunDirectory(t *testing.T) {
 			t.Errorf("%v\n%s", err, l)
 		}
 		var rec Line
-		if err := json.Unmarshal([]byte(l), &rec); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Decode(t, []byte(l), &rec)
 		if rec.DurationMS != 2 || rec.Seed != 1<<64-1 || rec.Witness != "redis 8.6.3" || rec.TSUTC != "2026-11-23T18:04:05.678Z" {
 			t.Errorf("line %+v", rec)
 		}
@@ -232,9 +226,7 @@ func TestRunDirectory(t *testing.T) {
 	}
 
 	var m Manifest
-	if err := json.Unmarshal(read(t, dir, "manifest.json"), &m); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Decode(t, read(t, dir, "manifest.json"), &m)
 	for _, f := range m.Files {
 		b := read(t, dir, f.Path)
 		if digest(b) != f.SHA256 || int64(len(b)) != f.Size {
@@ -417,10 +409,7 @@ func TestLogFull(t *testing.T) {
 
 func TestUnwritableDirectory(t *testing.T) {
 	opts := options(t)
-	blocker := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(blocker, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	blocker := setuptest.Write(t, filepath.Join(t.TempDir(), "file"), "")
 	opts.Dir = filepath.Join(blocker, "runs")
 	if _, err := Create(opts); err == nil || !strings.HasPrefix(err.Error(), "evidence: ") || !strings.Contains(err.Error(), "--out") {
 		t.Errorf("error %v", err)
@@ -475,9 +464,7 @@ func TestReadSummaryRefusesOthers(t *testing.T) {
 		"{":                     "summary.json: unexpected end",
 		`{"schema_version":99}`: "schema version 99",
 	} {
-		if err := os.WriteFile(filepath.Join(dir, "summary.json"), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(dir, "summary.json"), content)
 		if _, err := ReadSummary(dir); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", content, err)
 		}

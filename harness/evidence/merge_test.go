@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // shardDir writes the run directory of a shard with these results.
@@ -86,9 +86,7 @@ func TestMerge(t *testing.T) {
 			t.Errorf("%v\n%s", err, l)
 		}
 		var rec Line
-		if err := json.Unmarshal([]byte(l), &rec); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Decode(t, []byte(l), &rec)
 		for _, ref := range rec.ArtifactRefs {
 			read(t, dir, ref)
 			refs++
@@ -171,9 +169,7 @@ func TestMergeRefuses(t *testing.T) {
 	if _, _, err := Merge([]string{a, b}, Options{Dir: t.TempDir()}); err == nil || !strings.Contains(err.Error(), "the target of ") || !strings.Contains(err.Error(), "valkey") {
 		t.Errorf("two targets: %v", err)
 	}
-	if err := os.WriteFile(filepath.Join(a, "log.jsonl"), []byte("{\"case\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, filepath.Join(a, "log.jsonl"), "{\"case\n")
 	if _, _, err := Merge([]string{a}, Options{Dir: t.TempDir()}); err == nil || !strings.Contains(err.Error(), "log.jsonl:1: ") {
 		t.Errorf("a broken log: %v", err)
 	}
@@ -190,13 +186,7 @@ func TestFindRuns(t *testing.T) {
 		"shard-2/cases/summary.json":                         "inside",
 		"none/log.jsonl":                                     "",
 	} {
-		file := filepath.Join(root, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(root, filepath.FromSlash(name)), text)
 	}
 	got, err := FindRuns(filepath.Join(root, "shard-1"), filepath.Join(root, "shard-2"))
 	want := []string{filepath.Join(root, "shard-1", "20261123T180405Z-run"), filepath.Join(root, "shard-2")}

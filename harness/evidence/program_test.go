@@ -1,10 +1,11 @@
 package evidence
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // The replay command starts the tool the way it was started.
@@ -14,9 +15,7 @@ func TestProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := t.TempDir()
-	if err := os.WriteFile(filepath.Join(other, "go.mod"), []byte("module example.com/server\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, filepath.Join(other, "go.mod"), "module example.com/server\n")
 	built := "/var/go-build1392556006/b001/exe/slotdiff"
 	cached := "/opt/x/.cache/go-build/21/" + strings.Repeat("0123456789abcdef", 4) + "-d/slotdiff"
 	for _, tc := range []struct{ argv0, exe, folder, version, want string }{

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // A valid line passes the schema, and a line with a missing or invalid field does not.
@@ -13,9 +14,7 @@ func TestLogSchemaRefuses(t *testing.T) {
 	good := func() map[string]any {
 		var m map[string]any
 		l := NewLine(result(verdict.Fail, "x/y"), "redis 8.6.3", "go run ./cmd/slotdiff replay x/y", []string{"cases/x/y/strict/diff.txt"})
-		if err := json.Unmarshal(l.Append(nil), &m); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Decode(t, l.Append(nil), &m)
 		m["seed"] = 7
 		return m
 	}

@@ -7,17 +7,14 @@ import (
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/diagnose"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
 // This is a leave-one-out test: it replays the failures of each known fault with that fault removed from the dictionary, as a new bug
 // would be. The constants of weight were chosen on these faults, so the rates guard against regressions and are not unbiased estimates.
 func TestFirstCauseNamesTheRow(t *testing.T) {
-	all, err := scenario.Load(cases.FS)
-	if err != nil {
-		t.Fatal(err)
-	}
+	all := casetest.Load(t, cases.FS)
 	dictionary, right := diagnose.Builtin(), map[string]int{}
 	entries := make([]CaseEntry, len(all))
 	for _, m := range dictionary {

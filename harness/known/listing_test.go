@@ -2,7 +2,6 @@ package known_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 const listed = `ok cases=below | divergence any redirect: port | ours
@@ -97,10 +97,7 @@ func TestAnyCaseNameSurvivesAnUpdate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := setuptest.Read(t, file)
 		s, _ := setOf(t, string(text))
 		if reason, _ := s.Accept("c", name); reason == "" || s.Skip(name) == "" || strings.Contains(string(text), "\x1b") ||
 			strings.Contains(string(text), "##[") {

@@ -2,7 +2,6 @@ package known_test
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func day(s string) time.Time {
@@ -117,10 +117,7 @@ func TestReadErrors(t *testing.T) {
 func TestReadFirstFormat(t *testing.T) {
 	read := func(name string) *known.Differences {
 		t.Helper()
-		text, err := os.ReadFile(filepath.Join("testdata", "v1", name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := setuptest.Read(t, filepath.Join("testdata", "v1", name))
 		d, err := known.Read(name, text)
 		if err != nil {
 			t.Fatal(err)

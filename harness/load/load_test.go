@@ -8,18 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // answer starts a server that gives the same reply to every command but INFO, whose CPU time grows by a second per call.
 func answer(t *testing.T, reply string) netip.AddrPort {
-	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	serve := func(nc net.Conn) {
-		defer nc.Close()
+	return setuptest.Serve(t, func(nc net.Conn) {
 		r := resp.NewCommandReader(nc, resp.CommandLimits{})
 		for seconds := '1'; ; {
 			args, err := r.ReadCommand()
@@ -35,17 +30,7 @@ func answer(t *testing.T, reply string) netip.AddrPort {
 				return
 			}
 		}
-	}
-	go func() {
-		for {
-			nc, err := l.Accept()
-			if err != nil {
-				return
-			}
-			go serve(nc)
-		}
-	}()
-	return netip.MustParseAddrPort(l.Addr().String())
+	})
 }
 
 func TestRun(t *testing.T) {

@@ -2,7 +2,6 @@ package pack
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -11,8 +10,9 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/internal/lever/basis"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // checkout copies what a pack is made of.
@@ -53,16 +53,12 @@ func checkout(t *testing.T) string {
 // measureLever gives the profile the basis that a measurement in root would have.
 func measureLever(t *testing.T, root string) {
 	t.Helper()
-	cases, err := scenario.Load(os.DirFS(filepath.Join(root, "cases")))
-	if err != nil {
-		t.Fatal(err)
-	}
+	cases := casetest.Load(t, os.DirFS(filepath.Join(root, "cases")))
 	edit(t, filepath.Join(root, Dir, profileFile), func(b []byte) []byte {
 		var profile map[string]any
-		if err = json.Unmarshal(b, &profile); err == nil {
-			profile["basis"], err = basis.Of(root, cases)
-		}
-		if err != nil {
+		setuptest.Decode(t, b, &profile)
+		var err error
+		if profile["basis"], err = basis.Of(root, cases); err != nil {
 			t.Fatal(err)
 		}
 		return text(profile)
@@ -107,18 +103,9 @@ func check(t *testing.T, root string) string {
 // edit changes a file and returns a function that changes it back.
 func edit(t *testing.T, name string, change func([]byte) []byte) func() {
 	t.Helper()
-	old, err := os.ReadFile(name)
-	if err == nil {
-		err = os.WriteFile(name, change(bytes.Clone(old)), 0o644)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return func() {
-		if err := os.WriteFile(name, old, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	old := setuptest.Read(t, name)
+	setuptest.Write(t, name, change(bytes.Clone(old)))
+	return func() { setuptest.Write(t, name, old) }
 }
 
 // A changed byte is found in every file, wherever it is, and the file is named.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -35,12 +36,7 @@ func newPuppet(t *testing.T, name string, words ...string) *puppet.Puppet {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := p.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return p
+	return setuptest.CloseAtEnd(t, p)
 }
 
 func must(t *testing.T, err error) {

@@ -5,44 +5,39 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"strings"
 	"testing"
 	"time"
 
 	fixture "github.com/slotdiff/slotdiff/fixtures/bus"
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // server is a real node and a client of it.
 type server struct {
 	oracle.Node
-	conn net.Conn
-	in   *resp.Reader
+	conn *client.Conn
 }
 
 func startRedis(t *testing.T) *server {
 	t.Helper()
 	n := oracletest.Start(t, oracletest.Redis(t), oracle.NodeSpec{Name: "a"})
-	conn, err := net.Dial("tcp", n.Addr().String())
+	conn, err := client.Dial(t.Context(), n.Addr(), testTime)
 	must(t, err)
-	t.Cleanup(func() { conn.Close() })
-	must(t, conn.SetDeadline(time.Now().Add(testTime)))
-	return &server{Node: n, conn: conn, in: resp.NewReader(conn, resp.Limits{})}
+	t.Cleanup(conn.Close)
+	return &server{Node: n, conn: conn}
 }
 
 func (s *server) do(t *testing.T, words ...string) string {
 	t.Helper()
-	_, err := s.conn.Write(resp.AppendCommandStrings(nil, words...))
+	v, err := s.conn.Do(words...)
 	must(t, err)
-	v, err := s.in.Read()
-	must(t, err)
-	if v.Kind == resp.Error {
+	if v.IsError() {
 		t.Fatalf("%s: %s", words, v.Str)
 	}
 	return string(v.Str)

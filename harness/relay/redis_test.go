@@ -6,19 +6,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // server is a real node behind a relay, and a client of it.
 type server struct {
 	oracle.Node
 	t    *testing.T
-	conn net.Conn
-	in   *resp.Reader
+	conn *client.Conn
 	id   string
 	bus  string // the port it announces
 }
@@ -32,11 +31,9 @@ func startServer(t *testing.T, d oracle.Driver, n *relay.Net, name string) *serv
 		{"cluster-announce-bus-port", port}, {"cluster-node-timeout", "1000"},
 	}})}
 	must(t, n.Serve(name, s.BusAddr()))
-	s.conn, err = net.Dial("tcp", s.Addr().String())
+	s.conn, err = client.Dial(t.Context(), s.Addr(), 2*testTime)
 	must(t, err)
-	t.Cleanup(func() { s.conn.Close() })
-	must(t, s.conn.SetDeadline(time.Now().Add(2*testTime)))
-	s.in = resp.NewReader(s.conn, resp.Limits{})
+	t.Cleanup(s.conn.Close)
 	s.id = s.do("CLUSTER", "MYID")
 	n.Know(name, bus.IDFrom(s.id))
 	return s
@@ -44,9 +41,7 @@ func startServer(t *testing.T, d oracle.Driver, n *relay.Net, name string) *serv
 
 func (s *server) do(words ...string) string {
 	s.t.Helper()
-	_, err := s.conn.Write(resp.AppendCommandStrings(nil, words...))
-	must(s.t, err)
-	v, err := s.in.Read()
+	v, err := s.conn.Do(words...)
 	must(s.t, err)
 	if v.IsError() {
 		s.t.Fatalf("%q: %s", words, v.Str)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -34,11 +35,7 @@ func newPair(t *testing.T) *pair {
 	t.Helper()
 	p := &pair{t: t}
 	p.net = relay.New(relay.Config{Trace: p.trace})
-	t.Cleanup(func() {
-		if err := p.net.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	setuptest.CloseAtEnd(t, p.net)
 	p.a, p.frontA = p.member("a")
 	p.b, p.frontB = p.member("b")
 	return p

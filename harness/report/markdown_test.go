@@ -1,7 +1,6 @@
 package report
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -9,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // This is the complete summary of a run, as it appears on the page of a CI job.
@@ -24,14 +24,9 @@ func TestMarkdownGolden(t *testing.T) {
 	}
 	golden := filepath.Join("testdata", "run.md")
 	if *update {
-		if err := os.WriteFile(golden, got, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, golden, got)
 	}
-	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
+	want := setuptest.Read(t, golden)
 	if d := cmp.Diff(string(want), string(got)); d != "" {
 		t.Errorf("Markdown (-golden +got), -update rewrites it:\n%s", d)
 	}

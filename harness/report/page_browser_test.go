@@ -18,6 +18,8 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // requireBrowser makes a missing browser an error, as CI wants it.
@@ -145,11 +147,7 @@ func eval[T any](b *browser, expression string) T {
 
 func writePage(t *testing.T, fails int) string {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "report.html")
-	if err := os.WriteFile(file, []byte(pageOf(t, many(fails))), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return file
+	return setuptest.Write(t, filepath.Join(t.TempDir(), "report.html"), pageOf(t, many(fails)))
 }
 
 // seen lists the cases and causes that are expanded on the screen.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -111,14 +112,9 @@ func TestTextGolden(t *testing.T) {
 	got := printed(t, Text, Options{}, sample())
 	golden := filepath.Join("testdata", "run.txt")
 	if *update {
-		if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, golden, got)
 	}
-	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
+	want := setuptest.Read(t, golden)
 	if d := cmp.Diff(string(want), got); d != "" {
 		t.Errorf("text (-golden +got), -update rewrites it:\n%s", d)
 	}
@@ -230,9 +226,7 @@ func TestBrokenOutput(t *testing.T) {
 
 func TestJSON(t *testing.T) {
 	var back evidence.Summary
-	if err := json.Unmarshal([]byte(printed(t, JSON, Options{}, sample())), &back); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Decode(t, []byte(printed(t, JSON, Options{}, sample())), &back)
 	if d := cmp.Diff(sample(), &back); d != "" {
 		t.Errorf("the summary does not read back:\n%s", d)
 	}

@@ -3,17 +3,14 @@ package runner
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
 // BenchmarkLockstep measures one command on both sides: sent, read, folded, masked and compared, with every invariant checked. The servers
 // are in-process fakes, so it measures only the harness.
 func BenchmarkLockstep(b *testing.B) {
-	c, err := scenario.Parse("bench/step.case", []byte(header+setGet))
-	if err != nil {
-		b.Fatal(err)
-	}
+	c := casetest.Parse(b, "bench/step.case", header+setGet)
 	steps := Read(c)
 	for _, mode := range []struct {
 		name  string

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -23,10 +23,7 @@ func TestMaxSpeed(t *testing.T) {
 		{"node a\n----\nok\n\na CONFIG SET cluster-node-timeout 1300\n----\n+OK\n", 8, 5},
 		{"node a\n----\nok\n\npause a\n----\nok\n", 8, 1},
 	} {
-		c, err := scenario.Parse("x", []byte(header+tc.steps))
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := casetest.Parse(t, "x", header+tc.steps)
 		if got := maxSpeed(c, tc.limit); got != tc.want {
 			t.Errorf("limit %d: pace %d, want %d of\n%s", tc.limit, got, tc.want, tc.steps)
 		}

@@ -7,15 +7,12 @@ import (
 
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
 func TestCasesStayLocal(t *testing.T) {
-	all, err := scenario.Load(cases.FS)
-	if err != nil {
-		t.Fatal(err)
-	}
+	all := casetest.Load(t, cases.FS)
 	for _, c := range all {
 		if err := StaysLocal(c, loopback.Guard{}); err != nil {
 			t.Error(err)

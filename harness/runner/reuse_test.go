@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -27,13 +27,7 @@ func (d *withBarrier) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.N
 // State that an earlier case left in a reused oracle changes no verdict.
 func TestReusedOracle(t *testing.T) {
 	server := oracletest.Redis(t)
-	c, err := scenario.Parse("reuse.case", []byte(`scenario: FR-P2C-007-E009
-contract: B09
-anchors:  A12
-class:    adversarial
-reason:   cluster.packet_parse_failclosed_violation
-source:   redis 8.6 config.c
-recorded: `+server.Identity().Short()+`
+	c := casetest.Parse(t, "reuse.case", casetest.PacketHeader+`recorded: `+server.Identity().Short()+`
 
 node a
 ----
@@ -44,10 +38,7 @@ a CONFIG GET cluster-*-barrier
 *2
   "cluster-migration-barrier"
   "1"
-`))
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 	for _, tt := range []struct {
 		reused, target string
 		want           verdict.Verdict

@@ -8,28 +8,15 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-const header = `# A test.
-
-scenario: FR-P2C-007-E003
-contract: B03
-anchors:  A03
-class:    normal
-reason:   cluster.redirect_reply_contract_violation
-source:   none
-deadline: 20s
-
-`
+const header = "# A test.\n\n" + casetest.RedirectHeader + "deadline: 20s\n\n"
 
 func parseCase(t *testing.T, steps string) *scenario.Case {
 	t.Helper()
-	c, err := scenario.Parse("test/case.case", []byte(header+steps))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
+	return casetest.Parse(t, "test/case.case", header+steps)
 }
 
 const setGet = `node a

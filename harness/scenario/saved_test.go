@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"encoding/binary"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // forms are those in which editors and tools save a file.
@@ -29,10 +29,7 @@ func TestSavedForms(t *testing.T) {
 		t.Fatalf("%d cases, %v", len(files), err)
 	}
 	for _, file := range files {
-		src, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		src := setuptest.Read(t, file)
 		want := string(Format(mustParse(t, string(src))))
 		for name, form := range forms {
 			if got, err := Parse(file, form.Encode(src)); err != nil {

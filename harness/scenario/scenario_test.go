@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"errors"
-	"os"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -10,17 +9,15 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 const examplePath = "redirect/moved_after_claim.case"
 
 func example(t testing.TB) []byte {
 	t.Helper()
-	src, err := os.ReadFile("../../cases/" + examplePath)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return src
+	return setuptest.Read(t, "../../cases/"+examplePath)
 }
 
 func mustParse(t testing.TB, src string) *Case {

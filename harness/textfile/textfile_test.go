@@ -2,12 +2,12 @@ package textfile_test
 
 import (
 	"encoding/binary"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func TestDecode(t *testing.T) {
@@ -61,9 +61,7 @@ func TestReadFile(t *testing.T) {
 		t.Errorf("no file: %v", err)
 	}
 	for saved, want := range map[string]string{"\ufeffa\r\n": "a\n", "\xff\xfea": ""} {
-		if err := os.WriteFile(name, []byte(saved), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, name, saved)
 		got, err := textfile.ReadFile(name)
 		if string(got) != want || (err == nil) != (want != "") || err != nil && !strings.HasPrefix(err.Error(), name+": ") {
 			t.Errorf("%q: %q %v", saved, got, err)

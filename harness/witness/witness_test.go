@@ -2,7 +2,6 @@ package witness_test
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -12,26 +11,16 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-const head = `scenario: FR-P2C-007-E003
-contract: B03
-anchors:  A03
-class:    normal
-reason:   cluster.redirect_reply_contract_violation
-source:   a test
-recorded: redis 8.6.3
-
-`
+const head = casetest.RedirectHeader + "recorded: redis 8.6.3\n\n"
 
 func parse(t *testing.T, path, steps string) *scenario.Case {
 	t.Helper()
-	c, err := scenario.Parse(path, []byte(head+steps))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
+	return casetest.Parse(t, path, head+steps)
 }
 
 const steps = "node a\n----\nok\n\na GET x\n----\n*3\n  :1\n  :2\n  :3\n\na GET y\n----\n\"y\"\n"
@@ -128,9 +117,7 @@ func TestLoad(t *testing.T) {
 func TestOpenRefuses(t *testing.T) {
 	file := func(text string) string {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, "x.answers"), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(dir, "x.answers"), text)
 		return dir
 	}
 	for want, dir := range map[string]string{
@@ -165,14 +152,9 @@ func TestBuiltIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range files {
-		b, err := os.ReadFile(f)
-		if err != nil {
-			t.Fatal(err)
-		}
+		b := setuptest.Read(t, f)
 		b = append([]byte("\ufeff"), bytes.ReplaceAll(b, []byte("\n"), []byte("\r\n"))...)
-		if err := os.WriteFile(filepath.Join(windows, filepath.Base(f)), b, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(windows, filepath.Base(f)), b)
 	}
 	again, err := witness.Open(windows)
 	if err != nil {

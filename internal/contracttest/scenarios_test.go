@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/internal/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -20,10 +21,7 @@ import (
 // scenarios runs the cases of the contract's scenarios that -run selects, all at once, on the bundled node against the recording. The
 // subtests wait for their results after it returns.
 func scenarios(t *testing.T, m mode) {
-	all, err := scenario.Load(cases.FS)
-	if err != nil {
-		t.Fatal(err)
-	}
+	all := casetest.Load(t, cases.FS)
 	all = slices.DeleteFunc(scenario.MixesListed.Of(all), func(c *scenario.Case) bool { return c.Mix != nil }) // they need Redis
 	var selected []*scenario.Case
 	results := map[string]chan *verdict.Result{} // by scenario

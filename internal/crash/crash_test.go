@@ -1,20 +1,17 @@
 package crash
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func fixture(t testing.TB, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("testdata", name+".log"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	return string(setuptest.Read(t, filepath.Join("testdata", name+".log")))
 }
 
 func keys(reports []*Report) (out []string) {

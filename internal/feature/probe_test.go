@@ -1,11 +1,11 @@
 package feature
 
 import (
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -58,10 +58,7 @@ func TestParse(t *testing.T) {
 }
 
 func TestPortingGuideNamesEverything(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/porting.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	guide := setuptest.Read(t, "../../docs/porting.md")
 	names := strings.Split(All.String(), ",")
 	for _, d := range oracle.Defaults(nil) {
 		names = append(names, d[0])

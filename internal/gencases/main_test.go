@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -11,6 +10,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 const root = "../.."
@@ -25,10 +26,7 @@ func TestCasesAreCurrent(t *testing.T) {
 	for _, f := range files {
 		path := filepath.Join(root, "cases", f.path)
 		want = append(want, path)
-		have, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		have := setuptest.Read(t, path)
 		if !bytes.Equal(have, f.text) {
 			t.Errorf("%s is not what the table gives: go run ./internal/gencases, then slotdiff record", f.path)
 		}
@@ -67,14 +65,8 @@ func TestEveryCommandIsInOneFamily(t *testing.T) {
 // their slot, and every key in another slot is noticed.
 func TestAnswersProveThePoint(t *testing.T) {
 	for _, f := range families(commands.Table(), commands.Docs()) {
-		src, err := os.ReadFile(filepath.Join(root, "cases", "keys", f.name+scenario.Ext))
-		if err != nil {
-			t.Fatal(err)
-		}
-		c, err := scenario.Parse(f.name, src)
-		if err != nil {
-			t.Fatal(err)
-		}
+		src := setuptest.Read(t, filepath.Join(root, "cases", "keys", f.name+scenario.Ext))
+		c := casetest.Parse(t, f.name, string(src))
 		answers := map[string][]string{}
 		for _, s := range c.Steps() {
 			answers[s.Text()] = s.Expect
@@ -128,10 +120,7 @@ func TestKeepAnswers(t *testing.T) {
 		{"new step", "node a\n----\n\n# get\n\na GET y\n----\n", "", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c, err := scenario.Parse("new.case", []byte(head+"\n"+tt.steps))
-			if err != nil {
-				t.Fatal(err)
-			}
+			c := casetest.Parse(t, "new.case", head+"\n"+tt.steps)
 			if err := keepAnswers(c, []byte(old)); err != nil {
 				t.Fatal(err)
 			}

@@ -14,6 +14,7 @@ import (
 
 	fixture "github.com/slotdiff/slotdiff/fixtures/bus"
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -32,15 +33,10 @@ func imported(t *testing.T, input []byte) string {
 func TestTextInputs(t *testing.T) {
 	for _, name := range []string{"report.md", "failover.sh", "monitor.log", "commands.txt"} {
 		path := filepath.Join("testdata", name)
-		input, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		input := setuptest.Read(t, path)
 		got := imported(t, input)
 		if *update {
-			if err := os.WriteFile(path+".want", []byte(got), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			setuptest.Write(t, path+".want", got)
 		}
 		want, err := os.ReadFile(path + ".want")
 		if diff := cmp.Diff(string(want), got); err != nil || diff != "" {
@@ -110,10 +106,7 @@ func TestPacketsBecomePuppets(t *testing.T) {
 func TestMutatedInputs(t *testing.T) {
 	var lines []string
 	for _, name := range []string{"report.md", "failover.sh", "monitor.log", "commands.txt"} {
-		text, err := os.ReadFile(filepath.Join("testdata", name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := setuptest.Read(t, filepath.Join("testdata", name))
 		lines = append(lines, strings.Split(string(text), "\n")...)
 	}
 	lines = append(lines, "redis-cli --cluster create h:1 h:2 h:3 h:4 h:5 h:6 h:7 h:8 --cluster-replicas 1", "h:7> shutdown", "h:8> cluster failover",

@@ -15,6 +15,7 @@ import (
 	modzip "golang.org/x/mod/zip"
 
 	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // root is the root of the repository, relative to this package.
@@ -79,10 +80,7 @@ func unpack(t *testing.T, packed []byte, dir string) {
 
 func write(t *testing.T, file string, text []byte, mode os.FileMode) {
 	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, text, mode); err != nil {
+	if err := os.Chmod(setuptest.Write(t, file, text), mode); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -127,10 +125,7 @@ func TestInstallFromProxy(t *testing.T) {
 	packed := moduleZip(t)
 	proxy, bin, empty := t.TempDir(), t.TempDir(), t.TempDir()
 	versions := filepath.Join(proxy, filepath.FromSlash(installed.Path), "@v")
-	gomod, err := os.ReadFile(filepath.Join(root, "go.mod"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	gomod := setuptest.Read(t, filepath.Join(root, "go.mod"))
 	for name, text := range map[string][]byte{
 		"list": []byte(installed.Version + "\n"), installed.Version + ".mod": gomod, installed.Version + ".zip": packed,
 		installed.Version + ".info": []byte(`{"Version":"` + installed.Version + `","Time":"2026-01-02T03:04:05Z"}`),

@@ -1,7 +1,6 @@
 package recording_test
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -9,8 +8,10 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/internal/importer"
 	"github.com/slotdiff/slotdiff/internal/recording"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -39,10 +40,7 @@ func TestRecordOnRedis(t *testing.T) {
 		})
 	}
 	t.Run("the target is not blamed", func(t *testing.T) {
-		c, err := scenario.Parse("x.case", []byte(strings.Replace(random, "----\n", "----\nok\n", 1)+"\"1\"\n"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := casetest.Parse(t, "x.case", strings.Replace(random, "----\n", "----\nok\n", 1)+"\"1\"\n")
 		res := runner.RunAll(t.Context(), []*scenario.Case{c}, runner.Config{Oracle: redis, Target: redis, Mode: "strict"}, 1, runner.Events{})[0]
 		if res.Verdict != verdict.Unknown || !strings.Contains(res.Cause, "varies on the oracle too") {
 			t.Errorf("%s: %s", res.Verdict, res.Cause)
@@ -50,10 +48,7 @@ func TestRecordOnRedis(t *testing.T) {
 	})
 	t.Run("an imported report", func(t *testing.T) {
 		t.Parallel()
-		report, err := os.ReadFile(filepath.Join("..", "importer", "testdata", "report.md"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		report := setuptest.Read(t, filepath.Join("..", "importer", "testdata", "report.md"))
 		res, err := importer.Import(report, importer.Options{})
 		if err != nil {
 			t.Fatal(err)

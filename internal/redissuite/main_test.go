@@ -1,22 +1,17 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func TestExpand(t *testing.T) {
 	dir := t.TempDir()
 	for _, f := range []string{"unit/cluster/links", "unit/cluster/slots", "unit/type/set", "unit/expire"} {
-		file := filepath.Join(dir, f+".tcl")
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, nil, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(dir, f+".tcl"), "")
 	}
 	for _, tc := range []struct{ patterns, want []string }{
 		{nil, []string{"unit/cluster/links", "unit/cluster/slots"}},

@@ -2,7 +2,6 @@ package replay
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/internal/vectors"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -66,10 +66,7 @@ func TestReadInput(t *testing.T) {
 		"PK\x03\x04":         "is an archive",
 		"node a\n----\nok\n": "looks like a case",
 	} {
-		file := filepath.Join(t.TempDir(), "input")
-		if err := os.WriteFile(file, []byte(content), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		file := setuptest.Write(t, filepath.Join(t.TempDir(), "input"), content)
 		if got, err := ReadInput(file); string(got) != want && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: got %q, %v; want %q", content, got, err, want)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -82,9 +83,7 @@ func checkCanonical(t *testing.T, c *scenario.Case) {
 		return
 	}
 	if *fix {
-		if err := os.WriteFile(filepath.Join(root, "cases", filepath.FromSlash(c.Path)), []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(root, "cases", filepath.FromSlash(c.Path)), got)
 		return
 	}
 	t.Errorf("%s is not in canonical form (go test ./internal/repotest -run TestCases -fix rewrites it):\n%s",

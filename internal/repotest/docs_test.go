@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // byHand are pages that people write, because they explain what no registry knows.
@@ -44,10 +46,7 @@ func TestDocsAreFresh(t *testing.T) {
 	want := map[string]bool{}
 	for _, p := range pages {
 		want[p.Name()] = true
-		made, err := os.ReadFile(filepath.Join(tmp, "docs", p.Name()))
-		if err != nil {
-			t.Fatal(err)
-		}
+		made := setuptest.Read(t, filepath.Join(tmp, "docs", p.Name()))
 		if name := "docs/" + p.Name(); !exists(name) || read(t, name) != string(made) {
 			t.Errorf("%s is stale: go generate ./internal/gendocs", name)
 		}
@@ -65,12 +64,9 @@ func TestDocsAreFresh(t *testing.T) {
 
 // ARCHITECTURE.md says of every package what it does.
 func TestArchitectureHasEveryPackage(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := read(t, "ARCHITECTURE.md")
 	for _, p := range allPackages(t) {
-		if !strings.Contains(string(text), "`"+p.path()+"`") {
+		if !strings.Contains(text, "`"+p.path()+"`") {
 			t.Errorf("%s is missing in the table of folders", p.path())
 		}
 	}

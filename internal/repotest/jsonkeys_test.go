@@ -4,12 +4,13 @@ import (
 	"flag"
 	"go/ast"
 	"maps"
-	"os"
 	"path"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 var freeze = flag.Bool("freeze", false, "add the current JSON keys to testdata/json-keys.txt, before a release")
@@ -18,10 +19,7 @@ var freeze = flag.Bool("freeze", false, "add the current JSON keys to testdata/j
 // A struct may move or be renamed; it is then recognized by its keys.
 func TestReleasedJSONKeys(t *testing.T) {
 	const golden = "testdata/json-keys.txt"
-	text, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, golden)
 	structs := jsonStructs(t)
 	for line := range strings.Lines(string(text)) {
 		name, list, _ := strings.Cut(line, ": ")
@@ -39,9 +37,7 @@ func TestReleasedJSONKeys(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(structs)) {
 			b.WriteString(name + ": " + strings.Join(structs[name], " ") + "\n")
 		}
-		if err := os.WriteFile(golden, []byte(b.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, golden, b.String())
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // machinePath matches folders that only exist on somebody's machine.
@@ -26,10 +28,7 @@ func TestNoMachinePaths(t *testing.T) {
 	hosts := mirrorHosts(t)
 	own := ownFolders(t)
 	for _, name := range allFiles(t) {
-		b, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(name)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		b := setuptest.Read(t, filepath.Join(root, filepath.FromSlash(name)))
 		if bytes.IndexByte(b, 0) >= 0 {
 			continue // captured packets
 		}

@@ -17,6 +17,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // module is the path that import paths of ours begin with.
@@ -136,11 +138,7 @@ func allFiles(t *testing.T) []string {
 
 func read(t *testing.T, file string) string {
 	t.Helper()
-	b, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(b)
+	return string(setuptest.Read(t, filepath.Join(root, filepath.FromSlash(file))))
 }
 
 // exists reports whether a file or folder of the repository is there.

@@ -2,13 +2,13 @@ package main
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/diagnose"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 func TestDictionaryFollowsTheRegistry(t *testing.T) {
@@ -19,10 +19,7 @@ func TestDictionaryFollowsTheRegistry(t *testing.T) {
 
 func TestUpdate(t *testing.T) {
 	with := func(fields string) (string, error) {
-		name := filepath.Join(t.TempDir(), "all.json")
-		if err := os.WriteFile(name, []byte(`{"outcomes":[{"fault":"votes-add-up","case":"x/y"`+fields+`}]}`), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		name := setuptest.Write(t, filepath.Join(t.TempDir(), "all.json"), `{"outcomes":[{"fault":"votes-add-up","case":"x/y"`+fields+`}]}`)
 		text, err := update([]string{name})
 		return string(text), err
 	}

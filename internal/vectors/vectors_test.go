@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"encoding/hex"
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -47,11 +47,7 @@ func TestExport(t *testing.T) {
 		t.Fatal(err)
 	}
 	read := func(name ...string) []byte {
-		data, err := os.ReadFile(filepath.Join(dir, filepath.Join(name...)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return data
+		return setuptest.Read(t, filepath.Join(dir, filepath.Join(name...)))
 	}
 	var file vectorFile
 	if err := json.Unmarshal(read("vectors.json"), &file); err != nil || len(file.Vectors) != len(load()) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/container"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -107,12 +108,7 @@ func open(t *testing.T) *container.Driver {
 	if err != nil {
 		oracletest.Unavailable(t, err)
 	}
-	t.Cleanup(func() {
-		if err := d.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return d
+	return setuptest.CloseAtEnd(t, d)
 }
 
 func do(t *testing.T, n oracle.Node, args ...any) (any, error) {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -27,10 +27,7 @@ import (
 // toyImage imports an image that has only the toy server, at the given path. It is removed after the test.
 func toyImage(t *testing.T, path string, dockerfile ...string) string {
 	t.Helper()
-	program, err := os.ReadFile(toytest.Build(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := setuptest.Read(t, toytest.Build(t))
 	var layer bytes.Buffer
 	w := tar.NewWriter(&layer)
 	w.WriteHeader(&tar.Header{Name: path, Mode: 0o755, Size: int64(len(program))})
@@ -64,12 +61,7 @@ func openSpec(t *testing.T, text string) (oracle.Driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.Cleanup(func() {
-		if err := c.Driver.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return c.Driver, nil
+	return setuptest.CloseAtEnd(t, c.Driver), nil
 }
 
 // checkLife pauses, kills and restarts a node, and returns it running.
@@ -135,10 +127,7 @@ func TestDockerRun(t *testing.T) {
 		oracletest.Unavailable(t, err)
 	}
 	run := "run --pull never --network host -e RUST_BACKTRACE " + toyImage(t, "toy", `ENTRYPOINT ["/toy"]`)
-	script := filepath.Join(t.TempDir(), "start.sh")
-	if err := os.WriteFile(script, []byte("docker container "+strings.Replace(run, "run", "run --rm --detach", 1)+" -port $1\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	script := setuptest.Write(t, filepath.Join(t.TempDir(), "start.sh"), "docker container "+strings.Replace(run, "run", "run --rm --detach", 1)+" -port $1\n")
 	for _, line := range []string{"docker " + run + " -port {port}", "sh " + script + " {port}"} {
 		d, err := openSpec(t, "cmd:"+line)
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -29,11 +30,7 @@ func tryCommand(t *testing.T, line string) (*process.Driver, error) {
 	}
 	d, err := external.Command(t.Context(), spec.Command, nil)
 	if err == nil {
-		t.Cleanup(func() {
-			if err := d.Close(); err != nil {
-				t.Error(err)
-			}
-		})
+		setuptest.CloseAtEnd(t, d)
 	}
 	return d, err
 }
@@ -53,12 +50,10 @@ func project(t *testing.T, files map[string]string) (dir string) {
 	dir = filepath.Dir(toytest.Build(t))
 	t.Chdir(dir)
 	for name, text := range files {
-		mode := os.FileMode(0o644)
 		if strings.HasSuffix(name, ".sh") {
-			mode = 0o755
-		}
-		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), mode)); err != nil {
-			t.Fatal(err)
+			setuptest.WriteProgram(t, name, text)
+		} else {
+			setuptest.Write(t, name, text)
 		}
 	}
 	return dir

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
 	"github.com/slotdiff/slotdiff/oracle/internal/toytest"
@@ -206,9 +206,7 @@ func TestCommand(t *testing.T) {
 		"wrap.sh":   strings.Join(bin.Argv, " ") + " \"$2\" --maxmemory 77mb; exit $?",
 		"quiet.sh":  strings.Join(bin.Argv, " ") + " \"$2\" --maxmemory 77mb >/dev/null",
 	} {
-		if err := os.WriteFile(name, []byte("#!/bin/sh\n"+text+"\n"), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.WriteProgram(t, name, "#!/bin/sh\n"+text+"\n")
 		d, err := external.Command(t.Context(), []string{"." + string(filepath.Separator) + name, "--conf", "{conf}"}, nil)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)

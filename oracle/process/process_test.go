@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -38,12 +39,7 @@ func open(t *testing.T, opt process.Options) *process.Driver {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := d.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return d
+	return setuptest.CloseAtEnd(t, d)
 }
 
 func do(t *testing.T, n oracle.Node, args ...any) (any, error) {
@@ -265,10 +261,7 @@ func TestBadDirective(t *testing.T) {
 // script writes an executable shell script.
 func script(t *testing.T, text string) []string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "server.sh")
-	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+text), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	path := setuptest.WriteProgram(t, filepath.Join(t.TempDir(), "server.sh"), "#!/bin/sh\n"+text)
 	return []string{"/bin/sh", path}
 }
 
@@ -365,10 +358,7 @@ exec %[2]s "$1"
 			})
 			d := open(t, process.Options{Binary: process.Binary{Argv: script(t, text), Env: os.Environ()}})
 			n := oracletest.Start(t, d, oracle.NodeSpec{})
-			b, err := os.ReadFile(filepath.Join(dir, "port"))
-			if err != nil {
-				t.Fatal(err)
-			}
+			b := setuptest.Read(t, filepath.Join(dir, "port"))
 			if taken := strings.TrimSpace(string(b)); taken == fmt.Sprint(n.Addr().Port()) {
 				t.Errorf("the node has the stranger's port %s", taken)
 			}

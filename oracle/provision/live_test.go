@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/provision"
@@ -67,14 +68,9 @@ func TestDebian(t *testing.T) {
 	if err != nil || len(libs) != 1 {
 		t.Fatalf("libssl: %q %v", libs, err)
 	}
-	text, err := os.ReadFile(libs[0])
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, libs[0])
 	text[len(text)/2]++
-	if err := os.WriteFile(libs[0], text, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, libs[0], text)
 	if _, err := provision.Cached(provision.Baseline); err == nil || !strings.Contains(err.Error(), "libssl") {
 		t.Errorf("the damage was not seen: %v", err)
 	}

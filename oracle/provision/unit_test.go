@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -80,9 +81,7 @@ func TestFindMirror(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, text := range c.files {
-			if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(text, "ETC", dir)), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			setuptest.Write(t, filepath.Join(dir, name), strings.ReplaceAll(text, "ETC", dir))
 		}
 		m, err := findMirror(dir)
 		if m.uri != c.want || (err == nil) != (c.want != "") {
@@ -215,9 +214,7 @@ func TestMergeUsr(t *testing.T) {
 		}
 	}
 	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(root, name), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(root, name), text)
 	}
 	for name, target := range links {
 		if err := os.Symlink(target, filepath.Join(root, name)); err != nil {
@@ -257,10 +254,7 @@ func TestMergeUsr(t *testing.T) {
 func fakeTool(t *testing.T, name, text string) string {
 	t.Helper()
 	dir := t.TempDir()
-	path := filepath.Join(dir, name)
-	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+text), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	path := setuptest.WriteProgram(t, filepath.Join(dir, name), "#!/bin/sh\n"+text)
 	t.Setenv("PATH", dir)
 	return path
 }
@@ -336,12 +330,7 @@ func TestAptFails(t *testing.T) {
 func TestDamagedRoot(t *testing.T) {
 	dir := t.TempDir()
 	bad := filepath.Join(dir, "redis-server_5_8.6.3-1_x")
-	if err := os.MkdirAll(bad, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(bad, manifestName), []byte("{"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, filepath.Join(bad, manifestName), "{")
 	_, err := cached(dir, Baseline)
 	var e *badRootError
 	if !errors.As(err, &e) || e.dir != bad {

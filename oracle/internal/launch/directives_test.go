@@ -2,11 +2,11 @@ package launch
 
 import (
 	"errors"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -43,10 +43,7 @@ func TestNegotiateStopsAtOtherFailures(t *testing.T) {
 }
 
 func TestDefaultsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/starting.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := setuptest.Read(t, "../../../docs/starting.md")
 	conf := strings.NewReplacer("port 0\n", "port {port}\n", "DIR", "{dir}").Replace(Only(defaultNames()...).Conf(new(oracle.Port), "DIR", "", nil))
 	if !strings.Contains(string(page), "```\n"+conf+"```") {
 		t.Errorf("docs/starting.md does not show:\n%s", conf)

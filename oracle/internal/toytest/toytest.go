@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // program is the static executable, which also runs in an empty container.
@@ -33,9 +35,5 @@ func Build(t testing.TB) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(t.TempDir(), "toy")
-	if err := os.WriteFile(path, data, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return setuptest.WriteProgram(t, filepath.Join(t.TempDir(), "toy"), data)
 }
