@@ -23,10 +23,7 @@ func commands(lines ...string) []byte {
 // load reads a log and returns its commands, one per line.
 func load(t *testing.T, dir string, truncate bool) (*Log, string, Loaded, error) {
 	t.Helper()
-	l, err := Open(dir, "ad", "x.aof")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := open(t, dir)
 	var got []string
 	done, err := l.LoadInto(truncate, Into{
 		Run: func(argv [][]byte) error {
@@ -47,11 +44,21 @@ func readSnapshot(from io.Reader) (int64, error) {
 	return 9, err
 }
 
+// write creates a file, and its directory if needed.
 func write(t *testing.T, path string, data []byte) {
 	t.Helper()
-	if err := os.WriteFile(path, data, 0o644); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, data, 0o644)); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func open(t *testing.T, dir string) *Log {
+	t.Helper()
+	l, err := Open(dir, "ad", "x.aof")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
 }
 
 func TestLifecycle(t *testing.T) {
@@ -60,15 +67,7 @@ func TestLifecycle(t *testing.T) {
 	if err != nil || got != "" || done.Files != nil {
 		t.Fatal(got, done, err)
 	}
-	if err := l.Start(); err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []string{"SET a 1", "SET b 2"} {
-		if err := l.Append(commands(c)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := l.Close(); err != nil {
+	if err := errors.Join(l.Start(), l.Append(commands("SET a 1")), l.Append(commands("SET b 2")), l.Close()); err != nil {
 		t.Fatal(err)
 	}
 	l, got, done, err = load(t, dir, false)
@@ -171,9 +170,6 @@ func TestRefused(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		if tc.manifest != "" {
-			if err := os.Mkdir(filepath.Join(dir, "ad"), 0o755); err != nil {
-				t.Fatal(err)
-			}
 			write(t, filepath.Join(dir, "ad", "x.aof.manifest"), []byte(tc.manifest))
 		} else {
 			write(t, filepath.Join(dir, "x.aof"), []byte(tc.file))
@@ -202,9 +198,6 @@ func TestSnapshotBeforeCommands(t *testing.T) {
 // Redis itself writes annotations, and fields of later versions in the manifest.
 func TestWhatRedisWrites(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.Mkdir(filepath.Join(dir, "ad"), 0o755); err != nil {
-		t.Fatal(err)
-	}
 	manifest := "file x.aof.1.base.aof seq 1 type b\nfile x.aof.1.incr.aof seq 1 type h\nfile x.aof.2.incr.aof seq 2 type i startoffset 14\n"
 	write(t, filepath.Join(dir, "ad", "x.aof.manifest"), []byte(manifest))
 	write(t, filepath.Join(dir, "ad", "x.aof.1.base.aof"), nil)
@@ -232,9 +225,6 @@ func TestWhatRedisWrites(t *testing.T) {
 func TestInterruptedUpgrade(t *testing.T) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "x.aof"), commands("SET a 1"))
-	if err := os.Mkdir(filepath.Join(dir, "ad"), 0o755); err != nil {
-		t.Fatal(err)
-	}
 	write(t, filepath.Join(dir, "ad", "x.aof.manifest"), []byte("file x.aof seq 1 type b\n"))
 	if _, got, done, err := load(t, dir, false); err != nil || got != "SET a 1" || !done.Adopted {
 		t.Errorf("%q %+v %v", got, done, err)
@@ -250,10 +240,7 @@ func TestCorruptTail(t *testing.T) {
 		dir := t.TempDir()
 		whole := commands("SET a 1", "SET b 2")
 		write(t, filepath.Join(dir, "x.aof"), append(whole, "nonsense"...))
-		l, err := Open(dir, "ad", "x.aof")
-		if err != nil {
-			t.Fatal(err)
-		}
+		l := open(t, dir)
 		l.CorruptTail = tc.allowed
 		n := 0
 		done, err := l.LoadInto(false, Into{Run: func([][]byte) error { n++; return nil }, Snapshot: readSnapshot})
@@ -295,15 +282,8 @@ func TestManifestCannotBeWritten(t *testing.T) {
 			case "begin":
 				block()
 				err = l.BeginRewrite()
-			case "end":
-				if err := l.BeginRewrite(); err != nil {
-					t.Fatal(err)
-				}
-				write(t, snapshot, []byte("REDIS0013"))
-				block()
-				err = l.FinishRewrite(snapshot)
-			case "end anew":
-				if err := l.BeginAnew(); err != nil {
+			default:
+				if err := map[string]func() error{"end": l.BeginRewrite, "end anew": l.BeginAnew}[when](); err != nil {
 					t.Fatal(err)
 				}
 				write(t, snapshot, []byte("REDIS0013"))

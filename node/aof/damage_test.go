@@ -56,10 +56,6 @@ func TestLengthBeyondTheEnd(t *testing.T) {
 func TestUnknownCommandInTransaction(t *testing.T) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "x.aof"), commands("SET a 1", "MULTI", "SET b 2", "EXEK", "SET c 3"))
-	l, err := Open(dir, "ad", "x.aof")
-	if err != nil {
-		t.Fatal(err)
-	}
 	unknown := errors.New("unknown")
 	check := func(argv [][]byte) error {
 		if string(argv[0]) == "EXEK" {
@@ -67,7 +63,7 @@ func TestUnknownCommandInTransaction(t *testing.T) {
 		}
 		return nil
 	}
-	done, err := l.LoadInto(true, Into{Run: check, Check: check, Snapshot: readSnapshot})
+	done, err := open(t, dir).LoadInto(true, Into{Run: check, Check: check, Snapshot: readSnapshot})
 	if !errors.Is(err, unknown) || done.Cut != nil {
 		t.Errorf("%+v %v", done, err)
 	}

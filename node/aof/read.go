@@ -158,10 +158,7 @@ func (r *reader) command() ([][]byte, error) {
 	for range n {
 		line, err := r.line()
 		if err != nil {
-			if errors.Is(err, io.EOF) {
-				err = io.ErrUnexpectedEOF
-			}
-			return nil, err
+			return nil, truncated(err)
 		}
 		size, ok := count(line, '$')
 		if !ok || size < 0 {
@@ -174,14 +171,19 @@ func (r *reader) command() ([][]byte, error) {
 		got, err := io.ReadFull(r, word)
 		r.at += int64(got)
 		if err != nil {
-			if errors.Is(err, io.EOF) {
-				err = io.ErrUnexpectedEOF
-			}
-			return nil, err
+			return nil, truncated(err)
 		}
 		argv = append(argv, word[:size])
 	}
 	return argv, nil
+}
+
+// truncated is the error for a read inside a command, where the file must not end.
+func truncated(err error) error {
+	if errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	}
+	return err
 }
 
 func count(line string, mark byte) (int, bool) {

@@ -24,12 +24,12 @@ type (
 		Warning bool
 		Text    string
 	}
-	// TellReplicas propagates CLUSTER SYNCSLOTS CONF ASM-TASK with this text to the replicas.
-	TellReplicas struct{ Task string }
+	// PropagateTask propagates CLUSTER SYNCSLOTS CONF ASM-TASK with this text to the replicas.
+	PropagateTask struct{ Task string }
 	// Trim deletes the keys of slots at once.
 	Trim struct{ Slots slot.Set }
-	// TellTrim propagates TRIMSLOTS to the replicas and the append-only file.
-	TellTrim struct{ Slots slot.Set }
+	// PropagateTrim propagates TRIMSLOTS to the replicas and the append-only file.
+	PropagateTrim struct{ Slots slot.Set }
 )
 
 // The effects at the destination.
@@ -80,19 +80,19 @@ type (
 	ResumeWrites struct{}
 )
 
-func (Log) effect()          {}
-func (TellReplicas) effect() {}
-func (Trim) effect()         {}
-func (TellTrim) effect()     {}
-func (Dial) effect()         {}
-func (Send) effect()         {}
-func (Hangup) effect()       {}
-func (Apply) effect()        {}
-func (Stop) effect()         {}
-func (Claim) effect()        {}
-func (Write) effect()        {}
-func (EndStream) effect()    {}
-func (Drop) effect()         {}
-func (SendSlots) effect()    {}
-func (PauseWrites) effect()  {}
-func (ResumeWrites) effect() {}
+func (Log) effect()           {}
+func (PropagateTask) effect() {}
+func (Trim) effect()          {}
+func (PropagateTrim) effect() {}
+func (Dial) effect()          {}
+func (Send) effect()          {}
+func (Hangup) effect()        {}
+func (Apply) effect()         {}
+func (Stop) effect()          {}
+func (Claim) effect()         {}
+func (Write) effect()         {}
+func (EndStream) effect()     {}
+func (Drop) effect()          {}
+func (SendSlots) effect()     {}
+func (PauseWrites) effect()   {}
+func (ResumeWrites) effect()  {}

@@ -81,7 +81,7 @@ func (r *rig) check() {
 	if open := active != nil && active.Import && active.importing.up != [2]bool{}; r.up != [2]bool{} != open {
 		r.t.Fatalf("connections to the source: %v, and the tasks are %s", r.up, tasksText(list))
 	}
-	doomed := r.m.Doomed()
+	doomed := r.m.TrimSlots()
 	for s := range doomed.All() {
 		if r.node.Owner(s) == here {
 			r.t.Fatalf("the keys of slot %d are about to go, and this node owns it; the tasks are %s", s, tasksText(list))

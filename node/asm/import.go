@@ -178,8 +178,8 @@ func (m *Manager) Received(now int64, ch Channel, b []byte) {
 // maxReply bounds a reply to the handshake, in bytes.
 const maxReply = 1024
 
-// Hungry reports whether more of the stream may be read. While the buffer is over its limit, data accumulates at the source.
-func (m *Manager) Hungry() bool {
+// CanRead reports whether more of the stream may be read. While the buffer is over its limit, data accumulates at the source.
+func (m *Manager) CanRead() bool {
 	t := m.task
 	if t == nil || !t.Import || t.State != AccumulateBuffer {
 		return !m.held || t == nil || t.State != StreamingBuffer

@@ -275,12 +275,12 @@ func TestImportBufferLimit(t *testing.T) {
 	r.importUntil(AccumulateBuffer)
 	for i, hungry := range []bool{true, false} {
 		r.m.Received(r.now, Main, []byte("12345678"))
-		if r.m.Hungry() != hungry {
+		if r.m.CanRead() != hungry {
 			t.Errorf("after %d parts it wants more: %v", i+1, !hungry)
 		}
 	}
 	r.m.SnapshotEnded(r.now)
-	if !r.m.Hungry() {
+	if !r.m.CanRead() {
 		t.Error("it wants nothing when the keys are there")
 	}
 }

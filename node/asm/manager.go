@@ -244,7 +244,7 @@ func (m *Manager) finalize(t *Task) {
 // notifyReplicas propagates a master's task state to its replicas. Mirrors asmNotifyStateChange.
 func (m *Manager) notifyReplicas(t *Task) {
 	if !m.node.Replica() {
-		m.do(TellReplicas{t.serialize()})
+		m.do(PropagateTask{t.serialize()})
 	}
 }
 

@@ -99,11 +99,11 @@ func (r *rig) perform(e Effect) string {
 	case Log:
 		r.log = append(r.log, e.Text)
 		return ""
-	case TellReplicas:
+	case PropagateTask:
 		return "tell " + strings.Split(e.Task, ":")[4]
 	case Trim:
 		return "trim " + RangeText(&e.Slots)
-	case TellTrim:
+	case PropagateTrim:
 		return "" // with each trim
 	case Dial:
 		if r.up[e.Channel] {

@@ -65,8 +65,8 @@ func (m *Manager) Trimming(slots *slot.Set) bool {
 	return slices.ContainsFunc(m.trim.pending, of) || slices.ContainsFunc(m.trim.active, of)
 }
 
-// Doomed returns the slots for which a trim is pending or active.
-func (m *Manager) Doomed() (s slot.Set) {
+// TrimSlots returns the slots for which a trim is pending or active.
+func (m *Manager) TrimSlots() (s slot.Set) {
 	for _, jobs := range [][]slot.Set{m.trim.pending, m.trim.active} {
 		for _, job := range jobs {
 			s = s.Union(&job)
@@ -101,7 +101,7 @@ func (m *Manager) startTrims() {
 	t.waits = false
 	for _, s := range t.pending {
 		m.Trim(&s)
-		m.do(TellTrim{s})
+		m.do(PropagateTrim{s})
 	}
 	t.pending = nil
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -85,10 +86,7 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%s %#v was refused and changed\n%s\nto\n%s", c.on.name, c.req, before, after)
 		}
 	}
-	a.down = true
-	for id := range a.links {
-		a.hangUp(id)
-	}
+	a.kill()
 	net.settle()
 	if got := r.try(Failover{}); got.Text != "ERR Master is down or failed, please use CLUSTER FAILOVER FORCE" {
 		t.Errorf("CLUSTER FAILOVER without a master: %q", got.Text)
@@ -134,16 +132,7 @@ func TestReset(t *testing.T) {
 	if r.id() != oldID || len(r.n.peers) != 1 || r.n.myself.isReplica() || r.n.currentEpoch != oldEpoch {
 		t.Errorf("after a soft reset:\n%s", r.nodes())
 	}
-	var empty, unfollow bool
-	for _, op := range r.data {
-		switch op.(type) {
-		case EmptyData:
-			empty = true
-		case Unfollow:
-			unfollow = true
-		}
-	}
-	if !empty || !unfollow {
+	if !slices.Contains(r.data, DataOp(EmptyData{})) || !slices.Contains(r.data, DataOp(Unfollow{})) {
 		t.Errorf("data operations of a reset replica: %v", r.data)
 	}
 	r.do(Reset{Hard: true})
@@ -205,10 +194,7 @@ func TestPublish(t *testing.T) {
 
 func TestManualFailover(t *testing.T) {
 	for _, option := range []FailoverOption{FailoverDefault, FailoverForce, FailoverTakeover} {
-		net := newNet(t, 4)
-		net.meet()
-		net.shareSlots(3)
-		net.run(3000)
+		net := newCluster(t, 4, 3)
 		a, r := net.hosts[0], net.hosts[3]
 		r.do(Replicate{Node: a.id()})
 		net.run(3000)
@@ -231,20 +217,14 @@ func TestManualFailover(t *testing.T) {
 }
 
 func TestReplicaMigration(t *testing.T) {
-	net := newNet(t, 5, func(s *Settings) { s.RequireFullCoverage = false })
-	net.meet()
-	net.shareSlots(2)
-	net.run(3000)
+	net := newCluster(t, 5, 2, func(s *Settings) { s.RequireFullCoverage = false })
 	a, b := net.hosts[0], net.hosts[1]
 	net.hosts[2].do(Replicate{Node: a.id()})
 	net.hosts[3].do(Replicate{Node: a.id()})
 	net.hosts[4].do(Replicate{Node: b.id()})
 	net.run(5000)
 	orphan := net.hosts[4]
-	orphan.down = true
-	for id := range orphan.links {
-		orphan.hangUp(id)
-	}
+	orphan.kill()
 	net.until(30_000, "a replica moved to b", func() bool { return len(b.n.myself.replicas) == 2 })
 	if got := a.n.myself.workingReplicas(); got != 1 {
 		t.Errorf("a has %d replicas left, want 1", got)

@@ -7,20 +7,6 @@ import (
 	"testing"
 )
 
-// cloneRand is another generator with the same future.
-func cloneRand(t testing.TB, r *rand.PCG) *rand.PCG {
-	t.Helper()
-	state, err := r.MarshalBinary()
-	c := new(rand.PCG)
-	if err == nil {
-		err = c.UnmarshalBinary(state)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
-}
-
 // memory maps the address of everything mutable that a value refers to, through pointers, maps and slices, to its path.
 type memory map[uintptr]string
 
@@ -77,19 +63,14 @@ func shared(a, b *Node) (paths []string) {
 
 // A clone of a node in the middle of a cluster shares nothing with it, and what happens to one does not happen to the other.
 func TestCloneSharesNothing(t *testing.T) {
-	net := newNet(t, 5)
-	net.meet()
-	net.shareSlots(3)
-	net.run(3000)
+	net := newCluster(t, 5, 3)
 	n := net.hosts[0].n
 	for _, ev := range []Event{
 		Admin{Request: SetSlot{Slot: 1, Action: SetSlotMigrating, Node: string(net.hosts[1].n.myself.id[:])}},
 		Admin{Request: SetSlot{Slot: 16000, Action: SetSlotImporting, Node: string(net.hosts[2].n.myself.id[:])}},
 		Report{SendQueues: []SendQueue{{Link: n.peers[1].out.id, Bytes: 5}}},
 	} {
-		if err := n.Step(net.now, ev); err != nil {
-			t.Fatal(err)
-		}
+		mustStep(t, n, net.now, ev)
 	}
 	n.Ready()
 	if len(n.migrating) != 1 || len(n.importing) != 1 || len(n.queued) != 1 || len(n.links) < 8 {
@@ -103,9 +84,7 @@ func TestCloneSharesNothing(t *testing.T) {
 	if got := string(c.AppendConfig(nil)); got != before {
 		t.Errorf("the clone is %s\nnot %s", got, before)
 	}
-	if err := c.Step(net.now, Admin{Request: Reset{Hard: true}}); err != nil {
-		t.Fatal(err)
-	}
+	mustStep(t, c, net.now, Admin{Request: Reset{Hard: true}})
 	c.Ready()
 	if got := string(n.AppendConfig(nil)); got != before {
 		t.Errorf("a reset of the clone changed the node to %s\nfrom %s", got, before)
@@ -113,10 +92,7 @@ func TestCloneSharesNothing(t *testing.T) {
 }
 
 func BenchmarkClone(b *testing.B) {
-	net := newNet(b, 6)
-	net.meet()
-	net.shareSlots(6)
-	net.run(3000)
+	net := newCluster(b, 6, 6)
 	b.ReportAllocs()
 	for b.Loop() {
 		net.hosts[0].n.Clone(rand.NewPCG(1, 1))

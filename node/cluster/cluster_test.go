@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -158,11 +160,8 @@ func TestCoverage(t *testing.T) {
 }
 
 func TestHigherEpochTakesSlots(t *testing.T) {
-	net := newNet(t, 2)
+	net := newCluster(t, 2, 2)
 	a, b := net.hosts[0], net.hosts[1]
-	net.meet()
-	net.shareSlots(2)
-	net.run(3000)
 	a.do(SetSlot{Slot: 100, Action: SetSlotMigrating, Node: b.id()})
 	b.do(SetSlot{Slot: 100, Action: SetSlotImporting, Node: a.id()})
 	before := b.n.myself.configEpoch
@@ -180,7 +179,7 @@ func TestHigherEpochTakesSlots(t *testing.T) {
 			dropped = dropped.Union(&d.Slots)
 		}
 	}
-	if want := (slot.Set{}); dropped == want || !dropped.Has(100) || dropped.Len() != 1 {
+	if !dropped.Has(100) || dropped.Len() != 1 {
 		t.Errorf("a drops the keys of %s, want 100", dropped)
 	}
 }
@@ -237,22 +236,11 @@ func TestStaleClaimGetsUpdate(t *testing.T) {
 }
 
 func TestDeadNodeFails(t *testing.T) {
-	net := newNet(t, 4)
-	net.meet()
-	net.shareSlots(4)
-	net.run(3000)
+	net := newCluster(t, 4, 4)
 	dead := net.hosts[3]
-	dead.down = true
-	for id := range dead.links {
-		dead.hangUp(id)
-	}
+	dead.kill()
 	net.until(10_000, "the dead node is FAIL everywhere", func() bool {
-		for _, h := range net.hosts[:3] {
-			if !h.n.lookup(dead.n.ID()).failed() {
-				return false
-			}
-		}
-		return true
+		return !slices.ContainsFunc(net.hosts[:3], func(h *host) bool { return !h.n.lookup(dead.n.ID()).failed() })
 	})
 	net.until(1000, "down everywhere", func() bool { return net.all(bus.StateFail) })
 	if !strings.Contains(net.hosts[0].nodes(), "master,fail -") {
@@ -263,15 +251,9 @@ func TestDeadNodeFails(t *testing.T) {
 }
 
 func TestMinorityStops(t *testing.T) {
-	net := newNet(t, 3, func(s *Settings) { s.RequireFullCoverage = false })
-	net.meet()
-	net.shareSlots(3)
-	net.run(3000)
+	net := newCluster(t, 3, 3, func(s *Settings) { s.RequireFullCoverage = false })
 	for _, h := range net.hosts[1:] {
-		h.down = true
-		for id := range h.links {
-			h.hangUp(id)
-		}
+		h.kill()
 	}
 	a := net.hosts[0]
 	net.until(10_000, "alone is down", func() bool { return a.n.State() == bus.StateFail })
@@ -318,10 +300,7 @@ func TestForgottenNodeStaysAwayForAMinute(t *testing.T) {
 }
 
 func TestReplicaFollowsAndFailsOver(t *testing.T) {
-	net := newNet(t, 4)
-	net.meet()
-	net.shareSlots(3)
-	net.run(3000)
+	net := newCluster(t, 4, 3)
 	a, r := net.hosts[0], net.hosts[3]
 	r.do(Replicate{Node: a.id()})
 	if got, ok := r.data[len(r.data)-2].(Follow); !ok || got != (Follow{Host: "10.0.0.1", Port: 7001}) {
@@ -336,15 +315,12 @@ func TestReplicaFollowsAndFailsOver(t *testing.T) {
 		}
 		return true
 	})
-	if _, ok := r.saved, true; !ok || !strings.Contains(string(r.saved), "myself,slave "+a.id()) {
+	if !strings.Contains(string(r.saved), "myself,slave "+a.id()) {
 		t.Errorf("saved:\n%s", r.saved)
 	}
 	r.step(Report{ReplOffset: 10, MasterLinkUp: true, MasterSeen: net.now})
 	slots := a.n.Owned()
-	a.down = true
-	for id := range a.links {
-		a.hangUp(id)
-	}
+	a.kill()
 	net.until(20_000, "the replica took over", func() bool { return r.n.myself.isMaster() && net.all(bus.StateOK) })
 	if r.n.Owned() != slots {
 		t.Errorf("it owns %s, want %s", r.n.myself.owned(), slots)
@@ -387,11 +363,8 @@ func TestStartsFromRealFile(t *testing.T) {
 }
 
 func TestRestart(t *testing.T) {
-	net := newNet(t, 2)
+	net := newCluster(t, 2, 2)
 	a, b := net.hosts[0], net.hosts[1]
-	net.meet()
-	net.shareSlots(2)
-	net.run(3000)
 	a.do(SetSlot{Slot: 3, Action: SetSlotMigrating, Node: b.id()})
 	again := restart(t, a)
 	want := strings.ReplaceAll(string(a.n.AppendConfig(nil)), " connected", " disconnected")
@@ -401,5 +374,32 @@ func TestRestart(t *testing.T) {
 	}
 	if again.migrating[3] == nil || again.State() != bus.StateFail {
 		t.Error("the restarted node lost the open slot, or is up before it counted")
+	}
+}
+
+// Subscribers are unsubscribed in the order in which slots change owner, interleaved correctly with messages.
+func TestShardChannelsEndInOrder(t *testing.T) {
+	s := newStage(t)
+	for _, at := range []uint16{3, 5, 7, 9} {
+		s.n.delSlot(at)
+		s.n.addSlot(s.n.myself, at)
+	}
+	s.n.Ready()
+	s.n.delSlot(5)
+	s.n.delSlot(9)
+	s.n.delSlot(3)
+	s.n.deliver(&bus.Publish{Channel: []byte("c")}, true)
+	s.n.delSlot(7)
+	var got []string
+	for _, op := range s.n.Ready().Data {
+		switch op := op.(type) {
+		case DropShardChannels:
+			got = append(got, fmt.Sprint(slices.Collect(op.Slots.All())))
+		case Deliver:
+			got = append(got, string(op.Channel))
+		}
+	}
+	if want := "[5 9] [3] c [7]"; strings.Join(got, " ") != want {
+		t.Errorf("%v, want %s", got, want)
 	}
 }

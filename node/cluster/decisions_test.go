@@ -36,9 +36,7 @@ func TestRouteCacheAgreesWithRoute(t *testing.T) {
 					continue // nothing is served here for long after it
 				}
 			}
-			if err := n.Step(r.now, ev); err != nil {
-				t.Fatal(err)
-			}
+			mustStep(t, n, r.now, ev)
 			if src.IntN(2) == 0 {
 				n.Ready()
 			}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,13 +31,11 @@ func newReplica(t *testing.T) (s *stage, m *peer) {
 
 // asked reports whether votes were asked for since the last call.
 func (s *stage) asked() bool {
-	for _, p := range s.wrote {
-		if p.Type == bus.TypeAuthRequest {
-			s.wrote = nil
-			return true
-		}
+	asked := slices.ContainsFunc(s.wrote, func(p *bus.Packet) bool { return p.Type == bus.TypeAuthRequest })
+	if asked {
+		s.wrote = nil
 	}
-	return false
+	return asked
 }
 
 func (s *stage) failMaster(m *peer) {
@@ -166,10 +165,7 @@ func TestElectionExpiresAndIsRetried(t *testing.T) {
 }
 
 func TestManualFailoverTimesOut(t *testing.T) {
-	net := newNet(t, 4)
-	net.meet()
-	net.shareSlots(3)
-	net.run(3000)
+	net := newCluster(t, 4, 3)
 	a, r := net.hosts[0], net.hosts[3]
 	r.do(Replicate{Node: a.id()})
 	net.run(3000)
@@ -217,9 +213,7 @@ func TestManualFailoverSavesBeforeItAsks(t *testing.T) {
 	}
 	asked := false
 	for range 3 {
-		if err := s.n.Step(s.net.now, Tick{}); err != nil {
-			t.Fatal(err)
-		}
+		mustStep(t, s.n, s.net.now, Tick{})
 		for s.n.HasReady() {
 			rd := s.n.Ready()
 			if err := checkReady(s.n, &rd); err != nil {

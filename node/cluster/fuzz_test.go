@@ -224,20 +224,13 @@ func FuzzCoreSteps(f *testing.F) {
 	f.Add([]byte("\x06\x00\x00\x00\x80\x09\x00\x00\x0a\x00\x00\x01\x01\x08\x08\x00\x00\x20\x01\x01\x01\x11\x00\x00\x04\x01"))
 	f.Add(seedMeetAndClaim())
 	for i := range uint64(8) {
-		src := rand.NewPCG(i, 5)
-		b := make([]byte, 0, 2048)
-		for len(b) < 2048 {
-			b = append(b, byte(src.Uint64()>>11))
-		}
-		f.Add(b)
+		f.Add(randomRecipe(rand.NewPCG(i, 5), 2048))
 	}
 	f.Fuzz(runRecipe)
 }
 
 func runRecipe(t *testing.T, b []byte) {
-	if len(b) > 4096 {
-		b = b[:4096]
-	}
+	b = b[:min(len(b), 4096)]
 	one, random := newFuzzed(t)
 	two, _ := newFuzzed(t)
 	r := &recipe{b: b, now: testStart, ids: puppetIDs(one)}
@@ -292,7 +285,7 @@ func runRecipe(t *testing.T, b []byte) {
 			t.Fatalf("%s: there is more after Ready", where)
 		}
 		if step%cloneEvery == cloneEvery-1 {
-			two = one.Clone(cloneRand(t, random))
+			two = one.Clone(new(*random)) // another generator with the same future
 		}
 		one.View()
 		one.Route(Query{Keys: [][]byte{b[:min(len(b), 8)]}})
@@ -317,23 +310,22 @@ func foreseeable(marks []Mark) (s UnsafeSet, whole bool) {
 // TestRandomSteps is FuzzCoreSteps with long random inputs.
 func TestRandomSteps(t *testing.T) {
 	for seed := range uint64(20) {
-		src := rand.NewPCG(seed, 6)
-		b := make([]byte, 4096)
-		for i := range b {
-			b[i] = byte(src.Uint64() >> 11)
-		}
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { runRecipe(t, b) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { runRecipe(t, randomRecipe(rand.NewPCG(seed, 6), 4096)) })
 	}
+}
+
+func randomRecipe(src rand.Source, size int) []byte {
+	b := make([]byte, size)
+	for i := range b {
+		b[i] = byte(src.Uint64() >> 11)
+	}
+	return b
 }
 
 func puppetIDs(n *Node) []bus.ID {
 	ids := []bus.ID{{}, n.ID()}
 	for _, c := range "0aZz" {
-		var id bus.ID
-		for i := range id {
-			id[i] = byte(c)
-		}
-		ids = append(ids, id)
+		ids = append(ids, puppetID(byte(c)))
 	}
 	return ids
 }
@@ -370,9 +362,7 @@ func BenchmarkStepPing(b *testing.B) {
 			b.ReportAllocs()
 			b.SetBytes(int64(len(frame)))
 			for b.Loop() {
-				if err := a.n.Step(net.now, event); err != nil {
-					b.Fatal(err)
-				}
+				mustStep(b, a.n, net.now, event)
 				a.n.Ready()
 			}
 		})

@@ -54,9 +54,7 @@ func (g *garbage) step(h *host, i int) {
 		h.net.now += 100
 		h.step(Tick{})
 	}
-	if err := h.n.Step(h.net.now, Recv{Link: l, Frame: g.next()}); err != nil {
-		h.net.tb.Fatal(err)
-	}
+	mustStep(h.net.tb, h.n, h.net.now, Recv{Link: l, Frame: g.next()})
 	h.n.Ready()
 	if i%64 == 63 {
 		h.step(LinkDown{Link: l, Reason: "EOF"})
@@ -91,9 +89,7 @@ func BenchmarkStepGarbage(b *testing.B) {
 	h.step(LinkUp{Link: l, Local: h.ip, Peer: h.ip})
 	b.ReportAllocs()
 	for b.Loop() {
-		if err := h.n.Step(h.net.now, Recv{Link: l, Frame: g.next()}); err != nil {
-			b.Fatal(err)
-		}
+		mustStep(b, h.n, h.net.now, Recv{Link: l, Frame: g.next()})
 		h.n.Ready()
 	}
 }

@@ -21,8 +21,7 @@ func newOddWorld(t *testing.T, seed uint64) *oddWorld {
 	w := &oddWorld{stage: newStage(t), r: rand.New(rand.NewPCG(seed, 1))}
 	for _, c := range "pqr" {
 		p := w.know(byte(c))
-		w.dialed(byte(c))
-		w.links = append(w.links, p.out.id, w.accept())
+		w.links = append(w.links, w.reach(p), w.accept())
 		switch w.r.IntN(5) {
 		case 0, 4:
 			w.n.setFlags(p, bus.FlagFail, 0)

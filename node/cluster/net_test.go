@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +58,24 @@ func newNet(tb testing.TB, hosts int, edit ...func(*Settings)) *testNet {
 		net.addHost(nil, edit...)
 	}
 	return net
+}
+
+// newCluster returns a settled network of hosts that know each other. The first owners share the slots.
+func newCluster(tb testing.TB, hosts, owners int, edit ...func(*Settings)) *testNet {
+	tb.Helper()
+	net := newNet(tb, hosts, edit...)
+	net.meet()
+	net.shareSlots(owners)
+	net.run(3000)
+	return net
+}
+
+// mustStep gives a bare core an event.
+func mustStep(tb testing.TB, n *Node, at Time, ev Event) {
+	if err := n.Step(at, ev); err != nil {
+		tb.Helper()
+		tb.Fatal(err)
+	}
 }
 
 func (net *testNet) addHost(saved *nodesconf.File, edit ...func(*Settings)) *host {
@@ -130,6 +149,14 @@ func (h *host) hangUp(id LinkID) {
 			w.to.step(LinkDown{Link: w.link, Reason: "EOF"})
 		}
 	})
+}
+
+// kill stops h as a crash would. Its peers learn that their links are down.
+func (h *host) kill() {
+	h.down = true
+	for id := range h.links {
+		h.hangUp(id)
+	}
 }
 
 func (h *host) connect(d Dial) {
@@ -263,12 +290,7 @@ func (net *testNet) shareSlots(owners int) {
 }
 
 func (net *testNet) all(s bus.State) bool {
-	for _, h := range net.hosts {
-		if !h.down && h.n.State() != s {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(net.hosts, func(h *host) bool { return !h.down && h.n.State() != s })
 }
 
 // nodes is CLUSTER NODES of h with ids and times folded, sorted by nothing: the core's order.
@@ -284,4 +306,31 @@ func (h *host) nodes() string {
 		out = append(out, strings.Join(f, " "))
 	}
 	return strings.Join(out, "\n")
+}
+
+// restart makes a node of what h saved.
+func restart(t *testing.T, h *host) *Node {
+	t.Helper()
+	f, err := nodesconf.Parse(h.saved)
+	if err != nil {
+		t.Fatalf("%v in\n%s", err, h.saved)
+	}
+	n, err := New(Config{Rand: rand.NewPCG(99, 99), Now: h.net.now, Saved: f, Settings: h.n.set})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+// foldTimes replaces ping and pong times of nodes.conf lines.
+func foldTimes(text string) string {
+	var out []string
+	for line := range strings.Lines(text) {
+		if f := strings.Fields(line); len(f) >= 8 && f[0] != "vars" {
+			f[4], f[5] = "-", "-"
+			line = strings.Join(f, " ") + "\n"
+		}
+		out = append(out, line)
+	}
+	return strings.Join(out, "")
 }

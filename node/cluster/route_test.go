@@ -16,11 +16,8 @@ func keys(words ...string) (out [][]byte) {
 
 // Slots: hello 866, foo 12182, bar 5061.
 func TestRoute(t *testing.T) {
-	net := newNet(t, 3)
+	net := newCluster(t, 3, 2) // a owns 0-8191, b the rest
 	a, b, r := net.hosts[0], net.hosts[1], net.hosts[2]
-	net.meet()
-	net.shareSlots(2) // a owns 0-8191, b the rest
-	net.run(3000)
 	r.do(Replicate{Node: a.id()})
 	net.run(2000)
 	a.do(SetSlot{Slot: 866, Action: SetSlotMigrating, Node: b.id()})
@@ -91,11 +88,8 @@ func TestRoute(t *testing.T) {
 }
 
 func TestRouteEndpoints(t *testing.T) {
-	net := newNet(t, 2)
+	net := newCluster(t, 2, 2)
 	a, b := net.hosts[0], net.hosts[1]
-	net.meet()
-	net.shareSlots(2)
-	net.run(3000)
 	q := Query{Keys: keys("foo")}
 	for _, c := range []struct {
 		endpoint Endpoint
@@ -159,10 +153,7 @@ func TestRouteWhenDown(t *testing.T) {
 }
 
 func BenchmarkRoute(b *testing.B) {
-	net := newNet(b, 2)
-	net.meet()
-	net.shareSlots(2)
-	net.run(3000)
+	net := newCluster(b, 2, 2)
 	n := net.hosts[0].n
 	for _, c := range []struct{ name, key string }{{"serve", "bar"}, {"moved", "foo"}} {
 		q := Query{Keys: keys(c.key)}

@@ -28,10 +28,7 @@ func TestTraceReplays(t *testing.T) {
 	net.shareSlots(2)
 	net.hosts[2].do(Replicate{Node: a.id()})
 	a.do(SetSlot{Slot: 5, Action: SetSlotMigrating, Node: net.hosts[1].id()})
-	net.hosts[1].down = true
-	for id := range net.hosts[1].links {
-		net.hosts[1].hangUp(id)
-	}
+	net.hosts[1].kill()
 	net.run(4000)
 	a.do(Publish{Channel: []byte("ch\x00"), Message: []byte("m"), Shard: true})
 	a.step(Report{ReplOffset: 9, SendQueues: []SendQueue{{Link: 2, Bytes: 4}}})
@@ -51,9 +48,7 @@ func TestTraceReplays(t *testing.T) {
 	rd := n.Ready()
 	got := []string{digest(&rd)}
 	for _, s := range steps {
-		if err := n.Step(s.At, s.Event); err != nil {
-			t.Fatal(err)
-		}
+		mustStep(t, n, s.At, s.Event)
 		rd := n.Ready()
 		got = append(got, digest(&rd))
 	}

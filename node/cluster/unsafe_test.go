@@ -54,13 +54,6 @@ func packet(c byte, edit ...func(*bus.Packet, *bus.Ping)) *bus.Packet {
 	return p.Seal()
 }
 
-// dialed opens the link of the core to a puppet.
-func (s *stage) dialed(c byte) {
-	s.n.dial(s.n.lookup(puppetID(c)))
-	s.n.Ready()
-	s.step(LinkUp{Link: s.n.lastLink, Local: s.ip, Peer: netip.MustParseAddr("10.0.0.50")})
-}
-
 func (s *stage) recv(l LinkID, p *bus.Packet) { s.step(Recv{Link: l, Frame: p.Append(nil)}) }
 
 // logged are the records since the last call.
@@ -83,10 +76,7 @@ func withGossip(g ...bus.Gossip) func(*bus.Packet, *bus.Ping) {
 
 // What kills or corrupts real Redis is marked and changes nothing else.
 func TestUnsafe(t *testing.T) {
-	unterminated := bus.Gossip{ID: puppetID('q'), Flags: flagMaster}
-	for i := range unterminated.IP {
-		unterminated.IP[i] = '1'
-	}
+	unterminated := bus.Gossip{ID: puppetID('q'), IP: bus.IP(bytes.Repeat([]byte{'1'}, bus.IPLen)), Flags: flagMaster}
 	cases := map[Unsafe]func(s *stage){
 		UnsafeEpochOverflow: func(s *stage) {
 			s.recv(s.accept(), packet('p', func(p *bus.Packet, _ *bus.Ping) { p.CurrentEpoch = 1<<64 - 1 }))
@@ -220,8 +210,8 @@ func TestUnsafe(t *testing.T) {
 		},
 	}
 	cases[UnsafeLinkFreed] = func(s *stage) {
-		s.dialed('p')
 		p := s.n.lookup(puppetID('p'))
+		s.reach(p)
 		s.n.setFlags(p, bus.FlagFail, 0)
 		s.recv(p.out.id, packet('p', withGossip(
 			bus.Gossip{ID: p.id, IP: bus.IPFrom("10.0.0.51"), Port: 1, CPort: 2, Flags: flagMaster},
@@ -380,10 +370,8 @@ func TestVotes(t *testing.T) {
 			m, r := s.know('m'), s.know('r')
 			s.n.setFlags(m, bus.FlagFail, 0)
 			m.configEpoch = 3
-			for n := range slot.Count {
-				if n >= 100 {
-					s.n.addSlot(m, uint16(n))
-				}
+			for n := uint16(100); n < slot.Count; n++ {
+				s.n.addSlot(m, n)
 			}
 			s.n.setFlags(r, flagReplica, flagMaster)
 			r.master = m

@@ -92,12 +92,12 @@ func (e *Engine) performMigrationEffect(effect asm.Effect) {
 			level = cluster.LevelWarning
 		}
 		e.host.Log(level, f.Text)
-	case asm.TellReplicas:
+	case asm.PropagateTask:
 		m.pendingTask = resp.AppendCommandStrings(nil, "CLUSTER", "SYNCSLOTS", "CONF", "ASM-TASK", f.Task)
 		e.sendPendingTask()
 	case asm.Trim:
 		e.clearSlots(&f.Slots)
-	case asm.TellTrim:
+	case asm.PropagateTrim:
 		e.propagateTrim(&f.Slots)
 	case asm.Dial:
 		m.inbox[f.Channel] = nil

@@ -20,10 +20,24 @@ func doomedRig(t *testing.T) *rig {
 	r.run(`x DEBUG ASM-TRIM-METHOD active -1 => +OK`)
 	r.e.DB.Put([]byte("a"), &store.Object{Kind: store.String, Str: []byte("old")}, 0) // slot 15495
 	r.run(`x SET b 1 => +OK`)
-	doomed := slot.Set{}
-	doomed.Add(slot.Of([]byte("a")))
-	r.e.migration.Trim(&doomed)
+	r.e.migration.Trim(slotOf("a"))
 	return r
+}
+
+// slotOf returns the set of a key's slot.
+func slotOf(key string) *slot.Set {
+	var s slot.Set
+	s.Add(slot.Of([]byte(key)))
+	return &s
+}
+
+// importing starts an import of a key's slot, and puts it in a state.
+func (r *rig) importing(key string, state asm.State) {
+	r.t.Helper()
+	if _, reason := r.e.migration.Import(r.e.clock.Mono.Ms(), slotOf(key)); reason != "" {
+		r.t.Fatal(reason)
+	}
+	r.e.migration.Tasks()[0].State = state
 }
 
 // The master's stream stops at a write to a slot under trimming, which would otherwise delete the new key too.
@@ -32,9 +46,7 @@ func TestStreamWaitsForTrim(t *testing.T) {
 	stream := slices.Concat(resp.AppendCommandStrings(nil, "SET", "{b}1", "x"), resp.AppendCommandStrings(nil, "SET", "a", "new"),
 		resp.AppendCommandStrings(nil, "SET", "{b}2", "x"))
 	for part := range slices.Chunk(stream, 7) {
-		if err := r.e.Apply(part); err != nil {
-			t.Fatal(err)
-		}
+		r.apply(part)
 	}
 	r.e.BeforeSleep()
 	if r.e.DB.Held("{b}1") == nil || r.e.DB.Held("{b}2") != nil || string(r.e.DB.Held("a").Str) != "old" {
@@ -68,9 +80,7 @@ func TestTrimTellsTrackers(t *testing.T) {
 	r.client("reader").Proto = 3
 	r.e.DB.Put([]byte("a"), &store.Object{Kind: store.String, Str: []byte("old")}, 0)
 	r.run(`reader CLIENT TRACKING ON BCAST => +OK`)
-	doomed := slot.Set{}
-	doomed.Add(slot.Of([]byte("a")))
-	r.e.migration.Trim(&doomed)
+	r.e.migration.Trim(slotOf("a"))
 	r.e.MigrationCron()
 	r.e.BeforeSleep()
 	if got := r.take("reader"); r.e.DB.Len() != 0 || !strings.Contains(got, "invalidate") || !strings.Contains(got, "\r\na\r\n") {
@@ -89,24 +99,17 @@ type recorder struct {
 func (r *recorder) HangUpSource(asm.Channel) {}
 
 func (r *recorder) WriteJournal() {
-	r.written = string(r.e.AppendJournal(nil))
+	r.written = string(r.e.AppendAOF(nil))
 	r.owned = r.e.Cluster.Owner(slot.Of([]byte("{a}"))) == r.e.Cluster.ID()
 }
 
 // Imported keys reach the append-only file before the slots are claimed, so that a crash cannot leave slots without their keys.
 func TestKeysBeforeClaim(t *testing.T) {
-	r := newRig(t)
-	r.run(`x CLUSTER SETSLOT 866 STABLE => +OK`)
-	r.run(`x CLUSTER SETSLOT 12182 STABLE => +OK`)
+	r := migrationRig(t)
 	file := &recorder{e: r.e}
 	r.e.host.slots, r.e.host.recorder = file, file
-	r.e.SetJournal(true)
-	var slots slot.Set
-	slots.Add(slot.Of([]byte("{a}")))
-	if _, reason := r.e.migration.Import(r.e.clock.Mono.Ms(), &slots); reason != "" {
-		t.Fatal(reason)
-	}
-	r.e.migration.Tasks()[0].State = asm.WaitStreamEOF
+	r.e.SetAOF(true)
+	r.importing("{a}", asm.WaitStreamEOF)
 	r.e.applySource(asm.Main, slices.Concat(resp.AppendCommandStrings(nil, "SET", "{a}1", "last"), resp.AppendCommandStrings(nil, "CLUSTER", "SYNCSLOTS", "STREAM-EOF")))
 	r.e.performMigration()
 	if r.e.Cluster.Owner(slot.Of([]byte("{a}"))) != r.e.Cluster.ID() {
@@ -126,7 +129,7 @@ func (silentPeer) HangUpSource(asm.Channel)             {}
 func (silentPeer) SendSlots(_ *Client, s *SlotSnapshot) { s.Keys.Close() }
 func (silentPeer) Written(*Client) (int64, int64)       { return 0, 0 }
 
-func migrationRig(t *testing.T, directives ...string) *rig {
+func migrationRig(t testing.TB, directives ...string) *rig {
 	r := newRig(t, directives...)
 	r.run(`
 		x CLUSTER SETSLOT 866 STABLE => +OK
@@ -155,10 +158,7 @@ func TestMigrationIgnoresClockStep(t *testing.T) {
 	if wait(3000); task.State != asm.WaitStreamEOF || task.Retries != 0 {
 		t.Fatalf("3 s into a timeout of 5 s the task is %s after %d retries", task.State, task.Retries)
 	}
-	r.e.Execute(r.client("a"), bytesOf(strings.Fields("CLUSTER MIGRATION STATUS ALL")))
-	if got, want := r.take("a"), "create_time\r\n:"+strconv.Itoa(int(created+hour))+"\r\n"; !strings.Contains(got, want) {
-		t.Errorf("the status lacks %q: %q", want, got)
-	}
+	r.expect("CLUSTER MIGRATION STATUS ALL", "create_time\r\n:"+strconv.Itoa(int(created+hour))+"\r\n")
 	if wait(6000); !strings.Contains(task.Error, "timeout") {
 		t.Error("the task does not time out")
 	}
@@ -172,10 +172,8 @@ func TestUnusualWritesAreMigrated(t *testing.T) {
 	} {
 		r := migrationRig(t, "rename-command SET PUT")
 		r.e.downstream.CreateBacklog()
-		var slots slot.Set
-		slots.Add(slot.Of([]byte("b")))
 		main, snapshot := r.client("main"), r.client("snapshot")
-		if why := r.e.migration.Sync(r.e.clock.Mono.Ms(), main.ID, bus.ID{}, me, &slots) + r.e.migration.OpenSnapshot(r.e.clock.Mono.Ms(), snapshot.ID, me); why != "" {
+		if why := r.e.migration.Sync(r.e.clock.Mono.Ms(), main.ID, bus.ID{}, me, slotOf("b")) + r.e.migration.OpenSnapshot(r.e.clock.Mono.Ms(), snapshot.ID, me); why != "" {
 			t.Fatal(why)
 		}
 		r.e.performMigration()

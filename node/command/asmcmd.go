@@ -66,31 +66,18 @@ func clusterMigration(e *Engine, c *client.Conn) {
 // replyTaskStatus mirrors cluster_asm.c:replyTaskStatus.
 func (e *Engine) replyTaskStatus(c *client.Conn, t *asm.Task) {
 	c.Map(12)
-	for _, f := range [][2]string{
-		{"id", t.ID},
-		{"slots", t.SlotText()},
-		{"source", t.Source.String()},
-		{"dest", t.Dest.String()},
-		{"operation", t.Operation()},
-		{"state", t.State.String()},
-		{"last_error", t.Error},
-	} {
-		c.Text(f[0])
-		c.Text(f[1])
-	}
-	for _, f := range []struct {
-		name  string
-		value int64
-	}{
-		{"retries", t.Retries},
-		{"create_time", e.clock.ToReal(clock.Mono(t.Created)).Ms()},
-		{"start_time", e.clock.ToReal(clock.Mono(t.Started)).Ms()},
-		{"end_time", e.clock.ToReal(clock.Mono(t.Ended)).Ms()},
-		{"write_pause_ms", t.WritePause()},
-	} {
-		c.Text(f.name)
-		c.Int(f.value)
-	}
+	c.TextField("id", t.ID)
+	c.TextField("slots", t.SlotText())
+	c.TextField("source", t.Source.String())
+	c.TextField("dest", t.Dest.String())
+	c.TextField("operation", t.Operation())
+	c.TextField("state", t.State.String())
+	c.TextField("last_error", t.Error)
+	c.IntField("retries", t.Retries)
+	c.IntField("create_time", e.clock.ToReal(clock.Mono(t.Created)).Ms())
+	c.IntField("start_time", e.clock.ToReal(clock.Mono(t.Started)).Ms())
+	c.IntField("end_time", e.clock.ToReal(clock.Mono(t.Ended)).Ms())
+	c.IntField("write_pause_ms", t.WritePause())
 }
 
 // importSlots mirrors cluster_asm.c:clusterMigrationCommandImport.
@@ -196,12 +183,6 @@ func (e *Engine) syncSlots(c *client.Conn) {
 	c.Status("RDBCHANNELSYNCSLOTS")
 }
 
-// nodeOf parses a node ID and reports whether the node is known.
-func (e *Engine) nodeOf(arg []byte) (id bus.ID, known bool) {
-	id = bus.ID(arg)
-	return id, e.Cluster.Knows(id)
-}
-
 // reassign assigns slots to this node or unassigns them, and cancels any migration that involves them. Mirrors
 // cluster_legacy.c:clusterUpdateSlots.
 func (e *Engine) reassign(c *client.Conn, req cluster.Request, ranges []cluster.Range) {
@@ -251,7 +232,7 @@ func (e *Engine) migrationBuffers() (out, in, peak int64) {
 func syncSlotsConf(e *Engine, c *client.Conn) {
 	for i := 3; i < len(c.Argv); i += 2 {
 		if i+1 == len(c.Argv) {
-			c.Err("ERR " + c.Cmd.WrongArity())
+			c.ArityError()
 			return
 		}
 		value := c.Argv[i+1]
@@ -261,8 +242,8 @@ func syncSlotsConf(e *Engine, c *client.Conn) {
 				c.Err("ERR Invalid node id length " + strconv.Itoa(len(value)))
 				return
 			}
-			id, known := e.nodeOf(value)
-			if !known {
+			id := bus.ID(value)
+			if !e.Cluster.Knows(id) {
 				c.Err("ERR Node " + cstr.String(value) + " not found in cluster")
 				return
 			}

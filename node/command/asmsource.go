@@ -29,8 +29,8 @@ func (e *Engine) SourceLost(ch asm.Channel, why string) {
 	e.performMigration()
 }
 
-// SourceHungry reports whether the driver may read more from the source.
-func (e *Engine) SourceHungry() bool { return e.migration.Hungry() }
+// CanReadSource reports whether the driver may read more from the source.
+func (e *Engine) CanReadSource() bool { return e.migration.CanRead() }
 
 // errStrayMarker is an end marker in the wrong place. Redis closes the connection, which fails the attempt but not the task.
 var errStrayMarker = errors.New("unexpected end marker")

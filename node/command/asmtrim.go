@@ -32,7 +32,7 @@ func (e *Engine) Snapshot() (s *store.Snapshot, left int) {
 	if !e.migration.AnyTrim() {
 		return e.DB.Snapshot(), 0
 	}
-	doomed, all := e.migration.Doomed(), slot.Full()
+	doomed, all := e.migration.TrimSlots(), slot.Full()
 	stay := all.Minus(&doomed)
 	s = e.DB.SnapshotOf(&stay)
 	return s, e.DB.Len() - s.Keys
@@ -40,7 +40,7 @@ func (e *Engine) Snapshot() (s *store.Snapshot, left int) {
 
 // awaitsTrim reports whether a key's slot is about to be trimmed. Mirrors cluster_asm.c:asmIsKeyInTrimJob.
 func (e *Engine) awaitsTrim(key []byte) bool {
-	doomed := e.migration.Doomed()
+	doomed := e.migration.TrimSlots()
 	return doomed.Has(slot.Of(key))
 }
 

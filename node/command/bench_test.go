@@ -2,7 +2,11 @@ package command
 
 import (
 	"fmt"
+	"slices"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/node/asm"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // BenchmarkCommand runs what `slotdiff bench node` sends, without sockets.
@@ -26,9 +30,7 @@ func BenchmarkCommand(b *testing.B) {
 			c := r.client("a")
 			work := make([][][]byte, keys)
 			for i := range work {
-				for _, a := range bm.argv(i) {
-					work[i] = append(work[i], []byte(a))
-				}
+				work[i] = bytesOf(bm.argv(i))
 			}
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
@@ -42,4 +44,26 @@ func BenchmarkCommand(b *testing.B) {
 			}
 		})
 	}
+}
+
+// BenchmarkImport applies a source's stream of small keys.
+func BenchmarkImport(b *testing.B) {
+	const keys = 10_000
+	var stream []byte
+	for i := range keys {
+		stream = resp.AppendCommandStrings(stream, "SET", fmt.Sprintf("{a}:%d", i), "0123456789")
+	}
+	for range b.N {
+		b.StopTimer()
+		r := migrationRig(b)
+		r.importing("a", asm.AccumulateBuffer)
+		b.StartTimer()
+		for part := range slices.Chunk(stream, 256<<10) {
+			r.e.applySource(asm.Snapshot, part)
+		}
+		if r.e.DB.Len() != keys {
+			b.Fatalf("%d keys", r.e.DB.Len())
+		}
+	}
+	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/keys, "ns/key")
 }

@@ -222,11 +222,7 @@ func (bl *blocking) release(c *client.Conn) *client.Wait {
 	c.Wait = nil
 	delete(bl.blocked, c)
 	for _, k := range b.Keys {
-		w := bl.byKey[k]
-		if i := slices.Index(w, c); i >= 0 {
-			w = slices.Delete(w, i, i+1)
-		}
-		if len(w) == 0 {
+		if w := client.Without(bl.byKey[k], c); len(w) == 0 {
 			delete(bl.byKey, k)
 		} else {
 			bl.byKey[k] = w

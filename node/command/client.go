@@ -1,7 +1,6 @@
 package command
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
@@ -101,9 +100,7 @@ func (e *Engine) Disconnect(cl *Client) {
 	e.pubsub.UnsubscribeAll(c)
 	e.tracking.Disable(c)
 	e.downstream.Remove(c)
-	if i := slices.Index(e.monitors, c); i >= 0 {
-		e.monitors = slices.Delete(e.monitors, i, i+1)
-	}
+	e.monitors = client.Without(e.monitors, c)
 	e.clients.Remove(c)
 }
 

@@ -1,9 +1,8 @@
 package command
 
 import (
-	"bytes"
-	"math"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
@@ -14,13 +13,7 @@ const badName = "ERR Client names cannot contain spaces, newlines or special cha
 
 // validAttr mirrors networking.c:validateClientAttr.
 func validAttr(b []byte) bool {
-	b, _, _ = bytes.Cut(b, []byte{0}) // a C string
-	for _, ch := range b {
-		if ch < '!' || ch > '~' {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(cstr.String(b), func(ch rune) bool { return ch < '!' || ch > '~' })
 }
 
 func clientGetName(_ *Engine, c *client.Conn) {
@@ -58,14 +51,15 @@ func clientSetInfo(_ *Engine, c *client.Conn) {
 	c.OK()
 }
 
-// clientType returns the canonical name of a client type, or "" if b is not one.
-func clientType(b []byte) string {
+// clientType returns the canonical name of a client type. For anything else it replies with an error and returns "".
+func clientType(c *client.Conn, b []byte) string {
 	switch t := table.Option(b); t {
 	case "normal", "pubsub", "master", "replica":
 		return t
 	case "slave":
 		return "replica"
 	}
+	c.Err("ERR Unknown client type '" + cstr.String(b) + "'")
 	return ""
 }
 
@@ -80,9 +74,8 @@ func clientList(e *Engine, c *client.Conn) {
 	var b []byte
 	switch {
 	case len(c.Argv) == 4 && table.IsOption(c.Argv[2], "type"):
-		t := clientType(c.Argv[3])
+		t := clientType(c, c.Argv[3])
 		if t == "" {
-			c.Err("ERR Unknown client type '" + cstr.String(c.Argv[3]) + "'")
 			return
 		}
 		for _, x := range e.clients.All {
@@ -129,9 +122,8 @@ func clientKill(e *Engine, c *client.Conn) {
 		arg := c.Argv[i+1]
 		switch table.Option(c.Argv[i]) {
 		case "id":
-			id, ok := table.ParseInt(arg)
-			if !ok || id < 1 {
-				c.Err("ERR client-id should be greater than 0")
+			id, ok := c.RangeArg(arg, 1, "client-id should be greater than 0")
+			if !ok {
 				return
 			}
 			match = append(match, func(x *client.Conn) bool { return int64(x.ID) == id })
@@ -147,9 +139,8 @@ func clientKill(e *Engine, c *client.Conn) {
 			}
 			match = append(match, func(x *client.Conn) bool { return e.clock.Now.Sub(x.Created)/1000 >= age })
 		case "type":
-			t := clientType(arg)
+			t := clientType(c, arg)
 			if t == "" {
-				c.Err("ERR Unknown client type '" + cstr.String(arg) + "'")
 				return
 			}
 			match = append(match, func(x *client.Conn) bool { return isType(x, t) })
@@ -165,13 +156,8 @@ func clientKill(e *Engine, c *client.Conn) {
 			}
 			match = append(match, func(x *client.Conn) bool { return x.User == u })
 		case "skipme":
-			switch {
-			case table.IsOption(arg, "yes"):
-				skipMe = true
-			case table.IsOption(arg, "no"):
-				skipMe = false
-			default:
-				c.SyntaxError()
+			var ok bool
+			if skipMe, ok = c.EitherArg(arg, "yes", "no"); !ok {
 				return
 			}
 		default:
@@ -189,9 +175,8 @@ func clientKill(e *Engine, c *client.Conn) {
 			self = true
 			continue
 		}
-		x.Flags |= client.CloseNow
 		e.pubsub.UnsubscribeAll(x) // Redis frees it at once, so the rest of a transaction no longer counts it
-		e.clients.Touch(x)
+		e.clients.Close(x)
 	}
 	switch {
 	case len(c.Argv) > 3:
@@ -248,24 +233,12 @@ func clientPause(e *Engine, c *client.Conn) {
 			return
 		}
 	}
-	n, ok := table.ParseInt(c.Argv[2])
-	switch {
-	case !ok:
-		c.Err("ERR timeout is not an integer or out of range")
-		return
-	case n < 0:
-		c.Err("ERR timeout is negative")
-		return
-	case n > math.MaxInt64-e.clock.Now.Ms():
-		c.Err("ERR timeout is out of range")
+	end, ok := c.DeadlineArg(c.Argv[2], e.clock.Now)
+	if !ok {
 		return
 	}
 	e.cancelMigration("client pause requested")
 	// Mirrors networking.c:pauseActions: an active pause is never shortened or weakened.
-	end := e.clock.Now.Add(n)
-	if n == 0 {
-		end = 0
-	}
 	active := e.clock.Now < e.pause.until
 	e.pause.writeOnly = writeOnly && (!active || e.pause.writeOnly)
 	if !active || end > e.pause.until {

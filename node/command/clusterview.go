@@ -10,7 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 func clusterInfo(e *Engine, c *client.Conn) {
@@ -65,11 +64,7 @@ func clusterGetKeysInSlot(e *Engine, c *client.Conn) {
 	if e.DB.CountInSlot(uint16(s)) > store.SmallSlot { // resharding calls this once per batch, so it must be cheap
 		list = e.DB.SomeKeys
 	}
-	keys := list(uint16(s), n)
-	c.Array(len(keys))
-	for _, k := range keys {
-		c.Text(k)
-	}
+	c.Texts(list(uint16(s), n))
 }
 
 func clusterReplicas(e *Engine, c *client.Conn) {
@@ -127,12 +122,10 @@ func slotNode(c *client.Conn, v *cluster.View, n *cluster.NodeView) {
 	withHost := v.Endpoint != cluster.EndpointHostname && n.Hostname != ""
 	c.Map(cstr.BoolInt(withIP) + cstr.BoolInt(withHost))
 	if withIP {
-		c.Text("ip")
-		c.Text(n.IP)
+		c.TextField("ip", n.IP)
 	}
 	if withHost {
-		c.Text("hostname")
-		c.Text(n.Hostname)
+		c.TextField("hostname", n.Hostname)
 	}
 }
 
@@ -167,20 +160,15 @@ func shardNode(e *Engine, c *client.Conn, n *cluster.NodeView) {
 	c.Text("id")
 	c.Bulk(n.ID[:])
 	if n.Port != 0 {
-		c.Text("port")
-		c.Int(int64(n.Port))
+		c.IntField("port", int64(n.Port))
 	}
 	if n.TLSPort != 0 {
-		c.Text("tls-port")
-		c.Int(int64(n.TLSPort))
+		c.IntField("tls-port", int64(n.TLSPort))
 	}
-	c.Text("ip")
-	c.Text(n.IP)
-	c.Text("endpoint")
-	c.Text(n.Endpoint)
+	c.TextField("ip", n.IP)
+	c.TextField("endpoint", n.Endpoint)
 	if n.Hostname != "" {
-		c.Text("hostname")
-		c.Text(n.Hostname)
+		c.TextField("hostname", n.Hostname)
 	}
 	role, health := "master", "online"
 	if n.Replica() {
@@ -192,24 +180,21 @@ func shardNode(e *Engine, c *client.Conn, n *cluster.NodeView) {
 	if n.Flags.Any(bus.FlagFail) {
 		health = "fail"
 	}
-	c.Text("role")
-	c.Text(role)
-	c.Text("replication-offset")
+	c.TextField("role", role)
 	if n.Flags.Has(bus.FlagMyself) && !n.Replica() {
 		n.ReplOffset = e.downstream.Backlog.Offset // the current offset, not the last reported one
 	}
-	c.Int(n.ReplOffset)
-	c.Text("health")
-	c.Text(health)
+	c.IntField("replication-offset", n.ReplOffset)
+	c.TextField("health", health)
 }
 
 // clusterLinks mirrors cluster_legacy.c:addReplyClusterLinksDescription.
 func clusterLinks(e *Engine, c *client.Conn) {
 	v := e.Cluster.View()
-	n := 0
-	var body []byte
-	outer := c.Out
-	c.Out = nil
+	c.Deferred(func() int { return replyLinks(c, &v) })
+}
+
+func replyLinks(c *client.Conn, v *cluster.View) (n int) {
 	for i := range v.Nodes {
 		node := &v.Nodes[i]
 		for _, l := range []struct {
@@ -221,13 +206,10 @@ func clusterLinks(e *Engine, c *client.Conn) {
 			}
 			n++
 			c.Map(6)
-			c.Text("direction")
-			c.Text(l.dir)
+			c.TextField("direction", l.dir)
 			c.Text("node")
 			c.Bulk(node.ID[:])
-			c.Text("create-time")
-			c.Int(l.link.Created)
-			c.Text("events")
+			c.IntField("create-time", l.link.Created)
 			events := ""
 			if l.link.Up {
 				events = "r"
@@ -235,13 +217,10 @@ func clusterLinks(e *Engine, c *client.Conn) {
 			if l.link.Queued > 0 || !l.link.Up {
 				events += "w"
 			}
-			c.Text(events)
-			c.Text("send-buffer-allocated")
-			c.Int(l.link.Queued + compat.LinkQueue)
-			c.Text("send-buffer-used")
-			c.Int(l.link.Queued + compat.LinkQueue)
+			c.TextField("events", events)
+			c.IntField("send-buffer-allocated", l.link.Queued+compat.LinkQueue)
+			c.IntField("send-buffer-used", l.link.Queued+compat.LinkQueue)
 		}
 	}
-	body, c.Out = c.Out, resp.AppendArray(outer, n)
-	c.Out = append(c.Out, body...)
+	return n
 }

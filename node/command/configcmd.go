@@ -13,15 +13,10 @@ import (
 )
 
 func configGet(e *Engine, c *client.Conn) {
-	var patterns []string
-	for _, a := range c.Argv[2:] {
-		patterns = append(patterns, string(a))
-	}
-	entries := e.Config.Get(patterns...)
+	entries := e.Config.Get(client.Strings(c.Argv[2:])...)
 	c.Map(len(entries))
 	for _, en := range entries {
-		c.Text(en.Name)
-		c.Text(en.Value)
+		c.TextField(en.Name, en.Value)
 	}
 }
 
@@ -30,10 +25,7 @@ func configSet(e *Engine, c *client.Conn) {
 		c.SyntaxError()
 		return
 	}
-	var pairs []string
-	for _, a := range c.Argv[2:] {
-		pairs = append(pairs, string(a))
-	}
+	pairs := client.Strings(c.Argv[2:])
 	protected := e.settings.EnableProtectedConfigs
 	protectedOK := protected == "yes" || protected == "local" && c.IsLocal()
 	var set []string

@@ -8,26 +8,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/datacmd"
 )
 
-func selectStandalone(_ *Engine, c *client.Conn) {
-	switch n, ok := c.Int32Arg(c.Argv[1]); {
-	case !ok:
-	case n == 0:
-		c.OK()
-	default:
-		c.Err(datacmd.NoSuchDB)
-	}
-}
-
-func moveStandalone(_ *Engine, c *client.Conn) {
-	switch n, ok := c.Int32Arg(c.Argv[2]); {
-	case !ok:
-	case n == 0:
-		c.Err("ERR source and destination objects are the same")
-	default:
-		c.Err(datacmd.NoSuchDB)
-	}
-}
-
 func swapDB(e *Engine, c *client.Conn) {
 	a, okA := table.ParseInt(c.Argv[1])
 	b, okB := table.ParseInt(c.Argv[2])
@@ -49,13 +29,16 @@ func errOtherDB(cmd *table.Command) error {
 	return fmt.Errorf("'%s' names another database, and slotnode has only database 0", cmd.Name)
 }
 
-func selectDB(_ *Engine, c *client.Conn) {
-	switch n, ok := c.Int32Arg(c.Argv[1]); {
-	case !ok:
-	case n != 0:
-		c.Err("ERR SELECT is not allowed in cluster mode")
-	default:
-		c.OK()
+// onlyDB returns a handler that refuses a database other than 0 at index i with an error text, and otherwise calls reply.
+func onlyDB(i int, refusal string, reply func(c *client.Conn)) handler {
+	return func(_ *Engine, c *client.Conn) {
+		switch n, ok := c.Int32Arg(c.Argv[i]); {
+		case !ok:
+		case n != 0:
+			c.Err(refusal)
+		default:
+			reply(c)
+		}
 	}
 }
 

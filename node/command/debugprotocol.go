@@ -15,11 +15,7 @@ func debugProtocol(c *client.Conn) {
 	case "integer":
 		c.Int(12345)
 	case "double":
-		if c.Proto == 3 {
-			c.Out = resp.AppendDouble(c.Out, 3.141)
-		} else {
-			c.Text("3.141")
-		}
+		c.Double(3.141)
 	case "null":
 		c.Null()
 	case "array":

@@ -27,8 +27,7 @@ func (e *Engine) debugReload(c *client.Conn) {
 		return
 	}
 	if flush {
-		e.discardKeys()
-		e.scripts.Libraries = nil
+		e.ForgetData()
 	}
 	if err := files.Reload(merge); err != nil {
 		e.env.Logf(cluster.LevelWarning, "%v", err)
@@ -58,14 +57,9 @@ func (e *Engine) debugLoadAOF(c *client.Conn) {
 	c.OK()
 }
 
-// discardKeys empties the keyspace before a reload, without notifications or propagation.
-func (e *Engine) discardKeys() {
+// ForgetData drops all keys and functions before the host reloads its files, without notifications or propagation.
+func (e *Engine) ForgetData() {
 	e.DB.Flush()
 	e.stats.Slots.Reset()
-}
-
-// ForgetData drops all keys and functions before the host reloads its files.
-func (e *Engine) ForgetData() {
-	e.discardKeys()
 	e.scripts.Libraries = nil
 }

@@ -5,8 +5,8 @@ import "github.com/slotdiff/slotdiff/node/repl"
 // SetLogError records why the append-only file cannot be written; "" clears the error. Writes are refused while it is set.
 func (e *Engine) SetLogError(reason string) { e.persistence.aofError = reason }
 
-// SetJournal turns the buffering for the append-only file on or off, and drops what was buffered.
-func (e *Engine) SetJournal(on bool) {
+// SetAOF turns the buffering for the append-only file on or off, and drops what was buffered.
+func (e *Engine) SetAOF(on bool) {
 	e.propagation.SetAOF(on)
 	if !on {
 		e.upstream.Link.Synced = -1
@@ -17,8 +17,8 @@ func (e *Engine) SetJournal(on bool) {
 // TimeStamp returns the timestamp annotation that starts an append-only file, if timestamps are enabled.
 func (e *Engine) TimeStamp() []byte { return e.propagation.Timestamp() }
 
-// AppendJournal appends to b the commands for the append-only file that reproduce the changes since the last call.
-func (e *Engine) AppendJournal(b []byte) []byte { return e.propagation.AppendAOF(b) }
+// AppendAOF appends to b the commands for the append-only file that reproduce the changes since the last call.
+func (e *Engine) AppendAOF(b []byte) []byte { return e.propagation.AppendAOF(b) }
 
 // Keep passes ownership of an argument of the next command to the engine, which can then store a large value without copying it.
 func (e *Engine) Keep(arg []byte) { e.keys.Keep(arg) }
@@ -75,19 +75,23 @@ func (e *Engine) TakeAck() bool { return e.upstream.TakeAck() }
 func (e *Engine) RewriteLog() error { return e.persistence.rewriteAOF() }
 
 // Rewriting reports whether a rewrite is running or scheduled.
-func (e *Engine) Rewriting() bool { return e.persistence.rewriting() }
+func (e *Engine) Rewriting() bool {
+	return e.persistence.rewrites.running || e.persistence.rewrites.due
+}
 
 // Rewritten notifies the engine that a rewrite has ended.
-func (e *Engine) Rewritten(err error) { e.persistence.rewritten(err) }
+func (e *Engine) Rewritten(err error) { e.persistence.rewrites.end(e.clock.Now, err) }
 
-// RewriteGivenUp cancels a running or scheduled rewrite without counting a failure.
-func (e *Engine) RewriteGivenUp() { e.persistence.cancelRewrite() }
+// RewriteCanceled cancels a running or scheduled rewrite without counting a failure.
+func (e *Engine) RewriteCanceled() {
+	e.persistence.rewrites.running, e.persistence.rewrites.due = false, false
+}
 
 // Saved notifies the engine that SaveInBackground has ended. Mirrors rdb.c:backgroundSaveDoneHandlerDisk.
 func (e *Engine) Saved(err error) { e.persistence.saved(err) }
 
-// SaveGivenUp notifies the engine that the host canceled a background save whose file would be stale. It is not a failure.
-func (e *Engine) SaveGivenUp() { e.persistence.cancelSave() }
+// SaveCanceled notifies the engine that the host canceled a background save whose file would be stale. It is not a failure.
+func (e *Engine) SaveCanceled() { e.persistence.cancelSave() }
 
 // FinalSave saves before shutdown if there are save points or always is set, unless never is set.
 func (e *Engine) FinalSave(always, never bool) error { return e.persistence.finalSave(always, never) }
@@ -95,8 +99,8 @@ func (e *Engine) FinalSave(always, never bool) error { return e.persistence.fina
 // ReplOffset returns master_repl_offset, which is gossiped to other nodes.
 func (e *Engine) ReplOffset() int64 { return e.downstream.Backlog.Offset }
 
-// Follower returns the link to the master, whose I/O the driver performs.
-func (e *Engine) Follower() *repl.Replica { return e.upstream.Link }
+// ReplicaLink returns the link to the master, whose I/O the driver performs.
+func (e *Engine) ReplicaLink() *repl.Replica { return e.upstream.Link }
 
 // NeedsNoPassword reports whether the default user has no password, in which case protected-mode refuses remote clients.
 func (e *Engine) NeedsNoPassword() bool { return e.users.Default().NoPass }

@@ -37,7 +37,7 @@ func dumps(t *testing.T) map[string][]byte {
 // A Redis DUMP payload can be restored, dumps to the same bytes, and survives the append-only file.
 func TestRestoreWhatRedisDumps(t *testing.T) {
 	r := newRig(t)
-	r.e.SetJournal(true)
+	r.e.SetAOF(true)
 	for name, payload := range dumps(t) {
 		if name == "old_quicklist" {
 			continue // Redis preserves the payload's list nodes
@@ -49,7 +49,7 @@ func TestRestoreWhatRedisDumps(t *testing.T) {
 		if want := string(resp.AppendBulkString(nil, string(payload))); len(got) != len(want) || !strings.Contains(name, "hashtable") && got != want {
 			t.Errorf("%s: got  %.300q\nwant %.300q", name, got, want)
 		}
-		if log := string(r.e.AppendJournal(nil)); !strings.Contains(log, "\r\nb\r\n") {
+		if log := string(r.e.AppendAOF(nil)); !strings.Contains(log, "\r\nb\r\n") {
 			t.Errorf("%s: the log has %.300q", name, log)
 		}
 		for i := 0; i < len(payload); i += 1 + len(payload)/50 {

@@ -1,8 +1,11 @@
 package command
 
 import (
+	"bytes"
+	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -23,29 +26,21 @@ const (
 		"vars currentEpoch 2 lastVoteEpoch 0\n"
 )
 
-// testHost records what the engine asks for.
+// testHost is a DataHost that records the log.
 type testHost struct {
-	slept int64
-	saves int // background saves
-	log   []string
+	plainHost
+	log []string
 }
 
-func (h *testHost) Log(_ cluster.Level, text string) { h.log = append(h.log, text) }
-func (h *testHost) Sleep(us int64)                   { h.slept += us }
-func (h *testHost) Apply(string) error               { return nil }
-
-func (h *testHost) Save() error       { return nil }
-func (h *testHost) SaveInBackground() { h.saves++ }
-
-func (h *testHost) StopSaving()        {}
-func (h *testHost) LogState() LogState { return LogState{} }
-func (h *testHost) RewriteLog() error  { return nil }
-func (h *testHost) SaveNodes() error   { return nil }
-
-func (h *testHost) SendSnapshot(*Client, Snapshot) {}
-
+func (h *testHost) Log(_ cluster.Level, text string)     { h.log = append(h.log, text) }
+func (h *testHost) Save() error                          { return nil }
+func (h *testHost) SaveInBackground()                    {}
+func (h *testHost) StopSaving()                          {}
+func (h *testHost) LogState() LogState                   { return LogState{} }
+func (h *testHost) RewriteLog() error                    { return nil }
+func (h *testHost) SaveNodes() error                     { return nil }
+func (h *testHost) SendSnapshot(*Client, Snapshot)       {}
 func (h *testHost) Transfer(*Transfer) ([]string, error) { return nil, ErrTransferConnect }
-func (h *testHost) Rewrite(*config.Config) error         { return nil }
 
 // rig is an engine with its core and named clients.
 type rig struct {
@@ -118,6 +113,57 @@ func (r *rig) take(name string) string {
 	return out
 }
 
+// execute runs a command in an event loop iteration of its own. The reply stays in the client's output.
+func (r *rig) execute(who string, argv [][]byte) {
+	r.e.SetNow(r.now * 1000)
+	r.e.Execute(r.client(who), argv)
+	r.settle()
+}
+
+// eval runs a command given as an argument vector, since scripts contain spaces.
+func (r *rig) eval(argv ...string) string {
+	r.execute("a", bytesOf(argv))
+	return r.take("a")
+}
+
+// expect checks that the reply to a command contains each of some texts.
+func (r *rig) expect(command string, texts ...string) {
+	r.t.Helper()
+	got := r.eval(strings.Fields(command)...)
+	for _, want := range texts {
+		if !strings.Contains(got, want) {
+			r.t.Errorf("%s: no %q in %q", command, want, got)
+		}
+	}
+}
+
+// apply passes bytes of a master's stream to the engine.
+func (r *rig) apply(stream []byte) {
+	r.t.Helper()
+	if err := r.e.Apply(stream); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func bytesOf(words []string) (argv [][]byte) {
+	for _, w := range words {
+		argv = append(argv, []byte(w))
+	}
+	return argv
+}
+
+// countReplies returns how many complete replies out consists of.
+func countReplies(out []byte) (replies int, err error) {
+	for ; len(out) > 0; replies++ {
+		_, n, err := resp.ParseLimited(out, resp.NoLimits())
+		if err != nil {
+			return replies, fmt.Errorf("%w in %.200q", err, out)
+		}
+		out = out[n:]
+	}
+	return replies, nil
+}
+
 // run executes lines of the form "client ARGS... => reply". In the reply, "|" stands for CRLF, and empty means no reply. "client <= reply"
 // only reads, and "advance MS" lets time pass.
 func (r *rig) run(script string) {
@@ -128,9 +174,9 @@ func (r *rig) run(script string) {
 			continue
 		}
 		if ms, ok := strings.CutPrefix(line, "advance "); ok {
-			n := int64(0)
-			for _, d := range ms {
-				n = n*10 + int64(d-'0')
+			n, err := strconv.ParseInt(ms, 10, 64)
+			if err != nil {
+				r.t.Fatal(err)
 			}
 			r.advance(n)
 			continue
@@ -144,9 +190,7 @@ func (r *rig) run(script string) {
 			if !ok {
 				r.t.Fatalf("unbalanced quotes: %s", line)
 			}
-			r.e.SetNow(r.now * 1000)
-			r.e.Execute(r.client(who), argv)
-			r.settle()
+			r.execute(who, argv)
 		}
 		want = strings.TrimPrefix(want, " ")
 		if want != "" && !strings.HasSuffix(want, "|") {
@@ -393,11 +437,7 @@ func TestRoleChangesAtOnce(t *testing.T) {
 	r.run("a CLUSTER DELSLOTSRANGE 0 8191 => +OK")
 	c := r.client("a")
 	for _, words := range []string{"CLUSTER REPLICATE " + other, "ROLE", "FLUSHALL", "CLUSTER RESET", "ROLE"} {
-		var argv [][]byte
-		for w := range strings.FieldsSeq(words) {
-			argv = append(argv, []byte(w))
-		}
-		r.e.Execute(c, argv)
+		r.e.Execute(c, bytes.Fields([]byte(words)))
 	}
 	want := "+OK|*5|$5|slave|$9|127.0.0.1|:7001|$7|connect|:-1|-READONLY You can't write against a read only replica.|+OK|*3|$6|master|:0|*0|"
 	if got := strings.ReplaceAll(r.take("a"), "\r\n", "|"); got != want {
@@ -407,63 +447,38 @@ func TestRoleChangesAtOnce(t *testing.T) {
 
 // TestEveryCommandAnswers runs each command with several argument counts, and expects one complete reply and no panic.
 func TestEveryCommandAnswers(t *testing.T) {
+	r := newRig(t) // shared, so that later commands meet what earlier ones left
 	for _, s := range Supported() {
 		if name := s.Name; s.Refused == "" && !slices.Contains([]string{"shutdown", "client|reply", "sync"}, name) {
-			testAnswers(t, name)
+			testAnswers(t, r, name)
 		}
 	}
 	for _, d := range []string{"xadd", "eval", "georadius", "migrate", "vadd", "function|load", "xgroup|create"} {
-		testAnswers(t, d)
+		testAnswers(t, r, d)
 	}
 }
 
-func testAnswers(t *testing.T, name string) {
+func testAnswers(t *testing.T, r *rig, name string) {
 	for extra := range 6 {
 		for _, word := range []string{"1", "b", "", "-1", "\xff\r\n"} {
-			r := newRigOnce(t)
-			var argv [][]byte
-			for w := range strings.SplitSeq(name, "|") {
-				argv = append(argv, []byte(w))
-			}
-			for range extra {
-				argv = append(argv, []byte(word))
-			}
+			argv := bytesOf(append(strings.Split(name, "|"), slices.Repeat([]string{word}, extra)...))
 			c := r.e.Connect("127.0.0.1:1", "127.0.0.1:2")
 			r.e.Execute(c, argv)
 			if c.Blocked() {
 				r.e.Disconnect(c)
 				continue
 			}
-			rest := c.Out
-			replies := 0
-			for len(rest) > 0 {
-				_, n, err := resp.Parse(rest)
-				if err != nil {
-					t.Fatalf("%s with %d times %q: %v in %q", name, extra, word, err, c.Out)
-				}
-				rest = rest[n:]
-				replies++
-			}
+			replies, err := countReplies(c.Out)
 			want := 1
 			if strings.HasSuffix(name, "subscribe") && len(c.Out) > 0 && c.Out[0] == '*' {
 				want = max(extra, 1)
 			}
-			if replies != want {
-				t.Fatalf("%s with %d times %q: %d replies in %q", name, extra, word, replies, c.Out)
+			if err != nil || replies != want {
+				t.Fatalf("%s with %d times %q: %d replies in %q, %v", name, extra, word, replies, c.Out, err)
 			}
 			r.e.Disconnect(c)
 		}
 	}
-}
-
-var onceRig *rig
-
-// newRigOnce returns one shared rig, which the tested commands modify.
-func newRigOnce(t testing.TB) *rig {
-	if onceRig == nil {
-		onceRig = newRig(t)
-	}
-	return onceRig
 }
 
 func BenchmarkRoute(b *testing.B) {
@@ -472,10 +487,7 @@ func BenchmarkRoute(b *testing.B) {
 		{"moved", "GET foo"}, {"get", "GET b"}, {"mget", "MGET b {b}1 {b}2 {b}3"}, {"set", "SET b 1"},
 	} {
 		b.Run(bm.name, func(b *testing.B) {
-			var argv [][]byte
-			for w := range strings.FieldsSeq(bm.words) {
-				argv = append(argv, []byte(w))
-			}
+			argv := bytes.Fields([]byte(bm.words))
 			c := r.client("a")
 			b.ReportAllocs()
 			for b.Loop() {

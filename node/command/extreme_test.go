@@ -2,7 +2,6 @@ package command
 
 import (
 	goflag "flag"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	runtimedebug "runtime/debug"
@@ -113,12 +112,8 @@ func TestExtremeArguments(t *testing.T) {
 				delete(r.clients, "a")
 			}
 			r.e.Execute(r.client("a"), bytesOf(argv))
-			for out := []byte(r.take("a")); len(out) > 0 && !r.client("a").Replica(); {
-				_, n, err := resp.ParseLimited(out, resp.NoLimits())
-				if err != nil {
-					panic(fmt.Sprintf("the reply %.80q: %v", out, err))
-				}
-				out = out[n:]
+			if _, err := countReplies([]byte(r.take("a"))); err != nil && !r.client("a").Replica() {
+				panic(err)
 			}
 		},
 		"master": func(r *rig, argv []string) { _ = r.e.Apply(resp.AppendCommandStrings(nil, argv...)) }, // an error causes a full resync
@@ -138,7 +133,7 @@ func TestExtremeArguments(t *testing.T) {
 	for route, send := range routes {
 		for seed := range uint64(*extremeSeeds) {
 			r, source := newRig(t, "proto-max-bulk-len 9223372036854775807"), rand.New(rand.NewPCG(seed, 0))
-			r.e.SetJournal(true)
+			r.e.SetAOF(true)
 			var argv []string
 			func() {
 				defer func() {
@@ -167,20 +162,11 @@ func TestExtremeArguments(t *testing.T) {
 	}
 }
 
-func bytesOf(words []string) (argv [][]byte) {
-	for _, w := range words {
-		argv = append(argv, []byte(w))
-	}
-	return argv
-}
-
 // A replica applies its master's writes regardless of its own proto-max-bulk-len.
 func TestReplicaIgnoresItsBulkLimit(t *testing.T) {
 	r := newRig(t, "proto-max-bulk-len 1mb")
 	stream := resp.AppendCommandStrings(resp.AppendCommandStrings(nil, "SETRANGE", "b", "2000000", "x"), "APPEND", "b", "y")
-	if err := r.e.Apply(stream); err != nil {
-		t.Fatal(err)
-	}
+	r.apply(stream)
 	r.run(`
 		a STRLEN b => :2000002
 		a APPEND b z => -ERR string exceeds maximum allowed size (proto-max-bulk-len)`)
@@ -190,9 +176,7 @@ func TestReplicaIgnoresItsBulkLimit(t *testing.T) {
 func TestAnnouncedLengthIsNotAllocated(t *testing.T) {
 	r := newRig(t)
 	for _, part := range []string{"*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$900000000000000\r\n", "x"} {
-		if err := r.e.Apply([]byte(part)); err != nil {
-			t.Fatal(err)
-		}
+		r.apply([]byte(part))
 	}
 	if got := r.e.upstream.Unread(); got != 39 {
 		t.Errorf("%d bytes wait, want 39", got)

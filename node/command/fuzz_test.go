@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 
@@ -32,23 +31,16 @@ func FuzzExecute(f *testing.F) {
 			if !ok || len(argv) == 0 || table.IsOption(argv[0], "debug") && len(argv) > 3 && table.IsOption(argv[1], "populate") {
 				continue
 			}
-			c := r.client([]string{"a", "b"}[i%2])
-			if c.Blocked() || c.Closing() {
+			who := []string{"a", "b"}[i%2]
+			if c := r.client(who); c.Blocked() || c.Closing() {
 				r.advance(100)
 				continue
 			}
-			r.e.SetNow(r.now * 1000)
-			r.e.Execute(c, argv)
-			r.settle()
+			r.execute(who, argv)
 			m.check(t, line)
 			for _, name := range []string{"a", "b"} {
-				out := []byte(r.take(name))
-				for len(out) > 0 {
-					_, n, err := resp.Parse(out)
-					if err != nil {
-						t.Fatalf("%q: %v in %q", line, err, out)
-					}
-					out = bytes.Clone(out[n:])
+				if _, err := countReplies([]byte(r.take(name))); err != nil {
+					t.Fatalf("%q: %v", line, err)
 				}
 			}
 		}

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"math/rand/v2"
 	"testing"
 
@@ -23,20 +22,13 @@ func TestPlainHost(t *testing.T) {
 	r := newRig(t)
 	r.e = New(Options{Cluster: r.e.Cluster, DB: store.New(), Config: r.e.Config, Host: plainHost{}, Rand: rand.NewPCG(1, 2)})
 	r.advance(1)
-	for _, tc := range []struct{ cmd, want string }{
-		{"SET foo bar", "-MOVED 12182 127.0.0.1:7001"},
-		{"SET {b}1 v", "+OK"},
-		{"GET {b}1", "$1\r\nv"},
-		{"SAVE", "-ERR"},
-		{"CLUSTER SAVECONFIG", "+OK"},
-		{"PSYNC ? -1", "-NOMASTERLINK Can't SYNC while not connected with my master"},
-		{"MIGRATE 127.0.0.1 1 {b}1 0 10", "-IOERR error or timeout connecting to the client"},
-		{"GET {b}1", "$1\r\nv"},
-	} {
-		r.e.Execute(r.client("a"), bytes.Fields([]byte(tc.cmd)))
-		r.settle()
-		if got := r.take("a"); got != tc.want+"\r\n" {
-			t.Errorf("%s: %q, want %q", tc.cmd, got, tc.want)
-		}
-	}
+	r.run(`
+		a SET foo bar => -MOVED 12182 127.0.0.1:7001
+		a SET {b}1 v => +OK
+		a GET {b}1 => $1|v
+		a SAVE => -ERR
+		a CLUSTER SAVECONFIG => +OK
+		a PSYNC ? -1 => -NOMASTERLINK Can't SYNC while not connected with my master
+		a MIGRATE 127.0.0.1 1 {b}1 0 10 => -IOERR error or timeout connecting to the client
+		a GET {b}1 => $1|v`)
 }

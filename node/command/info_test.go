@@ -40,43 +40,31 @@ func TestInfoFields(t *testing.T) {
 	}
 }
 
-// stopwatch is a host whose clock moves by 5 microseconds each time it is asked.
-type stopwatch struct {
-	Host
-	now int64
+// testGauges report a fixed usage. Their clock moves by step microseconds at each reading.
+type testGauges struct {
+	now, step int64
+	usage     Usage
 }
 
-func (s *stopwatch) Micros() int64 { s.now += 5; return s.now }
-func (s *stopwatch) Usage() Usage {
-	return Usage{Resident: 1 << 20, UserCPU: 1_500_000, Received: 1000}
-}
-func (s *stopwatch) Traffic() Usage { return s.Usage() }
+func (g *testGauges) Micros() int64  { g.now += g.step; return g.now }
+func (g *testGauges) Usage() Usage   { return g.usage }
+func (g *testGauges) Traffic() Usage { return g.usage }
 
 // Execution time is charged to the command and to the slot of its keys.
 func TestCommandTimes(t *testing.T) {
 	r := newRig(t)
-	r.e.env.Gauges = envGauges{&stopwatch{}}
+	r.e.env.Gauges = envGauges{&testGauges{step: 5, usage: Usage{Resident: 1 << 20, UserCPU: 1_500_000, Received: 1000}}}
 	r.eval("CONFIG", "SET", "cluster-slot-stats-enabled", "cpu")
 	for range 3 {
 		r.eval("SET", "b", "v")
 	}
-	text := r.e.info([]string{"everything"})
-	for _, want := range []string{
-		"cmdstat_set:calls=3,usec=15,usec_per_call=5.00,rejected_calls=0,failed_calls=0", "latency_percentiles_usec_set:p50=5.", "used_cpu_user:1.500000", "used_memory_rss_human:1.00M",
-	} {
-		if !strings.Contains(text, want) {
-			t.Errorf("INFO lacks %s", want)
-		}
-	}
-	if got := r.eval("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "3300", "3300"); !strings.Contains(got, "cpu-usec\r\n:15\r\n") {
-		t.Errorf("%q", got)
-	}
+	r.expect("INFO everything", "cmdstat_set:calls=3,usec=15,usec_per_call=5.00,rejected_calls=0,failed_calls=0",
+		"latency_percentiles_usec_set:p50=5.", "used_cpu_user:1.500000", "used_memory_rss_human:1.00M")
+	r.expect("CLUSTER SLOT-STATS SLOTSRANGE 3300 3300", "cpu-usec\r\n:15\r\n")
 	for _, words := range [][]string{{"MULTI"}, {"SET", "b", "v"}, {"GET", "b"}, {"EXEC"}} { // only EXEC's time is charged
 		r.eval(words...)
 	}
-	if got := r.eval("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "3300", "3300"); !strings.Contains(got, "cpu-usec\r\n:40\r\n") {
-		t.Errorf("after a transaction: %q", got)
-	}
+	r.expect("CLUSTER SLOT-STATS SLOTSRANGE 3300 3300", "cpu-usec\r\n:40\r\n")
 }
 
 // Replication bytes are charged to the slot once per replica, except for the SELECT.
@@ -87,30 +75,16 @@ func TestStreamBytes(t *testing.T) {
 		r.e.Execute(r.client(name), [][]byte{[]byte("PSYNC"), []byte("?"), []byte("-1")})
 	}
 	r.eval("SET", "b", "v") // 27 bytes, and a reply of 5
-	if got := r.eval("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "3300", "3300"); !strings.Contains(got, "network-bytes-out\r\n:59\r\n") {
-		t.Errorf("%q", got)
-	}
+	r.expect("CLUSTER SLOT-STATS SLOTSRANGE 3300 3300", "network-bytes-out\r\n:59\r\n")
 }
 
 // A replica counts what its master sends for the slot of the keys.
 func TestAppliedBytes(t *testing.T) {
 	r := newRig(t)
 	r.eval("CONFIG", "SET", "cluster-slot-stats-enabled", "net")
-	if err := r.e.Apply([]byte("*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\nv\r\n")); err != nil {
-		t.Fatal(err)
-	}
-	if got := r.eval("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "3300", "3300"); !strings.Contains(got, "network-bytes-in\r\n:27\r\n") || !strings.Contains(got, "network-bytes-out\r\n:0\r\n") {
-		t.Errorf("%q", got)
-	}
+	r.apply([]byte("*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\nv\r\n"))
+	r.expect("CLUSTER SLOT-STATS SLOTSRANGE 3300 3300", "network-bytes-in\r\n:27\r\n", "network-bytes-out\r\n:0\r\n")
 }
-
-// residentGauges report a fixed resident set size.
-type residentGauges struct {
-	noGauges
-	bytes int64
-}
-
-func (g residentGauges) Usage() Usage { return Usage{Resident: g.bytes} }
 
 // MEMORY DOCTOR judges an almost empty node by its keys, and otherwise reports the issues that the node has.
 func TestMemoryDoctor(t *testing.T) {
@@ -126,7 +100,7 @@ func TestMemoryDoctor(t *testing.T) {
 	expect("this instance is empty", false)
 
 	expect("High total RSS", false)
-	r.e.env.Gauges = envGauges{residentGauges{bytes: 1 << 40}}
+	r.e.env.Gauges = envGauges{&testGauges{usage: Usage{Resident: 1 << 40}}}
 	expect("High total RSS: The process holds 1.00T", true)
 
 	expect("Many scripts", false)
@@ -159,5 +133,35 @@ func TestInfoValues(t *testing.T) {
 		if !strings.Contains(info, "\n"+want+"\r\n") {
 			t.Errorf("INFO lacks %q", want)
 		}
+	}
+}
+
+// Scripts can invent any number of error codes. INFO lists at most 128, and then none until CONFIG RESETSTAT.
+func TestErrorCodesHaveAnEnd(t *testing.T) {
+	r := newRig(t)
+	fail := func(from, to int) {
+		for i := from; i <= to; i++ {
+			r.run(fmt.Sprintf("a EVAL return{err=ARGV[1]..string.char(32)..ARGV[1]} 0 E%d => -E%[1]d E%[1]d", i))
+		}
+	}
+	codes := func() int {
+		info := r.eval("INFO", "errorstats")
+		if n := strings.Count(info, "errorstat_E"); !strings.Contains(info, "errorstat_ERRORSTATS_DISABLED:count=1\r\n") {
+			return n
+		}
+		return -strings.Count(info, "errorstat_")
+	}
+	fail(1, 128)
+	if n := codes(); n != 128 {
+		t.Errorf("%d codes, want 128", n)
+	}
+	fail(129, 140)
+	if n := codes(); n != -1 {
+		t.Errorf("%d, want only the word that there are no more", n)
+	}
+	r.run("a CONFIG RESETSTAT => +OK")
+	fail(1, 2)
+	if n := codes(); n != 2 {
+		t.Errorf("%d codes after CONFIG RESETSTAT, want 2", n)
 	}
 }

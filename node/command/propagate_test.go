@@ -18,14 +18,14 @@ type mirror struct {
 }
 
 func newMirror(t testing.TB, of *rig) mirror {
-	of.e.SetJournal(true)
+	of.e.SetAOF(true)
 	return mirror{of, newRig(t)}
 }
 
 // check replays the propagated commands and compares the two keyspaces.
 func (m mirror) check(t testing.TB, after string) {
 	t.Helper()
-	log := m.of.e.AppendJournal(nil)
+	log := m.of.e.AppendAOF(nil)
 	m.copy.e.SetNow(m.of.now * 1000)
 	for rest := log; len(rest) > 0; {
 		argv, n := command(t, rest)
@@ -110,9 +110,7 @@ SET b after
 		if !ok {
 			t.Fatal(line)
 		}
-		r.e.SetNow(r.now * 1000)
-		r.e.Execute(r.client("a"), argv)
-		r.settle()
+		r.execute("a", argv)
 		if out := r.take("a"); strings.HasPrefix(out, "-") && !strings.Contains(out, "does not execute") {
 			t.Fatalf("%s: %s", line, out)
 		}

@@ -8,10 +8,10 @@ import (
 )
 
 // A save that the host canceled blocks neither another save nor writes.
-func TestSaveGivenUp(t *testing.T) {
+func TestSaveCanceled(t *testing.T) {
 	r := newRig(t)
 	r.run("a BGSAVE => +Background saving started\na BGSAVE => -ERR Background save already in progress")
-	r.e.SaveGivenUp()
+	r.e.SaveCanceled()
 	r.run("a SET b v => +OK\na BGSAVE => +Background saving started")
 }
 
@@ -33,9 +33,7 @@ func TestReplicaInTrouble(t *testing.T) {
 		r.e.SetLogError(tc.logError)
 		ends := func() (why any) {
 			defer func() { why = recover() }()
-			if err := r.e.Apply(tc.stream); err != nil {
-				t.Error(err)
-			}
+			r.apply(tc.stream)
 			return nil
 		}()
 		if text, _ := ends.(FatalReplay); string(text) != tc.ends || !strings.Contains(strings.Join(r.host.log, "\n"), tc.log) {

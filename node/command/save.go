@@ -86,18 +86,10 @@ func (p *persistence) rewriteAOF() error {
 	err := p.host.RewriteLog()
 	p.propagation.StartFile()
 	if err != nil {
-		p.rewritten(err)
+		p.rewrites.end(p.Clock.Now, err)
 	}
 	return err
 }
-
-// rewriting reports whether a rewrite is running or scheduled.
-func (p *persistence) rewriting() bool { return p.rewrites.running || p.rewrites.due }
-
-func (p *persistence) rewritten(err error) { p.rewrites.end(p.Clock.Now, err) }
-
-// cancelRewrite cancels a running or scheduled rewrite without counting a failure.
-func (p *persistence) cancelRewrite() { p.rewrites.running, p.rewrites.due = false, false }
 
 func (p *persistence) saveInBackground() {
 	p.saves.begin(p.Clock.Now)

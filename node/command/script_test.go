@@ -8,18 +8,6 @@ import (
 	"testing"
 )
 
-// eval runs a command given as an argument vector, since scripts contain spaces.
-func (r *rig) eval(argv ...string) string {
-	var b [][]byte
-	for _, a := range argv {
-		b = append(b, []byte(a))
-	}
-	r.e.SetNow(r.now * 1000)
-	r.e.Execute(r.client("a"), b)
-	r.settle()
-	return r.take("a")
-}
-
 // The texts are those of redis 8.6.3.
 func TestScriptCommands(t *testing.T) {
 	r := newRig(t)
@@ -85,12 +73,7 @@ func TestScriptErrorsCountOnce(t *testing.T) {
 func TestErrorsInsideAReplyAreCounted(t *testing.T) {
 	r := newRig(t)
 	r.eval("EVAL", "return {{err='A b'}, {err='B c'}, redis.pcall('nosuch')}", "0")
-	stats := r.eval("INFO", "commandstats", "errorstats")
-	for _, want := range []string{"failed_calls=2", "errorstat_A:count=1", "errorstat_B:count=1", "errorstat_ERR:count=1"} {
-		if !strings.Contains(stats, want) {
-			t.Errorf("no %s in %s", want, stats)
-		}
-	}
+	r.expect("INFO commandstats errorstats", "failed_calls=2", "errorstat_A:count=1", "errorstat_B:count=1", "errorstat_ERR:count=1")
 }
 
 // TestScriptsShareAState: as in Redis 8.6.3, cjson keeps its settings until SCRIPT FLUSH, and math.random continues a fixed sequence.

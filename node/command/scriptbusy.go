@@ -36,12 +36,8 @@ func (r *scriptRun) Interrupted() (why string) {
 			return ""
 		}
 		w.slow = true
-		kill := "SCRIPT KILL"
-		if w.function {
-			kill = "FUNCTION KILL"
-		}
 		e.env.Logf(cluster.LevelWarning, "Slow script detected: still in execution after %d milliseconds. You can try killing the script using the %s command. Script name is: %s.",
-			ms, kill, w.name)
+			ms, w.killCommand(), w.name)
 	}
 	e.serveOthers(host.Attend)
 	switch {
@@ -70,11 +66,14 @@ func (e *Engine) serveOthers(f func()) {
 
 // busyText returns the BUSY error for other clients during a slow script.
 func (e *Engine) busyText() string {
-	kill := "SCRIPT KILL"
-	if e.lua.running.watch.function {
-		kill = "FUNCTION KILL"
+	return "BUSY Redis is busy running a script. You can only call " + e.lua.running.watch.killCommand() + " or SHUTDOWN NOSAVE."
+}
+
+func (w *scriptWatch) killCommand() string {
+	if w.function {
+		return "FUNCTION KILL"
 	}
-	return "BUSY Redis is busy running a script. You can only call " + kill + " or SHUTDOWN NOSAVE."
+	return "SCRIPT KILL"
 }
 
 // killScript mirrors script.c:scriptKill.
@@ -102,15 +101,10 @@ func (e *Engine) runningFunction(c *client.Conn) {
 		return
 	}
 	c.Map(3)
-	c.Text("name")
-	c.Text(r.watch.name)
+	c.TextField("name", r.watch.name)
 	c.Text("command")
-	c.Array(len(r.outer.Argv))
-	for _, a := range r.outer.Argv {
-		c.Bulk(a)
-	}
-	c.Text("duration_ms")
-	c.Int((e.env.Gauges.Micros() - r.watch.since) / 1000)
+	c.Bulks(r.outer.Argv)
+	c.IntField("duration_ms", (e.env.Gauges.Micros()-r.watch.since)/1000)
 }
 
 func functionStats(e *Engine, c *client.Conn) {
@@ -125,8 +119,6 @@ func functionStats(e *Engine, c *client.Conn) {
 	c.Map(1)
 	c.Text("LUA")
 	c.Map(2)
-	c.Text("libraries_count")
-	c.Int(int64(len(e.scripts.Libraries)))
-	c.Text("functions_count")
-	c.Int(int64(e.scripts.Libraries.Count()))
+	c.IntField("libraries_count", int64(len(e.scripts.Libraries)))
+	c.IntField("functions_count", int64(e.scripts.Libraries.Count()))
 }

@@ -64,7 +64,7 @@ func (s services) Trimming() *slot.Set {
 	if !s.e.migration.AnyTrim() {
 		return nil
 	}
-	return new(s.e.migration.Doomed())
+	return new(s.e.migration.TrimSlots())
 }
 
 // The following methods implement [scripting.Host].

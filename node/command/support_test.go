@@ -1,7 +1,6 @@
 package command
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -23,12 +22,7 @@ func TestSupported(t *testing.T) {
 		}
 	}
 	r.eval("CONFIG", "SET", "maxmemory", "0")
-	for words, want := range map[string]string{
-		"VCARD b":         "-ERR slotnode does not execute 'VCARD': there are no vector sets\r\n",
-		"SCRIPT DEBUG NO": "-ERR slotnode does not execute 'script|debug': there is no debugger for scripts\r\n",
-	} {
-		if got := r.eval(strings.Fields(words)...); got != want {
-			t.Errorf("%s: %q, want %q", words, got, want)
-		}
-	}
+	r.run(`
+		a VCARD b => -ERR slotnode does not execute 'VCARD': there are no vector sets
+		a SCRIPT DEBUG NO => -ERR slotnode does not execute 'script|debug': there is no debugger for scripts`)
 }

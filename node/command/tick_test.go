@@ -1,8 +1,11 @@
 package command
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
 // Active expiration is bounded by time, not by key count; otherwise a busy cache could grow without limit.
@@ -35,5 +38,22 @@ func TestIdleTimeout(t *testing.T) {
 	}
 	if master.Closing() {
 		t.Error("the link to the master was closed")
+	}
+}
+
+// Within one event loop iteration, time advances for keys but not for the cluster core.
+func TestTimePassesInATurn(t *testing.T) {
+	r := newRig(t)
+	r.e.env.Gauges = envGauges{&testGauges{step: 1e6}} // every command takes a second
+	r.e.SetNow(r.now * 1000)
+	for _, line := range []string{"SET b 1 PX 1500", "PING", "PING", "EXISTS b", "CLUSTER BUMPEPOCH"} {
+		r.take("a")
+		r.e.Execute(r.client("a"), bytes.Fields([]byte(line)))
+		if got := r.take("a"); line == "EXISTS b" && got != ":0\r\n" {
+			t.Errorf("after three seconds EXISTS answers %q", got)
+		}
+	}
+	if err := r.e.Cluster.Step(r.now, cluster.Tick{}); err != nil {
+		t.Errorf("the core in the same turn: %v", err)
 	}
 }

@@ -1,10 +1,8 @@
 package command
 
 import (
-	"math"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -92,14 +90,8 @@ func waitAOF(e *Engine, c *client.Conn) {
 
 // waitFor replies at once if it can, and otherwise blocks until a is satisfied or the timeout expires.
 func (e *Engine) waitFor(c *client.Conn, a *client.Acks, arg []byte) {
-	timeout, ok := table.ParseInt(arg)
-	switch {
+	switch until, ok := c.DeadlineArg(arg, e.clock.Now); {
 	case !ok:
-		c.Err("ERR timeout is not an integer or out of range")
-	case timeout < 0:
-		c.Err("ERR timeout is negative")
-	case timeout > math.MaxInt64-e.clock.Now.Ms():
-		c.Err("ERR timeout is out of range")
 	case a.Disk && e.upstream.Following() != nil:
 		c.Err("ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.")
 	case a.Local > 0 && !e.propagation.AOF:
@@ -107,12 +99,8 @@ func (e *Engine) waitFor(c *client.Conn, a *client.Acks, arg []byte) {
 	case e.acksReached(a) || c.Has(client.DenyBlocking):
 		e.answerAcks(c, a)
 	default:
-		b := &client.Wait{Acks: a, OnTimeout: func(c *client.Conn) { e.answerAcks(c, a) }}
-		if timeout > 0 {
-			b.Deadline = e.clock.Now.Add(timeout)
-		}
 		e.requestAcks()
-		e.blocking.block(c, b)
+		e.blocking.block(c, &client.Wait{Acks: a, Deadline: until, OnTimeout: func(c *client.Conn) { e.answerAcks(c, a) }})
 	}
 }
 

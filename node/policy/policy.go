@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/internal/fallback"
@@ -65,12 +66,8 @@ func (w Window) Breached() bool {
 
 // New returns the policy for a node.
 func New(cfg Config) *Policy {
-	if cfg.Budget == 0 {
-		cfg.Budget = DefaultBudget
-	}
-	if cfg.Window == 0 {
-		cfg.Window = DefaultWindow
-	}
+	cfg.Budget = cmp.Or(cfg.Budget, DefaultBudget)
+	cfg.Window = cmp.Or(cfg.Window, DefaultWindow)
 	p := &Policy{cfg: cfg, window: Window{Number: 1}}
 	for c := range p.left {
 		p.left[c] = cfg.Budget

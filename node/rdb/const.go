@@ -31,7 +31,6 @@ const (
 	typeHashTTL          = 24
 	typeListpackTTL      = 25
 	typeStream4          = 26
-	lastType             = typeStream4
 )
 
 // The opcodes that may precede a value in a file (RDB_OPCODE_*).

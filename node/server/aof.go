@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"errors"
-	"syscall"
 )
 
 // flushAOF appends this iteration's writes to the AOF, before any reply is sent. With appendfsync always, they are on disk when it returns,
@@ -13,7 +12,7 @@ func (s *server) flushAOF() {
 	if s.aof == nil {
 		return
 	}
-	s.aofBuf = s.engine.AppendJournal(s.aofBuf)
+	s.aofBuf = s.engine.AppendAOF(s.aofBuf)
 	always := s.cfg.Text("appendfsync") == "always" && !s.fsyncSuspended()
 	if s.aofWriteErr != nil && !always && s.now-s.aofFailedAt < aofRetryInterval {
 		return
@@ -47,14 +46,7 @@ func (s *server) flushAOF() {
 		s.engine.LogSynced(s.engine.ReplOffset())
 	}
 	s.aofWriteErr = err
-	err = cmp.Or(err, s.fsync.err)
-	reason := ""
-	if errno, ok := errors.AsType[syscall.Errno](err); ok {
-		reason = capitalize(errno.Error())
-	} else if err != nil {
-		reason = err.Error()
-	}
-	s.engine.SetLogError(reason)
+	s.engine.SetLogError(strerror(cmp.Or(err, s.fsync.err)))
 }
 
 // fsyncSuspended reports whether no-appendfsync-on-rewrite currently leaves the disk to a background save or rewrite. Mirrors
@@ -79,7 +71,7 @@ func (s *server) setAppendOnly(on bool) error {
 		s.flushAOF()
 		s.stopRewriting()
 		s.fsync.err = nil
-		s.engine.SetJournal(false)
+		s.engine.SetAOF(false)
 		err := s.closeAOF()
 		s.aof, s.aofBuf, s.aofWriteErr = nil, nil, nil
 		s.engine.SetLogError("")
@@ -92,7 +84,7 @@ func (s *server) setAppendOnly(on bool) error {
 	s.aof = data
 	if err := s.restartAOF(); err != nil {
 		s.aof = nil
-		s.engine.SetJournal(false)
+		s.engine.SetAOF(false)
 		return errors.Join(err, data.Close())
 	}
 	return nil

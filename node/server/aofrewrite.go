@@ -49,7 +49,7 @@ func (s *server) restartAOF() error {
 	if err := s.aof.BeginAnew(); err != nil {
 		return err
 	}
-	s.engine.SetJournal(true)
+	s.engine.SetAOF(true)
 	s.aofBuf = nil
 	return s.engine.RewriteLog()
 }
@@ -61,7 +61,7 @@ func (s *server) stopRewriting() {
 		s.rewriting.abort()
 		s.rewriting = nil
 	}
-	s.engine.RewriteGivenUp()
+	s.engine.RewriteCanceled()
 }
 
 // writeBase starts writing the keyspace to a temporary file that will become the AOF's base.

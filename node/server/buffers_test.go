@@ -109,11 +109,7 @@ func TestConnectionFacts(t *testing.T) {
 	c, r := n.dialClient()
 	ask := func(words ...string) string {
 		c.Write(resp.AppendCommandStrings(nil, words...))
-		v, err := r.Read()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(v.Str)
+		return readReply(t, r)
 	}
 	number := func(text, name string) int {
 		_, rest, _ := strings.Cut(text, name)

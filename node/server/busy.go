@@ -19,9 +19,7 @@ func (h *host) Attend() {
 	if s.fatal != nil {
 		return // do not acknowledge writes that are not on disk
 	}
-	for _, cl := range s.engine.TakeDirty() {
-		s.flush(cl)
-	}
+	s.flushDirty()
 }
 
 // handlePostponed handles the events that were postponed during a long command.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -92,8 +91,6 @@ func TestSystemClockStep(t *testing.T) {
 		if got := ask("TTL", "k").Int; got > tc.left*3600 || got < tc.left*3600-60 {
 			t.Errorf("%d hours on: TTL is %d s, want %d hours", tc.hours, got, tc.left)
 		}
-		if info := n.do("CLUSTER", "INFO"); !strings.Contains(info, "cluster_state:ok") {
-			t.Errorf("%d hours on: %s", tc.hours, info)
-		}
+		n.expect("CLUSTER INFO", "cluster_state:ok")
 	}
 }

@@ -164,7 +164,7 @@ func (s *server) processInput(c *conn) {
 // prefetch warms the CPU cache for the next commands of a pipeline. It assumes that the first argument is a key, as it is for most
 // commands.
 func (s *server) prefetch(c *conn) {
-	s.ahead = c.in.Ahead(s.ahead[:0], store.Foreseen)
+	s.ahead = c.in.Ahead(s.ahead[:0], store.MaxPrefetch)
 	if len(s.ahead) < 2 {
 		return
 	}
@@ -174,7 +174,7 @@ func (s *server) prefetch(c *conn) {
 			s.keys = append(s.keys, args[1])
 		}
 	}
-	s.engine.DB.Foresee(s.keys)
+	s.engine.DB.Prefetch(s.keys)
 }
 
 // closeClient closes a connection immediately, discarding pending output.
@@ -224,6 +224,13 @@ func (s *server) flush(cl *command.Client) {
 		s.closeOverLimit(c)
 	default:
 		s.updateMemory(c)
+	}
+}
+
+// flushDirty flushes every client that has output or is closing.
+func (s *server) flushDirty() {
+	for _, cl := range s.engine.TakeDirty() {
+		s.flush(cl)
 	}
 }
 

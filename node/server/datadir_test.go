@@ -31,27 +31,23 @@ func TestDirectoryRenamed(t *testing.T) {
 			t.Errorf("%s: %q", words, got)
 		}
 	}
-	eventually(t, "the log is written anew", func() bool { return strings.Contains(n.do("INFO", "persistence"), "aof_rewrite_in_progress:0") })
-	if got := n.do("CONFIG", "GET", "dir"); !strings.Contains(got, now) {
-		t.Errorf("CONFIG GET dir: %q, want %s", got, now)
-	}
+	n.await("INFO persistence", "aof_rewrite_in_progress:0")
+	n.expect("CONFIG GET dir", now)
 	n.do("SET", "c", "3")
 	n.stop()
 	if _, err := os.Stat(old); err == nil {
 		t.Errorf("%s is there again", old)
 	}
 	for name, want := range map[string]string{"dump.rdb": "REDIS", "node.log": "bye bye", "nodes.conf": "currentEpoch 1", "appendonlydir/appendonly.aof.manifest": "base.rdb"} {
-		if text, err := os.ReadFile(filepath.Join(now, name)); err != nil || !strings.Contains(string(text), want) {
-			t.Errorf("%s: %v, no %q", name, err, want)
+		if !strings.Contains(readFile(t, now, name), want) {
+			t.Errorf("%s: no %q", name, want)
 		}
 	}
 	if err := os.Remove(filepath.Join(now, "node.log")); err != nil {
 		t.Fatal(err)
 	}
 	n = start(t, now, "--appendonly", "yes")
-	if got := n.do("DBSIZE"); got != ":3\r\n" {
-		t.Errorf("%q keys after the restart, want 3", got)
-	}
+	n.equal("DBSIZE", ":3\r\n")
 }
 
 // After the log file is renamed, a new one is created, as log rotation requires.
@@ -78,7 +74,37 @@ func TestNodesConfFollowsDir(t *testing.T) {
 	n.do("CONFIG", "SET", "dir", dir)
 	n.do("CLUSTER", "SAVECONFIG")
 	n.stop()
-	if got := start(t, dir).do("CLUSTER", "MYID"); got != id {
-		t.Errorf("id after the restart: %q, want %q", got, id)
+	start(t, dir).equal("CLUSTER MYID", id)
+}
+
+// nodes.conf is saved in its renamed directory, over the leftovers of a killed process. If it cannot be, CLUSTER SAVECONFIG fails and the
+// node keeps running.
+func TestSaveConfig(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	dir := filepath.Join(root, "a")
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		t.Fatal(err)
 	}
+	n := start(t, dir)
+	moved := filepath.Join(root, "b")
+	if err := os.Rename(dir, moved); err != nil {
+		t.Fatal(err)
+	}
+	for i := range 20 {
+		left := filepath.Join(moved, "nodes.conf.tmp-"+itoa(os.Getpid())+"-"+itoa(i))
+		if err := os.WriteFile(left, []byte("left behind"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n.do("CLUSTER", "SET-CONFIG-EPOCH", "7")
+	n.equal("CLUSTER SAVECONFIG", "+OK\r\n")
+	if text, err := os.ReadFile(filepath.Join(moved, "nodes.conf")); err != nil || !strings.Contains(string(text), "currentEpoch 7 ") {
+		t.Errorf("%q %v", text, err)
+	}
+	if err := os.RemoveAll(moved); err != nil {
+		t.Fatal(err)
+	}
+	n.equal("CLUSTER SAVECONFIG", "-ERR error saving the cluster node config: No such file or directory\r\n")
+	n.equal("PING", "+PONG\r\n")
 }

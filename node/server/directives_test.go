@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"io"
 	"log/syslog"
 	"net"
 	"os"
@@ -16,7 +17,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/config"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // An AOF without an RDB preamble consists of commands and timestamps. Superseded files are kept if configured.
@@ -88,12 +88,10 @@ func TestBacklogTTL(t *testing.T) {
 	n := start(t, t.TempDir(), "--repl-backlog-ttl", "1")
 	own(t, n)
 	c, _ := replicate(t, n)
-	if got := n.do("INFO", "replication"); !strings.Contains(got, "repl_backlog_active:1") {
-		t.Fatal(got)
-	}
+	n.expect("INFO replication", "repl_backlog_active:1")
 	id := n.do("INFO", "replication")
 	c.Close()
-	eventually(t, "it is given up", func() bool { return strings.Contains(n.do("INFO", "replication"), "repl_backlog_active:0") })
+	n.await("INFO replication", "repl_backlog_active:0")
 	if _, old, _ := strings.Cut(id, "master_replid:"); strings.Contains(n.do("INFO", "replication"), old[:40]) {
 		t.Error("the stream goes on under its old id")
 	}
@@ -103,22 +101,16 @@ func TestDefaultProtocol(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "--client-default-resp", "3", "--key-memory-histograms", "yes")
 	own(t, n)
-	if got := n.do("GET", "k"); got != "_\r\n" {
-		t.Errorf("%q", got)
-	}
+	n.equal("GET k", "_\r\n")
 	n.do("RPUSH", "list", "1")
-	if got := n.do("INFO", "keysizes"); !strings.Contains(got, "db0_distrib_lists_sizes:") {
-		t.Error(got)
-	}
+	n.expect("INFO keysizes", "db0_distrib_lists_sizes:")
 }
 
 // The watchdog logs the stack of a blocked event loop.
 func TestWatchdog(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
-	if got := n.do("CONFIG", "SET", "watchdog-period", "1"); got != "+OK\r\n" {
-		t.Fatal(got)
-	}
+	n.equal("CONFIG SET watchdog-period 1", "+OK\r\n")
 	if got := n.do("CONFIG", "GET", "watchdog-period"); !strings.Contains(got, "\r\n200\r\n") { // two turns at 10 hz
 		t.Errorf("%q", got)
 	}
@@ -131,22 +123,12 @@ func TestWatchdog(t *testing.T) {
 // A failed command in the AOF is counted or rejected.
 func TestPropagationErrors(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	text := resp.AppendCommandStrings(resp.AppendCommandStrings(nil, "RPUSH", "list", "1"), "INCR", "list")
-	if err := os.WriteFile(filepath.Join(dir, "appendonly.aof"), text, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	dir := dirWithAOF(t, "", "RPUSH list 1", "INCR list")
 	n := start(t, dir, "--appendonly", "yes")
-	if got := n.do("INFO", "stats"); !strings.Contains(got, "unexpected_error_replies:1\r\n") {
-		t.Error(got)
-	}
+	n.expect("INFO stats", "unexpected_error_replies:1\r\n")
 	n.stop()
-	out := &syncBuffer{}
-	args := []string{"--port", strconv.Itoa(freePort(t)), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--dir", dir, "--appendonly", "yes", "--propagation-error-behavior", "panic"}
-	if code := Main(t.Context(), args, out, out); code != 1 ||
-		!strings.Contains(out.String(), "This server panicked sending an error to its AOF-loading-client after processing the command 'incr'") {
-		t.Errorf("exit %d\n%s", code, out)
-	}
+	expectNoStart(t, dir, "--appendonly yes --propagation-error-behavior panic",
+		"This server panicked sending an error to its AOF-loading-client after processing the command 'incr'")
 }
 
 func TestParseCPUs(t *testing.T) {
@@ -163,16 +145,8 @@ func TestParseCPUs(t *testing.T) {
 // The process sets its title and CPU affinity, and keeps its environment.
 func TestProcess(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	exe := filepath.Join(dir, "slotnode")
-	if out, err := exec.Command("go", "build", "-o", exe, "../../cmd/slotnode").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	port := strconv.Itoa(freePort(t))
-	conf := filepath.Join(dir, "redis.conf")
-	if err := os.WriteFile(conf, []byte("# mine\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	dir := dirWith(t, "redis.conf", "# mine\n")
+	exe, conf, port := buildNode(t, dir), filepath.Join(dir, "redis.conf"), itoa(freePort(t))
 	cmd := exec.Command(exe, conf, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--dir", dir, "--logfile", "log",
 		"--server-cpulist", "0", "--proc-title-template", "{title} {{{port} {server-mode}")
 	cmd.Env = append(os.Environ(), "UPSTART_JOB=none")
@@ -181,27 +155,16 @@ func TestProcess(t *testing.T) {
 	}
 	defer cmd.Wait()
 	defer cmd.Process.Signal(syscall.SIGTERM)
-	file := filepath.Join(dir, "log")
-	ready := func() bool {
-		text, _ := os.ReadFile(file)
-		return strings.Contains(string(text), "Ready to accept connections tcp")
-	}
-	eventually(t, "it is ready", ready)
+	awaitReady(t, filepath.Join(dir, "log"))
 	proc := fmt.Sprintf("/proc/%d/", cmd.Process.Pid)
 	if title, err := os.ReadFile(proc + "cmdline"); err == nil && strings.TrimRight(string(title), "\x00") != exe+" {"+port+" [cluster]" {
 		t.Errorf("the title is %q", title)
 	}
-	c, err := net.Dial("tcp", "127.0.0.1:"+port)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	if _, err := c.Write([]byte("CONFIG REWRITE\r\n")); err != nil {
-		t.Fatal(err)
-	}
-	got, err := resp.NewReader(c, resp.Limits{}).ReadRaw()
-	if text, _ := os.ReadFile(conf); err != nil || string(got) != "+OK\r\n" || !strings.Contains(string(text), "\nport "+port+"\n") {
-		t.Errorf("CONFIG REWRITE: %q %v\n%s", got, err, text)
+	c, r := dial(t, "tcp", "127.0.0.1:"+port)
+	io.WriteString(c, "CONFIG REWRITE\r\n")
+	expectReply(t, r, "+OK\r\n")
+	if text := readFile(t, conf); !strings.Contains(text, "\nport "+port+"\n") {
+		t.Errorf("CONFIG REWRITE wrote\n%s", text)
 	}
 	if status, err := os.ReadFile(proc + "status"); err == nil && !strings.Contains(string(status), "Cpus_allowed_list:\t0\n") {
 		t.Errorf("%s", status)
@@ -260,5 +223,23 @@ func TestLogIsRenamed(t *testing.T) {
 		if text, err := os.ReadFile(name); err != nil || !strings.HasSuffix(string(text), " * "+want) || strings.Count(string(text), "\n") != 1 {
 			t.Errorf("%s: %q %v", name, text, err)
 		}
+	}
+}
+
+// include accepts a pattern that matches nothing, but a plain file name must exist.
+func TestInclude(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{"a.conf": "port 1", "b.conf": "\ufefftimeout 2\r\n", "c.txt": "nonsense"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c := config.New()
+	if err := c.Load("include "+dir+"/*.conf\ninclude "+dir+"/none/*", include); err != nil || c.Text("port") != "1" || c.Text("timeout") != "2" {
+		t.Errorf("port %s, timeout %s, %v", c.Text("port"), c.Text("timeout"), err)
+	}
+	err := config.New().Load("port 1\ninclude "+dir+"/none", include)
+	if err == nil || !strings.Contains(err.Error(), "line 2") || !strings.Contains(err.Error(), "none': no such file") {
+		t.Errorf("a file that is not there: %v", err)
 	}
 }

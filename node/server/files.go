@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -40,12 +41,6 @@ func bindAddresses(bind string) []address {
 	return out
 }
 
-// checkDir returns an error if dir cannot be read.
-func checkDir(dir string) error {
-	_, err := os.ReadDir(dir)
-	return err
-}
-
 // rewrite implements CONFIG REWRITE. Directives already in the file get their current values, and other non-default ones are appended.
 func rewrite(file string, cfg *config.Config) error {
 	old, err := os.ReadFile(file)
@@ -69,10 +64,7 @@ func replaceFile(file, text string) error {
 	if err == nil {
 		err = tmp.Sync()
 	}
-	if cerr := tmp.Close(); err == nil {
-		err = cerr
-	}
-	if err == nil {
+	if err = cmp.Or(err, tmp.Close()); err == nil {
 		err = os.Rename(tmp.Name(), file)
 	}
 	if err != nil {
@@ -81,3 +73,20 @@ func replaceFile(file, text string) error {
 	}
 	return nil
 }
+
+// aclFile returns the path named by the aclfile directive.
+func (h *host) aclFile() string {
+	return (*server)(h).inDir(h.cfg.Text("aclfile"))
+}
+
+// ReadUsers implements command.UserFile.
+func (h *host) ReadUsers() (string, error) {
+	text, err := os.ReadFile(h.aclFile())
+	if err != nil {
+		return "", fmt.Errorf("Error loading ACLs, opening file '%s': %s", h.cfg.Text("aclfile"), capitalize(reason(err)))
+	}
+	return string(text), nil
+}
+
+// WriteUsers implements command.UserFile.
+func (h *host) WriteUsers(text string) error { return replaceFile(h.aclFile(), text) }

@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -29,20 +30,13 @@ var _ interface {
 func (h *host) Log(level cluster.Level, text string) { h.log.Log(level, text) }
 
 func (h *host) Sleep(us int64) {
-	for end := h.clock.micros() + us; ; {
-		left := end - h.clock.micros()
-		if left <= 0 {
-			return
-		}
-		t := time.NewTimer(h.clock.realDuration(left))
+	for end := h.clock.micros() + us; h.clock.micros() < end; {
 		select {
-		case <-t.C:
+		case <-time.After(h.clock.realDuration(end - h.clock.micros())):
 		case <-h.clock.changed: // consuming the signal is safe: the event loop resets its timer after the sleep
 		case <-h.ctx.Done():
-			t.Stop()
 			return
 		}
-		t.Stop()
 	}
 }
 
@@ -93,7 +87,7 @@ func (h *host) chdir(dir string) error {
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(h.dir, dir)
 	}
-	err := checkDir(dir)
+	_, err := os.ReadDir(dir)
 	if name := h.cfg.Text("cluster-config-file"); err == nil && h.nodes != nil && !filepath.IsAbs(name) {
 		err = h.nodes.move(filepath.Join(dir, name))
 	}

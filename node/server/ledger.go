@@ -3,7 +3,6 @@ package server
 import (
 	"errors"
 	"os"
-	"path/filepath"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/policy"
@@ -51,11 +50,7 @@ func (l *ledger) close() error {
 
 // newPolicy creates the policy selected by the mode directive.
 func (s *server) newPolicy() *policy.Policy {
-	path := s.cfg.Text("hardened-ledger")
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(s.dir, path)
-	}
-	s.ledger = &ledger{path: path, log: s.log}
+	s.ledger = &ledger{path: s.inDir(s.cfg.Text("hardened-ledger")), log: s.log}
 	return policy.New(policy.Config{
 		Hardened: s.cfg.Text("mode") == "hardened", Budget: int(s.cfg.Int("hardened-budget")), Record: s.ledger.add,
 	})

@@ -2,9 +2,9 @@ package server
 
 import (
 	"encoding/json"
-	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -21,14 +21,9 @@ func peerLine(self, peer bus.ID) string {
 // exchange sends a packet to the node's bus port and returns the answer.
 func (n *testNode) exchange(p *bus.Packet) *bus.Packet {
 	n.t.Helper()
-	c, err := net.Dial("tcp", "127.0.0.1:"+strconv.Itoa(n.port+bus.PortIncrement))
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	c, _ := dial(n.t, "tcp", "127.0.0.1:"+strconv.Itoa(n.port+bus.PortIncrement))
 	defer c.Close()
-	if _, err := c.Write(p.Seal().Append(nil)); err != nil {
-		n.t.Fatal(err)
-	}
+	c.Write(p.Seal().Append(nil))
 	r := frameReader{}
 	for {
 		err := r.fill(c)
@@ -70,10 +65,7 @@ func TestModes(t *testing.T) {
 		{"no ledger", []string{"--mode", "hardened", "--hardened-ledger", "/dev/full"}, []bool{true, false}, "can't write the hardened-ledger file", nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			dir := t.TempDir()
-			if err := os.WriteFile(filepath.Join(dir, "nodes.conf"), []byte(peerLine(self, peer)), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			dir := dirWith(t, "nodes.conf", peerLine(self, peer))
 			n := start(t, dir, tc.args...)
 			for i, takes := range tc.takes {
 				p := oddName(peer)
@@ -97,7 +89,7 @@ func TestModes(t *testing.T) {
 				}
 				actions = append(actions, r.Action)
 			}
-			if strings.Join(actions, " ") != strings.Join(tc.recorded, " ") {
+			if !slices.Equal(actions, tc.recorded) {
 				t.Errorf("recorded were %v, want %v", actions, tc.recorded)
 			}
 			if got := n.do("CONFIG", "GET", "mode"); got != "*0\r\n" && got != "%0\r\n" {

@@ -58,26 +58,14 @@ func TestLimitsOfClients(t *testing.T) {
 		}
 	}
 	c, r := n.dialClient()
-	say := func(text string) string {
-		if _, err := io.WriteString(c, text); err != nil {
-			t.Fatal(err)
-		}
-		b, err := r.ReadRaw()
-		if err != nil {
-			return err.Error()
-		}
-		return string(b)
-	}
-	if got := say("PING\r\n"); got != "+PONG\r\n" {
-		t.Fatal(got)
-	}
+	io.WriteString(c, "PING\r\n")
+	expectReply(t, r, "+PONG\r\n")
 	n.do("CONFIG", "SET", "client-output-buffer-limit", "normal 0 0 0", "client-query-buffer-limit", "1mb")
-	if got := say("*2\r\n$4\r\nECHO\r\n$2000000\r\n" + strings.Repeat("x", 1100000)); strings.HasPrefix(got, "$") {
+	io.WriteString(c, "*2\r\n$4\r\nECHO\r\n$2000000\r\n"+strings.Repeat("x", 1100000))
+	if got, _ := r.ReadRaw(); bytes.HasPrefix(got, []byte("$")) {
 		t.Errorf("a command of 2 MB was answered with %d bytes", len(got))
 	}
-	if got := n.do("INFO", "stats"); !strings.Contains(got, "client_query_buffer_limit_disconnections:1\r\nclient_output_buffer_limit_disconnections:2\r\n") {
-		t.Errorf("INFO says\n%s", got)
-	}
+	n.expect("INFO stats", "client_query_buffer_limit_disconnections:1\r\nclient_output_buffer_limit_disconnections:2\r\n")
 }
 
 // A client over its soft limit is closed after the configured time, even without new output.
@@ -87,12 +75,8 @@ func TestSoftLimit(t *testing.T) {
 	own(t, n)
 	n.do("SET", "k", strings.Repeat("x", 1<<20))
 	c, _ := n.dialClient()
-	if _, err := io.WriteString(c, strings.Repeat("GET k\r\n", 50)); err != nil { // more than the kernel takes
-		t.Fatal(err)
-	}
-	eventually(t, "the client is gone", func() bool {
-		return strings.Contains(n.do("INFO", "stats"), "client_output_buffer_limit_disconnections:1\r\n")
-	})
+	io.WriteString(c, strings.Repeat("GET k\r\n", 50)) // more than the kernel takes
+	n.await("INFO stats", "client_output_buffer_limit_disconnections:1\r\n")
 }
 
 // The largest clients are evicted first, and those with CLIENT NO-EVICT stay.
@@ -105,9 +89,7 @@ func TestMaxMemoryClients(t *testing.T) {
 		c, r := n.dialClient()
 		io.WriteString(c, first)
 		for range strings.Count(first, "\n") {
-			if _, err := r.ReadRaw(); err != nil {
-				t.Fatal(err)
-			}
+			readReply(t, r)
 		}
 		io.WriteString(c, "*2\r\n$4\r\nECHO\r\n$9000000\r\n")
 		c.Write(part)
@@ -118,15 +100,14 @@ func TestMaxMemoryClients(t *testing.T) {
 			return err == nil
 		}
 	}
-	keeps, small := hold("CLIENT NO-EVICT ON\r\n"), hold("")
-	for range 3 {
+	keeps := hold("CLIENT NO-EVICT ON\r\n")
+	for range 4 {
 		hold("")
 	}
-	eventually(t, "one client is evicted", func() bool { return strings.Contains(n.do("INFO", "stats"), "evicted_clients:1\r\n") })
+	n.await("INFO stats", "evicted_clients:1\r\n")
 	if !keeps() {
 		t.Error("the client that must not be evicted is gone")
 	}
-	_ = small
 	if !strings.Contains(n.log.String(), "Evicting client: id=") {
 		t.Error("the log does not say so")
 	}
@@ -140,6 +121,14 @@ func TestClientsLimit(t *testing.T) {
 	}{{"0", 0, 0}, {"5%", 0, 0}, {"5%", 100 << 20, 5 << 20}, {"1", 0, minClientsLimit}, {"1000000", 5, 1000000}} {
 		if got := clientsLimit(tc.value, tc.maxMemory); got != tc.want {
 			t.Errorf("%s of %d: %d, want %d", tc.value, tc.maxMemory, got, tc.want)
+		}
+	}
+}
+
+func TestGCPercent(t *testing.T) {
+	for live, want := range map[uint64]int{0: 400, 1 << 20: 400, 32 << 20: 200, 64 << 20: 100, 1 << 30: 50, 100 << 30: 50} {
+		if got := gcPercent(live); got != want {
+			t.Errorf("%d MiB: %d percent, want %d", live>>20, got, want)
 		}
 	}
 }

@@ -53,12 +53,15 @@ func (s *server) dial(d cluster.Dial) {
 	l := &link{id: d.Link}
 	s.links[l.id] = l
 	timeout := max(time.Duration(s.cfg.Int("cluster-node-timeout"))*time.Millisecond, time.Second)
-	dialer := s.dialer(timeout)
+	s.dialInBackground(s.dialer(timeout), d.Host, d.Port, func(nc *net.TCPConn, err error) any { return dialed{l, nc, err} })
+}
+
+// dialInBackground connects in another goroutine, and sends the event loop the event that result makes of the outcome.
+func (s *server) dialInBackground(dialer net.Dialer, host string, port int, result func(nc *net.TCPConn, err error) any) {
 	s.spawn(func() {
-		ev := dialed{l: l}
-		ev.nc, ev.err = s.dialFrom(dialer, net.JoinHostPort(d.Host, strconv.Itoa(d.Port)))
-		if !s.send(ev) && ev.nc != nil {
-			ev.nc.Close()
+		nc, err := s.dialFrom(dialer, net.JoinHostPort(host, strconv.Itoa(port)))
+		if !s.send(result(nc, err)) && nc != nil {
+			nc.Close()
 		}
 	})
 }
@@ -131,22 +134,20 @@ func (s *server) linkDown(l *link, reason string) {
 	if l.closed {
 		return
 	}
-	l.closed = true
-	delete(s.links, l.id)
-	if l.out != nil {
-		l.out.end(true)
-	}
+	s.dropLink(l)
 	s.step(cluster.LinkDown{Link: l.id, Reason: reason})
 }
 
 // closeLink closes a link at the core's request.
 func (s *server) closeLink(id cluster.LinkID) {
-	l := s.links[id]
-	if l == nil {
-		return
+	if l := s.links[id]; l != nil {
+		s.dropLink(l)
 	}
+}
+
+func (s *server) dropLink(l *link) {
 	l.closed = true
-	delete(s.links, id)
+	delete(s.links, l.id)
 	if l.out != nil {
 		l.out.end(true)
 	}
@@ -202,15 +203,8 @@ func (s *server) readFrames(l *link, nc *net.TCPConn) {
 	for {
 		err := r.fill(nc)
 		list, bad := r.frames()
-		if len(list) > 0 {
-			if !s.send(frames{l, list}) {
-				return
-			}
-			select {
-			case <-l.done:
-			case <-s.stopped:
-				return
-			}
+		if len(list) > 0 && !s.lend(frames{l, list}, l.done) {
+			return
 		}
 		if bad {
 			return // the core has closed the link

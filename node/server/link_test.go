@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -65,14 +63,8 @@ func TestFrameReader(t *testing.T) {
 	want := [][]byte{frame(bus.HeaderLen, 1), frame(bus.HeaderLen+104, 2), frame(3<<20, 3), frame(bus.HeaderLen, 4)}
 	stream := bytes.Join(want, nil)
 	for _, n := range []int{1 << 22, 1 << 16, 4096, 2257, 2256, 7} {
-		got := readAll(t, &chunked{data: stream, n: n}, false)
-		if len(got) != len(want) {
-			t.Fatalf("chunks of %d: %d frames", n, len(got))
-		}
-		for i := range want {
-			if !bytes.Equal(got[i], want[i]) {
-				t.Fatalf("chunks of %d: frame %d differs", n, i)
-			}
+		if got := readAll(t, &chunked{data: stream, n: n}, false); !slices.EqualFunc(got, want, bytes.Equal) {
+			t.Fatalf("chunks of %d: the %d frames differ from those sent", n, len(got))
 		}
 	}
 	// If the input does not start a packet, its first eight bytes are the last frame.
@@ -113,11 +105,7 @@ func readAll(t *testing.T, c net.Conn, wantBad bool) (got [][]byte) {
 
 // If this machine lacks the source address, the link is dialed without it.
 func TestDialFromUnavailableAddress(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	l, _ := listenLocal(t)
 	s := &server{ctx: t.Context()}
 	nc, err := s.dialFrom(net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 0}}, l.Addr().String())
 	if err != nil {
@@ -146,48 +134,27 @@ func TestEarlyFramesCountAsQueued(t *testing.T) {
 // An address in nodes.conf may be a host name.
 func TestDialHostName(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	dir := t.TempDir()
+	l, port := listenLocal(t)
 	text := fmt.Sprintf("%040d 127.0.0.1:0@0 myself,master - 0 0 1 connected\n%040d localhost:1@%d master - 0 0 2 disconnected 0-16383\nvars currentEpoch 2 lastVoteEpoch 0\n",
-		1, 2, l.Addr().(*net.TCPAddr).Port)
-	if err := os.WriteFile(filepath.Join(dir, "nodes.conf"), []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	start(t, dir)
-	l.(*net.TCPListener).SetDeadline(time.Now().Add(15 * time.Second))
-	nc, err := l.Accept()
-	if err != nil {
-		t.Fatalf("nobody dials: %v", err)
-	}
-	nc.Close()
+		1, 2, port)
+	start(t, dirWith(t, "nodes.conf", text))
+	accept(t, l)
 }
 
 // maxclients counts two connections for each other node, whether or not they are established.
 func TestMaxClientsCountsBusLinks(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
 	text := fmt.Sprintf("%040d 127.0.0.1:0@0 myself,master - 0 0 1 connected\n%040d 127.0.0.1:1@1 master,noaddr - 0 0 2 disconnected\nvars currentEpoch 2 lastVoteEpoch 0\n", 1, 2)
-	if err := os.WriteFile(filepath.Join(dir, "nodes.conf"), []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	n := start(t, dir, "--maxclients", "4")
+	n := start(t, dirWith(t, "nodes.conf", text), "--maxclients", "4")
 	c, r := n.dialClient()
 	defer c.Close()
 	for _, want := range []string{"+PONG", "-ERR max number of clients + cluster connections reached"} {
 		eventually(t, want, func() bool { return strings.HasPrefix(n.do("PING"), want) })
 		fmt.Fprint(c, "PING\r\n")
-		if _, err := r.ReadRaw(); err != nil {
-			t.Fatal(err)
-		}
+		readReply(t, r)
 		second, in := n.dialClient()
 		defer second.Close()
 		fmt.Fprint(second, "PING\r\n")
-		if _, err := in.ReadRaw(); err != nil {
-			t.Fatal(err)
-		}
+		readReply(t, in)
 	}
 }

@@ -176,10 +176,8 @@ func (s *server) accept(l net.Listener, wrap func(nc net.Conn) any) {
 
 // pauseAccept backs off after an accept error, such as running out of file descriptors. It returns false if the node has stopped.
 func (s *server) pauseAccept() bool {
-	t := time.NewTimer(10 * time.Millisecond)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(10 * time.Millisecond):
 		return true
 	case <-s.stopped:
 		return false
@@ -198,4 +196,16 @@ func (s *server) warnIfInsecure() {
 		but, who = " and is not protected by network restrictions", "any IP address on any network interface"
 	}
 	s.log.warning("WARNING: Redis does not require authentication%s. Redis will accept connections from %s.", but, who)
+}
+
+// keepAlive enables TCP keepalive, so that a dead peer is detected within about twice the given seconds. Zero disables it. A loopback peer
+// cannot vanish silently, so the four system calls are saved there. Mirrors anet.c:anetKeepAlive.
+func keepAlive(nc *net.TCPConn, seconds int64) {
+	if seconds <= 0 || nc.RemoteAddr().(*net.TCPAddr).IP.IsLoopback() {
+		return
+	}
+	// If this fails, the connection is broken and the next read reports it.
+	_ = nc.SetKeepAliveConfig(net.KeepAliveConfig{
+		Enable: true, Idle: time.Duration(seconds) * time.Second, Interval: time.Duration(max(seconds/3, 1)) * time.Second, Count: 3,
+	})
 }

@@ -32,7 +32,7 @@ func (s *server) load() error {
 		if err := s.aof.Start(); err != nil {
 			return startupErrorf("Can't open the append-only file: %v", err)
 		}
-		s.engine.SetJournal(true)
+		s.engine.SetAOF(true)
 	}
 	s.engine.SetLoading(false)
 	s.progress = nil

@@ -28,9 +28,7 @@ func (s *server) answerWhileLoading() error {
 		}
 	}
 	s.attendSockets()
-	for _, cl := range s.engine.TakeDirty() {
-		s.flush(cl)
-	}
+	s.flushDirty()
 	if s.engine.ShuttingDown() {
 		return errLoadingEnded
 	}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -14,12 +13,12 @@ func TestLoading(t *testing.T) {
 		own(t, n)
 		n.do("DEBUG", "POPULATE", "50000")
 		n.do("CONFIG", "SET", "appendonly", appendOnly)
-		eventually(t, "the log has its base", func() bool { return strings.Contains(n.do("INFO"), "aof_rewrite_in_progress:0") })
+		n.await("INFO", "aof_rewrite_in_progress:0")
 		n.stop()
 
 		startSlowly := func() *testNode {
 			n := launch(t, Main, dir, "--appendonly", appendOnly, "--key-load-delay", "1000", "--loading-process-events-interval-bytes", "1024")
-			eventually(t, "it listens", func() bool { return strings.Contains(n.log.String(), "Server initialized") })
+			n.awaitLog("Server initialized")
 			return n
 		}
 		n = startSlowly()
@@ -27,9 +26,7 @@ func TestLoading(t *testing.T) {
 			"PING": "-LOADING", "SAVE": "-LOADING", "DEBUG RELOAD": "-LOADING",
 			"INFO persistence": "loading_loaded_perc:", "INFO": "\nloading:1",
 		} {
-			if got := n.do(strings.Fields(command)...); !strings.Contains(got, want) {
-				t.Errorf("%s: %q, want %q", command, got, want)
-			}
+			n.expect(command, want)
 		}
 		c, r := n.dialClient()
 		c.Write([]byte("SHUTDOWN SAVE\r\n"))

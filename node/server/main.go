@@ -48,10 +48,9 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		case "-h", "--help":
 			_, _ = io.WriteString(stdout, usage) // a closed stdout is not a failure
 			return 0
+		case HostedFlag:
+			return hosted(ctx, os.Stdin, stdout, stderr)
 		}
-	}
-	if len(args) > 0 && args[0] == HostedFlag {
-		return hosted(ctx, os.Stdin, stdout, stderr)
 	}
 	// The title may be changed only if args is the process's own command line; otherwise the node is embedded in another program.
 	own := len(args) > 0 && len(os.Args) > 1 && &args[0] == &os.Args[1]

@@ -2,7 +2,6 @@ package server
 
 import (
 	"net"
-	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command"
@@ -12,16 +11,13 @@ import (
 
 // masterLink is a connection to the master: the main connection or the RDB channel. repl.Replica interprets its data.
 type masterLink struct {
+	dataLink
 	isRDBChannel bool
-	out          *outbox      // nil while connecting
 	receiver     *rdbReceiver // the snapshot in transfer, if any; set only on the main connection
 	peer, local  string
 	fd           int
 	client       *command.Client // nil until the command stream starts
-	closed       bool
-	paused       bool // its reader is waiting for resume
-	done         chan struct{}
-	ended        chan struct{} // closed by end, which stops a loader
+	ended        chan struct{}   // closed by end, which stops a loader
 }
 
 // end closes the connection and discards an incomplete snapshot. m may be nil.
@@ -29,22 +25,10 @@ func (m *masterLink) end() {
 	if m == nil {
 		return
 	}
-	m.closed = true
 	close(m.ended)
-	if m.out != nil {
-		m.out.end(true)
-	}
-	m.resume()
+	m.close()
 	m.receiver.end()
 	m.receiver = nil
-}
-
-// resume lets a paused reader continue.
-func (m *masterLink) resume() {
-	if m.paused {
-		m.paused = false
-		m.done <- struct{}{}
-	}
 }
 
 // Events of the connections to the master.
@@ -75,7 +59,7 @@ type (
 // driveReplica performs the pending effects of repl.Replica. Every master link event calls it first, because a command earlier in the same
 // iteration may have closed that link.
 func (s *server) driveReplica() {
-	f := s.engine.Follower()
+	f := s.engine.ReplicaLink()
 	if m := s.master; m != nil && m.client != nil && m.client.Closing() && s.engine.MasterLinkUp() {
 		f.Lost(s.now, "closed by CLIENT KILL")
 	}
@@ -153,15 +137,8 @@ func (s *server) dropMaster() {
 }
 
 func (s *server) dialMaster(host string, port int, isRDBChannel bool) *masterLink {
-	m := &masterLink{isRDBChannel: isRDBChannel, done: make(chan struct{}, 1), ended: make(chan struct{})}
-	dialer := s.dialer(s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6))
-	s.spawn(func() {
-		ev := masterDialed{m: m}
-		ev.nc, ev.err = s.dialFrom(dialer, net.JoinHostPort(host, strconv.Itoa(port)))
-		if !s.send(ev) && ev.nc != nil {
-			ev.nc.Close()
-		}
-	})
+	m := &masterLink{dataLink: dataLink{done: make(chan struct{}, 1)}, isRDBChannel: isRDBChannel, ended: make(chan struct{})}
+	s.dialInBackground(s.dialer(s.replTimeout()), host, port, func(nc *net.TCPConn, err error) any { return masterDialed{m, nc, err} })
 	return m
 }
 
@@ -179,40 +156,20 @@ func (s *server) handleMasterDialed(ev masterDialed) {
 	ev.m.out, ev.m.peer, ev.m.local = out, ev.nc.RemoteAddr().String(), ev.nc.LocalAddr().String()
 	ev.m.fd = descriptor(ev.nc)
 	if ev.m.isRDBChannel {
-		s.engine.Follower().RDBChannelDialed(s.now)
+		s.engine.ReplicaLink().RDBChannelDialed(s.now)
 	} else {
-		s.engine.Follower().Dialed(s.now)
+		s.engine.ReplicaLink().Dialed(s.now)
 	}
-	s.spawn(func() { s.readMaster(ev.m, ev.nc) })
-}
-
-// readMaster is the reader goroutine of a master link.
-func (s *server) readMaster(m *masterLink, nc net.Conn) {
-	b := make([]byte, 64<<10)
-	for {
-		n, err := nc.Read(b)
-		if n > 0 {
-			if !s.send(masterData{m, b[:n]}) {
-				return
-			}
-			select {
-			case <-m.done:
-			case <-s.stopped:
-				return
-			}
-		}
-		if err != nil {
-			s.send(masterLost{m, err})
-			return
-		}
-	}
+	s.spawn(func() {
+		ev.m.read(s, ev.nc, 64<<10, func(b []byte) any { return masterData{ev.m, b} }, func(err error) any { return masterLost{ev.m, err} })
+	})
 }
 
 func (s *server) handleMasterData(ev masterData) {
 	s.driveReplica()
 	s.traffic.MasterIn += int64(len(ev.b))
 	ev.m.paused = true
-	f := s.engine.Follower()
+	f := s.engine.ReplicaLink()
 	switch {
 	case ev.m.closed:
 	case ev.m.isRDBChannel:
@@ -233,7 +190,7 @@ func (s *server) handleMasterDrained(m *masterLink) {
 	if m == s.master {
 		if s.rdbChannel != nil {
 			s.rdbChannel.resume()
-		} else if !s.engine.Follower().Full() {
+		} else if !s.engine.ReplicaLink().Full() {
 			m.resume()
 		}
 	}
@@ -242,7 +199,7 @@ func (s *server) handleMasterDrained(m *masterLink) {
 func (s *server) handleMasterLost(m *masterLink, why string) {
 	s.driveReplica()
 	if !m.closed {
-		s.engine.Follower().Disconnected(s.now, why)
+		s.engine.ReplicaLink().Disconnected(s.now, why)
 	}
 }
 
@@ -251,7 +208,7 @@ func (s *server) handleMasterLoaded(ev masterLoaded) {
 	switch {
 	case ev.m.closed:
 	case ev.err != nil:
-		s.engine.Follower().Lost(s.now, "can't load the master's snapshot: "+ev.err.Error())
+		s.engine.ReplicaLink().Lost(s.now, "can't load the master's snapshot: "+ev.err.Error())
 	default:
 		s.engine.Replace(ev.db, ev.head)
 		s.engine.Loaded(ev.db.Len(), 0)
@@ -260,6 +217,6 @@ func (s *server) handleMasterLoaded(ev masterLoaded) {
 				s.fatal = err
 			}
 		}
-		s.engine.Follower().Loaded(s.now)
+		s.engine.ReplicaLink().Loaded(s.now)
 	}
 }

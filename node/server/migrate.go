@@ -34,17 +34,23 @@ const (
 func (t migrateSockets) close(now int64, all bool) {
 	for addr, p := range t {
 		if all || now-p.used > migrateSocketTTL {
-			p.nc.Close()
-			delete(t, addr)
+			t.drop(addr)
 		}
+	}
+}
+
+// drop closes the connection to an address, if there is one.
+func (t migrateSockets) drop(addr string) {
+	if p := t[addr]; p != nil {
+		p.nc.Close()
+		delete(t, addr)
 	}
 }
 
 // closeOne makes room for another connection. Like Redis, it picks one at random.
 func (t migrateSockets) closeOne() {
-	for addr, p := range t {
-		p.nc.Close()
-		delete(t, addr)
+	for addr := range t {
+		t.drop(addr)
 		return
 	}
 }
@@ -60,10 +66,7 @@ func (h *host) Transfer(t *command.Transfer) (replies []string, err error) {
 		if err == nil {
 			return replies, nil
 		}
-		if p := s.migrateSockets[addr]; p != nil {
-			p.nc.Close()
-			delete(s.migrateSockets, addr)
-		}
+		s.migrateSockets.drop(addr)
 		if timedOut || len(replies) > 0 || errors.Is(err, command.ErrTransferConnect) {
 			break
 		}
@@ -98,13 +101,11 @@ func (s *server) transfer(addr string, t *command.Transfer) (replies []string, t
 		head = append(slices.Clip(head), resp.AppendCommandStrings(nil, "SELECT", itoa(int(t.DB)))...)
 	}
 	for _, b := range [][]byte{head, t.Commands} {
-		for len(b) > 0 {
-			n := min(len(b), 64<<10)
+		for part := range slices.Chunk(b, 64<<10) {
 			p.nc.SetWriteDeadline(time.Now().Add(wait))
-			if _, err := p.nc.Write(b[:n]); err != nil {
+			if _, err := p.nc.Write(part); err != nil {
 				return nil, errors.Is(err, os.ErrDeadlineExceeded), command.ErrTransferWrite
 			}
-			b = b[n:]
 		}
 	}
 	refusal := ""
@@ -128,10 +129,8 @@ func (s *server) transfer(addr string, t *command.Transfer) (replies []string, t
 		}
 	}
 	p.db = t.DB
-	for _, r := range replies {
-		if r[0] == '-' {
-			p.db = -1
-		}
+	if slices.ContainsFunc(replies, func(r string) bool { return r[0] == '-' }) {
+		p.db = -1
 	}
 	return replies, false, nil
 }

@@ -113,6 +113,16 @@ func (e errLogged) Unwrap() error { return e.error }
 // capitalize turns Go's text for an errno into libc's.
 func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
+// strerror returns libc's text for the errno behind err, or else err's own text. It returns "" for nil.
+func strerror(err error) string {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return capitalize(errno.Error())
+	} else if err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
 func flock(fd int) error {
 	err := syscall.Flock(fd, syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {

@@ -98,7 +98,7 @@ func (o *outbox) queued() int64 {
 }
 
 // end closes the connection after the pending output, or immediately if now is true.
-func (o *outbox) end(now bool) { //nolint:unparam // the stream interface requires it
+func (o *outbox) end(now bool) {
 	o.mu.Lock()
 	wait := o.running && !now
 	o.ending = true

@@ -17,11 +17,7 @@ func TestBytesOfInlineCommands(t *testing.T) {
 	ask := func(text string) string {
 		t.Helper()
 		io.WriteString(c, text)
-		got, err := r.ReadRaw()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(got)
+		return readReply(t, r)
 	}
 	ask("CONFIG SET cluster-slot-stats-enabled net\r\n")
 	ask("CLUSTER ADDSLOTS 12182\r\n")
@@ -45,9 +41,7 @@ func TestPipelineAndInline(t *testing.T) {
 	c, r := n.dialClient()
 	io.WriteString(c, "PING\r\n*1\r\n$4\r\nPING\r\n*2\r\n$4\r\nECHO\r\n$3\r\na\r\n\r\n\r\nCLUSTER KEYSLOT foo\r\n")
 	for _, want := range []string{"+PONG\r\n", "+PONG\r\n", "$3\r\na\r\n\r\n", ":12182\r\n"} {
-		if got, err := r.ReadRaw(); err != nil || string(got) != want {
-			t.Fatalf("got %q, %v, want %q", got, err, want)
-		}
+		expectReply(t, r, want)
 	}
 }
 

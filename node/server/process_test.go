@@ -1,7 +1,7 @@
 package server
 
 import (
-	"net"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,8 +9,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // The Unix socket and the pid file exist as long as the node runs.
@@ -18,17 +16,10 @@ func TestUnixSocketAndPIDFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := start(t, dir, "--unixsocket", "s", "--unixsocketperm", "700", "--pidfile", "pid")
-	c, err := net.Dial("unix", filepath.Join(dir, "s"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	if _, err := c.Write([]byte("CLIENT INFO\r\n")); err != nil {
-		t.Fatal(err)
-	}
-	got, err := resp.NewReader(c, resp.Limits{}).ReadRaw()
-	if err != nil || !strings.Contains(string(got), " addr=s:0 laddr=s:0 ") || !strings.Contains(string(got), " flags=U ") {
-		t.Errorf("CLIENT INFO says %q, %v", got, err)
+	c, r := dial(t, "unix", filepath.Join(dir, "s"))
+	io.WriteString(c, "CLIENT INFO\r\n")
+	if got := readReply(t, r); !strings.Contains(got, " addr=s:0 laddr=s:0 ") || !strings.Contains(got, " flags=U ") {
+		t.Errorf("CLIENT INFO says %q", got)
 	}
 	if info, err := os.Stat(filepath.Join(dir, "s")); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("the socket: %v, %v", info, err)
@@ -48,25 +39,15 @@ func TestUnixSocketAndPIDFile(t *testing.T) {
 func TestDaemonize(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	exe := filepath.Join(dir, "slotnode")
-	if out, err := exec.Command("go", "build", "-o", exe, "../../cmd/slotnode").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	port := freePort(t)
+	exe, port := buildNode(t, dir), freePort(t)
 	out, err := exec.Command(exe, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--daemonize", "yes",
 		"--dir", dir, "--pidfile", "pid", "--logfile", "log").CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Fatalf("%v: %s", err, out)
 	}
-	var pid int
-	eventually(t, "it serves clients", func() bool {
-		text, _ := os.ReadFile(filepath.Join(dir, "log"))
-		return strings.Contains(string(text), "Ready to accept connections tcp")
-	})
-	text, err := os.ReadFile(filepath.Join(dir, "pid"))
-	if err == nil {
-		pid, err = strconv.Atoi(strings.TrimSpace(string(text)))
-	}
+	awaitReady(t, filepath.Join(dir, "log"))
+	text := readFile(t, dir, "pid")
+	pid, err := strconv.Atoi(strings.TrimSpace(text))
 	if err != nil || pid == os.Getpid() {
 		t.Fatalf("the pid file: %q, %v", text, err)
 	}
@@ -79,5 +60,24 @@ func TestDaemonize(t *testing.T) {
 	eventually(t, "it ends", func() bool {
 		_, err := os.Stat(filepath.Join(dir, "pid"))
 		return os.IsNotExist(err)
+	})
+}
+
+// buildNode builds slotnode in dir and returns its path.
+func buildNode(t *testing.T, dir string) string {
+	t.Helper()
+	exe := filepath.Join(dir, "slotnode")
+	if out, err := exec.Command("go", "build", "-o", exe, "../../cmd/slotnode").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return exe
+}
+
+// awaitReady waits until a log file says that its node serves clients.
+func awaitReady(t *testing.T, file string) {
+	t.Helper()
+	eventually(t, "it serves clients", func() bool {
+		text, _ := os.ReadFile(file)
+		return strings.Contains(string(text), "Ready to accept connections tcp")
 	})
 }

@@ -44,7 +44,7 @@ func (s *server) receiveRDB(part []byte, complete bool) (err error) {
 	m.receiver = nil
 	if s.saving != nil {
 		s.stopSaving() // it would overwrite the file with older data
-		s.engine.SaveGivenUp()
+		s.engine.SaveCanceled()
 	}
 	remove := s.cfg.Bool("rdb-del-sync-files") && s.cfg.Text("save") == "" && s.aof == nil
 	s.loadInBackground(m, file, func() error {

@@ -19,11 +19,7 @@ func dirWithAOF(t *testing.T, tail string, commands ...string) string {
 	for _, command := range commands {
 		b = resp.AppendCommandStrings(b, strings.Fields(command)...)
 	}
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "appendonly.aof"), append(b, tail...), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return dir
+	return dirWith(t, "appendonly.aof", string(b)+tail)
 }
 
 func TestAOFWithAMillionArguments(t *testing.T) {
@@ -52,7 +48,7 @@ func TestManifestOffsets(t *testing.T) {
 	n := standalone(t, t.TempDir(), "--appendonly", "yes")
 	check := func(want string) {
 		t.Helper()
-		if got := n.file("appendonlydir/appendonly.aof.manifest"); got != want {
+		if got := readFile(t, n.dir, "appendonlydir/appendonly.aof.manifest"); got != want {
 			t.Fatalf("got\n%swant\n%s", got, want)
 		}
 	}
@@ -99,7 +95,7 @@ func TestWaitingShutdown(t *testing.T) {
 	n.await("INFO server", "shutdown_in_milliseconds:")
 	n.expect("CLIENT UNBLOCK "+string(id[1:]), ":0")
 	n.pipeline("SHUTDOWN NOW")
-	eventually(t, "it exits", func() bool { return strings.Contains(n.log.String(), "bye bye") })
+	n.awaitLog("bye bye")
 }
 
 func TestKeysExpireWhileMasterIsDown(t *testing.T) {

@@ -54,7 +54,7 @@ func TestLinkEndsWhileLoading(t *testing.T) {
 	b.await("INFO persistence", "\nloading:1")
 	a.do("CLIENT", "KILL", "TYPE", "replica")
 	a.expect("SET k v", "+OK")
-	eventually(t, "the replica notices", func() bool { return strings.Contains(b.log.String(), "will try psync") })
+	b.awaitLog("will try psync")
 	b.expect("CONFIG SET key-load-delay 0", "+OK")
 	b.await("DBSIZE", ":10001")
 	a.expect("INFO stats", "sync_full:1\r\nsync_partial_ok:1")

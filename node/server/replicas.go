@@ -45,7 +45,7 @@ func (h *host) SendSnapshot(c *command.Client, want command.Snapshot) {
 		sn.keys = store.New().Snapshot()
 	}
 	sn.w.Compress = sn.w.Compress && !want.Plain
-	s.sending[c] = &snapshotSend{snap: sn, eof: want.EOF, dir: s.dir, timeout: s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6)}
+	s.sending[c] = &snapshotSend{snap: sn, eof: want.EOF, dir: s.dir, timeout: s.replTimeout()}
 }
 
 // startSending starts the goroutine that writes a client's pending snapshot, once all earlier output has been written. Nothing else is
@@ -149,8 +149,7 @@ func (s *server) handleSnapshotSent(ev snapshotSent) {
 	if ev.err != nil {
 		s.log.warning("SYNC with replica %s failed: %v", ev.c.client.Peer, ev.err)
 		s.engine.SnapshotFailed(ev.c.client)
-		ev.c.end(true)
-		s.drop(ev.c)
+		s.closeClient(ev.c)
 		return
 	}
 	delete(s.sending, ev.c.client)

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -21,15 +19,11 @@ import (
 // follows starts a node that is a replica of a master at a port of this machine.
 func follows(t *testing.T, port int, args ...string) *testNode {
 	t.Helper()
-	dir := t.TempDir()
 	me, master := strings.Repeat("1", 40), strings.Repeat("2", 40)
 	text := fmt.Sprintf("%s 127.0.0.1:0@0 myself,slave %s 0 0 1 connected\n%s 127.0.0.1:%d@1 master - 0 0 1 connected 0-16383\nvars currentEpoch 1 lastVoteEpoch 0\n",
 		me, master, master, port)
-	if err := os.WriteFile(filepath.Join(dir, "nodes.conf"), []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
 	args = append([]string{"--cluster-node-timeout", "60000"}, args...) // the master's bus is not there
-	return start(t, dir, args...)
+	return start(t, dirWith(t, "nodes.conf", text), args...)
 }
 
 // A replica that joins while its master is written to ends up with the same keys, and so does one of that replica's snapshot.
@@ -45,9 +39,7 @@ func TestSyncWhileWriting(t *testing.T) {
 		}
 		c.Write(b)
 		for range 3000 {
-			if _, err := r.ReadRaw(); err != nil {
-				t.Fatal(err)
-			}
+			readReply(t, r)
 		}
 	}
 	write(0)
@@ -55,42 +47,27 @@ func TestSyncWhileWriting(t *testing.T) {
 	for round := 1; round < 6; round++ {
 		write(round)
 	}
-	eventually(t, "the link is up", func() bool { return strings.Contains(b.do("INFO", "replication"), "master_link_status:up") })
+	b.await("INFO replication", "master_link_status:up")
 	write(6)
 	c.Write(resp.AppendCommandStrings(nil, "WAIT", "1", "15000"))
-	if got, err := r.ReadRaw(); err != nil || string(got) != ":1\r\n" {
-		t.Fatalf("WAIT: %q %v", got, err)
-	}
+	expectReply(t, r, ":1\r\n")
 	rc, rr := b.dialClient()
 	rc.Write(resp.AppendCommandStrings(nil, "READONLY"))
-	if _, err := rr.ReadRaw(); err != nil {
-		t.Fatal(err)
-	}
+	readReply(t, rr)
 	for i := range 3000 {
 		rc.Write(resp.AppendCommandStrings(nil, "LRANGE", fmt.Sprint("list", i), "0", "-1"))
-		if got, err := rr.ReadRaw(); err != nil || string(got) != "*7\r\n$1\r\n0\r\n$1\r\n1\r\n$1\r\n2\r\n$1\r\n3\r\n$1\r\n4\r\n$1\r\n5\r\n$1\r\n6\r\n" {
-			t.Fatalf("list%d: %q %v", i, got, err)
-		}
+		expectReply(t, rr, "*7\r\n$1\r\n0\r\n$1\r\n1\r\n$1\r\n2\r\n$1\r\n3\r\n$1\r\n4\r\n$1\r\n5\r\n$1\r\n6\r\n")
 	}
 }
 
 // fakeMaster answers the handshake of a replica and returns the connection and its PSYNC.
 func fakeMaster(t *testing.T, l net.Listener) (net.Conn, string) {
 	t.Helper()
-	l.(*net.TCPListener).SetDeadline(time.Now().Add(15 * time.Second))
-	nc, err := l.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { nc.Close() })
+	nc := accept(t, l)
 	nc.SetDeadline(time.Now().Add(15 * time.Second))
 	r := resp.NewReader(nc, resp.Limits{})
 	for {
-		raw, err := r.ReadRaw()
-		if err != nil {
-			t.Fatal(err)
-		}
-		v, _, err := resp.Parse(raw)
+		v, err := r.Read()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,16 +85,9 @@ func fakeMaster(t *testing.T, l net.Listener) (net.Conn, string) {
 // An unsupported write from the master makes the replica ask for a full sync rather than diverge.
 func TestUnknownWriteOfMaster(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	dump, err := os.ReadFile("../rdb/testdata/dump.rdb")
-	if err != nil {
-		t.Fatal(err)
-	}
-	n := follows(t, l.Addr().(*net.TCPAddr).Port)
+	l, port := listenLocal(t)
+	dump := readFile(t, "../rdb/testdata/dump.rdb")
+	n := follows(t, port)
 	id := strings.Repeat("a", 40)
 	for round := range 2 {
 		nc, psync := fakeMaster(t, l)
@@ -139,12 +109,7 @@ func TestPlainSync(t *testing.T) {
 	n := start(t, t.TempDir())
 	own(t, n)
 	n.do("SET", "k", "v")
-	nc, err := net.Dial("tcp", n.addr())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer nc.Close()
-	nc.SetDeadline(time.Now().Add(20 * time.Second))
+	nc, _ := n.dialClient()
 	fmt.Fprint(nc, "SYNC\r\n")
 	in := bufio.NewReader(nc)
 	var size int
@@ -166,12 +131,7 @@ func TestPlainSync(t *testing.T) {
 // replicate asks a node for a full sync, and returns a reader positioned after the snapshot.
 func replicate(t *testing.T, n *testNode) (net.Conn, *bufio.Reader) {
 	t.Helper()
-	nc, err := net.Dial("tcp", n.addr())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { nc.Close() })
-	nc.SetDeadline(time.Now().Add(20 * time.Second))
+	nc, _ := n.dialClient()
 	in := bufio.NewReader(nc)
 	fmt.Fprint(nc, "PSYNC ? -1\r\n")
 	var id string
@@ -195,31 +155,22 @@ func TestLinkBreaksMidCommand(t *testing.T) {
 	set := string(resp.AppendCommandStrings(nil, "SET", "int8", "first"))
 	multi := string(resp.AppendCommandStrings(nil, "MULTI")) + string(resp.AppendCommandStrings(nil, "SET", "int8", "second")) +
 		string(resp.AppendCommandStrings(nil, "RPUSH", "new", "a")) + string(resp.AppendCommandStrings(nil, "EXEC"))
-	dump, err := os.ReadFile("../rdb/testdata/dump.rdb")
-	if err != nil {
-		t.Fatal(err)
-	}
+	dump := readFile(t, "../rdb/testdata/dump.rdb")
 	for _, tc := range []struct {
 		name string
 		cut  int // of the transaction
 	}{{"in MULTI", 8}, {"in a command", 40}, {"before EXEC", len(multi) - 14}, {"in EXEC", len(multi) - 3}} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			l, err := net.Listen("tcp", "127.0.0.1:0")
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer l.Close()
-			n := follows(t, l.Addr().(*net.TCPAddr).Port)
+			l, port := listenLocal(t)
+			n := follows(t, port)
 			nc, _ := fakeMaster(t, l)
 			id := strings.Repeat("a", 40)
 			fmt.Fprintf(nc, "+FULLRESYNC %s 100\r\n$%d\r\n%s", id, len(dump), dump)
-			eventually(t, "the link is up", func() bool { return strings.Contains(n.do("INFO", "replication"), "master_link_status:up") })
+			n.await("INFO replication", "master_link_status:up")
 			_, sub := replicate(t, n)
 			fmt.Fprint(nc, set+multi[:tc.cut])
-			eventually(t, "the half has come", func() bool {
-				return strings.Contains(n.do("INFO", "replication"), fmt.Sprintf("slave_read_repl_offset:%d\r", 100+len(set)+tc.cut))
-			})
+			n.await("INFO replication", fmt.Sprintf("slave_read_repl_offset:%d\r", 100+len(set)+tc.cut))
 			nc.Close()
 			nc, psync := fakeMaster(t, l)
 			if want := fmt.Sprintf("%s %d", id, 101+len(set)); psync != want {
@@ -230,9 +181,7 @@ func TestLinkBreaksMidCommand(t *testing.T) {
 			if _, err := io.ReadFull(sub, got); err != nil || string(got) != set+multi {
 				t.Fatalf("a replica of the replica gets %q: %v", got, err)
 			}
-			if got := n.do("INFO", "replication"); !strings.Contains(got, fmt.Sprintf("master_repl_offset:%d\r", 100+len(set+multi))) {
-				t.Error(got)
-			}
+			n.expect("INFO replication", fmt.Sprintf("master_repl_offset:%d\r", 100+len(set+multi)))
 		})
 	}
 }
@@ -240,25 +189,18 @@ func TestLinkBreaksMidCommand(t *testing.T) {
 // A replica that needs a full sync, or whose master changes its ID, disconnects its own replicas, so that they resynchronize.
 func TestSubReplicasResync(t *testing.T) {
 	t.Parallel()
-	dump, err := os.ReadFile("../rdb/testdata/dump.rdb")
-	if err != nil {
-		t.Fatal(err)
-	}
+	dump := readFile(t, "../rdb/testdata/dump.rdb")
 	for name, reply := range map[string]string{
 		"snapshot": fmt.Sprintf("+FULLRESYNC %s 100\r\n$%d\r\n%s", strings.Repeat("b", 40), len(dump), dump),
 		"other id": "+CONTINUE " + strings.Repeat("b", 40) + "\r\n",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			l, err := net.Listen("tcp", "127.0.0.1:0")
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer l.Close()
-			n := follows(t, l.Addr().(*net.TCPAddr).Port)
+			l, port := listenLocal(t)
+			n := follows(t, port)
 			nc, _ := fakeMaster(t, l)
 			fmt.Fprintf(nc, "+FULLRESYNC %s 100\r\n$%d\r\n%s", strings.Repeat("a", 40), len(dump), dump)
-			eventually(t, "the link is up", func() bool { return strings.Contains(n.do("INFO", "replication"), "master_link_status:up") })
+			n.await("INFO replication", "master_link_status:up")
 			_, sub := replicate(t, n)
 			nc.Close()
 			nc, _ = fakeMaster(t, l)
@@ -284,16 +226,12 @@ func TestReplicaThatReadsNoSnapshot(t *testing.T) {
 	io.WriteString(stream, "REPLCONF capa eof capa psync2 capa rdb-channel-repl\r\nPSYNC ? -1\r\n")
 	var id string
 	for !strings.HasPrefix(id, "+RDBCHANNELSYNC ") {
-		raw, err := in.ReadRaw()
-		if err != nil {
-			t.Fatal(err)
-		}
-		id = strings.TrimSpace(string(raw))
+		id = strings.TrimSpace(readReply(t, in))
 	}
 	snapshot, _ := n.dialClient()
 	io.WriteString(snapshot, "REPLCONF capa eof rdb-only 1 rdb-channel 1 main-ch-client-id "+id[len("+RDBCHANNELSYNC "):]+"\r\nPSYNC ? -1\r\n")
-	eventually(t, "the snapshot is on its way", func() bool { return strings.Contains(n.do("INFO", "replication"), "state=send_bulk_and_stream") })
-	eventually(t, "the replica is dropped", func() bool { return strings.Contains(n.do("INFO", "replication"), "connected_slaves:0") })
+	n.await("INFO replication", "state=send_bulk_and_stream")
+	n.await("INFO replication", "connected_slaves:0")
 	if _, err := io.Copy(io.Discard, stream); err != nil && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the stream does not end: %v", err)
 	}
@@ -313,5 +251,25 @@ func TestSnapshotLeavesNoDeadline(t *testing.T) {
 	c := &deadlineRecorder{}
 	if _, err := (deadlineConn{c, time.Minute}).Write([]byte("REDIS")); err != nil || !c.deadline.IsZero() {
 		t.Errorf("error %v, deadline %v", err, c.deadline)
+	}
+}
+
+// A write in the same turn of the event loop as the promotion must reach the replication stream.
+func TestWriteRightAfterTakeoverIsPropagated(t *testing.T) {
+	t.Parallel()
+	master := start(t, t.TempDir())
+	own(t, master)
+	n := follows(t, master.port)
+	n.await("INFO replication", "master_link_status:up")
+	c, r := n.dialClient()
+	io.WriteString(c, "INFO replication\r\nCLUSTER FAILOVER TAKEOVER\r\nINCR k\r\nINFO replication\r\n")
+	var replies, offsets [4]string
+	for i := range replies {
+		replies[i] = readReply(t, r)
+		_, rest, _ := strings.Cut(replies[i], "master_repl_offset:")
+		offsets[i], _, _ = strings.Cut(rest, "\r")
+	}
+	if replies[2] != ":1\r\n" || offsets[0] == offsets[3] {
+		t.Errorf("INCR replied %q, and the offset went from %s to %s", replies[2], offsets[0], offsets[3])
 	}
 }

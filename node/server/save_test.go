@@ -2,9 +2,7 @@ package server
 
 import (
 	"bytes"
-	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -33,11 +31,9 @@ func TestBackgroundSave(t *testing.T) {
 	b = resp.AppendCommandStrings(b, "FLUSHDB")
 	c.Write(b)
 	for range 2*keys + 3 {
-		if _, err := r.ReadRaw(); err != nil {
-			t.Fatal(err)
-		}
+		readReply(t, r)
 	}
-	eventually(t, "the save is done", func() bool { return strings.Contains(n.do("INFO", "persistence"), "rdb_bgsave_in_progress:0") })
+	n.await("INFO persistence", "rdb_bgsave_in_progress:0")
 	c.Write(resp.AppendCommandStrings(nil, "SHUTDOWN", "NOSAVE"))
 	if _, err := r.ReadRaw(); err == nil {
 		t.Error("SHUTDOWN was answered")
@@ -45,14 +41,10 @@ func TestBackgroundSave(t *testing.T) {
 	n.stop()
 
 	n = start(t, dir)
-	eventually(t, "the cluster is up", func() bool { return strings.Contains(n.do("CLUSTER", "INFO"), "cluster_state:ok") })
-	if got := n.do("DBSIZE"); got != fmt.Sprintf(":%d\r\n", keys) {
-		t.Errorf("%q keys, want %d", got, keys)
-	}
+	n.await("CLUSTER INFO", "cluster_state:ok")
+	n.equal("DBSIZE", fmt.Sprintf(":%d\r\n", keys))
 	for _, i := range []int{0, 1, 777, keys - 1} {
-		if got := n.do("LRANGE", fmt.Sprint("list", i), "0", "-1"); got != "*2\r\n$1\r\na\r\n$1\r\nb\r\n" {
-			t.Errorf("list%d: %q", i, got)
-		}
+		n.equal(fmt.Sprintf("LRANGE list%d 0 -1", i), "*2\r\n$1\r\na\r\n$1\r\nb\r\n")
 	}
 	if left, _ := filepath.Glob(filepath.Join(dir, "temp-*")); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
@@ -62,10 +54,7 @@ func TestBackgroundSave(t *testing.T) {
 // A damaged file is rejected with the offset of the damage, and left unchanged.
 func TestDamagedDump(t *testing.T) {
 	t.Parallel()
-	whole, err := os.ReadFile("../rdb/testdata/dump.rdb")
-	if err != nil {
-		t.Fatal(err)
-	}
+	whole := []byte(readFile(t, "../rdb/testdata/dump.rdb"))
 	flipped := bytes.Clone(whole)
 	flipped[bytes.Index(flipped, []byte("8.6.3"))] ^= 1
 	for want, b := range map[string][]byte{
@@ -73,19 +62,10 @@ func TestDamagedDump(t *testing.T) {
 		"dump.rdb: offset 0: wrong signature":            []byte("something else"),
 		"dump.rdb: offset " + strconv.Itoa(len(whole)-8): flipped,
 	} {
-		dir := t.TempDir()
-		path := filepath.Join(dir, "dump.rdb")
-		if err := os.WriteFile(path, b, 0o644); err != nil {
-			t.Fatal(err)
-		}
-		out := &syncBuffer{}
-		args := []string{"--port", strconv.Itoa(freePort(t)), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--dir", dir}
-		if code := Main(context.Background(), args, out, out); code != 1 || !strings.Contains(out.String(), want) ||
-			!strings.Contains(out.String(), "Fatal error loading the DB, check server logs. Exiting.") {
-			t.Errorf("exit %d: %s\nwant %s", code, out, want)
-		}
-		if left, err := os.ReadFile(path); err != nil || !bytes.Equal(left, b) {
-			t.Errorf("%s: the file was changed: %v", want, err)
+		dir := dirWith(t, "dump.rdb", string(b))
+		expectNoStart(t, dir, "", want, "Fatal error loading the DB, check server logs. Exiting.")
+		if readFile(t, dir, "dump.rdb") != string(b) {
+			t.Errorf("%s: the file was changed", want)
 		}
 	}
 }

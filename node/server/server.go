@@ -227,6 +227,19 @@ func (s *server) send(ev any) bool {
 	}
 }
 
+// lend sends an event that refers to a reader's buffer, and waits until the event loop signals done. It returns false if the loop has stopped.
+func (s *server) lend(ev any, done <-chan struct{}) bool {
+	if !s.send(ev) {
+		return false
+	}
+	select {
+	case <-done:
+		return true
+	case <-s.stopped:
+		return false
+	}
+}
+
 // discardEvents closes the connections in events that were never handled.
 func (s *server) discardEvents() {
 	for n := len(s.events); n > 0; n-- {
@@ -360,7 +373,7 @@ func (s *server) beforeSleep() {
 		s.engine.Tick()
 		s.engine.MigrationCron()
 		s.maybeRewrite()
-		s.engine.Follower().Tick(s.now, s.engine.FollowSettings())
+		s.engine.ReplicaLink().Tick(s.now, s.engine.FollowSettings())
 		s.migrateSockets.close(s.now, false)
 		s.checkSoftLimits()
 		s.gc.tick(s.now)
@@ -388,9 +401,7 @@ func (s *server) beforeSleep() {
 	if s.fatal != nil {
 		return // do not acknowledge writes that are not on disk
 	}
-	for _, cl := range s.engine.TakeDirty() {
-		s.flush(cl)
-	}
+	s.flushDirty()
 	s.evictClients()
 	s.log.setReplica(s.engine.IsReplica())
 	s.adjustOOMForRole()

@@ -7,7 +7,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -84,13 +83,7 @@ func eventually(t testing.TB, what string, ok func() bool) {
 // dialClient opens a raw connection.
 func (n *testNode) dialClient() (net.Conn, *resp.Reader) {
 	n.t.Helper()
-	c, err := net.Dial("tcp", n.addr())
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	n.t.Cleanup(func() { c.Close() })
-	c.SetDeadline(time.Now().Add(20 * time.Second))
-	return c, resp.NewReader(c, resp.Limits{})
+	return dial(n.t, "tcp", n.addr())
 }
 
 func (n *testNode) addr() string { return "127.0.0.1:" + strconv.Itoa(n.port) }
@@ -134,11 +127,7 @@ func TestGarbage(t *testing.T) {
 	}
 	random[0] = 'X' // no packet starts with this byte
 	for _, in := range [][]byte{[]byte("GET / HTTP/1.1\r\n\r\n"), random, []byte("RCmb\x00\x00\x00\x07")} {
-		c, err := net.Dial("tcp", bus)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.SetDeadline(time.Now().Add(10 * time.Second))
+		c, _ := dial(t, "tcp", bus)
 		c.Write(in)
 		if _, err := c.Read(make([]byte, 1)); err == nil {
 			t.Errorf("the bus answered %q", in)
@@ -147,9 +136,7 @@ func TestGarbage(t *testing.T) {
 		}
 		c.Close()
 	}
-	if got := n.do("PING"); got != "+PONG\r\n" {
-		t.Errorf("PING after garbage: %q", got)
-	}
+	n.equal("PING", "+PONG\r\n")
 }
 
 // TestSlowReader checks that a client that does not read holds up nobody, and
@@ -159,9 +146,7 @@ func TestSlowReader(t *testing.T) {
 	n := start(t, t.TempDir())
 	own(t, n)
 	value := strings.Repeat("x", 1<<20)
-	if got := n.do("SET", "k", value); got != "+OK\r\n" {
-		t.Fatal(got)
-	}
+	n.equal("SET k "+value, "+OK\r\n")
 	c, r := n.dialClient()
 	const times = 64
 	var in []byte
@@ -169,9 +154,7 @@ func TestSlowReader(t *testing.T) {
 		in = resp.AppendCommandStrings(in, "GET", "k")
 	}
 	c.Write(in)
-	if got := n.do("PING"); got != "+PONG\r\n" {
-		t.Fatal(got)
-	}
+	n.equal("PING", "+PONG\r\n")
 	for i := range times {
 		if v, err := r.Read(); err != nil || len(v.Str) != len(value) {
 			t.Fatalf("reply %d: %d bytes, %v", i, len(v.Str), err)
@@ -182,10 +165,8 @@ func TestSlowReader(t *testing.T) {
 // own gives a lone node all slots and waits until it serves them.
 func own(t testing.TB, n *testNode) {
 	t.Helper()
-	if got := n.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"); got != "+OK\r\n" {
-		t.Fatal(got)
-	}
-	eventually(t, "cluster_state:ok", func() bool { return strings.Contains(n.do("CLUSTER", "INFO"), "cluster_state:ok") })
+	n.equal("CLUSTER ADDSLOTSRANGE 0 16383", "+OK\r\n")
+	n.await("CLUSTER INFO", "cluster_state:ok")
 }
 
 func TestRestartKeepsIdentity(t *testing.T) {
@@ -194,21 +175,13 @@ func TestRestartKeepsIdentity(t *testing.T) {
 	n := start(t, dir)
 	own(t, n)
 	id := n.do("CLUSTER", "MYID")
-	second := &syncBuffer{}
-	code := Main(context.Background(), []string{"--port", strconv.Itoa(freePort(t)), "--cluster-enabled", "yes", "--dir", dir}, second, second)
-	if code != 1 || !strings.Contains(second.String(), "Sorry, the cluster configuration file nodes.conf is already used by a different Redis Cluster node. Please make sure") {
-		t.Errorf("a second node in the same directory: exit %d, %s", code, second)
-	}
+	expectNoStart(t, dir, "", "Sorry, the cluster configuration file nodes.conf is already used by a different Redis Cluster node. Please make sure")
 	if code := n.stop(); code != 0 {
 		t.Fatalf("exit %d\n%s", code, n.log)
 	}
 	n = start(t, dir)
-	if got := n.do("CLUSTER", "MYID"); got != id {
-		t.Errorf("the id was %q and is %q", id, got)
-	}
-	if got := n.do("CLUSTER", "INFO"); !strings.Contains(got, "cluster_slots_assigned:16384") {
-		t.Errorf("slots were lost: %s", got)
-	}
+	n.equal("CLUSTER MYID", id)
+	n.expect("CLUSTER INFO", "cluster_slots_assigned:16384")
 	left, err := filepath.Glob(filepath.Join(dir, "*tmp*"))
 	if err != nil || len(left) > 0 {
 		t.Errorf("temporary files left: %v %v", left, err)
@@ -217,15 +190,7 @@ func TestRestartKeepsIdentity(t *testing.T) {
 
 func TestCorruptNodesConf(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "nodes.conf"), []byte("nonsense\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	out := &syncBuffer{}
-	code := Main(context.Background(), []string{"--port", strconv.Itoa(freePort(t)), "--cluster-enabled", "yes", "--dir", dir}, out, out)
-	if code != 1 || !strings.Contains(out.String(), "corrupted cluster config file") {
-		t.Errorf("exit %d: %s", code, out)
-	}
+	expectNoStart(t, dirWith(t, "nodes.conf", "nonsense\n"), "", "corrupted cluster config file")
 }
 
 func TestStartErrors(t *testing.T) {
@@ -258,12 +223,8 @@ func TestStartErrors(t *testing.T) {
 
 func TestConfigFileAndRewrite(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	file := filepath.Join(dir, "redis.conf")
-	if err := os.WriteFile(file, []byte("# mine\ncluster-enabled yes\ncluster-node-timeout 3000\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	port := freePort(t)
+	dir := dirWith(t, "redis.conf", "# mine\ncluster-enabled yes\ncluster-node-timeout 3000\n")
+	file, port := filepath.Join(dir, "redis.conf"), freePort(t)
 	n := &testNode{t: t, port: port, log: &syncBuffer{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan int, 1)
@@ -271,19 +232,12 @@ func TestConfigFileAndRewrite(t *testing.T) {
 		done <- Main(ctx, []string{file, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--dir", dir}, n.log, n.log)
 	}()
 	defer func() { cancel(); <-done }()
-	eventually(t, "Ready", func() bool { return strings.Contains(n.log.String(), "Ready to accept") })
-	if got := n.do("CONFIG", "SET", "cluster-node-timeout", "4000", "timeout", "100"); got != "+OK\r\n" {
-		t.Fatal(got)
-	}
-	if got := n.do("CONFIG", "REWRITE"); got != "+OK\r\n" {
-		t.Fatal(got)
-	}
-	b, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n.awaitLog("Ready to accept")
+	n.equal("CONFIG SET cluster-node-timeout 4000 timeout 100", "+OK\r\n")
+	n.equal("CONFIG REWRITE", "+OK\r\n")
+	b := readFile(t, file)
 	for _, want := range []string{"# mine\n", "cluster-node-timeout 4000\n", "timeout 100\n", fmt.Sprintf("port %d\n", port)} {
-		if !strings.Contains(string(b), want) {
+		if !strings.Contains(b, want) {
 			t.Errorf("no %q in\n%s", want, b)
 		}
 	}
@@ -297,7 +251,7 @@ func TestShutdown(t *testing.T) {
 	if _, err := r.ReadRaw(); err == nil {
 		t.Error("SHUTDOWN was answered")
 	}
-	eventually(t, "bye bye", func() bool { return strings.Contains(n.log.String(), "bye bye") })
+	n.awaitLog("bye bye")
 	if code := n.stop(); code != 0 {
 		t.Errorf("exit %d", code)
 	}
@@ -311,17 +265,11 @@ func TestBlockedClientKeepsOrder(t *testing.T) {
 	own(t, n)
 	c, r := n.dialClient()
 	io.WriteString(c, "CLIENT SETNAME waiter\r\nBLPOP list 0\r\nSET after 1\r\n")
-	if got, _ := r.ReadRaw(); string(got) != "+OK\r\n" {
-		t.Fatalf("%q", got)
-	}
-	eventually(t, "blocked_clients:1", func() bool { return strings.Contains(n.do("INFO", "clients"), "blocked_clients:1\r\n") })
+	expectReply(t, r, "+OK\r\n")
+	n.await("INFO clients", "blocked_clients:1\r\n")
 	io.WriteString(c, "GET after\r\n*1\r\nbad\r\n")
-	if got := n.do("GET", "after"); got != "$-1\r\n" {
-		t.Fatalf("a command overtook the blocked one: %q", got)
-	}
-	if got := n.do("RPUSH", "list", "x"); got != ":1\r\n" {
-		t.Fatal(got)
-	}
+	n.equal("GET after", "$-1\r\n")
+	n.equal("RPUSH list x", ":1\r\n")
 	rest, err := io.ReadAll(c)
 	all := string(r.Buffered()) + string(rest)
 	if want := "*2\r\n$4\r\nlist\r\n$1\r\nx\r\n+OK\r\n$1\r\n1\r\n-ERR Protocol error: expected '$', got 'b'\r\n"; err != nil || all != want {
@@ -333,21 +281,12 @@ func TestBlockedClientKeepsOrder(t *testing.T) {
 func TestClusterClient(t *testing.T) {
 	t.Parallel()
 	nodes := []*testNode{start(t, t.TempDir()), start(t, t.TempDir()), start(t, t.TempDir())}
-	for i, r := range [][2]string{{"0", "5460"}, {"5461", "10922"}, {"10923", "16383"}} {
-		n := nodes[i]
-		for _, got := range []string{
-			n.do("CLUSTER", "ADDSLOTSRANGE", r[0], r[1]),
-			n.do("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1)),
-		} {
-			if got != "+OK\r\n" {
-				t.Fatal(got)
-			}
-		}
+	for i, slots := range []string{"0 5460", "5461 10922", "10923 16383"} {
+		nodes[i].equal("CLUSTER ADDSLOTSRANGE "+slots, "+OK\r\n")
+		nodes[i].equal("CLUSTER SET-CONFIG-EPOCH "+itoa(i+1), "+OK\r\n")
 	}
 	for _, n := range nodes[1:] {
-		if got := nodes[0].do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(n.port)); got != "+OK\r\n" {
-			t.Fatal(got)
-		}
+		nodes[0].equal("CLUSTER MEET 127.0.0.1 "+itoa(n.port), "+OK\r\n")
 	}
 	for _, n := range nodes {
 		eventually(t, "a cluster of three", func() bool {
@@ -407,13 +346,9 @@ func TestClusterClient(t *testing.T) {
 	// A message of PUBLISH crosses the bus.
 	l, r := nodes[2].dialClient()
 	io.WriteString(l, "SUBSCRIBE news\r\n")
-	if _, err := r.ReadRaw(); err != nil {
-		t.Fatal(err)
-	}
+	readReply(t, r)
 	nodes[0].do("PUBLISH", "news", "x")
-	if got, err := r.ReadRaw(); err != nil || string(got) != "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$1\r\nx\r\n" {
-		t.Fatalf("got %q, %v", got, err)
-	}
+	expectReply(t, r, "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$1\r\nx\r\n")
 }
 
 func BenchmarkPipelinedSetGet(b *testing.B) {

@@ -20,22 +20,14 @@ func TestShutdownWaitsForReplicas(t *testing.T) {
 
 	ender, ended := n.dialClient()
 	ender.Write(resp.AppendCommandStrings(nil, "SHUTDOWN"))
-	eventually(t, "it waits", func() bool { return strings.Contains(n.log.String(), "Waiting for replicas before shutting down.") })
+	n.awaitLog("Waiting for replicas before shutting down.")
 	writer, wrote := n.dialClient()
 	writer.Write(resp.AppendCommandStrings(nil, "SET", "k", "w"))
-	eventually(t, "the write waits, too", func() bool { return strings.Contains(n.do("INFO", "clients"), "blocked_clients:2\r") })
-	if got := n.do("SHUTDOWN", "ABORT"); got != "+OK\r\n" {
-		t.Errorf("ABORT: %q", got)
-	}
-	if got, err := ended.ReadRaw(); err != nil || string(got) != "-ERR Errors trying to SHUTDOWN. Check logs.\r\n" {
-		t.Errorf("SHUTDOWN: %q %v", got, err)
-	}
-	if got, err := wrote.ReadRaw(); err != nil || string(got) != "+OK\r\n" {
-		t.Errorf("SET: %q %v", got, err)
-	}
-	if got := n.do("SHUTDOWN", "ABORT"); got != "-ERR No shutdown in progress.\r\n" {
-		t.Errorf("a second ABORT: %q", got)
-	}
+	n.await("INFO clients", "blocked_clients:2\r")
+	n.equal("SHUTDOWN ABORT", "+OK\r\n")
+	expectReply(t, ended, "-ERR Errors trying to SHUTDOWN. Check logs.\r\n")
+	expectReply(t, wrote, "+OK\r\n")
+	n.equal("SHUTDOWN ABORT", "-ERR No shutdown in progress.\r\n")
 
 	ender.Write(resp.AppendCommandStrings(nil, "SHUTDOWN"))
 	eventually(t, "it waits again", func() bool { return strings.Count(n.log.String(), "Waiting for replicas before shutting down.") == 2 })

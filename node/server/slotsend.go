@@ -32,15 +32,13 @@ func (s *server) writeSlots(nc net.Conn, sn *snapshotSend) error {
 			b = sn.slots.AppendSlot(b, sk.slot, sk.keys)
 			for _, o := range sk.keys {
 				b = sn.slots.AppendKey(b, o)
+				if sn.slots.Delay > 0 || len(b) >= slotBuffer {
+					if err := flush(); err != nil {
+						return err
+					}
+				}
 				if sn.slots.Delay > 0 {
-					if err := flush(); err != nil {
-						return err
-					}
 					sn.snap.wroteKey()
-				} else if len(b) >= slotBuffer {
-					if err := flush(); err != nil {
-						return err
-					}
 				}
 			}
 		}

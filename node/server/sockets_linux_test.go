@@ -2,8 +2,8 @@ package server
 
 import (
 	"io"
-	"net"
 	"testing"
+	"time"
 )
 
 // A client that is always a little behind costs what it has not read, not all that it was ever sent.
@@ -13,21 +13,10 @@ func TestSocketForgetsWhatWasWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.close()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	client, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	nc, err := l.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := p.adopt(nc)
+	l, _ := listenLocal(t)
+	client, _ := dial(t, "tcp", l.Addr().String())
+	client.SetDeadline(time.Time{})
+	s, err := p.adopt(accept(t, l))
 	if err != nil {
 		t.Fatal(err)
 	}

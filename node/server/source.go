@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"strconv"
 	"syscall"
 	"time"
 
@@ -14,11 +13,8 @@ import (
 
 // sourceLink is a connection to the source of a slot import. node/asm interprets its data.
 type sourceLink struct {
-	ch     asm.Channel
-	out    *outbox // nil while connecting
-	closed bool
-	paused bool // its reader is waiting for resume
-	done   chan struct{}
+	dataLink
+	ch asm.Channel
 }
 
 // sources holds the connections to the source, by channel. A nil entry is not connected.
@@ -32,19 +28,7 @@ func (s *sources) close() {
 
 func (l *sourceLink) end() {
 	if l != nil {
-		l.closed = true
-		if l.out != nil {
-			l.out.end(true)
-		}
-		l.resume()
-	}
-}
-
-// resume lets a paused reader continue.
-func (l *sourceLink) resume() {
-	if l.paused {
-		l.paused = false
-		l.done <- struct{}{}
+		l.close()
 	}
 }
 
@@ -68,16 +52,10 @@ type (
 // DialSource implements command.SlotHost.
 func (h *host) DialSource(ch asm.Channel, to string, port int) {
 	s := (*server)(h)
-	l := &sourceLink{ch: ch, done: make(chan struct{}, 1)}
+	l := &sourceLink{dataLink{done: make(chan struct{}, 1)}, ch}
 	s.sources[ch] = l
-	timeout := s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6)
-	s.spawn(func() {
-		ev := sourceDialed{l: l}
-		ev.nc, ev.err = s.dialFrom(net.Dialer{Timeout: timeout, KeepAlive: -1}, net.JoinHostPort(to, strconv.Itoa(port)))
-		if !s.send(ev) && ev.nc != nil {
-			ev.nc.Close()
-		}
-	})
+	dialer := net.Dialer{Timeout: s.replTimeout(), KeepAlive: -1}
+	s.dialInBackground(dialer, to, port, func(nc *net.TCPConn, err error) any { return sourceDialed{l, nc, err} })
 }
 
 // SendSource implements command.SlotHost.
@@ -109,29 +87,9 @@ func (s *server) handleSourceDialed(ev sourceDialed) {
 		return
 	}
 	s.engine.SourceUp(l.ch)
-	s.spawn(func() { s.readSource(l, ev.nc) })
-}
-
-// readSource is the reader goroutine of a source link.
-func (s *server) readSource(l *sourceLink, nc net.Conn) {
-	b := make([]byte, 256<<10)
-	for {
-		n, err := nc.Read(b)
-		if n > 0 {
-			if !s.send(sourceData{l, b[:n]}) {
-				return
-			}
-			select {
-			case <-l.done:
-			case <-s.stopped:
-				return
-			}
-		}
-		if err != nil {
-			s.send(sourceLost{l, err})
-			return
-		}
-	}
+	s.spawn(func() {
+		l.read(s, ev.nc, 256<<10, func(b []byte) any { return sourceData{l, b} }, func(err error) any { return sourceLost{l, err} })
+	})
 }
 
 func (s *server) handleSourceData(ev sourceData) {
@@ -139,14 +97,14 @@ func (s *server) handleSourceData(ev sourceData) {
 		s.engine.SourceData(ev.l.ch, ev.b)
 	}
 	ev.l.paused = true
-	if ev.l.closed || ev.l.ch == asm.Snapshot || s.engine.SourceHungry() {
+	if ev.l.closed || ev.l.ch == asm.Snapshot || s.engine.CanReadSource() {
 		ev.l.resume()
 	}
 }
 
 // resumeSources resumes the main channel's reader once the import can accept more data.
 func (s *server) resumeSources() {
-	if l := s.sources[asm.Main]; l != nil && l.paused && s.engine.SourceHungry() {
+	if l := s.sources[asm.Main]; l != nil && l.paused && s.engine.CanReadSource() {
 		l.resume()
 	}
 }
@@ -156,10 +114,8 @@ func (s *server) handleSourceLost(l *sourceLink, err error) {
 		return
 	}
 	why := "Success" // libc's text for errno 0, which Redis reports at EOF
-	if errno, ok := errors.AsType[syscall.Errno](err); ok {
-		why = capitalize(errno.Error())
-	} else if !errors.Is(err, io.EOF) {
-		why = err.Error()
+	if !errors.Is(err, io.EOF) {
+		why = strerror(err)
 	}
 	s.engine.SourceLost(l.ch, why)
 }
@@ -176,7 +132,7 @@ func (h *host) SendSlots(c *command.Client, snap *command.SlotSnapshot) {
 	s := (*server)(h)
 	sn := &snapshot{keys: snap.Keys, more: make(chan []slotKeys, 1)}
 	s.slowDown(sn, snap.Delay)
-	s.sending[c] = &snapshotSend{snap: sn, slots: snap, timeout: s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6)}
+	s.sending[c] = &snapshotSend{snap: sn, slots: snap, timeout: s.replTimeout()}
 }
 
 // StopProcess implements command.Stopper.

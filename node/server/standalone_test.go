@@ -2,7 +2,6 @@ package server
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -54,15 +53,6 @@ func (n *testNode) pipeline(commands ...string) func(want string) {
 	}
 }
 
-func (n *testNode) file(name string) string {
-	n.t.Helper()
-	b, err := os.ReadFile(filepath.Join(n.dir, name))
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	return string(b)
-}
-
 func TestStandalone(t *testing.T) {
 	t.Parallel()
 	n := standalone(t, t.TempDir())
@@ -94,7 +84,7 @@ func TestChainedReplicas(t *testing.T) {
 	a.expect("EVAL redis.call('INCR','n');redis.call('PUBLISH','news','hello') 0", "$-1")
 	message("hello")
 	c.expect("GET n", "\n2")
-	if log := a.file("appendonlydir/appendonly.aof.1.incr.aof"); strings.Contains(log, "PUBLISH") || strings.Count(log, "INCR") != 2 {
+	if log := readFile(t, a.dir, "appendonlydir/appendonly.aof.1.incr.aof"); strings.Contains(log, "PUBLISH") || strings.Count(log, "INCR") != 2 {
 		t.Errorf("the append-only file has %q", log)
 	}
 

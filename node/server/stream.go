@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"time"
 )
 
 // stream is a client connection as the event loop uses it. No method blocks.
@@ -64,15 +65,8 @@ func (e *clientReader) readLoop(s *server, c *conn) {
 	b := make([]byte, minReadBuffer)
 	for {
 		n, err := e.nc.Read(b)
-		if n > 0 {
-			if !s.send(clientData{c, e, b[:n]}) {
-				return
-			}
-			select {
-			case <-e.done:
-			case <-s.stopped:
-				return
-			}
+		if n > 0 && !s.lend(clientData{c, e, b[:n]}, e.done) {
+			return
 		}
 		if err != nil {
 			s.send(clientClosed{c})
@@ -91,4 +85,48 @@ func (s *server) handleClientData(ev clientData) {
 	}
 	ev.e.unread = nil
 	ev.e.done <- struct{}{}
+}
+
+// dataLink is an outgoing connection that carries keys: from the master, or from the source of a slot import.
+type dataLink struct {
+	out    *outbox // nil while connecting
+	closed bool
+	paused bool // its reader is waiting for resume
+	done   chan struct{}
+}
+
+func (l *dataLink) close() {
+	l.closed = true
+	if l.out != nil {
+		l.out.end(true)
+	}
+	l.resume()
+}
+
+// resume lets a paused reader continue.
+func (l *dataLink) resume() {
+	if l.paused {
+		l.paused = false
+		l.done <- struct{}{}
+	}
+}
+
+// read is the link's reader goroutine. It sends the events that data and lost return, and waits for resume after each of the former.
+func (l *dataLink) read(s *server, nc net.Conn, size int, data func(b []byte) any, lost func(err error) any) {
+	b := make([]byte, size)
+	for {
+		n, err := nc.Read(b)
+		if n > 0 && !s.lend(data(b[:n]), l.done) {
+			return
+		}
+		if err != nil {
+			s.send(lost(err))
+			return
+		}
+	}
+}
+
+// replTimeout returns repl-timeout in real time.
+func (s *server) replTimeout() time.Duration {
+	return s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6)
 }

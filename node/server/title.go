@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"os"
 	"strings"
 	"unsafe"
@@ -56,9 +57,6 @@ func showTitle(cfg *config.Config, file string) {
 
 // processTitle fills in the template.
 func processTitle(cfg *config.Config, file string) string {
-	if file == "" {
-		file = "-"
-	}
 	addr, mode := "*", ""
 	if cfg.Bool("cluster-enabled") {
 		mode = "[cluster]"
@@ -68,6 +66,6 @@ func processTitle(cfg *config.Config, file string) string {
 	}
 	return strings.Trim(strings.NewReplacer(
 		"{{", "{", "{title}", program, "{listen-addr}", addr+":"+cfg.Text("port"), "{server-mode}", mode, "{port}", cfg.Text("port"),
-		"{tls-port}", cfg.Text("tls-port"), "{unixsocket}", cfg.Text("unixsocket"), "{config-file}", file,
+		"{tls-port}", cfg.Text("tls-port"), "{unixsocket}", cfg.Text("unixsocket"), "{config-file}", cmp.Or(file, "-"),
 	).Replace(cfg.Text("proc-title-template")), " ")
 }

@@ -27,6 +27,6 @@ func (s *server) listenUnix() error {
 		}
 	}
 	s.unix = l
-	s.spawn(func() { s.accept(l, func(nc net.Conn) any { return accepted{nc} }) })
+	s.spawn(func() { s.accept(l, acceptClient) })
 	return nil
 }

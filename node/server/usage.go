@@ -61,3 +61,11 @@ func system() string {
 	}
 	return unix.ByteSliceToString(u.Sysname[:]) + " " + unix.ByteSliceToString(u.Release[:]) + " " + unix.ByteSliceToString(u.Machine[:])
 }
+
+// Buffers implements command.Buffering.
+func (h *host) Buffers(c *command.Client) (input, output int64) {
+	if conn := h.conns[c]; conn != nil {
+		return int64(len(conn.in.Buffered())), conn.queued()
+	}
+	return 0, 0
+}

@@ -6,18 +6,18 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Foreseen is the most keys that one prefetch handles.
-const Foreseen = 16
+// MaxPrefetch is the most keys that one prefetch handles.
+const MaxPrefetch = 16
 
-// Foresee prefetches the values of keys that are about to be looked up into the CPU cache. The loads are independent, so together they take
+// Prefetch prefetches the values of keys that are about to be looked up into the CPU cache. The loads are independent, so together they take
 // little longer than one.
-func (db *DB) Foresee(keys [][]byte) {
-	var at [Foreseen]struct {
+func (db *DB) Prefetch(keys [][]byte) {
+	var at [MaxPrefetch]struct {
 		x    *index
 		hash uint64
 		o    *Object
 	}
-	list := at[:min(len(keys), Foreseen)]
+	list := at[:min(len(keys), MaxPrefetch)]
 	for i := range list {
 		list[i].x, list[i].hash = db.slots[slot.Of(keys[i])], maphash.Bytes(db.seed, keys[i])
 	}
@@ -35,3 +35,13 @@ func (db *DB) Foresee(keys [][]byte) {
 	}
 	db.prefetchSink = n // keeps the compiler from removing the loads
 }
+
+// Foreseen is the former name of [MaxPrefetch].
+//
+// Deprecated: Use [MaxPrefetch].
+const Foreseen = MaxPrefetch
+
+// Foresee is the former name of [DB.Prefetch].
+//
+// Deprecated: Use [DB.Prefetch].
+func (db *DB) Foresee(keys [][]byte) { db.Prefetch(keys) }

@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bytes"
+	"cmp"
 	"io"
 	"math"
 	"slices"
@@ -83,12 +84,8 @@ func NewCommandReader(src io.Reader, limits CommandLimits) *CommandReader {
 
 // SetLimits changes the limits for what is read next.
 func (r *CommandReader) SetLimits(limits CommandLimits) {
-	if limits.MaxBulk == 0 {
-		limits.MaxBulk = defaultMaxBulk
-	}
-	if limits.MaxQueryBuffer == 0 {
-		limits.MaxQueryBuffer = 1 << 30
-	}
+	limits.MaxBulk = cmp.Or(limits.MaxBulk, defaultMaxBulk)
+	limits.MaxQueryBuffer = cmp.Or(limits.MaxQueryBuffer, 1<<30)
 	r.limits = limits
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -142,14 +143,4 @@ func FuzzCommand(f *testing.F) {
 	})
 }
 
-func equalCommands(a, b [][]string) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for i := range a {
-		if strings.Join(a[i], "\x00,") != strings.Join(b[i], "\x00,") || len(a[i]) != len(b[i]) {
-			return false
-		}
-	}
-	return true
-}
+func equalCommands(a, b [][]string) bool { return slices.EqualFunc(a, b, slices.Equal) }

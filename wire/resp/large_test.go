@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 	"testing/iotest"
 )
@@ -45,13 +46,8 @@ func TestLargeArguments(t *testing.T) {
 				clear(shared)
 			}
 		}
-		if len(got) != len(want) {
-			t.Fatalf("%d large arguments, want %d", len(got), len(want))
-		}
-		for i := range want {
-			if !bytes.Equal(got[i], want[i]) {
-				t.Errorf("argument %d has changed", i)
-			}
+		if !slices.EqualFunc(got, want, bytes.Equal) {
+			t.Errorf("the %d large arguments are not the %d that were sent", len(got), len(want))
 		}
 	}
 }

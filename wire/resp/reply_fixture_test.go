@@ -201,21 +201,9 @@ func TestFixturesReplies(t *testing.T) {
 		writeFixture(t, "doubles.txt", provenance, doubles)
 		return
 	}
-	if _, recorded := readFixture(t, "doubles.txt"); !equalExchanges(recorded, doubles) {
+	if _, recorded := readFixture(t, "doubles.txt"); !slices.Equal(recorded, doubles) {
 		t.Errorf("redis now writes the doubles %q", doubles)
 	}
-}
-
-func equalExchanges(a, b []exchange) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for i := range a {
-		if a[i] != b[i] {
-			return false
-		}
-	}
-	return true
 }
 
 func quoteAll(words []string) string {

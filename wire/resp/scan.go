@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 )
@@ -24,18 +25,10 @@ func NoLimits() Limits {
 }
 
 func (l Limits) withDefaults() Limits {
-	if l.MaxBulk == 0 {
-		l.MaxBulk = defaultMaxBulk
-	}
-	if l.MaxLine == 0 {
-		l.MaxLine = 64 << 10
-	}
-	if l.MaxElems == 0 {
-		l.MaxElems = 1 << 20
-	}
-	if l.MaxDepth == 0 {
-		l.MaxDepth = 256
-	}
+	l.MaxBulk = cmp.Or(l.MaxBulk, defaultMaxBulk)
+	l.MaxLine = cmp.Or(l.MaxLine, 64<<10)
+	l.MaxElems = cmp.Or(l.MaxElems, 1<<20)
+	l.MaxDepth = cmp.Or(l.MaxDepth, 256)
 	return l
 }
 

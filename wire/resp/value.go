@@ -8,6 +8,7 @@ package resp
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 )
 
@@ -94,20 +95,8 @@ func (v Value) IsError() bool { return v.Kind == Error || v.Kind == BlobError }
 // Equal reports whether v and w have the same bytes on the wire.
 func (v Value) Equal(w Value) bool {
 	return v.Kind == w.Kind && v.Nil == w.Nil && v.Format == w.Format && v.Int == w.Int &&
-		bytes.Equal(v.Str, w.Str) && equalAll(v.Elems, w.Elems) &&
-		(v.Attr == nil) == (w.Attr == nil) && equalAll(v.Attr, w.Attr)
-}
-
-func equalAll(a, b []Value) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for i := range a {
-		if !a[i].Equal(b[i]) {
-			return false
-		}
-	}
-	return true
+		bytes.Equal(v.Str, w.Str) && slices.EqualFunc(v.Elems, w.Elems, Value.Equal) &&
+		(v.Attr == nil) == (w.Attr == nil) && slices.EqualFunc(v.Attr, w.Attr, Value.Equal)
 }
 
 // Lookup returns the value of the first entry of a Map, or of an Array of alternating

@@ -80,8 +80,3 @@ func (u *User) Narrowed(old *User) (channels []string, yes bool) {
 	})
 	return channels, yes
 }
-
-// AllowsChannel reports whether one of the patterns allows a channel. If name is itself a pattern, it must match literally.
-func AllowsChannel(patterns []string, name string, isPattern bool) bool {
-	return allowsChannel(patterns, name, isPattern)
-}

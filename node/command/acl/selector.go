@@ -240,7 +240,7 @@ func (s *selector) check(cmd *table.Command, argv [][]byte) (Reason, int) {
 	if !s.allChannels {
 		names, pattern := cmd.Channels(argv)
 		for i, n := range names {
-			if !allowsChannel(s.channels, string(n), pattern) {
+			if !AllowsChannel(s.channels, string(n), pattern) {
 				return DeniedChannel, 1 + i
 			}
 		}
@@ -257,9 +257,10 @@ func (s *selector) mayUse(key string, flags table.KeyFlag) bool {
 	})
 }
 
-// allowsChannel mirrors acl.c:ACLCheckChannelAgainstList: a pattern must match a list entry literally.
-func allowsChannel(list []string, name string, isPattern bool) bool {
-	return slices.ContainsFunc(list, func(p string) bool {
+// AllowsChannel reports whether one of the patterns allows a channel. If name is itself a pattern, it must match literally. Mirrors
+// acl.c:ACLCheckChannelAgainstList.
+func AllowsChannel(patterns []string, name string, isPattern bool) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool {
 		if isPattern {
 			return p == name
 		}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -47,10 +48,4 @@ func (c *Config) Idle(names ...string) []string {
 }
 
 // Touched returns the directives that a file or the command line set.
-func (c *Config) Touched() []string {
-	var out []string
-	for name := range c.touched {
-		out = append(out, name)
-	}
-	return out
-}
+func (c *Config) Touched() []string { return slices.Collect(maps.Keys(c.touched)) }

@@ -1,7 +1,6 @@
 package table
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 )
@@ -34,16 +33,8 @@ func UnknownName(argv [][]byte) string {
 	return NoNewlines(text)
 }
 
-// cString returns s as printf %.*s shows it: up to max bytes, ended by a NUL.
-func cString(s []byte, max int) string {
-	if len(s) > max {
-		s = s[:max]
-	}
-	if i := bytes.IndexByte(s, 0); i >= 0 {
-		s = s[:i]
-	}
-	return string(s)
-}
+// cString returns s as printf %.*s shows it: up to limit bytes, ended by a NUL.
+func cString(s []byte, limit int) string { return string(beforeNUL(s[:min(len(s), limit)])) }
 
 // NoNewlines replaces CR and LF by spaces, as every error reply does.
 func NoNewlines(s string) string {

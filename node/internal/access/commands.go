@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/acl"
@@ -43,11 +44,7 @@ func aclSetUser(us *Users, c *client.Conn) {
 	if u == nil {
 		u = acl.New(name, us.Settings.AllChannelsByDefault)
 	}
-	rules := make([]string, len(c.Argv)-3)
-	for i, a := range c.Argv[3:] {
-		rules[i] = string(a)
-	}
-	changed, wrong := u.With(rules, us.Settings.AllChannelsByDefault)
+	changed, wrong := u.With(client.Strings(c.Argv[3:]), us.Settings.AllChannelsByDefault)
 	if wrong != "" {
 		c.Err("ERR " + table.NoNewlines(wrong))
 		return
@@ -92,17 +89,13 @@ func aclGetUser(us *Users, c *client.Conn) {
 	}
 	c.Map(6)
 	c.Text("flags")
-	c.Set(len(u.Flags()))
-	for _, f := range u.Flags() {
-		c.Text(f)
-	}
+	c.TextSet(u.Flags())
 	c.Text("passwords")
 	c.Texts(u.Passwords())
 	permissions := func(p acl.Permissions) {
-		for _, pair := range [][2]string{{"commands", p.Commands}, {"keys", p.Keys}, {"channels", p.Channels}} {
-			c.Text(pair[0])
-			c.Text(pair[1])
-		}
+		c.TextField("commands", p.Commands)
+		c.TextField("keys", p.Keys)
+		c.TextField("channels", p.Channels)
 	}
 	all := u.Permissions()
 	permissions(all[0])
@@ -222,19 +215,17 @@ func aclLog(us *Users, c *client.Conn) {
 	c.Array(len(shown))
 	for _, en := range shown {
 		c.Map(10)
-		number := func(name string, n int64) { c.Text(name); c.Int(n) }
-		word := func(name, s string) { c.Text(name); c.Text(s) }
-		number("count", en.Count)
-		word("reason", en.Reason.String())
-		word("context", en.Context)
-		word("object", en.Object)
-		word("username", en.User)
+		c.IntField("count", en.Count)
+		c.TextField("reason", en.Reason.String())
+		c.TextField("context", en.Context)
+		c.TextField("object", en.Object)
+		c.TextField("username", en.User)
 		c.Text("age-seconds")
 		c.Double(float64(us.Clock.Now.Sub(clock.Real(en.Latest))) / 1000)
-		word("client-info", en.Client)
-		number("entry-id", en.ID)
-		number("timestamp-created", en.Created)
-		number("timestamp-last-updated", en.Latest)
+		c.TextField("client-info", en.Client)
+		c.IntField("entry-id", en.ID)
+		c.IntField("timestamp-created", en.Created)
+		c.IntField("timestamp-last-updated", en.Latest)
 	}
 }
 
@@ -257,7 +248,7 @@ func aclSave(us *Users, c *client.Conn) {
 		c.Err(noACLFile)
 		return
 	}
-	if err := us.save(); err != nil {
+	if err := us.file.WriteUsers(strings.Join(acl.Lines(us.ByName), "\n") + "\n"); err != nil {
 		us.Logf(cluster.LevelWarning, "Writing ACL file for ACL SAVE: %v", err)
 		c.Err("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
 		return

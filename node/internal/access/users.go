@@ -4,7 +4,6 @@ package access
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/acl"
@@ -176,8 +175,4 @@ func (us *Users) Load() error {
 	}
 	us.ByName = users
 	return nil
-}
-
-func (us *Users) save() error {
-	return us.file.WriteUsers(strings.Join(acl.Lines(us.ByName), "\n") + "\n")
 }

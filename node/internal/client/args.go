@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/table"
+	"github.com/slotdiff/slotdiff/node/internal/clock"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -38,12 +39,43 @@ func (c *Conn) CountArg(b []byte) (n int64, ok bool) {
 
 // RangeArg parses an integer >= low, or replies with the error text wrong. Mirrors object.c:getRangeLongFromObjectOrReply.
 func (c *Conn) RangeArg(b []byte, low int64, wrong string) (int64, bool) {
+	return c.BoundedArg(b, low, math.MaxInt64, wrong)
+}
+
+// BoundedArg is RangeArg with an upper bound too.
+func (c *Conn) BoundedArg(b []byte, low, high int64, wrong string) (int64, bool) {
 	n, ok := table.ParseInt(b)
-	if !ok || n < low {
+	if !ok || n < low || n > high {
 		c.Err("ERR " + wrong)
 		return 0, false
 	}
 	return n, true
+}
+
+// EitherArg reports whether an argument is the option first. It replies with a syntax error if it is not second either.
+func (c *Conn) EitherArg(b []byte, first, second string) (isFirst, ok bool) {
+	isFirst = table.IsOption(b, first)
+	if ok = isFirst || table.IsOption(b, second); !ok {
+		c.SyntaxError()
+	}
+	return isFirst, ok
+}
+
+// DeadlineArg converts a timeout in ms to a deadline (0 for none), or replies with an error. Mirrors timeout.c:getTimeoutFromObjectOrReply.
+func (c *Conn) DeadlineArg(b []byte, now clock.Real) (until clock.Real, ok bool) {
+	switch ms, isInt := table.ParseInt(b); {
+	case !isInt:
+		c.Err("ERR timeout is not an integer or out of range")
+	case ms < 0:
+		c.Err("ERR timeout is negative")
+	case ms > math.MaxInt64-now.Ms():
+		c.Err("ERR timeout is out of range")
+	case ms == 0:
+		return 0, true
+	default:
+		return now.Add(ms), true
+	}
+	return 0, false
 }
 
 // NotInt is Redis's error for an argument that is not an integer.
@@ -57,6 +89,15 @@ func CloneArgs(argv [][]byte) [][]byte {
 		if out[i] == nil {
 			out[i] = []byte{}
 		}
+	}
+	return out
+}
+
+// Strings copies arguments into strings.
+func Strings(argv [][]byte) []string {
+	out := make([]string, len(argv))
+	for i, a := range argv {
+		out[i] = string(a)
 	}
 	return out
 }

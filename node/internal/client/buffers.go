@@ -37,10 +37,7 @@ func (r *Registry) Buffers(c *Conn) (b Buffers) {
 		b.Args += int64(len(a))
 	}
 	if c == r.Current {
-		for _, a := range c.Argv {
-			b.Query += bulkSize(len(a))
-		}
-		b.Query += int64(len("*\r\n") + digits(len(c.Argv)))
+		b.Query += RequestSize(c.Argv)
 		output += int64(c.ReplyStart)
 	} else {
 		output += int64(len(c.Out))
@@ -84,8 +81,14 @@ func (b *Buffers) events() string {
 	return "r"
 }
 
-// bulkSize is how long an argument is on the wire.
-func bulkSize(n int) int64 { return int64(len("$\r\n\r\n") + digits(n) + n) }
+// RequestSize is the length of a command as an array of bulk strings.
+func RequestSize(argv [][]byte) int64 {
+	size := len("*\r\n") + digits(len(argv))
+	for _, a := range argv {
+		size += len("$\r\n\r\n") + digits(len(a)) + len(a)
+	}
+	return int64(size)
+}
 
 func digits(n int) (d int) {
 	for d = 1; n >= 10; n /= 10 {

@@ -47,10 +47,14 @@ func (r *Registry) Add(c *Conn) {
 }
 
 // Remove unregisters a client.
-func (r *Registry) Remove(c *Conn) {
-	if i := slices.Index(r.All, c); i >= 0 {
-		r.All = slices.Delete(r.All, i, i+1)
+func (r *Registry) Remove(c *Conn) { r.All = Without(r.All, c) }
+
+// Without removes the first occurrence of a client from a list, in place.
+func Without(list []*Conn, c *Conn) []*Conn {
+	if i := slices.Index(list, c); i >= 0 {
+		return slices.Delete(list, i, i+1)
 	}
+	return list
 }
 
 // Count returns how many clients match.

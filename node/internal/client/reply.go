@@ -106,6 +106,34 @@ func (c *Conn) Texts(list []string) {
 	}
 }
 
+// Bulks is Texts for byte slices.
+func (c *Conn) Bulks(list [][]byte) {
+	c.Array(len(list))
+	for _, b := range list {
+		c.Bulk(b)
+	}
+}
+
+// TextSet replies with a set of bulk strings.
+func (c *Conn) TextSet(list []string) {
+	c.Set(len(list))
+	for _, t := range list {
+		c.Text(t)
+	}
+}
+
+// TextField replies with one pair of a map.
+func (c *Conn) TextField(name, value string) {
+	c.Text(name)
+	c.Text(value)
+}
+
+// IntField is TextField for an integer.
+func (c *Conn) IntField(name string, n int64) {
+	c.Text(name)
+	c.Int(n)
+}
+
 // Double replies with a double, in RESP2 a bulk string.
 func (c *Conn) Double(f float64) {
 	if c.Proto == 3 {
@@ -142,8 +170,6 @@ func (c *Conn) DeferredAs(header func(n int), elements func() int) {
 // SubcommandSyntaxError mirrors networking.c:addReplySubcommandSyntaxError.
 func (c *Conn) SubcommandSyntaxError() {
 	sub := cstr.String(c.Argv[1])
-	if len(sub) > 128 {
-		sub = sub[:128]
-	}
+	sub = sub[:min(len(sub), 128)]
 	c.Err("ERR unknown subcommand or wrong number of arguments for '" + sub + "'. Try " + strings.ToUpper(string(c.Argv[0])) + " HELP.")
 }

@@ -16,7 +16,7 @@ import (
 // Commands returns the handlers of this package, by full command name.
 func Commands() map[string]func(*env.Env, *client.Conn) {
 	return map[string]func(*env.Env, *client.Conn){
-		"command":                 func(_ *env.Env, c *client.Conn) { commandInfos(c) },
+		"command":                 commandInfos,
 		"command|count":           func(_ *env.Env, c *client.Conn) { c.Int(int64(len(table.All()))) },
 		"command|info":            commandInfo,
 		"command|docs":            commandDocs,
@@ -26,7 +26,7 @@ func Commands() map[string]func(*env.Env, *client.Conn) {
 	}
 }
 
-func commandInfos(c *client.Conn) {
+func commandInfos(_ *env.Env, c *client.Conn) {
 	c.Array(len(table.All()))
 	for _, cmd := range table.All() {
 		replyInfo(c, cmd)
@@ -35,7 +35,7 @@ func commandInfos(c *client.Conn) {
 
 func commandInfo(e *env.Env, c *client.Conn) {
 	if len(c.Argv) == 2 {
-		commandInfos(c)
+		commandInfos(e, c)
 		return
 	}
 	c.Array(len(c.Argv) - 2)
@@ -65,10 +65,7 @@ func replyInfo(c *client.Conn, cmd *table.Command) {
 	c.Int(int64(cmd.LastKey))
 	c.Int(int64(cmd.KeyStep))
 	statusSet(c, cmd.Categories)
-	c.Set(len(cmd.Tips))
-	for _, t := range cmd.Tips {
-		c.Text(t)
-	}
+	c.TextSet(cmd.Tips)
 	c.Set(len(cmd.Specs))
 	for i := range cmd.Specs {
 		replySpec(c, &cmd.Specs[i])
@@ -86,16 +83,14 @@ func replyInfo(c *client.Conn, cmd *table.Command) {
 func replySpec(c *client.Conn, s *table.Spec) {
 	c.Map(3 + cstr.BoolInt(s.Notes != ""))
 	if s.Notes != "" {
-		c.Text("notes")
-		c.Text(s.Notes)
+		c.TextField("notes", s.Notes)
 	}
 	c.Text("flags")
 	statusSet(c, s.Flags.Names())
 	part := func(name, kind string, pairs ...any) {
 		c.Text(name)
 		c.Map(2)
-		c.Text("type")
-		c.Text(kind)
+		c.TextField("type", kind)
 		c.Text("spec")
 		c.Map(len(pairs) / 2)
 		for _, p := range pairs {
@@ -135,11 +130,7 @@ func commandDocs(e *env.Env, c *client.Conn) {
 			cmds = append(cmds, cmd)
 		}
 	}
-	c.Map(len(cmds))
-	for _, cmd := range cmds {
-		c.Text(cmd.Name)
-		replyDocs(c, cmd)
-	}
+	replyAllDocs(c, cmds)
 }
 
 // replyDocs mirrors server.c:addReplyCommandDocs.
@@ -148,53 +139,66 @@ func replyDocs(c *client.Conn, cmd *table.Command) {
 	if !ok {
 		panic("node/command: no documentation of " + cmd.Name)
 	}
-	texts := func(pairs ...string) (out [][2]string) {
-		for i := 0; i < len(pairs); i += 2 {
-			if pairs[i+1] != "" {
-				out = append(out, [2]string{pairs[i], pairs[i+1]})
+	replyMap(c, func(m *fields) {
+		m.text("summary", d.Summary)
+		m.text("since", d.Since)
+		m.text("group", d.Group)
+		m.text("complexity", d.Complexity)
+		if m.key("module", cmd.Has(table.Module)) {
+			c.Text(compat.Module)
+		}
+		if m.key("doc_flags", d.DocFlags != nil) {
+			statusSet(c, d.DocFlags)
+		}
+		m.text("deprecated_since", d.DeprecatedSince)
+		m.text("replaced_by", d.ReplacedBy)
+		if m.key("history", d.History != nil) {
+			c.Set(len(d.History))
+			for _, h := range d.History {
+				c.Texts(h[:])
 			}
 		}
-		return out
-	}
-	module := ""
-	if cmd.Has(table.Module) {
-		module = compat.Module
-	}
-	head := texts("summary", d.Summary, "since", d.Since, "group", d.Group, "complexity", d.Complexity, "module", module)
-	tail := texts("deprecated_since", d.DeprecatedSince, "replaced_by", d.ReplacedBy)
-	c.Map(len(head) + len(tail) + cstr.BoolInt(d.DocFlags != nil) + cstr.BoolInt(d.History != nil) + cstr.BoolInt(d.Arguments != nil) + cstr.BoolInt(cmd.Container()))
-	for _, p := range head {
-		c.Text(p[0])
-		c.Text(p[1])
-	}
-	if d.DocFlags != nil {
-		c.Text("doc_flags")
-		statusSet(c, d.DocFlags)
-	}
-	for _, p := range tail {
-		c.Text(p[0])
-		c.Text(p[1])
-	}
-	if d.History != nil {
-		c.Text("history")
-		c.Set(len(d.History))
-		for _, h := range d.History {
-			c.Array(2)
-			c.Text(h[0])
-			c.Text(h[1])
+		if m.key("arguments", d.Arguments != nil) {
+			replyArgs(c, d.Arguments)
 		}
-	}
-	if d.Arguments != nil {
-		c.Text("arguments")
-		replyArgs(c, d.Arguments)
-	}
-	if cmd.Container() {
-		c.Text("subcommands")
-		c.Map(len(cmd.SubCommands()))
-		for _, s := range cmd.SubCommands() {
-			c.Text(s.Name)
-			replyDocs(c, s)
+		if m.key("subcommands", cmd.Container()) {
+			replyAllDocs(c, cmd.SubCommands())
 		}
+	})
+}
+
+func replyAllDocs(c *client.Conn, cmds []*table.Command) {
+	c.Map(len(cmds))
+	for _, cmd := range cmds {
+		c.Text(cmd.Name)
+		replyDocs(c, cmd)
+	}
+}
+
+// fields counts the pairs of a map whose fields are optional.
+type fields struct {
+	c *client.Conn
+	n int
+}
+
+func replyMap(c *client.Conn, write func(m *fields)) {
+	m := fields{c: c}
+	c.DeferredAs(c.Map, func() int { write(&m); return m.n })
+}
+
+// key begins a pair if it is present. The caller then writes the value.
+func (m *fields) key(name string, present bool) bool {
+	if present {
+		m.n++
+		m.c.Text(name)
+	}
+	return present
+}
+
+// text writes a pair, unless its value is empty.
+func (m *fields) text(name, value string) {
+	if m.key(name, value != "") {
+		m.c.Text(value)
 	}
 }
 
@@ -203,38 +207,28 @@ func replyArgs(c *client.Conn, args []commands.Arg) {
 	c.Array(len(args))
 	for _, a := range args {
 		group := a.Type == "oneof" || a.Type == "block"
-		c.Map(3 + cstr.BoolInt(a.KeySpecIndex != nil) + cstr.BoolInt(a.Token != nil) + cstr.BoolInt(a.Summary != "") +
-			cstr.BoolInt(a.Since != "") + cstr.BoolInt(a.DeprecatedSince != "") + cstr.BoolInt(a.Flags != nil))
-		c.Text("name")
-		c.Text(a.Name)
-		c.Text("type")
-		c.Text(a.Type)
-		if !group {
-			c.Text("display_text")
-			c.Text(a.DisplayText)
-		}
-		if a.KeySpecIndex != nil {
-			c.Text("key_spec_index")
-			c.Int(int64(*a.KeySpecIndex))
-		}
-		if a.Token != nil {
-			c.Text("token")
-			c.Text(*a.Token)
-		}
-		for _, p := range [][2]string{{"summary", a.Summary}, {"since", a.Since}, {"deprecated_since", a.DeprecatedSince}} {
-			if p[1] != "" {
-				c.Text(p[0])
-				c.Text(p[1])
+		replyMap(c, func(m *fields) {
+			m.text("name", a.Name)
+			m.text("type", a.Type)
+			if m.key("display_text", !group) {
+				c.Text(a.DisplayText)
 			}
-		}
-		if a.Flags != nil {
-			c.Text("flags")
-			statusSet(c, a.Flags)
-		}
-		if group {
-			c.Text("arguments")
-			replyArgs(c, a.Arguments)
-		}
+			if m.key("key_spec_index", a.KeySpecIndex != nil) {
+				c.Int(int64(*a.KeySpecIndex))
+			}
+			if m.key("token", a.Token != nil) {
+				c.Text(*a.Token)
+			}
+			m.text("summary", a.Summary)
+			m.text("since", a.Since)
+			m.text("deprecated_since", a.DeprecatedSince)
+			if m.key("flags", a.Flags != nil) {
+				statusSet(c, a.Flags)
+			}
+			if m.key("arguments", group) {
+				replyArgs(c, a.Arguments)
+			}
+		})
 	}
 }
 
@@ -262,19 +256,13 @@ func commandList(_ *env.Env, c *client.Conn) {
 	}
 	var names []string
 	for _, cmd := range table.All() {
-		if keep(cmd) {
-			names = append(names, cmd.Name)
-		}
-		for _, s := range cmd.SubCommands() {
-			if keep(s) {
-				names = append(names, s.Name)
+		for _, x := range append([]*table.Command{cmd}, cmd.SubCommands()...) {
+			if keep(x) {
+				names = append(names, x.Name)
 			}
 		}
 	}
-	c.Array(len(names))
-	for _, n := range names {
-		c.Text(n)
-	}
+	c.Texts(names)
 }
 
 func commandGetKeys(e *env.Env, c *client.Conn, withFlags bool) {

@@ -129,8 +129,7 @@ func bitfield(ks *Keyspace, c *client.Conn, readOnly bool) {
 		c.Int(value)
 	}
 	if changes > 0 {
-		ks.modifiedBy(key, changes)
-		ks.Notify(event.String, "setbit", key)
+		ks.updated(key, changes, event.String, "setbit")
 	}
 }
 

@@ -20,8 +20,7 @@ func bitPos(ks *Keyspace, c *client.Conn) {
 		c.Err("ERR The bit argument must be 1 or 0.")
 		return
 	}
-	var start, end int64
-	unit := int64(8)
+	start, end, unit := int64(0), int64(-1), int64(8)
 	if n := len(c.Argv); n > 6 {
 		c.SyntaxError()
 		return
@@ -29,13 +28,8 @@ func bitPos(ks *Keyspace, c *client.Conn) {
 		if start, ok = c.IntArg(c.Argv[3]); !ok {
 			return
 		}
-		if n == 6 {
-			if table.IsOption(c.Argv[5], "bit") {
-				unit = 1
-			} else if !table.IsOption(c.Argv[5], "byte") {
-				c.SyntaxError()
-				return
-			}
+		if unit, ok = rangeUnit(c, 5); !ok {
+			return
 		}
 		if n > 4 {
 			if end, ok = c.IntArg(c.Argv[4]); !ok {
@@ -43,30 +37,16 @@ func bitPos(ks *Keyspace, c *client.Conn) {
 			}
 		}
 	}
-	o, ok := ks.lookup(c, c.Argv[1], store.String)
-	if !ok {
-		return
-	}
+	o := ks.readOr(c, store.String, func(c *client.Conn) { c.Int(-bit) })
 	if o == nil {
-		c.Int(-bit)
 		return
 	}
-	size := int64(len(o.Str)) * 8 / unit
-	if len(c.Argv) < 5 {
-		end = size - 1
-	}
-	if start < 0 {
-		start = max(start+size, 0)
-	}
-	if end < 0 && len(c.Argv) > 3 {
-		end = max(end+size, 0)
-	}
-	end = min(end, size-1)
-	if start > end {
+	from, to := stringSpan(start, end, int64(len(o.Str))*8/unit)
+	if from == to {
 		c.Int(-1)
 		return
 	}
-	at := firstBit(o.Str, start*unit, (end+1)*unit, byte(bit))
+	at := firstBit(o.Str, from*unit, to*unit, byte(bit))
 	if at < 0 && bit == 0 && len(c.Argv) < 5 {
 		at = int64(len(o.Str)) * 8 // the string is treated as zero-padded
 	}

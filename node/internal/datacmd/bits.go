@@ -50,8 +50,7 @@ func setBit(ks *Keyspace, c *client.Conn) {
 		*b |= mask
 	}
 	if grown || old != (bit == 1) {
-		ks.Modified(c.Argv[1])
-		ks.Notify(event.String, "setbit", c.Argv[1])
+		ks.updated(c.Argv[1], 1, event.String, "setbit")
 	}
 	c.Int(int64(cstr.BoolInt(old)))
 }
@@ -70,9 +69,8 @@ func getBit(ks *Keyspace, c *client.Conn) {
 
 // bitCount mirrors bitops.c:bitcountCommand.
 func bitCount(ks *Keyspace, c *client.Conn) {
-	var start, end int64
-	ranged, inBits := len(c.Argv) > 2, false
-	if ranged {
+	start, end, unit := int64(0), int64(-1), int64(8)
+	if len(c.Argv) > 2 {
 		if len(c.Argv) != 4 && len(c.Argv) != 5 {
 			c.SyntaxError()
 			return
@@ -84,52 +82,38 @@ func bitCount(ks *Keyspace, c *client.Conn) {
 		if end, ok = c.IntArg(c.Argv[3]); !ok {
 			return
 		}
-		if len(c.Argv) == 5 {
-			switch table.Option(c.Argv[4]) {
-			case "bit":
-				inBits = true
-			case "byte":
-			default:
-				c.SyntaxError()
-				return
-			}
+		if unit, ok = rangeUnit(c, 4); !ok {
+			return
 		}
 	}
 	o, ok := ks.lookup(c, c.Argv[1], store.String)
 	if !ok {
 		return
 	}
-	if o == nil {
+	var from, to int64
+	if o != nil && !(start < 0 && end < 0 && start > end) {
+		from, to = stringSpan(start, end, int64(len(o.Str))*8/unit)
+	}
+	if from == to {
 		c.Int(0)
 		return
 	}
-	unit := int64(8)
-	if inBits {
-		unit = 1
-	}
-	n := int64(len(o.Str)) * 8 / unit
-	if !ranged {
-		start, end = 0, n-1
-	}
-	if start < 0 && end < 0 && start > end {
-		c.Int(0)
-		return
-	}
-	if start < 0 {
-		start = max(start+n, 0)
-	}
-	if end < 0 {
-		end = max(end+n, 0)
-	}
-	end = min(end, n-1)
-	if start > end {
-		c.Int(0)
-		return
-	}
-	first, last := start*unit, end*unit+unit-1
+	first, last := from*unit, to*unit-1
 	b := o.Str[first>>3 : last>>3+1]
 	outside := bits.OnesCount8(b[0]&^(0xff>>(first&7))) + bits.OnesCount8(b[len(b)-1]&(0x7f>>(last&7)))
 	c.Int(int64(onesIn(b) - outside))
+}
+
+// rangeUnit parses the optional BIT or BYTE at index i, and returns the unit in bits.
+func rangeUnit(c *client.Conn, i int) (unit int64, ok bool) {
+	if i >= len(c.Argv) {
+		return 8, true
+	}
+	inBits, ok := c.EitherArg(c.Argv[i], "bit", "byte")
+	if inBits {
+		return 1, ok
+	}
+	return 8, ok
 }
 
 func onesIn(b []byte) (n int) {

@@ -6,11 +6,12 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/internal/event"
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
-// blockingForm describes a blocking command that pops from the first non-empty key.
+// blockingForm describes a command that pops from the first non-empty key.
 type blockingForm struct {
 	kind store.Kind
 	keys [][]byte
@@ -23,7 +24,7 @@ type blockingForm struct {
 	none func(c *client.Conn)
 }
 
-// takeOrWait pops from the first key that exists, or blocks until one is ready and then reruns the command. Mirrors
+// takeOrWait pops from the first key that exists, or, for a blocking command, waits until one is ready and then reruns it. Mirrors
 // t_list.c:blockingPopGenericCommand.
 func (ks *Keyspace) takeOrWait(c *client.Conn, f blockingForm) {
 	var keys []string
@@ -37,7 +38,7 @@ func (ks *Keyspace) takeOrWait(c *client.Conn, f blockingForm) {
 		}
 		keys = append(keys, string(k))
 	}
-	if c.Has(client.DenyBlocking) {
+	if c.Has(client.DenyBlocking) || !c.Cmd.Has(table.Blocking) {
 		f.none(c)
 		return
 	}
@@ -77,87 +78,88 @@ func bzpop(ks *Keyspace, c *client.Conn, highest bool) {
 	}
 }
 
-// manyArgs parses the arguments of BLMPOP or BZMPOP: first those of LMPOP or ZMPOP, then the leading timeout.
-func (ks *Keyspace) manyArgs(c *client.Conn, first, second string) (f blockingForm, where string, count int64, ok bool) {
-	all := c.Argv
-	c.Argv = c.Argv[1:]
-	f.keys, where, count, ok = mpopArgs(c, first, second)
-	c.Argv = all
+// mpopArgs parses the arguments of LMPOP or ZMPOP: numkeys, the keys, the end to take from (first or second) and COUNT. For their blocking
+// forms it then parses the leading timeout.
+func (ks *Keyspace) mpopArgs(c *client.Conn, first, second string) (f blockingForm, isFirst bool, count int64, ok bool) {
+	blocks := c.Cmd.Has(table.Blocking)
+	argv := c.Argv[cstr.BoolInt(blocks):]
+	n, ok := c.RangeArg(argv[1], 1, "numkeys should be greater than 0")
 	if !ok {
-		return f, "", 0, false
+		return f, false, 0, false
 	}
-	f.until, ok = ks.timeoutArg(c, c.Argv[1])
-	f.none = (*client.Conn).NullArray
-	return f, where, count, ok
+	if n >= int64(len(argv)-2) {
+		c.SyntaxError()
+		return f, false, 0, false
+	}
+	at := int(n) + 2
+	f.keys, f.none = argv[2:at], (*client.Conn).NullArray
+	isFirst, ok = c.EitherArg(argv[at], first, second)
+	for i := at + 1; ok && i < len(argv); i += 2 {
+		if count != 0 || !table.IsOption(argv[i], "count") || i+1 == len(argv) {
+			c.SyntaxError()
+			return f, false, 0, false
+		}
+		count, ok = c.RangeArg(argv[i+1], 1, "count should be greater than 0")
+	}
+	if ok && blocks {
+		f.until, ok = ks.timeoutArg(c, c.Argv[1])
+	}
+	return f, isFirst, max(count, 1), ok
 }
 
-// blmpop mirrors t_list.c:blmpopCommand.
-func blmpop(ks *Keyspace, c *client.Conn) {
-	f, where, count, ok := ks.manyArgs(c, "left", "right")
+// lmpop mirrors t_list.c:lmpopGenericCommand, for LMPOP and BLMPOP.
+func lmpop(ks *Keyspace, c *client.Conn) {
+	f, head, count, ok := ks.mpopArgs(c, "left", "right")
 	if !ok {
 		return
 	}
 	f.kind = store.List
 	f.take = func(ks *Keyspace, c *client.Conn, k []byte, o *store.Object) {
-		items := ks.takeMany(k, o, where == "left", count)
+		items := ks.takeMany(k, o, head, count)
 		c.Array(2)
 		c.Bulk(k)
-		c.Array(len(items))
-		for _, it := range items {
-			c.Bulk(it)
-		}
+		c.Bulks(items)
 	}
 	ks.takeOrWait(c, f)
 }
 
-// bzmpop mirrors t_zset.c:bzmpopCommand.
-func bzmpop(ks *Keyspace, c *client.Conn) {
-	f, where, count, ok := ks.manyArgs(c, "min", "max")
+// zmpop mirrors t_zset.c:zmpopGenericCommand, for ZMPOP and BZMPOP. They are propagated as ZPOPMIN or ZPOPMAX.
+func zmpop(ks *Keyspace, c *client.Conn) {
+	f, highest, count, ok := ks.mpopArgs(c, "max", "min")
 	if !ok {
 		return
 	}
 	f.kind = store.SortedSet
 	f.take = func(ks *Keyspace, c *client.Conn, k []byte, o *store.Object) {
-		zmpopReply(c, k, ks.zpopMany(k, o.ZSet, where == "max", count))
+		ks.propagation.Replace(strings.ToUpper(zpopName(highest)), k, cstr.FormatInt(min(count, int64(o.Len()))))
+		ms := ks.zpopFrom(k, o.ZSet, highest, count)
+		c.Array(2)
+		c.Bulk(k)
+		c.Array(len(ms))
+		for _, m := range ms {
+			c.Array(2)
+			c.Text(m.Member)
+			c.Double(m.Score)
+		}
 	}
 	ks.takeOrWait(c, f)
 }
 
 // lmove mirrors t_list.c:lmoveCommand and blmoveCommand.
 func lmove(ks *Keyspace, c *client.Conn) {
-	var ends [2]bool // whether each end is the left one
-	for i, arg := range c.Argv[3:5] {
-		switch table.Option(arg) {
-		case "left":
-			ends[i] = true
-		case "right":
-		default:
-			c.SyntaxError()
-			return
+	if fromHead, ok := c.EitherArg(c.Argv[3], "left", "right"); ok {
+		if toHead, ok := c.EitherArg(c.Argv[4], "left", "right"); ok {
+			ks.moveOrWait(c, fromHead, toHead)
 		}
 	}
+}
+
+// moveOrWait mirrors t_list.c:blmoveGenericCommand. A blocking command ends with its timeout.
+func (ks *Keyspace) moveOrWait(c *client.Conn, fromHead, toHead bool) {
+	until, ok := int64(0), true
 	if c.Cmd.Has(table.Blocking) {
-		ks.moveOrWait(c, ends[0], ends[1], 5)
-		return
+		until, ok = ks.timeoutArg(c, c.Argv[len(c.Argv)-1])
 	}
-	ks.moveNow(c, ends[0], ends[1])
-}
-
-// moveNow mirrors t_list.c:lmoveGenericCommand.
-func (ks *Keyspace) moveNow(c *client.Conn, fromHead, toHead bool) {
-	o, ok := ks.lookupWrite(c, c.Argv[1], store.List)
-	switch {
-	case !ok:
-	case o == nil:
-		c.Null()
-	default:
-		ks.move(c, c.Argv[1], c.Argv[2], o, fromHead, toHead)
-	}
-}
-
-// moveOrWait mirrors t_list.c:blmoveGenericCommand; at is the index of the timeout.
-func (ks *Keyspace) moveOrWait(c *client.Conn, fromHead, toHead bool, at int) {
-	until, ok := ks.timeoutArg(c, c.Argv[at])
 	if !ok {
 		return
 	}

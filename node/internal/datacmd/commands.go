@@ -2,6 +2,7 @@ package datacmd
 
 import (
 	"github.com/slotdiff/slotdiff/node/internal/client"
+	"github.com/slotdiff/slotdiff/node/internal/event"
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
@@ -18,10 +19,10 @@ func Commands() map[string]func(*Keyspace, *client.Conn) {
 		"rename":          rename,
 		"renamenx":        rename,
 		"copy":            copyCmd,
-		"object|encoding": objectEncoding,
-		"object|refcount": objectRefcount,
-		"object|idletime": objectIdleTime,
-		"object|freq":     objectFreq,
+		"object|encoding": object(objectEncoding),
+		"object|refcount": object(objectRefcount),
+		"object|idletime": object(objectIdleTime),
+		"object|freq":     object(objectFreq),
 
 		"expire":      func(ks *Keyspace, c *client.Conn) { expire(ks, c, ks.now(), 1000) },
 		"pexpire":     func(ks *Keyspace, c *client.Conn) { expire(ks, c, ks.now(), 1) },
@@ -48,8 +49,8 @@ func Commands() map[string]func(*Keyspace, *client.Conn) {
 		"get":         func(ks *Keyspace, c *client.Conn) { ks.replyString(c, c.Argv[1]) },
 		"set":         set,
 		"setnx":       setNX,
-		"setex":       func(ks *Keyspace, c *client.Conn) { setWithTTL(ks, c, 1000) },
-		"psetex":      func(ks *Keyspace, c *client.Conn) { setWithTTL(ks, c, 1) },
+		"setex":       func(ks *Keyspace, c *client.Conn) { setWithTTL(ks, c, "ex") },
+		"psetex":      func(ks *Keyspace, c *client.Conn) { setWithTTL(ks, c, "px") },
 		"getset":      getSet,
 		"getdel":      getDel,
 		"getex":       getEx,
@@ -57,7 +58,7 @@ func Commands() map[string]func(*Keyspace, *client.Conn) {
 		"mset":        mset,
 		"msetnx":      mset,
 		"append":      appendCmd,
-		"strlen":      strlen,
+		"strlen":      length(store.String),
 		"substr":      getRange,
 		"getrange":    getRange,
 		"setrange":    setRange,
@@ -95,7 +96,7 @@ func Commands() map[string]func(*Keyspace, *client.Conn) {
 		"rpushx": func(ks *Keyspace, c *client.Conn) { push(ks, c, false, false) },
 		"lpop":   func(ks *Keyspace, c *client.Conn) { pop(ks, c, true) },
 		"rpop":   func(ks *Keyspace, c *client.Conn) { pop(ks, c, false) },
-		"llen":   llen,
+		"llen":   length(store.List),
 		"lmpop":  lmpop,
 		"lrange": lrange,
 
@@ -108,12 +109,12 @@ func Commands() map[string]func(*Keyspace, *client.Conn) {
 
 		"blpop":      func(ks *Keyspace, c *client.Conn) { blockingPop(ks, c, true) },
 		"brpop":      func(ks *Keyspace, c *client.Conn) { blockingPop(ks, c, false) },
-		"blmpop":     blmpop,
+		"blmpop":     lmpop,
 		"bzpopmin":   func(ks *Keyspace, c *client.Conn) { bzpop(ks, c, false) },
 		"bzpopmax":   func(ks *Keyspace, c *client.Conn) { bzpop(ks, c, true) },
-		"bzmpop":     bzmpop,
-		"rpoplpush":  func(ks *Keyspace, c *client.Conn) { ks.moveNow(c, false, true) },
-		"brpoplpush": func(ks *Keyspace, c *client.Conn) { ks.moveOrWait(c, false, true, 3) },
+		"bzmpop":     zmpop,
+		"rpoplpush":  func(ks *Keyspace, c *client.Conn) { ks.moveOrWait(c, false, true) },
+		"brpoplpush": func(ks *Keyspace, c *client.Conn) { ks.moveOrWait(c, false, true) },
 		"lmove":      lmove,
 		"blmove":     lmove,
 
@@ -122,8 +123,8 @@ func Commands() map[string]func(*Keyspace, *client.Conn) {
 		"hsetnx":       hsetNX,
 		"hget":         hget,
 		"hmget":        hmget,
-		"hdel":         hdel,
-		"hlen":         hlen,
+		"hdel":         func(ks *Keyspace, c *client.Conn) { removeMembers(ks, c, store.Hash, event.Hash) },
+		"hlen":         length(store.Hash),
 		"hexists":      hexists,
 		"hstrlen":      hstrlen,
 		"hgetall":      func(ks *Keyspace, c *client.Conn) { hgetall(ks, c, true, true) },
@@ -132,25 +133,23 @@ func Commands() map[string]func(*Keyspace, *client.Conn) {
 		"hincrby":      hincrBy,
 		"hincrbyfloat": hincrByFloat,
 
-		"hexpire":     func(ks *Keyspace, c *client.Conn) { hexpire(ks, c, ks.now(), 1000) },
-		"hpexpire":    func(ks *Keyspace, c *client.Conn) { hexpire(ks, c, ks.now(), 1) },
-		"hexpireat":   func(ks *Keyspace, c *client.Conn) { hexpire(ks, c, 0, 1000) },
-		"hpexpireat":  func(ks *Keyspace, c *client.Conn) { hexpire(ks, c, 0, 1) },
-		"httl":        func(ks *Keyspace, c *client.Conn) { httl(ks, c, ks.now(), true) },
-		"hpttl":       func(ks *Keyspace, c *client.Conn) { httl(ks, c, ks.now(), false) },
-		"hexpiretime": func(ks *Keyspace, c *client.Conn) { httl(ks, c, 0, true) },
-		"hpexpiretime": func(ks *Keyspace, c *client.Conn) {
-			httl(ks, c, 0, false)
-		},
-		"hpersist": hpersist,
+		"hexpire":      func(ks *Keyspace, c *client.Conn) { hexpire(ks, c, ks.now(), 1000) },
+		"hpexpire":     func(ks *Keyspace, c *client.Conn) { hexpire(ks, c, ks.now(), 1) },
+		"hexpireat":    func(ks *Keyspace, c *client.Conn) { hexpire(ks, c, 0, 1000) },
+		"hpexpireat":   func(ks *Keyspace, c *client.Conn) { hexpire(ks, c, 0, 1) },
+		"httl":         func(ks *Keyspace, c *client.Conn) { httl(ks, c, ks.now(), true) },
+		"hpttl":        func(ks *Keyspace, c *client.Conn) { httl(ks, c, ks.now(), false) },
+		"hexpiretime":  func(ks *Keyspace, c *client.Conn) { httl(ks, c, 0, true) },
+		"hpexpiretime": func(ks *Keyspace, c *client.Conn) { httl(ks, c, 0, false) },
+		"hpersist":     hpersist,
 
 		"hsetex":  hsetex,
 		"hgetex":  hgetex,
 		"hgetdel": hgetdel,
 
 		"sadd":       sadd,
-		"srem":       srem,
-		"scard":      scard,
+		"srem":       func(ks *Keyspace, c *client.Conn) { removeMembers(ks, c, store.Set, event.Set) },
+		"scard":      length(store.Set),
 		"sismember":  sismember,
 		"smismember": smismember,
 		"smembers":   smembers,
@@ -169,19 +168,17 @@ func Commands() map[string]func(*Keyspace, *client.Conn) {
 		"hrandfield":  func(ks *Keyspace, c *client.Conn) { randomElements(ks, c, store.Hash, "withvalues") },
 		"zrandmember": func(ks *Keyspace, c *client.Conn) { randomElements(ks, c, store.SortedSet, "withscores") },
 
-		"zadd":    func(ks *Keyspace, c *client.Conn) { zadd(ks, c, false) },
-		"zincrby": func(ks *Keyspace, c *client.Conn) { zadd(ks, c, true) },
-		"zscore":  zscore,
-		"zmscore": zmscore,
-		"zcard":   zcard,
-		"zrem":    zrem,
-		"zrank":   func(ks *Keyspace, c *client.Conn) { zrank(ks, c, false) },
-		"zrevrank": func(ks *Keyspace, c *client.Conn) {
-			zrank(ks, c, true)
-		},
-		"zpopmin": func(ks *Keyspace, c *client.Conn) { zpop(ks, c, false) },
-		"zpopmax": func(ks *Keyspace, c *client.Conn) { zpop(ks, c, true) },
-		"zmpop":   zmpop,
+		"zadd":     func(ks *Keyspace, c *client.Conn) { zadd(ks, c, false) },
+		"zincrby":  func(ks *Keyspace, c *client.Conn) { zadd(ks, c, true) },
+		"zscore":   zscore,
+		"zmscore":  zmscore,
+		"zcard":    length(store.SortedSet),
+		"zrem":     func(ks *Keyspace, c *client.Conn) { removeMembers(ks, c, store.SortedSet, event.ZSet) },
+		"zrank":    func(ks *Keyspace, c *client.Conn) { zrank(ks, c, false) },
+		"zrevrank": func(ks *Keyspace, c *client.Conn) { zrank(ks, c, true) },
+		"zpopmin":  func(ks *Keyspace, c *client.Conn) { zpop(ks, c, false) },
+		"zpopmax":  func(ks *Keyspace, c *client.Conn) { zpop(ks, c, true) },
+		"zmpop":    zmpop,
 
 		"zrange":           func(ks *Keyspace, c *client.Conn) { zrange(ks, c, 1, false, byAuto, false, false) },
 		"zrangestore":      func(ks *Keyspace, c *client.Conn) { zrange(ks, c, 2, true, byAuto, false, false) },
@@ -220,7 +217,7 @@ func Commands() map[string]func(*Keyspace, *client.Conn) {
 		"georadiusbymember":    func(ks *Keyspace, c *client.Conn) { ks.geoRadius(c, true, true) },
 		"georadiusbymember_ro": func(ks *Keyspace, c *client.Conn) { ks.geoRadius(c, true, false) },
 
-		"xlen":      xlen,
+		"xlen":      length(store.Stream),
 		"xrange":    func(ks *Keyspace, c *client.Conn) { xrange(ks, c, c.Argv[2], c.Argv[3], false) },
 		"xrevrange": func(ks *Keyspace, c *client.Conn) { xrange(ks, c, c.Argv[3], c.Argv[2], true) },
 

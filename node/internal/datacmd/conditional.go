@@ -34,12 +34,8 @@ func meetsCondition(c *client.Conn, value []byte, compare string, match []byte) 
 }
 
 func digestCmd(ks *Keyspace, c *client.Conn) {
-	if o, ok := ks.lookup(c, c.Argv[1], store.String); ok {
-		if o == nil {
-			c.Null()
-		} else {
-			c.Text(stringDigest(o.Str))
-		}
+	if o := ks.readOr(c, store.String, (*client.Conn).Null); o != nil {
+		c.Text(stringDigest(o.Str))
 	}
 }
 
@@ -73,23 +69,18 @@ func delEx(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	if met {
-		ks.DB.Delete(key)
-		ks.propagation.Replace("DEL", key)
-		ks.Deleted(key)
+		ks.deleteAs("DEL", key)
 	}
 	c.Int(int64(cstr.BoolInt(met)))
 }
 
 // msetEx mirrors t_string.c:msetexCommand.
 func msetEx(ks *Keyspace, c *client.Conn) {
-	n, ok := c.RangeArg(c.Argv[1], 1, "invalid numkeys value")
-	switch {
-	case !ok:
+	n, ok := c.BoundedArg(c.Argv[1], 1, math.MaxInt32, "invalid numkeys value")
+	if !ok {
 		return
-	case n > math.MaxInt32:
-		c.Err("ERR invalid numkeys value")
-		return
-	case n*2+2 > int64(len(c.Argv)):
+	}
+	if n*2+2 > int64(len(c.Argv)) {
 		c.Err("ERR wrong number of key-value pairs")
 		return
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/listpack"
@@ -14,9 +13,8 @@ import (
 
 // DebugPopulate mirrors the POPULATE part of debug.c:debugCommand.
 func (ks *Keyspace) DebugPopulate(c *client.Conn) {
-	count, ok := table.ParseInt(c.Argv[2])
-	if !ok || count < 0 {
-		c.Err("ERR value is out of range, must be positive")
+	count, ok := c.RangeArg(c.Argv[2], 0, notPositive)
+	if !ok {
 		return
 	}
 	prefix := "key"
@@ -25,8 +23,7 @@ func (ks *Keyspace) DebugPopulate(c *client.Conn) {
 	}
 	size := int64(0)
 	if len(c.Argv) > 4 {
-		if size, ok = table.ParseInt(c.Argv[4]); !ok || size < 0 || size > 1<<20 {
-			c.Err("ERR value is out of range, must be positive")
+		if size, ok = c.BoundedArg(c.Argv[4], 0, 1<<20, notPositive); !ok {
 			return
 		}
 	}
@@ -50,7 +47,7 @@ func (ks *Keyspace) DebugPopulate(c *client.Conn) {
 func (ks *Keyspace) DebugObject(c *client.Conn) {
 	o := ks.DB.Held(string(c.Argv[2]))
 	if o == nil {
-		c.Err("ERR no such key")
+		c.Err(noSuchKey)
 		return
 	}
 	encoder := rdb.NewEncoder()
@@ -99,7 +96,7 @@ func (ks *Keyspace) DebugString(c *client.Conn) {
 	o := ks.DB.Held(string(c.Argv[2]))
 	switch {
 	case o == nil:
-		c.Err("ERR no such key")
+		c.Err(noSuchKey)
 	case o.Kind != store.String || o.EncodingName(ks.DB.Limits) == "int":
 		c.Err("ERR Not an sds encoded string.")
 	default:

@@ -58,14 +58,11 @@ func expire(ks *Keyspace, c *client.Conn, base, unit int64) {
 		return
 	}
 	if ks.alreadyExpired(when) {
-		ks.DB.Delete(key)
-		ks.propagation.Replace(propagate.Del(ks.Settings.LazyFreeLazyExpire), key)
-		ks.Deleted(key)
+		ks.deleteAs(propagate.Del(ks.Settings.LazyFreeLazyExpire), key)
 	} else {
 		ks.DB.SetExpire(o, max(when, 0))
 		ks.propagation.Replace("PEXPIREAT", append([][]byte{key, cstr.FormatInt(when)}, c.Argv[3:]...)...)
-		ks.Modified(key)
-		ks.Notify(event.Generic, "expire", key)
+		ks.updated(key, 1, event.Generic, "expire")
 	}
 	c.Int(1)
 }
@@ -100,7 +97,6 @@ func persist(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	ks.DB.SetExpire(o, 0)
-	ks.Modified(c.Argv[1])
-	ks.Notify(event.Generic, "persist", c.Argv[1])
+	ks.updated(c.Argv[1], 1, event.Generic, "persist")
 	c.Int(1)
 }

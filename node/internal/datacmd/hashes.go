@@ -3,7 +3,6 @@ package datacmd
 import (
 	"math"
 	"math/big"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
@@ -52,8 +51,7 @@ func hset(ks *Keyspace, c *client.Conn) {
 	for i := 2; i < len(c.Argv); i += 2 {
 		n += cstr.BoolInt(d.SetField(c.Argv[i], c.Argv[i+1], false))
 	}
-	ks.modifiedBy(c.Argv[1], len(c.Argv)/2-1)
-	ks.Notify(event.Hash, "hset", c.Argv[1])
+	ks.updated(c.Argv[1], len(c.Argv)/2-1, event.Hash, "hset")
 	if c.Cmd.Name == "hmset" {
 		c.OK()
 	} else {
@@ -73,8 +71,7 @@ func hsetNX(ks *Keyspace, c *client.Conn) {
 	h.create()
 	h.o.Dict.ExpectFields(c.Argv[2:])
 	h.o.Dict.SetField(c.Argv[2], c.Argv[3], false)
-	ks.Modified(c.Argv[1])
-	ks.Notify(event.Hash, "hset", c.Argv[1])
+	ks.updated(c.Argv[1], 1, event.Hash, "hset")
 	c.Int(1)
 }
 
@@ -104,34 +101,6 @@ func hmget(ks *Keyspace, c *client.Conn) {
 		ks.Notify(event.Hash, "hexpired", h.key)
 		if deleted {
 			ks.Notify(event.Generic, "del", h.key)
-		}
-	}
-}
-
-func hdel(ks *Keyspace, c *client.Conn) {
-	o, ok := ks.lookupWrite(c, c.Argv[1], store.Hash)
-	if !ok {
-		return
-	}
-	n := 0
-	if o != nil {
-		for _, f := range c.Argv[2:] {
-			n += cstr.BoolInt(o.Dict.Delete(f))
-		}
-	}
-	if n > 0 {
-		ks.DB.Timeless(o)
-		ks.afterRemoval(c.Argv[1], o.Dict.Len(), n, event.Hash, "hdel")
-	}
-	c.Int(int64(n))
-}
-
-func hlen(ks *Keyspace, c *client.Conn) {
-	if h, ok := ks.hashRead(c); ok {
-		if h.o == nil {
-			c.Int(0)
-		} else {
-			c.Int(int64(h.o.Dict.Len()))
 		}
 	}
 }
@@ -208,7 +177,7 @@ func (h *hash) setSum(field, value []byte, eventName string) {
 	h.ks.Notify(event.Hash, eventName, h.key)
 }
 
-// hincrByFloat mirrors t_hash.c:hincrbyfloatCommand; for its numbers see incrByFloat.
+// hincrByFloat mirrors t_hash.c:hincrbyfloatCommand.
 func hincrByFloat(ks *Keyspace, c *client.Conn) {
 	by, ok := cstr.ParseLongDouble(c.Argv[3])
 	if !ok {
@@ -234,10 +203,7 @@ func hincrByFloat(ks *Keyspace, c *client.Conn) {
 		c.Err("ERR increment would produce NaN or Infinity")
 		return
 	}
-	out := strings.TrimSuffix(strings.TrimRight(val.Add(val, by).Text('f', 17), "0"), ".")
-	if out == "-0" {
-		out = "0"
-	}
+	out := formatSum(val, by)
 	h.setSum(c.Argv[2], []byte(out), "hincrbyfloat")
 	// The result is propagated, because another server might round the sum differently.
 	ks.propagation.Replace("HSETEX", h.key, []byte("KEEPTTL"), []byte("FIELDS"), []byte("1"), c.Argv[2], []byte(out))

@@ -159,11 +159,7 @@ func parseHexpireArgs(c *client.Conn) (a hexpireArgs, ok bool) {
 
 // fieldCount parses numfields, or replies with the error text wrong.
 func fieldCount(c *client.Conn, arg []byte, wrong string) (int, bool) {
-	n, ok := c.RangeArg(arg, 1, wrong)
-	if ok && n > math.MaxInt32 {
-		c.Err("ERR " + wrong)
-		return 0, false
-	}
+	n, ok := c.BoundedArg(arg, 1, math.MaxInt32, wrong)
 	return int(n), ok
 }
 
@@ -182,14 +178,12 @@ func hexpire(ks *Keyspace, c *client.Conn, base, unit int64) {
 	if !ok {
 		return
 	}
-	c.Array(a.count)
-	first := a.fields + 2
 	if o == nil {
-		for range a.count {
-			c.Int(fieldAbsent)
-		}
+		replyRepeated(c, a.count, fieldAbsent)
 		return
 	}
+	c.Array(a.count)
+	first := a.fields + 2
 	h := hash{ks: ks, key: key, o: o}
 	t := h.timing(when, a.only)
 	var changed [][]byte
@@ -238,6 +232,14 @@ func listedFields(c *client.Conn) ([][]byte, bool) {
 // forever is the reply for a field without a TTL.
 const forever = -1
 
+// fieldExpiry returns when a field expires, and whether it exists. o may be nil.
+func fieldExpiry(o *store.Object, field []byte) (when int64, there bool) {
+	if o == nil {
+		return 0, false
+	}
+	return o.Dict.Time(field)
+}
+
 // httl mirrors t_hash.c:httlGenericCommand. Times count from base.
 func httl(ks *Keyspace, c *client.Conn, base int64, seconds bool) {
 	h, ok := ks.hashRead(c)
@@ -250,12 +252,7 @@ func httl(ks *Keyspace, c *client.Conn, base int64, seconds bool) {
 	}
 	c.Array(len(fields))
 	for _, f := range fields {
-		var when int64
-		there := false
-		if h.o != nil {
-			when, there = h.o.Dict.Time(f)
-		}
-		switch {
+		switch when, there := fieldExpiry(h.o, f); {
 		case !there:
 			c.Int(fieldAbsent)
 		case when == 0:
@@ -283,12 +280,7 @@ func hpersist(ks *Keyspace, c *client.Conn) {
 	c.Array(len(fields))
 	changed := false
 	for _, f := range fields {
-		var when int64
-		there := false
-		if o != nil {
-			when, there = o.Dict.Time(f)
-		}
-		switch {
+		switch when, there := fieldExpiry(o, f); {
 		case !there, when != 0 && when < ks.now():
 			c.Int(fieldAbsent)
 		case when == 0:

@@ -52,8 +52,7 @@ func pfadd(ks *Keyspace, c *client.Conn) {
 	}
 	if changes > 0 {
 		h.Outdate()
-		ks.modifiedBy(key, changes)
-		ks.Notify(event.String, "pfadd", key)
+		ks.updated(key, changes, event.String, "pfadd")
 	}
 	c.Int(int64(min(changes, 1)))
 }
@@ -135,8 +134,7 @@ func pfmerge(ks *Keyspace, c *client.Conn) {
 	}
 	h.Outdate()
 	o.Str, o.Encoding = h, store.Raw
-	ks.Modified(key)
-	ks.Notify(event.String, "pfadd", key)
+	ks.updated(key, 1, event.String, "pfadd")
 	c.OK()
 }
 

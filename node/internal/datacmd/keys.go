@@ -13,6 +13,8 @@ import (
 // NoSuchDB is the error for any database but 0. In standalone mode the node behaves like Redis with "databases 1".
 const NoSuchDB = "ERR DB index is out of range"
 
+const noSuchKey = "ERR no such key"
+
 func del(ks *Keyspace, c *client.Conn) {
 	n := 0
 	for _, k := range c.Argv[1:] {
@@ -49,6 +51,15 @@ func typeCmd(ks *Keyspace, c *client.Conn) {
 	}
 }
 
+// length returns the handler of STRLEN, LLEN, HLEN, SCARD, ZCARD or XLEN.
+func length(kind store.Kind) handler {
+	return func(ks *Keyspace, c *client.Conn) {
+		if o := ks.readOr(c, kind, replyZero); o != nil {
+			c.Int(int64(o.Size()))
+		}
+	}
+}
+
 // keysCmd mirrors db.c:keysCommand. It scans only one slot if the pattern allows that.
 func keysCmd(ks *Keyspace, c *client.Conn) {
 	p := string(c.Argv[1])
@@ -63,10 +74,7 @@ func keysCmd(ks *Keyspace, c *client.Conn) {
 	} else {
 		ks.DB.Each(ks.now(), match)
 	}
-	c.Array(len(names))
-	for _, n := range names {
-		c.Text(n)
-	}
+	c.Texts(names)
 }
 
 // patternSlot returns the slot of all keys that match a pattern, or -1 if they may differ. Mirrors cluster.c:patternHashSlot.
@@ -112,7 +120,7 @@ func randomKey(ks *Keyspace, c *client.Conn) {
 // randomVisible returns a random visible key, or nil if it finds none.
 func (ks *Keyspace) randomVisible() *store.Object {
 	for range 16 {
-		o := ks.DB.Any(func(n int) int { return int(ks.Rand.Uint64() % uint64(n)) })
+		o := ks.DB.Any(ks.randomIndex)
 		if o == nil || ks.Visible(o) {
 			return o
 		}
@@ -147,7 +155,7 @@ func rename(ks *Keyspace, c *client.Conn) {
 	from, to := c.Argv[1], c.Argv[2]
 	o := ks.DB.Lookup(from, ks.now())
 	if o == nil {
-		c.Err("ERR no such key")
+		c.Err(noSuchKey)
 		return
 	}
 	answer := func(n int64) {
@@ -202,11 +210,7 @@ func copyCmd(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	o := ks.lookupRead(from)
-	if o == nil {
-		c.Int(0)
-		return
-	}
-	if ks.DB.Lookup(to, ks.now()) != nil && !replace {
+	if o == nil || ks.DB.Lookup(to, ks.now()) != nil && !replace {
 		c.Int(0)
 		return
 	}
@@ -214,44 +218,38 @@ func copyCmd(ks *Keyspace, c *client.Conn) {
 	c.Int(1)
 }
 
-// objectEncoding replies with the encoding that the value would have in Redis.
-func objectEncoding(ks *Keyspace, c *client.Conn) {
-	o := ks.DB.Peek(c.Argv[2], ks.now())
-	if o == nil {
-		c.Null()
-		return
+// object returns the handler of an OBJECT subcommand. A missing key gets null.
+func object(reply func(ks *Keyspace, c *client.Conn, o *store.Object)) handler {
+	return func(ks *Keyspace, c *client.Conn) {
+		if o := ks.DB.Peek(c.Argv[2], ks.now()); o != nil {
+			reply(ks, c, o)
+		} else {
+			c.Null()
+		}
 	}
+}
+
+// objectEncoding replies with the encoding that the value would have in Redis.
+func objectEncoding(ks *Keyspace, c *client.Conn, o *store.Object) {
 	c.Text(o.EncodingName(ks.DB.Limits))
 }
 
-func objectIdleTime(ks *Keyspace, c *client.Conn) {
-	switch o := ks.DB.Peek(c.Argv[2], ks.now()); {
-	case o == nil:
-		c.Null()
-	case ks.DB.Limits.Frequency:
+func objectIdleTime(ks *Keyspace, c *client.Conn, o *store.Object) {
+	if ks.DB.Limits.Frequency {
 		c.Err("ERR An LFU maxmemory policy is selected, idle time not tracked. " + policyChanged)
-	default:
+	} else {
 		c.Int(ks.DB.Idle(o))
 	}
 }
 
-func objectFreq(ks *Keyspace, c *client.Conn) {
-	switch o := ks.DB.Peek(c.Argv[2], ks.now()); {
-	case o == nil:
-		c.Null()
-	case !ks.DB.Limits.Frequency:
-		c.Err("ERR An LFU maxmemory policy is not selected, access frequency not tracked. " + policyChanged)
-	default:
+func objectFreq(ks *Keyspace, c *client.Conn, o *store.Object) {
+	if ks.DB.Limits.Frequency {
 		c.Int(int64(ks.DB.Count(o)))
+	} else {
+		c.Err("ERR An LFU maxmemory policy is not selected, access frequency not tracked. " + policyChanged)
 	}
 }
 
 const policyChanged = "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust."
 
-func objectRefcount(ks *Keyspace, c *client.Conn) {
-	if ks.DB.Peek(c.Argv[2], ks.now()) == nil {
-		c.Null()
-	} else {
-		c.Int(1)
-	}
-}
+func objectRefcount(_ *Keyspace, c *client.Conn, _ *store.Object) { c.Int(1) }

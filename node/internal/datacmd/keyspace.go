@@ -111,8 +111,7 @@ func (ks *Keyspace) overwritten(key []byte, old, o *store.Object) {
 func (ks *Keyspace) storeResult(dst []byte, o *store.Object, class event.Class, name string) {
 	if o != nil {
 		ks.setKey(dst, o, 0)
-		ks.Modified(dst)
-		ks.Notify(class, name, dst)
+		ks.updated(dst, 1, class, name)
 		ks.signalReady(dst, o)
 	} else if ks.DB.Lookup(dst, ks.now()) != nil {
 		ks.DB.Delete(dst)
@@ -132,8 +131,20 @@ func (ks *Keyspace) modifiedBy(key []byte, n int) {
 
 // Deleted is Modified for a key that the command has deleted.
 func (ks *Keyspace) Deleted(key []byte) {
-	ks.Modified(key)
-	ks.Notify(event.Generic, "del", key)
+	ks.updated(key, 1, event.Generic, "del")
+}
+
+// deleteAs deletes a key, and propagates the running command as DEL or UNLINK.
+func (ks *Keyspace) deleteAs(command string, key []byte) {
+	ks.DB.Delete(key)
+	ks.propagation.Replace(command, key)
+	ks.Deleted(key)
+}
+
+// updated is modifiedBy followed by the command's notification.
+func (ks *Keyspace) updated(key []byte, n int, class event.Class, name string) {
+	ks.modifiedBy(key, n)
+	ks.Notify(class, name, key)
 }
 
 // afterRemoval sends the events after elements were removed from a collection, and deletes the key if the remaining size is 0.

@@ -84,8 +84,7 @@ func lcs(ks *Keyspace, c *client.Conn) {
 			})
 			return n
 		})
-		c.Text("len")
-		c.Int(int64(t.at(len(a), len(b))))
+		c.IntField("len", int64(t.at(len(a), len(b))))
 	case length:
 		c.Int(int64(t.at(len(a), len(b))))
 	default:

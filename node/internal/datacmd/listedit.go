@@ -13,12 +13,8 @@ import (
 
 // lset mirrors t_list.c:lsetCommand.
 func lset(ks *Keyspace, c *client.Conn) {
-	o, ok := ks.lookupWrite(c, c.Argv[1], store.List)
-	if !ok {
-		return
-	}
+	o := ks.writeOr(c, store.List, replyNoSuchKey)
 	if o == nil {
-		c.Err("ERR no such key")
 		return
 	}
 	i, ok := c.IntArg(c.Argv[2])
@@ -36,24 +32,18 @@ func lset(ks *Keyspace, c *client.Conn) {
 	}
 	o.Replace(int(i), c.Argv[3])
 	o.Shrunk()
-	ks.Modified(c.Argv[1])
-	ks.Notify(event.List, "lset", c.Argv[1])
+	ks.updated(c.Argv[1], 1, event.List, "lset")
 	c.OK()
 }
 
 // linsert mirrors t_list.c:linsertCommand.
 func linsert(ks *Keyspace, c *client.Conn) {
-	after := table.IsOption(c.Argv[2], "after")
-	if !after && !table.IsOption(c.Argv[2], "before") {
-		c.SyntaxError()
-		return
-	}
-	o, ok := ks.lookupWrite(c, c.Argv[1], store.List)
+	after, ok := c.EitherArg(c.Argv[2], "after", "before")
 	if !ok {
 		return
 	}
+	o := ks.writeOr(c, store.List, replyZero)
 	if o == nil {
-		c.Int(0)
 		return
 	}
 	o.Grow(c.Argv[4])
@@ -63,8 +53,7 @@ func linsert(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	o.Insert(int(pivot[0])+cstr.BoolInt(after), c.Argv[4])
-	ks.Modified(c.Argv[1])
-	ks.Notify(event.List, "linsert", c.Argv[1])
+	ks.updated(c.Argv[1], 1, event.List, "linsert")
 	c.Int(int64(o.Len()))
 }
 
@@ -74,12 +63,8 @@ func lrem(ks *Keyspace, c *client.Conn) {
 	if !ok {
 		return
 	}
-	o, ok := ks.lookupWrite(c, c.Argv[1], store.List)
-	if !ok {
-		return
-	}
+	o := ks.writeOr(c, store.List, replyZero)
 	if o == nil {
-		c.Int(0)
 		return
 	}
 	most := cmp.Or(int(max(count, -count)), o.Len())
@@ -112,12 +97,8 @@ func ltrim(ks *Keyspace, c *client.Conn) {
 }
 
 func lindex(ks *Keyspace, c *client.Conn) {
-	o, ok := ks.lookup(c, c.Argv[1], store.List)
-	if !ok {
-		return
-	}
+	o := ks.readOr(c, store.List, (*client.Conn).Null)
 	if o == nil {
-		c.Null()
 		return
 	}
 	i, ok := c.IntArg(c.Argv[2])

@@ -4,7 +4,6 @@ import (
 	"math"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/internal/event"
@@ -36,8 +35,7 @@ func push(ks *Keyspace, c *client.Conn, head, create bool) {
 	for _, v := range c.Argv[2:] {
 		putItem(o, v, head)
 	}
-	ks.modifiedBy(key, len(c.Argv)-2)
-	ks.Notify(event.List, pushEvent(head), key)
+	ks.updated(key, len(c.Argv)-2, event.List, pushEvent(head))
 	ks.signalReady(key, o)
 	c.Int(int64(o.Len()))
 }
@@ -95,13 +93,9 @@ func pop(ks *Keyspace, c *client.Conn, head bool) {
 		c.ArityError()
 		return
 	}
-	count, counted := int64(1), len(c.Argv) == 3
-	if counted {
-		var ok bool
-		if count, ok = table.ParseInt(c.Argv[2]); !ok || count < 0 {
-			c.Err("ERR value is out of range, must be positive")
-			return
-		}
+	count, counted, ok := popCount(c)
+	if !ok {
+		return
 	}
 	o, ok := ks.lookupWrite(c, c.Argv[1], store.List)
 	switch {
@@ -115,23 +109,24 @@ func pop(ks *Keyspace, c *client.Conn, head bool) {
 	case !counted:
 		c.Bulk(ks.take(c.Argv[1], o, head, 1)[0])
 	default:
-		items := ks.take(c.Argv[1], o, head, int(min(count, int64(o.Len()))))
-		c.Array(len(items))
-		for _, it := range items {
-			c.Bulk(it)
-		}
+		c.Bulks(ks.take(c.Argv[1], o, head, int(min(count, int64(o.Len())))))
 	}
 }
 
-func llen(ks *Keyspace, c *client.Conn) {
-	if o, ok := ks.lookup(c, c.Argv[1], store.List); ok {
-		if o == nil {
-			c.Int(0)
-		} else {
-			c.Int(int64(o.Len()))
-		}
+// popCount parses the optional count after the key, which is 1 by default.
+func popCount(c *client.Conn) (count int64, counted, ok bool) {
+	switch len(c.Argv) {
+	case 2:
+		return 1, false, true
+	case 3:
+		count, ok = c.RangeArg(c.Argv[2], 0, notPositive)
+	default:
+		c.SyntaxError()
 	}
+	return count, true, ok
 }
+
+const notPositive = "value is out of range, must be positive"
 
 func lrange(ks *Keyspace, c *client.Conn) {
 	start, end, o, ok := ks.rangeArgs(c, store.List)
@@ -177,52 +172,4 @@ func (ks *Keyspace) timeoutArg(c *client.Conn, arg []byte) (int64, bool) {
 		return ks.now() + int64(f), true
 	}
 	return 0, false
-}
-
-// lmpop mirrors t_list.c:lmpopGenericCommand.
-func lmpop(ks *Keyspace, c *client.Conn) {
-	n, ok := table.ParseInt(c.Argv[1])
-	if !ok || n < 1 {
-		c.Err("ERR numkeys should be greater than 0")
-		return
-	}
-	if n > int64(len(c.Argv)-3) {
-		c.SyntaxError()
-		return
-	}
-	end := int(n) + 2
-	head := table.IsOption(c.Argv[end], "left")
-	if !head && !table.IsOption(c.Argv[end], "right") {
-		c.SyntaxError()
-		return
-	}
-	count := int64(-1)
-	for i := end + 1; i < len(c.Argv); i += 2 {
-		if count != -1 || !table.IsOption(c.Argv[i], "count") || i+1 >= len(c.Argv) {
-			c.SyntaxError()
-			return
-		}
-		if count, ok = table.ParseInt(c.Argv[i+1]); !ok || count < 1 {
-			c.Err("ERR count should be greater than 0")
-			return
-		}
-	}
-	for _, k := range c.Argv[2:end] {
-		o, ok := ks.lookupWrite(c, k, store.List)
-		if !ok {
-			return
-		}
-		if o == nil {
-			continue
-		}
-		items := ks.takeMany(k, o, head, max(count, 1))
-		c.Array(2)
-		c.Bulk(k)
-		c.Array(len(items))
-		for _, it := range items {
-			c.Bulk(it)
-		}
-		return
-	}
-	c.NullArray()
 }

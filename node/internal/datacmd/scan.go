@@ -86,12 +86,7 @@ func scan(ks *Keyspace, c *client.Conn) {
 			names = append(names, o.Key())
 		}
 	}
-	c.Array(2)
-	c.Text(strconv.FormatUint(next, 10))
-	c.Array(len(names))
-	for _, n := range names {
-		c.Text(n)
-	}
+	replyScan(c, next, names)
 }
 
 // scanElements mirrors db.c:scanGenericCommand for HSCAN, SSCAN and ZSCAN.
@@ -100,14 +95,8 @@ func scanElements(ks *Keyspace, c *client.Conn, kind store.Kind) {
 	if !ok {
 		return
 	}
-	o, ok := ks.lookup(c, c.Argv[1], kind)
-	if !ok {
-		return
-	}
+	o := ks.readOr(c, kind, func(c *client.Conn) { replyScan(c, 0, nil) })
 	if o == nil {
-		c.Array(2)
-		c.Text("0")
-		c.Array(0)
 		return
 	}
 	opt, ok := parseScanOptions(c, c.Argv[3:], o)
@@ -121,28 +110,25 @@ func scanElements(ks *Keyspace, c *client.Conn, kind store.Kind) {
 		when, _ := o.Dict.Time([]byte(name))
 		return ks.fieldExpired(when)
 	}
-	var buf []byte
-	elements := 0
+	var words []string
 	next := o.ScanElements(cursor, opt.count, func(name string, val []byte, score float64) {
-		if !opt.matches(name) || gone(name) {
-			return
-		}
-		elements++
-		buf = resp.AppendBulkString(buf, name)
 		switch {
+		case !opt.matches(name) || gone(name):
 		case kind == store.SortedSet && o.ZSet.Packed():
-			buf = resp.AppendBulk(buf, resp.FormatDouble(nil, score))
+			words = append(words, name, string(resp.FormatDouble(nil, score)))
 		case kind == store.SortedSet:
-			buf = resp.AppendBulk(buf, cstr.FormatLongDouble(score))
+			words = append(words, name, string(cstr.FormatLongDouble(score)))
 		case kind == store.Hash && !opt.noValues:
-			buf = resp.AppendBulk(buf, val)
+			words = append(words, name, string(val))
 		default:
-			return
+			words = append(words, name)
 		}
-		elements++
 	})
+	replyScan(c, next, words)
+}
+
+func replyScan(c *client.Conn, cursor uint64, words []string) {
 	c.Array(2)
-	c.Text(strconv.FormatUint(next, 10))
-	c.Array(elements)
-	c.Out = append(c.Out, buf...)
+	c.Text(strconv.FormatUint(cursor, 10))
+	c.Texts(words)
 }

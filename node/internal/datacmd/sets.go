@@ -35,37 +35,32 @@ func sadd(ks *Keyspace, c *client.Conn) {
 		n += cstr.BoolInt(o.Dict.Add(m))
 	}
 	if n > 0 {
-		ks.modifiedBy(c.Argv[1], n)
-		ks.Notify(event.Set, "sadd", c.Argv[1])
+		ks.updated(c.Argv[1], n, event.Set, "sadd")
 	}
 	c.Int(int64(n))
 }
 
-func srem(ks *Keyspace, c *client.Conn) {
-	o, ok := ks.lookupWrite(c, c.Argv[1], store.Set)
-	if !ok {
+// removeMembers implements SREM, HDEL and ZREM, whose events have the command's name.
+func removeMembers(ks *Keyspace, c *client.Conn, kind store.Kind, class event.Class) {
+	o := ks.writeOr(c, kind, replyZero)
+	if o == nil {
 		return
 	}
 	n := 0
-	if o != nil {
-		for _, m := range c.Argv[2:] {
+	for _, m := range c.Argv[2:] {
+		if kind == store.SortedSet {
+			n += cstr.BoolInt(o.ZSet.Delete(string(m)))
+		} else {
 			n += cstr.BoolInt(o.Dict.Delete(m))
 		}
 	}
 	if n > 0 {
-		ks.afterRemoval(c.Argv[1], o.Dict.Len(), n, event.Set, "srem")
+		if kind == store.Hash {
+			ks.DB.Timeless(o)
+		}
+		ks.afterRemoval(c.Argv[1], o.Len(), n, class, c.Cmd.Name)
 	}
 	c.Int(int64(n))
-}
-
-func scard(ks *Keyspace, c *client.Conn) {
-	if d, ok := ks.set(c, c.Argv[1]); ok {
-		if d == nil {
-			c.Int(0)
-		} else {
-			c.Int(int64(d.Len()))
-		}
-	}
 }
 
 func isMember(d *store.Dict, m []byte) int64 {
@@ -94,16 +89,10 @@ func smismember(ks *Keyspace, c *client.Conn) {
 }
 
 func smembers(ks *Keyspace, c *client.Conn) {
-	d, ok := ks.set(c, c.Argv[1])
-	if !ok {
-		return
+	if o := ks.readOr(c, store.Set, func(c *client.Conn) { c.Set(0) }); o != nil {
+		c.Set(o.Len())
+		o.Dict.All(func(name string, _ []byte) { c.Text(name) })
 	}
-	if d == nil {
-		c.Set(0)
-		return
-	}
-	c.Set(d.Len())
-	d.All(func(name string, _ []byte) { c.Text(name) })
 }
 
 // smove mirrors t_set.c:smoveCommand.
@@ -130,24 +119,16 @@ func smove(ks *Keyspace, c *client.Conn) {
 		ks.setKey(to, dst, 0)
 	}
 	if dst.Dict.Add(m) {
-		ks.Modified(to)
-		ks.Notify(event.Set, "sadd", to)
+		ks.updated(to, 1, event.Set, "sadd")
 	}
 	c.Int(1)
 }
 
 // spop mirrors t_set.c:spopCommand.
 func spop(ks *Keyspace, c *client.Conn) {
-	if len(c.Argv) > 3 {
-		c.SyntaxError()
+	count, counted, ok := popCount(c)
+	if !ok {
 		return
-	}
-	count, counted := int64(1), len(c.Argv) == 3
-	if counted {
-		var ok bool
-		if count, ok = c.RangeArg(c.Argv[2], 0, "value is out of range, must be positive"); !ok {
-			return
-		}
 	}
 	o, ok := ks.lookupWrite(c, c.Argv[1], store.Set)
 	switch {
@@ -182,10 +163,7 @@ func spop(ks *Keyspace, c *client.Conn) {
 		c.Text(names[0])
 		return
 	}
-	c.Set(take)
-	for _, name := range names {
-		c.Text(name)
-	}
+	c.TextSet(names)
 }
 
 // spopBatch is the most members in one propagated SREM.

@@ -51,8 +51,11 @@ func parseStreamID(b []byte, seq uint64, auto bool) (id stream.ID, anySeq, ok bo
 }
 
 // streamIDArg parses an ID other than "-" and "+", or replies with an error. Mirrors t_stream.c:streamParseStrictIDOrReply.
-func streamIDArg(c *client.Conn, b []byte) (stream.ID, bool) {
-	id, _, ok := parseStreamID(b, 0, false)
+func streamIDArg(c *client.Conn, b []byte) (stream.ID, bool) { return strictIDArg(c, b, 0) }
+
+// strictIDArg is streamIDArg with a default sequence number.
+func strictIDArg(c *client.Conn, b []byte, seq uint64) (stream.ID, bool) {
+	id, _, ok := parseStreamID(b, seq, false)
 	if !ok {
 		c.Err(badStreamID)
 	}
@@ -79,11 +82,7 @@ func anyIDArg(c *client.Conn, b []byte, seq uint64) (stream.ID, bool) {
 	case "+":
 		return stream.MaxID, true
 	}
-	id, _, ok := parseStreamID(b, seq, false)
-	if !ok {
-		c.Err(badStreamID)
-	}
-	return id, ok
+	return strictIDArg(c, b, seq)
 }
 
 // streamStart parses the start of an interval, which is exclusive after "(", or replies with an error. Mirrors
@@ -106,9 +105,7 @@ func streamEnd(c *client.Conn, b []byte) (id stream.ID, ok bool) {
 	if len(b) < 2 || b[0] != '(' {
 		return anyIDArg(c, b, math.MaxUint64)
 	}
-	id, _, ok = parseStreamID(b[1:], math.MaxUint64, false)
-	if !ok {
-		c.Err(badStreamID)
+	if id, ok = strictIDArg(c, b[1:], math.MaxUint64); !ok {
 		return id, false
 	}
 	if id, ok = id.Prev(); !ok {
@@ -174,16 +171,6 @@ func replyStreamRange(c *client.Conn, s *stream.Stream, from, to stream.ID, coun
 		}
 		return n
 	})
-}
-
-func xlen(ks *Keyspace, c *client.Conn) {
-	if s, ok := ks.stream(c, c.Argv[1]); ok {
-		n := uint64(0)
-		if s != nil {
-			n = s.Length
-		}
-		c.Int(int64(n))
-	}
 }
 
 // xrange mirrors t_stream.c:xrangeGenericCommand.

@@ -35,6 +35,28 @@ func (ks *Keyspace) lookupWrite(c *client.Conn, key []byte, kind store.Kind) (o 
 	return checkType(c, ks.DB.Lookup(key, ks.now()), kind)
 }
 
+// readOr looks up the command's key for reading. It returns nil after it has replied: with WRONGTYPE, or with missing. Mirrors
+// db.c:lookupKeyReadOrReply.
+func (ks *Keyspace) readOr(c *client.Conn, kind store.Kind, missing func(*client.Conn)) *store.Object {
+	o, ok := ks.lookup(c, c.Argv[1], kind)
+	if ok && o == nil {
+		missing(c)
+	}
+	return o
+}
+
+// writeOr is readOr for a command that changes the value.
+func (ks *Keyspace) writeOr(c *client.Conn, kind store.Kind, missing func(*client.Conn)) *store.Object {
+	o, ok := ks.lookupWrite(c, c.Argv[1], kind)
+	if ok && o == nil {
+		missing(c)
+	}
+	return o
+}
+
+func replyZero(c *client.Conn)      { c.Int(0) }
+func replyNoSuchKey(c *client.Conn) { c.Err(noSuchKey) }
+
 // PutString stores val, or a copy of it. An expire of 0 means no TTL.
 func (ks *Keyspace) PutString(key, val []byte, expire int64) {
 	if ks.donated != nil && len(val) == len(ks.donated) && &val[0] == &ks.donated[0] {
@@ -189,12 +211,8 @@ func setNX(ks *Keyspace, c *client.Conn) {
 	c.Int(1)
 }
 
-func setWithTTL(ks *Keyspace, c *client.Conn, unit int64) {
-	name := "px"
-	if unit == 1000 {
-		name = "ex"
-	}
-	if expire, ok := ks.expireAt(c, c.Argv[2], name); ok {
+func setWithTTL(ks *Keyspace, c *client.Conn, unit string) {
+	if expire, ok := ks.expireAt(c, c.Argv[2], unit); ok {
 		ks.PutString(c.Argv[1], c.Argv[3], expire)
 		ks.propagation.Replace("SET", c.Argv[1], c.Argv[3], []byte("PXAT"), cstr.FormatInt(expire))
 		ks.Notify(event.Generic, "expire", c.Argv[1])
@@ -222,12 +240,8 @@ func getEx(ks *Keyspace, c *client.Conn) {
 	if !ok {
 		return
 	}
-	o, ok := ks.lookup(c, c.Argv[1], store.String)
-	if !ok {
-		return
-	}
+	o := ks.readOr(c, store.String, (*client.Conn).Null)
 	if o == nil {
-		c.Null()
 		return
 	}
 	var expire int64
@@ -240,19 +254,15 @@ func getEx(ks *Keyspace, c *client.Conn) {
 	key := c.Argv[1]
 	switch {
 	case strings.HasSuffix(opt.unit, "at") && ks.alreadyExpired(expire):
-		ks.DB.Delete(key)
-		ks.propagation.Replace(propagate.Del(ks.Settings.LazyFreeLazyExpire), key)
-		ks.Deleted(key)
+		ks.deleteAs(propagate.Del(ks.Settings.LazyFreeLazyExpire), key)
 	case expire != 0:
 		ks.DB.SetExpire(o, expire)
 		ks.propagation.Replace("PEXPIREAT", key, cstr.FormatInt(expire))
-		ks.Modified(key)
-		ks.Notify(event.Generic, "expire", key)
+		ks.updated(key, 1, event.Generic, "expire")
 	case opt.persist && o.Expire() != 0:
 		ks.DB.SetExpire(o, 0)
 		ks.propagation.Replace("PERSIST", key)
-		ks.Modified(key)
-		ks.Notify(event.Generic, "persist", key)
+		ks.updated(key, 1, event.Generic, "persist")
 	}
 }
 
@@ -314,19 +324,8 @@ func appendCmd(ks *Keyspace, c *client.Conn) {
 		}
 		o.Str, o.Encoding = append(o.Str, val...), store.Raw
 	}
-	ks.Modified(key)
-	ks.Notify(event.String, "append", key)
+	ks.updated(key, 1, event.String, "append")
 	c.Int(int64(len(o.Str)))
-}
-
-func strlen(ks *Keyspace, c *client.Conn) {
-	if o, ok := ks.lookup(c, c.Argv[1], store.String); ok {
-		if o == nil {
-			c.Int(0)
-		} else {
-			c.Int(int64(len(o.Str)))
-		}
-	}
 }
 
 // rangeArgs parses KEY START END. As in Redis, it checks the numbers before the key. ok is false after an error reply.
@@ -351,19 +350,22 @@ func getRange(ks *Keyspace, c *client.Conn) {
 		c.Bulk(nil)
 		return
 	}
-	n := int64(len(o.Str))
+	from, to := stringSpan(start, end, int64(len(o.Str)))
+	c.Bulk(o.Str[from:to])
+}
+
+// stringSpan is rankSpan for the bytes or bits of a string, where an end before the first one counts as the first.
+func stringSpan(start, end, n int64) (from, to int64) {
 	if start < 0 {
-		start = max(n+start, 0)
+		start = max(start+n, 0)
 	}
 	if end < 0 {
-		end = max(n+end, 0)
+		end = max(end+n, 0)
 	}
-	end = min(end, n-1)
-	if start > end || n == 0 {
-		c.Bulk(nil)
-		return
+	if end = min(end, n-1); start > end {
+		return 0, 0
 	}
-	c.Bulk(o.Str[start : end+1])
+	return start, end + 1
 }
 
 // setRange mirrors t_string.c:setrangeCommand.
@@ -394,8 +396,7 @@ func setRange(ks *Keyspace, c *client.Conn) {
 	}
 	o, _ = ks.growString(key, o, int(offset)+len(val))
 	copy(o.Str[offset:], val)
-	ks.Modified(key)
-	ks.Notify(event.String, "setrange", key)
+	ks.updated(key, 1, event.String, "setrange")
 	c.Int(int64(len(o.Str)))
 }
 

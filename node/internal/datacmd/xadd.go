@@ -234,8 +234,7 @@ func xadd(ks *Keyspace, c *client.Conn) {
 		s.Name(producer, name, id)
 		ks.DB.Name(string(key))
 	}
-	ks.Modified(key)
-	ks.Notify(event.Stream, "xadd", key)
+	ks.updated(key, 1, event.Stream, "xadd")
 	if a.trims && s.Trim(a.trim) > 0 {
 		ks.Notify(event.Stream, "xtrim", key)
 	}

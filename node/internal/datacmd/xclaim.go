@@ -2,6 +2,7 @@ package datacmd
 
 import (
 	"math"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
@@ -23,11 +24,7 @@ type claiming struct {
 func idleArg(c *client.Conn, b []byte) (int64, bool) {
 	n, ok := table.ParseInt(b)
 	if !ok {
-		name := "XCLAIM"
-		if c.Cmd.Name == "xautoclaim" {
-			name = "XAUTOCLAIM"
-		}
-		c.Err("ERR Invalid min-idle-time argument for " + name)
+		c.Err("ERR Invalid min-idle-time argument for " + strings.ToUpper(c.Cmd.Name))
 	}
 	return max(n, 0), ok
 }
@@ -76,18 +73,15 @@ func (ks *Keyspace) claimed(c *client.Conn, g *stream.Group, p *stream.Pending) 
 
 // xclaim mirrors t_stream.c:xclaimCommand.
 func xclaim(ks *Keyspace, c *client.Conn) {
-	s, g, ok := ks.groupOf(c)
+	s, g := ks.existingGroup(c)
+	if g == nil {
+		return
+	}
+	idle, ok := idleArg(c, c.Argv[4])
 	if !ok {
 		return
 	}
-	if g == nil {
-		replyNoGroup(c)
-		return
-	}
-	how := claiming{count: -1}
-	if how.idle, ok = idleArg(c, c.Argv[4]); !ok {
-		return
-	}
+	how := claiming{idle: idle, count: -1}
 	var ids []stream.ID
 	i := 5
 	for ; i < len(c.Argv); i++ {
@@ -199,11 +193,7 @@ func xautoClaim(ks *Keyspace, c *client.Conn) {
 		switch opt := table.Option(c.Argv[i]); {
 		case opt == "count" && i+1 < len(c.Argv):
 			i++
-			if count, ok = c.RangeArg(c.Argv[i], 1, "COUNT must be > 0"); !ok {
-				return
-			}
-			if count > math.MaxInt64/16 {
-				c.Err("ERR COUNT must be > 0")
+			if count, ok = c.BoundedArg(c.Argv[i], 1, math.MaxInt64/16, "COUNT must be > 0"); !ok {
 				return
 			}
 		case opt == "justid":
@@ -213,12 +203,8 @@ func xautoClaim(ks *Keyspace, c *client.Conn) {
 			return
 		}
 	}
-	s, g, ok := ks.groupOf(c)
-	if !ok {
-		return
-	}
+	s, g := ks.existingGroup(c)
 	if g == nil {
-		replyNoGroup(c)
 		return
 	}
 	ks.propagation.Prevent()

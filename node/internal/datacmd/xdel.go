@@ -7,14 +7,14 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/internal/event"
+	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/node/stream"
 )
 
 // deletedEntries records that a command deleted n entries by ID, and sends the event.
 func (ks *Keyspace) deletedEntries(key []byte, n int) {
 	if n > 0 {
-		ks.modifiedBy(key, n)
-		ks.Notify(event.Stream, "xdel", key)
+		ks.updated(key, n, event.Stream, "xdel")
 	}
 }
 
@@ -29,12 +29,8 @@ func deleteEntry(s *stream.Stream, id stream.ID) bool {
 
 // xdel mirrors t_stream.c:xdelCommand.
 func xdel(ks *Keyspace, c *client.Conn) {
-	s, ok := ks.streamTarget(c, c.Argv[1])
-	if !ok {
-		return
-	}
-	if s == nil {
-		c.Int(0)
+	o := ks.writeOr(c, store.Stream, replyZero)
+	if o == nil {
 		return
 	}
 	ids, ok := streamIDArgs(c, c.Argv[2:])
@@ -43,7 +39,7 @@ func xdel(ks *Keyspace, c *client.Conn) {
 	}
 	n := 0
 	for _, id := range ids {
-		n += cstr.BoolInt(deleteEntry(s, id))
+		n += cstr.BoolInt(deleteEntry(o.Stream, id))
 	}
 	ks.deletedEntries(c.Argv[1], n)
 	c.Int(int64(n))
@@ -87,11 +83,11 @@ const (
 	entryReferenced = 2
 )
 
-// replyNoEntries replies for a missing key or group.
-func replyNoEntries(c *client.Conn, n int) {
+// replyRepeated replies with the same code for each of n entries or fields, because their key or group is missing.
+func replyRepeated(c *client.Conn, n int, code int64) {
 	c.Array(n)
 	for range n {
-		c.Int(noEntry)
+		c.Int(code)
 	}
 }
 
@@ -114,7 +110,7 @@ func xdelEx(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	if s == nil {
-		replyNoEntries(c, len(args))
+		replyRepeated(c, len(args), noEntry)
 		return
 	}
 	ids, ok := streamIDArgs(c, args)
@@ -152,7 +148,7 @@ func xackDel(ks *Keyspace, c *client.Conn) {
 		g = s.Groups[string(c.Argv[2])]
 	}
 	if g == nil {
-		replyNoEntries(c, len(args))
+		replyRepeated(c, len(args), noEntry)
 		return
 	}
 	ids, ok := streamIDArgs(c, args)
@@ -212,8 +208,7 @@ func xsetID(ks *Keyspace, c *client.Conn) {
 			return
 		}
 	}
-	o := ks.DB.Lookup(c.Argv[1], ks.now())
-	if o == nil {
+	if ks.DB.Lookup(c.Argv[1], ks.now()) == nil {
 		c.Err(noSuchKey)
 		return
 	}

@@ -50,17 +50,17 @@ func (ks *Keyspace) groupStream(c *client.Conn) *stream.Stream {
 	return s
 }
 
-// theGroup returns the group of an XGROUP subcommand, or replies with an error and returns nil.
-func (ks *Keyspace) theGroup(c *client.Conn) (*stream.Stream, *stream.Group) {
-	s := ks.groupStream(c)
+// theGroup returns the group that an XGROUP or XINFO subcommand names, or replies with an error and returns nil. s is nil if looking it
+// up has replied already.
+func theGroup(c *client.Conn, s *stream.Stream) *stream.Group {
 	if s == nil {
-		return nil, nil
+		return nil
 	}
 	g := s.Groups[string(c.Argv[3])]
 	if g == nil {
 		c.Err("NOGROUP No such consumer group '" + cstr.String(c.Argv[3]) + "' for key name '" + cstr.String(c.Argv[2]) + "'")
 	}
-	return s, g
+	return g
 }
 
 // groupChanged records a change by XGROUP, which does not affect WATCH.
@@ -112,7 +112,8 @@ func xgroupSetID(ks *Keyspace, c *client.Conn) {
 	if !ok {
 		return
 	}
-	s, g := ks.theGroup(c)
+	s := ks.groupStream(c)
+	g := theGroup(c, s)
 	if g == nil {
 		return
 	}
@@ -146,7 +147,7 @@ func xgroupDestroy(ks *Keyspace, c *client.Conn) {
 }
 
 func xgroupCreateConsumer(ks *Keyspace, c *client.Conn) {
-	_, g := ks.theGroup(c)
+	g := theGroup(c, ks.groupStream(c))
 	if g == nil {
 		return
 	}
@@ -158,7 +159,7 @@ func xgroupCreateConsumer(ks *Keyspace, c *client.Conn) {
 }
 
 func xgroupDelConsumer(ks *Keyspace, c *client.Conn) {
-	_, g := ks.theGroup(c)
+	g := theGroup(c, ks.groupStream(c))
 	if g == nil {
 		return
 	}
@@ -179,8 +180,13 @@ func (ks *Keyspace) groupOf(c *client.Conn) (s *stream.Stream, g *stream.Group, 
 	return s, g, ok
 }
 
-func replyNoGroup(c *client.Conn) {
-	c.Err("NOGROUP No such key '" + cstr.String(c.Argv[1]) + "' or consumer group '" + cstr.String(c.Argv[2]) + "'")
+// existingGroup is groupOf for a command that needs the group. g is nil after an error reply.
+func (ks *Keyspace) existingGroup(c *client.Conn) (*stream.Stream, *stream.Group) {
+	s, g, ok := ks.groupOf(c)
+	if ok && g == nil {
+		c.Err("NOGROUP No such key '" + cstr.String(c.Argv[1]) + "' or consumer group '" + cstr.String(c.Argv[2]) + "'")
+	}
+	return s, g
 }
 
 // xack mirrors t_stream.c:xackCommand.
@@ -245,11 +251,8 @@ func xpending(ks *Keyspace, c *client.Conn) {
 			consumer = argv[at+3]
 		}
 	}
-	_, g, ok := ks.groupOf(c)
-	switch {
-	case !ok:
+	switch _, g := ks.existingGroup(c); {
 	case g == nil:
-		replyNoGroup(c)
 	case len(argv) == 3:
 		replyPendingSummary(c, g)
 	default:

@@ -4,20 +4,16 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
+	"github.com/slotdiff/slotdiff/node/store"
 )
 
 // xcfgSet mirrors t_stream.c:xcfgsetCommand. Changing a setting clears all idempotency IDs.
 func xcfgSet(ks *Keyspace, c *client.Conn) {
-	key := c.Argv[1]
-	s, ok := ks.streamTarget(c, key)
-	if !ok {
+	o := ks.writeOr(c, store.Stream, replyNoSuchKey)
+	if o == nil {
 		return
 	}
-	if s == nil {
-		c.Err(noSuchKey)
-		return
-	}
-	duration, most := int64(-1), int64(-1)
+	s, duration, most := o.Stream, int64(-1), int64(-1)
 	for i := 2; i < len(c.Argv); i += 2 {
 		to, highest, unit := &duration, int64(86400), "seconds"
 		opt := table.Option(c.Argv[i])
@@ -34,6 +30,7 @@ func xcfgSet(ks *Keyspace, c *client.Conn) {
 			c.Err("ERR " + name + " specified multiple times")
 			return
 		}
+		var ok bool
 		if *to, ok = c.IntArg(c.Argv[i+1]); !ok {
 			return
 		}

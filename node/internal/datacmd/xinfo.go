@@ -7,8 +7,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/stream"
 )
 
-const noSuchKey = "ERR no such key"
-
 // infoStream returns the stream of an XINFO subcommand, or replies with an error and returns nil.
 func (ks *Keyspace) infoStream(c *client.Conn) *stream.Stream {
 	s, ok := ks.stream(c, c.Argv[2])
@@ -16,11 +14,6 @@ func (ks *Keyspace) infoStream(c *client.Conn) *stream.Stream {
 		c.Err(noSuchKey)
 	}
 	return s
-}
-
-func replyField(c *client.Conn, name string, n int64) {
-	c.Text(name)
-	c.Int(n)
 }
 
 func replyIDField(c *client.Conn, name string, id stream.ID) {
@@ -34,6 +27,16 @@ func replyIfKnown(c *client.Conn, n int64, ok bool) {
 	} else {
 		c.Null()
 	}
+}
+
+// replyProgress replies with the three fields that say how far a group has read.
+func replyProgress(c *client.Conn, s *stream.Stream, g *stream.Group) {
+	replyIDField(c, "last-delivered-id", g.Last)
+	c.Text("entries-read")
+	replyIfKnown(c, g.Read, g.Read != stream.Unknown)
+	c.Text("lag")
+	lag, known := s.Lag(g)
+	replyIfKnown(c, lag, known)
 }
 
 // xinfoStream mirrors t_stream.c:xinfoReplyWithStreamInfo.
@@ -59,19 +62,19 @@ func xinfoStream(ks *Keyspace, c *client.Conn) {
 		}
 	}
 	c.Map(16 - cstr.BoolInt(full))
-	replyField(c, "length", int64(s.Length))
-	replyField(c, "radix-tree-keys", int64(s.TreeKeys()))
-	replyField(c, "radix-tree-nodes", int64(s.TreeNodes()))
+	c.IntField("length", int64(s.Length))
+	c.IntField("radix-tree-keys", int64(s.TreeKeys()))
+	c.IntField("radix-tree-nodes", int64(s.TreeNodes()))
 	replyIDField(c, "last-generated-id", s.Last)
 	replyIDField(c, "max-deleted-entry-id", s.MaxDeleted)
-	replyField(c, "entries-added", int64(s.Added))
+	c.IntField("entries-added", int64(s.Added))
 	replyIDField(c, "recorded-first-entry-id", s.First)
-	replyField(c, "idmp-duration", s.Duration)
-	replyField(c, "idmp-maxsize", s.MaxEntries)
-	replyField(c, "pids-tracked", int64(len(s.Producers)))
-	replyField(c, "iids-tracked", int64(s.Tracked()))
-	replyField(c, "iids-added", int64(s.Named))
-	replyField(c, "iids-duplicates", int64(s.Duplicates))
+	c.IntField("idmp-duration", s.Duration)
+	c.IntField("idmp-maxsize", s.MaxEntries)
+	c.IntField("pids-tracked", int64(len(s.Producers)))
+	c.IntField("iids-tracked", int64(s.Tracked()))
+	c.IntField("iids-added", int64(s.Named))
+	c.IntField("iids-duplicates", int64(s.Duplicates))
 	if full {
 		c.Text("entries")
 		replyStreamRange(c, s, stream.ID{}, stream.MaxID, count, false)
@@ -82,7 +85,7 @@ func xinfoStream(ks *Keyspace, c *client.Conn) {
 		}
 		return
 	}
-	replyField(c, "groups", int64(len(s.Groups)))
+	c.IntField("groups", int64(len(s.Groups)))
 	for _, last := range []bool{false, true} {
 		c.Text([]string{"first-entry", "last-entry"}[cstr.BoolInt(last)])
 		if it := s.Range(stream.ID{}, stream.MaxID, last); it.Next() {
@@ -98,15 +101,9 @@ func xinfoStream(ks *Keyspace, c *client.Conn) {
 func replyFullGroup(c *client.Conn, s *stream.Stream, name string, count int64) {
 	g := s.Groups[name]
 	c.Map(7)
-	c.Text("name")
-	c.Text(name)
-	replyIDField(c, "last-delivered-id", g.Last)
-	c.Text("entries-read")
-	replyIfKnown(c, g.Read, g.Read != stream.Unknown)
-	c.Text("lag")
-	lag, known := s.Lag(g)
-	replyIfKnown(c, lag, known)
-	replyField(c, "pel-count", int64(g.Pending.Len()))
+	c.TextField("name", name)
+	replyProgress(c, s, g)
+	c.IntField("pel-count", int64(g.Pending.Len()))
 	c.Text("pending")
 	replyFullPending(c, &g.Pending, count, true)
 	c.Text("consumers")
@@ -114,11 +111,10 @@ func replyFullGroup(c *client.Conn, s *stream.Stream, name string, count int64) 
 	for _, name := range stream.Names(g.Consumers) {
 		consumer := g.Consumers[name]
 		c.Map(5)
-		c.Text("name")
-		c.Text(name)
-		replyField(c, "seen-time", consumer.Seen)
-		replyField(c, "active-time", consumer.Active)
-		replyField(c, "pel-count", int64(consumer.Pending.Len()))
+		c.TextField("name", name)
+		c.IntField("seen-time", consumer.Seen)
+		c.IntField("active-time", consumer.Active)
+		c.IntField("pel-count", int64(consumer.Pending.Len()))
 		c.Text("pending")
 		replyFullPending(c, &consumer.Pending, count, false)
 	}
@@ -153,27 +149,16 @@ func xinfoGroups(ks *Keyspace, c *client.Conn) {
 	for _, name := range stream.Names(s.Groups) {
 		g := s.Groups[name]
 		c.Map(6)
-		c.Text("name")
-		c.Text(name)
-		replyField(c, "consumers", int64(len(g.Consumers)))
-		replyField(c, "pending", int64(g.Pending.Len()))
-		replyIDField(c, "last-delivered-id", g.Last)
-		c.Text("entries-read")
-		replyIfKnown(c, g.Read, g.Read != stream.Unknown)
-		c.Text("lag")
-		lag, known := s.Lag(g)
-		replyIfKnown(c, lag, known)
+		c.TextField("name", name)
+		c.IntField("consumers", int64(len(g.Consumers)))
+		c.IntField("pending", int64(g.Pending.Len()))
+		replyProgress(c, s, g)
 	}
 }
 
 func xinfoConsumers(ks *Keyspace, c *client.Conn) {
-	s := ks.infoStream(c)
-	if s == nil {
-		return
-	}
-	g := s.Groups[string(c.Argv[3])]
+	g := theGroup(c, ks.infoStream(c))
 	if g == nil {
-		c.Err("NOGROUP No such consumer group '" + cstr.String(c.Argv[3]) + "' for key name '" + cstr.String(c.Argv[2]) + "'")
 		return
 	}
 	c.Array(len(g.Consumers))
@@ -184,10 +169,9 @@ func xinfoConsumers(ks *Keyspace, c *client.Conn) {
 			inactive = ks.now() - consumer.Active
 		}
 		c.Map(4)
-		c.Text("name")
-		c.Text(name)
-		replyField(c, "pending", int64(consumer.Pending.Len()))
-		replyField(c, "idle", max(ks.now()-consumer.Seen, 0))
-		replyField(c, "inactive", inactive)
+		c.TextField("name", name)
+		c.IntField("pending", int64(consumer.Pending.Len()))
+		c.IntField("idle", max(ks.now()-consumer.Seen, 0))
+		c.IntField("inactive", inactive)
 	}
 }

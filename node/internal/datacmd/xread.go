@@ -20,8 +20,8 @@ type reading struct {
 	claim           int64 // the minimum idle time of CLAIM in milliseconds, or -1
 	count           int64 // zero means no limit
 	blocks          bool
-	until           int64 // the deadline in Unix milliseconds; zero means none
-	first           int   // the index of the first key
+	until           clock.Real // zero means no deadline
+	first           int        // the index of the first key
 	keys            [][]byte
 	sources         []readSource
 }
@@ -69,11 +69,7 @@ func xread(ks *Keyspace, c *client.Conn, grouped bool) {
 		c.NullArray()
 		return
 	}
-	var keys []string
-	for _, k := range r.keys {
-		keys = append(keys, string(k))
-	}
-	b := &client.Wait{Keys: keys, Kind: store.Stream, Deadline: clock.Real(r.until), OnTimeout: (*client.Conn).NullArray, OrDeleted: grouped}
+	b := &client.Wait{Keys: client.Strings(r.keys), Kind: store.Stream, Deadline: r.until, OnTimeout: (*client.Conn).NullArray, OrDeleted: grouped}
 	if r.claim != -1 {
 		if wake == math.MaxInt64 {
 			wake = ks.now()
@@ -114,8 +110,7 @@ func (ks *Keyspace) readingArgs(c *client.Conn, r *reading, grouped bool) (ok bo
 			}
 		case opt == "block" && more > 0:
 			i++
-			n, isInt := table.ParseInt(argv[i])
-			if r.until, ok = ks.blockArg(c, n, isInt); !ok {
+			if r.until, ok = c.DeadlineArg(argv[i], ks.Clock.Now); !ok {
 				return false
 			}
 			r.blocks = true
@@ -160,23 +155,6 @@ func (ks *Keyspace) readingArgs(c *client.Conn, r *reading, grouped bool) (ok bo
 		return true
 	}
 	return false
-}
-
-// blockArg converts a timeout in ms to a deadline (0 for none), or replies with an error. Mirrors timeout.c:getTimeoutFromObjectOrReply.
-func (ks *Keyspace) blockArg(c *client.Conn, ms int64, isInt bool) (until int64, ok bool) {
-	switch {
-	case !isInt:
-		c.Err("ERR timeout is not an integer or out of range")
-	case ms < 0:
-		c.Err("ERR timeout is negative")
-	case ms > math.MaxInt64-ks.now():
-		c.Err("ERR timeout is out of range")
-	case ms == 0:
-		return 0, true
-	default:
-		return ks.now() + ms, true
-	}
-	return 0, false
 }
 
 // readSources looks up the groups and parses the IDs.

@@ -20,8 +20,9 @@ const (
 	byLex
 )
 
-// bound is one end of a range by score or by member.
+// bound is one end of a range by rank, by score or by member.
 type bound struct {
+	rank  int64
 	score float64
 	lex   string
 	open  bool // the bound itself is not in the range
@@ -56,6 +57,12 @@ const (
 // parseBounds parses both ends, or replies with an error. Mirrors t_zset.c:zslParseRange and zslParseLexRange, which rejects a bare
 // integer.
 func parseBounds(c *client.Conn, t rangeType, low, high []byte) (lo, hi bound, ok bool) {
+	if t == byRank {
+		if lo.rank, ok = c.IntArg(low); ok {
+			hi.rank, ok = c.IntArg(high)
+		}
+		return lo, hi, ok
+	}
 	lo, ok1 := parseBound(t, low)
 	hi, ok2 := parseBound(t, high)
 	if ok1 && ok2 {
@@ -88,6 +95,12 @@ func (b bound) above(t rangeType, m store.Scored) bool {
 // span returns the ranks [from, to) of a range, from <= to. A lexical range assumes equal scores. If they differ, span walks from one end,
 // as Redis does (t_zset.c:zslNthInLexRange).
 func span(z *store.ZSet, t rangeType, lo, hi bound, reverse bool) (from, to int) {
+	if t == byRank {
+		if from, to = rankSpan(lo.rank, hi.rank, z.Len()); reverse {
+			return z.Len() - to, z.Len() - from
+		}
+		return from, to
+	}
 	if t == byScore || z.Len() == 0 || z.At(0).Score == z.At(z.Len()-1).Score {
 		from = z.Rank(func(m store.Scored) bool { return !lo.below(t, m) })
 		to = z.Rank(func(m store.Scored) bool { return hi.above(t, m) })
@@ -171,19 +184,10 @@ func zrange(ks *Keyspace, c *client.Conn, at int, stores bool, t rangeType, reve
 		return
 	}
 	low, high := argv[at+1], argv[at+2]
-	var start, end int64
-	var lo, hi bound
-	var ok bool
-	if t == byRank {
-		if start, ok = c.IntArg(low); ok {
-			end, ok = c.IntArg(high)
-		}
-	} else {
-		if reverse {
-			low, high = high, low
-		}
-		lo, hi, ok = parseBounds(c, t, low, high)
+	if reverse && t != byRank {
+		low, high = high, low
 	}
+	lo, hi, ok := parseBounds(c, t, low, high)
 	if !ok {
 		return
 	}
@@ -193,13 +197,8 @@ func zrange(ks *Keyspace, c *client.Conn, at int, stores bool, t rangeType, reve
 	}
 	var out []store.Scored
 	if z != nil {
-		var from, to int
-		if t == byRank {
-			if from, to = rankSpan(start, end, z.Len()); reverse {
-				from, to = z.Len()-to, z.Len()-from
-			}
-		} else {
-			from, to = span(z, t, lo, hi, reverse)
+		from, to := span(z, t, lo, hi, reverse)
+		if t != byRank {
 			from, to = window(from, to, offset, limit, reverse)
 		}
 		out = slices.AppendSeq(make([]store.Scored, 0, to-from), z.Range(from, to))
@@ -262,33 +261,16 @@ func zcount(ks *Keyspace, c *client.Conn, t rangeType) {
 
 // zremRange mirrors t_zset.c:zremrangeGenericCommand.
 func zremRange(ks *Keyspace, c *client.Conn, t rangeType) {
-	var start, end int64
-	var lo, hi bound
-	var ok bool
-	if t == byRank {
-		if start, ok = c.IntArg(c.Argv[2]); ok {
-			end, ok = c.IntArg(c.Argv[3])
-		}
-	} else {
-		lo, hi, ok = parseBounds(c, t, c.Argv[2], c.Argv[3])
-	}
+	lo, hi, ok := parseBounds(c, t, c.Argv[2], c.Argv[3])
 	if !ok {
 		return
 	}
-	z, ok := ks.zsetTarget(c, c.Argv[1])
-	if !ok {
+	o := ks.writeOr(c, store.SortedSet, replyZero)
+	if o == nil {
 		return
 	}
-	if z == nil {
-		c.Int(0)
-		return
-	}
-	var from, to int
-	if t == byRank {
-		from, to = rankSpan(start, end, z.Len())
-	} else {
-		from, to = span(z, t, lo, hi, false)
-	}
+	z := o.ZSet
+	from, to := span(z, t, lo, hi, false)
 	for range to - from {
 		z.Delete(z.At(from).Member)
 	}

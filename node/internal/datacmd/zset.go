@@ -2,7 +2,6 @@ package datacmd
 
 import (
 	"math"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
@@ -148,78 +147,32 @@ options:
 }
 
 func zscore(ks *Keyspace, c *client.Conn) {
-	if z, ok := ks.zset(c, c.Argv[1]); ok {
-		replyScore(c, z, c.Argv[2])
-	}
-}
-
-func zmscore(ks *Keyspace, c *client.Conn) {
 	z, ok := ks.zset(c, c.Argv[1])
-	if !ok {
-		return
-	}
-	c.Array(len(c.Argv) - 2)
-	for _, m := range c.Argv[2:] {
-		replyScore(c, z, m)
+	if score, there := scoreOf(z, c.Argv[2]); there {
+		c.Double(score)
+	} else if ok {
+		c.Null()
 	}
 }
 
-func replyScore(c *client.Conn, z *store.ZSet, member []byte) {
-	if z != nil {
-		if s, ok := z.Score(string(member)); ok {
-			c.Double(s)
-			return
-		}
-	}
-	c.Null()
-}
-
-func zcard(ks *Keyspace, c *client.Conn) {
-	if z, ok := ks.zset(c, c.Argv[1]); ok {
-		n := 0
-		if z != nil {
-			n = z.Len()
-		}
-		c.Int(int64(n))
-	}
-}
-
-func zrem(ks *Keyspace, c *client.Conn) {
-	z, ok := ks.zsetTarget(c, c.Argv[1])
-	if !ok {
-		return
-	}
-	n := 0
-	for _, m := range c.Argv[2:] {
-		n += cstr.BoolInt(z != nil && z.Delete(string(m)))
-	}
-	if n > 0 {
-		ks.afterRemoval(c.Argv[1], z.Len(), n, event.ZSet, "zrem")
-	}
-	c.Int(int64(n))
-}
+func zmscore(ks *Keyspace, c *client.Conn) { ks.scores(c, c.Null, c.Double) }
 
 // zrank mirrors t_zset.c:zrankGenericCommand.
 func zrank(ks *Keyspace, c *client.Conn, reverse bool) {
-	withScore := false
+	withScore := len(c.Argv) == 4
 	switch {
 	case len(c.Argv) > 4:
 		c.ArityError()
 		return
-	case len(c.Argv) == 4 && !table.IsOption(c.Argv[3], "withscore"):
+	case withScore && !table.IsOption(c.Argv[3], "withscore"):
 		c.SyntaxError()
 		return
-	case len(c.Argv) == 4:
-		withScore = true
 	}
 	z, ok := ks.zset(c, c.Argv[1])
 	if !ok {
 		return
 	}
-	var score float64
-	if ok = z != nil; ok {
-		score, ok = z.Score(string(c.Argv[2]))
-	}
+	score, ok := scoreOf(z, c.Argv[2])
 	if !ok {
 		if withScore {
 			c.NullArray()
@@ -246,12 +199,9 @@ func zrank(ks *Keyspace, c *client.Conn, reverse bool) {
 
 // replyScored replies with members and, if wanted, their scores: in RESP3 as pairs.
 func replyScored(c *client.Conn, ms []store.Scored, scores bool) {
-	switch {
-	case !scores:
-		c.Array(len(ms))
-	case c.Proto == 2:
+	if scores && c.Proto == 2 {
 		c.Array(2 * len(ms))
-	default:
+	} else {
 		c.Array(len(ms))
 	}
 	for _, m := range ms {
@@ -289,24 +239,11 @@ func zpopName(max bool) string {
 	return "zpopmin"
 }
 
-// zpopMany is zpopFrom for a multi-key pop, which is propagated as ZPOPMIN or ZPOPMAX.
-func (ks *Keyspace) zpopMany(key []byte, z *store.ZSet, max bool, n int64) []store.Scored {
-	ks.propagation.Replace(strings.ToUpper(zpopName(max)), key, cstr.FormatInt(min(n, int64(z.Len()))))
-	return ks.zpopFrom(key, z, max, n)
-}
-
 // zpop mirrors t_zset.c:zpopMinMaxCommand.
 func zpop(ks *Keyspace, c *client.Conn, max bool) {
-	if len(c.Argv) > 3 {
-		c.SyntaxError()
+	n, counted, ok := popCount(c)
+	if !ok {
 		return
-	}
-	n, counted := int64(1), len(c.Argv) == 3
-	if counted {
-		var ok bool
-		if n, ok = c.RangeArg(c.Argv[2], 0, "value is out of range, must be positive"); !ok {
-			return
-		}
 	}
 	z, ok := ks.zsetTarget(c, c.Argv[1])
 	switch {
@@ -321,68 +258,4 @@ func zpop(ks *Keyspace, c *client.Conn, max bool) {
 		c.Text(m.Member)
 		c.Double(m.Score)
 	}
-}
-
-// zmpop mirrors t_zset.c:zmpopGenericCommand.
-func zmpop(ks *Keyspace, c *client.Conn) {
-	keys, where, count, ok := mpopArgs(c, "min", "max")
-	if !ok {
-		return
-	}
-	for _, k := range keys {
-		z, ok := ks.zsetTarget(c, k)
-		if !ok {
-			return
-		}
-		if z == nil {
-			continue
-		}
-		zmpopReply(c, k, ks.zpopMany(k, z, where == "max", count))
-		return
-	}
-	c.NullArray()
-}
-
-func zmpopReply(c *client.Conn, key []byte, ms []store.Scored) {
-	c.Array(2)
-	c.Bulk(key)
-	c.Array(len(ms))
-	for _, m := range ms {
-		c.Array(2)
-		c.Text(m.Member)
-		c.Double(m.Score)
-	}
-}
-
-// mpopArgs reads numkeys, keys, the end to take from (first or second) and COUNT.
-func mpopArgs(c *client.Conn, first, second string) (keys [][]byte, where string, count int64, ok bool) {
-	argv := c.Argv
-	n, ok := c.RangeArg(argv[1], 1, "numkeys should be greater than 0")
-	if !ok {
-		return nil, "", 0, false
-	}
-	if n >= int64(len(argv)-2) {
-		c.SyntaxError()
-		return nil, "", 0, false
-	}
-	at := int(n) + 2
-	if where = table.Option(argv[at]); where != first && where != second {
-		c.SyntaxError()
-		return nil, "", 0, false
-	}
-	count = -1
-	for i := at + 1; i < len(argv); i++ {
-		if count != -1 || !table.IsOption(argv[i], "count") || i+1 == len(argv) {
-			c.SyntaxError()
-			return nil, "", 0, false
-		}
-		i++
-		if count, ok = c.RangeArg(argv[i], 1, "count should be greater than 0"); !ok {
-			return nil, "", 0, false
-		}
-	}
-	if count == -1 {
-		count = 1
-	}
-	return argv[2:at], where, count, true
 }

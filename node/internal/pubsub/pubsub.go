@@ -16,19 +16,19 @@ import (
 // Hub maps each channel, pattern and shard channel to its subscribers. A name without subscribers has no entry.
 type Hub struct {
 	*env.Env
-	Channels, Patterns, ShardChannels map[string]*subscribers
+	Channels, Patterns, ShardChannels map[string]subscribers
 	stats                             *stats.Stats
 }
 
 // New returns a hub without subscriptions.
 func New(e *env.Env, s *stats.Stats) *Hub {
-	return &Hub{Env: e, stats: s, Channels: map[string]*subscribers{}, Patterns: map[string]*subscribers{}, ShardChannels: map[string]*subscribers{}}
+	return &Hub{Env: e, stats: s, Channels: map[string]subscribers{}, Patterns: map[string]subscribers{}, ShardChannels: map[string]subscribers{}}
 }
 
 type handler = func(h *Hub, c *client.Conn)
 
 // subscribers are in the order in which they subscribed.
-type subscribers struct{ list []*client.Conn }
+type subscribers = []*client.Conn
 
 // Commands returns the handlers of this package, by full command name.
 func Commands() map[string]func(*Hub, *client.Conn) {
@@ -50,7 +50,7 @@ func Commands() map[string]func(*Hub, *client.Conn) {
 // space is one of the three pub/sub namespaces.
 type space struct {
 	subscribe, unsubscribe string
-	index                  func(h *Hub) map[string]*subscribers
+	index                  func(h *Hub) map[string]subscribers
 	own                    func(c *client.Conn) *map[string]bool
 	count                  func(c *client.Conn) int // the count in a (un)subscribe reply
 }
@@ -62,17 +62,17 @@ func shardCount(c *client.Conn) int { return len(c.ShardChannels) }
 var (
 	channelSpace = &space{
 		"subscribe", "unsubscribe",
-		func(h *Hub) map[string]*subscribers { return h.Channels },
+		func(h *Hub) map[string]subscribers { return h.Channels },
 		func(c *client.Conn) *map[string]bool { return &c.Channels }, global,
 	}
 	patternSpace = &space{
 		"psubscribe", "punsubscribe",
-		func(h *Hub) map[string]*subscribers { return h.Patterns },
+		func(h *Hub) map[string]subscribers { return h.Patterns },
 		func(c *client.Conn) *map[string]bool { return &c.Patterns }, global,
 	}
 	shardSpace = &space{
 		"ssubscribe", "sunsubscribe",
-		func(h *Hub) map[string]*subscribers { return h.ShardChannels },
+		func(h *Hub) map[string]subscribers { return h.ShardChannels },
 		func(c *client.Conn) *map[string]bool { return &c.ShardChannels }, shardCount,
 	}
 )
@@ -110,10 +110,7 @@ func (h *Hub) subscribe(c *client.Conn, s *space, name string) {
 		}
 		(*own)[name] = true
 		idx := s.index(h)
-		if idx[name] == nil {
-			idx[name] = &subscribers{}
-		}
-		idx[name].list = append(idx[name].list, c)
+		idx[name] = append(idx[name], c)
 	}
 	h.notifySubscription(c, s, s.subscribe, &name)
 }
@@ -140,11 +137,7 @@ func (h *Hub) unsubscribe(c *client.Conn, s *space, name string, notify bool) {
 		delete(own, name)
 		h.stats.Heap.Live -= stats.SubscriptionSize(name)
 		idx := s.index(h)
-		subs := idx[name]
-		if i := slices.Index(subs.list, c); i >= 0 {
-			subs.list = slices.Delete(subs.list, i, i+1)
-		}
-		if len(subs.list) == 0 {
+		if idx[name] = client.Without(idx[name], c); len(idx[name]) == 0 {
 			delete(idx, name)
 		}
 	}
@@ -197,21 +190,17 @@ func (h *Hub) Deliver(ch, msg []byte, shard bool) int {
 		if h.Settings.SlotStats.Net {
 			sharded = int(slot.Of(ch))
 		}
-		if subs := h.ShardChannels[string(ch)]; subs != nil {
-			for _, to := range subs.list {
-				send(to, "smessage", "")
-			}
+		for _, to := range h.ShardChannels[string(ch)] {
+			send(to, "smessage", "")
 		}
 		return n
 	}
-	if subs := h.Channels[string(ch)]; subs != nil {
-		for _, to := range subs.list {
-			send(to, "message", "")
-		}
+	for _, to := range h.Channels[string(ch)] {
+		send(to, "message", "")
 	}
 	for _, p := range slices.Sorted(maps.Keys(h.Patterns)) {
 		if glob.Match(p, string(ch), false) {
-			for _, to := range h.Patterns[p].list {
+			for _, to := range h.Patterns[p] {
 				send(to, "pmessage", p)
 			}
 		}
@@ -225,7 +214,7 @@ func (h *Hub) DropShardChannels(slots slot.Set) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(h.ShardChannels)), func(name string) bool { return !slots.Has(slot.Of([]byte(name))) })
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(slot.Of([]byte(a)), slot.Of([]byte(b))) })
 	for _, name := range names {
-		for _, c := range slices.Clone(h.ShardChannels[name].list) {
+		for _, c := range slices.Clone(h.ShardChannels[name]) {
 			end := h.Clients.PushTo(c)
 			h.unsubscribe(c, shardSpace, name, true)
 			end()
@@ -233,7 +222,7 @@ func (h *Hub) DropShardChannels(slots slot.Set) {
 	}
 }
 
-func pubsubChannels(c *client.Conn, idx map[string]*subscribers) {
+func pubsubChannels(c *client.Conn, idx map[string]subscribers) {
 	if len(c.Argv) > 3 {
 		c.SubcommandSyntaxError()
 		return
@@ -244,21 +233,14 @@ func pubsubChannels(c *client.Conn, idx map[string]*subscribers) {
 			names = append(names, n)
 		}
 	}
-	c.Array(len(names))
-	for _, n := range names {
-		c.Text(n)
-	}
+	c.Texts(names)
 }
 
-func pubsubNumSub(c *client.Conn, idx map[string]*subscribers) {
+func pubsubNumSub(c *client.Conn, idx map[string]subscribers) {
 	names := c.Argv[2:]
 	c.Array(2 * len(names))
 	for _, n := range names {
 		c.Bulk(n)
-		if s := idx[string(n)]; s != nil {
-			c.Int(int64(len(s.list)))
-		} else {
-			c.Int(0)
-		}
+		c.Int(int64(len(idx[string(n)])))
 	}
 }

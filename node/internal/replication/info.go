@@ -2,6 +2,7 @@ package replication
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/internal/client"
@@ -28,19 +29,11 @@ func role(d *Downstream, c *client.Conn) {
 	c.Array(3)
 	c.Text("master")
 	c.Int(d.Backlog.Offset)
-	var online []*client.Conn
-	for _, r := range d.Replicas {
-		if r.Repl.State == client.Online {
-			online = append(online, r)
-		}
-	}
+	online := slices.DeleteFunc(slices.Clone(d.Replicas), func(r *client.Conn) bool { return r.Repl.State != client.Online })
 	c.Array(len(online))
 	for _, r := range online {
 		ip, port := r.ReplicaAddr()
-		c.Array(3)
-		c.Text(ip)
-		c.Text(strconv.Itoa(port))
-		c.Text(strconv.FormatInt(r.Repl.Acked, 10))
+		c.Texts([]string{ip, strconv.Itoa(port), strconv.FormatInt(r.Repl.Acked, 10)})
 	}
 }
 

@@ -15,7 +15,7 @@ const maxHostLen = 256
 // replconf mirrors replication.c:replconfCommand. ACK and GETACK get no reply.
 func replconf(d *Downstream, c *client.Conn) {
 	if len(c.Argv)%2 == 0 {
-		c.Err("ERR syntax error")
+		c.SyntaxError()
 		return
 	}
 	if c.Repl == nil {
@@ -48,9 +48,8 @@ func (d *Downstream) describeReplica(c *client.Conn, name, value []byte) (ok boo
 	r := c.Repl
 	switch table.Option(name) {
 	case "listening-port":
-		port, ok := table.ParseInt(value)
+		port, ok := c.IntArg(value)
 		if !ok {
-			c.Err("ERR value is not an integer or out of range")
 			return false
 		}
 		r.Port = int(port)

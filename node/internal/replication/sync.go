@@ -83,22 +83,19 @@ func (d *Downstream) maySync(c *client.Conn) bool {
 	}
 	switch {
 	case c.Repl.State != client.NotReplica:
-		return false
 	case d.failover != nil:
 		c.Err("NOMASTERLINK Can't SYNC while failing over")
-		return false
 	case d.upstream.Following() != nil && !d.upstream.LinkUp():
 		c.Err("NOMASTERLINK Can't SYNC while not connected with my master")
-		return false
 	case (c.Repl.Want.NoKeys || c.Repl.Want.NoFunctions) && !c.Repl.Want.EOF:
 		c.Err("ERR Filtered replica requires EOF capability")
-		return false
 	case !d.CanSnapshot:
 		c.Err("NOMASTERLINK Can't SYNC while not connected with my master")
-		return false
+	default:
+		d.Logf(cluster.LevelNotice, "Replica %s asks for synchronization", c.Peer)
+		return true
 	}
-	d.Logf(cluster.LevelNotice, "Replica %s asks for synchronization", c.Peer)
-	return true
+	return false
 }
 
 // fullSync sends a snapshot, followed by the stream from the current offset.

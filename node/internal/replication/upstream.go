@@ -1,6 +1,8 @@
 package replication
 
 import (
+	"cmp"
+
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/env"
 	"github.com/slotdiff/slotdiff/node/repl"
@@ -71,10 +73,7 @@ func (u *Upstream) Following() *Addr {
 
 // LinkSettings returns the directives for the link to the master.
 func (u *Upstream) LinkSettings() repl.Settings {
-	port := u.Settings.ReplicaAnnouncePort
-	if port == 0 {
-		port = u.Settings.Port
-	}
+	port := cmp.Or(u.Settings.ReplicaAnnouncePort, u.Settings.Port)
 	return repl.Settings{
 		Port: int(port), IP: u.Settings.ReplicaAnnounceIP, Timeout: u.Settings.ReplTimeout * 1000,
 		User: u.Settings.MasterUser, Password: u.Settings.MasterAuth,

@@ -130,16 +130,8 @@ func (st *Store) loadLibrary(source []byte) (l *library, wrong string) {
 func (st *Store) ReplaceLibraries(sources [][]byte) {
 	st.Libraries = nil
 	for _, s := range sources {
-		l, wrong := st.loadLibrary(s)
-		if wrong == "" {
-			if fs, err := st.Libraries.with(functions{l}, false); err != nil {
-				wrong = err.Error()
-			} else {
-				st.Libraries = fs
-			}
-		}
-		if wrong != "" {
-			st.Logf(cluster.LevelWarning, "Failed creating the library: %s", wrong)
+		if err := st.AddLibraries([][]byte{s}, false); err != nil {
+			st.Logf(cluster.LevelWarning, "Failed creating the library: %v", err)
 		}
 	}
 }
@@ -186,13 +178,7 @@ func functionDelete(st *Store, c *client.Conn) {
 		c.Err("ERR Library not found")
 		return
 	}
-	var left functions
-	for _, l := range st.Libraries {
-		if l != gone {
-			left = append(left, l)
-		}
-	}
-	st.Libraries = left
+	st.Libraries = slices.DeleteFunc(slices.Clone(st.Libraries), func(l *library) bool { return l == gone })
 	st.propagation.AddChanges(1)
 	c.OK()
 }
@@ -228,25 +214,19 @@ func functionList(st *Store, c *client.Conn) {
 			return
 		}
 	}
-	var shown functions
-	for _, l := range st.Libraries {
-		if pattern == nil || glob.Match(string(pattern), l.name, true) {
-			shown = append(shown, l)
-		}
-	}
+	shown := slices.DeleteFunc(slices.Clone(st.Libraries), func(l *library) bool {
+		return pattern != nil && !glob.Match(string(pattern), l.name, true)
+	})
 	c.Array(len(shown))
 	for _, l := range shown {
 		c.Map(3 + cstr.BoolInt(withCode))
-		c.Text("library_name")
-		c.Text(l.name)
-		c.Text("engine")
-		c.Text("LUA")
+		c.TextField("library_name", l.name)
+		c.TextField("engine", "LUA")
 		c.Text("functions")
 		c.Array(len(l.loaded.Functions))
 		for _, f := range l.loaded.Functions {
 			c.Map(3)
-			c.Text("name")
-			c.Text(f.Name)
+			c.TextField("name", f.Name)
 			c.Text("description")
 			if f.Description == nil {
 				c.Null()

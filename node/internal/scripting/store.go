@@ -89,10 +89,10 @@ func (st *Store) AddLibraries(sources [][]byte, replace bool) error {
 // Commands returns the handlers of this package, by full command name.
 func Commands() map[string]func(*Store, *client.Conn) {
 	return map[string]func(*Store, *client.Conn){
-		"eval":          func(st *Store, c *client.Conn) { evalText(st, c) },
-		"eval_ro":       func(st *Store, c *client.Conn) { evalText(st, c) },
-		"evalsha":       func(st *Store, c *client.Conn) { evalSHA(st, c) },
-		"evalsha_ro":    func(st *Store, c *client.Conn) { evalSHA(st, c) },
+		"eval":          evalText,
+		"eval_ro":       evalText,
+		"evalsha":       evalSHA,
+		"evalsha_ro":    evalSHA,
 		"script|load":   scriptLoad,
 		"script|exists": scriptExists,
 		"script|flush":  scriptFlush,

@@ -51,7 +51,6 @@ type Settings struct {
 	MinReplicasMaxLag               int64  `conf:"min-replicas-max-lag"`
 	MinReplicasToWrite              int64  `conf:"min-replicas-to-write"`
 	Mode                            string `conf:"mode"`
-	NotifyKeyspaceEvents            string `conf:"notify-keyspace-events"`
 	Port                            int64  `conf:"port"`
 	PropagationErrorBehavior        string `conf:"propagation-error-behavior"`
 	ProtoMaxBulkLen                 int64  `conf:"proto-max-bulk-len"`

@@ -66,13 +66,13 @@ func (s *Stats) RecordDuration(c *client.Conn, n *CommandStats, micros int64) {
 
 // InfoCommands adds the fields of INFO commandstats.
 func (s *Stats) InfoCommands(add func(string, any)) {
-	for _, cmd := range s.calledCommands() {
-		if n := cmd.calls; n.Calls+n.Rejected+n.Failed > 0 {
+	for _, n := range s.calledCommands() {
+		if n.Calls+n.Rejected+n.Failed > 0 {
 			each := 0.0
 			if n.Calls > 0 {
 				each = float64(n.Micros) / float64(n.Calls)
 			}
-			add("cmdstat_"+cmd.name, fmt.Sprintf("calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
+			add("cmdstat_"+n.name, fmt.Sprintf("calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
 				n.Calls, n.Micros, each, n.Rejected, n.Failed))
 		}
 	}
@@ -81,30 +81,21 @@ func (s *Stats) InfoCommands(add func(string, any)) {
 // InfoLatencies mirrors server.c:genRedisInfoStringLatencyStats.
 func (s *Stats) InfoLatencies(add func(string, any)) {
 	for _, cmd := range s.calledCommands() {
-		if cmd.calls.latency == nil {
+		if cmd.latency == nil {
 			continue
 		}
 		var shown []string
 		for _, p := range s.Settings.LatencyPercentiles {
-			shown = append(shown, fmt.Sprintf("p%s=%.3f", p.Text, float64(cmd.calls.latency.ValueAtPercentile(p.Value))/1000))
+			shown = append(shown, fmt.Sprintf("p%s=%.3f", p.Text, float64(cmd.latency.ValueAtPercentile(p.Value))/1000))
 		}
 		add("latency_percentiles_usec_"+cmd.name, strings.Join(shown, ","))
 	}
 }
 
-type commandCalls struct {
-	name  string
-	calls *CommandStats
-}
-
 // calledCommands returns the commands that have statistics, sorted by name.
-func (s *Stats) calledCommands() (out []commandCalls) {
-	for _, n := range s.perCommand {
-		if n != nil {
-			out = append(out, commandCalls{n.name, n})
-		}
-	}
-	slices.SortFunc(out, func(a, b commandCalls) int { return strings.Compare(a.name, b.name) })
+func (s *Stats) calledCommands() []*CommandStats {
+	out := slices.DeleteFunc(slices.Clone(s.perCommand), func(n *CommandStats) bool { return n == nil })
+	slices.SortFunc(out, func(a, b *CommandStats) int { return strings.Compare(a.name, b.name) })
 	return out
 }
 

@@ -90,7 +90,7 @@ func (s *Stats) RecordHotkeys(c *client.Conn, micros int64, replied int) {
 	began := s.Gauges.Micros()
 	selected := h.slots == nil || h.slots.Has(slot.Of(c.Argv[keys[0].Pos]))
 	sampled := h.ratio == 1 || s.Rand.Uint64()%uint64(h.ratio) == 0
-	bytes := int64(replied + requestSize(c.Argv))
+	bytes := int64(replied) + client.RequestSize(c.Argv)
 	h.micros.add(micros, selected, sampled)
 	h.bytes.add(bytes, selected, sampled)
 	for _, k := range keys {

@@ -1,6 +1,7 @@
 package stats
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/command/table"
@@ -34,7 +35,7 @@ func (s *Stats) hotOptions(c *client.Conn, h *hotkeys) bool {
 		c.Err("ERR METRICS parameter is required")
 		return false
 	}
-	metrics, ok := boundedArg(c, c.Argv[3], 2, "METRICS count must be > 0 and <= 2")
+	metrics, ok := c.BoundedArg(c.Argv[3], 1, 2, "METRICS count must be > 0 and <= 2")
 	if !ok {
 		return false
 	}
@@ -66,19 +67,19 @@ func (s *Stats) hotOptions(c *client.Conn, h *hotkeys) bool {
 		more := i+1 < len(c.Argv)
 		switch opt := table.Option(c.Argv[i]); {
 		case opt == "count" && more:
-			n, ok := boundedArg(c, c.Argv[i+1], 64, "COUNT must be between 1 and 64")
+			n, ok := c.BoundedArg(c.Argv[i+1], 1, 64, "COUNT must be between 1 and 64")
 			if !ok {
 				return false
 			}
 			h.count = int(n)
 		case opt == "duration" && more:
-			n, ok := boundedArg(c, c.Argv[i+1], 1_000_000, "DURATION must be between 1 and 1000000")
+			n, ok := c.BoundedArg(c.Argv[i+1], 1, 1_000_000, "DURATION must be between 1 and 1000000")
 			if !ok {
 				return false
 			}
 			h.duration = n * 1000
 		case opt == "sample" && more:
-			if h.ratio, ok = boundedArg(c, c.Argv[i+1], 1<<31-1, "SAMPLE ratio must be positive"); !ok {
+			if h.ratio, ok = c.BoundedArg(c.Argv[i+1], 1, 1<<31-1, "SAMPLE ratio must be positive"); !ok {
 				return false
 			}
 		case opt == "slots" && more:
@@ -106,7 +107,7 @@ func (s *Stats) hotSlots(c *client.Conn, h *hotkeys, i int) (int, bool) {
 		c.Err("ERR SLOTS parameter already specified")
 		return 0, false
 	}
-	count, ok := boundedArg(c, c.Argv[i], slot.Count, "SLOTS count must be between 1 and 16384")
+	count, ok := c.BoundedArg(c.Argv[i], 1, slot.Count, "SLOTS count must be between 1 and 16384")
 	if !ok {
 		return 0, false
 	}
@@ -134,16 +135,6 @@ func (s *Stats) hotSlots(c *client.Conn, h *hotkeys, i int) (int, bool) {
 	return int(count), true
 }
 
-// boundedArg parses a number from 1 to high, or replies with the error text wrong.
-func boundedArg(c *client.Conn, b []byte, high int64, wrong string) (int64, bool) {
-	n, ok := table.ParseInt(b)
-	if !ok || n < 1 || n > high {
-		c.Err("ERR " + wrong)
-		return 0, false
-	}
-	return n, true
-}
-
 func hotkeysStop(s *Stats, c *client.Conn) {
 	if s.hotkeys == nil || !s.hotkeys.active {
 		c.Null()
@@ -169,17 +160,18 @@ func hotkeysGet(s *Stats, c *client.Conn) {
 		c.Null()
 		return
 	}
-	type field struct {
-		name  string
-		value func()
-	}
-	var fields []field
-	add := func(name string, value func()) { fields = append(fields, field{name, value}) }
+	c.Array(1) // so that the replies of several nodes can be concatenated
+	c.DeferredAs(c.Map, func() int { return h.replyFields(s, c) })
+}
+
+// replyFields replies with the pairs of HOTKEYS GET and returns their number.
+func (h *hotkeys) replyFields(s *Stats, c *client.Conn) (pairs int) {
+	add := func(name string, value func()) { pairs++; c.Text(name); value() }
 	number := func(name string, n int64) { add(name, func() { c.Int(n) }) }
 	chosen, sampling := h.slots != nil, h.ratio > 1
 	number("tracking-active", int64(cstr.BoolInt(h.active)))
 	number("sample-ratio", h.ratio)
-	add("selected-slots", func() { replySlotRanges(c, h.shownSlots(s)) })
+	add("selected-slots", func() { replySlotRanges(c, cmp.Or(h.slots, new(s.Cluster.Owned()))) })
 	if sampling && chosen {
 		number("sampled-commands-selected-slots-us", h.micros.sampled)
 	}
@@ -214,43 +206,28 @@ func hotkeysGet(s *Stats, c *client.Conn) {
 	if h.net != nil {
 		add("by-net-bytes", func() { replyHeaviest(c, h.net, h.count) })
 	}
-	c.Array(1) // so that the replies of several nodes can be concatenated
-	c.Map(len(fields))
-	for _, f := range fields {
-		c.Text(f.name)
-		f.value()
-	}
-}
-
-func (h *hotkeys) shownSlots(s *Stats) *slot.Set {
-	if h.slots != nil {
-		return h.slots
-	}
-	own := s.Cluster.Owned()
-	return &own
+	return pairs
 }
 
 func replyHeaviest(c *client.Conn, h *heavy, count int) {
 	keys := h.top(count)
 	c.Array(2 * len(keys))
 	for _, k := range keys {
-		c.Text(k)
-		c.Int(h.sums[k])
+		c.IntField(k, h.sums[k])
 	}
 }
 
 // replySlotRanges replies with arrays of one slot or of two, the first and the last.
 func replySlotRanges(c *client.Conn, slots *slot.Set) {
-	n := 0
-	for range slots.Ranges() {
-		n++
-	}
-	c.Array(n)
-	for lo, hi := range slots.Ranges() {
-		c.Array(1 + cstr.BoolInt(lo != hi))
-		c.Int(int64(lo))
-		if lo != hi {
-			c.Int(int64(hi))
+	c.Deferred(func() (n int) {
+		for lo, hi := range slots.Ranges() {
+			c.Array(1 + cstr.BoolInt(lo != hi))
+			c.Int(int64(lo))
+			if lo != hi {
+				c.Int(int64(hi))
+			}
+			n++
 		}
-	}
+		return n
+	})
 }

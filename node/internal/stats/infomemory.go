@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/internal/compat"
+	"github.com/slotdiff/slotdiff/node/cluster"
 )
 
 // Human formats a byte count with a unit. Mirrors util.c:bytesToHuman.
@@ -94,10 +95,9 @@ func (s *Stats) InfoMemory(add func(string, any)) {
 	add("mem_replica_full_sync_buffer", use.FullSyncBuffer)
 	add("mem_clients_slaves", replicas)
 	add("mem_clients_normal", clients)
-	out, in, peak := use.MigrationOut, use.MigrationIn, use.MigrationPeak
-	add("mem_cluster_slot_migration_output_buffer", out)
-	add("mem_cluster_slot_migration_input_buffer", in)
-	add("mem_cluster_slot_migration_input_buffer_peak", peak)
+	add("mem_cluster_slot_migration_output_buffer", use.MigrationOut)
+	add("mem_cluster_slot_migration_input_buffer", use.MigrationIn)
+	add("mem_cluster_slot_migration_input_buffer_peak", use.MigrationPeak)
 	add("mem_cluster_links", s.linkMemory())
 	add("mem_aof_buffer", use.AOFBuffer)
 	add("mem_allocator", "go")
@@ -111,11 +111,10 @@ func (s *Stats) InfoMemory(add func(string, any)) {
 func (s *Stats) linkMemory() int64 {
 	n := s.Cluster.Unsent()
 	for _, node := range s.Cluster.View().Nodes {
-		if node.Out != nil {
-			n += node.Out.Queued + compat.LinkQueue + compat.LinkBuffer
-		}
-		if node.In != nil {
-			n += node.In.Queued + compat.LinkQueue + compat.LinkBuffer
+		for _, link := range []*cluster.LinkView{node.Out, node.In} {
+			if link != nil {
+				n += link.Queued + compat.LinkQueue + compat.LinkBuffer
+			}
 		}
 	}
 	return n

@@ -6,7 +6,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // latencyEvent holds an event's spikes of at least latency-monitor-threshold. It keeps the longest one of each second.
@@ -95,16 +94,16 @@ func latencyHistogram(s *Stats, c *client.Conn) {
 			}
 			for _, of := range append([]*table.Command{cmd}, cmd.SubCommands()...) {
 				if n := s.perCommand[of.ID]; n != nil {
-					shown = append(shown, commandCalls{of.Name, n})
+					shown = append(shown, n)
 				}
 			}
 		}
 	}
-	shown = slices.DeleteFunc(shown, func(cmd commandCalls) bool { return cmd.calls.latency == nil })
+	shown = slices.DeleteFunc(shown, func(cmd *CommandStats) bool { return cmd.latency == nil })
 	c.Map(len(shown))
 	for _, cmd := range shown {
 		c.Text(cmd.name)
-		replyDistribution(c, cmd.calls)
+		replyDistribution(c, cmd)
 	}
 }
 
@@ -112,26 +111,25 @@ func latencyHistogram(s *Stats, c *client.Conn) {
 // latency.c:fillCommandCDF.
 func replyDistribution(c *client.Conn, n *CommandStats) {
 	c.Map(2)
-	c.Text("calls")
-	c.Int(n.latency.TotalCount())
+	c.IntField("calls", n.latency.TotalCount())
 	c.Text("histogram_usec")
 	bars := n.latency.Distribution()
-	var steps []byte
-	buckets, count := 0, int64(0)
-	for level := int64(1024); len(bars) > 0 && level <= 2*mostLatency; level *= 2 {
-		before := count
-		for len(bars) > 0 && bars[0].From <= level {
-			count += bars[0].Count
-			bars = bars[1:]
+	c.DeferredAs(c.Map, func() (buckets int) {
+		count := int64(0)
+		for level := int64(1024); len(bars) > 0 && level <= 2*mostLatency; level *= 2 {
+			before := count
+			for len(bars) > 0 && bars[0].From <= level {
+				count += bars[0].Count
+				bars = bars[1:]
+			}
+			if count > before {
+				c.Int(highestEquivalent(level) / 1000)
+				c.Int(count)
+				buckets++
+			}
 		}
-		if count > before {
-			steps = resp.AppendInt(steps, highestEquivalent(level)/1000)
-			steps = resp.AppendInt(steps, count)
-			buckets++
-		}
-	}
-	c.Map(buckets)
-	c.Out = append(c.Out, steps...)
+		return buckets
+	})
 }
 
 // highestEquivalent returns the highest value in v's bucket of a histogram with [latencyDigits].

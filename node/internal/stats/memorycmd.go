@@ -50,66 +50,47 @@ func memoryStats(s *Stats, c *client.Conn) {
 	used, resident, keys := m["used_memory"], m["used_memory_rss"], int64(s.DB.Len())
 	main, expires := s.DB.IndexBytes()
 	allocated, active, heap := m["allocator_allocated"], m["allocator_active"], m["allocator_resident"]
-	type fact struct {
-		name  string
-		value any // an int64 or a float64
-	}
-	facts := []fact{
-		{"peak.allocated", m["used_memory_peak"]},
-		{"total.allocated", used},
-		{"startup.allocated", m["used_memory_startup"]},
-		{"replication.backlog", m["mem_replication_backlog"]},
-		{"replica.fullsync.buffer", m["mem_replica_full_sync_buffer"]},
-		{"clients.slaves", m["mem_clients_slaves"]},
-		{"clients.normal", m["mem_clients_normal"]},
-		{"cluster.links", m["mem_cluster_links"]},
-		{"aof.buffer", m["mem_aof_buffer"]},
-		{"lua.caches", m["used_memory_scripts_eval"]},
-		{"functions.caches", m["used_memory_functions"]},
-		{"script.VMs", m["used_memory_vm_total"]},
-	}
-	tables := keys > 0
-	rest := []fact{
-		{"overhead.db.hashtable.lut", main},
-		{"overhead.db.hashtable.rehashing", int64(0)},
-		{"overhead.total", m["used_memory_overhead"]},
-		{"db.dict.rehashing.count", int64(0)},
-		{"keys.count", keys},
-		{"keys.bytes-per-key", m["used_memory_dataset"] / max(keys, 1)},
-		{"dataset.bytes", m["used_memory_dataset"]},
-		{"dataset.percentage", Percent(m["used_memory_dataset"], used)},
-		{"peak.percentage", Percent(used, m["used_memory_peak"])},
-		{"allocator.allocated", allocated},
-		{"allocator.active", active},
-		{"allocator.resident", heap},
-		{"allocator.muzzy", int64(0)},
-		{"allocator-fragmentation.ratio", Percent(active, allocated) / 100},
-		{"allocator-fragmentation.bytes", active - allocated},
-		{"allocator-rss.ratio", Percent(heap, active) / 100},
-		{"allocator-rss.bytes", heap - active},
-		{"rss-overhead.ratio", Percent(resident, heap) / 100},
-		{"rss-overhead.bytes", resident - heap},
-		{"fragmentation", Percent(resident, used) / 100},
-		{"fragmentation.bytes", resident - used},
-	}
-	c.Map(len(facts) + cstr.BoolInt(tables) + len(rest))
-	reply := func(facts []fact) {
-		for _, f := range facts {
-			c.Text(f.name)
-			if n, ok := f.value.(int64); ok {
-				c.Int(n)
-			} else {
-				c.Double(f.value.(float64))
-			}
-		}
-	}
-	reply(facts)
-	if tables {
+	c.Map(33 + cstr.BoolInt(keys > 0))
+	ratio := func(name string, f float64) { c.Text(name); c.Double(f) }
+	c.IntField("peak.allocated", m["used_memory_peak"])
+	c.IntField("total.allocated", used)
+	c.IntField("startup.allocated", m["used_memory_startup"])
+	c.IntField("replication.backlog", m["mem_replication_backlog"])
+	c.IntField("replica.fullsync.buffer", m["mem_replica_full_sync_buffer"])
+	c.IntField("clients.slaves", m["mem_clients_slaves"])
+	c.IntField("clients.normal", m["mem_clients_normal"])
+	c.IntField("cluster.links", m["mem_cluster_links"])
+	c.IntField("aof.buffer", m["mem_aof_buffer"])
+	c.IntField("lua.caches", m["used_memory_scripts_eval"])
+	c.IntField("functions.caches", m["used_memory_functions"])
+	c.IntField("script.VMs", m["used_memory_vm_total"])
+	if keys > 0 {
 		c.Text("db.0")
 		c.Map(2)
-		reply([]fact{{"overhead.hashtable.main", main}, {"overhead.hashtable.expires", expires}})
+		c.IntField("overhead.hashtable.main", main)
+		c.IntField("overhead.hashtable.expires", expires)
 	}
-	reply(rest)
+	c.IntField("overhead.db.hashtable.lut", main)
+	c.IntField("overhead.db.hashtable.rehashing", 0)
+	c.IntField("overhead.total", m["used_memory_overhead"])
+	c.IntField("db.dict.rehashing.count", 0)
+	c.IntField("keys.count", keys)
+	c.IntField("keys.bytes-per-key", m["used_memory_dataset"]/max(keys, 1))
+	c.IntField("dataset.bytes", m["used_memory_dataset"])
+	ratio("dataset.percentage", Percent(m["used_memory_dataset"], used))
+	ratio("peak.percentage", Percent(used, m["used_memory_peak"]))
+	c.IntField("allocator.allocated", allocated)
+	c.IntField("allocator.active", active)
+	c.IntField("allocator.resident", heap)
+	c.IntField("allocator.muzzy", 0)
+	ratio("allocator-fragmentation.ratio", Percent(active, allocated)/100)
+	c.IntField("allocator-fragmentation.bytes", active-allocated)
+	ratio("allocator-rss.ratio", Percent(heap, active)/100)
+	c.IntField("allocator-rss.bytes", heap-active)
+	ratio("rss-overhead.ratio", Percent(resident, heap)/100)
+	c.IntField("rss-overhead.bytes", resident-heap)
+	ratio("fragmentation", Percent(resident, used)/100)
+	c.IntField("fragmentation.bytes", resident-used)
 }
 
 // memoryPurge returns free memory to the system, unless the heap belongs to a program that embeds the node.

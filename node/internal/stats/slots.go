@@ -81,14 +81,14 @@ func (sl *Slots) CountRequest(c *client.Conn) {
 	if n == nil || !sl.Settings.SlotStats.Net {
 		return
 	}
-	size := requestSize(c.Argv)
+	size := client.RequestSize(c.Argv)
 	if c.Inline {
-		size = len(c.Argv) + 1
+		size = int64(len(c.Argv) + 1)
 		for _, a := range c.Argv {
-			size += len(a)
+			size += int64(len(a))
 		}
 	}
-	n.In += int64(size)
+	n.In += size
 	if c.Cmd.Name == "exec" {
 		n.In += multiBytes
 	}
@@ -105,7 +105,7 @@ func (sl *Slots) countApplied(cmd *table.Command, argv [][]byte, micros int64) {
 		return
 	}
 	if k.Net {
-		n.In += int64(requestSize(argv))
+		n.In += client.RequestSize(argv)
 	}
 	if k.CPU {
 		n.Micros += micros
@@ -136,15 +136,13 @@ func (sl *Slots) reply(c *client.Conn, slots []int) {
 		c.Array(2)
 		c.Int(int64(s))
 		c.Map(1 + cstr.BoolInt(k.Memory) + cstr.BoolInt(k.CPU) + 2*cstr.BoolInt(k.Net))
-		c.Text("key-count")
-		c.Int(sl.metric("key-count", s))
+		c.IntField("key-count", sl.metric("key-count", s))
 		for _, m := range []struct {
 			name string
 			on   bool
 		}{{"memory-bytes", k.Memory}, {"cpu-usec", k.CPU}, {"network-bytes-in", k.Net}, {"network-bytes-out", k.Net}} {
 			if m.on {
-				c.Text(m.name)
-				c.Int(sl.metric(m.name, s))
+				c.IntField(m.name, sl.metric(m.name, s))
 			}
 		}
 	}
@@ -155,16 +153,6 @@ const selectBytes = 23
 
 // multiBytes is the length of a MULTI, which counts with its EXEC.
 const multiBytes = 15
-
-// requestSize is the length of a command as an array of bulk strings.
-func requestSize(argv [][]byte) int {
-	header := func(n int) int { return len(strconv.Itoa(n)) + 3 }
-	size := header(len(argv))
-	for _, a := range argv {
-		size += header(len(a)) + len(a) + 2
-	}
-	return size
-}
 
 // SlotOfKeys returns the keys' slot, or client.NoSlot if there are no keys or they span several slots.
 func SlotOfKeys(argv [][]byte, keys []table.Key) int {
@@ -182,7 +170,14 @@ func SlotOfKeys(argv [][]byte, keys []table.Key) int {
 
 // clusterSlotStats mirrors cluster_slot_stats.c:clusterSlotStatsCommand.
 func clusterSlotStats(s *Stats, c *client.Conn) {
-	mine := func(n int) bool { return s.Cluster.Owns(uint16(n)) }
+	mine := func(lo, hi int) (slots []int) {
+		for n := lo; n <= hi; n++ {
+			if s.Cluster.Owns(uint16(n)) {
+				slots = append(slots, n)
+			}
+		}
+		return slots
+	}
 	switch {
 	case len(c.Argv) == 5 && table.IsOption(c.Argv[2], "slotsrange"):
 		lo, hi := client.ParseSlot(c.Argv[3]), client.ParseSlot(c.Argv[4])
@@ -194,13 +189,7 @@ func clusterSlotStats(s *Stats, c *client.Conn) {
 			c.Err("ERR Start slot number " + strconv.Itoa(lo) + " is greater than end slot number " + strconv.Itoa(hi))
 			return
 		}
-		var slots []int
-		for n := lo; n <= hi; n++ {
-			if mine(n) {
-				slots = append(slots, n)
-			}
-		}
-		s.Slots.reply(c, slots)
+		s.Slots.reply(c, mine(lo, hi))
 	case len(c.Argv) >= 4 && table.IsOption(c.Argv[2], "orderby"):
 		enabled := s.Settings.SlotStats
 		switch m := table.Option(c.Argv[3]); {
@@ -215,13 +204,7 @@ func clusterSlotStats(s *Stats, c *client.Conn) {
 		if !ok {
 			return
 		}
-		var slots []int
-		for n := range slot.Count {
-			if mine(n) {
-				slots = append(slots, n)
-			}
-		}
-		metric := table.Option(c.Argv[3])
+		slots, metric := mine(0, slot.Count-1), table.Option(c.Argv[3])
 		slices.SortStableFunc(slots, func(a, b int) int {
 			d := cmp.Compare(s.Slots.metric(metric, a), s.Slots.metric(metric, b))
 			if desc {
@@ -242,9 +225,8 @@ func slotStatsOptions(c *client.Conn) (limit int, desc, ok bool) {
 		switch {
 		case table.IsOption(c.Argv[i], "limit") && i+1 < len(c.Argv):
 			i++
-			n, isInt := table.ParseInt(c.Argv[i])
-			if !isInt || n < 1 || n > slot.Count {
-				c.Err("ERR Limit has to lie in between 1 and 16384 (maximum number of slots).")
+			n, ok := c.BoundedArg(c.Argv[i], 1, slot.Count, "Limit has to lie in between 1 and 16384 (maximum number of slots).")
+			if !ok {
 				return 0, false, false
 			}
 			limit = int(n)

@@ -77,10 +77,7 @@ func slowlogGet(s *Stats, c *client.Conn) {
 		c.Int(entry.id)
 		c.Int(entry.at)
 		c.Int(entry.micros)
-		c.Array(len(entry.argv))
-		for _, a := range entry.argv {
-			c.Bulk(a)
-		}
+		c.Bulks(entry.argv)
 		c.Text(entry.peer)
 		c.Text(entry.name)
 	}

@@ -139,17 +139,10 @@ func clientTrackingInfo(_ *Table, c *client.Conn) {
 	}
 	c.Map(3)
 	c.Text("flags")
-	c.Set(len(flags))
-	for _, f := range flags {
-		c.Text(f)
-	}
-	c.Text("redirect")
-	c.Int(c.RedirectID())
+	c.TextSet(flags)
+	c.IntField("redirect", c.RedirectID())
 	c.Text("prefixes")
-	c.Array(len(t.Prefixes))
-	for _, p := range slices.Sorted(maps.Keys(t.Prefixes)) {
-		c.Text(p)
-	}
+	c.Texts(slices.Sorted(maps.Keys(t.Prefixes)))
 }
 
 // clientCaching mirrors the CACHING part of networking.c:clientCommand.

@@ -9,7 +9,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/env"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Table is Redis's tracking table. Its maps are nil until a client first turns tracking on.
@@ -73,7 +72,7 @@ func (t *Table) Disable(c *client.Conn) {
 	}
 	for name := range c.Tracking.Prefixes {
 		p := t.Prefixes[name]
-		if p.clients = slices.DeleteFunc(p.clients, func(x *client.Conn) bool { return x == c }); len(p.clients) == 0 {
+		if p.clients = client.Without(p.clients, c); len(p.clients) == 0 {
 			delete(t.Prefixes, name)
 		}
 	}
@@ -133,7 +132,7 @@ func (t *Table) InvalidateAll() {
 	if t.Trackers > 0 {
 		for _, c := range t.Clients.All {
 			if c.Tracking != nil {
-				t.sendInvalidation(c, func(to *client.Conn) { to.Null() })
+				t.sendInvalidation(c, (*client.Conn).Null)
 			}
 		}
 	}
@@ -190,12 +189,7 @@ func (t *Table) Broadcast() {
 				keys = slices.DeleteFunc(slices.Clone(names), func(n string) bool { return p.changed[n] == c })
 			}
 			if len(keys) > 0 {
-				t.sendInvalidation(c, func(to *client.Conn) {
-					to.Out = resp.AppendArray(to.Out, len(keys))
-					for _, n := range keys {
-						to.Text(n)
-					}
-				})
+				t.sendInvalidation(c, func(to *client.Conn) { to.Texts(keys) })
 			}
 		}
 		clear(p.changed)
