@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/topology"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -42,6 +43,7 @@ type cluster struct {
 	net     *network
 	votes   *elections
 	builder topology.Builder
+	load    *workload.Workload // nil until the cluster is formed
 	// timeout is the servers' node timeout, and durable says whether they have an append-only file.
 	timeout time.Duration
 	durable bool

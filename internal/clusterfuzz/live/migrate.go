@@ -43,6 +43,7 @@ func (c *cluster) migrate(ctx context.Context, lo, hi uint16, host *member, atom
 		}
 	})
 	c.migration.Go(func() {
+		defer c.load.Focus(lo, hi)()
 		move, token := c.moveByKey, "event:migration"
 		if atomic {
 			move, token = c.moveAtomically, "event:atomic-migration"

@@ -80,6 +80,7 @@ func (c *cluster) exercise(ctx context.Context, events []sim.Event, opts Options
 		return err
 	}
 	load := c.newWorkload(opts.Without)
+	c.load = load
 	static, expiring := load.Preload(ctx)
 	keys := load.Keys()
 	maps.Copy(keys, static)

@@ -64,6 +64,7 @@ type Workload struct {
 	mu     sync.Mutex
 	ops    []history.Op
 	values int
+	focus  []string // the tags that get most operations
 }
 
 // New returns a workload that has sent nothing yet.
@@ -139,9 +140,33 @@ func (w *Workload) Start(ctx context.Context) {
 	}
 }
 
+// Focus aims three operations in four at a range of slots until end is called. A migration takes a fraction of a second, in which few
+// writes would otherwise meet it.
+func (w *Workload) Focus(lo, hi uint16) (end func()) {
+	var tags []string
+	for i, s := range w.cfg.Slots {
+		if lo <= s && s <= hi {
+			tags = append(tags, w.tags[i])
+		}
+	}
+	set := func(tags []string) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.focus = tags
+	}
+	set(tags)
+	return func() { set(nil) }
+}
+
 // draw picks a client's next operation. The last client only feeds and drains the queues.
 func (w *Workload) draw(client int, random *rand.Rand) (op history.Op, wait bool) {
-	tag := w.tags[random.IntN(len(w.tags))]
+	w.mu.Lock()
+	tags := w.focus
+	w.mu.Unlock()
+	if len(tags) == 0 || random.IntN(4) == 0 {
+		tags = w.tags
+	}
+	tag := tags[random.IntN(len(tags))]
 	kind := w.kinds[random.IntN(len(w.kinds))]
 	switch {
 	case client == clients-1:
