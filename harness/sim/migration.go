@@ -188,7 +188,7 @@ func (v *migrator) do(e asm.Effect) {
 		v.paused = s.fault.is != "never-pause"
 	case asm.ResumeWrites:
 		v.paused = false
-	case asm.TellReplicas, asm.TellTrim: // replicas copy their master's keys
+	case asm.PropagateTask, asm.PropagateTrim: // replicas copy their master's keys
 	default:
 		panic(fmt.Sprintf("harness/sim: unknown effect %T", e))
 	}

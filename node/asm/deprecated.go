@@ -3,9 +3,13 @@ package asm
 import "github.com/slotdiff/slotdiff/slot"
 
 // TellReplicas is the former name of [PropagateTask].
+//
+// Deprecated: Use [PropagateTask].
 type TellReplicas = PropagateTask
 
 // TellTrim is the former name of [PropagateTrim].
+//
+// Deprecated: Use [PropagateTrim].
 type TellTrim = PropagateTrim
 
 // Doomed is the former name of [Manager.TrimSlots].
