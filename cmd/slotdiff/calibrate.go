@@ -100,7 +100,7 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 	case c.hardened:
 		return c.runHardened(ctx)
 	case len(faults) == 0:
-		return errors.New("the shard has no faults, so nothing was measured")
+		return errors.New("--shard selects none of the faults, so nothing was measured; use fewer shards or name more faults")
 	case c.baseline:
 		return c.runBaseline(ctx, faults)
 	}

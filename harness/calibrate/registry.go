@@ -105,7 +105,7 @@ func (p *faultParser) read(line string) error {
 // readSource reads a line of an edit. A "$" at its end is dropped: it keeps editors from trimming the blanks before it.
 func (p *faultParser) readSource(line string) error {
 	if len(p.faults) == 0 || len(p.faults[len(p.faults)-1].Edits) == 0 {
-		return errors.New("source text comes before edit: FILE; name the file to edit first")
+		return errors.New(`a "-" or "+" line must follow an "edit: FILE" line; add one above it`)
 	}
 	text, spaced := strings.CutPrefix(line[1:], " ")
 	if !spaced && text != "" {

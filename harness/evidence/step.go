@@ -49,7 +49,7 @@ func DiffText(c *CaseEntry) string {
 	return b.String()
 }
 
-// CaseFile returns the file of a case, ignoring its mix: a path below cases/, or the name itself for a case loaded from elsewhere.
+// CaseFile returns the file of a case, without its @oracle= suffix: a path below cases/, or the name itself for a case loaded from elsewhere.
 func CaseFile(name string) string {
 	name, _ = scenario.SplitMix(name)
 	if isFile(name) {

@@ -46,8 +46,10 @@ func (l *Fault) Check() error {
 	switch {
 	case (l.Reply == nil) == (len(l.Set) == 0):
 		return errors.New("a fault must change either replies or packets")
-	case l.Packet != "" && l.Reply != nil, l.Command != "" && l.Reply == nil:
-		return errors.New("a fault with Command needs Reply, and one with Packet needs Set")
+	case l.Packet != "" && l.Reply != nil:
+		return errors.New("Fault.Packet cannot be combined with Fault.Reply; use Fault.Set to change packets")
+	case l.Command != "" && l.Reply == nil:
+		return errors.New("Fault.Command applies only to replies; set Fault.Reply or clear it")
 	}
 	return l.set(new(bus.Header))
 }

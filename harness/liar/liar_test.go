@@ -93,10 +93,10 @@ func TestTimeout(t *testing.T) {
 
 func TestCheck(t *testing.T) {
 	for want, l := range map[string]Fault{
-		"a fault must change either replies or packets":                   {},
-		"a fault with Command needs Reply, and one with Packet needs Set": {Command: "GET", Set: []string{"ver=2"}},
-		`a packet has no field "version"`:                                 {Set: []string{"version=2"}},
-		`ver=x: "x" is not a number of 16 bits`:                           {Set: []string{"ver=x"}},
+		"a fault must change either replies or packets":                      {},
+		"Fault.Command applies only to replies; set Fault.Reply or clear it": {Command: "GET", Set: []string{"ver=2"}},
+		`a packet has no field "version"`:                                    {Set: []string{"version=2"}},
+		`ver=x: "x" is not a number of 16 bits`:                              {Set: []string{"ver=x"}},
 	} {
 		if err := l.Check(); err == nil || err.Error() != want {
 			t.Errorf("%+v: %v, want %s", l, err, want)

@@ -108,7 +108,8 @@ func fill(c *client.Conn, keys int) error {
 			return err
 		}
 		if len(got) != n*len("+OK\r\n") {
-			return fmt.Errorf("cannot fill the server with keys: SET answers %q, want +OK", got[:min(len(got), 200)])
+			wrong, _, _ := strings.Cut(strings.ReplaceAll(string(got), "+OK\r\n", ""), "\r\n")
+			return fmt.Errorf("cannot fill the server with keys: SET returned %.200q, want +OK", wrong)
 		}
 	}
 	return nil

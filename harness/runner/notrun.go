@@ -22,10 +22,10 @@ type Probed struct {
 	feature.Server
 	// Hook is the shell command that builds topologies. It is empty if there is none.
 	Hook string
-	// Accept returns a cause with the reason why it is accepted, if it is. If Accept is nil, nothing is accepted.
+	// Accept returns the cause with Known set if the baseline lists it, and otherwise unchanged. If Accept is nil, nothing is accepted.
 	Accept func(c *scenario.Case, cause verdict.Cause) verdict.Cause
-	// TryAnyway runs a case whose missing commands are not accepted, and keeps the result if everything that it shows is accepted.
-	// A baseline may list the differences that a missing feature causes instead of the feature.
+	// TryAnyway runs a case that needs missing commands which the baseline does not list, because it may list the differences that they
+	// cause instead. The result is kept if all its differences are listed, or if the target crashed, hung or broke an invariant.
 	TryAnyway bool
 	// SkipDebug skips the cases that need DEBUG if the target lacks it, as the release that wrote the baseline did.
 	SkipDebug bool
@@ -128,8 +128,8 @@ func (r *run) judgeSetup(st *Reading, step *verdict.Step) {
 	r.notRun(step, why)
 }
 
-// judgeSilence ends a case after an accepted command that the target never answered. Every later command on that connection would wait
-// as long, or take the reply of the one before it.
+// judgeSilence ends a case after a command that got no reply, if the baseline lists that difference. Every later command on that
+// connection would wait as long, or take the reply of the one before it.
 func (r *run) judgeSilence(st *Reading, step *verdict.Step) {
 	if _, isCommand := st.Op.(*Command); isCommand && r.cfg.Probed != nil && !r.over && step.Verdict == verdict.Known &&
 		slices.Equal(step.Target.Lines, []string{"nothing"}) && !slices.Equal(step.Want, step.Target.Lines) {

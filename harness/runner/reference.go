@@ -25,7 +25,8 @@ func isForeign(c *scenario.Case, d oracle.Driver) bool {
 		c.Header.Recorded != "" && !oracle.ParseShort(c.Header.Recorded).SameSeries(referenceVersion)
 }
 
-// inconsistent is why a set of recorded answers has none for a case in which the server differs from itself. Users' files hold the text.
+// inconsistent is the reason stored for a case that was not recorded because two nodes of one server answered differently.
+// Users' recordings contain this text, so it must not change.
 const inconsistent = "two of its nodes do not agree"
 
 // beyondReference returns what a case needs that a foreign reference lacks, or "".
@@ -42,16 +43,16 @@ func beyondReference(c *scenario.Case, id oracle.Identity) string {
 	return ""
 }
 
-// refusesToStart notes that the reference refused to start a node that the case needs.
-func refusesToStart(st *scenario.Step, a *verdict.Answer, id oracle.Identity) {
+// noteRefusedStart notes that the reference refused to start a node that the case needs.
+func noteRefusedStart(st *scenario.Step, a *verdict.Answer, id oracle.Identity) {
 	if st.Actor == verbNode.Name && slices.Equal(st.Expect, ok.lines) && a.Fault == nil && !slices.Equal(a.Lines, ok.lines) {
 		a.Lacks = "a node that " + id.Short() + " " + strings.Join(a.Lines, ": ")
 	}
 }
 
-// staysSilent notes that the reference did not answer a command that has a recorded reply. Every later command on that connection would
+// noteMissingReply notes that the reference did not answer a command that has a recorded reply. Every later command on that connection would
 // time out too.
-func staysSilent(op *Reading, a *verdict.Answer, id oracle.Identity) {
+func noteMissingReply(op *Reading, a *verdict.Answer, id oracle.Identity) {
 	silence := []string{"nothing"}
 	if _, is := op.Op.(*Command); is && a.Fault == nil && slices.Equal(a.Lines, silence) && !slices.Equal(op.Step.Expect, silence) {
 		a.Lacks = fmt.Sprintf("a reply at line %d, which %s does not give", op.Step.Line, id.Short())
@@ -78,7 +79,7 @@ func (u *unknownCommand) note(op *Reading, a *verdict.Answer, id oracle.Identity
 	}
 }
 
-// outOfStep is the line at which the reference first sent a scripted master or source nothing, or another command than the recorded one.
+// outOfStep is the first line at which a scripted master or migration source did not receive the recorded command from the reference.
 // It is 0 until then. From there on the script's lines may be wrong for the reference, which then closes the connection.
 type outOfStep int
 
@@ -106,21 +107,21 @@ const foreignSlowdown = 4
 // catchUpTime is the extra time that the target gets to reach the last answer of a reference that never gave the recorded one.
 const catchUpTime = 2 * time.Second
 
-// lead is a foreign reference's answer to one step. It is nil if the case was recorded from the oracle.
-type lead struct {
+// referenceAnswer is a foreign reference's answer to one step. It is nil if the case was recorded from the oracle.
+type referenceAnswer struct {
 	done  chan struct{}
 	lines []string // valid once done is closed
 }
 
-func newLead(of bool) *lead {
-	if !of {
+func newReferenceAnswer(foreign bool) *referenceAnswer {
+	if !foreign {
 		return nil
 	}
-	return &lead{done: make(chan struct{})}
+	return &referenceAnswer{done: make(chan struct{})}
 }
 
-// settle publishes the reference's answer.
-func (l *lead) settle(w verdict.Source, a *verdict.Answer) {
+// publish stores the answer of the reference, and wakes the target.
+func (l *referenceAnswer) publish(w verdict.Source, a *verdict.Answer) {
 	if l != nil && w == verdict.Oracle {
 		l.lines = a.Lines
 		close(l.done)
@@ -129,15 +130,15 @@ func (l *lead) settle(w verdict.Source, a *verdict.Answer) {
 
 // goal is what a side waits for in a step.
 type goal struct {
-	*lead          // nil if only the recording defines the goal
-	want  []string // nil accepts any stable answer
-	final bool     // want is the reference's answer
+	*referenceAnswer          // nil if only the recording defines the goal
+	want             []string // nil accepts any stable answer
+	final            bool     // want is the reference's answer
 }
 
 func (s *side) goal(st *scenario.Step) *goal {
 	g := &goal{want: st.Expect}
 	if s.role != verdict.Oracle {
-		g.lead = s.lead
+		g.referenceAnswer = s.reference
 	}
 	return g
 }
@@ -154,7 +155,7 @@ func (g *goal) met(ctx context.Context, seen []string) (met bool, more time.Dura
 
 // follow waits for the reference's answer, makes it the goal, and returns the extra time to reach it. Later calls return 0.
 func (g *goal) follow(ctx context.Context) time.Duration {
-	if g.lead == nil || g.final {
+	if g.referenceAnswer == nil || g.final {
 		return 0
 	}
 	select {

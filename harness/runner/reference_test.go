@@ -60,7 +60,7 @@ func TestReferenceLacks(t *testing.T) {
 
 	st := parseCase(t, "node a some=thing\n----\nok\n").Sections[0].Steps[0]
 	a := &verdict.Answer{Lines: []string{"refused to start at some thing", "Bad directive"}}
-	refusesToStart(&st, a, oracle.Identity{Product: "valkey", Version: "9.1.2"})
+	noteRefusedStart(&st, a, oracle.Identity{Product: "valkey", Version: "9.1.2"})
 	if want := "a node that valkey 9.1.2 refused to start at some thing: Bad directive"; a.Lacks != want {
 		t.Errorf("it lacks %q, want %q", a.Lacks, want)
 	}
@@ -190,7 +190,7 @@ func TestSilentReference(t *testing.T) {
 	for recorded, want := range map[string]verdict.Verdict{"+PONG": verdict.Skip, "nothing": verdict.Pass} {
 		op := Read(parseCase(t, "node a\n----\nok\n\na PING\n----\n"+recorded+"\n"))[1]
 		a := &verdict.Answer{Lines: []string{"nothing"}}
-		staysSilent(op, a, oracle.Identity{Product: "valkey", Version: "9.1.2"})
+		noteMissingReply(op, a, oracle.Identity{Product: "valkey", Version: "9.1.2"})
 		if got := judgeStep(&verdict.Step{Want: op.Step.Expect, Oracle: a, Target: a}); got != want {
 			t.Errorf("recorded %s: got %s, want %s", recorded, got, want)
 		}

@@ -249,16 +249,16 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 	answers := make([]*verdict.Answer, len(r.sides))
 	var wg sync.WaitGroup
 	var last *turn
-	together, lead := newRendezvous(r.cfg, len(r.sides), st), newLead(r.foreign)
+	together, reference := newRendezvous(r.cfg, len(r.sides), st), newReferenceAnswer(r.foreign)
 	for i, s := range r.sides {
 		s.turn = newTurn(last)
 		last = s.turn
-		s.waiter, s.lead = together.waiter(), lead
+		s.waiter, s.reference = together.waiter(), reference
 		wg.Go(func() {
 			defer s.turn.end()
 			answers[i] = s.perform(ctx, op)
 			s.waiter.answer(answers[i])
-			lead.settle(s.role, answers[i])
+			reference.publish(s.role, answers[i])
 		})
 	}
 	wg.Wait()
@@ -274,8 +274,8 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 		target.builder.align(target, step)
 	}
 	if r.foreign {
-		refusesToStart(st, step.Oracle, r.cfg.Oracle.Identity())
-		staysSilent(op, step.Oracle, r.cfg.Oracle.Identity())
+		noteRefusedStart(st, step.Oracle, r.cfg.Oracle.Identity())
+		noteMissingReply(op, step.Oracle, r.cfg.Oracle.Identity())
 		r.unknown.note(op, step.Oracle, r.cfg.Oracle.Identity())
 		r.outOfStep.note(op, step, r.cfg.Oracle.Identity())
 	}

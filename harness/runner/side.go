@@ -46,9 +46,9 @@ type side struct {
 	injected *liar.Fault // the fault injected into the nodes' output, or nil
 	trace    *trace
 	// These belong to the current step.
-	turn   *turn
-	waiter *waiter
-	lead   *lead
+	turn      *turn
+	waiter    *waiter
+	reference *referenceAnswer
 
 	exitsAfter map[*Reading]string // see [exitsAfter]
 	successors successors

@@ -180,7 +180,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 			c.side.waits.note(c.Step, seen, false)
 		}
 		if goal.want == nil && time.Since(since) > time.Second && !out.split || over ||
-			goal.lead == nil && c.side.waits.hopeless(c.Step, seen, time.Since(since)) {
+			goal.referenceAnswer == nil && c.side.waits.hopeless(c.Step, seen, time.Since(since)) {
 			return out, nil
 		}
 		if err := pause(ctx, min(interval, max(time.Until(end), pollMin)), logged); err != nil {
@@ -205,7 +205,7 @@ var verbHold = &Verb{
 // always repeats a query for the given duration. It returns the first unexpected answer, or else the last answer.
 func (c *call) always(ctx context.Context, long time.Duration, ask func(context.Context) (output, error)) (output, error) {
 	want := c.Step.Expect
-	if c.side.lead != nil {
+	if c.side.reference != nil {
 		want = nil // a foreign reference may give another answer, but must keep giving it
 	}
 	defer c.side.clock.accelerate(0)()

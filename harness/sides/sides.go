@@ -74,7 +74,7 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 	}
 	target, err := OpenSpec(ctx, "--target", o.Target, o.Progress)
 	if err == nil && target.Recorded() {
-		err = errors.New("--target recorded: a recording cannot be tested; name a server")
+		err = errors.New("--target recorded: a recording cannot be tested, it can only be the --oracle; name a server, such as cmd:./my-server")
 	}
 	if err != nil {
 		return nil, errors.Join(err, out.Close())

@@ -18,10 +18,12 @@ func (s *session) importCapture(t *traffic.Traffic, readErr error, opt Options) 
 		}
 		return nil, err
 	}
-	if s.format = "a capture"; readErr != nil {
+	s.format = "a capture"
+	if readErr != nil {
 		s.note("", "the rest of the capture cannot be read: %v", readErr)
 	}
-	// A finding's capture has the same case twice. What servers send each other on client ports follows from the commands.
+	// A capture saved with a finding holds the oracle's run and the target's, and only the first is kept. Replication and migration
+	// connections are dropped too: running the clients' commands creates them again.
 	internal := map[string]bool{}
 	for _, e := range t.Events {
 		if e.Command != nil && (&action{args: e.Command}).is("PSYNC", "SYNC", "REPLCONF", "RESTORE-ASKING", "CLUSTER SYNCSLOTS") {

@@ -21,7 +21,7 @@ type frameState struct {
 	frame []byte
 	// rule is the bus rule that makes the frame's sections unsafe to read, so that they are skipped.
 	rule bus.Rule
-	// foreseen holds the rules that the frame was known to match before processing, and response the decision about them.
+	// foreseen holds the unsafe conditions that were found before the frame is applied. response is how the node handles them.
 	foreseen UnsafeSet
 	response Response
 }
@@ -67,7 +67,7 @@ func frameType(frame []byte) bus.Type { return bus.Type(frame[12])<<8 | bus.Type
 
 func frameSender(frame []byte) bus.ID { return bus.ID(frame[40:]) }
 
-// ignore handles a frame that breaks a rule. It is dropped, unless Redis would read beyond it: see processHeader.
+// ignore drops an invalid frame. If Redis would read past the frame's end instead, its header may still be applied: see processHeader.
 func (n *Node) ignore(l *link, frame []byte, r bus.Rule) {
 	switch {
 	case r == bus.RuleVersion: // Redis logs nothing
@@ -274,8 +274,8 @@ func (n *Node) wouldChangeRole(id bus.ID) bool {
 	return master != nil && master != n.myself.master
 }
 
-// demote turns a master that says it is a replica into one. In its own shard its slots pass to the
-// new master, unless the packet is older than what is known; otherwise they have no owner.
+// demote turns a master that says it is a replica into one. If its new master is in the same shard, that takes its slots, unless the
+// packet is stale. If the new master is unknown or in another shard, the slots become unassigned.
 func (n *Node) demote(sender, master *peer, epoch uint64) {
 	switch {
 	case master == nil || master.shardID != sender.shardID:
