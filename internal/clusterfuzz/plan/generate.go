@@ -201,7 +201,12 @@ func (g *generator) maintenance() {
 	}
 	steps := once([]choice{
 		{Migrate, 4, migrate(false)},
-		{AtomicMigrate, 6, migrate(true)},
+		{AtomicMigrate, 6, func() { // each takes only a moment, and a rebalancing has many
+			for range 2 * MinShards {
+				migrate(true)()
+				g.converge(0)
+			}
+		}},
 		{Failover, 2, failover(func(shard int) { g.slow(shard, shard) })},
 		{Failover | Lag, 6, failover(func(shard int) { // the master stays paused until its replicas have caught up
 			for _, h := range g.members(shard) {
