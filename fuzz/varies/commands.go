@@ -83,6 +83,7 @@ var entries = []entry{
 	{"command|list", Streams | CasesComplete, "long, in no order, and never changes"},
 	{"command|info", Streams, "without names a quarter of a megabyte; a scene asks for some"},
 	{"function|list", Streams, "functions come in hash table order, in nested replies"},
+	{"function|dump", Cases, "libraries come in hash table order, in one payload"},
 	{"script|kill", Streams, "there is never a running script"},
 
 	// These do not fit the topology of streams.

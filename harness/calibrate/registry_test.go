@@ -28,7 +28,7 @@ func TestRegistryFormat(t *testing.T) {
 func TestRegistryErrorsNameTheLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"doc: x":                         "faults/row.txt:1: ",
-		"fault: a\n- x":                  "faults/row.txt:2: source text",
+		"fault: a\n- x":                  "faults/row.txt:2: a \"-\" or",
 		"fault: a\ncolour: red":          "faults/row.txt:2: \"colour: red\"",
 		"fault: a\nedit: a.go\n-x":       "faults/row.txt:3: want a space",
 		"fault: a\nedit: a.go\n+ y\n- x": "faults/row.txt:4: a - line",

@@ -36,6 +36,16 @@ func TestAppendOnlyFile(t *testing.T) {
 	n.equal("DBSIZE", ":1\r\n")
 }
 
+// Without an append-only file, DEBUG LOADAOF drops the keys and then fails, as in Redis.
+func TestLoadMissingAppendOnlyFile(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), "--enable-debug-command", "yes")
+	own(t, n)
+	n.equal("SET k v", "+OK\r\n")
+	n.equal("DEBUG LOADAOF", "-ERR Error trying to load the AOF files, check server logs.\r\n")
+	n.equal("DBSIZE", ":0\r\n")
+}
+
 // An unreadable AOF is rejected with Redis's message and left unchanged.
 func TestAppendOnlyFileRefused(t *testing.T) {
 	t.Parallel()

@@ -56,5 +56,8 @@ func (h *host) ReloadLog() error {
 			return head.Size, err
 		},
 	})
+	if err == nil && log.Files() == 0 { // Redis has dropped its keys by now too
+		err = errors.New("there is no append-only file to load")
+	}
 	return errors.Join(err, log.Close())
 }

@@ -131,21 +131,20 @@ func must(name string) *Directive {
 // Entry is one name and value of CONFIG GET.
 type Entry struct{ Name, Value string }
 
-// Get implements CONFIG GET. It returns each match once, under the name or alias that matched. Mirrors config.c:configGetCommand, but uses
-// table order instead of hash order.
+// Get implements CONFIG GET. It returns each match once, under the name or alias that matched. An exact name keeps the caller's spelling.
+// Mirrors config.c:configGetCommand, but uses table order instead of hash order.
 func (c *Config) Get(patterns ...string) []Entry {
 	var out []Entry
 	seen := map[string]bool{}
 	add := func(name string, d *Directive) {
-		if !seen[name] {
-			seen[name] = true
+		if !seen[lower(name)] {
+			seen[lower(name)] = true
 			out = append(out, Entry{name, d.shown(c.values[d])})
 		}
 	}
 	for _, p := range patterns {
 		if !strings.ContainsAny(p, "[*?") {
-			p = lower(p)
-			if d := byName[p]; d != nil && !d.is("o") {
+			if d := byName[lower(p)]; d != nil && !d.is("o") {
 				add(p, d)
 			}
 			continue

@@ -105,7 +105,7 @@ func TestOwnDirectives(t *testing.T) {
 
 func TestGet(t *testing.T) {
 	c := New()
-	if got := c.Get("PORT", "port", "slave-priority", "aof-disable-auto-gc"); len(got) != 3 || got[0] != (Entry{"port", "6379"}) {
+	if got := c.Get("PORT", "port", "slave-priority", "aof-disable-auto-gc"); len(got) != 3 || got[0] != (Entry{"PORT", "6379"}) {
 		t.Errorf("Get = %v", got)
 	}
 	for _, e := range c.Get("*") {

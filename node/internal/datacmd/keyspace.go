@@ -106,15 +106,19 @@ func (ks *Keyspace) overwritten(key []byte, old, o *store.Object) {
 	}
 }
 
+// expireIfDue lets a key expire before it is overwritten unread, so that the expiry is counted, notified and propagated. Mirrors the
+// lookup in db.c:setKeyByLink.
+func (ks *Keyspace) expireIfDue(key []byte) { ks.DB.Lookup(key, ks.now()) }
+
 // storeResult stores a command's result at dst. A nil (empty) result deletes dst. Mirrors the end of t_set.c:sinterGenericCommand and
 // similar functions.
 func (ks *Keyspace) storeResult(dst []byte, o *store.Object, class event.Class, name string) {
 	if o != nil {
+		ks.expireIfDue(dst)
 		ks.setKey(dst, o, 0)
 		ks.updated(dst, 1, class, name)
 		ks.signalReady(dst, o)
-	} else if ks.DB.Lookup(dst, ks.now()) != nil {
-		ks.DB.Delete(dst)
+	} else if ks.DB.Delete(dst) { // even if it has expired, as in Redis
 		ks.Deleted(dst)
 	}
 }

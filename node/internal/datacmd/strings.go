@@ -213,6 +213,7 @@ func setNX(ks *Keyspace, c *client.Conn) {
 
 func setWithTTL(ks *Keyspace, c *client.Conn, unit string) {
 	if expire, ok := ks.expireAt(c, c.Argv[2], unit); ok {
+		ks.expireIfDue(c.Argv[1])
 		ks.PutString(c.Argv[1], c.Argv[3], expire)
 		ks.propagation.Replace("SET", c.Argv[1], c.Argv[3], []byte("PXAT"), cstr.FormatInt(expire))
 		ks.Notify(event.Generic, "expire", c.Argv[1])
@@ -290,6 +291,7 @@ func mset(ks *Keyspace, c *client.Conn) {
 		}
 	}
 	for i := 1; i < len(c.Argv); i += 2 {
+		ks.expireIfDue(c.Argv[i])
 		ks.PutString(c.Argv[i], c.Argv[i+1], 0)
 	}
 	if nx {
