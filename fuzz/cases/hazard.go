@@ -125,3 +125,25 @@ func repliesOnMainChannel(res *verdict.Result) bool {
 	}
 	return false
 }
+
+// replyInStream names a difference after a scripted source has sent a reply where only commands may follow. Redis takes it for an inline
+// command from a master, stops reading, and leaves the connection open.
+const replyInStream = "reply-in-stream"
+
+// repliesInStream reports whether a run had such a reply.
+func repliesInStream(res *verdict.Result) bool {
+	streaming := map[string]bool{}
+	for _, st := range res.Steps {
+		conn, words, _ := strings.Cut(st.Text, " ")
+		reply, answers := strings.CutPrefix(words, "answer ")
+		switch reply = strings.TrimPrefix(reply, `"`); {
+		case !answers:
+			streaming[conn] = streaming[conn] && !strings.HasPrefix(words, "accept")
+		case streaming[conn] && strings.IndexAny(reply, "+-") == 0:
+			return true
+		case reply == "+SLOTSSNAPSHOT" || reply == "+RDBCHANNELSYNCSLOTS":
+			streaming[conn] = true
+		}
+	}
+	return false
+}

@@ -131,3 +131,19 @@ func TestRepliesOnMainChannel(t *testing.T) {
 		}
 	}
 }
+
+func TestRepliesInStream(t *testing.T) {
+	const begun = "p/r answer +SLOTSSNAPSHOT,"
+	for steps, want := range map[string]bool{
+		begun + "p/r answer +OK": true, begun + `p/r answer "-ERR no"`: true, "p/r answer +OK," + begun + "p/m answer +OK": false,
+		begun + "p/r answer SET k v": false, begun + "p/r accept within=3s,p/r answer +OK": false,
+	} {
+		res := &verdict.Result{}
+		for text := range strings.SplitSeq(steps, ",") {
+			res.Steps = append(res.Steps, verdict.Step{Text: text})
+		}
+		if got := repliesInStream(res); got != want {
+			t.Errorf("%s: %t, want %t", steps, got, want)
+		}
+	}
+}

@@ -288,8 +288,10 @@ func (m *Manager) lost(t *Task, ch Channel, why string) {
 		m.failTask(t, "Main channel - Read error: %s", why)
 	case t.State == StreamingBuffer || t.State == WaitStreamEOF || t.State == ReadyToStream:
 		m.failTask(t, "Main channel - Connection is closed")
-	default:
+	case t.State == Connecting:
 		m.failTask(t, "Main channel - Failed to sync with source node: %s", why)
+	default: // Redis reads the handshake without recording errno
+		m.failTask(t, "Main channel - Failed to sync with source node: Success")
 	}
 }
 

@@ -152,6 +152,14 @@ func TestImportRefused(t *testing.T) {
 	}
 }
 
+// Redis reports errno 0 for a connection that is reset during the handshake.
+func TestImportResetInHandshake(t *testing.T) {
+	r := newRig(t)
+	r.importUntil(AuthReply)
+	r.m.Lost(r.now, Main, "Connection reset by peer")
+	r.is(Failed, "Main channel - Failed to sync with source node: Success")
+}
+
 // In every state, a lost connection ends the attempt and deletes the imported keys, and a retry starts a second later.
 func TestImportLostAnywhere(t *testing.T) {
 	for _, at := range importStates[1:] {
