@@ -217,6 +217,9 @@ func (m *Manager) mainReply(t *Task, line string) {
 		}
 		m.logf(false, "Source node replied to SYNCSLOTS CONF command, syncslots can continue...")
 		m.askForSlots(t)
+	case SendSyncSlots: // an unsolicited line makes Redis retry at once, and then counts as the reply
+		m.askForSlots(t)
+		fallthrough
 	case SyncSlotsReply:
 		switch {
 		case strings.HasPrefix(line, "+RDBCHANNELSYNCSLOTS"):

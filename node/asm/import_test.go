@@ -256,6 +256,9 @@ func TestImportRefusals(t *testing.T) {
 		r.m.Tick(r.now)
 	}
 	r.want("a second", "main> CLUSTER SYNCSLOTS SYNC "+r.m.Tasks()[0].ID+" 100 101")
+
+	r.m.Received(r.now, Main, []byte("-NOTREADY wait\r\n+RDBCHANNELSYNCSLOTS\r\n")) // the reply comes before the retry
+	r.is(InitSnapshotChannel, "")
 }
 
 // The import fails if the source is silent for longer than repl-timeout.
