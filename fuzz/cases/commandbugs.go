@@ -2,20 +2,25 @@ package cases
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // Bugs of Redis 8.6.3 that commands trigger; see docs/findings.md.
 const (
-	syncRetry     = "syncslots-retry-without-node-id"
-	slotOfAnother = "transaction-acts-on-another-slot"
+	syncRetry      = "syncslots-retry-without-node-id"
+	slotOfAnother  = "transaction-acts-on-another-slot"
+	sortStaleErrno = "sort-stale-errno"
 )
 
 var (
 	syncSlots = regexp.MustCompile(`(?i)\bSYNCSLOTS SYNC (\S+)`)
 	nodeID    = regexp.MustCompile(`(?i)\bSYNCSLOTS CONF\b.* NODE-ID\b`)
+	// outOfRange matches a number that can make strtod set ERANGE.
+	outOfRange = regexp.MustCompile(`(?i)\de[-+]?\d{3}`)
 
 	// In a transaction, Redis looks for what these commands reach in the transaction's own slot. The second pattern matches a step
 	// that gives them something to reach.
@@ -53,4 +58,14 @@ func commandBug(c *scenario.Case) string {
 		}
 	}
 	return ""
+}
+
+// sortsAfterRangeError reports whether a run ended at a SORT that Redis refused, after a number that is out of range. Redis's SORT looks at
+// errno without clearing it first.
+func sortsAfterRangeError(res *verdict.Result) bool {
+	if len(res.Steps) == 0 || res.Steps[len(res.Steps)-1].Oracle == nil {
+		return false
+	}
+	return slices.Contains(lastOfOracle(res), "-ERR One or more scores can't be converted into double") &&
+		slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return outOfRange.MatchString(st.Text) })
 }

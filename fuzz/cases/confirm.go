@@ -53,6 +53,8 @@ func (e *Engine) judge(ctx context.Context, ep campaign.Episode, j *joined, res 
 		stats.Held = map[string]uint64{replyOnMainChannel: 1}
 	case repliesInStream(res):
 		stats.Held = map[string]uint64{replyInStream: 1}
+	case sortsAfterRangeError(res):
+		stats.Held = map[string]uint64{sortStaleErrno: 1}
 	default:
 		switch c, o := e.candidate(ctx, ep.Seed, j, res, key); o {
 		case dismissed:

@@ -147,3 +147,13 @@ func TestRepliesInStream(t *testing.T) {
 		}
 	}
 }
+
+func TestSortsAfterRangeError(t *testing.T) {
+	refused := &verdict.Answer{Lines: []string{"-ERR One or more scores can't be converted into double"}}
+	for number, want := range map[string]bool{"1e400": true, "-1E-400": true, "1e30": false, "x": false} {
+		res := &verdict.Result{Steps: []verdict.Step{{Text: "a RPUSH l " + number}, {Text: "a SORT k", Oracle: refused}}}
+		if got := sortsAfterRangeError(res); got != want {
+			t.Errorf("after %s: %t, want %t", number, got, want)
+		}
+	}
+}
