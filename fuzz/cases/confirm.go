@@ -55,6 +55,8 @@ func (e *Engine) judge(ctx context.Context, ep campaign.Episode, j *joined, res 
 		stats.Held = map[string]uint64{replyInStream: 1}
 	case sortsAfterRangeError(res):
 		stats.Held = map[string]uint64{sortStaleErrno: 1}
+	case drawsInAnotherOrder(res):
+		stats.Held = map[string]uint64{randomInRedis: 1}
 	default:
 		switch c, o := e.candidate(ctx, ep.Seed, j, res, key); o {
 		case dismissed:

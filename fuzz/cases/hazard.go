@@ -2,6 +2,7 @@ package cases
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -146,4 +147,17 @@ func repliesInStream(res *verdict.Result) bool {
 		}
 	}
 	return false
+}
+
+var drawsMembers = regexp.MustCompile(`(?i)^\S+ (SPOP|SRANDMEMBER|HRANDFIELD|ZRANDMEMBER) `)
+
+// drawsInAnotherOrder reports whether a run ended at a random draw in which both sides returned the same members. With two or three
+// members, Redis can repeat its order by chance in all reruns.
+func drawsInAnotherOrder(res *verdict.Result) bool {
+	if len(res.Steps) == 0 {
+		return false
+	}
+	st := &res.Steps[len(res.Steps)-1]
+	sorted := func(a *verdict.Answer) []string { return slices.Sorted(slices.Values(a.Lines)) }
+	return drawsMembers.MatchString(st.Text) && st.Oracle != nil && st.Target != nil && slices.Equal(sorted(st.Oracle), sorted(st.Target))
 }

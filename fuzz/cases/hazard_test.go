@@ -157,3 +157,15 @@ func TestSortsAfterRangeError(t *testing.T) {
 		}
 	}
 }
+
+func TestDrawsInAnotherOrder(t *testing.T) {
+	for _, c := range []struct {
+		text, got string
+		want      bool
+	}{{"a SPOP s 9", "*2 y x", true}, {"a SPOP s 9", "*2 y z", false}, {"a LPOP l 9", "*2 y x", false}} {
+		step := verdict.Step{Text: c.text, Oracle: &verdict.Answer{Lines: []string{"*2", "x", "y"}}, Target: &verdict.Answer{Lines: strings.Fields(c.got)}}
+		if got := drawsInAnotherOrder(&verdict.Result{Steps: []verdict.Step{step}}); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
