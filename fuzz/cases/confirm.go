@@ -31,6 +31,30 @@ type suspect struct {
 	reported atomic.Pointer[scenario.Case] // the case that was reported, or nil
 }
 
+// excuses are the differences that say nothing about the target.
+var excuses = []struct {
+	name    string
+	applies func(*verdict.Result) bool
+}{
+	{"target-does-not-execute", cause.Unexecuted},
+	{taskByClock, showsMigrationTask},
+	{writeAfterSnapshot, writesToSnapshotChannel},
+	{replyOnMainChannel, repliesOnMainChannel},
+	{replyInStream, repliesInStream},
+	{sortStaleErrno, sortsAfterRangeError},
+	{randomInRedis, drawsInAnotherOrder},
+}
+
+// excuse returns the name of the first excuse for a difference, or "".
+func excuse(res *verdict.Result) string {
+	for _, e := range excuses {
+		if e.applies(res) {
+			return e.name
+		}
+	}
+	return ""
+}
+
 // judge counts or reports what a run shows.
 func (e *Engine) judge(ctx context.Context, ep campaign.Episode, j *joined, res *verdict.Result, stats *campaign.Stats) {
 	causes := cause.Of(j.Case, res)
@@ -43,20 +67,8 @@ func (e *Engine) judge(ctx context.Context, ep campaign.Episode, j *joined, res 
 		for _, ca := range causes {
 			ep.Report(triage.Candidate{Case: j.Case, Kind: ca.Kind, Note: ca.Key()})
 		}
-	case cause.Unexecuted(res):
-		stats.Held = map[string]uint64{"target-does-not-execute": 1}
-	case showsMigrationTask(res):
-		stats.Held = map[string]uint64{taskByClock: 1}
-	case writesToSnapshotChannel(res):
-		stats.Held = map[string]uint64{writeAfterSnapshot: 1}
-	case repliesOnMainChannel(res):
-		stats.Held = map[string]uint64{replyOnMainChannel: 1}
-	case repliesInStream(res):
-		stats.Held = map[string]uint64{replyInStream: 1}
-	case sortsAfterRangeError(res):
-		stats.Held = map[string]uint64{sortStaleErrno: 1}
-	case drawsInAnotherOrder(res):
-		stats.Held = map[string]uint64{randomInRedis: 1}
+	case excuse(res) != "":
+		stats.Held = map[string]uint64{excuse(res): 1}
 	default:
 		switch c, o := e.candidate(ctx, ep.Seed, j, res, key); o {
 		case dismissed:
