@@ -30,7 +30,8 @@ func usable(c *scenario.Case) bool {
 		case "cut", "heal", "delay", "pause", "resume", "advance":
 			return false
 		}
-		if len(st.Conds) > 0 || runner.Describe(c, st) == "disk" { // a node with a full disk exits by design, which looks like a crash
+		// A node with a full disk exits by design, which looks like a crash.
+		if len(st.Conds) > 0 || strings.HasPrefix(runner.Describe(c, st), "disk ") {
 			return false
 		}
 	}
