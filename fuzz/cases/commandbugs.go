@@ -14,11 +14,14 @@ const (
 	syncRetry      = "syncslots-retry-without-node-id"
 	slotOfAnother  = "transaction-acts-on-another-slot"
 	sortStaleErrno = "sort-stale-errno"
+	endlessSample  = "endless-sample"
 )
 
 var (
 	syncSlots = regexp.MustCompile(`(?i)\bSYNCSLOTS SYNC (\S+)`)
 	nodeID    = regexp.MustCompile(`(?i)\bSYNCSLOTS CONF\b.* NODE-ID\b`)
+	// hugeSample matches a request for ten million random members or more, with repetition.
+	hugeSample = regexp.MustCompile(`(?i)\b(SRANDMEMBER|HRANDFIELD|ZRANDMEMBER) \S+ -\d{8}`)
 	// outOfRange matches a number that can make strtod set ERANGE.
 	outOfRange = regexp.MustCompile(`(?i)\de[-+]?\d{3}`)
 
@@ -37,6 +40,9 @@ func commandBug(c *scenario.Case) string {
 	var all, queued strings.Builder
 	for _, st := range c.Steps() {
 		text := st.Text()
+		if hugeSample.MatchString(text) {
+			return endlessSample
+		}
 		all.WriteString(text + "\n")
 		identified[st.Actor] = identified[st.Actor] || nodeID.MatchString(text)
 		if m := syncSlots.FindStringSubmatch(text); m != nil {

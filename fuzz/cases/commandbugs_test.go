@@ -34,3 +34,15 @@ func TestCaseWithAFullDiskIsNoSeed(t *testing.T) {
 		t.Error("it is a seed")
 	}
 }
+
+func TestEndlessSampleIsHeld(t *testing.T) {
+	for count, want := range map[string]string{"-9223372036854775807": endlessSample, "-5": "", "9223372036854775807": ""} {
+		c, err := scenario.Parse("sample.case", []byte("node a\n----\n\na HRANDFIELD h "+count+"\n----\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := commandBug(c); got != want {
+			t.Errorf("%s: %q, want %q", count, got, want)
+		}
+	}
+}
