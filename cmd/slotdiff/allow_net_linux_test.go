@@ -272,7 +272,7 @@ func TestEngineOfAnotherNetwork(t *testing.T) {
 	}
 }
 
-const caseHeader = "# A node is told of an address that is not on loopback.\n\n" + casetest.PacketHeader + "\n"
+const caseHeader = "# A node is sent an address that is not on loopback.\n\n" + casetest.PacketHeader + "\n"
 
 // tool runs all cases in dir with real Redis and the bundled node. It is interrupted when ctx ends.
 func tool(ctx context.Context, dir string, more ...string) *exec.Cmd {

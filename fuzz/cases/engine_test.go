@@ -39,7 +39,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// Mutants are valid cases, differ from each other and from their seeds, and never tell a server to stop.
+// Mutants are valid cases, differ from each other and from their seeds, and never stop a server.
 func TestMutants(t *testing.T) {
 	e, err := cases.New(campaign.Env{Corpus: suite(t)}, 8)
 	if err != nil {

@@ -1,9 +1,11 @@
 package relay_test
 
 import (
+	"errors"
 	"io"
 	"net"
 	"net/netip"
+	"syscall"
 	"testing"
 	"time"
 
@@ -48,8 +50,10 @@ func newStreams(t *testing.T) *streams {
 func (s *streams) dial(name string) net.Conn {
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(sources[name])}}
 	c, err := d.DialContext(s.t.Context(), "tcp4", s.front.String())
-	if err != nil {
+	if errors.Is(err, syscall.EADDRNOTAVAIL) {
 		s.t.Skip("this system has no second loopback address:", err)
+	} else if err != nil {
+		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() { c.Close() })
 	s.write(c, name)

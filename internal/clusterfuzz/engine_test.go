@@ -75,16 +75,20 @@ func TestOracleIsTheJudge(t *testing.T) {
 }
 
 func TestKnownRaceMustComeAgain(t *testing.T) {
+	const race = "the config epoch of a master falls"
 	for _, c := range []struct {
-		check           record.Check
+		cause           string
+		starved         bool
 		failures, found int
-	}{{record.Saved, 1, 0}, {record.Saved, 2, 1}, {record.Votes, 1, 1}} {
+	}{{race, false, 1, 0}, {race, false, 2, 1}, {race, true, 1, 1}, {"the current epoch falls", false, 1, 1}} {
 		e := fakeEngine(0)
 		var runs atomic.Int32
 		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
 			run := &record.Run{Complete: true}
 			if side.New != nil && int(runs.Add(1)) <= c.failures {
-				run.Violations = append(run.Violations, record.Violated(c.check, "broken", ""))
+				run.Violations = append(run.Violations, record.Violated(record.EpochsRise, c.cause, ""))
+			} else if side.New != nil {
+				run.Starved = c.starved
 			}
 			return run, nil
 		}

@@ -67,17 +67,18 @@ type proof struct {
 
 // racy reports whether Redis itself fails a check now and then, through races in its gossip or on a starved machine.
 func racy(v *record.Violation) bool {
-	checks := []record.Check{record.Hang, record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves}
+	checks := []record.Check{record.Hang, record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves, record.Saved}
 	return slices.Contains(checks, v.Check) || live.KnownRace(v)
 }
 
-// isRare reports whether a violation is one of Redis's known races and stays away in two more runs. It could not be confirmed then.
+// isRare reports whether a violation is one of Redis's known races and two more runs complete without any violation.
+// A replay sets nothing aside.
 func (s *suspect) isRare(ctx context.Context) bool {
-	if !live.KnownRace(s.violation) {
+	if !live.KnownRace(s.violation) || s.opts.Schedule != nil {
 		return false
 	}
 	runs, err := s.runAll(ctx, s.schedule, s.options(), s.target, s.target)
-	return err == nil && runs[0].Find(s.violation.Key()) == nil && runs[1].Find(s.violation.Key()) == nil
+	return err == nil && !slices.ContainsFunc(runs, func(r *record.Run) bool { return !r.Complete || r.Starved || len(r.Violations) > 0 })
 }
 
 // racyRounds is how many rounds a violation gets that does not come every time, and racyHits how often a racy one must come in them.

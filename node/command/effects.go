@@ -37,7 +37,7 @@ func (e *Engine) Perform(op cluster.DataOp) {
 		e.beforeFlush()
 		e.DB.Flush()
 		e.stats.Slots.Reset()
-		e.propagation.ToAOFOnly("FLUSHALL") // Redis omits this, so its AOF brings the keys back
+		e.propagation.ToAOFOnly("FLUSHALL") // Redis omits this, so its AOF restores the keys
 	case cluster.Deliver:
 		e.pubsub.Deliver(op.Channel, op.Message, op.Shard)
 	case cluster.PauseWrites:

@@ -7,7 +7,7 @@ import (
 	"testing/iotest"
 )
 
-// A large argument stays as it is while the same connection brings more, and is not copied to make room for what is after it.
+// A large argument stays as it is while the same connection delivers more, and is not copied to make room for what is after it.
 func TestLargeArguments(t *testing.T) {
 	var in []byte
 	var want [][]byte

@@ -121,7 +121,7 @@ const (
 
 // KnownRace reports whether Redis itself is known to show a violation now and then (docs/findings.md).
 func KnownRace(v *record.Violation) bool {
-	return v.Check == record.Saved || v.Cause == configEpochFalls || strings.HasSuffix(v.Cause, chainedReplica)
+	return v.Cause == configEpochFalls || strings.HasSuffix(v.Cause, chainedReplica)
 }
 
 // checkEpochs compares two views of one node. voted is an epoch in which the node had voted before the second was taken.
