@@ -101,6 +101,7 @@ func TestServersBehindRelays(t *testing.T) {
 	} {
 		for make, mixed := range map[string]bool{"redis": false, "mixed": true} {
 			t.Run(fault+"/"+make, func(t *testing.T) {
+				t.Parallel()
 				n := relay.New(relay.Config{})
 				a, b := pairs(t, n, mixed)
 				both(t, func(from, to string) error { return part(n, from, to) })

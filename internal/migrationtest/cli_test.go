@@ -28,6 +28,7 @@ func TestRedisCLI(t *testing.T) {
 		{"Both", [5]func(testing.TB) oracle.Driver{ours, redis, ours, redis, ours}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
 			var n []*server
 			for i, driver := range test.nodes {
 				n = append(n, start(t, driver(t), fmt.Sprint("n", i), [2]string{"repl-diskless-sync-delay", "0"}))

@@ -18,12 +18,13 @@ var ends = flag.Int("ends", 1, "at how many points of a migration TestEnds kills
 // Either side of a migration may be killed at any time. After its restart the slots have one owner, which has every acknowledged write.
 func TestEnds(t *testing.T) {
 	t.Parallel()
-	ours, redis := processes(t), oracletest.Redis(t)
+	ours, redis := oracletest.Bundled(t), oracletest.Redis(t)
 	for i, test := range []struct {
 		name  string
 		nodes [2]oracle.Driver
 	}{{"Ours", [2]oracle.Driver{ours, ours}}, {"Both", [2]oracle.Driver{ours, redis}}} {
 		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
 			p := newKillPair(t, test.nodes, uint64(i))
 			var left [2][]end // by the node that is the source
 			for from := range left {

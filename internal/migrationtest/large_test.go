@@ -12,13 +12,20 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-var large = flag.Int("large", 16, "size of the value of TestLargeValue in MB; 512 is the most that a server takes, and needs 8 GB of memory")
+const defaultLarge = 16
+
+var large = flag.Int("large", defaultLarge, "size of the value of TestLargeValue in MB; 512 is the most that a server takes, and needs 8 GB of memory")
 
 // A large value reaches a replica in the stream, and another one in a snapshot.
 func TestLargeValue(t *testing.T) {
 	size := *large << 20
-	defer func(p time.Duration) { waitLimit = p }(waitLimit)
-	waitLimit += time.Duration(*large) * time.Second
+	if *large > defaultLarge { // the test then runs alone
+		before := waitLimit
+		t.Cleanup(func() { waitLimit = before })
+		waitLimit += time.Duration(*large) * time.Second
+	} else {
+		t.Parallel()
+	}
 	value := bytes.Repeat([]byte("0123456789abcdef"), size/16)
 	for _, test := range []struct {
 		name            string

@@ -19,6 +19,7 @@ func TestUnderLoad(t *testing.T) {
 		{"OursToRedis", oracletest.Bundled, oracletest.Redis},
 	} {
 		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
 			a, b := start(t, test.source(t), "source"), start(t, test.dest(t), "dest")
 			pair(t, a, b)
 			l := startLoad(t, a.Addr().String(), 4)

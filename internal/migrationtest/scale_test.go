@@ -77,7 +77,7 @@ func runScale(t testing.TB, size int, report func(line string, ratio float64)) {
 
 // startOwners starts Redis and slotnode, in this order. Each is a cluster of its own and serves every slot.
 func startOwners(t testing.TB) (servers [2]*server) {
-	for i, d := range []oracle.Driver{oracletest.Redis(t), processes(t)} {
+	for i, d := range []oracle.Driver{oracletest.Redis(t), oracletest.Bundled(t)} {
 		servers[i] = start(t, d, "owner")
 		servers[i].ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	}

@@ -22,6 +22,7 @@ func TestSlowReplica(t *testing.T) {
 		{"OursToRedis", oracletest.Bundled, oracletest.Redis},
 	} {
 		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
 			set := [][2]string{{"repl-diskless-sync-delay", "0"}, {"client-output-buffer-limit", "replica 4mb 0 0"}}
 			a, b := start(t, test.master(t), "master", set...), start(t, test.replica(t), "replica", set...)
 			a.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
-	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -71,7 +68,7 @@ func (s *server) cpu() (sum time.Duration) {
 
 // moveSmallKeys moves keys there and back so many times, and returns how long that took, by "source to destination". All pairs take turns.
 func moveSmallKeys(t testing.TB, rounds int) map[string][]span {
-	ours, redis := processes(t), oracletest.Redis(t)
+	ours, redis := oracletest.Bundled(t), oracletest.Redis(t)
 	var pairs []*smallPair
 	for _, drivers := range [][2]oracle.Driver{{redis, redis}, {ours, redis}, {ours, ours}} {
 		p := &smallPair{}
@@ -288,22 +285,4 @@ func (w *changer) changed(words []string, reply int64) error {
 		return fmt.Errorf("%q: the reply is %d, want %d", words, reply, want)
 	}
 	return nil
-}
-
-// processes starts each slotnode as a process of its own, as Redis is.
-func processes(t testing.TB) oracle.Driver {
-	file := filepath.Join(t.TempDir(), "slotnode")
-	if out, err := exec.Command("go", "build", "-o", file, "../../cmd/slotnode").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	d, err := process.Open(t.Context(), process.Options{Binary: process.Binary{Argv: []string{file}}, Product: oracle.BaselineProduct, Version: oracle.BaselineVersion})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := d.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return d
 }

@@ -22,6 +22,7 @@ func TestSyncUnderLoad(t *testing.T) {
 	} {
 		for _, rdbChannel := range []string{"yes", "no"} {
 			t.Run(test.name+"/"+rdbChannel, func(t *testing.T) {
+				t.Parallel()
 				set := [][2]string{{"repl-diskless-sync-delay", "0"}, {"repl-rdb-channel", rdbChannel}, {"repl-backlog-size", "64mb"}}
 				a, b := start(t, test.master(t), "master", set...), start(t, test.replica(t), "replica", set...)
 				a.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")

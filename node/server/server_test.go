@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -46,11 +47,17 @@ func (b *syncBuffer) String() string {
 	return b.b.String()
 }
 
+// Ports are taken in turn, so that two tests never get the same one. The random start keeps two test processes apart.
+var (
+	firstPort = rand.Int32N(6000)
+	nextPort  atomic.Int32
+)
+
 // freePort finds a port that is free together with its bus port.
 func freePort(t testing.TB) int {
 	t.Helper()
 	for range 1000 {
-		p := 10000 + rand.IntN(6000)
+		p := 10000 + int(nextPort.Add(1)+firstPort)%6000
 		var ls []net.Listener
 		for _, x := range []int{p, p + 10000} {
 			if l, err := net.Listen("tcp4", "127.0.0.1:"+strconv.Itoa(x)); err == nil {

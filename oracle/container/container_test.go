@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	os.Exit(m.Run())
+	setuptest.MostlyWaiting(m)
 }
 
 func tool() error {
@@ -119,6 +119,9 @@ func do(t *testing.T, n oracle.Node, args ...any) (any, error) {
 }
 
 func TestNodeLife(t *testing.T) {
+	if !setuptest.InOwnProcess(t, nil) {
+		return
+	}
 	d := open(t)
 	id := d.Identity()
 	if id.Product != "redis" || !strings.HasPrefix(id.Version, "8.6.") || id.How != oracle.Container || !strings.HasPrefix(id.Digest, "sha256:") || !strings.Contains(id.Source, "image ") {
@@ -259,6 +262,9 @@ func TestReuse(t *testing.T) {
 
 // Nodes that cannot become idle are removed with their containers.
 func TestStubborn(t *testing.T) {
+	if !setuptest.InOwnProcess(t, nil) {
+		return
+	}
 	d := open(t)
 	for name, cmds := range map[string][][]any{
 		"password": {{"CONFIG", "SET", "requirepass", "secret"}},
@@ -297,6 +303,9 @@ func TestBadDirective(t *testing.T) {
 }
 
 func TestTwentyCyclesOfSix(t *testing.T) {
+	if !setuptest.InOwnProcess(t, nil) {
+		return
+	}
 	if testing.Short() {
 		t.Skip("makes 120 nodes")
 	}

@@ -89,6 +89,9 @@ func checkLife(t *testing.T, d oracle.Driver) oracle.Node {
 }
 
 func TestCustomServer(t *testing.T) {
+	if !setuptest.InOwnProcess(t, nil) {
+		return
+	}
 	begin(t)
 	d, err := openSpec(t, "container:"+toyImage(t, "app/toy", "WORKDIR /app", `CMD ["./toy"]`)+" -port {port}")
 	if err != nil {
@@ -101,6 +104,9 @@ func TestCustomServer(t *testing.T) {
 }
 
 func TestCustomServerWithConf(t *testing.T) {
+	if !setuptest.InOwnProcess(t, nil) {
+		return
+	}
 	begin(t)
 	image := toyImage(t, "redis-server", `ENTRYPOINT ["/redis-server", "-names", "-refuses", "appendonly"]`)
 	d, err := openSpec(t, "container:"+image)
@@ -122,6 +128,9 @@ func TestCustomServerWithConf(t *testing.T) {
 
 // The container of a cmd: that calls docker run is treated as the server, and none is left.
 func TestDockerRun(t *testing.T) {
+	if !setuptest.InOwnProcess(t, nil) {
+		return
+	}
 	begin(t)
 	if _, err := exec.LookPath("docker"); err != nil {
 		oracletest.Unavailable(t, err)

@@ -1,0 +1,45 @@
+package setuptest
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// MostlyWaiting runs the tests of a package that mostly wait for servers. It lets more of them run at once than there are cores.
+// A -parallel on the command line still wins, because it is parsed later.
+func MostlyWaiting(m *testing.M) {
+	const atOnce = 8
+	if err := flag.Set("test.parallel", strconv.Itoa(atOnce)); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
+
+// ownProcess is the environment variable that names the test for which a process was started.
+const ownProcess = "SLOTDIFF_TEST_OWN_PROCESS"
+
+// InOwnProcess lets a test that changes the state of its process run in parallel with others. It runs the test again in a child process,
+// which has the attributes attr, reports the result, and returns false. In the child it returns true.
+func InOwnProcess(t *testing.T, attr *syscall.SysProcAttr) bool {
+	t.Helper()
+	if os.Getenv(ownProcess) == t.Name() {
+		return true
+	}
+	t.Parallel()
+	cmd := exec.Command(os.Args[0], "-test.v", "-test.run=^"+strings.ReplaceAll(t.Name(), "/", "$/^")+"$")
+	cmd.Env = append(os.Environ(), ownProcess+"="+t.Name())
+	cmd.SysProcAttr = attr
+	out, err := cmd.CombinedOutput()
+	switch {
+	case attr != nil && os.IsPermission(err), err == nil && strings.Contains(string(out), "--- SKIP: "+t.Name()):
+		t.Skipf("%v\n%s", err, out)
+	case err != nil || !strings.Contains(string(out), "--- PASS: "+t.Name()):
+		t.Errorf("%v\n%s", err, out)
+	}
+	return false
+}
