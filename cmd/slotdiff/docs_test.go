@@ -71,14 +71,8 @@ var provisioning = regexp.MustCompile(`(?m)^(reading the package lists|downloadi
 // Every command that a page shows with its output prints that output.
 func TestExamplesOfPages(t *testing.T) {
 	t.Parallel()
-	root := filepath.Join("..", "..")
-	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	pages = append(pages, filepath.Join(root, "README.md"), filepath.Join(root, "CONTRIBUTING.md"))
 	count := 0
-	for _, page := range pages {
+	for _, page := range pages(t) {
 		text := setuptest.Read(t, page)
 		for _, ex := range examplesOf(string(text)) {
 			count++
@@ -87,7 +81,7 @@ func TestExamplesOfPages(t *testing.T) {
 					oracletest.Redis(t) // or the test is skipped
 				}
 				cmd := exec.CommandContext(t.Context(), "sh", "-c", ex.cmd)
-				cmd.Dir = root
+				cmd.Dir = checkoutDir
 				cmd.Env = append(os.Environ(), "NO_COLOR=1", "TERM=dumb")
 				out, _ := cmd.CombinedOutput() // the page shows failures too
 				got := strings.Split(strings.Trim(provisioning.ReplaceAllString(string(out), ""), "\n"), "\n")

@@ -11,7 +11,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -114,13 +113,9 @@ func TestCaseNamesDifferInMoreThanCase(t *testing.T) {
 	}
 }
 
-// Every mask says what it hides and why; an example shows it. The page that
-// documents masks, once there is one, names each.
+// Every mask says what it hides and why, has an example, and is on the page of masks.
 func TestMasksAreDocumented(t *testing.T) {
-	page := ""
-	if exists("docs/masks.md") {
-		page = read(t, "docs/masks.md")
-	}
+	page := read(t, "docs/masks.md")
 	seen := map[string]bool{}
 	for _, m := range mask.All() {
 		if m.Name == "" || m.Field == "" || m.Reason == "" || len(m.Kinds) == 0 || m.Before == "" || m.After == "" {
@@ -130,7 +125,7 @@ func TestMasksAreDocumented(t *testing.T) {
 			t.Errorf("two masks are named %q", m.Name)
 		}
 		seen[m.Name] = true
-		if page != "" && !strings.Contains(page, m.Name) {
+		if !strings.Contains(page, m.Name) {
 			t.Errorf("docs/masks.md lacks mask %q: run go generate ./...", m.Name)
 		}
 	}
@@ -141,15 +136,12 @@ func TestMasksAreDocumented(t *testing.T) {
 
 // Every verb of a case is on the page of verbs.
 func TestVerbsAreDocumented(t *testing.T) {
-	page := ""
-	if exists("docs/verbs.md") {
-		page = read(t, "docs/verbs.md")
-	}
+	page := read(t, "docs/verbs.md")
 	for _, v := range runner.Verbs() {
 		if v.Usage == "" || v.Doc == "" {
 			t.Errorf("verb %q has no usage or documentation", v.Name)
 		}
-		if page != "" && !strings.Contains(page, v.Name) {
+		if !strings.Contains(page, v.Name) {
 			t.Errorf("docs/verbs.md lacks verb %q: run go generate ./...", v.Name)
 		}
 	}
@@ -172,9 +164,7 @@ func TestEveryRuleIsHit(t *testing.T) {
 		known[r.String()] = r
 	}
 	hit := map[string]bool{}
-	packets := false
 	for _, c := range allCases(t) {
-		packets = packets || contract.Short(c.Header.Scenario) == "E009"
 		for _, name := range c.Header.Rules {
 			if _, ok := known[name]; !ok {
 				t.Errorf("%s: rules: %s is no rule of wire/bus", c.Path, name)
@@ -187,10 +177,6 @@ func TestEveryRuleIsHit(t *testing.T) {
 			}
 			hit[name] = true
 		}
-	}
-	if !packets {
-		t.Log("no case of scenario E009 yet: the rules are checked once there is one")
-		return
 	}
 	for _, r := range bus.Rules() {
 		if r != bus.RuleNone && !r.Unsafe() && unreachable[r] == "" && !hit[r.String()] {

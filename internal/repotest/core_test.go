@@ -74,12 +74,7 @@ const orderFree = "order-free:"
 func TestCoreRangesOverNoMap(t *testing.T) {
 	var patterns []string
 	for _, p := range pure {
-		if exists(p) {
-			patterns = append(patterns, "./"+p+"/...")
-		}
-	}
-	if len(patterns) == 0 {
-		return
+		patterns = append(patterns, "./"+p+"/...")
 	}
 	exports := exportData(t, patterns)
 	files := 0

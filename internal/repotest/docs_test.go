@@ -16,10 +16,7 @@ var byHand = map[string]bool{"simulation.md": true, "fuzzing.md": true, "cluster
 // The pages of docs are what their generator writes today: a registry that
 // changed without its page is caught here, and again by CI.
 func TestDocsAreFresh(t *testing.T) {
-	if !exists("internal/gendocs") || !exists("docs") {
-		t.Log("no generated pages yet")
-		return
-	}
+	t.Parallel()
 	tmp := t.TempDir()
 	bin := filepath.Join(tmp, "gendocs")
 	build := exec.Command("go", "build", "-o", bin, "./internal/gendocs")
