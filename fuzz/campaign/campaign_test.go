@@ -275,17 +275,14 @@ func TestEnds(t *testing.T) {
 			func(o *campaign.Options) { o.UntilFinding = true }, 2, 1,
 		},
 		{"time", &fake{wait: true}, func(o *campaign.Options) { o.Duration = 50 * time.Millisecond }, 2, 0},
-		{"a known one", &fake{finds: func(int) bool { return true }}, func(o *campaign.Options) {
+		{"a known one", &fake{finds: always}, func(o *campaign.Options) {
 			o.Triage.Known = func(cause.Cause, oracle.Identity) (string, bool) { return "by design", true }
 		}, 6, 0},
-		{"the oracle's fault", &fake{finds: func(int) bool { return true }}, func(o *campaign.Options) {
+		{"the oracle's fault", &fake{finds: always}, func(o *campaign.Options) {
 			o.Triage.Oracle, o.Triage.Target = faketest.New(map[string]string{"GET FOO": "die"}), faketest.New(nil)
 		}, 6, 2},
-		{
-			"not confirmed", &fake{finds: func(int) bool { return true }},
-			func(o *campaign.Options) { o.Triage.Target = faketest.New(nil) }, 6, 2,
-		},
-		{"one at a time", &fake{finds: func(int) bool { return true }}, func(o *campaign.Options) { o.Serial = true }, 6, 1},
+		{"not confirmed", &fake{finds: always}, func(o *campaign.Options) { o.Triage.Target = faketest.New(nil) }, 6, 2},
+		{"one at a time", &fake{finds: always}, func(o *campaign.Options) { o.Serial = true }, 6, 1},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			tc.engine.t = t
@@ -353,7 +350,7 @@ func TestJSON(t *testing.T) {
 	var out bytes.Buffer
 	o := options(t, &out)
 	o.JSON, o.Every = true, time.Millisecond
-	run(t, &fake{t: t, finds: func(int) bool { return true }}, o)
+	run(t, &fake{t: t, finds: always}, o)
 	last := ""
 	for line := range bytes.Lines(out.Bytes()) {
 		var v struct {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/internal/feature"
@@ -75,20 +76,16 @@ func TestBaselineAcceptsWhatWasWrittenAndNoMore(t *testing.T) {
 	}
 }
 
-// stuck is a driver whose servers never come up.
-type stuck struct{ oracle.Driver }
-
-func (stuck) Start(ctx context.Context, _ oracle.NodeSpec) (oracle.Node, error) {
-	<-ctx.Done()
-	return nil, ctx.Err()
-}
-
 // A confirmation that would never end is cut off and reported. The resumed campaign confirms the finding and counts each hit once.
 func TestOutOfTimeThenResumed(t *testing.T) {
 	out := quiet()
 	o := options(t, out)
 	target := o.Triage.Target
-	o.Triage.Target, o.Duration, o.SetUp = stuck{target}, 200*time.Millisecond, time.Hour
+	stuck := fuzztest.StartWith(target, func(ctx context.Context, _ oracle.NodeSpec, _ int) (oracle.Node, error) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	})
+	o.Triage.Target, o.Duration, o.SetUp = stuck, 200*time.Millisecond, time.Hour
 	sum := run(t, &fake{t: t, finds: always}, o)
 	if sum.ExitCode != 2 || len(sum.Findings) != 1 || !sum.Findings[0].OutOfTime ||
 		!strings.Contains(out.String(), "not confirmed in time") {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // overlapping offers a case and reports a candidate in its first episode. It closes used when an episode is given that case.
@@ -30,25 +30,17 @@ func (e *overlapping) Begin(_ context.Context, ep campaign.Episode) func() (camp
 	return func() (campaign.Stats, error) { return stats, nil }
 }
 
-// blocked is a driver that starts no server until open is closed.
-type blocked struct {
-	oracle.Driver
-	open <-chan struct{}
-}
-
-func (d blocked) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	select {
-	case <-d.open:
-	case <-ctx.Done():
-	}
-	return d.Driver.Start(ctx, spec)
-}
-
 // Later episodes get the cases of an episode whose finding is still being confirmed.
 func TestCorpusIsUsedDuringTriage(t *testing.T) {
 	e := &overlapping{fake: fake{t: t}, used: make(chan struct{})}
 	o := options(t, quiet())
-	o.Execs, o.Duration, o.Triage.Target = 20, time.Minute, blocked{o.Triage.Target, e.used}
+	o.Execs, o.Duration = 20, time.Minute
+	o.Triage.Target = fuzztest.BeforeStart(o.Triage.Target, func(ctx context.Context, _ int) {
+		select {
+		case <-e.used:
+		case <-ctx.Done():
+		}
+	})
 	if sum := run(t, e, o); sum.Totals.Episodes != 20 || sum.Kept != 1 || sum.ExitCode != 1 {
 		t.Errorf("%d episodes, %d kept cases, exit code %d", sum.Totals.Episodes, sum.Kept, sum.ExitCode)
 	}

@@ -1,9 +1,9 @@
 package campaign_test
 
 import (
+	"bytes"
 	"compress/gzip"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,12 +37,7 @@ func (d namedDriver) Identity() oracle.Identity {
 
 func gunzip(t *testing.T, name string) []byte {
 	t.Helper()
-	f, err := os.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	r, err := gzip.NewReader(f)
+	r, err := gzip.NewReader(bytes.NewReader(setuptest.Read(t, name)))
 	if err != nil {
 		t.Fatal(err)
 	}

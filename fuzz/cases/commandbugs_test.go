@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
 func TestCommandBugsAreHeld(t *testing.T) {
@@ -37,10 +38,7 @@ func TestCaseWithAFullDiskIsNoSeed(t *testing.T) {
 
 func TestEndlessSampleIsHeld(t *testing.T) {
 	for count, want := range map[string]string{"-9223372036854775807": endlessSample, "-5": "", "9223372036854775807": ""} {
-		c, err := scenario.Parse("sample.case", []byte("node a\n----\n\na HRANDFIELD h "+count+"\n----\n"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := casetest.Parse(t, "sample.case", "node a\n----\n\na HRANDFIELD h "+count+"\n----\n")
 		if got := commandBug(c); got != want {
 			t.Errorf("%s: %q, want %q", count, got, want)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/loopback"
@@ -32,11 +33,7 @@ func episode(t *testing.T, seed uint64, steps string, env campaign.Env) (campaig
 func engine(t *testing.T, steps string, batch int, env campaign.Env) *cases.Engine {
 	t.Helper()
 	c := casetest.Parse(t, "x.case", "# A case.\n\n"+casetest.PacketHeader+"\n"+steps)
-	env.Corpus = []*scenario.Case{c}
-	var err error
-	if env.Quirks, err = quirks.Load(); err != nil {
-		t.Fatal(err)
-	}
+	env.Corpus, env.Quirks = []*scenario.Case{c}, fuzztest.Quirks(t)
 	e, err := cases.New(env, batch)
 	if err != nil {
 		t.Fatal(err)
@@ -64,20 +61,6 @@ func TestHeldBack(t *testing.T) {
 	}
 }
 
-// shaky is a driver whose first starts come from another driver.
-type shaky struct {
-	*faketest.Driver
-	first *faketest.Driver
-	left  atomic.Int32
-}
-
-func (s *shaky) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	if s.left.Add(-1) >= 0 {
-		return s.first.Start(ctx, spec)
-	}
-	return s.Driver.Start(ctx, spec)
-}
-
 var gets = "node a\n----\n" + strings.Repeat("\na GET foo\n----\n", 8)
 
 // A difference that reproduces is reported. One that does not is counted as flaky.
@@ -87,27 +70,25 @@ func TestDifferencesMustReproduce(t *testing.T) {
 	if len(found) == 0 || stats.Flaky != 0 {
 		t.Errorf("a difference: %d candidates, %d flaky", len(found), stats.Flaky)
 	}
-	once := &shaky{Driver: faketest.New(nil), first: wrong}
-	once.left.Store(1)
+	right := faketest.New(nil)
+	once := fuzztest.StartWith(right, func(ctx context.Context, spec oracle.NodeSpec, n int) (oracle.Node, error) {
+		if n == 1 {
+			return wrong.Start(ctx, spec)
+		}
+		return right.Start(ctx, spec)
+	})
 	stats, found, err := engine(t, gets, 1, campaign.Env{Oracle: faketest.New(nil), Target: once}).Episode(t.Context(), 1)
 	if err != nil || len(found) != 0 || stats.Flaky == 0 {
 		t.Errorf("a difference in the first run only: %d candidates, %d flaky", len(found), stats.Flaky)
 	}
 }
 
-// changing is a driver whose servers answer GET foo with a different value each.
-type changing struct {
-	*faketest.Driver
-	starts atomic.Int32
-}
-
-func (d *changing) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	return faketest.New(map[string]string{"GET FOO": fmt.Sprintf("$3\r\n%03d\r\n", d.starts.Add(1))}).Start(ctx, spec)
-}
-
 // A reply that the oracle itself gives differently in every run is counted as random and not reported.
 func TestRandomRepliesAreFiltered(t *testing.T) {
-	env := campaign.Env{Oracle: &changing{Driver: faketest.New(nil)}, Target: faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"})}
+	changing := fuzztest.StartWith(faketest.New(nil), func(ctx context.Context, spec oracle.NodeSpec, n int) (oracle.Node, error) {
+		return faketest.New(map[string]string{"GET FOO": fmt.Sprintf("$3\r\n%03d\r\n", n)}).Start(ctx, spec)
+	})
+	env := campaign.Env{Oracle: changing, Target: faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"})}
 	stats, found, err := engine(t, gets, 1, env).Episode(t.Context(), 1)
 	if err != nil || len(found) != 0 || stats.Flaky != 0 || stats.Held["random-in-redis"] != 1 {
 		t.Errorf("%d candidates, %d flaky, held %v: %v", len(found), stats.Flaky, stats.Held, err)
@@ -126,25 +107,15 @@ func TestKeptCasesAreMutated(t *testing.T) {
 	}
 }
 
-// interrupting cancels a context at its second start.
-type interrupting struct {
-	*faketest.Driver
-	starts atomic.Int32
-	cancel context.CancelFunc
-}
-
-func (d *interrupting) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	if d.starts.Add(1) == 2 {
-		d.cancel()
-	}
-	return d.Driver.Start(ctx, spec)
-}
-
 // A difference for which time runs out is reported, not dismissed.
 func TestOutOfTimeIsNotFlaky(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	target := &interrupting{Driver: faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"}), cancel: cancel}
+	target := fuzztest.BeforeStart(faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"}), func(_ context.Context, n int) {
+		if n == 2 {
+			cancel()
+		}
+	})
 	stats, found, _ := engine(t, gets, 1, campaign.Env{Oracle: faketest.New(nil), Target: target}).Episode(ctx, 1)
 	if len(found) != 1 || stats.Flaky != 0 {
 		t.Errorf("%d candidates, %d flaky", len(found), stats.Flaky)
@@ -153,9 +124,10 @@ func TestOutOfTimeIsNotFlaky(t *testing.T) {
 
 // Mutants that change only plain commands share their servers.
 func TestChainsShareServers(t *testing.T) {
-	target := &interrupting{Driver: faketest.New(nil), cancel: func() {}}
+	var starts atomic.Int32
+	target := fuzztest.BeforeStart(faketest.New(nil), func(context.Context, int) { starts.Add(1) })
 	stats, _, err := engine(t, gets, 24, campaign.Env{Oracle: faketest.New(nil), Target: target}).Episode(t.Context(), 1)
-	if starts := target.starts.Load(); err != nil || stats.Cases != 24 || starts > 12 {
-		t.Errorf("%d mutants with %d starts: %v", stats.Cases, starts, err)
+	if err != nil || stats.Cases != 24 || starts.Load() > 12 {
+		t.Errorf("%d mutants with %d starts: %v", stats.Cases, starts.Load(), err)
 	}
 }

@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"context"
 	"os/exec"
 	"path/filepath"
 	"testing"
@@ -18,9 +17,8 @@ func BenchmarkEpisode(b *testing.B) {
 	}
 	for _, lockstep := range []bool{false, true} {
 		b.Run(map[bool]string{false: "windowed", true: "lockstep"}[lockstep], func(b *testing.B) {
-			e := New(Options{Oracle: redis, Target: open(b, exe, 0), Commands: b.N, Lockstep: lockstep, ShrinkBudget: -1})
-			defer e.Close()
-			speed, err := e.Bench(context.Background(), 1, 1)
+			e := newEngine(b, Options{Oracle: redis, Target: open(b, exe, 0), Commands: b.N, Lockstep: lockstep, ShrinkBudget: -1})
+			speed, err := e.Bench(b.Context(), 1, 1)
 			if err != nil {
 				b.Fatal(err)
 			}

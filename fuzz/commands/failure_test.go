@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -50,17 +51,10 @@ func TestHangAtTheDeadline(t *testing.T) {
 	}
 }
 
-// reporting is a driver whose servers log a UBSan report once they have executed a WATCH, and keep running.
-type reporting struct{ oracle.Driver }
-
+// reportingNode is a server that logs a UBSan report once it has executed a WATCH, and keeps running.
 type reportingNode struct {
 	oracle.Node
 	reported bool
-}
-
-func (d reporting) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	n, err := d.Driver.Start(ctx, spec)
-	return &reportingNode{Node: n}, err
 }
 
 func (n *reportingNode) NextReport() *crash.Report {
@@ -81,7 +75,8 @@ func (n *reportingNode) NextReport() *crash.Report {
 func TestLoggedReport(t *testing.T) {
 	t.Parallel()
 	d := oracletest.Redis(t)
-	e := newEngine(t, Options{Oracle: d, Target: reporting{d}, Commands: 5000, ShrinkBudget: -1})
+	target := fuzztest.Wrapping(d, func(n oracle.Node) oracle.Node { return &reportingNode{Node: n} })
+	e := newEngine(t, Options{Oracle: d, Target: target, Commands: 5000, ShrinkBudget: -1})
 	seed := uint64(1)
 	for testTopology(seed).replica || testTopology(seed).state() != "ok" { // they refuse WATCH
 		seed++

@@ -63,8 +63,7 @@ func TestFaultsAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	healthy := New(Options{Oracle: redis, Target: open(t, exe, 0), ShrinkBudget: -1})
-	defer healthy.Close()
+	healthy := newEngine(t, Options{Oracle: redis, Target: open(t, exe, 0), ShrinkBudget: -1})
 	var steps []int
 	for i := range faults {
 		t.Run(faults[i].Name, func(t *testing.T) {
@@ -101,8 +100,7 @@ func open(t testing.TB, exe string, fault int) oracle.Driver {
 // node also shows does not count.
 func findFault(t *testing.T, redis, faulty oracle.Driver, healthy *Engine) int {
 	ctx := context.Background()
-	e := New(Options{Oracle: redis, Target: faulty, ShrinkBudget: 30 * time.Second})
-	defer e.Close()
+	e := newEngine(t, Options{Oracle: redis, Target: faulty, ShrinkBudget: 30 * time.Second})
 	for i := range uint64(maxEpisodes) {
 		seed := campaign.EpisodeSeed(1, i)
 		_, found, err := e.Episode(ctx, seed)

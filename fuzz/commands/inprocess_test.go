@@ -1,9 +1,11 @@
 package commands
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
-	"strconv"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/inprocess"
@@ -44,15 +46,13 @@ func spaced(s slot.Set) string { return string(s.AppendRanges(nil, ' ')) }
 func marks(topo *topology) string {
 	out := ""
 	for _, s := range topo.migrating {
-		out += " [" + itoa(s) + "->-" + nodeID("p") + "]"
+		out += " [" + itoa16(s) + "->-" + nodeID("p") + "]"
 	}
 	for _, s := range topo.importing {
-		out += " [" + itoa(s) + "-<-" + nodeID("p") + "]"
+		out += " [" + itoa16(s) + "-<-" + nodeID("p") + "]"
 	}
 	return out
 }
-
-func itoa(s uint16) string { return strconv.Itoa(int(s)) }
 
 // do runs one command and returns what its client got.
 func (n *inProcess) do(conn int, argv [][]byte) []byte {
@@ -111,29 +111,20 @@ func (n *inProcess) check(topo *topology, argv [][]byte, out []byte) {
 		return
 	}
 	s := slot.Of(argv[1])
-	moved := "-MOVED " + itoa(s) + " "
+	moved := "-MOVED " + itoa16(s) + " "
 	switch {
 	case topo.groupIs(placeForeign, s) && topo.ofQ.Has(s) && topo.state() == "ok":
-		if string(out) != "+QUEUED\r\n" && (len(out) < len(moved) || string(out[:len(moved)]) != moved) && !pubsubError(out) {
+		const subscribed = "-ERR Can't execute"
+		if text := string(out); text != "+QUEUED\r\n" && !strings.HasPrefix(text, moved) && !strings.HasPrefix(text, subscribed) {
 			n.t.Fatalf("%q of another node: %q, want %q", argv, out, moved)
 		}
-	case topo.groupIs(placeOwned, s) && !topo.replica && topo.state() == "ok" && len(out) > 0 && out[0] == '-':
-		if string(out[:6]) == "-MOVED" {
-			n.t.Fatalf("%q of this node: %q", argv, out)
-		}
+	case topo.groupIs(placeOwned, s) && !topo.replica && topo.state() == "ok" && bytes.HasPrefix(out, []byte("-MOVED")):
+		n.t.Fatalf("%q of this node: %q", argv, out)
 	}
 }
 
-// pubsubError reports whether out is the error of a subscribed RESP2 connection.
-func pubsubError(out []byte) bool { return len(out) > 12 && string(out[:12]) == "-ERR Can't e" }
-
 func (t *topology) groupIs(p place, s uint16) bool {
-	for i := range t.groups[p] {
-		if t.groups[p][i].slot == s {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(t.groups[p], func(g group) bool { return g.slot == s })
 }
 
 // checkIndex compares the key list of each slot with the keyspace.
@@ -156,10 +147,10 @@ func (n *inProcess) checkIndex() {
 	}
 	sum := int64(0)
 	for s, want := range bySlot {
-		if got := ask("CLUSTER", "COUNTKEYSINSLOT", itoa(s)); got.Int > want {
+		if got := ask("CLUSTER", "COUNTKEYSINSLOT", itoa16(s)); got.Int > want {
 			n.t.Fatalf("slot %d counts %d keys, KEYS lists %d", s, got.Int, want)
 		}
-		for _, k := range ask("CLUSTER", "GETKEYSINSLOT", itoa(s), "100000").Elems {
+		for _, k := range ask("CLUSTER", "GETKEYSINSLOT", itoa16(s), "100000").Elems {
 			if slot.Of(k.Str) != s {
 				n.t.Fatalf("slot %d lists %q", s, k.Str)
 			}

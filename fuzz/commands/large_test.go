@@ -1,13 +1,12 @@
 package commands
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -31,12 +30,7 @@ func largeEngine(t *testing.T, reference, target oracle.Driver) *Engine {
 // A list item of about 2^16 bytes takes every route, on Redis and on the bundled node alike.
 func TestLargeRoutes(t *testing.T) {
 	t.Parallel()
-	redis := oracletest.Redis(t)
-	target, err := bundled.Open(t.Context(), func(line string) { t.Log(line) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { target.Close() })
+	redis, target := oracletest.Redis(t), oracletest.Bundled(t)
 	for _, route := range largeRoutes {
 		t.Run(route.name, func(t *testing.T) {
 			t.Parallel()
@@ -51,18 +45,11 @@ func TestLargeRoutes(t *testing.T) {
 	}
 }
 
-// smallBulks is a server that refuses strings above 2^20 bytes.
-type smallBulks struct{ oracle.Driver }
-
-func (d smallBulks) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	spec.Directives = append(slices.Clip(spec.Directives), [2]string{"proto-max-bulk-len", "1mb"})
-	return d.Driver.Start(ctx, spec)
-}
-
 func TestLargeFindsALimit(t *testing.T) {
 	t.Parallel()
 	redis := oracletest.Redis(t)
-	_, found, err := largeEngine(t, redis, smallBulks{redis}).Episode(t.Context(), largeSeed(t, "gap of size 1048577, local"))
+	target := fuzztest.Configured(redis, [2]string{"proto-max-bulk-len", "1mb"})
+	_, found, err := largeEngine(t, redis, target).Episode(t.Context(), largeSeed(t, "gap of size 1048577, local"))
 	if err != nil || len(found) != 1 || !strings.Contains(found[0].Note, "exceeds maximum allowed size") {
 		t.Errorf("%d findings: %v", len(found), err)
 	}

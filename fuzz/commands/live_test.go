@@ -1,12 +1,11 @@
 package commands
 
 import (
-	"context"
 	"slices"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/oracle/bundled"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -23,11 +22,7 @@ func episodes(t *testing.T, e *Engine, seeds ...uint64) (all []triage.Candidate)
 	return all
 }
 
-func newEngine(t *testing.T, opts Options) *Engine {
-	e := New(opts)
-	t.Cleanup(func() { _ = e.Close() })
-	return e
-}
+func newEngine(t testing.TB, opts Options) *Engine { return setuptest.CloseAtEnd(t, New(opts)) }
 
 // Redis is compared with itself, so any candidate is a bug of the fuzzer. The seeds draw every directive between them.
 func TestOracleAgreesWithItself(t *testing.T) {
@@ -63,22 +58,16 @@ func TestOracleAgreesWithItself(t *testing.T) {
 // Redis still has every bug that is checked for, and the bundled node has none.
 func TestQuirkChecks(t *testing.T) {
 	t.Parallel()
-	target, err := bundled.Open(t.Context(), func(line string) { t.Log(line) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer target.Close()
-	e := New(Options{Oracle: oracletest.Redis(t), Target: target})
-	defer e.Close()
+	e := newEngine(t, Options{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t)})
 	var ep *episode
 	for seed := uint64(0); ep == nil || ep.topo.replica || ep.topo.state() != "ok"; seed++ {
 		ep = e.newEpisode(seed)
 	}
 	e.bed.bind(t.Context())
-	if err := e.bed.build(context.Background(), ep.topo); err != nil {
+	if err := e.bed.build(t.Context(), ep.topo); err != nil {
 		t.Fatal(err)
 	}
-	tokens, err := e.quirkCheck(context.Background(), ep)
+	tokens, err := e.quirkCheck(t.Context(), ep)
 	if err != nil {
 		t.Fatal(err)
 	}

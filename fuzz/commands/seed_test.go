@@ -1,53 +1,39 @@
 package commands
 
 import (
-	"context"
 	"crypto/sha256"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
-
-// configured is a driver that adds directives, so that its servers differ from the plain ones.
-type configured struct {
-	oracle.Driver
-	directives [][2]string
-}
-
-func (d configured) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	spec.Directives = slices.Concat(spec.Directives, d.directives)
-	return d.Driver.Start(ctx, spec)
-}
 
 // What a seed sends to a server that differs does not depend on what earlier episodes found.
 func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
 	t.Parallel()
 	redis := oracletest.Redis(t)
-	other := configured{redis, [][2]string{
-		{"user", "default on nopass sanitize-payload ~* &* +@all -lpush"}, // stores other data
-		{"cluster-allow-replica-migration", "no"},                         // answers CONFIG GET otherwise
-	}}
+	other := fuzztest.Configured(redis,
+		[2]string{"user", "default on nopass sanitize-payload ~* &* +@all -lpush"}, // stores other data
+		[2]string{"cluster-allow-replica-migration", "no"},                         // answers CONFIG GET otherwise
+	)
 	var notes []string
 	run := func(e *Engine, seed uint64) [sha256.Size]byte {
-		bed, found, err := e.Episode(t.Context(), seed)
+		stats, found, err := e.Episode(t.Context(), seed)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, c := range found {
 			notes = append(notes, c.Note)
 		}
-		return bed.Digest
+		return stats.Digest
 	}
 	found := func(prefix string) bool {
 		return slices.ContainsFunc(notes, func(n string) bool { return strings.HasPrefix(n, prefix) })
 	}
 	opts := Options{Oracle: redis, Target: other, Commands: 4000, ShrinkBudget: -1}
-	fresh, used := New(opts), New(opts)
-	defer fresh.Close()
-	defer used.Close()
+	fresh, used := newEngine(t, opts), newEngine(t, opts)
 	alone := run(fresh, 5)
 	if alone == [sha256.Size]byte{} {
 		t.Fatalf("the stream ended early; found %q", notes)

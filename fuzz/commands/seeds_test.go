@@ -1,7 +1,7 @@
 package commands
 
 import (
-	"bytes"
+	"slices"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/cases"
@@ -28,19 +28,10 @@ func TestSuiteIsSeed(t *testing.T) {
 	for w.len() < 5000 {
 		g.fromSnippet(w)
 	}
-	owned := 0
+	owned, keys := 0, g.topo.keyNames()
 	for i := range w.len() {
-		argv := w.argv(i)
-		for p := range g.topo.groups {
-			for _, gr := range g.topo.groups[p] {
-				for f := range gr.keys {
-					for _, k := range gr.keys[f] {
-						if len(argv) > 1 && bytes.Equal(argv[1], k) {
-							owned++
-						}
-					}
-				}
-			}
+		if argv := w.argv(i); len(argv) > 1 && slices.Contains(keys, string(argv[1])) {
+			owned++
 		}
 	}
 	if owned < 1000 {

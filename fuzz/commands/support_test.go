@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -19,7 +20,7 @@ import (
 func TestTargetWithoutBus(t *testing.T) {
 	t.Parallel()
 	redis := oracletest.Redis(t)
-	target := configured{redis, [][2]string{{"rename-command", `GETRANGE ""`}, {"rename-command", `ZADD ""`}}}
+	target := fuzztest.Configured(redis, [2]string{"rename-command", `GETRANGE ""`}, [2]string{"rename-command", `ZADD ""`})
 	file := filepath.Join(t.TempDir(), "baseline.txt")
 	const entries = "ok | divergence ZADD: -ERR unknown command | later\nok | divergence COMMAND *: * | fewer\n"
 	setuptest.Write(t, file, entries)

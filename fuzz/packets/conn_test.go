@@ -8,16 +8,8 @@ import (
 
 // An interrupted campaign does not wait for a silent node.
 func TestAwaitEndsWithTheCampaign(t *testing.T) {
-	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	nc, err := net.Dial("tcp4", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer nc.Close()
+	nc, silent := net.Pipe()
+	defer silent.Close()
 	quit := make(chan struct{})
 	close(quit)
 	for untilClosed, want := range map[bool]string{false: "0 answers", true: "stays open"} {

@@ -9,22 +9,12 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
-
-// brokenDriver is real Redis with an injected fault.
-type brokenDriver struct {
-	oracle.Driver
-	// start starts a node with the fault.
-	start func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error)
-}
-
-func (d brokenDriver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	return d.start(ctx, d.Driver, spec)
-}
 
 // forgetful is a node whose nodes.conf has a wrong epoch.
 type forgetful struct{ oracle.Node }
@@ -63,61 +53,43 @@ func TestEpisodesFindFaults(t *testing.T) {
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	hangsUp := setuptest.Serve(t, func(net.Conn) {})
-	again := func(fault func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error)) brokenDriver {
-		return brokenDriver{redis, func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
-			if spec.Name != restarted {
-				return d.Start(ctx, spec)
+	// onRestart is Redis with a fault in the servers that start from a saved nodes.conf.
+	onRestart := func(start func(context.Context, oracle.NodeSpec) (oracle.Node, error)) oracle.Driver {
+		return fuzztest.StartWith(redis, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
+			if spec.Name == restarted {
+				return start(ctx, spec)
 			}
-			return fault(ctx, d, spec)
-		}}
+			return redis.Start(ctx, spec)
+		})
 	}
-	refuses := func(context.Context, oracle.Driver, oracle.NodeSpec) (oracle.Node, error) {
-		return nil, &oracle.StartError{
-			Node: restarted, Stage: "start", Cause: &oracle.ExitError{
-				Node: restarted, Status: "exit status 1", Log: "Unrecoverable error: corrupted cluster config file",
-			},
-			Addr: netip.MustParseAddrPort("127.0.0.1:1"),
-		}
-	}
-	with := func(fault func(oracle.Node) oracle.Node) brokenDriver {
-		return brokenDriver{redis, func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
-			n, err := d.Start(ctx, spec)
-			if err != nil {
-				return nil, err
-			}
-			return fault(n), nil
-		}}
-	}
-	crashes := with(func(n oracle.Node) oracle.Node { return fragile{n} })
+	refuses := onRestart(func(context.Context, oracle.NodeSpec) (oracle.Node, error) {
+		exit := &oracle.ExitError{Node: restarted, Status: "exit status 1", Log: "Unrecoverable error: corrupted cluster config file"}
+		return nil, &oracle.StartError{Node: restarted, Stage: "start", Cause: exit, Addr: netip.MustParseAddrPort("127.0.0.1:1")}
+	})
+	losesID := onRestart(func(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+		spec.Files = nil
+		return redis.Start(ctx, spec)
+	})
+	closesClients := onRestart(func(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+		n, err := redis.Start(ctx, spec)
+		return deaf{n, hangsUp}, err
+	})
+	crashes := fuzztest.Wrapping(redis, func(n oracle.Node) oracle.Node { return fragile{n} })
+	wrongEpoch := fuzztest.Wrapping(redis, func(n oracle.Node) oracle.Node { return forgetful{n} })
 	for _, tc := range []struct {
 		what           string
 		oracle, target oracle.Driver
 		kind           triage.Kind
 		note           string
 	}{
-		{
-			what: "another answer", oracle: redis, target: oracletest.Server(t, "redis", "7.0"), kind: triage.Divergence,
-			note: "p/out answers",
-		},
-		{
-			what: "another state", oracle: redis, target: with(func(n oracle.Node) oracle.Node { return forgetful{n} }),
-			kind: triage.Divergence, note: "currentEpoch",
-		},
-		{what: "crash", oracle: redis, target: crashes, kind: triage.TargetCrash, note: "target: crash"},
-		{what: "crash of the oracle", oracle: crashes, target: redis, kind: triage.OracleCrash, note: "oracle: crash"},
-		{what: "does not restart", oracle: redis, target: again(refuses), kind: triage.Invariant, note: "corrupted cluster config file"},
-		{
-			what: "oracle does not restart", oracle: again(refuses), target: redis, kind: triage.OracleCorrupt,
-			note: "corrupted cluster config file",
-		},
-		{what: "starts as another", oracle: redis, target: again(func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
-			spec.Files = nil
-			return d.Start(ctx, spec)
-		}), kind: triage.Invariant, note: "as another node"},
-		{what: "starts and does not answer", oracle: redis, target: again(func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
-			n, err := d.Start(ctx, spec)
-			return deaf{n, hangsUp}, err
-		}), kind: triage.Invariant, note: "does not answer once it has started"},
+		{"another answer", redis, oracletest.Server(t, "redis", "7.0"), triage.Divergence, "p/out answers"},
+		{"another state", redis, wrongEpoch, triage.Divergence, "currentEpoch"},
+		{"crash", redis, crashes, triage.TargetCrash, "target: crash"},
+		{"crash of the oracle", crashes, redis, triage.OracleCrash, "oracle: crash"},
+		{"does not restart", redis, refuses, triage.Invariant, "corrupted cluster config file"},
+		{"oracle does not restart", refuses, redis, triage.OracleCorrupt, "corrupted cluster config file"},
+		{"starts as another", redis, losesID, triage.Invariant, "as another node"},
+		{"starts and does not answer", redis, closesClients, triage.Invariant, "does not answer once it has started"},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			t.Parallel()

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -15,7 +15,7 @@ import (
 
 // Known bugs and the cases in fixtures/findings correspond one to one.
 func TestEveryQuirkHasItsCase(t *testing.T) {
-	list := loadQuirks(t)
+	list := fuzztest.Quirks(t)
 	known := map[string]bool{}
 	for _, q := range list.All() {
 		file := strings.ReplaceAll(q.Name, "-", "_") + scenario.Ext
@@ -56,13 +56,4 @@ func TestRestartFindingsReproduce(t *testing.T) {
 			t.Errorf("%s: %s %s, want a fault of the oracle", name, res.Verdict, res.Cause)
 		}
 	}
-}
-
-func loadQuirks(t *testing.T) *quirks.List {
-	t.Helper()
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return list
 }

@@ -1,17 +1,16 @@
 package packets
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/feature"
-	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -22,10 +21,7 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 	redis := oracletest.Redis(t)
 	const user = "default on nopass ~* &* +@all -psubscribe -debug -config -role -cluster|reset -cluster|links -cluster|shards " +
 		"-cluster|forget -cluster|addslotsrange -cluster|saveconfig"
-	target := &brokenDriver{redis, func(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) (oracle.Node, error) {
-		spec.Directives = append(slices.Clip(spec.Directives), [2]string{"user", user})
-		return d.Start(ctx, spec)
-	}}
+	target := fuzztest.Configured(redis, [2]string{"user", user})
 	server, err := feature.Probe(t.Context(), target, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -21,7 +22,7 @@ func openEngine(t *testing.T, env campaign.Env, lanes int) *Engine {
 
 // With Redis on both sides, any finding or wrong prediction is a bug in the fuzzer.
 func TestOracleAgreesWithItself(t *testing.T) {
-	list := loadQuirks(t)
+	list := fuzztest.Quirks(t)
 	d := oracletest.Redis(t)
 	e := openEngine(t, campaign.Env{Oracle: d, Target: d, Quirks: list}, 2)
 	var packets [2]uint64

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -144,21 +146,27 @@ func TestServerWithOnlyPingIsFuzzed(t *testing.T) {
 	}
 }
 
+// holdAllBut returns a list that holds back more terms and all known bugs except the wanted ones, and the names of the bugs that it holds.
+func holdAllBut(t *testing.T, wanted []string, more ...string) (list *quirks.List, held []string) {
+	t.Helper()
+	list = fuzztest.Quirks(t)
+	for _, q := range list.All() {
+		if !slices.Contains(wanted, q.Name) {
+			held = append(held, q.Name)
+		}
+	}
+	list, err := list.With(append([]string{"bug=" + strings.Join(held, ",")}, more...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list, held
+}
+
 // Redis as the target fails the known bugs that no hold puts aside, each as its own cause, and hunts then leave them out.
 func TestKnownBugsGoToTheTarget(t *testing.T) {
 	t.Parallel()
 	wanted := []string{"wide-extension", "stale-lengths", "shard-id-short"}
-	list := loadQuirks(t)
-	var held []string
-	for _, q := range list.All() {
-		if !slices.Contains(append(wanted, "far-extension", "shard-id-malformed"), q.Name) { // their terms select the wanted ones too
-			held = append(held, q.Name)
-		}
-	}
-	list, err := list.With([]string{"bug=" + strings.Join(held, ",")})
-	if err != nil {
-		t.Fatal(err)
-	}
+	list, held := holdAllBut(t, append(wanted, "far-extension", "shard-id-malformed")) // their terms select the wanted ones too
 	e := openEngine(t, campaign.Env{Target: oracletest.Redis(t), Quirks: list}, 0)
 	stats, found, err := e.Episode(t.Context(), 1)
 	if err != nil {
@@ -192,18 +200,8 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 // A campaign whose target crashes on an unsafe packet exits with 1 and says that Redis has the same bug.
 func TestUnsafePacketFailsTheCampaign(t *testing.T) {
 	t.Parallel()
-	list := loadQuirks(t)
-	var held []string
-	for _, q := range list.All() {
-		if q.Name != "module-type-255" {
-			held = append(held, q.Name)
-		}
-	}
-	env := campaign.Env{Target: oracletest.Redis(t)}
-	var err error
-	if env.Quirks, err = list.With([]string{"bug=" + strings.Join(held, ","), "rule=ext-out-of-bounds,ext-length-wide"}); err != nil {
-		t.Fatal(err)
-	}
+	list, _ := holdAllBut(t, []string{"module-type-255"}, "rule=ext-out-of-bounds,ext-length-wide")
+	env := campaign.Env{Target: oracletest.Redis(t), Quirks: list}
 	e := openEngine(t, env, 1)
 	var out strings.Builder
 	opts := campaign.Options{Execs: 1, Dir: t.TempDir(), Out: &out, Triage: triage.Options{Target: env.Target, Times: 1}}

@@ -4,12 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 )
 
 // Holds apply to every version, and match with or without the oracle's bugs.
 func TestWith(t *testing.T) {
-	base := loadQuirks(t)
+	base := fuzztest.Quirks(t)
 	const malformed, forgotten = "sender=known & gossip(about=malformed)", "ext(type=forgotten,8)"
 	const open = "ext(type=hostname,nodename has=open)"
 	const cut = "ext(type=shardid,secret has=cut)"
@@ -54,7 +55,7 @@ func TestWith(t *testing.T) {
 
 // MatchOracle uses the default version unless For selects another.
 func TestFor(t *testing.T) {
-	list := loadQuirks(t)
+	list := fuzztest.Quirks(t)
 	q := list.All()[0]
 	for version, want := range map[string]bool{"": true, q.Version: true, "9.1.0": false} {
 		l := list

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fixtures"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -277,7 +278,7 @@ var near = map[string][]struct {
 
 // Each quirk matches its own pattern in its own version, and none of the nearby inputs.
 func TestEveryQuirk(t *testing.T) {
-	list := loadQuirks(t)
+	list := fuzztest.Quirks(t)
 	if len(list.All()) < 45 {
 		t.Errorf("%d quirks; entries are kept as long as their version is", len(list.All()))
 	}
@@ -338,7 +339,7 @@ func TestEveryQuirk(t *testing.T) {
 
 // A case's earlier steps determine how its packets match: their link, who has failed, and the node's master.
 func TestMatchCase(t *testing.T) {
-	list := loadQuirks(t)
+	list := fuzztest.Quirks(t)
 	const begin = casetest.PacketHeader + "\npuppet p\n----\nok\n\n" +
 		"node a\n5555555555555555555555555555555555555555 127.0.0.1:0@0 myself,master - 0 0 1 connected\n$p.id $p.addr@$p.cport master - 0 0 0 connected\n----\nok\n\np dial a\n----\nok\n\n"
 	back := "p send PING link=%s\ngossip $p.id addr=127.0.0.1:2@2 flags=master\n----\nok\n"
@@ -388,7 +389,7 @@ func TestMatchCase(t *testing.T) {
 // Header terms also apply to packets with extensions that Redis does not check. A term may list several senders, including the receiver
 // itself.
 func TestAlternatives(t *testing.T) {
-	list := loadQuirks(t)
+	list := fuzztest.Quirks(t)
 	for _, tc := range []struct {
 		from, pattern, want string
 	}{
@@ -421,7 +422,7 @@ func TestAlternatives(t *testing.T) {
 
 // Captured and plain packets match no quirk, whoever sends them.
 func TestPlainPacketsPass(t *testing.T) {
-	list := loadQuirks(t)
+	list := fuzztest.Quirks(t)
 	for typ := bus.TypePing; typ <= bus.TypeModule; typ++ {
 		for _, from := range []string{"p", "q", "u", "a"} {
 			if q := list.Match("8.6.3", world(packet(t, from, typ.String()))); q != nil {
@@ -464,13 +465,4 @@ func TestParseErrors(t *testing.T) {
 			t.Errorf("%s: %v, want %s", tc.line, err, tc.want)
 		}
 	}
-}
-
-func loadQuirks(t *testing.T) *quirks.List {
-	t.Helper()
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return list
 }

@@ -3,7 +3,7 @@ package triage_test
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -12,10 +12,6 @@ import (
 // A packet crashes Redis. The crash is confirmed, reduced to that packet, named by its function and matched to the known bug, and the
 // bundled node survives it.
 func TestRealCrash(t *testing.T) {
-	list, err := quirks.Load()
-	if err != nil {
-		t.Fatal(err)
-	}
 	c := casetest.Parse(t, "x.case", "# A crash among other things.\n\n"+casetest.PacketHeader+`
 node a cluster-node-timeout=5000
 ----
@@ -42,7 +38,7 @@ p recv PONG within=2s link=out
 ----
 `)
 	tri := triage.New(triage.Options{
-		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Dir: t.TempDir(), Times: 2, Quirks: list,
+		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Dir: t.TempDir(), Times: 2, Quirks: fuzztest.Quirks(t),
 	})
 	g := add(t, tri, triage.Candidate{Case: c, Kind: triage.OracleCrash})
 	if g.Cause != "oracle-crash signal 11 in clusterProcessPacket < clusterReadHandler" || g.Confirmed != 2 || g.Steps != 4 ||

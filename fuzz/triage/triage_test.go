@@ -2,16 +2,15 @@ package triage_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
@@ -100,13 +99,10 @@ func TestFinding(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	b, err := os.ReadFile(filepath.Join(g.Dir, "finding.json"))
 	var saved triage.Group
-	if err == nil {
-		err = json.Unmarshal(b, &saved)
-	}
-	if err != nil || saved.Cause != g.Cause {
-		t.Errorf("finding.json: %v, %+v", err, saved)
+	setuptest.Decode(t, setuptest.Read(t, filepath.Join(g.Dir, "finding.json")), &saved)
+	if saved.Cause != g.Cause {
+		t.Errorf("finding.json: %+v", saved)
 	}
 }
 
@@ -169,6 +165,7 @@ func TestTwoFaults(t *testing.T) {
 
 // A failure of the oracle has its own kind, and the target must survive the same case.
 func TestOracleFaults(t *testing.T) {
+	crash, corrupt := map[string]string{"GET FOO": "die"}, map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}
 	for _, tc := range []struct {
 		what           string
 		oracle, target map[string]string
@@ -176,21 +173,10 @@ func TestOracleFaults(t *testing.T) {
 		survival       string
 		groups         int
 	}{
-		{"a crash", map[string]string{"GET FOO": "die"}, nil, triage.OracleCrash, "lives", 1},
-		{
-			"a crash of both",
-			map[string]string{"GET FOO": "die"},
-			map[string]string{"GET FOO": "die"},
-			triage.OracleCrash, "target-crash",
-			2,
-		},
-		{
-			"the same corruption of both",
-			map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"},
-			map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"},
-			triage.OracleCorrupt, "shows the same", 1,
-		},
-		{"a corruption", map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}, nil, triage.OracleCorrupt, "lives", 1},
+		{"a crash", crash, nil, triage.OracleCrash, "lives", 1},
+		{"a crash of both", crash, crash, triage.OracleCrash, "target-crash", 2},
+		{"the same corruption of both", corrupt, corrupt, triage.OracleCorrupt, "shows the same", 1},
+		{"a corruption", corrupt, nil, triage.OracleCorrupt, "lives", 1},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			tri := newTriage(t, tc.oracle, tc.target, nil)
@@ -230,25 +216,14 @@ func TestOracleFaultBehindADifference(t *testing.T) {
 	}
 }
 
-// flaky alternates between two sets of answers.
-type flaky struct {
-	oracle.Driver
-	other oracle.Driver
-	n     atomic.Int32
-}
-
-func (d *flaky) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	if d.n.Add(1)%2 == 0 {
-		return d.other.Start(ctx, spec)
-	}
-	return d.Driver.Start(ctx, spec)
-}
-
 // A case in which the oracle differs from itself says nothing of the target: it is marked as noise.
 func TestNoise(t *testing.T) {
 	five := map[string]string{"GET FOO": ":5\r\n"}
 	tri := newTriage(t, nil, five, func(o *triage.Options) {
-		o.Oracle = &flaky{Driver: faketest.New(nil), other: faketest.New(five)}
+		alternating := []oracle.Driver{faketest.New(five), faketest.New(nil)}
+		o.Oracle = fuzztest.StartWith(o.Oracle, func(ctx context.Context, spec oracle.NodeSpec, n int) (oracle.Node, error) {
+			return alternating[n%2].Start(ctx, spec)
+		})
 		o.ReduceBudget = 5 * time.Second
 		o.Parallel = 1
 	})
@@ -261,13 +236,12 @@ func TestNoise(t *testing.T) {
 // A candidate that does not reproduce is kept unreduced and marked as unconfirmed.
 func TestUnconfirmed(t *testing.T) {
 	tri := newTriage(t, nil, nil, nil)
-	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs"})
+	c := triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs"}
+	g := add(t, tri, c)
 	if g.Confirmed != 0 || g.Kind != triage.TargetHang || !strings.Contains(g.Title, "did not reproduce") {
 		t.Errorf("%+v", g)
 	}
-	if again := add(t, tri, triage.Candidate{
-		Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs",
-	}); again.Count != 2 {
+	if again := add(t, tri, c); again.Count != 2 {
 		t.Errorf("%+v", again)
 	}
 }
@@ -338,18 +312,6 @@ func TestReproducible(t *testing.T) {
 	}
 }
 
-// gated is a driver that calls a function before each start.
-type gated struct {
-	oracle.Driver
-	before func(ctx context.Context, start int)
-	starts atomic.Int32
-}
-
-func (d *gated) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	d.before(ctx, int(d.starts.Add(1)))
-	return d.Driver.Start(ctx, spec)
-}
-
 // However early the time ends, the candidate is saved with what is known of it by then, and no run outlasts the end.
 func TestStop(t *testing.T) {
 	const shown, confirmed = 1, 1 + triage.DefaultTimes // starts of the target
@@ -368,14 +330,14 @@ func TestStop(t *testing.T) {
 		{"only the reduction", moved["GET FOO"], (*triage.Triage).StopReducing, confirmed, false, true, 3},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
-			target := &gated{Driver: faketest.New(map[string]string{"GET FOO": tc.answer})}
-			tri := newTriage(t, nil, nil, func(o *triage.Options) { o.Target, o.Parallel = target, 1 })
-			target.before = func(ctx context.Context, start int) {
-				if start == tc.after+1 {
+			var tri *triage.Triage
+			target := fuzztest.BeforeStart(faketest.New(map[string]string{"GET FOO": tc.answer}), func(ctx context.Context, n int) {
+				if n == tc.after+1 {
 					tc.stop(tri)
 					<-ctx.Done()
 				}
-			}
+			})
+			tri = newTriage(t, nil, nil, func(o *triage.Options) { o.Target, o.Parallel = target, 1 })
 			c := triage.Candidate{Case: steps("node a", "a PING", "a GET foo", "a DBSIZE"), Kind: triage.Divergence, Note: "GET"}
 			g := add(t, tri, c)
 			if g.OutOfTime != tc.late || g.Reproducible() != tc.reproducible || g.Steps != tc.steps {

@@ -3,7 +3,6 @@ package twin
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/casetest"
 )
 
@@ -84,11 +83,7 @@ func TestHazards(t *testing.T) {
 		{"a FAIL that is cut, completed", knows + "p send FAIL about=$q.id truncate=1000\n----\n\n" + whole, ""},
 		{"cut behind its header", knows + "p send PING truncate=2256 totlen=2264\n----\n\n" + whole, ""},
 	} {
-		c, err := scenario.Parse("x.case", []byte(head+tc.steps))
-		if err != nil {
-			t.Fatalf("%s: %v", tc.name, err)
-		}
-		if got := Judge(c); got != tc.want {
+		if got := Judge(casetest.Parse(t, tc.name+".case", head+tc.steps)); got != tc.want {
 			t.Errorf("%s: %q, want %q", tc.name, got, tc.want)
 		}
 	}

@@ -1,7 +1,6 @@
 package live
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/internal/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -92,9 +92,7 @@ func TestVotesOfThePreviousAttempt(t *testing.T) {
 func TestSavedBeforeSent(t *testing.T) {
 	b, dir := newBallots(), t.TempDir()
 	text := idOf("a") + " :1@2 myself,master - 0 0 0 connected 0-99\nvars currentEpoch 7 lastVoteEpoch 7\n"
-	if err := os.WriteFile(filepath.Join(dir, "nodes.conf"), []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, filepath.Join(dir, "nodes.conf"), text)
 	b.restarted("a", dir)
 	wantCause(t, b.vote("a", "c", 7), "")
 	wantCause(t, b.vote("a", "c", 8), "a vote is sent before")
