@@ -87,6 +87,20 @@ type Stats struct {
 	Offers []Offer
 }
 
+// Add adds the counts of a part of an episode. It leaves out what is not a count, such as tokens.
+func (s *Stats) Add(part *Stats) {
+	s.Cases += part.Cases
+	s.Commands += part.Commands
+	s.Packets += part.Packets
+	s.Windows += part.Windows
+	s.Restarts += part.Restarts
+	s.Flaky += part.Flaky
+	s.Unconfirmed += part.Unconfirmed
+	s.Cut += part.Cut
+	addCounts(&s.Held, part.Held)
+	addCounts(&s.Accepted, part.Accepted)
+}
+
 // Total is implemented by an engine that can list its tokens, so that the summary can show the missing ones.
 type Total interface{ AllTokens() []string }
 

@@ -16,33 +16,6 @@ type Measure struct {
 	Max      float64 `json:"max"`
 }
 
-func (t *Totals) measure(s *Stats) {
-	measures, remarks := map[string]Measure{}, map[string]uint64{}
-	for name, value := range s.Measures {
-		measures[name] = Measure{1, value, value}
-	}
-	for _, text := range s.Remarks {
-		remarks[text] = 1
-	}
-	t.joinMeasures(measures, remarks)
-}
-
-func (t *Totals) joinMeasures(measures map[string]Measure, remarks map[string]uint64) {
-	for name, m := range measures {
-		if t.Measures == nil {
-			t.Measures = map[string]Measure{}
-		}
-		old := t.Measures[name]
-		t.Measures[name] = Measure{old.Episodes + m.Episodes, old.Sum + m.Sum, max(old.Max, m.Max)}
-	}
-	for text, n := range remarks {
-		if t.Remarks == nil {
-			t.Remarks = map[string]uint64{}
-		}
-		t.Remarks[text] += n
-	}
-}
-
 func (t *Totals) writeMeasures(b *strings.Builder) {
 	for _, name := range slices.Sorted(maps.Keys(t.Measures)) {
 		m := t.Measures[name]
@@ -60,7 +33,7 @@ func (r *runner) keepTimeline(s *Stats) {
 	}
 	r.saving.Lock()
 	defer r.saving.Unlock()
-	if err := os.WriteFile(filepath.Join(r.dir, "timeline.html"), s.Timeline, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(r.dir, timelineFile), s.Timeline, 0o644); err != nil {
 		r.fail(fmt.Errorf("campaign: %w", err))
 	}
 	s.Timeline = nil

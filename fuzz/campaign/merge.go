@@ -1,14 +1,12 @@
 package campaign
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -58,9 +56,6 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	if s.Dir, err = newDir(root, first.Engine, now); err != nil {
 		return nil, nil, err
 	}
-	if err := pointLatest(root, s.Dir); err != nil {
-		return nil, nil, err
-	}
 	var names []string
 	for _, p := range parts {
 		names = append(names, p.Shard.String())
@@ -91,16 +86,9 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 func readParts(dirs []string) ([]*part, error) {
 	var parts []*part
 	for _, dir := range dirs {
-		b, err := os.ReadFile(filepath.Join(dir, "summary.json"))
-		if err != nil {
-			return nil, err
-		}
 		p := &part{Summary: &Summary{}, dir: dir, log: map[string]evidence.Line{}}
-		if err := json.Unmarshal(b, p.Summary); err != nil {
-			return nil, fmt.Errorf("%s: summary.json: %w", dir, err)
-		}
-		if p.SchemaVersion != stateVersion {
-			return nil, fmt.Errorf("%s: schema version %d; this tool reads %d", dir, p.SchemaVersion, stateVersion)
+		if err := readJSON(filepath.Join(dir, "summary.json"), p.Summary, &p.SchemaVersion); err != nil {
+			return nil, err
 		}
 		if err := p.readLog(); err != nil {
 			return nil, fmt.Errorf("%s: %w", dir, err)
@@ -153,69 +141,26 @@ func (p *part) readLog() error {
 	if err != nil {
 		return err
 	}
-	lines := bufio.NewScanner(bytes.NewReader(text))
-	lines.Buffer(nil, len(text)+1)
-	for n := 1; lines.Scan(); n++ {
+	for i, line := range slices.Collect(bytes.Lines(text)) {
 		var l evidence.Line
-		if err := json.Unmarshal(lines.Bytes(), &l); err != nil {
-			return fmt.Errorf("log.jsonl:%d: %w", n, err)
+		if err := json.Unmarshal(line, &l); err != nil {
+			return fmt.Errorf("log.jsonl:%d: %w", i+1, err)
 		}
 		p.log[filepath.Base(filepath.Dir(filepath.FromSlash(l.Case)))] = l
 	}
 	return nil
 }
 
-// join adds the totals of another shard.
-func (t *Totals) join(o *Totals) {
-	t.Episodes += o.Episodes
-	t.Cases += o.Cases
-	t.Commands += o.Commands
-	t.Packets += o.Packets
-	t.Windows += o.Windows
-	t.Restarts += o.Restarts
-	t.Flaky += o.Flaky
-	t.Unconfirmed += o.Unconfirmed
-	t.Cut += o.Cut
-	t.accept(o.Accepted)
-	t.joinMeasures(o.Measures, o.Remarks)
-	for name, n := range o.Held {
-		t.Held[name] += n
-	}
-	for token, n := range o.Tokens {
-		t.Tokens[token] += n
-	}
-}
-
 // joinCoverage adds up the coverage. A token is missing only if no part reached it.
 func joinCoverage(parts []*part, reached map[string]uint64) []Coverage {
-	byClass := map[string]*Coverage{}
+	var missing []string
+	totals := map[string]int{}
 	for _, p := range parts {
 		for _, c := range p.Coverage {
-			if byClass[c.Class] == nil {
-				byClass[c.Class] = &Coverage{Class: c.Class}
-			}
-			all := byClass[c.Class]
-			all.Total = max(all.Total, c.Total)
-			for _, token := range c.Missing {
-				if reached[token] == 0 {
-					all.Missing = append(all.Missing, token)
-				}
-			}
+			missing, totals[c.Class] = append(missing, c.Missing...), max(totals[c.Class], c.Total)
 		}
 	}
-	for token := range reached {
-		if c := byClass[class(token)]; c != nil {
-			c.Reached++
-		}
-	}
-	out := []Coverage{}
-	for _, name := range slices.Sorted(maps.Keys(byClass)) {
-		c := byClass[name]
-		slices.Sort(c.Missing)
-		c.Missing = slices.Compact(c.Missing)
-		out = append(out, *c)
-	}
-	return out
+	return coverage(reached, missing, totals)
 }
 
 func joinCorpora(dir string, parts []*part) (kept int, err error) {

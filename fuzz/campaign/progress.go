@@ -127,7 +127,7 @@ func (p *progress) status(s Status, t Totals) {
 	p.last, p.lastAt = t, now
 	switch {
 	case p.json:
-		p.object(s)
+		_ = p.object(s) // a write error is reported with the summary
 	case p.terminal:
 		fmt.Fprintf(p.w, "\r\x1b[K%s", s)
 		p.drawn = true
@@ -166,10 +166,10 @@ func (p *progress) clear() {
 	}
 }
 
-func (p *progress) object(v any) {
+func (p *progress) object(v any) error {
 	enc := json.NewEncoder(safetext.JSONWriter{W: p.w})
 	enc.SetEscapeHTML(false)
-	_ = enc.Encode(v) // a write error is reported with the summary
+	return enc.Encode(v)
 }
 
 // found prints a new finding.
@@ -177,7 +177,7 @@ func (p *progress) found(g *triage.Group) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.json {
-		p.object(struct {
+		_ = p.object(struct { // a write error is reported with the summary
 			Type string `json:"type"`
 			*triage.Group
 		}{"finding", g})
@@ -197,9 +197,7 @@ func (p *progress) summary(s *Summary) error {
 		p.clear()
 		return s.WriteText(p.w)
 	}
-	enc := json.NewEncoder(safetext.JSONWriter{W: p.w})
-	enc.SetEscapeHTML(false)
-	return enc.Encode(struct {
+	return p.object(struct {
 		Type string `json:"type"`
 		*Summary
 	}{"summary", s})

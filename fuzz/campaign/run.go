@@ -130,9 +130,6 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	r.state.Lives++
 	r.state.Next = r.state.Shard.after(r.state.Next)
 	r.harvested = r.state.Next
-	if err := pointLatest(filepath.Dir(r.dir), r.dir); err != nil {
-		return nil, err
-	}
 	if r.log, err = os.OpenFile(filepath.Join(r.dir, "log.jsonl"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
 		return nil, fmt.Errorf("campaign: %w", err)
 	}
@@ -166,8 +163,8 @@ func (r *runner) resume() error {
 	}
 	s.Corpus, s.Own = r.state.Corpus, r.state.Own
 	r.dir, r.state, r.took = dir, *s, time.Duration(s.TookMS)*time.Millisecond
-	if len(s.Kept) == 0 {
-		return nil
+	if err := pointLatest(dir); err != nil || len(s.Kept) == 0 {
+		return err
 	}
 	entries, err := corpus.Read(filepath.Join(dir, "corpus"))
 	for _, e := range entries {
@@ -184,11 +181,11 @@ func (r *runner) onlyBuiltInChanged(s *State) bool {
 // shareReduceBudget divides the time of two reductions among the candidates that are still queued after the last episode.
 func (r *runner) shareReduceBudget() {
 	r.mu.Lock()
-	maxQueued := r.queued
+	queued := r.queued
 	r.mu.Unlock()
-	if maxQueued > r.opts.Workers {
+	if queued > r.opts.Workers {
 		budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
-		r.tri.LimitReductions(2 * budget * time.Duration(r.opts.Workers) / time.Duration(maxQueued))
+		r.tri.LimitReductions(2 * budget * time.Duration(r.opts.Workers) / time.Duration(queued))
 	}
 }
 
@@ -196,9 +193,7 @@ func (r *runner) shareReduceBudget() {
 func (r *runner) fail(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.failed == nil {
-		r.failed = err
-	}
+	r.failed = cmp.Or(r.failed, err)
 	r.stop()
 }
 
@@ -267,9 +262,7 @@ func (r *runner) end(interrupted bool) (*Summary, error) {
 	r.saveState(true)
 	sum := r.summary(interrupted)
 	err := errors.Join(writeJSON(filepath.Join(r.dir, "summary.json"), sum), sum.writeReport())
-	if perr := r.progress.summary(sum); err == nil {
-		err = perr
-	}
+	err = cmp.Or(err, r.progress.summary(sum))
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return sum, errors.Join(r.failed, err)

@@ -64,32 +64,56 @@ type Totals struct {
 	Remarks     map[string]uint64  `json:"remarks,omitempty"` // episodes with each
 }
 
+// add adds an episode.
 func (t *Totals) add(s *Stats) {
-	t.Episodes++
-	t.Cases += s.Cases
-	t.Commands += s.Commands
-	t.Packets += s.Packets
-	t.Windows += s.Windows
-	t.Restarts += s.Restarts
-	t.Flaky += s.Flaky
-	t.Unconfirmed += s.Unconfirmed
-	t.Cut += s.Cut
-	for name, n := range s.Held {
-		t.Held[name] += n
+	one := Totals{
+		Episodes: 1, Cases: s.Cases, Commands: s.Commands, Packets: s.Packets, Windows: s.Windows, Restarts: s.Restarts, Flaky: s.Flaky,
+		Unconfirmed: s.Unconfirmed, Cut: s.Cut, Held: s.Held, Accepted: s.Accepted, Measures: map[string]Measure{},
+		Tokens: map[string]uint64{}, Remarks: map[string]uint64{},
 	}
-	t.accept(s.Accepted)
-	t.measure(s)
 	for _, token := range s.Tokens {
-		t.Tokens[token]++
+		one.Tokens[token]++
+	}
+	for name, value := range s.Measures {
+		one.Measures[name] = Measure{1, value, value}
+	}
+	for _, text := range s.Remarks {
+		one.Remarks[text] = 1
+	}
+	t.join(&one)
+}
+
+// join adds the totals of other episodes.
+func (t *Totals) join(o *Totals) {
+	t.Episodes += o.Episodes
+	t.Cases += o.Cases
+	t.Commands += o.Commands
+	t.Packets += o.Packets
+	t.Windows += o.Windows
+	t.Restarts += o.Restarts
+	t.Flaky += o.Flaky
+	t.Unconfirmed += o.Unconfirmed
+	t.Cut += o.Cut
+	addCounts(&t.Held, o.Held)
+	addCounts(&t.Accepted, o.Accepted)
+	addCounts(&t.Tokens, o.Tokens)
+	addCounts(&t.Remarks, o.Remarks)
+	for name, m := range o.Measures {
+		if t.Measures == nil {
+			t.Measures = map[string]Measure{}
+		}
+		old := t.Measures[name]
+		t.Measures[name] = Measure{old.Episodes + m.Episodes, old.Sum + m.Sum, max(old.Max, m.Max)}
 	}
 }
 
-func (t *Totals) accept(hits map[string]uint64) {
-	for key, n := range hits {
-		if t.Accepted == nil {
-			t.Accepted = map[string]uint64{}
+// addCounts adds counts to a map, which it creates if necessary.
+func addCounts(to *map[string]uint64, counts map[string]uint64) {
+	for key, n := range counts {
+		if *to == nil {
+			*to = map[string]uint64{}
 		}
-		t.Accepted[key] += n
+		(*to)[key] += n
 	}
 }
 
@@ -110,25 +134,26 @@ func readState(path string) (dir string, s *State, err error) {
 	if dir, err = filepath.EvalSymlinks(dir); err != nil {
 		return "", nil, fmt.Errorf("resume: %w", err)
 	}
-	b, err := os.ReadFile(filepath.Join(dir, stateFile))
-	if err != nil {
+	s = &State{Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}}
+	if err := readJSON(filepath.Join(dir, stateFile), s, &s.SchemaVersion); err != nil {
 		return "", nil, fmt.Errorf("resume: %w", err)
 	}
-	s = &State{}
-	if err := json.Unmarshal(b, s); err != nil {
-		return "", nil, fmt.Errorf("resume: %s: %w", filepath.Join(dir, stateFile), err)
-	}
-	if s.SchemaVersion != stateVersion {
-		return "", nil, fmt.Errorf("resume: %s: schema version %d; this tool reads %d", filepath.Join(dir, stateFile), s.SchemaVersion,
-			stateVersion)
-	}
-	if s.Totals.Held == nil {
-		s.Totals.Held = map[string]uint64{}
-	}
-	if s.Totals.Tokens == nil {
-		s.Totals.Tokens = map[string]uint64{}
-	}
 	return dir, s, nil
+}
+
+// readJSON reads a state or a summary into v, whose field version must then be stateVersion.
+func readJSON(file string, v any, version *int) error {
+	b, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(b, v); err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	if *version != stateVersion {
+		return fmt.Errorf("%s: schema version %d; this tool reads %d", file, *version, stateVersion)
+	}
+	return nil
 }
 
 // writeJSON replaces a file atomically.
@@ -143,31 +168,23 @@ func writeJSON(path string, v any) error {
 	return nil
 }
 
-// newDir creates a campaign's directory. If the name is taken, it appends a number.
+// newDir creates a campaign's directory and links root/latest to it. If the name is taken, it appends a number.
 func newDir(root, engine string, now time.Time) (string, error) {
-	if err := os.MkdirAll(root, 0o755); err != nil {
-		return "", fmt.Errorf("campaign: %w (choose another directory with --out)", err)
+	base := filepath.Join(root, now.UTC().Format("20060102T150405Z")+"-"+engine)
+	dir, err := base, os.MkdirAll(root, 0o755)
+	for n := 2; err == nil; n++ {
+		if err = os.Mkdir(dir, 0o755); err == nil {
+			return dir, pointLatest(dir)
+		} else if errors.Is(err, os.ErrExist) {
+			dir, err = fmt.Sprintf("%s-%d", base, n), nil
+		}
 	}
-	id := now.UTC().Format("20060102T150405Z") + "-" + engine
-	for n := 1; ; n++ {
-		dir := filepath.Join(root, id)
-		if n > 1 {
-			dir = fmt.Sprintf("%s-%d", dir, n)
-		}
-		err := os.Mkdir(dir, 0o755)
-		if errors.Is(err, os.ErrExist) {
-			continue
-		}
-		if err != nil {
-			return "", fmt.Errorf("campaign: %w (choose another directory with --out)", err)
-		}
-		return dir, nil
-	}
+	return "", fmt.Errorf("campaign: %w (choose another directory with --out)", err)
 }
 
-// pointLatest makes root/latest a link to dir.
-func pointLatest(root, dir string) error {
-	if err := fileutil.PointLatest(root, filepath.Base(dir)); err != nil {
+// pointLatest makes the link "latest" beside dir point to it.
+func pointLatest(dir string) error {
+	if err := fileutil.PointLatest(filepath.Dir(dir), filepath.Base(dir)); err != nil {
 		return fmt.Errorf("campaign: %w", err)
 	}
 	return nil

@@ -75,7 +75,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 		Engine: r.state.Engine, Seed: r.state.Seed, Shard: r.state.Shard, Corpus: r.state.Corpus,
 		Oracle: r.state.Oracle, Target: r.state.Target, TookMS: r.state.TookMS, Lives: r.state.Lives,
 		Interrupted: interrupted, Totals: totals, Partial: partial, Stream: r.state.Stream, Kept: r.kept,
-		Coverage: coverage(r.eng, totals.Tokens), Findings: groups, Lacks: r.opts.Lacks, ByKind: map[cause.Kind]int{},
+		Coverage: engineCoverage(r.eng, totals.Tokens), Findings: groups, Lacks: r.opts.Lacks, ByKind: map[cause.Kind]int{},
 	}
 	if eng, ok := r.eng.(Lacking); ok {
 		s.Lacks = slices.Concat(s.Lacks, eng.Lacks())
@@ -161,36 +161,39 @@ func RecordFailure(root, engine string, shard Shard, failure error) error {
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Dir: dir, Engine: engine, Shard: shard,
 		Pipeline: evidence.Pipeline(), Error: failure.Error(), ExitCode: verdict.ExitUsage,
 	}
-	return errors.Join(os.WriteFile(filepath.Join(dir, "log.jsonl"), nil, 0o644), writeJSON(filepath.Join(dir, "summary.json"), s),
-		pointLatest(root, dir))
+	return errors.Join(os.WriteFile(filepath.Join(dir, "log.jsonl"), nil, 0o644), writeJSON(filepath.Join(dir, "summary.json"), s))
 }
 
-func coverage(eng Engine, reached map[string]uint64) []Coverage {
-	byClass := map[string]*Coverage{}
-	get := func(token string) *Coverage {
-		c := byClass[class(token)]
-		if c == nil {
-			c = &Coverage{Class: class(token)}
-			byClass[class(token)] = c
-		}
-		return c
+// engineCoverage returns the coverage of a campaign that has reached some tokens.
+func engineCoverage(eng Engine, reached map[string]uint64) []Coverage {
+	var all []string
+	if total, ok := eng.(Total); ok {
+		all = total.AllTokens()
+	}
+	totals := map[string]int{}
+	for _, token := range all {
+		totals[class(token)]++
+	}
+	return coverage(reached, all, totals)
+}
+
+// coverage groups tokens by class. wanted are those that are missing unless they were reached, and totals has the size of each class.
+func coverage(reached map[string]uint64, wanted []string, totals map[string]int) []Coverage {
+	counts, missing := map[string]int{}, map[string][]string{}
+	for name := range totals {
+		counts[name] = 0
 	}
 	for token := range reached {
-		get(token).Reached++
+		counts[class(token)]++
 	}
-	if total, ok := eng.(Total); ok {
-		for _, token := range total.AllTokens() {
-			c := get(token)
-			c.Total++
-			if reached[token] == 0 {
-				c.Missing = append(c.Missing, token)
-			}
+	for _, token := range slices.Compact(slices.Sorted(slices.Values(wanted))) {
+		if reached[token] == 0 {
+			missing[class(token)] = append(missing[class(token)], token)
 		}
 	}
 	out := []Coverage{}
-	for _, name := range slices.Sorted(maps.Keys(byClass)) {
-		slices.Sort(byClass[name].Missing)
-		out = append(out, *byClass[name])
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		out = append(out, Coverage{name, counts[name], totals[name], missing[name]})
 	}
 	return out
 }
