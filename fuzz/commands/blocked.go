@@ -19,7 +19,7 @@ func (p *session) await(ctx context.Context, w *window) (*difference, error) {
 	case waits == [2]bool{}:
 		return p.compare(ctx, w, 0, 1, nil)
 	}
-	d := &difference{window: len(p.sent) - 1, id: p.idOf(w, 0), what: p.nameOf(w, 0)}
+	d := p.differenceAt(w, 0)
 	for i, s := range p.bed.sides {
 		d.answers[i] = "waits"
 		if !waits[i] {

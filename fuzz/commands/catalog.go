@@ -124,6 +124,22 @@ func (c *command) arityOK(argc int) bool {
 // blocks reports whether the command with an id may block.
 func (c *catalog) blocks(id uint16) bool { return id != noCommand && c.all[id].blocks }
 
+// byID returns the command with an id, or nil for noCommand.
+func (c *catalog) byID(id uint16) *command {
+	if id == noCommand {
+		return nil
+	}
+	return &c.all[id]
+}
+
+// idOf returns the id of the command that argv names, or noCommand.
+func (c *catalog) idOf(argv [][]byte) uint16 {
+	if cmd := c.lookup(argv); cmd != nil {
+		return cmd.id
+	}
+	return noCommand
+}
+
 // lookup returns the command that argv names, or nil.
 func (c *catalog) lookup(argv [][]byte) *command {
 	if len(argv) == 0 || bytes.ContainsRune(argv[0], '|') { // see quirkFullName

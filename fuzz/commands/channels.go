@@ -24,10 +24,8 @@ func inChannelOrder(raw []byte, ends []int) (sorted []byte, sortedEnds []int) {
 		}
 		run = run[:0]
 	}
-	from := 0
-	for _, end := range ends {
-		frame := raw[from:end]
-		from = end
+	for i := range ends {
+		frame := frameAt(raw, ends, i)
 		if v, ok := channelMessage(frame); ok {
 			if len(run) > 0 && !sameRun(run[0], v) {
 				flush()

@@ -46,18 +46,13 @@ func compareValues(c *command, o, t resp.Value, fold [2]folder, queue []*command
 	if c.Name == "exec" && o.Kind == resp.Array && t.Kind == resp.Array && len(o.Elems) == len(t.Elems) && len(queue) == len(o.Elems) {
 		worst := outcomeEqual
 		for i := range queue {
-			var s outcome
-			if o.Elems[i].Equal(t.Elems[i]) {
-				continue
-			} else if notExecuted(t.Elems[i]) {
-				s = outcomeNotRun
-			} else {
-				s = compareValues(queue[i], o.Elems[i], t.Elems[i], fold, nil)
+			switch {
+			case o.Elems[i].Equal(t.Elems[i]):
+			case notExecuted(t.Elems[i]):
+				worst = outcomeNotRun
+			case compareValues(queue[i], o.Elems[i], t.Elems[i], fold, nil) == outcomeDiffers:
+				return outcomeDiffers
 			}
-			if s == outcomeDiffers {
-				return s
-			}
-			worst = max(worst, s)
 		}
 		return worst
 	}
@@ -115,8 +110,7 @@ func near(o, t resp.Value) bool {
 	if o.Int < 0 || t.Int < 0 {
 		return o.Int == t.Int
 	}
-	d := o.Int - t.Int
-	return -clockSlack <= d && d <= clockSlack
+	return max(o.Int, t.Int)-min(o.Int, t.Int) <= clockSlack
 }
 
 // inOrder sorts the elements of an unordered reply. Pairs in a flat list stay together.
@@ -131,10 +125,7 @@ func inOrder(c *command, v resp.Value) resp.Value {
 	if len(v.Elems)%step != 0 {
 		return v
 	}
-	var groups [][]resp.Value
-	for i := 0; i < len(v.Elems); i += step {
-		groups = append(groups, v.Elems[i:i+step])
-	}
+	groups := slices.Collect(slices.Chunk(v.Elems, step))
 	slices.SortStableFunc(groups, func(a, b []resp.Value) int {
 		return strings.Compare(resp.Text(a[0]), resp.Text(b[0]))
 	})

@@ -82,8 +82,6 @@ func (bed *testbed) configure(t *topology) error {
 			}
 			if delete(s.settings, d.name); !drawn {
 				want = d.defaults[s.index]
-			} else if s.settings == nil {
-				s.settings = map[string]string{d.name: want}
 			} else {
 				s.settings[d.name] = want
 			}

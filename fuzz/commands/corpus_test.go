@@ -20,9 +20,7 @@ func TestCorpusCase(t *testing.T) {
 			continue
 		}
 		for i, id := range w.ids {
-			if frame := []byte("-ERR some text\xff, and more\r\n"); ep.p.coverage.record(id, frame) {
-				ep.p.discovered(w, i, id, frame)
-			}
+			ep.p.record(w, i, id, []byte("-ERR some text\xff, and more\r\n"))
 		}
 	}
 	build := e.corpusCase(ep)

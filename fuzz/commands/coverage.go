@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 	"strings"
@@ -34,11 +35,15 @@ func (t *coverage) pair(id uint16, frame []byte) uint32 {
 
 // name returns the token of a pair.
 func (t *coverage) name(pair uint32) string {
-	name := "unknown"
-	if id := uint16(pair >> 16); id != noCommand {
-		name = t.cat.all[id].name()
+	return "answer:" + t.command(pair) + ":" + oneWord(t.kinds.text[pair&0xffff])
+}
+
+// command names the command of a pair.
+func (t *coverage) command(pair uint32) string {
+	if c := t.cat.byID(uint16(pair >> 16)); c != nil {
+		return c.name()
 	}
-	return "answer:" + name + ":" + oneWord(t.kinds.text[pair&0xffff])
+	return "unknown"
 }
 
 // oneWord turns text into one printable word, because a corpus separates tokens with spaces.
@@ -57,11 +62,7 @@ func (t *coverage) tokens() []string {
 	set := map[string]bool{}
 	for k := range t.seen {
 		text := t.kinds.text[k&0xffff]
-		name := "unknown"
-		if id := uint16(k >> 16); id != noCommand {
-			name = t.cat.all[id].name()
-		}
-		set["command:"+name] = true
+		set["command:"+t.command(k)] = true
 		set[t.name(k)] = true
 		if strings.HasPrefix(text, "-") {
 			set["error:"+oneWord(text)] = true
@@ -77,15 +78,9 @@ func (t *coverage) tokens() []string {
 func (t *coverage) queued(conn int, id uint16, frame []byte) {
 	switch {
 	case len(frame) == 9 && string(frame) == "+QUEUED\r\n":
-		var c *command
-		if id != noCommand {
-			c = &t.cat.all[id]
-		}
-		t.queue[conn] = append(t.queue[conn], c)
-	case len(t.queue[conn]) > 0 && frame[0] != '-':
+		t.queue[conn] = append(t.queue[conn], t.cat.byID(id))
+	case len(t.queue[conn]) > 0 && (frame[0] != '-' || bytes.HasPrefix(frame, []byte("-EXECABORT"))):
 		// Inside a transaction, any other reply that is not an error ends it.
-		t.queue[conn] = t.queue[conn][:0]
-	case len(t.queue[conn]) > 0 && strings.HasPrefix(string(frame), "-EXECABORT"):
 		t.queue[conn] = t.queue[conn][:0]
 	}
 }

@@ -25,7 +25,7 @@ func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
 	for i, o := range ops {
 		s := scenario.Step{Actor: actorOf(o.conn)}
 		if o.mode == modeAwait {
-			if i == 0 || !replyPending(ops[:i], o.conn) {
+			if !replyPending(ops[:i], o.conn) {
 				continue // the command that it waits for was dropped
 			}
 			s.Words = scenario.Words("recv", "within=500ms")

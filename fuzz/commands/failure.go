@@ -40,6 +40,11 @@ func (e *Engine) setUp(ctx context.Context, build func() error) error {
 	}
 }
 
+// reuse is setUp for a short list of commands; see [testbed.reuse].
+func (e *Engine) reuse(ctx context.Context, t *topology, ops []op) error {
+	return e.setUp(ctx, func() error { return e.bed.reuse(ctx, t, ops) })
+}
+
 // queueLastSent blames a failure on the commands that were sent last.
 func (e *Engine) queueLastSent(d *difference) {
 	t, ops := e.lastSent()

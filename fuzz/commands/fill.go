@@ -121,7 +121,7 @@ func (f *filler) one(a *arg) {
 		// A pure token has no value.
 	case kindOneOf:
 		if k := &a.kids[f.r.IntN(len(a.kids))]; !f.banned(k) {
-			f.fill1(k)
+			f.alternative(k)
 		}
 	case kindBlock:
 		f.fill(a.kids)
@@ -132,8 +132,8 @@ func (f *filler) one(a *arg) {
 	}
 }
 
-// fill1 fills the chosen alternative, even if it is marked optional.
-func (f *filler) fill1(a *arg) {
+// alternative fills the chosen alternative, even if it is marked optional.
+func (f *filler) alternative(a *arg) {
 	if len(a.token) > 0 {
 		f.argv = append(f.argv, f.option(a.token))
 	}
@@ -154,12 +154,21 @@ func (f *filler) option(word []byte) []byte {
 	if f.r.IntN(8) == 0 {
 		at = f.r.IntN(len(word))
 	}
-	out := append([]byte(nil), word[:at]...)
-	out = append(out, 0)
-	if at < len(word) {
-		return append(out, word[at:]...)
+	rest := word[at:]
+	if len(rest) == 0 {
+		rest = pick(f.r, f.vals[useWord])
 	}
-	return append(out, pick(f.r, f.vals.words)...)
+	return slices.Concat(word[:at], []byte{0}, rest)
+}
+
+// hasOption reports whether Redis reads some argument as one of the keywords.
+func hasOption(argv [][]byte, words ...string) bool {
+	for _, word := range words {
+		if slices.ContainsFunc(argv, func(a []byte) bool { return isOption(a, word) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // isOption reports whether Redis reads a as the keyword.
@@ -174,7 +183,7 @@ func (f *filler) value(u use) []byte {
 	switch u {
 	case useCount:
 		if f.r.IntN(16) == 0 {
-			return pick(f.r, f.vals.counts)
+			return pick(f.r, f.vals[useCount])
 		}
 		n := 1 + f.few()
 		f.announced = n
@@ -193,5 +202,5 @@ func (f *filler) value(u use) []byte {
 			return all[f.r.IntN(len(all))].words[0]
 		}
 	}
-	return pick(f.r, f.vals.of(u))
+	return pick(f.r, f.vals[u])
 }

@@ -64,12 +64,8 @@ func newGenerator(seed uint64, t *topology, nodes [][]byte, target *support, max
 			g.keyed = append(g.keyed, c.id)
 		}
 		if c.handling.run && g.runs(c.id) && (g.r.IntN(100) < share || bytes.Equal(c.words[0], []byte("SET"))) {
-			n := 1
-			if c.family != famAny || c.keyed {
-				n = 4
-			}
-			for range n {
-				g.run = append(g.run, c.id)
+			if g.run = append(g.run, c.id); c.family != famAny || c.keyed {
+				g.run = append(g.run, c.id, c.id, c.id) // commands on data are four times as frequent
 			}
 		}
 	}
@@ -149,13 +145,12 @@ func (g *generator) common(w *window) {
 		g.held[loopback.Held] += w.nonLoopback
 	}
 	if g.inMulti[w.conn] && g.r.IntN(20) > 0 {
-		g.word(w, "EXEC")
-		g.inMulti[w.conn] = false
+		g.endTransaction(w)
 	}
 	if g.topo.notifies() {
 		g.pending = append(g.pending, func(g *generator, w *window) {
 			w.reset(connEvents, modeMark)
-			g.word(w, "PING") // in a case, this step shows the events
+			g.add(w, "PING") // in a case, this step shows the events
 		})
 	}
 }
@@ -182,11 +177,11 @@ func (g *generator) item(w *window) {
 	case n < 893:
 		g.f.fam = famAny
 		g.f.chooseSlot()
-		w.add(g.id("watch"), []byte("WATCH"), g.f.key(), g.f.key())
+		g.add(w, "WATCH", g.f.key(), g.f.key())
 	case n < 895:
-		g.word(w, "UNWATCH")
+		g.add(w, "UNWATCH")
 	case n < 935:
-		g.word(w, "ASKING")
+		g.add(w, "ASKING")
 		g.f.at(placeImporting)
 		g.runOne(w, g.pickRun())
 	case n < 945:
@@ -200,22 +195,26 @@ func (g *generator) item(w *window) {
 	case n < 998:
 		g.f.chooseSlot()
 		g.f.fam = famAny
-		w.add(g.id("del"), []byte("DEL"), g.f.key(), g.f.key(), g.f.key())
+		g.add(w, "DEL", g.f.key(), g.f.key(), g.f.key())
 	default:
-		g.word(w, pick(g.r, []string{"FLUSHALL", "FLUSHDB", "FLUSHALL SYNC"}))
+		g.add(w, pick(g.r, []string{"FLUSHALL", "FLUSHDB", "FLUSHALL SYNC"}))
 	}
 }
 
 func (g *generator) id(name string) uint16 { return g.cat.byName[name].id }
 
-// word adds a command that is given as text.
-func (g *generator) word(w *window, text string) {
-	argv := bytes.Fields([]byte(text))
-	id := uint16(noCommand)
-	if c := g.cat.lookup(argv); c != nil {
-		id = c.id
+// add adds a command that begins with the words of text.
+func (g *generator) add(w *window, text string, args ...[]byte) {
+	argv := append(bytes.Fields([]byte(text)), args...)
+	w.add(g.cat.idOf(argv), argv...)
+}
+
+// endTransaction adds an EXEC if the connection of a window has a transaction open.
+func (g *generator) endTransaction(w *window) {
+	if g.inMulti[w.conn] {
+		g.add(w, "EXEC")
+		g.inMulti[w.conn] = false
 	}
-	w.add(id, argv...)
 }
 
 func (g *generator) pickRun() *command { return &g.cat.all[pick(g.r, g.run)] }
@@ -298,10 +297,9 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 // first adds a command that prepares the next one. It repeats an ASKING that it uses up.
 func (g *generator) first(w *window, name string, args ...[]byte) {
 	asked := w.len() > 0 && w.ids[w.len()-1] == g.id("asking")
-	argv := append([][]byte{[]byte(name)}, args...)
-	w.add(g.cat.lookup(argv).id, argv...)
+	g.add(w, name, args...)
 	if asked {
-		g.word(w, "ASKING")
+		g.add(w, "ASKING")
 	}
 }
 
@@ -315,7 +313,7 @@ func lexKey(c *command, argv [][]byte) []byte {
 		at = 2
 		fallthrough
 	case "zrange":
-		if !slices.ContainsFunc(argv, func(a []byte) bool { return isOption(a, "BYLEX") }) {
+		if !hasOption(argv, "BYLEX") {
 			return nil
 		}
 	default:
@@ -384,18 +382,13 @@ func (g *generator) wrapInGetKeys(w *window, c *command) {
 	if g.r.IntN(6) == 0 {
 		argv = g.mutate(argv)
 	}
-	sub := "GETKEYS"
-	if g.r.IntN(2) == 0 {
-		sub = "GETKEYSANDFLAGS"
-	}
-	wrapped := append([][]byte{[]byte("COMMAND"), []byte(sub)}, argv...)
-	w.add(g.cat.lookup(wrapped).id, wrapped...)
+	g.add(w, pick(g.r, []string{"COMMAND GETKEYSANDFLAGS", "COMMAND GETKEYS"}), argv...)
 }
 
 // arity calls a command with too few or too many arguments, which a server checks first.
 func (g *generator) arity(w *window) {
 	c := &g.cat.all[pick(g.r, g.all)]
-	argv := append([][]byte(nil), c.words...)
+	argv := slices.Clone(c.words)
 	n := c.Arity
 	switch {
 	case n > 0 && g.r.IntN(2) == 0:
@@ -406,7 +399,7 @@ func (g *generator) arity(w *window) {
 		n = -n - 1
 	}
 	for len(argv) < n {
-		argv = append(argv, pick(g.r, g.vals.words))
+		argv = append(argv, pick(g.r, g.vals[useWord]))
 	}
 	for i := len(c.words); i < len(argv) && loopback.MayDial(argv[0]) && !staysLocal(argv); i++ {
 		argv[i] = []byte("127.0.0.1") // a server that does not count arguments may dial
@@ -436,27 +429,20 @@ func (g *generator) mutated(w *window) {
 		w.add(noCommand, argv...)
 	case !c.arityOK(len(argv)):
 		w.add(c.id, argv...)
-	case c.handling.run && g.runs(c.id) && !risky(argv) && !g.refusedWord(c, argv):
+	case g.mayRun(c, argv):
 		g.put(w, c, argv)
 	}
 }
 
-// refusedWord reports whether argv has a forbidden option.
-func (g *generator) refusedWord(c *command, argv [][]byte) bool {
-	for _, w := range g.target.forbidden[c.id] {
-		for _, a := range argv {
-			if isOption(a, w) {
-				return true
-			}
-		}
-	}
-	return false
+// mayRun reports whether a mutated call may be executed.
+func (g *generator) mayRun(c *command, argv [][]byte) bool {
+	return c.handling.run && g.runs(c.id) && !risky(argv) && !hasOption(argv, g.target.forbidden[c.id]...)
 }
 
 // mutate changes argv after its first word.
 func (g *generator) mutate(argv [][]byte) [][]byte {
 	if len(argv) < 2 {
-		return append(argv, pick(g.r, g.vals.words))
+		return append(argv, pick(g.r, g.vals[useWord]))
 	}
 	i := 1 + g.r.IntN(len(argv)-1)
 	switch g.r.IntN(5) {
@@ -470,7 +456,7 @@ func (g *generator) mutate(argv [][]byte) [][]byte {
 	case 3:
 		argv[i] = []byte(pick(g.r, optionWords))
 	default:
-		argv[i] = pick(g.r, g.vals.words)
+		argv[i] = pick(g.r, g.vals[useWord])
 	}
 	return argv
 }

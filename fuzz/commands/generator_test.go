@@ -147,13 +147,13 @@ func TestTopologyPlaces(t *testing.T) {
 		topo := testTopology(seed)
 		for p, want := range groupsWanted {
 			if len(topo.groups[p]) < want {
-				t.Errorf("seed %d: %d groups %s, want %d", seed, len(topo.groups[p]), place(p), want)
+				t.Errorf("seed %d: %d groups in place %d, want %d", seed, len(topo.groups[p]), p, want)
 			}
 			for _, g := range topo.groups[p] {
 				owned := topo.mine.Has(g.slot) || topo.replica && topo.ofP.Has(g.slot)
 				if p := place(p); (p == placeOwned || p == placeMigrating) && !owned || p == placeUncovered && (owned ||
 					topo.ofP.Has(g.slot) || topo.ofQ.Has(g.slot)) {
-					t.Errorf("seed %d: slot %d is not %s", seed, g.slot, p)
+					t.Errorf("seed %d: slot %d is not in place %d", seed, g.slot, p)
 				}
 				for f := range g.keys {
 					for _, k := range g.keys[f] {
@@ -193,7 +193,7 @@ func TestCaseOfStream(t *testing.T) {
 
 // Some option keywords have a NUL inside or after them.
 func TestOptionWordsWithNUL(t *testing.T) {
-	f := &filler{r: rand.New(rand.NewPCG(1, 2)), vals: &values{words: texts("abc", "")}}
+	f := &filler{r: rand.New(rand.NewPCG(1, 2)), vals: &values{useWord: texts("abc", "")}}
 	behind, within := 0, 0
 	for range 100_000 {
 		switch w := f.option([]byte("STREAMS")); {

@@ -27,7 +27,7 @@ func newInProcess(t testing.TB, topo *topology) *inProcess {
 	if topo.replica {
 		conf = nodeID(nodeName) + " 127.0.0.1:7000@17000 myself,slave " + nodeID("p") + " 0 0 0 connected\n"
 	} else {
-		conf = nodeID(nodeName) + " 127.0.0.1:7000@17000 myself,master - 0 0 3 connected " + topo.mine.String() + marks(topo) + "\n"
+		conf = nodeID(nodeName) + " 127.0.0.1:7000@17000 myself,master - 0 0 3 connected " + topo.mine.String() + topo.openSlots(nodeID("p")) + "\n"
 	}
 	conf += nodeID("p") + " 127.0.0.1:7001@17001 master - 0 0 1 connected " + spaced(topo.ofP) + "\n" +
 		nodeID("q") + " 127.0.0.1:7002@17002 master - 0 0 2 connected " + topo.ofQ.String() + "\n" +
@@ -42,17 +42,6 @@ func newInProcess(t testing.TB, topo *topology) *inProcess {
 }
 
 func spaced(s slot.Set) string { return string(s.AppendRanges(nil, ' ')) }
-
-func marks(topo *topology) string {
-	out := ""
-	for _, s := range topo.migrating {
-		out += " [" + itoa16(s) + "->-" + nodeID("p") + "]"
-	}
-	for _, s := range topo.importing {
-		out += " [" + itoa16(s) + "-<-" + nodeID("p") + "]"
-	}
-	return out
-}
 
 // do runs one command and returns what its client got.
 func (n *inProcess) do(conn int, argv [][]byte) []byte {

@@ -67,12 +67,12 @@ func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats,
 	if res.Verdict != verdict.Pass {
 		for _, why := range cause.Of(c, res) {
 			key := "large " + string(why.Kind) + " " + why.Core
-			k, again := e.known[key]
-			if !again {
+			k, repeated := e.known[key]
+			if !repeated {
 				k = &finding{c: c, kind: why.Kind, note: oneLine(why.Title)}
 				e.known[key] = k
 			}
-			e.queued = append(e.queued, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Again: again, Small: true})
+			e.queued = append(e.queued, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Again: repeated, Small: true})
 		}
 	}
 	return stats, nil

@@ -36,7 +36,7 @@ func (e *Engine) prepare(ctx context.Context) error {
 	if err := e.probeCommands(ctx, t); err != nil {
 		return err
 	}
-	if err := e.setUp(ctx, func() error { return e.bed.reuse(ctx, t, nil) }); err != nil {
+	if err := e.reuse(ctx, t, nil); err != nil {
 		return err
 	}
 	if err := e.bed.probeDirectives(); err != nil {
@@ -65,7 +65,7 @@ func (e *Engine) chooseLayout(ctx context.Context) (*topology, error) {
 		for seed := uint64(1); t.replica || t.state() != "ok"; seed++ {
 			t = newTopology(rand.New(rand.NewPCG(seed, 1)), l)
 		}
-		err := e.setUp(ctx, func() error { return e.bed.reuse(ctx, t, nil) })
+		err := e.reuse(ctx, t, nil)
 		if err == nil || !declined(err) || i == len(layouts)-1 {
 			return t, err
 		}
@@ -190,7 +190,7 @@ func (e *Engine) tryOnTarget(ctx context.Context, t *topology, args []string) (r
 	if e.queue(t, ops, d, 0, true); d.fault != faultDiffers {
 		e.stopFailed(d)
 	}
-	return reply, false, e.setUp(ctx, func() error { return e.bed.reuse(ctx, t, nil) })
+	return reply, false, e.reuse(ctx, t, nil)
 }
 
 // queueReports blames ops for the crash reports that running servers have logged.

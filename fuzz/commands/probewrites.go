@@ -28,7 +28,7 @@ func (g *generator) samples(c *command, generate func() [][]byte) (out []call) {
 		sample := call{argv: slices.Clone(generate())}
 		out = append(out, sample)
 		for _, w := range words {
-			if sample.hasOption(w) {
+			if hasOption(sample.argv, w) {
 				seen[w]++
 			}
 		}
@@ -72,10 +72,9 @@ func (e *Engine) probeNotExecuted(t *topology) error {
 		if err != nil {
 			return fmt.Errorf("target: probing %s: %w", c.name(), err)
 		}
-		from, conclusive := 0, calls[:0]
-		for i, end := range ends {
-			frame := raw[from:end]
-			from = end
+		conclusive := calls[:0]
+		for i := range ends {
+			frame := frameAt(raw, ends, i)
 			calls[i].failed = bytes.HasPrefix(frame, []byte(cause.NotExecuted))
 			if calls[i].failed || frame[0] != byte(resp.Error) { // another error proves nothing
 				conclusive = append(conclusive, calls[i])

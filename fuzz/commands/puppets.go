@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -121,7 +122,7 @@ func (s *side) reset(t *topology, stopActiveExpiry bool) error {
 		// same pipeline, and FLUSHALL, which lets the cron run, comes before the reset.
 		required = append(required, mine)
 	}
-	commands := append([][]string(nil), flushCommands...)
+	commands := slices.Clone(flushCommands)
 	if stopActiveExpiry {
 		commands = append(commands, noActiveExpiry)
 	}
@@ -201,12 +202,8 @@ func (s *side) finishSetUp(ctx context.Context, t *topology) error {
 
 // awaitInfo waits until CLUSTER INFO has all of the lines.
 func (s *side) awaitInfo(ctx context.Context, lines ...string) error {
-	return s.await(ctx, strings.Join(lines, " "), func(v resp.Value) bool {
-		for _, line := range lines {
-			if !strings.Contains(string(v.Str), line+"\r\n") {
-				return false
-			}
-		}
-		return true
-	}, "CLUSTER", "INFO")
+	complete := func(v resp.Value) bool {
+		return !slices.ContainsFunc(lines, func(line string) bool { return !strings.Contains(string(v.Str), line+"\r\n") })
+	}
+	return s.await(ctx, strings.Join(lines, " "), complete, "CLUSTER", "INFO")
 }

@@ -115,13 +115,12 @@ func (s *side) repliesTo(commands [][]string) ([]resp.Value, error) {
 		return nil, err
 	}
 	var out []resp.Value
-	from := 0
-	for _, end := range ends[:len(ends)-1] {
-		v, _, err := resp.Parse(raw[from:end])
+	for i := range len(ends) - 1 {
+		v, _, err := resp.Parse(frameAt(raw, ends, i))
 		if err != nil {
 			return nil, err
 		}
-		out, from = append(out, v), end
+		out = append(out, v)
 	}
 	return out, nil
 }

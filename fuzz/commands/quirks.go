@@ -1,9 +1,6 @@
 package commands
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // These are inputs that Redis is known to answer wrongly. Streams leave them out; see docs/findings.md.
 const (
@@ -31,9 +28,8 @@ func staleErrno(d *difference) bool {
 // repeatsField reports whether HSETEX sets a TTL and names a field twice.
 func repeatsField(argv [][]byte) bool {
 	seen := map[string]bool{}
-	twice, timed := false, false
+	twice := false
 	for i, a := range argv {
-		timed = timed || slices.ContainsFunc([]string{"EX", "PX", "EXAT", "PXAT"}, func(w string) bool { return isOption(a, w) })
 		if isOption(a, "FIELDS") {
 			for j := i + 2; j < len(argv); j += 2 {
 				twice = twice || seen[string(argv[j])]
@@ -41,5 +37,5 @@ func repeatsField(argv [][]byte) bool {
 			}
 		}
 	}
-	return twice && timed
+	return twice && hasOption(argv, "EX", "PX", "EXAT", "PXAT")
 }

@@ -1,15 +1,16 @@
 package commands
 
 import (
-	"bytes"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/luagen"
 )
 
 // transaction adds MULTI, some commands, and usually an end. One that is left open ends with this window or a later one of its connection.
 func (g *generator) transaction(w *window) {
-	g.word(w, "MULTI")
+	g.add(w, "MULTI")
 	g.inMulti[w.conn] = true
 	p := placeOwned
 	if g.r.IntN(3) == 0 {
@@ -37,17 +38,17 @@ func (g *generator) transaction(w *window) {
 	case 0:
 		return
 	case 1:
-		g.word(w, "DISCARD")
+		g.add(w, "DISCARD")
 	case 2:
-		g.word(w, "MULTI")
-		g.word(w, "EXEC")
+		g.add(w, "MULTI")
+		g.add(w, "EXEC")
 	case 3:
-		g.word(w, "WATCH k1")
-		g.word(w, "EXEC")
+		g.add(w, "WATCH k1")
+		g.add(w, "EXEC")
 	case 4:
-		g.word(w, "RESET")
+		g.add(w, "RESET")
 	default:
-		g.word(w, "EXEC")
+		g.add(w, "EXEC")
 	}
 	g.inMulti[w.conn] = false
 }
@@ -58,7 +59,7 @@ func (g *generator) modes(w *window) {
 		"READONLY", "READONLY", "READWRITE", "HELLO 3", "HELLO 2", "HELLO", "HELLO 3 SETNAME n", "HELLO 4", "HELLO 2 NOSUCH",
 		"RESET", "ASKING", "EXEC", "DISCARD", "MULTI x", "SELECT 0", "SELECT 1",
 	})
-	g.word(w, text)
+	g.add(w, text)
 	if text == "RESET" || text == "EXEC" || text == "DISCARD" {
 		g.inMulti[w.conn] = false
 	}
@@ -74,24 +75,24 @@ func (g *generator) script(w *window) {
 	})
 	switch name {
 	case "SCRIPT":
-		w.add(g.id("script|load"), []byte("SCRIPT"), []byte("LOAD"), pick(g.r, scripts))
+		g.add(w, "SCRIPT LOAD", pick(g.r, scripts))
 		return
 	case "EXISTS":
-		w.add(g.id("script|exists"), []byte("SCRIPT"), []byte("EXISTS"), pick(g.r, g.vals.digests), pick(g.r, g.vals.digests))
+		g.add(w, "SCRIPT EXISTS", pick(g.r, g.vals[useDigest]), pick(g.r, g.vals[useDigest]))
 		return
 	case "FUNCTION":
-		if id := g.id("function|load"); g.runs(id) {
-			w.add(id, []byte("FUNCTION"), []byte("LOAD"), []byte("REPLACE"), library)
+		if g.runs(g.id("function|load")) {
+			g.add(w, "FUNCTION LOAD REPLACE", library)
 		}
 		return
 	}
-	id := g.cat.byName[string(bytes.ToLower([]byte(name)))].id
+	id := g.id(strings.ToLower(name))
 	body := pick(g.r, scripts)
 	switch {
 	case len(name) > 6:
-		body = pick(g.r, g.vals.digests)
+		body = pick(g.r, g.vals[useDigest])
 	case name[0] == 'F':
-		body = pick(g.r, g.vals.functions)
+		body = pick(g.r, g.vals[useFunction])
 	}
 	argv := [][]byte{[]byte(name), body}
 	if !g.runs(id) {
@@ -107,7 +108,7 @@ func (g *generator) script(w *window) {
 		argv = append(argv, g.f.key())
 	}
 	if g.r.IntN(8) > 0 {
-		argv = append(argv, pick(g.r, g.vals.words))
+		argv = append(argv, pick(g.r, g.vals[useWord]))
 	}
 	if name == "EVAL" && g.lua.IntN(4) == 0 {
 		argv[1] = luagen.Program(g.lua)
@@ -121,7 +122,7 @@ func (g *generator) view(w *window) {
 		g.migration(w)
 		return
 	}
-	g.word(w, pick(g.r, []string{
+	g.add(w, pick(g.r, []string{
 		"CLUSTER NODES", "CLUSTER INFO", "CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER MYID", "ROLE", "HELLO",
 		"COMMAND INFO GET", "COMMAND INFO config|get nosuch", "COMMAND COUNT", "CONFIG GET cluster-allow*",
 	}))
@@ -132,7 +133,7 @@ func (g *generator) view(w *window) {
 func (g *generator) migration(w *window) {
 	own := g.topo.groups[placeOwned]
 	if len(own) == 0 || g.r.IntN(3) == 0 {
-		g.word(w, "CLUSTER MIGRATION "+pick(g.r, []string{
+		g.add(w, "CLUSTER MIGRATION "+pick(g.r, []string{
 			"STATUS ALL", "STATUS ID x", "STATUS ID", "STATUS all x", "CANCEL ALL", "CANCEL ID x", "CANCEL x", "import 1", "NOSUCH x",
 		}))
 		return
@@ -140,7 +141,7 @@ func (g *generator) migration(w *window) {
 	s := strconv.Itoa(int(pick(g.r, own).slot))
 	argv := texts("CLUSTER", "MIGRATION", "IMPORT", s, s)
 	for range g.r.IntN(3) {
-		argv = append(argv, pick(g.r, g.vals.slots), pick(g.r, g.vals.slots))
+		argv = append(argv, pick(g.r, g.vals[useSlot]), pick(g.r, g.vals[useSlot]))
 	}
 	if g.r.IntN(8) == 0 {
 		argv = append(argv, []byte(s))
@@ -150,83 +151,65 @@ func (g *generator) migration(w *window) {
 
 // keysInSlot counts or lists the keys of a slot. It lists all or none, because a subset would be arbitrary.
 func (g *generator) keysInSlot(w *window) {
-	s := pick(g.r, g.vals.slots)
+	s := pick(g.r, g.vals[useSlot])
 	if g.r.IntN(2) == 0 {
-		w.add(g.id("cluster|countkeysinslot"), []byte("CLUSTER"), []byte("COUNTKEYSINSLOT"), s)
+		g.add(w, "CLUSTER COUNTKEYSINSLOT", s)
 		return
 	}
-	n := pick(g.r, []string{"1000", "1000", "1000", "0", "-1", "x"})
-	w.add(g.id("cluster|getkeysinslot"), []byte("CLUSTER"), []byte("GETKEYSINSLOT"), s, []byte(n))
+	g.add(w, "CLUSTER GETKEYSINSLOT", s, pick(g.r, texts("1000", "1000", "1000", "0", "-1", "x")))
 }
 
 // admin changes the slot table. It touches only the free slots and the state of the open ones, which no peer claims. The change is the last
 // command of its window, because Redis updates the cluster state only after the commands that it has read.
 func (g *generator) admin(w *window) {
 	w.reset(g.r.IntN(general), modeCount)
-	if g.inMulti[w.conn] {
-		g.word(w, "EXEC")
-		g.inMulti[w.conn] = false
-	}
+	g.endTransaction(w)
 	if g.flushedSlots {
 		g.flushedSlots = false
-		argv := texts("CLUSTER", "ADDSLOTSRANGE")
-		for lo, hi := range g.topo.mine.Ranges() {
-			argv = append(argv, strconv.AppendInt(nil, int64(lo), 10), strconv.AppendInt(nil, int64(hi), 10))
-		}
-		w.add(g.id("cluster|addslotsrange"), argv...)
+		g.add(w, "CLUSTER ADDSLOTSRANGE", texts(g.topo.mineAsRanges()...)...)
 		return
 	}
-	free := pick(g.r, g.topo.groups[placeFree]).slot
-	open := pick(g.r, g.topo.importing)
-	moving := pick(g.r, g.topo.migrating)
-	p, q := g.vals.nodes[len(g.vals.nodes)-2], g.vals.nodes[len(g.vals.nodes)-1]
-	a := g.vals.nodes[len(g.vals.nodes)-3]
-	any := pick(g.r, g.vals.nodes)
-	num := func(s uint16) []byte { return strconv.AppendInt(nil, int64(s), 10) }
-	cluster := func(words ...[]byte) {
-		argv := append(texts("CLUSTER"), words...)
-		w.add(g.cat.lookup(argv).id, argv...)
-	}
-	t := func(s string) []byte { return []byte(s) }
+	free := itoa16(pick(g.r, g.topo.groups[placeFree]).slot)
+	importing, migrating := itoa16(pick(g.r, g.topo.importing)), itoa16(pick(g.r, g.topo.migrating))
+	nodes := g.vals[useNode]
+	a, p, q, other := nodes[len(nodes)-3], nodes[len(nodes)-2], nodes[len(nodes)-1], pick(g.r, nodes)
+	oneOf := func(ids ...[]byte) []byte { return pick(g.r, ids) }
 	switch g.r.IntN(20) {
 	case 0, 1:
-		cluster(t("ADDSLOTS"), num(free))
+		g.add(w, "CLUSTER ADDSLOTS "+free)
 	case 2:
-		cluster(t("ADDSLOTSRANGE"), num(free), num(free))
+		g.add(w, "CLUSTER ADDSLOTSRANGE "+free+" "+free)
 	case 3, 4:
-		cluster(t("DELSLOTS"), num(free))
+		g.add(w, "CLUSTER DELSLOTS "+free)
 	case 5:
-		cluster(t("DELSLOTSRANGE"), num(free), num(free))
+		g.add(w, "CLUSTER DELSLOTSRANGE "+free+" "+free)
 	case 6:
-		cluster(t("SETSLOT"), num(free), t("NODE"), pick(g.r, [][]byte{a, p, q, any}))
+		g.add(w, "CLUSTER SETSLOT "+free+" NODE", oneOf(a, p, q, other))
 	case 7:
-		cluster(t("SETSLOT"), num(free), t("MIGRATING"), pick(g.r, [][]byte{p, q, any}))
+		g.add(w, "CLUSTER SETSLOT "+free+" MIGRATING", oneOf(p, q, other))
 	case 8:
-		cluster(t("SETSLOT"), num(free), t("IMPORTING"), pick(g.r, [][]byte{p, q, any}))
+		g.add(w, "CLUSTER SETSLOT "+free+" IMPORTING", oneOf(p, q, other))
 	case 9:
-		cluster(t("SETSLOT"), num(free), t("STABLE"))
+		g.add(w, "CLUSTER SETSLOT "+free+" STABLE")
 	case 10:
-		cluster(t("SETSLOT"), num(moving), t("STABLE"))
+		g.add(w, "CLUSTER SETSLOT "+migrating+" STABLE")
 	case 11, 12:
-		cluster(t("SETSLOT"), num(moving), t("MIGRATING"), pick(g.r, [][]byte{p, p, q, any}))
+		g.add(w, "CLUSTER SETSLOT "+migrating+" MIGRATING", oneOf(p, p, q, other))
 	case 13:
-		cluster(t("SETSLOT"), num(open), t("STABLE"))
+		g.add(w, "CLUSTER SETSLOT "+importing+" STABLE")
 	case 14, 15:
-		cluster(t("SETSLOT"), num(open), t("IMPORTING"), pick(g.r, [][]byte{p, p, q, any}))
+		g.add(w, "CLUSTER SETSLOT "+importing+" IMPORTING", oneOf(p, p, q, other))
 	case 16:
-		cluster(t("BUMPEPOCH"))
+		g.add(w, "CLUSTER BUMPEPOCH")
 	case 17:
-		cluster(t("SETSLOT"), pick(g.r, g.vals.slots), t("NOSUCH"))
+		g.add(w, "CLUSTER SETSLOT", pick(g.r, g.vals[useSlot]), []byte("NOSUCH"))
 	case 18:
-		cluster(t("ADDSLOTS"), pick(g.r, g.vals.slots), t("x"))
+		g.add(w, "CLUSTER ADDSLOTS", pick(g.r, g.vals[useSlot]), []byte("x"))
 	case 19:
-		if g.r.IntN(4) > 0 {
-			cluster(t("FLUSHSLOTS")) // refused while there are keys
-			g.flushedSlots = true
-			return
+		if g.r.IntN(4) == 0 {
+			g.add(w, "FLUSHALL")
 		}
-		g.word(w, "FLUSHALL")
-		cluster(t("FLUSHSLOTS"))
+		g.add(w, "CLUSTER FLUSHSLOTS") // refused while there are keys
 		g.flushedSlots = true
 	}
 }
@@ -241,29 +224,22 @@ func (g *generator) pubsub(w *window) {
 			"SUBSCRIBE", "SSUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE", "UNSUBSCRIBE",
 			"SUNSUBSCRIBE", "PUNSUBSCRIBE", "PING", "HELLO", "GET", "RESET",
 		})
-		argv := [][]byte{[]byte(name)}
 		switch name {
-		case "PING":
+		case "PING", "RESET":
+			g.add(w, name)
 		case "HELLO":
-			argv = append(argv, pick(g.r, texts("2", "3")))
-		case "RESET":
+			g.add(w, name, pick(g.r, texts("2", "3")))
 		default:
-			argv = append(argv, g.f.key())
+			g.add(w, name, g.f.key())
 		}
-		w.add(g.cat.lookup(argv).id, argv...)
 	}
 	g.pending = append(g.pending, func(g *generator, w *window) {
 		w.reset(0, modeCount)
-		if g.inMulti[0] {
-			g.word(w, "EXEC")
-			g.inMulti[0] = false
-		}
+		g.endTransaction(w)
 		for range 2 + g.r.IntN(6) {
 			g.f.chooseSlot()
 			g.f.fam = famAny
-			name := pick(g.r, []string{"PUBLISH", "SPUBLISH"})
-			argv := [][]byte{[]byte(name), g.f.key(), []byte("message")}
-			w.add(g.cat.lookup(argv).id, argv...)
+			g.add(w, pick(g.r, []string{"PUBLISH", "SPUBLISH"}), g.f.key(), []byte("message"))
 		}
 	}, func(_ *generator, w *window) {
 		w.reset(connPubSub, modeMark) // the messages are read
@@ -286,8 +262,8 @@ func (g *generator) blocking(w *window) {
 	c := pick(g.r, can)
 	w.reset(connBlock, modeSend)
 	g.f.chooseSlot()
-	argv := append([][]byte(nil), g.f.command(c)...)
-	last, moved := g.f.main, g.f.mix
+	argv := slices.Clone(g.f.command(c))
+	last, mix := g.f.main, g.f.mix
 	// The client waits until it is served or disconnected.
 	for i, a := range c.args {
 		if a.use == useTimeout && i == len(c.args)-1 {
@@ -299,11 +275,8 @@ func (g *generator) blocking(w *window) {
 	w.add(c.id, argv...)
 	g.pending = append(g.pending, func(g *generator, w *window) {
 		w.reset(1, modeCount)
-		if g.inMulti[1] {
-			g.word(w, "EXEC")
-			g.inMulti[1] = false
-		}
-		g.f.main, g.f.mix = last, moved
+		g.endTransaction(w)
+		g.f.main, g.f.mix = last, mix
 		for _, key := range last.keys[c.family] {
 			if last.slot == 0 || g.r.IntN(8) == 0 {
 				continue
@@ -313,15 +286,15 @@ func (g *generator) blocking(w *window) {
 			}
 			switch c.family {
 			case famStream:
-				w.add(g.id("xadd"), []byte("XADD"), key, []byte("10-*"), []byte("f"), []byte("v"))
+				g.add(w, "XADD", key, []byte("10-*"), []byte("f"), []byte("v"))
 			case famZset:
-				w.add(g.id("zadd"), []byte("ZADD"), key, []byte("1"), []byte("m"), []byte("2"), []byte("n"))
+				g.add(w, "ZADD", key, []byte("1"), []byte("m"), []byte("2"), []byte("n"))
 			default:
-				w.add(g.id("rpush"), []byte("RPUSH"), key, []byte("x"), []byte("y"))
+				g.add(w, "RPUSH", key, []byte("x"), []byte("y"))
 			}
 		}
 		if w.len() == 0 {
-			g.word(w, "PING")
+			g.add(w, "PING")
 		}
 	}, func(_ *generator, w *window) { w.reset(connBlock, modeAwait) })
 }

@@ -158,7 +158,7 @@ func (g *generator) fromSnippet(w *window) {
 	from := g.r.IntN(len(s))
 	g.f.chooseSlot()
 	names := map[string][]byte{}
-	moved := g.r.IntN(4) > 0
+	replaceKeys := g.r.IntN(4) > 0
 	for _, sd := range s[from:] {
 		if !g.runs(sd.c.id) && !sd.c.handling.scene {
 			continue
@@ -166,19 +166,19 @@ func (g *generator) fromSnippet(w *window) {
 		g.f.fam = sd.c.family
 		argv := slices.Clone(sd.argv)
 		for _, i := range sd.keys {
-			if k, ok := names[string(argv[i])]; moved && ok {
-				argv[i] = k
-			} else if moved {
-				k := g.f.key()
-				names[string(argv[i])] = k
-				argv[i] = k
+			if !replaceKeys {
+				break
 			}
+			name := string(argv[i])
+			if _, ok := names[name]; !ok {
+				names[name] = g.f.key()
+			}
+			argv[i] = names[name]
 		}
 		c := sd.c
 		if g.r.IntN(4) == 0 && !c.handling.scene {
 			argv = g.mutate(argv)
-			if c = g.cat.lookup(argv); c == nil || !c.handling.run || !g.runs(c.id) || risky(argv) || g.refusedWord(c, argv) ||
-				timed(c.args) || c.blocks {
+			if c = g.cat.lookup(argv); c == nil || !g.mayRun(c, argv) || timed(c.args) || c.blocks {
 				continue
 			}
 		}

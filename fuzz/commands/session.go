@@ -147,10 +147,9 @@ func (p *session) markedID(frame []byte) uint16 {
 
 // recordAll adds replies that are equal to the coverage.
 func (p *session) recordAll(w *window, first int, raw []byte, ends []int) {
-	from, i := 0, first
-	for _, end := range ends {
-		frame := raw[from:end]
-		from = end
+	i := first
+	for k := range ends {
+		frame := frameAt(raw, ends, k)
 		if frame[0] == byte(resp.Push) {
 			continue
 		}
@@ -158,18 +157,16 @@ func (p *session) recordAll(w *window, first int, raw []byte, ends []int) {
 		if w.mode == modeMark {
 			id = noCommand
 		}
+		p.record(w, i, id, frame)
 		i++
-		p.unread--
-		p.coverage.queued(w.conn, id, frame)
-		if p.coverage.record(id, frame) {
-			p.discovered(w, i-1, id, frame)
-		}
 	}
 }
 
-// discovered records that command i of the last window reached new coverage.
-func (p *session) discovered(w *window, i int, id uint16, frame []byte) {
-	if p.gen == nil {
+// record adds the reply to command i of the last window to the coverage.
+func (p *session) record(w *window, i int, id uint16, frame []byte) {
+	p.unread--
+	p.coverage.queued(w.conn, id, frame)
+	if !p.coverage.record(id, frame) || p.gen == nil {
 		return
 	}
 	p.gen.reached(id)
@@ -181,7 +178,6 @@ func (p *session) discovered(w *window, i int, id uint16, frame []byte) {
 // compareFrames compares a window whose bytes differ, reply by reply.
 func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [2][]byte, errs [2]error) (*difference, error) {
 	fold := p.bed.folders()
-	from := [2]int{}
 	i := first
 	if w.mode == modeMark {
 		for s := range raw {
@@ -189,24 +185,15 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 		}
 	}
 	for k := 0; ; k++ {
-		var frame [2][]byte
-		for s := range frame {
-			if k < len(p.ends[s]) {
-				frame[s] = raw[s][from[s]:p.ends[s][k]]
-				from[s] = p.ends[s][k]
-			}
-		}
-		if frame[oracleSide] == nil && frame[targetSide] == nil {
-			return p.explainErrors(ctx, w, i, errs)
-		}
+		frame := p.frames(raw, k)
 		if frame[oracleSide] == nil || frame[targetSide] == nil {
-			if errs[oracleSide] != nil || errs[targetSide] != nil {
+			if frame[oracleSide] == nil && frame[targetSide] == nil || errs != [2]error{} {
 				return p.explainErrors(ctx, w, i, errs)
 			}
-			return p.differs(w, i, nil, frame, fold), nil
+			return p.differs(w, i, nil, frame), nil
 		}
 		if w.conn == connEvents && !bytes.Equal(frame[oracleSide], frame[targetSide]) && errs == [2]error{} {
-			if d := p.eventDiffers(w, frame, fold); p.pass == nil || !p.pass(d) {
+			if d := p.eventDiffers(w, frame); p.pass == nil || !p.pass(d) {
 				return d, nil
 			}
 			return nil, nil // the events that follow are out of step
@@ -216,13 +203,10 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 			id = p.markedID(frame[oracleSide])
 		}
 		if !bytes.Equal(frame[oracleSide], frame[targetSide]) {
-			var c *command
-			if id != noCommand {
-				c = &p.coverage.cat.all[id]
-			}
+			c := p.coverage.cat.byID(id)
 			switch compareReplies(c, frame[oracleSide], frame[targetSide], fold, p.coverage.queue[w.conn]) {
 			case outcomeDiffers:
-				d := p.differs(w, i, c, frame, fold)
+				d := p.differs(w, i, c, frame)
 				if p.pass == nil || !p.pass(d) {
 					return d, nil
 				}
@@ -236,14 +220,15 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 			}
 		}
 		if frame[targetSide][0] != byte(resp.Push) {
-			p.coverage.queued(w.conn, id, frame[targetSide])
-			if p.coverage.record(id, frame[targetSide]) {
-				p.discovered(w, i, id, frame[targetSide])
-			}
+			p.record(w, i, id, frame[targetSide])
 			i++
-			p.unread--
 		}
 	}
+}
+
+// frames returns the k-th reply of each side, or nil for a side that has sent fewer.
+func (p *session) frames(raw [2][]byte, k int) [2][]byte {
+	return [2][]byte{frameAt(raw[0], p.ends[0], k), frameAt(raw[1], p.ends[1], k)}
 }
 
 // dataDiverged reports whether a command that the target declined may have changed something on the oracle. For EXEC, that is any declined
@@ -266,34 +251,36 @@ func dataDiverged(c *command, target []byte, queue []*command) bool {
 }
 
 // differs returns the difference between two replies to c, which is nil for an unknown command.
-func (p *session) differs(w *window, i int, c *command, frame [2][]byte, fold [2]folder) *difference {
-	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}
+func (p *session) differs(w *window, i int, c *command, frame [2][]byte) *difference {
+	d := p.differenceAt(w, i)
 	if w.mode == modeCount && i < w.len() {
 		d.argv = w.argv(i)
 	}
-	var values [2]resp.Value
-	complete := true
-	for s := range frame {
-		if frame[s] == nil {
-			d.answers[s], complete = "nothing", false
-			continue
-		}
-		v, _, err := resp.Parse(frame[s])
-		if err != nil {
-			d.answers[s], complete = "malformed reply", false
-			continue
-		}
-		values[s] = v
-		d.answers[s] = p.answer(d.id, v, fold[s])
-	}
+	values, complete := p.setAnswers(d, frame)
 	d.harmless = complete && harmless(c, values[oracleSide], values[targetSide], p.coverage.queue[w.conn])
-	p.blameQueued(d, w, values, fold)
+	p.blameQueued(d, w, values)
 	return d
 }
 
+// setAnswers gives d the text of two replies, and returns their values. complete is false if one is missing or malformed.
+func (p *session) setAnswers(d *difference, frame [2][]byte) (values [2]resp.Value, complete bool) {
+	complete = true
+	for i, s := range p.bed.sides {
+		switch v, _, err := resp.Parse(frame[i]); {
+		case frame[i] == nil:
+			d.answers[i], complete = "nothing", false
+		case err != nil:
+			d.answers[i], complete = "malformed reply", false
+		default:
+			values[i], d.answers[i] = v, p.answer(d.id, v, s.fold)
+		}
+	}
+	return values, complete
+}
+
 // eventDiffers returns the difference between two keyspace notifications, one of which may be the mark. It is named after the event.
-func (p *session) eventDiffers(w *window, frame [2][]byte, fold [2]folder) *difference {
-	d := p.differs(w, 0, nil, frame, fold)
+func (p *session) eventDiffers(w *window, frame [2][]byte) *difference {
+	d := p.differs(w, 0, nil, frame)
 	d.harmless = true
 	for _, f := range frame {
 		if v, _, err := resp.Parse(f); err == nil && len(v.Elems) == 4 {
@@ -310,8 +297,8 @@ func (p *session) eventDiffers(w *window, frame [2][]byte, fold [2]folder) *diff
 
 // blameQueued renames a difference in EXEC after the queued command whose reply differs, as package cause does. The stream can then shrink
 // to that command alone.
-func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value, fold [2]folder) {
-	queue := p.coverage.queue[w.conn]
+func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value) {
+	queue, fold := p.coverage.queue[w.conn], p.bed.folders()
 	o, t := values[oracleSide].Elems, values[targetSide].Elems
 	if d.what != "exec" || len(o) != len(queue) || len(t) != len(queue) {
 		return
@@ -335,14 +322,15 @@ func (p *session) answer(id uint16, v resp.Value, fold folder) string {
 	return strings.Join(canonical(kind, v, fold), "\n")
 }
 
-func (p *session) nameOf(w *window, i int) string {
-	if id := p.idOf(w, i); id != noCommand {
-		return p.coverage.cat.all[id].name()
+// differenceAt returns a difference, without answers, in reply i of the last window.
+func (p *session) differenceAt(w *window, i int) *difference {
+	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: "mark"}
+	if c := p.coverage.cat.byID(d.id); c != nil {
+		d.what = c.name()
+	} else if i < w.len() {
+		d.what = "unknown command"
 	}
-	if i < w.len() {
-		return "unknown command"
-	}
-	return "mark"
+	return d
 }
 
 // explainErrors returns the difference that errors in reading reply i of a window stand for. It is nil if there are none.
@@ -350,5 +338,5 @@ func (p *session) explainErrors(ctx context.Context, w *window, i int, errs [2]e
 	if errs == [2]error{} {
 		return nil, nil
 	}
-	return p.bed.explain(ctx, &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: p.nameOf(w, i)}, errs)
+	return p.bed.explain(ctx, p.differenceAt(w, i), errs)
 }

@@ -95,13 +95,7 @@ func (t *topology) portableSteps(l *stepList) {
 		l.command(t.addMine()...)
 	} else {
 		ranges := func(s *slot.Set) string { return string(s.AppendRanges(nil, ' ')) }
-		conf := []string{nodeID(nodeName) + " 127.0.0.1:0@0 myself,master - 0 0 3 connected " + ranges(&t.mine)}
-		for _, s := range t.migrating {
-			conf[0] += fmt.Sprintf(" [%d->-$p.id]", s)
-		}
-		for _, s := range t.importing {
-			conf[0] += fmt.Sprintf(" [%d-<-$p.id]", s)
-		}
+		conf := []string{nodeID(nodeName) + " 127.0.0.1:0@0 myself,master - 0 0 3 connected " + ranges(&t.mine) + t.openSlots("$p.id")}
 		for i, p := range puppetNames {
 			l.add("ok", "puppet", append([]string{p}, t.puppetFields(i)...)...)
 			conf = append(conf, fmt.Sprintf("$%[1]s.id $%[1]s.addr@$%[1]s.cport master - 0 0 %d connected %s", p, i+1, ranges(t.slotsOf(p))))
@@ -109,6 +103,17 @@ func (t *topology) portableSteps(l *stepList) {
 		l.add("ok", "node", nodeName, "cluster-node-timeout="+settledTimeout).Input = append(conf, "vars currentEpoch 3 lastVoteEpoch 0")
 	}
 	l.wait("CLUSTER INFO | cluster_state", "cluster_state:ok")
+}
+
+// openSlots returns the migrating and importing slots as they end the node's line in nodes.conf.
+func (t *topology) openSlots(pID string) (text string) {
+	for _, s := range t.migrating {
+		text += fmt.Sprintf(" [%d->-%s]", s, pID)
+	}
+	for _, s := range t.importing {
+		text += fmt.Sprintf(" [%d-<-%s]", s, pID)
+	}
+	return text
 }
 
 // refWord returns a word that is either a literal or one reference, such as $p.id.

@@ -212,7 +212,7 @@ func (e *Engine) replay(ctx context.Context, t *topology, ops []op, want *differ
 
 // execute runs ops in a session, on empty nodes with the topology t.
 func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op) (*difference, error) {
-	if err := e.setUp(ctx, func() error { return e.bed.reuse(ctx, t, ops) }); err != nil {
+	if err := e.reuse(ctx, t, ops); err != nil {
 		return nil, err
 	}
 	e.lastSent = func() (*topology, []op) { return t, ops }
@@ -233,11 +233,7 @@ func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op)
 				}
 			}
 			if o.mode != modeAwait {
-				id := uint16(noCommand)
-				if c := p.coverage.cat.lookup(o.argv); c != nil {
-					id = c.id
-				}
-				w.add(id, o.argv...)
+				w.add(p.coverage.cat.idOf(o.argv), o.argv...)
 			}
 			n++
 		}
@@ -247,11 +243,8 @@ func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op)
 			e.bed.intact = false
 			return nil, nil
 		}
-		if err != nil {
+		if err != nil || p.tainted {
 			return nil, err
-		}
-		if p.tainted {
-			return nil, nil
 		}
 		if w.mode == modeSend {
 			ops[done].blocked = w.blocked

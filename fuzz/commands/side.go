@@ -145,7 +145,8 @@ func (s *side) stop() {
 			_ = n.Stop() // it may be gone already
 		}
 	}
-	s.node, s.peers, s.builder, s.settings = nil, nil, nil, nil
+	s.node, s.peers, s.builder = nil, nil, nil
+	clear(s.settings)
 }
 
 // nameNode makes replies show the id and the ports of a node by its name.

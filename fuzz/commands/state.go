@@ -118,12 +118,8 @@ func (p *session) ask(ctx context.Context, queries [][]string) (*difference, []r
 	}
 	fold := p.bed.folders()
 	var replies []resp.Value
-	var from [2]int
 	for i, q := range queries {
-		var frames [2][]byte
-		for s := range frames {
-			frames[s], from[s] = raw[s][from[s]:p.ends[s][i]], p.ends[s][i]
-		}
+		frames := p.frames(raw, i)
 		v, _, err := resp.Parse(frames[oracleSide])
 		if err != nil {
 			return nil, nil, err
@@ -135,12 +131,7 @@ func (p *session) ask(ctx context.Context, queries [][]string) (*difference, []r
 		if compareReplies(&p.coverage.cat.all[d.id], frames[oracleSide], frames[targetSide], fold, nil) != outcomeDiffers {
 			continue
 		}
-		for s, frame := range frames {
-			d.answers[s] = "malformed reply"
-			if v, _, err := resp.Parse(frame); err == nil {
-				d.answers[s] = p.answer(d.id, v, fold[s])
-			}
-		}
+		p.setAnswers(d, frames)
 		d.harmless = q[0] == "CLUSTER" && q[1] != "COUNTKEYSINSLOT" || q[0] == "ROLE"
 		if p.pass == nil || !p.pass(d) {
 			return d, nil, nil

@@ -59,14 +59,11 @@ func (g *generator) prime(w *window) {
 	if !g.runs(g.id("xreadgroup")) || !g.runs(g.id("xgroup|create")) {
 		return
 	}
-	key := pick(g.r, g.f.main.keys[famStream])
-	add := func(name string, argv ...string) { w.add(g.id(name), texts(argv...)...) }
-	add("xgroup|create", "XGROUP", "CREATE", string(key), "g", pick(g.r, []string{"0", "5-1", "$"}), "MKSTREAM")
+	key := string(pick(g.r, g.f.main.keys[famStream]))
+	oneOf := func(words ...string) string { return pick(g.r, words) }
+	g.add(w, "XGROUP CREATE", texts(key, "g", oneOf("0", "5-1", "$"), "MKSTREAM")...)
 	for range 1 + g.r.IntN(3) {
-		add("xadd", "XADD", string(key), string(pick(g.r, autoIDs)), "f1", "v", pick(g.r, []string{"f1", "f2", "1"}), "w")
+		g.add(w, "XADD", texts(key, string(pick(g.r, autoIDs)), "f1", "v", oneOf("f1", "f2", "1"), "w")...)
 	}
-	add("xreadgroup", "XREADGROUP", "GROUP", "g", pick(g.r, []string{"c1", "c2"}), "COUNT", pick(g.r, []string{
-		"1",
-		"2", "0",
-	}), "STREAMS", string(key), ">")
+	g.add(w, "XREADGROUP GROUP g", texts(oneOf("c1", "c2"), "COUNT", oneOf("1", "2", "0"), "STREAMS", key, ">")...)
 }

@@ -65,10 +65,6 @@ type call struct {
 	failed bool
 }
 
-func (c *call) hasOption(word string) bool {
-	return slices.ContainsFunc(c.argv, func(a []byte) bool { return isOption(a, word) })
-}
-
 // learn forbids the options with which most calls of a command failed. If no option explains the failures, the command is skipped.
 func (sup *support) learn(c *command, calls []call) {
 	words := tokensOf(c.args)
@@ -76,10 +72,10 @@ func (sup *support) learn(c *command, calls []call) {
 		blamed, highest := "", 0.5
 		for _, w := range words {
 			failed, all := 0, 0
-			for i := range calls {
-				if calls[i].hasOption(w) {
+			for _, call := range calls {
+				if hasOption(call.argv, w) {
 					all++
-					if calls[i].failed {
+					if call.failed {
 						failed++
 					}
 				}
@@ -88,7 +84,7 @@ func (sup *support) learn(c *command, calls []call) {
 				blamed, highest = w, share
 			}
 		}
-		calls = slices.DeleteFunc(calls, func(c call) bool { return blamed != "" && c.hasOption(blamed) })
+		calls = slices.DeleteFunc(calls, func(c call) bool { return blamed != "" && hasOption(c.argv, blamed) })
 		if blamed == "" || len(calls) == 0 {
 			sup.skipped[c.id], sup.forbidden[c.id] = true, nil
 			return

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -44,8 +45,8 @@ const (
 
 func newTestbed(opts Options) *testbed {
 	bed := &testbed{support: newSupport(), sides: [2]*side{
-		{name: "oracle", index: oracleSide, driver: opts.Oracle},
-		{name: "target", index: targetSide, driver: opts.Target},
+		{name: "oracle", index: oracleSide, driver: opts.Oracle, settings: map[string]string{}},
+		{name: "target", index: targetSide, driver: opts.Target, settings: map[string]string{}},
 	}}
 	if p := opts.Probed; p != nil {
 		bed.server, bed.hook, bed.sides[targetSide].missing = p.Server, p.Hook, p.Missing
@@ -71,12 +72,7 @@ func (bed *testbed) close() {
 
 // ended returns how a node has exited, or nil if none has.
 func (bed *testbed) ended() error {
-	for _, s := range bed.sides {
-		if err := s.ended(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return cmp.Or(bed.sides[oracleSide].ended(), bed.sides[targetSide].ended())
 }
 
 // can reports whether both drivers have the capabilities.

@@ -1,9 +1,6 @@
 package commands
 
-import (
-	"slices"
-	"strconv"
-)
+import "strconv"
 
 // The two servers run a command at different moments, so nothing may expire during an episode. This file finds commands that risk it.
 
@@ -41,7 +38,7 @@ func expiredAlready(argv [][]byte) bool {
 func comparesTTLs(c *command, argv [][]byte) bool {
 	switch c.Name {
 	case "expire", "pexpire", "hexpire", "hpexpire":
-		return slices.ContainsFunc(argv, func(a []byte) bool { return isOption(a, "GT") || isOption(a, "LT") })
+		return hasOption(argv, "GT", "LT")
 	}
 	return false
 }
@@ -56,16 +53,5 @@ func timed(args []arg) bool {
 	return false
 }
 
-var riskyWords = []string{"EX", "PX", "EXAT", "PXAT", "IFDEQ", "IFDNE"}
-
 // risky reports whether an argument could turn the next one into a time or a digest (see hashes).
-func risky(argv [][]byte) bool {
-	for _, a := range argv {
-		for _, w := range riskyWords {
-			if isOption(a, w) {
-				return true
-			}
-		}
-	}
-	return false
-}
+func risky(argv [][]byte) bool { return hasOption(argv, "EX", "PX", "EXAT", "PXAT", "IFDEQ", "IFDNE") }

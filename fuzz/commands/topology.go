@@ -23,10 +23,6 @@ const (
 	places
 )
 
-func (p place) String() string {
-	return [...]string{"owned", "foreign", "migrating", "importing", "uncovered", "free"}[p]
-}
-
 // topology is the cluster of an episode, as the node "a" sees it. The peers p and q own the slots that it does not. Puppets claim their
 // slots only once, so that no later packet changes the slot table at a random time.
 type topology struct {
@@ -130,11 +126,7 @@ func (t *topology) keyNames() (names []string) {
 }
 
 // ownsAll returns a topology of one node with every slot. A case that uses it is shorter and faster.
-func ownsAll() *topology {
-	t := &topology{alone: true, fullCoverage: true}
-	t.mine.AddRange(0, slot.Count-1)
-	return t
-}
+func ownsAll() *topology { return &topology{alone: true, fullCoverage: true, mine: slot.Full()} }
 
 // peers returns the names of the other members.
 func (t *topology) peers() []string {
@@ -220,9 +212,7 @@ func (t *topology) addWord(w string) {
 }
 
 // nodeName is the actor name of the node under test.
-const (
-	nodeName = "a"
-)
+const nodeName = "a"
 
 var puppetNames = [...]string{"p", "q"}
 
@@ -293,11 +283,15 @@ func (t *topology) addMine() []string {
 	if t.mine.Empty() {
 		return nil
 	}
-	add := []string{"CLUSTER", "ADDSLOTSRANGE"}
+	return append([]string{"CLUSTER", "ADDSLOTSRANGE"}, t.mineAsRanges()...)
+}
+
+// mineAsRanges returns the first and the last slot of each range that the node owns.
+func (t *topology) mineAsRanges() (words []string) {
 	for lo, hi := range t.mine.Ranges() {
-		add = append(add, strconv.Itoa(int(lo)), strconv.Itoa(int(hi)))
+		words = append(words, itoa16(lo), itoa16(hi))
 	}
-	return add
+	return words
 }
 
 // covered returns the number of slots that have an owner.

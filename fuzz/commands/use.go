@@ -32,6 +32,7 @@ const (
 	useStreamID
 	useMember // a name of a group, a consumer or a producer
 	useIdle   // an idle time: zero, or longer than any episode
+	uses
 )
 
 var useByName = map[string]use{
@@ -98,20 +99,15 @@ const (
 
 func (f family) String() string { return [...]string{"s", "h", "l", "e", "z", "x", "a"}[f] }
 
+// groupFamilies maps the groups of COMMAND DOCS to the type of key that their commands work on.
+var groupFamilies = map[string]family{
+	"string": famString, "bitmap": famString, "hyperloglog": famString, "hash": famHash, "list": famList, "set": famSet,
+	"sorted-set": famZset, "geo": famZset, "stream": famStream,
+}
+
 func familyOf(name, group string) family {
-	switch group {
-	case "string", "bitmap", "hyperloglog":
-		return famString
-	case "hash":
-		return famHash
-	case "list":
-		return famList
-	case "set":
-		return famSet
-	case "sorted-set", "geo":
-		return famZset
-	case "stream":
-		return famStream
+	if f, ok := groupFamilies[group]; ok {
+		return f
 	}
 	if strings.HasPrefix(name, "sort") {
 		return famList

@@ -7,13 +7,8 @@ import (
 	fuzz "github.com/google/gofuzz"
 )
 
-// values are the pools of an episode, from which arguments are picked. Pools make values recur, and generating a value costs more than
-// sending it.
-type values struct {
-	words, bigs, indexes, durations, unixTimes, scores, bounds, bits, patterns, cursors []([]byte)
-	timeouts, encodings, slots, protocols, dbs, counts                                  []([]byte)
-	scripts, functions, digests, nodes, names                                           []([]byte)
-}
+// values are the pools of an episode, by use. Pools make values recur, and generating a value costs more than sending it.
+type values [uses][][]byte
 
 // drawn holds the values that gofuzz generates.
 type drawn struct {
@@ -80,45 +75,51 @@ func newValues(seed uint64, t *topology, nodes [][]byte) *values {
 	var d drawn
 	f.Fuzz(&d)
 	v := &values{
-		words:     texts("a", "b", "c", "1", "2", "3", "10", "-1", "", "abc", "1.5", "f1", "f2", "f3"),
-		bigs:      texts("1", "1", "2", "-1", "10", "x", "9223372036854775807", "1.5", " 1", "01"),
-		indexes:   texts("0", "1", "2", "-1", "-2", "3", "5", "-100", "100", "x", "9223372036854775807"),
-		durations: texts("10000000", "200000000", strconv.Itoa(shortestTTL), "0", "-1", "9223372036854775807", "x", "-9223372036854775808"),
-		unixTimes: texts("4102444800000", "4102444800", "1", "0", "-1", "9223372036854775807", "x"),
-		scores:    texts("0", "1", "-1", "2.5", "3", "inf", "-inf", "nan", "1e308", "0.1", "x", "+inf", "-0"),
-		bounds:    texts("0", "-1", "1", "(1", "-inf", "+inf", "[a", "(b", "-", "+", "5", "2", "(2.5", "x", "["),
-		bits:      texts("0", "1", "7", "8", "9", "100", "-1", "x", "511", "4294967296", "#1"),
-		patterns:  texts("*", "a*", "?1", "[a-c]*", "\\*", "", "nosuch*", "{*", "#", "k*->f1"),
-		cursors:   texts("0", "0", "0", "x", "-1"),
-		timeouts:  texts("0.001", "0.002", "0.003", "-1", "x", "inf", "1e400"),
-		encodings: texts("u8", "i8", "u1", "i64", "u63", "u64", "i16", "x8", "u0"),
-		protocols: texts("2", "3", "3", "4", "x"),
-		dbs:       texts("0", "0", "1", "-1", "x", "16"),
-		counts:    texts("0", "-1", "1000", "x", "2147483648", "99999999999999999999", "01"),
-		slots:     texts("0", "16383", "16384", "-1", "x", "1", "5000"),
-		names:     texts("GET", "set", "xread", "EVAL", "cluster|nodes", "config", "nosuch", "config|nosuch", "object|help"),
-		nodes:     append(texts("0000000000000000000000000000000000000000", "x", ""), nodes...),
-		scripts:   scripts, functions: texts("f", "g", "nosuch", ""),
+		useWord:     texts("a", "b", "c", "1", "2", "3", "10", "-1", "", "abc", "1.5", "f1", "f2", "f3"),
+		useBig:      texts("1", "1", "2", "-1", "10", "x", "9223372036854775807", "1.5", " 1", "01"),
+		useIndex:    texts("0", "1", "2", "-1", "-2", "3", "5", "-100", "100", "x", "9223372036854775807"),
+		useDuration: texts("10000000", "200000000", strconv.Itoa(shortestTTL), "0", "-1", "9223372036854775807", "x", "-9223372036854775808"),
+		useUnixTime: texts("4102444800000", "4102444800", "1", "0", "-1", "9223372036854775807", "x"),
+		useScore:    texts("0", "1", "-1", "2.5", "3", "inf", "-inf", "nan", "1e308", "0.1", "x", "+inf", "-0"),
+		useBound:    texts("0", "-1", "1", "(1", "-inf", "+inf", "[a", "(b", "-", "+", "5", "2", "(2.5", "x", "["),
+		useBits:     texts("0", "1", "7", "8", "9", "100", "-1", "x", "511", "4294967296", "#1"),
+		usePattern:  texts("*", "a*", "?1", "[a-c]*", "\\*", "", "nosuch*", "{*", "#", "k*->f1"),
+		useCursor:   texts("0", "0", "0", "x", "-1"),
+		useTimeout:  texts("0.001", "0.002", "0.003", "-1", "x", "inf", "1e400"),
+		useEncoding: texts("u8", "i8", "u1", "i64", "u63", "u64", "i16", "x8", "u0"),
+		useProtocol: texts("2", "3", "3", "4", "x"),
+		useDB:       texts("0", "0", "1", "-1", "x", "16"),
+		useCount:    texts("0", "-1", "1000", "x", "2147483648", "99999999999999999999", "01"),
+		useSlot:     texts("0", "16383", "16384", "-1", "x", "1", "5000"),
+		useCommand:  texts("GET", "set", "xread", "EVAL", "cluster|nodes", "config", "nosuch", "config|nosuch", "object|help"),
+		useNode:     append(texts("0000000000000000000000000000000000000000", "x", ""), nodes...),
+		useScript:   scripts,
+		useFunction: texts("f", "g", "nosuch", ""),
+		useBit:      texts("0", "1"),
+		useHash:     hashes,
+		useStreamID: streamIDs,
+		useMember:   members,
+		useIdle:     idles,
 	}
 	for _, w := range d.Words {
-		v.words = append(v.words, w)
+		v[useWord] = append(v[useWord], w)
 	}
 	for _, n := range d.Numbers {
 		b := strconv.AppendInt(nil, int64(n), 10)
-		v.bigs, v.words = append(v.bigs, b), append(v.words, b)
+		v[useBig], v[useWord] = append(v[useBig], b), append(v[useWord], b)
 	}
 	for _, n := range d.Floats {
-		v.scores = append(v.scores, strconv.AppendFloat(nil, float64(n), 'g', -1, 64))
+		v[useScore] = append(v[useScore], strconv.AppendFloat(nil, float64(n), 'g', -1, 64))
 	}
 	for p := range t.groups {
 		for _, g := range t.groups[p] {
-			v.slots = append(v.slots, strconv.AppendInt(nil, int64(g.slot), 10))
+			v[useSlot] = append(v[useSlot], strconv.AppendInt(nil, int64(g.slot), 10))
 		}
 	}
 	for _, s := range scripts {
-		v.digests = append(v.digests, digestOf(s))
+		v[useDigest] = append(v[useDigest], digestOf(s))
 	}
-	v.digests = append(v.digests, texts("0000000000000000000000000000000000000000", "x")...)
+	v[useDigest] = append(v[useDigest], texts("0000000000000000000000000000000000000000", "x")...)
 	return v
 }
 
@@ -128,61 +129,4 @@ func texts(ss ...string) [][]byte {
 		out[i] = []byte(s)
 	}
 	return out
-}
-
-// of returns the pool for a use.
-func (v *values) of(u use) [][]byte {
-	switch u {
-	case useCount:
-		return v.counts
-	case useIndex:
-		return v.indexes
-	case useBig:
-		return v.bigs
-	case useBit:
-		return v.bits[:2]
-	case useBits:
-		return v.bits
-	case useDuration:
-		return v.durations
-	case useUnixTime:
-		return v.unixTimes
-	case useTimeout:
-		return v.timeouts
-	case useCursor:
-		return v.cursors
-	case useSlot:
-		return v.slots
-	case useScore:
-		return v.scores
-	case useBound:
-		return v.bounds
-	case useEncoding:
-		return v.encodings
-	case useProtocol:
-		return v.protocols
-	case useScript:
-		return v.scripts
-	case useFunction:
-		return v.functions
-	case useDigest:
-		return v.digests
-	case useNode:
-		return v.nodes
-	case usePattern:
-		return v.patterns
-	case useCommand:
-		return v.names
-	case useDB:
-		return v.dbs
-	case useHash:
-		return hashes
-	case useStreamID:
-		return streamIDs
-	case useMember:
-		return members
-	case useIdle:
-		return idles
-	}
-	return v.words
 }

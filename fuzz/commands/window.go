@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"bytes"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
@@ -79,12 +78,17 @@ func staysLocal(argv [][]byte) bool {
 func (w *window) len() int { return len(w.ends) }
 
 // bytes returns the encoding of command i.
-func (w *window) bytes(i int) []byte {
-	from := 0
-	if i > 0 {
-		from = w.ends[i-1]
+func (w *window) bytes(i int) []byte { return frameAt(w.buf, w.ends, i) }
+
+// frameAt returns the i-th of the commands or replies that end at ends in raw. It is nil if there are not so many.
+func frameAt(raw []byte, ends []int, i int) []byte {
+	switch {
+	case i >= len(ends):
+		return nil
+	case i == 0:
+		return raw[:ends[0]]
 	}
-	return w.buf[from:w.ends[i]]
+	return raw[ends[i-1]:ends[i]]
 }
 
 // argv decodes command i. The result points into the window's buffer.
@@ -111,7 +115,7 @@ type op struct {
 
 // changesTable reports whether the command may change the slot table or the epoch.
 func (o *op) changesTable() bool {
-	if len(o.argv) < 2 || !bytes.EqualFold(o.argv[0], []byte("CLUSTER")) {
+	if len(o.argv) < 2 || !o.is("CLUSTER") {
 		return false
 	}
 	switch strings.ToUpper(string(o.argv[1])) {

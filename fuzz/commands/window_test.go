@@ -1,8 +1,6 @@
 package commands
 
 import (
-	"bytes"
-	"math/rand/v2"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
@@ -10,29 +8,18 @@ import (
 
 // No stream has a command for which a server could leave loopback, and none has to be held back for it.
 func TestStreamsStayOnLoopback(t *testing.T) {
-	dialling := 0
-	for seed := range uint64(40) {
-		topo := newTopology(rand.New(rand.NewPCG(seed, 1)), layoutPuppets)
-		g := newGenerator(seed, topo, texts(nodeID(nodeName)), nil, DefaultWindow)
-		for range 20 {
-			w := &window{}
-			g.next(w)
-			for i := range w.len() {
-				argv := w.argv(i)
-				if !staysLocal(argv) {
-					t.Fatalf("seed %d: %q", seed, argv)
-				}
-				if bytes.EqualFold(argv[0], []byte("migrate")) || bytes.EqualFold(argv[0], []byte("replicaof")) {
-					dialling++
-				}
-			}
+	dialing := 0
+	held := eachCommand(40, 20, func(_ *generator, w *window, i int) {
+		argv := w.argv(i)
+		if !staysLocal(argv) {
+			t.Fatalf("a stream has %q", argv)
 		}
-		if n := g.held[loopback.Held]; n > 0 {
-			t.Errorf("seed %d: %d commands were held back", seed, n)
+		if hasOption(argv[:1], "migrate", "replicaof") {
+			dialing++
 		}
-	}
-	if dialling == 0 {
-		t.Error("no stream has a command that could dial")
+	})
+	if n := held[loopback.Held]; n > 0 || dialing == 0 {
+		t.Errorf("%d commands could dial, and %d were held back", dialing, n)
 	}
 	w := &window{}
 	w.add(noCommand, texts("Migrate", "10.0.0.1", "7000", "k", "0", "1")...)
