@@ -74,6 +74,13 @@ func template(a int) bus.Header {
 	return h
 }
 
+// headerOnly returns a packet that consists of an actor's template.
+func headerOnly(a int, t bus.Type) []byte {
+	h := template(a)
+	h.Type = t
+	return (&bus.Packet{Header: h}).Seal().Append(nil)
+}
+
 // actorOf returns the actor with that ID, or -1.
 func actorOf(id bus.ID) int {
 	return slices.Index(actorIDs[:], id)

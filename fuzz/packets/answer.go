@@ -65,19 +65,14 @@ func (s *side) blankExts(b []byte) []byte {
 		}
 		payload := b[at+bus.ExtHeaderLen : at+n]
 		switch e := bus.ExtType(be.Uint16(b[at+4:])); {
-		case e == bus.ExtHostname:
-			// A packet with the node's own ID can give it a hostname, which its next tick removes.
+		case e == bus.ExtHostname, // a packet with the node's own ID can give it a hostname, which its next tick removes
+			e == bus.ExtForgotten && len(payload) == bus.IDLen+8 && !bytes.HasSuffix(payload[:bus.IDLen], s.mark[:]):
 			b = append(b[:at], b[at+n:]...)
 			bus.View(b).SetExtensions(bus.View(b).Extensions() - 1)
 			continue
 		case (e == bus.ExtShardID || e == bus.ExtSecret) && len(payload) >= bus.IDLen:
 			copy(payload, nodeID[:])
 		case e == bus.ExtForgotten && len(payload) == bus.IDLen+8:
-			if !bytes.HasSuffix(payload[:bus.IDLen], s.mark[:]) {
-				b = append(b[:at], b[at+n:]...)
-				bus.View(b).SetExtensions(bus.View(b).Extensions() - 1)
-				continue
-			}
 			clear(payload[bus.IDLen:])
 			if first == 0 {
 				first = at
@@ -169,16 +164,11 @@ func typesOf(c *conn) string {
 
 // firstDifference quotes the first line in which two texts differ.
 func firstDifference(o, t string) string {
-	lo, lt := strings.Split(o, "\n"), strings.Split(t, "\n")
-	for i := range max(len(lo), len(lt)) {
+	for o != "" || t != "" {
 		var a, b string
-		if i < len(lo) {
-			a = strings.TrimSpace(lo[i])
-		}
-		if i < len(lt) {
-			b = strings.TrimSpace(lt[i])
-		}
-		if a != b {
+		a, o, _ = strings.Cut(o, "\n")
+		b, t, _ = strings.Cut(t, "\n")
+		if a, b = strings.TrimSpace(a), strings.TrimSpace(b); a != b {
 			return fmt.Sprintf("%q, not %q", a, b)
 		}
 	}

@@ -13,8 +13,6 @@ type arena struct {
 	rest []byte
 }
 
-func newArena() *arena { return &arena{} }
-
 // take returns an empty slice with capacity n, so that a longer append reallocates.
 func (a *arena) take(n int) []byte {
 	if n > arenaChunk/8 {

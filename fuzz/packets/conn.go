@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -122,8 +123,7 @@ func (c *conn) await(n int, untilClosed bool, within time.Duration, quit <-chan 
 		if err == nil {
 			continue
 		}
-		var timeout net.Error
-		if errors.As(err, &timeout) && timeout.Timeout() {
+		if os.IsTimeout(err) {
 			if left := time.Until(until); left > 0 && !isClosed(quit) {
 				_ = c.nc.SetReadDeadline(time.Now().Add(min(left, quitPoll)))
 				continue

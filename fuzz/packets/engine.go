@@ -183,7 +183,7 @@ func (e *Engine) compare(ctx context.Context, seed uint64) (results []result, fi
 	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
 		ep := options{quirks: e.quirks, gaps: &e.gaps}.episode(campaign.EpisodeSeed(seed, uint64(i)))
 		results[i] = e.compareOn(ctx, ln, ep)
-		e.underway.Add(results[i].packets)
+		e.underway.Add(results[i].Packets)
 		if i == 0 {
 			first = ep
 		} else {
@@ -232,29 +232,12 @@ func sum(ctx context.Context, results []result) (campaign.Stats, []triage.Candid
 	h := sha256.New()
 	for i := range results {
 		r := &results[i]
-		if !r.ran {
-			continue
-		}
-		st.Packets += r.packets
-		st.Windows += r.segments
-		st.Restarts += r.restarts
-		if r.cut {
-			st.Cut++
-		}
-		if r.unconfirmed {
-			st.Unconfirmed++
-		}
-		if r.flaky {
-			st.Flaky++
-		}
-		for name, n := range r.held {
-			st.Held[name] += n
-		}
+		st.Add(&r.Stats)
 		if r.err == nil { // otherwise the episode was not sent completely
 			maps.Copy(tokens, r.tokens)
 		}
-		if r.digest != [sha256.Size]byte{} { // the known bugs are tried again after a resume
-			h.Write(r.digest[:])
+		if r.Digest != [sha256.Size]byte{} { // the known bugs are tried again after a resume
+			h.Write(r.Digest[:])
 		}
 		if r.candidate != nil {
 			candidates = append(candidates, *r.candidate)
@@ -268,28 +251,23 @@ func sum(ctx context.Context, results []result) (campaign.Stats, []triage.Candid
 	return st, candidates, cmp.Or(failure, ctx.Err())
 }
 
+// result is what came of one episode, hunt or known bug. The zero value stands for one that did not run.
 type result struct {
-	ran         bool
-	digest      [sha256.Size]byte
-	held        map[string]uint64
-	tokens      map[string]bool
-	packets     uint64
-	segments    uint64
-	restarts    uint64
-	cut         bool
-	flaky       bool
-	unconfirmed bool
-	candidate   *triage.Candidate
-	err         error
+	campaign.Stats
+	tokens    map[string]bool
+	candidate *triage.Candidate
+	err       error
 }
 
 // compareOn runs an episode on a lane. A failure is reproduced and shrunk there before it is reported.
 func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result) {
-	r = result{ran: true, digest: ep.Digest(), held: ep.Held, tokens: ep.Tokens}
+	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
 	started := ln.started
 	ln.omit = e.omitted()
 	f, err := ln.run(ctx, ep, false)
-	r.packets, r.segments, r.cut = ln.sent, ln.waited, ln.cut != ""
+	if r.Packets, r.Windows = ln.sent, ln.waited; ln.cut != "" {
+		r.Cut = 1
+	}
 	if err != nil {
 		r.err = fmt.Errorf("seed %d: %w", ep.Seed, err)
 		return r
@@ -305,9 +283,13 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result
 			e.leaveOut(last.persistent)
 			return &triage.Candidate{Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")"}
 		})
-		r.flaky, r.unconfirmed = r.candidate == nil && ctx.Err() == nil, r.candidate == nil && ctx.Err() != nil
+		if r.candidate == nil && ctx.Err() == nil {
+			r.Flaky = 1
+		} else if r.candidate == nil {
+			r.Unconfirmed = 1
+		}
 	}
-	r.restarts = uint64(ln.started - started)
+	r.Restarts = uint64(ln.started - started)
 	return r
 }
 

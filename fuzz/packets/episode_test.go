@@ -97,8 +97,8 @@ func TestEpisodesFindFaults(t *testing.T) {
 			ep := Generate(3, false, nil)
 			size := len(ep.Ops)
 			r := e.compareOn(t.Context(), e.lanes[0], ep)
-			if r.err != nil || r.flaky || r.candidate == nil {
-				t.Fatalf("%v, flaky: %v, %+v", r.err, r.flaky, r.candidate)
+			if r.err != nil || r.Flaky > 0 || r.candidate == nil {
+				t.Fatalf("%v, flaky: %v, %+v", r.err, r.Flaky, r.candidate)
 			}
 			if c := r.candidate; c.Kind != tc.kind || !strings.Contains(c.Note, tc.note) {
 				t.Errorf("%s: %s", c.Kind, c.Note)

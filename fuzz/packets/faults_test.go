@@ -123,7 +123,12 @@ func findFaults(t *testing.T, faults []calibrate.Fault) {
 				continue
 			}
 			found = true
-			small := reduced(e, func(e *Episode) bool { return differs(e, i+1) != "" })
+			small := e
+			for lo, hi := range spans(t.Context(), func() int { return len(small.Ops) }) {
+				if try := (&Episode{Met: e.Met, Ops: slices.Concat(small.Ops[:lo], small.Ops[hi:])}); differs(try, i+1) != "" {
+					small = try
+				}
+			}
 			sizes = append(sizes, len(small.Ops))
 			t.Logf("%s: seed %d, %d ops reduced to %d: %s", name, seed, len(e.Ops), len(small.Ops), differs(small, i+1))
 		}
@@ -135,19 +140,4 @@ func findFaults(t *testing.T, faults []calibrate.Fault) {
 	if len(sizes) > 0 && sizes[len(sizes)/2] > 5 {
 		t.Errorf("the median of the reduced episodes is %d ops: %v", sizes[len(sizes)/2], sizes)
 	}
-}
-
-// reduced drops ops as long as the episode still shows it.
-func reduced(e *Episode, shows func(*Episode) bool) *Episode {
-	best := *e
-	for size := len(best.Ops) / 2; size > 0; size /= 2 {
-		for at := len(best.Ops) - size; at >= 0; at -= size {
-			try := best
-			try.Ops = slices.Delete(slices.Clone(best.Ops), at, min(at+size, len(best.Ops)))
-			if shows(&try) {
-				best = try
-			}
-		}
-	}
-	return &best
 }

@@ -48,8 +48,8 @@ func (w *writer) fencesBefore(st *step) {
 		if w.floods(st) || len(st.frame) == 0 {
 			return
 		}
-		whole := len(remainder(append(w.pending[st.link.index()], st.frame...))) == 0
-		w.fences(st.link, !whole)
+		complete := len(remainder(append(w.pending[st.link.index()], st.frame...))) == 0
+		w.fences(st.link, !complete)
 	case DoLook:
 	default:
 		w.fences(Link{}, true)
@@ -58,11 +58,8 @@ func (w *writer) fencesBefore(st *step) {
 
 // floods reports whether a step continues a flood, in which order does not matter.
 func (w *writer) floods(st *step) bool {
-	return !st.fence && st.op >= 0 && st.op < len(w.e.Ops) && w.e.Ops[st.op].Flood && w.flooding(st.op)
+	return !st.fence && st.op > 0 && st.op < len(w.e.Ops) && w.e.Ops[st.op].Flood && w.e.Ops[st.op-1].Flood
 }
-
-// flooding reports whether the previous op belongs to a flood.
-func (w *writer) flooding(op int) bool { return op > 0 && w.e.Ops[op-1].Flood }
 
 // fences adds a fence to each link with unfenced packets. It skips the link but, unless all is set.
 func (w *writer) fences(but Link, all bool) {

@@ -39,7 +39,7 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 		if r.err != nil || r.candidate != nil {
 			t.Fatalf("seed %d: %v %+v", seed, r.err, r.candidate)
 		}
-		packets += r.packets
+		packets += r.Packets
 	}
 	if packets < 500 {
 		t.Errorf("%d packets were compared", packets)
@@ -78,8 +78,8 @@ func TestPersistentDifferenceIsReportedOnce(t *testing.T) {
 	}
 	ln := e.lanes[0]
 	ln.omit, ln.settle = e.omitted(), retrySettleTime
-	if f, err := ln.run(t.Context(), ep, false); err != nil || ln.sent <= first.packets {
-		t.Errorf("%d packets, and %d without %q: %v, %v", first.packets, ln.sent, ln.omit, f, err)
+	if f, err := ln.run(t.Context(), ep, false); err != nil || ln.sent <= first.Packets {
+		t.Errorf("%d packets, and %d without %q: %v, %v", first.Packets, ln.sent, ln.omit, f, err)
 	}
 }
 

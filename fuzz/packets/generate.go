@@ -1,6 +1,8 @@
 package packets
 
 import (
+	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -56,6 +58,7 @@ func (o *options) bans(rule string) bool { return !o.hunt || rule == foreignAddr
 type generator struct {
 	*rng
 	options
+	src    *source
 	e      *Episode
 	sched  *scheduler
 	pkt    bus.Packet             // the packet under construction
@@ -75,10 +78,9 @@ type generator struct {
 
 func generate(src *source, most int, o options) *Episode {
 	g := &generator{
-		rng: newRNG(src), seen: map[plan]int{}, options: o,
-		e: &Episode{Hunt: o.hunt, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: newArena()},
+		rng: &rng{rnd: rand.New(src), safe: !o.hunt}, src: src, seen: map[plan]int{}, options: o,
+		e: &Episode{Hunt: o.hunt, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: &arena{}},
 	}
-	g.safe = !o.hunt
 	g.e.Met = pick(g.rng, [][]int{{actorP}, {actorP, actorR}, {actorP, actorQ}, {actorP, actorQ, actorR}})
 	g.sched = newScheduler(g.e.Met)
 	for a := range actorCount {
@@ -146,8 +148,7 @@ func (g *generator) try(op Op) bool {
 		}
 	}
 	g.save()
-	for parts := true; parts && g.sched.endsSegment(&op); { // after a discarded op, this one may fit into the segment
-		parts = !g.fence()
+	for g.sched.endsSegment(&op) && !g.fence() { // after a discarded op, this one may fit into the segment
 	}
 	if op.Do == DoSend && !g.sched.open(op.Link) {
 		g.rollBack() // the fence is not needed without the op
@@ -181,14 +182,11 @@ const brokenEvery = 4
 
 // framed reports whether the link ends on a packet boundary after frame.
 func (g *generator) framed(l Link, frame []byte) bool {
-	for b := g.sched.withPending(l, frame); len(b) > 0; {
-		frame, after, _ := bus.CutFrame(b)
-		if frame == nil {
-			return false
-		}
-		b = after
+	rest := len(g.sched.withPending(l, frame))
+	for packet := range g.sched.completed(l, frame) {
+		rest -= len(packet)
 	}
-	return true
+	return rest == 0
 }
 
 // maxSettles limits how often a hunt waits for a tick.
@@ -268,8 +266,7 @@ func (g *generator) prelude() {
 			h.Slots, h.ConfigEpoch = g.self[actorP].Slots, g.self[actorP].ConfigEpoch
 		}
 		if g.oneIn(2) {
-			shard := actorIDs[actorP]
-			g.exts[a] = []bus.Extension{bus.ShardIDExt(shard)}
+			g.exts[a] = []bus.Extension{bus.ShardIDExt(actorIDs[actorP])}
 		}
 		if a != actorU {
 			g.try(g.valid(Link{a, Out}, bus.TypePing))
@@ -296,8 +293,7 @@ var noFields = [3]int8{-1, -1, -1}
 
 // frame encodes a packet into the episode's arena.
 func (g *generator) frame(p *bus.Packet) []byte {
-	size := p.Size()
-	return p.Append(g.e.mem.take(size))
+	return p.Append(g.e.mem.take(p.Size()))
 }
 
 // round generates a burst of packets on one link, or one other event. It returns the number of packets.
@@ -308,8 +304,7 @@ func (g *generator) round() int {
 		g.try(Op{Do: DoAdmin, Args: g.command()})
 		return 1
 	case n < 7:
-		l := Link{g.Intn(actorCount), Which(g.Intn(2))}
-		g.try(Op{Do: DoDial, Link: l})
+		g.try(Op{Do: DoDial, Link: Link{g.Intn(actorCount), Which(g.Intn(2))}})
 		return 1
 	case n < 8:
 		g.try(Op{Do: DoClose, Link: Link{g.Intn(actorCount), Which(g.Intn(2))}})
@@ -388,13 +383,12 @@ func (g *generator) nearEpoch() uint64 {
 
 // command returns a CLUSTER command that changes the effect of later packets.
 func (g *generator) command() []string {
-	num := func(n int) string { return strconv.Itoa(n) }
-	who := func() string { id := g.id(); return string(id[:]) }
+	num := strconv.Itoa
 	s := pick(g.rng, []int{0, 1, 50, 199, 5000, 5050, 10000, 12000, 16382})
 	id := pick(g.rng, []string{string(actorIDs[g.Intn(3)][:]), string(otherIDs[0][:]), string(nodeID[:])})
 	if g.oneIn(8) {
-		if bad := who(); plain(bad) {
-			id = bad
+		if other := g.id(); plain.Match(other[:]) {
+			id = string(other[:])
 		}
 	}
 	args := pick(g.rng, [][]string{
@@ -417,12 +411,5 @@ func (g *generator) command() []string {
 	return append([]string{"CLUSTER"}, args...)
 }
 
-// plain reports whether s has the length of an ID and needs no quotes in a case.
-func plain(s string) bool {
-	for _, c := range []byte(s) {
-		if (c < '0' || c > '9') && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') {
-			return false
-		}
-	}
-	return len(s) == bus.IDLen
-}
+// plain matches an ID that needs no quotes in a case.
+var plain = regexp.MustCompile(`^[0-9a-zA-Z]+$`)

@@ -2,6 +2,7 @@ package packets
 
 import (
 	"bytes"
+	"iter"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/loopback"
@@ -15,16 +16,21 @@ func (c *scheduler) held(known *quirks.List, l Link, frame []byte) string {
 	if tl == nil || !known.Holds() {
 		return ""
 	}
-	for b := c.withPending(l, frame); ; {
-		frame, after, _ := bus.CutFrame(b)
-		if frame == nil {
-			return ""
-		}
-		b = after
-		in := quirks.Input{Frame: frame, Subscribed: true} // every node has a listener
+	for packet := range c.completed(l, frame) {
+		in := quirks.Input{Frame: packet, Subscribed: true} // every node has a listener
 		in.Look(c.n, tl.id)
 		if q := known.MatchHold(&in); q != nil {
 			return q.Name
+		}
+	}
+	return ""
+}
+
+// completed yields the packets that bytes would complete on a link, until one has an invalid prefix.
+func (c *scheduler) completed(l Link, b []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for frame, rest, _ := bus.CutFrame(c.withPending(l, b)); frame != nil && yield(frame); {
+			frame, rest, _ = bus.CutFrame(rest)
 		}
 	}
 }
@@ -48,16 +54,11 @@ func (c *scheduler) withPending(l Link, frame []byte) []byte {
 	return c.scratch
 }
 
-// bannedRule names a banned rule that the bytes would break, as far as that is known without sending them, or returns "". It saves a
-// rollback.
+// bannedRule names a banned rule that bytes on an open link would break, as far as that is known without sending them, or returns "".
+// It saves a rollback.
 func (g *generator) bannedRule(l Link, b []byte) string {
 	tl := g.sched.links[l.index()]
-	for b = g.sched.withPending(l, b); tl != nil; {
-		frame, after, _ := bus.CutFrame(b)
-		if frame == nil {
-			return ""
-		}
-		b = after
+	for frame := range g.sched.completed(l, b) {
 		if !dialsNobody(frame) {
 			return foreignAddress
 		}

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -19,25 +19,16 @@ import (
 func (e *Engine) tryKnownBugs(ctx context.Context) (results []result, avoid map[string]bool) {
 	cases, err := e.quirks.Cases()
 	if err != nil {
-		return []result{{ran: true, err: err}}, nil
+		return []result{{err: err}}, nil
 	}
 	// Hangs take longest to see, so they start first.
 	slices.SortStableFunc(cases, func(a, b *scenario.Case) int { return cmp.Compare(urgency(a), urgency(b)) })
 	results = make([]result, len(cases))
 	cfg := runner.Config{Target: e.env.Target, Seed: 1, Mode: runner.Strict, Probed: e.env.Probed(), Proven: new(runner.Proven)}
-	room := make(chan struct{}, e.parallel)
-	var wg sync.WaitGroup
-	for i, c := range cases {
-		room <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-room }()
-			results[i] = e.tryKnownBug(ctx, c, cfg)
-		})
-	}
-	wg.Wait()
+	forEach(ctx, make([]struct{}, e.parallel), len(cases), func(_ struct{}, i int) { results[i] = e.tryKnownBug(ctx, cases[i], cfg) })
 	avoid = map[string]bool{}
 	for i, r := range results {
-		if r.candidate != nil || r.held != nil {
+		if r.candidate != nil || r.Held != nil {
 			avoid[twin.Judge(cases[i])] = true
 		}
 	}
@@ -56,7 +47,7 @@ func urgency(c *scenario.Case) int {
 
 func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.Config) (r result) {
 	if hold := e.quirks.HeldBy(c); hold != "" {
-		return result{ran: true, held: map[string]uint64{"quirk:" + hold: 1}}
+		return result{Stats: campaign.Stats{Held: map[string]uint64{"quirk:" + hold: 1}}}
 	}
 	res := runner.Run(ctx, c, cfg)
 	if res.Verdict == verdict.Pass && c.Header.RedisBug.Effect == "crash" {
@@ -66,16 +57,16 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 	if ctx.Err() != nil || res.Verdict != verdict.Pass && causes == nil {
 		return r
 	}
-	r = result{ran: true, tokens: map[string]bool{}}
+	r.tokens = map[string]bool{}
 	var reached tokens
 	for _, p := range runner.Packets(c) {
 		if slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == p.Step.Line }) {
 			reached.frame(p.Frame)
-			r.packets++
+			r.Packets++
 		}
 	}
 	reached.into(r.tokens)
-	e.underway.Add(r.packets)
+	e.underway.Add(r.Packets)
 	if causes != nil {
 		r.candidate = &triage.Candidate{
 			Case: c, Kind: causes[0].Kind, Note: "known bug " + c.Header.RedisBug.Name, Small: true, Result: res,

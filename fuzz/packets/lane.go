@@ -181,13 +181,15 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (
 			d = ln.compareAnswers(st.link)
 		}
 	}
+	return ln.failureOf(st.op, d), nil
+}
+
+// failureOf returns the crash or hang behind a difference, or else the difference itself. It is nil if there is no difference.
+func (ln *lane) failureOf(op int, d difference) *failure {
 	if d.none() {
-		return nil, nil
+		return nil
 	}
-	if f := ln.health(st.op, d.text); f != nil {
-		return f, nil
-	}
-	return &failure{triage.Divergence, d, st.op}, nil
+	return cmp.Or(ln.health(op, d.text), &failure{triage.Divergence, d, op})
 }
 
 // command sends both nodes a command with canonical IDs and ports, and compares the replies.
@@ -264,11 +266,8 @@ func (ln *lane) judge(ctx context.Context, op int, open linkSet, dials *[actorCo
 	if !d.none() {
 		return &failure{triage.Divergence, d, op}, nil
 	}
-	if d := ln.drain(open, dials); !d.none() {
-		if f := ln.health(op, d.text); f != nil {
-			return f, nil
-		}
-		return &failure{triage.Divergence, d, op}, nil
+	if f := ln.failureOf(op, ln.drain(open, dials)); f != nil {
+		return f, nil
 	}
 	return ln.restarts(ctx, op)
 }

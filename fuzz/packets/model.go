@@ -3,6 +3,7 @@ package packets
 import (
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"math/rand/v2"
 	"net/netip"
 
@@ -93,11 +94,9 @@ func (t *model) meet(actors []int) {
 	}
 	t.settle()
 	for _, a := range actors {
-		h := template(a)
-		h.Type = bus.TypePong
-		l := Link{a, In}
-		t.send(l, (&bus.Packet{Header: h}).Seal().Append(nil))
-		t.send(l, appendFence(nil, l, nil))
+		pong, ping := handshake(a)
+		t.send(pong.link, pong.frame)
+		t.send(ping.link, ping.frame)
 	}
 }
 
@@ -141,10 +140,10 @@ func (t *model) dial(name Link) effect {
 
 // close ends a link from the actor's side.
 func (t *model) close(name Link) (eff effect) {
-	l := t.links[name.index()]
-	if l == nil || !l.open {
+	if !t.open(name) {
 		return eff
 	}
+	l := t.links[name.index()]
 	l.open = false
 	return t.step(cluster.LinkDown{Link: l.id, Reason: "EOF"})
 }
@@ -299,11 +298,7 @@ func (t *model) stepInto(ev cluster.Event, eff *effect) {
 			l.open = false
 			eff.closed.add(l.name)
 		}
-		for name, pending := range t.dials {
-			if pending == id {
-				delete(t.dials, name)
-			}
-		}
+		maps.DeleteFunc(t.dials, func(_ Link, pending cluster.LinkID) bool { return pending == id })
 	}
 	for _, d := range rd.Dial {
 		t.dialed(d)
@@ -371,15 +366,9 @@ func appendFence(dst []byte, l Link, last []byte) []byte {
 	p := &bus.Packet{Header: template(l.Actor)}
 	if q, err := bus.Parse(last); err == nil {
 		p.Header = q.Header
-		body := &bus.Ping{}
 		if ping, ok := q.Body.(*bus.Ping); ok {
-			for _, e := range ping.Exts {
-				if e.Type != bus.ExtForgotten {
-					body.Exts = append(body.Exts, e)
-				}
-			}
+			p.Body = &bus.Ping{Exts: lasting(ping.Exts)}
 		}
-		p.Body = body
 	}
 	mflags := p.MFlags
 	p.Type = bus.TypePing

@@ -106,13 +106,13 @@ func (g *generator) persist(a int, p *bus.Packet) {
 	h.MFlags, h.IP, h.PPort = bus.MFlags{}, bus.IP{}, 0
 	g.self[a] = h
 	if body, ok := p.Body.(*bus.Ping); ok {
-		g.exts[a] = nil
-		for _, e := range body.Exts {
-			if e.Type != bus.ExtForgotten {
-				g.exts[a] = append(g.exts[a], e)
-			}
-		}
+		g.exts[a] = lasting(body.Exts)
 	}
+}
+
+// lasting returns the extensions that a node repeats in every packet.
+func lasting(exts []bus.Extension) []bus.Extension {
+	return slices.DeleteFunc(slices.Clone(exts), func(e bus.Extension) bool { return e.Type == bus.ExtForgotten })
 }
 
 // body generates the body for the packet's type.
@@ -146,9 +146,7 @@ func (g *generator) body(p *bus.Packet, a int) {
 		g.update = bus.Update{ConfigEpoch: g.nearEpoch(), Node: g.id(), Slots: g.slots()}
 		p.Body = &g.update
 	case bus.TypeModule:
-		m := &bus.Module{Payload: make([]byte, g.Intn(20))}
-		m.Type = byte(g.Intn(256))
-		p.Body = m
+		p.Body = &bus.Module{Payload: make([]byte, g.Intn(20)), Type: byte(g.Intn(256))}
 	case bus.TypeAuthRequest:
 		p.CurrentEpoch, p.ConfigEpoch = g.nearEpoch(), g.nearEpoch()
 		if g.oneIn(2) {
@@ -158,8 +156,7 @@ func (g *generator) body(p *bus.Packet, a int) {
 	case bus.TypeAuthAck, bus.TypeMFStart:
 		p.Body = &bus.Empty{}
 	default:
-		b := make([]byte, 8*g.Intn(40))
-		p.Body = &bus.Unknown{Raw: b}
+		p.Body = &bus.Unknown{Raw: make([]byte, 8*g.Intn(40))}
 	}
 }
 
@@ -182,7 +179,7 @@ type field struct {
 }
 
 var fields = []field{
-	{name: "sender", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.Sender) }},
+	{name: "sender", set: func(g *generator, p *bus.Packet) { p.Sender = g.id() }},
 	{name: "slots", set: func(g *generator, p *bus.Packet) { p.Slots = g.slots() }},
 	{name: "slots-more", set: func(g *generator, p *bus.Packet) { more := g.slots(); p.Slots = p.Slots.Union(&more) }},
 	{name: "slots-less", set: func(g *generator, p *bus.Packet) { less := g.slots(); p.Slots = p.Slots.Minus(&less) }},
@@ -193,25 +190,25 @@ var fields = []field{
 		p.CurrentEpoch = p.ConfigEpoch
 		p.Slots = g.slots()
 	}},
-	{name: "offset", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.Offset) }},
+	{name: "offset", set: func(g *generator, p *bus.Packet) { p.Offset = g.epoch() }},
 	{name: "replicaof", set: func(g *generator, p *bus.Packet) {
-		g.fuzzValue(&p.ReplicaOf)
+		p.ReplicaOf = g.id()
 		p.Flags = p.Flags&^bus.FlagMaster | bus.FlagReplica
 	}},
 	{name: "master", set: func(_ *generator, p *bus.Packet) {
 		p.ReplicaOf = bus.ID{}
 		p.Flags = p.Flags&^bus.FlagReplica | bus.FlagMaster
 	}},
-	{name: "ip", costly: true, set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.IP) }},
+	{name: "ip", costly: true, set: func(g *generator, p *bus.Packet) { p.IP = g.ip() }},
 	{name: "port", costly: true, set: func(g *generator, p *bus.Packet) { p.Port, p.CPort = g.address(bus.ID{}) }},
-	{name: "pport", costly: true, set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.PPort) }},
-	{name: "flags", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.Flags) }},
+	{name: "pport", costly: true, set: func(g *generator, p *bus.Packet) { p.PPort = g.small16() }},
+	{name: "flags", set: func(g *generator, p *bus.Packet) { p.Flags = g.nodeFlags() }},
 	{name: "nofailover", set: func(_ *generator, p *bus.Packet) { p.Flags ^= bus.FlagNoFailover }},
-	{name: "state", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.State) }},
-	{name: "mflags", set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.MFlags) }},
+	{name: "state", set: func(g *generator, p *bus.Packet) { p.State = pick(g.rng, []bus.State{0, 1, 2, 255}) }},
+	{name: "mflags", set: func(g *generator, p *bus.Packet) { p.MFlags = g.messageFlags() }},
 	{name: "reserved", set: func(g *generator, p *bus.Packet) { p.Reserved[g.Intn(len(p.Reserved))] = byte(g.Intn(256)) }},
 	{name: "ver", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Ver = pick(g.rng, []uint16{0, 1, 2, 256, 65535}) }},
-	{name: "type", afterSeal: true, set: func(g *generator, p *bus.Packet) { g.fuzzValue(&p.Type) }},
+	{name: "type", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Type = g.packetType() }},
 	{name: "count", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Count = nudge16(g, p.Count) }},
 	{name: "extcount", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Extensions = nudge16(g, p.Extensions) }},
 	{name: "totlen", afterSeal: true, costly: true, set: func(g *generator, p *bus.Packet) {
@@ -257,21 +254,15 @@ const disruptions = 6
 // disrupt breaks the stream: bytes are missing, changed, added or repeated.
 func (g *generator) disrupt(op *Op, how int) {
 	frame := op.Frame
+	if how <= 2 && op.Link.Which == In {
+		return // these may leave a partial packet, and only the node can reopen its link
+	}
 	switch how {
 	case 0: // truncated
-		if op.Link.Which == In {
-			return
-		}
 		op.Frame = frame[:g.Intn(len(frame))]
 	case 1: // followed by the start of another packet, which the next one continues
-		if op.Link.Which == In {
-			return
-		}
 		op.Frame = append(slices.Clip(frame), frame[:1+g.Intn(bus.PrefixLen+30)]...)
 	case 2: // followed by garbage
-		if op.Link.Which == In {
-			return
-		}
 		op.Frame = append(slices.Clip(frame), make([]byte, 1+g.Intn(20))...)
 	case 3: // padded, with a length that includes the padding
 		op.Frame = append(slices.Clip(frame), make([]byte, 8*(1+g.Intn(30)))...)

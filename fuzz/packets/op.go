@@ -186,9 +186,12 @@ func (t *bindings) replaceIDs(b []byte) {
 	}
 }
 
-// text returns s with real IDs.
-func (t *bindings) text(s string) string {
-	b := []byte(s)
-	t.replaceIDs(b)
-	return string(b)
+// localArgs returns a command with real IDs.
+func (t *bindings) localArgs(args []string) (local []string) {
+	for _, arg := range args {
+		b := []byte(arg)
+		t.replaceIDs(b)
+		local = append(local, string(b))
+	}
+	return local
 }

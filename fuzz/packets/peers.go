@@ -40,11 +40,10 @@ func (p *peers) hold(a int) error {
 			return err
 		}
 		l, err := net.Listen("tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port.Bus()))))
-		if errors.Is(err, syscall.EADDRINUSE) {
-			port.Release()
-			continue
-		} else if err != nil {
-			port.Release()
+		if err != nil {
+			if port.Release(); errors.Is(err, syscall.EADDRINUSE) {
+				continue
+			}
 			return err
 		}
 		p.held[a], p.ports[a], p.listen[a] = port, port.Client(), l
@@ -103,9 +102,5 @@ func (p *peers) meetCommand(a int) []string {
 // handshake returns an actor's answer to the node's MEET, and the PING that fences it.
 func handshake(a int) (pong, ping step) {
 	l := Link{a, In}
-	h := template(a)
-	h.Type = bus.TypePong
-	return step{
-		do: DoSend, link: l, frame: (&bus.Packet{Header: h}).Seal().Append(nil),
-	}, step{do: DoSend, link: l, frame: appendFence(nil, l, nil)}
+	return step{do: DoSend, link: l, frame: headerOnly(a, bus.TypePong)}, step{do: DoSend, link: l, frame: appendFence(nil, l, nil)}
 }

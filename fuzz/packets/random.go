@@ -2,8 +2,7 @@ package packets
 
 import (
 	"math/rand/v2"
-
-	fuzz "github.com/google/gofuzz"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -35,48 +34,15 @@ func (s *source) Uint64() uint64 {
 	return uint64(b)<<56 | v>>8
 }
 
-func (s *source) Int63() int64 { return int64(s.Uint64() >> 1) }
-func (s *source) Seed(int64)   { panic("fuzz/packets: an episode has one seed") }
-
 // exhausted reports whether a recipe has been used up.
 func (s *source) exhausted() bool { return s.byRecipe && len(s.recipe) == 0 }
 
-// rng makes random choices, and typed values with gofuzz.
+// rng makes random choices and typed values.
 type rng struct {
-	src  *source
-	rnd  *rand.Rand
-	fill *fuzz.Fuzzer
+	rnd *rand.Rand
 	// safe excludes names, addresses and shard IDs that Redis cannot load again from its nodes.conf.
 	safe bool
 }
-
-func newRNG(src *source) *rng {
-	c := &rng{src: src, rnd: rand.New(src)}
-	c.fill = fuzz.New().RandSource(src).NilChance(0).NumElements(0, 3).Funcs(
-		func(id *bus.ID, _ fuzz.Continue) { *id = c.id() },
-		func(ip *bus.IP, _ fuzz.Continue) { *ip = c.ip() },
-		func(s *slot.Set, _ fuzz.Continue) { *s = c.slots() },
-		func(f *bus.NodeFlags, _ fuzz.Continue) { *f = c.nodeFlags() },
-		func(s *bus.State, _ fuzz.Continue) { *s = bus.State(pick(c, []byte{0, 1, 2, 255})) },
-		func(m *bus.MFlags, _ fuzz.Continue) {
-			*m = bus.MFlags{pick(c, []byte{0, 0, 4, 4, 4, 1, 5, 2, 7, 8, 255})}
-			if c.oneIn(8) {
-				m[1+c.Intn(2)] = byte(c.Intn(256))
-			}
-		},
-		func(t *bus.Type, _ fuzz.Continue) { *t = c.packetType() },
-		func(t *bus.ExtType, _ fuzz.Continue) {
-			*t = bus.ExtType(pick(c, []uint16{0, 1, 2, 3, 4, 5, 77, 65535}))
-		},
-		func(v *uint64, _ fuzz.Continue) { *v = c.epoch() },
-		func(v *uint32, _ fuzz.Continue) { *v = c.small32() },
-		func(v *uint16, _ fuzz.Continue) { *v = c.small16() },
-		func(e *bus.Extension, _ fuzz.Continue) { *e = c.extension() },
-	)
-	return c
-}
-
-func (c *rng) fuzzValue(v any) { c.fill.Fuzz(v) }
 
 // Intn returns a number in [0, n).
 func (c *rng) Intn(n int) int { return c.rnd.IntN(n) }
@@ -104,11 +70,11 @@ func (c *rng) id() bus.ID {
 		return bus.ID{}
 	}
 	id := actorIDs[c.Intn(actorCount)]
+	replacements := []byte("0fgA \n\x00\xff")
 	if c.safe { // 'g' is valid in gossip, although no node has it
-		id[c.Intn(len(id))] = pick(c, []byte{'0', 'f', 'A', ' ', '\n', 0, 0xff})
-		return id
+		replacements = []byte("0fA \n\x00\xff")
 	}
-	id[c.Intn(len(id))] = pick(c, []byte{'0', 'f', 'g', 'A', ' ', '\n', 0, 0xff})
+	id[c.Intn(len(id))] = pick(c, replacements)
 	return id
 }
 
@@ -131,11 +97,7 @@ func (c *rng) ip() bus.IP {
 	case n < 15:
 		return bus.IPFrom(pick(c, []string{"::1%x y", "::1%\n", "::1%,", "::1%x@1", "::1%=", "::1%\x7f"}))
 	}
-	ip := bus.IPFrom("::1%")
-	for i := 4; i < len(ip); i++ {
-		ip[i] = 'x' // no NUL at all
-	}
-	return ip
+	return bus.IPFrom("::1%" + strings.Repeat("x", bus.IPLen-4)) // no NUL at all
 }
 
 // address returns the ports of the node with that ID, or ports without a listener. It never returns 0: Redis would show it, which breaks an
@@ -178,6 +140,14 @@ func (c *rng) nodeFlags() bus.NodeFlags {
 	return f
 }
 
+func (c *rng) messageFlags() bus.MFlags {
+	m := bus.MFlags{pick(c, []byte{0, 0, 4, 4, 4, 1, 5, 2, 7, 8, 255})}
+	if c.oneIn(8) {
+		m[1+c.Intn(2)] = byte(c.Intn(256))
+	}
+	return m
+}
+
 // packetType favors the types that change the most state.
 func (c *rng) packetType() bus.Type {
 	switch n := c.Intn(24); {
@@ -216,7 +186,7 @@ func (c *rng) small32() uint32 {
 	return pick(c, []uint32{0, 1, 8, 1e9, 2256, 2360, 1<<31 - 1, 1<<32 - 1})
 }
 
-// gossip returns an entry about any node. It does not use gofuzz, whose reflection would cost as much as the rest of the packet.
+// gossip returns an entry about any node.
 func (c *rng) gossip() bus.Gossip {
 	g := bus.Gossip{
 		ID: c.id(), PingSent: c.small32(), PongReceived: c.small32(), IP: c.ip(), Flags: c.nodeFlags(), PPort: c.small16(),
@@ -249,8 +219,7 @@ func (c *rng) extension() bus.Extension {
 	case 6:
 		return bus.SecretExt(c.id())
 	}
-	e := bus.Extension{Unused: c.small16()}
-	c.fuzzValue(&e.Type)
+	e := bus.Extension{Unused: c.small16(), Type: pick(c, []bus.ExtType{0, 1, 2, 3, 4, 5, 77, 65535})}
 	e.Payload = make([]byte, 8*c.Intn(12))
 	for i := range e.Payload {
 		e.Payload[i] = pick(c, []byte{0, 'a', 'b', '1', 0xff, ' '})
@@ -267,11 +236,7 @@ func (c *rng) name() string {
 	case n < 11:
 		return string(make([]byte, 255)) // an empty name with padding
 	case n < 12:
-		b := make([]byte, pick(c, []int{63, 254, 255, 256, 300}))
-		for i := range b {
-			b[i] = 'h'
-		}
-		return string(b)
+		return strings.Repeat("h", pick(c, []int{63, 254, 255, 256, 300}))
 	case c.safe:
 		return "x" + string(pick(c, []byte("/.`_\x80\xc3\xff"))) + "y"
 	}

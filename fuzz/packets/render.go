@@ -65,6 +65,7 @@ func newWriter(e *Episode, g *gaps) *writer {
 			Scenario: "FR-P2C-007-E009", Contract: "B09", Anchors: []string{"A12"}, Class: "adversarial",
 			Reason: "cluster.packet_parse_failclosed_violation", Source: "slotdiff fuzz bus",
 		},
+		Sections: []scenario.Section{{}},
 	}}
 }
 
@@ -72,9 +73,6 @@ func (w *writer) add(line string, input, expect []string) {
 	words, _, err := scenario.ParseWords(line)
 	if err != nil {
 		panic(fmt.Sprintf("fuzz/packets: %q: %v", line, err))
-	}
-	if len(w.c.Sections) == 0 {
-		w.c.Sections = []scenario.Section{{}}
 	}
 	sec := &w.c.Sections[len(w.c.Sections)-1]
 	actor, _ := words[0].Literal()
@@ -274,9 +272,6 @@ func (w *writer) send(s *step) {
 
 // named replaces canonical IDs and ports with references.
 func named(text string) string {
-	if text == fmt.Sprint(deadPort) {
-		return text
-	}
 	text = strings.ReplaceAll(text, string(nodeID[:]), "$a.id")
 	for a, id := range actorIDs {
 		n := actorNames[a]
@@ -306,7 +301,6 @@ func Spell(a int, frame []byte) (words, lines []string) {
 	for i := range words {
 		words[i] = named(words[i])
 	}
-	lines = append([]string(nil), lines...)
 	for i := range lines {
 		lines[i] = named(lines[i])
 	}
@@ -341,21 +335,18 @@ func spellPacket(a int, frame []byte) (words, lines []string, ok bool) {
 		return nil, nil, false
 	}
 	words = []string{strings.Fields(mine[0])[0]}
-	known := map[string]bool{}
-	head, _ := split(usual)
-	for _, w := range head {
-		known[w] = true
-	}
+	known, _ := split(usual)
 	head, body := split(mine)
 	for _, w := range head {
-		if key, _, _ := strings.Cut(w, "="); !known[w] || key == "count" || key == "extcount" || key == "totlen" {
+		if key, _, _ := strings.Cut(w, "="); !slices.Contains(known, w) || key == "count" || key == "extcount" || key == "totlen" {
 			if strings.ContainsAny(w, "\"\\ '#$|") {
 				return nil, nil, false // a patch needs less quoting
 			}
 			words = append(words, w)
 		}
 	}
-	if ping, isPing := p.Body.(*bus.Ping); isPing && len(ping.Exts) > 0 && !hasKey(words, "mflags") {
+	hasFlags := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, "mflags=") })
+	if ping, isPing := p.Body.(*bus.Ping); isPing && len(ping.Exts) > 0 && !hasFlags {
 		words = append(words, fmt.Sprintf("mflags=%x", p.MFlags[:]))
 	}
 	for _, l := range body {
@@ -368,11 +359,6 @@ func spellPacket(a int, frame []byte) (words, lines []string, ok bool) {
 	return words, lines, true
 }
 
-// hasKey reports whether one of the words sets key.
-func hasKey(words []string, key string) bool {
-	return slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, key+"=") })
-}
-
 func textOf(p *bus.Packet) ([]string, error) {
 	b, err := p.MarshalText()
 	return strings.Split(strings.TrimRight(string(b), "\n"), "\n"), err
@@ -380,14 +366,10 @@ func textOf(p *bus.Packet) ([]string, error) {
 
 // split separates the text form into header words and body lines.
 func split(text []string) (head, body []string) {
-	for i, l := range text {
-		first := strings.Fields(l)[0]
-		if i == 0 {
-			head = append(head, strings.Fields(l)[1:]...)
-			continue
-		}
-		if strings.Contains(first, "=") {
-			head = append(head, strings.Fields(l)...)
+	head = strings.Fields(text[0])[1:]
+	for _, l := range text[1:] {
+		if words := strings.Fields(l); strings.Contains(words[0], "=") {
+			head = append(head, words...)
 		} else {
 			body = append(body, l)
 		}

@@ -143,11 +143,9 @@ func packetOf(st *scenario.Step) (words, lines []string) {
 func canonicalRef(ref scenario.Ref) (string, error) {
 	id, port := nodeID, uint16(nodePort)
 	if ref.Name != "a" {
-		a := actorU
-		for i, name := range actorNames {
-			if ref.Name == name {
-				a = i
-			}
+		a := slices.Index(actorNames[:], ref.Name)
+		if a < 0 {
+			a = actorU
 		}
 		id, port = actorIDs[a], actorPort(a)
 	}

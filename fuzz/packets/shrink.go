@@ -2,6 +2,7 @@ package packets
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"time"
 
@@ -10,7 +11,7 @@ import (
 )
 
 // shrinkTime limits the shrinking of an episode. Triage then reduces the case more slowly and more thoroughly.
-var shrinkTime = 20 * time.Second
+const shrinkTime = 20 * time.Second
 
 // crashTime is how long after an input a server may still crash from it.
 const crashTime = 300 * time.Millisecond
@@ -55,21 +56,12 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *
 	if !reproduced {
 		return e, f, false
 	}
-	for size := max(1, len(best.Ops)/2); ; size /= 2 {
-		for at := len(best.Ops) - size; at > -size; at -= size {
-			lo, hi := max(0, at), min(at+size, len(best.Ops))
-			if lo >= hi {
-				continue
-			}
-			try(slices.Delete(slices.Clone(best.Ops), lo, hi), best.Met)
-		}
-		if size == 1 {
-			break
-		}
+	for lo, hi := range spans(ctx, func() int { return len(best.Ops) }) {
+		try(slices.Concat(best.Ops[:lo], best.Ops[hi:]), best.Met)
 	}
 	for _, a := range slices.Clone(best.Met) {
 		if len(best.Met) > 1 {
-			try(best.Ops, slices.DeleteFunc(slices.Clone(best.Met), func(x int) bool { return x == a }))
+			try(best.Ops, without(best.Met, a))
 		}
 	}
 	for i := range best.Ops {
@@ -80,6 +72,24 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *
 		}
 	}
 	return &best, last, true
+}
+
+// spans yields the parts of a list that a reduction tries to drop: halves, then quarters and so on, each size from the end. The list may
+// shrink between two of them, so length returns its current length.
+func spans(ctx context.Context, length func() int) iter.Seq2[int, int] {
+	return func(yield func(lo, hi int) bool) {
+		for size := max(1, length()/2); size > 0; size /= 2 {
+			for hi := length(); hi > 0; hi = min(hi-size, length()) {
+				if ctx.Err() != nil || !yield(max(0, hi-size), hi) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func without(actors []int, a int) []int {
+	return slices.DeleteFunc(slices.Clone(actors), func(x int) bool { return x == a })
 }
 
 // isUnsafe reports whether a shrunk episode is unsafe for the oracle or sends what a baseline holds back.

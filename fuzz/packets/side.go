@@ -141,11 +141,8 @@ func (s *side) stop() {
 func (s *side) closeLinks(id bus.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i, c := range s.links {
-		if c != nil {
-			c.close()
-			s.links[i] = nil
-		}
+	for i := range s.links {
+		s.closeLink(linkAt(i))
 	}
 	s.out = s.out[:0]
 	s.id = id
@@ -192,11 +189,7 @@ func (s *side) awaitReady(ctx context.Context) error {
 
 // execute sends a command with canonical IDs and ports, then subscribes to the shard channels that the node may have gained.
 func (s *side) execute(args []string) (resp.Value, error) {
-	real := make([]string, len(args))
-	for i, a := range args {
-		real[i] = s.text(a)
-	}
-	r, err := s.pipeline(real)
+	r, err := s.pipeline(s.localArgs(args))
 	if err != nil {
 		return resp.Value{}, err
 	}
@@ -369,15 +362,15 @@ func (s *side) queue(st *step) {
 	}
 	s.flush()
 	s.out = localize(s.out, st.frame, &s.bindings)
-	whole, from := s.out, 0
+	frame, from := s.out, 0
 	for _, cut := range st.cuts {
-		if cut > from && cut < len(whole) {
-			s.out = whole[from:cut]
+		if cut > from && cut < len(frame) {
+			s.out = frame[from:cut]
 			s.flush()
 			from = cut
 		}
 	}
-	s.out = append(whole[:0], whole[from:]...)
+	s.out = append(frame[:0], frame[from:]...)
 }
 
 // flush writes the queue. The next read reports a closed link.

@@ -141,9 +141,7 @@ func (ln *solo) begin(ctx context.Context) error {
 
 // introduction is the MEET with which an actor makes itself known to a server that has no CLUSTER MEET.
 func introduction(a int) step {
-	h := template(a)
-	h.Type = bus.TypeMeet
-	return step{op: -1, do: DoSend, link: Link{a, Out2}, frame: (&bus.Packet{Header: h}).Seal().Append(nil)}
+	return step{op: -1, do: DoSend, link: Link{a, Out2}, frame: headerOnly(a, bus.TypeMeet)}
 }
 
 // meet completes the handshakes of the actors, and reports whether the node is still alive.
@@ -211,13 +209,9 @@ func (ln *solo) perform(st *step, out *outcome) error {
 		if s.links[st.link.index()] == nil {
 			return nil
 		}
-		ln.hangUp(st.link)
+		ln.closeGracefully(st.link)
 	case DoAdmin:
-		args := make([]string, len(st.args))
-		for i, a := range st.args {
-			args[i] = s.text(a)
-		}
-		if _, err := s.client.Do(args...); err != nil {
+		if _, err := s.client.Do(s.localArgs(st.args)...); err != nil {
 			s.client.Close()
 		}
 	case DoSettle:
@@ -275,16 +269,14 @@ func (ln *solo) send(st *step, out *outcome) error {
 	return nil
 }
 
-// hangUp closes a link when the node has read it to its end, or after a tick.
-func (ln *solo) hangUp(l Link) {
-	if c := ln.s.links[l.index()]; c != nil {
-		_ = c.nc.(*net.TCPConn).CloseWrite()
-		select {
-		case <-ln.ended[l.index()]:
-		case <-time.After(tick):
-		}
-		ln.s.closeLink(l)
+// closeGracefully closes a link when the node has read it to its end, or after a tick.
+func (ln *solo) closeGracefully(l Link) {
+	ln.s.closeWrite(l)
+	select {
+	case <-ln.ended[l.index()]:
+	case <-time.After(tick):
 	}
+	ln.s.closeLink(l)
 }
 
 // alive flushes the queue and reports whether the node still answers. If not, it records the failure in out. It pings twice, so that an

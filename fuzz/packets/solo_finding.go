@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -16,9 +17,9 @@ import (
 
 // episode runs a hunt.
 func (ln *solo) episode(ctx context.Context, e *Episode, seen *repeats, known *quirks.List) (r result) {
-	r = result{ran: true, digest: e.Digest(), held: e.Held, tokens: map[string]bool{}}
+	r = result{Stats: campaign.Stats{Digest: e.Digest(), Held: e.Held}, tokens: map[string]bool{}}
 	out, err := ln.run(ctx, trial{met: e.Met, steps: scriptOf(e).steps, end: true})
-	r.packets, r.segments = out.packets, out.windows
+	r.Packets, r.Windows = out.packets, out.windows
 	out.reached.into(r.tokens)
 	if out.kind == "" {
 		if err != nil {
@@ -26,7 +27,7 @@ func (ln *solo) episode(ctx context.Context, e *Episode, seen *repeats, known *q
 		}
 		return r
 	}
-	r.restarts, r.candidate = 1, ln.candidate(ctx, out, e.Seed, seen, known)
+	r.Restarts, r.candidate = 1, ln.candidate(ctx, out, e.Seed, seen, known)
 	return r
 }
 
@@ -40,15 +41,16 @@ func (ln *solo) candidate(ctx context.Context, out *outcome, seed uint64, seen *
 				c.Header.RedisBug = q.Bug()
 			}
 		}
-		return &triage.Candidate{Case: c, Kind: small.kind, Note: "target: " + small.signature + lastPacket(small.steps), Small: true}
+		after, _ := lastPacket(small.steps)
+		return &triage.Candidate{Case: c, Kind: small.kind, Note: "target: " + small.signature + after, Small: true}
 	})
 }
 
 // attributable is the largest number of steps for which a failure is attributed to a known Redis bug that they match.
 const attributable = 12
 
-// lastPacket names the last packet of some steps by its type and rule.
-func lastPacket(steps []step) string {
+// lastPacket describes the last packet of some steps, and returns the rule that applies to it. The text is empty if there is none.
+func lastPacket(steps []step) (text string, rule bus.Rule) {
 	for _, st := range slices.Backward(steps) {
 		if st.do != DoSend {
 			continue
@@ -57,9 +59,10 @@ func lastPacket(steps []step) string {
 		if v := bus.View(st.frame); v.Whole() {
 			name = typeToken(v.Type())
 		}
-		return fmt.Sprintf(" after %s, rule %s", name, bus.Check(st.frame).Rule)
+		rule = bus.Check(st.frame).Rule
+		return fmt.Sprintf(" after %s, rule %s", name, rule), rule
 	}
-	return ""
+	return "", bus.RuleNone
 }
 
 // shrink removes the steps that a failure does not need, and returns the smallest outcome.
@@ -87,15 +90,13 @@ func (ln *solo) shrink(ctx context.Context, best *outcome) *outcome {
 			break
 		}
 	}
-	for size := len(best.steps) / 2; size > 0; size /= 2 {
-		for end := len(best.steps); end > 0 && ctx.Err() == nil; end = min(end-size, len(best.steps)) {
-			if first := max(0, end-size); end-first > 1 || best.steps[first].do != DoDial {
-				try(best.met, slices.Delete(slices.Clone(best.steps), first, end))
-			}
+	for lo, hi := range spans(ctx, func() int { return len(best.steps) }) {
+		if hi-lo > 1 || best.steps[lo].do != DoDial {
+			try(best.met, slices.Concat(best.steps[:lo], best.steps[hi:]))
 		}
 	}
 	for _, a := range slices.Clone(best.met) {
-		try(slices.DeleteFunc(slices.Clone(best.met), func(x int) bool { return x == a }), best.steps)
+		try(without(best.met, a), best.steps)
 	}
 	return best
 }

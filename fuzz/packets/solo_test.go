@@ -226,8 +226,8 @@ func TestSweepReachesEveryRule(t *testing.T) {
 	e := openEngine(t, campaign.Env{Target: d}, 1)
 	r, failures := e.sweep(t.Context())
 	rules := slices.DeleteFunc(e.AllTokens(), func(token string) bool { return !strings.HasPrefix(token, "rule:") })
-	if r.err != nil || len(rules) != 18 || r.packets != 18 {
-		t.Errorf("%d packets for %d rules: %v", r.packets, len(rules), r.err)
+	if r.err != nil || len(rules) != 18 || r.Packets != 18 {
+		t.Errorf("%d packets for %d rules: %v", r.Packets, len(rules), r.err)
 	}
 	for _, token := range rules {
 		if !r.tokens[token] {

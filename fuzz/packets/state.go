@@ -178,23 +178,13 @@ func infoLines(text string) []string {
 func (s *side) linkLines(v resp.Value) []string {
 	var out []string
 	for _, l := range v.Elems {
-		if dir, ok := member(l, "direction"); ok && dir == "from" {
-			node, _ := member(l, "node")
-			out = append(out, "from "+s.fold(node))
+		if dir, _ := l.Lookup("direction"); string(dir.Str) == "from" {
+			node, _ := l.Lookup("node")
+			out = append(out, "from "+s.fold(string(node.Str)))
 		}
 	}
 	slices.Sort(out)
 	return out
-}
-
-// member looks up a key in a flat list of names and values.
-func member(v resp.Value, key string) (string, bool) {
-	for i := 0; i+1 < len(v.Elems); i += 2 {
-		if string(v.Elems[i].Str) == key {
-			return string(v.Elems[i+1].Str), true
-		}
-	}
-	return "", false
 }
 
 func roleLines(v resp.Value) []string {

@@ -2,6 +2,7 @@ package packets
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
@@ -68,9 +69,7 @@ func (k *tokens) into(set map[string]bool) {
 			set["send:"+typeToken(bus.Type(t))] = true
 		}
 	}
-	for t := range k.more {
-		set[t] = true
-	}
+	maps.Copy(set, k.more)
 }
 
 // logToken strips the variable parts of a log line: IDs, names in parentheses, quoted text and numbers.
