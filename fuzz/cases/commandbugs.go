@@ -69,9 +69,6 @@ func commandBug(c *scenario.Case) string {
 // sortsAfterRangeError reports whether a run ended at a SORT that Redis refused, after a number that is out of range. Redis's SORT looks at
 // errno without clearing it first.
 func sortsAfterRangeError(res *verdict.Result) bool {
-	if len(res.Steps) == 0 || res.Steps[len(res.Steps)-1].Oracle == nil {
-		return false
-	}
-	return slices.Contains(lastOfOracle(res), "-ERR One or more scores can't be converted into double") &&
+	return lastStep(res).Oracle != nil && slices.Contains(lastOfOracle(res), "-ERR One or more scores can't be converted into double") &&
 		slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return outOfRange.MatchString(st.Text) })
 }

@@ -31,7 +31,7 @@ type suspect struct {
 	reported atomic.Pointer[scenario.Case] // the case that was reported, or nil
 }
 
-// excuses are the differences that say nothing about the target.
+// excuses are the differences that say nothing about the target. Each is given a run that ended with a difference.
 var excuses = []struct {
 	name    string
 	applies func(*verdict.Result) bool
@@ -186,8 +186,11 @@ func (e *Engine) rerun(ctx context.Context, seed uint64, c *scenario.Case, befor
 	return undecided
 }
 
+// lastStep returns the step that ended a run with a difference.
+func lastStep(res *verdict.Result) *verdict.Step { return &res.Steps[len(res.Steps)-1] }
+
 // lastOfOracle is the oracle's answer in the step that ended a run with a difference.
-func lastOfOracle(res *verdict.Result) []string { return res.Steps[len(res.Steps)-1].Oracle.Lines }
+func lastOfOracle(res *verdict.Result) []string { return lastStep(res).Oracle.Lines }
 
 // patient returns the configuration for a rerun.
 func (e *Engine) patient(seed uint64) runner.Config {
@@ -209,7 +212,7 @@ func (e *Engine) showsFenced(ctx context.Context, c *scenario.Case, seed uint64)
 // lastsOnOracle checks that the oracle stays for a few cron ticks in the state that the target failed to reach in a wait. A case holds a
 // passing state open, for example with a delay, and its mutant may have lost that.
 func (e *Engine) lastsOnOracle(ctx context.Context, c *scenario.Case, seed uint64, res *verdict.Result) outcome {
-	line := res.Steps[len(res.Steps)-1].Line
+	line := lastStep(res).Line
 	var steps []scenario.Step
 	for _, st := range c.Steps() {
 		if st.Line <= line {

@@ -157,17 +157,8 @@ func (e *Engine) sum(stats *campaign.Stats, parts []campaign.Stats) {
 	offered := map[string]bool{}
 	for i := range parts {
 		p := &parts[i]
-		stats.Cases += p.Cases
-		stats.Commands += p.Commands
-		stats.Packets += p.Packets
-		stats.Flaky += p.Flaky
+		stats.Add(p)
 		stats.Tokens = append(stats.Tokens, p.Tokens...)
-		for name, n := range p.Held {
-			stats.Held[name] += n
-		}
-		for key, n := range p.Accepted {
-			stats.Accepted[key] += n
-		}
 		for _, o := range p.Offers {
 			if o.Tokens = slices.DeleteFunc(o.Tokens, func(t string) bool { return offered[t] || e.recorded()[t] }); len(o.Tokens) > 0 {
 				stats.Offers = append(stats.Offers, o)

@@ -70,14 +70,13 @@ const taskByClock = "migration-by-clock"
 
 // showsMigrationTask reports whether a run ended at CLUSTER MIGRATION STATUS while the oracle had a task.
 func showsMigrationTask(res *verdict.Result) bool {
-	if len(res.Steps) == 0 {
-		return false
-	}
-	last := len(res.Steps) - 1
-	_, command, _ := strings.Cut(strings.ToUpper(res.Steps[last].Text), " ")
-	return strings.HasPrefix(command, "CLUSTER MIGRATION STATUS") && slices.ContainsFunc(res.Steps[:last], func(st verdict.Step) bool {
-		return st.Oracle != nil && slices.Equal(st.Oracle.Lines, []string{`"<task>"`})
-	})
+	_, command, _ := strings.Cut(strings.ToUpper(lastStep(res).Text), " ")
+	return strings.HasPrefix(command, "CLUSTER MIGRATION STATUS") &&
+		slices.ContainsFunc(res.Steps[:len(res.Steps)-1], func(st verdict.Step) bool { return oracleSaid(st, `"<task>"`) })
+}
+
+func oracleSaid(st verdict.Step, line string) bool {
+	return st.Oracle != nil && slices.Equal(st.Oracle.Lines, []string{line})
 }
 
 // writeAfterSnapshot names a difference on a connection that was written to after it became the RDB channel of a slot migration. The server
@@ -86,10 +85,7 @@ const writeAfterSnapshot = "write-after-snapshot"
 
 // writesToSnapshotChannel reports whether a run ended on such a connection.
 func writesToSnapshotChannel(res *verdict.Result) bool {
-	if len(res.Steps) == 0 {
-		return false
-	}
-	conn, _, _ := strings.Cut(res.Steps[len(res.Steps)-1].Text, " ")
+	conn, _, _ := strings.Cut(lastStep(res).Text, " ")
 	streaming := false
 	for _, st := range res.Steps {
 		words, same := strings.CutPrefix(st.Text, conn+" ")
@@ -99,7 +95,7 @@ func writesToSnapshotChannel(res *verdict.Result) bool {
 			streaming = false
 		case streaming && !strings.HasPrefix(words, "recv"):
 			return true
-		case st.Oracle != nil && slices.Equal(st.Oracle.Lines, []string{"+SLOTSSNAPSHOT"}):
+		case oracleSaid(st, "+SLOTSSNAPSHOT"):
 			streaming = true
 		}
 	}
@@ -116,9 +112,9 @@ func repliesOnMainChannel(res *verdict.Result) bool {
 	for _, st := range res.Steps {
 		conn, words, _ := strings.Cut(st.Text, " ")
 		switch {
-		case st.Oracle != nil && slices.Equal(st.Oracle.Lines, []string{"+RDBCHANNELSYNCSLOTS"}):
+		case oracleSaid(st, "+RDBCHANNELSYNCSLOTS"):
 			waiting = conn
-		case st.Oracle != nil && slices.Equal(st.Oracle.Lines, []string{"+SLOTSSNAPSHOT"}), conn == waiting && strings.HasPrefix(words, "close"):
+		case oracleSaid(st, "+SLOTSSNAPSHOT"), conn == waiting && strings.HasPrefix(words, "close"):
 			waiting = ""
 		case conn == waiting && !strings.HasPrefix(words, "recv") && !strings.Contains(words, "SYNCSLOTS ACK"):
 			return true
@@ -154,10 +150,7 @@ var drawsMembers = regexp.MustCompile(`(?i)^\S+ (SPOP|SRANDMEMBER|HRANDFIELD|ZRA
 // drawsInAnotherOrder reports whether a run ended at a random draw in which both sides returned the same members. With two or three
 // members, Redis can repeat its order by chance in all reruns.
 func drawsInAnotherOrder(res *verdict.Result) bool {
-	if len(res.Steps) == 0 {
-		return false
-	}
-	st := &res.Steps[len(res.Steps)-1]
+	st := lastStep(res)
 	sorted := func(a *verdict.Answer) []string { return slices.Sorted(slices.Values(a.Lines)) }
 	return drawsMembers.MatchString(st.Text) && st.Oracle != nil && st.Target != nil && slices.Equal(sorted(st.Oracle), sorted(st.Target))
 }

@@ -54,29 +54,6 @@ func TestRefusedCommandHasNoEffect(t *testing.T) {
 	}
 }
 
-// Only the status of a running migration counts as time-dependent.
-func TestShowsMigrationTask(t *testing.T) {
-	step := func(text string, lines ...string) verdict.Step {
-		return verdict.Step{Text: text, Oracle: &verdict.Answer{Lines: lines}}
-	}
-	begun := step("a CLUSTER MIGRATION IMPORT 1 2", `"<task>"`)
-	for _, tc := range []struct {
-		steps []verdict.Step
-		want  bool
-	}{
-		{nil, false},
-		{[]verdict.Step{begun, step("a cluster migration status ALL", "*1")}, true},
-		{[]verdict.Step{begun, step("a CLUSTER MIGRATION CANCEL ALL", ":1")}, false},
-		{[]verdict.Step{begun, step("a GET x", "$-1")}, false},
-		{[]verdict.Step{begun}, false},
-		{[]verdict.Step{step("a CLUSTER MIGRATION IMPORT 1 2", "-ERR no"), step("a CLUSTER MIGRATION STATUS ALL", "*0")}, false},
-	} {
-		if got := showsMigrationTask(&verdict.Result{Steps: tc.steps}); got != tc.want {
-			t.Errorf("%v: %v", tc.steps, got)
-		}
-	}
-}
-
 // Servers that start too far apart make a run inconclusive.
 func TestOutOfStep(t *testing.T) {
 	step := func(text string, oracle, target time.Duration) verdict.Step {
@@ -98,74 +75,43 @@ func TestOutOfStep(t *testing.T) {
 	}
 }
 
-// Reading a snapshot is compared. Only a write to its connection is a race.
-func TestWritesToSnapshotChannel(t *testing.T) {
-	opened := verdict.Step{Text: "a/r CLUSTER SYNCSLOTS RDBCHANNEL x", Oracle: &verdict.Answer{Lines: []string{"+SLOTSSNAPSHOT"}}}
-	for later, want := range map[string]bool{
-		"a/r PING": true, "a/r send PING,a/r recv within=1s": true,
-		"a/r recv within=1s": false, "a/m PING": false, "a/r PING,a/m PING": false, "a/r close,a/r PING": false,
+// Each excuse applies to the runs that it is meant for, and to no similar one. A step is written as "text => oracle's reply => target's".
+func TestExcuses(t *testing.T) {
+	const (
+		task     = `a CLUSTER MIGRATION IMPORT 1 2 => "<task>"`
+		main     = "a/m SYNC => +RDBCHANNELSYNCSLOTS"
+		snapshot = "a/r RDBCHANNEL => +SLOTSSNAPSHOT"
+		stream   = "p/r answer +SLOTSSNAPSHOT"
+		sort     = "a SORT k => -ERR One or more scores can't be converted into double"
+	)
+	for want, runs := range map[string][][]string{
+		taskByClock:        {{task, "a cluster migration status ALL => *1"}},
+		writeAfterSnapshot: {{snapshot, "a/r PING"}, {snapshot, "a/r send PING", "a/r recv within=1s"}},
+		replyOnMainChannel: {{main, "a/m PING"}, {main, "a/m send PING", snapshot, "a/m recv within=1s"}},
+		replyInStream:      {{stream, "p/r answer +OK"}, {stream, `p/r answer "-ERR no"`}},
+		sortStaleErrno:     {{"a RPUSH l 1e400", sort}, {"a RPUSH l -1E-400", sort}},
+		randomInRedis:      {{"a SPOP s 9 => *2,x,y => *2,y,x"}},
+		"": {
+			{task}, {task, "a CLUSTER MIGRATION CANCEL ALL => :1"}, {task, "a GET x => $-1"},
+			{"a CLUSTER MIGRATION IMPORT 1 2 => -ERR no", "a CLUSTER MIGRATION STATUS ALL => *0"},
+			{snapshot, "a/r recv within=1s"}, {snapshot, "a/m PING"}, {snapshot, "a/r PING", "a/m PING"}, {snapshot, "a/r close", "a/r PING"},
+			{"a/m PING", main}, {main, "a/m recv within=1s"}, {main, "a PING"}, {main, "a/m close", "a/m PING"}, {main, snapshot, "a/m PING"},
+			{main, "a/m send CLUSTER SYNCSLOTS ACK streaming-buffer 0"},
+			{"p/r answer +OK", stream, "p/m answer +OK"}, {stream, "p/r answer SET k v"}, {stream, "p/r accept within=3s", "p/r answer +OK"},
+			{"a RPUSH l 1e30", sort}, {"a RPUSH l x", sort},
+			{"a SPOP s 9 => *2,x,y => *2,y,z"}, {"a LPOP l 9 => *2,x,y => *2,y,x"},
+		},
 	} {
-		res := &verdict.Result{Steps: []verdict.Step{opened}}
-		for text := range strings.SplitSeq(later, ",") {
-			res.Steps = append(res.Steps, verdict.Step{Text: text})
-		}
-		if got := writesToSnapshotChannel(res); got != want {
-			t.Errorf("%s: %t, want %t", later, got, want)
-		}
-	}
-}
-
-func TestRepliesOnMainChannel(t *testing.T) {
-	replies := map[string]string{"a/m SYNC": "+RDBCHANNELSYNCSLOTS", "a/r RDBCHANNEL": "+SLOTSSNAPSHOT"}
-	for steps, want := range map[string]bool{
-		"a/m SYNC,a/m PING": true, "a/m SYNC,a/m send PING,a/r RDBCHANNEL,a/m recv within=1s": true,
-		"a/m PING,a/m SYNC": false, "a/m SYNC,a/m recv within=1s": false, "a/m SYNC,a PING": false, "a/m SYNC,a/m close,a/m PING": false,
-		"a/m SYNC,a/r RDBCHANNEL,a/m PING": false, "a/m SYNC,a/m send CLUSTER SYNCSLOTS ACK streaming-buffer 0": false,
-	} {
-		res := &verdict.Result{}
-		for text := range strings.SplitSeq(steps, ",") {
-			res.Steps = append(res.Steps, verdict.Step{Text: text, Oracle: &verdict.Answer{Lines: []string{replies[text]}}})
-		}
-		if got := repliesOnMainChannel(res); got != want {
-			t.Errorf("%s: %t, want %t", steps, got, want)
-		}
-	}
-}
-
-func TestRepliesInStream(t *testing.T) {
-	const begun = "p/r answer +SLOTSSNAPSHOT,"
-	for steps, want := range map[string]bool{
-		begun + "p/r answer +OK": true, begun + `p/r answer "-ERR no"`: true, "p/r answer +OK," + begun + "p/m answer +OK": false,
-		begun + "p/r answer SET k v": false, begun + "p/r accept within=3s,p/r answer +OK": false,
-	} {
-		res := &verdict.Result{}
-		for text := range strings.SplitSeq(steps, ",") {
-			res.Steps = append(res.Steps, verdict.Step{Text: text})
-		}
-		if got := repliesInStream(res); got != want {
-			t.Errorf("%s: %t, want %t", steps, got, want)
-		}
-	}
-}
-
-func TestSortsAfterRangeError(t *testing.T) {
-	refused := &verdict.Answer{Lines: []string{"-ERR One or more scores can't be converted into double"}}
-	for number, want := range map[string]bool{"1e400": true, "-1E-400": true, "1e30": false, "x": false} {
-		res := &verdict.Result{Steps: []verdict.Step{{Text: "a RPUSH l " + number}, {Text: "a SORT k", Oracle: refused}}}
-		if got := sortsAfterRangeError(res); got != want {
-			t.Errorf("after %s: %t, want %t", number, got, want)
-		}
-	}
-}
-
-func TestDrawsInAnotherOrder(t *testing.T) {
-	for _, c := range []struct {
-		text, got string
-		want      bool
-	}{{"a SPOP s 9", "*2 y x", true}, {"a SPOP s 9", "*2 y z", false}, {"a LPOP l 9", "*2 y x", false}} {
-		step := verdict.Step{Text: c.text, Oracle: &verdict.Answer{Lines: []string{"*2", "x", "y"}}, Target: &verdict.Answer{Lines: strings.Fields(c.got)}}
-		if got := drawsInAnotherOrder(&verdict.Result{Steps: []verdict.Step{step}}); got != c.want {
-			t.Errorf("%+v: got %t", c, got)
+		for _, steps := range runs {
+			res := &verdict.Result{}
+			for _, step := range steps {
+				parts := strings.Split(step+" => ok => ok", " => ")
+				answer := func(side int) *verdict.Answer { return &verdict.Answer{Lines: strings.Split(parts[side], ",")} }
+				res.Steps = append(res.Steps, verdict.Step{Text: parts[0], Oracle: answer(1), Target: answer(2)})
+			}
+			if got := excuse(res); got != want {
+				t.Errorf("%q: excuse %q, want %q", steps, got, want)
+			}
 		}
 	}
 }
