@@ -45,33 +45,7 @@ func InProcess(ctx context.Context, o Options) ([]Sample, error) {
 	if err != nil {
 		return nil, fmt.Errorf("garbage: %w", err)
 	}
-	var samples []Sample
-	every := o.every()
-	for i := uint64(0); i < o.Packets && ctx.Err() == nil; i++ {
-		if i%packetsPerReset == 0 {
-			if err := c.begin(i / packetsPerReset); err != nil {
-				return samples, fmt.Errorf("garbage: after %d packets: %w", i, err)
-			}
-			if i > 0 && i%every == 0 {
-				samples = append(samples, o.sample(i))
-			}
-		}
-		if err := c.packet(i); err != nil {
-			return samples, fmt.Errorf("garbage: packet %d of seed %d: %w", i, o.Seed, err)
-		}
-	}
-	if err := c.begin(0); err != nil {
-		return samples, fmt.Errorf("garbage: at the end: %w", err)
-	}
-	return append(samples, o.sample(o.Packets)), ctx.Err()
-}
-
-func (o *Options) sample(packets uint64) Sample {
-	s := measure(packets)
-	if o.Sampled != nil {
-		o.Sampled(s)
-	}
-	return s
+	return o.run(ctx, c.begin, func(i uint64) (uint64, error) { return 1, c.packet(i) })
 }
 
 // begin resets the node and makes it meet the others again: as a master with slots in even rounds, and as a replica in odd ones.
@@ -82,8 +56,7 @@ func (c *core) begin(number uint64) error {
 		line := &c.src.file.Nodes[i]
 		switch {
 		case !line.Myself():
-			host := int(netip.MustParseAddr(line.IP).As4()[3]) - 1
-			c.peers[line.IP] = host
+			c.peers[line.IP] = hostOf(line)
 			requests = append(requests, cluster.Meet{IP: line.IP, Port: port, CPort: port + bus.PortIncrement})
 			if line.Master.IsZero() && line.Slots != nil {
 				replicate = cluster.Replicate{Node: line.ID.String()}
@@ -177,12 +150,9 @@ func (c *core) perform() error {
 			if id == c.in {
 				c.in = 0
 			}
-			if at := slices.Index(c.out, id); at >= 0 {
-				c.out = slices.Delete(c.out, at, at+1)
-			}
+			c.out = slices.DeleteFunc(c.out, func(out cluster.LinkID) bool { return out == id })
 		}
-		dials := slices.Clone(rd.Dial)
-		for _, d := range dials {
+		for _, d := range slices.Clone(rd.Dial) {
 			if err := c.n.Step(c.now, cluster.LinkUp{Link: d.Link, Local: c.ip, Peer: c.ip}); err != nil {
 				return err
 			}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/node/nodesconf"
@@ -60,6 +61,9 @@ func newSource(seed uint64) (*source, error) {
 	src.addMessages()
 	return src, nil
 }
+
+// hostOf returns the index of a simulated node, which the last byte of its address counts from 1.
+func hostOf(line *nodesconf.Node) int { return int(netip.MustParseAddr(line.IP).As4()[3]) - 1 }
 
 // addMessages adds the types that only operators, clients and modules make nodes send.
 func (src *source) addMessages() {
