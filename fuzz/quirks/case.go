@@ -66,9 +66,8 @@ func (in *Input) Look(n *cluster.Node, link cluster.LinkID) {
 
 // setSender rewrites the frame's sender, unless sender is zero.
 func (in *Input) setSender(sender bus.ID) {
-	const at = 40
-	if !sender.IsZero() && len(in.Frame) >= bus.HeaderLen && bus.ID(in.Frame[at:at+bus.IDLen]) != sender {
+	if !sender.IsZero() && len(in.Frame) >= bus.HeaderLen && bus.View(in.Frame).Sender() != sender {
 		in.Frame = bytes.Clone(in.Frame)
-		copy(in.Frame[at:], sender[:])
+		bus.View(in.Frame).SetSender(sender)
 	}
 }

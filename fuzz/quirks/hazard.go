@@ -36,7 +36,7 @@ func (in *Input) Hazard() string {
 			return name
 		}
 	}
-	ping, ok := s.ping()
+	ping, ok := s.body.(*bus.Ping)
 	if !ok || !s.mayKnow(s.header.Sender) {
 		return ""
 	}

@@ -33,10 +33,7 @@ func TestWith(t *testing.T) {
 		{"q", "PING replicaof=$p.id flags=slave,myself configEpoch=4", newer},
 		{"q", "PING replicaof=$p.id flags=slave,myself configEpoch=3", ""},
 	} {
-		name := ""
-		if q := l.Match("7.0.15", world(packet(t, tc.from, tc.pattern))); q != nil {
-			name = q.Name
-		}
+		name := nameOf(l.Match("7.0.15", world(packet(t, tc.from, tc.pattern))))
 		if q := l.MatchHold(world(packet(t, tc.from, tc.pattern))); name != tc.want || (q == nil) != (tc.want == "") {
 			t.Errorf("%s from %s: %q and %v, want %q", tc.pattern, tc.from, name, q, tc.want)
 		}

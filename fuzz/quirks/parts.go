@@ -47,7 +47,7 @@ func parseGossip(words []string) (term, error) {
 		}
 	}
 	return func(s *subject) bool {
-		ping, ok := s.ping()
+		ping, ok := s.body.(*bus.Ping)
 		return ok && slices.ContainsFunc(ping.Gossip, func(g bus.Gossip) bool {
 			return all(tests, func(t func(*subject, *bus.Gossip) bool) bool { return t(s, &g) })
 		})
@@ -98,31 +98,8 @@ func parseExt(words []string) (term, error) {
 			}
 			tests = append(tests, func(_ *subject, ping *bus.Ping, i int) bool { return slices.Contains(types, ping.Exts[i].Type) })
 		case "has":
-			if value == "malformed" {
-				tests = append(tests, func(_ *subject, ping *bus.Ping, i int) bool {
-					id, ok := ping.ExtID(i)
-					return ok && bytes.IndexByte(id[:], 0) < 0 && !id.Valid()
-				})
-				continue
-			}
-			if value == "open" {
-				tests = append(tests, func(_ *subject, ping *bus.Ping, i int) bool {
-					b := ping.Exts[i].Payload
-					return len(b) == 0 || b[len(b)-1] != 0
-				})
-				continue
-			}
-			if value == "cut" {
-				tests = append(tests, func(_ *subject, ping *bus.Ping, i int) bool {
-					return len(ping.Exts[i].Payload) < fixed[ping.Exts[i].Type]
-				})
-				continue
-			}
-			if value == "short" {
-				tests = append(tests, func(_ *subject, ping *bus.Ping, i int) bool {
-					id, ok := ping.ExtID(i)
-					return ok && bytes.IndexByte(id[:], 0) >= 0
-				})
+			if test := extDefects[value]; test != nil {
+				tests = append(tests, test)
 				continue
 			}
 			is, ok := characters[value]
@@ -151,7 +128,7 @@ func parseExt(words []string) (term, error) {
 		}
 	}
 	return func(s *subject) bool {
-		ping, ok := s.ping()
+		ping, ok := s.body.(*bus.Ping)
 		if !ok {
 			return false
 		}
@@ -162,6 +139,22 @@ func parseExt(words []string) (term, error) {
 		}
 		return false
 	}, nil
+}
+
+// extDefects are the words that has= takes for an extension besides those for characters.
+var extDefects = map[string]func(s *subject, ping *bus.Ping, i int) bool{
+	"malformed": func(_ *subject, ping *bus.Ping, i int) bool {
+		id, ok := ping.ExtID(i)
+		return ok && bytes.IndexByte(id[:], 0) < 0 && !id.Valid()
+	},
+	"short": func(_ *subject, ping *bus.Ping, i int) bool {
+		id, ok := ping.ExtID(i)
+		return ok && bytes.IndexByte(id[:], 0) >= 0
+	},
+	"open": func(_ *subject, ping *bus.Ping, i int) bool { return !bytes.HasSuffix(ping.Exts[i].Payload, []byte{0}) },
+	"cut": func(_ *subject, ping *bus.Ping, i int) bool {
+		return len(ping.Exts[i].Payload) < fixed[ping.Exts[i].Type]
+	},
 }
 
 // fixed has the minimum payload size of some extension types.

@@ -6,8 +6,6 @@
 package quirks
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -106,9 +104,8 @@ func Parse(file string, text []byte) (*List, error) {
 	l := &List{}
 	var errs []error
 	names := map[string]bool{}
-	sc := bufio.NewScanner(bytes.NewReader(text))
-	for n := 1; sc.Scan(); n++ {
-		line := strings.TrimSpace(sc.Text())
+	for i, line := range strings.Split(string(text), "\n") {
+		n, line := i+1, strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
 		}
@@ -122,9 +119,6 @@ func Parse(file string, text []byte) (*List, error) {
 		}
 		q.Line, names[q.Name] = n, true
 		l.quirks = append(l.quirks, q)
-	}
-	if err := sc.Err(); err != nil {
-		errs = append(errs, fmt.Errorf("%s: %w", file, err))
 	}
 	return l, errors.Join(errs...)
 }
@@ -175,11 +169,4 @@ func (l *List) Match(version string, in *Input) *Quirk {
 	return l.MatchHold(in)
 }
 
-func (q *Quirk) matches(s *subject) bool {
-	for _, t := range q.terms {
-		if !t(s) {
-			return false
-		}
-	}
-	return true
-}
+func (q *Quirk) matches(s *subject) bool { return all(q.terms, func(t term) bool { return t(s) }) }

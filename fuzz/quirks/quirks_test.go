@@ -1,6 +1,7 @@
 package quirks_test
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"strings"
@@ -321,10 +322,7 @@ func TestEveryQuirk(t *testing.T) {
 				t.Error("nothing near it is tested")
 			}
 			for _, n := range near[q.Name] {
-				who := n.from
-				if who == "" {
-					who = "p"
-				}
+				who := cmp.Or(n.from, "p")
 				in := world(packet(t, who, n.pattern))
 				if n.change != nil {
 					n.change(in)
@@ -376,11 +374,7 @@ func TestMatchCase(t *testing.T) {
 		{strings.ReplaceAll(stranger, "PING", "PING link=in"), "own-master"},
 	} {
 		c := casetest.Parse(t, "x.case", begin+tc.steps)
-		got := ""
-		if q := list.MatchCase("8.6.3", c); q != nil {
-			got = q.Name
-		}
-		if got != tc.want {
+		if got := nameOf(list.MatchCase("8.6.3", c)); got != tc.want {
 			t.Errorf("%q matches %q, want %q", tc.steps, got, tc.want)
 		}
 	}
@@ -410,11 +404,7 @@ func TestAlternatives(t *testing.T) {
 		{"a", "MODULE module.type=255", "module-type-255"},
 		{"u", "MODULE module.type=255", ""},
 	} {
-		got := ""
-		if q := list.Match("8.6.3", world(packet(t, tc.from, tc.pattern))); q != nil {
-			got = q.Name
-		}
-		if got != tc.want {
+		if got := nameOf(list.Match("8.6.3", world(packet(t, tc.from, tc.pattern)))); got != tc.want {
 			t.Errorf("from %s: %s matches %q", tc.from, tc.pattern, got)
 		}
 	}
@@ -466,3 +456,5 @@ func TestParseErrors(t *testing.T) {
 		}
 	}
 }
+
+func nameOf(q *quirks.Quirk) string { return cmp.Or(q, &quirks.Quirk{}).Name }

@@ -16,20 +16,20 @@ type subject struct {
 	*Input
 	rule   bus.Rule
 	header *bus.Header // nil where the frame has none
-	packet *bus.Packet // nil where it does not parse
+	body   bus.Body    // nil where it does not parse
 }
 
 func decode(in *Input) *subject {
 	s := &subject{Input: in, rule: bus.Check(in.Frame).Rule}
 	if p, err := bus.Parse(in.Frame); err == nil {
-		s.packet, s.header = p, &p.Header
+		s.body, s.header = p.Body, &p.Header
 		return s
 	}
 	if len(in.Frame) < bus.HeaderLen {
 		return s
 	}
 	if p, err := bus.Parse(truncateCounts(in.Frame)); err == nil && s.rule == bus.RuleExtOutOfBounds {
-		s.packet, s.header = p, &p.Header
+		s.body, s.header = p.Body, &p.Header
 		s.header.Count, s.header.Extensions = uint16(bus.View(in.Frame).Count()), uint16(bus.View(in.Frame).Extensions())
 		return s
 	}
@@ -44,23 +44,21 @@ func decode(in *Input) *subject {
 	return s
 }
 
-var be = binary.BigEndian
-
 // truncateCounts returns a copy of a packet whose counts are lowered to the gossip entries and extensions that it contains.
 func truncateCounts(frame []byte) []byte {
 	own := bus.View(bytes.Clone(frame))
 	count := own.Entries()
 	at, exts := bus.HeaderLen+count*bus.GossipLen, 0
 	for exts < own.Extensions() && at+bus.ExtHeaderLen <= len(own) {
-		n := int(be.Uint32(own[at:]))
+		n := int(binary.BigEndian.Uint32(own[at:]))
 		if n < bus.ExtHeaderLen || n > len(own)-at {
 			break
 		}
 		at, exts = at+n, exts+1
 	}
-	be.PutUint32(own[4:], uint32(at))
-	be.PutUint16(own[14:], uint16(count))
-	be.PutUint16(own[2214:], uint16(exts))
+	own.SetTotLen(at)
+	own.SetCount(count)
+	own.SetExtensions(exts)
 	return own[:at]
 }
 
@@ -78,55 +76,44 @@ var numbers = map[string]func(*bus.Header) uint64{
 	"cport":        func(h *bus.Header) uint64 { return uint64(h.CPort) },
 }
 
+// plainTerms are the terms without a value.
+var plainTerms = map[string]term{
+	"stale":      ofSender(func(s *subject, p Peer) bool { return s.header.ConfigEpoch < p.ConfigEpoch }),
+	"newer":      ofSender(func(s *subject, p Peer) bool { return s.header.ConfigEpoch > p.ConfigEpoch }),
+	"replica":    ofSender(func(_ *subject, p Peer) bool { return p.Replica }),
+	"roleless":   ofSender(func(_ *subject, p Peer) bool { return p.Roleless }),
+	"failing":    ofSender(func(_ *subject, p Peer) bool { return p.Failing }),
+	"handshake":  func(s *subject) bool { return s.Handshake },
+	"subscribed": func(s *subject) bool { return s.Subscribed },
+	"followed":   func(s *subject) bool { return s.header != nil && !s.Master.IsZero() && s.header.Sender == s.Master },
+	"follows":    func(s *subject) bool { return !s.Master.IsZero() },
+	"masterless": func(s *subject) bool { return s.header != nil && s.header.ReplicaOf.IsZero() },
+	"slotted":    func(s *subject) bool { return s.Slotted },
+	"orphaned":   func(s *subject) bool { return s.Orphaned },
+	"dialled":    func(s *subject) bool { return s.Dialled },
+	"claims":     (*subject).claims,
+	"unmet": func(s *subject) bool {
+		_, known := s.Peers[s.Master]
+		return !s.Master.IsZero() && !known
+	},
+}
+
+// ofSender returns a term about what the receiver knows of the sender. It does not hold for an unknown sender.
+func ofSender(holds func(*subject, Peer) bool) term {
+	return func(s *subject) bool {
+		if s.header == nil {
+			return false
+		}
+		p, known := s.Peers[s.header.Sender]
+		return known && holds(s, p)
+	}
+}
+
 // parseTerm reads one term, of a form that [Docs] lists.
 func parseTerm(text string) (term, error) {
 	text = strings.TrimSpace(text)
-	switch text {
-	case "stale":
-		return func(s *subject) bool {
-			if s.header == nil {
-				return false
-			}
-			p, ok := s.Peers[s.header.Sender]
-			return ok && s.header.ConfigEpoch < p.ConfigEpoch
-		}, nil
-	case "newer":
-		return func(s *subject) bool {
-			if s.header == nil {
-				return false
-			}
-			p, ok := s.Peers[s.header.Sender]
-			return ok && s.header.ConfigEpoch > p.ConfigEpoch
-		}, nil
-	case "handshake":
-		return func(s *subject) bool { return s.Handshake }, nil
-	case "subscribed":
-		return func(s *subject) bool { return s.Subscribed }, nil
-	case "followed":
-		return func(s *subject) bool { return s.header != nil && !s.Master.IsZero() && s.header.Sender == s.Master }, nil
-	case "follows":
-		return func(s *subject) bool { return !s.Master.IsZero() }, nil
-	case "masterless":
-		return func(s *subject) bool { return s.header != nil && s.header.ReplicaOf.IsZero() }, nil
-	case "slotted":
-		return func(s *subject) bool { return s.Slotted }, nil
-	case "orphaned":
-		return func(s *subject) bool { return s.Orphaned }, nil
-	case "unmet":
-		return func(s *subject) bool {
-			_, known := s.Peers[s.Master]
-			return !s.Master.IsZero() && !known
-		}, nil
-	case "claims":
-		return (*subject).claims, nil
-	case "dialled":
-		return func(s *subject) bool { return s.Dialled }, nil
-	case "replica":
-		return func(s *subject) bool { return s.header != nil && s.Peers[s.header.Sender].Replica }, nil
-	case "roleless":
-		return func(s *subject) bool { return s.header != nil && s.Peers[s.header.Sender].Roleless }, nil
-	case "failing":
-		return func(s *subject) bool { return s.header != nil && s.Peers[s.header.Sender].Failing }, nil
+	if t := plainTerms[text]; t != nil {
+		return t, nil
 	}
 	if name, rest, ok := strings.Cut(text, "("); ok && strings.HasSuffix(rest, ")") {
 		words := strings.Fields(strings.TrimSuffix(rest, ")"))
@@ -201,10 +188,7 @@ func word(key, value string) (term, error) {
 			return nil, fmt.Errorf("%q is not a module message type (0 to 255)", value)
 		}
 		return func(s *subject) bool {
-			if s.packet == nil {
-				return false
-			}
-			m, ok := s.packet.Body.(*bus.Module)
+			m, ok := s.body.(*bus.Module)
 			return ok && uint64(m.Type) == n
 		}, nil
 	case "flag":
@@ -215,17 +199,11 @@ func word(key, value string) (term, error) {
 		return func(s *subject) bool { return s.header != nil && s.header.Flags&f == f }, nil
 	case "sender":
 		return who(value, []string{"known", "unknown", "self", "malformed"}, func(s *subject) (bus.ID, bool) {
-			if s.header == nil {
-				return bus.ID{}, false
-			}
 			return s.header.Sender, true
 		})
 	case "update":
 		return who(value, []string{"sender", "known", "unknown", "self"}, func(s *subject) (bus.ID, bool) {
-			if s.packet == nil {
-				return bus.ID{}, false
-			}
-			u, ok := s.packet.Body.(*bus.Update)
+			u, ok := s.body.(*bus.Update)
 			if !ok {
 				return bus.ID{}, false
 			}
@@ -233,9 +211,6 @@ func word(key, value string) (term, error) {
 		})
 	case "replicaof":
 		return who(value, []string{"sender", "known", "unknown", "self", "follower"}, func(s *subject) (bus.ID, bool) {
-			if s.header == nil {
-				return bus.ID{}, false
-			}
 			return s.header.ReplicaOf, !s.header.ReplicaOf.IsZero()
 		})
 	}
@@ -256,6 +231,9 @@ func who(value string, allowed []string, id func(*subject) (bus.ID, bool)) (term
 		}
 	}
 	return func(s *subject) bool {
+		if s.header == nil {
+			return false
+		}
 		v, ok := id(s)
 		return ok && slices.ContainsFunc(words, func(w string) bool { return s.is(v, w) })
 	}, nil
@@ -290,10 +268,8 @@ func (s *subject) claims() bool {
 		return false
 	}
 	owner, epoch, slots := s.header.Sender, s.header.ConfigEpoch, &s.header.Slots
-	if s.packet != nil {
-		if u, ok := s.packet.Body.(*bus.Update); ok {
-			owner, epoch, slots = u.Node, u.ConfigEpoch, &u.Slots
-		}
+	if u, ok := s.body.(*bus.Update); ok {
+		owner, epoch, slots = u.Node, u.ConfigEpoch, &u.Slots
 	}
 	if _, known := s.Peers[owner]; !known || slots.Len() == 0 {
 		return false
@@ -313,14 +289,6 @@ func (s *subject) follows(id, to bus.ID) bool {
 		}
 	}
 	return false
-}
-
-func (s *subject) ping() (*bus.Ping, bool) {
-	if s.packet == nil {
-		return nil, false
-	}
-	p, ok := s.packet.Body.(*bus.Ping)
-	return p, ok
 }
 
 func all[T any](list []T, f func(T) bool) bool {
