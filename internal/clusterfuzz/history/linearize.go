@@ -80,8 +80,6 @@ func (r *Result) linearize(k *Key, ops []*Op) *record.Violation {
 	switch result {
 	case porcupine.Ok:
 		r.Linearized++
-	case porcupine.Unknown:
-		r.Undecided++
 	case porcupine.Illegal:
 		return record.Violated(record.Linearizable, "the operations on a key fit no single order", "%s: %s", k.Name, stuckAt(list, info))
 	}

@@ -86,9 +86,7 @@ func (c *cluster) dispatch(ctx context.Context, op sim.Op) ([]*member, error) {
 	case *sim.Behead:
 		return on(c.behead(ctx, uint16(o.Slot)))
 	case *sim.Start:
-		var s *Server
-		c.locked(func() { s = host(o.Host).server })
-		return on(host(o.Host), c.start(ctx, host(o.Host), s))
+		return on(host(o.Host), c.start(ctx, host(o.Host), nil))
 	case *sim.StartAll:
 		return nil, c.startAll(ctx)
 	case *sim.Pause:

@@ -181,9 +181,7 @@ func (c *cluster) spec(m *member, s *Server) oracle.NodeSpec {
 
 // form starts the nodes and makes a cluster of them.
 func (c *cluster) form(ctx context.Context) error {
-	errs := make([]error, len(c.members))
-	each(c.members, func(m *member) { errs[m.index] = c.launch(ctx, m, c.Old, "") })
-	if err := errors.Join(errs...); err != nil {
+	if err := each(c.members, func(m *member) error { return c.launch(ctx, m, c.Old, "") }); err != nil {
 		return err
 	}
 	c.timeout = 15 * time.Second // Redis's default, for a server that does not say
@@ -260,18 +258,17 @@ func (c *cluster) running() (list []*member) {
 }
 
 // close ends all that the run has started, and completes the lanes with the nodes' logs.
-func (c *cluster) close() (err error) {
+func (c *cluster) close() error {
 	c.abort()
 	c.migration.Wait()
 	c.background.Wait()
-	errs := make([]error, len(c.members))
-	each(c.members, func(m *member) {
-		m.hangUp()
-		if m.node != nil {
-			c.checkLog(m, m.node)
-			m.lane.Log += m.node.Log()
-			errs[m.index] = m.node.Stop()
+	err := each(c.members, func(m *member) error {
+		if m.hangUp(); m.node == nil {
+			return nil
 		}
+		c.checkLog(m, m.node)
+		m.lane.Log += m.node.Log()
+		return m.node.Stop()
 	})
 	c.net.close()
 	for _, m := range c.members {
@@ -282,7 +279,7 @@ func (c *cluster) close() (err error) {
 		}
 		c.run.Lanes = append(c.run.Lanes, m.lane)
 	}
-	if err := errors.Join(errs...); err != nil {
+	if err != nil {
 		return fmt.Errorf("stop the nodes: %w", err)
 	}
 	return nil

@@ -2,7 +2,6 @@ package live
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -82,12 +81,13 @@ func (vs views) byID(id string) *memberView {
 
 // pollAll returns the views of the running nodes that answer.
 func (c *cluster) pollAll(ctx context.Context) (all views, err error) {
-	list, errs := make(views, len(c.members)), make([]error, len(c.members))
-	each(c.running(), func(m *member) {
-		list[m.index].member = m
-		list[m.index].view, errs[m.index] = c.poll(ctx, m)
+	all = make(views, len(c.members))
+	err = each(c.running(), func(m *member) error {
+		v, err := c.poll(ctx, m)
+		all[m.index] = memberView{m, v}
+		return err
 	})
-	return slices.DeleteFunc(list, func(v memberView) bool { return v.view == nil }), errors.Join(errs...)
+	return slices.DeleteFunc(all, func(v memberView) bool { return v.view == nil }), err
 }
 
 // checkViews returns the views, or nil if a node does not answer, and the first way in which they are not those of a healthy cluster.

@@ -110,17 +110,17 @@ func (c *cluster) restartAll(ctx context.Context, keys writeledger.Ledger, befor
 			saved = saved && err == nil
 		}
 	}
-	errs := make([]error, len(c.members))
-	each(c.members, func(m *member) {
+	err := each(c.members, func(m *member) error {
+		defer m.hangUp()
 		if n := c.markDown(m); n != nil {
-			errs[m.index] = n.Kill()
+			return n.Kill()
 		}
-		m.hangUp()
+		return nil
 	})
-	if err := errors.Join(errs...); err != nil {
+	if err != nil {
 		return err
 	}
-	err := c.converge(ctx, defaultPatience)
+	err = c.converge(ctx, defaultPatience)
 	var after dataset
 	if err == nil {
 		after, err = c.readData(ctx, keys)

@@ -124,7 +124,7 @@ func (c *cluster) replace(ctx context.Context, m *member, s *Server) error {
 	if err := c.resume(m); err != nil {
 		return err
 	}
-	if _, err := c.shutDown(ctx, m); err != nil {
+	if err := c.shutDown(ctx, m); err != nil {
 		return err
 	}
 	c.locked(func() { c.changed = true })

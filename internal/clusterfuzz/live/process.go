@@ -126,6 +126,11 @@ func (c *cluster) kill(m *member) error {
 	if n == nil {
 		return skip("it is down")
 	}
+	return c.killUnsaved(m, n)
+}
+
+// killUnsaved kills a node that has been marked as down. That is a fault, and may lose its data.
+func (c *cluster) killUnsaved(m *member, n oracle.Node) error {
 	c.locked(func() {
 		c.fault()
 		m.stale = m.stale || !c.durable || m.copied
@@ -134,34 +139,29 @@ func (c *cluster) kill(m *member) error {
 	return n.Kill()
 }
 
-// shutDown ends a node so that it keeps its data, and reports whether that worked. Otherwise the node is killed.
-func (c *cluster) shutDown(ctx context.Context, m *member) (saved bool, err error) {
+// shutDown ends a node so that it keeps its data. If it refuses, it is killed.
+func (c *cluster) shutDown(ctx context.Context, m *member) error {
 	// Redis refuses to shut down while it writes the first append-only file after a sync.
 	if err := c.await(ctx, hangLimit, func() *record.Violation { return c.checkIdle(ctx, m) }); err != nil {
-		return false, err
+		return err
 	}
 	n := c.markDown(m)
 	if n == nil {
-		return false, nil
+		return nil
 	}
 	defer m.hangUp()
-	_, err = m.do(ctx, "SHUTDOWN", "SAVE")
-	if _, refused := errors.AsType[*refusal](err); !refused {
-		err := c.await(ctx, hangLimit, func() *record.Violation {
-			select {
-			case <-n.Done():
-				return nil
-			default:
-				return record.Violated(record.Hang, "a node does not exit after SHUTDOWN", "%s", m.name)
-			}
-		})
-		return err == nil, err
+	_, err := m.do(ctx, "SHUTDOWN", "SAVE")
+	if _, refused := errors.AsType[*refusal](err); refused {
+		return c.killUnsaved(m, n)
 	}
-	c.locked(func() {
-		c.fault()
-		m.stale = m.stale || !c.durable || m.copied
+	return c.await(ctx, hangLimit, func() *record.Violation {
+		select {
+		case <-n.Done():
+			return nil
+		default:
+			return record.Violated(record.Hang, "a node does not exit after SHUTDOWN", "%s", m.name)
+		}
 	})
-	return false, n.Kill()
 }
 
 // checkIdle fails while a node writes its files in the background.
@@ -175,10 +175,10 @@ func (c *cluster) checkIdle(ctx context.Context, m *member) *record.Violation {
 	return nil
 }
 
-// start restarts a node that is down, as the given server.
+// start restarts a node that is down, as the given server, or as the same one if that is nil.
 func (c *cluster) start(ctx context.Context, m *member, s *Server) error {
 	c.mu.Lock()
-	n, down, same := m.node, m.down, m.server == s
+	n, down, same := m.node, m.down, s == nil || s == m.server
 	// A master that comes back without its data, before it is replaced, empties its replicas.
 	if down && m.stale && c.masters[m.shard] == m {
 		c.exposure.shards[m.shard].amnesia = true
@@ -204,15 +204,12 @@ func (c *cluster) start(ctx context.Context, m *member, s *Server) error {
 
 // startAll starts the nodes that are down and resumes those that are paused.
 func (c *cluster) startAll(ctx context.Context) error {
-	errs := make([]error, len(c.members))
-	each(c.members, func(m *member) {
-		var s *Server
-		c.locked(func() { s = m.server })
-		if errs[m.index] = c.resume(m); errs[m.index] == nil {
-			errs[m.index] = ignoreSkip(c.start(ctx, m, s))
+	return each(c.members, func(m *member) error {
+		if err := c.resume(m); err != nil {
+			return err
 		}
+		return ignoreSkip(c.start(ctx, m, nil))
 	})
-	return errors.Join(errs...)
 }
 
 func (c *cluster) pause(ctx context.Context, m *member, d time.Duration) error {

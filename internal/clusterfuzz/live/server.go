@@ -88,7 +88,7 @@ func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook stri
 // tryEach finds the directives that keep the server from starting.
 func (s *Server) tryEach(ctx context.Context, directives [][2]string) {
 	var mu sync.Mutex
-	each(directives, func(d [2]string) {
+	_ = each(directives, func(d [2]string) error {
 		n, err := s.Driver.Start(ctx, oracle.NodeSpec{Name: "probe", Directives: [][2]string{d}})
 		if err == nil {
 			_ = n.Stop() // the driver's Close reports what is left
@@ -96,6 +96,7 @@ func (s *Server) tryEach(ctx context.Context, directives [][2]string) {
 		mu.Lock()
 		defer mu.Unlock()
 		s.refused[d[0]] = err != nil
+		return nil
 	})
 }
 
@@ -164,11 +165,13 @@ func (s *Server) Unsupported() map[plan.Faults]string {
 	return why
 }
 
-// each calls f for all items at once.
-func each[T any](items []T, f func(T)) {
+// each calls f for all items at once, and joins the errors.
+func each[T any](items []T, f func(T) error) error {
+	errs := make([]error, len(items))
 	var wg sync.WaitGroup
-	for _, item := range items {
-		wg.Go(func() { f(item) })
+	for i, item := range items {
+		wg.Go(func() { errs[i] = f(item) })
 	}
 	wg.Wait()
+	return errors.Join(errs...)
 }

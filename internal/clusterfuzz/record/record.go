@@ -3,6 +3,7 @@ package record
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -123,10 +124,5 @@ func (r *Run) Find(key string) *Violation {
 
 // Fails reports whether the run violates a check, for whatever cause.
 func (r *Run) Fails(check Check) bool {
-	for _, v := range r.Violations {
-		if v.Check == check {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == check })
 }
