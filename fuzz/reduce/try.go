@@ -115,7 +115,7 @@ func (r *reducer) pass(keep []bool, size int, build func([]bool) *scenario.Case)
 		if len(good) > 1 {
 			all := slices.Clone(keep)
 			for _, i := range good {
-				copy(all, without(all, wave[i]))
+				all = without(all, wave[i])
 			}
 			if r.accept(build(all)) {
 				copy(keep, all)

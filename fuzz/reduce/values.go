@@ -16,24 +16,9 @@ const rounds = 3
 // values simplifies numbers and strings, replacing all occurrences of a value at once.
 func (r *reducer) values() {
 	for range rounds {
-		base := r.best
-		type change struct{ from, to string }
-		var changes []change
-		for _, v := range vocabulary(base) {
-			if s := simpler(v); s != v {
-				changes = append(changes, change{v, s})
-			}
-		}
 		before := r.best
-		r.minimize(len(changes), func(keep []bool) *scenario.Case {
-			to := map[string]string{}
-			for i, ch := range changes {
-				if !keep[i] {
-					to[ch.from] = ch.to
-				}
-			}
-			return substitute(base, to)
-		})
+		values := slices.DeleteFunc(vocabulary(before), func(v string) bool { return simpler(v) == v })
+		r.replace(values, func(_ int, v string) string { return simpler(v) })
 		if r.best == before || r.ctx.Err() != nil {
 			return
 		}
@@ -52,14 +37,23 @@ func vocabulary(c *scenario.Case) []string {
 	return out
 }
 
-// substitute replaces values everywhere.
-func substitute(c *scenario.Case, to map[string]string) *scenario.Case {
-	out := c.Clone()
-	visit(out, func(v string) (string, bool) {
-		s, ok := to[v]
-		return s, ok
+// replace replaces as many of the values as the failure allows, each everywhere and with the result of with.
+func (r *reducer) replace(values []string, with func(i int, v string) string) {
+	base := r.best
+	r.minimize(len(values), func(keep []bool) *scenario.Case {
+		to := map[string]string{}
+		for i, v := range values {
+			if !keep[i] {
+				to[v] = with(i, v)
+			}
+		}
+		out := base.Clone()
+		visit(out, func(v string) (string, bool) {
+			s, ok := to[v]
+			return s, ok
+		})
+		return out
 	})
-	return out
 }
 
 // visit calls f for every value. f may replace it.
@@ -189,28 +183,14 @@ func smallerSets(text string) []string {
 
 // rename gives keys and values short names: k1, k2 ..., or where the slot matters the shortest name of the same slot.
 func (r *reducer) rename() {
-	base := r.best
 	var long []string
-	for _, v := range vocabulary(base) {
+	for _, v := range vocabulary(r.best) {
 		if _, err := strconv.ParseFloat(v, 64); err != nil && len(v) > 2 && !isOption(v) {
 			long = append(long, v)
 		}
 	}
-	for _, name := range []func(i int, v string) string{
-		func(i int, _ string) string { return "k" + strconv.Itoa(i+1) },
-		func(_ int, v string) string { return sameSlot(v) },
-	} {
-		base := r.best
-		r.minimize(len(long), func(keep []bool) *scenario.Case {
-			to := map[string]string{}
-			for i, v := range long {
-				if !keep[i] {
-					to[v] = name(i, v)
-				}
-			}
-			return substitute(base, to)
-		})
-	}
+	r.replace(long, func(i int, _ string) string { return "k" + strconv.Itoa(i+1) })
+	r.replace(long, func(_ int, v string) string { return sameSlot(v) })
 }
 
 // isOption reports whether a word looks like a keyword of a command.

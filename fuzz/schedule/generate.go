@@ -192,6 +192,15 @@ func (g *generator) fuzzer(src source) *fuzz.Fuzzer {
 		*from = sim.Host(g.IntN(g.setup.Nodes))
 		*to = sim.Host((int(*from) + 1 + g.IntN(max(1, g.setup.Nodes-1))) % g.setup.Nodes)
 	}
+	share := func(from, to *sim.Host, share *sim.Permille, c fuzz.Continue) {
+		pair(from, to)
+		c.Fuzz(share)
+	}
+	slots := func(to *sim.Host, c fuzz.Continue) (lo, hi int) {
+		c.Fuzz(to)
+		lo = c.Intn(slot.Count)
+		return lo, min(lo+c.Intn(200), slot.Count-1)
+	}
 	return fuzz.New().RandSource(src).NilChance(0).Funcs(
 		func(h *sim.Host, c fuzz.Continue) { *h = sim.Host(c.Intn(g.setup.Nodes)) },
 		func(side *sim.Hosts, c fuzz.Continue) {
@@ -215,14 +224,8 @@ func (g *generator) fuzzer(src source) *fuzz.Fuzzer {
 				o.Ms, o.MaxJitter = o.Ms/20, o.MaxJitter/20
 			}
 		},
-		func(o *sim.Duplicate, c fuzz.Continue) {
-			pair(&o.From, &o.To)
-			c.Fuzz(&o.Share)
-		},
-		func(o *sim.Reorder, c fuzz.Continue) {
-			pair(&o.From, &o.To)
-			c.Fuzz(&o.Share)
-		},
+		func(o *sim.Duplicate, c fuzz.Continue) { share(&o.From, &o.To, &o.Share, c) },
+		func(o *sim.Reorder, c fuzz.Continue) { share(&o.From, &o.To, &o.Share, c) },
 		func(o *sim.Forget, c fuzz.Continue) { pair(&o.Host, &o.Of) },
 		func(o *sim.Reset, c fuzz.Continue) {
 			c.Fuzz(&o.Host)
@@ -232,10 +235,7 @@ func (g *generator) fuzzer(src source) *fuzz.Fuzzer {
 			o.From = c.Intn(g.setup.Machines)
 			o.Count = 1 + c.Intn(g.setup.Machines-o.From)
 		},
-		func(o *sim.Drop, c fuzz.Continue) {
-			pair(&o.From, &o.To)
-			c.Fuzz(&o.Share)
-		},
+		func(o *sim.Drop, c fuzz.Continue) { share(&o.From, &o.To, &o.Share, c) },
 		func(o *sim.Crash, c fuzz.Continue) {
 			c.FuzzNoCustom(o)
 			if o.Sends = c.Intn(g.setup.Nodes); o.Point != sim.AfterSends {
@@ -247,15 +247,7 @@ func (g *generator) fuzzer(src source) *fuzz.Fuzzer {
 			c.FuzzNoCustom(o)
 			o.Rate = sim.Permille(800 + c.Intn(450))
 		},
-		func(o *sim.Import, c fuzz.Continue) {
-			c.Fuzz(&o.To)
-			o.Lo = c.Intn(slot.Count)
-			o.Hi = min(o.Lo+c.Intn(200), slot.Count-1)
-		},
-		func(o *sim.Move, c fuzz.Continue) {
-			c.Fuzz(&o.To)
-			o.Lo = c.Intn(slot.Count)
-			o.Hi = min(o.Lo+c.Intn(200), slot.Count-1)
-		},
+		func(o *sim.Import, c fuzz.Continue) { o.Lo, o.Hi = slots(&o.To, c) },
+		func(o *sim.Move, c fuzz.Continue) { o.Lo, o.Hi = slots(&o.To, c) },
 	)
 }

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -47,18 +48,12 @@ func (t *Triage) hit(g *Group, episode int) {
 // worthRunning reports whether the nth hit of a note or cause is run: the first and every power of four, because two bugs may look alike
 // until they are reduced.
 func worthRunning(hit int) bool {
-	for hit > 1 {
-		if hit%4 != 0 {
-			return false
-		}
-		hit /= 4
-	}
-	return hit == 1
+	return bits.OnesCount(uint(hit)) == 1 && bits.TrailingZeros(uint(hit))%2 == 0
 }
 
 // note records a hit of a folded text. If counted is set, the hit need not be run; g is then nil while the first hit is still being
 // triaged. A repeat is never run, and after reduction has stopped only a first hit is.
-func (t *Triage) note(text string, again bool, episode int) (g *Group, counted bool) {
+func (t *Triage) note(text string, repeat bool, episode int) (g *Group, counted bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := t.byNote[text]
@@ -66,7 +61,7 @@ func (t *Triage) note(text string, again bool, episode int) (g *Group, counted b
 		s = &seen{}
 		t.byNote[text] = s
 	}
-	if !again {
+	if !repeat {
 		if s.hits++; s.hits == 1 || worthRunning(s.hits) && t.reducing.Err() == nil {
 			return nil, false
 		}

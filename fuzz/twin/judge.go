@@ -53,13 +53,6 @@ func Frames(c *scenario.Case) iter.Seq[*Frame] {
 	}
 }
 
-func (n *node) invalidAddress() string {
-	if n.core == nil {
-		return ""
-	}
-	return InvalidAddress(n.core)
-}
-
 // InvalidAddress returns [PortZero] or [NoAddress] if a core shows such an address, and otherwise "".
 func InvalidAddress(core *cluster.Node) string {
 	for p := range core.Places() {

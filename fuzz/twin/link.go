@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/node/cluster"
@@ -46,11 +47,14 @@ func (n *node) step(s *simulation, ev cluster.Event) {
 		}
 		for _, out := range rd.Send {
 			if l := n.links[out.Link]; l != nil {
-				s.deliver(l, append([]byte(nil), out.Frame...))
+				s.deliver(l, slices.Clone(out.Frame))
 			}
 		}
 	}
-	if name := n.invalidAddress(); name != "" {
+	if n.core == nil {
+		return
+	}
+	if name := InvalidAddress(n.core); name != "" {
 		s.onUnsafe(name)
 	}
 }
@@ -100,15 +104,12 @@ func (s *simulation) dial(from, to *actor, name string) {
 	}
 	name = cmp.Or(name, puppet.Out)
 	if old := from.link(name); old != nil {
-		s.hangUp(old)
+		s.disconnect(old)
 	}
 	l := to.node.accept(s)
 	l.owner, l.name = from, name
 	from.links = append(from.links, l)
 }
-
-// hangUp closes a link from the puppet's end.
-func (s *simulation) hangUp(l *link) { s.disconnect(l) }
 
 // disconnect notifies a node that a link is closed.
 func (s *simulation) disconnect(l *link) {

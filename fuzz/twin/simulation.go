@@ -39,7 +39,6 @@ type simulation struct {
 
 // actor is a node or a puppet.
 type actor struct {
-	name string
 	id   string
 	port uint16 // the client port; the bus port has the usual offset
 	node *node  // nil for a puppet
@@ -76,20 +75,16 @@ func newSimulation(steps []*runner.Reading, fullWaits bool) *simulation {
 	port := uint16(16384)
 	for _, st := range steps {
 		var name string
-		isPuppet := false
 		switch op := st.Op.(type) {
 		case *runner.StartNode:
 			name = op.Name
 		case *runner.StartPuppet:
-			name, isPuppet = op.Name, true
+			name = op.Name
 		default:
 			continue
 		}
-		a := &actor{name: name, id: puppet.ID(0, name).String(), port: port}
-		if isPuppet {
-			a.Template = puppet.NewTemplate(puppet.ID(0, name), port+bus.PortIncrement)
-		}
-		s.actors[name] = a
+		id := puppet.ID(0, name)
+		s.actors[name] = &actor{id: id.String(), port: port, Template: puppet.NewTemplate(id, port+bus.PortIncrement)}
 		port++
 	}
 	return s
@@ -150,7 +145,7 @@ func (s *simulation) perform(st *runner.Reading) {
 		s.dial(a, s.actors[op.To], s.text(op.Link))
 	case *runner.CloseLink:
 		if l := a.link(s.text(op.Link)); l != nil {
-			s.hangUp(l)
+			s.disconnect(l)
 		}
 	case *runner.SendPacket:
 		if l := a.link(s.text(op.Link)); l != nil {
