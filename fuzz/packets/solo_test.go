@@ -49,7 +49,7 @@ type minimalNode struct {
 func (d minimal) Start(context.Context, oracle.NodeSpec) (_ oracle.Node, err error) {
 	n := &minimalNode{}
 	n.life, n.end = context.WithCancelCause(context.Background())
-	if n.clients, err = n.serve(answerPing); err != nil {
+	if n.clients, err = n.serve(n.answerPing); err != nil {
 		return nil, err
 	}
 	n.links, err = n.serve(func(c net.Conn) {
@@ -70,10 +70,10 @@ func (d minimal) Start(context.Context, oracle.NodeSpec) (_ oracle.Node, err err
 	return n, err
 }
 
-func answerPing(c net.Conn) {
+func (n *minimalNode) answerPing(c net.Conn) {
 	for r := resp.NewReader(c, resp.Limits{}); ; {
 		v, err := r.Read()
-		if err != nil {
+		if err != nil || n.life.Err() != nil { // its connections are closed a moment after its end
 			return
 		}
 		reply := "-ERR unknown command\r\n"
