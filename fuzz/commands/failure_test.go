@@ -20,7 +20,7 @@ import (
 func TestDeathAfterStream(t *testing.T) {
 	t.Parallel()
 	d := oracletest.Redis(t)
-	e := newEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
+	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
 	if found := episodes(t, e, 1); len(found) > 0 {
 		t.Fatalf("before the crash: %s", found[0].Note)
 	}
@@ -38,7 +38,7 @@ func TestDeathAfterStream(t *testing.T) {
 func TestHangAtTheDeadline(t *testing.T) {
 	t.Parallel()
 	d := oracletest.Redis(t)
-	e := newEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
+	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
 	episodes(t, e, 1)
 	if err := e.bed.sides[targetSide].node.Pause(); err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestLoggedReport(t *testing.T) {
 	t.Parallel()
 	d := oracletest.Redis(t)
 	target := fuzztest.Wrapping(d, func(n oracle.Node) oracle.Node { return &reportingNode{Node: n} })
-	e := newEngine(t, Options{Oracle: d, Target: target, Commands: 5000, ShrinkBudget: -1})
+	e := unprobedEngine(t, Options{Oracle: d, Target: target, Commands: 5000, ShrinkBudget: -1})
 	seed := uint64(1)
 	for testTopology(seed).replica || testTopology(seed).state() != "ok" { // they refuse WATCH
 		seed++

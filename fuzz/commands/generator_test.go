@@ -3,10 +3,11 @@ package commands
 import (
 	"bytes"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
+	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -38,7 +39,7 @@ func stream(seed uint64, windows int) []byte {
 
 // A seed determines its stream.
 func TestSameSeedSameBytes(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range fuzztest.Scale(4, 20) {
 		a, b := stream(seed, 60), stream(seed, 60)
 		if !bytes.Equal(a, b) {
 			t.Fatalf("seed %d gives two streams", seed)
@@ -69,76 +70,70 @@ func TestWindowsParse(t *testing.T) {
 	}
 }
 
-// eachCommand makes the first windows of some seeds and calls f with each command. It returns what was held back.
-func eachCommand(seeds uint64, windows int, f func(g *generator, w *window, i int)) (held map[string]uint64) {
-	held = map[string]uint64{}
-	for seed := range seeds {
-		g := newGenerator(seed, testTopology(seed), testNodes, nil, 512)
-		w := &window{}
-		for range windows {
+// Streams have every command of the table: executed, routed, asked for its keys, or with a wrong number of arguments. They execute no
+// refused command, stay on loopback without holding anything back for it, and hold back each input that triggers a known bug of Redis.
+func TestStreams(t *testing.T) {
+	cat, seen, held := loadCatalog(), map[*command]bool{}, map[string]bool{}
+	lexRanges := 0
+	for seed := range fuzztest.Scale(20, 60) {
+		g, w := newGenerator(seed, testTopology(seed), testNodes, nil, DefaultWindow), &window{}
+		for range 60 {
 			g.next(w)
 			for i := range w.len() {
-				f(g, w, i)
+				argv := w.argv(i)
+				c := cat.lookup(argv)
+				if seen[c] = true; len(argv) > 2 && isOption(argv[0], "command") {
+					seen[cat.lookup(argv[2:])] = true
+				}
+				if !staysLocal(argv) {
+					t.Fatalf("%q may leave loopback", argv)
+				}
+				if c == nil || !c.arityOK(len(argv)) {
+					continue
+				}
+				checkNotRun(t, g.topo, c, argv)
+				if c.Name == "pfmerge" && len(argv) == 2 || c.Name == "hsetex" && repeatsField(argv) || large(c, argv) {
+					t.Fatalf("a stream has %q", argv)
+				}
+				if key := lexKey(c, argv); key != nil {
+					if lexRanges++; !equalScores(w, i, key) {
+						t.Fatalf("a stream has %q where scores may differ", argv)
+					}
+				}
 			}
 		}
-		for name, n := range g.held {
-			held[name] += n
+		for name := range g.held {
+			held[name] = true
 		}
 	}
-	return held
-}
-
-// Every command of the table appears in streams: executed, routed, asked for its keys, or with a wrong number of arguments.
-func TestEveryCommandIsUsed(t *testing.T) {
-	seen := map[string]bool{}
-	eachCommand(40, 60, func(g *generator, w *window, i int) {
-		argv := w.argv(i)
-		if c := g.cat.lookup(argv); c != nil {
-			seen[c.Name] = true
-		}
-		if len(argv) > 2 && bytes.EqualFold(argv[0], []byte("command")) {
-			if c := g.cat.lookup(argv[2:]); c != nil {
-				seen[c.Name] = true
-			}
-		}
-	})
-	for _, c := range loadCatalog().all {
-		if !c.keyed && c.Arity < 0 && -c.Arity <= len(c.words) && c.handling.reason != "" {
-			continue // no number of arguments is wrong, it has no keys, and it is not run
-		}
-		if !seen[c.Name] {
+	for i, c := range cat.all {
+		unusable := !c.keyed && c.Arity < 0 && -c.Arity <= len(c.words) && c.handling.reason != "" // it has no wrong arity either
+		if !seen[&cat.all[i]] && !unusable {
 			t.Errorf("%s never comes", c.Name)
 		}
 	}
+	if lexRanges == 0 || !held[quirkPFMerge] || !held[quirkErrno] || !held[quirkHSetEx] || held[loopback.Held] {
+		t.Errorf("%d lexicographic ranges; held back %v", lexRanges, held)
+	}
 }
 
-// A refused command is never executed: it has a wrong number of arguments, or keys in slots that the node does not serve.
-func TestRefusedCommandsAreNotRun(t *testing.T) {
-	eachCommand(30, 40, func(g *generator, w *window, i int) {
-		argv := w.argv(i)
-		c := g.cat.lookup(argv)
-		if c != nil && c.Name == "command|info" && len(argv) > 2 {
-			return // with names it is short
-		}
-		if c != nil && c.Name == "cluster|migration" {
-			if len(argv) > 3 && bytes.Equal(argv[2], []byte("IMPORT")) {
-				s, err := strconv.Atoi(string(argv[3]))
-				if err != nil || !slices.ContainsFunc(g.topo.groups[placeOwned], func(x group) bool { return int(x.slot) == s }) {
-					t.Fatalf("%q may begin a migration", argv)
-				}
+// checkNotRun fails if a node would execute a refused command: one with a valid arity must have its key in a slot that is not served.
+func checkNotRun(t *testing.T, topo *topology, c *command, argv [][]byte) {
+	switch {
+	case c.handling.reason == "", c.Name == "command|info" && len(argv) > 2: // with names it is short
+	case c.Name == "cluster|migration": // an import of an own slot is refused, and the rest are queries
+		if len(argv) > 3 && string(argv[2]) == "IMPORT" {
+			if s, err := strconv.ParseUint(string(argv[3]), 10, 16); err != nil || !topo.groupIs(placeOwned, uint16(s)) {
+				t.Fatalf("%q may begin a migration", argv)
 			}
-			return // it is refused, or only a query
 		}
-		if c == nil || c.handling.reason == "" || !c.arityOK(len(argv)) {
-			return
-		}
-		if !c.keyed {
-			t.Fatalf("%q is run: %s", argv, c.handling.reason)
-		}
-		if s := slot.Of(argv[len(c.words)]); g.topo.mine.Has(s) || g.topo.replica && g.topo.ofP.Has(s) {
+	case !c.keyed:
+		t.Fatalf("%q is run: %s", argv, c.handling.reason)
+	default:
+		if s := slot.Of(argv[len(c.words)]); topo.mine.Has(s) || topo.replica && topo.ofP.Has(s) {
 			t.Fatalf("%q is run, whose key is here: %s", argv, c.handling.reason)
 		}
-	})
+	}
 }
 
 // Every place has keys whose slots are in it.

@@ -3,6 +3,7 @@ package commands
 import (
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
@@ -22,24 +23,24 @@ func largeSeed(t *testing.T, texts ...string) uint64 {
 }
 
 func largeEngine(t *testing.T, reference, target oracle.Driver) *Engine {
-	e := New(Options{Oracle: reference, Target: target, Large: 1, Progress: func(line string) { t.Error(line) }})
-	e.target = newSupport() // no probe: both servers have every command
-	return e
+	return unprobedEngine(t, Options{Oracle: reference, Target: target, Large: 1, Progress: func(line string) { t.Error(line) }})
 }
 
 // A list item of about 2^16 bytes takes every route, on Redis and on the bundled node alike.
 func TestLargeRoutes(t *testing.T) {
 	t.Parallel()
 	redis, target := oracletest.Redis(t), oracletest.Bundled(t)
+	var routes sync.WaitGroup // they mostly wait, so -parallel should not limit them
+	defer routes.Wait()
 	for _, route := range largeRoutes {
-		t.Run(route.name, func(t *testing.T) {
-			t.Parallel()
-			stats, found, err := largeEngine(t, redis, target).Episode(t.Context(), largeSeed(t, "item of size 655", ", "+route.name))
+		seed := largeSeed(t, "item of size 655", ", "+route.name)
+		routes.Go(func() {
+			stats, found, err := largeEngine(t, redis, target).Episode(t.Context(), seed)
 			if err != nil || !slices.Contains(stats.Tokens, "large:"+route.name+"-2^16") {
-				t.Errorf("tokens %q: %v", stats.Tokens, err)
+				t.Errorf("%s: tokens %q: %v", route.name, stats.Tokens, err)
 			}
 			for _, c := range found {
-				t.Error(c.Note)
+				t.Errorf("%s: %s", route.name, c.Note)
 			}
 		})
 	}

@@ -24,6 +24,13 @@ func episodes(t *testing.T, e *Engine, seeds ...uint64) (all []triage.Candidate)
 
 func newEngine(t testing.TB, opts Options) *Engine { return setuptest.CloseAtEnd(t, New(opts)) }
 
+// unprobedEngine is for two servers that have every command. The probe takes longer than a short episode.
+func unprobedEngine(t *testing.T, opts Options) *Engine {
+	e := newEngine(t, opts)
+	e.target = e.bed.support
+	return e
+}
+
 // Redis is compared with itself, so any candidate is a bug of the fuzzer. The seeds draw every directive between them.
 func TestOracleAgreesWithItself(t *testing.T) {
 	t.Parallel()

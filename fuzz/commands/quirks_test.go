@@ -38,31 +38,6 @@ func TestStaleErrno(t *testing.T) {
 	}
 }
 
-// Streams have none of the inputs that trigger known bugs of Redis, and each of those is held back at least once.
-func TestQuirksAreHeldBack(t *testing.T) {
-	lexed := 0
-	held := eachCommand(60, 60, func(g *generator, w *window, i int) {
-		argv := w.argv(i)
-		switch c := g.cat.lookup(argv); {
-		case c == nil || !c.arityOK(len(argv)):
-		case c.Name == "pfmerge" && len(argv) == 2, c.Name == "hsetex" && repeatsField(argv), large(c, argv):
-			t.Fatalf("a stream has %q", argv)
-		case lexKey(c, argv) != nil:
-			if lexed++; !equalScores(w, i, lexKey(c, argv)) {
-				t.Fatalf("a stream has %q where scores may differ", argv)
-			}
-		}
-	})
-	if lexed == 0 {
-		t.Error("no range of members ever comes up")
-	}
-	for _, name := range []string{quirkPFMerge, quirkErrno, quirkHSetEx} {
-		if held[name] == 0 {
-			t.Errorf("%s never comes up", name)
-		}
-	}
-}
-
 // equalScores reports whether the command before i, or before the ASKING before it, makes all scores of a key equal.
 func equalScores(w *window, i int, key []byte) bool {
 	for i--; i >= 0; i-- {

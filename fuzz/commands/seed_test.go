@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -33,19 +34,21 @@ func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
 		return slices.ContainsFunc(notes, func(n string) bool { return strings.HasPrefix(n, prefix) })
 	}
 	opts := Options{Oracle: redis, Target: other, Commands: 4000, ShrinkBudget: -1}
-	fresh, used := newEngine(t, opts), newEngine(t, opts)
-	alone := run(fresh, 5)
+	e := newEngine(t, opts)
+	alone := run(e, 5)
 	if alone == [sha256.Size]byte{} {
 		t.Fatalf("the stream ended early; found %q", notes)
 	}
-	notes = nil
-	for seed := uint64(6); !found("config|get: ") || !found("lpush: "); seed++ {
+	if longtest.Enabled() { // another probe must give the same stream too
+		e, notes = newEngine(t, opts), nil
+	}
+	for seed := uint64(6); seed == 6 || !found("config|get: ") || !found("lpush: "); seed++ {
 		if seed == 40 {
 			t.Fatalf("want findings about config|get and lpush, got %q", notes)
 		}
-		run(used, seed)
+		run(e, seed)
 	}
-	if run(used, 5) != alone {
+	if run(e, 5) != alone {
 		t.Errorf("seed 5 gives another stream after episodes that found %q", notes)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 // An interrupted campaign does not wait for a silent node.
 func TestAwaitEndsWithTheCampaign(t *testing.T) {
+	t.Parallel()
 	nc, silent := net.Pipe()
 	defer silent.Close()
 	quit := make(chan struct{})

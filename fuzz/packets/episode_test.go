@@ -6,11 +6,13 @@ import (
 	"net"
 	"net/netip"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -76,6 +78,8 @@ func TestEpisodesFindFaults(t *testing.T) {
 	})
 	crashes := fuzztest.Wrapping(redis, func(n oracle.Node) oracle.Node { return fragile{n} })
 	wrongEpoch := fuzztest.Wrapping(redis, func(n oracle.Node) oracle.Node { return forgetful{n} })
+	var faults sync.WaitGroup // they mostly wait, so -parallel should not limit them
+	defer faults.Wait()
 	for _, tc := range []struct {
 		what           string
 		oracle, target oracle.Driver
@@ -91,20 +95,23 @@ func TestEpisodesFindFaults(t *testing.T) {
 		{"starts as another", redis, losesID, triage.Invariant, "as another node"},
 		{"starts and does not answer", redis, closesClients, triage.Invariant, "does not answer once it has started"},
 	} {
-		t.Run(tc.what, func(t *testing.T) {
-			t.Parallel()
-			e := openEngine(t, campaign.Env{Oracle: tc.oracle, Target: tc.target}, 1)
-			ep := Generate(3, false, nil)
+		e := openEngine(t, campaign.Env{Oracle: tc.oracle, Target: tc.target}, 1)
+		ep := Generate(3, false, nil)
+		if !longtest.Enabled() { // each halving costs a run, and after a crash two new servers
+			ep.Ops, ep.done = ep.Ops[:30], nil
+		}
+		faults.Go(func() {
 			size := len(ep.Ops)
 			r := e.compareOn(t.Context(), e.lanes[0], ep)
 			if r.err != nil || r.Flaky > 0 || r.candidate == nil {
-				t.Fatalf("%v, flaky: %v, %+v", r.err, r.Flaky, r.candidate)
+				t.Errorf("%s: %v, flaky: %v, %+v", tc.what, r.err, r.Flaky, r.candidate)
+				return
 			}
 			if c := r.candidate; c.Kind != tc.kind || !strings.Contains(c.Note, tc.note) {
-				t.Errorf("%s: %s", c.Kind, c.Note)
+				t.Errorf("%s: %s: %s", tc.what, c.Kind, c.Note)
 			}
 			if steps := len(r.candidate.Case.StepList()); size < 10 || steps > size {
-				t.Errorf("a case of %d steps from an episode of %d ops", steps, size)
+				t.Errorf("%s: a case of %d steps from an episode of %d ops", tc.what, steps, size)
 			}
 		})
 	}

@@ -42,6 +42,7 @@ func TestEveryQuirkHasItsCase(t *testing.T) {
 
 // A finding in which Redis cannot start from its own nodes.conf reproduces every time, although it says that it was recorded from Redis.
 func TestRestartFindingsReproduce(t *testing.T) {
+	t.Parallel()
 	cfg := runner.Config{
 		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Seed: 1, Mode: runner.Strict, Proven: new(runner.Proven),
 		TrustRecording: true,

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 func TestEqualSeedsGiveEqualBytes(t *testing.T) {
-	for seed := range uint64(30) {
+	for seed := range fuzztest.Scale(6, 30) {
 		one, two := Generate(seed, seed%5 == 0, nil), Generate(seed, seed%5 == 0, nil)
 		if one.Digest() != two.Digest() {
 			t.Errorf("seed %d: two runs make different episodes", seed)
@@ -58,7 +58,7 @@ func TestFenceThatEndsALinkOfTheFlood(t *testing.T) {
 // After rollbacks, the script equals the one built from the kept ops alone.
 func TestSavepointsChangeNothing(t *testing.T) {
 	held := uint64(0)
-	for seed := range uint64(40) {
+	for seed := range fuzztest.Scale(12, 40) {
 		e := Generate(seed, seed%2 == 0, nil)
 		again := *e
 		again.done = nil
@@ -86,8 +86,8 @@ func TestSavepointsChangeNothing(t *testing.T) {
 
 func TestGenerateReachesMuch(t *testing.T) {
 	tokens, held, packets := map[string]bool{}, map[string]uint64{}, uint64(0)
-	start := time.Now()
-	for seed := range uint64(200) {
+	seeds := fuzztest.Scale(50, 200)
+	for seed := range seeds {
 		e := Generate(seed, false, nil)
 		packets += e.Packets()
 		maps.Copy(tokens, e.Tokens)
@@ -95,16 +95,13 @@ func TestGenerateReachesMuch(t *testing.T) {
 			held[k] += n
 		}
 	}
-	t.Logf("%d packets, %s, held %v", packets, time.Since(start), held)
-	for _, k := range slices.Sorted(maps.Keys(tokens)) {
-		t.Log(k)
-	}
+	t.Logf("%d packets, %d tokens, held %v", packets, len(tokens), held)
 	for _, k := range (&Engine{}).AllTokens() {
 		if strings.HasPrefix(k, "packet:") && !tokens[k] {
 			t.Errorf("not reached: %s", k)
 		}
 	}
-	if packets < 50_000 || len(tokens) < 400 || len(held) < 10 {
+	if packets < 250*seeds || uint64(len(tokens)) < fuzztest.Scale(300, 400) || len(held) < 10 {
 		t.Errorf("%d packets, %d tokens, %d reasons to hold back", packets, len(tokens), len(held))
 	}
 }

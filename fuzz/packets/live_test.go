@@ -22,13 +22,14 @@ func openEngine(t *testing.T, env campaign.Env, lanes int) *Engine {
 
 // With Redis on both sides, any finding or wrong prediction is a bug in the fuzzer.
 func TestOracleAgreesWithItself(t *testing.T) {
+	t.Parallel()
 	list := fuzztest.Quirks(t)
 	d := oracletest.Redis(t)
 	e := openEngine(t, campaign.Env{Oracle: d, Target: d, Quirks: list}, 2)
 	var packets [2]uint64
 	var messages [2]int
 	err := e.onLanes(func(i int, ln *lane) error {
-		for n := range uint64(8) {
+		for n := range fuzztest.Scale(2, 8) {
 			ep := Generate(campaign.EpisodeSeed(uint64(i), n), false, list)
 			f, err := ln.run(context.Background(), ep, false)
 			if err != nil {
@@ -53,6 +54,7 @@ func TestOracleAgreesWithItself(t *testing.T) {
 
 // A crash during the reset is a finding of the run before it.
 func TestCrashDuringReset(t *testing.T) {
+	t.Parallel()
 	d := oracletest.Redis(t)
 	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
 	ln := e.lanes[0]

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -14,8 +15,7 @@ import (
 
 // A rendered case sends exactly the bytes of its episode.
 func TestSpellLosesNothing(t *testing.T) {
-	patched := 0
-	for seed := range uint64(20) {
+	for seed := range fuzztest.Scale(5, 20) {
 		e := Generate(seed, seed%3 == 0, nil)
 		for i := range e.Ops {
 			op := &e.Ops[i]
@@ -49,17 +49,13 @@ func TestSpellLosesNothing(t *testing.T) {
 			if !bytes.Equal(got, op.Frame) {
 				t.Fatalf("seed %d op %d: %q %q makes\n%swant\n%s", seed, i, args, lines, bus.FrameText(got), bus.FrameText(op.Frame))
 			}
-			if len(words) > 12 {
-				patched++
-			}
 		}
 	}
-	t.Logf("%d frames are mostly patches", patched)
 }
 
 // The runner accepts every rendered case.
 func TestCaseIsValid(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range fuzztest.Scale(3, 10) {
 		c := Case(Generate(seed, seed%3 == 0, nil))
 		text := scenario.Format(c)
 		again, err := scenario.Parse("x.case", text)

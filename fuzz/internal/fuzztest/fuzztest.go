@@ -1,4 +1,4 @@
-// Package fuzztest has the set-up that the tests of the fuzzers share: drivers whose servers misbehave, and the known bugs of Redis.
+// Package fuzztest has the set-up that the tests of the fuzzers share, such as drivers whose servers misbehave.
 package fuzztest
 
 import (
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/internal/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -61,4 +62,12 @@ func Quirks(t testing.TB) *quirks.List {
 		t.Fatal(err)
 	}
 	return list
+}
+
+// Scale returns a size of a test, such as its number of seeds: long if the long tests are enabled, and otherwise quick.
+func Scale(quick, long uint64) uint64 {
+	if longtest.Enabled() {
+		return long
+	}
+	return quick
 }
