@@ -76,6 +76,12 @@ func (b *box) alive() bool {
 	return b.running
 }
 
+func (b *box) exitStatus() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.status
+}
+
 func (b *box) doneChan() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -127,14 +133,6 @@ func (b *box) clear() error {
 		}
 	}
 	return nil
-}
-
-func (b *box) write(name string, data []byte) error {
-	mode := os.FileMode(0o600)
-	if filepath.Ext(name) == ".so" {
-		mode = 0o700 // Redis loads only executable modules
-	}
-	return os.WriteFile(filepath.Join(b.dir, name), data, mode)
 }
 
 // log returns the server's log file, or the output of a custom server.
@@ -261,11 +259,11 @@ func (b *box) left() error {
 // reexec makes the server re-execute itself. On success, the connection breaks without a reply.
 func (b *box) reexec(ctx context.Context, c *redis.Client) error {
 	reply, err := c.Do(ctx, "DEBUG", "CRASH-AND-RECOVER").Result()
-	var refused redis.Error
+	refused, isReply := errors.AsType[redis.Error](err)
 	switch {
 	case err == nil:
 		return fmt.Errorf("DEBUG CRASH-AND-RECOVER did not restart the server: %v", reply)
-	case errors.As(err, &refused):
+	case isReply:
 		return refused
 	case ctx.Err() != nil:
 		return ctx.Err()

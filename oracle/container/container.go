@@ -66,8 +66,7 @@ type Driver struct {
 	learning bool // Open is trying cmd out
 	labels   map[string]string
 
-	closing    context.Context // canceled when Close begins, which aborts pending starts
-	close      context.CancelFunc
+	nodes      *launch.Group
 	watching   context.Context // canceled when Close has removed everything
 	stopEvents context.CancelFunc
 	events     sync.WaitGroup
@@ -76,7 +75,6 @@ type Driver struct {
 	boxes map[string]*box // all existing containers, by id
 	idle  []*box
 	made  int
-	nodes map[*node]struct{}
 }
 
 var (
@@ -95,21 +93,18 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 		return nil, fmt.Errorf("container: %w", err)
 	}
 	swept, err := eng.sweep(ctx)
-	for _, s := range swept {
+	var run *rundir.Dir
+	var dirs []string
+	if err == nil {
+		run, dirs, err = rundir.Open()
+	}
+	for _, s := range append(swept, dirs...) {
 		opt.Progress("removed a leftover of a killed run: " + s)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("container: %w", err)
 	}
-	run, swept, err := rundir.Open()
-	if err != nil {
-		return nil, fmt.Errorf("container: %w", err)
-	}
-	for _, s := range swept {
-		opt.Progress("removed a leftover of a killed run: " + s)
-	}
-	d := &Driver{opt: opt, eng: eng, run: run, boxes: map[string]*box{}, nodes: map[*node]struct{}{}}
-	d.closing, d.close = context.WithCancel(context.Background())
+	d := &Driver{opt: opt, eng: eng, run: run, boxes: map[string]*box{}, nodes: launch.NewGroup()}
 	d.watching, d.stopEvents = context.WithCancel(context.Background())
 	if err := d.open(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("container: %w", err), d.Close())
@@ -151,11 +146,7 @@ func (d *Driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, 
 
 // Close implements oracle.Driver.
 func (d *Driver) Close() error {
-	d.close()
-	d.mu.Lock()
-	nodes := slices.Collect(maps.Keys(d.nodes))
-	d.mu.Unlock()
-	stopErr := launch.EndAll(nodes, (*node).Stop)
+	stopErr := d.nodes.Close()
 
 	d.mu.Lock()
 	left := slices.Collect(maps.Values(d.boxes))
@@ -218,7 +209,7 @@ func (d *Driver) takeIdle() *box {
 func (d *Driver) giveBack(b *box) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.closing.Err() == nil {
+	if d.nodes.Closing.Err() == nil {
 		d.idle = append(d.idle, b)
 	}
 }
@@ -242,7 +233,7 @@ func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
 	b := &box{d: d, dir: dir, conf: fmt.Sprintf("redis-%s-%d.conf", d.run.ID(), serial)}
 	req := testcontainers.ContainerRequest{
 		Image:  d.image.name,
-		Labels: map[string]string{},
+		Labels: maps.Clone(d.labels),
 		Cmd:    []string{mount + "/" + b.conf},
 		ConfigModifier: func(c *container.Config) {
 			c.User = ownUser()
@@ -262,7 +253,6 @@ func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
 	} else {
 		b.conf, req.Cmd = launch.ConfName, cmd
 	}
-	maps.Copy(req.Labels, d.labels)
 	b.c, err = d.eng.provider.CreateContainer(ctx, req)
 	if err != nil {
 		return nil, errors.Join(err, d.run.Remove(dir))
@@ -270,8 +260,8 @@ func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
 	d.mu.Lock()
 	d.boxes[b.c.GetContainerID()] = b
 	d.mu.Unlock()
-	if d.closing.Err() != nil {
-		return nil, errors.Join(errors.New("the driver is closed"), b.remove())
+	if d.nodes.Closing.Err() != nil {
+		return nil, errors.Join(launch.ErrClosed, b.remove())
 	}
 	return b, nil
 }

@@ -80,11 +80,11 @@ func (d *Driver) learnCustom(ctx context.Context) (info probe.Info, err error) {
 
 // awaitPing waits until a custom server answers.
 func (n *node) awaitPing(ctx context.Context) error {
-	wait := launch.Wait{Addr: n.Addr(), HasPassword: launch.HasPassword(n.directives), Ended: n.box.doneChan()}
+	wait := launch.Wait{Addr: n.Addr(), HasPassword: launch.HasPassword(n.Directives), Ended: n.box.doneChan()}
 	if n.d.learning {
 		wait.Progress = n.d.opt.Progress
 	}
-	if n.d.learning || oracle.SetsPlace(n.directives) {
+	if n.d.learning || oracle.SetsPlace(n.Directives) {
 		wait.Listeners = func() ([]netip.AddrPort, bool) {
 			res, err := n.d.eng.api.ContainerInspect(ctx, n.box.c.GetContainerID(), client.ContainerInspectOptions{})
 			if err != nil || res.Container.State == nil {

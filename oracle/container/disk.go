@@ -20,9 +20,9 @@ var _ oracle.Disk = (*node)(nil)
 // LimitFiles implements oracle.Disk. It sets the limit from outside, because an image need not have a tool for that.
 // The first process of a container is not killed by SIGXFSZ.
 func (n *node) LimitFiles(size int64) error {
-	n.ops.Lock()
-	defer n.ops.Unlock()
-	ctx, cancel := context.WithTimeout(n.d.closing, answerTime)
+	n.Ops.Lock()
+	defer n.Ops.Unlock()
+	ctx, cancel := context.WithTimeout(n.d.nodes.Closing, answerTime)
 	defer cancel()
 	id := n.box.c.GetContainerID()
 	res, err := n.d.eng.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
@@ -43,13 +43,4 @@ func (n *node) LimitFiles(size int64) error {
 	}
 	n.limited = true
 	return launch.LimitFiles(processes, size)
-}
-
-// Obstruct implements oracle.Disk.
-func (n *node) Obstruct(name string, on bool) error {
-	path, err := n.file(name)
-	if err != nil {
-		return err
-	}
-	return launch.Obstruct(path, on)
 }

@@ -39,27 +39,26 @@ type quiet struct{}
 
 func (quiet) Printf(string, ...any) {}
 
-var settle = sync.OnceFunc(func() {
-	// The library would otherwise take the default gateway for the engine's
-	// host when it finds itself in a container, and dial off this machine.
-	mustSetenv("TESTCONTAINERS_HOST_OVERRIDE", "127.0.0.1")
-	// The reaper is an image, which may be unavailable.
-	mustSetenv("TESTCONTAINERS_RYUK_DISABLED", "true")
+// configureLibrary keeps testcontainers-go on this machine, and silent.
+var configureLibrary = sync.OnceValue(func() error {
 	tclog.SetDefault(quiet{})
+	return errors.Join(
+		// The library would otherwise take the default gateway for the engine's
+		// host when it finds itself in a container, and dial off this machine.
+		os.Setenv("TESTCONTAINERS_HOST_OVERRIDE", "127.0.0.1"),
+		// The reaper is an image, which may be unavailable.
+		os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true"),
+	)
 })
-
-func mustSetenv(name, value string) {
-	if err := os.Setenv(name, value); err != nil {
-		panic("container: " + err.Error())
-	}
-}
 
 // answerTime is how long an engine may take to answer the first request.
 const answerTime = 5 * time.Second
 
 // connect finds the container engine. The error explains why there is none.
 func connect(ctx context.Context) (*engine, error) {
-	settle()
+	if err := configureLibrary(); err != nil {
+		return nil, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
 	// The library falls back to the default socket when DOCKER_HOST does not answer, but a user who sets it wants that engine.

@@ -242,10 +242,7 @@ func Look(ctx context.Context, name string) (Survey, error) {
 	if err != nil {
 		return Survey{}, err
 	}
-	s := Survey{Engine: e.about, Image: name}
-	if name == "" {
-		s.Image = oracle.BaselineImage
-	}
+	s := Survey{Engine: e.about, Image: cmp.Or(name, oracle.BaselineImage)}
 	img, err := e.inspect(ctx, s.Image)
 	if err != nil && name == "" {
 		img, err = e.builtBefore(ctx)

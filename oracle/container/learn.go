@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -101,7 +103,8 @@ func (d *Driver) learnWith(ctx context.Context) (info probe.Info, err error) {
 			err = errors.Join(err, b.remove())
 		}
 	}()
-	if err := b.write(b.conf, []byte(oracle.ConfText(idleConf, [][2]string{{"port", fmt.Sprint(port.Client())}}))); err != nil {
+	conf := oracle.ConfText(idleConf, [][2]string{{"port", fmt.Sprint(port.Client())}})
+	if err := os.WriteFile(filepath.Join(b.dir, b.conf), []byte(conf), 0o600); err != nil {
 		return info, err
 	}
 	if err := b.start(ctx); err != nil {

@@ -182,11 +182,7 @@ func (d *Addresses) Close() error {
 	d.mu.Lock()
 	left := slices.Collect(maps.Keys(d.used))
 	d.mu.Unlock()
-	var errs []error
-	for _, n := range left {
-		errs = append(errs, n.Stop())
-	}
-	return errors.Join(errs...)
+	return launch.EndAll(left, (*node).Stop)
 }
 
 type node struct {

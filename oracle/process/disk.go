@@ -20,8 +20,8 @@ var ignoreFileLimitSignal = sync.OnceFunc(func() { signal.Ignore(syscall.SIGXFSZ
 
 // LimitFiles implements oracle.Disk.
 func (n *node) LimitFiles(size int64) error {
-	n.ops.Lock()
-	defer n.ops.Unlock()
+	n.Ops.Lock()
+	defer n.Ops.Unlock()
 	switch inc := n.current(); {
 	case inc.host != nil:
 		return errors.New("the node shares its process with others")
@@ -34,13 +34,4 @@ func (n *node) LimitFiles(size int64) error {
 	default:
 		return launch.LimitFiles(inc.family.Members(), size)
 	}
-}
-
-// Obstruct implements oracle.Disk.
-func (n *node) Obstruct(name string, on bool) error {
-	path, err := filePath(n.dir, name)
-	if err != nil {
-		return err
-	}
-	return launch.Obstruct(path, on)
 }

@@ -56,19 +56,16 @@ type host struct {
 const timerSlack = time.Millisecond
 
 // launchHosted starts the node's server in a host.
-func (n *node) launchHosted(conf string) (inc *incarnation, mark int, err error) {
-	mark = n.log.Mark()
+func (n *node) launchHosted(conf string) (*incarnation, error) {
 	for {
 		h, err := n.d.hostFor()
 		if err != nil {
-			return nil, 0, n.startError("start", err)
+			return nil, n.startError("start", err)
 		}
-		inc = &incarnation{cmd: h.cmd, host: h, out: h.out, ready: make(chan struct{}), done: make(chan struct{})}
-		inc.onLog = n.log.Listen(readyLine, inc.ready)
-		inc.exit = func(status string) error { return oracle.NewExitError(n.name, status, n.log.Since(mark)) }
-		n.watch(inc, mark)
+		inc := n.newIncarnation(h.cmd)
+		inc.host, inc.out = h, h.out
 		if n.startIn(h, inc, conf) {
-			return inc, mark, nil
+			return inc, nil
 		}
 	}
 }
@@ -171,8 +168,8 @@ func (h *host) kill(inc *incarnation) { _, _ = fmt.Fprintf(h.in, "kill %s\n", in
 // handleOutput passes each line of the host's output to the server that it belongs to.
 func (h *host) handleOutput(p []byte) {
 	for {
-		line, rest, whole := bytes.Cut(p, []byte("\n"))
-		if !whole {
+		line, rest, complete := bytes.Cut(p, []byte("\n"))
+		if !complete {
 			h.partial = append(h.partial, p...)
 			return
 		}
@@ -236,11 +233,11 @@ func (h *host) handleExit(stderr *bytes.Buffer) {
 	left := h.nodes
 	h.nodes = map[string]*incarnation{}
 	h.mu.Unlock()
-	said := stderr.Bytes()
-	said = said[:min(len(said), 64<<10)] // the cause is at the beginning
+	report := stderr.Bytes()
+	report = report[:min(len(report), 64<<10)] // the cause is at the beginning
 	for _, inc := range left {
-		if len(said) > 0 {
-			inc.onLog(said)
+		if len(report) > 0 {
+			inc.onLog(report)
 		}
 		inc.finish(status + ", of the process that served this node with " + strconv.Itoa(len(left)-1) + " others")
 	}

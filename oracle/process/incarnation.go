@@ -5,11 +5,13 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/crash"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
@@ -17,20 +19,20 @@ import (
 
 // incarnation is one run of a node's server, from start to exit.
 type incarnation struct {
+	node  *node
+	mark  int // where its part of the node's log begins
 	cmd   *exec.Cmd
-	out   *output       // the process's output
-	ready chan struct{} // closed when the log shows readyLine
-	done  chan struct{} // closed when the process and its log have ended
+	out   *output        // the process's output
+	onLog func(p []byte) // receives its log output
+	ready chan struct{}  // closed when the log shows readyLine
+	done  chan struct{}  // closed when the process and its log have ended
 
 	reports *crash.Watcher
-
-	exit  func(status string) error // describes an unexpected exit
-	ended sync.Once
+	ended   sync.Once
 
 	// The next fields are set only for a hosted server; see host.go.
-	host  *host
-	key   string         // its key in the host
-	onLog func(p []byte) // receives its log output
+	host *host
+	key  string // its key in the host
 
 	// family is all that a user's command has started. It is nil for any other server.
 	family *family.Family
@@ -46,6 +48,8 @@ type incarnation struct {
 	// sparesChildren is set if the processes that the server has forked are to outlive it.
 	sparesChildren bool
 }
+
+func (inc *incarnation) log() string { return inc.node.log.Since(inc.mark) }
 
 func (inc *incarnation) hasEnded() bool {
 	select {
@@ -159,7 +163,7 @@ func (inc *incarnation) finish(status string) {
 	inc.ended.Do(func() {
 		inc.mu.Lock()
 		if !inc.wanted {
-			inc.err = inc.exit(status)
+			inc.err = oracle.NewExitError(inc.node.Name(), status, strings.ReplaceAll(inc.log(), inc.node.Dir(), "{dir}"))
 		}
 		inc.mu.Unlock()
 		close(inc.done)

@@ -5,8 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"strings"
+	"os/exec"
 	"sync"
 	"syscall"
 
@@ -18,35 +17,21 @@ import (
 )
 
 type node struct {
-	launch.Ports
+	launch.Node
 
-	d    *Driver
-	name string
-	dir  string
-	conf string
-	log  *oracle.LogBuffer
-	// directives are those of NodeSpec.
-	directives [][2]string
+	d   *Driver
+	log oracle.LogBuffer
 	// shared is set if the server runs in a host with others.
 	shared bool
 	pace   oracle.Pace
 
-	ops sync.Mutex // serializes start, Kill, Restart, Pause, Resume and Stop
-	// hasOrphans is set once KillParent has spared the children of a server. It is guarded by ops.
+	// hasOrphans is set once KillParent has spared the children of a server. It is guarded by Ops.
 	hasOrphans bool
 
-	mu      sync.Mutex
-	inc     *incarnation // nil before the first launch
-	info    probe.Info
-	stopped bool
+	mu   sync.Mutex
+	inc  *incarnation // nil before the first launch
+	info probe.Info
 }
-
-func (n *node) Name() string { return n.name }
-
-func (n *node) Conf() string { return n.conf }
-
-// Dir implements oracle.Housed.
-func (n *node) Dir() string { return n.dir }
 
 // Log includes everything that the server logged before its last reply.
 func (n *node) Log() string {
@@ -59,36 +44,20 @@ func (n *node) Log() string {
 // NextReport implements crash.Watched.
 func (n *node) NextReport() *crash.Report { return n.current().reports.Next() }
 
-// watch makes inc look for crash reports in the log after mark.
-func (n *node) watch(inc *incarnation, mark int) {
-	tail := n.log.Tail(mark)
+// newIncarnation prepares a run of the node's server in the process cmd. Its log begins at the current end of the node's log.
+func (n *node) newIncarnation(cmd *exec.Cmd) *incarnation {
+	inc := &incarnation{node: n, mark: n.log.Mark(), cmd: cmd, ready: make(chan struct{}), done: make(chan struct{})}
+	inc.onLog = n.log.Listen(readyLine, inc.ready)
+	tail := n.log.Tail(inc.mark)
 	inc.reports = crash.NewWatcher(func() string {
 		inc.out.catchUp()
 		return tail()
 	}, inc.done)
+	return inc
 }
 
 // Told implements oracle.LogNotifier.
 func (n *node) Told() <-chan struct{} { return n.log.Grown() }
-
-func (n *node) ReadFile(name string) ([]byte, error) {
-	path, err := filePath(n.dir, name)
-	if err != nil {
-		return nil, fmt.Errorf("node %s: %w", n.name, err)
-	}
-	return os.ReadFile(path)
-}
-
-func (n *node) WriteFile(name string, data []byte) error {
-	path, err := filePath(n.dir, name)
-	if err != nil {
-		return fmt.Errorf("node %s: %w", n.name, err)
-	}
-	if err := os.WriteFile(path, data, 0o600); err != nil || filepath.Ext(name) != ".so" {
-		return err
-	}
-	return os.Chmod(path, 0o700) // Redis loads only executable modules
-}
 
 // current returns the incarnation that launch started last.
 func (n *node) current() *incarnation {
@@ -107,8 +76,8 @@ func (n *node) Err() error {
 }
 
 func (n *node) Kill() error {
-	n.ops.Lock()
-	defer n.ops.Unlock()
+	n.Ops.Lock()
+	defer n.Ops.Unlock()
 	return n.kill()
 }
 
@@ -118,19 +87,16 @@ func (n *node) kill() error {
 		return nil
 	}
 	if err := inc.kill(); err != nil {
-		return fmt.Errorf("node %s: %w", n.name, err)
+		return fmt.Errorf("node %s: %w", n.Name(), err)
 	}
 	return nil
 }
 
 func (n *node) Restart(ctx context.Context) error {
-	n.ops.Lock()
-	defer n.ops.Unlock()
-	n.mu.Lock()
-	stopped := n.stopped
-	n.mu.Unlock()
-	if stopped {
-		return fmt.Errorf("node %s: cannot restart: the node was stopped for good; only a running or killed node can restart", n.name)
+	n.Ops.Lock()
+	defer n.Ops.Unlock()
+	if err := n.CanRestart(); err != nil {
+		return err
 	}
 	if err := n.kill(); err != nil {
 		return err
@@ -152,40 +118,34 @@ func (n *node) Pause() error  { return n.freeze(syscall.SIGSTOP) }
 func (n *node) Resume() error { return n.freeze(syscall.SIGCONT) }
 
 func (n *node) freeze(sig syscall.Signal) error {
-	n.ops.Lock()
-	defer n.ops.Unlock()
+	n.Ops.Lock()
+	defer n.Ops.Unlock()
 	inc := n.current()
 	if inc.host != nil {
-		return fmt.Errorf("node %s: cannot pause or resume (signal %d): the node shares its process with others", n.name, sig)
+		return fmt.Errorf("node %s: cannot pause or resume (signal %d): the node shares its process with others", n.Name(), sig)
 	}
 	if err := inc.freeze(sig); err != nil {
-		return fmt.Errorf("node %s: %v: %w", n.name, sig, err)
+		return fmt.Errorf("node %s: %v: %w", n.Name(), sig, err)
 	}
 	return nil
 }
 
 func (n *node) Stop() error {
-	n.ops.Lock()
-	defer n.ops.Unlock()
+	n.Ops.Lock()
+	defer n.Ops.Unlock()
 	return n.stop()
 }
 
 func (n *node) stop() error {
-	n.mu.Lock()
-	was := n.stopped
-	n.stopped = true
-	n.mu.Unlock()
-	if was {
+	if n.Stopped.Swap(true) {
 		return nil
 	}
 	err := errors.Join(n.kill(), n.endOrphans())
-	if n.dir != "" {
-		err = errors.Join(err, n.d.run.Remove(n.dir))
+	if n.Dir() != "" {
+		err = errors.Join(err, n.d.run.Remove(n.Dir()))
 	}
 	n.ReleasePorts()
-	n.d.mu.Lock()
-	delete(n.d.nodes, n)
-	n.d.mu.Unlock()
+	n.Forget()
 	return err
 }
 
@@ -193,25 +153,20 @@ func (n *node) stop() error {
 func (n *node) launch(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, n.d.opt.StartTimeout)
 	defer cancel()
-	defer context.AfterFunc(n.d.closing, cancel)()
-	place := launch.NewPlace(n.Port, n.dir, n.directives)
+	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
+	place := launch.NewPlace(n.Port, n.Dir(), n.Directives)
 	if n.shared {
-		inc, mark, err := n.launchHosted(place.Conf)
+		inc, err := n.launchHosted(place.Conf)
 		if err != nil {
 			return err
 		}
-		return n.verify(ctx, inc, mark)
+		return n.verify(ctx, inc)
 	}
 	cmd, err := n.d.process(place)
 	if err != nil {
-		return &oracle.StartError{Node: n.name, Stage: "start", Cause: err, Dir: n.dir}
+		return &oracle.StartError{Node: n.Name(), Stage: "start", Cause: err, Dir: n.Dir()}
 	}
-	mark := n.log.Mark()
-	inc := &incarnation{cmd: cmd, ready: make(chan struct{}), done: make(chan struct{})}
-	inc.exit = func(status string) error {
-		return oracle.NewExitError(n.name, status, strings.ReplaceAll(n.log.Since(mark), n.dir, "{dir}"))
-	}
-	n.watch(inc, mark)
+	inc := n.newIncarnation(cmd)
 	r, w, err := os.Pipe()
 	if err != nil {
 		return n.startError("start", err)
@@ -224,9 +179,9 @@ func (n *node) launch(ctx context.Context) error {
 		return n.startError("start", explainSpawn(err))
 	}
 	if n.d.cmd != nil {
-		inc.family = family.Of(cmd.Process.Pid, n.dir)
+		inc.family = family.Of(cmd.Process.Pid, n.Dir())
 	}
-	inc.out = newOutput(r, n.log.Listen(readyLine, inc.ready))
+	inc.out = newOutput(r, inc.onLog)
 	n.mu.Lock()
 	n.inc = inc
 	n.mu.Unlock()
@@ -236,5 +191,5 @@ func (n *node) launch(ctx context.Context) error {
 		inc.out.follow()
 	}()
 	go inc.reap(r, logDone)
-	return n.verify(ctx, inc, mark)
+	return n.verify(ctx, inc)
 }

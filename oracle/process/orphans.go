@@ -16,8 +16,8 @@ var _ oracle.ParentKiller = (*node)(nil)
 
 // KillParent implements oracle.ParentKiller. A command's wrappers are killed with the server.
 func (n *node) KillParent() error {
-	n.ops.Lock()
-	defer n.ops.Unlock()
+	n.Ops.Lock()
+	defer n.Ops.Unlock()
 	inc := n.current()
 	if inc.host != nil || inc.hasEnded() { // a hosted server does not fork
 		return n.kill()
@@ -65,6 +65,6 @@ func (n *node) endOrphans() error {
 	if !n.hasOrphans {
 		return nil
 	}
-	_, err := family.In(n.dir).Kill()
+	_, err := family.In(n.Dir()).Kill()
 	return err
 }

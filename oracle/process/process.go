@@ -15,10 +15,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os/exec"
-	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
@@ -69,11 +66,7 @@ type Driver struct {
 	learning   bool        // Open is trying cmd out
 	reportsPID bool        // cmd's server has a process_id in INFO
 
-	closing context.Context // canceled when Close begins, which aborts pending starts
-	close   context.CancelFunc
-
-	mu    sync.Mutex
-	nodes map[*node]struct{}
+	nodes *launch.Group
 
 	hosting        sync.Mutex     // held while choosing or starting a host; acquired before a host's own lock
 	hosts          []*host        // the running hosts
@@ -97,7 +90,7 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 		opt.Binary.Env = []string{"PATH=/usr/bin:/bin", "LC_ALL=C", "TZ=UTC"}
 	}
 	ignoreFileLimitSignal()
-	d := &Driver{opt: opt, nodes: map[*node]struct{}{}}
+	d := &Driver{opt: opt, nodes: launch.NewGroup()}
 	var err error
 	if opt.How == oracle.Command {
 		if d.cmd, err = newCommand(opt.Binary.Argv, opt.Binary.Env); err != nil {
@@ -109,7 +102,6 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if d.run, err = d.openDir(rundir.Open); err != nil {
 		return nil, err
 	}
-	d.closing, d.close = context.WithCancel(context.Background())
 	if d.cmd != nil {
 		if d.scripts, err = d.openDir(rundir.OpenOnDisk); err == nil {
 			err = d.cmd.intercept(d.scripts.Path())
@@ -166,11 +158,7 @@ func (d *Driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, 
 
 // Close implements oracle.Driver.
 func (d *Driver) Close() error {
-	d.close()
-	d.mu.Lock()
-	left := slices.Collect(maps.Keys(d.nodes))
-	d.mu.Unlock()
-	err := launch.EndAll(left, (*node).Stop)
+	err := d.nodes.Close()
 	if d.scripts != nil {
 		// An engine may have made a container after its client was killed.
 		_, sweepErr := family.Sweep(d.run.Path())
@@ -183,56 +171,29 @@ func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error)
 	return launch.Start(spec, func() (*node, error) { return d.startOnce(ctx, spec) })
 }
 
-func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (_ *node, err error) {
-	fail := func(stage string, cause error) error {
-		return &oracle.StartError{Node: spec.Name, Stage: stage, Cause: cause}
-	}
-	ports, err := launch.Reserve(spec)
-	if err != nil {
-		return nil, fail("reserve ports", err)
-	}
-	n := &node{
-		d: d, name: spec.Name, Ports: ports, log: new(oracle.LogBuffer),
-		shared: spec.Shared && d.opt.Hosting != nil, pace: spec.Pace,
-	}
-	n.ops.Lock()
-	defer n.ops.Unlock()
-	defer func() {
-		if err != nil {
-			if stopErr := n.stop(); stopErr != nil {
-				err = errors.Join(err, stopErr)
-			}
-		}
-	}()
-	d.mu.Lock()
-	if d.closing.Err() != nil {
-		d.mu.Unlock()
-		return nil, fail("start", errors.New("the driver is closed"))
-	}
-	d.nodes[n] = struct{}{}
-	d.mu.Unlock()
-	if n.dir, err = d.run.Node(spec.Name); err != nil {
-		return nil, fail("make directory", err)
-	}
-	if n.directives, n.Spare, err = oracle.PlaceBus(spec.Directives); err != nil {
-		return nil, fail("reserve ports", err)
-	}
-	n.conf = d.defaults.Conf(n.Port, n.dir, "", n.directives)
-	if err := launch.Inherit(n.dir, spec.Inherit); err != nil {
-		return nil, fail("copy the files of the earlier node", err)
-	}
-	for name, data := range spec.Files {
-		if err := n.WriteFile(name, data); err != nil {
-			return nil, fail("write "+name, err)
-		}
-	}
-	if err := n.WriteFile(launch.ConfName, []byte(n.conf)); err != nil {
-		return nil, fail("write configuration", err)
-	}
-	if err := n.launch(ctx); err != nil {
+func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
+	n := &node{d: d, shared: spec.Shared && d.opt.Hosting != nil, pace: spec.Pace}
+	n.Ops.Lock()
+	defer n.Ops.Unlock()
+	if err := d.nodes.Add(&n.Node, spec, n.Stop); err != nil {
 		return nil, err
 	}
+	if err := n.start(ctx, spec); err != nil {
+		return nil, errors.Join(err, n.stop())
+	}
 	return n, nil
+}
+
+// start makes the node's directory and starts its first incarnation.
+func (n *node) start(ctx context.Context, spec oracle.NodeSpec) error {
+	dir, err := n.d.run.Node(spec.Name)
+	if err != nil {
+		return n.Failed("make directory", err)
+	}
+	if err := n.Populate(dir, spec, launch.ConfName, n.d.defaults.Conf(n.Port, dir, "", n.Directives)); err != nil {
+		return err
+	}
+	return n.launch(ctx)
 }
 
 // process returns the process to start for a node.
@@ -244,13 +205,6 @@ func (d *Driver) process(place launch.Place) (*exec.Cmd, error) {
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir, cmd.Env = place.Dir, d.opt.Binary.Env
 	return cmd, nil
-}
-
-func filePath(dir, name string) (string, error) {
-	if err := launch.CheckName(name); err != nil {
-		return "", err
-	}
-	return filepath.Join(dir, name), nil
 }
 
 var (

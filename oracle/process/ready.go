@@ -18,7 +18,7 @@ import (
 const readyLine = "Ready to accept connections"
 
 // verify waits until the incarnation is ready, and checks that it is the server that answers on its port.
-func (n *node) verify(ctx context.Context, inc *incarnation, mark int) error {
+func (n *node) verify(ctx context.Context, inc *incarnation) error {
 	await := n.awaitRedis
 	switch {
 	case inc.family != nil:
@@ -26,7 +26,7 @@ func (n *node) verify(ctx context.Context, inc *incarnation, mark int) error {
 	case inc.host == nil:
 		n.record(inc.cmd.Process.Pid)
 	}
-	info, err := await(ctx, inc, mark)
+	info, err := await(ctx, inc)
 	if err != nil {
 		return err
 	}
@@ -38,13 +38,13 @@ func (n *node) verify(ctx context.Context, inc *incarnation, mark int) error {
 
 // record saves the pids so that a later run can kill the processes. Errors are ignored: either the processes have exited, which the caller
 // notices, or the system cannot identify them, which need not stop the run.
-func (n *node) record(pids ...int) { _ = n.d.run.Record(n.dir, pids...) }
+func (n *node) record(pids ...int) { _ = n.d.run.Record(n.Dir(), pids...) }
 
 // awaitRedis waits for readyLine in the log, and then expects Redis's replies.
-func (n *node) awaitRedis(ctx context.Context, inc *incarnation, mark int) (info probe.Info, err error) {
+func (n *node) awaitRedis(ctx context.Context, inc *incarnation) (info probe.Info, err error) {
 	select {
 	case <-inc.done:
-		return info, n.endedEarly(inc, mark)
+		return info, n.endedEarly(inc)
 	case <-ctx.Done():
 		if err = ctx.Err(); errors.Is(err, context.DeadlineExceeded) {
 			err = fmt.Errorf("no line %q in its log: %w", readyLine, err)
@@ -54,7 +54,7 @@ func (n *node) awaitRedis(ctx context.Context, inc *incarnation, mark int) (info
 	}
 	if info, err = probe.Ask(ctx, n.Addr()); err != nil {
 		if inc.hasEnded() {
-			return info, n.endedEarly(inc, mark)
+			return info, n.endedEarly(inc)
 		}
 		return info, n.abandon(inc, "check identity", err)
 	}
@@ -72,18 +72,18 @@ func (n *node) awaitRedis(ctx context.Context, inc *incarnation, mark int) (info
 }
 
 // awaitCommand waits until a user's server answers PING.
-func (n *node) awaitCommand(ctx context.Context, inc *incarnation, mark int) (info probe.Info, err error) {
-	wait := launch.Wait{Addr: n.Addr(), HasPassword: launch.HasPassword(n.directives), Ended: inc.done, Likely: inc.ready}
+func (n *node) awaitCommand(ctx context.Context, inc *incarnation) (info probe.Info, err error) {
+	wait := launch.Wait{Addr: n.Addr(), HasPassword: launch.HasPassword(n.Directives), Ended: inc.done, Likely: inc.ready}
 	if n.d.learning {
 		wait.Progress = n.d.opt.Progress
 	}
 	// Otherwise the server has shown that it listens where it should, and is only slow.
-	if n.d.learning || oracle.SetsPlace(n.directives) {
+	if n.d.learning || oracle.SetsPlace(n.Directives) {
 		wait.Listeners = inc.family.Listeners
 	}
 	switch err := wait.Await(ctx); {
 	case errors.Is(err, launch.ErrEnded):
-		return info, n.endedEarly(inc, mark)
+		return info, n.endedEarly(inc)
 	case err != nil:
 		return info, n.abandon(inc, "wait for readiness", err)
 	}
@@ -103,16 +103,16 @@ func (n *node) awaitCommand(ctx context.Context, inc *incarnation, mark int) (in
 	return info, nil
 }
 
-func (n *node) endedEarly(inc *incarnation, mark int) error {
+func (n *node) endedEarly(inc *incarnation) error {
 	cause := inc.err
 	if inc.err == nil {
 		cause = errors.New("stopped")
 	}
 	// A user's server may have failed on a port of its own choice, and would do so again.
-	if launch.AddressInUse(n.log.Since(mark)) && (!n.d.learning || launch.Occupied(n.Addr(), n.BusAddr())) {
+	if launch.AddressInUse(inc.log()) && (!n.d.learning || launch.Occupied(n.Addr(), n.BusAddr())) {
 		cause = fmt.Errorf("%w: %w", launch.ErrPortTaken, cause)
 	}
-	return &oracle.StartError{Node: n.name, Stage: "wait for readiness", Cause: cause, Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.dir}
+	return &oracle.StartError{Node: n.Name(), Stage: "wait for readiness", Cause: cause, Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.Dir()}
 }
 
 // abandon ends the incarnation and returns the error with the log's last lines.
@@ -125,6 +125,6 @@ func (n *node) abandon(inc *incarnation, stage string, cause error) error {
 
 func (n *node) startError(stage string, cause error) error {
 	return &oracle.StartError{
-		Node: n.name, Stage: stage, Cause: cause, Log: oracle.LogExcerpt(n.log.String()), Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.dir,
+		Node: n.Name(), Stage: stage, Cause: cause, Log: oracle.LogExcerpt(n.log.String()), Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.Dir(),
 	}
 }

@@ -1,6 +1,6 @@
 // Package launch holds what the drivers need to start a server that they know nothing about: the placeholders of its
 // command line, the search for the directives that it accepts, and the wait for its first answer. It also has
-// what the nodes of all drivers share: their ports, and the retries of a start.
+// what the nodes of all drivers share: their ports, their files, and the retries of a start.
 //
 // It starts nothing itself, and assumes no command other than PING.
 package launch

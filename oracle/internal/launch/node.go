@@ -1,11 +1,14 @@
 package launch
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
-	"path/filepath"
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -28,50 +31,119 @@ func Start[N any](spec oracle.NodeSpec, once func() (N, error)) (n N, err error)
 	return n, err
 }
 
-// Ports are the ports that a node holds from its start to its stop.
-type Ports struct {
-	Port  *oracle.Port
-	Spare *oracle.Port // an extra bus port if the case asks for one, or nil
+// Group is the nodes of one driver that have not been stopped.
+type Group struct {
+	// Closing is canceled when Close begins, which aborts pending starts.
+	Closing context.Context
+	cancel  context.CancelFunc
 
-	release func()
+	mu    sync.Mutex
+	stops map[*Node]func() error
 }
 
-// Reserve returns the ports for a spec, without a spare one.
-func Reserve(spec oracle.NodeSpec) (p Ports, err error) {
-	p.Port, p.release, err = spec.Ports()
-	return p, err
+// NewGroup returns an empty group.
+func NewGroup() *Group {
+	g := &Group{stops: map[*Node]func() error{}}
+	g.Closing, g.cancel = context.WithCancel(context.Background())
+	return g
 }
+
+// ErrClosed is the error of a start during or after [Group.Close].
+var ErrClosed = errors.New("the driver is closed")
+
+// Add sets n up for a spec and reserves its ports. Close calls stop, unless [Node.Forget] was called before.
+func (g *Group) Add(n *Node, spec oracle.NodeSpec, stop func() error) (err error) {
+	n.group, n.name = g, spec.Name
+	if n.Port, n.release, err = spec.Ports(); err != nil {
+		return n.Failed("reserve ports", err)
+	}
+	if n.Directives, n.spare, err = oracle.PlaceBus(spec.Directives); err != nil {
+		n.ReleasePorts()
+		return n.Failed("reserve ports", err)
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.Closing.Err() != nil {
+		n.ReleasePorts()
+		return n.Failed("start", ErrClosed)
+	}
+	g.stops[n] = stop
+	return nil
+}
+
+// Close aborts the pending starts and stops all nodes.
+func (g *Group) Close() error {
+	g.cancel()
+	g.mu.Lock()
+	stops := slices.Collect(maps.Values(g.stops))
+	g.mu.Unlock()
+	return EndAll(stops, func(stop func() error) error { return stop() })
+}
+
+// Node is the part of a node that does not depend on how its server runs: its name, its ports and its files.
+type Node struct {
+	Port       *oracle.Port
+	Directives [][2]string // those of the spec, with a port in place of oracle.FreePort
+	Ops        sync.Mutex  // serializes the start, Kill, Restart, Pause, Resume and Stop
+	Stopped    atomic.Bool
+
+	group           *Group
+	name, dir, conf string
+	spare           *oracle.Port // an extra bus port if the case asks for one, or nil
+	release         func()
+}
+
+// Name implements oracle.Node.
+func (n *Node) Name() string { return n.name }
+
+// Conf implements oracle.Node.
+func (n *Node) Conf() string { return n.conf }
+
+// Dir implements oracle.Housed. It is empty before [Node.Populate].
+func (n *Node) Dir() string { return n.dir }
 
 // Addr implements oracle.Node.
-func (p *Ports) Addr() netip.AddrPort { return Loopback(p.Port.Client()) }
+func (n *Node) Addr() netip.AddrPort { return Loopback(n.Port.Client()) }
 
 // BusAddr implements oracle.Node.
-func (p *Ports) BusAddr() netip.AddrPort {
-	if p.Spare != nil {
-		return Loopback(p.Spare.Client())
+func (n *Node) BusAddr() netip.AddrPort {
+	if n.spare != nil {
+		return Loopback(n.spare.Client())
 	}
-	return Loopback(p.Port.Bus())
+	return Loopback(n.Port.Bus())
 }
 
 // ReleasePorts ends the reservations, except for a port that the spec supplied.
-func (p *Ports) ReleasePorts() {
-	p.release()
-	if p.Spare != nil {
-		p.Spare.Release()
+func (n *Node) ReleasePorts() {
+	n.release()
+	if n.spare != nil {
+		n.spare.Release()
 	}
+}
+
+// Forget removes a stopped node from its group.
+func (n *Node) Forget() {
+	n.group.mu.Lock()
+	defer n.group.mu.Unlock()
+	delete(n.group.stops, n)
+}
+
+// Failed describes a start that failed before there was a server.
+func (n *Node) Failed(stage string, cause error) error {
+	return &oracle.StartError{Node: n.name, Stage: stage, Cause: cause}
+}
+
+// CanRestart returns an error if the node was stopped.
+func (n *Node) CanRestart() error {
+	if n.Stopped.Load() {
+		return fmt.Errorf("node %s: cannot restart: the node was stopped for good; only a running or killed node can restart", n.name)
+	}
+	return nil
 }
 
 // Loopback returns the address of a port on 127.0.0.1.
 func Loopback(port uint16) netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port)
-}
-
-// CheckName rejects a file name that is not directly in a node's directory.
-func CheckName(name string) error {
-	if name != filepath.Base(name) || name == "." || name == ".." {
-		return fmt.Errorf("file name %q: want a name without directories", name)
-	}
-	return nil
 }
 
 // EndAll calls end for all items concurrently.
