@@ -38,8 +38,7 @@ func newApt(ctx context.Context, dir string, m mirror) (*apt, error) {
 			return nil, err
 		}
 	}
-	a := &apt{dir: dir, mirror: m}
-	network, err := a.hostNetwork(ctx)
+	network, err := hostNetwork(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -66,17 +65,14 @@ Acquire::Retries "2";
 Acquire::http::Timeout "20";
 Acquire::https::Timeout "20";
 `) + network
-	if err := os.WriteFile(filepath.Join(dir, "apt.conf"), []byte(conf), 0o644); err != nil {
-		return nil, err
-	}
-	if err := os.WriteFile(filepath.Join(dir, "state/status"), nil, 0o644); err != nil {
-		return nil, err
-	}
-	return a, nil
+	return &apt{dir: dir, mirror: m}, errors.Join(
+		os.WriteFile(filepath.Join(dir, "apt.conf"), []byte(conf), 0o644),
+		os.WriteFile(filepath.Join(dir, "state/status"), nil, 0o644),
+	)
 }
 
 // hostNetwork returns the part of the host's apt configuration that says how to reach mirrors and how old their lists may be.
-func (a *apt) hostNetwork(ctx context.Context) (string, error) {
+func hostNetwork(ctx context.Context) (string, error) {
 	out, err := exec.CommandContext(ctx, "apt-config", "dump").Output()
 	if err != nil {
 		return "", fmt.Errorf("apt-config dump: %w", err)
@@ -124,25 +120,24 @@ func onlyErrors(out []byte) []byte {
 	return bytes.Join(errs, []byte("\n"))
 }
 
-// sources names the suites to work on, for packages ("deb") or sources ("deb-src").
-func (a *apt) sources(kind string, suites []string) error {
-	var list strings.Builder
-	for _, s := range suites {
-		opt := ""
-		if _, err := os.Stat(archiveKeyring); err == nil {
-			opt = "[signed-by=" + archiveKeyring + "] "
-		}
-		fmt.Fprintf(&list, "%s %s%s %s main\n", kind, opt, a.mirror.uri, s)
+// fetchLists fetches the suites' lists of packages ("deb") or of sources ("deb-src").
+func (a *apt) fetchLists(ctx context.Context, kind string, suites ...string) error {
+	if exists(archiveKeyring) {
+		kind += " [signed-by=" + archiveKeyring + "]"
 	}
-	return os.WriteFile(filepath.Join(a.dir, "sources.list"), []byte(list.String()), 0o644)
+	var list []byte
+	for _, s := range suites {
+		list = fmt.Appendf(list, "%s %s %s main\n", kind, a.mirror.uri, s)
+	}
+	if err := os.WriteFile(filepath.Join(a.dir, "sources.list"), list, 0o644); err != nil {
+		return err
+	}
+	return a.run(ctx, a.dir, "-q", "update")
 }
 
 // update fetches the lists of the suites and reads them.
 func (a *apt) update(ctx context.Context, suites []string) (*index, error) {
-	if err := a.sources("deb", suites); err != nil {
-		return nil, err
-	}
-	if err := a.run(ctx, a.dir, "-q", "update"); err != nil {
+	if err := a.fetchLists(ctx, "deb", suites...); err != nil {
 		return nil, err
 	}
 	x := newIndex()
@@ -168,27 +163,22 @@ func (a *apt) update(ctx context.Context, suites []string) (*index, error) {
 	return x, nil
 }
 
-// download fetches packages; apt checks their sums against the signed lists.
-func (a *apt) download(ctx context.Context, pkgs []*pkg) (debs []string, err error) {
+// extract leaves it to apt to check the packages' sums against the signed lists.
+func (a *apt) extract(ctx context.Context, pkgs []*pkg, root string) error {
 	dir := filepath.Join(a.dir, "debs")
 	args := []string{"-q", "download"}
 	for _, p := range pkgs {
 		args = append(args, p.Name+"="+p.Version)
 	}
 	if err := a.run(ctx, dir, args...); err != nil {
-		return nil, err
+		return err
 	}
-	debs, err = filepath.Glob(filepath.Join(dir, "*.deb"))
-	if err == nil && len(debs) != len(pkgs) {
-		err = fmt.Errorf("apt-get download: got %d files for %d packages, want one for each", len(debs), len(pkgs))
-	}
-	return debs, err
-}
-
-func (a *apt) extract(ctx context.Context, pkgs []*pkg, root string) error {
-	debs, err := a.download(ctx, pkgs)
+	debs, err := filepath.Glob(filepath.Join(dir, "*.deb"))
 	if err != nil {
 		return err
+	}
+	if len(debs) != len(pkgs) {
+		return fmt.Errorf("apt-get download: got %d files for %d packages, want one for each", len(debs), len(pkgs))
 	}
 	for _, deb := range debs {
 		out, err := exec.CommandContext(ctx, "dpkg", "-x", deb, root).CombinedOutput()

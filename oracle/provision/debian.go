@@ -48,17 +48,8 @@ func tryOrder(w Want) []suite {
 		has := s.holds[w.Product]
 		return has != "" && (oracle.MatchVersion(has, w.Version) || oracle.MatchVersion(w.Version, has))
 	}
-	out := slices.Clone(suites)
-	slices.SortStableFunc(out, func(a, b suite) int {
-		switch {
-		case likely(a) == likely(b):
-			return 0
-		case likely(a):
-			return -1
-		}
-		return 1
-	})
-	return out
+	unlikely := func(s suite) bool { return !likely(s) }
+	return append(slices.DeleteFunc(slices.Clone(suites), unlikely), slices.DeleteFunc(slices.Clone(suites), likely)...)
 }
 
 // Debian returns the server from Debian's packages, downloading and unpacking them into the cache if necessary. Concurrent callers, even in
@@ -71,25 +62,20 @@ func Debian(ctx context.Context, w Want, p Progress) (*Server, error) {
 	if s, err := cached(dir, w); err == nil {
 		return s, nil
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, fmt.Errorf("debian %s: %w", w, err)
-	}
-	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff process to finish downloading a server") })
-	if err != nil {
-		return nil, fmt.Errorf("debian %s: %w", w, err)
-	}
-	defer unlock()
-	s, cacheErr := cached(dir, w)
-	if cacheErr == nil {
-		return s, nil
-	}
-	if bad, ok := errors.AsType[*badRootError](cacheErr); ok {
-		p.say("the unpacked packages in %s are damaged (%v); fetching them again", bad.dir, bad.cause)
-		if err := os.RemoveAll(bad.dir); err != nil {
-			return nil, fmt.Errorf("debian %s: %w", w, err)
+	var s *Server
+	err = withLock(ctx, dir, p, "downloading a server", func(tmp string) (err error) {
+		if s, err = cached(dir, w); err == nil {
+			return nil
 		}
-	}
-	s, err = fetch(ctx, dir, w, p)
+		if bad, ok := errors.AsType[*badRootError](err); ok {
+			p.say("the unpacked packages in %s are damaged (%v); fetching them again", bad.dir, bad.cause)
+			if err := os.RemoveAll(bad.dir); err != nil {
+				return err
+			}
+		}
+		s, err = fetch(ctx, tmp, w, p)
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("debian %s: %w", w, err)
 	}
@@ -113,23 +99,8 @@ type archive interface {
 	extract(ctx context.Context, pkgs []*pkg, root string) error
 }
 
-// fetch tries each suite in turn. The caller holds the lock.
-func fetch(ctx context.Context, dir string, w Want, p Progress) (_ *Server, err error) {
-	// A run that was killed while it held the lock may have left these.
-	stale, err := filepath.Glob(filepath.Join(dir, "tmp-*"))
-	if err != nil {
-		return nil, err
-	}
-	for _, d := range stale {
-		if err := os.RemoveAll(d); err != nil {
-			return nil, err
-		}
-	}
-	tmp, err := os.MkdirTemp(dir, "tmp-")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
+// fetch tries each suite in turn. tmp is the directory of withLock.
+func fetch(ctx context.Context, tmp string, w Want, p Progress) (*Server, error) {
 	m, err := chooseMirror()
 	if err != nil {
 		return nil, err
@@ -151,7 +122,7 @@ func fetch(ctx context.Context, dir string, w Want, p Progress) (_ *Server, err 
 			tried = append(tried, fmt.Sprintf("%s: %v", s.name, err))
 			continue
 		}
-		root := x.newest(w.Product+"-server", w.Version, oracle.MatchVersion)
+		root := x.newest(w.Product+"-server", w.Version)
 		if root == nil {
 			tried = append(tried, s.name+": "+holdings(x, w.Product))
 			continue
@@ -222,30 +193,50 @@ func install(ctx context.Context, a archive, tmp string, w Want, root *pkg, pkgs
 	return load(final)
 }
 
-// lockDir locks the cache. It calls waiting once if another process holds the lock.
-func lockDir(ctx context.Context, dir string, waiting func()) (unlock func(), err error) {
+// withLock locks a directory of the cache, and calls work with an empty temporary directory in it. If another process holds the lock, it
+// waits and tells the user what that process is doing; work must then check whether its result is already there.
+func withLock(ctx context.Context, dir string, p Progress, doing string, work func(tmp string) error) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	defer f.Close()
 	for reported := false; ; reported = true {
-		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		switch {
+		switch err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); {
 		case err == nil:
-			return func() { f.Close() }, nil
+			return inTempDir(dir, work)
 		case err != syscall.EWOULDBLOCK && err != syscall.EINTR:
-			f.Close()
-			return nil, fmt.Errorf("lock %s: %w", f.Name(), err)
+			return fmt.Errorf("lock %s: %w", f.Name(), err)
 		case !reported:
-			waiting()
+			p.say("waiting for another slotdiff process to finish %s", doing)
 		}
 		select {
 		case <-ctx.Done():
-			f.Close()
-			return nil, ctx.Err()
+			return ctx.Err()
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
+}
+
+// inTempDir also removes the temporary directories that a killed run has left in dir. The caller holds the lock.
+func inTempDir(dir string, work func(tmp string) error) error {
+	stale, err := filepath.Glob(filepath.Join(dir, "tmp*"))
+	for _, d := range stale {
+		err = errors.Join(err, os.RemoveAll(d))
+	}
+	tmp := filepath.Join(dir, "tmp-work")
+	if err := errors.Join(err, os.Mkdir(tmp, 0o755)); err != nil {
+		return err
+	}
+	return errors.Join(work(tmp), os.RemoveAll(tmp))
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 // CanFetch returns the mirror that Debian's packages would come from, or why they cannot be fetched. It does not use the network.

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 )
@@ -10,13 +11,7 @@ import (
 func compareDeb(a, b string) int {
 	ea, ua, ra := splitDeb(a)
 	eb, ub, rb := splitDeb(b)
-	if ea != eb {
-		return sign(ea - eb)
-	}
-	if c := compareDebPart(ua, ub); c != 0 {
-		return c
-	}
-	return compareDebPart(ra, rb)
+	return cmp.Or(cmp.Compare(ea, eb), compareDebPart(ua, ub), compareDebPart(ra, rb))
 }
 
 func splitDeb(v string) (epoch int, upstream, revision string) {
@@ -43,18 +38,15 @@ func upstreamVersion(v string) string {
 func compareDebPart(a, b string) int {
 	for a != "" || b != "" {
 		for (a != "" && !digit(a[0])) || (b != "" && !digit(b[0])) {
-			if c := order(a) - order(b); c != 0 {
-				return sign(c)
+			if c := cmp.Compare(order(a), order(b)); c != 0 {
+				return c
 			}
 			a, b = a[1:], b[1:]
 		}
 		var na, nb string
 		na, a = digits(a)
 		nb, b = digits(b)
-		if len(na) != len(nb) {
-			return sign(len(na) - len(nb))
-		}
-		if c := strings.Compare(na, nb); c != 0 {
+		if c := cmp.Or(cmp.Compare(len(na), len(nb)), strings.Compare(na, nb)); c != 0 {
 			return c
 		}
 	}
@@ -79,11 +71,6 @@ func digit(c byte) bool { return c >= '0' && c <= '9' }
 
 // digits splits off the leading number, without its leading zeros.
 func digits(s string) (number, rest string) {
-	i := 0
-	for i < len(s) && digit(s[i]) {
-		i++
-	}
-	return strings.TrimLeft(s[:i], "0"), s[i:]
+	rest = strings.TrimLeft(s, "0123456789")
+	return strings.TrimLeft(s[:len(s)-len(rest)], "0"), rest
 }
-
-func sign(n int) int { return min(1, max(-1, n)) }

@@ -6,14 +6,16 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // pkg is a binary package of one suite.
 type pkg struct {
-	Name, Version, Section, Suite string
-	Filename, SHA256              string   // of the .deb on the mirror
-	Depends                       []string // groups of alternatives, as written
-	Provides                      []string // names only
+	Name, Version, Suite string
+	Filename, SHA256     string   // of the .deb on the mirror
+	Depends              []string // groups of alternatives, as written
+	Provides             []string // names only
 }
 
 // index holds the packages of some suites, by name and by provided name.
@@ -65,8 +67,6 @@ func (x *index) read(r io.Reader, suite string) error {
 			p.Filename = value
 		case "SHA256":
 			p.SHA256 = value
-		case "Section":
-			p.Section = value
 		case "Depends", "Pre-Depends":
 			p.Depends = append(p.Depends, strings.Split(value, ", ")...)
 		case "Provides":
@@ -81,10 +81,10 @@ func (x *index) read(r io.Reader, suite string) error {
 }
 
 // newest returns the newest version of a package that matches an upstream version.
-func (x *index) newest(name, upstream string, match func(have, want string) bool) *pkg {
+func (x *index) newest(name, upstream string) *pkg {
 	var best *pkg
 	for _, p := range x.byName[name] {
-		if match(upstreamVersion(p.Version), upstream) && (best == nil || compareDeb(p.Version, best.Version) > 0) {
+		if oracle.MatchVersion(upstreamVersion(p.Version), upstream) && (best == nil || compareDeb(p.Version, best.Version) > 0) {
 			best = p
 		}
 	}

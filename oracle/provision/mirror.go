@@ -30,7 +30,7 @@ func chooseMirror() (mirror, error) {
 	}
 	if uri := os.Getenv(mirrorVariable); uri != "" {
 		m := mirror{uri: strings.TrimRight(uri, "/"), from: mirrorVariable}
-		if _, err := os.Stat(archiveKeyring); err == nil && haveTools() == nil {
+		if exists(archiveKeyring) && haveTools() == nil {
 			return m, nil
 		}
 		m.direct = true

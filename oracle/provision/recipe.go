@@ -25,42 +25,31 @@ type Recipe struct {
 
 // Build returns the directory that holds the files which the recipe keeps: from the cache, else built from [Source]. Concurrent
 // callers wait for one another.
-func Build(ctx context.Context, w Want, r Recipe, p Progress) (_ string, err error) {
+func Build(ctx context.Context, w Want, r Recipe, p Progress) (string, error) {
 	cache, err := CacheDir()
 	if err != nil {
 		return "", err
 	}
 	dir := filepath.Join(cache, fmt.Sprintf("build_%s_%s_%s_%s", w.Product, w.Version, runtime.GOARCH, r.Name))
 	built := filepath.Join(dir, "built")
-	if _, err := os.Stat(built); err == nil {
+	if exists(built) {
 		return built, nil
 	}
 	source, err := Source(ctx, w, p)
 	if err != nil {
 		return "", err
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
-	}
-	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff process to finish building %s", w) })
-	if err != nil {
-		return "", err
-	}
-	defer unlock()
-	if _, err := os.Stat(built); err == nil {
-		return built, nil
-	}
-	tmp := filepath.Join(dir, "tmp")
-	if err := os.RemoveAll(tmp); err != nil { // a killed run may have left it
-		return "", err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
-	p.say("building %s into the cache; this takes a minute or two, once", w)
-	kept, err := r.build(ctx, source, tmp)
-	if err != nil {
-		return "", fmt.Errorf("build %s: %w", w, err)
-	}
-	return built, os.Rename(kept, built)
+	return built, withLock(ctx, dir, p, "building "+w.String(), func(tmp string) error {
+		if exists(built) {
+			return nil
+		}
+		p.say("building %s into the cache; this takes a minute or two, once", w)
+		kept, err := r.build(ctx, source, tmp)
+		if err != nil {
+			return fmt.Errorf("build %s: %w", w, err)
+		}
+		return os.Rename(kept, built)
+	})
 }
 
 // build builds a copy of source in tmp and returns the directory below tmp that holds the files to keep.

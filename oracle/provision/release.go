@@ -1,8 +1,8 @@
 package provision
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -107,7 +107,7 @@ func (r release) cached() (*Server, error) {
 }
 
 // build downloads, checks and builds the archive into the cache. Concurrent callers wait for one another.
-func (r release) build(ctx context.Context, p Progress) (_ *Server, err error) {
+func (r release) build(ctx context.Context, p Progress) (*Server, error) {
 	if err := CanBuild(Want{"redis", r.version}); err != nil {
 		return nil, err
 	}
@@ -115,40 +115,26 @@ func (r release) build(ctx context.Context, p Progress) (_ *Server, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	unlock, err := lockDir(ctx, dir, func() { p.say("waiting for another slotdiff process to finish building Redis") })
+	err = withLock(ctx, dir, p, "building Redis", func(tmp string) error {
+		if _, err := r.cached(); err == nil {
+			return nil
+		}
+		p.say("downloading the source of redis %s", r.version)
+		archive := filepath.Join(tmp, "archive.tar.gz")
+		if err := download(ctx, cmp.Or(os.Getenv(archiveVariable), r.url), archive, r.sha256); err != nil {
+			return fmt.Errorf("%w; set %s to the URL or path of a copy", err, archiveVariable)
+		}
+		p.say("building redis %s into the cache; this takes a few minutes, once", r.version)
+		built, err := r.compile(ctx, archive)
+		if err != nil {
+			return err
+		}
+		if err := os.Rename(built.Argv[0], filepath.Join(dir, builtName)); err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(dir, digestName), []byte(built.Digest), 0o644)
+	})
 	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	if s, err := r.cached(); err == nil {
-		return s, nil
-	}
-	tmp := filepath.Join(dir, "tmp")
-	if err := errors.Join(os.RemoveAll(tmp), os.Mkdir(tmp, 0o755)); err != nil { // a killed run may have left it
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
-	from := r.url
-	if named := os.Getenv(archiveVariable); named != "" {
-		from = named
-	}
-	p.say("downloading the source of redis %s", r.version)
-	archive := filepath.Join(tmp, "archive.tar.gz")
-	if err := download(ctx, from, archive, r.sha256); err != nil {
-		return nil, fmt.Errorf("%w; set %s to the URL or path of a copy", err, archiveVariable)
-	}
-	p.say("building redis %s into the cache; this takes a few minutes, once", r.version)
-	built, err := r.compile(ctx, archive)
-	if err != nil {
-		return nil, err
-	}
-	if err := os.Rename(built.Argv[0], filepath.Join(dir, builtName)); err != nil {
-		return nil, err
-	}
-	if err := os.WriteFile(filepath.Join(dir, digestName), []byte(built.Digest), 0o644); err != nil {
 		return nil, err
 	}
 	return r.cached()

@@ -19,6 +19,8 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -115,18 +117,10 @@ func (m *manifest) resolveLibraries(root string) error {
 	if m.Loader == "" || err != nil || !strings.HasPrefix(loader, root) {
 		return fmt.Errorf("%s: its loader %q is not among the packages", m.Program, m.Loader)
 	}
-	m.LibraryPath = nil
-	dirs, err := filepath.Glob(filepath.Join(root, "usr/lib/*-linux-gnu*"))
-	if err != nil {
+	if m.LibraryPath, err = fs.Glob(os.DirFS(root), "usr/lib/*-linux-gnu*"); err != nil {
 		return err
 	}
-	for _, d := range append(dirs, filepath.Join(root, "usr/lib")) {
-		rel, err := filepath.Rel(root, d)
-		if err != nil {
-			return err
-		}
-		m.LibraryPath = append(m.LibraryPath, rel)
-	}
+	m.LibraryPath = append(m.LibraryPath, "usr/lib")
 	seen := map[string]bool{}
 	for queue := []string{m.Program}; len(queue) > 0; queue = queue[1:] {
 		f, err := elf.Open(filepath.Join(root, queue[0]))
@@ -143,17 +137,11 @@ func (m *manifest) resolveLibraries(root string) error {
 				continue
 			}
 			seen[lib] = true
-			path := ""
-			for _, d := range m.LibraryPath {
-				if _, err := os.Stat(filepath.Join(root, d, lib)); err == nil {
-					path = filepath.Join(d, lib)
-					break
-				}
-			}
-			if path == "" {
+			i := slices.IndexFunc(m.LibraryPath, func(d string) bool { return exists(filepath.Join(root, d, lib)) })
+			if i < 0 {
 				return fmt.Errorf("%s needs %s, which none of the packages %s provides", queue[0], lib, strings.Join(m.Packages, " "))
 			}
-			queue = append(queue, path)
+			queue = append(queue, filepath.Join(m.LibraryPath[i], lib))
 		}
 	}
 	return nil
@@ -253,40 +241,25 @@ func load(dir string) (*Server, error) {
 // sums returns the checksum of every file below root, and the target of every link.
 func sums(root string) (map[string]string, error) {
 	out := map[string]string{}
-	var files []string
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+	var mu sync.Mutex // guards out
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	err := fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		rel, err := filepath.Rel(root, path)
-		if err != nil {
-			return err
-		}
+		read, prefix := fileutil.Sum, ""
 		if d.Type()&fs.ModeSymlink != 0 {
-			target, err := os.Readlink(path)
-			out[rel] = "-> " + target
-			return err
+			read, prefix = os.Readlink, "-> "
 		}
-		files = append(files, rel)
+		group.Go(func() error {
+			text, err := read(filepath.Join(root, name))
+			mu.Lock()
+			defer mu.Unlock()
+			out[name] = prefix + text
+			return err
+		})
 		return nil
 	})
-	if err != nil {
-		return nil, err
-	}
-	results := make([]string, len(files))
-	errs := make([]error, len(files))
-	var wg sync.WaitGroup
-	gate := make(chan struct{}, runtime.GOMAXPROCS(0))
-	for i, rel := range files {
-		wg.Go(func() {
-			gate <- struct{}{}
-			defer func() { <-gate }()
-			results[i], errs[i] = fileutil.Sum(filepath.Join(root, rel))
-		})
-	}
-	wg.Wait()
-	for i, rel := range files {
-		out[rel] = results[i]
-	}
-	return out, errors.Join(errs...)
+	return out, errors.Join(err, group.Wait())
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -20,29 +19,18 @@ func Source(ctx context.Context, w Want, p Progress) (string, error) {
 		return "", err
 	}
 	dir := filepath.Join(cache, "source_"+w.Product+"_"+w.Version)
-	if _, err := os.Stat(dir); err == nil {
+	if exists(dir) {
 		return dir, nil
 	}
-	if err := os.MkdirAll(cache, 0o755); err != nil {
-		return "", err
-	}
-	unlock, err := lockDir(ctx, cache, func() { p.say("waiting for another slotdiff process to finish downloading a server") })
-	if err != nil {
-		return "", err
-	}
-	defer unlock()
-	if _, err := os.Stat(dir); err == nil {
-		return dir, nil
-	}
-	tmp, err := os.MkdirTemp(cache, "tmp-")
-	if err != nil {
-		return "", err
-	}
-	defer os.RemoveAll(tmp)
-	if err := fetchSource(ctx, tmp, w, p); err != nil {
-		return "", fmt.Errorf("source of %s: %w", w, err)
-	}
-	return dir, os.Rename(filepath.Join(tmp, "source"), dir)
+	return dir, withLock(ctx, cache, p, "downloading a server", func(tmp string) error {
+		if exists(dir) {
+			return nil
+		}
+		if err := fetchSource(ctx, tmp, w, p); err != nil {
+			return fmt.Errorf("source of %s: %w", w, err)
+		}
+		return os.Rename(filepath.Join(tmp, "source"), dir)
+	})
 }
 
 // fetchSource leaves the source in dir/source.
@@ -73,21 +61,14 @@ func fetchSource(ctx context.Context, dir string, w Want, p Progress) error {
 		if err := os.Mkdir(to, 0o755); err != nil {
 			return err
 		}
-		out, err := exec.CommandContext(ctx, "tar", "-xf", tarball, "-C", to, "--strip-components=1").CombinedOutput()
-		if err != nil {
-			return fmt.Errorf("tar: %w%s", err, lastLines(out))
-		}
-		return nil
+		return buildStep(ctx, to, "tar", "-xf", tarball, "--strip-components=1")
 	}
 	return errors.Join(tried...)
 }
 
 // source downloads the upstream tarball from one suite; apt checks its sum against the signed lists.
 func (a *apt) source(ctx context.Context, suite string, w Want) (tarball string, err error) {
-	if err := a.sources("deb-src", []string{suite}); err != nil {
-		return "", err
-	}
-	if err := a.run(ctx, a.dir, "-q", "update"); err != nil {
+	if err := a.fetchLists(ctx, "deb-src", suite); err != nil {
 		return "", err
 	}
 	to := filepath.Join(a.dir, "src-"+suite)

@@ -1,17 +1,15 @@
 package provision
 
 import (
+	"cmp"
 	"errors"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/setuptest"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func TestCompareDeb(t *testing.T) {
@@ -33,7 +31,7 @@ func TestCompareDeb(t *testing.T) {
 	dpkg, _ := exec.LookPath("dpkg")
 	for _, a := range all {
 		for _, b := range all {
-			want := sign(a.rank - b.rank)
+			want := cmp.Compare(a.rank, b.rank)
 			if got := compareDeb(a.v, b.v); got != want {
 				t.Errorf("%s against %s: %d, want %d", a.v, b.v, got, want)
 			}
@@ -77,9 +75,6 @@ func TestFindMirror(t *testing.T) {
 		{"none", nil, ""},
 	} {
 		dir := t.TempDir()
-		if err := os.Mkdir(filepath.Join(dir, "sources.list.d"), 0o755); err != nil {
-			t.Fatal(err)
-		}
 		for name, text := range c.files {
 			setuptest.Write(t, filepath.Join(dir, name), strings.ReplaceAll(text, "ETC", dir))
 		}
@@ -144,7 +139,7 @@ func TestClosure(t *testing.T) {
 		"8.0": "libc6=2.43-7 libgcc-s1=16.2.0-4 libnew=2 libprovider=1 redis-server=5:8.0.6-3 redis-tools=5:8.0.6-3",
 		"8.6": "libc6=2.43-7 libgcc-s1=16.2.0-4 libnew=2 libonly=2 redis-server=5:8.6.3-1 redis-tools=5:8.6.3-1",
 	} {
-		root := x.newest("redis-server", version, oracle.MatchVersion)
+		root := x.newest("redis-server", version)
 		if root == nil {
 			t.Fatalf("no redis-server %s", version)
 		}
@@ -160,10 +155,10 @@ func TestClosure(t *testing.T) {
 			t.Errorf("%s:\ngot  %s\nwant %s", version, strings.Join(got, " "), want)
 		}
 	}
-	if p := x.newest("redis-server", "", oracle.MatchVersion); p == nil || p.Version != "5:8.6.3-1" {
+	if p := x.newest("redis-server", ""); p == nil || p.Version != "5:8.6.3-1" {
 		t.Errorf("newest: %v", p)
 	}
-	if p := x.newest("redis-server", "9", oracle.MatchVersion); p != nil {
+	if p := x.newest("redis-server", "9"); p != nil {
 		t.Errorf("9 is %v", p)
 	}
 	broken := &pkg{Name: "redis-server", Version: "1", Depends: []string{"libabsent (>= 2)"}}
@@ -208,16 +203,12 @@ func TestMergeUsr(t *testing.T) {
 		"lib/x86_64-linux-gnu/libabs.so":     "/usr/lib/x86_64-linux-gnu/libssl.so.3",
 		"usr/lib/x86_64-linux-gnu/libold.so": "/lib/x86_64-linux-gnu/libc.so",
 	}
-	for _, name := range slices.Concat(slices.Collect(maps.Keys(files)), slices.Collect(maps.Keys(links))) {
-		if err := os.MkdirAll(filepath.Join(root, filepath.Dir(name)), 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
 	for name, text := range files {
 		setuptest.Write(t, filepath.Join(root, name), text)
 	}
 	for name, target := range links {
-		if err := os.Symlink(target, filepath.Join(root, name)); err != nil {
+		link := filepath.Join(root, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink(target, link)); err != nil {
 			t.Fatal(err)
 		}
 	}
