@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -55,10 +56,8 @@ func CapabilityNames() []string { return append([]string(nil), capNames[:]...) }
 
 // ParseCapability returns the capability of that name.
 func ParseCapability(name string) (Capabilities, error) {
-	for i, n := range capNames {
-		if n == name {
-			return 1 << i, nil
-		}
+	if i := slices.Index(capNames[:], name); i >= 0 {
+		return 1 << i, nil
 	}
 	return 0, fmt.Errorf("unknown capability %q: want one of %s", name, strings.Join(capNames[:], ", "))
 }

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -59,19 +60,13 @@ func (id Identity) SameSeries(other Identity) bool {
 // AtLeast compares the first two numbers of the version. It returns false if the version is not a dotted number.
 func (id Identity) AtLeast(major, minor int) bool {
 	v, ok := parseVersion(id.Version)
-	if !ok {
-		return false
-	}
-	return v[0] > major || v[0] == major && v[1] >= minor
+	return ok && slices.Compare(v[:], []int{major, minor}) >= 0
 }
 
 // MatchVersion reports whether want is have or a prefix of it: "8.6.3" matches "8", "8.6" and "8.6.3", but not "8.60". Everything matches
 // "".
 func MatchVersion(have, want string) bool {
-	if want == "" || have == want {
-		return true
-	}
-	return strings.HasPrefix(have, want+".")
+	return want == "" || have == want || strings.HasPrefix(have, want+".")
 }
 
 func parseVersion(s string) (v [2]int, ok bool) {

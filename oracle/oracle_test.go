@@ -16,20 +16,16 @@ import (
 	"testing/iotest"
 )
 
-// childEnv makes the test binary reserve ports and wait to be killed.
+// childEnv makes the test binary reserve a port and wait to be killed.
 const childEnv = "SLOTDIFF_TEST_PORTS_CHILD"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(childEnv) != "" {
-		for range 5 {
-			p, err := AcquirePort()
-			if err != nil {
-				fmt.Println("error:", err)
-				os.Exit(1)
-			}
-			fmt.Println(p.Client())
+		p, err := AcquirePort()
+		if err != nil {
+			panic(err)
 		}
-		fmt.Println("held")
+		fmt.Println(p.Client())
 		io.Copy(io.Discard, os.Stdin)
 		os.Exit(0)
 	}
@@ -289,20 +285,11 @@ func TestPortsAcrossProcesses(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	var text []byte
-	for !bytes.Contains(text, []byte("held\n")) {
-		buf := make([]byte, 256)
-		n, err := out.Read(buf)
-		text = append(text, buf[:n]...)
-		if err != nil {
-			t.Fatalf("child: %v after %q", err, text)
-		}
-	}
 	var first int
-	if _, err := fmt.Sscan(string(text), &first); err != nil {
-		t.Fatal(err)
+	if _, err := fmt.Fscan(out, &first); err != nil {
+		t.Fatalf("the child has printed no port: %v", err)
 	}
-	// An allocator of this process that would give the child's first port next.
+	// An allocator of this process that would give the child's port next.
 	next := func() uint16 {
 		var a allocator
 		p, err := a.acquire()

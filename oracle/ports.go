@@ -61,30 +61,8 @@ type allocator struct {
 	taken [PortMax - PortMin + 1]bool
 	freed []freed // quarantined pairs in order of release; their bytes stay locked
 	keeps map[*time.Time]bool
-	clock clock
 
 	avoided [PortMax - PortMin + 1]int // the number of AvoidPorts calls that exclude each port
-}
-
-// clock is an allocator's source of time. The zero value is real time.
-type clock struct {
-	read func() time.Time
-	wait func(time.Duration)
-}
-
-func (c clock) now() time.Time {
-	if c.read == nil {
-		return time.Now()
-	}
-	return c.read()
-}
-
-func (c clock) sleep(d time.Duration) {
-	if c.wait == nil {
-		time.Sleep(d)
-		return
-	}
-	c.wait(d)
 }
 
 // freed is a pair that has been released.
@@ -108,11 +86,11 @@ const (
 
 // acquire waits if every pair is in use or quarantined. That lasts only briefly, and must not fail a case.
 func (a *allocator) acquire() (*Port, error) {
-	for late := a.clock.now().Add(acquireTimeout); ; a.clock.sleep(pollInterval) {
+	for late := time.Now().Add(acquireTimeout); ; time.Sleep(pollInterval) {
 		switch p, err := a.tryAcquire(); {
 		case p != nil || err != nil:
 			return p, err
-		case a.clock.now().After(late):
+		case time.Now().After(late):
 			return nil, fmt.Errorf("ports: no free pair of client and bus ports between %d and %d after waiting %v",
 				PortMin, PortMax, acquireTimeout)
 		}
@@ -148,11 +126,11 @@ func (a *allocator) tryAcquire() (*Port, error) {
 
 // endQuarantine frees up to most pairs that were released at least rest ago, oldest first. It returns how many it freed.
 func (a *allocator) endQuarantine(rest time.Duration, most int) (n int) {
-	for n < most && len(a.freed) > 0 && a.clock.now().Sub(a.freed[0].when) >= rest && !a.kept(a.freed[0].when) {
+	for n < most && len(a.freed) > 0 && time.Since(a.freed[0].when) >= rest && !a.kept(a.freed[0].when) {
 		off := a.freed[0].off
 		a.freed = a.freed[1:]
 		a.taken[off] = false
-		unlockByte(a.lock, int64(off))
+		a.unlock(off)
 		n++
 	}
 	return n
@@ -165,7 +143,7 @@ func (a *allocator) keep() (done func()) {
 	if a.keeps == nil {
 		a.keeps = map[*time.Time]bool{}
 	}
-	since := a.clock.now()
+	since := time.Now()
 	a.keeps[&since] = true
 	return func() {
 		a.mu.Lock()
@@ -210,15 +188,15 @@ func (a *allocator) scan() (*Port, error) {
 		if a.taken[off] || a.avoided[off] > 0 {
 			continue
 		}
-		switch err := lockByte(a.lock, int64(off)); {
-		case errors.Is(err, errLocked):
+		switch err := a.setLock(off, syscall.F_WRLCK); {
+		case errors.Is(err, syscall.EAGAIN), errors.Is(err, syscall.EACCES): // another process has the pair
 			continue
 		case err != nil:
 			return nil, fmt.Errorf("ports: lock %s: %w", a.lock.Name(), err)
 		}
 		client := uint16(PortMin + off)
 		if !portFree(client) || !portFree(client+BusOffset) {
-			unlockByte(a.lock, int64(off))
+			a.unlock(off)
 			continue
 		}
 		a.taken[off] = true
@@ -227,10 +205,21 @@ func (a *allocator) scan() (*Port, error) {
 	return nil, nil
 }
 
+// setLock locks or unlocks one byte of the lock file, without waiting.
+func (a *allocator) setLock(off int, kind int16) error {
+	return syscall.FcntlFlock(a.lock.Fd(), setLockCommand, &syscall.Flock_t{Type: kind, Start: int64(off), Len: 1})
+}
+
+func (a *allocator) unlock(off int) {
+	if err := a.setLock(off, syscall.F_UNLCK); err != nil {
+		panic("oracle: unlock a port: " + err.Error())
+	}
+}
+
 func (a *allocator) release(client uint16) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.freed = append(a.freed, freed{off: int(client) - PortMin, when: a.clock.now()})
+	a.freed = append(a.freed, freed{off: int(client) - PortMin, when: time.Now()})
 }
 
 // UserTempDir returns the user's private directory below os.TempDir, which holds one directory per run. It creates it if necessary.

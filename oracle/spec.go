@@ -121,9 +121,6 @@ func parseSpec(s string) (Spec, error) {
 			}
 			sp.Addrs = append(sp.Addrs, ap)
 		}
-		if len(sp.Addrs) == 0 {
-			return sp, fmt.Errorf("no address given")
-		}
 	case SpecCmd:
 		var err error
 		if sp.Command, err = splitCommand(arg); err != nil {
@@ -155,14 +152,11 @@ func hint(word string) string {
 // parseLoopback accepts only addresses that stay on this machine: slotdiff empties the servers it tests, and must never reach one
 // elsewhere.
 func parseLoopback(s string) (netip.AddrPort, error) {
-	host, port, ok := strings.Cut(s, ":")
-	if i := strings.LastIndexByte(s, ':'); ok && i > 0 {
-		host, port = s[:i], s[i+1:]
+	numeric := s
+	if port, ok := strings.CutPrefix(s, "localhost:"); ok {
+		numeric = "127.0.0.1:" + port
 	}
-	if host == "localhost" {
-		host = "127.0.0.1"
-	}
-	ap, err := netip.ParseAddrPort(host + ":" + port)
+	ap, err := netip.ParseAddrPort(numeric)
 	if err != nil {
 		return ap, fmt.Errorf("the address %q is not HOST:PORT with a numeric host", s)
 	}

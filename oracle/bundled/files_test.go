@@ -1,6 +1,7 @@
 package bundled_test
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -92,9 +93,10 @@ func content(t *testing.T, c *redis.Client) map[string]string {
 			t.Fatal(err)
 		}
 		how := read[kind]
-		v, err := c.Do(t.Context(), append([]any{how[0], k}, how[1:]...)...).Text()
+		reply := c.Do(t.Context(), append([]any{how[0], k}, how[1:]...)...)
+		v, err := reply.Text()
 		if err != nil {
-			raw, err := c.Do(t.Context(), append([]any{how[0], k}, how[1:]...)...).StringSlice()
+			raw, err := reply.StringSlice()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -169,13 +171,8 @@ func TestAppendOnlyFileBothWays(t *testing.T) {
 			left[f] = b
 		}
 		got := content(t, ready(oracletest.Start(t, tc.reader, spec(name+"r", left))))
-		if len(got) != len(want) || len(want) < 6 {
+		if !maps.Equal(got, want) || len(want) < 6 {
 			t.Errorf("%s: read %q, want %q", name, got, want)
-		}
-		for k, v := range want {
-			if got[k] != v {
-				t.Errorf("%s: key %s is %q, want %q", name, k, got[k], v)
-			}
 		}
 	}
 }

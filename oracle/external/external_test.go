@@ -45,10 +45,7 @@ func TestAddresses(t *testing.T) {
 		t.Errorf("capabilities: %s", d.Capabilities())
 	}
 	before := fmt.Sprint(do(t, a.Addr(), "CLUSTER", "MYID"))
-	n, err := d.Start(t.Context(), oracle.NodeSpec{Name: "n", Directives: [][2]string{{"cluster-node-timeout", "1234"}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := oracletest.Start(t, d, oracle.NodeSpec{Name: "n", Directives: [][2]string{{"cluster-node-timeout", "1234"}}})
 	if n.Addr() != a.Addr() || n.BusAddr() != a.BusAddr() {
 		t.Errorf("node at %v, bus %v", n.Addr(), n.BusAddr())
 	}
@@ -77,10 +74,7 @@ func TestAddresses(t *testing.T) {
 			t.Errorf("%v: %v", spec, err)
 		}
 	}
-	second, err := d.Start(t.Context(), oracle.NodeSpec{Name: "m"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	second := oracletest.Start(t, d, oracle.NodeSpec{Name: "m"})
 	var need *oracle.NeedError
 	if _, err := d.Start(t.Context(), oracle.NodeSpec{Name: "o"}); !errors.As(err, &need) || need.Need != oracle.CapMany {
 		t.Errorf("third of two: %v", err)
@@ -141,10 +135,7 @@ func TestAddressOfASmallServer(t *testing.T) {
 	if got := d.Identity().Short(); got != "server" {
 		t.Errorf("identity: %s", got)
 	}
-	n, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := oracletest.Start(t, d, oracle.NodeSpec{})
 	do(t, n.Addr(), "SET", "k", "v")
 	if _, err := external.Open(t.Context(), addrs); err == nil || !strings.Contains(err.Error(), "holds 1 keys") {
 		t.Errorf("with a key: %v", err)
@@ -215,10 +206,7 @@ func TestCommand(t *testing.T) {
 		if id := d.Identity(); id.How != oracle.Command || !strings.Contains(id.Source, name) {
 			t.Errorf("%s: %+v", name, id)
 		}
-		n, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a"})
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
+		n := oracletest.Start(t, d, oracle.NodeSpec{})
 		if got := fmt.Sprint(do(t, n.Addr(), "CONFIG", "GET", "maxmemory")); got != "[maxmemory 80740352]" {
 			t.Errorf("%s: %s", name, got)
 		}

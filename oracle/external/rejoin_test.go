@@ -37,10 +37,7 @@ func TestRejoin(t *testing.T) {
 	timeout := [][2]string{{"cluster-node-timeout", "15000"}}
 	var nodes []oracle.Node
 	for _, relapses := range []bool{true, false} {
-		n, err := d.Start(t.Context(), oracle.NodeSpec{Name: "n", Directives: timeout, Relapses: relapses})
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := oracletest.Start(t, d, oracle.NodeSpec{Name: "n", Directives: timeout, Relapses: relapses})
 		do(t, n.Addr(), "CLUSTER", "ADDSLOTSRANGE", 0, 16383)
 		nodes = append(nodes, n)
 	}

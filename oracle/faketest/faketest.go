@@ -169,13 +169,7 @@ func (n *node) answer(args []string) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	bulk := func(s string) string { return string(resp.AppendBulkString(nil, s)) }
-	list := func(ss []string) string {
-		b := resp.AppendArray(nil, len(ss))
-		for _, s := range ss {
-			b = resp.AppendBulkString(b, s)
-		}
-		return string(b)
-	}
+	list := func(ss []string) string { return string(resp.AppendCommandStrings(nil, ss...)) }
 	switch {
 	case line == "PING":
 		if n.pinged != nil {

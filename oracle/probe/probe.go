@@ -72,11 +72,11 @@ func AskServing(ctx context.Context, addr netip.AddrPort) (Info, error) {
 
 // AskOver is like Ask, but uses the caller's client.
 func AskOver(ctx context.Context, c *redis.Client) (Info, error) {
+	var info Info
 	text, err := c.Info(ctx, "server").Result()
-	if err != nil {
-		return Info{}, fmt.Errorf("INFO server of %s: %w", c.Options().Addr, err)
+	if err == nil {
+		info, err = ParseInfo(text)
 	}
-	info, err := ParseInfo(text)
 	if err != nil {
 		return Info{}, fmt.Errorf("INFO server of %s: %w", c.Options().Addr, err)
 	}

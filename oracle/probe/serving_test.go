@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
@@ -15,16 +16,11 @@ func TestAskServing(t *testing.T) {
 		{"-NOAUTH Authentication required.\r\n", ""}, // INFO says whether that matters
 		{"-LOADING Redis is loading the dataset in memory\r\n", "LOADING"},
 	} {
-		n, err := faketest.New(map[string]string{"PING": c.ping, "INFO SERVER": "$19\r\nredis_version:8.6.3\r\n"}).Start(t.Context(), oracle.NodeSpec{Name: "a"})
-		if err != nil {
-			t.Fatal(err)
-		}
+		d := faketest.New(map[string]string{"PING": c.ping, "INFO SERVER": "$19\r\nredis_version:8.6.3\r\n"})
+		n := oracletest.Start(t, d, oracle.NodeSpec{})
 		info, err := probe.AskServing(t.Context(), n.Addr())
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("PING %q: %+v, %v; want the error %q", c.ping, info, err, c.want)
-		}
-		if err := n.Stop(); err != nil {
-			t.Error(err)
 		}
 	}
 }

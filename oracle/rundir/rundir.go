@@ -8,11 +8,13 @@
 package rundir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -39,63 +41,47 @@ type Dir struct {
 // Open removes the leftovers of dead runs, which swept lists, and creates a directory for servers to work in. It uses a memory file system
 // if there is room, because servers wait for fsync, which is slow on a busy disk.
 func Open() (d *Dir, swept []string, err error) {
-	disk, err := oracle.UserTempDir()
-	if err != nil {
-		return nil, nil, fmt.Errorf("run directory: %w", err)
+	if memory, ok := oracle.UserMemoryDir(); ok {
+		return open(memory)
 	}
-	memory, ok := oracle.UserMemoryDir()
-	if !ok {
-		return open(disk)
-	}
-	// An earlier run may have used the disk for lack of memory.
-	swept, err = sweepAll(disk)
-	if err != nil {
-		return nil, swept, err
-	}
-	d, more, err := open(memory)
-	return d, append(swept, more...), err
+	return OpenOnDisk()
 }
 
 // OpenOnDisk is like Open, but programs can be executed from the directory.
-func OpenOnDisk() (d *Dir, swept []string, err error) {
-	base, err := oracle.UserTempDir()
-	if err != nil {
-		return nil, nil, fmt.Errorf("run directory: %w", err)
-	}
-	return open(base)
-}
+func OpenOnDisk() (d *Dir, swept []string, err error) { return open("") }
 
-// sweepAll calls sweep under the lock that excludes other runs.
-func sweepAll(base string) (swept []string, err error) {
-	gate, err := lockFile(filepath.Join(base, "runs.lock"), true)
+// open creates a directory below memory or, if that is empty, on disk. It always sweeps the disk, which an earlier run may have used for
+// lack of memory.
+func open(memory string) (d *Dir, swept []string, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("run directory: %w", err)
+		}
+	}()
+	disk, err := oracle.UserTempDir()
 	if err != nil {
-		return nil, fmt.Errorf("run directory: %w", err)
+		return nil, nil, err
 	}
-	defer gate.Close()
-	if swept, err = sweep(base); err != nil {
-		return swept, fmt.Errorf("run directory: sweep: %w", err)
-	}
-	return swept, nil
-}
-
-func open(base string) (d *Dir, swept []string, err error) {
-	// Only one run at a time sweeps or creates a directory, so that a new one is never seen before it is locked.
-	gate, err := lockFile(filepath.Join(base, "runs.lock"), true)
-	if err != nil {
-		return nil, nil, fmt.Errorf("run directory: %w", err)
-	}
-	defer gate.Close()
-	swept, err = sweep(base)
-	if err != nil {
-		return nil, swept, fmt.Errorf("run directory: sweep: %w", err)
+	base := cmp.Or(memory, disk)
+	for _, dir := range slices.Compact([]string{disk, base}) {
+		// Only one run at a time sweeps or creates a directory, so that a new one is never seen before it is locked.
+		gate, err := lockFile(filepath.Join(dir, "runs.lock"), true)
+		if err != nil {
+			return nil, swept, err
+		}
+		defer gate.Close()
+		more, err := sweep(dir)
+		if swept = append(swept, more...); err != nil {
+			return nil, swept, fmt.Errorf("sweep: %w", err)
+		}
 	}
 	path := filepath.Join(base, fmt.Sprintf("%s%d-%06x", prefix, os.Getpid(), rand.IntN(1<<24)))
 	if err := os.Mkdir(path, 0o700); err != nil {
-		return nil, swept, fmt.Errorf("run directory: %w", err)
+		return nil, swept, err
 	}
 	lock, err := lockFile(filepath.Join(path, lockName), false)
 	if err != nil {
-		return nil, swept, errors.Join(fmt.Errorf("run directory: %w", err), os.RemoveAll(path))
+		return nil, swept, errors.Join(err, os.RemoveAll(path))
 	}
 	return &Dir{path: path, lock: lock, seen: map[string]int{}}, swept, nil
 }
@@ -140,11 +126,7 @@ func (d *Dir) Record(dir string, pids ...int) error {
 
 // Remove removes a node's directory and its record.
 func (d *Dir) Remove(dir string) error {
-	err := os.Remove(dir + pidExt)
-	if errors.Is(err, os.ErrNotExist) {
-		err = nil
-	}
-	return errors.Join(err, os.RemoveAll(dir))
+	return errors.Join(os.RemoveAll(dir+pidExt), os.RemoveAll(dir))
 }
 
 // Close removes the directory and releases the lock. It is idempotent.

@@ -2,6 +2,7 @@ package rundir
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -11,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // childEnv makes the test binary a run that starts a program, records it as the
@@ -97,14 +100,21 @@ func gone(t *testing.T, pid int) bool {
 	return false
 }
 
+// mustOpen opens a directory that is closed at the end of the test. A test that closes it earlier also shows that Close is idempotent.
+func mustOpen(t *testing.T) (*Dir, []string) {
+	t.Helper()
+	d, swept, err := Open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return setuptest.CloseAtEnd(t, d), swept
+}
+
 func TestSweepAfterSIGKILL(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	run, path, pid := startChild(t, "own")
 
-	other, swept, err := Open()
-	if err != nil {
-		t.Fatal(err)
-	}
+	other, swept := mustOpen(t)
 	if _, err := os.Stat(path); err != nil || len(swept) > 0 {
 		t.Fatalf("a run that lives was swept: %v, %q", err, swept)
 	}
@@ -112,10 +122,7 @@ func TestSweepAfterSIGKILL(t *testing.T) {
 		t.Fatal(err)
 	}
 	run.Wait()
-	d, swept, err := Open()
-	if err != nil {
-		t.Fatal(err)
-	}
+	d, swept := mustOpen(t)
 	if _, err := os.Stat(path); !os.IsNotExist(err) {
 		t.Errorf("the dead run's directory is left: %v", err)
 	}
@@ -128,13 +135,8 @@ func TestSweepAfterSIGKILL(t *testing.T) {
 	if _, err := os.Stat(other.Path()); err != nil {
 		t.Errorf("a living run of this process was swept: %v", err)
 	}
-	for _, d := range []*Dir{d, other} {
-		if err := d.Close(); err != nil {
-			t.Error(err)
-		}
-		if err := d.Close(); err != nil {
-			t.Error("second Close:", err)
-		}
+	if err := errors.Join(d.Close(), other.Close()); err != nil {
+		t.Error(err)
 	}
 	left, err := filepath.Glob(filepath.Join(os.TempDir(), "slotdiff-*", prefix+"*"))
 	if err != nil || len(left) > 0 {
@@ -147,11 +149,7 @@ func TestSweepSparesOtherProcesses(t *testing.T) {
 	run, path, pid := startChild(t, "stranger")
 	run.Process.Kill()
 	run.Wait()
-	d, _, err := Open()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer d.Close()
+	mustOpen(t)
 	if _, err := os.Stat(path); !os.IsNotExist(err) {
 		t.Errorf("the dead run's directory is left: %v", err)
 	}
@@ -201,11 +199,7 @@ func TestProcessIdentity(t *testing.T) {
 
 func TestNodeNames(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	d, _, err := Open()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer d.Close()
+	d, _ := mustOpen(t)
 	a, err := d.Node("a")
 	b, err2 := d.Node("a")
 	if err != nil || err2 != nil || a == b {
