@@ -45,7 +45,7 @@ func writeHandmade(dir string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", h.name, err)
 		}
-		if err := (capture{name: h.name, how: h.how, frame: frame}).write(dir, "handmade"); err != nil {
+		if err := write(dir, h.name, "handmade", h.how, frame); err != nil {
 			return err
 		}
 	}

@@ -49,15 +49,8 @@ func run(redis, out, only string) (err error) {
 		if only != "" && only != s.name {
 			continue
 		}
-		captures, err := runScene(ctx, driver, s)
-		if err != nil {
+		if err := runScene(ctx, driver, out, s); err != nil {
 			return fmt.Errorf("scene %s: %w", s.name, err)
-		}
-		for _, c := range captures {
-			if err := c.write(out, "redis "+driver.Identity().Version); err != nil {
-				return err
-			}
-			fmt.Printf("%-24s %5d bytes  %s\n", c.name, len(c.frame), c.how)
 		}
 	}
 	return writeHandmade(out)

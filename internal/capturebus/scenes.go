@@ -2,6 +2,7 @@ package main
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -129,7 +130,7 @@ func publish(s *stage) {
 		func(h *bus.Packet, _ *bus.Ping) bool { return h.Flags.Has(bus.FlagMigrateTo) }),
 		"Redis is a master with a replica")
 
-	a.until("state ok", func(info string) bool { return len(info) > 16 && info[:16] == "cluster_state:ok" }, "CLUSTER", "INFO")
+	a.until("state ok", func(info string) bool { return strings.HasPrefix(info, "cluster_state:ok") }, "CLUSTER", "INFO")
 	a.do("PUBLISH", "news", "hello")
 	s.capture("publish", s.await(r, bus.TypePublish, puppet.In, nil), "PUBLISH news hello")
 	a.do("SPUBLISH", "news", "hello shard")

@@ -26,26 +26,19 @@ type scene struct {
 // failure is the panic value of a script; runScene turns it into an error.
 type failure struct{ error }
 
-// stage holds the real nodes, puppets and captures of one scene.
+// stage holds the real nodes and puppets of one scene.
 type stage struct {
-	ctx      context.Context
-	driver   oracle.Driver
-	closers  []func() error
-	captures []capture
-}
-
-// capture is one packet for the fixtures.
-type capture struct {
-	name  string
-	how   string
-	frame []byte
+	ctx     context.Context
+	driver  oracle.Driver
+	dir     string // receives the fixtures
+	closers []func() error
 }
 
 // runScene runs a scene and cleans up after it.
-func runScene(ctx context.Context, driver oracle.Driver, s scene) (captures []capture, err error) {
+func runScene(ctx context.Context, driver oracle.Driver, dir string, s scene) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, sceneTime)
 	defer cancel()
-	st := &stage{ctx: ctx, driver: driver}
+	st := &stage{ctx: ctx, driver: driver, dir: dir}
 	defer func() {
 		for _, end := range slices.Backward(st.closers) {
 			err = cmp.Or(err, end())
@@ -61,7 +54,7 @@ func runScene(ctx context.Context, driver oracle.Driver, s scene) (captures []ca
 		}
 	}()
 	s.script(st)
-	return st.captures, nil
+	return nil
 }
 
 func (s *stage) fail(format string, args ...any) { panic(failure{fmt.Errorf(format, args...)}) }
@@ -72,9 +65,10 @@ func (s *stage) must(err error) {
 	}
 }
 
-// capture stores a frame under a name, with how Redis was made to send it.
+// capture saves a frame under a name, with how Redis was made to send it.
 func (s *stage) capture(name string, frame []byte, how string) {
-	s.captures = append(s.captures, capture{name: name, how: how, frame: frame})
+	s.must(write(s.dir, name, "redis "+s.driver.Identity().Version, how, frame))
+	fmt.Printf("%-24s %5d bytes  %s\n", name, len(frame), how)
 }
 
 // server is a real node with one client connection.
@@ -192,27 +186,23 @@ func (s *stage) await(p *puppet.Puppet, t bus.Type, link string, want func(*bus.
 func (s *stage) ask(p *puppet.Puppet, n *server, want func(*bus.Packet, *bus.Ping) bool) []byte {
 	for {
 		s.send(p, n, []string{"PING"})
-		good := false
-		frame := s.await(p, bus.TypePong, puppet.Out, func(h *bus.Packet, b *bus.Ping) bool {
-			good = want(h, b)
-			return true
-		})
-		if good {
+		frame := s.await(p, bus.TypePong, puppet.Out, nil)
+		if pkt, _ := bus.Parse(frame); want(pkt, pkt.Body.(*bus.Ping)) { // await has parsed it before
 			return frame
 		}
 	}
 }
 
-// write puts the capture into two files of dir.
-func (c capture) write(dir, source string) error {
+// write saves a frame as two files in dir.
+func write(dir, name, source, how string, frame []byte) error {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "# source: %s\n# how: %s\n", source, c.how)
-	for line := range slices.Chunk(c.frame, 32) {
+	fmt.Fprintf(&b, "# source: %s\n# how: %s\n", source, how)
+	for line := range slices.Chunk(frame, 32) {
 		fmt.Fprintf(&b, "%x\n", line)
 	}
-	base := filepath.Join(dir, c.name)
+	base := filepath.Join(dir, name)
 	if err := os.WriteFile(base+".hex", b.Bytes(), 0o644); err != nil {
 		return err
 	}
-	return os.WriteFile(base+".txt", []byte(bus.FrameText(c.frame)), 0o644)
+	return os.WriteFile(base+".txt", []byte(bus.FrameText(frame)), 0o644)
 }

@@ -76,14 +76,12 @@ func captureGetKeys(ctx context.Context, c *redis.Client, infos []commands.Info)
 		case len(reply) == 0:
 			b.WriteString("(none)\n")
 		default:
-			for i, e := range reply {
-				if i > 0 {
-					b.WriteByte(' ')
-				}
+			var keys []string
+			for _, e := range reply {
 				p := e.([]any)
-				fmt.Fprintf(&b, "%s:%s", commands.JoinArgs([]string{p[0].(string)}), strings.Join(texts(p[1]), "+"))
+				keys = append(keys, commands.JoinArgs([]string{p[0].(string)})+":"+strings.Join(decode[[]string](p[1]), "+"))
 			}
-			b.WriteByte('\n')
+			fmt.Fprintln(&b, strings.Join(keys, " "))
 		}
 	}
 	return b.Bytes(), nil
@@ -98,13 +96,10 @@ func vectors(infos []commands.Info) [][]string {
 			continue
 		}
 		head := strings.Split(in.Name, "|")
-		min := in.Arity
-		if min < 0 {
-			min = -min
-		}
-		lens := []int{min, min + 1, min + 2, min + 3}
+		fewest := max(in.Arity, -in.Arity)
+		lens := []int{fewest, fewest + 1, fewest + 2, fewest + 3}
 		if in.Arity > 0 {
-			lens = []int{min, min + 1}
+			lens = lens[:2]
 		}
 		for _, n := range lens {
 			plain := slices.Clone(head)

@@ -10,6 +10,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -38,15 +39,16 @@ func main() {
 func run(ctx context.Context, addr, out string) error {
 	c := redis.NewClient(&redis.Options{Addr: addr, Protocol: 3, DisableIdentity: true})
 	defer c.Close()
-	version, err := serverVersion(ctx, c)
-	if err != nil {
-		return err
+	info := c.InfoMap(ctx, "server")
+	version := info.Item("Server", "redis_version")
+	if version == "" {
+		return cmp.Or(info.Err(), fmt.Errorf("INFO of %s names no redis_version", addr))
 	}
 	infos, err := captureInfos(ctx, c)
 	if err != nil {
 		return err
 	}
-	docs, err := captureDocs(ctx, c)
+	docs, err := c.Do(ctx, "COMMAND", "DOCS").Result()
 	if err != nil {
 		return err
 	}
@@ -60,8 +62,8 @@ func run(ctx context.Context, addr, out string) error {
 	}
 	for name, b := range map[string][]byte{
 		"VERSION":     []byte(version + "\n"),
-		"table.jsonl": infos2lines(infos),
-		"docs.jsonl":  docs,
+		"table.jsonl": jsonLines(infos),
+		"docs.jsonl":  jsonLines(flattenDocs(decode[map[string]doc](docs))),
 		"help.txt":    help,
 		"getkeys.txt": keys,
 	} {
@@ -72,34 +74,46 @@ func run(ctx context.Context, addr, out string) error {
 	return nil
 }
 
-func serverVersion(ctx context.Context, c *redis.Client) (string, error) {
-	info, err := c.Info(ctx, "server").Result()
-	if err != nil {
-		return "", err
-	}
-	for line := range strings.SplitSeq(info, "\r\n") {
-		if v, ok := strings.CutPrefix(line, "redis_version:"); ok {
-			return v, nil
-		}
-	}
-	return "", fmt.Errorf("INFO of %s names no redis_version", c.Options().Addr)
-}
-
-func infos2lines(infos []commands.Info) []byte {
+// jsonLines writes one line for each value, without escaping <, > and &.
+func jsonLines[T any](values []T) []byte {
 	var b bytes.Buffer
-	for i := range infos {
-		writeLine(&b, &infos[i])
+	enc := json.NewEncoder(&b)
+	enc.SetEscapeHTML(false)
+	for _, v := range values {
+		if err := enc.Encode(v); err != nil {
+			panic(err) // our own types always encode
+		}
 	}
 	return b.Bytes()
 }
 
-// writeLine writes v as one JSON line without escaping <, > and &.
-func writeLine(b *bytes.Buffer, v any) {
-	enc := json.NewEncoder(b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
-		panic(err) // our own types always encode
+// decode fills a struct from a RESP3 map, whose keys are the struct's JSON names. Like the type assertions here, it panics if Redis's reply
+// has another shape.
+func decode[T any](reply any) (v T) {
+	text, err := json.Marshal(withStringKeys(reply))
+	if err == nil {
+		err = json.Unmarshal(text, &v)
 	}
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func withStringKeys(reply any) any {
+	switch reply := reply.(type) {
+	case map[any]any:
+		m := map[string]any{}
+		for key, v := range reply {
+			m[key.(string)] = withStringKeys(v)
+		}
+		return m
+	case []any:
+		for i, v := range reply {
+			reply[i] = withStringKeys(v)
+		}
+	}
+	return reply
 }
 
 func captureInfos(ctx context.Context, c *redis.Client) ([]commands.Info, error) {
@@ -120,12 +134,12 @@ func appendInfo(infos []commands.Info, e []any) []commands.Info {
 	in := commands.Info{
 		Name:       e[0].(string),
 		Arity:      int(e[1].(int64)),
-		Flags:      texts(e[2]),
+		Flags:      decode[[]string](e[2]),
 		FirstKey:   int(e[3].(int64)),
 		LastKey:    int(e[4].(int64)),
 		KeyStep:    int(e[5].(int64)),
-		Categories: texts(e[6]),
-		Tips:       texts(e[7]),
+		Categories: decode[[]string](e[6]),
+		Tips:       decode[[]string](e[7]),
 	}
 	for _, s := range e[8].([]any) {
 		in.KeySpecs = append(in.KeySpecs, keySpec(s.(map[any]any)))
@@ -139,104 +153,29 @@ func appendInfo(infos []commands.Info, e []any) []commands.Info {
 	return infos
 }
 
+// keySpec flattens a key spec. The fields of its two searches have different names.
 func keySpec(m map[any]any) commands.KeySpec {
-	s := commands.KeySpec{Flags: texts(m["flags"])}
-	s.Notes, _ = m["notes"].(string)
-	bs := m["begin_search"].(map[any]any)
-	s.BeginSearch = bs["type"].(string)
-	spec := bs["spec"].(map[any]any)
-	switch s.BeginSearch {
-	case "index":
-		s.Index = integer(spec["index"])
-	case "keyword":
-		s.Keyword = spec["keyword"].(string)
-		s.StartFrom = integer(spec["startfrom"])
-	}
-	fk := m["find_keys"].(map[any]any)
-	s.FindKeys = fk["type"].(string)
-	spec = fk["spec"].(map[any]any)
-	switch s.FindKeys {
-	case "range":
-		s.LastKey, s.KeyStep, s.Limit = integer(spec["lastkey"]), integer(spec["keystep"]), integer(spec["limit"])
-	case "keynum":
-		s.KeyNumIdx, s.FirstKey, s.KeyStep = integer(spec["keynumidx"]), integer(spec["firstkey"]), integer(spec["keystep"])
-	}
-	return s
+	begin, find := m["begin_search"].(map[any]any), m["find_keys"].(map[any]any)
+	m["begin"], m["find"] = begin["type"], find["type"]
+	maps.Copy(m, begin["spec"].(map[any]any))
+	maps.Copy(m, find["spec"].(map[any]any))
+	return decode[commands.KeySpec](m)
 }
 
-func integer(v any) int { return int(v.(int64)) }
-
-func texts(v any) []string {
-	var out []string
-	for _, e := range v.([]any) {
-		out = append(out, e.(string))
-	}
-	return out
+// doc is an entry of COMMAND DOCS, which lists them by name.
+type doc struct {
+	commands.Doc
+	Subcommands map[string]doc
 }
 
-func captureDocs(ctx context.Context, c *redis.Client) ([]byte, error) {
-	reply, err := c.Do(ctx, "COMMAND", "DOCS").Result()
-	if err != nil {
-		return nil, err
+// flattenDocs returns the commands and subcommands, sorted by name.
+func flattenDocs(docs map[string]doc) (list []commands.Doc) {
+	for name, d := range docs {
+		d.Name = name
+		list = append(append(list, d.Doc), flattenDocs(d.Subcommands)...)
 	}
-	docs := map[string]commands.Doc{}
-	collectDocs(docs, reply.(map[any]any))
-	var b bytes.Buffer
-	for _, n := range slices.Sorted(maps.Keys(docs)) {
-		writeLine(&b, docs[n])
-	}
-	return b.Bytes(), nil
-}
-
-func collectDocs(docs map[string]commands.Doc, m map[any]any) {
-	for name, v := range m {
-		dm := v.(map[any]any)
-		d := commands.Doc{Name: name.(string)}
-		d.Summary, _ = dm["summary"].(string)
-		d.Since, _ = dm["since"].(string)
-		d.Group, _ = dm["group"].(string)
-		d.Complexity, _ = dm["complexity"].(string)
-		d.DeprecatedSince, _ = dm["deprecated_since"].(string)
-		d.ReplacedBy, _ = dm["replaced_by"].(string)
-		if f, ok := dm["doc_flags"]; ok {
-			d.DocFlags = texts(f)
-		}
-		if h, ok := dm["history"].([]any); ok {
-			for _, e := range h {
-				d.History = append(d.History, [2]string{e.([]any)[0].(string), e.([]any)[1].(string)})
-			}
-		}
-		d.Arguments = docArgs(dm["arguments"])
-		docs[d.Name] = d
-		if subs, ok := dm["subcommands"].(map[any]any); ok {
-			collectDocs(docs, subs)
-		}
-	}
-}
-
-func docArgs(v any) []commands.Arg {
-	list, _ := v.([]any)
-	var out []commands.Arg
-	for _, e := range list {
-		m := e.(map[any]any)
-		a := commands.Arg{Name: m["name"].(string), Type: m["type"].(string)}
-		a.DisplayText, _ = m["display_text"].(string)
-		if i, ok := m["key_spec_index"].(int64); ok {
-			a.KeySpecIndex = new(int(i))
-		}
-		if t, ok := m["token"].(string); ok {
-			a.Token = &t
-		}
-		a.Summary, _ = m["summary"].(string)
-		a.Since, _ = m["since"].(string)
-		a.DeprecatedSince, _ = m["deprecated_since"].(string)
-		if f, ok := m["flags"]; ok {
-			a.Flags = texts(f)
-		}
-		a.Arguments = docArgs(m["arguments"])
-		out = append(out, a)
-	}
-	return out
+	slices.SortFunc(list, func(a, b commands.Doc) int { return strings.Compare(a.Name, b.Name) })
+	return list
 }
 
 // captureHelp records X HELP of every container: a line "# X", then its lines.

@@ -10,12 +10,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -70,10 +70,7 @@ func run(ctx context.Context, addr, out string) error {
 			return err
 		}
 	}
-	if err := c.Do(ctx, "PEXPIREAT", "int8", "33000000000000").Err(); err != nil {
-		return err
-	}
-	if err := c.Save(ctx).Err(); err != nil {
+	if err := errors.Join(c.Do(ctx, "PEXPIREAT", "int8", "33000000000000").Err(), c.Save(ctx).Err()); err != nil {
 		return err
 	}
 	dir, err := c.ConfigGet(ctx, "dir").Result()
@@ -91,44 +88,24 @@ func run(ctx context.Context, addr, out string) error {
 }
 
 // read fills in the record from the server.
-func (r *record) read(ctx context.Context, c *redis.Client) error {
-	dump, err := c.Dump(ctx, r.Name).Result()
-	if err != nil {
+func (r *record) read(ctx context.Context, c *redis.Client) (err error) {
+	dump, encoding, kind := c.Dump(ctx, r.Name), c.ObjectEncoding(ctx, r.Name), c.Type(ctx, r.Name)
+	if err := errors.Join(dump.Err(), encoding.Err(), kind.Err()); err != nil {
 		return err
 	}
-	r.Dump = []byte(dump)
-	if r.Encoding, err = c.ObjectEncoding(ctx, r.Name).Result(); err != nil {
-		return err
-	}
-	kind, err := c.Type(ctx, r.Name).Result()
-	if err != nil {
-		return err
-	}
-	if kind == "string" {
-		s, err := c.Get(ctx, r.Name).Result()
-		r.Content = []string{s}
-		return err
-	}
-	ask := map[string][]any{
-		"list": {"LRANGE", r.Name, 0, -1}, "set": {"SMEMBERS", r.Name}, "hash": {"HGETALL", r.Name},
+	r.Dump, r.Encoding = []byte(dump.Val()), encoding.Val()
+	reply := c.Do(ctx, map[string][]any{
+		"string": {"GET", r.Name}, "list": {"LRANGE", r.Name, 0, -1}, "set": {"SMEMBERS", r.Name}, "hash": {"HGETALL", r.Name},
 		"zset": {"ZRANGE", r.Name, 0, -1, "WITHSCORES"}, "stream": {"XLEN", r.Name},
-	}[kind]
-	reply := c.Do(ctx, ask...)
-	if kind == "stream" {
-		n, err := reply.Int()
-		r.Content = []string{fmt.Sprint(n)}
-		return err
-	}
-	if r.Content, err = reply.StringSlice(); err != nil {
-		return err
-	}
-	switch kind {
+	}[kind.Val()]...)
+	r.Content, err = reply.StringSlice()
+	switch kind.Val() {
+	case "string", "stream":
+		r.Content, err = []string{fmt.Sprint(reply.Val())}, reply.Err()
 	case "set":
 		slices.Sort(r.Content)
 	case "hash":
-		pairs := slices.Collect(slices.Chunk(r.Content, 2))
-		slices.SortFunc(pairs, func(a, b []string) int { return strings.Compare(a[0], b[0]) })
-		r.Content = slices.Concat(pairs...)
+		r.Content = slices.Concat(slices.SortedFunc(slices.Chunk(r.Content, 2), slices.Compare)...)
 	}
-	return nil
+	return err
 }

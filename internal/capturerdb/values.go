@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -57,10 +59,8 @@ func values() []value {
 		of("zset", words("ZADD 1 a 1.5 b -inf c +inf d 3e100 e 0.1 f -7 g 4611686018427387904 h")),
 		of("zset_skiplist", []string{"ZADD", "1", long, "2.25", "b", "-inf", "c", "-0", "zero"}),
 		of("stream", words("XADD 1-1 f v g w"), words("XADD 2-1 f v2 g w2"), words("XADD 3-0 other 1"), words("XDEL 2-1")),
+		of("stream_group", words("XADD 1-1 f v"), words("XADD 1-2 f v"), words("XADD IDMP p1 i1 * f idempotent")),
 	}
-	group := of("stream_group", words("XADD 1-1 f v"), words("XADD 1-2 f v"))
-	group.commands = append(group.commands, words("XADD IDMP p1 i1 * f idempotent"))
-	list = append(list, group)
 	return append(list, older()...)
 }
 
@@ -80,34 +80,22 @@ func older() []value {
 		}
 		return b
 	}
-	decimal := append([]byte{3, 3}, text("a")...)
-	decimal = append(append(decimal, 3), "2.5"...)
-	decimal = append(append(decimal, text("b")...), 254)
-	decimal = append(append(decimal, text("c")...), 255)
-	binaryScore := append([]byte{5, 1}, text("a")...)
-	binaryScore = binary.LittleEndian.AppendUint64(binaryScore, math.Float64bits(2.5))
-	quick := append([]byte{14, 2}, text(string(ziplist(numbers)))...)
-	quick = append(quick, text(string(ziplist([]string{long, "end"})))...)
-	var out []value
-	for _, o := range []struct {
-		name string
-		body []byte
-	}{
-		{"old_list", plain(1, 3, "a", "b", "1")},
-		{"old_set", plain(2, 3, "a", "b", "1")},
-		{"old_zset_decimal", decimal},
-		{"old_hash", plain(4, 2, pair...)},
-		{"old_zset_binary", binaryScore},
-		{"old_hash_zipmap", append([]byte{9}, text(string(zipmap(pair)))...)},
-		{"old_list_ziplist", append([]byte{10}, text(string(ziplist(numbers)))...)},
-		{"old_zset_ziplist", append([]byte{12}, text(string(ziplist(scores)))...)},
-		{"old_hash_ziplist", append([]byte{13}, text(string(ziplist(pair)))...)},
-		{"old_quicklist", quick},
-	} {
+	old := func(name string, body ...[]byte) value {
 		// The footer is RDB version 6 and a zero checksum, which disables the check.
-		out = append(out, value{name: o.name, old: append(o.body, 6, 0, 0, 0, 0, 0, 0, 0, 0, 0)})
+		return value{name: name, old: append(slices.Concat(body...), 6, 0, 0, 0, 0, 0, 0, 0, 0, 0)}
 	}
-	return out
+	return []value{
+		old("old_list", plain(1, 3, "a", "b", "1")),
+		old("old_set", plain(2, 3, "a", "b", "1")),
+		old("old_zset_decimal", plain(3, 3, "a", "2.5", "b"), []byte{254}, text("c"), []byte{255}), // 254 is +inf, 255 is -inf
+		old("old_hash", plain(4, 2, pair...)),
+		old("old_zset_binary", plain(5, 1, "a"), binary.LittleEndian.AppendUint64(nil, math.Float64bits(2.5))),
+		old("old_hash_zipmap", []byte{9}, text(zipmap(pair))),
+		old("old_list_ziplist", []byte{10}, text(ziplist(numbers))),
+		old("old_zset_ziplist", []byte{12}, text(ziplist(scores))),
+		old("old_hash_ziplist", []byte{13}, text(ziplist(pair))),
+		old("old_quicklist", plain(14, 2, ziplist(numbers), ziplist([]string{long, "end"}))),
+	}
 }
 
 // text encodes a length-prefixed string.
@@ -119,8 +107,8 @@ func text(s string) []byte {
 }
 
 // ziplist encodes elements as ziplist.c of Redis 6.2 does.
-func ziplist(elements []string) []byte {
-	b := append([]byte{}, make([]byte, 10)...)
+func ziplist(elements []string) string {
+	b := make([]byte, 10)
 	before, tail := 0, 10
 	for _, e := range elements {
 		tail = len(b)
@@ -136,12 +124,11 @@ func ziplist(elements []string) []byte {
 	binary.LittleEndian.PutUint32(b, uint32(len(b)))
 	binary.LittleEndian.PutUint32(b[4:], uint32(tail))
 	binary.LittleEndian.PutUint16(b[8:], uint16(len(elements)))
-	return b
+	return string(b)
 }
 
 func ziplistElement(s string) []byte {
-	var n int64
-	if _, err := fmt.Sscanf(s, "%d", &n); err == nil && fmt.Sprint(n) == s {
+	if n, err := strconv.ParseInt(s, 10, 64); err == nil && fmt.Sprint(n) == s {
 		le := binary.LittleEndian.AppendUint64(nil, uint64(n))
 		switch {
 		case n >= 0 && n <= 12:
@@ -161,7 +148,7 @@ func ziplistElement(s string) []byte {
 }
 
 // zipmap encodes pairs as zipmap.c does, with a free byte after the first value.
-func zipmap(pairs []string) []byte {
+func zipmap(pairs []string) string {
 	b := []byte{byte(len(pairs) / 2)}
 	for i := 0; i < len(pairs); i += 2 {
 		b = append(append(b, byte(len(pairs[i]))), pairs[i]...)
@@ -172,5 +159,5 @@ func zipmap(pairs []string) []byte {
 		b = append(append(b, byte(len(pairs[i+1])), byte(free)), pairs[i+1]...)
 		b = append(b, make([]byte, free)...)
 	}
-	return append(b, 255)
+	return string(append(b, 255))
 }
