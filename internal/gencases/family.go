@@ -1,8 +1,8 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -57,10 +57,9 @@ func isRange(s commands.KeySpec, index, last, step int) bool {
 	return s.BeginSearch == "index" && s.FindKeys == "range" && s.Index == index && s.LastKey == last && s.KeyStep == step
 }
 
-// families puts every command of the table into one case, sorted by name. Pub/sub
-// channels that are routed like keys are left to keys/channels; containers have
-// no invocation of their own.
-func families(table []commands.Info, docs []commands.Doc) []family {
+// families puts every command of the table, in its order, into one case; the cases are sorted by name.
+// Pub/sub channels that are routed like keys are left to keys/channels; containers have no invocation of their own.
+func families(table []commands.Info, docs []commands.Doc) (out []family) {
 	byName := map[string]commands.Doc{}
 	for _, d := range docs {
 		byName[d.Name] = d
@@ -82,14 +81,9 @@ func families(table []commands.Info, docs []commands.Doc) []family {
 		}
 		f.members = append(f.members, member{in, invocations(in, doc)})
 	}
-	out := make([]family, 0, len(found))
-	for _, f := range found {
-		slices.SortFunc(f.members, func(a, b member) int {
-			return cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name))
-		})
-		out = append(out, *f)
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		out = append(out, *found[name])
 	}
-	slices.SortFunc(out, func(a, b family) int { return cmp.Compare(a.name, b.name) })
 	return out
 }
 

@@ -48,17 +48,16 @@ func choices(a commands.Arg) []commands.Arg {
 
 // call builds an invocation from the arguments of a command. It omits optional ones, except keys that numkeys counts.
 func call(in commands.Info, args []commands.Arg) invocation {
-	w := &walker{}
-	w.argv = strings.Split(in.Name, "|")
+	inv := invocation{argv: strings.Split(in.Name, "|")}
 	for i, a := range args {
 		if !optional(a) || counted(args, i) {
-			w.arg(a)
+			inv.arg(a)
 		}
 	}
-	for in.Arity < 0 && len(w.argv) < -in.Arity || in.Arity > 0 && len(w.argv) < in.Arity {
-		w.argv = append(w.argv, fmt.Sprintf("arg%d", len(w.argv))) // the documentation leaves arguments out
+	for len(inv.argv) < max(in.Arity, -in.Arity) {
+		inv.argv = append(inv.argv, fmt.Sprintf("arg%d", len(inv.argv))) // the documentation leaves arguments out
 	}
-	return w.invocation
+	return inv
 }
 
 // counted reports whether the argument at i is what numkeys counts.
@@ -66,37 +65,31 @@ func counted(args []commands.Arg, i int) bool {
 	return i > 0 && args[i-1].Name == "numkeys" && hasKey(args[i])
 }
 
-type walker struct {
-	invocation
-	nkeys int
-}
-
 // times is how often a repeatable key is given, so that there are two keys to find. Arguments paired with keys repeat as often.
 const times = 2
 
-func (w *walker) arg(a commands.Arg) {
+func (inv *invocation) arg(a commands.Arg) {
 	n := 1
 	if multiple(a) && hasKey(a) {
 		n = times
 	}
 	for i := range n {
 		if a.Token != nil && (i == 0 || slices.Contains(a.Flags, "multiple_token")) && a.Type != "pure-token" {
-			w.argv = append(w.argv, *a.Token)
+			inv.argv = append(inv.argv, *a.Token)
 		}
-		w.value(a)
+		inv.value(a)
 	}
 }
 
-func (w *walker) value(a commands.Arg) {
+func (inv *invocation) value(a commands.Arg) {
 	switch a.Type {
 	case "key":
-		w.nkeys++
-		w.keys = append(w.keys, len(w.argv))
-		w.argv = append(w.argv, fmt.Sprintf("{%s}%d", foreignTag, w.nkeys))
+		inv.keys = append(inv.keys, len(inv.argv))
+		inv.argv = append(inv.argv, fmt.Sprintf("{%s}%d", foreignTag, len(inv.keys)))
 	case "pure-token":
-		w.argv = append(w.argv, *a.Token)
+		inv.argv = append(inv.argv, *a.Token)
 	case "oneof":
-		w.arg(a.Arguments[0])
+		inv.arg(a.Arguments[0])
 	case "block":
 		paired := slices.ContainsFunc(a.Arguments, func(b commands.Arg) bool { return b.Type == "key" && multiple(b) })
 		for _, b := range a.Arguments {
@@ -104,30 +97,30 @@ func (w *walker) value(a commands.Arg) {
 			case optional(b):
 			case paired && b.Type != "key" && multiple(b):
 				for range times {
-					w.value(b)
+					inv.value(b)
 				}
 			default:
-				w.arg(b)
+				inv.arg(b)
 			}
 		}
 	case "integer":
 		if a.Name == "numkeys" {
-			w.argv = append(w.argv, fmt.Sprint(times))
+			inv.argv = append(inv.argv, fmt.Sprint(times))
 			return
 		}
-		w.argv = append(w.argv, "1")
+		inv.argv = append(inv.argv, "1")
 	case "double":
-		w.argv = append(w.argv, "1.5")
+		inv.argv = append(inv.argv, "1.5")
 	case "unix-time":
-		w.argv = append(w.argv, "1893456000")
+		inv.argv = append(inv.argv, "1893456000")
 	case "pattern":
-		w.argv = append(w.argv, "pattern*")
+		inv.argv = append(inv.argv, "pattern*")
 	case "string":
 		word := strings.ReplaceAll(a.Name, " ", "-")
 		if word == "host" {
 			word = "localhost" // a server would try to resolve any other name
 		}
-		w.argv = append(w.argv, word)
+		inv.argv = append(inv.argv, word)
 	default:
 		panic("gencases: the table has an argument of unknown type " + a.Type)
 	}

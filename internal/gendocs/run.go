@@ -89,8 +89,7 @@ func runServers(names []string) error {
 			args = append(args, "--baseline", s.baseline)
 		}
 		err := run(tool, args...)
-		var exit *exec.ExitError
-		if err != nil && !(errors.As(err, &exit) && exit.ExitCode() < verdict.ExitUsage) {
+		if exit, ok := errors.AsType[*exec.ExitError](err); err != nil && (!ok || exit.ExitCode() >= verdict.ExitUsage) {
 			return err
 		}
 		sum, err := evidence.ReadSummary(filepath.Join(out, "latest"))

@@ -42,8 +42,8 @@ func serversPage(b *bytes.Buffer) error {
 		fmt.Fprintf(b, " [%s](#%s) |", o.Server, anchor(o.Server))
 	}
 	b.WriteString("\n|---|---|" + strings.Repeat("---|", len(all)) + "\n")
-	for _, r := range rowIDs() {
-		fmt.Fprintf(b, "| %s |", r.title())
+	for _, r := range contractRows() {
+		fmt.Fprintf(b, "| %s | %s |", cmp.Or(r.ID, "-"), cell(r.Trigger))
 		for _, o := range all {
 			fmt.Fprintf(b, " %s |", o.cell(r.ID))
 		}
@@ -56,21 +56,9 @@ func serversPage(b *bytes.Buffer) error {
 	return nil
 }
 
-// contractRow is a row of the contract. An empty ID stands for the scenarios without a row.
-type contractRow struct{ ID, Trigger string }
-
-func rowIDs() (out []contractRow) {
-	for _, r := range contract.Rows() {
-		out = append(out, contractRow{r.ID, r.Trigger})
-	}
-	return append(out, contractRow{})
-}
-
-func (r contractRow) title() string {
-	if r.ID == "" {
-		return "- | other scenarios"
-	}
-	return r.ID + " | " + cell(r.Trigger)
+// contractRows ends with a row without an ID, which stands for the scenarios that have no row.
+func contractRows() []contract.Row {
+	return append(slices.Clip(contract.Rows()), contract.Row{Trigger: "other scenarios"})
 }
 
 // cell is "41 of 45, 3 known, **1 crash or hang**", or "-" for a row without cases.
@@ -113,7 +101,7 @@ func (o *outcome) findings(b *bytes.Buffer) {
 	if len(o.Shown) == 0 {
 		b.WriteString("\nEvery case passes.\n")
 	}
-	for _, r := range rowIDs() {
+	for _, r := range contractRows() {
 		var fatal, open, known []string
 		cases := map[string][]string{}
 		for _, s := range o.Shown {

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -13,10 +14,7 @@ import (
 // importCapture converts a capture. readErr is why its end could not be read, or nil.
 func (s *session) importCapture(t *traffic.Traffic, readErr error, opt Options) (*Result, error) {
 	if err := t.Readable(); err != nil {
-		if readErr != nil {
-			return nil, readErr
-		}
-		return nil, err
+		return nil, cmp.Or(readErr, err)
 	}
 	s.format = "a capture"
 	if readErr != nil {
@@ -39,7 +37,7 @@ func (s *session) importCapture(t *traffic.Traffic, readErr error, opt Options) 
 	}
 	for _, n := range t.Nodes {
 		if n.Addr.IsValid() {
-			s.learnID(n.ID.String(), n.Addr.String())
+			s.ids[n.ID.String()] = n.Addr.String()
 		}
 	}
 	var listings listingReader
@@ -54,12 +52,7 @@ func (s *session) importCapture(t *traffic.Traffic, readErr error, opt Options) 
 	return s.build()
 }
 
-func eventPlace(e *traffic.Event) string {
-	if e.At.IsZero() {
-		return "a packet"
-	}
-	return e.At.UTC().Format("15:04:05.000000")
-}
+func eventPlace(e *traffic.Event) string { return cmp.Or(e.Clock(), "a packet") }
 
 // captured returns the action of a command, and nil for any other event.
 func (s *session) captured(e *traffic.Event) *action {

@@ -41,7 +41,7 @@ type Result struct {
 
 // Import converts one input. The case never names an address beyond loopback.
 func Import(data []byte, opt Options) (*Result, error) {
-	s := &session{limit: opt.Limit}
+	s := &session{limit: opt.Limit, ids: map[string]string{}}
 	switch {
 	case isAOF(data):
 		if err := s.readAOF(data); err != nil {
@@ -63,7 +63,7 @@ func Import(data []byte, opt Options) (*Result, error) {
 		}
 		if t, err := traffic.Read(data); err == nil &&
 			slices.ContainsFunc(t.Events, func(e *traffic.Event) bool { return e.Packet != nil || e.Command != nil }) {
-			return (&session{limit: opt.Limit}).importCapture(t, nil, opt) // a hex dump
+			return (&session{limit: opt.Limit, ids: map[string]string{}}).importCapture(t, nil, opt) // a hex dump
 		}
 	}
 	if opt.Node != "" {

@@ -19,7 +19,7 @@ var (
 // redirect returns the redirect that the input shows as the reply. kind is empty if there is none.
 func (a *action) redirect() (kind string, s uint16, addr string) {
 	if m := redirectError.FindStringSubmatch(a.failure()); m != nil {
-		if n, err := strconv.Atoi(m[2]); err == nil && n < slotCount {
+		if n, err := strconv.Atoi(m[2]); err == nil && n < slot.Count {
 			return m[1], uint16(n), m[3]
 		}
 	}
@@ -157,7 +157,7 @@ func (b *builder) servesPartially() bool {
 		_, hasKeys := a.slot()
 		served = served || hasKeys && len(a.reply) > 0 && a.failure() == ""
 	}
-	return served && assigned.Len() < slotCount
+	return served && assigned.Len() < slot.Count
 }
 
 // isInitial reports whether a listing shows the cluster before any command changed it.
@@ -388,7 +388,7 @@ func (b *builder) distribute(owners map[uint16]*host, fromScratch bool) {
 			if i == 0 {
 				from = slot.Full()
 			} else if owners[s] != owners[known[i-1]] {
-				from.AddRange((known[i-1]+s)/2+1, slotCount-1)
+				from.AddRange((known[i-1]+s)/2+1, slot.Count-1)
 			}
 			b.assign(from, owners[s])
 		}

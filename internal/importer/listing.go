@@ -30,7 +30,7 @@ type member struct {
 func created(addrs []string, replicas, after int) *listing {
 	l := &listing{after: after, assumed: true}
 	masters := max(1, len(addrs)/(min(replicas, len(addrs))+1))
-	bound := func(i int) uint16 { return uint16(math.Round(float64(i) * slotCount / float64(masters))) }
+	bound := func(i int) uint16 { return uint16(math.Round(float64(i) * slot.Count / float64(masters))) }
 	for i, addr := range addrs {
 		m := &member{addr: addr}
 		if m.Name = addr; i < masters {
@@ -42,8 +42,6 @@ func created(addrs []string, replicas, after int) *listing {
 	}
 	return l
 }
-
-const slotCount = 16384
 
 var (
 	checkedNode   = regexp.MustCompile(`^[MS]: (\w{40}) (\S+:\d+)$`)

@@ -276,7 +276,7 @@ func (r *replayer) nodesConf(state map[*host]*bus.Packet) (lines []string, cover
 			epoch = max(epoch, p.CurrentEpoch)
 		}
 	}
-	return append(lines, fmt.Sprintf("vars currentEpoch %d lastVoteEpoch 0", epoch)), assigned.Len() == slotCount
+	return append(lines, fmt.Sprintf("vars currentEpoch %d lastVoteEpoch 0", epoch)), assigned.Len() == slot.Count
 }
 
 // replay writes the steps of a packet, unless it is a heartbeat that says nothing new.

@@ -193,7 +193,7 @@ func (b *builder) settle() {
 		}
 		for _, h := range group {
 			switch {
-			case covered.Len() < slotCount && !b.partial, covered.Empty():
+			case covered.Len() < slot.Count && !b.partial, covered.Empty():
 				h.awaited = 0
 				continue
 			case h.awaited == len(group):

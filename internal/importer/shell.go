@@ -149,16 +149,9 @@ func (r *textReader) expand(text string) string {
 	text = variable.ReplaceAllStringFunc(text, func(ref string) string { return cmp.Or(r.variables[strings.Trim(ref, "${}")], ref) })
 	return askedID.ReplaceAllStringFunc(text, func(call string) string {
 		id := fmt.Sprintf("id-of-node-%d.", len(r.ids))
-		r.learnID(id, parseInvocation(strings.Fields(askedID.FindStringSubmatch(call)[1])).addr(""))
+		r.ids[id] = parseInvocation(strings.Fields(askedID.FindStringSubmatch(call)[1])).addr("")
 		return id
 	})
-}
-
-func (s *session) learnID(id, addr string) {
-	if s.ids == nil {
-		s.ids = map[string]string{}
-	}
-	s.ids[id] = addr
 }
 
 // shell reads the current line if it was typed into a shell, and reports whether it was.

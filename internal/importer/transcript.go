@@ -83,7 +83,8 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 		return nil
 	}
 	if m := monitorLine.FindStringSubmatch(l.text); m != nil {
-		return r.monitored(m[1], m[2], m[3], monitored)
+		r.monitored(m[1], m[2], m[3], monitored)
+		return nil
 	}
 	if p, rest, ok := cutPrompt(l); ok {
 		return r.typed(p, rest)
@@ -273,7 +274,7 @@ func splitArgs(text string) (args []string, ok bool) {
 }
 
 // monitored reads a line of MONITOR's output. It only counts where no typed commands could duplicate it.
-func (r *textReader) monitored(db, client, text string, counts bool) error {
+func (r *textReader) monitored(db, client, text string, counts bool) {
 	args, ok := splitArgs(text)
 	switch {
 	case !counts:
@@ -288,5 +289,4 @@ func (r *textReader) monitored(db, client, text string, counts bool) error {
 		r.add(&action{where: r.where(), addr: r.addr, conn: client, args: args, blocked: true})
 	}
 	r.last = nil
-	return nil
 }

@@ -2,7 +2,7 @@ package lever
 
 import "golang.org/x/sys/unix"
 
-// processorTime is how long the processor has worked for this thread, ns: what others take from it on a busy machine does not count.
+// processorTime returns the CPU time of this thread in nanoseconds, which other work on a busy machine does not increase.
 func processorTime() int64 {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t); err != nil {

@@ -59,8 +59,8 @@ func Compare(ctx context.Context, seed uint64, count int) (*Decisions, error) {
 					return d, fmt.Errorf("history %d of seed %d, after %s: %w", d.Histories, seed, event, err)
 				}
 			}
-			sum.Write(h.made)
-			h.made = h.made[:0]
+			sum.Write(h.pending)
+			h.pending = h.pending[:0]
 		}
 	}
 	d.Digest = hex.EncodeToString(sum.Sum(nil))
@@ -72,7 +72,7 @@ type history struct {
 	*rand.Rand
 	with, without *inprocess.Node
 	link          uint64
-	made          []byte // decisions since they were last added to the digest
+	pending       []byte // decisions since they were last added to the digest
 	keys          [inprocess.Groups][]byte
 }
 
@@ -197,16 +197,16 @@ func (h *history) packet() *bus.Packet {
 
 // decide compares one decision.
 func (h *history) decide(d *Decisions) error {
-	dice := h.Uint64()
-	present := dice>>40&1 == 0
+	bits := h.Uint64()
+	present := bits>>40&1 == 0
 	q := cluster.Query{
-		Keys:    [][]byte{h.keys[dice%inprocess.Groups]},
+		Keys:    [][]byte{h.keys[bits%inprocess.Groups]},
 		Present: func([]byte) bool { return present },
-		Write:   dice>>32&1 == 0, ReadOnly: dice>>33&1 == 0, Asking: dice>>34&1 == 0, Nested: dice>>35&1 == 0,
-		Migrate: dice>>36&15 == 0,
+		Write:   bits>>32&1 == 0, ReadOnly: bits>>33&1 == 0, Asking: bits>>34&1 == 0, Nested: bits>>35&1 == 0,
+		Migrate: bits>>36&15 == 0,
 	}
-	if dice>>44&7 == 0 {
-		q.Keys = append(q.Keys, h.keys[dice>>48%inprocess.Groups])
+	if bits>>44&7 == 0 {
+		q.Keys = append(q.Keys, h.keys[bits>>48%inprocess.Groups])
 	}
 	if h.with.Core.Remembered(q) {
 		d.Remembered++
@@ -219,6 +219,6 @@ func (h *history) decide(d *Decisions) error {
 	if want.Kind == cluster.RouteServe {
 		d.Served++
 	}
-	h.made = binary.BigEndian.AppendUint16(append(h.made, byte(want.Kind)), uint16(want.Port))
+	h.pending = binary.BigEndian.AppendUint16(append(h.pending, byte(want.Kind)), uint16(want.Port))
 	return nil
 }

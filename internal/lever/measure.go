@@ -1,14 +1,13 @@
 package lever
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"runtime"
-	"runtime/pprof"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/inprocess"
@@ -40,12 +39,12 @@ type Speed struct {
 }
 
 // workloads include some that the cache does not help, to show what it costs them.
-var workloads = []struct{ name, command string }{
-	{"read", "GET k"},
-	{"write", "SET k value"},
-	{"count", "INCR n"},
-	{"several keys", "MGET {k}1 {k}2 {k}3"},
-	{"redirected", "GET other"},
+var workloads = []struct{ name, command, format string }{ // format takes the number of the key
+	{"read", "GET k", "GET k%d"},
+	{"write", "SET k value", "SET k%d value"},
+	{"count", "INCR n", "INCR n%d"},
+	{"several keys", "MGET {k}1 {k}2 {k}3", "MGET {k%d}1 {k%[1]d}2 {k%[1]d}3"},
+	{"redirected", "GET other", "GET other%d"},
 }
 
 // conf is a cluster of two: the node has the lower half of the slots.
@@ -73,23 +72,10 @@ func newBench() (*bench, error) {
 	for _, w := range workloads {
 		var list [][][]byte
 		for i := 0; len(list) < batch; i++ {
-			words := strings.Fields(w.command)
-			words[1] = strings.Replace(words[1], "k", "k"+strconv.Itoa(i), 1)
-			if !strings.Contains(words[1], "k") {
-				words[1] += strconv.Itoa(i)
+			line := fmt.Sprintf(w.format, i)
+			if moved := strings.HasPrefix(n.Do(b.client, strings.Fields(line)...), "-MOVED"); moved == (w.name == "redirected") {
+				list = append(list, bytes.Fields([]byte(line)))
 			}
-			for j := 2; j < len(words); j++ {
-				words[j] = strings.Replace(words[j], "{k}", "{k"+strconv.Itoa(i)+"}", 1)
-			}
-			moved := strings.HasPrefix(n.Do(b.client, words...), "-MOVED")
-			if moved != (w.name == "redirected") {
-				continue
-			}
-			argv := make([][]byte, len(words))
-			for j, word := range words {
-				argv[j] = []byte(word)
-			}
-			list = append(list, argv)
 		}
 		b.argv = append(b.argv, list)
 	}
@@ -121,7 +107,6 @@ func Measure(ctx context.Context, rounds int) ([]Speed, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer pprof.SetGoroutineLabels(ctx)
 	times := make([][2][]float64, len(workloads))
 	for round := range rounds {
 		for w := range workloads {
@@ -130,7 +115,6 @@ func Measure(ctx context.Context, rounds int) ([]Speed, error) {
 			}
 			for i := range variants {
 				v := (i + round) % 2 // the variants take turns going first
-				pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels(Label, string(variants[v]))))
 				times[w][v] = append(times[w][v], b.time(w, variants[v]))
 			}
 		}

@@ -2,6 +2,7 @@
 package nodebench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -133,48 +134,42 @@ func (b Options) compare(ctx context.Context, nodes [2]oracle.Node, l load.Load)
 			return c, err
 		}
 	}
-	var speeds [2][]load.Speed
-	var ratios, p99, cpu []float64
-	for round := range b.Rounds {
+	rounds := make([]round, b.Rounds)
+	for r := range rounds {
 		for i := range nodes {
-			side := (round + i) % 2
-			got, err := load.Run(ctx, nodes[side].Addr(), l)
-			if err != nil {
+			side := (r + i) % 2
+			if rounds[r][side], err = load.Run(ctx, nodes[side].Addr(), l); err != nil {
 				return c, err
 			}
-			speeds[side] = append(speeds[side], got)
 		}
-		o, t := speeds[0][round], speeds[1][round]
-		ratios = append(ratios, t.Rate/o.Rate)
-		p99 = append(p99, float64(t.P99)/float64(o.P99))
-		cpu = append(cpu, float64(t.CPU)/float64(max(o.CPU, 1)))
+	}
+	speed := func(side int) load.Speed {
+		return load.Speed{
+			Rate: median(rounds, func(r round) float64 { return r[side].Rate }),
+			P50:  median(rounds, func(r round) time.Duration { return r[side].P50 }),
+			P99:  median(rounds, func(r round) time.Duration { return r[side].P99 }),
+			CPU:  median(rounds, func(r round) time.Duration { return r[side].CPU }),
+		}
 	}
 	return comparison{
-		Command: l.Command.Name, Pipeline: l.Pipeline, Ratio: median(ratios), P99: median(p99), CPU: median(cpu),
-		Oracle: medians(speeds[0]), Target: medians(speeds[1]),
+		Command: l.Command.Name, Pipeline: l.Pipeline, Oracle: speed(0), Target: speed(1),
+		Ratio: median(rounds, func(r round) float64 { return r[1].Rate / r[0].Rate }),
+		P99:   median(rounds, func(r round) float64 { return float64(r[1].P99) / float64(r[0].P99) }),
+		CPU:   median(rounds, func(r round) float64 { return float64(r[1].CPU) / float64(max(r[0].CPU, 1)) }),
 	}, nil
 }
 
-func median(list []float64) float64 {
-	slices.Sort(list)
-	return list[len(list)/2]
-}
+// round is one measurement of the oracle and one of the target.
+type round [2]load.Speed
 
-// medians returns the median of each figure.
-func medians(list []load.Speed) load.Speed {
-	of := func(f func(load.Speed) float64) float64 {
-		var values []float64
-		for _, s := range list {
-			values = append(values, f(s))
-		}
-		return median(values)
+// median returns the median of one figure.
+func median[F cmp.Ordered](rounds []round, figure func(round) F) F {
+	values := make([]F, len(rounds))
+	for i, r := range rounds {
+		values[i] = figure(r)
 	}
-	return load.Speed{
-		Rate: of(func(s load.Speed) float64 { return s.Rate }),
-		P50:  time.Duration(of(func(s load.Speed) float64 { return float64(s.P50) })),
-		P99:  time.Duration(of(func(s load.Speed) float64 { return float64(s.P99) })),
-		CPU:  time.Duration(of(func(s load.Speed) float64 { return float64(s.CPU) })),
-	}
+	slices.Sort(values)
+	return values[len(values)/2]
 }
 
 // WriteText prints a table of the figures.

@@ -2,7 +2,7 @@
 package packreplay
 
 import (
-	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -37,7 +37,7 @@ func Run(ctx context.Context, w io.Writer, line string) error {
 	if len(after) != 1 {
 		return fmt.Errorf("%s: it wrote %d logs in %s, want one", line, len(after), evidence.DefaultDir)
 	}
-	t, err := readContractLog(after[0])
+	lines, err := readContractLog(after[0])
 	if err != nil {
 		return err
 	}
@@ -45,10 +45,11 @@ func Run(ctx context.Context, w io.Writer, line string) error {
 		if other := map[string]string{"strict": "HARDENED", "hardened": "STRICT"}[mode]; strings.HasSuffix(line, other) {
 			continue
 		}
-		if err := t.check(mode); err != nil {
+		totals, err := check(lines, mode)
+		if err != nil {
 			return fmt.Errorf("%s: %w", after[0], err)
 		}
-		fmt.Fprintf(w, "  %s: %s\n", mode, t.text(mode))
+		fmt.Fprintf(w, "  %s: %s\n", mode, totals)
 	}
 	return nil
 }
@@ -57,61 +58,40 @@ func contractLogs() ([]string, error) {
 	return filepath.Glob(filepath.Join(filepath.FromSlash(evidence.DefaultDir), "*-contract-*", "log.jsonl"))
 }
 
-// tally counts the outcomes of a log by mode and by test or scenario.
-type tally map[string]map[string]map[verdict.Verdict]int
-
-func readContractLog(name string) (tally, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	t := tally{}
-	for s := bufio.NewScanner(f); s.Scan(); {
+func readContractLog(name string) (lines []evidence.Line, err error) {
+	text, err := os.ReadFile(name)
+	for line := range bytes.Lines(text) {
 		var l evidence.Line
-		if err := json.Unmarshal(s.Bytes(), &l); err != nil {
+		if err := json.Unmarshal(line, &l); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		if t[l.Mode] == nil {
-			t[l.Mode] = map[string]map[verdict.Verdict]int{}
-		}
-		id := contract.Short(l.TestOrScenarioID)
-		if t[l.Mode][id] == nil {
-			t[l.Mode][id] = map[verdict.Verdict]int{}
-		}
-		t[l.Mode][id][l.Outcome]++
+		lines = append(lines, l)
 	}
-	return t, nil
+	return lines, err
 }
 
-// check reports the unit tests and scenarios that have no pass in a mode.
-func (t tally) check(mode string) error {
-	var absent []string
-	for _, r := range contract.Rows() {
-		for _, id := range []string{r.Unit, r.Scenario} {
-			if c := t[mode][id]; c[verdict.Pass]+c[verdict.Known] == 0 {
-				absent = append(absent, id)
-			}
+// check returns the number of each outcome in a mode as text. The error lists the unit tests and scenarios that have no pass in it.
+func check(lines []evidence.Line, mode string) (totals string, err error) {
+	outcomes, passed := map[verdict.Verdict]int{}, map[string]bool{}
+	for _, l := range lines {
+		if l.Mode != mode {
+			continue
 		}
+		if outcomes[l.Outcome]++; l.Outcome == verdict.Pass || l.Outcome == verdict.Known {
+			passed[contract.Short(l.TestOrScenarioID)] = true
+		}
+	}
+	var absent, parts []string
+	for _, r := range contract.Rows() {
+		absent = append(absent, slices.DeleteFunc([]string{r.Unit, r.Scenario}, func(id string) bool { return passed[id] })...)
 	}
 	if absent != nil {
-		return fmt.Errorf("no test of %s passed in %s mode", strings.Join(absent, ", "), mode)
+		return "", fmt.Errorf("no test of %s passed in %s mode", strings.Join(absent, ", "), mode)
 	}
-	return nil
-}
-
-func (t tally) text(mode string) string {
-	all := map[verdict.Verdict]int{}
-	for _, counts := range t[mode] {
-		for v, n := range counts {
-			all[v] += n
-		}
-	}
-	var parts []string
 	for _, v := range verdict.All() {
-		if all[v] > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", all[v], v))
+		if outcomes[v] > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", outcomes[v], v))
 		}
 	}
-	return strings.Join(parts, ", ")
+	return strings.Join(parts, ", "), nil
 }

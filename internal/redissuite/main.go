@@ -18,13 +18,17 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"os/signal"
+	"path"
 	"path/filepath"
-	"sync"
+	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
@@ -96,21 +100,19 @@ func run(ctx context.Context, units []string, only string, o options, jobs int) 
 		return false, fmt.Errorf("unknown server %q; want redis, slotnode, both or mixed", only)
 	}
 
-	var wg sync.WaitGroup
-	free := make(chan struct{}, max(jobs, 1))
+	var group errgroup.Group
+	group.SetLimit(max(jobs, 1))
 	for i, unit := range units {
 		for _, s := range servers {
-			free <- struct{}{}
-			wg.Go(func() {
-				defer func() { <-free }()
+			group.Go(func() error {
 				s.results[i] = s.runUnit(ctx, unit, o)
 				fmt.Fprintf(os.Stderr, "%s on %s: %s\n", unit, s.name, s.results[i])
+				return ctx.Err()
 			})
 		}
 	}
-	wg.Wait()
-	if ctx.Err() != nil {
-		return false, ctx.Err()
+	if err := group.Wait(); err != nil {
+		return false, err
 	}
 	return report(os.Stdout, units, servers)
 }
@@ -121,16 +123,12 @@ func expand(tests string, patterns []string) (units []string, err error) {
 		patterns = []string{"unit/cluster/*"}
 	}
 	for _, p := range patterns {
-		files, err := filepath.Glob(filepath.Join(tests, p+".tcl"))
+		files, err := fs.Glob(os.DirFS(tests), path.Clean(p)+".tcl")
 		if err != nil || len(files) == 0 {
 			return nil, fmt.Errorf("no unit matches %q: %w", p, cmp.Or(err, os.ErrNotExist))
 		}
 		for _, f := range files {
-			unit, err := filepath.Rel(tests, f)
-			if err != nil {
-				return nil, err
-			}
-			units = append(units, trimExt(filepath.ToSlash(unit)))
+			units = append(units, strings.TrimSuffix(f, ".tcl"))
 		}
 	}
 	return units, nil

@@ -8,8 +8,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/kballard/go-shellquote"
 
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
@@ -36,14 +39,14 @@ func (s *server) prepare(ctx context.Context, source string, redis *provision.Se
 		return err
 	}
 	server := command(redis.Argv, "redis-server")
-	node := quote(filepath.Join(src, "slotnode"))
+	node := shellquote.Join(filepath.Join(src, "slotnode"))
 	programs := map[string]string{}
 	switch s.name {
 	case "slotnode":
 		server = node
 	case "mixed": // the nodes of a cluster have consecutive ports
 		programs["server0"], programs["server1"] = launcher(server), launcher(node)
-		server = quote(filepath.Join(src, "server")) + `$(($(sed -n 's/^port //p' "$1") % 2))`
+		server = shellquote.Join(filepath.Join(src, "server")) + `$(($(sed -n 's/^port //p' "$1") % 2))`
 	}
 	programs["redis-server"] = launcher(server)
 	for _, tool := range []string{"redis-cli", "redis-benchmark", "redis-check-aof", "redis-check-rdb"} {
@@ -71,17 +74,14 @@ func isolateFailures(file string) error {
 
 // command returns the shell command for one of the programs in Redis's packages, which start the same way as the server.
 func command(argv []string, tool string) string {
-	var words []string
-	for _, a := range argv {
-		if before, ok := strings.CutSuffix(a, "redis-server"); ok {
-			a = before + tool
+	words := slices.Clone(argv)
+	for i, word := range words {
+		if before, ok := strings.CutSuffix(word, "redis-server"); ok {
+			words[i] = before + tool
 		}
-		words = append(words, quote(a))
 	}
-	return strings.Join(words, " ")
+	return shellquote.Join(words...)
 }
-
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 // options are the flags that apply to every unit.
 type options struct {
@@ -156,5 +156,3 @@ func (s *server) runUnit(ctx context.Context, unit string, o options) result {
 	}
 	return r
 }
-
-func trimExt(name string) string { return strings.TrimSuffix(name, filepath.Ext(name)) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,12 +34,12 @@ const (
 // Build implements [Builder].
 func (b Commands) Build(ctx context.Context, t Topology) error {
 	c := &cluster{want: t}
-	defer c.close()
 	for i := range t {
 		conn, err := client.Dial(ctx, t[i].Addr, replyTimeout)
 		if err != nil {
 			return err
 		}
+		defer conn.Close()
 		c.members = append(c.members, &member{&t[i], conn})
 		if _, err := conn.Pipeline(b.Login...); err != nil {
 			return err
@@ -68,21 +69,15 @@ type member struct {
 	conn *client.Conn
 }
 
-func (c *cluster) close() {
-	for _, m := range c.members {
-		m.conn.Close()
-	}
-}
-
 // do sends a CLUSTER subcommand that must succeed.
 func (m *member) do(args ...string) error { return m.doAll([][]string{args}) }
 
 // doAll sends CLUSTER subcommands in pipelines.
 func (m *member) doAll(commands [][]string) error {
 	const window = 512
-	for len(commands) > 0 {
+	for chunk := range slices.Chunk(commands, window) {
 		var batch [][]string
-		for _, args := range commands[:min(window, len(commands))] {
+		for _, args := range chunk {
 			batch = append(batch, append([]string{"CLUSTER"}, args...))
 		}
 		replies, err := m.conn.Pipeline(batch...)
@@ -91,10 +86,9 @@ func (m *member) doAll(commands [][]string) error {
 		}
 		for i, r := range replies {
 			if r.IsError() {
-				return &Error{Cause: "CLUSTER " + commands[i][0] + " is refused", Detail: fmt.Sprintf("node %s: %+.200q", m.Name, r.Str)}
+				return &Error{Cause: "CLUSTER " + chunk[i][0] + " is refused", Detail: fmt.Sprintf("node %s: %+.200q", m.Name, r.Str)}
 			}
 		}
-		commands = commands[len(batch):]
 	}
 	return nil
 }

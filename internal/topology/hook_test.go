@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +14,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // example has two masters and a replica. Their ports are addr's; their ids are their names.
@@ -64,29 +66,12 @@ func TestHookExitCodes(t *testing.T) {
 // recorder answers +OK to one command on each connection, and keeps the commands.
 func recorder(t *testing.T) (netip.AddrPort, <-chan string) {
 	t.Helper()
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
 	commands := make(chan string, 100)
-	go func() {
-		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			r := bufio.NewReader(conn)
-			var words []string
-			var count, size int
-			for _, _ = fmt.Fscanf(r, "*%d\r\n", &count); count > 0; count-- {
-				_, _ = fmt.Fscanf(r, "$%d\r\n", &size)
-				word := make([]byte, size+2)
-				_, _ = io.ReadFull(r, word)
-				words = append(words, string(word[:size]))
-			}
-			commands <- strings.Join(words, " ")
-			_, _ = io.WriteString(conn, "+OK\r\n")
-			_ = conn.Close()
-		}
-	}()
-	return netip.MustParseAddrPort(l.Addr().String()), commands
+	return setuptest.Serve(t, func(conn net.Conn) {
+		argv, _ := resp.NewCommandReader(conn, resp.CommandLimits{}).ReadCommand()
+		commands <- string(bytes.Join(argv, []byte(" ")))
+		_, _ = io.WriteString(conn, "+OK\r\n")
+	}), commands
 }
 
 func TestRecipes(t *testing.T) {

@@ -36,7 +36,7 @@ func (p *Printer) Print(w io.Writer, t *Traffic) error {
 		}
 		shown++
 		if e.From.IsValid() {
-			parts := []string{"#", clock(e), e.Side, e.From.String(), "->", e.To.String()}
+			parts := []string{"#", e.Clock(), e.Side, e.From.String(), "->", e.To.String()}
 			fmt.Fprintln(w, strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " "))
 		}
 		fmt.Fprint(w, p.text(e))
@@ -49,8 +49,8 @@ func (p *Printer) Print(w io.Writer, t *Traffic) error {
 
 func (e *Event) decoded() bool { return e.Bus || e.Command != nil || e.Reply != nil }
 
-// clock is the time of an event, empty for one that has none.
-func clock(e *Event) string {
+// Clock returns the time of an event, empty for one that has none.
+func (e *Event) Clock() string {
 	if e.At.IsZero() {
 		return ""
 	}

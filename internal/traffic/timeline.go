@@ -12,8 +12,8 @@ import (
 
 // timeline follows what the nodes say about themselves and each other.
 type timeline struct {
-	last      map[bus.ID]*Event // the latest packet of each sender
-	owners    [16384]bus.ID     // the latest node to claim each slot
+	last      map[bus.ID]*Event  // the latest packet of each sender
+	owners    [slot.Count]bus.ID // the latest node to claim each slot
 	opinions  map[[2]bus.ID]bus.NodeFlags
 	announced map[string]bool // packets that a node sends to all others are reported once
 	epoch     uint64          // the highest current epoch
@@ -44,7 +44,7 @@ func (p *Printer) Timeline(w io.Writer, t *Traffic) error {
 		}
 		for _, change := range sides[side].changes(e) {
 			if (len(p.Nodes) == 0 || ids[e.Sender] || mentions(change, ids)) && p.hasType(e) {
-				fmt.Fprintln(w, strings.TrimSpace(strings.TrimSpace(clock(e)+" "+side)+"  "+nodes[e.Sender].String()+"  "+change))
+				fmt.Fprintln(w, strings.TrimSpace(strings.TrimSpace(e.Clock()+" "+side)+"  "+nodes[e.Sender].String()+"  "+change))
 				shown++
 			}
 		}
