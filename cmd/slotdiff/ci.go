@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -18,30 +17,21 @@ func writable(flag, path string, isDir bool) error {
 	if !isDir {
 		dir = filepath.Dir(path)
 	}
-	err := os.MkdirAll(dir, 0o755)
-	if err == nil && !isDir {
-		if info, serr := os.Stat(path); serr == nil && info.IsDir() {
-			err = &fs.PathError{Op: "open", Path: path, Err: errors.New("is a directory")}
-		} else if serr == nil {
-			return canOpen(flag, path)
-		}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return prefixed(flag, err)
 	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", flag, err)
+	if _, err := os.Stat(path); err == nil && !isDir {
+		f, err := os.OpenFile(path, os.O_WRONLY, 0) // this also fails for a directory
+		if err != nil {
+			return prefixed(flag, err)
+		}
+		return f.Close()
 	}
 	f, err := os.CreateTemp(dir, ".slotdiff-")
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", flag, path, err)
 	}
 	return errors.Join(f.Close(), os.Remove(f.Name()))
-}
-
-func canOpen(flag, path string) error {
-	f, err := os.OpenFile(path, os.O_WRONLY, 0)
-	if err != nil {
-		return fmt.Errorf("%s: %w", flag, err)
-	}
-	return f.Close()
 }
 
 // writeForCI writes the JUnit report, unless junit is empty, and the job summary.

@@ -105,15 +105,13 @@ func printError(w io.Writer, err error) {
 
 // exitCode treats any error but an exitError as a usage error.
 func exitCode(err error) int {
-	var e *exitError
-	switch {
-	case err == nil:
-		return verdict.ExitOK
-	case errors.As(err, &e):
+	if e, ok := errors.AsType[*exitError](err); ok {
 		return e.code
-	default:
+	}
+	if err != nil {
 		return verdict.ExitUsage
 	}
+	return verdict.ExitOK
 }
 
 // flagError suggests a correction for a mistyped flag.

@@ -81,27 +81,18 @@ func (m *merging) merge(args []string) error {
 	if campaigns > 0 && campaigns < len(dirs) {
 		return errors.New("merge: the directories hold both runs and fuzz campaigns; merge them separately")
 	}
-	if m.out == "" {
-		m.out = evidence.DefaultDir
-		if campaigns > 0 {
-			m.out = campaign.DefaultDir
-		}
+	mergeDirs, defaultOut := m.runs, evidence.DefaultDir
+	if campaigns > 0 {
+		mergeDirs, defaultOut = m.campaigns, campaign.DefaultDir
 	}
+	m.out = cmp.Or(m.out, defaultOut)
 	if m.rules, err = gate.New(gate.Options{Baselines: m.baseline.from, FailStale: m.baseline.failStale}); err != nil {
 		return err
 	}
-	if m.junit != "" {
-		if err := writable("--junit", m.junit, false); err != nil {
-			return err
-		}
-	}
-	if err := writable("--out", m.out, true); err != nil {
+	if err := checkOutput(m.junit, m.out); err != nil {
 		return err
 	}
-	if campaigns > 0 {
-		return m.campaigns(dirs)
-	}
-	return m.runs(dirs)
+	return mergeDirs(dirs)
 }
 
 func (m *merging) runs(dirs []string) error {

@@ -32,12 +32,9 @@ answers.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeCases,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cases, err := selectCases(args)
+			c, err := oneCase("reduce", args[0])
 			if err != nil {
 				return err
-			}
-			if len(cases) != 1 {
-				return fmt.Errorf("reduce: %s matches %d cases, want one", args[0], len(cases))
 			}
 			opt.format, opt.parallel = "text", 1
 			if opt.mode != runner.Strict {
@@ -46,8 +43,7 @@ answers.`,
 			if err := opt.check(); err != nil {
 				return err
 			}
-			s := newSession(cmd, opt)
-			return s.reduce(cmd.Context(), cases[0], budget, output)
+			return newSession(cmd, opt).reduce(cmd.Context(), c, budget, output)
 		},
 	}
 	f := cmd.Flags()

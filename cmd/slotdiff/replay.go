@@ -119,7 +119,7 @@ func (r *replayer) find(args []string) (*scenario.Case, error) {
 	case replay.IsEvidence(first):
 		record, err = replay.Find(first, strings.Join(args[1:], ""))
 		if errors.Is(err, replay.ErrNoEvidence) && len(args) == 1 {
-			if c, err := oneCase(first); err == nil { // a directory happens to have the name of a case
+			if c, err := oneCase("replay", first); err == nil { // a directory happens to have the name of a case
 				return c, nil
 			}
 		}
@@ -137,13 +137,14 @@ func (r *replayer) find(args []string) (*scenario.Case, error) {
 	return r.caseOf(record)
 }
 
-func oneCase(pattern string) (*scenario.Case, error) {
+// oneCase returns the only case that a pattern matches. command is for the error.
+func oneCase(command, pattern string) (*scenario.Case, error) {
 	cases, err := selectCases([]string{pattern})
 	if err != nil {
 		return nil, err
 	}
 	if len(cases) != 1 {
-		return nil, fmt.Errorf("replay: %s matches %d cases, want one", pattern, len(cases))
+		return nil, fmt.Errorf("%s: %s matches %d cases, want one", command, pattern, len(cases))
 	}
 	return cases[0], nil
 }
@@ -154,7 +155,7 @@ func (r *replayer) findPlain(arg string) (*scenario.Case, error) {
 	if _, err := os.Stat(arg); err == nil && !scenario.IsFile(file) {
 		return r.ofInput(arg)
 	}
-	c, err := oneCase(arg)
+	c, err := oneCase("replay", arg)
 	if _, statErr := os.Stat(file); err == nil || !errors.Is(statErr, fs.ErrNotExist) {
 		return c, err
 	}
@@ -178,9 +179,9 @@ func (r *replayer) caseOf(record replay.Record) (*scenario.Case, error) {
 		if missing != nil {
 			return nil, fmt.Errorf("replay: the case of the finding %s is missing: want %s", record.Name, record.File)
 		}
-		return oneCase(record.File)
+		return oneCase("replay", record.File)
 	}
-	named, err := oneCase(record.Name)
+	named, err := oneCase("replay", record.Name)
 	switch {
 	case missing != nil && err != nil && record.File == "":
 		return nil, fmt.Errorf("replay: the run saved no copy of %s, because it did not fail, and that case is not here", record.Name)
@@ -197,7 +198,7 @@ func (r *replayer) caseOf(record replay.Record) (*scenario.Case, error) {
 	if _, mix := scenario.SplitMix(record.Name); mix != "" && len(saved.Header.Mixes) > 0 {
 		pattern += "@" + mix
 	}
-	if saved, err = oneCase(pattern); err != nil {
+	if saved, err = oneCase("replay", pattern); err != nil {
 		return nil, err
 	}
 	if len(r.opt.baseline.from) > 0 || strings.HasPrefix(r.opt.oracle, string(oracle.SpecRecorded)+":") {
@@ -271,5 +272,5 @@ func (r *replayer) ofInput(file string) (*scenario.Case, error) {
 		return nil, fmt.Errorf("--out: %w", err)
 	}
 	r.note("%s: %s; saved as %s", file, replay.Describe(input), saved)
-	return oneCase(saved)
+	return oneCase("replay", saved)
 }

@@ -63,7 +63,7 @@ survive, keep answering and restart. A default run leaves these cases out.
 			if list {
 				return withInvalid(printList(cmd.OutOrStdout(), cases, false), invalid)
 			}
-			if err := opt.checkOutput(); err != nil {
+			if err := checkOutput(opt.junit, opt.out); err != nil {
 				return err
 			}
 			s := newSession(cmd, opt)

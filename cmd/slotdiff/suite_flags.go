@@ -72,7 +72,7 @@ func (o *suiteOptions) check() error {
 	if err := o.checkValues(); err != nil {
 		return err
 	}
-	return o.checkOutput()
+	return checkOutput(o.junit, o.out)
 }
 
 func (o *suiteOptions) checkValues() error {
@@ -106,14 +106,14 @@ func (o *suiteOptions) checkValues() error {
 }
 
 // checkOutput creates the directories for the results.
-func (o *suiteOptions) checkOutput() error {
-	if o.junit != "" {
-		if err := writable("--junit", o.junit, false); err != nil {
+func checkOutput(junit, out string) error {
+	if junit != "" {
+		if err := writable("--junit", junit, false); err != nil {
 			return err
 		}
 	}
-	if o.out == "" { // reduce has no run directory
+	if out == "" { // reduce has no run directory
 		return nil
 	}
-	return writable("--out", o.out, true)
+	return writable("--out", out, true)
 }
