@@ -3,6 +3,7 @@ package commands
 import (
 	"bytes"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -214,6 +215,20 @@ func TestShortExpiriesAreHeldBack(t *testing.T) {
 		g, w, argv := newGenerator(1, testTopology(1), testNodes, nil, 256), &window{}, bytes.Fields([]byte(text))
 		if g.put(w, g.cat.lookup(argv), argv); w.len() != want {
 			t.Errorf("%s: %d commands are sent, want %d", text, w.len(), want)
+		}
+	}
+}
+
+// A call names what its command runs: a script, a digest or a function.
+func TestScriptCalls(t *testing.T) {
+	g, w := newGenerator(1, testTopology(1), testNodes, nil, 256), &window{}
+	for range 200 {
+		g.script(w)
+	}
+	pools := map[string]use{"EVAL_RO": useScript, "EVALSHA": useDigest, "EVALSHA_RO": useDigest, "FCALL": useFunction, "FCALL_RO": useFunction}
+	for _, o := range w.ops() {
+		if u, ok := pools[string(o.argv[0])]; ok && !slices.ContainsFunc(g.vals[u], func(v []byte) bool { return bytes.Equal(v, o.argv[1]) }) {
+			t.Fatalf("a stream has %q", o.argv)
 		}
 	}
 }

@@ -88,11 +88,8 @@ func (g *generator) script(w *window) {
 	}
 	id := g.id(strings.ToLower(name))
 	body := pick(g.r, scripts)
-	switch {
-	case len(name) > 6:
-		body = pick(g.r, g.vals[useDigest])
-	case name[0] == 'F':
-		body = pick(g.r, g.vals[useFunction])
+	if name != "EVAL" {
+		body = pick(g.r, g.vals[g.cat.all[id].args[0].use]) // a script, a digest or a function
 	}
 	argv := [][]byte{[]byte(name), body}
 	if !g.runs(id) {
