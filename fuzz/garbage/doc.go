@@ -47,9 +47,12 @@ func (o *Options) run(ctx context.Context, reset func(round uint64) error, send 
 			return samples, fmt.Errorf("garbage: after %d packets of seed %d: %w", sent, o.Seed, err)
 		}
 	}
+	if ctx.Err() != nil {
+		return samples, ctx.Err()
+	}
 	if err := reset(0); err != nil {
 		return samples, fmt.Errorf("garbage: at the end: %w", err)
 	}
 	sample(o.Packets)
-	return samples, ctx.Err()
+	return samples, nil
 }

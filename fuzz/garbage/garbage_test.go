@@ -2,8 +2,10 @@ package garbage
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -71,5 +73,15 @@ func TestGrowthIsNoticed(t *testing.T) {
 	}
 	if err := Flat([]Sample{flat, flat}); err != nil {
 		t.Error(err)
+	}
+}
+
+// An interrupted check does not wait for the node that the interruption has ended.
+func TestInterrupt(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	began := time.Now()
+	if _, err := Socket(ctx, Options{Packets: packetsPerReset}); !errors.Is(err, context.Canceled) || time.Since(began) >= replyTimeout {
+		t.Errorf("%v after %v", err, time.Since(began))
 	}
 }

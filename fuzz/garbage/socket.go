@@ -66,7 +66,7 @@ func Socket(ctx context.Context, o Options) (samples []Sample, err error) {
 			err = fmt.Errorf("garbage: the node exited with status %d: %s", code, log.String())
 		}
 	}()
-	return o.run(ctx, func(uint64) error { return s.begin() }, func(sent uint64) (uint64, error) {
+	return o.run(ctx, func(uint64) error { return s.begin(ctx) }, func(sent uint64) (uint64, error) {
 		return s.batch(min(linkLife, o.Packets-sent, packetsPerReset-sent%packetsPerReset))
 	})
 }
@@ -134,8 +134,8 @@ func address(i int) bool {
 }
 
 // begin resets the node and lets it meet the others again.
-func (s *socket) begin() error {
-	c, err := s.dialClient()
+func (s *socket) begin(ctx context.Context) error {
+	c, err := s.dialClient(ctx)
 	if err != nil {
 		return err
 	}
@@ -173,10 +173,10 @@ func (s *socket) begin() error {
 }
 
 // dialClient opens a connection for commands, as soon as the node listens.
-func (s *socket) dialClient() (*client.Conn, error) {
+func (s *socket) dialClient(ctx context.Context) (*client.Conn, error) {
 	for end := time.Now().Add(replyTimeout); ; {
-		c, err := client.Dial(context.Background(), s.client, replyTimeout)
-		if err == nil || time.Now().After(end) {
+		c, err := client.Dial(ctx, s.client, replyTimeout)
+		if err == nil || ctx.Err() != nil || time.Now().After(end) {
 			return c, err
 		}
 	}
