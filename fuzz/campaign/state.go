@@ -182,7 +182,7 @@ func newDir(root, engine string, now time.Time) (string, error) {
 	return "", fmt.Errorf("campaign: %w (choose another directory with --out)", err)
 }
 
-// pointLatest makes the link "latest" beside dir point to it.
+// pointLatest makes the link "latest" next to dir point to it.
 func pointLatest(dir string) error {
 	if err := fileutil.PointLatest(filepath.Dir(dir), filepath.Base(dir)); err != nil {
 		return fmt.Errorf("campaign: %w", err)

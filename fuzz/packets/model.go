@@ -164,11 +164,10 @@ func (t *model) pending(name Link) int {
 
 // send delivers bytes on a link, framed as the node would frame them.
 func (t *model) send(name Link, b []byte) (eff effect) {
-	l := t.links[name.index()]
-	if l == nil || !l.open {
+	if !t.open(name) {
 		return eff
 	}
-	rest := b
+	l, rest := t.links[name.index()], b
 	if len(l.buf) > 0 {
 		l.buf = append(l.buf, b...)
 		rest = l.buf
@@ -269,17 +268,15 @@ func typeToken(t bus.Type) string {
 	return t.String()
 }
 
-// step feeds the core an event, which may be nil, and returns its effect.
+// step feeds the core an event and returns its effect.
 func (t *model) step(ev cluster.Event) (eff effect) {
 	t.stepInto(ev, &eff)
 	return eff
 }
 
 func (t *model) stepInto(ev cluster.Event, eff *effect) {
-	if ev != nil {
-		if err := t.n.Step(t.now, ev); err != nil {
-			panic("fuzz/packets: " + err.Error())
-		}
+	if err := t.n.Step(t.now, ev); err != nil {
+		panic("fuzz/packets: " + err.Error())
 	}
 	rd := t.n.Ready()
 	for i := range rd.Marks {
@@ -379,12 +376,9 @@ func appendFence(dst []byte, l Link, last []byte) []byte {
 	return p.Append(dst)
 }
 
-// fence returns the current fence of a link.
+// fence returns the current fence of an open link.
 func (t *model) fence(l Link) []byte {
 	tl := t.links[l.index()]
-	if tl == nil {
-		return appendFence(nil, l, nil)
-	}
 	if len(tl.cachedFence) == 0 {
 		// Earlier steps still refer to the old fence, so this allocates a new one.
 		tl.cachedFence = appendFence(nil, l, tl.lastPing)

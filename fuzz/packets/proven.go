@@ -19,25 +19,17 @@ import (
 // proven remembers the shapes of nodes.conf from which a server has restarted. A server parses the file field by field, so a file is proven
 // once each of its shapes is. It is safe for concurrent use.
 type proven struct {
-	mu   sync.Mutex
-	seen map[string]bool
+	seen sync.Map // by side and shape
 }
 
 // unproven lists the shapes of a file from which no server has started yet. The caller adds them after a successful start.
 func (p *proven) unproven(side, conf string) []string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.DeleteFunc(shapes(conf), func(shape string) bool { return p.seen[side+shape] })
+	return slices.DeleteFunc(shapes(conf), func(shape string) bool { _, ok := p.seen.Load(side + shape); return ok })
 }
 
 func (p *proven) add(side string, shapes []string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.seen == nil {
-		p.seen = map[string]bool{}
-	}
 	for _, shape := range shapes {
-		p.seen[side+shape] = true
+		p.seen.Store(side+shape, true)
 	}
 }
 
@@ -80,7 +72,7 @@ func shapes(conf string) []string {
 		case master != "-":
 			master = "unknown " + plainShape(master)
 		}
-		set[fmt.Sprintf("node myself=%t master=%t slave=%t of %s slots=%t again=%t", strings.Contains(f[2], "myself"),
+		set[fmt.Sprintf("node myself=%t master=%t slave=%t of %s slots=%t duplicate=%t", strings.Contains(f[2], "myself"),
 			strings.Contains(f[2], "master"), strings.Contains(f[2], "slave"), master, len(f) > 8, ids[f[0]] > 1)] = true
 		for _, s := range f[8:] {
 			set["slots "+plainShape(s)] = true

@@ -190,33 +190,23 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
 }
 
 // writeFolder writes the files of a group and its finding.json, all or none.
-func (t *Triage) writeFolder(g *Group, files []evidence.File) (err error) {
+func (t *Triage) writeFolder(g *Group, files []evidence.File) error {
 	if err := os.MkdirAll(t.opts.Dir, 0o755); err != nil {
 		return fmt.Errorf("triage: %w", err)
 	}
-	files = append(files, evidence.File{Name: findingFile, Data: g.marshal()})
 	tmp, err := os.MkdirTemp(t.opts.Dir, ".partial-")
 	if err != nil {
 		return fmt.Errorf("triage: %w", err)
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.RemoveAll(tmp))
-		}
-	}()
-	for _, file := range files {
-		if err := os.WriteFile(filepath.Join(tmp, file.Name), file.Data, 0o644); err != nil {
-			return fmt.Errorf("triage: %w", err)
-		}
+	err = os.Chmod(tmp, 0o755)
+	for _, file := range append(files, evidence.File{Name: findingFile, Data: g.marshal()}) {
+		err = cmp.Or(err, os.WriteFile(filepath.Join(tmp, file.Name), file.Data, 0o644))
 	}
-	if err := os.Chmod(tmp, 0o755); err != nil {
-		return fmt.Errorf("triage: %w", err)
+	if err == nil {
+		err = cmp.Or(os.RemoveAll(g.Dir), os.Rename(tmp, g.Dir)) // a directory may be left from before a resume
 	}
-	if err := os.RemoveAll(g.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // left from before a resume
-		return fmt.Errorf("triage: %w", err)
-	}
-	if err := os.Rename(tmp, g.Dir); err != nil {
-		return fmt.Errorf("triage: %w", err)
+	if err != nil {
+		return fmt.Errorf("triage: %w", errors.Join(err, os.RemoveAll(tmp)))
 	}
 	return nil
 }

@@ -256,8 +256,7 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (*Group, error) {
 // Reduce confirms and reduces one candidate without filing it. The returned case has the oracle's answers. It is an error if the case does
 // not fail.
 func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Case, error) {
-	source := c.Case.Header.Source
-	original, err := prepare(c, source)
+	original, err := prepare(c, "")
 	if err != nil {
 		return nil, nil, err
 	}

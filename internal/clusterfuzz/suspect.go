@@ -156,7 +156,7 @@ func (s *suspect) reduce(ctx context.Context) (small *sim.Schedule, tries int) {
 	tried := map[string]bool{}
 	fails := func(try *sim.Schedule) bool {
 		text := string(marshal(try))
-		if _, again := tried[text]; !again && ctx.Err() == nil {
+		if _, known := tried[text]; !known && ctx.Err() == nil {
 			tries++
 			runs, err := s.runAll(ctx, try, s.options(), accused)
 			tried[text] = err == nil && runs[0].Find(s.violation.Key()) != nil

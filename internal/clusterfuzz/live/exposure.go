@@ -58,7 +58,7 @@ func (e *exposure) fault() {
 
 func (e *exposure) migrating(lo, hi uint16) {
 	for s := lo; s <= hi; s++ {
-		if _, again := e.migrated[s]; !again {
+		if _, known := e.migrated[s]; !known {
 			e.migrated[s] = false
 		}
 		e.unsettled = append(e.unsettled, s)
