@@ -94,9 +94,10 @@ func TestExcuses(t *testing.T) {
 		"": {
 			{task}, {task, "a CLUSTER MIGRATION CANCEL ALL => :1"}, {task, "a GET x => $-1"},
 			{"a CLUSTER MIGRATION IMPORT 1 2 => -ERR no", "a CLUSTER MIGRATION STATUS ALL => *0"},
-			{snapshot, "a/r recv within=1s"}, {snapshot, "a/m PING"}, {snapshot, "a/r PING", "a/m PING"}, {snapshot, "a/r close", "a/r PING"},
-			{"a/m PING", main}, {main, "a/m recv within=1s"}, {main, "a PING"}, {main, "a/m close", "a/m PING"}, {main, snapshot, "a/m PING"},
-			{main, "a/m send CLUSTER SYNCSLOTS ACK streaming-buffer 0"},
+			{snapshot, "a/r recv within=1s"}, {snapshot, "a/m PING"}, {snapshot, "a/r PING", "a/m PING"},
+			{snapshot, "a/r close", "a/r PING"},
+			{"a/m PING", main}, {main, "a/m recv within=1s"}, {main, "a PING"}, {main, "a/m close", "a/m PING"},
+			{main, snapshot, "a/m PING"}, {main, "a/m send CLUSTER SYNCSLOTS ACK streaming-buffer 0"},
 			{"p/r answer +OK", stream, "p/m answer +OK"}, {stream, "p/r answer SET k v"}, {stream, "p/r accept within=3s", "p/r answer +OK"},
 			{"a RPUSH l 1e30", sort}, {"a RPUSH l x", sort},
 			{"a SPOP s 9 => *2,x,y => *2,y,z"}, {"a LPOP l 9 => *2,x,y => *2,y,x"},

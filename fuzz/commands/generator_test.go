@@ -225,9 +225,12 @@ func TestScriptCalls(t *testing.T) {
 	for range 200 {
 		g.script(w)
 	}
-	pools := map[string]use{"EVAL_RO": useScript, "EVALSHA": useDigest, "EVALSHA_RO": useDigest, "FCALL": useFunction, "FCALL_RO": useFunction}
+	pools := map[string]use{
+		"EVAL_RO": useScript, "EVALSHA": useDigest, "EVALSHA_RO": useDigest, "FCALL": useFunction, "FCALL_RO": useFunction,
+	}
 	for _, o := range w.ops() {
-		if u, ok := pools[string(o.argv[0])]; ok && !slices.ContainsFunc(g.vals[u], func(v []byte) bool { return bytes.Equal(v, o.argv[1]) }) {
+		u, ok := pools[string(o.argv[0])]
+		if ok && !slices.ContainsFunc(g.vals[u], func(v []byte) bool { return bytes.Equal(v, o.argv[1]) }) {
 			t.Fatalf("a stream has %q", o.argv)
 		}
 	}

@@ -27,7 +27,8 @@ func newInProcess(t testing.TB, topo *topology) *inProcess {
 	if topo.replica {
 		conf = nodeID(nodeName) + " 127.0.0.1:7000@17000 myself,slave " + nodeID("p") + " 0 0 0 connected\n"
 	} else {
-		conf = nodeID(nodeName) + " 127.0.0.1:7000@17000 myself,master - 0 0 3 connected " + topo.mine.String() + topo.openSlots(nodeID("p")) + "\n"
+		conf = nodeID(nodeName) + " 127.0.0.1:7000@17000 myself,master - 0 0 3 connected " + topo.mine.String() +
+			topo.openSlots(nodeID("p")) + "\n"
 	}
 	conf += nodeID("p") + " 127.0.0.1:7001@17001 master - 0 0 1 connected " + spaced(topo.ofP) + "\n" +
 		nodeID("q") + " 127.0.0.1:7002@17002 master - 0 0 2 connected " + topo.ofQ.String() + "\n" +

@@ -29,6 +29,9 @@ var edges = []int64{
 	math.MaxInt64, math.MinInt64, math.MaxInt64 - 1, math.MaxUint32,
 }
 
+// durations are invalid, end at once, or last longer than any episode.
+var durations = texts("10000000", "200000000", strconv.Itoa(shortestTTL), "0", "-1", "9223372036854775807", "x", "-9223372036854775808")
+
 // hashes are all well-formed. Redis 8.6 replies twice to SET with GET and a malformed one (docs/findings.md), which would end a stream.
 var hashes = texts("0123456789abcdef", "b6acb9d84a38ff74", "FFFFFFFFFFFFFFFF")
 
@@ -78,7 +81,7 @@ func newValues(seed uint64, t *topology, nodes [][]byte) *values {
 		useWord:     texts("a", "b", "c", "1", "2", "3", "10", "-1", "", "abc", "1.5", "f1", "f2", "f3"),
 		useBig:      texts("1", "1", "2", "-1", "10", "x", "9223372036854775807", "1.5", " 1", "01"),
 		useIndex:    texts("0", "1", "2", "-1", "-2", "3", "5", "-100", "100", "x", "9223372036854775807"),
-		useDuration: texts("10000000", "200000000", strconv.Itoa(shortestTTL), "0", "-1", "9223372036854775807", "x", "-9223372036854775808"),
+		useDuration: durations,
 		useUnixTime: texts("4102444800000", "4102444800", "1", "0", "-1", "9223372036854775807", "x"),
 		useScore:    texts("0", "1", "-1", "2.5", "3", "inf", "-inf", "nan", "1e308", "0.1", "x", "+inf", "-0"),
 		useBound:    texts("0", "-1", "1", "(1", "-inf", "+inf", "[a", "(b", "-", "+", "5", "2", "(2.5", "x", "["),

@@ -1,6 +1,8 @@
 package garbage
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"runtime"
@@ -29,6 +31,41 @@ func measure(packets uint64) Sample {
 		files = len(list) - 1 // without the descriptor that reads the directory
 	}
 	return Sample{Packets: packets, Heap: m.HeapAlloc, Goroutines: runtime.NumGoroutine(), Files: files}
+}
+
+// run sends the packets, resets the node between rounds, and takes the samples. send is given the number of packets so far, and returns
+// how many more it has sent, all in one round.
+func (o *Options) run(ctx context.Context, reset func(round uint64) error, send func(sent uint64) (uint64, error)) ([]Sample, error) {
+	var samples []Sample
+	// Samples follow a reset, because only a reset node holds no state from packets.
+	every := max(cmp.Or(o.Every, o.Packets/10)/packetsPerReset, 1) * packetsPerReset
+	sample := func(packets uint64) {
+		if samples = append(samples, measure(packets)); o.Sampled != nil {
+			o.Sampled(samples[len(samples)-1])
+		}
+	}
+	for sent, n := uint64(0), uint64(0); sent < o.Packets && ctx.Err() == nil; sent += n {
+		var err error
+		if sent%packetsPerReset == 0 {
+			if err = reset(sent / packetsPerReset); err == nil && sent > 0 && sent%every == 0 {
+				sample(sent)
+			}
+		}
+		if err == nil {
+			n, err = send(sent)
+		}
+		if err != nil {
+			return samples, fmt.Errorf("garbage: after %d packets of seed %d: %w", sent, o.Seed, err)
+		}
+	}
+	if ctx.Err() != nil {
+		return samples, ctx.Err()
+	}
+	if err := reset(0); err != nil {
+		return samples, fmt.Errorf("garbage: at the end: %w", err)
+	}
+	sample(o.Packets)
+	return samples, nil
 }
 
 // These are the tolerated fluctuations. The heap settles in the first tenth, once buffers have reached their size.

@@ -200,8 +200,9 @@ func (s *socket) batch(most uint64) (n uint64, err error) {
 	_ = c.SetDeadline(time.Now().Add(replyTimeout)) // it fails only on a closed connection
 	var reading sync.WaitGroup
 	defer reading.Wait()
-	reading.Go(func() { _, _ = io.Copy(io.Discard, c) })               // until the node closes it, or the deadline
-	if _, err = c.Write(out); errors.Is(err, os.ErrDeadlineExceeded) { // any other error means that the node has closed it, as it may
+	reading.Go(func() { _, _ = io.Copy(io.Discard, c) }) // until the node closes it, or the deadline
+	// Any other error means that the node has closed the connection, as it may.
+	if _, err = c.Write(out); errors.Is(err, os.ErrDeadlineExceeded) {
 		return n, err
 	}
 	_ = c.CloseWrite() // it may be closed already
