@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command"
 )
 
-// rewritten is the event that an AOF rewrite has written its base file, or failed.
+// rewritten is the result of an AOF rewrite that has written its base file, or failed.
 type rewritten struct {
 	sn    *snapshot
 	log   *aof.Log
@@ -90,7 +90,7 @@ func (s *server) writeBase(log *aof.Log) error {
 			err = errors.Join(tmp.Chmod(0o644), tmp.Sync())
 		}
 		end.err = errors.Join(err, tmp.Close())
-		if !s.send(end) {
+		if !s.send(func() { s.handleRewritten(end) }) {
 			os.Remove(end.path)
 		}
 	})

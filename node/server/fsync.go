@@ -8,13 +8,6 @@ type fsync struct {
 	err     error // the result of the last fsync; writes are rejected until one succeeds
 }
 
-// fsynced is the event that a background fsync has finished.
-type fsynced struct {
-	offset int64 // the replication offset when it began
-	done   func()
-	err    error
-}
-
 // maybeSync starts a background fsync if one is due. All writes must have been appended. Mirrors aof.c:aof_background_fsync.
 func (s *server) maybeSync() {
 	f := &s.fsync
@@ -25,20 +18,24 @@ func (s *server) maybeSync() {
 	f.running, f.stale, f.began = true, s.aof.Aside(), s.now
 	run, done := s.aof.BeginSync()
 	offset := s.engine.ReplOffset()
-	s.spawn(func() { s.send(fsynced{offset, done, run()}) })
+	s.spawn(func() {
+		err := run()
+		s.send(func() { s.handleFsynced(offset, done, err) })
+	})
 }
 
-func (s *server) handleFsynced(ev fsynced) {
+// handleFsynced ends a background fsync. offset is the replication offset when it began.
+func (s *server) handleFsynced(offset int64, done func(), err error) {
 	s.fsync.running = false
 	if s.aof == nil {
 		return
 	}
-	if s.fsync.err = ev.err; ev.err != nil {
-		s.log.warning("Can't sync the AOF file: %v", ev.err)
+	if s.fsync.err = err; err != nil {
+		s.log.warning("Can't sync the AOF file: %v", err)
 		return
 	}
-	ev.done()
+	done()
 	if !s.fsync.stale && s.aof.Unsynced() { // otherwise flushAOF reports a later offset
-		s.engine.LogSynced(ev.offset)
+		s.engine.LogSynced(offset)
 	}
 }

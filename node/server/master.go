@@ -31,31 +31,6 @@ func (m *masterLink) end() {
 	m.receiver = nil
 }
 
-// Events of the connections to the master.
-type (
-	masterDialed struct {
-		m   *masterLink
-		nc  *net.TCPConn // nil on failure
-		err error
-	}
-	masterData struct {
-		m *masterLink
-		b []byte
-	}
-	// masterDrained is the event that a diskless load can accept more data.
-	masterDrained struct{ m *masterLink }
-	masterLost    struct {
-		m   *masterLink
-		err error
-	}
-	masterLoaded struct {
-		m    *masterLink
-		db   *store.DB
-		head rdb.Head
-		err  error
-	}
-)
-
 // driveReplica performs the pending effects of repl.Replica. Every master link event calls it first, because a command earlier in the same
 // iteration may have closed that link.
 func (s *server) driveReplica() {
@@ -138,54 +113,57 @@ func (s *server) dropMaster() {
 
 func (s *server) dialMaster(host string, port int, isRDBChannel bool) *masterLink {
 	m := &masterLink{dataLink: dataLink{done: make(chan struct{}, 1)}, isRDBChannel: isRDBChannel, ended: make(chan struct{})}
-	s.dialInBackground(s.dialer(s.replTimeout()), host, port, func(nc *net.TCPConn, err error) any { return masterDialed{m, nc, err} })
+	s.dialInBackground(s.dialer(s.replTimeout()), host, port, func(nc *net.TCPConn, err error) any {
+		return func() { s.handleMasterDialed(m, nc, err) }
+	})
 	return m
 }
 
-func (s *server) handleMasterDialed(ev masterDialed) {
+func (s *server) handleMasterDialed(m *masterLink, nc *net.TCPConn, err error) {
 	s.driveReplica()
-	if ev.nc == nil {
-		s.handleMasterLost(ev.m, ev.err.Error())
+	if nc == nil {
+		s.handleMasterLost(m, err)
 		return
 	}
-	out, err := s.newOutbox(ev.nc)
-	if err != nil || ev.m.closed {
-		ev.nc.Close()
+	out, err := s.newOutbox(nc)
+	if err != nil || m.closed {
+		nc.Close()
 		return
 	}
-	ev.m.out, ev.m.peer, ev.m.local = out, ev.nc.RemoteAddr().String(), ev.nc.LocalAddr().String()
-	ev.m.fd = descriptor(ev.nc)
-	if ev.m.isRDBChannel {
+	m.out, m.peer, m.local = out, nc.RemoteAddr().String(), nc.LocalAddr().String()
+	m.fd = descriptor(nc)
+	if m.isRDBChannel {
 		s.engine.ReplicaLink().RDBChannelDialed(s.now)
 	} else {
 		s.engine.ReplicaLink().Dialed(s.now)
 	}
 	s.spawn(func() {
-		ev.m.read(s, ev.nc, 64<<10, func(b []byte) any { return masterData{ev.m, b} }, func(err error) any { return masterLost{ev.m, err} })
+		m.read(s, nc, 64<<10, func(b []byte) { s.handleMasterData(m, b) }, func(err error) { s.handleMasterLost(m, err) })
 	})
 }
 
-func (s *server) handleMasterData(ev masterData) {
+func (s *server) handleMasterData(m *masterLink, b []byte) {
 	s.driveReplica()
-	s.traffic.MasterIn += int64(len(ev.b))
-	ev.m.paused = true
+	s.traffic.MasterIn += int64(len(b))
+	m.paused = true
 	f := s.engine.ReplicaLink()
 	switch {
-	case ev.m.closed:
-	case ev.m.isRDBChannel:
-		f.RecvRDBChannel(s.now, ev.b)
+	case m.closed:
+	case m.isRDBChannel:
+		f.RecvRDBChannel(s.now, b)
 		s.driveReplica()
 		if s.master != nil && s.master.receiver.full() {
 			return
 		}
 	default:
-		f.Recv(s.now, ev.b)
+		f.Recv(s.now, b)
 		s.driveReplica() // resumes the reader, unless too much is buffered
 		return
 	}
-	ev.m.resume()
+	m.resume()
 }
 
+// handleMasterDrained resumes reading once a diskless load can accept more data.
 func (s *server) handleMasterDrained(m *masterLink) {
 	if m == s.master {
 		if s.rdbChannel != nil {
@@ -196,22 +174,22 @@ func (s *server) handleMasterDrained(m *masterLink) {
 	}
 }
 
-func (s *server) handleMasterLost(m *masterLink, why string) {
+func (s *server) handleMasterLost(m *masterLink, err error) {
 	s.driveReplica()
 	if !m.closed {
-		s.engine.ReplicaLink().Disconnected(s.now, why)
+		s.engine.ReplicaLink().Disconnected(s.now, err.Error())
 	}
 }
 
-func (s *server) handleMasterLoaded(ev masterLoaded) {
+func (s *server) handleMasterLoaded(m *masterLink, db *store.DB, head rdb.Head, err error) {
 	s.driveReplica()
 	switch {
-	case ev.m.closed:
-	case ev.err != nil:
-		s.engine.ReplicaLink().Lost(s.now, "can't load the master's snapshot: "+ev.err.Error())
+	case m.closed:
+	case err != nil:
+		s.engine.ReplicaLink().Lost(s.now, "can't load the master's snapshot: "+err.Error())
 	default:
-		s.engine.Replace(ev.db, ev.head)
-		s.engine.Loaded(ev.db.Len(), 0)
+		s.engine.Replace(db, head)
+		s.engine.Loaded(db.Len(), 0)
 		if s.aof != nil {
 			if err := s.restartAOF(); err != nil {
 				s.fatal = err

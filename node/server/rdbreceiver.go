@@ -68,7 +68,7 @@ func (s *server) newRDBReceiver(m *masterLink) (*rdbReceiver, error) {
 		f, err := os.CreateTemp(s.dir, fmt.Sprintf("temp-%d-*.rdb", pid))
 		return &rdbReceiver{file: f}, err
 	}
-	p := newPipe(func() { s.send(masterDrained{m}) })
+	p := newPipe(func() { s.send(func() { s.handleMasterDrained(m) }) })
 	nothing := func() error { return nil }
 	s.loadInBackground(m, p, nothing, func() error {
 		_, err := io.Copy(io.Discard, p) // the pipe ends where the snapshot ends
@@ -80,32 +80,34 @@ func (s *server) newRDBReceiver(m *masterLink) (*rdbReceiver, error) {
 // loadInBackground calls before, loads a snapshot into a new keyspace, and calls after, all in another goroutine.
 func (s *server) loadInBackground(m *masterLink, from io.Reader, before, after func() error) {
 	limits, verify := *s.engine.DB.Limits, s.engine.VerifiesFiles()
-	var pace throttle
+	var delay throttle
 	s.spawn(func() {
 		start := time.Now()
-		ev := masterLoaded{m: m, db: store.New()}
-		*ev.db.Limits = limits
-		if ev.err = before(); ev.err == nil {
-			ev.head, ev.err = rdb.Read(from, verify, func(k rdb.Key) error {
+		db := store.New()
+		*db.Limits = limits
+		var head rdb.Head
+		err := before()
+		if err == nil {
+			head, err = rdb.Read(from, verify, func(k rdb.Key) error {
 				select {
 				case <-m.ended:
 					return errAborted
 				default:
 				}
 				if us := s.loadDelay.Load(); us > 0 {
-					pace.wait(s.clock.realDuration(us), m.ended)
+					delay.wait(s.clock.realDuration(us), m.ended)
 				}
 				if k.Value != nil {
-					ev.db.Put(k.Name, k.Value, k.Expire)
+					db.Put(k.Name, k.Value, k.Expire)
 				}
 				return nil
 			})
 		}
-		if ev.err = errors.Join(ev.err, after()); ev.err == nil {
-			s.log.notice("Done loading RDB, keys loaded: %d, keys expired: 0.", ev.db.Len())
-			s.log.notice("MASTER <-> REPLICA sync: %d keys loaded in %.3f seconds", ev.db.Len(), time.Since(start).Seconds())
+		if err = errors.Join(err, after()); err == nil {
+			s.log.notice("Done loading RDB, keys loaded: %d, keys expired: 0.", db.Len())
+			s.log.notice("MASTER <-> REPLICA sync: %d keys loaded in %.3f seconds", db.Len(), time.Since(start).Seconds())
 		}
-		s.send(ev)
+		s.send(func() { s.handleMasterLoaded(m, db, head, err) })
 	})
 }
 

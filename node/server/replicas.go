@@ -24,13 +24,6 @@ type snapshotSend struct {
 	timeout time.Duration         // how long a write may make no progress
 }
 
-// snapshotSent is the event that a full sync's snapshot was sent, or failed.
-type snapshotSent struct {
-	c    *conn
-	send *snapshotSend
-	err  error
-}
-
 // SendSnapshot implements command.DataHost. The snapshot is taken now; sending starts once earlier replies have been written.
 func (h *host) SendSnapshot(c *command.Client, want command.Snapshot) {
 	s := (*server)(h)
@@ -69,10 +62,12 @@ func (s *server) startSending(c *conn) {
 		defer giveBack()
 		defer context.AfterFunc(s.ctx, func() { nc.Close() })()
 		if sn.slots != nil {
-			s.send(slotsSent{c, sn, s.writeSlots(nc, sn)})
+			err := s.writeSlots(nc, sn)
+			s.send(func() { s.handleSlotsSent(c, sn, err) })
 			return
 		}
-		s.send(snapshotSent{c, sn, s.sendSnapshot(nc, sn)})
+		err := s.sendSnapshot(nc, sn)
+		s.send(func() { s.handleSnapshotSent(c, sn, err) })
 	})
 }
 
@@ -141,19 +136,19 @@ func (sn *snapshotSend) sendFile(to io.Writer, more func() ([]slotKeys, error)) 
 	return err
 }
 
-func (s *server) handleSnapshotSent(ev snapshotSent) {
-	ev.send.snap.keys.Close()
-	if s.sending[ev.c.client] != ev.send {
+func (s *server) handleSnapshotSent(c *conn, sn *snapshotSend, err error) {
+	sn.snap.keys.Close()
+	if s.sending[c.client] != sn {
 		return // the replica is gone
 	}
-	if ev.err != nil {
-		s.log.warning("SYNC with replica %s failed: %v", ev.c.client.Peer, ev.err)
-		s.engine.SnapshotFailed(ev.c.client)
-		s.closeClient(ev.c)
+	if err != nil {
+		s.log.warning("SYNC with replica %s failed: %v", c.client.Peer, err)
+		s.engine.SnapshotFailed(c.client)
+		s.closeClient(c)
 		return
 	}
-	delete(s.sending, ev.c.client)
-	s.engine.SnapshotSent(ev.c.client)
+	delete(s.sending, c.client)
+	s.engine.SnapshotSent(c.client)
 }
 
 // stopSending aborts the snapshot for a client that has disconnected.

@@ -10,12 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// saved is the event that a background save has finished.
-type saved struct {
-	sn  *snapshot
-	err error
-}
-
 func (s *server) dumpFile() string { return filepath.Join(s.dir, s.cfg.Text("dbfilename")) }
 
 // startSave opens a temporary file in the data directory and takes a snapshot to write to it.
@@ -92,7 +86,8 @@ func (h *host) SaveInBackground() {
 	s := (*server)(h)
 	sn, tmp, err := s.startSave()
 	if err != nil {
-		s.spawn(func() { s.send(saved{nil, err}) }) // the engine gets the error after the current command has finished
+		// The engine gets the error after the current command has finished.
+		s.spawn(func() { s.send(func() { s.handleSaved(nil, err) }) })
 		return
 	}
 	s.log.notice("Background saving started by pid %d", pid)
@@ -101,7 +96,7 @@ func (h *host) SaveInBackground() {
 	s.spawn(func() {
 		s.pin(cpus)
 		err := finishSave(sn, tmp, home, name, func() ([]slotKeys, error) { return s.requestKeys(sn) })
-		s.send(saved{sn, err})
+		s.send(func() { s.handleSaved(sn, err) })
 	})
 }
 
@@ -116,21 +111,22 @@ func (s *server) stopSaving() {
 	}
 }
 
-func (s *server) handleSaved(ev saved) {
-	if ev.sn != nil {
-		ev.sn.keys.Close()
+// handleSaved ends a background save. sn is nil if it could not start.
+func (s *server) handleSaved(sn *snapshot, err error) {
+	if sn != nil {
+		sn.keys.Close()
 	}
-	if ev.sn != s.saving {
+	if sn != s.saving {
 		return // it was aborted
 	}
 	s.saving = nil
-	if ev.sn != nil {
-		s.logSaved(ev.sn, ev.err)
+	if sn != nil {
+		s.logSaved(sn, err)
 	}
-	if ev.err == nil {
+	if err == nil {
 		s.log.notice("Background saving terminated with success")
 	} else {
 		s.log.warning("Background saving error")
 	}
-	s.engine.Saved(ev.err)
+	s.engine.Saved(err)
 }

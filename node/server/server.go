@@ -306,6 +306,8 @@ func (s *server) eventLoop() (err error) {
 	return s.fatal
 }
 
+// handle runs one event. The events of clients and of the cluster bus have types of their own, because a long command or a load lets only
+// those through. All others are functions.
 func (s *server) handle(ev any) {
 	switch ev := ev.(type) {
 	case clientData:
@@ -316,42 +318,14 @@ func (s *server) handle(ev any) {
 		s.handleAccepted(ev.nc)
 	case busAccepted:
 		s.handleBusAccepted(ev.nc)
-	case wantKeys:
-		s.handleWantKeys(ev.sn)
-	case snapshotSent:
-		s.handleSnapshotSent(ev)
-	case masterDialed:
-		s.handleMasterDialed(ev)
-	case masterData:
-		s.handleMasterData(ev)
-	case masterDrained:
-		s.handleMasterDrained(ev.m)
-	case masterLost:
-		s.handleMasterLost(ev.m, ev.err.Error())
-	case masterLoaded:
-		s.handleMasterLoaded(ev)
-	case sourceDialed:
-		s.handleSourceDialed(ev)
-	case sourceData:
-		s.handleSourceData(ev)
-	case sourceLost:
-		s.handleSourceLost(ev.l, ev.err)
-	case slotsSent:
-		s.handleSlotsSent(ev)
-	case rewritten:
-		s.handleRewritten(ev)
-	case fsynced:
-		s.handleFsynced(ev)
-	case saved:
-		s.handleSaved(ev)
 	case dialed:
 		s.handleDialed(ev)
 	case linkLost:
 		s.linkDown(ev.l, ev.reason)
 	case clientClosed:
 		s.closeClient(ev.c)
-	case signaled:
-		s.handleSignal(ev.Signal)
+	case func():
+		ev()
 	case panicked:
 		panic(ev)
 	default:

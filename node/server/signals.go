@@ -9,9 +9,6 @@ import (
 	"syscall"
 )
 
-// signaled is the event that a shutdown signal has arrived.
-type signaled struct{ os.Signal }
-
 // watchSignals shuts the node down on SIGINT and SIGTERM, until stop is called. While loading, and on a second SIGINT, the process exits
 // immediately. Mirrors server.c:sigShutdownHandler.
 func (s *server) watchSignals() (stop func()) {
@@ -35,7 +32,7 @@ func (s *server) watchSignals() (stop func()) {
 					os.Exit(0)
 				}
 				interrupted = interrupted || sig == os.Interrupt
-				s.send(signaled{sig})
+				s.send(func() { s.handleSignal(sig) })
 			case <-done:
 				return
 			}

@@ -45,13 +45,13 @@ func (s *server) writeSlots(nc net.Conn, sn *snapshotSend) error {
 	}
 }
 
-func (s *server) handleSlotsSent(ev slotsSent) {
-	ev.send.snap.keys.Close()
-	delete(s.sending, ev.c.client) // the client may have disconnected, even after the last key; the task still needs the result
-	if ev.err != nil {
-		s.log.warning("Sending slots to %s failed: %v", ev.c.client.Peer, ev.err)
+func (s *server) handleSlotsSent(c *conn, sn *snapshotSend, err error) {
+	sn.snap.keys.Close()
+	delete(s.sending, c.client) // the client may have disconnected, even after the last key; the task still needs the result
+	if err != nil {
+		s.log.warning("Sending slots to %s failed: %v", c.client.Peer, err)
 	} else {
 		s.log.notice("Streamed slots snapshot transfer succeeded")
 	}
-	s.engine.SlotsSent(ev.c.client, ev.err == nil)
+	s.engine.SlotsSent(c.client, err == nil)
 }

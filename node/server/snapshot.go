@@ -18,7 +18,7 @@ type snapshot struct {
 	keys    *store.Snapshot
 	head    rdb.Head
 	w       *rdb.Writer
-	more    chan []slotKeys // the replies to wantKeys; an empty batch is the end
+	more    chan []slotKeys // the replies to requestKeys; an empty batch is the end
 	skipped int             // keys left out because their slots are about to be trimmed
 	size    int64           // bytes written
 
@@ -37,9 +37,6 @@ type slotKeys struct {
 	slot uint16
 	keys []*store.Object
 }
-
-// wantKeys is the event that a snapshot's writer needs the next batch.
-type wantKeys struct{ sn *snapshot }
 
 // keysAtOnce is the approximate number of keys in a batch.
 const keysAtOnce = 2000
@@ -117,7 +114,7 @@ var errAborted = errors.New("aborted")
 
 // requestKeys gets the next batch from the event loop. It must be called from another goroutine.
 func (s *server) requestKeys(sn *snapshot) ([]slotKeys, error) {
-	if !s.send(wantKeys{sn}) {
+	if !s.send(func() { s.handleWantKeys(sn) }) {
 		return nil, errAborted
 	}
 	select {

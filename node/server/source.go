@@ -32,30 +32,13 @@ func (l *sourceLink) end() {
 	}
 }
 
-// Events of the connections to the source.
-type (
-	sourceDialed struct {
-		l   *sourceLink
-		nc  *net.TCPConn // nil on failure
-		err error
-	}
-	sourceData struct {
-		l *sourceLink
-		b []byte
-	}
-	sourceLost struct {
-		l   *sourceLink
-		err error
-	}
-)
-
 // DialSource implements command.SlotHost.
 func (h *host) DialSource(ch asm.Channel, to string, port int) {
 	s := (*server)(h)
 	l := &sourceLink{dataLink{done: make(chan struct{}, 1)}, ch}
 	s.sources[ch] = l
 	dialer := net.Dialer{Timeout: s.replTimeout(), KeepAlive: -1}
-	s.dialInBackground(dialer, to, port, func(nc *net.TCPConn, err error) any { return sourceDialed{l, nc, err} })
+	s.dialInBackground(dialer, to, port, func(nc *net.TCPConn, err error) any { return func() { s.handleSourceDialed(l, nc, err) } })
 }
 
 // SendSource implements command.SlotHost.
@@ -71,34 +54,33 @@ func (h *host) HangUpSource(ch asm.Channel) {
 	h.sources[ch] = nil
 }
 
-func (s *server) handleSourceDialed(ev sourceDialed) {
-	l := ev.l
+func (s *server) handleSourceDialed(l *sourceLink, nc *net.TCPConn, err error) {
 	if l.closed {
-		if ev.nc != nil {
-			ev.nc.Close()
+		if nc != nil {
+			nc.Close()
 		}
 		return
 	}
-	if ev.err == nil {
-		l.out, ev.err = s.newOutbox(ev.nc)
+	if err == nil {
+		l.out, err = s.newOutbox(nc)
 	}
-	if ev.err != nil {
-		s.handleSourceLost(l, ev.err)
+	if err != nil {
+		s.handleSourceLost(l, err)
 		return
 	}
 	s.engine.SourceUp(l.ch)
 	s.spawn(func() {
-		l.read(s, ev.nc, 256<<10, func(b []byte) any { return sourceData{l, b} }, func(err error) any { return sourceLost{l, err} })
+		l.read(s, nc, 256<<10, func(b []byte) { s.handleSourceData(l, b) }, func(err error) { s.handleSourceLost(l, err) })
 	})
 }
 
-func (s *server) handleSourceData(ev sourceData) {
-	if !ev.l.closed {
-		s.engine.SourceData(ev.l.ch, ev.b)
+func (s *server) handleSourceData(l *sourceLink, b []byte) {
+	if !l.closed {
+		s.engine.SourceData(l.ch, b)
 	}
-	ev.l.paused = true
-	if ev.l.closed || ev.l.ch == asm.Snapshot || s.engine.CanReadSource() {
-		ev.l.resume()
+	l.paused = true
+	if l.closed || l.ch == asm.Snapshot || s.engine.CanReadSource() {
+		l.resume()
 	}
 }
 
@@ -118,13 +100,6 @@ func (s *server) handleSourceLost(l *sourceLink, err error) {
 		why = strerror(err)
 	}
 	s.engine.SourceLost(l.ch, why)
-}
-
-// slotsSent is the event that a slot snapshot was sent, or failed.
-type slotsSent struct {
-	c    *conn
-	send *snapshotSend
-	err  error
 }
 
 // SendSlots implements command.SlotHost. The snapshot is taken now; sending starts once earlier replies have been written.

@@ -111,16 +111,17 @@ func (l *dataLink) resume() {
 	}
 }
 
-// read is the link's reader goroutine. It sends the events that data and lost return, and waits for resume after each of the former.
-func (l *dataLink) read(s *server, nc net.Conn, size int, data func(b []byte) any, lost func(err error) any) {
+// read is the link's reader goroutine. It has the event loop call data with each read, and then waits for resume. At the end the loop
+// calls lost.
+func (l *dataLink) read(s *server, nc net.Conn, size int, data func(b []byte), lost func(err error)) {
 	b := make([]byte, size)
 	for {
 		n, err := nc.Read(b)
-		if n > 0 && !s.lend(data(b[:n]), l.done) {
+		if n > 0 && !s.lend(func() { data(b[:n]) }, l.done) {
 			return
 		}
 		if err != nil {
-			s.send(lost(err))
+			s.send(func() { lost(err) })
 			return
 		}
 	}
