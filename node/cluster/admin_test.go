@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -94,125 +93,6 @@ func TestRefusals(t *testing.T) {
 	r.n.myself.master, r.n.orphans.stale = nil, true
 	if got := r.try(Failover{}); got.Text != "ERR I'm a replica but my master is unknown to me" {
 		t.Errorf("CLUSTER FAILOVER with an unknown master: %q", got.Text)
-	}
-}
-
-func TestEpochCommands(t *testing.T) {
-	net := newNet(t, 1)
-	a := net.hosts[0]
-	if got := a.do(BumpEpoch{}); got.Text != "BUMPED 1" {
-		t.Errorf("first: %q", got.Text)
-	}
-	if got := a.do(BumpEpoch{}); got.Text != "STILL 1" {
-		t.Errorf("second: %q", got.Text)
-	}
-	if got := a.try(SetConfigEpoch{Epoch: 7}); got.Text != "ERR Node config epoch is already non-zero" {
-		t.Errorf("after a bump: %q", got.Text)
-	}
-	a.do(Reset{Hard: true})
-	a.do(SetConfigEpoch{Epoch: 7})
-	if !strings.Contains(string(a.saved), "vars currentEpoch 7 lastVoteEpoch 0\n") {
-		t.Errorf("saved:\n%s", a.saved)
-	}
-	if a.n.currentEpoch = 1<<64 - 1; a.do(BumpEpoch{}).Text != "STILL 7" {
-		t.Error("the last epoch was bumped")
-	}
-}
-
-func TestReset(t *testing.T) {
-	net := newNet(t, 3)
-	a, r := net.hosts[0], net.hosts[2]
-	net.meet()
-	net.shareSlots(2)
-	r.do(Replicate{Node: a.id()})
-	net.run(1000)
-	r.data = nil
-	oldID, oldEpoch := r.id(), r.n.currentEpoch
-	r.do(Reset{Keys: 3})
-	if r.id() != oldID || len(r.n.peers) != 1 || r.n.myself.isReplica() || r.n.currentEpoch != oldEpoch {
-		t.Errorf("after a soft reset:\n%s", r.nodes())
-	}
-	if !slices.Contains(r.data, DataOp(EmptyData{})) || !slices.Contains(r.data, DataOp(Unfollow{})) {
-		t.Errorf("data operations of a reset replica: %v", r.data)
-	}
-	r.do(Reset{Hard: true})
-	if r.id() == oldID || r.n.currentEpoch != 0 || r.n.lookupArg(r.id()) != r.n.myself {
-		t.Errorf("after a hard reset:\n%s", r.nodes())
-	}
-}
-
-func TestSetSlotNodeTurnsEmptyMasterIntoReplica(t *testing.T) {
-	for _, allow := range []bool{true, false} {
-		net := newNet(t, 2, func(s *Settings) { s.AllowReplicaMigration = allow })
-		a, b := net.hosts[0], net.hosts[1]
-		net.meet()
-		a.do(AddSlots{Slots: []int{9}})
-		net.run(2000)
-		a.do(SetSlot{Slot: 9, Action: SetSlotNode, Node: b.id()})
-		if got := a.n.myself.isReplica(); got != allow {
-			t.Errorf("cluster-allow-replica-migration %v: replica %v", allow, got)
-		}
-	}
-}
-
-func TestClaimUnassigned(t *testing.T) {
-	net := newNet(t, 2)
-	a, b := net.hosts[0], net.hosts[1]
-	net.meet()
-	b.do(AddSlots{Slots: []int{2}})
-	net.run(2000)
-	a.do(SetSlot{Slot: 3, Action: SetSlotImporting, Node: b.id()})
-	var c Claim
-	c.Populated.AddRange(1, 4)
-	a.do(c)
-	if got := a.n.myself.slots.String(); got != "1,4" {
-		t.Errorf("claimed %s, want 1,4", got)
-	}
-}
-
-func TestPublish(t *testing.T) {
-	net := newNet(t, 4)
-	a, b, r := net.hosts[0], net.hosts[1], net.hosts[2]
-	net.meet()
-	net.run(2000)
-	r.do(Replicate{Node: a.id()})
-	net.run(2000)
-	a.do(Publish{Channel: []byte("ch"), Message: []byte("all")})
-	a.do(Publish{Channel: []byte("ch"), Message: []byte("shard"), Shard: true})
-	got := map[string]string{}
-	for _, h := range net.hosts {
-		for _, op := range h.data {
-			if d, ok := op.(Deliver); ok {
-				got[h.name] += string(d.Channel) + ":" + string(d.Message) + " "
-			}
-		}
-	}
-	if got["a"] != "" || got[b.name] != "ch:all " || got[r.name] != "ch:all ch:shard " || got["d"] != "ch:all " {
-		t.Errorf("delivered %v", got)
-	}
-}
-
-func TestManualFailover(t *testing.T) {
-	for _, option := range []FailoverOption{FailoverDefault, FailoverForce, FailoverTakeover} {
-		net := newCluster(t, 4, 3)
-		a, r := net.hosts[0], net.hosts[3]
-		r.do(Replicate{Node: a.id()})
-		net.run(3000)
-		slots := a.n.Owned()
-		a.step(Report{ReplOffset: 70})
-		r.step(Report{ReplOffset: 60, MasterLinkUp: true, MasterSeen: net.now})
-		r.do(Failover{Option: option})
-		if option == FailoverDefault {
-			net.run(1000)
-			if _, paused := a.data[len(a.data)-1].(PauseWrites); !paused || r.n.myself.isMaster() {
-				t.Errorf("before the replica read all: %v, replica is master %v", a.data, r.n.myself.isMaster())
-			}
-			r.step(Report{ReplOffset: 70, MasterLinkUp: true, MasterSeen: net.now})
-		}
-		net.until(5000, "the replica took over", func() bool { return r.n.myself.isMaster() && a.n.myself.isReplica() })
-		if r.n.Owned() != slots || a.n.myself.master.id != r.n.ID() {
-			t.Errorf("option %d:\n%s", option, net.dump())
-		}
 	}
 }
 

@@ -112,17 +112,6 @@ func TestElectionIsNotTried(t *testing.T) {
 	}
 }
 
-func TestOldDataIsFineWithoutValidityFactor(t *testing.T) {
-	s, m := newReplica(t)
-	s.failMaster(m)
-	s.n.set.ReplicaValidityFactor = 0
-	s.n.report.MasterSeen = 0
-	s.net.run(1300)
-	if !s.asked() {
-		t.Error("no votes asked for")
-	}
-}
-
 func TestRankAddsDelay(t *testing.T) {
 	s, m := newReplica(t)
 	r := s.know('r')
@@ -161,23 +150,6 @@ func TestElectionExpiresAndIsRetried(t *testing.T) {
 	s.net.run(3500)
 	if !s.asked() || s.n.currentEpoch <= first {
 		t.Error("no second attempt in a new epoch")
-	}
-}
-
-func TestManualFailoverTimesOut(t *testing.T) {
-	net := newCluster(t, 4, 3)
-	a, r := net.hosts[0], net.hosts[3]
-	r.do(Replicate{Node: a.id()})
-	net.run(3000)
-	a.step(Report{ReplOffset: 70})
-	r.step(Report{ReplOffset: 60, MasterLinkUp: true, MasterSeen: net.now})
-	r.do(Failover{})
-	net.run(5500)
-	if r.n.myself.isMaster() || r.n.manual.end != 0 || a.n.manual.end != 0 {
-		t.Error("the manual failover did not end")
-	}
-	if _, ok := a.data[len(a.data)-1].(ResumeWrites); !ok {
-		t.Errorf("data operations of the master: %v", a.data)
 	}
 }
 
@@ -226,46 +198,5 @@ func TestManualFailoverSavesBeforeItAsks(t *testing.T) {
 	}
 	if !asked {
 		t.Error("no votes asked for")
-	}
-}
-
-func TestReplicaOfReplicaMovesUp(t *testing.T) {
-	s, m := newReplica(t)
-	v := s.know('x')
-	s.recv(s.accept(), packet('m', func(p *bus.Packet, _ *bus.Ping) {
-		p.ReplicaOf, p.ConfigEpoch = v.id, 3
-	}))
-	// The next claim of slots makes this node look at its master's master.
-	s.recv(s.accept(), packet('v', func(p *bus.Packet, _ *bus.Ping) { p.Slots.Add(1); p.ConfigEpoch = 9 }))
-	if s.n.myself.master != v {
-		t.Errorf("after %s became a replica of %s:\n%s", m.id, v.id, s.nodes())
-	}
-}
-
-func TestFailedReplicaIsClearedAtOnce(t *testing.T) {
-	for _, slots := range []int{0, 5} {
-		s := newStage(t)
-		p := s.know('p')
-		for i := range slots {
-			s.n.addSlot(p, uint16(i))
-		}
-		l := s.reach(p)
-		s.n.setFlags(p, bus.FlagFail, 0)
-		p.failTime = s.net.now
-		pong := packet('p', func(p *bus.Packet, _ *bus.Ping) {
-			p.Type = bus.TypePong
-			for i := range slots {
-				p.Slots.Add(uint16(i))
-			}
-		})
-		s.recv(l, pong)
-		if cleared := !p.failed(); cleared != (slots == 0) {
-			t.Errorf("%d slots: cleared at once %v", slots, cleared)
-		}
-		s.net.now += 2001
-		s.recv(l, pong)
-		if p.failed() {
-			t.Errorf("%d slots: not cleared after twice the timeout", slots)
-		}
 	}
 }

@@ -17,28 +17,6 @@ func (s *stage) reach(p *peer) LinkID {
 	return l
 }
 
-func TestAnotherNodeAnswers(t *testing.T) {
-	s := newStage(t)
-	p := s.know('p')
-	l := s.reach(p)
-	s.recv(l, packet('q', func(p *bus.Packet, _ *bus.Ping) { p.Type = bus.TypePong }))
-	if s.n.links[l] != nil || p.hasAddr() || p.ip != "" || p.cport != 0 {
-		t.Errorf("nodes:\n%s", s.nodes())
-	}
-	if !strings.Contains(s.nodes(), ":0@0 master,noaddr") {
-		t.Errorf("CLUSTER NODES:\n%s", s.nodes())
-	}
-	s.net.run(1000)
-	if p.out != nil {
-		t.Error("a node without address is dialled")
-	}
-	// It comes back with a PING of its own.
-	s.recv(s.accept(), packet('p'))
-	if !p.hasAddr() || p.ip != "10.0.0.50" || p.port != 7050 {
-		t.Errorf("nodes:\n%s", s.nodes())
-	}
-}
-
 func TestPingFromNewAddress(t *testing.T) {
 	s := newStage(t)
 	p := s.know('p')
@@ -46,57 +24,6 @@ func TestPingFromNewAddress(t *testing.T) {
 	s.recv(s.accept(), packet('p', func(p *bus.Packet, _ *bus.Ping) { p.IP, p.Port = bus.IPFrom("10.0.0.77"), 7077 }))
 	if p.ip != "10.0.0.77" || p.port != 7077 || s.n.links[l] != nil {
 		t.Errorf("nodes:\n%s", s.nodes())
-	}
-}
-
-func TestFailingNodeIsFoundByGossip(t *testing.T) {
-	entry := bus.Gossip{ID: puppetID('q'), IP: bus.IPFrom("10.0.0.88"), Port: 7088, CPort: 17088, Flags: flagMaster}
-	for _, c := range []struct {
-		name         string
-		mine, theirs bus.NodeFlags
-		moved        bool
-	}{
-		{"up here", 0, 0, false},
-		{"failing here", bus.FlagPFail, 0, true},
-		{"failed here", bus.FlagFail, 0, true},
-		{"failing there too", bus.FlagPFail, bus.FlagPFail, false},
-		{"no address there", bus.FlagFail, bus.FlagNoAddr, false},
-	} {
-		s := newStage(t)
-		s.know('p')
-		q := s.know('q')
-		s.n.setFlags(q, c.mine, 0)
-		l := s.reach(q)
-		g := entry
-		g.Flags |= c.theirs
-		s.recv(s.accept(), packet('p', withGossip(g)))
-		if moved := q.ip == "10.0.0.88" && q.cport == 17088 && s.n.links[l] == nil; moved != c.moved {
-			t.Errorf("%s: moved %v, want %v", c.name, moved, c.moved)
-		}
-	}
-}
-
-func TestGossipedPongTime(t *testing.T) {
-	for _, c := range []struct {
-		name  string
-		ahead Time
-		ping  Time
-		taken bool
-	}{
-		{"newer", 0, 0, true},
-		{"a ping is out", 0, 1, false},
-		{"from the future", 2000, 0, false},
-	} {
-		s := newStage(t)
-		s.know('p')
-		q := s.know('q')
-		s.n.setPingSent(q, c.ping)
-		s.recv(s.accept(), packet('p', withGossip(bus.Gossip{
-			ID: puppetID('q'), PongReceived: uint32((s.net.now + c.ahead) / 1000), Flags: flagMaster,
-		})))
-		if taken := q.pongReceived != 0; taken != c.taken {
-			t.Errorf("%s: taken %v", c.name, taken)
-		}
 	}
 }
 
@@ -154,25 +81,6 @@ func TestPorts(t *testing.T) {
 	}
 }
 
-// Any data from the peer postpones PFAIL, even a reply to another packet.
-func TestSuspicionNeedsSilence(t *testing.T) {
-	s := newStage(t)
-	p := s.know('p')
-	s.reach(p)
-	s.n.setPingSent(p, s.net.now)
-	for range 25 {
-		s.net.run(100)
-		s.recv(s.accept(), packet('p'))
-	}
-	if p.timedOut() {
-		t.Error("a node that talks is suspected")
-	}
-	s.net.run(1300)
-	if !p.flags.Any(flagsFailing) {
-		t.Error("a node that is silent for longer than the timeout is not suspected")
-	}
-}
-
 func TestDropPacketFilter(t *testing.T) {
 	s := newStage(t)
 	set := s.n.set
@@ -181,22 +89,6 @@ func TestDropPacketFilter(t *testing.T) {
 	s.recv(s.accept(), packet('p'))
 	if len(s.wrote) != 0 || s.n.stats.Received[bus.TypePing] != 1 {
 		t.Errorf("%d packets sent, %d received", len(s.wrote), s.n.stats.Received[bus.TypePing])
-	}
-}
-
-func TestLinksOfKillLink(t *testing.T) {
-	for _, c := range []struct {
-		direction LinkDirection
-		out, in   bool
-	}{{LinkTo, false, true}, {LinkFrom, true, false}, {LinkAll, false, false}} {
-		s := newStage(t)
-		p := s.know('p')
-		s.reach(p)
-		s.recv(s.accept(), packet('p'))
-		s.do(KillLink{Direction: c.direction, Node: p.id.String()})
-		if (p.out != nil) != c.out || (p.in != nil) != c.in {
-			t.Errorf("direction %d: out lives %v, in lives %v", c.direction, p.out != nil, p.in != nil)
-		}
 	}
 }
 

@@ -308,20 +308,6 @@ func (h *host) nodes() string {
 	return strings.Join(out, "\n")
 }
 
-// restart makes a node of what h saved.
-func restart(t *testing.T, h *host) *Node {
-	t.Helper()
-	f, err := nodesconf.Parse(h.saved)
-	if err != nil {
-		t.Fatalf("%v in\n%s", err, h.saved)
-	}
-	n, err := New(Config{Rand: rand.NewPCG(99, 99), Now: h.net.now, Saved: f, Settings: h.n.set})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return n
-}
-
 // foldTimes replaces ping and pong times of nodes.conf lines.
 func foldTimes(text string) string {
 	var out []string

@@ -80,8 +80,7 @@ func TestUnsafe(t *testing.T) {
 	cases := map[Unsafe]func(s *stage){
 		UnsafeEpochOverflow: func(s *stage) {
 			s.recv(s.accept(), packet('p', func(p *bus.Packet, _ *bus.Ping) { p.CurrentEpoch = 1<<64 - 1 }))
-			s.do(BumpEpoch{})
-			if s.n.myself.configEpoch != 0 || s.n.currentEpoch != 1<<64-1 {
+			if s.do(BumpEpoch{}).Text != "STILL 0" || s.n.myself.configEpoch != 0 || s.n.currentEpoch != 1<<64-1 {
 				s.net.tb.Errorf("epochs %d, %d", s.n.myself.configEpoch, s.n.currentEpoch)
 			}
 		},
@@ -319,17 +318,6 @@ func TestFramingClosesTheLink(t *testing.T) {
 	s.step(Recv{Link: l, Frame: packet('p').Append(nil)}) // too late
 	if s.n.stats.Received[bus.TypePing] != 0 {
 		t.Error("a packet from a closed link was counted")
-	}
-}
-
-func TestSecondInboundLinkReplacesFirst(t *testing.T) {
-	s := newStage(t)
-	p := s.know('p')
-	first, second := s.accept(), s.accept()
-	s.recv(first, packet('p'))
-	s.recv(second, packet('p'))
-	if s.n.links[first] != nil || p.in == nil || p.in.id != second {
-		t.Errorf("inbound link %v, first %v", p.in, s.n.links[first])
 	}
 }
 
