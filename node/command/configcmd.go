@@ -40,7 +40,7 @@ func configSet(e *Engine, c *client.Conn) {
 	if slices.Contains(set, "maxmemory") {
 		e.applyMaxMemory()
 	}
-	for _, text := range e.Config.Idle(set...) {
+	for _, text := range e.Config.NoEffectNotices(set...) {
 		e.env.Logf(cluster.LevelNotice, "%s", text)
 	}
 	c.OK()

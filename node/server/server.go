@@ -176,7 +176,7 @@ func (s *server) start() error {
 	}
 	s.log.notice("Redis version=%s, bits=64, commit=00000000, modified=0, pid=%d, just started", command.Version, f.PID)
 	s.log.notice("Configuration loaded")
-	for _, text := range cfg.Idle(cfg.Touched()...) {
+	for _, text := range cfg.NoEffectNotices(cfg.Touched()...) {
 		s.log.notice("%s", text)
 	}
 	mode := "standalone"

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // namesOfRedis are the names of CONFIG GET * of redis 8.6.3.
@@ -14,8 +16,8 @@ import (
 //go:embed testdata/names.txt
 var namesOfRedis string
 
-// elsewhereRead lists the directives that take effect although the node's code does not name them.
-var elsewhereRead = map[string]string{
+// readElsewhere lists the directives that take effect although the node's code does not name them.
+var readElsewhere = map[string]string{
 	"it is read in this package":                           "client-output-buffer-limit",
 	"it is refused but for the value that changes nothing": "locale-collate",
 }
@@ -28,7 +30,7 @@ func TestEveryDirectiveHasAMeaning(t *testing.T) {
 		}
 	}
 	why := map[string]string{}
-	for _, list := range []map[string]string{idle, elsewhereRead} {
+	for _, list := range []map[string]string{noEffect, readElsewhere} {
 		for reason, names := range list {
 			for name := range strings.FieldsSeq(names) {
 				if why[name] != "" || byName[name] == nil {
@@ -59,12 +61,9 @@ func TestEveryDirectiveHasAMeaning(t *testing.T) {
 	}
 }
 
-func TestIdle(t *testing.T) {
-	docs, err := os.ReadFile("../../../docs/node.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for reason, names := range idle {
+func TestNoEffectNotices(t *testing.T) {
+	docs := setuptest.Read(t, "../../../docs/node.md")
+	for reason, names := range noEffect {
 		words := strings.Fields(names)
 		slices.Sort(words)
 		if row := "| `" + strings.Join(words, "` `") + "` | " + reason + " |\n"; !strings.Contains(string(docs), row) {
@@ -76,7 +75,7 @@ func TestIdle(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "active-expire-effort has no effect: slotnode does not throttle this work\nactivedefrag has no effect: Go manages the memory\nio-threads has no effect: one thread runs all commands"
-	if got := strings.Join(c.Idle(c.Touched()...), "\n"); got != want {
+	if got := strings.Join(c.NoEffectNotices(c.Touched()...), "\n"); got != want {
 		t.Errorf("%s", got)
 	}
 }

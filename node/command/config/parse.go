@@ -36,7 +36,7 @@ func (d *Directive) parse(args []string, old string, starting bool) (value, errT
 			return "", errText
 		}
 	case "string":
-		if value = args[0]; !whole[d.Name] {
+		if value = args[0]; !keepsNUL[d.Name] {
 			value = cstr.String(value)
 		}
 	case "special":
@@ -162,8 +162,8 @@ func ParseMemory(s string) (int64, bool) {
 	return int64(n * mul), true
 }
 
-// whole lists the string directives that are not truncated at a NUL (config.c: SDS configs, and one check that reads the full length).
-var whole = map[string]bool{"masterauth": true, "requirepass": true, "cluster-announce-human-nodename": true}
+// keepsNUL lists the string directives that are not truncated at a NUL (config.c: SDS configs, and one check that reads the full length).
+var keepsNUL = map[string]bool{"masterauth": true, "requirepass": true, "cluster-announce-human-nodename": true}
 
 // events are the keyspace event classes in the order of notify.c:keyspaceEventsFlagsToString. A stands for g through d.
 const events = "g$lshzxetdnoc"

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// idle lists the directives that are accepted but have no effect, grouped by reason. docs/node.md has the same table.
-var idle = map[string]string{
+// noEffect lists the directives that are accepted but have no effect, grouped by reason. docs/node.md has the same table.
+var noEffect = map[string]string{
 	"there is no TLS": "tls-auth-clients tls-auth-clients-user tls-ca-cert-dir tls-ca-cert-file tls-cert-file tls-ciphers tls-ciphersuites tls-client-cert-file " +
 		"tls-client-key-file tls-dh-params-file tls-key-file tls-prefer-server-ciphers tls-protocols tls-session-cache-size tls-session-cache-timeout " +
 		"tls-session-caching max-new-tls-connections-per-cycle",
@@ -24,10 +24,10 @@ var idle = map[string]string{
 	"the warning that it silences does not exist":      "ignore-warnings",
 }
 
-// idleReason maps each directive in idle to its reason.
-var idleReason = func() map[string]string {
+// noEffectReason maps each directive in noEffect to its reason.
+var noEffectReason = func() map[string]string {
 	m := map[string]string{}
-	for reason, names := range idle {
+	for reason, names := range noEffect {
 		for name := range strings.FieldsSeq(names) {
 			m[name] = reason
 		}
@@ -35,17 +35,22 @@ var idleReason = func() map[string]string {
 	return m
 }()
 
-// Idle returns a sorted list of notices, one for each named directive that has a non-default value but no effect.
-func (c *Config) Idle(names ...string) []string {
+// NoEffectNotices returns a sorted list of notices, one for each named directive that has a non-default value but no effect.
+func (c *Config) NoEffectNotices(names ...string) []string {
 	var out []string
 	for _, name := range names {
-		if d := must(name); idleReason[d.Name] != "" && c.values[d] != d.Default && c.values[d] != "no" { // "no" asks for nothing
-			out = append(out, d.Name+" has no effect: "+idleReason[d.Name])
+		if d := must(name); noEffectReason[d.Name] != "" && c.values[d] != d.Default && c.values[d] != "no" { // "no" asks for nothing
+			out = append(out, d.Name+" has no effect: "+noEffectReason[d.Name])
 		}
 	}
 	slices.Sort(out)
 	return out
 }
+
+// Idle is the former name of [Config.NoEffectNotices].
+//
+// Deprecated: Use [Config.NoEffectNotices].
+func (c *Config) Idle(names ...string) []string { return c.NoEffectNotices(names...) }
 
 // Touched returns the directives that a file or the command line set.
 func (c *Config) Touched() []string { return slices.Collect(maps.Keys(c.touched)) }
