@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// doomedRig returns an engine with one key that awaits trimming in the other node's slot, and one key that stays.
-func doomedRig(t *testing.T) *rig {
+// trimmingRig returns an engine with one key that awaits trimming in the other node's slot, and one key that stays.
+func trimmingRig(t *testing.T) *rig {
 	r := newRig(t)
 	r.run(`x DEBUG ASM-TRIM-METHOD active -1 => +OK`)
 	r.e.DB.Put([]byte("a"), &store.Object{Kind: store.String, Str: []byte("old")}, 0) // slot 15495
@@ -42,7 +42,7 @@ func (r *rig) importing(key string, state asm.State) {
 
 // The master's stream stops at a write to a slot under trimming, which would otherwise delete the new key too.
 func TestStreamWaitsForTrim(t *testing.T) {
-	r := doomedRig(t)
+	r := trimmingRig(t)
 	stream := slices.Concat(resp.AppendCommandStrings(nil, "SET", "{b}1", "x"), resp.AppendCommandStrings(nil, "SET", "a", "new"),
 		resp.AppendCommandStrings(nil, "SET", "{b}2", "x"))
 	for part := range slices.Chunk(stream, 7) {
@@ -64,8 +64,8 @@ func TestStreamWaitsForTrim(t *testing.T) {
 }
 
 // Files omit keys that await trimming, because nothing later in the append-only file would delete them.
-func TestFilesLeaveDoomedKeys(t *testing.T) {
-	r := doomedRig(t)
+func TestFilesOmitKeysThatAwaitTrimming(t *testing.T) {
+	r := trimmingRig(t)
 	if keys, left := r.e.Snapshot(); keys.Keys != 1 || left != 1 {
 		t.Errorf("a snapshot has %d keys, and %d are left out", keys.Keys, left)
 	}
@@ -75,7 +75,7 @@ func TestFilesLeaveDoomedKeys(t *testing.T) {
 }
 
 // Tracking clients get an invalidation for each trimmed key.
-func TestTrimTellsTrackers(t *testing.T) {
+func TestTrimInvalidatesCaches(t *testing.T) {
 	r := newRig(t)
 	r.client("reader").Proto = 3
 	r.e.DB.Put([]byte("a"), &store.Object{Kind: store.String, Str: []byte("old")}, 0)

@@ -1,37 +1,26 @@
 package command
 
 import (
-	"encoding/json"
-	"errors"
-	"io"
-	"os"
+	"bytes"
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // dumps are payloads of Redis 8.6.3, by key.
 func dumps(t *testing.T) map[string][]byte {
-	t.Helper()
-	f, err := os.Open("../rdb/testdata/values.jsonl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
 	out := map[string][]byte{}
-	for d := json.NewDecoder(f); ; {
+	for line := range bytes.Lines(setuptest.Read(t, "../rdb/testdata/values.jsonl")) {
 		var r struct {
 			Name string
 			Dump []byte
 		}
-		if err := d.Decode(&r); errors.Is(err, io.EOF) {
-			return out
-		} else if err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Decode(t, line, &r)
 		out[r.Name] = r.Dump
 	}
+	return out
 }
 
 // A Redis DUMP payload can be restored, dumps to the same bytes, and survives the append-only file.

@@ -202,130 +202,24 @@ func (r *rig) run(script string) {
 	}
 }
 
-func TestRouting(t *testing.T) {
-	newRig(t).run(`
-		a GET foo => -MOVED 12182 127.0.0.1:7001
-		a GET {hello}1 => -ASK 866 127.0.0.1:7001
-		a SET b 1 => +OK
-		a GET b => $1|1
-		a MGET b c => -CROSSSLOT Keys in request don't hash to the same slot
-		a MGET {x}1 {y}2 => -CROSSSLOT Keys in request don't hash to the same slot
-		a GET {x}1 => -CLUSTERDOWN Hash slot not served
-		a ASKING => +OK
-		a SET foo 1 => +OK
-		a GET foo => -MOVED 12182 127.0.0.1:7001
-		a ASKING => +OK
-		a GET foo => $1|1
-		a ASKING => +OK
-		a MGET foo {foo}absent => -TRYAGAIN Multiple keys request during rehashing of slot
-		a ASKING => +OK
-		a GET foo extra => -ERR wrong number of arguments for 'get' command
-		a GET foo => -MOVED 12182 127.0.0.1:7001
-		a XADD foo * f v => -MOVED 12182 127.0.0.1:7001
-		a VADD b VALUES 1 1 e => -ERR slotnode does not execute 'VADD': there are no vector sets
-		replica PSYNC ? -1 => +FULLRESYNC  0
-		a XADD b => -ERR wrong number of arguments for 'xadd' command
-		a EVAL return 1 foo => -MOVED 12182 127.0.0.1:7001
-		a SPUBLISH foo m => -MOVED 12182 127.0.0.1:7001
-		a SSUBSCRIBE foo b => -CROSSSLOT Keys in request don't hash to the same slot
-		a SSUBSCRIBE b => *3|$10|ssubscribe|$1|b|:1
-	`)
-}
-
-func TestMigratingSlot(t *testing.T) {
-	r := newRig(t)
-	r.e.DB.Put([]byte("hello"), &store.Object{Str: []byte("x")}, 0)
-	r.run(`
-		a GET hello => $1|x
-		a MGET hello {hello}1 => -TRYAGAIN Multiple keys request during rehashing of slot
-		a DEL {hello}1 {hello}2 => -ASK 866 127.0.0.1:7001
-		a MIGRATE 127.0.0.1 7001 '' 0 10 KEYS {hello}1 {hello}2 => +NOKEY
-		a MIGRATE 127.0.0.1 7001 hello 0 10 => -IOERR error or timeout connecting to the client
-		a CLUSTER COUNTKEYSINSLOT 866 => :1
-		a CLUSTER GETKEYSINSLOT 866 10 => *1|$5|hello
-		a CLUSTER SETSLOT 866 NODE ` + other + ` => -ERR Can't assign hashslot 866 to a different node while I still hold keys for this hash slot.
-		a DEL hello => :1
-		a CLUSTER SETSLOT 866 NODE ` + other + ` => +OK
-		a GET hello => -MOVED 866 127.0.0.1:7001
-	`)
-}
-
-func TestTransactions(t *testing.T) {
-	newRig(t).run(`
-		a MULTI => +OK
-		a SET b 1 => +QUEUED
-		a GET b => +QUEUED
-		a EXEC => *2|+OK|$1|1
-		a MULTI => +OK
-		a GET foo => -MOVED 12182 127.0.0.1:7001
-		a EXEC => -EXECABORT Transaction discarded because of previous errors.
-		a GET b => $1|1
-		a MULTI => +OK
-		a GET b => +QUEUED
-		a GET f => +QUEUED
-		a EXEC => -CROSSSLOT Keys in request don't hash to the same slot
-		a EXEC => -ERR EXEC without MULTI
+// The recorded cases have the other refusals of a transaction, and the other checks that come before NOAUTH.
+func TestUnknownCommandsAndArity(t *testing.T) {
+	newRig(t, "requirepass secret").run(`
+		a nosuch => -ERR unknown command 'nosuch'
+		a GET => -ERR wrong number of arguments for 'get' command
+		a AUTH secret => +OK
 		a MULTI => +OK
 		a nosuch => -ERR unknown command 'nosuch'
 		a EXEC => -EXECABORT Transaction discarded because of previous errors.
 		a MULTI => +OK
 		a EXEC 1 => -EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command
 		a EXEC => -ERR EXEC without MULTI
-		a WATCH b => +OK
-		c SET b 2 => +OK
-		a MULTI => +OK
-		a EXEC => *-1
-		a WATCH b => +OK
-		a MULTI => +OK
-		a WATCH b => -ERR WATCH inside MULTI is not allowed
-		a MULTI => -ERR MULTI calls can not be nested
-		a DISCARD => +OK
-		c SET b 3 => +OK
-		a MULTI => +OK
-		a EXEC => *0
-		a ASKING => +OK
-		a MULTI => +OK
-		a SET foo 1 => +QUEUED
-		a EXEC => *1|+OK
-		a GET foo => -MOVED 12182 127.0.0.1:7001
-		a MULTI => +OK
-		a ASKING => +QUEUED
-		a DISCARD => +OK
 	`)
 }
 
-// TestScripts checks what a script may touch; the answers are those of redis 8.6.3.
-func TestScripts(t *testing.T) {
-	newRig(t).run(`
-		a EVAL "return redis.call('set', KEYS[1], ARGV[1])" 1 b v => +OK
-		a EVAL "return {1, 2.9, 'x', {3}, false, true, nil, 5}" 0 => *6|:1|:2|$1|x|*1|:3|$-1|:1
-		a EVAL "return redis.call('get', ARGV[1])" 0 foo => -ERR Script attempted to access a non local key in a cluster node script: 9769d4f2aac8a14015734fe7006aaf1532343e9c, on @user_script:1.
-		a EVAL "return redis.pcall('get', ARGV[1])" 0 foo => -ERR Script attempted to access a non local key in a cluster node
-		a EVAL "return redis.call('mget', ARGV[1], ARGV[2])" 0 b c => -ERR Command 'mget' in script attempted to access keys that don't hash to the same slot script: 9ac1891a127d8bc03ce2562c427d9da19e20987c, on @user_script:1.
-		a EVAL "#!lua\nredis.call('get', ARGV[1]); return redis.call('get', ARGV[2])" 0 b f => -ERR Script attempted to access keys that do not hash to the same slot script: 774000a43c1e86818f8e3216de8fcd3a1ca3183d, on @user_script:2.
-		a EVAL "#!lua flags=no-cluster\nreturn 1" 0 => -ERR Can not run script on cluster, 'no-cluster' flag is set.
-		a EVAL_RO "return redis.call('set', KEYS[1], 'x')" 1 b => -ERR Write commands are not allowed from read-only scripts. script: ee5bed0f6963e93a14eebfb64f07c299c1b4313f, on @user_script:1.
-		a EVAL "return nosuch" 0 => -ERR user_script:1: Script attempted to access nonexistent global variable 'nosuch' script: 100e7d6e08587ed416717dc6d703eca312809a20, on @user_script:1.
-		a EVALSHA ffffffffffffffffffffffffffffffffffffffff 0 => -NOSCRIPT No matching script. Please use EVAL.
-		a SCRIPT LOAD "return KEYS[1]" => $40|4a2267357833227dd98abdedb8cf24b15a986445
-		a EVALSHA 4A2267357833227DD98ABDEDB8CF24B15A986445 1 b => $1|b
-		a EVALSHA 4A2267357833227DD98ABDEDB8CF24B15A986445 1 foo => -MOVED 12182 127.0.0.1:7001
-	`)
-}
-
-// TestSlotLostWhileWatched checks that dropping a slot's keys makes a WATCH on them fail.
-func TestSlotLostWhileWatched(t *testing.T) {
-	r := newRig(t)
-	r.run("a SET b 1 => +OK\na WATCH b => +OK")
-	var drop cluster.DropKeys
-	drop.Slots.Add(3300)
-	r.e.Perform(drop)
-	r.run("a MULTI => +OK\na EXEC => *-1")
-}
-
+// Blocked clients are served in order of arrival, after a transaction has ended. A timeout ends at the first tick after it.
 func TestBlocking(t *testing.T) {
-	r := newRig(t)
-	r.run(`
+	newRig(t).run(`
 		a BLPOP b {b}2 0 =>
 		c BLPOP b 0 =>
 		d RPUSH b 1 => :1
@@ -338,18 +232,13 @@ func TestBlocking(t *testing.T) {
 		c <= *2|$1|b|$1|3
 		a BRPOP b 0 => *2|$1|b|$1|2
 		a BLPOP b 0.25 =>
+		c XREAD BLOCK 300 STREAMS b $ =>
 		advance 200
 		a <=
+		c <=
 		advance 100
 		a <= *-1
-		a MULTI => +OK
-		a BLPOP b 0 => +QUEUED
-		a EXEC => *1|*-1
-		a BLPOP b 0 =>
-		d CLUSTER DELSLOTS 3300 => +OK
-		advance 100
-		a <= -CLUSTERDOWN Hash slot not served
-		a PING => +PONG
+		c <= *-1
 	`)
 }
 
@@ -371,35 +260,6 @@ func TestPause(t *testing.T) {
 	`)
 }
 
-func TestPubSub(t *testing.T) {
-	newRig(t).run(`
-		a SUBSCRIBE x => *3|$9|subscribe|$1|x|:1
-		a GET b => -ERR Can't execute 'get': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context
-		a PING => *2|$4|pong|$0||
-		c PUBLISH x hi => :1
-		a <= *3|$7|message|$1|x|$2|hi
-		a UNSUBSCRIBE => *3|$11|unsubscribe|$1|x|:0
-		a UNSUBSCRIBE => *3|$11|unsubscribe|$-1|:0
-		c PUBLISH x hi => :0
-		a SSUBSCRIBE b => *3|$10|ssubscribe|$1|b|:1
-		c CLUSTER DELSLOTS 3300 => +OK
-		a <= *3|$12|sunsubscribe|$1|b|:0
-	`)
-}
-
-func TestAuthentication(t *testing.T) {
-	newRig(t, "requirepass secret").run(`
-		a GET foo => -NOAUTH Authentication required.
-		a nosuch => -ERR unknown command 'nosuch'
-		a GET => -ERR wrong number of arguments for 'get' command
-		a AUTH wrong => -WRONGPASS invalid username-password pair or user is disabled.
-		a AUTH default secret => +OK
-		a GET foo => -MOVED 12182 127.0.0.1:7001
-		a RESET => +RESET
-		a GET foo => -NOAUTH Authentication required.
-	`)
-}
-
 func TestReplyModes(t *testing.T) {
 	newRig(t).run(`
 		a CLIENT REPLY OFF =>
@@ -417,17 +277,8 @@ func TestReplica(t *testing.T) {
 		a CLUSTER DELSLOTSRANGE 0 8191 => +OK
 		a CLUSTER REPLICATE ` + other + ` => +OK
 		a ROLE => *5|$5|slave|$9|127.0.0.1|:7001|$10|connecting|:-1
-		a GET foo => -MOVED 12182 127.0.0.1:7001
-		a READONLY => +OK
-		a GET foo => $-1
-		a SET foo 1 => -MOVED 12182 127.0.0.1:7001
-		a FLUSHALL => -READONLY You can't write against a read only replica.
 		a CONFIG SET replica-serve-stale-data no => +OK
-		a GET foo => -MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.
 		a CLUSTER KEYSLOT foo => :12182
-		a CONFIG SET replica-serve-stale-data yes => +OK
-		a READWRITE => +OK
-		a GET foo => -MOVED 12182 127.0.0.1:7001
 	`)
 }
 

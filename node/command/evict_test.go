@@ -64,10 +64,9 @@ func TestMaxmemory(t *testing.T) {
 	if n := r.e.DB.Len(); n > 0 { // CONFIG SET itself evicts
 		t.Errorf("%d keys stay under a limit of 1 byte", n)
 	}
+	r.expect("SET b v", "-OOM") // nothing is left to evict
 	r.eval("CONFIG", "SET", "maxmemory-policy", "noeviction")
-	if got := r.eval("SET", "b", "v"); !strings.HasPrefix(got, "-OOM") {
-		t.Errorf("beyond the limit SET says %q", got)
-	}
+	r.expect("SET b v", "-OOM")
 }
 
 var garbage []byte

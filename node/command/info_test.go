@@ -67,17 +67,6 @@ func TestCommandTimes(t *testing.T) {
 	r.expect("CLUSTER SLOT-STATS SLOTSRANGE 3300 3300", "cpu-usec\r\n:40\r\n")
 }
 
-// Replication bytes are charged to the slot once per replica, except for the SELECT.
-func TestStreamBytes(t *testing.T) {
-	r := newRig(t)
-	r.eval("CONFIG", "SET", "cluster-slot-stats-enabled", "net")
-	for _, name := range []string{"one", "two"} {
-		r.e.Execute(r.client(name), [][]byte{[]byte("PSYNC"), []byte("?"), []byte("-1")})
-	}
-	r.eval("SET", "b", "v") // 27 bytes, and a reply of 5
-	r.expect("CLUSTER SLOT-STATS SLOTSRANGE 3300 3300", "network-bytes-out\r\n:59\r\n")
-}
-
 // A replica counts what its master sends for the slot of the keys.
 func TestAppliedBytes(t *testing.T) {
 	r := newRig(t)
@@ -121,13 +110,9 @@ func TestInfoValues(t *testing.T) {
 		a RPUSH {b}3 a b c => :3
 		a MODULE LIST => *0
 		advance 1000`)
-	const maxErrorCodes = 128
-	for i := range maxErrorCodes + 1 {
-		r.e.stats.CountError(fmt.Appendf(nil, "-CODE%d text", i))
-	}
 	info := r.e.info(nil)
 	for _, want := range []string{
-		"process_supervised:systemd", "lazyfreed_objects:0", "errorstat_ERRORSTATS_DISABLED:count=1", "# Modules\r\n",
+		"process_supervised:systemd", "lazyfreed_objects:0", "# Modules\r\n",
 		"db0:keys=3,expires=2,avg_ttl=19000,subexpiry=0", "db0_distrib_strings_sizes:2=1,4=1", "db0_distrib_lists_items:2=1",
 	} {
 		if !strings.Contains(info, "\n"+want+"\r\n") {

@@ -11,24 +11,18 @@ import (
 // time: the other replicas would apply it twice.
 func TestPromotionDoesNotRepeatTheStream(t *testing.T) {
 	r := newRig(t)
-	r.e.SetJournal(true)
+	r.e.SetAOF(true)
 	r.run("a CLUSTER DELSLOTSRANGE 0 8191 => +OK\na CLUSTER REPLICATE " + other + " => +OK")
 	incr := resp.AppendCommandStrings(nil, "INCR", "foo")
-	apply := func() {
-		t.Helper()
-		if err := r.e.Apply(incr); err != nil {
-			t.Fatal(err)
-		}
-	}
 	before := r.e.ReplOffset()
-	apply()
+	r.apply(incr)
 	r.e.Execute(r.client("a"), bytes.Fields([]byte("CLUSTER FAILOVER TAKEOVER")))
 	if reply := r.take("a"); reply != "+OK\r\n" || !r.e.PromotionPending() {
 		t.Fatalf("the takeover replied %q, and no promotion is pending", reply)
 	}
-	apply()
+	r.apply(incr)
 	r.settle()
-	logged := bytes.Count(r.e.AppendJournal(nil), incr)
+	logged := bytes.Count(r.e.AppendAOF(nil), incr)
 	if moved := r.e.ReplOffset() - before; moved != int64(2*len(incr)) || logged != 2 {
 		t.Errorf("two commands of %d bytes moved the offset by %d, and %d were logged", len(incr), moved, logged)
 	}

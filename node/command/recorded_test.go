@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/internal/inprocess"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -20,12 +21,8 @@ import (
 // Every recorded case that only sends commands to one node runs directly on the engine, without a server. A failure names the line of the
 // case and is easy to debug.
 func TestRecordedCommands(t *testing.T) {
-	all, err := scenario.Load(cases.FS)
-	if err != nil {
-		t.Fatal(err)
-	}
 	ran := 0
-	for _, c := range all {
+	for _, c := range casetest.Load(t, cases.FS) {
 		if !commandsAlone(c) {
 			continue
 		}

@@ -1,8 +1,6 @@
 package command
 
-import (
-	"testing"
-)
+import "testing"
 
 // Every command either runs or is refused with the correct reason.
 func TestSupported(t *testing.T) {
@@ -21,7 +19,6 @@ func TestSupported(t *testing.T) {
 			t.Errorf("%s runs and is refused", name)
 		}
 	}
-	r.eval("CONFIG", "SET", "maxmemory", "0")
 	r.run(`
 		a VCARD b => -ERR slotnode does not execute 'VCARD': there are no vector sets
 		a SCRIPT DEBUG NO => -ERR slotnode does not execute 'script|debug': there is no debugger for scripts`)
