@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-func mustBuild(t *testing.T, words string, lines ...string) []byte {
+func mustBuild(t testing.TB, words string, lines ...string) []byte {
 	t.Helper()
 	b, err := bus.Build(bus.Header{}, strings.Fields(words), lines)
 	if err != nil {

@@ -21,7 +21,6 @@ func (d *Decoder) Decode(b []byte) (*Packet, error) {
 	}
 	d.pkt.Header.read(b)
 	d.pkt.Body = d.body(d.pkt.Type)
-	d.pkt.Body.reset()
 	if err := d.pkt.Body.decode(&d.pkt.Header, b[HeaderLen:]); err != nil {
 		return nil, err
 	}

@@ -85,32 +85,28 @@ func TestParsedPacketSharesNoMemory(t *testing.T) {
 
 func TestFormatErrorSaysWhereAndWhy(t *testing.T) {
 	for _, c := range []struct {
-		words  []string
+		words  string
 		lines  []string
 		field  string
 		offset int
 	}{
-		{[]string{"PING", "truncate=100"}, nil, "header", 0},
-		{[]string{"PING", "totlen=9999"}, nil, "totlen", 4},
-		{[]string{"PING", "count=2"}, []string{gossipLine}, "gossip[1]", 2360},
-		{[]string{"PING", "extcount=3"}, []string{gossipLine, "ext shardid a", "ext secret b"}, "ext[2]", 2456},
-		{[]string{"PING"}, []string{"ext 9 payload=- len=12"}, "ext[0]", 2256},
-		{[]string{"PING"}, []string{"ext 9 payload=- len=0"}, "ext[0]", 2256},
-		{[]string{"PING", "count=0"}, []string{gossipLine}, "body", 2256},
-		{[]string{"FAIL", "totlen=2257", "truncate=2257"}, nil, "about", 2256},
-		{[]string{"MFSTART", "append=00", "totlen=2257"}, nil, "body", 2256},
-		{[]string{"PUBLISH", "channel=abc", "raw@2256=00000004"}, nil, "channel", 2264},
-		{[]string{"PUBLISH", "channel=abc", "message=d", "raw@2260=00000002"}, nil, "message", 2267},
-		{[]string{"PUBLISH", "channel=abc", "message=d", "raw@2260=00000000"}, nil, "body", 2267},
-		{[]string{"UPDATE", "totlen=2300", "truncate=2300"}, nil, "update", 2256},
-		{[]string{"MODULE", "totlen=2260", "truncate=2260"}, nil, "module", 2256},
-		{[]string{"MODULE", "raw@2264=ffffffff"}, nil, "payload", 2269},
+		{"PING truncate=100", nil, "header", 0},
+		{"PING totlen=9999", nil, "totlen", 4},
+		{"PING count=2", []string{gossipLine}, "gossip[1]", 2360},
+		{"PING extcount=3", []string{gossipLine, "ext shardid a", "ext secret b"}, "ext[2]", 2456},
+		{"PING", []string{"ext 9 payload=- len=12"}, "ext[0]", 2256},
+		{"PING", []string{"ext 9 payload=- len=0"}, "ext[0]", 2256},
+		{"PING count=0", []string{gossipLine}, "body", 2256},
+		{"FAIL totlen=2257 truncate=2257", nil, "about", 2256},
+		{"MFSTART append=00 totlen=2257", nil, "body", 2256},
+		{"PUBLISH channel=abc raw@2256=00000004", nil, "channel", 2264},
+		{"PUBLISH channel=abc message=d raw@2260=00000002", nil, "message", 2267},
+		{"PUBLISH channel=abc message=d raw@2260=00000000", nil, "body", 2267},
+		{"UPDATE totlen=2300 truncate=2300", nil, "update", 2256},
+		{"MODULE totlen=2260 truncate=2260", nil, "module", 2256},
+		{"MODULE raw@2264=ffffffff", nil, "payload", 2269},
 	} {
-		b, err := bus.Build(bus.Header{}, c.words, c.lines)
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := bus.Parse(b)
+		p, err := bus.Parse(mustBuild(t, c.words, c.lines...))
 		var fe *bus.FormatError
 		if !errors.As(err, &fe) || p != nil {
 			t.Errorf("%q %q: %v, %v", c.words, c.lines, p, err)
@@ -125,16 +121,13 @@ func TestFormatErrorSaysWhereAndWhy(t *testing.T) {
 // Redis reads the text and the ids of extensions on into what follows them.
 func TestExtensionsAreReadAsRedisReadsThem(t *testing.T) {
 	id := "67ed2db8d677e59ec4a4cefb06858cf2a1a89fa1"
-	b, err := bus.Build(bus.Header{}, []string{"PING"}, []string{
+	b := mustBuild(t, "PING",
 		"ext hostname payload=6162636465666768", // no NUL of its own
 		"ext shardid payload=-",                 // no id of its own
 		"ext nodename \"blue\"",
-		"ext forgotten " + id + " ttl=77",
+		"ext forgotten "+id+" ttl=77",
 		"ext nodename payload=6162636465666768",
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	)
 	p := mustParse(t, b).Body.(*bus.Ping)
 	if text, ok := p.ExtText(0); !ok || string(text) != "abcdefgh" {
 		t.Errorf("host name %q, %v", text, ok)

@@ -9,10 +9,6 @@ func (*Fail) size() int { return failLen }
 
 func (f *Fail) append(b []byte) []byte { return append(b, f.About[:]...) }
 
-func (f *Fail) reset() { *f = Fail{} }
-
-func (*Fail) seal(h *Header) { sealPlain(h) }
-
 func (f *Fail) decode(_ *Header, b []byte) *FormatError {
 	if len(b) < failLen {
 		return short("about", HeaderLen, len(b), failLen)

@@ -36,40 +36,18 @@ func mustText(t testing.TB, p *bus.Packet) string {
 	return string(text)
 }
 
-func TestCapturesAreReadAndWrittenWithoutLoss(t *testing.T) {
+// FuzzBusParse checks that the captures, which are its seeds, are written back without loss.
+func TestCapturesAreAccepted(t *testing.T) {
 	each(t, func(t *testing.T, c fixture.Capture) {
-		n, err := bus.FrameLen(c.Frame)
-		if err != nil || n != len(c.Frame) {
-			t.Fatalf("FrameLen = %d, %v; the frame has %d bytes", n, err, len(c.Frame))
-		}
 		p := mustParse(t, c.Frame)
-		if got := p.Append(nil); !bytes.Equal(got, c.Frame) {
-			t.Errorf("Append gives\n%x\nwant\n%x", got, c.Frame)
-		}
-		if got := p.Size(); got != len(c.Frame) {
-			t.Errorf("Size = %d, want %d", got, len(c.Frame))
+		if n, err := bus.FrameLen(c.Frame); err != nil || n != len(c.Frame) || p.Size() != n {
+			t.Errorf("FrameLen = %d, %v; Size = %d; the frame has %d bytes", n, err, p.Size(), len(c.Frame))
 		}
 		if got := mustText(t, p); got != c.Text {
 			t.Errorf("text form is\n%s\nwant\n%s", got, c.Text)
 		}
-		var q bus.Packet
-		if err := q.UnmarshalText([]byte(c.Text)); err != nil {
-			t.Fatal(err)
-		}
-		if got := q.Append(nil); !bytes.Equal(got, c.Frame) {
-			t.Errorf("the text form is read as\n%s", mustText(t, &q))
-		}
-		var d bus.Decoder
-		if p, err := d.Decode(c.Frame); err != nil || !bytes.Equal(p.Append(nil), c.Frame) {
-			t.Errorf("the decoder loses something, or fails: %v", err)
-		}
-	})
-}
-
-func TestCapturesAreAccepted(t *testing.T) {
-	each(t, func(t *testing.T, c fixture.Capture) {
 		want := bus.RuleNone
-		if !mustParse(t, c.Frame).Type.Known() {
+		if !p.Type.Known() {
 			want = bus.RuleUnknownType
 		}
 		if v := bus.Check(c.Frame); v.Action != bus.Accept || v.Rule != want {

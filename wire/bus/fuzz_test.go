@@ -19,11 +19,7 @@ func FuzzBusParse(f *testing.F) {
 		f.Add(c.Frame)
 	}
 	for _, c := range checkCases {
-		frame, err := bus.Build(bus.Header{}, bytesFields(c.words), c.lines)
-		if err != nil {
-			f.Fatal(err)
-		}
-		f.Add(frame)
+		f.Add(mustBuild(f, c.words, c.lines...))
 	}
 	var d bus.Decoder
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -90,77 +86,31 @@ func FuzzBusText(f *testing.F) {
 	})
 }
 
-func bytesFields(s string) (words []string) {
-	for w := range bytes.FieldsSeq([]byte(s)) {
-		words = append(words, string(w))
-	}
-	return words
-}
-
-func BenchmarkParse(b *testing.B) {
-	frame := fixture.Get("ping_full").Frame
-	b.SetBytes(int64(len(frame)))
-	b.ReportAllocs()
-	for b.Loop() {
-		if _, err := bus.Parse(frame); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkDecode(b *testing.B) {
-	frame := fixture.Get("ping_full").Frame
+// BenchmarkCodec measures each operation on a PING with three gossip entries and every extension.
+func BenchmarkCodec(b *testing.B) {
+	c := fixture.Get("ping_full")
+	p, text := mustParse(b, c.Frame), []byte(c.Text)
 	var d bus.Decoder
-	b.SetBytes(int64(len(frame)))
-	b.ReportAllocs()
-	for b.Loop() {
-		if _, err := d.Decode(frame); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkAppend(b *testing.B) {
-	frame := fixture.Get("ping_full").Frame
-	p := mustParse(b, frame)
-	buf := make([]byte, 0, len(frame))
-	b.SetBytes(int64(len(frame)))
-	b.ReportAllocs()
-	for b.Loop() {
-		buf = p.Append(buf[:0])
-	}
-}
-
-func BenchmarkCheck(b *testing.B) {
-	frame := fixture.Get("ping_full").Frame
-	b.SetBytes(int64(len(frame)))
-	b.ReportAllocs()
-	for b.Loop() {
-		if v := bus.Check(frame); v.Action != bus.Accept {
-			b.Fatal(v)
-		}
-	}
-}
-
-func BenchmarkMarshalText(b *testing.B) {
-	p := mustParse(b, fixture.Get("ping_full").Frame)
 	var buf []byte
-	b.ReportAllocs()
-	for b.Loop() {
-		var err error
-		if buf, err = p.AppendText(buf[:0]); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkUnmarshalText(b *testing.B) {
-	text := []byte(fixture.Get("ping_full").Text)
-	b.ReportAllocs()
-	for b.Loop() {
-		var p bus.Packet
-		if err := p.UnmarshalText(text); err != nil {
-			b.Fatal(err)
-		}
+	for _, op := range []struct {
+		name string
+		run  func() error
+	}{
+		{"Parse", func() error { _, err := bus.Parse(c.Frame); return err }},
+		{"Decode", func() error { _, err := d.Decode(c.Frame); return err }},
+		{"Append", func() error { buf = p.Append(buf[:0]); return nil }},
+		{"Check", func() error { bus.Check(c.Frame); return nil }},
+		{"AppendText", func() (err error) { buf, err = p.AppendText(buf[:0]); return err }},
+		{"UnmarshalText", func() error { return new(bus.Packet).UnmarshalText(text) }},
+	} {
+		b.Run(op.name, func(b *testing.B) {
+			b.SetBytes(int64(len(c.Frame)))
+			b.ReportAllocs()
+			for b.Loop() {
+				if err := op.run(); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }

@@ -26,10 +26,6 @@ func (m *Module) append(b []byte) []byte {
 	return append(b, m.Payload...)
 }
 
-func (m *Module) reset() { *m = Module{} }
-
-func (*Module) seal(h *Header) { sealPlain(h) }
-
 func (m *Module) decode(_ *Header, b []byte) *FormatError {
 	if len(b) < moduleHeaderLen {
 		return short("module", HeaderLen, len(b), moduleHeaderLen)

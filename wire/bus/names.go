@@ -3,6 +3,7 @@ package bus
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -47,14 +48,18 @@ func (n *names) append(b []byte, v uint64) []byte {
 	return strconv.AppendUint(append(b, n.other...), v, 10)
 }
 
+// lookup returns the value or the bit number that a name or an alias stands for.
+func (n *names) lookup(word string) (v uint64, ok bool) {
+	if i := slices.Index(n.of, word); i >= 0 {
+		return uint64(i), true
+	}
+	v, ok = n.aliases[word]
+	return v, ok
+}
+
 // parse reads what append writes, an alias, or a plain number.
 func (n *names) parse(s string, bitSize int) (uint64, error) {
-	for v, name := range n.of {
-		if s == name {
-			return uint64(v), nil
-		}
-	}
-	if v, ok := n.aliases[s]; ok {
+	if v, ok := n.lookup(s); ok {
 		return v, nil
 	}
 	v, err := parseUint(strings.TrimPrefix(s, n.other), bitSize)
@@ -94,27 +99,15 @@ func (n *names) parseBits(s string, bitSize int) (uint64, error) {
 	}
 	var v uint64
 	for word := range strings.SplitSeq(s, ",") {
-		bit, err := n.parseBit(word, bitSize)
+		if bit, ok := n.lookup(word); ok {
+			v |= 1 << bit
+			continue
+		}
+		mask, err := n.parse(word, bitSize)
 		if err != nil {
 			return 0, err
 		}
-		v |= bit
-	}
-	return v, nil
-}
-
-func (n *names) parseBit(word string, bitSize int) (uint64, error) {
-	for i, name := range n.of {
-		if word == name {
-			return 1 << i, nil
-		}
-	}
-	if i, ok := n.aliases[word]; ok {
-		return 1 << i, nil
-	}
-	v, err := parseUint(word, bitSize)
-	if err != nil {
-		return 0, fmt.Errorf("%q is neither a number nor one of %s", word, strings.Join(n.of, " "))
+		v |= mask
 	}
 	return v, nil
 }

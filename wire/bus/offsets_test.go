@@ -3,6 +3,7 @@ package bus_test
 import (
 	"bytes"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -126,13 +127,8 @@ func TestOffsetTableIsComplete(t *testing.T) {
 	for name, s := range offsetStructs {
 		v := reflect.TypeOf(s.value(mustParse(t, fixture.Get(s.capture).Frame))).Elem()
 		for field := range v.Fields() {
-			field := field.Name
-			listed := have[name][field]
-			for _, known := range s.goField {
-				listed = listed || known == field
-			}
-			if !listed {
-				t.Errorf("field %s of %s is not in the table", field, v)
+			if !have[name][field.Name] && !slices.Contains(s.goField, field.Name) {
+				t.Errorf("field %s of %s is not in the table", field.Name, v)
 			}
 		}
 	}

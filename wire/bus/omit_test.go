@@ -2,7 +2,6 @@ package bus_test
 
 import (
 	"bytes"
-	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -28,14 +27,7 @@ func TestOmitText(t *testing.T) {
 // The omitted parts are gone, the rest is unchanged, and the packet is still valid.
 func TestOmitApply(t *testing.T) {
 	text := []string{"gossip r1 addr=127.0.0.1:1@2", `ext hostname "h"`, "ext shardid s1", `ext nodename "n"`, "ext shardid s2"}
-	build := func(words string, lines ...string) []byte {
-		t.Helper()
-		b, err := bus.Build(bus.Header{}, strings.Fields(words), lines)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return b
-	}
+	build := func(words string, lines ...string) []byte { return mustBuild(t, words, lines...) }
 	for _, c := range []struct {
 		omit       string
 		have, want []byte

@@ -22,12 +22,8 @@ type Body interface {
 	// append appends exactly the fields to b.
 	append(b []byte) []byte
 	// decode reads the whole body, which begins at HeaderLen of a frame; the result may alias b.
-	// On error the body is as reset leaves it.
+	// It replaces every field, so a body can be reused. After an error the body has no meaning.
 	decode(h *Header, b []byte) *FormatError
-	// reset zeroes the body, keeping capacity.
-	reset()
-	// seal fills in what a legal body and its header's counts need.
-	seal(h *Header)
 }
 
 // FormatError describes why bytes are not a packet.
@@ -99,7 +95,13 @@ func (p *Packet) Seal() *Packet {
 	}
 	copy(p.Sig[:], Signature)
 	p.Ver = Version
-	p.Body.seal(&p.Header)
+	switch body := p.Body.(type) {
+	case *Ping:
+		body.seal(&p.Header)
+	case *Unknown: // the meaning of its counts is unknown, so they stay
+	default:
+		p.Count, p.Extensions = 0, 0
+	}
 	p.TotLen = uint32(p.Size())
 	return p
 }

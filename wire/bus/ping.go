@@ -82,10 +82,6 @@ func (p *Ping) append(b []byte) []byte {
 	return b
 }
 
-func (p *Ping) reset() {
-	p.Gossip, p.Exts = p.Gossip[:0], p.Exts[:0]
-}
-
 func (p *Ping) seal(h *Header) {
 	for i := range p.Exts {
 		p.Exts[i].seal()
@@ -98,10 +94,10 @@ func (p *Ping) seal(h *Header) {
 }
 
 func (p *Ping) decode(h *Header, b []byte) *FormatError {
+	p.Gossip, p.Exts = p.Gossip[:0], p.Exts[:0]
 	off := HeaderLen
 	for i := range int(h.Count) {
 		if len(b) < GossipLen {
-			p.reset()
 			return short(fmt.Sprintf("gossip[%d]", i), off, len(b), GossipLen)
 		}
 		p.Gossip = append(p.Gossip, Gossip{})
@@ -113,14 +109,12 @@ func (p *Ping) decode(h *Header, b []byte) *FormatError {
 			p.Exts = append(p.Exts, Extension{})
 			n, reason := p.Exts[i].read(b, i == int(h.Extensions)-1)
 			if reason != "" {
-				p.reset()
 				return &FormatError{Field: fmt.Sprintf("ext[%d]", i), Offset: off, Reason: reason}
 			}
 			b, off = b[n:], off+n
 		}
 	}
 	if len(b) > 0 {
-		p.reset()
 		return trailing(off, len(b))
 	}
 	return nil

@@ -24,10 +24,6 @@ func (p *Publish) append(b []byte) []byte {
 	return append(b, p.Message...)
 }
 
-func (p *Publish) reset() { *p = Publish{} }
-
-func (*Publish) seal(h *Header) { sealPlain(h) }
-
 func (p *Publish) decode(_ *Header, b []byte) *FormatError {
 	if len(b) < publishHeaderLen {
 		return short("publish", HeaderLen, len(b), publishHeaderLen)

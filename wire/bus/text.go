@@ -1,9 +1,7 @@
 package bus
 
 import (
-	"bytes"
 	"encoding"
-	"encoding/hex"
 	"fmt"
 	"reflect"
 	"strings"
@@ -129,7 +127,7 @@ func (c *composer) line(line string) error {
 	if _, _, ok := cutWord(words[0]); ok {
 		return c.headerWords(words)
 	}
-	return parseBodyLine(c.pkt.Body, line)
+	return parseBodyLine(c.pkt.Body, words)
 }
 
 // finish sets the length and the counts that were not given.
@@ -153,21 +151,8 @@ func (c *composer) finish() *Packet {
 func FrameText(frame []byte) string {
 	var d Decoder
 	p, err := d.Decode(frame)
-	if err == nil {
-		if text, err := p.MarshalText(); err == nil {
-			return string(text)
-		}
-	}
-	var b bytes.Buffer
-	fmt.Fprintf(&b, "BYTES len=%d", len(frame))
 	if err != nil {
-		fmt.Fprintf(&b, " # %s", err)
+		return string(appendBodyText(fmt.Appendf(nil, "BYTES len=%d # %s\n", len(frame), err), &Unknown{frame}))
 	}
-	b.WriteByte('\n')
-	for len(frame) > 0 {
-		n := min(len(frame), rawLineLen)
-		b.WriteString("  raw " + hex.EncodeToString(frame[:n]) + "\n")
-		frame = frame[n:]
-	}
-	return b.String()
+	return string(appendBodyText(p.appendHeaderText(nil), p.Body))
 }

@@ -78,13 +78,8 @@ func TestOddPacketsHaveALosslessTextForm(t *testing.T) {
 
 // The first packet of the example case, as a node sends it.
 func TestTextFormOfTheUsualPacket(t *testing.T) {
-	frame, err := bus.Build(bus.Header{}, []string{
-		"MEET", "sender=67ed2db8d677e59ec4a4cefb06858cf2a1a89fa1", "port=7000",
-		"cport=17000", "slots=0-8191", "flags=master,myself", "state=fail", "mflags=ext",
-	}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	frame := mustBuild(t, "MEET sender=67ed2db8d677e59ec4a4cefb06858cf2a1a89fa1 port=7000 cport=17000 "+
+		"slots=0-8191 flags=master,myself state=fail mflags=ext")
 	const want = `MEET sender=67ed2db8d677e59ec4a4cefb06858cf2a1a89fa1
   ver=1 port=7000 pport=0 cport=17000 ip=-
   currentEpoch=0 configEpoch=0 offset=0

@@ -2,9 +2,11 @@ package bus
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -38,10 +40,8 @@ func appendBodyText(b []byte, body Body) []byte {
 		b = strconv.AppendUint(append(b, " type="...), uint64(body.Type), 10)
 		b = append(appendQuoted(append(b, " payload="...), body.Payload), '\n')
 	case *Unknown:
-		for raw := body.Raw; len(raw) > 0; {
-			n := min(len(raw), rawLineLen)
-			b = append(hex.AppendEncode(append(b, "  raw "...), raw[:n]), '\n')
-			raw = raw[n:]
+		for raw := range slices.Chunk(body.Raw, rawLineLen) {
+			b = append(hex.AppendEncode(append(b, "  raw "...), raw), '\n')
 		}
 	case *Empty, nil:
 	}
@@ -107,15 +107,8 @@ func (e *Extension) equal(x Extension) bool {
 	return e.Length == x.Length && e.Type == x.Type && e.Unused == x.Unused && bytes.Equal(e.Payload, x.Payload)
 }
 
-// parseBodyLine adds one line of the text form, its indent removed, to body.
-func parseBodyLine(body Body, line string) error {
-	words, err := splitWords(line)
-	if err != nil {
-		return err
-	}
-	if len(words) == 0 {
-		return nil
-	}
+// parseBodyLine adds the words of one line of the text form to body. There is at least one word.
+func parseBodyLine(body Body, words []string) error {
 	var keyword string
 	var parse func(words []string) error
 	switch body := body.(type) {
@@ -223,19 +216,12 @@ func (p *Ping) parseGossip(words []string) error {
 // parseAddr reads ip:port@cport; the ip may be empty, quoted, or hold colons.
 func (g *Gossip) parseAddr(v string) error {
 	at := strings.LastIndexByte(v, '@')
-	if at < 0 {
-		return fmt.Errorf("%q is not ip:port@cport", v)
-	}
-	colon := strings.LastIndexByte(v[:at], ':')
+	colon := strings.LastIndexByte(v[:max(at, 0)], ':')
 	if colon < 0 {
 		return fmt.Errorf("%q is not ip:port@cport", v)
 	}
-	ip := v[:colon]
-	if ip == "" {
-		ip = "-"
-	}
 	return errors.Join(
-		parseFixed(g.IP[:], ip),
+		parseFixed(g.IP[:], cmp.Or(v[:colon], "-")),
 		number(&g.Port, 16)(v[colon+1:at]),
 		number(&g.CPort, 16)(v[at+1:]),
 	)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
+	"math/bits"
 	"slices"
 	"strconv"
 
@@ -32,26 +33,19 @@ var headerFields = []headerField{
 		parse:  func(h *Header, v string) error { return parseFixed(h.Sender[:], v) },
 	},
 
-	numberField("ver", "protocol version", 1, 16,
-		func(h *Header) uint64 { return uint64(h.Ver) }, func(h *Header, v uint64) { h.Ver = uint16(v) }),
-	numberField("port", "client port", 1, 16,
-		func(h *Header) uint64 { return uint64(h.Port) }, func(h *Header, v uint64) { h.Port = uint16(v) }),
-	numberField("pport", "the other client port, plain or TLS", 1, 16,
-		func(h *Header) uint64 { return uint64(h.PPort) }, func(h *Header, v uint64) { h.PPort = uint16(v) }),
-	numberField("cport", "bus port", 1, 16,
-		func(h *Header) uint64 { return uint64(h.CPort) }, func(h *Header, v uint64) { h.CPort = uint16(v) }),
+	numberField("ver", "protocol version", 1, func(h *Header) *uint16 { return &h.Ver }),
+	numberField("port", "client port", 1, func(h *Header) *uint16 { return &h.Port }),
+	numberField("pport", "the other client port, plain or TLS", 1, func(h *Header) *uint16 { return &h.PPort }),
+	numberField("cport", "bus port", 1, func(h *Header) *uint16 { return &h.CPort }),
 	{
 		key: "ip", doc: "announced address, or - to let the receiver take the peer's", line: 1,
 		append: func(b []byte, h *Header) []byte { return appendFixed(b, h.IP[:]) },
 		parse:  func(h *Header, v string) error { return parseFixed(h.IP[:], v) },
 	},
 
-	numberField("currentEpoch", "cluster epoch", 2, 64,
-		func(h *Header) uint64 { return h.CurrentEpoch }, func(h *Header, v uint64) { h.CurrentEpoch = v }),
-	numberField("configEpoch", "config epoch of the sender or its master", 2, 64,
-		func(h *Header) uint64 { return h.ConfigEpoch }, func(h *Header, v uint64) { h.ConfigEpoch = v }),
-	numberField("offset", "replication offset", 2, 64,
-		func(h *Header) uint64 { return h.Offset }, func(h *Header, v uint64) { h.Offset = v }),
+	numberField("currentEpoch", "cluster epoch", 2, func(h *Header) *uint64 { return &h.CurrentEpoch }),
+	numberField("configEpoch", "config epoch of the sender or its master", 2, func(h *Header) *uint64 { return &h.ConfigEpoch }),
+	numberField("offset", "replication offset", 2, func(h *Header) *uint64 { return &h.Offset }),
 
 	{
 		key: "slots", doc: "slots of the sender or its master: 0-5,7 or -", line: 3,
@@ -96,14 +90,11 @@ var headerFields = []headerField{
 		parse:  func(h *Header, v string) error { return parseHex(h.Sig[:], v) },
 		usual:  func(p *Packet) bool { return string(p.Sig[:]) == Signature },
 	},
-	odd(numberField("totlen", "announced length of the packet", oddLine, 32,
-		func(h *Header) uint64 { return uint64(h.TotLen) }, func(h *Header, v uint64) { h.TotLen = uint32(v) }),
+	odd(numberField("totlen", "announced length of the packet", oddLine, func(h *Header) *uint32 { return &h.TotLen }),
 		func(p *Packet) bool { return uint64(p.TotLen) == uint64(p.Size()) }),
-	odd(numberField("count", "announced number of gossip entries", oddLine, 16,
-		func(h *Header) uint64 { return uint64(h.Count) }, func(h *Header, v uint64) { h.Count = uint16(v) }),
+	odd(numberField("count", "announced number of gossip entries", oddLine, func(h *Header) *uint16 { return &h.Count }),
 		func(p *Packet) bool { n, _ := p.counts(); return int(p.Count) == n }),
-	odd(numberField("extcount", "announced number of extensions", oddLine, 16,
-		func(h *Header) uint64 { return uint64(h.Extensions) }, func(h *Header, v uint64) { h.Extensions = uint16(v) }),
+	odd(numberField("extcount", "announced number of extensions", oddLine, func(h *Header) *uint16 { return &h.Extensions }),
 		func(p *Packet) bool { _, n := p.counts(); return int(p.Extensions) == n }),
 	{
 		key: "reserved", doc: "the 30 bytes without a meaning, in hex", line: oddLine,
@@ -113,14 +104,14 @@ var headerFields = []headerField{
 	},
 }
 
-func numberField(key, doc string, line, bitSize int, get func(*Header) uint64, set func(*Header, uint64)) headerField {
+func numberField[T uint16 | uint32 | uint64](key, doc string, line int, field func(*Header) *T) headerField {
 	return headerField{
 		key: key, doc: doc, line: line,
-		append: func(b []byte, h *Header) []byte { return strconv.AppendUint(b, get(h), 10) },
+		append: func(b []byte, h *Header) []byte { return strconv.AppendUint(b, uint64(*field(h)), 10) },
 		parse: func(h *Header, v string) error {
-			n, err := parseUint(v, bitSize)
+			n, err := parseUint(v, bits.Len64(uint64(^T(0))))
 			if err == nil {
-				set(h, n)
+				*field(h) = T(n)
 			}
 			return err
 		},

@@ -10,11 +10,6 @@ func (u *Unknown) size() int { return len(u.Raw) }
 
 func (u *Unknown) append(b []byte) []byte { return append(b, u.Raw...) }
 
-func (u *Unknown) reset() { *u = Unknown{} }
-
-// seal leaves the counts unchanged, because their meaning is unknown for this type.
-func (*Unknown) seal(*Header) {}
-
 func (u *Unknown) decode(_ *Header, b []byte) *FormatError {
 	u.Raw = b
 	return nil

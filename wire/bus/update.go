@@ -29,10 +29,6 @@ func (u *Update) append(b []byte) []byte {
 	return u.Slots.AppendWire(b)
 }
 
-func (u *Update) reset() { *u = Update{} }
-
-func (*Update) seal(h *Header) { sealPlain(h) }
-
 func (u *Update) decode(_ *Header, b []byte) *FormatError {
 	if len(b) < updateLen {
 		return short("update", HeaderLen, len(b), updateLen)
