@@ -2,7 +2,6 @@ package resp
 
 import (
 	"bytes"
-	"io"
 	"testing"
 )
 
@@ -20,17 +19,16 @@ func (e *endless) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func fixtureReplies(b *testing.B) (raw []byte, count int) {
-	_, all := readFixture(b, "replies.txt")
-	for _, x := range all {
+func fixtureReplies(b *testing.B) (raw []byte) {
+	for _, x := range readFixture(b, "replies.txt") {
 		raw = append(raw, x.answer...)
 	}
-	return raw, len(all)
+	return raw
 }
 
 // BenchmarkReadRaw frames replies without building values: what a lockstep compare needs.
 func BenchmarkReadRaw(b *testing.B) {
-	raw, _ := fixtureReplies(b)
+	raw := fixtureReplies(b)
 	for name, stream := range map[string][]byte{"fixtures": raw, "short": bytes.Repeat([]byte("+OK\r\n:1\r\n$3\r\nabc\r\n"), 100)} {
 		b.Run(name, func(b *testing.B) {
 			r := NewReader(&endless{b: stream}, Limits{})
@@ -46,7 +44,7 @@ func BenchmarkReadRaw(b *testing.B) {
 }
 
 func BenchmarkRead(b *testing.B) {
-	raw, _ := fixtureReplies(b)
+	raw := fixtureReplies(b)
 	r := NewReader(&endless{b: raw}, Limits{})
 	b.ReportAllocs()
 	for b.Loop() {
@@ -85,14 +83,9 @@ func BenchmarkAppendCommand(b *testing.B) {
 }
 
 func BenchmarkText(b *testing.B) {
-	raw, _ := fixtureReplies(b)
-	r := NewReader(bytes.NewReader(raw), Limits{})
 	var all []Value
-	for {
-		v, err := r.Read()
-		if err == io.EOF {
-			break
-		}
+	for _, x := range readFixture(b, "replies.txt") {
+		v, _, err := Parse([]byte(x.answer))
 		if err != nil {
 			b.Fatal(err)
 		}

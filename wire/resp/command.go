@@ -353,7 +353,7 @@ func (r *CommandReader) readCount() (done bool) {
 	if end+2 > len(rest) {
 		return false
 	}
-	n, ok := parseInt(rest[1:end])
+	n, ok := ParseInt(rest[1:end])
 	switch {
 	case !ok || n > math.MaxInt32:
 		r.fail("invalid multibulk length")
@@ -406,7 +406,7 @@ func (r *CommandReader) readLength() (done bool) {
 		r.fail("expected '$', got '" + string(rest[:1]) + "'")
 		return false
 	}
-	n, ok := parseInt(rest[1:end])
+	n, ok := ParseInt(rest[1:end])
 	switch {
 	case !ok || n < 0 || n > r.limits.MaxBulk:
 		r.fail("invalid bulk length")

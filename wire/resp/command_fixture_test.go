@@ -105,7 +105,7 @@ func canonical(answer string) string {
 }
 
 func TestCommandsAsRedisReadsThem(t *testing.T) {
-	_, all := readFixture(t, "commands.txt")
+	all := readFixture(t, "commands.txt")
 	if want := 2*len(commandProbes()) + len(splitProbes); len(all) != want {
 		t.Fatalf("the fixture has %d records, the probes are %d: record it again", len(all), want)
 	}
@@ -159,10 +159,10 @@ func TestFixturesCommands(t *testing.T) {
 	}
 	all = append(all, split...)
 	if *record {
-		writeFixture(t, "commands.txt", provenance, all)
+		writeFixture(t, "commands.txt", all)
 		return
 	}
-	_, recorded := readFixture(t, "commands.txt")
+	recorded := readFixture(t, "commands.txt")
 	for i, x := range all {
 		if i >= len(recorded) || x != recorded[i] {
 			t.Errorf("%s: recorded %q, redis now answers %q", x.ask, recorded[i], x)

@@ -59,13 +59,7 @@ func TestNextReadsAPipelineInBulk(t *testing.T) {
 	}
 }
 
-func quoted(args [][]byte) string {
-	words := make([]string, len(args))
-	for i, arg := range args {
-		words[i] = string(arg)
-	}
-	return quoteAll(words)
-}
+func quoted(args [][]byte) string { return quoteAll(words(args)) }
 
 func TestCommandLimits(t *testing.T) {
 	big := AppendCommandStrings(nil, "ECHO", strings.Repeat("x", 5000))

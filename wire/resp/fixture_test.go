@@ -5,11 +5,12 @@ import (
 	"flag"
 	"fmt"
 	"net"
-	"os"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 var (
@@ -25,12 +26,9 @@ type exchange struct {
 	fate   string // open or closed
 }
 
-func readFixture(t testing.TB, name string) (provenance string, all []exchange) {
+func readFixture(t testing.TB, name string) (all []exchange) {
 	t.Helper()
-	text, err := os.ReadFile("../../fixtures/resp/" + name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text, provenance := setuptest.Read(t, "../../fixtures/resp/"+name), ""
 	for i, line := range strings.Split(strings.TrimSuffix(string(text), "\n"), "\n") {
 		switch {
 		case strings.HasPrefix(line, "# "):
@@ -48,10 +46,10 @@ func readFixture(t testing.TB, name string) (provenance string, all []exchange) 
 	if provenance == "" || len(all) == 0 {
 		t.Fatalf("%s: no provenance or no records", name)
 	}
-	return provenance, all
+	return all
 }
 
-func writeFixture(t *testing.T, name, provenance string, all []exchange) {
+func writeFixture(t *testing.T, name string, all []exchange) {
 	t.Helper()
 	var b strings.Builder
 	b.WriteString(provenance)
@@ -61,9 +59,7 @@ func writeFixture(t *testing.T, name, provenance string, all []exchange) {
 			fmt.Fprintf(&b, "= %s\n", x.fate)
 		}
 	}
-	if err := os.WriteFile("../../fixtures/resp/"+name, []byte(b.String()), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, "../../fixtures/resp/"+name, b.String())
 }
 
 const provenance = "# Captured from redis-server 8.6.3 on loopback by\n" +

@@ -14,8 +14,7 @@ import (
 // stream, and what does not must leave nothing behind.
 func FuzzRESP(f *testing.F) {
 	for _, name := range []string{"replies.txt", "doubles.txt"} {
-		_, all := readFixture(f, name)
-		for _, x := range all {
+		for _, x := range readFixture(f, name) {
 			f.Add([]byte(x.answer))
 		}
 	}
@@ -59,8 +58,7 @@ func FuzzText(f *testing.F) {
 	for _, c := range wellFormed {
 		f.Add(c.text)
 	}
-	_, all := readFixture(f, "replies.txt")
-	for _, x := range all {
+	for _, x := range readFixture(f, "replies.txt") {
 		v, _, err := Parse([]byte(x.answer))
 		if err != nil {
 			f.Fatal(err)
@@ -98,18 +96,13 @@ func readAll(src io.Reader, unauthenticated bool) (commands [][]string, offset i
 		if err != nil {
 			return commands, r.Offset(), err
 		}
-		var words []string
-		for _, arg := range args {
-			words = append(words, string(arg))
-		}
-		commands = append(commands, words)
+		commands = append(commands, words(args))
 	}
 }
 
 // FuzzCommand feeds what clients send: how it is cut into reads must not matter.
 func FuzzCommand(f *testing.F) {
-	_, all := readFixture(f, "commands.txt")
-	for _, x := range all {
+	for _, x := range readFixture(f, "commands.txt") {
 		mode, recipe, _ := strings.Cut(x.ask, " ")
 		f.Add(unrecipe(f, recipe), mode == "unauth")
 	}

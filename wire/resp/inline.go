@@ -1,5 +1,7 @@
 package resp
 
+import "strings"
+
 // SplitArgs splits a line into words as Redis splits inline commands and lines of its configuration file, mirroring sds.c:sdssplitargs:
 // white space separates words; within double quotes \n \r \t \b \a \xNN and \ before any other byte are escapes; within single quotes only
 // \' is. A closing quote must be followed by white space or the end; ok is false otherwise, and when a quote is not closed. A NUL byte ends
@@ -68,18 +70,10 @@ func splitArgs(args [][]byte, text, line []byte) (_ [][]byte, _ []byte, ok bool)
 	}
 }
 
+// unescape returns the byte that c stands for after a backslash.
 func unescape(c byte) byte {
-	switch c {
-	case 'n':
-		return '\n'
-	case 'r':
-		return '\r'
-	case 't':
-		return '\t'
-	case 'b':
-		return '\b'
-	case 'a':
-		return '\a'
+	if i := strings.IndexByte(escapeLetters, c); i >= 0 {
+		return escapedBytes[i]
 	}
 	return c
 }

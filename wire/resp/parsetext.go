@@ -165,7 +165,7 @@ func (p *textParser) aggregate(kind Kind, line string, indent int) (v Value, err
 // members reads the elements of an aggregate. The entry count follows the header's type byte. The parameter each is the number of values
 // per entry: 2 for a map, otherwise 1.
 func (p *textParser) members(header string, each, indent int) ([]Value, error) {
-	n, ok := parseInt([]byte(header[1:]))
+	n, ok := ParseInt([]byte(header[1:]))
 	if !ok || n < 0 {
 		return nil, errText(fmt.Sprintf("%q is not a count", header[1:]))
 	}

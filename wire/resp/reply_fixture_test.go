@@ -84,10 +84,10 @@ var doubleProbes = []string{
 	"5e-7", "1.7e19", "123e21", "1e24", "1e25", "1e26", "1e27", "1e28", "123456789e20", "0.30000000000000004", "100.00000000000001", "4.35", "0.000001", "0.0000001", "9007199254740993",
 }
 
+// FuzzRESP checks that these replies, which are its seeds, are written back without loss.
 func TestRepliesOfRedis(t *testing.T) {
-	_, all := readFixture(t, "replies.txt")
 	seen := map[Kind]bool{}
-	for _, x := range all {
+	for _, x := range readFixture(t, "replies.txt") {
 		raw := []byte(x.answer)
 		v, n, err := Parse(raw)
 		if err != nil || n != len(raw) {
@@ -95,13 +95,6 @@ func TestRepliesOfRedis(t *testing.T) {
 			continue
 		}
 		markKinds(v, seen)
-		if got := v.Append(nil); !bytes.Equal(got, raw) {
-			t.Errorf("%s: Append gives %q, redis sent %q", x.ask, got, raw)
-		}
-		back, err := ParseText(Text(v))
-		if err != nil || !back.Equal(v) {
-			t.Errorf("%s: the text form reads back as %v, %v:\n%s", x.ask, back, err, Text(v))
-		}
 		if testing.Short() || len(raw) < 3000 {
 			wantTruncationsToFail(t, raw)
 		}
@@ -138,8 +131,7 @@ func wantTruncationsToFail(t *testing.T, raw []byte) {
 }
 
 func TestFormatDouble(t *testing.T) {
-	_, all := readFixture(t, "doubles.txt")
-	for _, x := range all {
+	for _, x := range readFixture(t, "doubles.txt") {
 		f, err := strconv.ParseFloat(x.ask, 64)
 		if err != nil {
 			t.Fatal(err)
@@ -197,11 +189,11 @@ func TestFixturesReplies(t *testing.T) {
 		doubles = append(doubles, exchange{ask: number, answer: string(raw)})
 	}
 	if *record {
-		writeFixture(t, "replies.txt", provenance, replies)
-		writeFixture(t, "doubles.txt", provenance, doubles)
+		writeFixture(t, "replies.txt", replies)
+		writeFixture(t, "doubles.txt", doubles)
 		return
 	}
-	if _, recorded := readFixture(t, "doubles.txt"); !slices.Equal(recorded, doubles) {
+	if recorded := readFixture(t, "doubles.txt"); !slices.Equal(recorded, doubles) {
 		t.Errorf("redis now writes the doubles %q", doubles)
 	}
 }

@@ -79,28 +79,21 @@ func parseElement(b []byte, lim *Limits) (e element, err error) {
 // parseLine returns the bytes between b[0] and the first CRLF.
 func parseLine(b []byte, lim *Limits) ([]byte, error) {
 	rest := b[1:]
-	if i := bytes.IndexByte(rest, '\r'); i >= 0 {
-		if bad := bytes.IndexByte(rest[:i], '\n'); bad >= 0 {
-			return nil, &FormatError{int64(1 + bad), `\n without \r before it`}
-		}
-		if i > lim.MaxLine {
-			return nil, &FormatError{0, fmt.Sprintf("a line of over %d bytes", lim.MaxLine)}
-		}
-		if i+1 == len(rest) {
-			return nil, ErrIncomplete
-		}
-		if rest[i+1] != '\n' {
-			return nil, &FormatError{int64(1 + i), `\r without \n after it`}
-		}
-		return rest[:i], nil
+	end := bytes.IndexByte(rest, '\r')
+	if end < 0 {
+		end = len(rest)
 	}
-	if bad := bytes.IndexByte(rest, '\n'); bad >= 0 {
+	switch bad := bytes.IndexByte(rest[:end], '\n'); {
+	case bad >= 0:
 		return nil, &FormatError{int64(1 + bad), `\n without \r before it`}
-	}
-	if len(rest) > lim.MaxLine {
+	case end > lim.MaxLine:
 		return nil, &FormatError{0, fmt.Sprintf("a line of over %d bytes", lim.MaxLine)}
+	case end+1 >= len(rest):
+		return nil, ErrIncomplete
+	case rest[end+1] != '\n':
+		return nil, &FormatError{int64(1 + end), `\r without \n after it`}
 	}
-	return nil, ErrIncomplete
+	return rest[:end], nil
 }
 
 // parseHead reads the first line by the element's kind, and returns what is wrong with it.
@@ -128,7 +121,7 @@ func (e *element) parseHead(lim *Limits) (reason string) {
 			return fmt.Sprintf("%.40q is not a big number", e.line)
 		}
 	case Integer:
-		n, ok := parseInt(e.line)
+		n, ok := ParseInt(e.line)
 		if !ok {
 			return fmt.Sprintf("%.40q is not an integer in its shortest form", e.line)
 		}
@@ -147,7 +140,7 @@ func (e *element) parseLength(lim *Limits) (reason string) {
 		e.isNil = true
 		return ""
 	}
-	n, ok := parseInt(e.line)
+	n, ok := ParseInt(e.line)
 	if !ok || n < 0 {
 		return fmt.Sprintf("%.40q is not a length", e.line)
 	}
@@ -194,8 +187,8 @@ func (e *element) parseBody(b []byte) error {
 	return nil
 }
 
-// parseInt reads a signed decimal number in the one form that Redis writes it.
-func parseInt(b []byte) (n int64, ok bool) {
+// ParseInt reads a 64-bit integer in the one form that Redis writes: no plus sign, leading zero or space. Mirrors util.c:string2ll.
+func ParseInt(b []byte) (n int64, ok bool) {
 	digits := b
 	negative := len(b) > 0 && b[0] == '-'
 	if negative {

@@ -179,14 +179,18 @@ func isPrintable(c byte) bool { return ' ' <= c && c <= '~' }
 // \a \b, and \xNN for every other byte outside printable ASCII.
 func Quote(s []byte) string { return string(appendQuoted(nil, s)) }
 
-const hexDigits = "0123456789abcdef"
+const (
+	hexDigits = "0123456789abcdef"
+	// Within double quotes, a backslash and escapeLetters[i] stand for escapedBytes[i].
+	escapedBytes, escapeLetters = "\\\"\n\r\t\a\b", `\"nrtab`
+)
 
 func appendQuoted(b, s []byte) []byte {
 	b = append(b, '"')
 	for _, c := range s {
-		switch i := strings.IndexByte("\\\"\n\r\t\a\b", c); {
+		switch i := strings.IndexByte(escapedBytes, c); {
 		case i >= 0:
-			b = append(b, '\\', `\"nrtab`[i])
+			b = append(b, '\\', escapeLetters[i])
 		case isPrintable(c):
 			b = append(b, c)
 		default:
@@ -234,11 +238,11 @@ func unquote(text string) ([]byte, error) {
 			i += 2
 			continue
 		}
-		j := strings.IndexByte(`\"nrtab`, text[i])
+		j := strings.IndexByte(escapeLetters, text[i])
 		if j < 0 {
 			return nil, errText("unknown escape \\" + text[i:i+1])
 		}
-		s = append(s, "\\\"\n\r\t\a\b"[j])
+		s = append(s, escapedBytes[j])
 	}
 	return nil, errText("a quoted string has no closing quote")
 }
