@@ -1,14 +1,14 @@
 package slot
 
 import (
-	"bufio"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // slowCRC16 is the definition of the checksum: division of polynomials, bit by bit.
@@ -56,14 +56,8 @@ func TestCRC16(t *testing.T) {
 // recorded reads the answers of real Redis.
 func recorded(t testing.TB) map[string]uint16 {
 	t.Helper()
-	f, err := os.Open("testdata/keyslot.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
 	answers := map[string]uint16{}
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		line := lines.Text()
+	for line := range strings.Lines(string(setuptest.Read(t, "testdata/keyslot.txt"))) {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
@@ -72,7 +66,7 @@ func recorded(t testing.TB) map[string]uint16 {
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
 		}
-		n, err := strconv.ParseUint(line[cut+1:], 10, 16)
+		n, err := strconv.ParseUint(strings.TrimSpace(line[cut+1:]), 10, 16)
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
 		}
@@ -164,11 +158,7 @@ func wantSame(t *testing.T, s Set, w twin) {
 			t.Fatalf("Next(%d) = %d, want %d", from, got, want)
 		}
 	}
-	var all []uint16
-	for n := range s.All() {
-		all = append(all, n)
-	}
-	if len(all) != n || !slices.IsSorted(all) {
+	if all := slices.Collect(s.All()); len(all) != n || !slices.IsSorted(all) {
 		t.Fatalf("All yields %d slots, sorted %v, want %d", len(all), slices.IsSorted(all), n)
 	}
 	back, err := Parse(s.String())

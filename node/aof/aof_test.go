@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -42,14 +43,6 @@ func readSnapshot(from io.Reader) (int64, error) {
 		err = errors.New("another version")
 	}
 	return 9, err
-}
-
-// write creates a file, and its directory if needed.
-func write(t *testing.T, path string, data []byte) {
-	t.Helper()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, data, 0o644)); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func open(t *testing.T, dir string) *Log {
@@ -105,7 +98,7 @@ func TestLifecycle(t *testing.T) {
 
 func TestOldFileBecomesTheBase(t *testing.T) {
 	dir := t.TempDir()
-	write(t, filepath.Join(dir, "x.aof"), commands("SET a 1"))
+	setuptest.Write(t, filepath.Join(dir, "x.aof"), commands("SET a 1"))
 	l, got, done, err := load(t, dir, false)
 	if err != nil || got != "SET a 1" || !done.Adopted {
 		t.Fatalf("%q %+v %v", got, done, err)
@@ -130,7 +123,7 @@ func TestEveryTruncation(t *testing.T) {
 	}
 	for n := 0; n <= len(whole); n++ {
 		dir := t.TempDir()
-		write(t, filepath.Join(dir, "x.aof"), whole[:n])
+		setuptest.Write(t, filepath.Join(dir, "x.aof"), whole[:n])
 		at := n
 		for ends[at] == "" && at > 0 {
 			at--
@@ -170,9 +163,9 @@ func TestRefused(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		if tc.manifest != "" {
-			write(t, filepath.Join(dir, "ad", "x.aof.manifest"), []byte(tc.manifest))
+			setuptest.Write(t, filepath.Join(dir, "ad", "x.aof.manifest"), tc.manifest)
 		} else {
-			write(t, filepath.Join(dir, "x.aof"), []byte(tc.file))
+			setuptest.Write(t, filepath.Join(dir, "x.aof"), tc.file)
 		}
 		l, err := Open(dir, "ad", "x.aof")
 		if err == nil {
@@ -188,7 +181,7 @@ func TestRefused(t *testing.T) {
 func TestSnapshotBeforeCommands(t *testing.T) {
 	dir := t.TempDir()
 	whole := append([]byte("REDIS0013"), commands("SELECT 0", "SET a 1")...)
-	write(t, filepath.Join(dir, "x.aof"), append(whole, "*3\r\n"...))
+	setuptest.Write(t, filepath.Join(dir, "x.aof"), append(whole, "*3\r\n"...))
 	_, got, done, err := load(t, dir, true)
 	if err != nil || got != "SELECT 0\nSET a 1" || done.Cut == nil || done.Cut.Offset != int64(len(whole)) {
 		t.Errorf("%q %+v %v", got, done.Cut, err)
@@ -199,14 +192,14 @@ func TestSnapshotBeforeCommands(t *testing.T) {
 func TestWhatRedisWrites(t *testing.T) {
 	dir := t.TempDir()
 	manifest := "file x.aof.1.base.aof seq 1 type b\nfile x.aof.1.incr.aof seq 1 type h\nfile x.aof.2.incr.aof seq 2 type i startoffset 14\n"
-	write(t, filepath.Join(dir, "ad", "x.aof.manifest"), []byte(manifest))
-	write(t, filepath.Join(dir, "ad", "x.aof.1.base.aof"), nil)
-	write(t, filepath.Join(dir, "ad", "x.aof.2.incr.aof"), append([]byte("#TS:1795457713\r\n"), commands("SELECT 0", "SET a 1")...))
+	setuptest.Write(t, filepath.Join(dir, "ad", "x.aof.manifest"), manifest)
+	setuptest.Write(t, filepath.Join(dir, "ad", "x.aof.1.base.aof"), "")
+	setuptest.Write(t, filepath.Join(dir, "ad", "x.aof.2.incr.aof"), "#TS:1795457713\r\n"+string(commands("SELECT 0", "SET a 1")))
 	if _, got, _, err := load(t, dir, false); err != nil || got != "SELECT 0\nSET a 1" {
 		t.Fatalf("%q %v", got, err)
 	}
 	for keep, want := range map[bool]string{true: manifest, false: strings.Replace(manifest, "file x.aof.1.incr.aof seq 1 type h\n", "", 1)} {
-		write(t, filepath.Join(dir, "ad", "x.aof.manifest"), []byte(manifest))
+		setuptest.Write(t, filepath.Join(dir, "ad", "x.aof.manifest"), manifest)
 		l, _, _, err := load(t, dir, false)
 		if err != nil {
 			t.Fatal(err)
@@ -224,8 +217,8 @@ func TestWhatRedisWrites(t *testing.T) {
 // An upgrade from a single-file AOF that was interrupted by a kill is finished at the next start.
 func TestInterruptedUpgrade(t *testing.T) {
 	dir := t.TempDir()
-	write(t, filepath.Join(dir, "x.aof"), commands("SET a 1"))
-	write(t, filepath.Join(dir, "ad", "x.aof.manifest"), []byte("file x.aof seq 1 type b\n"))
+	setuptest.Write(t, filepath.Join(dir, "x.aof"), commands("SET a 1"))
+	setuptest.Write(t, filepath.Join(dir, "ad", "x.aof.manifest"), "file x.aof seq 1 type b\n")
 	if _, got, done, err := load(t, dir, false); err != nil || got != "SET a 1" || !done.Adopted {
 		t.Errorf("%q %+v %v", got, done, err)
 	}
@@ -239,7 +232,7 @@ func TestCorruptTail(t *testing.T) {
 	}{{0, false}, {8, false}, {9, true}} {
 		dir := t.TempDir()
 		whole := commands("SET a 1", "SET b 2")
-		write(t, filepath.Join(dir, "x.aof"), append(whole, "nonsense"...))
+		setuptest.Write(t, filepath.Join(dir, "x.aof"), append(whole, "nonsense"...))
 		l := open(t, dir)
 		l.CorruptTail = tc.allowed
 		n := 0
@@ -286,7 +279,7 @@ func TestManifestCannotBeWritten(t *testing.T) {
 				if err := map[string]func() error{"end": l.BeginRewrite, "end anew": l.BeginAnew}[when](); err != nil {
 					t.Fatal(err)
 				}
-				write(t, snapshot, []byte("REDIS0013"))
+				setuptest.Write(t, snapshot, "REDIS0013")
 				block()
 				err = l.FinishRewrite(snapshot)
 			}
@@ -299,7 +292,7 @@ func TestManifestCannotBeWritten(t *testing.T) {
 			if err := errors.Join(l.Append(commands("SET b 2")), l.Sync(), os.Remove(path)); err != nil {
 				t.Fatal(err)
 			}
-			write(t, path, saved)
+			setuptest.Write(t, path, saved)
 			want := "SET a 1\nSET b 2"
 			if when == "end anew" {
 				want = "SET a 1" // writes that the manifest does not list wait for the next snapshot

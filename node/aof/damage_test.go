@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // A log with one byte changed is refused, or has all commands before that byte, in their order.
@@ -26,7 +28,7 @@ func TestEveryChangedByte(t *testing.T) {
 		}
 		for _, truncate := range []bool{false, true} {
 			dir := t.TempDir()
-			write(t, filepath.Join(dir, "x.aof"), bad)
+			setuptest.Write(t, filepath.Join(dir, "x.aof"), bad)
 			if _, got, _, err := load(t, dir, truncate); err == nil && !strings.HasPrefix(got, strings.Join(want, "\n")) {
 				t.Errorf("%q for %q at %d: %q, want %q at first", bad[at], whole[at], at, got, want)
 			}
@@ -38,7 +40,7 @@ func TestEveryChangedByte(t *testing.T) {
 func TestLengthBeyondTheEnd(t *testing.T) {
 	for _, length := range []string{"400000000", "9000000000000000000", "9223372036854775807"} {
 		dir := t.TempDir()
-		write(t, filepath.Join(dir, "x.aof"), append(commands("SET a 1"), "*2\r\n$"+length+"\r\nabc"...))
+		setuptest.Write(t, filepath.Join(dir, "x.aof"), append(commands("SET a 1"), "*2\r\n$"+length+"\r\nabc"...))
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		_, got, done, err := load(t, dir, true)
@@ -55,7 +57,7 @@ func TestLengthBeyondTheEnd(t *testing.T) {
 // A transaction with a damaged EXEC must not count as truncated, or everything after it would be cut off too.
 func TestUnknownCommandInTransaction(t *testing.T) {
 	dir := t.TempDir()
-	write(t, filepath.Join(dir, "x.aof"), commands("SET a 1", "MULTI", "SET b 2", "EXEK", "SET c 3"))
+	setuptest.Write(t, filepath.Join(dir, "x.aof"), commands("SET a 1", "MULTI", "SET b 2", "EXEK", "SET c 3"))
 	unknown := errors.New("unknown")
 	check := func(argv [][]byte) error {
 		if string(argv[0]) == "EXEK" {

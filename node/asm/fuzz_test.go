@@ -81,8 +81,8 @@ func (r *rig) check() {
 	if open := active != nil && active.Import && active.importing.up != [2]bool{}; r.up != [2]bool{} != open {
 		r.t.Fatalf("connections to the source: %v, and the tasks are %s", r.up, tasksText(list))
 	}
-	doomed := r.m.TrimSlots()
-	for s := range doomed.All() {
+	trimming := r.m.TrimSlots()
+	for s := range trimming.All() {
 		if r.node.Owner(s) == here {
 			r.t.Fatalf("the keys of slot %d are about to go, and this node owns it; the tasks are %s", s, tasksText(list))
 		}

@@ -2,12 +2,12 @@ package nodesconf
 
 import (
 	"errors"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -69,10 +69,7 @@ func slots(t *testing.T, text string) *slot.Set {
 }
 
 func TestRealFile(t *testing.T) {
-	text, err := os.ReadFile("testdata/redis-8.6.3.conf")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, "testdata/redis-8.6.3.conf")
 	f, err := Parse(text)
 	if err != nil {
 		t.Fatal(err)

@@ -5,19 +5,17 @@ import (
 	"errors"
 	"io"
 	"math/rand/v2"
-	"os"
 	"runtime/metrics"
 	"slices"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // A file that is truncated anywhere or has one byte changed is rejected, without oversized allocations. Without a checksum it may load as
 // different data.
 func TestDamagedFiles(t *testing.T) {
-	whole, err := os.ReadFile("testdata/dump.rdb")
-	if err != nil {
-		t.Fatal(err)
-	}
+	whole := setuptest.Read(t, "testdata/dump.rdb")
 	most := uint64(0)
 	taken := func() uint64 {
 		sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}

@@ -2,17 +2,16 @@ package rdb
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -25,23 +24,14 @@ type recorded struct {
 	Content        []string
 }
 
-func load(t testing.TB) []recorded {
+func load(t testing.TB) (out []recorded) {
 	t.Helper()
-	f, err := os.Open("testdata/values.jsonl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	var out []recorded
-	for d := json.NewDecoder(f); ; {
+	for line := range bytes.Lines(setuptest.Read(t, "testdata/values.jsonl")) {
 		var r recorded
-		if err := d.Decode(&r); errors.Is(err, io.EOF) {
-			return out
-		} else if err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Decode(t, line, &r)
 		out = append(out, r)
 	}
+	return out
 }
 
 // content is what the capture read of a value.
@@ -144,10 +134,7 @@ func readFile(t *testing.T, b []byte) (Head, map[string]Key) {
 }
 
 func TestFileOfRedis(t *testing.T) {
-	b, err := os.ReadFile("testdata/dump.rdb")
-	if err != nil {
-		t.Fatal(err)
-	}
+	b := setuptest.Read(t, "testdata/dump.rdb")
 	h, keys := readFile(t, b)
 	if h.RedisVersion != "8.6.3" || h.Created == 0 || h.UsedMemory == 0 || h.AOFBase {
 		t.Errorf("%+v", h)
@@ -255,10 +242,7 @@ func FuzzRead(f *testing.F) {
 			f.Add(r.Old)
 		}
 	}
-	file, err := os.ReadFile("testdata/dump.rdb")
-	if err != nil {
-		f.Fatal(err)
-	}
+	file := setuptest.Read(f, "testdata/dump.rdb")
 	f.Add(file)
 	e := NewEncoder()
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -1,14 +1,13 @@
 package script
 
 import (
-	"bufio"
+	"bytes"
 	"crypto/sha1"
 	"encoding/hex"
-	"encoding/json"
-	"os"
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -50,17 +49,11 @@ func eval(a answer, host Host) string {
 }
 
 func TestRecordedAnswers(t *testing.T) {
-	f, err := os.Open("testdata/answers.jsonl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
 	n := 0
-	for lines := bufio.NewScanner(f); lines.Scan(); n++ {
+	for line := range bytes.Lines(setuptest.Read(t, "testdata/answers.jsonl")) {
+		n++
 		var a answer
-		if err := json.Unmarshal(lines.Bytes(), &a); err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Decode(t, line, &a)
 		want, got := string(bytesOf(a.Reply)), eval(a, &testHost{})
 		if got != want {
 			t.Errorf("%q\n got %q\nwant %q", a.Script, got, want)
@@ -73,18 +66,12 @@ func TestRecordedAnswers(t *testing.T) {
 
 // testHost answers commands by a map of replies.
 type testHost struct {
-	replies map[string]string // by the joined arguments, which are recorded
-	calls   []string
+	replies map[string]string // by the joined arguments
 	log     []string
 }
 
 func (h *testHost) Call(argv [][]byte, protocol int) ([]byte, string) {
-	var words []string
-	for _, a := range argv {
-		words = append(words, string(a))
-	}
-	line := strings.Join(words, " ")
-	h.calls = append(h.calls, line)
+	line := string(bytes.Join(argv, []byte(" ")))
 	if line == "panic" {
 		panic("the host's own")
 	}
@@ -374,7 +361,6 @@ func BenchmarkScript(b *testing.B) {
 		}
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				h.calls = h.calls[:0]
 				p.Run(Input{Name: "x", Protocol: 2}, h)
 			}
 		})

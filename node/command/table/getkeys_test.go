@@ -1,11 +1,11 @@
 package table
 
 import (
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // getKeysAndFlags answers COMMAND GETKEYSANDFLAGS in the fixture's notation.
@@ -34,10 +34,7 @@ func getKeysAndFlags(words []string) string {
 
 // TestGetKeysAsRecorded compares key extraction of the whole table with what real Redis answered.
 func TestGetKeysAsRecorded(t *testing.T) {
-	text, err := os.ReadFile("../../../fixtures/commands/getkeys.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := setuptest.Read(t, "../../../fixtures/commands/getkeys.txt")
 	recorded, err := commands.ParseGetKeys(string(text))
 	if err != nil {
 		t.Fatal(err)
