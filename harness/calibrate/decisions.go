@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -61,17 +62,11 @@ func (d *Decisions) Add(res *verdict.Result, state State) error {
 			return fmt.Errorf("%s: %w", res.Case, err)
 		}
 		for _, r := range records {
-			for i, a := range actions {
-				if r.Action == a {
-					severest = max(severest, i)
-				}
-			}
+			severest = max(severest, slices.Index(actions[:], r.Action))
 		}
 	}
-	for i, s := range states {
-		if s == state {
-			d.Matrix[i][severest]++
-		}
+	if i := slices.Index(states[:], state); i >= 0 {
+		d.Matrix[i][severest]++
 	}
 	if state == S2 && severest < 2 {
 		d.Missed = append(d.Missed, res.Case)

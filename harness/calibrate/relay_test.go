@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-func TestLies(t *testing.T) {
+func TestRelayFaults(t *testing.T) {
 	seen := map[string]bool{}
 	for _, f := range Faults() {
 		seen[f.Name] = true
@@ -24,7 +24,7 @@ func TestLies(t *testing.T) {
 }
 
 // A relay fault gives a wrong answer, but a well-formed one: any case would catch a protocol error.
-func TestLiesAreReplies(t *testing.T) {
+func TestRelayFaultsAreWellFormed(t *testing.T) {
 	matched := map[string]bool{}
 	for _, reply := range []string{
 		"-ERR unknown subcommand 'x'. Try CLUSTER HELP.\r\n", "-ERR Unknown node x\r\n", "-CROSSSLOT Keys in request\r\n", "-MOVED 866 127.0.0.1:7000\r\n",

@@ -83,7 +83,7 @@ func (s *Sim) disagreement() error {
 		}
 		claimed = claimed.Union(&owned)
 	}
-	whole := claimed == slot.Full()
+	allClaimed := claimed == slot.Full()
 	masters := s.mastersOfReplicas()
 	// The host that disagreed last is checked first.
 	for i := range s.hosts {
@@ -95,19 +95,19 @@ func (s *Sim) disagreement() error {
 		if from := x.data.from; x.core.Replica() && !x.data.up && from != nil && from.running() && !s.paths.apart(x.index, from.index) {
 			return fmt.Errorf("%s does not replicate %s", x.name(), from.name())
 		}
-		if !whole && x.core.Replica() && !x.dataTooOld() {
+		if !allClaimed && x.core.Replica() && !x.dataTooOld() {
 			if err := s.mayTakeOver(x, &claimed); err != nil {
 				return err
 			}
 		}
-		if whole && x.core.State() != bus.StateOK && !s.apartFromAny(x) {
+		if allClaimed && x.core.State() != bus.StateOK && !s.apartFromAny(x) {
 			return fmt.Errorf("%s says that the cluster is down", x.name())
 		}
 		if err := s.compareViews(x, masters); err != nil {
 			return err
 		}
 	}
-	if err := s.unsettled(); err != nil || !whole {
+	if err := s.unsettled(); err != nil || !allClaimed {
 		return err
 	}
 	return s.orphan(masters)

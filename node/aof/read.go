@@ -71,7 +71,7 @@ func read(name string, from io.ReadSeeker, to Into) error {
 	}
 	run := to.Run
 	var queued [][][]byte // the open transaction, including MULTI; nil outside of one
-	whole, beforeMulti := r.at, r.at
+	validEnd, beforeMulti := r.at, r.at
 	for {
 		argv, err := r.command()
 		switch {
@@ -81,20 +81,20 @@ func read(name string, from io.ReadSeeker, to Into) error {
 			return nil
 		case errors.Is(err, io.ErrUnexpectedEOF):
 			if queued != nil {
-				whole = beforeMulti
+				validEnd = beforeMulti
 			}
-			return &ShortError{File: name, Offset: whole, Multi: queued != nil}
+			return &ShortError{File: name, Offset: validEnd, Multi: queued != nil}
 		case errors.Is(err, errFormat) && queued != nil: // an open MULTI must not survive truncation: it would swallow later writes
 			return &FormatError{name, beforeMulti}
 		case errors.Is(err, errFormat):
-			return &FormatError{name, whole}
+			return &FormatError{name, validEnd}
 		case err != nil:
 			return fmt.Errorf("%s:%d: %w", name, r.at, err)
 		}
 		word := strings.ToLower(string(argv[0]))
 		switch {
 		case word == "multi" && queued == nil:
-			beforeMulti = whole
+			beforeMulti = validEnd
 			queued = [][][]byte{argv}
 		case word == "exec" && queued != nil:
 			for _, q := range queued[1:] {
@@ -106,16 +106,16 @@ func read(name string, from io.ReadSeeker, to Into) error {
 		case queued != nil:
 			if to.Check != nil {
 				if err := to.Check(argv); err != nil {
-					return &RunError{name, whole, err}
+					return &RunError{name, validEnd, err}
 				}
 			}
 			queued = append(queued, argv)
 		default:
 			if err := run(argv); err != nil {
-				return &RunError{name, whole, err}
+				return &RunError{name, validEnd, err}
 			}
 		}
-		whole = r.at
+		validEnd = r.at
 	}
 }
 

@@ -13,9 +13,9 @@ import (
 // AppendState appends to b the commands that recreate the functions and all keys, except keys in slots that await trimming.
 func (e *Engine) AppendState(b []byte) []byte {
 	b = AppendLibraries(b, e.scripts.Libraries.Sources())
-	doomed := e.migration.TrimSlots()
+	trimming := e.migration.TrimSlots()
 	e.DB.Each(e.clock.Now.Ms(), func(o *store.Object) {
-		if doomed.Empty() || !doomed.Has(slot.Of([]byte(o.Key()))) {
+		if trimming.Empty() || !trimming.Has(slot.Of([]byte(o.Key()))) {
 			b = AppendObject(b, o)
 		}
 	})

@@ -71,8 +71,8 @@ func (e *Engine) applySource(ch asm.Channel, b []byte) {
 	}
 }
 
-// awaitSlot handles SLOT-INFO slot:keys:expires, which announces how many keys of a slot follow.
-func (e *Engine) awaitSlot(conf [][]byte) {
+// reserveSlot handles SLOT-INFO slot:keys:expires, which announces how many keys of a slot follow.
+func (e *Engine) reserveSlot(conf [][]byte) {
 	if len(conf) != 2 || !table.IsOption(conf[0], "slot-info") {
 		return
 	}
@@ -91,7 +91,7 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 		known := true
 		switch sub := table.Option(argv[2]); {
 		case sub == "conf":
-			e.awaitSlot(argv[3:])
+			e.reserveSlot(argv[3:])
 		case len(argv) != 3: // Redis treats a marker with arguments as a syntax error, and the import continues
 		case sub == "snapshot-eof":
 			known = e.migration.SnapshotEnded(e.clock.Mono.Ms())

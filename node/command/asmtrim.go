@@ -32,16 +32,16 @@ func (e *Engine) Snapshot() (s *store.Snapshot, left int) {
 	if !e.migration.AnyTrim() {
 		return e.DB.Snapshot(), 0
 	}
-	doomed, all := e.migration.TrimSlots(), slot.Full()
-	stay := all.Minus(&doomed)
+	trimming, all := e.migration.TrimSlots(), slot.Full()
+	stay := all.Minus(&trimming)
 	s = e.DB.SnapshotOf(&stay)
 	return s, e.DB.Len() - s.Keys
 }
 
 // awaitsTrim reports whether a key's slot is about to be trimmed. Mirrors cluster_asm.c:asmIsKeyInTrimJob.
 func (e *Engine) awaitsTrim(key []byte) bool {
-	doomed := e.migration.TrimSlots()
-	return doomed.Has(slot.Of(key))
+	trimming := e.migration.TrimSlots()
+	return trimming.Has(slot.Of(key))
 }
 
 // propagateTrim makes the append-only file and the replicas delete the keys of slots too. Mirrors cluster_asm.c:propagateTrimSlots.

@@ -150,8 +150,8 @@ func (e *Engine) applyCommand(argv [][]byte) error {
 	return err
 }
 
-// unloggedPause is the interval between a replica's warnings that it cannot write to disk, in ms.
-const unloggedPause = 10000
+// diskWarningInterval is the interval between a replica's warnings that it cannot write to disk, in ms.
+const diskWarningInterval = 10000
 
 // checkReplicaDisk panics if a replica cannot persist its master's writes, unless replica-ignore-disk-write-errors is set. Mirrors that
 // part of server.c:processCommand.
@@ -162,7 +162,7 @@ func (e *Engine) checkReplicaDisk() {
 	if !e.settings.ReplicaIgnoreDiskWriteErrors {
 		panic(FatalReplay("Replica was unable to write command to disk."))
 	}
-	if e.clock.Mono > e.replayer.lastDiskWarning+unloggedPause {
+	if e.clock.Mono > e.replayer.lastDiskWarning+diskWarningInterval {
 		e.replayer.lastDiskWarning = e.clock.Mono
 		e.env.Logf(cluster.LevelWarning, "Replica is applying a command even though it is unable to write to disk.")
 	}

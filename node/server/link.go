@@ -256,19 +256,16 @@ func (r *frameReader) fill(nc net.Conn) error {
 // first eight bytes are returned as the last frame and bad is true; the rest of the stream is then unusable.
 func (r *frameReader) frames() (list [][]byte, bad bool) {
 	list = r.list[:0]
-	for r.end-r.start >= bus.PrefixLen {
-		b := r.buf[r.start:r.end]
-		n, err := bus.FrameLen(b)
+	for {
+		frame, rest, err := bus.CutFrame(r.buf[r.start:r.end])
 		if err != nil {
-			list, bad = append(list, b[:bus.PrefixLen]), true
-			break
+			list = append(list, rest[:bus.PrefixLen])
 		}
-		if n > len(b) {
-			break
+		if frame == nil {
+			r.list = list
+			return list, err != nil
 		}
-		list = append(list, b[:n:n])
-		r.start += n
+		list = append(list, frame)
+		r.start += len(frame)
 	}
-	r.list = list
-	return list, bad
 }

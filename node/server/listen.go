@@ -9,10 +9,8 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/node/command"
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
-
-// busOffset is how far the bus port is above the client port (CLUSTER_PORT_INCR).
-const busOffset = 10000
 
 // checkPorts rejects ports and addresses that a cluster node cannot listen on. It runs after nodes.conf is created and before any socket is
 // opened. Mirrors the end of cluster_legacy.c:clusterInit.
@@ -24,7 +22,7 @@ func (s *server) checkPorts() error {
 	}
 	switch {
 	case s.engine.Standalone():
-	case set.BusPort == 0 && port > 65535-busOffset:
+	case set.BusPort == 0 && port > 65535-bus.PortIncrement:
 		return startupError("Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. " +
 			"Your Redis port number must be 55535 or less.")
 	case len(bindAddresses(s.cfg.Text("bind"))) == 0:
@@ -39,7 +37,7 @@ func (s *server) listen() (ls []net.Listener, err error) {
 	set := command.Settings(s.cfg)
 	busPort := set.BusPort
 	if busPort == 0 {
-		busPort = set.Port + busOffset
+		busPort = set.Port + bus.PortIncrement
 	}
 	switch {
 	case set.TLSPort != 0 || set.TLSCluster || set.TLSReplication:

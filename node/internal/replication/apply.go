@@ -135,8 +135,8 @@ func (u *Upstream) holdStream(argv [][]byte) bool {
 			return true
 		}
 	}
-	doomed := u.executor.Trimming()
-	if doomed == nil {
+	trimming := u.executor.Trimming()
+	if trimming == nil {
 		return false
 	}
 	cmd := table.Lookup(argv)
@@ -145,7 +145,7 @@ func (u *Upstream) holdStream(argv [][]byte) bool {
 	}
 
 	for _, k := range cmd.RoutingKeys(argv, nil) {
-		if s := slot.Of(argv[k.Pos]); doomed.Has(s) {
+		if s := slot.Of(argv[k.Pos]); trimming.Has(s) {
 			u.Logf(cluster.LevelWarning, "The master writes to slot %d, whose old keys are still being trimmed. Blocking master client until trim job is done.", s)
 			u.held = &heldStream{slot: s}
 			return true
@@ -163,7 +163,7 @@ func (u *Upstream) ReleaseStream() {
 	if paused, _ := u.executor.ClientPause(); paused {
 		return
 	}
-	if doomed := u.executor.Trimming(); !held.paused && doomed != nil && doomed.Has(held.slot) {
+	if trimming := u.executor.Trimming(); !held.paused && trimming != nil && trimming.Has(held.slot) {
 		return
 	}
 	u.held = nil

@@ -88,12 +88,12 @@ func (fs functions) with(more functions, replace bool) (functions, error) {
 // loadLibrary compiles a text and lets it register its functions. Mirrors functions.c:functionsCreateWithLibraryCtx.
 func (st *Store) loadLibrary(source []byte) (l *library, wrong string) {
 	l = &library{source: source}
-	line, body, whole := strings.Cut(string(source), "\n")
+	line, body, hasBody := strings.Cut(string(source), "\n")
 	if !strings.HasPrefix(line, "#!") {
 		return nil, "Missing library metadata"
 	}
 	words, ok := resp.SplitArgs([]byte(line))
-	if !whole || !ok || len(words) == 0 {
+	if !hasBody || !ok || len(words) == 0 {
 		return nil, "Invalid library metadata"
 	}
 	named := false
