@@ -23,7 +23,8 @@ type redisCoverage struct {
 }
 
 func coverageRedisCommand() *cobra.Command {
-	c := redisCoverage{suite: suiteOptions{target: defaultTarget, mode: runner.Strict, seed: 1, format: "text", out: evidence.DefaultDir}}
+	c := redisCoverage{suite: suiteOptions{target: defaultTarget, seed: 1, format: "text", out: evidence.DefaultDir}}
+	c.suite.gate.Mode = runner.Strict
 	cmd := &cobra.Command{
 		Use:   "redis [PATTERN...]",
 		Short: "Measure how much of Redis's cluster code the cases run",
@@ -51,7 +52,7 @@ The exit code is that of the run.
 	f.BoolVar(&c.check, "check", false, "exit with 1 if a function that an anchor names did not run")
 	f.IntVar(&c.suite.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number")
 	f.StringVar(&c.suite.shard, "shard", "", "run shard `i/n` of the selected cases; combine them with --add")
-	c.suite.retry.flags(f)
+	c.suite.gate.retryFlags(f)
 	return cmd
 }
 

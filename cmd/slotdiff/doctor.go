@@ -15,7 +15,7 @@ import (
 
 func doctorCommand() *cobra.Command {
 	var target string
-	var features featureOptions
+	var flags gateFlags
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what the target supports, and what to run next",
@@ -30,7 +30,7 @@ that is given as addr:, and deletes its data.`,
 			if err != nil {
 				return err
 			}
-			rules, err := gate.New(gate.Options{TopologyHook: features.hook, Without: features.without})
+			rules, err := gate.New(flags.Options)
 			if err != nil {
 				return err
 			}
@@ -39,14 +39,14 @@ that is given as addr:, and deletes its data.`,
 				return err
 			}
 			defer func() { err = errors.Join(err, s.Close()) }()
-			run := func(flags ...string) string {
-				words := append([]string{"run", "--target", target}, features.words()...)
-				return evidence.CommandLine(append(words, flags...)...)
+			run := func(more ...string) string {
+				words := append([]string{"run", "--target", target}, flags.featureWords()...)
+				return evidence.CommandLine(append(words, more...)...)
 			}
 			return doctor.Write(safetext.Writer{W: cmd.OutOrStdout()}, s.Target, s.Probed, cases, run)
 		},
 	}
 	cmd.Flags().StringVar(&target, "target", defaultTarget, "the server under test")
-	features.flags(cmd.Flags())
+	flags.featureFlags(cmd.Flags())
 	return cmd
 }

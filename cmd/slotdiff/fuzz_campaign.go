@@ -56,7 +56,7 @@ type campaignUse struct {
 
 // campaignFlags are those that all campaigns share.
 type campaignFlags struct {
-	suiteOptions // only oracle, target, baseline, features, seed, format and out have flags here
+	suiteOptions // only oracle, target, gate, seed, format and out have flags here
 	control      bool
 	duration     time.Duration
 	execs        uint64
@@ -101,12 +101,12 @@ func campaignCommand(use campaignUse) *cobra.Command {
 		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
 	}
 	fl.StringVar(&f.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
-	f.baseline.flags(fl)
-	f.baseline.updateFlag(fl)
+	f.gate.baselineFlag(fl)
+	f.gate.updateFlag(fl)
 	if use.hook {
-		f.features.flags(fl)
+		f.gate.featureFlags(fl)
 	} else {
-		f.features.withoutFlag(fl)
+		f.gate.withoutFlag(fl)
 	}
 	fl.Uint64Var(&f.seed, "seed", 1, "random seed")
 	fl.DurationVar(&f.duration, "duration", 0, "stop after this time (10s if --execs is not given either)")
@@ -141,9 +141,9 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 		return shard, errors.New("--control uses the oracle as the target; remove --target")
 	case f.control && f.learn:
 		return shard, errors.New("--control has no differences to learn; remove --learn")
-	case f.control && (f.baseline.from != nil || f.baseline.update || f.features.without != 0):
+	case f.control && (f.gate.Baselines != nil || f.gate.Update || f.gate.Without != 0):
 		return shard, errors.New("--control must find nothing; remove --baseline, --update-baseline and --without")
-	case f.learn && f.baseline.update:
+	case f.learn && f.gate.Update:
 		return shard, errors.New("--learn and --update-baseline both write the new differences: choose one")
 	case f.learn && !checkout.Here():
 		return shard, errors.New("--learn writes to fixtures/versions; run it from the root of a checkout, or use --update-baseline")
@@ -171,9 +171,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 			err = errors.Join(err, campaign.RecordFailure(f.out, use.name, shard, err))
 		}
 	}()
-	rules, err := gate.New(gate.Options{
-		Baselines: f.baseline.from, Update: f.baseline.update, Without: f.features.without, TopologyHook: f.features.hook,
-	})
+	rules, err := gate.New(f.gate.Options)
 	if err != nil {
 		return fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
@@ -293,7 +291,7 @@ func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json",
 		Triage: triage.Options{
 			Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), Baseline: env.Baseline, Quirks: env.Quirks,
-			ReduceBudget: f.reduceBudget, Flags: f.features.words(),
+			ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords(),
 		},
 	}
 	if file, isFile := s.stdout.(*os.File); isFile {

@@ -36,7 +36,7 @@ type scheduleFuzz struct {
 	replay       string
 	trace        string
 	fault        string
-	baseline     baselineOptions
+	gate         gateFlags // only its baselines apply
 	// faultFromFile injects the fault that the replayed file names, in place of --plant.
 	faultFromFile bool
 
@@ -73,14 +73,14 @@ the violation. No baseline accepts a panic.`,
 	fl.StringVar(&f.replay, "replay", "", "run only the schedule in this `file`")
 	fl.StringVar(&f.fault, "plant", "", "inject the fault with this `name` into the simulated node; see docs/simulation.md")
 	fl.StringVar(&f.trace, "trace", "", "with --replay: write every step to this `file`")
-	f.baseline.flags(fl)
-	f.baseline.updateFlag(fl)
+	f.gate.baselineFlag(fl)
+	f.gate.updateFlag(fl)
 	return cmd
 }
 
 func (f *scheduleFuzz) run(cmd *cobra.Command) (err error) {
 	f.stdout = cmd.OutOrStdout()
-	if f.known, err = baseline.Load(f.baseline.from, f.baseline.update); err != nil {
+	if f.known, err = baseline.Load(f.gate.Baselines, f.gate.Update); err != nil {
 		return prefixed("fuzz schedule", err)
 	}
 	f.known.BindForFuzzing(oracle.Identity{Product: bundled.Product})

@@ -23,7 +23,7 @@ import (
 // merging holds the flags of merge.
 type merging struct {
 	out, junit, format string
-	baseline           baselineOptions
+	gate               gateFlags
 	rules              *gate.Gate
 
 	stdout io.Writer
@@ -56,8 +56,8 @@ A single shard cannot tell whether a baseline entry is still needed. Pass the sa
 		"`directory` for the result (default \""+evidence.DefaultDir+"\", for campaigns \""+campaign.DefaultDir+"\")")
 	fl.StringVar(&m.junit, "junit", "", "also write the JUnit report to this `file`")
 	fl.StringVar(&m.format, "format", "text", "output format: text, json or github")
-	fl.StringArrayVar(&m.baseline.from, "baseline", nil, "list the unused entries of this `file` (repeatable)")
-	m.baseline.staleFlag(fl)
+	fl.StringArrayVar(&m.gate.Baselines, "baseline", nil, "list the unused entries of this `file` (repeatable)")
+	m.gate.staleFlag(fl)
 	return completeFlags(cmd)
 }
 
@@ -65,7 +65,7 @@ func (m *merging) merge(args []string) error {
 	if _, err := report.ParseFormat(m.format); err != nil {
 		return fmt.Errorf("--format: %w", err)
 	}
-	if err := m.baseline.check(); err != nil {
+	if err := m.gate.check(); err != nil {
 		return err
 	}
 	dirs, err := evidence.FindRuns(args...)
@@ -86,7 +86,7 @@ func (m *merging) merge(args []string) error {
 		mergeDirs, defaultOut = m.campaigns, campaign.DefaultDir
 	}
 	m.out = cmp.Or(m.out, defaultOut)
-	if m.rules, err = gate.New(gate.Options{Baselines: m.baseline.from, FailStale: m.baseline.failStale}); err != nil {
+	if m.rules, err = gate.New(m.gate.Options); err != nil {
 		return err
 	}
 	if err := checkOutput(m.junit, m.out); err != nil {
@@ -108,7 +108,7 @@ func (m *merging) runs(dirs []string) error {
 
 // stale reports the entries of the baselines that no shard used.
 func (m *merging) stale(sum *evidence.Summary) ([]string, error) {
-	if len(m.baseline.from) == 0 || sum.Target == nil {
+	if len(m.gate.Baselines) == 0 || sum.Target == nil {
 		return nil, nil
 	}
 	all, _, err := validCases(nil, scenario.MixesListed)

@@ -37,8 +37,8 @@ answers.`,
 				return err
 			}
 			opt.format, opt.parallel = "text", 1
-			if opt.mode != runner.Strict {
-				return fmt.Errorf("--mode %s: findings are reduced only in %s mode", opt.mode, runner.Strict)
+			if opt.gate.Mode != runner.Strict {
+				return fmt.Errorf("--mode %s: findings are reduced only in %s mode", opt.gate.Mode, runner.Strict)
 			}
 			if err := opt.check(); err != nil {
 				return err
@@ -49,7 +49,7 @@ answers.`,
 	f := cmd.Flags()
 	f.StringVar(&opt.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 	f.StringVar(&opt.target, "target", defaultTarget, "the server under test")
-	f.StringVar(&opt.mode, "mode", "strict", "strict: the target must match Redis byte for byte")
+	f.StringVar(&opt.gate.Mode, "mode", "strict", "strict: the target must match Redis byte for byte")
 	f.Uint64Var(&opt.seed, "seed", 1, "random seed")
 	f.DurationVar(&budget, "budget", reduce.DefaultBudget, "time limit for the reduction")
 	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case)")

@@ -60,7 +60,7 @@ run.`,
 			if file, err := findSchedule(args); err != nil {
 				return err
 			} else if file != "" {
-				return (&scheduleFuzz{replay: file, faultFromFile: true, baseline: opt.baseline}).run(cmd)
+				return (&scheduleFuzz{replay: file, faultFromFile: true, gate: opt.gate}).run(cmd)
 			}
 			if done, err := replayCluster(cmd, args); done {
 				return err
@@ -82,8 +82,8 @@ run.`,
 	}
 	opt.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
-	opt.baseline.flags(cmd.Flags())
-	opt.features.flags(cmd.Flags())
+	opt.gate.baselineFlag(cmd.Flags())
+	opt.gate.featureFlags(cmd.Flags())
 	cmd.Flags().IntVar(&opt.times, "times", 1, "run the case `N` times and report how often it reproduced")
 	return cmd
 }
@@ -159,7 +159,7 @@ func (r *replayer) findPlain(arg string) (*scenario.Case, error) {
 	if _, statErr := os.Stat(file); err == nil || !errors.Is(statErr, fs.ErrNotExist) {
 		return c, err
 	}
-	moved, notFound := replay.Moved(arg, strings.Replace(r.opt.mode, "both", runner.Strict, 1), ".")
+	moved, notFound := replay.Moved(arg, strings.Replace(r.opt.gate.Mode, "both", runner.Strict, 1), ".")
 	switch {
 	case notFound == nil:
 		r.note("%s is not here; replaying %s", arg, moved)
@@ -201,7 +201,7 @@ func (r *replayer) caseOf(record replay.Record) (*scenario.Case, error) {
 	if saved, err = oneCase("replay", pattern); err != nil {
 		return nil, err
 	}
-	if len(r.opt.baseline.from) > 0 || strings.HasPrefix(r.opt.oracle, string(oracle.SpecRecorded)+":") {
+	if len(r.opt.gate.Baselines) > 0 || strings.HasPrefix(r.opt.oracle, string(oracle.SpecRecorded)+":") {
 		// Baselines and recorded answers know the case by its old name.
 		name, _ := scenario.SplitMix(record.Name)
 		if saved.Path, saved.Loose = name, scenario.IsFile(name); !saved.Loose {

@@ -73,13 +73,13 @@ survive, keep answering and restart. A default run leaves these cases out.
 		},
 	}
 	opt.flags(cmd.Flags())
-	opt.retry.flags(cmd.Flags())
+	opt.gate.retryFlags(cmd.Flags())
 	opt.selection.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
-	opt.baseline.flags(cmd.Flags())
-	opt.baseline.staleFlag(cmd.Flags())
-	opt.baseline.updateFlag(cmd.Flags())
-	opt.features.flags(cmd.Flags())
+	opt.gate.baselineFlag(cmd.Flags())
+	opt.gate.staleFlag(cmd.Flags())
+	opt.gate.updateFlag(cmd.Flags())
+	opt.gate.featureFlags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
 	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed),

@@ -62,10 +62,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		s.oracle = gate.Recorded // Redis is neither fetched nor started
 	}
 	ctx = isolate(ctx, list, s.stderr, s.oracle, s.target)
-	rules, err := gate.New(gate.Options{
-		Baselines: s.baseline.from, Update: s.baseline.update, FailStale: s.baseline.failStale, Mode: s.mode,
-		Retries: s.retry.retries, FailFlaky: s.retry.failFlaky, TopologyHook: s.features.hook, Without: s.features.without,
-	})
+	rules, err := gate.New(s.gate.Options)
 	if err != nil {
 		return err
 	}
@@ -182,7 +179,7 @@ func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evid
 	}
 	opt := evidence.Options{
 		Dir: s.out, Command: s.command, Args: os.Args[1:], Seed: s.seed, BuiltIn: !checkout.Here(), Recorded: opened.Recorded(),
-		Target: &target, TargetFlags: s.features.words(), AllowNet: loopback.In(ctx).Nets(), Baseline: s.baseline.from,
+		Target: &target, TargetFlags: s.gate.featureWords(), AllowNet: loopback.In(ctx).Nets(), Baseline: s.gate.Baselines,
 		Render: report.HTML, Markdown: report.Markdown,
 	}
 	if opened.Oracle != nil {

@@ -19,7 +19,7 @@ import (
 type suiteOptions struct {
 	selection
 	oracle, target string
-	mode           string
+	gate           gateFlags
 	seed           uint64
 	parallel       int
 	pace           int
@@ -28,9 +28,6 @@ type suiteOptions struct {
 	format         string
 	out            string
 	verbose        bool
-	retry          retryOptions    // zero except for run
-	baseline       baselineOptions // empty for control
-	features       featureOptions  // empty for control
 	lag            time.Duration
 }
 
@@ -53,7 +50,7 @@ func (o *suiteOptions) namedServers() (oracleFlag, targetFlag string) {
 
 func (o *suiteOptions) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&o.mode, "mode", runner.Strict,
+	f.StringVar(&o.gate.Mode, "mode", runner.Strict,
 		"strict: the target must match Redis byte for byte; hardened: it may differ where its ledger records an allowed defense; "+
 			"both: strict, then hardened")
 	f.Uint64Var(&o.seed, "seed", 1, "random seed")
@@ -76,13 +73,13 @@ func (o *suiteOptions) check() error {
 }
 
 func (o *suiteOptions) checkValues() error {
-	if err := gate.CheckMode(o.mode, o.target); err != nil {
-		return fmt.Errorf("--mode %s: %w", o.mode, err)
+	if err := gate.CheckMode(o.gate.Mode, o.target); err != nil {
+		return fmt.Errorf("--mode %s: %w", o.gate.Mode, err)
 	}
 	if _, err := report.ParseFormat(o.format); err != nil {
 		return fmt.Errorf("--format: %w", err)
 	}
-	if err := errors.Join(o.retry.check(), o.baseline.check(), o.selection.check()); err != nil {
+	if err := errors.Join(o.gate.check(), o.selection.check()); err != nil {
 		return err
 	}
 	if o.lag < 0 {

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/gate"
+)
+
+// gateFlags are the rules of a run: what it accepts, what it retries, and how it treats a target that lacks parts of Redis. Each command
+// adds the flags that it supports; the other rules stay zero.
+type gateFlags struct{ gate.Options }
+
+func (g *gateFlags) baselineFlag(f *pflag.FlagSet) {
+	f.StringArrayVar(&g.Baselines, "baseline", nil,
+		"accept the differences in this `file`, or in a built-in list such as valkey-9.1 (repeatable)")
+}
+
+func (g *gateFlags) updateFlag(f *pflag.FlagSet) {
+	f.BoolVar(&g.Update, "update-baseline", false, "add new differences to the last --baseline file for review")
+}
+
+func (g *gateFlags) staleFlag(f *pflag.FlagSet) {
+	f.BoolVar(&g.FailStale, "fail-stale", false, "exit with 1 if a baseline entry is unused or has expired")
+}
+
+func (g *gateFlags) retryFlags(f *pflag.FlagSet) {
+	f.IntVar(&g.Retries, "retries", gate.DefaultRetries,
+		"retry a failed case up to `N` times; a failure that does not reproduce is flaky. 0 disables retries")
+	f.BoolVar(&g.FailFlaky, "fail-flaky", false, "count flaky cases as not passed in the exit code")
+	f.IntVar(&g.Retries, "again", gate.DefaultRetries, "the same as --retries `N`")
+	f.BoolVar(&g.FailFlaky, "fail-unsteady", false, "the same as --fail-flaky")
+}
+
+func (g *gateFlags) featureFlags(f *pflag.FlagSet) {
+	f.StringVar(&g.TopologyHook, "topology-hook", "",
+		"shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
+	g.withoutFlag(f)
+}
+
+func (g *gateFlags) withoutFlag(f *pflag.FlagSet) {
+	f.Func("without", "treat these `features` as missing, whatever the probe finds; slotdiff doctor lists their names",
+		func(names string) error {
+			set, err := feature.Parse(strings.Split(names, ",")...)
+			g.Without |= set
+			return err
+		})
+}
+
+// featureWords returns --topology-hook and --without as they were given, for commands that the user is to run.
+func (g *gateFlags) featureWords() (words []string) {
+	if g.TopologyHook != "" {
+		words = append(words, "--topology-hook", g.TopologyHook)
+	}
+	if g.Without != 0 {
+		words = append(words, "--without", g.Without.String())
+	}
+	return words
+}
+
+func (g *gateFlags) check() error {
+	switch {
+	case g.Retries < 0:
+		return fmt.Errorf("--retries or --again %d: must not be negative", g.Retries)
+	case g.FailFlaky && g.Retries == 0:
+		return errors.New("--fail-flaky or --fail-unsteady needs --retries 1 or more")
+	case g.FailStale && len(g.Baselines) == 0:
+		return errors.New("--fail-stale needs --baseline FILE")
+	}
+	return nil
+}
