@@ -69,11 +69,7 @@ func Open(ctx context.Context, addrs []netip.AddrPort) (*Addresses, error) {
 		d.caps |= oracle.CapMany // up to Limit
 	}
 	d.id.How = oracle.Address
-	var text []string
-	for _, a := range addrs {
-		text = append(text, a.String())
-	}
-	d.id.Source = strings.Join(text, ",")
+	d.id.Source = strings.TrimPrefix(oracle.Spec{Kind: oracle.SpecAddr, Addrs: addrs}.String(), "addr:")
 	return d, nil
 }
 
@@ -223,31 +219,21 @@ func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 			return n.d.need(oracle.CapConf, fmt.Sprintf("CONFIG SET %s %s: %v", d[0], d[1], err))
 		}
 	}
-	// A server that reports no bus port gets the usual one, although it may not listen there.
-	port, err := ownBusPort(c.ClusterNodes(ctx).Val())
-	if err != nil || port == n.addr.Port() {
-		port = uint16(min(int(n.addr.Port())+oracle.BusOffset, math.MaxUint16))
-	}
-	n.bus = netip.AddrPortFrom(n.addr.Addr(), port)
+	n.bus = netip.AddrPortFrom(n.addr.Addr(), busPort(c.ClusterNodes(ctx).Val(), n.addr.Port()))
 	return nil
 }
 
-// ownBusPort returns the port after the "@" in the myself line of CLUSTER NODES.
-func ownBusPort(nodes string) (uint16, error) {
-	for line := range strings.Lines(nodes) {
-		f := strings.Fields(line)
-		if len(f) < 3 || !slices.Contains(strings.Split(f[2], ","), "myself") {
-			continue
+// ownBusPort captures the port after the "@" in the myself line of CLUSTER NODES.
+var ownBusPort = regexp.MustCompile(`(?m)^\S+ +[^\s@]*@(\d+)\S* +\S*\bmyself\b`)
+
+// busPort returns the bus port that a server reports. If there is none, it returns the usual one, although the server may not listen there.
+func busPort(nodes string, client uint16) uint16 {
+	if m := ownBusPort.FindStringSubmatch(nodes); m != nil {
+		if port, err := strconv.ParseUint(m[1], 10, 16); err == nil && uint16(port) != client {
+			return uint16(port)
 		}
-		_, rest, _ := strings.Cut(f[1], "@")
-		rest, _, _ = strings.Cut(rest, ",")
-		port, err := strconv.ParseUint(rest, 10, 16)
-		if err != nil {
-			return 0, fmt.Errorf("CLUSTER NODES: no bus port in %q", f[1])
-		}
-		return uint16(port), nil
 	}
-	return 0, errors.New("CLUSTER NODES: no line has the myself flag")
+	return uint16(min(int(client)+oracle.BusOffset, math.MaxUint16))
 }
 
 // watch holds a connection open, and considers the server dead if it breaks and cannot be reopened.
