@@ -5,6 +5,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // BenchmarkLockstep measures one command on both sides: sent, read, folded, masked and compared, with every invariant checked. The servers
@@ -19,7 +20,7 @@ func BenchmarkLockstep(b *testing.B) {
 		b.Run(mode.name, func(b *testing.B) {
 			r := &run{c: c, res: &verdict.Result{}}
 			for _, w := range []verdict.Source{verdict.Target, verdict.Oracle}[:mode.sides] {
-				s := newSide(w, &fakeDriver{Product: "redis"}, Config{Seed: 1}, nil, nil)
+				s := newSide(w, &faketest.Driver{Product: "redis"}, Config{Seed: 1}, nil, nil)
 				s.trace = nil // otherwise the trace of a million steps would be measured too
 				r.sides = append(r.sides, s)
 				defer s.close()

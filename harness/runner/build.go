@@ -86,7 +86,7 @@ func (b *builder) perform(ctx context.Context, c *call, step *planned) (out outp
 	case step.role == roleSilent:
 		return out, nil
 	case step.role == roleNone || step.role == roleReady:
-		return c.Op.run(ctx, c)
+		return c.run(ctx)
 	}
 	if b.pending = true; external && step.more {
 		return out, nil
@@ -100,7 +100,7 @@ func (b *builder) perform(ctx context.Context, c *call, step *planned) (out outp
 // asWritten runs a step. If it is a set-up command that the server rejects in this form, an older form is tried. SET-CONFIG-EPOCH is
 // skipped if clients cannot see the epoch.
 func (b *builder) asWritten(ctx context.Context, c *call, step *planned) (output, error) {
-	out, err := c.Op.run(ctx, c)
+	out, err := c.run(ctx)
 	if err != nil || !step.setup || step.role != roleAdmin || !out.errorReply || !unknownForm.MatchString(out.lines[0]) {
 		return out, err
 	}

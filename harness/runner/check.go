@@ -96,11 +96,10 @@ func (r *dryRun) check(st *Reading, started, relayed map[string]bool) error {
 			return fmt.Errorf("%s: cannot set %s: cut, heal and delay put a relay in front of this node, which needs that directive",
 				op.Name, announceBusPort)
 		}
-	case namer:
-		for _, name := range op.names() {
-			if !started[name] || r.puppets[name] != nil {
-				return fmt.Errorf("no node %q is started by this case", name)
-			}
+	}
+	for _, name := range nodesOf(st.Op) {
+		if !started[name] || r.puppets[name] != nil {
+			return fmt.Errorf("no node %q is started by this case", name)
 		}
 	}
 	return nil

@@ -5,13 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func TestMaxSpeed(t *testing.T) {
 	t.Parallel()
-	const header = "scenario: FR-P2C-007-E003\ncontract: B03\nanchors: A03\nclass: normal\nreason: cluster.redirect_reply_contract_violation\nsource: none\nrecorded: redis 8.6.3\n\n# one\n\n"
 	for _, tc := range []struct {
 		steps       string
 		limit, want int
@@ -23,7 +21,7 @@ func TestMaxSpeed(t *testing.T) {
 		{"node a\n----\nok\n\na CONFIG SET cluster-node-timeout 1300\n----\n+OK\n", 8, 5},
 		{"node a\n----\nok\n\npause a\n----\nok\n", 8, 1},
 	} {
-		c := casetest.Parse(t, "x", header+tc.steps)
+		c := parseCase(t, tc.steps)
 		if got := maxSpeed(c, tc.limit); got != tc.want {
 			t.Errorf("limit %d: pace %d, want %d of\n%s", tc.limit, got, tc.want, tc.steps)
 		}

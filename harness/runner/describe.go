@@ -31,14 +31,18 @@ func Describe(c *scenario.Case, st *scenario.Step) string {
 
 // commandName returns the name of a command, including the subcommand if it is a container command.
 func commandName(words []scenario.Word) string {
-	var args []string
-	for _, w := range words[:min(2, len(words))] {
-		args = append(args, w.String())
-	}
-	if len(args) == 0 {
+	if len(words) == 0 {
 		return ""
 	}
-	return commandKind(args)
+	return commandKind(spell(words[:min(2, len(words))]))
+}
+
+// spell returns words as the case has them, with their references unexpanded.
+func spell(words []word) (out []string) {
+	for _, w := range words {
+		out = append(out, w.String())
+	}
+	return out
 }
 
 // pending names the last command sent on the connection that a recv step reads.

@@ -36,10 +36,5 @@ func answerKind(op Op) string {
 	default:
 		return ""
 	}
-	var args []string
-	for _, w := range words[:min(2, len(words))] {
-		arg, _ := w.Literal()
-		args = append(args, arg)
-	}
-	return commandKind(args)
+	return commandName(words)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -31,7 +32,6 @@ func helloReply(version, role, modules string) string {
 }
 
 func TestExpectedBlocksFitOtherBuilds(t *testing.T) {
-	const start = "node a\n----\nok\n\n"
 	for _, tc := range []struct {
 		name, step, reply string
 		want              verdict.Verdict
@@ -45,11 +45,7 @@ func TestExpectedBlocksFitOtherBuilds(t *testing.T) {
 		{"another role", "a HELLO\n", helloReply("0.1.0", "replica", "*0\r\n"), verdict.Fail},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c := parseCase(t, start+tc.step+helloOfOneBuild)
-			res := Run(t.Context(), c, Config{Target: newFake(t, map[string]string{"HELLO": tc.reply}), Mode: "strict"})
-			if res.Verdict != tc.want {
-				t.Errorf("verdict is %s (%s), want %s", res.Verdict, res.Cause, tc.want)
-			}
+			wantResult(t, runAlone(t, faketest.New(map[string]string{"HELLO": tc.reply}), nodeA+tc.step+helloOfOneBuild), tc.want, "")
 		})
 	}
 }
@@ -58,7 +54,7 @@ func TestExpectedBlocksFitOtherBuilds(t *testing.T) {
 func TestRecordKeepsEquivalentBlock(t *testing.T) {
 	src := header + "node a\n----\nok\n\na HELLO\n" + helloOfOneBuild
 	for role, want := range map[string]string{"master": helloOfOneBuild, "replica": "  \"replica\"\n  \"modules\"\n  *<modules>\n"} {
-		server := newFake(t, map[string]string{"HELLO": helloReply("8.6.9", role, "*0\r\n")})
+		server := faketest.New(map[string]string{"HELLO": helloReply("8.6.9", role, "*0\r\n")})
 		out, _, err := Record(t.Context(), "test/case.case", []byte(src), server, 1)
 		if err != nil || !strings.HasSuffix(string(out), want) {
 			t.Errorf("%s: %v\n%s", role, err, out)

@@ -1,12 +1,14 @@
 package runner
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -66,3 +68,22 @@ type moved struct {
 }
 
 func (m moved) Addr() netip.AddrPort { return netip.AddrPortFrom(m.Node.Addr().Addr(), m.port) }
+
+// reservePorts reserves a pair of ports until the side closes, and passes it to use. The reservation binds only other slotdiff processes:
+// if use finds that an unrelated process has the ports, another pair is tried. what names their user in errors.
+func (s *side) reservePorts(what string, use func(*oracle.Port) error) error {
+	for try := 0; ; try++ {
+		port, err := oracle.AcquirePort()
+		if err != nil {
+			return fmt.Errorf("%s: %w", what, err)
+		}
+		if err = use(port); err == nil {
+			s.ports = append(s.ports, port)
+			return nil
+		}
+		port.Release()
+		if try == 4 || !errors.Is(err, syscall.EADDRINUSE) {
+			return err
+		}
+	}
+}

@@ -2,12 +2,17 @@ package runner
 
 import (
 	"errors"
+	"io"
 	"net"
 	"net/netip"
+	"sync/atomic"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // late is a node that does not answer on its first three connections.
@@ -21,29 +26,15 @@ func (l late) Addr() netip.AddrPort { return l.addr }
 // A temporary hang is distinguished from a permanent one, which fails the case whatever a retry shows.
 func TestHangThatEnds(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	go func() {
-		for i := 0; ; i++ {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			if i >= 3 {
-				_, _ = c.Write([]byte("+PONG\r\n"))
-			}
-			defer c.Close()
+	var conns atomic.Int32
+	addr := setuptest.Serve(t, func(c net.Conn) {
+		if conns.Add(1) > 3 {
+			io.WriteString(c, "+PONG\r\n")
 		}
-	}()
-	live, err := newFake(t, nil).Start(t.Context(), oracle.NodeSpec{Name: "a"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer live.Stop()
-	n := &node{name: "a", retryPing: true, live: late{live, netip.MustParseAddrPort(l.Addr().String())}}
+		io.Copy(io.Discard, c)
+	})
+	live := oracletest.Start(t, faketest.New(nil), oracle.NodeSpec{Name: "a"})
+	n := &node{name: "a", retryPing: true, live: late{live, addr}}
 	var fault *faultError
 	if err := n.ping(t.Context()); !errors.As(err, &fault) || fault.Kind != verdict.FaultHang || !fault.Timing {
 		t.Errorf("%+v", err)

@@ -50,21 +50,17 @@ func (r *run) acceptDefended(step *verdict.Step, causes []verdict.Cause) {
 
 // defense describes the last defense that a target node has recorded, or returns "" if there is none.
 func (r *run) defense() (why string) {
-	for _, s := range r.sides {
-		if s.role != verdict.Target {
-			continue
+	s := r.lastSide()
+	for _, name := range s.order {
+		n := s.nodes[name]
+		records, err := ledger.Parse(s.ledgerOf(n))
+		if err != nil || ledger.CheckComplete(records, n.live.Log()) != nil {
+			return "" // reported at the end of the case
 		}
-		for _, name := range s.order {
-			n := s.nodes[name]
-			records, err := ledger.Parse(s.ledgerOf(n))
-			if err != nil || ledger.CheckComplete(records, n.live.Log()) != nil {
-				return "" // reported at the end of the case
-			}
-			for i := range slices.Backward(records) {
-				if records[i].Defends() {
-					why = fmt.Sprintf("hardened mode: %s of %s", &records[i], name)
-					break
-				}
+		for i := range slices.Backward(records) {
+			if records[i].Defends() {
+				why = fmt.Sprintf("hardened mode: %s of %s", &records[i], name)
+				break
 			}
 		}
 	}

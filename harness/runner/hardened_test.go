@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/ledger"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // A hardened node's view of the cluster may differ if its ledger is complete and records an allowed defense.
@@ -39,7 +40,7 @@ func TestHardened(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			d := newFake(t, tc.answers)
+			d := faketest.New(tc.answers)
 			if d.Log = log; tc.ledger != "" {
 				d.Files = map[string]string{ledger.File: tc.ledger}
 			}

@@ -19,7 +19,7 @@ func (s *side) checkInvariants(ctx context.Context, out output) error {
 	}
 	for _, name := range s.order {
 		n := s.nodes[name]
-		if n.down || n.frozen || n.auth || n.peer || s.builder != nil && s.builder.pending {
+		if !n.reachable() || n.peer || s.builder != nil && s.builder.pending {
 			continue
 		}
 		if n.unprobed = s.probeAtEnd; n.unprobed {
@@ -68,6 +68,16 @@ func (n *node) broken(format string, args ...any) *faultError {
 	return &faultError{verdict.Fault{Kind: verdict.FaultInvariant, Node: n.name, Detail: fmt.Sprintf(format, args...)}}
 }
 
+// unanswered is the fault of a node that did not answer a check: its crash or hang, or else a broken invariant.
+func (n *node) unanswered(ctx context.Context, what string, err error) error {
+	if fault := n.explain(ctx, nil); fault != nil {
+		return fault
+	}
+	f := n.broken("%s: %v", what, err)
+	f.Timing = client.IsTimeout(err)
+	return f
+}
+
 // prober is the harness's own connection to a node.
 func (n *node) prober(ctx context.Context) (*client.Conn, error) {
 	if !n.probe.Closed() {
@@ -103,10 +113,7 @@ func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 	}
 	if err != nil {
 		c.Close()
-		if fault := n.explain(ctx, nil); fault != nil {
-			return "", fault
-		}
-		return "", n.broken("an idle connection did not answer PING, CLUSTER NODES, ROLE, INFO and DBSIZE: %v", err).after(err)
+		return "", n.unanswered(ctx, "an idle connection did not answer PING, CLUSTER NODES, ROLE, INFO and DBSIZE", err)
 	}
 	n.auth = locked // the case set requirepass, which locks the probe out
 	return id, nil
@@ -127,7 +134,7 @@ func (s *side) checkAfterError(ctx context.Context, n *node, out output) error {
 func (s *side) checkDeferred(ctx context.Context) *verdict.Fault {
 	for _, name := range s.order {
 		n := s.nodes[name]
-		if !n.freshCheckDue || n.down || n.frozen || n.auth {
+		if !n.freshCheckDue || !n.reachable() {
 			continue
 		}
 		if n.unprobed {
@@ -153,10 +160,7 @@ func (n *node) checkFresh(ctx context.Context) error {
 	}
 	defer c.Close()
 	if err := c.Serves(); err != nil {
-		if fault := n.explain(ctx, nil); fault != nil {
-			return fault
-		}
-		return n.broken("after an error reply a fresh connection did not answer PING, GET and EVAL_RO: %v", err).after(err)
+		return n.unanswered(ctx, "after an error reply a fresh connection did not answer PING, GET and EVAL_RO", err)
 	}
 	return nil
 }

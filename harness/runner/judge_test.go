@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -71,9 +72,9 @@ func TestKnownDifferences(t *testing.T) {
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			t.Parallel()
-			cfg := Config{Target: newFake(t, tc.target), Seed: 1, Mode: "strict", Causes: byWords(tc.known...), SkipEnd: true}
+			cfg := Config{Target: faketest.New(tc.target), Seed: 1, Mode: "strict", Causes: byWords(tc.known...), SkipEnd: true}
 			if !tc.noOracle {
-				cfg.Oracle = newFake(t, tc.oracle)
+				cfg.Oracle = faketest.New(tc.oracle)
 			}
 			res := Run(t.Context(), parseCase(t, setGetGet), cfg)
 			var causes []string
@@ -123,7 +124,7 @@ PONG gossip=0 ext=-`
 }
 
 func TestSkippedByName(t *testing.T) {
-	res := Run(t.Context(), parseCase(t, setGet), Config{Target: newFake(t, nil), Mode: "strict", Skip: func(c *scenario.Case) string { return "not " + c.Name() }})
+	res := Run(t.Context(), parseCase(t, setGet), Config{Target: faketest.New(nil), Mode: "strict", Skip: func(c *scenario.Case) string { return "not " + c.Name() }})
 	if res.Verdict != verdict.Skip || res.Cause != "not test/case" || res.Steps != nil {
 		t.Errorf("%s, %s, %d steps", res.Verdict, res.Cause, len(res.Steps))
 	}

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"context"
 	"errors"
 	"net/netip"
 	"strings"
@@ -11,20 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
-
-// refuser is a driver whose servers never come up.
-type refuser struct {
-	*fakeDriver
-	how oracle.How
-	err error
-}
-
-func (d refuser) Identity() oracle.Identity {
-	return oracle.Identity{Product: "redis", Version: "7.0.15", How: d.how}
-}
-
-func (d refuser) Start(context.Context, oracle.NodeSpec) (oracle.Node, error) { return nil, d.err }
 
 func exited(log string) error {
 	return &oracle.StartError{Node: "a", Stage: "wait for readiness", Cause: oracle.NewExitError("a", "exit status 1", log), Addr: netip.MustParseAddrPort("127.0.0.1:16400")}
@@ -57,35 +44,31 @@ func TestRefusals(t *testing.T) {
 		{"the driver cannot", oracle.Address, need, "ok", verdict.Skip, "needs conf, which redis 7.0.15 (address) does not have: the server has no directive"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			d := refuser{newFake(t, nil), tc.how, tc.err}
-			c := parseCase(t, "node a cluster-slot-stats-enabled=yes\n----\n"+tc.want+"\n")
-			res := Run(t.Context(), c, Config{Target: d, Seed: 1, Mode: "strict"})
-			if res.Verdict != tc.verdict || !strings.Contains(res.Cause, tc.cause) {
-				t.Errorf("%s %q, want %s %q", res.Verdict, res.Cause, tc.verdict, tc.cause)
-			}
+			refuser := failing(nil, tc.err, func(oracle.NodeSpec) bool { return true })
+			d := &versioned{refuser, oracle.Identity{Product: "redis", Version: "7.0.15", How: tc.how}}
+			wantResult(t, runAlone(t, d, "node a cluster-slot-stats-enabled=yes\n----\n"+tc.want+"\n"), tc.verdict, tc.cause)
 		})
 	}
 }
 
+// A driver that cannot do a step skips the case and says what it lacks.
+func TestUnsupportedStepsAreSkipped(t *testing.T) {
+	for step, want := range map[string]string{"a disk full": "a disk that fails", "kill a only=parent": "children that outlive"} {
+		wantResult(t, runAlone(t, faketest.New(nil), nodeA+step+"\n----\nok\n"), verdict.Skip, want)
+	}
+	immortal := faketest.New(nil)
+	immortal.Caps &^= oracle.CapKill
+	wantResult(t, runAlone(t, immortal, nodeA+"kill a\n----\nok\n"), verdict.Skip, "kill")
+}
+
 // few is a driver with a limited number of nodes. It counts how many are in use.
 type few struct {
-	*fakeDriver
-	limit      int
-	used, most atomic.Int32
+	*starter
+	limit int
+	used  atomic.Int32
 }
 
 func (d *few) Limit() int { return d.limit }
-
-func (d *few) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	n, err := d.fakeDriver.Start(ctx, spec)
-	if err != nil {
-		return nil, err
-	}
-	used := d.used.Add(1)
-	for most := d.most.Load(); used > most && !d.most.CompareAndSwap(most, used); most = d.most.Load() {
-	}
-	return &counted{n, d}, nil
-}
 
 type counted struct {
 	oracle.Node
@@ -99,7 +82,13 @@ func (n *counted) Stop() error {
 
 // A driver with few nodes runs the cases in turn. Cases that need more nodes are skipped, naming the need.
 func TestLimitedDriver(t *testing.T) {
-	d := &few{fakeDriver: newFake(t, nil), limit: 3}
+	d := &few{limit: 3}
+	d.starter = wrapping(func(n oracle.Node) oracle.Node {
+		if d.used.Add(1) > int32(d.limit) {
+			t.Errorf("more than %d nodes are in use at once", d.limit)
+		}
+		return &counted{n, d}
+	})
 	d.Caps &^= oracle.CapFresh // this skips the restart at the end of a case
 	one := parseCase(t, "node a\n----\nok\n\na PING\n----\n+PONG\n")
 	two := parseCase(t, "node a\n----\nok\n\nnode b\n----\nok\n\nb PING\n----\n+PONG\n")
@@ -121,8 +110,5 @@ func TestLimitedDriver(t *testing.T) {
 				t.Errorf("case %d: %s %q, want %s %q", i, r.Verdict, r.Cause, want, cause)
 			}
 		}
-	}
-	if most := d.most.Load(); int(most) > d.limit {
-		t.Errorf("%d nodes were in use at once, there are %d", most, d.limit)
 	}
 }

@@ -22,17 +22,17 @@ func StaysLocal(c *scenario.Case, g loopback.Guard) error {
 // refused returns the result of a case that [StaysLocal] rejects, or nil if the case may run.
 func (r *run) refused(ctx context.Context) *verdict.Result {
 	st, err := firstForbidden(r.c, loopback.In(ctx))
-	if err != nil {
-		step := &verdict.Step{Line: st.Line, Text: st.Text(), Want: st.Expect}
-		fault := &verdict.Answer{Fault: &verdict.Fault{Kind: verdict.FaultHarness, Detail: err.Error()}}
-		if step.Oracle = fault; r.cfg.Oracle == nil {
-			step.Oracle, step.Target = nil, fault
-		}
-		r.judge(step)
-		r.res.Steps = append(r.res.Steps, *step)
-		return r.finish()
+	if err == nil {
+		return nil
 	}
-	return nil
+	step := &verdict.Step{Line: st.Line, Text: st.Text(), Want: st.Expect}
+	fault := &verdict.Answer{Fault: &verdict.Fault{Kind: verdict.FaultHarness, Detail: err.Error()}}
+	if step.Oracle = fault; r.cfg.Oracle == nil {
+		step.Oracle, step.Target = nil, fault
+	}
+	r.judge(step)
+	r.res.Steps = append(r.res.Steps, *step)
+	return r.finish()
 }
 
 // firstForbidden finds the step that [StaysLocal] reports. It skips invalid steps, which never reach a server; [Check] reports those.

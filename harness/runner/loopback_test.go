@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 func TestCasesStayLocal(t *testing.T) {
@@ -41,7 +42,7 @@ func TestRefusesForeignAddresses(t *testing.T) {
 		"answer":          {begin + "p reply PING PONG ip=10.0.0.1 within=1s\n----\nok\n", "23"},
 	} {
 		c := parseCase(t, tc.steps)
-		cfg := Config{Seed: 1, Mode: "strict", Oracle: newFake(t, nil), Target: newFake(t, nil), Pace: 1}
+		cfg := Config{Seed: 1, Mode: "strict", Oracle: faketest.New(nil), Target: faketest.New(nil), Pace: 1}
 		res := Run(t.Context(), c, cfg)
 		if res.Verdict != verdict.Unknown || !strings.Contains(res.Cause, "line "+tc.line+":") || !strings.Contains(res.Cause, `"10.0.0.1"`) || len(res.Steps) != 1 {
 			t.Errorf("%s: %s, %d steps: %s", name, res.Verdict, len(res.Steps), res.Cause)

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // In a mixed cluster, some nodes of the target side run the oracle's server. The oracle side of the same case is all Redis, so any effect
@@ -35,39 +33,15 @@ func mixed(steps []*Reading) bool {
 	})
 }
 
-// successors holds the ports of nodes that another server will replace. A port allocated by the driver would be released with its server.
-type successors struct {
-	wanted map[string]bool
-	ports  []*oracle.Port
-}
-
-func newSuccessors(steps []*Reading) successors {
-	s := successors{wanted: map[string]bool{}}
+// replaced returns the nodes that another server will replace.
+func replaced(steps []*Reading) map[string]bool {
+	out := map[string]bool{}
 	for _, st := range steps {
 		if op, ok := st.Op.(*Restart); ok && op.Other {
-			s.wanted[op.Node] = true
+			out[op.Node] = true
 		}
 	}
-	return s
-}
-
-// port returns the port for a node, or nil if the driver is to choose it.
-func (s *successors) port(name string) (*oracle.Port, error) {
-	if !s.wanted[name] {
-		return nil, nil
-	}
-	p, err := oracle.AcquirePort()
-	if err != nil {
-		return nil, fmt.Errorf("node %s: %w", name, err)
-	}
-	s.ports = append(s.ports, p)
-	return p, nil
-}
-
-func (s *successors) release() {
-	for _, p := range s.ports {
-		p.Release()
-	}
+	return out
 }
 
 // replace kills a node and starts the side's other server in its place. Each server must be able to read the other's nodes.conf.

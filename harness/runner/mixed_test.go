@@ -8,17 +8,18 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // mixable is a fake driver that records which nodes it started, and from which files.
 type mixable struct {
-	*fakeDriver
+	*faketest.Driver
 	mu      sync.Mutex
 	started []string
 }
 
-func newMixable(t *testing.T, product string, answers map[string]string) *mixable {
-	d := &mixable{fakeDriver: newFake(t, answers)}
+func newMixable(product string, answers map[string]string) *mixable {
+	d := &mixable{Driver: faketest.New(answers)}
 	d.Product = product
 	return d
 }
@@ -27,7 +28,7 @@ func (d *mixable) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node,
 	d.mu.Lock()
 	d.started = append(d.started, spec.Name+" "+strings.TrimSpace(string(spec.Files["nodes.conf"])))
 	d.mu.Unlock()
-	return d.fakeDriver.Start(ctx, spec)
+	return d.Driver.Start(ctx, spec)
 }
 
 // starts lists the starts before the first end-of-case restart.
@@ -52,7 +53,7 @@ $-1
 `
 
 func TestMixedCluster(t *testing.T) {
-	redis, ours := newMixable(t, "redis", nil), newMixable(t, "slotnode", nil)
+	redis, ours := newMixable("redis", nil), newMixable("slotnode", nil)
 	proven := new(Proven) // both sides end in the same state, so the restart check is cached
 	for _, state := range []string{
 		stateOf(verdict.Oracle, redis, "fake nodes.conf"), stateOf(verdict.Target, redis, "fake nodes.conf"), stateOf(verdict.Target, ours, "fake nodes.conf"),
@@ -88,15 +89,12 @@ func TestMixedCluster(t *testing.T) {
 
 func TestMixedClusterNeedsTheOracle(t *testing.T) {
 	for _, steps := range []string{mixedCase, "node a\n----\nok\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n$-1\n"} {
-		res := Run(t.Context(), parseCase(t, steps), Config{Target: newFake(t, nil), Seed: 1, Mode: "strict"})
-		if res.Verdict != verdict.Skip || !strings.Contains(res.Cause, "needs a live oracle, because the case mixes") {
-			t.Errorf("without an oracle: %s (%s)", res.Verdict, res.Cause)
-		}
+		wantResult(t, runAlone(t, faketest.New(nil), steps), verdict.Skip, "needs a live oracle, because the case mixes")
 	}
 }
 
 func TestRestartWithOtherServer(t *testing.T) {
-	redis, ours := newMixable(t, "redis", nil), newMixable(t, "slotnode", nil)
+	redis, ours := newMixable("redis", nil), newMixable("slotnode", nil)
 	steps := "node a\n----\nok\n\na SET foo bar\n----\n+OK\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n\"bar\"\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n$-1\n"
 	c := parseCase(t, steps)
 	// On the oracle side it is a restart, where the fake node keeps its keys.
@@ -116,23 +114,7 @@ func TestRestartWithOtherServer(t *testing.T) {
 		t.Errorf("logs are %v, makes %v", side.NodeLogs, side.Makes)
 	}
 
-	refused := newMixable(t, "redis", map[string]string{"(restart)": "corrupt"})
+	refused := newMixable("redis", map[string]string{"(restart)": "corrupt"})
 	res = Run(t.Context(), c, Config{Oracle: refused, Target: ours, Seed: 1, Mode: "strict"})
-	if res.Verdict != verdict.Fail || !strings.Contains(res.Cause, "redis 8.6.3 does not start from the nodes.conf that slotnode 8.6.3 wrote: corrupt") {
-		t.Errorf("a nodes.conf that the other cannot read: %s (%s)", res.Verdict, res.Cause)
-	}
-}
-
-func TestCheckMixedSteps(t *testing.T) {
-	for steps, want := range map[string]string{
-		"node d make=redis\n----\n":           "make=redis: want make=oracle",
-		"restart a make=own\n----\n":          "make=own: want make=other",
-		"agree a\nGET x\n----\n":              "within= is missing",
-		"agree within=1s\n----\n":             "want one input line",
-		"agree within=1s\nsnapshot x\n----\n": `unknown view "x"`,
-	} {
-		if err := Check(parseCase(t, twoNodes+steps)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: error is %v, want %q", steps, err, want)
-		}
-	}
+	wantResult(t, res, verdict.Fail, "redis 8.6.3 does not start from the nodes.conf that slotnode 8.6.3 wrote: corrupt")
 }

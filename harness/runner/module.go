@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/testmodule"
@@ -11,11 +12,7 @@ import (
 
 // addModule puts slotdiff's module into the directory of a node that loads it. The bundled node has it built in.
 func addModule(ctx context.Context, driver oracle.Driver, spec *oracle.NodeSpec) error {
-	loads := false
-	for _, d := range spec.Directives {
-		loads = loads || d[0] == "loadmodule" && d[1] == testmodule.Path
-	}
-	if !loads || driver.Identity().How == oracle.Bundled {
+	if !slices.Contains(spec.Directives, [2]string{"loadmodule", testmodule.Path}) || driver.Identity().How == oracle.Bundled {
 		return nil
 	}
 	module, err := testmodule.Build(ctx)

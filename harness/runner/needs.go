@@ -93,11 +93,8 @@ func (r *run) holds(conds []scenario.Cond) bool {
 		if err != nil {
 			return false // Check has already rejected the case
 		}
-		all := true
-		for _, s := range r.sides {
-			all = all && s.driver.Capabilities().Has(need) && s.server.Lacks&f == 0
-		}
-		if all == c.Not {
+		lacks := func(s *side) bool { return !s.driver.Capabilities().Has(need) || s.server.Lacks&f != 0 }
+		if slices.ContainsFunc(r.sides, lacks) != c.Not {
 			return false
 		}
 	}

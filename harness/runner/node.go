@@ -45,6 +45,9 @@ type node struct {
 // replyTimeout is how long to wait for the reply to a command that should not block. After that, the answer is "nothing".
 const replyTimeout = 5 * time.Second
 
+// reachable reports whether the harness can send the node commands of its own.
+func (n *node) reachable() bool { return !n.down && !n.frozen && !n.auth }
+
 // conn returns the named connection, dialing it on first use.
 func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {
 	if c := n.conns[name]; !c.Closed() {

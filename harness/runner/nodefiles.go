@@ -73,11 +73,5 @@ func commandLine(line string, lookup func(scenario.Ref) (string, error)) ([]stri
 	if err != nil {
 		return nil, err
 	}
-	args := make([]string, len(words))
-	for i, w := range words {
-		if args[i], err = w.Expand(lookup); err != nil {
-			return nil, err
-		}
-	}
-	return args, nil
+	return expandWords(words, lookup)
 }

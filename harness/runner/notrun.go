@@ -53,8 +53,7 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 		return nil
 	}
 	if p.SkipDebug && r.missing.Has(feature.Debug) {
-		r.res.Verdict, r.res.Cause = verdict.Skip, "needs DEBUG, which the target lacks; --update-baseline records that"
-		return r.finish()
+		return r.skip("needs DEBUG, which the target lacks; --update-baseline records that")
 	}
 	var causes []verdict.Cause
 	for f := range r.missing.Each() {
@@ -68,14 +67,13 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 			return res
 		}
 	}
-	r.res.Verdict, r.res.NotRun, r.res.Causes = verdict.Skip, true, causes
-	r.res.Cause = verdict.Lacks + " " + r.missing.Title()
-	return r.finish()
+	r.res.NotRun, r.res.Causes = true, causes
+	return r.skip(verdict.Lacks + " " + r.missing.Title())
 }
 
 // judgeUnbuilt ends the case if the topology could not be built in this step, and reports whether it did.
 func (r *run) judgeUnbuilt(step *verdict.Step) bool {
-	b := r.sides[len(r.sides)-1].builder
+	b := r.lastSide().builder
 	if b == nil || b.failure == nil || step.Faulty() {
 		return false
 	}
@@ -96,7 +94,7 @@ func causedByServer(err error) bool {
 // judgeBlocked judges a step. If the target made it impossible, that is a difference rather than an inconclusive result, and ends the case.
 func (r *run) judgeBlocked(step *verdict.Step) {
 	t := step.Target
-	if r.cfg.Probed == nil || t == nil || !r.sides[len(r.sides)-1].blocked || r.res.Verdict != verdict.Pass {
+	if r.cfg.Probed == nil || t == nil || !r.lastSide().blocked || r.res.Verdict != verdict.Pass {
 		r.judge(step)
 		return
 	}
@@ -117,7 +115,7 @@ func (r *run) judgeSetup(st *Reading, step *verdict.Step) {
 	}
 	r.res.EndedEarly = ""
 	why := st.name() + " " + firstDifference(step.Want, t.Lines)
-	if last := r.sides[len(r.sides)-1].lastLogLine; last != "" {
+	if last := r.lastSide().lastLogLine; last != "" {
 		why += ": " + last
 		for i := range r.res.Causes {
 			if c := &r.res.Causes[i]; c.Line == step.Line {

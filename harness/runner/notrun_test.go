@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 const formThenRead = `node a
@@ -51,7 +52,7 @@ func TestSetUp(t *testing.T) {
 		{"a crash", map[string]string{"CLUSTER ADDSLOTSRANGE 7 8": "die"}, 0, verdict.Fail, 2},
 	} {
 		probed := &Probed{Server: feature.Server{Lacks: feature.NodesConf, Missing: tc.missing}}
-		res := Run(t.Context(), parseCase(t, formThenRead), Config{Target: newFake(t, tc.answers), Probed: probed, Causes: acceptAll})
+		res := Run(t.Context(), parseCase(t, formThenRead), Config{Target: faketest.New(tc.answers), Probed: probed, Causes: acceptAll})
 		if res.Verdict != tc.verdict || len(res.Steps) != tc.steps || res.NotRun != (tc.verdict == verdict.Skip) {
 			t.Errorf("%s: %s after %d steps, not run %v (%s); want %s after %d", tc.what, res.Verdict, len(res.Steps), res.NotRun, res.Cause, tc.verdict, tc.steps)
 		}
@@ -60,10 +61,8 @@ func TestSetUp(t *testing.T) {
 
 func TestUnusableReplyIsADifference(t *testing.T) {
 	c := parseCase(t, "node a\n----\nok\n\na INFO stats | hits\n----\nhits:0\n\na PING\n----\n+PONG\n")
-	cfg := Config{Target: newFake(t, map[string]string{"INFO STATS": ":1\r\n"}), Probed: &Probed{Server: feature.Server{Lacks: feature.NodesConf}}}
-	if res := Run(t.Context(), c, cfg); res.Verdict != verdict.Fail || !strings.Contains(res.Cause, "a pipe takes") {
-		t.Errorf("%s: %s; want a failure that names the reply", res.Verdict, res.Cause)
-	}
+	cfg := Config{Target: faketest.New(map[string]string{"INFO STATS": ":1\r\n"}), Probed: &Probed{Server: feature.Server{Lacks: feature.NodesConf}}}
+	wantResult(t, Run(t.Context(), c, cfg), verdict.Fail, "a pipe takes")
 	cfg.Causes = acceptAll
 	if res := Run(t.Context(), c, cfg); res.Verdict != verdict.Known || res.EndedEarly == "" {
 		t.Errorf("accepted: %s, ended early %q; want known, ended early", res.Verdict, res.EndedEarly)
@@ -85,7 +84,7 @@ func TestMissingFeature(t *testing.T) {
 		{"its differences are accepted", Config{Probed: &Probed{Server: server, TryAnyway: true}, Causes: acceptAll}, verdict.Known, false},
 		{"they are not", Config{Probed: &Probed{Server: server, TryAnyway: true}}, verdict.Skip, true},
 	} {
-		tc.cfg.Target = newFake(t, nil)
+		tc.cfg.Target = faketest.New(nil)
 		res := Run(t.Context(), c, tc.cfg)
 		if res.Verdict != tc.verdict || res.Blocked() != tc.blocked {
 			t.Errorf("%s: %s, blocked %v; want %s, %v", tc.what, res.Verdict, res.Blocked(), tc.verdict, tc.blocked)
@@ -100,13 +99,10 @@ func TestInvariantsUseOnlyWhatTheServerHas(t *testing.T) {
 	const unknown = "-ERR unknown command\r\n"
 	bare := map[string]string{"CLUSTER MYID": unknown, "ROLE": unknown, "CLUSTER COUNTKEYSINSLOT 12182": unknown}
 	probed := &Probed{Server: feature.Server{Lacks: feature.NodesConf, Missing: client.NoClusterMyID | client.NoRole | client.NoCountKeysInSlot}}
-	if res := Run(t.Context(), parseCase(t, setGet), Config{Target: newFake(t, bare), Probed: probed}); res.Verdict != verdict.Pass {
-		t.Errorf("%s: %s", res.Verdict, res.Cause)
-	}
+	cfg := Config{Target: faketest.New(bare), Probed: probed}
+	wantResult(t, Run(t.Context(), parseCase(t, setGet), cfg), verdict.Pass, "")
 	bare["INFO REPLICATION"] = bulk("role:slave\r\n")
-	if res := Run(t.Context(), parseCase(t, setGet), Config{Target: newFake(t, bare), Probed: probed}); !strings.Contains(res.Cause, "does not say role:master") {
-		t.Errorf("a wrong role: %s: %s", res.Verdict, res.Cause)
-	}
+	wantResult(t, Run(t.Context(), parseCase(t, setGet), cfg), verdict.Fail, "does not say role:master")
 }
 
 func TestHopelessWait(t *testing.T) {

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"encoding/hex"
 	"slices"
 	"strings"
@@ -62,10 +63,7 @@ func omitWords(o bus.Omit, line string) string {
 			kept := slices.DeleteFunc(strings.Split(value, ","), func(name string) bool {
 				return slices.ContainsFunc(o.Exts, func(t bus.ExtType) bool { return t.String() == name })
 			})
-			if len(kept) == 0 {
-				kept = []string{"-"}
-			}
-			words[i] = key + "=" + strings.Join(kept, ",")
+			words[i] = key + "=" + cmp.Or(strings.Join(kept, ","), "-")
 		}
 	}
 	return strings.Join(words, " ")

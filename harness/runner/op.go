@@ -245,6 +245,38 @@ type word = scenario.Word
 type call struct {
 	*Reading
 	side *side
+	// node is the node that the step addresses or names, and puppet the puppet that it addresses. Each is nil if the step has none.
+	node   *node
+	puppet *actor
+}
+
+// run looks up the actors of the step, which fails if one has not been started, and runs its op.
+func (c *call) run(ctx context.Context) (_ output, err error) {
+	names := nodesOf(c.Op)
+	switch c.Verb.Where {
+	case OnNode:
+		names = []string{c.Actor}
+	case OnPuppet, OnClient:
+		if c.puppet = c.side.puppets[c.Actor]; c.puppet == nil {
+			return output{}, fmt.Errorf("no puppet %q has been started", c.Actor)
+		}
+	}
+	for _, name := range names {
+		if c.node, err = c.side.node(name); err != nil {
+			return output{}, err
+		}
+	}
+	return c.Op.run(ctx, c)
+}
+
+// nodesOf returns the started nodes that an op refers to by name.
+func nodesOf(op Op) []string {
+	switch op := op.(type) {
+	case *StartNode, *StartPuppet, *Dial: // they name a new actor, or one that may be a puppet
+	case namer:
+		return op.names()
+	}
+	return nil
 }
 
 // expand replaces the references of one word.
@@ -252,10 +284,12 @@ func (c *call) expand(w word) (string, error) { return w.Expand(c.side.names.loo
 
 func (c *call) expandAll(words []word) ([]string, error) { return c.side.names.expandAll(words) }
 
-func (n *names) expandAll(words []word) ([]string, error) {
+func (n *names) expandAll(words []word) ([]string, error) { return expandWords(words, n.lookup) }
+
+func expandWords(words []word, lookup func(scenario.Ref) (string, error)) ([]string, error) {
 	out := make([]string, len(words))
 	for i, w := range words {
-		s, err := w.Expand(n.lookup)
+		s, err := w.Expand(lookup)
 		if err != nil {
 			return nil, err
 		}
@@ -264,8 +298,8 @@ func (n *names) expandAll(words []word) ([]string, error) {
 	return out, nil
 }
 
-// node returns the node that the step addresses.
-func (c *call) node() (*node, error) { return c.side.node(c.Actor) }
-
 // ok is the answer of a step that succeeded and has no output.
-var ok = output{kind: "ok", lines: []string{"ok"}}
+var ok = status("ok")
+
+// status returns an answer of one word that no mask applies to: "closed", "nothing".
+func status(word string) output { return output{kind: "status", lines: []string{word}} }

@@ -2,10 +2,12 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
@@ -93,4 +95,17 @@ func (w *waiter) grant(ctx context.Context) time.Duration {
 			return 0
 		}
 	}
+}
+
+// patiently calls read with the time that is left until *end. If that times out and the side is granted more time, it moves *end and calls
+// read again.
+func patiently[T any](ctx context.Context, c *call, end *time.Time, read func(context.Context, time.Duration) (T, error)) (T, error) {
+	v, err := read(ctx, time.Until(*end))
+	if client.IsTimeout(err) || errors.Is(err, context.DeadlineExceeded) {
+		if more := c.side.waiter.grant(ctx); more > 0 {
+			*end = time.Now().Add(more)
+			return read(ctx, more)
+		}
+	}
+	return v, err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // A side that times out gets more time, once, but only if the other side has met the condition.
@@ -81,9 +82,9 @@ func TestPatienceEnds(t *testing.T) {
 	t.Parallel()
 	const patience = 300 * time.Millisecond
 	c := parseCase(t, "node a\n----\nok\n\nwait a within=50ms\nGET foo\n----\n\"bar\"\n")
-	oracle := newFake(t, map[string]string{"GET FOO": "$3\r\nbar\r\n"})
+	oracle := faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"})
 	start := time.Now()
-	res := Run(t.Context(), c, Config{Oracle: oracle, Target: newFake(t, nil), Mode: "strict", Explore: true, Patience: patience})
+	res := Run(t.Context(), c, Config{Oracle: oracle, Target: faketest.New(nil), Mode: "strict", Explore: true, Patience: patience})
 	if took := time.Since(start); res.Verdict != verdict.Fail || took < patience {
 		t.Errorf("%s (%s) after %v", res.Verdict, res.Cause, took)
 	}

@@ -13,10 +13,7 @@ func (m *model) command(node string, words []word) (role stepRole, meets string)
 	if len(words) < 2 || !strings.EqualFold(words[0].String(), "CLUSTER") || m.current.Node(node) == nil {
 		return roleNone, ""
 	}
-	var args []string
-	for _, w := range words[2:] {
-		args = append(args, w.String())
-	}
+	args := spell(words[2:])
 	m.current = m.current.Clone()
 	self, followed := m.current.Node(node), false
 	switch sub := strings.ToUpper(words[1].String()); sub {

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/profile"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 func builtInCases(t *testing.T) map[string]*scenario.Case {
@@ -121,8 +122,8 @@ func TestProfiles(t *testing.T) {
 	}
 	ownBus := feature.Server{Lacks: feature.Bus | feature.NodesConf | feature.Debug}
 	for name, c := range all {
-		if d := DemandOf(c); d.Profile == profile.Routing && d.Blocking(ownBus, false, newFake(t, nil)) != 0 {
-			t.Errorf("%s is in routing, but needs %s", name, d.Blocking(ownBus, false, newFake(t, nil)))
+		if d := DemandOf(c); d.Profile == profile.Routing && d.Blocking(ownBus, false, faketest.New(nil)) != 0 {
+			t.Errorf("%s is in routing, but needs %s", name, d.Blocking(ownBus, false, faketest.New(nil)))
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // A foreign reference decides alone, whatever the recording says, and the case continues.
@@ -36,9 +37,9 @@ func TestForeignReference(t *testing.T) {
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			t.Parallel()
-			reference := newFake(t, tc.reference)
+			reference := faketest.New(tc.reference)
 			reference.Product = tc.product
-			res := Run(t.Context(), parseCase(t, text), Config{Oracle: reference, Target: newFake(t, tc.target), Mode: "strict", SkipEnd: true})
+			res := Run(t.Context(), parseCase(t, text), Config{Oracle: reference, Target: faketest.New(tc.target), Mode: "strict", SkipEnd: true})
 			if res.Verdict != tc.want || len(res.Steps) != tc.steps {
 				t.Errorf("%s after %d steps (%s), want %s after %d", res.Verdict, len(res.Steps), res.Cause, tc.want, tc.steps)
 			}
@@ -51,7 +52,7 @@ func TestForeignReference(t *testing.T) {
 
 // A case is skipped if the reference lacks the feature that it tests.
 func TestReferenceLacks(t *testing.T) {
-	valkey := newFake(t, nil)
+	valkey := faketest.New(nil)
 	valkey.Product = "valkey"
 	c := parseCase(t, "node a\n----\nok\n\npuppet p\n----\nok\n\np send PING\next secret 0000000000000000000000000000000000000000\n----\nok\n")
 	if res := Run(t.Context(), c, Config{Oracle: valkey, Target: valkey, Mode: "strict"}); res.Verdict != verdict.Skip {
@@ -108,7 +109,7 @@ func TestReference(t *testing.T) {
 	} {
 		c := parseCase(t, "node a\n----\nok\n")
 		c.Header.Recorded = tc.recorded
-		d := versioned{newFake(t, nil), oracle.Identity{Product: tc.product, Version: tc.version}}
+		d := versioned{faketest.New(nil), oracle.Identity{Product: tc.product, Version: tc.version}}
 		if got := isForeign(c, d); got != tc.want {
 			t.Errorf("%s %s, case of %q: %v", tc.product, tc.version, tc.recorded, got)
 		}
@@ -133,7 +134,7 @@ func TestRecordAnswers(t *testing.T) {
 		err = RecordAnswers(t.Context(), []*scenario.Case{parseCase(t, text)}, d, 1, 1, func(_ int, a map[int][]string, w string) { answers, without = a, w })
 		return answers, without, err
 	}
-	valkey := newFake(t, map[string]string{"GET X": "$5\r\nother\r\n"})
+	valkey := faketest.New(map[string]string{"GET X": "$5\r\nother\r\n"})
 	valkey.Product = "valkey"
 	answers, without, err := record(valkey)
 	st := parseCase(t, text).Sections[0].Steps[1]

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -8,12 +9,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
-const twoNodes = "node a\n----\nok\n\nnode b\n----\nok\n\nnode c\n----\nok\n\n"
+const threeNodes = "node a\n----\nok\n\nnode b\n----\nok\n\nnode c\n----\nok\n\n"
 
 func TestRelayedNodes(t *testing.T) {
-	got := relayed(Read(parseCase(t, twoNodes+"a PING\n----\n+PONG\n\ndelay a b by=5ms\n----\nok\n")))
+	got := relayed(Read(parseCase(t, threeNodes+"a PING\n----\n+PONG\n\ndelay a b by=5ms\n----\nok\n")))
 	if len(got) != 2 || !got["a"] || !got["b"] {
 		t.Errorf("relays are in front of %v, want a and b", got)
 	}
@@ -29,14 +31,8 @@ func TestReadPartition(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := readPartition(words)
-		if err != nil {
-			t.Errorf("%q: %v", line, err)
-			continue
-		}
-		if got.From != want.From || strings.Join(got.To, " ") != strings.Join(want.To, " ") ||
-			got.Both != want.Both || got.How != want.How || got.By != want.By {
-			t.Errorf("%q is read as %+v, want %+v", line, got, want)
+		if got, err := readPartition(words); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%q is read as %+v, %v; want %+v", line, got, err, want)
 		}
 	}
 	var dirs []string
@@ -47,27 +43,9 @@ func TestReadPartition(t *testing.T) {
 	}
 }
 
-func TestCheckOfPartitions(t *testing.T) {
-	for steps, want := range map[string]string{
-		"cut a\n----\n":                                               "want at least two nodes",
-		"cut a b way=up\n----\n":                                      "way=up is not one of",
-		"delay a b by=soon\n----\n":                                   "not a positive duration",
-		"puppet p\n----\nok\n\ncut a p\n----\n":                       "p is a puppet",
-		"node d cluster-announce-bus-port=1\n----\n\ncut a d\n----\n": "put a relay in front of this node",
-	} {
-		err := Check(parseCase(t, twoNodes+steps))
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: error is %v, want %q", steps, err, want)
-		}
-	}
-	if err := Check(parseCase(t, twoNodes+"cut a b c how=reset\n----\nok\n\nheal a b c\n----\nok\n")); err != nil {
-		t.Errorf("a sound case: %v", err)
-	}
-}
-
 // This dials a node that has no bus port of its own. Only its relay can accept the link, and only if the case needs one.
 func TestNodesBehindRelays(t *testing.T) {
-	steps := twoNodes + `puppet p
+	steps := threeNodes + `puppet p
 ----
 ok
 
@@ -107,7 +85,7 @@ c CONFIG GET cluster-announce-bus-port
 ----
 +
 `
-	res := Run(t.Context(), parseCase(t, steps), Config{Target: newFake(t, nil), Mode: "strict"})
+	res := runAlone(t, faketest.New(nil), steps)
 	if res.Verdict != verdict.Pass {
 		t.Errorf("verdict is %s (%s)\n%s", res.Verdict, res.Cause, res.Sides[verdict.Target].Transcript)
 	}

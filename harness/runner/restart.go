@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -17,14 +18,13 @@ import (
 // Proven caches the end-of-case checks that have passed, such as a restart from a given nodes.conf. The zero value is ready to use, and it
 // is safe for concurrent use.
 type Proven struct {
-	mu     sync.Mutex
-	proofs map[string]*proof
+	proofs sync.Map // state -> *proof
 }
 
-// proof is one attempt at such a check.
+// proof is one such check.
 type proof struct {
-	over chan struct{} // closed when the attempt ends
-	good bool          // it succeeded; valid once over is closed
+	lock suite.Gate // admits one attempt at a time, and guards good
+	good bool       // an attempt has succeeded
 }
 
 // stateOf returns the cache key for a side, its server and the shape of a nodes.conf.
@@ -38,38 +38,20 @@ func (p *Proven) prove(ctx context.Context, b *budget, state string, start func(
 	if p == nil {
 		return start()
 	}
-	for {
-		p.mu.Lock()
-		other := p.proofs[state]
-		mine := &proof{over: make(chan struct{})}
-		if other == nil {
-			if p.proofs == nil {
-				p.proofs = map[string]*proof{}
-			}
-			p.proofs[state] = mine
-		}
-		p.mu.Unlock()
-		if other == nil {
-			err := start()
-			mine.good = err == nil
-			if !mine.good {
-				p.mu.Lock()
-				delete(p.proofs, state)
-				p.mu.Unlock()
-			}
-			close(mine.over)
-			return err
-		}
-		b.pause()
-		select {
-		case <-other.over:
-		case <-ctx.Done():
-		}
-		b.resume()
-		if err := ctx.Err(); err != nil || other.good {
-			return err
-		}
+	entry, _ := p.proofs.LoadOrStore(state, &proof{lock: make(suite.Gate, 1)})
+	check := entry.(*proof)
+	b.pause()
+	err := check.lock.Enter(ctx)
+	b.resume()
+	if err != nil {
+		return err
 	}
+	defer check.lock.Leave()
+	if err = ctx.Err(); err == nil && !check.good {
+		err = start()
+		check.good = err == nil
+	}
+	return err
 }
 
 // saved is a nodes.conf that a node wrote.
@@ -92,10 +74,7 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 			}
 			continue
 		}
-		if n.diskFull || len(n.unwritable) > 0 {
-			continue
-		}
-		if n.down || n.frozen || n.auth || !n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {
+		if !n.reachable() || n.diskFull || len(n.unwritable) > 0 || !n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {
 			continue
 		}
 		if err := n.save(ctx); err != nil {

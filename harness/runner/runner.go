@@ -14,6 +14,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -136,12 +137,9 @@ func mayBeTiming(r *verdict.Result) bool {
 	if r.Verdict == verdict.Pass || r.Verdict == verdict.Skip && !(r.NotRun && len(r.Steps) > 0) {
 		return false
 	}
-	for _, st := range r.Steps {
-		if st.Target != nil && st.Target.Fault != nil && st.Target.Fault.Kind != verdict.FaultHarness {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(r.Steps, func(st verdict.Step) bool {
+		return st.Target != nil && st.Target.Fault != nil && st.Target.Fault.Kind != verdict.FaultHarness
+	})
 }
 
 func newRun(c *scenario.Case, cfg Config) *run {
@@ -178,13 +176,11 @@ func runOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result 
 	}
 	if cfg.Skip != nil {
 		if why := cfg.Skip(c); why != "" {
-			r.res.Verdict, r.res.Cause = verdict.Skip, why
-			return r.finish()
+			return r.skip(why)
 		}
 	}
 	if need := r.unmetNeed(); need != "" {
-		r.res.Verdict, r.res.Cause = verdict.Skip, "needs "+need
-		return r.finish()
+		return r.skip("needs " + need)
 	}
 	if res := r.lacking(ctx); res != nil {
 		return res
@@ -246,31 +242,27 @@ func (r *run) runSteps(ctx context.Context) {
 func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.Step {
 	st := op.Step
 	step := &verdict.Step{Line: st.Line, Phase: phase, Text: st.Text(), Want: st.Expect}
-	answers := make([]*verdict.Answer, len(r.sides))
 	var wg sync.WaitGroup
-	var last *turn
+	var before chan struct{}
+	inGate := false
 	together, reference := newRendezvous(r.cfg, len(r.sides), st), newReferenceAnswer(r.foreign)
-	for i, s := range r.sides {
-		s.turn = newTurn(last)
-		last = s.turn
+	for _, s := range r.sides {
+		over := make(chan struct{})
+		s.turn, before = turn{before, sync.OnceFunc(func() { close(over) }), &inGate}, over
 		s.waiter, s.reference = together.waiter(), reference
 		wg.Go(func() {
 			defer s.turn.end()
-			answers[i] = s.perform(ctx, op)
-			s.waiter.answer(answers[i])
-			reference.publish(s.role, answers[i])
+			a := s.perform(ctx, op)
+			s.setAnswer(step, a)
+			s.waiter.answer(a)
+			reference.publish(s.role, a)
 		})
 	}
 	wg.Wait()
-	last.leave()
-	for i, s := range r.sides {
-		if s.role == verdict.Oracle {
-			step.Oracle = answers[i]
-		} else {
-			step.Target = answers[i]
-		}
+	if inGate {
+		r.cfg.starts.Leave()
 	}
-	if target := r.sides[len(r.sides)-1]; r.cfg.Explore && step.Oracle != nil {
+	if target := r.lastSide(); r.cfg.Explore && step.Oracle != nil {
 		target.builder.align(target, step)
 	}
 	if r.foreign {
@@ -283,6 +275,18 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 		step.Want = step.Oracle.Lines
 	}
 	return step
+}
+
+// lastSide is the target, or the oracle while recording.
+func (r *run) lastSide() *side { return r.sides[len(r.sides)-1] }
+
+// setAnswer stores the side's answer in a step. The sides may call it concurrently.
+func (s *side) setAnswer(step *verdict.Step, a *verdict.Answer) {
+	if s.role == verdict.Oracle {
+		step.Oracle = a
+	} else {
+		step.Target = a
+	}
 }
 
 // close checks the end-of-case invariants and stops the sides.
@@ -319,12 +323,7 @@ func (r *run) close(ctx context.Context) {
 	}
 	for i, s := range r.sides {
 		r.res.Sides[s.role] = evidence[i]
-		a := &verdict.Answer{Fault: faults[i]}
-		if s.role == verdict.Oracle {
-			step.Oracle = a
-		} else {
-			step.Target = a
-		}
+		s.setAnswer(step, &verdict.Answer{Fault: faults[i]})
 	}
 	r.judge(step)
 	if step.Verdict != verdict.Pass {
@@ -338,6 +337,11 @@ func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
 	return cfg.TrustRecording && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)
 }
 
+func (r *run) skip(why string) *verdict.Result {
+	r.res.Verdict, r.res.Cause = verdict.Skip, why
+	return r.finish()
+}
+
 // finish fills in the duration, digest, reason code and accepted differences.
 func (r *run) finish() *verdict.Result {
 	res := r.res
@@ -348,11 +352,9 @@ func (r *run) finish() *verdict.Result {
 	if res.Verdict == verdict.Fail || res.Verdict == verdict.Known || res.NotRun && len(res.Steps) > 0 {
 		res.Reason = r.reason()
 	}
-	if res.Verdict == verdict.Fail {
-		if r.cfg.Known != nil && r.cfg.Target != nil {
-			if why, ok := r.cfg.Known(r.c, r.cfg.Target.Identity(), r.cfg.Mode); ok {
-				res.Verdict, res.Cause = verdict.Known, why
-			}
+	if res.Verdict == verdict.Fail && r.cfg.Known != nil && r.cfg.Target != nil {
+		if why, ok := r.cfg.Known(r.c, r.cfg.Target.Identity(), r.cfg.Mode); ok {
+			res.Verdict, res.Cause = verdict.Known, why
 		}
 	}
 	return res
@@ -363,10 +365,8 @@ func (r *run) finish() *verdict.Result {
 func (r *run) inputDigest() string {
 	h := sha256.New()
 	fmt.Fprintf(h, "seed=%d mode=%s\n", r.cfg.Seed, r.cfg.Mode)
-	for _, sec := range r.c.Sections {
-		for i := range sec.Steps {
-			fmt.Fprintf(h, "%s\n", sec.Steps[i].Text())
-		}
+	for _, st := range r.c.Steps() {
+		fmt.Fprintf(h, "%s\n", st.Text())
 	}
 	return hex.EncodeToString(h.Sum(nil))
 }
@@ -376,10 +376,7 @@ func (r *run) inputDigest() string {
 func (r *run) outputDigest() string {
 	h := sha256.New()
 	for i := range r.res.Steps {
-		a := r.res.Steps[i].Target
-		if a == nil {
-			a = r.res.Steps[i].Oracle
-		}
+		a := cmp.Or(r.res.Steps[i].Target, r.res.Steps[i].Oracle)
 		if a == nil {
 			continue
 		}

@@ -2,6 +2,8 @@ package runner
 
 import (
 	"context"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 const header = "# A test.\n\n" + casetest.RedirectHeader + "deadline: 20s\n\n"
@@ -18,6 +21,22 @@ func parseCase(t *testing.T, steps string) *scenario.Case {
 	t.Helper()
 	return casetest.Parse(t, "test/case.case", header+steps)
 }
+
+// runAlone runs steps on a target, against their expected blocks.
+func runAlone(t *testing.T, target oracle.Driver, steps string) *verdict.Result {
+	t.Helper()
+	return Run(t.Context(), parseCase(t, steps), Config{Target: target, Seed: 1, Mode: Strict})
+}
+
+// wantResult checks the verdict, and that the explanation contains cause.
+func wantResult(t *testing.T, res *verdict.Result, want verdict.Verdict, cause string) {
+	t.Helper()
+	if res.Verdict != want || !strings.Contains(res.Cause, cause) {
+		t.Errorf("got %s (%s), want %s (%s)", res.Verdict, res.Cause, want, cause)
+	}
+}
+
+const nodeA = "node a\n----\nok\n\n"
 
 const setGet = `node a
 ----
@@ -33,6 +52,8 @@ a GET foo
 `
 
 func TestVerdicts(t *testing.T) {
+	t.Parallel()
+	const lateReply = nodeA + "wait a within=30s\nGET late\n----\n\"x\"\n\na GET other\n----\n$-1\n"
 	wrong := map[string]string{"GET FOO": "$3\r\nbaz\r\n"}
 	for _, tc := range []struct {
 		what           string
@@ -51,14 +72,16 @@ func TestVerdicts(t *testing.T) {
 		{what: "oracle crashes", steps: setGet, oracle: map[string]string{"GET FOO": "die"}, want: verdict.OracleFault, cause: "crash of a"},
 		{what: "target crashes with a report", steps: setGet, target: map[string]string{"GET FOO": "report"}, want: verdict.Fail, cause: "crash of a"},
 		{what: "target hangs up", steps: setGet, target: map[string]string{"GET FOO": "close"}, want: verdict.Fail, cause: "closed"},
+		{what: "target never replies", steps: setGet, target: map[string]string{"GET FOO": "hang"}, want: verdict.Fail, cause: "nothing"},
+		{what: "a late reply belongs to its own poll", steps: lateReply, noOracle: true, target: map[string]string{"GET LATE": "late:$1\r\nx\r\n"}, want: verdict.Pass},
+		{what: "condition met", steps: nodeA + "wait a within=2s\nGET foo\n----\n$-1\n", noOracle: true, want: verdict.Pass},
+		{what: "condition never met", steps: nodeA + "wait a within=200ms\nGET foo\n----\n\"bar\"\n", noOracle: true, want: verdict.Fail},
+		{what: "held", steps: nodeA + "hold a for=200ms\nGET foo\n----\n$-1\n", noOracle: true, want: verdict.Pass},
+		{what: "not held", steps: nodeA + "hold a for=200ms\nGET foo\n----\n\"bar\"\n", noOracle: true, want: verdict.Fail},
 		{what: "target talks nonsense", steps: setGet, target: map[string]string{"GET FOO": "?what\r\n"}, want: verdict.Fail, cause: "malformed reply"},
 		{what: "error reply differs", steps: setGet, target: map[string]string{"SET FOO BAR": "-ERR no\r\n"}, want: verdict.Fail, cause: "-ERR no"},
 
-		{what: "myself twice", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + line1)}, want: verdict.Fail, cause: "myself stands twice"},
-		{what: "no myself", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, "myself,", "", 1))}, want: verdict.Fail, cause: "no line is myself"},
-		{what: "bad id", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk("X" + line1[1:])}, want: verdict.Fail, cause: "40 digits and small letters"},
-		{what: "control character", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, "127", "\x01", 1))}, want: verdict.Fail, cause: "control character"},
-		{what: "address", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, "127.0.0.1", "1.2.3", 1))}, want: verdict.Fail, cause: "cannot be dialled|not an address"},
+		{what: "address", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, "127.0.0.1", "1.2.3", 1))}, want: verdict.Fail, cause: "not an address"},
 		{what: "port", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, ":7000", ":0", 1))}, want: verdict.Fail, cause: "not a port"},
 		{what: "no address, only named", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + noAddressLine("fail?"))}, want: verdict.Pass},
 		{what: "no address in a handshake", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + noAddressLine("handshake"))}, want: verdict.Fail, cause: "not a port"},
@@ -80,17 +103,12 @@ func TestVerdicts(t *testing.T) {
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			t.Parallel()
-			cfg := Config{Target: newFake(t, tc.target), Seed: 1, Mode: "strict"}
+			cfg := Config{Target: faketest.New(tc.target), Seed: 1, Mode: "strict"}
 			if !tc.noOracle {
-				cfg.Oracle = newFake(t, tc.oracle)
+				cfg.Oracle = faketest.New(tc.oracle)
 			}
 			res := Run(t.Context(), parseCase(t, tc.steps), cfg)
-			if res.Verdict != tc.want {
-				t.Fatalf("verdict is %s (%s), want %s", res.Verdict, res.Cause, tc.want)
-			}
-			if !containsAny(res.Cause, tc.cause) {
-				t.Errorf("cause is %q, want %q in it", res.Cause, tc.cause)
-			}
+			wantResult(t, res, tc.want, tc.cause)
 			if (res.Reason != "") != (tc.want == verdict.Fail) {
 				t.Errorf("reason code of a %s is %q", res.Verdict, res.Reason)
 			}
@@ -106,60 +124,24 @@ func noAddressLine(flags string) string {
 	return "0000000000000000000000000000000000000def :0@0 " + flags + " - 0 0 0 disconnected\n"
 }
 
-func bulk(s string) string { return "$" + itoa(len(s)) + "\r\n" + s + "\r\n" }
-
-func itoa(n int) string {
-	if n < 10 {
-		return string(rune('0' + n))
-	}
-	return itoa(n/10) + itoa(n%10)
-}
-
-func containsAny(s, alternatives string) bool {
-	for a := range strings.SplitSeq(alternatives, "|") {
-		if strings.Contains(s, a) {
-			return true
-		}
-	}
-	return false
-}
-
-func TestNoReply(t *testing.T) {
-	t.Parallel()
-	target := newFake(t, map[string]string{"GET FOO": "hang"})
-	res := Run(t.Context(), parseCase(t, setGet), Config{Oracle: newFake(t, nil), Target: target, Mode: "strict"})
-	if res.Verdict != verdict.Fail || !strings.Contains(res.Cause, "nothing") {
-		t.Errorf("a reply that never comes: %s (%s)", res.Verdict, res.Cause)
-	}
-}
-
-// A reply that arrives after its poll timed out is matched with its own query, not the next one.
-func TestLateAnswer(t *testing.T) {
-	t.Parallel()
-	c := parseCase(t, "node a\n----\nok\n\nwait a within=30s\nGET late\n----\n\"x\"\n\na GET other\n----\n$-1\n")
-	res := Run(t.Context(), c, Config{Target: newFake(t, map[string]string{"GET LATE": "late:$1\r\nx\r\n"}), Mode: "strict"})
-	if res.Verdict != verdict.Pass {
-		t.Errorf("an answer that comes late: %s (%s)", res.Verdict, res.Cause)
-	}
-}
+func bulk(s string) string { return "$" + strconv.Itoa(len(s)) + "\r\n" + s + "\r\n" }
 
 func TestHang(t *testing.T) {
 	t.Parallel()
-	n := &node{name: "a", live: must(newFake(t, map[string]string{"PING": "hang"}).Start(t.Context(), oracle.NodeSpec{Name: "a"}))}
+	n := &node{name: "a", live: must(faketest.New(map[string]string{"PING": "hang"}).Start(t.Context(), oracle.NodeSpec{Name: "a"}))}
 	defer n.live.Stop()
 	if err := n.ping(t.Context()); err == nil || !strings.Contains(err.Error(), "hang") {
 		t.Errorf("a node that does not answer PING: %v", err)
 	}
 }
 
+// A wrong ROLE fails at the end, and no sooner.
 func TestProbeAtEnd(t *testing.T) {
 	t.Parallel()
 	c := parseCase(t, setGet)
 	c.Header.ProbeAtEnd = true
-	res := Run(t.Context(), c, Config{Target: newFake(t, map[string]string{"ROLE": "*1\r\n$5\r\nslave\r\n"}), Mode: "strict"})
-	if res.Verdict != verdict.Fail || !strings.Contains(res.Cause, "invariants at the end") {
-		t.Errorf("a wrong ROLE must fail at the end, and no sooner: %s (%s)", res.Verdict, res.Cause)
-	}
+	res := Run(t.Context(), c, Config{Target: faketest.New(map[string]string{"ROLE": "*1\r\n$5\r\nslave\r\n"}), Mode: "strict"})
+	wantResult(t, res, verdict.Fail, "invariants at the end")
 }
 
 func must[T any](v T, err error) T {
@@ -169,19 +151,9 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func TestSkipNamesTheNeed(t *testing.T) {
-	target := newFake(t, nil)
-	target.Caps &^= oracle.CapKill
-	c := parseCase(t, "node a\n----\nok\n\nkill a\n----\nok\n")
-	res := Run(t.Context(), c, Config{Target: target, Mode: "strict"})
-	if res.Verdict != verdict.Skip || !strings.Contains(res.Cause, "kill") {
-		t.Errorf("verdict %s (%s), want a skip that names kill", res.Verdict, res.Cause)
-	}
-}
-
 func TestDigests(t *testing.T) {
 	run := func(seed uint64, answers map[string]string) *verdict.Result {
-		return Run(t.Context(), parseCase(t, setGet), Config{Target: newFake(t, answers), Seed: seed, Mode: "strict"})
+		return Run(t.Context(), parseCase(t, setGet), Config{Target: faketest.New(answers), Seed: seed, Mode: "strict"})
 	}
 	a, b, other := run(1, nil), run(1, nil), run(2, nil)
 	if a.InputDigest != b.InputDigest || a.OutputDigest != b.OutputDigest {
@@ -197,7 +169,7 @@ func TestDigests(t *testing.T) {
 
 func TestRecord(t *testing.T) {
 	src := header + strings.ReplaceAll(setGet, `"bar"`, `"old"`)
-	out, _, err := Record(t.Context(), "test/case.case", []byte(src), newFake(t, nil), 1)
+	out, _, err := Record(t.Context(), "test/case.case", []byte(src), faketest.New(nil), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,37 +177,17 @@ func TestRecord(t *testing.T) {
 		t.Errorf("recorded:\n%s", text)
 	}
 	windows := func(text string) string { return "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") }
-	if saved, _, err := Record(t.Context(), "test/case.case", []byte(windows(src)), newFake(t, nil), 1); err != nil || string(saved) != windows(string(out)) {
+	if saved, _, err := Record(t.Context(), "test/case.case", []byte(windows(src)), faketest.New(nil), 1); err != nil || string(saved) != windows(string(out)) {
 		t.Errorf("of a file of Windows: %v\n%q", err, saved)
 	}
-	ours := newFake(t, nil)
+	ours := faketest.New(nil)
 	ours.Product = "slotnode"
 	if _, _, err := Record(t.Context(), "test/case.case", []byte(src), ours, 1); err == nil {
 		t.Error("a case was recorded from our own node")
 	}
-	crashing := newFake(t, map[string]string{"GET FOO": "die"})
+	crashing := faketest.New(map[string]string{"GET FOO": "die"})
 	if _, _, err := Record(t.Context(), "test/case.case", []byte(src), crashing, 1); err == nil {
 		t.Error("a crash was recorded as an answer")
-	}
-}
-
-func TestWaitAndHold(t *testing.T) {
-	for _, tc := range []struct {
-		what, steps string
-		want        verdict.Verdict
-	}{
-		{"condition met", "node a\n----\nok\n\nwait a within=2s\nGET foo\n----\n$-1\n", verdict.Pass},
-		{"condition never met", "node a\n----\nok\n\nwait a within=200ms\nGET foo\n----\n\"bar\"\n", verdict.Fail},
-		{"held", "node a\n----\nok\n\nhold a for=200ms\nGET foo\n----\n$-1\n", verdict.Pass},
-		{"not held", "node a\n----\nok\n\nhold a for=200ms\nGET foo\n----\n\"bar\"\n", verdict.Fail},
-	} {
-		t.Run(tc.what, func(t *testing.T) {
-			t.Parallel()
-			res := Run(t.Context(), parseCase(t, tc.steps), Config{Target: newFake(t, nil), Mode: "strict"})
-			if res.Verdict != tc.want {
-				t.Errorf("verdict is %s (%s), want %s", res.Verdict, res.Cause, tc.want)
-			}
-		})
 	}
 }
 
@@ -243,19 +195,16 @@ func TestWaitAndHold(t *testing.T) {
 func TestCutShortBetweenSteps(t *testing.T) {
 	c := parseCase(t, "puppet p\n----\nok\n\npuppet q\n----\nok\n\npuppet s\n----\nok\n")
 	ctx, cancel := context.WithCancel(t.Context())
-	res := Run(ctx, c, Config{Target: newFake(t, nil), Mode: "strict", OnStep: func(*verdict.Step) { cancel() }})
+	res := Run(ctx, c, Config{Target: faketest.New(nil), Mode: "strict", OnStep: func(*verdict.Step) { cancel() }})
 	if res.Verdict != verdict.Unknown || len(res.Steps) != 2 || !strings.Contains(res.Cause, "context canceled") {
 		t.Errorf("after %d of 3 steps the verdict is %s (%s)", len(res.Steps), res.Verdict, res.Cause)
 	}
 }
 
 func TestWaitFailsAtOnceWhenTheNodeDies(t *testing.T) {
-	c := parseCase(t, "node a\n----\nok\n\nwait a within=19s\nGET foo\n----\n\"bar\"\n")
 	start := time.Now()
-	res := Run(t.Context(), c, Config{Target: newFake(t, map[string]string{"GET FOO": "die"}), Mode: "strict"})
-	if res.Verdict != verdict.Fail || !strings.Contains(res.Cause, "crash of a") {
-		t.Errorf("verdict is %s (%s)", res.Verdict, res.Cause)
-	}
+	res := runAlone(t, faketest.New(map[string]string{"GET FOO": "die"}), nodeA+"wait a within=19s\nGET foo\n----\n\"bar\"\n")
+	wantResult(t, res, verdict.Fail, "crash of a")
 	if took := time.Since(start); took > 15*time.Second {
 		t.Errorf("it waited %v for a dead node", took)
 	}
@@ -310,17 +259,11 @@ p recv within=100ms
 ----
 nothing
 `
-	res := Run(t.Context(), parseCase(t, steps), Config{Target: newFake(t, nil), Mode: "strict"})
+	res := runAlone(t, faketest.New(nil), steps)
 	if res.Verdict != verdict.Pass {
 		t.Errorf("verdict is %s (%s)\n%s", res.Verdict, res.Cause, res.Sides[verdict.Target].Transcript)
 	}
-	bus := 0
-	for _, f := range res.Sides[verdict.Target].Frames {
-		if f.Bus {
-			bus++
-		}
-	}
-	if bus == 0 {
+	if !slices.ContainsFunc(res.Sides[verdict.Target].Frames, func(f verdict.Frame) bool { return f.Bus }) {
 		t.Error("the evidence has no bus traffic")
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/liar"
 	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -32,10 +34,12 @@ type side struct {
 	nodes         map[string]*node
 	order         []string // node names in start order
 	puppets       map[string]*actor
-	relays        relays
-	omit          string // the omit header, applied to what puppets receive
-	ownProcess    bool   // a step of the case acts on the process of a node
-	goesDownAgain bool   // the cluster goes down again after it was up
+	relayed       map[string]bool // the nodes that get a relay, known before any starts
+	relays        *relay.Net
+	ports         []*oracle.Port // reserved for puppets, relays and replaced nodes
+	omit          string         // the omit header, applied to what puppets receive
+	ownProcess    bool           // a step of the case acts on the process of a node
+	goesDownAgain bool           // the cluster goes down again after it was up
 	clock         fastClock
 	lag           lag
 	retryPing     bool
@@ -46,13 +50,13 @@ type side struct {
 	injected *liar.Fault // the fault injected into the nodes' output, or nil
 	trace    *trace
 	// These belong to the current step.
-	turn      *turn
+	turn      turn
 	waiter    *waiter
 	reference *referenceAnswer
 
 	exitsAfter map[*Reading]string // see [exitsAfter]
-	successors successors
-	retired    map[string]string // the logs of servers that were replaced
+	replaced   map[string]bool     // see [replaced]
+	retired    map[string]string   // the logs of servers that were replaced
 
 	// blocked is set if the last step failed because of the server; see [causedByServer].
 	blocked bool
@@ -75,11 +79,11 @@ func newSide(w verdict.Source, d oracle.Driver, cfg Config, c *scenario.Case, st
 		role: w, driver: d, lag: lag(cfg.Lag), proven: cfg.Proven, retryPing: cfg.Again != nil, oracle: cfg.Oracle, seed: cfg.Seed,
 		starts: cfg.starts, names: newNames(),
 		nodes: map[string]*node{}, puppets: map[string]*actor{}, trace: newTrace(), clock: fastClock{speed: 1},
-		successors: newSuccessors(steps), retired: map[string]string{}, exitsAfter: exitsAfter(steps),
+		relayed: relayed(steps), replaced: replaced(steps), retired: map[string]string{}, exitsAfter: exitsAfter(steps),
 	}
 	s.names.free = map[string]*oracle.Port{}
 	s.hardened = w == verdict.Target && cfg.Mode == Hardened
-	s.relays = newRelays(steps, s.trace)
+	s.relays = newRelays(s.trace)
 	if w == verdict.Target {
 		s.injected = cfg.Lie
 	}
@@ -91,9 +95,7 @@ func newSide(w verdict.Source, d oracle.Driver, cfg Config, c *scenario.Case, st
 		s.probeAtEnd = c.Header.ProbeAtEnd
 		s.targetOnly = c.Header.TargetOnly
 		s.goesDownAgain = goesDownAgain(c)
-		for _, st := range c.Steps() {
-			s.ownProcess = s.ownProcess || actsOnProcess(st)
-		}
+		s.ownProcess = slices.ContainsFunc(c.StepList(), actsOnProcess)
 	}
 	return s
 }
@@ -133,7 +135,7 @@ func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 	}
 	s.expect = st.Step.Expect
 	out, err := s.execute(ctx, st)
-	// from the oracle it is a fault: there is nothing to compare with
+	// A reply that is too large is an answer of the target. From the oracle it is a fault, because there is nothing to compare with.
 	if errors.Is(err, client.ErrTooLarge) && s.role == verdict.Target {
 		_, limit, _ := strings.Cut(err.Error(), client.ErrTooLarge.Error())
 		out, err = output{kind: out.kind, lines: []string{client.ErrTooLarge.Error() + limit}}, nil
@@ -169,17 +171,14 @@ func (s *side) execute(ctx context.Context, st *Reading) (out output, err error)
 	switch err = cmp.Or(st.Err, ctx.Err()); {
 	case err != nil:
 	case s.builder != nil:
-		out, err = s.builder.run(ctx, &call{st, s})
+		out, err = s.builder.run(ctx, &call{Reading: st, side: s})
 	default:
-		out, err = st.Op.run(ctx, &call{st, s})
+		out, err = (&call{Reading: st, side: s}).run(ctx)
 	}
-	if err != nil {
-		if _, ok := errors.AsType[*faultError](err); ok {
-			return out, err
-		}
-		return out, fmt.Errorf("line %d: %w", st.Step.Line, err)
+	if _, isFault := errors.AsType[*faultError](err); err != nil && !isFault {
+		err = fmt.Errorf("line %d: %w", st.Step.Line, err)
 	}
-	return out, nil
+	return out, err
 }
 
 // canonical folds and masks an output.
@@ -213,12 +212,6 @@ type faultError struct{ verdict.Fault }
 
 func (f *faultError) Error() string {
 	return fmt.Sprintf("node %s: %s: %s", f.Node, f.Kind, f.Detail)
-}
-
-// after marks the fault as a matter of timing if err is a timeout.
-func (f *faultError) after(err error) *faultError {
-	f.Timing = client.IsTimeout(err)
-	return f
 }
 
 // fault converts an error to a fault. If a node of the side has died, that crash takes precedence.
@@ -255,7 +248,7 @@ func (s *side) close() *verdict.Side {
 	for _, p := range s.puppets {
 		p.close()
 	}
-	if err := s.relays.stop(); err != nil {
+	if err := s.relays.Close(); err != nil { // before their nodes stop
 		s.trace.note(err.Error())
 	}
 	for _, name := range s.order {
@@ -275,14 +268,9 @@ func (s *side) close() *verdict.Side {
 			s.trace.note("node " + name + ": " + err.Error())
 		}
 	}
-	for _, p := range s.puppets {
-		p.ports.Release()
-	}
-	for _, port := range s.names.free {
+	for _, port := range slices.AppendSeq(s.ports, maps.Values(s.names.free)) { // only now is nobody left to dial them
 		port.Release()
 	}
-	s.relays.release()
-	s.successors.release()
 	ev.Transcript, ev.Frames = s.trace.finish()
 	return ev
 }
@@ -291,11 +279,7 @@ func (s *side) close() *verdict.Side {
 func (s *side) node(name string) (*node, error) {
 	n, ok := s.nodes[name]
 	if !ok {
-		have := "none"
-		if len(s.order) > 0 {
-			have = strings.Join(s.order, " ")
-		}
-		return nil, fmt.Errorf("no node %q has been started (started: %s)", name, have)
+		return nil, fmt.Errorf("no node %q has been started (started: %s)", name, cmp.Or(strings.Join(s.order, " "), "none"))
 	}
 	return n, nil
 }

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,25 +17,18 @@ import (
 // judgeSurvival judges a step of a target-only case. Any answer passes, and so does a step that the server made impossible, for
 // example by closing a link. Only a server that does not start, or a fault, ends the case.
 func (r *run) judgeSurvival(op *Reading, step *verdict.Step) {
-	a := step.Target
-	if a == nil {
-		a = step.Oracle
-	}
+	a := cmp.Or(step.Target, step.Oracle)
 	if _, isReply := op.Op.(*Reply); isReply && r.unsent == 0 && slices.Equal(a.Lines, []string{"nothing"}) {
 		r.unsent = step.Line
 	}
 	if a.Fault != nil && a.Fault.Kind == verdict.FaultHarness && r.sides[0].blocked {
 		a.Fault = nil
 	}
-	if step.Want = a.Lines; isStart(op) {
+	step.Want = a.Lines
+	if _, isStart := op.Op.(*StartNode); isStart {
 		step.Want = ok.lines
 	}
 	r.judge(step)
-}
-
-func isStart(op *Reading) bool {
-	_, is := op.Op.(*StartNode)
-	return is
 }
 
 // finishSurvival keeps a target-only case from passing if the target never got its packets, and says if Redis has the bug that it shows.
@@ -67,14 +61,15 @@ func RedisBugRemark(c *scenario.Case, step *verdict.Step, f *verdict.Fault) stri
 
 // fenceOrPing is the fence of a target-only case. For a server that does not count packets, it makes two round trips on a client connection
 // instead: by then an event loop has polled the link since the last write.
-func (c *call) fenceOrPing(ctx context.Context, n *node, link string, within time.Duration) (output, error) {
+func (c *call) fenceOrPing(ctx context.Context, link string, within time.Duration) (output, error) {
+	n := c.node
 	conn, err := n.prober(ctx)
 	if err != nil {
 		return output{}, err
 	}
 	info, err := conn.Do("CLUSTER", "INFO")
 	if err == nil && !n.uncounted && strings.Contains(string(info.Str), "cluster_stats_messages_received:") {
-		out, err := c.fence(ctx, n, link, min(within, countedWithin))
+		out, err := c.fence(ctx, link, min(within, countedWithin))
 		n.uncounted = slices.Equal(out.lines, []string{"nothing"})
 		return out, err
 	}

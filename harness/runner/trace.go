@@ -25,38 +25,29 @@ const traceLimit = 16 << 20
 
 func newTrace() *trace { return &trace{start: time.Now()} }
 
-func (t *trace) step(st *scenario.Step) {
+// printf adds a line to the transcript, after the time.
+func (t *trace) printf(format string, args ...any) {
 	if t == nil {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	fmt.Fprintf(&t.text, "%8.3fs line %d: %s\n", time.Since(t.start).Seconds(), st.Line, st.Text())
+	fmt.Fprintf(&t.text, "%8.3fs %s\n", time.Since(t.start).Seconds(), fmt.Sprintf(format, args...))
 }
 
+func (t *trace) step(st *scenario.Step) { t.printf("line %d: %s", st.Line, st.Text()) }
+
 func (t *trace) answer(a *verdict.Answer) {
-	if t == nil {
-		return
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	for _, l := range a.Raw {
-		fmt.Fprintf(&t.text, "%8.3fs     %s\n", time.Since(t.start).Seconds(), l)
+		t.printf("    %s", l)
 	}
 	if f := a.Fault; f != nil {
-		fmt.Fprintf(&t.text, "%8.3fs     FAULT %s %s: %s\n", time.Since(t.start).Seconds(), f.Kind, f.Node, f.Detail)
+		t.printf("    FAULT %s %s: %s", f.Kind, f.Node, f.Detail)
 	}
 }
 
 // note adds a remark from the harness to the transcript.
-func (t *trace) note(text string) {
-	if t == nil {
-		return
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	fmt.Fprintf(&t.text, "%8.3fs harness: %s\n", time.Since(t.start).Seconds(), text)
-}
+func (t *trace) note(text string) { t.printf("harness: %s", text) }
 
 // frame keeps one chunk of traffic.
 func (t *trace) frame(src, dst string, bus bool, data []byte) {

@@ -23,11 +23,7 @@ var verbAgree = &Verb{
 		"once that has been stable for a second.",
 	read: func(r *reader) Op {
 		r.options("within")
-		op := &Agree{Question: r.question(), Within: r.duration("within")}
-		for _, w := range r.words {
-			op.Nodes = append(op.Nodes, w.String())
-		}
-		return op
+		return &Agree{Nodes: spell(r.words), Question: r.question(), Within: r.duration("within")}
 	},
 	lines: true, fixed: -1,
 }
@@ -46,13 +42,11 @@ func (op *Agree) run(ctx context.Context, c *call) (output, error) {
 	}
 	asks := make([]func(context.Context) (output, error), len(names))
 	for i, name := range names {
-		n, err := c.side.node(name)
+		ask, err := c.query(op.Question, c.side.nodes[name], "")
 		if err != nil {
 			return output{}, err
 		}
-		if asks[i], err = c.query(op.Question, n, ""); err != nil {
-			return output{}, err
-		}
+		asks[i] = ask
 	}
 	return c.eventually(ctx, op.Within, nil, func(ctx context.Context, last bool) (output, error) {
 		return c.poll(ctx, names, asks, last)

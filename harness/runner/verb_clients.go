@@ -24,13 +24,7 @@ var verbListen = &Verb{
 	fixed: -1,
 }
 
-func (*Listen) run(_ context.Context, c *call) (output, error) {
-	a, err := c.puppet()
-	if err != nil {
-		return output{}, err
-	}
-	return ok, a.Listen()
-}
+func (*Listen) run(_ context.Context, c *call) (output, error) { return ok, c.puppet.Listen() }
 
 // Accept is the op of accept.
 type Accept struct{ Within time.Duration }
@@ -47,31 +41,17 @@ var verbAccept = &Verb{
 }
 
 func (op *Accept) run(ctx context.Context, c *call) (output, error) {
-	a, err := c.puppet()
-	if err != nil {
-		return output{}, err
-	}
-	real, restore := c.allow(op.Within)
+	end, restore := c.allow(op.Within)
 	defer restore()
-	nc, err := a.accept(ctx, real)
+	nc, err := patiently(ctx, c, &end, c.puppet.accept)
 	if errors.Is(err, context.DeadlineExceeded) {
-		if more := c.side.waiter.grant(ctx); more > 0 {
-			nc, err = a.accept(ctx, more)
-		}
-	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		return output{kind: "ok", lines: []string{"nothing"}}, nil
+		return status("nothing"), nil
 	}
 	if err != nil {
 		return output{}, err
 	}
-	if a.conns == nil {
-		a.conns = map[string]*client.Conn{}
-	}
-	if old := a.conns[c.Conn]; old != nil {
-		old.Close()
-	}
-	a.conns[c.Conn] = newConn(nc, c.side.trace)
+	c.puppet.conns[c.Conn].Close()
+	c.puppet.conns[c.Conn] = newConn(nc, c.side.trace)
 	return ok, nil
 }
 
@@ -83,11 +63,7 @@ func (a *actor) accept(ctx context.Context, d time.Duration) (net.Conn, error) {
 
 // client returns the accepted connection that the step uses.
 func (c *call) client() (*client.Conn, error) {
-	a, err := c.puppet()
-	if err != nil {
-		return nil, err
-	}
-	if cn := a.conns[c.Conn]; cn != nil {
+	if cn := c.puppet.conns[c.Conn]; cn != nil {
 		return cn, nil
 	}
 	return nil, fmt.Errorf("%s/%s: no connection of that name was accepted", c.Actor, c.Conn)
@@ -121,18 +97,11 @@ func (op *ClientRecv) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	real, restore := c.allow(op.Within)
+	end, restore := c.allow(op.Within)
 	defer restore()
 	out := output{kind: "recv"}
-	end := time.Now().Add(real)
 	for got := 0; got < op.Count; {
-		v, err := cn.ReadContext(ctx, time.Until(end))
-		if client.IsTimeout(err) {
-			if more := c.side.waiter.grant(ctx); more > 0 {
-				end = time.Now().Add(more)
-				v, err = cn.ReadContext(ctx, more)
-			}
-		}
+		v, err := patiently(ctx, c, &end, cn.ReadContext)
 		if client.IsTimeout(err) && ctx.Err() != nil { // the read was canceled, so it proves nothing
 			return out, ctx.Err()
 		}
@@ -256,12 +225,8 @@ var verbClientClose = &Verb{
 
 func (op *ClientClose) run(_ context.Context, c *call) (output, error) {
 	cn, err := c.client()
-	switch {
-	case err != nil:
-	case op.reset:
-		cn.Reset()
-	default:
-		cn.Close()
+	if err == nil {
+		hangUp(cn, op.reset)
 	}
 	return ok, err
 }

@@ -3,6 +3,8 @@ package runner
 import (
 	"context"
 	"fmt"
+
+	"github.com/slotdiff/slotdiff/harness/client"
 )
 
 // reset reads the option how= of the verbs that close a connection.
@@ -29,19 +31,20 @@ var verbCloseConn = &Verb{
 }
 
 func (op *closeConn) run(_ context.Context, c *call) (output, error) {
-	n, err := c.node()
-	if err != nil {
-		return output{}, err
-	}
-	switch conn := n.conns[c.Conn]; {
-	case conn == nil:
+	conn := c.node.conns[c.Conn]
+	if conn == nil {
 		return output{}, fmt.Errorf("%s: nothing to close: no step has used this connection", c.Step.Actor)
-	case op.reset:
+	}
+	hangUp(conn, op.reset)
+	return ok, nil
+}
+
+func hangUp(conn *client.Conn, reset bool) {
+	if reset {
 		conn.Reset()
-	default:
+	} else {
 		conn.Close()
 	}
-	return ok, nil
 }
 
 // CloseLink is the op of close on a puppet.
@@ -63,12 +66,12 @@ var verbClose = &Verb{
 }
 
 func (op *CloseLink) run(ctx context.Context, c *call) (output, error) {
-	p, link, err := c.link(ctx, op.Link)
+	link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}
 	if op.reset {
-		return linkAnswer(ok, p.ResetLink(link))
+		return linkAnswer(c.puppet.ResetLink(link))
 	}
-	return linkAnswer(ok, p.CloseLink(link))
+	return linkAnswer(c.puppet.CloseLink(link))
 }

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,24 +58,17 @@ func (op *Command) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	n, err := c.node()
-	if err != nil {
-		return output{}, err
-	}
-	if lacks := n.lacksTLS(ctx, args); lacks != "" {
+	if lacks := c.node.lacksTLS(ctx, args); lacks != "" {
 		return output{lines: []string{"not sent"}, lacks: lacks}, nil
 	}
 	defer c.side.clock.accelerate(blockThreshold)()
-	out, err := n.command(ctx, c.Conn, args, op.Fields)
-	n.followPort(args, out)
+	out, err := c.node.command(ctx, c.Conn, args, op.Fields)
+	c.node.followPort(args, out)
 	return out, err
 }
 
 // command sends args on a connection and returns the reply in text form.
 func (n *node) command(ctx context.Context, conn string, args, fields []string) (output, error) {
-	if len(args) == 0 {
-		return output{}, fmt.Errorf("node %s: a command is missing", n.name)
-	}
 	c, err := n.conn(ctx, conn)
 	if err != nil {
 		return output{}, err
@@ -107,9 +101,7 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 		} else if pushed += len(resp.Text(v)); pushed > maxPushed {
 			return out, c.Refuse(fmt.Sprintf("%d MiB of push messages", maxPushed>>20))
 		}
-		if v.IsError() {
-			out.errorReply = true
-		}
+		out.errorReply = out.errorReply || v.IsError()
 		n.names.noteTask(n.name, args, v)
 		if v, err = keepFields(v, fields); err != nil {
 			return output{}, err
@@ -185,13 +177,9 @@ func keepFields(v resp.Value, fields []string) (resp.Value, error) {
 			have[key] = line
 		}
 	}
-	var kept []string
-	for _, f := range fields {
-		if line, ok := have[f]; ok {
-			kept = append(kept, line)
-		} else {
-			kept = append(kept, f+" is missing")
-		}
+	kept := make([]string, len(fields))
+	for i, f := range fields {
+		kept[i] = cmp.Or(have[f], f+" is missing")
 	}
 	v.Str = []byte(strings.Join(kept, "\n"))
 	return v, nil
@@ -240,27 +228,24 @@ func (op *Send) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	n, err := c.node()
-	if err != nil {
-		return output{}, err
-	}
-	conn, err := n.conn(ctx, c.Conn)
+	conn, err := c.node.conn(ctx, c.Conn)
 	if err != nil {
 		return output{}, err
 	}
 	if err := conn.Write(b); err != nil {
-		return n.noReply(ctx, output{kind: "send"}, err)
+		return c.node.noReply(ctx, output{kind: "send"}, err)
 	}
 	return ok, nil
 }
 
-// allow returns the real time to wait for something due within d, and accelerates the nodes' clock until restore is called. If the step
+// allow returns until when to wait for something due within d, and accelerates the nodes' clock until restore is called. If the step
 // expects nothing, d on the nodes' clock is enough. Otherwise d is a real-time limit, which allows for a slow machine.
-func (c *call) allow(d time.Duration) (real time.Duration, restore func()) {
+func (c *call) allow(d time.Duration) (end time.Time, restore func()) {
 	if slices.Contains(c.Step.Expect, "nothing") {
-		return c.side.clock.real(d), c.side.clock.accelerate(0)
+		restore = c.side.clock.accelerate(0)
+		return time.Now().Add(c.side.clock.real(d)), restore
 	}
-	return d, c.side.clock.accelerate(waitThreshold)
+	return time.Now().Add(d), c.side.clock.accelerate(waitThreshold)
 }
 
 // Recv is the op of recv on a node.
@@ -283,28 +268,17 @@ var verbRecv = &Verb{
 }
 
 func (op *Recv) run(ctx context.Context, c *call) (output, error) {
-	n, err := c.node()
-	if err != nil {
-		return output{}, err
-	}
-	conn, err := n.conn(ctx, c.Conn)
+	conn, err := c.node.conn(ctx, c.Conn)
 	if err != nil {
 		return output{}, err
 	}
 	out := output{kind: "recv"}
-	real, restore := c.allow(op.Within)
+	end, restore := c.allow(op.Within)
 	defer restore()
-	end := time.Now().Add(real)
 	for range op.Count {
-		v, err := conn.ReadContext(ctx, time.Until(end))
-		if client.IsTimeout(err) {
-			if more := c.side.waiter.grant(ctx); more > 0 {
-				end = time.Now().Add(more)
-				v, err = conn.ReadContext(ctx, more)
-			}
-		}
+		v, err := patiently(ctx, c, &end, conn.ReadContext)
 		if err != nil {
-			return n.noReply(ctx, out, err)
+			return c.node.noReply(ctx, out, err)
 		}
 		out.errorReply = out.errorReply || v.IsError()
 		out.lines = append(out.lines, valueLines(v, nil)...)

@@ -98,11 +98,8 @@ func (p *Partition) check(r *dryRun, _ string) error {
 
 func (p *Partition) run(ctx context.Context, c *call) (output, error) {
 	for _, name := range p.names() {
-		n, err := c.side.node(name)
-		if err != nil {
-			return output{}, err
-		}
-		if n.down || n.frozen || n.auth {
+		n := c.side.nodes[name]
+		if !n.reachable() {
 			continue
 		}
 		// The case may have changed its id.
@@ -110,7 +107,7 @@ func (p *Partition) run(ctx context.Context, c *call) (output, error) {
 			return output{}, err
 		}
 	}
-	net := c.side.relays.net
+	net := c.side.relays
 	return ok, p.each(func(from, to string) error {
 		switch c.Verb {
 		case verbCut:

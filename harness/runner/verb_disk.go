@@ -56,11 +56,8 @@ func (*diskFault) needs() oracle.Capabilities { return oracle.CapFiles | oracle.
 
 func (op *diskFault) describe() string { return verbDisk.Name + " " + op.state }
 
-func (op *diskFault) run(_ context.Context, c *call) (output, error) {
-	n, err := c.node()
-	if err != nil {
-		return output{}, err
-	}
+func (op *diskFault) run(_ context.Context, c *call) (_ output, err error) {
+	n := c.node
 	switch disk, has := n.live.(oracle.Disk); {
 	case !has:
 		err = errors.ErrUnsupported

@@ -26,18 +26,13 @@ var verbExits = &Verb{
 func (*exit) needs() oracle.Capabilities { return oracle.CapKill }
 
 func (op *exit) run(ctx context.Context, c *call) (output, error) {
-	n, err := c.node()
-	if err != nil {
-		return output{}, err
-	}
-	limit := time.NewTimer(op.within)
-	defer limit.Stop()
+	n := c.node
 	select {
 	case <-ctx.Done():
 		return output{}, ctx.Err()
-	case <-limit.C:
+	case <-time.After(op.within):
 		n.down = false
-		return output{kind: "ok", lines: []string{"running"}}, nil
+		return status("running"), nil
 	case <-n.live.Done():
 	}
 	if end, is := errors.AsType[*oracle.ExitError](n.live.Err()); is && end.Crashed {
@@ -45,7 +40,7 @@ func (op *exit) run(ctx context.Context, c *call) (output, error) {
 	}
 	n.down = true
 	n.closeConns()
-	return output{kind: "ok", lines: []string{"exited"}}, nil
+	return status("exited"), nil
 }
 
 // exitsAfter maps each step that is followed by exits to the node that may end in it.

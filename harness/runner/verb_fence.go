@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -46,27 +47,20 @@ func (op *Fence) names() []string { return []string{op.Node} }
 func (op *Fence) describe() string { return verbFence.Name + " " + op.Node }
 
 func (op *Fence) run(ctx context.Context, c *call) (output, error) {
-	n, err := c.side.node(op.Node)
-	if err != nil {
-		return output{}, fmt.Errorf("fence: %w", err)
-	}
-	_, link, err := c.link(ctx, op.Link)
+	link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}
 	if c.side.targetOnly {
-		return c.fenceOrPing(ctx, n, link, op.Within)
+		return c.fenceOrPing(ctx, link, op.Within)
 	}
-	return c.fence(ctx, n, link, op.Within)
+	return c.fence(ctx, link, op.Within)
 }
 
 // fence sends fence packets and waits until the node has counted them. Earlier packets of the same type, on any link, may still be
 // uncounted, so it sends one more than there are of those.
-func (c *call) fence(ctx context.Context, n *node, link string, within time.Duration) (output, error) {
-	a, err := c.puppet()
-	if err != nil {
-		return output{}, err
-	}
+func (c *call) fence(ctx context.Context, link string, within time.Duration) (output, error) {
+	n, a := c.node, c.puppet
 	count := 1
 	for _, other := range c.side.puppets {
 		for _, sent := range other.uncounted {
@@ -81,11 +75,9 @@ func (c *call) fence(ctx context.Context, n *node, link string, within time.Dura
 	if err != nil {
 		return output{}, err
 	}
-	real, restore := c.allow(within)
+	end, restore := c.allow(within)
 	defer restore()
-	end := time.Now().Add(real)
-	err = a.Flood(ctx, link, frame, count)
-	if out, err := linkAnswer(ok, err); err != nil || out.lines[0] != ok.lines[0] {
+	if out, err := linkAnswer(a.Flood(ctx, link, frame, count)); err != nil || out.lines[0] != ok.lines[0] {
 		return out, err
 	}
 	for interval := pollMin / 4; ; interval = min(2*interval, fencePollMax) {
@@ -97,10 +89,10 @@ func (c *call) fence(ctx context.Context, n *node, link string, within time.Dura
 			delete(a.uncounted, linkKey(link))
 			return ok, nil
 		case a.Gone(link):
-			return output{kind: "packet", lines: []string{"closed"}}, nil
+			return status("closed"), nil
 		case time.Now().After(end):
-			a.addUncounted(link, fenceType, count)
-			return output{kind: "packet", lines: []string{"nothing"}}, nil
+			a.uncounted[linkKey(link)] += count
+			return status("nothing"), nil
 		}
 		if err := pause(ctx, interval, nil); err != nil {
 			return output{}, fmt.Errorf("fence: the case's deadline passed: %w", err)
@@ -132,26 +124,11 @@ func (n *node) counted(ctx context.Context) (uint64, error) {
 }
 
 // linkKey returns the key for counting sent packets. The default link "" is usually puppet.Out; if not, a fence sends a spare packet.
-func linkKey(link string) string {
-	if link == "" {
-		return puppet.Out
-	}
-	return link
-}
+func linkKey(link string) string { return cmp.Or(link, puppet.Out) }
 
 // sent records a packet that the node will count like a fence.
 func (a *actor) sent(link string, frame []byte, times int) {
-	if len(frame) >= bus.HeaderLen {
-		a.addUncounted(link, bus.View(frame).Type(), times)
+	if len(frame) >= bus.HeaderLen && bus.View(frame).Type() == fenceType {
+		a.uncounted[linkKey(link)] += times
 	}
-}
-
-func (a *actor) addUncounted(link string, t bus.Type, times int) {
-	if t != fenceType {
-		return
-	}
-	if a.uncounted == nil {
-		a.uncounted = map[string]int{}
-	}
-	a.uncounted[linkKey(link)] += times
 }

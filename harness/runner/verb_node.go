@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/feature"
 	"github.com/slotdiff/slotdiff/internal/topology"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // StartNode is the op of node.
@@ -127,11 +128,14 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 		spec.Directives = s.accepted(spec.Directives)
 	}
 	spec.Directives = s.inMode(spec.Directives, driver)
-	spec, front, err := s.relays.front(spec)
-	if err != nil {
-		return output{}, err
+	front, err := s.openRelay(&spec)
+	if err == nil && s.replaced[spec.Name] { // a port of the driver's would be released with the first server
+		err = s.reservePorts("node "+spec.Name, func(port *oracle.Port) error {
+			spec.Port = port
+			return nil
+		})
 	}
-	if spec.Port, err = s.successors.port(spec.Name); err != nil {
+	if err != nil {
 		return output{}, err
 	}
 	var live oracle.Node
@@ -140,24 +144,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 		return err
 	})
 	if err != nil {
-		var se *oracle.StartError
-		if errors.As(err, &se) && se.OfServer() && ctx.Err() == nil {
-			var exit *oracle.ExitError
-			if errors.As(err, &exit) && !exit.Crashed {
-				s.trace.note(err.Error())
-				s.names.set(spec.Name, identity{addr: se.Addr, bus: se.Bus})
-				if lines := splitLines(strings.TrimSpace(exit.Log)); len(lines) > 0 {
-					s.lastLogLine = s.names.fold(logMessage(lines[len(lines)-1]))
-				}
-				return refusal(driver.Identity(), exit.Log), nil
-			}
-			kind := verdict.FaultCrash
-			if exit == nil {
-				kind = verdict.FaultHang
-			}
-			return output{}, &faultError{verdict.Fault{Kind: kind, Node: spec.Name, Detail: err.Error(), Timing: exit == nil}}
-		}
-		return output{}, err
+		return s.failedStart(ctx, driver, spec.Name, err)
 	}
 	n := &node{
 		name: spec.Name, spec: spec, driver: driver, live: live, front: front,
@@ -174,7 +161,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	s.order = append(s.order, spec.Name)
 	s.names.set(spec.Name, n.identity(""))
 	if front.IsValid() {
-		if err := s.relays.net.Serve(spec.Name, live.BusAddr()); err != nil {
+		if err := s.relays.Serve(spec.Name, live.BusAddr()); err != nil {
 			return output{}, err
 		}
 	}
@@ -185,6 +172,26 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 		return s.standalone(ctx, n)
 	}
 	return ok, s.learnID(ctx, n)
+}
+
+// failedStart turns the error of a start into a refusal, a crash or a hang, if the server is to blame.
+func (s *side) failedStart(ctx context.Context, driver oracle.Driver, name string, err error) (output, error) {
+	start, isStart := errors.AsType[*oracle.StartError](err)
+	exit, exited := errors.AsType[*oracle.ExitError](err)
+	switch {
+	case !isStart || !start.OfServer() || ctx.Err() != nil:
+		return output{}, err
+	case !exited:
+		return output{}, &faultError{verdict.Fault{Kind: verdict.FaultHang, Node: name, Detail: err.Error(), Timing: true}}
+	case exit.Crashed:
+		return output{}, crashAtStart(ctx, name, err)
+	}
+	s.trace.note(err.Error())
+	s.names.set(name, identity{addr: start.Addr, bus: start.Bus})
+	if lines := splitLines(strings.TrimSpace(exit.Log)); len(lines) > 0 {
+		s.lastLogLine = s.names.fold(logMessage(lines[len(lines)-1]))
+	}
+	return refusal(driver.Identity(), exit.Log), nil
 }
 
 // standalone ends the start of a node without cluster mode. A server that ignores the directive cannot run the case.
@@ -232,7 +239,9 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 		id = puppet.ID(s.seed, n.name).String() // a topology hook may give it to the node
 	}
 	s.names.set(n.name, n.identity(id))
-	s.relays.register(n.name, id)
+	if s.relayed[n.name] {
+		s.relays.Know(n.name, bus.IDFrom(id))
+	}
 	return nil
 }
 

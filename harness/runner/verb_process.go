@@ -32,10 +32,7 @@ var verbKill = &Verb{
 func (*Kill) needs() oracle.Capabilities { return oracle.CapKill }
 
 func (op *Kill) run(_ context.Context, c *call) (output, error) {
-	n, err := c.side.node(op.Node)
-	if err != nil {
-		return output{}, err
-	}
+	n := c.node
 	n.down = true
 	n.closeConns()
 	kill := n.live.Kill
@@ -81,23 +78,22 @@ func (op *Restart) needs() oracle.Capabilities {
 }
 
 func (op *Restart) run(ctx context.Context, c *call) (output, error) {
-	return c.onNode(op.Node, func(n *node) error {
-		n.closeConns()
-		restart := func() error { return n.live.Restart(ctx) }
-		if op.Other {
-			restart = func() error { return c.side.replace(ctx, n) }
-		}
-		if err := c.side.inTurn(ctx, restart); err != nil {
-			// The case timed out between the kill and the start, which is not a crash.
-			n.down = n.down || ctx.Err() != nil && n.live.Err() == nil
-			return crashAtStart(ctx, n.name, err)
-		}
-		n.down, n.frozen, n.diskFull, n.movedTo = false, false, false, 0
-		if n.auth {
-			return nil
-		}
-		return c.side.learnID(ctx, n)
-	})
+	n := c.node
+	n.closeConns()
+	restart := func() error { return n.live.Restart(ctx) }
+	if op.Other {
+		restart = func() error { return c.side.replace(ctx, n) }
+	}
+	if err := c.side.inTurn(ctx, restart); err != nil {
+		// The case timed out between the kill and the start, which is not a crash.
+		n.down = n.down || ctx.Err() != nil && n.live.Err() == nil
+		return c.okUnless(crashAtStart(ctx, n.name, err))
+	}
+	n.down, n.frozen, n.diskFull, n.movedTo = false, false, false, 0
+	if n.auth {
+		return ok, nil
+	}
+	return c.okUnless(c.side.learnID(ctx, n))
 }
 
 // Pause is the op of pause.
@@ -111,11 +107,9 @@ var verbPause = &Verb{
 
 func (*Pause) needs() oracle.Capabilities { return oracle.CapPause }
 
-func (op *Pause) run(_ context.Context, c *call) (output, error) {
-	return c.onNode(op.Node, func(n *node) error {
-		n.frozen = true
-		return n.live.Pause()
-	})
+func (*Pause) run(_ context.Context, c *call) (output, error) {
+	c.node.frozen = true
+	return c.okUnless(c.node.live.Pause())
 }
 
 // Resume is the op of resume.
@@ -129,14 +123,10 @@ var verbResume = &Verb{
 
 func (*Resume) needs() oracle.Capabilities { return oracle.CapPause }
 
-func (op *Resume) run(_ context.Context, c *call) (output, error) {
-	return c.onNode(op.Node, func(n *node) error {
-		if err := n.live.Resume(); err != nil {
-			return err
-		}
-		n.frozen = false
-		return nil
-	})
+func (*Resume) run(_ context.Context, c *call) (output, error) {
+	err := c.node.live.Resume()
+	c.node.frozen = c.node.frozen && err != nil
+	return c.okUnless(err)
 }
 
 func (op *Kill) names() []string    { return []string{op.Node} }
@@ -144,14 +134,10 @@ func (op *Restart) names() []string { return []string{op.Node} }
 func (op *Pause) names() []string   { return []string{op.Node} }
 func (op *Resume) names() []string  { return []string{op.Node} }
 
-// onNode applies do to a started node.
-func (c *call) onNode(name string, do func(*node) error) (output, error) {
-	n, err := c.side.node(name)
+// okUnless answers ok, or returns err with the verb and the node.
+func (c *call) okUnless(err error) (output, error) {
 	if err != nil {
-		return output{}, err
-	}
-	if err := do(n); err != nil {
-		return output{}, fmt.Errorf("%s %s: %w", c.Verb.Name, n.name, err)
+		return output{}, fmt.Errorf("%s %s: %w", c.Verb.Name, c.node.name, err)
 	}
 	return ok, nil
 }

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,10 +20,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// actor is a puppet with the ports it holds.
+// actor is a started puppet.
 type actor struct {
 	*puppet.Puppet
-	ports *oracle.Port
 	// uncounted is the number of packets of the fence's type sent on each link since its last fence.
 	uncounted map[string]int
 	conns     map[string]*client.Conn // the accepted client connections, by name
@@ -65,43 +65,25 @@ func (op *StartPuppet) run(ctx context.Context, c *call) (output, error) {
 	if err := c.side.unused(op.Name); err != nil {
 		return output{}, err
 	}
-	return c.side.startPuppet(op.Name, words, loopback.In(ctx))
-}
-
-// puppet returns the puppet that the step addresses.
-func (c *call) puppet() (*actor, error) {
-	if a := c.side.puppets[c.Actor]; a != nil {
-		return a, nil
-	}
-	return nil, fmt.Errorf("no puppet %q has been started", c.Actor)
-}
-
-// startPuppet listens on a reserved pair of ports. The reservation binds only other slotdiff processes; if an unrelated process has the
-// ports, another pair is tried.
-func (s *side) startPuppet(name string, words []string, guard loopback.Guard) (output, error) {
+	s := c.side
 	omit, err := bus.ParseOmit(s.omit)
 	if err != nil {
 		return output{}, fmt.Errorf("omit: %w", err)
 	}
-	for try := 0; ; try++ {
-		port, err := oracle.AcquirePort()
-		if err != nil {
-			return output{}, fmt.Errorf("puppet %s: %w", name, err)
-		}
-		p, err := puppet.New(puppet.Config{
-			Name: name, Seed: s.seed, Port: port.Client(), Words: words, Omit: omit, Guard: guard, Lag: s.lag.packets(),
+	var p *puppet.Puppet
+	err = s.reservePorts("puppet "+op.Name, func(port *oracle.Port) (err error) {
+		p, err = puppet.New(puppet.Config{
+			Name: op.Name, Seed: s.seed, Port: port.Client(), Words: words, Omit: omit, Guard: loopback.In(ctx), Lag: s.lag.packets(),
 			Relay: s.injected.Peer, Trace: s.tracePuppet,
 		})
-		if err == nil {
-			s.puppets[name] = &actor{Puppet: p, ports: port}
-			s.names.set(name, identity{id: p.ID().String(), addr: p.Addr(), bus: p.BusAddr()})
-			return ok, nil
-		}
-		port.Release()
-		if try == 4 || !errors.Is(err, syscall.EADDRINUSE) {
-			return output{}, err
-		}
+		return err
+	})
+	if err != nil {
+		return output{}, err
 	}
+	s.puppets[op.Name] = &actor{Puppet: p, uncounted: map[string]int{}, conns: map[string]*client.Conn{}}
+	s.names.set(op.Name, identity{id: p.ID().String(), addr: p.Addr(), bus: p.BusAddr()})
+	return ok, nil
 }
 
 // tracePuppet records the traffic on a puppet's links.
@@ -125,8 +107,6 @@ var verbSet = &Verb{
 	fixed: 1,
 }
 
-func (*Set) describe() string { return verbSet.Name }
-
 func (op *Set) check(r *dryRun, actor string) error { return r.setFields(actor, op.Fields) }
 
 func (op *Set) allowed(r *dryRun, actor string, g loopback.Guard) error {
@@ -138,10 +118,7 @@ func (op *Set) run(_ context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	p, err := c.puppet()
-	if err != nil {
-		return output{}, err
-	}
+	p := c.puppet
 	if err := p.Set(words...); err != nil {
 		return output{}, err
 	}
@@ -180,14 +157,10 @@ func (op *Dial) run(ctx context.Context, c *call) (output, error) {
 	if !known {
 		return output{}, fmt.Errorf("dial: no actor %q has been started", op.To)
 	}
-	p, err := c.puppet()
-	if err != nil {
-		return output{}, err
+	if err = c.puppet.Dial(ctx, id.bus, link); errors.Is(err, syscall.ECONNREFUSED) {
+		return status("refused"), nil
 	}
-	if err := p.Dial(ctx, id.bus, link); err != nil {
-		if errors.Is(err, syscall.ECONNREFUSED) {
-			return output{kind: "dial", lines: []string{"refused"}}, nil
-		}
+	if err != nil {
 		return output{}, err
 	}
 	return ok, nil
@@ -270,7 +243,8 @@ var verbPuppetSend = &Verb{
 func (op *SendPacket) describe() string { return verbPuppetSend.Name + " " + op.Packet.describe() }
 
 func (op *SendPacket) run(ctx context.Context, c *call) (output, error) {
-	p, link, err := c.link(ctx, op.Link)
+	p := c.puppet
+	link, err := c.link(ctx, op.Link)
 	if err != nil {
 		return output{}, err
 	}
@@ -282,19 +256,17 @@ func (op *SendPacket) run(ctx context.Context, c *call) (output, error) {
 	defer cancel()
 	p.sent(link, frame, op.Times)
 	if op.Times > 1 {
-		err = p.Flood(ctx, link, frame, op.Times)
-	} else {
-		err = p.SendPieces(ctx, link, frame, op.Cuts...)
+		return linkAnswer(p.Flood(ctx, link, frame, op.Times))
 	}
-	return linkAnswer(ok, err)
+	return linkAnswer(p.SendPieces(ctx, link, frame, op.Cuts...))
 }
 
-// linkAnswer turns a link that is gone into the answer "closed".
-func linkAnswer(out output, err error) (output, error) {
+// linkAnswer answers a write or a close: "closed" if the link is gone, and otherwise ok.
+func linkAnswer(err error) (output, error) {
 	if errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
-		return output{kind: "packet", lines: []string{"closed"}}, nil
+		return status("closed"), nil
 	}
-	return out, err
+	return ok, err
 }
 
 // RecvPacket is the op of recv on a puppet.
@@ -359,12 +331,8 @@ func sections(lines []string) []string {
 			exts = append(exts, kind)
 		}
 	}
-	kinds := "-"
-	if len(exts) > 0 {
-		kinds = strings.Join(exts, ",")
-	}
 	kind, _, _ := strings.Cut(lines[0], " ")
-	return []string{fmt.Sprintf("%s gossip=%d ext=%s", kind, gossip, kinds)}
+	return []string{fmt.Sprintf("%s gossip=%d ext=%s", kind, gossip, cmp.Or(strings.Join(exts, ","), "-"))}
 }
 
 // Awaited is a packet that a puppet waits for.
@@ -397,11 +365,7 @@ func (w *Awaited) ofType(r *reader, name word) {
 }
 
 // recv waits for a packet. On timeout the output is "nothing".
-func (c *call) recv(ctx context.Context, w *Awaited) (puppet.Event, output, error) {
-	p, err := c.puppet()
-	if err != nil {
-		return puppet.Event{}, output{}, err
-	}
+func (c *call) recv(ctx context.Context, w *Awaited) (ev puppet.Event, _ output, err error) {
 	f := puppet.Filter{Type: w.Type}
 	if f.Link, err = c.expand(w.Link); err == nil {
 		f.Words, err = c.expand(w.With)
@@ -409,27 +373,20 @@ func (c *call) recv(ctx context.Context, w *Awaited) (puppet.Event, output, erro
 	if err != nil {
 		return puppet.Event{}, output{}, err
 	}
-	real, restore := c.allow(w.Within)
+	end, restore := c.allow(w.Within)
 	defer restore()
-	ev, err := recvWithin(ctx, p.Puppet, real, f)
+	ev, err = patiently(ctx, c, &end, func(ctx context.Context, d time.Duration) (puppet.Event, error) {
+		ctx, cancel := context.WithTimeout(ctx, d)
+		defer cancel()
+		return c.puppet.Recv(ctx, f)
+	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		if more := c.side.waiter.grant(ctx); more > 0 {
-			ev, err = recvWithin(ctx, p.Puppet, more, f)
-		}
-	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		return ev, output{kind: "packet", lines: []string{"nothing"}}, nil
+		return ev, status("nothing"), nil
 	}
 	if err == nil {
 		err = c.side.checkTimes(ev, time.Now())
 	}
 	return ev, output{}, err
-}
-
-func recvWithin(ctx context.Context, p *puppet.Puppet, d time.Duration, f puppet.Filter) (puppet.Event, error) {
-	ctx, cancel := context.WithTimeout(ctx, d)
-	defer cancel()
-	return p.Recv(ctx, f)
 }
 
 // Reply is the op of reply: it waits for a packet and answers it with another.
@@ -458,10 +415,7 @@ var verbReply = &Verb{
 func (op *Reply) describe() string { return verbReply.Name + " " + op.name }
 
 func (op *Reply) run(ctx context.Context, c *call) (output, error) {
-	p, err := c.puppet()
-	if err != nil {
-		return output{}, err
-	}
+	p := c.puppet
 	frame, err := op.build(c.side.names, p.Build)
 	if err != nil {
 		return output{}, err
@@ -471,8 +425,8 @@ func (op *Reply) run(ctx context.Context, c *call) (output, error) {
 		return out, err
 	}
 	if ev.Closed {
-		return output{kind: "packet", lines: []string{"closed"}}, nil
+		return status("closed"), nil
 	}
 	p.sent(ev.Link, frame, 1)
-	return linkAnswer(ok, p.Send(ctx, ev.Link, frame))
+	return linkAnswer(p.Send(ctx, ev.Link, frame))
 }

@@ -41,11 +41,7 @@ func (op *Snapshot) needs() oracle.Capabilities { return op.view.needs() }
 func (op *Snapshot) describe() string           { return "snapshot " + op.view.name }
 
 func (op *Snapshot) run(ctx context.Context, c *call) (output, error) {
-	n, err := c.side.node(op.Node)
-	if err != nil {
-		return output{}, err
-	}
-	return op.view.take(ctx, n)
+	return op.view.take(ctx, c.node)
 }
 
 // view is one way of looking at a node's state.
@@ -177,10 +173,10 @@ func (n *node) ask(ctx context.Context, args ...string) (string, error) {
 		return "", err
 	}
 	text, err := c.Text(args...)
+	if re, isReply := errors.AsType[*client.ReplyError](err); isReply {
+		return "-" + re.Text, nil // an answer like any other
+	}
 	if err != nil {
-		if re, isReply := errors.AsType[*client.ReplyError](err); isReply {
-			return "-" + re.Text, nil // an answer like any other
-		}
 		return "", n.explain(ctx, fmt.Errorf("node %s: %s: %w", n.name, strings.Join(args, " "), err))
 	}
 	return text, nil

@@ -109,18 +109,14 @@ func (op *Wait) describe() string {
 }
 
 func (op *Wait) run(ctx context.Context, c *call) (output, error) {
-	n, err := c.side.node(op.Node)
-	if err != nil {
-		return output{}, err
-	}
-	ask, err := c.query(op.Question, n, op.Conn)
+	ask, err := c.query(op.Question, c.node, op.Conn)
 	if err != nil {
 		return output{}, err
 	}
 	if op.always {
 		return c.always(ctx, op.For, ask)
 	}
-	return c.eventually(ctx, op.For, n, func(ctx context.Context, _ bool) (output, error) { return ask(ctx) })
+	return c.eventually(ctx, op.For, c.node, func(ctx context.Context, _ bool) (output, error) { return ask(ctx) })
 }
 
 var verbWait = &Verb{
@@ -246,15 +242,10 @@ func (c *call) query(q Question, n *node, conn string) (ask func(context.Context
 	var replyPending bool
 	return func(ctx context.Context) (out output, err error) {
 		if replyPending {
-			c, err := n.conn(ctx, conn)
-			if err != nil {
-				return output{}, err
-			}
-			out, err = n.answer(ctx, c, args, q.Fields)
-			replyPending = out.replyPending
-			return out, err
+			out, err = n.answer(ctx, n.conns[conn], args, q.Fields)
+		} else {
+			out, err = n.command(ctx, conn, args, q.Fields)
 		}
-		out, err = n.command(ctx, conn, args, q.Fields)
 		replyPending = out.replyPending
 		return out, err
 	}, nil
@@ -273,14 +264,11 @@ func (n *node) logged() <-chan struct{} {
 
 // pause waits for d, or until early is closed. It returns ctx's error if ctx ends first.
 func pause(ctx context.Context, d time.Duration, early <-chan struct{}) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
-		return nil
+	case <-time.After(d):
 	case <-early:
-		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -54,12 +55,7 @@ func memberRows(text string) (rows [][]string, rank map[string]int) {
 		rows = append(rows, row)
 		seen = append(seen, f[6])
 	}
-	slices.SortFunc(seen, func(a, b string) int {
-		if d := len(a) - len(b); d != 0 {
-			return d
-		}
-		return strings.Compare(a, b)
-	})
+	slices.SortFunc(seen, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
 	rank = map[string]int{}
 	for _, e := range slices.Compact(seen) {
 		rank[e] = len(rank) + 1
@@ -72,12 +68,12 @@ func shardView(ctx context.Context, n *node) (output, error) {
 	if err := n.save(ctx); err != nil {
 		return output{}, err
 	}
-	b, err := n.live.ReadFile("nodes.conf")
+	conf, err := confView(ctx, n)
 	if err != nil {
-		return output{}, fmt.Errorf("node %s: read nodes.conf: %w", n.name, err)
+		return output{}, err
 	}
 	var rows [][2]string // name, shard
-	for _, line := range splitLines(string(b)) {
+	for _, line := range conf.lines {
 		f := strings.Fields(line)
 		if len(f) < 8 {
 			continue
