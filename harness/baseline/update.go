@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -142,7 +141,7 @@ func (n *newCause) reproduced() bool { return n.confirmed || !n.sampled && len(n
 // pinned returns value if later runs can be expected to show it too, and otherwise "". That takes two runs that agree on it, unless
 // the cause is the same difference wherever it appears: then the samples speak for all its cases.
 func (n *newCause) pinned(key, value string) string {
-	if !n.varies && (len(n.sources[value]) > 1 || n.confirmed && strings.HasPrefix(causekey.Parse(key).Subject, "any ")) {
+	if !n.varies && (len(n.sources[value]) > 1 || n.confirmed && causekey.Parse(key).Anywhere()) {
 		return value
 	}
 	return ""

@@ -20,12 +20,12 @@ type Kind string
 
 // The kinds of finding.
 const (
-	Divergence    Kind = "divergence"     // the target's answer is not the oracle's
-	OracleCrash   Kind = "oracle-crash"   // the oracle died
-	OracleHang    Kind = "oracle-hang"    // the oracle runs but does not answer
-	OracleCorrupt Kind = "oracle-corrupt" // the oracle broke an invariant, or cannot read what it wrote
-	TargetCrash   Kind = "target-crash"
-	TargetHang    Kind = "target-hang"
+	Divergence    Kind = causekey.Divergence // the target's answer is not the oracle's
+	OracleCrash   Kind = "oracle-crash"      // the oracle died
+	OracleHang    Kind = "oracle-hang"       // the oracle runs but does not answer
+	OracleCorrupt Kind = "oracle-corrupt"    // the oracle broke an invariant, or cannot read what it wrote
+	TargetCrash   Kind = causekey.TargetCrash
+	TargetHang    Kind = causekey.TargetHang
 	Invariant     Kind = "invariant" // the target broke an invariant
 )
 

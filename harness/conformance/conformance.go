@@ -185,7 +185,7 @@ func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.
 		switch r = s.suite.Decisive(r); r.Verdict {
 		case verdict.Pass:
 		case verdict.Skip:
-			if r.Blocked() {
+			if r.FailsAsNotRun() {
 				t.Error("not run: " + r.Cause + "\n" + failure(t.Name(), c, r))
 			}
 			skips = append(skips, safetext.Line(r.Cause))

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/causekey"
+
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
@@ -28,7 +30,7 @@ const Grave = Fatal
 // Rank returns the severity of the cause.
 func (c *CauseEntry) Rank() Rank {
 	switch {
-	case c.Kind == "target-crash" || c.Kind == "target-hang":
+	case causekey.Fatal(c.Kind):
 		return Fatal
 	case strings.HasPrefix(c.Kind, "oracle-"):
 		return OfOracle

@@ -64,7 +64,7 @@ func junitCase(c *CaseEntry) junit.Testcase {
 		result.Type = string(c.Verdict)
 		tc.Error = result
 	case verdict.Skip:
-		if c.Blocked {
+		if c.FailsAsNotRun {
 			result.Type = "not-run"
 			tc.Failure = result
 		} else {

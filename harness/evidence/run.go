@@ -173,7 +173,7 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 		r.summary.Unsteady[res.Case] = why
 		first := Entry(res.Again.First, entry.ReplayCmd, nil)
 		entry.Artifacts = r.writeCase(res.Again.First, &first)
-	} else if res.Verdict != verdict.Pass && res.Verdict != verdict.Skip || res.NotRun && len(res.Steps) > 0 {
+	} else if res.Verdict != verdict.Pass && res.Verdict != verdict.Skip || res.SetupFailed() {
 		entry.Artifacts = r.writeCase(res, &entry)
 	}
 	l := NewLine(res, r.summary.Witness, entry.ReplayCmd, entry.Artifacts)

@@ -68,21 +68,21 @@ func (s *Score) add(c *CaseEntry) {
 }
 
 // CountNotRun returns how many cases were not run because of the target, and how many of those have a cause that is not accepted.
-func (s *Summary) CountNotRun() (all, blocked int) {
+func (s *Summary) CountNotRun() (all, failing int) {
 	for i := range s.Cases {
 		if s.Cases[i].NotRun {
 			all++
 		}
-		if s.Cases[i].Blocked {
-			blocked++
+		if s.Cases[i].FailsAsNotRun {
+			failing++
 		}
 	}
-	return all, blocked
+	return all, failing
 }
 
 // exitCode is the exit code that the cases of the run give.
 func (s *Summary) exitCode() int {
-	if _, blocked := s.CountNotRun(); blocked > 0 {
+	if _, failing := s.CountNotRun(); failing > 0 {
 		return verdict.ExitDivergence
 	}
 	return verdict.ExitCode(s.Counts)

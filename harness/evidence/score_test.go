@@ -23,7 +23,7 @@ func TestScores(t *testing.T) {
 	if !reflect.DeepEqual(s.Profiles, want) || s.ExitCode != verdict.ExitOK {
 		t.Errorf("exit code %d, scores %+v; want 0, %+v", s.ExitCode, s.Profiles, want)
 	}
-	s.Cases[0].Blocked = true
+	s.Cases[0].FailsAsNotRun = true
 	if s.count(); s.ExitCode != verdict.ExitDivergence {
 		t.Errorf("exit code %d with a cause that nothing accepts, want 1", s.ExitCode)
 	}

@@ -96,12 +96,12 @@ type CaseEntry struct {
 	Seed     uint64          `json:"seed"`
 	Verdict  verdict.Verdict `json:"verdict"`
 	Profile  string          `json:"profile,omitempty"`
-	// NotRun marks a skip caused by the target: it lacks a feature that the case needs, or the set-up failed. Blocked is set if that is not
-	// accepted, which fails the run.
-	NotRun  bool   `json:"not_run,omitempty"`
-	Blocked bool   `json:"blocked,omitempty"`
-	Reason  string `json:"reason_code,omitempty"`
-	Cause   string `json:"cause,omitempty"`
+	// NotRun marks a skip caused by the target: it lacks a feature that the case needs, or the set-up failed. FailsAsNotRun is set if
+	// no baseline accepts that.
+	NotRun        bool   `json:"not_run,omitempty"`
+	FailsAsNotRun bool   `json:"blocked,omitempty"`
+	Reason        string `json:"reason_code,omitempty"`
+	Cause         string `json:"cause,omitempty"`
 	// Causes are the keys of the entries of [Summary.Causes] that the case shows, in the order of its steps.
 	Causes []string `json:"causes,omitempty"`
 	// Differences has every hit of those causes, with what a baseline needs to match it.
@@ -221,7 +221,7 @@ func (c *CaseEntry) FirstBad() (*Phase, *StepEntry) {
 
 // Bad reports whether the case needs someone's attention.
 func (c *CaseEntry) Bad() bool {
-	return c.Verdict == verdict.Fail || c.Verdict == verdict.Unknown || c.Verdict == verdict.OracleFault || c.Blocked
+	return c.Verdict == verdict.Fail || c.Verdict == verdict.Unknown || c.Verdict == verdict.OracleFault || c.FailsAsNotRun
 }
 
 // Entry makes the summary's entry of a result.
@@ -240,8 +240,8 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 	return CaseEntry{
 		Case: res.Case, About: about(res.CaseText), Scenario: res.Scenario, Contract: res.Contract, Mode: res.Mode, Seed: res.Seed,
 		Verdict: res.Verdict, Reason: res.Reason, Cause: safetext.Cut(res.Cause, 2*maxLineBytes), EndedEarly: res.EndedEarly,
-		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun, Blocked: res.Blocked(),
-		InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
+		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
+		FailsAsNotRun: res.FailsAsNotRun(), InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: artifacts, Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
 	}
 }

@@ -42,7 +42,7 @@ func suspect(cases []CaseEntry, matches []diagnose.Match) Suspicion {
 
 // differs reports whether the target gave an answer that is not accepted, in the set-up of the case or after it.
 func (c *CaseEntry) differs() bool {
-	return c.Verdict == verdict.Fail || c.Blocked && len(c.Phases) > 0
+	return c.Verdict == verdict.Fail || c.FailsAsNotRun && len(c.Phases) > 0
 }
 
 // weight is what a known fault adds to the score of its row; the row that fails most starts at 1. A close match outweighs many loose ones.

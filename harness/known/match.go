@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/causekey"
 )
 
@@ -24,7 +25,7 @@ type Hit struct {
 const Fuzzing = "fuzz"
 
 // OfServer reports whether a cause is about the server as a whole, so that limiting it to cases has no meaning: a missing feature.
-func OfServer(cause string) bool { return causekey.Parse(cause).Kind == "lacks" }
+func OfServer(cause string) bool { return causekey.Parse(cause).Kind == verdict.Lacks }
 
 // anything is the wildcard, for a whole cause or for one of its fields.
 const anything = "*"
@@ -130,10 +131,7 @@ func forms(k causekey.Key) []causekey.Key {
 }
 
 // fatal reports whether a cause is a crash or a hang of the target, which nothing accepts.
-func fatal(cause string) bool {
-	kind := causekey.Parse(cause).Kind
-	return kind == "target-crash" || kind == "target-hang"
-}
+func fatal(cause string) bool { return causekey.Fatal(causekey.Parse(cause).Kind) }
 
 // named returns the entry without a listing whose text is exactly cause.
 func (d *Differences) named(h *Hit, cause string) *Difference {

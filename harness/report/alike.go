@@ -17,7 +17,7 @@ var refusal = regexp.MustCompile(`^-([A-Z]+)\b`)
 // MOVED that comes, or does not, or comes in the place of another. Empty: the cause stands for itself.
 func sameFault(e *evidence.CauseEntry) (fault, command string) {
 	k := causekey.Parse(e.Cause)
-	if e.Kind != "divergence" || k.Want == "" {
+	if e.Kind != causekey.Divergence || k.Want == "" {
 		return "", ""
 	}
 	specific := false

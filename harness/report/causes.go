@@ -67,7 +67,7 @@ func findings(s *evidence.Summary) []finding {
 		case evidence.KnownCause:
 			continue
 		case evidence.Fatal:
-			f.label, f.fatal = strings.ToUpper(strings.TrimPrefix(e.Kind, "target-")), true
+			f.label, f.fatal = strings.ToUpper(kindMarks[e.Kind]), true
 		case evidence.OfOracle:
 			f.label, f.class = "ORACLE-FAULT", verdict.OracleFault
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/causekey"
 )
 
 // causeView is a cause as the page shows it.
@@ -25,7 +26,7 @@ type causeView struct {
 
 // kindMarks labels the kinds of cause that are worse than a difference.
 var kindMarks = map[string]string{
-	"target-crash": "crash", "target-hang": "hang", "invariant": "broken state",
+	causekey.TargetCrash: "crash", causekey.TargetHang: "hang", "invariant": "broken state",
 	"oracle-crash": "oracle crash", "oracle-hang": "oracle hang", "oracle-corrupt": "oracle broken state",
 }
 
@@ -110,7 +111,7 @@ func derivedCause(c *caseView) evidence.CauseEntry {
 		Cause: c.Cause, Kind: string(c.Verdict), Title: cmp.Or(c.Cause, c.Case), Case: c.Case, Reason: c.Reason, ReplayCmd: c.ReplayCmd,
 	}
 	if c.Verdict == verdict.Fail {
-		e.Kind = "divergence"
+		e.Kind = causekey.Divergence
 	}
 	_, step := c.FirstBad()
 	if step == nil {

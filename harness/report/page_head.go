@@ -27,7 +27,7 @@ func sides(s *evidence.Summary) (target, against string) {
 
 // outcome is the most severe verdict of the run.
 func outcome(s *evidence.Summary) verdict.Verdict {
-	if _, blocked := s.CountNotRun(); blocked > 0 {
+	if _, failing := s.CountNotRun(); failing > 0 {
 		return verdict.Fail
 	}
 	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown} {
@@ -45,12 +45,12 @@ func outcome(s *evidence.Summary) verdict.Verdict {
 func headline(s *evidence.Summary) string {
 	n, all := s.Counts, len(s.Cases)
 	fail, known, undecided := n[verdict.Fail], n[verdict.Known], n[verdict.Unknown]+n[verdict.OracleFault]
-	_, blocked := s.CountNotRun()
+	_, failing := s.CountNotRun()
 	switch {
 	case all == 0:
 		return "No case ran"
-	case blocked > 0:
-		return fmt.Sprintf("Of %s, %d failed and %d could not run", plural(all, "case"), fail, blocked)
+	case failing > 0:
+		return fmt.Sprintf("Of %s, %d failed and %d could not run", plural(all, "case"), fail, failing)
 	case n[verdict.Skip] == all:
 		return "Every case was skipped"
 	case fail == 1 && all == 1:

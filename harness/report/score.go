@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/causekey"
 )
 
 // notRunLabel marks a finding whose cases were not run.
@@ -21,7 +22,11 @@ func next(s evidence.Score) string {
 	if s.Next == "" {
 		return ""
 	}
-	what := strings.TrimPrefix(strings.TrimPrefix(visible(s.Next), verdict.Lacks+" "), "divergence ")
+	key := causekey.Parse(visible(s.Next))
+	if key.Kind == verdict.Lacks || key.Kind == causekey.Divergence {
+		key.Kind = ""
+	}
+	what := strings.TrimSpace(key.String())
 	return fmt.Sprintf("%s (%s)", ansi.Truncate(what, 56, "…"), plural(s.NextCases, "case"))
 }
 

@@ -63,7 +63,7 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 	if p.TryAnyway && !known(causes) && feature.Commands.Has(r.missing) {
 		cfg := r.cfg
 		cfg.despiteMissing = true
-		if res := runOnce(ctx, r.c, cfg); !res.Blocked() && (res.Verdict != verdict.Fail || res.TargetFailed()) {
+		if res := runOnce(ctx, r.c, cfg); !res.FailsAsNotRun() && (res.Verdict != verdict.Fail || res.TargetFailed()) {
 			return res
 		}
 	}
@@ -91,10 +91,11 @@ func causedByServer(err error) bool {
 		func(e error) bool { return errors.Is(err, e) })
 }
 
-// judgeBlocked judges a step. If the target made it impossible, that is a difference rather than an inconclusive result, and ends the case.
-func (r *run) judgeBlocked(step *verdict.Step) {
+// judgeImpossible judges a step. If the target made it impossible, that is a difference rather than an inconclusive result, and ends
+// the case.
+func (r *run) judgeImpossible(step *verdict.Step) {
 	t := step.Target
-	if r.cfg.Probed == nil || t == nil || !r.lastSide().blocked || r.res.Verdict != verdict.Pass {
+	if r.cfg.Probed == nil || t == nil || !r.lastSide().stepImpossible || r.res.Verdict != verdict.Pass {
 		r.judge(step)
 		return
 	}

@@ -74,10 +74,10 @@ func TestMissingFeature(t *testing.T) {
 	server := feature.Server{Lacks: feature.NodesConf | feature.Functions}
 	accept := func(_ *scenario.Case, c verdict.Cause) verdict.Cause { c.Known = "a test"; return c }
 	for _, tc := range []struct {
-		what    string
-		cfg     Config
-		verdict verdict.Verdict
-		blocked bool
+		what     string
+		cfg      Config
+		verdict  verdict.Verdict
+		failsRun bool
 	}{
 		{"nothing accepts it", Config{Probed: &Probed{Server: server}}, verdict.Skip, true},
 		{"it is accepted", Config{Probed: &Probed{Server: server, Accept: accept}}, verdict.Skip, false},
@@ -86,8 +86,8 @@ func TestMissingFeature(t *testing.T) {
 	} {
 		tc.cfg.Target = faketest.New(nil)
 		res := Run(t.Context(), c, tc.cfg)
-		if res.Verdict != tc.verdict || res.Blocked() != tc.blocked {
-			t.Errorf("%s: %s, blocked %v; want %s, %v", tc.what, res.Verdict, res.Blocked(), tc.verdict, tc.blocked)
+		if res.Verdict != tc.verdict || res.FailsAsNotRun() != tc.failsRun {
+			t.Errorf("%s: %s, failsRun %v; want %s, %v", tc.what, res.Verdict, res.FailsAsNotRun(), tc.verdict, tc.failsRun)
 		}
 		if res.NotRun && (len(res.Causes) != 1 || res.Causes[0].Key != "lacks functions") {
 			t.Errorf("%s: causes %v, want only lacks functions", tc.what, res.Causes)

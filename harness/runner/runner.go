@@ -134,7 +134,7 @@ func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 
 // mayBeTiming reports whether an accelerated clock could have caused a result.
 func mayBeTiming(r *verdict.Result) bool {
-	if r.Verdict == verdict.Pass || r.Verdict == verdict.Skip && !(r.NotRun && len(r.Steps) > 0) {
+	if r.Verdict == verdict.Pass || r.Verdict == verdict.Skip && !r.SetupFailed() {
 		return false
 	}
 	return !slices.ContainsFunc(r.Steps, func(st verdict.Step) bool {
@@ -224,7 +224,7 @@ func (r *run) runSteps(ctx context.Context) {
 		if r.c.Header.TargetOnly {
 			r.judgeSurvival(op, step)
 		} else if !r.judgeUnbuilt(step) {
-			r.judgeBlocked(step)
+			r.judgeImpossible(step)
 			r.judgeSetup(op, step)
 			r.judgeSilence(op, step)
 		}
@@ -349,7 +349,7 @@ func (r *run) finish() *verdict.Result {
 	res.OutputDigest = r.outputDigest()
 	r.nameFaults()
 	r.finishSurvival()
-	if res.Verdict == verdict.Fail || res.Verdict == verdict.Known || res.NotRun && len(res.Steps) > 0 {
+	if res.Verdict == verdict.Fail || res.Verdict == verdict.Known || res.SetupFailed() {
 		res.Reason = r.reason()
 	}
 	if res.Verdict == verdict.Fail && r.cfg.Known != nil && r.cfg.Target != nil {

@@ -58,8 +58,8 @@ type side struct {
 	replaced   map[string]bool     // see [replaced]
 	retired    map[string]string   // the logs of servers that were replaced
 
-	// blocked is set if the last step failed because of the server; see [causedByServer].
-	blocked bool
+	// stepImpossible is set if the harness could not do the last step because of the server; see [causedByServer].
+	stepImpossible bool
 	// lastLogLine is the last line in the log of a server that refused to start.
 	lastLogLine string
 
@@ -151,7 +151,7 @@ func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 		a.Lacks = need.Lacks()
 	case err != nil:
 		a.Fault = s.fault(withCause(ctx, err))
-		s.blocked = a.Fault.Kind == verdict.FaultHarness && ctx.Err() == nil && causedByServer(err)
+		s.stepImpossible = a.Fault.Kind == verdict.FaultHarness && ctx.Err() == nil && causedByServer(err)
 	}
 	a.Duration = time.Since(start)
 	s.trace.answer(a)

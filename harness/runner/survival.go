@@ -21,7 +21,7 @@ func (r *run) judgeSurvival(op *Reading, step *verdict.Step) {
 	if _, isReply := op.Op.(*Reply); isReply && r.unsent == 0 && slices.Equal(a.Lines, []string{"nothing"}) {
 		r.unsent = step.Line
 	}
-	if a.Fault != nil && a.Fault.Kind == verdict.FaultHarness && r.sides[0].blocked {
+	if a.Fault != nil && a.Fault.Kind == verdict.FaultHarness && r.sides[0].stepImpossible {
 		a.Fault = nil
 	}
 	step.Want = a.Lines

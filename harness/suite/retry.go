@@ -44,7 +44,8 @@ const enough = 3
 func (a *Retry) applies(r *verdict.Result) bool { return a != nil && a.Plays > 0 && notPassed(r) }
 
 func notPassed(r *verdict.Result) bool {
-	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault || r.Blocked() && len(r.Steps) > 0
+	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault ||
+		r.SetupFailed() && r.FailsAsNotRun()
 }
 
 // retries is the state of the retries of one pass.

@@ -78,7 +78,9 @@ func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Res
 	return s.results
 }
 
-func failed(r *verdict.Result) bool { return r != nil && (r.Verdict == verdict.Fail || r.Blocked()) }
+func failed(r *verdict.Result) bool {
+	return r != nil && (r.Verdict == verdict.Fail || r.FailsAsNotRun())
+}
 
 // runOnce runs the cases with these indexes, and returns the indexes to retry. With FailFast it stops at the first failure.
 func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
@@ -140,7 +142,7 @@ func cutShort(r *verdict.Result) bool {
 		return true
 	}
 	if r.Verdict != verdict.Fail {
-		return r.NotRun && len(r.Steps) > 0 || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault
+		return r.SetupFailed() || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault
 	}
 	return len(r.Steps) > 0 && r.Steps[len(r.Steps)-1].Faulty()
 }

@@ -10,7 +10,11 @@ const (
 	SetUp = "set-up"
 )
 
-// Blocked reports whether a case was not run for a cause that is not accepted. This fails the run, as a difference does.
-func (r *Result) Blocked() bool {
+// FailsAsNotRun reports whether a case was not run for a cause that no baseline accepts. Its verdict is skip, but it fails the run, as a
+// difference does.
+func (r *Result) FailsAsNotRun() bool {
 	return r.NotRun && (len(r.Causes) == 0 || slices.ContainsFunc(r.Causes, func(c Cause) bool { return c.Known == "" }))
 }
+
+// SetupFailed reports whether a case was not run because a step of its set-up failed. A case that needs a missing feature runs no step.
+func (r *Result) SetupFailed() bool { return r.NotRun && len(r.Steps) > 0 }

@@ -17,6 +17,19 @@ type Key struct {
 	After string
 }
 
+// The kinds that packages other than harness/cause tell apart. That package documents them.
+const (
+	Divergence  = "divergence"
+	TargetCrash = "target-crash"
+	TargetHang  = "target-hang"
+)
+
+// Fatal reports whether a kind is a crash or a hang of the target, which nothing accepts.
+func Fatal(kind string) bool { return kind == TargetCrash || kind == TargetHang }
+
+// Anywhere reports whether the difference does not depend on the command that shows it: its subject is "any redirect" or the like.
+func (k Key) Anywhere() bool { return strings.HasPrefix(k.Subject, "any ") }
+
 const (
 	beforeSubject = " "
 	beforeGot     = ": "

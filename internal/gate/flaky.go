@@ -24,7 +24,7 @@ func (g *Gate) exitCode(code int, results []*verdict.Result) int {
 	counts := map[verdict.Verdict]int{}
 	for _, r := range results {
 		if g.Decisive(r) != r {
-			if g.Decisive(r).Blocked() {
+			if g.Decisive(r).FailsAsNotRun() {
 				return verdict.ExitDivergence
 			}
 			counts[g.Decisive(r).Verdict]++

@@ -151,7 +151,7 @@ func summarize(sum *evidence.Summary, list *known.Differences) *outcome {
 		switch {
 		case slices.ContainsFunc(c.Causes, isFatal):
 			o.Crashed = append(o.Crashed, c.Case)
-		case c.Blocked || c.Verdict != verdict.Pass && c.Verdict != verdict.Known && c.Verdict != verdict.Skip:
+		case c.FailsAsNotRun || c.Verdict != verdict.Pass && c.Verdict != verdict.Known && c.Verdict != verdict.Skip:
 			o.Unaccepted = append(o.Unaccepted, c.Case)
 		}
 		causes := c.Causes

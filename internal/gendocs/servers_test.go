@@ -72,7 +72,7 @@ func TestBaselineState(t *testing.T) {
 	}{
 		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Pass}, "complete"},
 		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Fail, Causes: []string{"divergence SET: nil, not +OK"}}, incomplete},
-		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Skip, NotRun: true, Blocked: true, Causes: []string{"lacks ACL"}}, incomplete},
+		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Skip, NotRun: true, FailsAsNotRun: true, Causes: []string{"lacks ACL"}}, incomplete},
 		{evidence.CaseEntry{Case: "b/1", Verdict: verdict.Unknown}, incomplete},
 	} {
 		sum := &evidence.Summary{Target: &oracle.Identity{}, Oracle: &oracle.Identity{}, Cases: append(slices.Clip(accepted), tc.extra)}
