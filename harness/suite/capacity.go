@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -14,28 +16,17 @@ type Drivers struct {
 	Target oracle.Driver // nil while cases are recorded
 }
 
-// capacity hands out the nodes of a driver that has a fixed number of them (oracle.Limited). A case takes all of its nodes before it
+// capacities hands out the nodes of the drivers that have a fixed number of them (oracle.Limited). A case takes all of its nodes before it
 // begins, so cases cannot deadlock.
-type capacity struct {
-	turn   chan struct{} // holds one token, so that one case at a time takes nodes
-	tokens chan struct{} // one for each node that is free
-}
-
-// capacities are those of the drivers that are limited.
 type capacities struct {
 	drivers Drivers
-	of      map[oracle.Limited]*capacity
+	free    map[oracle.Limited]*semaphore.Weighted
 }
 
 func newCapacities(d Drivers) capacities {
-	all := capacities{d, map[oracle.Limited]*capacity{}}
+	all := capacities{d, map[oracle.Limited]*semaphore.Weighted{}}
 	for _, l := range d.limited() {
-		c := &capacity{turn: make(chan struct{}, 1), tokens: make(chan struct{}, l.Limit())}
-		c.turn <- struct{}{}
-		for range l.Limit() {
-			c.tokens <- struct{}{}
-		}
-		all.of[l] = c
+		all.free[l] = semaphore.NewWeighted(int64(l.Limit()))
 	}
 	return all
 }
@@ -43,32 +34,17 @@ func newCapacities(d Drivers) capacities {
 // take waits until a case has all of its nodes, and returns the function that releases them. A case that needs more than there are takes
 // none, because it will be skipped.
 func (all capacities) take(ctx context.Context, c *scenario.Case) (release func()) {
-	var releases []func()
-	release = func() {
-		for _, g := range releases {
-			g()
-		}
-	}
+	taken := map[oracle.Limited]int64{}
 	for _, l := range all.drivers.limited() {
-		pool, n := all.of[l], all.drivers.nodesOf(c, l)
-		if n > l.Limit() {
-			continue
+		if n := all.drivers.nodesOf(c, l); n <= l.Limit() && all.free[l].Acquire(ctx, int64(n)) == nil {
+			taken[l] = int64(n)
 		}
-		select {
-		case <-pool.turn:
-		case <-ctx.Done():
-			return release
-		}
-		for range n {
-			select {
-			case <-pool.tokens:
-				releases = append(releases, func() { pool.tokens <- struct{}{} })
-			case <-ctx.Done():
-			}
-		}
-		pool.turn <- struct{}{}
 	}
-	return release
+	return func() {
+		for l, n := range taken {
+			all.free[l].Release(n)
+		}
+	}
 }
 
 // limited returns the drivers that are limited, without duplicates.

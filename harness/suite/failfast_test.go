@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
@@ -23,13 +22,9 @@ func TestFailFast(t *testing.T) {
 		{"nothing is retried", []map[string]string{good, wrong, good}, nil, []verdict.Verdict{verdict.Pass, verdict.Fail, ""}},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
-			var cases []*scenario.Case
-			for range tc.want {
-				cases = append(cases, parseCase(t, setGet))
-			}
-			cfg := runner.Config{Target: newMoody(t, tc.lives...), Mode: "strict", Again: tc.again, FailFast: true}
+			cfg := runner.Config{Target: newScripted(tc.lives...), Mode: "strict", Again: tc.again, FailFast: true}
 			var got []verdict.Verdict
-			for _, r := range runner.RunAll(t.Context(), cases, cfg, 1, runner.Events{}) {
+			for _, r := range runner.RunAll(t.Context(), copies(t, len(tc.want)), cfg, 1, runner.Events{}) {
 				if r == nil {
 					got = append(got, "")
 				} else {

@@ -10,13 +10,9 @@ import (
 
 // LongestFirst returns the indexes of the cases, ordered by deadline and then by [Waits], both descending. The sort is stable.
 func LongestFirst(cases []*scenario.Case) []int {
-	order := make([]int, len(cases))
-	for i := range order {
-		order[i] = i
-	}
-	waits := make([]time.Duration, len(cases))
+	order, waits := make([]int, len(cases)), make([]time.Duration, len(cases))
 	for i, c := range cases {
-		waits[i] = Waits(c)
+		order[i], waits[i] = i, Waits(c)
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
 		return cmp.Or(cmp.Compare(cases[b].Deadline(), cases[a].Deadline()), cmp.Compare(waits[b], waits[a]))

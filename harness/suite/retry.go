@@ -55,7 +55,6 @@ type retries struct {
 	budget time.Duration
 	room   capacities
 	failed atomic.Bool // a failure has reproduced
-	events sync.Mutex  // serializes the calls of Events
 }
 
 // retryAll retries the pending cases and reports the results that count. took is how long the suite has taken.
@@ -109,22 +108,8 @@ func (r *retries) confirm(ctx context.Context, group []int) {
 			r.results[i] = nil
 			continue
 		}
-		if r.Events.Finished != nil {
-			r.events.Lock()
-			r.Events.Finished(r.cases[i], r.results[i])
-			r.events.Unlock()
-		}
+		r.notify(r.Events.Finished, i)
 	}
-}
-
-func (r *retries) retry(ctx context.Context, i, limit int) *verdict.Result {
-	defer r.room.take(ctx, r.cases[i])()
-	if r.Events.Started != nil {
-		r.events.Lock()
-		r.Events.Started(r.cases[i])
-		r.events.Unlock()
-	}
-	return r.rerun(ctx, i, limit)
 }
 
 // byCause groups cases by what they show, the quickest first. Small groups come first: what many cases show is the least likely to
@@ -150,13 +135,15 @@ func (a *Retry) byCause(pending []int, cases []*scenario.Case, results []*verdic
 	return groups
 }
 
-// rerun runs one case again, at most limit times, and returns the result that counts.
-func (s *suite) rerun(ctx context.Context, i, limit int) *verdict.Result {
-	first := s.results[i]
+// retry runs one case again, at most limit times, and returns the result that counts.
+func (r *retries) retry(ctx context.Context, i, limit int) *verdict.Result {
+	defer r.room.take(ctx, r.cases[i])()
+	r.notifyStart(i)
+	first := r.results[i]
 	again := &verdict.Retries{}
 	var last *verdict.Result
 	for again.Plays < limit && again.Came == 0 {
-		last = s.Play(ctx, s.cases[i], s.admission.Starts(), true)
+		last = r.Play(ctx, r.cases[i], r.admission.Starts(), true)
 		if ctx.Err() != nil || last.Verdict == verdict.Skip && !last.NotRun {
 			break // inconclusive
 		}

@@ -2,6 +2,7 @@ package suite_test
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,21 +15,18 @@ import (
 // Retries run alone until one reproduces, then together. Each cause is confirmed on its quickest case.
 func TestRetriesShareTheMachineOnceTheSuiteHasFailed(t *testing.T) {
 	const causes = 4
-	var cases []*scenario.Case
-	index := map[*scenario.Case]int{}
-	for i := range 40 {
-		cases = append(cases, parseCase(t, setGet))
-		index[cases[i]] = i
-	}
+	cases := copies(t, 40)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var retried atomic.Int32
 	allBegun := make(chan struct{})
 	results := suite.Run(ctx, cases, suite.Config{
 		Parallel: 8,
-		Again:    &suite.Retry{Plays: 3, Cause: func(c *scenario.Case, _ *verdict.Result) string { return string(rune('a' + index[c]%causes)) }},
+		Again: &suite.Retry{Plays: 3, Cause: func(c *scenario.Case, _ *verdict.Result) string {
+			return string(rune('a' + slices.Index(cases, c)%causes))
+		}},
 		Play: func(ctx context.Context, c *scenario.Case, _ suite.Gate, retry bool) *verdict.Result {
-			res := &verdict.Result{Verdict: verdict.Fail, Duration: time.Duration(100 - index[c])}
+			res := &verdict.Result{Verdict: verdict.Fail, Duration: time.Duration(100 - slices.Index(cases, c))}
 			if !retry {
 				return res
 			}

@@ -16,15 +16,15 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
-// moody starts servers of which each has answers of its own, by the order of their starts; the last ones go on.
-type moody struct {
+// scripted gives the nth server that it starts the nth answers. All later servers get the last ones.
+type scripted struct {
 	*faketest.Driver
 	mu     sync.Mutex
 	lives  []map[string]string
 	starts int
 }
 
-func (d *moody) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+func (d *scripted) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
 	d.mu.Lock()
 	life := faketest.New(d.lives[min(d.starts, len(d.lives)-1)])
 	if spec.Files == nil { // else it proves a nodes.conf
@@ -34,8 +34,16 @@ func (d *moody) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, e
 	return life.Start(ctx, spec)
 }
 
-func newMoody(t *testing.T, lives ...map[string]string) *moody {
-	return &moody{Driver: faketest.New(nil), lives: lives}
+func newScripted(lives ...map[string]string) *scripted {
+	return &scripted{Driver: faketest.New(nil), lives: lives}
+}
+
+// copies returns n cases with the steps of setGet.
+func copies(t *testing.T, n int) (cases []*scenario.Case) {
+	for range n {
+		cases = append(cases, parseCase(t, setGet))
+	}
+	return cases
 }
 
 var (
@@ -64,14 +72,14 @@ func TestRetry(t *testing.T) {
 		{what: "a crash after a difference", lives: []map[string]string{wrong, crashes}, want: verdict.Fail, again: "1 of 1", starts: 2},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
-			d := newMoody(t, tc.lives...)
+			d := newScripted(tc.lives...)
 			var events []string
 			ev := runner.Events{
 				Doubted:  func(_ *scenario.Case, r *verdict.Result) { events = append(events, "doubted "+string(r.Verdict)) },
 				Finished: func(_ *scenario.Case, r *verdict.Result) { events = append(events, "finished "+string(r.Verdict)) },
 			}
 			cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3}}
-			r := runner.RunAll(t.Context(), []*scenario.Case{parseCase(t, setGet)}, cfg, 1, ev)[0]
+			r := runner.RunAll(t.Context(), copies(t, 1), cfg, 1, ev)[0]
 			again := ""
 			if r.Again != nil {
 				again = r.Again.String()
@@ -93,12 +101,8 @@ func TestRetry(t *testing.T) {
 
 // One retry settles all cases that show the same cause. Another cause gets its own.
 func TestRetryRunsOneCaseOfACause(t *testing.T) {
-	d := newMoody(t, wrong)
-	cases := []*scenario.Case{}
-	for range 20 {
-		cases = append(cases, parseCase(t, setGet))
-	}
-	cases = append(cases, parseCase(t, strings.Replace(setGet, "a GET foo", "a GET foo bar", 1)))
+	d := newScripted(wrong)
+	cases := append(copies(t, 20), parseCase(t, strings.Replace(setGet, "a GET foo", "a GET foo bar", 1)))
 	cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3, Cause: func(c *scenario.Case, _ *verdict.Result) string {
 		return string(scenario.Format(c))
 	}}}
@@ -119,9 +123,9 @@ func TestRetryRunsOneCaseOfACause(t *testing.T) {
 // Where the suite is ended while a case is retried, the first result stands.
 func TestRetryInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	d := newMoody(t, wrong, good)
+	d := newScripted(wrong, good)
 	finished := 0
-	r := runner.RunAll(ctx, []*scenario.Case{parseCase(t, setGet)},
+	r := runner.RunAll(ctx, copies(t, 1),
 		runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3}}, 1, runner.Events{
 			Doubted:  func(*scenario.Case, *verdict.Result) { cancel() },
 			Finished: func(*scenario.Case, *verdict.Result) { finished++ },
@@ -141,7 +145,7 @@ func (neverUp) Start(_ context.Context, spec oracle.NodeSpec) (oracle.Node, erro
 // A case that was only too slow has no result if its retry is interrupted.
 func TestRetryInterruptedWhileLate(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	r := runner.RunAll(ctx, []*scenario.Case{parseCase(t, setGet)},
+	r := runner.RunAll(ctx, copies(t, 1),
 		runner.Config{Target: neverUp{faketest.New(nil)}, Mode: "strict", Again: &suite.Retry{Plays: 3}}, 1, runner.Events{
 			Doubted:  func(*scenario.Case, *verdict.Result) { cancel() },
 			Finished: func(_ *scenario.Case, r *verdict.Result) { t.Errorf("finished: %s", r.Cause) },
@@ -154,13 +158,7 @@ func TestRetryInterruptedWhileLate(t *testing.T) {
 // Once three cases show that a cause is flaky, one passing retry settles each of the others.
 func TestRetryStopsForAFlakyCause(t *testing.T) {
 	const n = 5
-	lives := []map[string]string{}
-	cases := []*scenario.Case{}
-	for range n {
-		lives = append(lives, wrong)
-		cases = append(cases, parseCase(t, setGet))
-	}
-	d := newMoody(t, append(lives, good)...)
+	cases, d := copies(t, n), newScripted(append(slices.Repeat([]map[string]string{wrong}, n), good)...)
 	cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3, Cause: func(*scenario.Case, *verdict.Result) string { return "one" }}}
 	retries := 0
 	for i, r := range runner.RunAll(t.Context(), cases, cfg, 1, runner.Events{}) {

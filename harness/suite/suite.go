@@ -60,6 +60,24 @@ type suite struct {
 	cases     []*scenario.Case
 	results   []*verdict.Result // by index of the case; nil until it has one
 	admission *Admission
+	events    sync.Mutex // serializes the calls of Events
+}
+
+func (s *suite) notifyStart(i int) {
+	if s.Events.Started != nil {
+		s.events.Lock()
+		defer s.events.Unlock()
+		s.Events.Started(s.cases[i])
+	}
+}
+
+// notify passes the result of case i to an event, which may be nil.
+func (s *suite) notify(event func(*scenario.Case, *verdict.Result), i int) {
+	if event != nil {
+		s.events.Lock()
+		defer s.events.Unlock()
+		event(s.cases[i], s.results[i])
+	}
 }
 
 // Run runs every case, at most cfg.Parallel at a time and fewer on a busy machine, retries those that did not pass, and returns the
@@ -86,54 +104,34 @@ func failed(r *verdict.Result) bool {
 func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	var (
-		wg   sync.WaitGroup
-		mu   sync.Mutex
-		next = make(chan int)
-	)
 	go s.admission.Watch(ctx)
-	for range max(1, min(s.Parallel, len(todo))) {
+	var wg sync.WaitGroup
+	slots := make(Gate, max(1, s.Parallel))
+	for _, i := range todo {
+		if slots.Enter(ctx) != nil || ctx.Err() != nil {
+			break
+		}
 		wg.Go(func() {
-			for i := range next {
-				leave := s.admission.Enter(ctx, s.cases[i])
-				if s.Events.Started != nil {
-					mu.Lock()
-					s.Events.Started(s.cases[i])
-					mu.Unlock()
-				}
-				res := s.Play(ctx, s.cases[i], s.admission.Starts(), false)
-				leave()
-				if ctx.Err() != nil && cutShort(res) {
-					continue
-				}
-				s.results[i] = res
-				notify := s.Events.Finished
-				mu.Lock()
-				if s.Again.applies(res) {
-					pending = append(pending, i)
-					notify = s.Events.Doubted
-				}
-				if notify != nil {
-					notify(s.cases[i], res)
-				}
-				mu.Unlock()
-				if s.FailFast && failed(res) {
-					end()
-				}
+			defer slots.Leave()
+			leave := s.admission.Enter(ctx, s.cases[i])
+			s.notifyStart(i)
+			res := s.Play(ctx, s.cases[i], s.admission.Starts(), false)
+			leave()
+			if ctx.Err() != nil && cutShort(res) {
+				return
+			}
+			if s.results[i] = res; s.Again.applies(res) {
+				s.notify(s.Events.Doubted, i)
+			} else {
+				s.notify(s.Events.Finished, i)
+			}
+			if s.FailFast && failed(res) {
+				end()
 			}
 		})
 	}
-feed:
-	for _, i := range todo {
-		select {
-		case next <- i:
-		case <-ctx.Done():
-			break feed
-		}
-	}
-	close(next)
 	wg.Wait()
-	return pending
+	return slices.DeleteFunc(slices.Clone(todo), func(i int) bool { return s.results[i] == nil || !s.Again.applies(s.results[i]) })
 }
 
 // cutShort reports whether a result may be an effect of stopping the suite. An interrupted case can look like anything but a wrong answer.

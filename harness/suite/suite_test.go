@@ -33,8 +33,7 @@ a GET foo
 
 func TestRunAllStopsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	cases := []*scenario.Case{parseCase(t, setGet), parseCase(t, setGet), parseCase(t, setGet)}
-	results := runner.RunAll(ctx, cases, runner.Config{Target: faketest.New(nil), Mode: "strict"}, 1, runner.Events{
+	results := runner.RunAll(ctx, copies(t, 3), runner.Config{Target: faketest.New(nil), Mode: "strict"}, 1, runner.Events{
 		Finished: func(*scenario.Case, *verdict.Result) { cancel() },
 	})
 	if results[0] == nil || results[2] != nil {

@@ -23,11 +23,11 @@ func (g *Gate) exitCode(code int, results []*verdict.Result) int {
 	}
 	counts := map[verdict.Verdict]int{}
 	for _, r := range results {
-		if g.Decisive(r) != r {
-			if g.Decisive(r).FailsAsNotRun() {
+		if first := g.Decisive(r); first != r {
+			if first.FailsAsNotRun() {
 				return verdict.ExitDivergence
 			}
-			counts[g.Decisive(r).Verdict]++
+			counts[first.Verdict]++
 		}
 	}
 	if len(counts) == 0 {

@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,16 +9,14 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/catalog"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Only all shards together can tell that an entry of a baseline is stale.
 func TestMergeNamesStaleEntries(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "baseline.txt")
-	if err := os.WriteFile(file, []byte("ok | divergence GET: :1, not $-1 | ours counts\nok | divergence SET: :1, not +OK | fixed\n"),
-		0o600); err != nil {
-		t.Fatal(err)
-	}
+	const entries = "ok | divergence GET: :1, not $-1 | ours counts\nok | divergence SET: :1, not +OK | fixed\n"
+	file := setuptest.Write(t, filepath.Join(t.TempDir(), "baseline.txt"), entries)
 	all, _, err := catalog.Select([]string{"redirect/*"}, scenario.MixesListed)
 	if err != nil {
 		t.Fatal(err)
