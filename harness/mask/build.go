@@ -89,13 +89,7 @@ var buildMasks = []Mask{
 		Name: "slot-stats-memory-bytes", Field: "memory-bytes of a slot, if it is above 0", Reason: ofMemory,
 		Kinds:  []string{"CLUSTER SLOT-STATS"},
 		Before: "%1\n  \"memory-bytes\"\n  :32", After: "%1\n  \"memory-bytes\"\n  :<bytes>", Leaves: "%1\n  \"memory-bytes\"\n  :0",
-		apply: eachTree(func(reply *block) {
-			reply.each(func(b *block) {
-				if v := b.member("memory-bytes"); v != nil && isInteger(v.head()) && v.head() != ":0" {
-					v.replace(":<bytes>")
-				}
-			})
-		}),
+		apply: eachMember("memory-bytes", ":<bytes>", isPositive),
 	},
 	{
 		Name: "expiretime-overflow", Field: "the reply to EXPIRETIME for the last half second of the 64-bit range",

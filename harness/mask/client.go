@@ -30,16 +30,10 @@ var clientMasks = func() (masks []Mask) {
 			After:  clientLine(f.name, f.hidden),
 			Leaves: f.name + "=" + f.sample + " in a line that is no client's",
 			apply: eachText(func(text string) string {
-				words := strings.Split(text, " ")
-				if !isClientLine(words) {
+				if !isClientLine(strings.Split(text, " ")) {
 					return text
 				}
-				for i, word := range words {
-					if value, ok := strings.CutPrefix(word, f.name+"="); ok && value != "" {
-						words[i] = f.name + "=" + f.hidden
-					}
-				}
-				return strings.Join(words, " ")
+				return hideValues(text, " ", f.name+"=", f.hidden, func(value string) bool { return value != "" })
 			}),
 		})
 	}
@@ -48,14 +42,11 @@ var clientMasks = func() (masks []Mask) {
 
 // clientLine is a short line of CLIENT LIST with one field set.
 func clientLine(name, value string) string {
-	words := []string{"id=<id>", "addr=<addr>", "laddr=$a.addr", "flags=N", "cmd=client|list"}
-	for i, word := range words {
-		if strings.HasPrefix(word, name+"=") {
-			words[i] = name + "=" + value
-			return strings.Join(words, " ")
-		}
+	const line = "id=<id> addr=<addr> laddr=$a.addr flags=N cmd=client|list"
+	if name == "id" || name == "addr" {
+		return hideValues(line, " ", name+"=", value, anyValue)
 	}
-	return strings.Join(append(words, name+"="+value), " ")
+	return line + " " + name + "=" + value
 }
 
 // isClientLine recognizes a line of CLIENT LIST by the fields that every client has.

@@ -83,22 +83,23 @@ var offsetFields = []string{
 	"repl_backlog_first_byte_offset", "repl_backlog_histlen",
 }
 
+var infoKind = []string{"INFO"}
+
 var infoMasks = func() (masks []Mask) {
-	info := []string{"INFO"}
 	for _, f := range infoFields {
-		masks = append(masks, fieldMask("info-", f, info))
+		masks = append(masks, fieldMask(f))
 	}
 	for _, w := range infoWords {
-		masks = append(masks, wordMask(w.field, w.varying, info))
+		masks = append(masks, wordMask(w.field, w.varying))
 	}
 	for _, name := range offsetFields {
 		masks = append(masks, Mask{
 			Name: "info-" + kebab(name), Field: "INFO's " + name + ", if it is above 0",
 			Reason: "A master with a replica pings it every ten seconds through the replication stream.",
-			Kinds:  info,
+			Kinds:  infoKind,
 			Before: name + ":140", After: name + ":<offset>", Leaves: name + ":0",
 			apply: eachText(func(text string) string {
-				if value, ok := strings.CutPrefix(text, name+":"); ok && isNumber(value) && value != "0" {
+				if value, ok := strings.CutPrefix(text, name+":"); ok && isOffset(value) {
 					return name + ":<offset>"
 				}
 				return text
@@ -126,15 +127,15 @@ var messagesMask = func() Mask {
 	}
 }()
 
-// fieldMask hides the value of one field of an INFO-like text.
-func fieldMask(prefix string, f varying, kinds []string) Mask {
+// fieldMask hides the value of one field of INFO.
+func fieldMask(f varying) Mask {
 	start, family := strings.CutSuffix(f.name, "*")
 	name := start
 	if family {
 		name += "sample"
 	}
 	return Mask{
-		Name: prefix + kebab(strings.TrimSuffix(start, "_")), Field: kinds[0] + "'s " + f.name, Reason: f.reason, Kinds: kinds,
+		Name: "info-" + kebab(strings.TrimSuffix(start, "_")), Field: "INFO's " + f.name, Reason: f.reason, Kinds: infoKind,
 		Before: name + ":" + f.sample, After: name + ":" + f.hidden, Leaves: "other_" + name + ":" + f.sample,
 		apply: eachText(func(text string) string {
 			field, _, ok := strings.Cut(text, ":")
@@ -146,24 +147,18 @@ func fieldMask(prefix string, f varying, kinds []string) Mask {
 	}
 }
 
-// wordMask hides one word of the fields of an INFO-like text whose name begins with field.
-func wordMask(field string, w varying, kinds []string) Mask {
+// wordMask hides one word of the fields of INFO whose name begins with field.
+func wordMask(field string, w varying) Mask {
 	sample := func(value string) string { return field + "0:calls=2," + w.name + "=" + value + ",rejected_calls=0" }
 	return Mask{
-		Name: "info-" + kebab(field+"-"+w.name), Field: "INFO's " + w.name + " in " + field + "*", Reason: w.reason, Kinds: kinds,
+		Name: "info-" + kebab(field+"-"+w.name), Field: "INFO's " + w.name + " in " + field + "*", Reason: w.reason, Kinds: infoKind,
 		Before: sample(w.sample), After: sample(w.hidden), Leaves: "other_" + sample(w.sample),
 		apply: eachText(func(text string) string {
 			name, list, ok := strings.Cut(text, ":")
 			if !ok || !strings.HasPrefix(name, field) {
 				return text
 			}
-			words := strings.Split(list, ",")
-			for i, word := range words {
-				if strings.HasPrefix(word, w.name+"=") {
-					words[i] = w.name + "=" + w.hidden
-				}
-			}
-			return name + ":" + strings.Join(words, ",")
+			return name + ":" + hideValues(list, ",", w.name+"=", w.hidden, anyValue)
 		}),
 	}
 }

@@ -82,14 +82,37 @@ func ForKind(kind string) []Mask {
 
 // eachText makes a mask from a function on one line of text, whether it is bare in a view, after "| " in a multi-line string, or quoted.
 func eachText(f func(text string) string) func([]string) []string {
+	return eachLine(func(line string) string {
+		before, text, after := unwrap(line)
+		return before + f(text) + after
+	})
+}
+
+// eachLine makes a mask from a function on one line as it is.
+func eachLine(f func(line string) string) func([]string) []string {
 	return func(lines []string) []string {
 		for i, line := range lines {
-			before, text, after := unwrap(line)
-			lines[i] = before + f(text) + after
+			lines[i] = f(line)
 		}
 		return lines
 	}
 }
+
+// hideValues splits text at sep, and replaces what follows prefix in each word with placeholder, if varies says so.
+func hideValues(text, sep, prefix, placeholder string, varies func(value string) bool) string {
+	words := strings.Split(text, sep)
+	for i, word := range words {
+		if value, ok := strings.CutPrefix(word, prefix); ok && varies(value) {
+			words[i] = prefix + placeholder
+		}
+	}
+	return strings.Join(words, sep)
+}
+
+func anyValue(string) bool { return true }
+
+// isOffset reports whether s is a replication offset that varies. An offset of 0 means that there is no replication.
+func isOffset(s string) bool { return isNumber(s) && s != "0" }
 
 // unwrap splits a line into its text and what the text form put around it.
 func unwrap(line string) (before, text, after string) {
@@ -122,21 +145,7 @@ func unwrap(line string) (before, text, after string) {
 }
 
 // isNumber reports whether s is a run of decimal digits.
-func isNumber(s string) bool {
-	for i := range len(s) {
-		if s[i] < '0' || s[i] > '9' {
-			return false
-		}
-	}
-	return s != ""
-}
+func isNumber(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
 
 // isHexID reports whether s is 40 lower-case hex digits: an id that was not folded to a name.
-func isHexID(s string) bool {
-	for i := range len(s) {
-		if (s[i] < '0' || s[i] > '9') && (s[i] < 'a' || s[i] > 'f') {
-			return false
-		}
-	}
-	return len(s) == 40
-}
+func isHexID(s string) bool { return len(s) == 40 && strings.Trim(s, "0123456789abcdef") == "" }

@@ -36,6 +36,6 @@ func taskNumber(key, reason string) Mask {
 		Before: "*1\n  *2\n    \"" + key + "\"\n    :1795458148913",
 		After:  "*1\n  *2\n    \"" + key + "\"\n    " + placeholder,
 		Leaves: "*1\n  *2\n    \"" + key + "\"\n    :-1",
-		apply:  memberNumber(key, placeholder),
+		apply:  eachMember(key, placeholder, isInteger),
 	}
 }

@@ -30,7 +30,7 @@ var nodesMasks = []Mask{
 		Before: "$p.id $p.addr@$p.cport master - 1795458150119 0 1 connected 8192-16383",
 		After:  "$p.id $p.addr@$p.cport master - <ms> 0 1 connected 8192-16383",
 		Leaves: "vars currentEpoch 1795458150119 lastVoteEpoch 0",
-		apply:  nodeColumn(colPingSent, stamp),
+		apply:  hideTime(colPingSent),
 	},
 	{
 		Name: "nodes-pong-received", Field: "the time of the last pong, column 6",
@@ -39,7 +39,7 @@ var nodesMasks = []Mask{
 		Before: "$p.id $p.addr@$p.cport master - 0 1795458150119 1 connected 8192-16383",
 		After:  "$p.id $p.addr@$p.cport master - 0 <ms> 1 connected 8192-16383",
 		Leaves: "vars currentEpoch 1795458150119 lastVoteEpoch 0",
-		apply:  nodeColumn(colPongReceived, stamp),
+		apply:  hideTime(colPongReceived),
 	},
 	{
 		Name: "nodes-handshake-id", Field: "the id of a node in handshake",
@@ -66,7 +66,7 @@ var nodesOrder = Mask{
 	After: "$a.id $a.addr@$a.cport myself,master - 0 0 0 connected 0-5\n$b.id $b.addr@$b.cport slave $a.id 0 0 0 connected\n" +
 		"$p.id $p.addr@$p.cport master - 0 0 1 connected",
 	Leaves: "vars currentEpoch 5 lastVoteEpoch 0\n$a.id comes last here, and is no node's line",
-	apply:  sortNodeLines,
+	apply:  sortRuns(nodeLineKey),
 }
 
 // nodesShardID runs after nodesOrder: it numbers shards in the order of the lines.
@@ -100,16 +100,9 @@ var nodesShardID = Mask{
 	},
 }
 
-// stamp hides a timestamp, including 0.
-func stamp(value string) string {
-	if isNumber(value) {
-		return "<ms>"
-	}
-	return value
-}
-
-func nodeColumn(n int, f func(string) string) func([]string) []string {
-	return eachNodeLine(func(col []string) { col[n] = f(col[n]) })
+// hideTime hides the timestamp in a column, even if it is 0. nodeColumns has checked that it is one.
+func hideTime(column int) func([]string) []string {
+	return eachNodeLine(func(col []string) { col[column] = "<ms>" })
 }
 
 // eachNodeLine gives the columns of every node's line to f, which may change them.
@@ -138,27 +131,7 @@ func nodeColumns(text string) (col []string, ok bool) {
 	return col, isNumber(col[colEpoch])
 }
 
-// sortNodeLines sorts each unbroken run of nodes' lines: myself first, then by text.
-func sortNodeLines(lines []string) []string {
-	for i := 0; i < len(lines); i++ {
-		var keys []string
-		from := i
-		for ; i < len(lines); i++ {
-			key, ok := nodeLineKey(lines[i])
-			if !ok {
-				break
-			}
-			keys = append(keys, key+"\x00"+lines[i])
-		}
-		slices.Sort(keys)
-		for k, key := range keys {
-			_, lines[from+k], _ = strings.Cut(key, "\x00")
-		}
-	}
-	return lines
-}
-
-// nodeLineKey is what a node's line is sorted by; ok is false for any other line.
+// nodeLineKey sorts myself first, then by text; ok is false for any other line.
 func nodeLineKey(line string) (key string, ok bool) {
 	_, text, _ := unwrap(line)
 	col, ok := nodeColumns(text)

@@ -101,12 +101,8 @@ func hashOrder(name, kind, what string) Mask {
 
 // pairOrder is hashOrder for replies of keys and values.
 func pairOrder(name, kind, what string) Mask {
-	return Mask{
-		Name: name, Field: "the order of " + kind,
-		Reason: what + " are listed in the order of a hash table with a random seed.",
-		Kinds:  []string{kind},
-		Before: "%2\n  \"b\"\n  \"1\"\n  \"a\"\n  \"2\"", After: "%2\n  \"a\"\n  \"2\"\n  \"b\"\n  \"1\"",
-		Leaves: "%1\n  \"b\"\n  *2\n    \"z\"\n    \"y\"",
-		apply:  eachTree(func(reply *block) { sortPairs(reply) }),
-	}
+	m := hashOrder(name, kind, what)
+	m.Before, m.After = "%2\n  \"b\"\n  \"1\"\n  \"a\"\n  \"2\"", "%2\n  \"a\"\n  \"2\"\n  \"b\"\n  \"1\""
+	m.Leaves, m.apply = "%1\n  \"b\"\n  *2\n    \"z\"\n    \"y\"", eachTree(sortPairs)
+	return m
 }

@@ -12,7 +12,7 @@ var packetMasks = []Mask{
 		Before: "  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=1795458150 pong=0",
 		After:  "  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=<s> pong=0",
 		Leaves: "  currentEpoch=1795458150 configEpoch=1 offset=0",
-		apply:  packetWord("gossip", "ping", "<s>"),
+		apply:  packetWord("gossip", "ping", "<s>", isNumber),
 	},
 	{
 		Name: "packet-gossip-pong", Field: "the pong time of a gossip entry",
@@ -21,7 +21,7 @@ var packetMasks = []Mask{
 		Before: "  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=0 pong=1795458150",
 		After:  "  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=0 pong=<s>",
 		Leaves: "  currentEpoch=1795458150 configEpoch=1 offset=0",
-		apply:  packetWord("gossip", "pong", "<s>"),
+		apply:  packetWord("gossip", "pong", "<s>", isNumber),
 	},
 	{
 		Name: "packet-forgotten-ttl", Field: "the time to live of a FORGOTTEN_NODE extension",
@@ -30,7 +30,7 @@ var packetMasks = []Mask{
 		Before: "  ext forgotten $b.id ttl=59",
 		After:  "  ext forgotten $b.id ttl=<s>",
 		Leaves: `  ext hostname "ttl=59"`,
-		apply:  packetWord("ext forgotten", "ttl", "<s>"),
+		apply:  packetWord("ext forgotten", "ttl", "<s>", isNumber),
 	},
 	{
 		Name: "packet-shard-id", Field: "the id in a SHARDID extension",
@@ -57,7 +57,7 @@ var packetMasks = []Mask{
 		Before: "  currentEpoch=1 configEpoch=1 offset=140",
 		After:  "  currentEpoch=1 configEpoch=1 offset=<offset>",
 		Leaves: "  currentEpoch=1 configEpoch=1 offset=0",
-		apply:  packetWord("currentEpoch=", "offset", "<offset>"),
+		apply:  packetWord("currentEpoch=", "offset", "<offset>", isOffset),
 	},
 }
 
@@ -71,37 +71,25 @@ var packetGossipOrder = Mask{
 	After: "  gossip $b.id addr=$b.addr@$b.cport pport=0 flags=master ping=0 pong=0\n" +
 		"  gossip $c.id addr=$c.addr@$c.cport pport=0 flags=master ping=0 pong=0",
 	Leaves: "  ext nodename \"b\"\n  ext hostname \"a\"",
-	apply:  sortRuns("  gossip "),
+	apply:  sortRuns(func(line string) (string, bool) { return line, strings.HasPrefix(line, "  gossip ") }),
 }
 
-// packetWord hides the number in key=N on lines that begin with start. It keeps an offset of 0, which means that there is no replication.
-func packetWord(start, key, placeholder string) func([]string) []string {
-	return func(lines []string) []string {
-		for i, line := range lines {
-			if !strings.HasPrefix(line, "  "+start) {
-				continue
-			}
-			words := strings.Split(line, " ")
-			for j, word := range words {
-				value, ok := strings.CutPrefix(word, key+"=")
-				if ok && isNumber(value) && (key != "offset" || value != "0") {
-					words[j] = key + "=" + placeholder
-				}
-			}
-			lines[i] = strings.Join(words, " ")
+// packetWord hides the value of key=value, if varies says so, on the lines that begin with start.
+func packetWord(start, key, placeholder string, varies func(string) bool) func([]string) []string {
+	return eachLine(func(line string) string {
+		if !strings.HasPrefix(line, "  "+start) {
+			return line
 		}
-		return lines
-	}
+		return hideValues(line, " ", key+"=", placeholder, varies)
+	})
 }
 
 // packetID hides the 40 hex digits that follow start.
 func packetID(start, placeholder string) func([]string) []string {
-	return func(lines []string) []string {
-		for i, line := range lines {
-			if id, ok := strings.CutPrefix(line, start); ok && isHexID(id) {
-				lines[i] = start + placeholder
-			}
+	return eachLine(func(line string) string {
+		if id, ok := strings.CutPrefix(line, start); ok && isHexID(id) {
+			return start + placeholder
 		}
-		return lines
-	}
+		return line
+	})
 }

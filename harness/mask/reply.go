@@ -15,7 +15,7 @@ var replyMasks = []Mask{
 		Before: "*1\n  %2\n    \"node\"\n    \"$b.id\"\n    \"create-time\"\n    :1795458148913",
 		After:  "*1\n  %2\n    \"node\"\n    \"$b.id\"\n    \"create-time\"\n    :<ms>",
 		Leaves: "*1\n  %1\n    \"node\"\n    \"1795458148913\"",
-		apply:  memberNumber("create-time", ":<ms>"),
+		apply:  eachMember("create-time", ":<ms>", isInteger),
 	},
 	{
 		Name: "links-send-buffer-allocated", Field: "send-buffer-allocated of a link",
@@ -24,7 +24,7 @@ var replyMasks = []Mask{
 		Before: "*1\n  %1\n    \"send-buffer-allocated\"\n    :4512",
 		After:  "*1\n  %1\n    \"send-buffer-allocated\"\n    :<bytes>",
 		Leaves: "*1\n  %1\n    \"events\"\n    \"r\"",
-		apply:  memberNumber("send-buffer-allocated", ":<bytes>"),
+		apply:  eachMember("send-buffer-allocated", ":<bytes>", isInteger),
 	},
 	{
 		Name: "links-send-buffer-used", Field: "send-buffer-used of a link",
@@ -33,7 +33,7 @@ var replyMasks = []Mask{
 		Before: "*1\n  %1\n    \"send-buffer-used\"\n    :48",
 		After:  "*1\n  %1\n    \"send-buffer-used\"\n    :<bytes>",
 		Leaves: "*1\n  %1\n    \"direction\"\n    \"to\"",
-		apply:  memberNumber("send-buffer-used", ":<bytes>"),
+		apply:  eachMember("send-buffer-used", ":<bytes>", isInteger),
 	},
 	{
 		Name: "links-events", Field: "whether a link has a pending write",
@@ -42,13 +42,7 @@ var replyMasks = []Mask{
 		Before: "*1\n  %1\n    \"events\"\n    \"rw\"",
 		After:  "*1\n  %1\n    \"events\"\n    \"r\"",
 		Leaves: "*1\n  %1\n    \"events\"\n    \"w\"",
-		apply: eachTree(func(reply *block) {
-			reply.each(func(b *block) {
-				if v := b.member("events"); v != nil && v.head() == `"rw"` {
-					v.replace(`"r"`)
-				}
-			})
-		}),
+		apply:  eachMember("events", `"r"`, func(head string) bool { return head == `"rw"` }),
 	},
 	{
 		Name: "shards-replication-offset", Field: "replication-offset of a shard's node, unless it is 0",
@@ -57,7 +51,7 @@ var replyMasks = []Mask{
 		Before: "*1\n  %1\n    \"replication-offset\"\n    :140",
 		After:  "*1\n  %1\n    \"replication-offset\"\n    :<offset>",
 		Leaves: "*1\n  %1\n    \"replication-offset\"\n    :0",
-		apply:  memberNumber("replication-offset", ":<offset>"),
+		apply:  eachMember("replication-offset", ":<offset>", isPositive),
 	},
 	{
 		Name: "shards-id", Field: "the id of a shard, which Valkey reports",
@@ -90,7 +84,7 @@ var replyMasks = []Mask{
 		Before: "%2\n  \"proto\"\n  :3\n  \"id\"\n  :10825",
 		After:  "%2\n  \"proto\"\n  :3\n  \"id\"\n  :<id>",
 		Leaves: "%1\n  \"proto\"\n  :3",
-		apply:  memberNumber("id", ":<id>"),
+		apply:  eachMember("id", ":<id>", isInteger),
 	},
 	scalarMask("client-id-reply", "CLIENT ID", "the connection's id",
 		"Ids count all connections since startup, including the harness's own.", ":10825", ":<id>", "-ERR no"),
@@ -118,21 +112,10 @@ var replyMasks = []Mask{
 	debugObjectMask("idle", "lru_seconds_idle:75", "lru_seconds_idle:<s>", ofTime),
 }
 
-// memberNumber hides the integer under a key, anywhere in a reply. It keeps a replication offset of 0; see packetWord.
-func memberNumber(key, placeholder string) func([]string) []string {
-	return eachTree(func(reply *block) {
-		reply.each(func(b *block) {
-			v := b.member(key)
-			if v == nil || !isInteger(v.head()) || (key == "replication-offset" && v.head() == ":0") {
-				return
-			}
-			v.replace(placeholder)
-		})
-	})
-}
-
 // isInteger reports whether head is an integer that is not negative.
 func isInteger(head string) bool { return strings.HasPrefix(head, ":") && isNumber(head[1:]) }
+
+func isPositive(head string) bool { return isInteger(head) && head != ":0" }
 
 // maskRoleOffsets handles the master's and the replica's reply of replication.c:roleCommand.
 func maskRoleOffsets(reply *block) {
@@ -141,7 +124,7 @@ func maskRoleOffsets(reply *block) {
 	}
 	hide := func(b *block) {
 		switch value := strings.Trim(b.head(), `:"`); {
-		case !isNumber(value) || value == "0":
+		case !isOffset(value):
 		case b.head()[0] == ':':
 			b.replace(":<offset>")
 		default:
@@ -175,14 +158,12 @@ func scalarMask(name, kind, field, reason, before, after, leaves string) Mask {
 	return Mask{
 		Name: name, Field: field + " in " + kind, Reason: reason, Kinds: []string{kind},
 		Before: before, After: after, Leaves: leaves,
-		apply: func(lines []string) []string {
-			for i, line := range lines {
-				if alike(line) {
-					lines[i] = after
-				}
+		apply: eachLine(func(line string) string {
+			if alike(line) {
+				return after
 			}
-			return lines
-		},
+			return line
+		}),
 	}
 }
 
@@ -193,17 +174,6 @@ func debugObjectMask(name, word, hidden, reason string) Mask {
 		Name: "debug-object-" + name, Field: "DEBUG OBJECT's " + key, Reason: reason, Kinds: []string{"DEBUG OBJECT"},
 		Before: "+Value " + word + " refcount:1 encoding:embstr", After: "+Value " + hidden + " refcount:1 encoding:embstr",
 		Leaves: "-ERR no such key",
-		apply: func(lines []string) []string {
-			for i, line := range lines {
-				words := strings.Split(line, " ")
-				for j, w := range words {
-					if strings.HasPrefix(w, key+":") {
-						words[j] = hidden
-					}
-				}
-				lines[i] = strings.Join(words, " ")
-			}
-			return lines
-		},
+		apply:  eachLine(func(line string) string { return hideValues(line, " ", key+":", hidden[len(key)+1:], anyValue) }),
 	}
 }

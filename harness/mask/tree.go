@@ -1,6 +1,7 @@
 package mask
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -91,15 +92,9 @@ func sortPairs(b *block) {
 	if len(b.children)%2 != 0 {
 		return
 	}
-	type pair struct{ key, value *block }
-	var pairs []pair
-	for i := 0; i < len(b.children); i += 2 {
-		pairs = append(pairs, pair{b.children[i], b.children[i+1]})
-	}
-	slices.SortStableFunc(pairs, func(x, y pair) int { return strings.Compare(x.key.key(), y.key.key()) })
-	for i, p := range pairs {
-		b.children[2*i], b.children[2*i+1] = p.key, p.value
-	}
+	pairs := slices.Collect(slices.Chunk(b.children, 2))
+	slices.SortStableFunc(pairs, func(x, y []*block) int { return strings.Compare(x[0].key(), y[0].key()) })
+	b.children = slices.Concat(pairs...)
 }
 
 // member returns the value under a key of a map or of a flat array of pairs.
@@ -126,16 +121,31 @@ func (b *block) each(f func(*block)) {
 	}
 }
 
-// sortRuns sorts each unbroken run of lines that begin with start.
-func sortRuns(start string) func([]string) []string {
+// sortRuns sorts each unbroken run of lines that have a key: by that key, then by their text.
+func sortRuns(key func(line string) (string, bool)) func([]string) []string {
 	return func(lines []string) []string {
 		for i := 0; i < len(lines); i++ {
-			from := i
-			for i < len(lines) && strings.HasPrefix(lines[i], start) {
-				i++
+			from, keys := i, map[string]string{}
+			for ; i < len(lines); i++ {
+				k, ok := key(lines[i])
+				if !ok {
+					break
+				}
+				keys[lines[i]] = k
 			}
-			slices.Sort(lines[from:i])
+			slices.SortFunc(lines[from:i], func(a, b string) int { return cmp.Or(cmp.Compare(keys[a], keys[b]), cmp.Compare(a, b)) })
 		}
 		return lines
 	}
+}
+
+// eachMember makes a mask that replaces the value under a key, anywhere in a reply, if varies says so of its line.
+func eachMember(key, placeholder string, varies func(head string) bool) func([]string) []string {
+	return eachTree(func(reply *block) {
+		reply.each(func(b *block) {
+			if v := b.member(key); v != nil && varies(v.head()) {
+				v.replace(placeholder)
+			}
+		})
+	})
 }
