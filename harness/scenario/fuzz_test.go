@@ -15,32 +15,23 @@ func FuzzScenario(f *testing.F) {
 		f.Add(seed, []byte(head))
 	}
 	f.Fuzz(func(t *testing.T, seed uint64, src []byte) {
-		c := Generate(rand.New(rand.NewPCG(seed, seed)))
-		text := Format(c)
-		back, err := Parse("generated.case", text)
-		if err != nil {
-			t.Fatalf("seed %d: %v\n%s", seed, err, text)
-		}
-		if d := sameCase(c, back); d != "" {
-			t.Fatalf("seed %d: parse(format(c)) differs:\n%s\n%s", seed, d, text)
-		}
-
-		c, err = Parse("fuzzed.case", src)
-		if err != nil {
-			return
-		}
-		text = Format(c)
-		back, err = Parse("fuzzed.case", text)
-		if err != nil {
-			t.Fatalf("canonical form does not parse: %v\n%s", err, text)
-		}
-		if d := sameCase(c, back); d != "" {
-			t.Fatalf("canonical form is another case:\n%s\n%s", d, text)
-		}
-		if again := Format(back); string(again) != string(text) {
-			t.Fatalf("format is not idempotent:\n%s", cmp.Diff(string(text), string(again)))
+		roundTrip(t, Generate(rand.New(rand.NewPCG(seed, seed))))
+		if c, err := Parse("fuzzed.case", src); err == nil {
+			roundTrip(t, c)
 		}
 	})
+}
+
+func roundTrip(t *testing.T, c *Case) {
+	t.Helper()
+	text := string(Format(c))
+	back := mustParse(t, text)
+	if d := sameCase(c, back); d != "" {
+		t.Fatalf("the canonical form is another case:\n%s\n%s", d, text)
+	}
+	if d := cmp.Diff(text, string(Format(back))); d != "" {
+		t.Fatalf("format is not idempotent:\n%s", d)
+	}
 }
 
 func BenchmarkParse(b *testing.B) {

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,43 +25,58 @@ var headerKeys = []headerKey{
 	{"anchors", setAnchors, func(h *Header) string { return strings.Join(h.Anchors, " ") }},
 	{"class", setClass, func(h *Header) string { return string(h.Class) }},
 	{"reason", setReason, func(h *Header) string { return h.Reason }},
-	{
-		"source",
-		func(_ *parser, h *Header, v string, _ int) { h.Source = v },
-		func(h *Header) string { return h.Source },
-	},
-	{"needs", setNeeds, func(h *Header) string { return strings.Join(h.Needs, " ") }},
-	{"rules", setRules, func(h *Header) string { return strings.Join(h.Rules, " ") }},
+	textKey("source", func(h *Header) *string { return &h.Source }),
+	listKey("need", func(h *Header) *[]string { return &h.Needs }),
+	listKey("rule", func(h *Header) *[]string { return &h.Rules }),
 	{"mixes", setMixes, func(h *Header) string { return formatMixes(h.Mixes) }},
-	{
-		"omit",
-		func(_ *parser, h *Header, v string, _ int) { h.Omit = v },
-		func(h *Header) string { return h.Omit },
-	},
-	{"probe", setProbe, func(h *Header) string {
-		if h.ProbeAtEnd {
-			return "end"
-		}
-		return ""
-	}},
-	{"compare", setCompare, func(h *Header) string {
-		if h.TargetOnly {
-			return "none"
-		}
-		return ""
-	}},
+	textKey("omit", func(h *Header) *string { return &h.Omit }),
+	flagKey("probe", "end", func(h *Header) *bool { return &h.ProbeAtEnd }),
+	flagKey("compare", "none", func(h *Header) *bool { return &h.TargetOnly }),
 	{"redis-bug", setRedisBug, func(h *Header) string { return h.RedisBug.String() }},
-	{
-		"recorded",
-		func(_ *parser, h *Header, v string, _ int) { h.Recorded = v },
-		func(h *Header) string { return h.Recorded },
-	},
+	textKey("recorded", func(h *Header) *string { return &h.Recorded }),
 	{"deadline", setDeadline, func(h *Header) string {
 		if h.Deadline == 0 {
 			return ""
 		}
 		return formatDuration(h.Deadline)
 	}},
+}
+
+// textKey is a key whose value is free text.
+func textKey(name string, field func(*Header) *string) headerKey {
+	return headerKey{name, func(_ *parser, h *Header, v string, _ int) { *field(h) = v }, func(h *Header) string { return *field(h) }}
+}
+
+// flagKey is a key that has only one value.
+func flagKey(name, value string, field func(*Header) *bool) headerKey {
+	set := func(p *parser, h *Header, v string, col int) {
+		if *field(h) = v == value; v != value {
+			p.fail(col, "write "+name+": "+value+", or leave the key out", "bad %s %q", name, v)
+		}
+	}
+	return headerKey{name, set, func(h *Header) string {
+		if *field(h) {
+			return value
+		}
+		return ""
+	}}
+}
+
+// listKey is a key that lists condition-like names, each once. The key is the plural of what.
+func listKey(what string, field func(*Header) *[]string) headerKey {
+	set := func(p *parser, h *Header, v string, col int) {
+		for n := range strings.FieldsSeq(v) {
+			switch {
+			case !isCondName(n):
+				p.fail(col, "", "bad %s %q", what, n)
+			case slices.Contains(*field(h), n):
+				p.fail(col, "", "%s %s is listed twice", what, n)
+			default:
+				*field(h) = append(*field(h), n)
+			}
+		}
+	}
+	return headerKey{what + "s", set, func(h *Header) string { return strings.Join(*field(h), " ") }}
 }
 
 // HeaderKeys returns the keys of a header in canonical order.
@@ -90,10 +106,7 @@ func (p *parser) header() {
 		i := slices.IndexFunc(headerKeys, func(k headerKey) bool { return k.name == key })
 		switch {
 		case i < 0:
-			hint := suggest.DidYouMean(key, HeaderKeys())
-			if hint == "" {
-				hint = "keys: " + strings.Join(HeaderKeys(), " ")
-			}
+			hint := cmp.Or(suggest.DidYouMean(key, HeaderKeys()), "keys: "+strings.Join(HeaderKeys(), " "))
 			p.fail(1, hint, "unknown header key %q", key)
 		case seen[key] > 0:
 			p.fail(1, "", "header key %q is already set on line %d", key, seen[key])
@@ -186,42 +199,6 @@ func setClass(p *parser, h *Header, v string, col int) {
 
 // setReason does not validate; checkContract does, because it knows the scenario.
 func setReason(p *parser, h *Header, v string, col int) { h.Reason, p.reasonCol = v, col }
-
-func setNeeds(p *parser, h *Header, v string, col int) {
-	h.Needs = p.nameList(v, col, "need")
-}
-
-func setRules(p *parser, h *Header, v string, col int) {
-	h.Rules = p.nameList(v, col, "rule")
-}
-
-// nameList splits a list of condition-like names and rejects duplicates.
-func (p *parser) nameList(v string, col int, what string) []string {
-	var out []string
-	for n := range strings.FieldsSeq(v) {
-		switch {
-		case !isCondName(n):
-			p.fail(col, "", "bad %s %q", what, n)
-		case slices.Contains(out, n):
-			p.fail(col, "", "%s %s is listed twice", what, n)
-		default:
-			out = append(out, n)
-		}
-	}
-	return out
-}
-
-func setProbe(p *parser, h *Header, v string, col int) {
-	if h.ProbeAtEnd = v == "end"; !h.ProbeAtEnd {
-		p.fail(col, "write probe: end, or leave the key out", "bad probe %q", v)
-	}
-}
-
-func setCompare(p *parser, h *Header, v string, col int) {
-	if h.TargetOnly = v == "none"; !h.TargetOnly {
-		p.fail(col, "write compare: none, or leave the key out", "bad compare %q", v)
-	}
-}
 
 // RedisBug names an entry of fixtures/oracle_quirks.txt.
 type RedisBug struct {

@@ -19,10 +19,7 @@ func TestHeaderIsOptional(t *testing.T) {
 		{"recorded: redis 7.0.1\nsource: x\n\n", key + "source: x\n\n", "", contract.ReasonGeneral},
 		{"scenario: FR-P2C-007-E003\n\n", "scenario: FR-P2C-007-E003\n" + key + "\n", "", "cluster.redirect_reply_contract_violation"},
 	} {
-		c, err := Parse("x.case", []byte(tc.before+steps))
-		if err != nil {
-			t.Fatalf("%q: %v", tc.before, err)
-		}
+		c := mustParse(t, tc.before+steps)
 		again, err := c.Reparse()
 		if err != nil || c.Reason() != tc.reason || c.Sections[0].Title != tc.title || again.Sections[0].Title != tc.title {
 			t.Errorf("%q: reason %s, title %q, formatted:\n%s%v", tc.before, c.Reason(), c.Sections[0].Title, Format(c), err)
@@ -48,10 +45,7 @@ func TestHashAsArgument(t *testing.T) {
 		"SET color #fff":               {"SET color", true},
 	} {
 		src := []byte("node a\n----\n\na " + line + "\n----\n")
-		c, err := Parse("x.case", src)
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := mustParse(t, string(src))
 		if diff := cmp.Diff(Words(strings.Fields(want.words)...), c.Sections[0].Steps[1].Words); diff != "" {
 			t.Errorf("%s: %s", line, diff)
 		}

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -9,7 +10,7 @@ import (
 
 // splitWords is the lexer of a step's first line. Columns in errors count from
 // offset, the number of bytes that precede line in its file line.
-func splitWords(line string, offset int) (words []Word, comment string, err error) {
+func splitWords(line string, offset int) (words []Word, comment string, err *Error) {
 	i := 0
 	for {
 		for i < len(line) && isBlank(line[i]) {
@@ -51,39 +52,25 @@ func lexWord(s string) (w Word, n int, err *Error) {
 	}
 	i := 0
 	for i < len(s) && !isBlank(s[i]) {
-		switch s[i] {
-		case '"':
+		switch quote := s[i]; quote {
+		case '"', '\'':
 			open := i
-			for i++; ; {
-				if i >= len(s) {
-					return Word{}, 0, &Error{Col: open + 1, Msg: `unterminated "`}
+			for i++; i < len(s) && s[i] != quote; {
+				b, n := s[i], 1
+				if quote == '"' {
+					if n = ref(i); n > 0 {
+						i += n
+						continue
+					}
+					b, n = unescape(s[i:])
+				} else if strings.HasPrefix(s[i:], `\'`) {
+					b, n = quote, 2
 				}
-				if s[i] == '"' {
-					break
-				}
-				if n := ref(i); n > 0 {
-					i += n
-					continue
-				}
-				b, n := unescape(s[i:])
 				lit = append(lit, b)
 				i += n
 			}
-			i++
-		case '\'':
-			open := i
-			for i++; ; {
-				if i >= len(s) {
-					return Word{}, 0, &Error{Col: open + 1, Msg: "unterminated '"}
-				}
-				if s[i] == '\'' {
-					break
-				}
-				if strings.HasPrefix(s[i:], `\'`) {
-					i++
-				}
-				lit = append(lit, s[i])
-				i++
+			if i >= len(s) {
+				return Word{}, 0, &Error{Col: open + 1, Msg: "unterminated " + string(quote)}
 			}
 			i++
 		default:
@@ -109,43 +96,24 @@ func lexWord(s string) (w Word, n int, err *Error) {
 	return w, i, nil
 }
 
+// In "...", a backslash and one of escapeLetters stands for the byte at the same index of escapedBytes.
+const escapeLetters, escapedBytes = "nrtab", "\n\r\t\a\b"
+
 // unescape reads one byte of a "..." word, which may be an escape sequence. A trailing backslash is literal; the caller then reports the
 // missing quote.
 func unescape(s string) (b byte, n int) {
 	if s[0] != '\\' || len(s) == 1 {
 		return s[0], 1
 	}
-	switch s[1] {
-	case 'n':
-		return '\n', 2
-	case 'r':
-		return '\r', 2
-	case 't':
-		return '\t', 2
-	case 'a':
-		return '\a', 2
-	case 'b':
-		return '\b', 2
-	case 'x':
-		if len(s) >= 4 {
-			if hi, lo := unhex(s[2]), unhex(s[3]); hi >= 0 && lo >= 0 {
-				return byte(hi<<4 | lo), 4
-			}
+	if i := strings.IndexByte(escapeLetters, s[1]); i >= 0 {
+		return escapedBytes[i], 2
+	}
+	if s[1] == 'x' && len(s) >= 4 {
+		if b, err := strconv.ParseUint(s[2:4], 16, 8); err == nil {
+			return byte(b), 4
 		}
 	}
 	return s[1], 2
-}
-
-func unhex(c byte) int {
-	switch {
-	case '0' <= c && c <= '9':
-		return int(c - '0')
-	case 'a' <= c && c <= 'f':
-		return int(c-'a') + 10
-	case 'A' <= c && c <= 'F':
-		return int(c-'A') + 10
-	}
-	return -1
 }
 
 // parseRef reads $name.field or ${name.field} at the start of s. n is zero when
@@ -225,13 +193,9 @@ func appendWord(b []byte, w Word) []byte {
 	case isBare(parts):
 		return appendParts(b, parts, false)
 	case isRaw(parts):
-		b = append(b, '\'')
-		b = append(b, parts[0].Lit...)
-		return append(b, '\'')
+		return append(b, "'"+parts[0].Lit+"'"...)
 	default:
-		b = append(b, '"')
-		b = appendParts(b, parts, true)
-		return append(b, '"')
+		return append(appendParts(append(b, '"'), parts, true), '"')
 	}
 }
 
@@ -289,14 +253,7 @@ func hasRef(s string) bool {
 }
 
 func isPrintable(s string) bool {
-	for i := 0; i < len(s); {
-		r, n := utf8.DecodeRuneInString(s[i:])
-		if r == utf8.RuneError && n <= 1 || !unicode.IsPrint(r) {
-			return false
-		}
-		i += n
-	}
-	return true
+	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
 func appendParts(b []byte, parts []Part, quoted bool) []byte {
@@ -330,16 +287,8 @@ func appendEscaped(b []byte, s string) []byte {
 				b = append(b, '\\')
 			}
 			b = append(b, '$')
-		case r == '\n':
-			b = append(b, `\n`...)
-		case r == '\r':
-			b = append(b, `\r`...)
-		case r == '\t':
-			b = append(b, `\t`...)
-		case r == '\a':
-			b = append(b, `\a`...)
-		case r == '\b':
-			b = append(b, `\b`...)
+		case strings.ContainsRune(escapedBytes, r):
+			b = append(b, '\\', escapeLetters[strings.IndexRune(escapedBytes, r)])
 		case r == utf8.RuneError && n <= 1 || !unicode.IsPrint(r):
 			for _, c := range []byte(s[i : i+n]) {
 				b = fmt.Appendf(b, `\x%02x`, c)

@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -174,12 +173,7 @@ func (p *parser) sections() {
 }
 
 func (p *parser) titleLine(title string) int {
-	for i, l := range p.lines {
-		if strings.HasPrefix(l, "#") && commentText(l) == title {
-			return i + 1
-		}
-	}
-	return 0
+	return 1 + slices.IndexFunc(p.lines, func(l string) bool { return strings.HasPrefix(l, "#") && commentText(l) == title })
 }
 
 func (p *parser) title() {
@@ -262,11 +256,7 @@ func (p *parser) firstLine(s *Step) {
 	s.Actor = line[i:end]
 	words, comment, err := splitWords(line[end:], end)
 	if err != nil {
-		var e *Error
-		if !errors.As(err, &e) {
-			panic(err) // splitWords returns nothing else
-		}
-		p.fail(e.Col, "", "%s", e.Msg)
+		p.fail(err.Col, "", "%s", err.Msg)
 		return
 	}
 	s.Words, s.Comment = words, comment

@@ -28,10 +28,7 @@ var idPattern = regexp.MustCompile(`^(?i:` + contract.Packet + `-)?([abeuABEU][0
 //
 // A pattern that matches nothing is an error that suggests similar names.
 func Select(cases []*Case, patterns []string) ([]*Case, error) {
-	var all []string
-	for _, p := range patterns {
-		all = append(all, strings.Fields(p)...)
-	}
+	all := strings.Fields(strings.Join(patterns, " "))
 	if len(all) == 0 {
 		return slices.Clone(cases), nil
 	}
@@ -134,30 +131,25 @@ func globRegexp(glob string) (*regexp.Regexp, error) {
 // missing explains that a pattern matches nothing, and suggests similar names.
 func missing(pattern string, cases []*Case) string {
 	var names []string
-	seen := map[string]bool{}
-	add := func(n string) {
-		if n != "" && !seen[n] {
-			seen[n] = true
-			names = append(names, n)
+	add := func(more ...string) {
+		for _, n := range more {
+			if n != "" && !slices.Contains(names, n) {
+				names = append(names, n)
+			}
 		}
 	}
 	isID := idPattern.MatchString(pattern)
 	for _, c := range cases {
 		if isID {
-			add(contract.Short(c.Header.Scenario))
-			add(c.Header.Contract)
-			for _, a := range c.Header.Anchors {
-				add(a)
-			}
-			continue
+			add(contract.Short(c.Header.Scenario), c.Header.Contract)
+			add(c.Header.Anchors...)
+		} else {
+			add(c.Name(), path.Base(c.Name()), path.Dir(c.Name())+"/*")
 		}
-		add(c.Name())
-		add(path.Base(c.Name()))
-		add(path.Dir(c.Name()) + "/*")
 	}
 	got := pattern
 	if isID {
-		got = strings.ToUpper(contract.Short(strings.ToUpper(pattern)))
+		got = contract.Short(strings.ToUpper(pattern))
 	}
 	msg := fmt.Sprintf("%q matches no case", pattern)
 	if near := suggest.Nearest(strings.TrimSuffix(got, Ext), names, 3); len(near) > 0 {

@@ -18,16 +18,20 @@ func Rewrite(path string, src []byte, expect map[int][]string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	steps := c.StepList()
+	for line := range expect {
+		if !slices.ContainsFunc(steps, func(s *Step) bool { return s.Line == line }) {
+			return nil, &Error{Path: path, Line: line, Msg: "no step starts on this line"}
+		}
+	}
 	lines, form := linesOf(src)
 	var out []string
 	next := 0 // index of the first line not yet copied
-	done := 0
-	for _, s := range c.Steps() {
+	for _, s := range steps {
 		block, ok := expect[s.Line]
 		if !ok {
 			continue
 		}
-		done++
 		for _, l := range block {
 			if trimmed := strings.TrimRight(l, " \t"); trimmed == "" || trimmed == separator || trimmed != l ||
 				strings.ContainsAny(l, "\r\n") {
@@ -37,13 +41,6 @@ func Rewrite(path string, src []byte, expect map[int][]string) ([]byte, error) {
 		start := s.Line + len(s.Input) + 1 // after first line, input lines and separator
 		out = append(append(out, lines[next:start]...), block...)
 		next = start + len(s.Expect)
-	}
-	if done != len(expect) {
-		for line := range expect {
-			if !hasStep(c, line) {
-				return nil, &Error{Path: path, Line: line, Msg: "no step starts on this line"}
-			}
-		}
 	}
 	out = append(out, lines[next:]...)
 	return form.Encode([]byte(strings.Join(out, "\n") + "\n")), nil
@@ -90,8 +87,4 @@ func linesOf(src []byte) ([]string, textfile.Form) {
 		panic(err)
 	}
 	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n"), form
-}
-
-func hasStep(c *Case, line int) bool {
-	return slices.ContainsFunc(c.StepList(), func(s *Step) bool { return s.Line == line })
 }

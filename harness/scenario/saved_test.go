@@ -53,10 +53,7 @@ func TestSavedForms(t *testing.T) {
 // Recording a case again keeps its encoding and line endings.
 func TestRewriteKeepsTheForm(t *testing.T) {
 	src := example(t)
-	c, err := Parse(examplePath, src)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := mustParse(t, string(src))
 	last := c.Sections[len(c.Sections)-1]
 	answers := map[int][]string{last.Steps[len(last.Steps)-1].Line: {"+OTHER"}}
 	want, err := Rewrite(examplePath, src, answers)

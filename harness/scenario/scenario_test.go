@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -65,25 +66,18 @@ func TestExample(t *testing.T) {
 	if len(c.Sections) != 5 || len(c.Comments) != 6 {
 		t.Errorf("%d sections, %d comment lines", len(c.Sections), len(c.Comments))
 	}
-	var meet, get *Step
-	n := 0
+	steps := c.StepList()
+	if len(steps) != 23 {
+		t.Errorf("%d steps", len(steps))
+	}
+	find := func(text string) *Step {
+		return steps[slices.IndexFunc(steps, func(s *Step) bool { return s.Text() == text })]
+	}
+	meet, get := find("a CLUSTER MEET $p.ip $p.port $p.cport"), find("a GET foo")
 	for title, s := range c.Steps() {
-		n++
-		if s.Text() == "a CLUSTER MEET $p.ip $p.port $p.cport" {
-			meet = s
+		if s == get && title != "MOVED names the owner that the bus announced" {
+			t.Errorf("title %q", title)
 		}
-		if s.Text() == "a GET foo" {
-			get = s
-			if title != "MOVED names the owner that the bus announced" {
-				t.Errorf("title %q", title)
-			}
-		}
-	}
-	if n != 23 {
-		t.Errorf("%d steps", n)
-	}
-	if meet == nil || get == nil {
-		t.Fatal("steps not found")
 	}
 	if want := (Word{Parts: []Part{{Ref: Ref{"p", "ip"}}}}); !cmp.Equal(meet.Words[2], want) {
 		t.Errorf("third word %+v", meet.Words[2])
@@ -364,15 +358,8 @@ func TestLoadAndSelect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	names := func(list []*Case) string {
-		var out []string
-		for _, c := range list {
-			out = append(out, c.Name())
-		}
-		return strings.Join(out, " ")
-	}
 	const all = "bus/ping redirect/deep/ask redirect/moved slots/slots_shards"
-	if got := names(cases); got != all {
+	if got := caseNames(cases); got != all {
 		t.Fatalf("loaded %s", got)
 	}
 	for pattern, want := range map[string]string{
@@ -400,12 +387,12 @@ func TestLoadAndSelect(t *testing.T) {
 		got, err := Select(cases, []string{pattern})
 		if want == "" {
 			if err == nil {
-				t.Errorf("%q matched %s", pattern, names(got))
+				t.Errorf("%q matched %s", pattern, caseNames(got))
 			}
 			continue
 		}
-		if err != nil || names(got) != want {
-			t.Errorf("%q selects %q (%v), want %q", pattern, names(got), err, want)
+		if err != nil || caseNames(got) != want {
+			t.Errorf("%q selects %q (%v), want %q", pattern, caseNames(got), err, want)
 		}
 	}
 	for pattern, want := range map[string]string{
@@ -433,8 +420,8 @@ func TestLoadAndSelect(t *testing.T) {
 		"E009":       "bus/ping redirect/unread", // its header is unreadable, so it might match
 		"slots/*":    "slots/shown slots/slots_shards",
 	} {
-		if got, err := Select(withBad, []string{pattern}); err != nil || names(got) != want {
-			t.Errorf("%q selects %q (%v) with those that have errors, want %q", pattern, names(got), err, want)
+		if got, err := Select(withBad, []string{pattern}); err != nil || caseNames(got) != want {
+			t.Errorf("%q selects %q (%v) with those that have errors, want %q", pattern, caseNames(got), err, want)
 		}
 	}
 	delete(fsys, "redirect/unread.case")

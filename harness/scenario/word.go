@@ -129,7 +129,11 @@ func (w Word) String() string { return string(appendWord(nil, w)) }
 //
 // Errors name the column: they have type *Error with Line zero.
 func ParseWords(line string) (words []Word, comment string, err error) {
-	return splitWords(line, 0)
+	words, comment, syntax := splitWords(line, 0)
+	if syntax != nil {
+		return nil, "", syntax
+	}
+	return words, comment, nil
 }
 
 // ExpandText replaces every $name.field and ${name.field} in a line of free
