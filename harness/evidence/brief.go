@@ -20,26 +20,19 @@ const maxBrief = 200
 // brief shortens a step to its first line, plus the query if the step polls.
 func brief(s *verdict.Step) Brief {
 	first, input, _ := strings.Cut(s.Text, "\n")
-	b := Brief{Line: s.Line, Text: cut(first)}
+	b := Brief{Line: s.Line, Text: safetext.Ellipsis(first, maxBrief)}
 	switch verb, _, _ := strings.Cut(first, " "); verb {
 	case "wait", "hold", "agree":
 		question, _, _ := strings.Cut(input, "\n")
-		b.Text += "\n" + cut(question)
+		b.Text += "\n" + safetext.Ellipsis(question, maxBrief)
 	}
 	for _, a := range []*verdict.Answer{s.Target, s.Oracle} {
 		if a != nil && len(a.Lines) > 0 {
-			b.Answer = cut(a.Lines[0])
+			b.Answer = safetext.Ellipsis(a.Lines[0], maxBrief)
 			break
 		}
 	}
 	return b
-}
-
-func cut(line string) string {
-	if r := []rune(safetext.Prefix(line, 5*maxBrief)); len(r) > maxBrief {
-		return string(r[:maxBrief-1]) + "…"
-	}
-	return line
 }
 
 // about returns the first paragraph of the comment at the top of a case.

@@ -71,19 +71,16 @@ func (s Suspicion) Rank(list []CauseEntry) []CauseEntry {
 	}
 	out := slices.Collect(maps.Values(byCause))
 	slices.SortFunc(out, func(a, b CauseEntry) int {
-		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), lacksFirst(a, b), cmp.Compare(s[b.Reason], s[a.Reason]),
+		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), lacksFirst(a)-lacksFirst(b), cmp.Compare(s[b.Reason], s[a.Reason]),
 			cmp.Compare(b.Count, a.Count), cmp.Compare(a.Cause, b.Cause))
 	})
 	return out
 }
 
-// lacksFirst orders missing features before differences: they have no reason code to be ranked by, and block the most cases.
-func lacksFirst(a, b CauseEntry) int {
-	switch {
-	case a.Kind == b.Kind || a.Kind != verdict.Lacks && b.Kind != verdict.Lacks:
+// lacksFirst puts missing features before differences: they have no reason code to be ranked by, and keep the most cases from running.
+func lacksFirst(e CauseEntry) int {
+	if e.Kind == verdict.Lacks {
 		return 0
-	case a.Kind == verdict.Lacks:
-		return -1
 	}
 	return 1
 }

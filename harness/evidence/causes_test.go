@@ -10,10 +10,7 @@ import (
 
 // A cause is one entry however many cases show it, and the most severe come first.
 func TestCauses(t *testing.T) {
-	r, err := Create(options(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(Create(options(t)))
 	differs := verdict.Cause{Key: "divergence GET: nil, not bulk", Kind: "divergence", Title: "GET: $-1, not \"v\"", Line: 7}
 	seldom := verdict.Cause{Key: "divergence A: nil, not bulk", Kind: "divergence", Title: "A", Line: 9}
 	crash := verdict.Cause{Key: "target-crash signal N", Kind: "target-crash", Title: "target: crash", Line: 8}
@@ -28,10 +25,7 @@ func TestCauses(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, entry.Causes, err)
 		}
 	}
-	_, s, err := r.Finish(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	_, s := finish(t, r, nil)
 	entry := func(c verdict.Cause, n int, first string) CauseEntry {
 		return CauseEntry{
 			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: n, Case: first, Line: c.Line, Known: c.Known,

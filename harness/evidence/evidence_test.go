@@ -86,23 +86,25 @@ func result(v verdict.Verdict, name string) *verdict.Result {
 	return res
 }
 
-// finished runs one case of every verdict through a run directory.
-func finished(t *testing.T, opts Options) (string, *Summary) {
+func finish(t *testing.T, r *Run, extra func(*Summary)) (string, *Summary) {
 	t.Helper()
-	r, err := Create(opts)
+	dir, s, err := r.Finish(extra)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return dir, s
+}
+
+// finished runs one case of every verdict through a run directory.
+func finished(t *testing.T, opts Options) (string, *Summary) {
+	t.Helper()
+	r := must(Create(opts))
 	var wg sync.WaitGroup
 	for _, v := range verdict.All() {
-		wg.Go(func() {
-			if _, err := r.Add(result(v, "redirect/"+string(v))); err != nil {
-				t.Error(err)
-			}
-		})
+		wg.Go(func() { must(r.Add(result(v, "redirect/"+string(v)))) })
 	}
 	wg.Wait()
-	dir, s, err := r.Finish(func(sum *Summary) { // set all optional fields
+	dir, s := finish(t, r, func(sum *Summary) { // set all optional fields
 		sum.Pace = 10
 		sum.IdleMasks = []string{"ms"}
 		sum.Stopped, sum.NotRun, sum.Shard = "--fail-fast", []string{"redirect/late"}, "2/4"
@@ -115,36 +117,36 @@ func finished(t *testing.T, opts Options) (string, *Summary) {
 		}}
 		sum.Cases[0].Causes = []string{sum.Causes[0].Cause}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	return dir, s
 }
 
-func compile(t *testing.T, schema []byte) *jsonschema.Schema {
-	t.Helper()
-	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(schema))
-	if err != nil {
-		t.Fatal(err)
-	}
+// validate checks a JSON document against a schema.
+func validate(schema, doc []byte) error {
 	c := jsonschema.NewCompiler()
-	if err := c.AddResource("urn:test", doc); err != nil {
-		t.Fatal(err)
+	if err := c.AddResource("urn:test", must(jsonschema.UnmarshalJSON(bytes.NewReader(schema)))); err != nil {
+		panic(err)
 	}
-	s, err := c.Compile("urn:test")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
+	return c.MustCompile("urn:test").Validate(must(jsonschema.UnmarshalJSON(bytes.NewReader(doc))))
 }
 
-func validate(t *testing.T, s *jsonschema.Schema, doc []byte) error {
+// checkRun validates the summary and the log of a run directory, and returns the log. Every artifact that it names must exist.
+func checkRun(t *testing.T, dir string) (log []Line) {
 	t.Helper()
-	v, err := jsonschema.UnmarshalJSON(bytes.NewReader(doc))
-	if err != nil {
-		t.Fatal(err)
+	if err := validate(SummarySchema(), read(t, dir, "summary.json")); err != nil {
+		t.Errorf("summary.json: %v", err)
 	}
-	return s.Validate(v)
+	for text := range bytes.Lines(read(t, dir, "log.jsonl")) {
+		if err := validate(LogSchema(), text); err != nil {
+			t.Errorf("%v\n%s", err, text)
+		}
+		var l Line
+		setuptest.Decode(t, text, &l)
+		for _, ref := range l.ArtifactRefs {
+			read(t, dir, ref)
+		}
+		log = append(log, l)
+	}
+	return log
 }
 
 func read(t *testing.T, parts ...string) []byte {
@@ -168,32 +170,16 @@ func TestRunDirectory(t *testing.T) {
 		t.Errorf("something is left behind: %v %v", entries, err)
 	}
 
-	schema := compile(t, LogSchema())
-	lines := strings.Split(strings.TrimSuffix(string(read(t, dir, "log.jsonl")), "\n"), "\n")
+	lines := checkRun(t, dir)
 	if len(lines) != len(verdict.All()) {
 		t.Errorf("%d log lines", len(lines))
 	}
 	for _, l := range lines {
-		if err := validate(t, schema, []byte(l)); err != nil {
-			t.Errorf("%v\n%s", err, l)
-		}
-		var rec Line
-		setuptest.Decode(t, []byte(l), &rec)
-		if rec.DurationMS != 2 || rec.Seed != 1<<64-1 || rec.Witness != "redis 8.6.3" || rec.TSUTC != "2026-11-23T18:04:05.678Z" {
-			t.Errorf("line %+v", rec)
-		}
-		for _, ref := range rec.ArtifactRefs {
-			read(t, dir, ref)
+		if l.DurationMS != 2 || l.Seed != 1<<64-1 || l.Witness != "redis 8.6.3" || l.TSUTC != "2026-11-23T18:04:05.678Z" {
+			t.Errorf("line %+v", l)
 		}
 	}
-	if err := validate(t, compile(t, SummarySchema()), read(t, dir, "summary.json")); err != nil {
-		t.Errorf("summary.json: %v", err)
-	}
-	back, err := ReadSummary(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d := cmp.Diff(s, back); d != "" {
+	if d := cmp.Diff(s, must(ReadSummary(dir))); d != "" {
 		t.Errorf("summary.json reads back differently:\n%s", d)
 	}
 	for _, v := range verdict.All() {
@@ -285,16 +271,10 @@ func TestSameSecond(t *testing.T) {
 
 // A repeated case (--times) does not overwrite its earlier artifacts.
 func TestRepeatedCase(t *testing.T) {
-	r, err := Create(options(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(Create(options(t)))
 	var folders []string
 	for range 3 {
-		e, err := r.Add(result(verdict.Fail, "redirect/x"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		e := must(r.Add(result(verdict.Fail, "redirect/x")))
 		folders = append(folders, filepath.Base(filepath.Dir(e.Artifacts[0])))
 	}
 	if want := []string{"strict", "strict-2", "strict-3"}; !slices.Equal(folders, want) {
@@ -352,10 +332,7 @@ func TestRecordedAndControl(t *testing.T) {
 // If the disk fills up, the files written so far are kept, the run keeps its temporary name, and one error names it.
 func TestDiskFull(t *testing.T) {
 	opts := options(t)
-	r, err := Create(opts)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(Create(opts))
 	disk := r.create
 	r.create = func(name string) (io.WriteCloser, error) {
 		if strings.HasSuffix(name, "oracle.txt") {
@@ -397,10 +374,7 @@ func TestLogFull(t *testing.T) {
 	if err != nil {
 		t.Skipf("needs /dev/full: %v", err)
 	}
-	r, err := Create(options(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(Create(options(t)))
 	r.log = full
 	if _, err := r.Add(result(verdict.Pass, "x/y")); !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "log.jsonl") {
 		t.Errorf("error %v", err)
@@ -417,10 +391,7 @@ func TestUnwritableDirectory(t *testing.T) {
 }
 
 func TestWriteFileStaysInside(t *testing.T) {
-	r, err := Create(options(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(Create(options(t)))
 	for _, name := range []string{"../x", "/x", ""} {
 		if err := r.WriteFile(name, []byte("x")); err == nil {
 			t.Errorf("%q was written", name)

@@ -4,7 +4,6 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -45,58 +44,47 @@ var surefireTime = regexp.MustCompile(`^(([0-9]{0,3},)*[0-9]{3}|[0-9]{0,3})*(\.[
 
 // checkJUnit reports the first thing in a document that the schema refuses.
 func checkJUnit(doc string) error {
-	dec := xml.NewDecoder(strings.NewReader(doc))
-	var open []string
-	for {
-		token, err := dec.Token()
-		if errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		line, _ := dec.InputPos()
-		switch tok := token.(type) {
-		case xml.StartElement:
-			name := tok.Name.Local
-			allowed := []string{"testsuites"}
-			if len(open) > 0 {
-				allowed = junit10[open[len(open)-1]].children
-			}
-			if !slices.Contains(allowed, name) {
-				return fmt.Errorf("line %d: no <%s> in %q", line, name, open)
-			}
-			if err := checkAttributes(tok); err != nil {
-				return fmt.Errorf("line %d: <%s>: %w", line, name, err)
-			}
-			open = append(open, name)
-		case xml.EndElement:
-			open = open[:len(open)-1]
-		case xml.CharData:
-			if len(open) > 0 && !junit10[open[len(open)-1]].text && strings.TrimSpace(string(tok)) != "" {
-				return fmt.Errorf("line %d: text in <%s>: %q", line, open[len(open)-1], tok)
-			}
-		}
+	var root xmlNode
+	if err := xml.Unmarshal([]byte(doc), &root); err != nil {
+		return err
 	}
+	return root.check([]string{"testsuites"})
 }
 
-func checkAttributes(tok xml.StartElement) error {
-	e := junit10[tok.Name.Local]
-	var have []string
-	for _, a := range tok.Attr {
-		have = append(have, a.Name.Local)
+type xmlNode struct {
+	XMLName  xml.Name
+	Attrs    []xml.Attr `xml:",any,attr"`
+	Text     string     `xml:",chardata"`
+	Children []xmlNode  `xml:",any"`
+}
+
+func (n xmlNode) check(allowed []string) error {
+	name := n.XMLName.Local
+	e := junit10[name]
+	if !slices.Contains(allowed, name) {
+		return fmt.Errorf("no <%s> in the place of %q", name, allowed)
+	}
+	if !e.text && strings.TrimSpace(n.Text) != "" {
+		return fmt.Errorf("text in <%s>: %q", name, n.Text)
+	}
+	for _, a := range n.Attrs {
 		if !slices.Contains(e.required, a.Name.Local) && !slices.Contains(e.optional, a.Name.Local) {
-			return fmt.Errorf("no attribute %s", a.Name.Local)
+			return fmt.Errorf("<%s>: no attribute %s", name, a.Name.Local)
 		}
 		if a.Name.Local == "time" && !surefireTime.MatchString(a.Value) {
-			return fmt.Errorf("time %q", a.Value)
+			return fmt.Errorf("<%s>: time %q", name, a.Value)
 		}
 	}
-	for _, name := range e.required {
-		if !slices.Contains(have, name) {
-			return fmt.Errorf("lacks %s", name)
+	for _, want := range e.required {
+		if !slices.ContainsFunc(n.Attrs, func(a xml.Attr) bool { return a.Name.Local == want }) {
+			return fmt.Errorf("<%s> lacks %s", name, want)
 		}
 	}
-	return nil
+	var errs []error
+	for _, child := range n.Children {
+		errs = append(errs, child.check(e.children))
+	}
+	return errors.Join(errs...)
 }
 
 func TestJUnitKeepsToTheSchema(t *testing.T) {
@@ -135,7 +123,7 @@ func TestJUnitCheckRejects(t *testing.T) {
 		`<testsuites><testcase name="x"/></testsuites>`:    "no <testcase> in",
 		`<testsuites time="1m2s"/>`:                        `time "1m2s"`,
 		`<testsuites>text</testsuites>`:                    "text in <testsuites>",
-		`<testsuites><testsuite></testsuites></testsuite>`: "lacks name",
+		`<testsuites><testsuite></testsuite></testsuites>`: "lacks name",
 		`<testsuites name="a">` + "\x01" + `</testsuites>`: "illegal character",
 		`<report/>`: "no <report> in",
 	} {

@@ -34,9 +34,6 @@ const timeFormat = "2006-01-02T15:04:05.000Z"
 
 // NewLine makes the log line of a result. reference is the source of the expected answers, such as "redis 8.6.3".
 func NewLine(res *verdict.Result, reference, replay string, refs []string) Line {
-	if refs == nil {
-		refs = []string{}
-	}
 	return Line{
 		TSUTC:            res.Started.UTC().Format(timeFormat),
 		SuiteID:          contract.SuiteE2E,
@@ -50,7 +47,7 @@ func NewLine(res *verdict.Result, reference, replay string, refs []string) Line 
 		Outcome:          res.Verdict,
 		ReasonCode:       res.Reason,
 		ReplayCmd:        replay,
-		ArtifactRefs:     refs,
+		ArtifactRefs:     nonNil(refs),
 		Case:             res.Case,
 		Witness:          reference,
 	}

@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -67,6 +66,7 @@ type shard struct {
 	dir      string
 	caseDirs map[string]string // a case's artifact directory in the shard -> in the merged run
 	taken    map[caseKey]bool  // the cases whose results count
+	counted  []CaseEntry       // those results
 }
 
 // caseKey identifies the result of one case.
@@ -170,7 +170,7 @@ func chooseResults(shards []*shard) {
 	for _, sh := range shards {
 		for i := range sh.Cases {
 			if key := keyOf(&sh.Cases[i]); !chosen[key] && !unfinished[key.name] {
-				sh.taken[key] = true
+				sh.taken[key], sh.counted = true, append(sh.counted, sh.Cases[i])
 			}
 		}
 		maps.Copy(chosen, sh.taken)
@@ -186,11 +186,7 @@ func keyOf(c *CaseEntry) caseKey { return caseKey{c.Case, c.Mode, c.Seed} }
 func (r *Run) take(sh *shard, n int) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for i := range sh.Cases {
-		c := sh.Cases[i]
-		if !sh.taken[keyOf(&c)] {
-			continue
-		}
+	for _, c := range sh.counted {
 		c.Artifacts = r.adopt(sh, c.Artifacts)
 		r.summary.Cases = append(r.summary.Cases, c)
 	}
@@ -245,11 +241,11 @@ func (r *Run) takeLog(sh *shard) error {
 	if err != nil {
 		return cause(err)
 	}
-	lines := bufio.NewScanner(bytes.NewReader(text))
-	lines.Buffer(nil, len(text)+1)
-	for n := 1; lines.Scan(); n++ {
+	n := 0
+	for line := range bytes.Lines(text) {
+		n++
 		var l Line
-		if err := json.Unmarshal(lines.Bytes(), &l); err != nil {
+		if err := json.Unmarshal(line, &l); err != nil {
 			return fmt.Errorf("log.jsonl:%d: %w", n, err)
 		}
 		if !sh.taken[caseKey{l.Case, l.Mode, l.Seed}] {
@@ -288,14 +284,10 @@ func sumUp(s *Summary, shards []*shard) {
 		s.Unsteady = sh.add(s.Unsteady, sh.Summary.Unsteady)
 		s.Hurried = sh.add(s.Hurried, sh.Summary.Hurried)
 		parts = append(parts, sh.Shard)
-		if sh.Interrupted && (len(sh.NotRun) == 0 || slices.ContainsFunc(sh.NotRun, func(name string) bool { return !finished[name] })) {
-			s.Interrupted = true
+		left := slices.DeleteFunc(slices.Clone(sh.NotRun), func(name string) bool { return finished[name] })
+		if sh.Interrupted && (len(sh.NotRun) == 0 || len(left) > 0) {
+			s.Interrupted, s.NotRun = true, append(s.NotRun, left...)
 			stopped = append(stopped, sh.Stopped)
-			for _, name := range sh.NotRun {
-				if !finished[name] {
-					s.NotRun = append(s.NotRun, name)
-				}
-			}
 		}
 		if !sh.Interrupted && sh.ExitCode != sh.exitCode() { // it failed for a reason other than its verdicts
 			codes = append(codes, sh.ExitCode)
@@ -318,9 +310,8 @@ func sumUp(s *Summary, shards []*shard) {
 
 // add copies the entries of from that are about the shard's selected cases.
 func (sh *shard) add(to, from map[string]string) map[string]string {
-	for i := range sh.Cases {
-		c := &sh.Cases[i]
-		if text := from[c.Case]; text != "" && sh.taken[keyOf(c)] {
+	for _, c := range sh.counted {
+		if text := from[c.Case]; text != "" {
 			if to == nil {
 				to = map[string]string{}
 			}
@@ -334,24 +325,16 @@ func (sh *shard) add(to, from map[string]string) map[string]string {
 func (sh *shard) causes() []CauseEntry {
 	var out []CauseEntry
 	for _, e := range sh.Causes {
-		var first *CaseEntry
-		n, keepsFirst := 0, false
-		for i := range sh.Cases {
-			c := &sh.Cases[i]
-			if !sh.taken[keyOf(c)] || !slices.Contains(c.Causes, e.Cause) {
-				continue
-			}
-			n++
-			keepsFirst = keepsFirst || c.Case == e.Case
-			if first == nil {
-				first = c
+		var cases []*CaseEntry
+		for i := range sh.counted {
+			if c := &sh.counted[i]; slices.Contains(c.Causes, e.Cause) {
+				cases = append(cases, c)
 			}
 		}
-		if n == 0 {
+		if e.Count = len(cases); e.Count == 0 {
 			continue
 		}
-		e.Count = n
-		if !keepsFirst {
+		if first := cases[0]; !slices.ContainsFunc(cases, func(c *CaseEntry) bool { return c.Case == e.Case }) {
 			e.Case, e.Reason, e.ReplayCmd, e.Line = first.Case, first.Reason, first.ReplayCmd, 0
 			if _, step := first.FirstBad(); step != nil {
 				e.Line = step.Line

@@ -19,27 +19,19 @@ func shardDir(t *testing.T, started time.Time, shard string, change func(*Summar
 	t.Helper()
 	opts := options(t)
 	opts.Now = func() time.Time { return started }
-	r, err := Create(opts)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(Create(opts))
 	for _, res := range results {
 		if res.Verdict == verdict.Fail || res.Verdict == verdict.Known {
 			res.Causes = []verdict.Cause{{Key: "divergence GET: -ASK, not -MOVED", Kind: "divergence", Title: "GET", Line: 15}}
 		}
-		if _, err := r.Add(res); err != nil {
-			t.Fatal(err)
-		}
+		must(r.Add(res))
 	}
-	dir, _, err := r.Finish(func(s *Summary) {
+	dir, _ := finish(t, r, func(s *Summary) {
 		s.Shard = shard
 		if change != nil {
 			change(s)
 		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	return dir
 }
 
@@ -67,30 +59,18 @@ func TestMerge(t *testing.T) {
 	if s.Command != "run" || s.Witness != "redis 8.6.3" || !s.Live || s.StartedUTC != at.Format(timeFormat) {
 		t.Errorf("command %s, witness %s, live %v, started %s", s.Command, s.Witness, s.Live, s.StartedUTC)
 	}
-	if err := validate(t, compile(t, SummarySchema()), read(t, dir, "summary.json")); err != nil {
-		t.Errorf("summary.json: %v", err)
-	}
 	for _, f := range []string{"junit.xml", "report.html", "summary.md", "manifest.json", "repro.lock", "env/1.json", "env/2.json"} {
 		read(t, dir, f)
 	}
 
 	// The log has a line for each result, and both name artifacts that are there.
-	schema := compile(t, LogSchema())
-	lines := slices.Collect(strings.Lines(string(read(t, dir, "log.jsonl"))))
+	lines := checkRun(t, dir)
 	if len(lines) != len(s.Cases) {
 		t.Errorf("%d log lines for %d cases", len(lines), len(s.Cases))
 	}
 	refs := 0
 	for _, l := range lines {
-		if err := validate(t, schema, []byte(l)); err != nil {
-			t.Errorf("%v\n%s", err, l)
-		}
-		var rec Line
-		setuptest.Decode(t, []byte(l), &rec)
-		for _, ref := range rec.ArtifactRefs {
-			read(t, dir, ref)
-			refs++
-		}
+		refs += len(l.ArtifactRefs)
 	}
 	var named []string
 	for _, c := range s.Cases {

@@ -10,25 +10,14 @@ import (
 
 // The evidence of a mixed cluster says which server each node ran.
 func TestEvidenceOfAMix(t *testing.T) {
-	r, err := Create(options(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(Create(options(t)))
 	res := result(verdict.Fail, "mixed/meet@oracle=a,c")
 	side := res.Sides[verdict.Target]
 	side.Makes = map[string]string{"a": "redis 8.6.3", "b": "slotnode 8.6.3"}
 	side.NodeLogs = map[string]string{"a.redis-8.6.3": "log of a", "b": "log of b"}
-	entry, err := r.Add(res)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir, s, err := r.Finish(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := validate(t, compile(t, SummarySchema()), read(t, dir, "summary.json")); err != nil {
-		t.Errorf("summary.json: %v", err)
-	}
+	entry := must(r.Add(res))
+	dir, s := finish(t, r, nil)
+	checkRun(t, dir)
 	if got := s.Cases[0].Makes; got["a"] != "redis 8.6.3" || got["b"] != "slotnode 8.6.3" {
 		t.Errorf("makes are %v", got)
 	}

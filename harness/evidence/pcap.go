@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net/netip"
 
@@ -28,12 +29,9 @@ func Capture(sides map[verdict.Source]*verdict.Side) ([]byte, error) {
 	}
 	for _, name := range names {
 		for _, f := range sides[verdict.Source(name)].Frames {
-			src, err := netip.ParseAddrPort(f.Src)
-			if err != nil {
-				return nil, fmt.Errorf("capture: %s: %w", name, err)
-			}
-			dst, err := netip.ParseAddrPort(f.Dst)
-			if err != nil {
+			src, errSrc := netip.ParseAddrPort(f.Src)
+			dst, errDst := netip.ParseAddrPort(f.Dst)
+			if err := cmp.Or(errSrc, errDst); err != nil {
 				return nil, fmt.Errorf("capture: %s: %w", name, err)
 			}
 			if err := w.Write(capture.Event{Kind: capture.Data, At: f.At, Side: name, From: src, To: dst, Bytes: f.Data}); err != nil {

@@ -13,14 +13,7 @@ import (
 // Bytes, addresses and sides survive a round trip through a capture. Package capture tests the file format.
 func TestCapture(t *testing.T) {
 	res := result(verdict.Fail, "x/y")
-	data, err := Capture(res.Sides)
-	if err != nil {
-		t.Fatal(err)
-	}
-	messages, err := capture.Read(bytes.NewReader(data))
-	if err != nil {
-		t.Fatal(err)
-	}
+	messages := must(capture.Read(bytes.NewReader(must(Capture(res.Sides)))))
 	got := map[string][]byte{} // by side and direction
 	for _, m := range messages {
 		if !m.At.Equal(at) {

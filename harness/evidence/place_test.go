@@ -13,14 +13,8 @@ func TestPlaceOfBuiltInCases(t *testing.T) {
 	} {
 		opts := options(t)
 		opts.BuiltIn = true
-		r, err := Create(opts)
-		if err != nil {
-			t.Fatal(err)
-		}
-		entry, err := r.Add(result(verdict.Pass, name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := must(Create(opts))
+		entry := must(r.Add(result(verdict.Pass, name)))
 		if got := entry.Place(7, "two"); got != want {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}

@@ -10,10 +10,7 @@ import (
 
 // The replay command starts the tool the way it was started.
 func TestProgram(t *testing.T) {
-	checkout, err := filepath.Abs(filepath.Join("..", ".."))
-	if err != nil {
-		t.Fatal(err)
-	}
+	checkout := must(filepath.Abs(filepath.Join("..", "..")))
 	other := t.TempDir()
 	setuptest.Write(t, filepath.Join(other, "go.mod"), "module example.com/server\n")
 	built := "/var/go-build1392556006/b001/exe/slotdiff"

@@ -1,10 +1,9 @@
 package evidence
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/internal/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -89,10 +89,7 @@ func environment(o Options) Env {
 
 // kernel is the kernel's release on Linux, empty elsewhere.
 func kernel() string {
-	b, err := os.ReadFile("/proc/sys/kernel/osrelease")
-	if err != nil {
-		return ""
-	}
+	b, _ := os.ReadFile("/proc/sys/kernel/osrelease")
 	return strings.TrimSpace(string(b))
 }
 
@@ -139,7 +136,7 @@ func (r *Run) writeManifest() {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		info, err := fileInfo(r.dir, file)
+		info, err := fileInfo(r.dir, file, d)
 		if err != nil {
 			return err
 		}
@@ -152,19 +149,14 @@ func (r *Run) writeManifest() {
 	r.writeJSON("manifest.json", m)
 }
 
-func fileInfo(dir, file string) (info FileInfo, err error) {
-	rel, err := filepath.Rel(dir, file)
-	if err != nil {
+func fileInfo(dir, file string, d fs.DirEntry) (FileInfo, error) {
+	rel, errRel := filepath.Rel(dir, file)
+	sum, errSum := fileutil.Sum(file)
+	info, err := d.Info()
+	if err = cmp.Or(errRel, errSum, err); err != nil {
 		return FileInfo{}, err
 	}
-	f, err := os.Open(file)
-	if err != nil {
-		return FileInfo{}, err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	h := sha256.New()
-	n, err := io.Copy(h, f)
-	return FileInfo{Path: filepath.ToSlash(rel), Size: n, SHA256: hex.EncodeToString(h.Sum(nil))}, err
+	return FileInfo{Path: filepath.ToSlash(rel), Size: info.Size(), SHA256: sum}, nil
 }
 
 func digest(b []byte) string {

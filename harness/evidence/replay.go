@@ -67,14 +67,14 @@ func WithCase(line, name string) string {
 // Flags joins the other flags that a replay needs: the baselines, without which a case ends at its first accepted difference, and the
 // networks allowed besides loopback.
 func Flags(baselines, allowed []string) string {
-	var b strings.Builder
+	var words []string
 	for _, l := range baselines {
-		b.WriteString(" --baseline " + quote(l))
+		words = append(words, "--baseline", l)
 	}
 	for _, n := range allowed {
-		b.WriteString(" --allow-net " + quote(n))
+		words = append(words, "--allow-net", n)
 	}
-	return b.String()
+	return quoteAll(words)
 }
 
 // quoteAll quotes words for the shell and puts a space before each.
@@ -87,13 +87,7 @@ func quoteAll(words []string) string {
 }
 
 // CommandLine returns the line that starts the tool with these arguments as this process was started.
-func CommandLine(args ...string) string {
-	words := []string{Program()}
-	for _, a := range args {
-		words = append(words, quote(a))
-	}
-	return strings.Join(words, " ")
-}
+func CommandLine(args ...string) string { return Program() + quoteAll(args) }
 
 // quote makes one shell word of s. Words of harmless characters stay bare.
 func quote(s string) string {

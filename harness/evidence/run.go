@@ -10,6 +10,7 @@
 package evidence
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -294,12 +295,11 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 		r.id, s.RunID = id, id
 	}
 	r.writeJSON("summary.json", s)
-	var junit strings.Builder
-	if err := WriteJUnit(&junit, s); err != nil {
-		r.fail("junit.xml", err)
-	} else {
-		r.write("junit.xml", []byte(junit.String()))
-	}
+	r.render("junit.xml", func(s *Summary) ([]byte, error) {
+		var b bytes.Buffer
+		err := WriteJUnit(&b, s)
+		return b.Bytes(), err
+	})
 	r.render("report.html", r.opts.Render)
 	r.render("summary.md", r.opts.Markdown)
 	r.writeJSON("env.json", environment(r.opts))

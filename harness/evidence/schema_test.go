@@ -10,7 +10,6 @@ import (
 
 // A valid line passes the schema, and a line with a missing or invalid field does not.
 func TestLogSchemaRefuses(t *testing.T) {
-	schema := compile(t, LogSchema())
 	good := func() map[string]any {
 		var m map[string]any
 		l := NewLine(result(verdict.Fail, "x/y"), "redis 8.6.3", "go run ./cmd/slotdiff replay x/y", []string{"cases/x/y/strict/diff.txt"})
@@ -18,13 +17,7 @@ func TestLogSchemaRefuses(t *testing.T) {
 		m["seed"] = 7
 		return m
 	}
-	check := func(m map[string]any) error {
-		b, err := json.Marshal(m)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return validate(t, schema, b)
-	}
+	check := func(m map[string]any) error { return validate(LogSchema(), must(json.Marshal(m))) }
 	if err := check(good()); err != nil {
 		t.Fatalf("a good line is refused: %v", err)
 	}

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -226,9 +227,6 @@ func (c *CaseEntry) Bad() bool {
 
 // Entry makes the summary's entry of a result.
 func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
-	if artifacts == nil {
-		artifacts = []string{}
-	}
 	var makes map[string]string
 	if side := res.Sides[verdict.Target]; side != nil {
 		makes = side.Makes
@@ -242,7 +240,7 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 		Verdict: res.Verdict, Reason: res.Reason, Cause: safetext.Cut(res.Cause, 2*maxLineBytes), EndedEarly: res.EndedEarly,
 		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
 		FailsAsNotRun: res.FailsAsNotRun(), InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
-		ReplayCmd: replay, Artifacts: artifacts, Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
+		ReplayCmd: replay, Artifacts: nonNil(artifacts), Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
 	}
 }
 
@@ -312,10 +310,7 @@ func (s *Summary) count() {
 // sort orders the cases by name and mode, independently of when they finished.
 func (s *Summary) sort() {
 	slices.SortFunc(s.Cases, func(a, b CaseEntry) int {
-		if c := strings.Compare(a.Case, b.Case); c != 0 {
-			return c
-		}
-		return strings.Compare(a.Mode, b.Mode)
+		return cmp.Or(strings.Compare(a.Case, b.Case), strings.Compare(a.Mode, b.Mode))
 	})
 }
 

@@ -13,8 +13,8 @@ import (
 // refusal is an answer that says why a command is refused: "-MOVED". ERR may be anything.
 var refusal = regexp.MustCompile(`^-([A-Z]+)\b`)
 
-// sameFault is equal for causes that are most likely one fault of the server, which shows in many commands: an answer such as
-// MOVED that comes, or does not, or comes in the place of another. Empty: the cause stands for itself.
+// sameFault returns a key that is equal for causes that are most likely one bug which many commands show: a refusal such as MOVED is
+// missing, unexpected or replaced by another. It is empty if the cause is not grouped with others.
 func sameFault(e *evidence.CauseEntry) (fault, command string) {
 	k := causekey.Parse(e.Cause)
 	if e.Kind != causekey.Divergence || k.Want == "" {
@@ -23,7 +23,7 @@ func sameFault(e *evidence.CauseEntry) (fault, command string) {
 	specific := false
 	for _, answer := range []*string{&k.Got, &k.Want} {
 		if m := refusal.FindStringSubmatch(*answer); m == nil {
-			*answer = "*" // a value: commands have each their own
+			*answer = "*" // each command returns its own kind of value
 		} else if m[1] != "ERR" {
 			specific = true
 		}

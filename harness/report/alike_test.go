@@ -32,19 +32,13 @@ func TestOneFault(t *testing.T) {
 	add("redirect/h", "divergence SET: -ERR syntax error, not +OK")
 	got := printed(t, Text, Options{}, s)
 	_, end, _ := strings.Cut(got, "\n\n")
-	for _, want := range []string{
+	contains(t, end,
 		"FAIL GET: bulk, not -MOVED\n  also    SET, DEL\n  at      cases/redirect/a.case:53, the first of 2 cases\n",
 		"FAIL GET: -MOVED, not -ASK\n  also    MGET\n  at      cases/redirect/c.case:53, the first of 2 cases\n",
 		"6 new differences, in 8 of 8 cases\n",
-	} {
-		if !strings.Contains(end, want) {
-			t.Errorf("%q is not in:\n%s", want, end)
-		}
-	}
+	)
 	if n := strings.Count(end, "\nFAIL ") + strings.Count(end[:5], "FAIL "); n != 6 {
 		t.Errorf("%d blocks, want 6:\n%s", n, end)
 	}
-	if md, err := Markdown(s); err != nil || !strings.Contains(string(md), "The same in SET, DEL.") {
-		t.Errorf("%v:\n%s", err, md)
-	}
+	contains(t, string(must(Markdown(s))), "The same in SET, DEL.")
 }

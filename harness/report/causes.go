@@ -53,9 +53,8 @@ func firstCase(s *evidence.Summary, e *evidence.CauseEntry) (first *evidence.Cas
 	return first
 }
 
-// findings lists what needs attention, the most severe first. Accepted causes are omitted.
-func findings(s *evidence.Summary) []finding {
-	var out []finding
+// ofCauses returns a finding for each cause that is accepted, or for each that is not.
+func ofCauses(s *evidence.Summary, accepted bool) (out []finding) {
 	for i := range s.Causes {
 		e := &s.Causes[i]
 		f := finding{
@@ -65,17 +64,23 @@ func findings(s *evidence.Summary) []finding {
 		f.fault, f.command = sameFault(e)
 		switch e.Rank() {
 		case evidence.KnownCause:
-			continue
+			f.label, f.class, f.known = "KNOWN", verdict.Known, e.Known
 		case evidence.Fatal:
 			f.label, f.fatal = strings.ToUpper(kindMarks[e.Kind]), true
 		case evidence.OfOracle:
 			f.label, f.class = "ORACLE-FAULT", verdict.OracleFault
 		}
-		if f.markNotRun(e); f.first != nil {
+		if f.first != nil && accepted == (f.class == verdict.Known) {
+			f.markNotRun(e)
 			out = append(out, f)
 		}
 	}
-	out = join(out, s)
+	return out
+}
+
+// findings lists what needs attention, the most severe first. Accepted causes are omitted.
+func findings(s *evidence.Summary) []finding {
+	out := join(ofCauses(s, false), s)
 	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown} {
 		for i := range s.Cases {
 			if c := &s.Cases[i]; c.Verdict == v && len(c.Causes) == 0 {
@@ -106,13 +111,8 @@ func writeFindings(b *strings.Builder, all []finding, dir string) {
 
 // short formats a finding in a few lines.
 func (f *finding) short() string {
-	also := ""
-	if a := f.alike(); a != "" {
-		also = fmt.Sprintf("  %-7s %s\n", "also", a)
-	}
-	return fmt.Sprintf("%s %s\n%s  %-7s %s\n  %-7s %s\n", style[f.class].Render(f.label),
-		bold.Render(ansi.Truncate(visible(f.title), maxTitle, "…")),
-		also, "at", f.place(), "replay", f.first.ReplayCmd)
+	head := style[f.class].Render(f.label) + " " + bold.Render(ansi.Truncate(visible(f.title), maxTitle, "…")) + "\n"
+	return head + optional("also", f.alike()) + labeled("at", f.place()) + labeled("replay", f.first.ReplayCmd)
 }
 
 // step returns the step that shows the finding, and its phase. They are nil if the case did not run.

@@ -2,7 +2,9 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -26,39 +28,34 @@ func Failure(c *evidence.CaseEntry) string {
 
 // full formats a finding with the details of its first case.
 func (f *finding) full() string {
-	var b strings.Builder
 	c := f.first
-	field := func(name, value string) {
-		fmt.Fprintf(&b, "  %-7s %s\n", name, value)
-	}
-	fmt.Fprintf(&b, "%s %s\n", style[f.class].Render(f.label), bold.Render(c.Case+" ["+c.Mode+"]"))
+	text := style[f.class].Render(f.label) + " " + bold.Render(c.Case+" ["+c.Mode+"]") + "\n" + labeled("at", f.place())
 	phase, step := f.step()
-	field("at", f.place())
 	if step != nil {
-		if phase.Title != "" {
-			field("phase", phase.Title)
-		}
+		text += optional("phase", phase.Title)
 		for i, l := range strings.Split(step.Text, "\n") {
-			field([]string{"step", ""}[min(i, 1)], visible(l))
+			text += labeled([]string{"step", ""}[min(i, 1)], visible(l))
 		}
 	}
-	if why := cause(c); why != "" {
-		field("why", visible(why))
-	}
-	if c.Reason != "" {
-		field("reason", c.Reason)
-	}
+	text += optional("why", visible(cause(c))) + optional("reason", c.Reason)
 	if step != nil {
-		b.WriteString(difference(step))
+		text += difference(step)
 	}
-	if a := f.alike(); a != "" {
-		field("also", a)
-	}
+	text += optional("also", f.alike())
 	if c.Again != "" {
-		field("retry", "failed "+c.Again+" retries")
+		text += labeled("retry", "failed "+c.Again+" retries")
 	}
-	field("replay", bold.Render(c.ReplayCmd))
-	return b.String()
+	return text + labeled("replay", bold.Render(c.ReplayCmd))
+}
+
+// labeled is one line of a block. optional leaves it out if it has no value.
+func labeled(label, value string) string { return fmt.Sprintf("  %-7s %s\n", label, value) }
+
+func optional(label, value string) string {
+	if value == "" {
+		return ""
+	}
+	return labeled(label, value)
 }
 
 // difference formats want and got: as two lines if each is one line, and otherwise as a diff.
@@ -72,11 +69,10 @@ func difference(step *evidence.StepEntry) string {
 		}
 	}
 	if len(want) == 1 && len(got) == 1 {
-		fmt.Fprintf(&b, "  %-7s %s  %s\n", "want", spans(rows[0].Want), faint.Render("("+wantName+")"))
-		fmt.Fprintf(&b, "  %-7s %s  %s\n", "got", spans(rows[len(rows)-1].Got), faint.Render("("+gotName+")"))
-		return b.String()
+		return labeled("want", spans(rows[0].Want)+"  "+faint.Render("("+wantName+")")) +
+			labeled("got", spans(rows[len(rows)-1].Got)+"  "+faint.Render("("+gotName+")"))
 	}
-	fmt.Fprintf(&b, "  %-7s %s\n", "diff", faint.Render(fmt.Sprintf("- want (%s)  + got (%s)", wantName, gotName)))
+	b.WriteString(labeled("diff", faint.Render(fmt.Sprintf("- want (%s)  + got (%s)", wantName, gotName))))
 	n := 0
 	for i, r := range rows {
 		if r.Kind == Same && !near(rows, i, 2) {
@@ -103,12 +99,7 @@ func difference(step *evidence.StepEntry) string {
 
 // near reports whether a differing row is within n rows of row i.
 func near(rows []Row, i, n int) bool {
-	for j := max(0, i-n); j < min(len(rows), i+n+1); j++ {
-		if rows[j].Kind != Same {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(rows[max(0, i-n):min(len(rows), i+n+1)], func(r Row) bool { return r.Kind != Same })
 }
 
 func spans(list []Span) string {
@@ -139,11 +130,7 @@ func faulty(s *evidence.StepEntry) bool {
 
 // shorten abbreviates the unchanged spans of a long line. Both sides of a row have the same unchanged spans, so they stay comparable.
 func shorten(list []Span) []Span {
-	total := 0
-	for _, s := range list {
-		total += len([]rune(s.Text))
-	}
-	if total <= longLine {
+	if utf8.RuneCountInString(text(list)) <= longLine {
 		return list
 	}
 	out := make([]Span, 0, len(list))

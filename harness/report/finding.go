@@ -6,22 +6,10 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // accepted lists the accepted causes, each with its reason.
-func accepted(s *evidence.Summary) []finding {
-	var out []finding
-	for i := range s.Causes {
-		e := &s.Causes[i]
-		if first := firstCase(s, e); first != nil && e.Rank() == evidence.KnownCause {
-			f := finding{label: "KNOWN", class: verdict.Known, title: e.Title, count: e.Count, first: first, line: e.Line, known: e.Known}
-			f.markNotRun(e)
-			out = append(out, f)
-		}
-	}
-	return out
-}
+func accepted(s *evidence.Summary) []finding { return ofCauses(s, true) }
 
 // headline is "CRASH in 7 cases: signal 11 ...".
 func (f *finding) headline() string {

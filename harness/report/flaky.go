@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // flaky lists the cases that failed and then passed their retries, each with the command that replays it.
@@ -26,5 +27,5 @@ func flaky(s *evidence.Summary) string {
 // flakyAnnotation is the workflow command of a flaky case.
 func flakyAnnotation(c *evidence.CaseEntry, why string, repoFile func(string) string) string {
 	title := "title=" + property(fmt.Sprintf("flaky: %s [%s]", c.Case, c.Mode))
-	return annotation("warning", visibleLines(c.ReplayCmd+" --times 20\n"+why), append(fileOf(c, 0, repoFile), title)...)
+	return annotation("warning", safetext.Escape(c.ReplayCmd+" --times 20\n"+why), append(fileOf(c, 0, repoFile), title)...)
 }

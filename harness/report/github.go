@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -58,7 +57,7 @@ func annotations(s *evidence.Summary, repoFile func(string) string) []string {
 
 // annotation makes a workflow command.
 func annotation(level, text string, props ...string) string {
-	return fmt.Sprintf("::%s %s::%s", level, strings.Join(props, ","), message(cut(text, maxMessage)))
+	return fmt.Sprintf("::%s %s::%s", level, strings.Join(props, ","), message(safetext.Ellipsis(text, maxMessage)))
 }
 
 // level is how GitHub marks a finding.
@@ -80,7 +79,7 @@ func (f *finding) annotation(repoFile func(string) string) string {
 	if step != nil {
 		line = step.Line
 	}
-	props := append(fileOf(f.first, line, repoFile), "title="+property(cut(f.headline(), maxHeadline)))
+	props := append(fileOf(f.first, line, repoFile), "title="+property(safetext.Ellipsis(f.headline(), maxHeadline)))
 	lines := []string{f.first.ReplayCmd, f.title, "first in " + f.at()}
 	if a := f.alike(); a != "" {
 		lines = append(lines, "the same in "+a)
@@ -97,7 +96,7 @@ func (f *finding) annotation(repoFile func(string) string) string {
 			fmt.Sprintf("want (%s): %s", wantName, strings.Join(want, "\n")),
 			fmt.Sprintf("got (%s): %s", gotName, strings.Join(got, "\n")))
 	}
-	return annotation(f.level(), visibleLines(strings.Join(lines, "\n")), props...)
+	return annotation(f.level(), safetext.Escape(strings.Join(lines, "\n")), props...)
 }
 
 // fileOf returns the properties that attach an annotation to a line in the user's repository, or nil if the case is not there.
@@ -116,14 +115,6 @@ func fileOf(c *evidence.CaseEntry, line int, repoFile func(string) string) []str
 	}
 }
 
-// cut truncates s to n characters.
-func cut(s string, n int) string {
-	if utf8.RuneCountInString(s) <= n {
-		return s
-	}
-	return string([]rune(s)[:n-1]) + "…"
-}
-
 // message escapes the text of a workflow command.
 func message(s string) string {
 	return strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A").Replace(safetext.Defuse(s))
@@ -132,12 +123,4 @@ func message(s string) string {
 // property escapes a property of a workflow command.
 func property(s string) string {
 	return strings.NewReplacer(":", "%3A", ",", "%2C").Replace(message(s))
-}
-
-func visibleLines(s string) string {
-	lines := strings.Split(s, "\n")
-	for i, l := range lines {
-		lines[i] = visible(l)
-	}
-	return strings.Join(lines, "\n")
 }

@@ -37,7 +37,7 @@ func TestGitHub(t *testing.T) {
 		return ""
 	}
 	got := printed(t, GitHub, Options{RepoFile: repo}, caused())
-	for _, want := range []string{
+	contains(t, got,
 		// The replay line comes first, and a case that is not in the repository has no file.
 		"\n::error title=CRASH in 7 cases%3A signal 11 in clusterProcessPacket::go run ./cmd/slotdiff replay redirect/long --mode strict --seed 7%0Asignal 11 in clusterProcessPacket%0Afirst in redirect/long, line 53%0A",
 		"\n::error file=tests/cases/redirect/fail.case,line=53,title=FAIL in 473 cases%3A GET%3A -ASK 12182%2C not -MOVED 12182::go run ./cmd/slotdiff replay redirect/fail --mode strict --seed 7%0A",
@@ -46,11 +46,7 @@ func TestGitHub(t *testing.T) {
 		// Failures without a cause are reported too.
 		"\n::error title=UNKNOWN in 1 case%3A the oracle is not what was recorded::go run ./cmd/slotdiff replay redirect/unknown ",
 		"\n::warning title=ORACLE-FAULT in 1 case%3A crash::",
-	} {
-		if !strings.Contains(got, want) {
-			t.Errorf("lacks %q:\n%s", want, got)
-		}
-	}
+	)
 	if n := strings.Count(got, "\n::"); n != 5 {
 		t.Errorf("%d annotations, want one a cause", n)
 	}

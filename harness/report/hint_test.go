@@ -16,11 +16,7 @@ func TestHint(t *testing.T) {
 		s := &evidence.Summary{Command: "run", Cases: []evidence.CaseEntry{
 			{Case: "predispatch/cluster_subcommands_under_restrictions", Verdict: verdict.Fail, Causes: []string{cause}},
 		}}
-		markdown, err := Markdown(s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, text := range []string{advice(s, nil), string(markdown), newPage(s).Hint} {
+		for _, text := range []string{advice(s, nil), string(must(Markdown(s))), newPage(s).Hint} {
 			if got := strings.Contains(text, "known bug: CLUSTER RESET"); got != want {
 				t.Errorf("%s: want a hint: %v, got %q", cause, want, text)
 			}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"bytes"
 	"encoding/xml"
 	"errors"
 	"io"
@@ -12,20 +13,24 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
-func pageOf(t *testing.T, s *evidence.Summary) string {
+func pageOf(s *evidence.Summary) string { return string(must(HTML(s))) }
+
+// contains checks that a text has all these parts.
+func contains(t *testing.T, text string, parts ...string) {
 	t.Helper()
-	b, err := HTML(s)
-	if err != nil {
-		t.Fatal(err)
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is not in:\n%.5000s", part, text)
+		}
 	}
-	return string(b)
 }
 
 func TestHTML(t *testing.T) {
-	got := pageOf(t, sample())
-	for _, want := range []string{
+	got := pageOf(sample())
+	contains(t, got,
 		`<h1 class="v-fail">2 of 7 cases fail</h1>`,
 		`<b>slotnode 0.1</b> against <b>redis 8.6.3</b>`,
 		`1 pass · 2 fail · 1 known · 1 skip · 1 unknown · 1 oracle-fault`,
@@ -41,11 +46,7 @@ func TestHTML(t *testing.T) {
 		`prefers-color-scheme: dark`,
 		`redis 8.6.3, process`,
 		`<td colspan="2">6 equal lines</td>`,
-	} {
-		if !strings.Contains(got, want) {
-			t.Errorf("page lacks %s", want)
-		}
-	}
+	)
 	if strings.Contains(got, "ZgotmplZ") {
 		t.Error("the template engine refused a value")
 	}
@@ -56,7 +57,7 @@ func TestHTML(t *testing.T) {
 
 // The page is self-contained: it loads nothing.
 func TestHTMLIsOffline(t *testing.T) {
-	got := pageOf(t, sample())
+	got := pageOf(sample())
 	for _, pattern := range []string{`https?://`, `(?i)<link`, `(?i)\ssrc=`, `(?i)@import`, `(?i)url\(`, `\bfetch\(`} {
 		if m := regexp.MustCompile(pattern).FindString(got); m != "" {
 			t.Errorf("page refers to something outside: %q", m)
@@ -66,12 +67,10 @@ func TestHTMLIsOffline(t *testing.T) {
 
 // Tags are closed in order. The void elements of the page are known.
 func TestHTMLIsWellFormed(t *testing.T) {
-	body := pageOf(t, many(20))
+	body := pageOf(many(20))
 	body = regexp.MustCompile(`(?s)<script>.*?</script>|<style>.*?</style>|<!DOCTYPE html>`).ReplaceAllString(body, "")
 	d := xml.NewDecoder(strings.NewReader(body))
-	d.Strict, d.AutoClose, d.Entity = true, []string{"input", "meta"}, xml.HTMLEntity
-	// Attributes without a value are HTML, not XML.
-	d.Strict = false
+	d.Strict, d.AutoClose, d.Entity = false, []string{"input", "meta"}, xml.HTMLEntity // not strict: HTML has attributes without a value
 	depth := 0
 	for {
 		tok, err := d.Token()
@@ -105,7 +104,7 @@ func TestHTMLAddresses(t *testing.T) {
 	again := s.Cases[0] // a repeated case, as with --times
 	s.Cases = append(s.Cases, again, again)
 	s.Cases[1].Mode = "hardened"
-	body := pageOf(t, s)
+	body := pageOf(s)
 	ids := map[string]int{}
 	for _, m := range regexp.MustCompile(`\sid="([^"]+)"`).FindAllStringSubmatch(body, -1) {
 		ids[m[1]]++
@@ -128,30 +127,6 @@ func TestHTMLAddresses(t *testing.T) {
 	}
 	if len(links) < len(s.Cases)/2 {
 		t.Errorf("%d links", len(links))
-	}
-}
-
-func TestHTMLOfNothing(t *testing.T) {
-	s := sample()
-	s.Cases, s.Counts, s.Oracle, s.Live, s.Witness = nil, nil, nil, false, "recorded redis 8.6.3"
-	got := pageOf(t, s)
-	for _, want := range []string{"No case ran", "<b>redis 8.6.3</b>, as recorded"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("page lacks %q", want)
-		}
-	}
-}
-
-// Flaky cases are listed, and a failure that reproduced shows how often.
-func TestHTMLOfFlakyCases(t *testing.T) {
-	s := sample()
-	s.Unsteady = map[string]string{"redirect/pass": "fail: line 9; reproduced in 0 of 2 retries"}
-	s.Cases[1].Again = "2 of 2"
-	got := pageOf(t, s)
-	for _, want := range []string{`1 flaky`, `<a href="#redirect/pass">redirect/pass</a> fail: line 9`, "failed 2 of 2 retries"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("page lacks %q", want)
-		}
 	}
 }
 
@@ -190,20 +165,22 @@ func TestCausesOfOldSummary(t *testing.T) {
 	if len(p.Causes) < 2 || p.Causes[0].Mark != "crash" || p.Causes[0].Count != 3 || p.Causes[1].Count != 15 || p.Causes[1].Short.Label != "flags" {
 		t.Errorf("%d causes, the first: %+v", len(p.Causes), p.Causes[:min(len(p.Causes), 2)])
 	}
-	if got := pageOf(t, s); !strings.Contains(got, `<h1 class="v-fail">30 of 54 cases fail</h1>`) {
-		t.Error("the page has no verdict")
-	}
+	contains(t, pageOf(s), `<h1 class="v-fail">30 of 54 cases fail</h1>`)
 }
 
-func TestHTMLOfStoppedRun(t *testing.T) {
+func TestHTMLOfUnusualRuns(t *testing.T) {
+	empty := sample()
+	empty.Cases, empty.Counts, empty.Oracle, empty.Live, empty.Witness = nil, nil, nil, false, "recorded redis 8.6.3"
+	contains(t, pageOf(empty), "No case ran", "<b>redis 8.6.3</b>, as recorded")
+
+	retried := sample()
+	retried.Unsteady = map[string]string{"redirect/pass": "fail: line 9; reproduced in 0 of 2 retries"}
+	retried.Cases[1].Again = "2 of 2"
+	contains(t, pageOf(retried), `1 flaky`, `<a href="#redirect/pass">redirect/pass</a> fail: line 9`, "failed 2 of 2 retries")
+
 	s := sample()
 	s.Interrupted, s.Stopped, s.NotRun, s.Shard = true, "--max-time 10m0s", []string{"bus/x", "bus/y"}, "2/4"
-	got := pageOf(t, s)
-	for _, want := range []string{"Stopped by --max-time 10m0s with 2 more to run", "<dd>bus/x bus/y</dd>", "<dd>2/4</dd>"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("page lacks %q", want)
-		}
-	}
+	contains(t, pageOf(s), "Stopped by --max-time 10m0s with 2 more to run", "<dd>bus/x bus/y</dd>", "<dd>2/4</dd>")
 }
 
 // The headline states the verdict of a run in one sentence.
@@ -257,7 +234,7 @@ func TestHTMLEscapes(t *testing.T) {
 	for i := range s.Causes {
 		s.Causes[i].Title, s.Causes[i].Known, s.Causes[i].ReplayCmd = evil, evil, evil
 	}
-	got := pageOf(t, s)
+	got := pageOf(s)
 	if strings.Count(got, "<script>") != 1 || strings.Contains(got, "<img") || strings.Contains(got, `href="javascript:`) {
 		t.Error("markup came through")
 	}
@@ -265,22 +242,12 @@ func TestHTMLEscapes(t *testing.T) {
 
 func TestFromDir(t *testing.T) {
 	dir := t.TempDir()
-	opts := evidence.Options{Dir: dir, Command: "run", Render: HTML}
-	r, err := evidence.Create(opts)
+	final, _, err := must(evidence.Create(evidence.Options{Dir: dir, Command: "run", Render: HTML})).Finish(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	final, _, err := r.Finish(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	again, err := FromDir(final)
-	if err != nil {
-		t.Fatal(err)
-	}
-	first, err := os.ReadFile(filepath.Join(final, "report.html"))
-	if err != nil || string(first) != string(again) {
-		t.Errorf("report.html and a new rendering differ: %v", err)
+	if !bytes.Equal(setuptest.Read(t, filepath.Join(final, "report.html")), must(FromDir(final))) {
+		t.Error("report.html and a new rendering differ")
 	}
 	if _, err := FromDir(filepath.Join(dir, "no")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("error %v", err)
@@ -293,11 +260,7 @@ func TestOneCauseIsOpen(t *testing.T) {
 		s := sample()
 		s.Cases = s.Cases[:n]
 		s.Causes = s.Causes[:1]
-		page, err := HTML(s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := strings.Count(string(page), " open>"); got != open {
+		if got := strings.Count(pageOf(s), " open>"); got != open {
 			t.Errorf("%d cases: %d elements are open, want %d", n, got, open)
 		}
 	}

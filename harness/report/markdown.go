@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // These limit the Markdown summary. GitHub rejects a summary of more than a megabyte.
@@ -120,7 +121,7 @@ func block(b *strings.Builder, indent, language string, lines []string) {
 	fmt.Fprintf(b, "\n%s%s%s\n", indent, fence, language)
 	for _, l := range lines {
 		for part := range strings.SplitSeq(l, "\n") {
-			fmt.Fprintf(b, "%s%s\n", indent, cut(visible(part), maxMessage))
+			fmt.Fprintf(b, "%s%s\n", indent, safetext.Ellipsis(visible(part), maxMessage))
 		}
 	}
 	fmt.Fprintf(b, "%s%s\n", indent, fence)
@@ -128,7 +129,7 @@ func block(b *strings.Builder, indent, language string, lines []string) {
 
 // code formats a line as inline code, whatever it contains.
 func code(s string) string {
-	s = cut(visible(firstLine(s)), maxCode)
+	s = safetext.Ellipsis(visible(firstLine(s)), maxCode)
 	fence := strings.Repeat("`", longestRun(s)+1)
 	if strings.HasPrefix(s, "`") || strings.HasSuffix(s, "`") || s == "" {
 		s = " " + s + " "
@@ -137,15 +138,9 @@ func code(s string) string {
 }
 
 // longestRun is the length of the longest run of backticks.
-func longestRun(s string) int {
-	longest, run := 0, 0
-	for _, r := range s {
-		if r != '`' {
-			run = 0
-			continue
-		}
-		run++
-		longest = max(longest, run)
+func longestRun(s string) (longest int) {
+	for run := range strings.FieldsFuncSeq(s, func(r rune) bool { return r != '`' }) {
+		longest = max(longest, len(run))
 	}
 	return longest
 }

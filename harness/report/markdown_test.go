@@ -1,14 +1,10 @@
 package report
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // This is the complete summary of a run, as it appears on the page of a CI job.
@@ -18,18 +14,7 @@ func TestMarkdownGolden(t *testing.T) {
 	s.NotRun = strings.Fields("a/a a/b a/c a/d a/e a/f a/g a/h a/i a/j a/k a/l")
 	s.Unsteady = map[string]string{"redirect/pass": "fail: it was late"}
 	s.Causes[0].Title = "odd `` text"
-	got, err := Markdown(s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	golden := filepath.Join("testdata", "run.md")
-	if *update {
-		setuptest.Write(t, golden, got)
-	}
-	want := setuptest.Read(t, golden)
-	if d := cmp.Diff(string(want), string(got)); d != "" {
-		t.Errorf("Markdown (-golden +got), -update rewrites it:\n%s", d)
-	}
+	golden(t, "run.md", string(must(Markdown(s))))
 }
 
 // GitHub rejects a summary of more than a megabyte, and then shows nothing.
@@ -39,10 +24,7 @@ func TestMarkdownOfManyCauses(t *testing.T) {
 	for range 1000 {
 		s.Causes = append(s.Causes, evidence.CauseEntry{Kind: "divergence", Title: long, Count: 1, Case: "redirect/fail", Line: 53, ReplayCmd: "slotdiff replay " + long})
 	}
-	got, err := Markdown(s)
-	if err != nil {
-		t.Fatal(err)
-	}
+	got := must(Markdown(s))
 	if len(got) > 1<<20 || !strings.Contains(string(got), "954 more are in report.html") {
 		t.Errorf("%d bytes", len(got))
 	}
@@ -60,10 +42,7 @@ func TestMarkdownOutcome(t *testing.T) {
 	} {
 		s := caused()
 		tc.change(s)
-		got, err := Markdown(s)
-		if err != nil {
-			t.Fatal(err)
-		}
+		got := must(Markdown(s))
 		if first := firstLine(string(got)); first != "## slotdiff run: "+tc.want {
 			t.Errorf("%s, want %s", first, tc.want)
 		}

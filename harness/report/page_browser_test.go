@@ -147,7 +147,7 @@ func eval[T any](b *browser, expression string) T {
 
 func writePage(t *testing.T, fails int) string {
 	t.Helper()
-	return setuptest.Write(t, filepath.Join(t.TempDir(), "report.html"), pageOf(t, many(fails)))
+	return setuptest.Write(t, filepath.Join(t.TempDir(), "report.html"), pageOf(many(fails)))
 }
 
 // seen lists the cases and causes that are expanded on the screen.

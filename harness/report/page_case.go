@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 // caseView is a case as the page shows it.
@@ -36,11 +37,9 @@ func newCase(c *evidence.CaseEntry, ids anchors, who map[string]string) *caseVie
 	if c.Mode != "strict" {
 		parts = append(parts, c.Mode)
 	}
-	v := &caseView{
-		CaseEntry: c, Anchor: ids.add(parts...), Name: c.Case, Took: took(c.DurationMS),
-	}
+	v := &caseView{CaseEntry: c, Anchor: ids.add(parts...), Name: c.Case, Took: took(c.DurationMS)}
 	if _, step := c.FirstBad(); step == nil || c.Verdict == verdict.Known {
-		v.Why = visibleLines(c.Cause)
+		v.Why = safetext.Escape(c.Cause)
 	}
 	if _, name, ok := strings.Cut(c.Case, "/"); ok {
 		v.Name = name
@@ -49,7 +48,7 @@ func newCase(c *evidence.CaseEntry, ids anchors, who map[string]string) *caseVie
 		ph := &c.Phases[i]
 		for j := range ph.Bad {
 			b := &ph.Bad[j]
-			v.Steps = append(v.Steps, stepView{b.Verdict, b.Line, c.Place(b.Line, ph.Title), visibleLines(b.Text), newDelta(b, who)})
+			v.Steps = append(v.Steps, stepView{b.Verdict, b.Line, c.Place(b.Line, ph.Title), safetext.Escape(b.Text), newDelta(b, who)})
 		}
 	}
 	v.Sequence = newSequence(c)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/safetext"
 )
 
 const (
@@ -43,7 +44,7 @@ func newDelta(s *evidence.StepEntry, who map[string]string) delta {
 	for _, a := range []*evidence.AnswerEntry{s.Oracle, s.Target} {
 		if a != nil {
 			if a.Fault != "" {
-				d.Fault = visibleLines(a.Fault)
+				d.Fault = safetext.Escape(a.Fault)
 			}
 			if len(a.Masks) > len(d.Masks) {
 				d.Masks = a.Masks

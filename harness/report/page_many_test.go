@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
@@ -28,12 +29,7 @@ func many(fails int) *evidence.Summary {
 		if i < fails {
 			fail(&c, i)
 			cause := c.Causes[0]
-			at := -1
-			for j := range s.Causes {
-				if s.Causes[j].Cause == cause {
-					at = j
-				}
-			}
+			at := slices.IndexFunc(s.Causes, func(e evidence.CauseEntry) bool { return e.Cause == cause })
 			if at < 0 {
 				kind, _, _ := strings.Cut(cause, " ")
 				at = len(s.Causes)

@@ -13,11 +13,11 @@ var packetLine = regexp.MustCompile(`^[A-Z_]+[0-9]* sender=`)
 // isPacket reports whether an answer is the text form of a packet.
 func isPacket(lines []string) bool { return len(lines) > 0 && packetLine.MatchString(lines[0]) }
 
-// field is a word of a packet's header, or a line of its body.
+// field is a word of a packet's header.
 type field struct{ name, value string }
 
-// fields splits the text form of a packet.
-func fields(lines []string) (header, body []field) {
+// fields splits the text form of a packet into the words of its header and the lines of its body.
+func fields(lines []string) (header []field, body []string) {
 	for i, line := range lines {
 		words := strings.Fields(line)
 		switch {
@@ -27,7 +27,7 @@ func fields(lines []string) (header, body []field) {
 			header = append(header, field{"type", words[0]})
 			words = words[1:]
 		case !strings.Contains(words[0], "="):
-			body = append(body, field{words[0], strings.Join(words[1:], " ")})
+			body = append(body, words[0]+" "+strings.Join(words[1:], " "))
 			continue
 		}
 		for _, w := range words {
@@ -69,7 +69,7 @@ func packetRows(want, got []string) (rows []diffRow, same string) {
 			add(g.name, nil, g)
 		}
 	}
-	for _, r := range Align(bodyLines(wantBody), bodyLines(gotBody)) {
+	for _, r := range Align(wantBody, gotBody) {
 		if r.Kind == Same {
 			equal = append(equal, r.Want[0].Text)
 		} else {
@@ -86,14 +86,6 @@ func named(list []field, name string) *field {
 		}
 	}
 	return nil
-}
-
-func bodyLines(body []field) []string {
-	out := make([]string, len(body))
-	for i, f := range body {
-		out[i] = f.name + " " + f.value
-	}
-	return out
 }
 
 // meanings says in a few words what the fields of a header are.

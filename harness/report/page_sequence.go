@@ -204,7 +204,7 @@ func (d *drawing) packet(m *diagramMessage, puppet string, words []string) {
 		if who := sentBy.FindStringSubmatch(m.Answer); who != nil {
 			m.from = who[1]
 			d.links[puppet+" in"] = who[1]
-			m.Text, m.Answer, _ = strings.Cut(m.Answer, " ")
+			m.Text, _, _ = strings.Cut(m.Answer, " ")
 			m.Answer = ""
 		} else if m.Answer == "nothing" {
 			m.from = puppet

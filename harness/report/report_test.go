@@ -2,7 +2,6 @@ package report
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -10,11 +9,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -107,24 +108,22 @@ func printed(t *testing.T, f Format, opts Options, s *evidence.Summary) string {
 	return b.String()
 }
 
+// golden compares a text with a file in testdata.
+func golden(t *testing.T, name, got string) {
+	t.Helper()
+	file := filepath.Join("testdata", name)
+	if *update {
+		setuptest.Write(t, file, got)
+	}
+	if d := cmp.Diff(string(setuptest.Read(t, file)), got); d != "" {
+		t.Errorf("%s (-golden +got), -update rewrites it:\n%s", name, d)
+	}
+}
+
 // This is the complete plain text of a run, as people paste it into bug reports.
 func TestTextGolden(t *testing.T) {
 	got := printed(t, Text, Options{}, sample())
-	golden := filepath.Join("testdata", "run.txt")
-	if *update {
-		setuptest.Write(t, golden, got)
-	}
-	want := setuptest.Read(t, golden)
-	if d := cmp.Diff(string(want), got); d != "" {
-		t.Errorf("text (-golden +got), -update rewrites it:\n%s", d)
-	}
-	if strings.Contains(got, "\x1b") {
-		t.Error("an escape sequence went to something that is no terminal")
-	}
-	lines := strings.Split(strings.TrimSpace(got), "\n")
-	if last, want := lines[len(lines)-2], "1 new difference, 1 fault of the oracle, 1 inconclusive case, in 4 of 7 cases"; last != want {
-		t.Errorf("the verdict is %q, want %q", last, want)
-	}
+	golden(t, "run.txt", got)
 }
 
 func TestColor(t *testing.T) {
@@ -151,7 +150,7 @@ func TestLiveProgress(t *testing.T) {
 	term.mu.Lock()
 	got := term.progress()
 	term.mu.Unlock()
-	plain := regexp.MustCompile(`\x1b\[[0-9;]*m`).ReplaceAllString(got, "")
+	plain := ansi.Strip(got)
 	if want := "2/10 done, 1 running, 2s, 1/s, 1 failed  bus/x [strict]"; plain != want {
 		t.Errorf("progress %q, want %q", plain, want)
 	}
@@ -244,17 +243,6 @@ func TestParseFormat(t *testing.T) {
 }
 
 func TestAlign(t *testing.T) {
-	text := func(list []Span) string {
-		var b strings.Builder
-		for _, s := range list {
-			if s.Mark {
-				b.WriteString("[" + s.Text + "]")
-			} else {
-				b.WriteString(s.Text)
-			}
-		}
-		return b.String()
-	}
 	for _, tc := range []struct {
 		name      string
 		want, got []string
@@ -269,9 +257,7 @@ func TestAlign(t *testing.T) {
 	} {
 		var rows []string
 		for _, r := range Align(tc.want, tc.got) {
-			rows = append(rows, strings.Join([]string{
-				string(r.Kind), digits(r.WantLine), text(r.Want), "|", digits(r.GotLine), text(r.Got),
-			}, " "))
+			rows = append(rows, fmt.Sprintf("%s %d %s | %d %s", r.Kind, r.WantLine, marked(r.Want), r.GotLine, marked(r.Got)))
 		}
 		if !slices.Equal(rows, tc.rows) {
 			t.Errorf("%s: %q, want %q", tc.name, rows, tc.rows)
@@ -279,7 +265,7 @@ func TestAlign(t *testing.T) {
 	}
 	big := make([]string, 3000)
 	for i := range big {
-		big[i] = digits(i % 10)
+		big[i] = strconv.Itoa(i % 10)
 	}
 	other := slices.Clone(big)
 	other[1500] = "x"
@@ -298,27 +284,19 @@ func TestAlign(t *testing.T) {
 func TestLongLines(t *testing.T) {
 	long := strings.Repeat("x", 100)
 	want, got := marks(long+" tot=1 "+long, long+" tot=23 "+long)
-	var a, b strings.Builder
-	for _, s := range shorten(want) {
-		a.WriteString(s.Text)
-	}
-	for _, s := range shorten(got) {
-		b.WriteString(s.Text)
-	}
+	a, b := text(shorten(want)), text(shorten(got))
 	const x24 = "xxxxxxxxxxxxxxxxxxxxxxxx"
-	if w := "…" + x24[5:] + " tot=1 " + x24[1:] + "…"; a.String() != w {
-		t.Errorf("want side %q, want %q", a.String(), w)
+	if w := "…" + x24[5:] + " tot=1 " + x24[1:] + "…"; a != w {
+		t.Errorf("want side %q, want %q", a, w)
 	}
-	if w := "…" + x24[5:] + " tot=23 " + x24[1:] + "…"; b.String() != w {
-		t.Errorf("got side %q, want %q", b.String(), w)
+	if w := "…" + x24[5:] + " tot=23 " + x24[1:] + "…"; b != w {
+		t.Errorf("got side %q, want %q", b, w)
 	}
 	short := []Span{{Text: "a"}, {Text: "b", Mark: true}}
 	if !cmp.Equal(shorten(short), short) {
 		t.Error("a short line was cut")
 	}
 }
-
-func digits(n int) string { return string(must(json.Marshal(n))) }
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -351,7 +329,7 @@ func TestProgressCountsPendingCases(t *testing.T) {
 	term.begun, term.total = now, 10
 	want := func(text string) {
 		t.Helper()
-		if got := regexp.MustCompile(`\x1b\[[0-9;]*m`).ReplaceAllString(term.progress(), ""); !strings.HasPrefix(got, text+"  ") {
+		if got := ansi.Strip(term.progress()); !strings.HasPrefix(got, text+"  ") {
 			t.Errorf("progress %q, want %q", got, text)
 		}
 	}

@@ -73,16 +73,15 @@ func (p *pageData) Scores() (rows []scoreView) {
 
 // markNotRun relabels a finding that kept its first case from running.
 func (f *finding) markNotRun(e *evidence.CauseEntry) {
-	if f.first == nil || !f.first.NotRun || f.fatal {
+	if !f.first.NotRun || f.fatal {
 		return
 	}
 	if f.notRun, f.fault = true, ""; f.known == "" {
 		f.label = notRunLabel
 	}
-	switch e.Kind {
-	case verdict.Lacks:
+	if e.Kind == verdict.Lacks {
 		f.title, f.evidence = fmt.Sprintf("%s: %s not run", e.Cause, plural(e.Count, "case")), e.Title
-	default:
+	} else {
 		f.title = "set-up fails: " + e.Title
 	}
 }

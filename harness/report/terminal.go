@@ -120,13 +120,12 @@ func (t *terminal) Begin(total int, headline string) {
 	}
 	t.stop = make(chan struct{})
 	t.finished.Go(func() {
-		tick := time.NewTicker(period)
-		defer tick.Stop()
+		tick := time.Tick(period)
 		for {
 			select {
 			case <-t.stop:
 				return
-			case <-tick.C:
+			case <-tick:
 				t.mu.Lock()
 				show()
 				t.mu.Unlock()
@@ -261,7 +260,7 @@ func Tally(s *evidence.Summary) string {
 	if len(parts) == 0 {
 		parts = []string{"no case ran"}
 	}
-	line := strings.Join(parts, ", ") + " in " + duration(time.Duration(s.DurationMS)*time.Millisecond)
+	line := strings.Join(parts, ", ") + " in " + took(s.DurationMS)
 	compared := len(s.Cases) == 0 || slices.ContainsFunc(s.Cases, func(c evidence.CaseEntry) bool { return c.Profile != profile.Unsafe })
 	if !s.Live && compared {
 		line += ", against the recording"
@@ -282,7 +281,7 @@ func caseLine(e *evidence.CaseEntry, reported bool) string {
 		label = "not run"
 	}
 	line := fmt.Sprintf("%s %s [%s]  %s", style[e.Verdict].Render(fmt.Sprintf("%-12s", label)), e.Case, e.Mode,
-		faint.Render(duration(time.Duration(e.DurationMS)*time.Millisecond)))
+		faint.Render(took(e.DurationMS)))
 	if e.Verdict != verdict.Pass && e.Cause != "" && !reported {
 		line += "  " + ansi.Truncate(visible(firstLine(e.Cause)), maxCause, "…")
 	}

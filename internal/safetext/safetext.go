@@ -107,3 +107,11 @@ func (w JSONWriter) Write(p []byte) (int, error) {
 	}
 	return len(p), nil
 }
+
+// Ellipsis shortens s to n characters, of which the last is then "…".
+func Ellipsis(s string, n int) string {
+	if r := []rune(Prefix(s, (n+1)*utf8.UTFMax)); len(r) > n {
+		return string(r[:n-1]) + "…"
+	}
+	return s
+}
