@@ -3,6 +3,7 @@ package baseline
 import (
 	"io/fs"
 	"os"
+	"path"
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/known"
@@ -19,15 +20,11 @@ func Brought() ([]*known.Differences, error) { return BuiltIn() }
 
 // BuiltIn returns the built-in lists. In a checkout it reads them from disk, so that an edit needs no new build.
 func BuiltIn() ([]*known.Differences, error) {
-	dir, prefix := os.DirFS(Dir), Dir+"/"
+	dir, prefix := os.DirFS(path.Dir(Dir)), Dir+"/"
 	if !checkout.Here() {
-		builtIn, err := fs.Sub(fixtures.Versions, "versions")
-		if err != nil {
-			return nil, err
-		}
-		dir, prefix = builtIn, ""
+		dir, prefix = fixtures.Versions, ""
 	}
-	names, err := fs.Glob(dir, "*.txt")
+	names, err := fs.Glob(dir, "versions/*.txt")
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +34,7 @@ func BuiltIn() ([]*known.Differences, error) {
 		if err != nil {
 			return nil, err
 		}
-		d, err := known.ParseDifferences(prefix+name, text)
+		d, err := known.ParseDifferences(prefix+path.Base(name), text)
 		if err != nil {
 			return nil, err
 		}

@@ -79,6 +79,12 @@ const eitherText = "ERR unknown subcommand or wrong number of arguments"
 // unknownArgument precedes an argument that an error repeats without quotes.
 const unknownArgument = "unknown argument:"
 
+// typeClasses name the RESP types that their first byte tells apart.
+var typeClasses = map[byte]string{
+	':': "integer", '"': "bulk", '%': "map", '~': "set", '>': "push", '_': "null", '#': "boolean", ',': "double", '(': "big number",
+	'=': "verbatim", '!': "blob error",
+}
+
 // lineClass is the kind of one line of an answer's text form (resp.Text), or of other text.
 func lineClass(line string) string {
 	line = strings.TrimLeft(line, " ")
@@ -94,10 +100,6 @@ func lineClass(line string) string {
 			return "+" + Fold(word)
 		}
 		return "status"
-	case ':':
-		return "integer"
-	case '"':
-		return "bulk"
 	case '$':
 		switch rest {
 		case "-1":
@@ -111,24 +113,9 @@ func lineClass(line string) string {
 			return "nil array"
 		}
 		return "array"
-	case '%':
-		return "map"
-	case '~':
-		return "set"
-	case '>':
-		return "push"
-	case '_':
-		return "null"
-	case '#':
-		return "boolean"
-	case ',':
-		return "double"
-	case '(':
-		return "big number"
-	case '=':
-		return "verbatim"
-	case '!':
-		return "blob error"
+	}
+	if class, ok := typeClasses[line[0]]; ok {
+		return class
 	}
 	switch line {
 	case "ok", "closed", "nothing", "refused", "(nothing)":

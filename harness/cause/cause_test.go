@@ -125,14 +125,7 @@ func TestUnexecuted(t *testing.T) {
 	}
 }
 
-const transaction = `# A finding.
-scenario: FR-P2C-007-E009
-contract: B09
-anchors:  A12
-class:    adversarial
-reason:   cluster.packet_parse_failclosed_violation
-source:   a test
-
+const transaction = "# A finding.\n\n" + casetest.PacketHeader + `
 node a
 ----
 
@@ -173,12 +166,8 @@ func TestExecNamesTheCommand(t *testing.T) {
 		{"*2\n  \"x\"\n  :1", "*1\n  :1", "divergence EXEC: array of another value"},
 	} {
 		res := result(t, c, "a/x EXEC", verdict.Fail, lines(tc.want), lines(tc.got))
-		i := 0
-		for _, st := range c.Steps() {
-			if i < len(res.Steps)-1 {
-				res.Steps[i].Oracle, res.Steps[i].Target = &verdict.Answer{Lines: st.Expect}, &verdict.Answer{Lines: st.Expect}
-			}
-			i++
+		for i, st := range c.StepList()[:len(res.Steps)-1] {
+			res.Steps[i].Oracle, res.Steps[i].Target = &verdict.Answer{Lines: st.Expect}, &verdict.Answer{Lines: st.Expect}
 		}
 		causes := cause.Of(c, res)
 		if len(causes) != 1 || causes[0].Key() != tc.key {

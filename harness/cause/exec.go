@@ -14,19 +14,28 @@ import (
 type part struct {
 	name      string // of the command
 	want, got []string
-	multi     int // line of the step that began the transaction
+	multi     int // line of the step that began the transaction; 0 for a step on its own
 	index     int // in the transaction
 }
 
-// firstPart returns the first such part, or nil.
-func firstPart(c *scenario.Case, res *verdict.Result, step *verdict.Step, want, got []string) *part {
-	if parts := queuedParts(c, res, step, want, got); parts != nil {
-		return &parts[0]
+// differingParts returns the queued commands whose replies differ if the step is an EXEC, and otherwise the step itself as one part.
+func differingParts(c *scenario.Case, res *verdict.Result, step *verdict.Step) []part {
+	want, got := step.Want, step.Target.Lines
+	if step.Oracle != nil {
+		want = step.Oracle.Lines
 	}
-	return nil
+	if parts := queuedParts(c, res, step, want, got); parts != nil {
+		return parts
+	}
+	name := describe(c, step)
+	if asked := asksAbout(c, step); asked != "" && isArray(want) && isArray(got) {
+		name += " of " + asked
+	}
+	return []part{{name: name, want: want, got: got}}
 }
 
-// queuedParts returns all such parts. There are none if the step is not an EXEC, if a side refused it, or if the queue is not fully known.
+// queuedParts returns the queued commands whose replies differ. There are none if the step is not an EXEC, if a side refused it, or if the
+// queue is not fully known.
 func queuedParts(c *scenario.Case, res *verdict.Result, step *verdict.Step, want, got []string) (out []part) {
 	exec := find(c, step)
 	if exec == nil || runner.Describe(c, exec) != "EXEC" {

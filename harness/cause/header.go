@@ -2,6 +2,7 @@ package cause
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -49,11 +50,5 @@ func flagDifference(want, got string) string {
 
 // without returns the words of the comma-separated list a that are not in b.
 func without(a, b string) []string {
-	var out []string
-	for f := range strings.SplitSeq(a, ",") {
-		if !strings.Contains(","+b+",", ","+f+",") {
-			out = append(out, f)
-		}
-	}
-	return out
+	return slices.DeleteFunc(strings.Split(a, ","), func(f string) bool { return slices.Contains(strings.Split(b, ","), f) })
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/casetest"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
@@ -29,10 +28,8 @@ func TestReleasedKeys(t *testing.T) {
 		var want goldenKey
 		setuptest.Decode(t, []byte(line), &want)
 		c := casetest.Parse(t, "x.case", header+want.Steps)
-		var last *scenario.Step
-		for _, st := range c.Steps() {
-			last = st
-		}
+		steps := c.StepList()
+		last := steps[len(steps)-1]
 		step := verdict.Step{
 			Line: last.Line, Text: last.Text(), Verdict: verdict.Fail,
 			Oracle: &verdict.Answer{Lines: want.Oracle}, Target: &verdict.Answer{Lines: want.Target, Fault: want.Fault},

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -85,9 +86,8 @@ func Unexecuted(res *verdict.Result) bool {
 func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdict.Source, f *verdict.Fault) Cause {
 	first, _, _ := strings.Cut(f.Detail, "\n")
 	out := Cause{Title: fmt.Sprintf("%s: %s at %s: %s", w, f.Kind, describe(c, step), first)}
-	oracle := w == verdict.Oracle
 	pick := func(ofOracle, ofTarget Kind) {
-		if out.Kind = ofTarget; oracle {
+		if out.Kind = ofTarget; w == verdict.Oracle {
 			out.Kind = ofOracle
 		}
 	}
@@ -143,19 +143,9 @@ func invariant(detail string) string {
 }
 
 func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause {
-	want, got := step.Want, step.Target
-	if step.Oracle != nil {
-		want = step.Oracle.Lines
-	}
-	have, what, line := got.Lines, describe(c, step), step.Line
-	queued := firstPart(c, res, step, want, have)
-	if queued != nil {
-		what, want, have, line = queued.name, queued.want, queued.got, queued.multi
-	}
+	first := differingParts(c, res, step)[0]
+	what, want, have := first.name, first.want, first.got
 	d := compare(want, have)
-	if asked := asksAbout(c, step); asked != "" && isArray(want) && isArray(have) {
-		what += " of " + asked
-	}
 	out := Cause{
 		Kind: Divergence, Core: what + ": " + d.class, Mirror: what + ": " + compare(have, want).class,
 		Title: fmt.Sprintf("%s: %s, not %s", what, d.got, d.want),
@@ -165,9 +155,9 @@ func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause 
 		return out
 	}
 	if d.state || packetVerb(what) {
-		out.Trigger = trigger(c, line)
+		out.Trigger = trigger(c, cmp.Or(first.multi, step.Line))
 	}
-	if queued != nil && out.Trigger == "" {
+	if first.multi != 0 && out.Trigger == "" {
 		out.Trigger = "MULTI"
 	}
 	return out

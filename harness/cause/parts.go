@@ -43,20 +43,8 @@ func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []ver
 }
 
 func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, general verdict.Cause) (out []verdict.Cause) {
-	want := step.Want
-	if step.Oracle != nil {
-		want = step.Oracle.Lines
-	}
 	general.Step = stepID(c, step)
-	what := describe(c, step)
-	answers := queuedParts(c, res, step, want, step.Target.Lines)
-	if answers == nil {
-		if asked := asksAbout(c, step); asked != "" && isArray(want) && isArray(step.Target.Lines) {
-			what += " of " + asked
-		}
-		answers = []part{{name: what, want: want, got: step.Target.Lines}}
-	}
-	for _, a := range answers {
+	for _, a := range differingParts(c, res, step) {
 		after := sync.OnceValue(func() string { return trigger(c, cmp.Or(a.multi, step.Line)) })
 		for _, p := range split(a.name, a.want, a.got) {
 			v := general

@@ -35,11 +35,8 @@ func TestDifferences(t *testing.T) {
 
 // An entry with a * is about one class of answers and yields to one of its own.
 func TestDifferencesOfMany(t *testing.T) {
-	d, err := known.ParseDifferences("redis-7.0.txt", []byte("ok | divergence *: -A, not -B: c | x\nok | divergence GET: -A, not -B: c | x\nok | divergence XREAD: *, not -MOVED | x\nok | divergence MSET: -A, not -B after PING | x\n"+
-		"ok | divergence SET: -ERR a: b, not * | x\nok | divergence *: -D, not * | x\nok | divergence recv of BLPOP: nothing, not nil | x\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	d := read(t, "ok | divergence *: -A, not -B: c | x\nok | divergence GET: -A, not -B: c | x\nok | divergence XREAD: *, not -MOVED | x\nok | divergence MSET: -A, not -B after PING | x\n"+
+		"ok | divergence SET: -ERR a: b, not * | x\nok | divergence *: -D, not * | x\nok | divergence recv of BLPOP: nothing, not nil | x\n")
 	for cause, want := range map[string]int{
 		"divergence GET: -A, not -B: c":                            2,
 		"divergence GET: -A, not -B: c after MULTI":                2,
@@ -100,10 +97,7 @@ func TestDifferencesErrors(t *testing.T) {
 }
 
 func TestDifferencesOmit(t *testing.T) {
-	d, err := known.ParseDifferences("valkey-9.1.txt", []byte("omit | flags=0x1800 | light headers\nok | x | y\nomit | mflags=ext view=shards,info | z\nomit | view=conf | w\nhold | sender=known & ext(type=secret) | v\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	d := read(t, "omit | flags=0x1800 | light headers\nok | x | y\nomit | mflags=ext view=shards,info | z\nomit | view=conf | w\nhold | sender=known & ext(type=secret) | v\n")
 	if len(d.Entries) != 1 || len(d.Omits) != 3 || d.Omits[0].String() != "flags=0x1800" ||
 		d.Omits[0].Reason != "light headers" || d.Omits[1].Line != 3 {
 		t.Errorf("%+v", d)

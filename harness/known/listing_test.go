@@ -22,10 +22,7 @@ ok | divergence GET: in array bulk of another value | written by an earlier rele
 
 func setOf(t *testing.T, text string) (*known.Set, *known.Differences) {
 	t.Helper()
-	d, err := known.Read("b.txt", []byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	d := read(t, text)
 	return known.NewSet([]*known.Differences{d}, "mine", "1", "strict", time.Time{}), d
 }
 
@@ -56,8 +53,8 @@ func TestListingAcceptsOnlyItsEvidence(t *testing.T) {
 	s.Ran("a/pinned", true)
 	s.Ran("a/whole", true)
 	want := []string{
-		"b.txt:2: " + port + ": unused in a/pinned: delete 222222 if the difference is gone",
-		"b.txt:4: " + port + ": unused in a/whole: delete the line if the difference is gone",
+		"mine.txt:2: " + port + ": unused in a/pinned: delete 222222 if the difference is gone",
+		"mine.txt:4: " + port + ": unused in a/whole: delete the line if the difference is gone",
 	}
 	if stale := s.Stale(d, false); !slices.Equal(stale, want) {
 		t.Errorf("stale: %q, want %q", stale, want)

@@ -89,25 +89,23 @@ func (d *Differences) find(h *Hit) use {
 			}
 		}
 	}
-	e := d.unlisted(*h)
+	e := d.unlisted(h, h.Cause)
 	if e == nil && h.General != "" && h.General != h.Cause {
-		general := *h
-		general.Cause = h.General
-		e = d.unlisted(general)
+		e = d.unlisted(h, h.General)
 	}
 	return use{entry: e}
 }
 
 // unlisted finds an entry without a listing. The cause's own entry comes before one with a *, and both come before an entry that does
 // not say what the difference follows. An entry for a command also applies when a later step reads its answer.
-func (d *Differences) unlisted(h Hit) *Difference {
-	key := causekey.Parse(h.Cause)
+func (d *Differences) unlisted(h *Hit, cause string) *Difference {
+	key := causekey.Parse(cause)
 	alone := key
 	alone.After = ""
 	direct := alone
 	direct.Subject = strings.Replace(key.Subject, pendingPrefix, "", 1)
 	for _, k := range slices.Concat(forms(key), []causekey.Key{alone}, forms(direct), forms(alone), []causekey.Key{{Kind: anything}}) {
-		if e := d.named(&h, k.String()); e != nil {
+		if e := d.named(h, k.String()); e != nil {
 			return e
 		}
 	}

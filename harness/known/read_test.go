@@ -1,7 +1,7 @@
 package known_test
 
 import (
-	"bytes"
+	"encoding/binary"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
@@ -19,6 +20,15 @@ func day(s string) time.Time {
 		panic(err)
 	}
 	return t
+}
+
+func read(t *testing.T, text string) *known.Differences {
+	t.Helper()
+	d, err := known.Read("mine.txt", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d
 }
 
 const everyEntry = `# a comment
@@ -32,10 +42,7 @@ ok case=redirect/* | * | whatever differs
 `
 
 func TestRead(t *testing.T) {
-	d, err := known.Read("mine.txt", []byte(everyEntry))
-	if err != nil {
-		t.Fatal(err)
-	}
+	d := read(t, everyEntry)
 	want := []known.Difference{
 		{Line: 3, Reviewed: true, Cause: "divergence GET: -MOVED, not nil", Reason: "a reason"},
 		{Line: 4, Cause: "divergence *: -A", Reason: "of a hit", Product: "valkey", Version: "9.1", Expires: day("2027-01-31")},
@@ -62,10 +69,7 @@ func TestRead(t *testing.T) {
 
 // A list is read however an editor saves it.
 func TestReadAsPeopleSave(t *testing.T) {
-	want, err := known.Read("mine.txt", []byte(everyEntry))
-	if err != nil {
-		t.Fatal(err)
-	}
+	want := read(t, everyEntry)
 	for what, text := range map[string]string{
 		"CRLF":            strings.ReplaceAll(everyEntry, "\n", "\r\n"),
 		"a mark":          "\ufeff" + everyEntry,
@@ -73,26 +77,12 @@ func TestReadAsPeopleSave(t *testing.T) {
 		"blanks":          strings.ReplaceAll(everyEntry, " | ", "  |   "),
 		"indented":        "  " + strings.ReplaceAll(everyEntry, "\n", "  \n  "),
 		"no end of line":  strings.TrimSuffix(everyEntry, "\n"),
-		"UTF-16 and CRLF": utf16(strings.ReplaceAll(everyEntry, "\n", "\r\n")),
+		"UTF-16 and CRLF": string(textfile.Form{Mark: true, Order: binary.LittleEndian, LineEnd: "\r\n"}.Encode([]byte(everyEntry))),
 	} {
-		got, err := known.Read("mine.txt", []byte(text))
-		if err != nil {
-			t.Errorf("%s: %v", what, err)
-			continue
-		}
-		if diff := cmp.Diff(want, got); diff != "" {
+		if diff := cmp.Diff(want, read(t, text)); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", what, diff)
 		}
 	}
-}
-
-func utf16(s string) string {
-	var b bytes.Buffer
-	b.WriteString("\xff\xfe")
-	for _, r := range s {
-		b.Write([]byte{byte(r), 0})
-	}
-	return b.String()
 }
 
 func TestReadErrors(t *testing.T) {
@@ -115,20 +105,14 @@ func TestReadErrors(t *testing.T) {
 
 // The files of the first formats, as they were: testdata/v1 must never change.
 func TestReadFirstFormat(t *testing.T) {
-	read := func(name string) *known.Differences {
-		t.Helper()
-		text := setuptest.Read(t, filepath.Join("testdata", "v1", name))
-		d, err := known.Read(name, text)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return d
+	v1 := func(name string) *known.Differences {
+		return read(t, string(setuptest.Read(t, filepath.Join("testdata", "v1", name))))
 	}
-	if d := read("valkey-9.1.txt"); len(d.Entries) != 4 || len(d.Omits) != 2 || len(d.Holds) != 1 ||
+	if d := v1("valkey-9.1.txt"); len(d.Entries) != 4 || len(d.Omits) != 2 || len(d.Holds) != 1 ||
 		d.Find(known.Hit{Cause: "divergence GET: +QUEUED, not -ASK"}) == nil {
 		t.Errorf("%+v", d)
 	}
-	d := read("divergences.txt")
+	d := v1("divergences.txt")
 	hit := known.Hit{Cause: "divergence GET: nil, not bulk", Case: "redirect/moved", Product: "slotnode", Version: "0.1", Mode: "strict", At: day("2026-12-01")}
 	if e := d.Find(hit); e == nil || e.Reason != "the node does not speak TLS (docs/x.md)" {
 		t.Errorf("%+v", e)

@@ -71,7 +71,7 @@ func (s *Set) Ran(name string, complete bool) {
 
 // Skip returns why a case is skipped, or "".
 func (s *Set) Skip(name string) string {
-	h := s.hit("", name)
+	h := Hit{Case: name, Product: s.product, Version: s.version, Mode: s.mode, At: s.now}
 	for _, d := range s.lists {
 		for i := range d.Entries {
 			if e := &d.Entries[i]; e.Skips && !e.Expired(h.At) && e.applies(&h) {
@@ -80,10 +80,6 @@ func (s *Set) Skip(name string) string {
 		}
 	}
 	return ""
-}
-
-func (s *Set) hit(cause, name string) Hit {
-	return Hit{Cause: cause, Case: name, Product: s.product, Version: s.version, Mode: s.mode, At: s.now}
 }
 
 // use marks an entry as used, and returns its reason with its file and line.

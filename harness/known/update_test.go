@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
 // What a person wrote stays: comments, order, reasons, line ends and the link that the file is.
@@ -40,9 +41,7 @@ func TestUpdate(t *testing.T) {
 	want("# head\n\nnew | divergence A: nil | A\n")
 
 	edited := "\ufeff# mine\r\nok expires=2027-01-31 | divergence B: nil | because\r\n\r\nok | divergence A: nil | of old"
-	if err := os.WriteFile(file, []byte(edited), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, file, edited)
 	if err := os.Chmod(file, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -56,9 +55,7 @@ func TestUpdate(t *testing.T) {
 	}
 
 	// A list that cannot be read is not written over.
-	if err := os.WriteFile(file, []byte("nonsense\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	setuptest.Write(t, file, "nonsense\n")
 	if err := known.Update(link, "", []known.Difference{{Cause: "x"}}, now); err == nil || !strings.Contains(err.Error(), ":1: want STATUS") {
 		t.Errorf("error %v", err)
 	}
@@ -78,10 +75,7 @@ ok case=fuzz | divergence FUZZ: nil | found by a fuzzer
 omit | flags=0x1000 | x
 omit | ext=shardid | x
 `
-	d, err := known.Read("mine.txt", []byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	d := read(t, text)
 	s := known.NewSet([]*known.Differences{d}, "valkey", "9.1.2", "strict", day("2027-06-01"))
 	for cause, want := range map[string]string{
 		"divergence GET: nil": "reviewed (mine.txt:1)", "divergence SET: nil": "of a hit (not reviewed) (mine.txt:2)", "divergence DEL: nil": "the end (mine.txt:3)",

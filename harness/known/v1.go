@@ -1,8 +1,6 @@
 package known
 
 import (
-	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"path"
@@ -45,9 +43,10 @@ type List struct {
 func Parse(file string, text []byte) (*List, error) {
 	l := &List{File: file}
 	var errs []error
-	sc := bufio.NewScanner(bytes.NewReader(text))
-	for n := 1; sc.Scan(); n++ {
-		line := strings.TrimSpace(sc.Text())
+	n := 0
+	for line := range strings.Lines(string(text)) {
+		n++
+		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
 		}
@@ -58,9 +57,6 @@ func Parse(file string, text []byte) (*List, error) {
 		}
 		e.Line = n
 		l.Entries = append(l.Entries, e)
-	}
-	if err := sc.Err(); err != nil {
-		errs = append(errs, fmt.Errorf("%s: %w", file, err))
 	}
 	return l, errors.Join(errs...)
 }
