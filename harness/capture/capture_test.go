@@ -28,7 +28,7 @@ var (
 )
 
 // record writes events a millisecond apart.
-func record(t *testing.T, events ...capture.Event) *bytes.Buffer {
+func record(t testing.TB, events ...capture.Event) *bytes.Buffer {
 	t.Helper()
 	var file bytes.Buffer
 	w, err := capture.NewWriter(&file, "a test", "oracle", "target")
@@ -215,23 +215,11 @@ func foreign(t *testing.T, segments [][2]int, payload []byte) *bytes.Buffer {
 		t.Fatal(err)
 	}
 	for i, s := range segments {
-		ip := &layers.IPv4{Version: 4, TTL: 1, Protocol: layers.IPProtocolTCP, SrcIP: peer.Addr().AsSlice(), DstIP: nodeBus.Addr().AsSlice()}
-		tcp := &layers.TCP{SrcPort: 40001, DstPort: 17000, Seq: 0xfffffff0 + uint32(s[0]), ACK: true}
-		if err := tcp.SetNetworkLayerForChecksum(ip); err != nil {
-			t.Fatal(err)
-		}
-		buf := gopacket.NewSerializeBuffer()
-		if err := gopacket.SerializeLayers(buf, gopacket.SerializeOptions{FixLengths: true},
-			&layers.Ethernet{SrcMAC: make([]byte, 6), DstMAC: make([]byte, 6), EthernetType: layers.EthernetTypeIPv4},
-			ip, tcp, gopacket.Payload(payload[s[0]:s[1]])); err != nil {
-			t.Fatal(err)
-		}
-		ci := gopacket.CaptureInfo{Timestamp: start.Add(time.Duration(i)), CaptureLength: len(buf.Bytes()), Length: len(buf.Bytes())}
-		if err := ng.WritePacket(ci, buf.Bytes()); err != nil {
-			t.Fatal(err)
-		}
+		frame := frameOf(t, layers.LinkTypeEthernet, 0xfffffff0+uint32(s[0]), payload[s[0]:s[1]])
+		ci := gopacket.CaptureInfo{Timestamp: start.Add(time.Duration(i)), CaptureLength: len(frame), Length: len(frame)}
+		err = errors.Join(err, ng.WritePacket(ci, frame))
 	}
-	if err := ng.Flush(); err != nil {
+	if err := errors.Join(err, ng.Flush()); err != nil {
 		t.Fatal(err)
 	}
 	return &file

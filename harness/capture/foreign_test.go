@@ -171,19 +171,7 @@ func TestTextLikeASignature(t *testing.T) {
 
 func BenchmarkRead(b *testing.B) {
 	ping := fixture.Get("ping").Frame
-	var file bytes.Buffer
-	w, err := capture.NewWriter(&file, "", "a")
-	if err != nil {
-		b.Fatal(err)
-	}
-	for range 20_000 {
-		if err := w.Write(data("a", peer, nodeBus, ping, "")); err != nil {
-			b.Fatal(err)
-		}
-	}
-	if err := w.Flush(); err != nil {
-		b.Fatal(err)
-	}
+	file := record(b, slices.Repeat([]capture.Event{data("oracle", peer, nodeBus, ping, "")}, 20_000)...)
 	b.SetBytes(int64(file.Len()))
 	for b.Loop() {
 		if msgs, err := capture.Read(bytes.NewReader(file.Bytes())); err != nil || len(msgs) != 20_000 {

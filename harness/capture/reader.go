@@ -3,6 +3,7 @@ package capture
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"fmt"
 	"io"
@@ -13,10 +14,8 @@ import (
 	"github.com/gopacket/gopacket/pcapgo"
 )
 
-// source is what the readers of both formats have in common.
-type source interface {
-	next() (packet, error)
-}
+// source returns the next record of a file of either format.
+type source func() (packet, error)
 
 // packet is one record of a file.
 type packet struct {
@@ -39,13 +38,13 @@ func Read(r io.Reader) ([]Message, error) {
 		}
 		br = bufio.NewReader(unzipped)
 	}
-	src, err := open(br)
+	next, err := open(br)
 	if err != nil {
 		return nil, fmt.Errorf("capture: neither a pcapng nor a pcap file: %w", err)
 	}
 	var a assembler
 	for n := 1; ; n++ {
-		p, err := src.next()
+		p, err := next()
 		if err == io.EOF {
 			break
 		}
@@ -76,35 +75,18 @@ func Is(b []byte) bool {
 func open(br *bufio.Reader) (source, error) {
 	if magic, _ := br.Peek(4); slices.ContainsFunc(pcapMagics, func(m []byte) bool { return bytes.Equal(magic, m) }) {
 		r, err := pcapgo.NewReader(br)
-		return &pcapSource{r}, err
+		return func() (packet, error) {
+			data, ci, err := r.ReadPacketData()
+			return packet{data: data, at: ci.Timestamp, link: r.LinkType()}, err
+		}, err
 	}
 	ng, err := pcapgo.NewNgReader(br, pcapgo.NgReaderOptions{WantMixedLinkType: true})
-	return &pcapngSource{ng}, err
-}
-
-// pcapSource reads a pcap file.
-type pcapSource struct{ r *pcapgo.Reader }
-
-func (s *pcapSource) next() (packet, error) {
-	data, ci, err := s.r.ReadPacketData()
-	return packet{data: data, at: ci.Timestamp, link: s.r.LinkType()}, err
-}
-
-// pcapngSource reads a pcapng file.
-type pcapngSource struct{ r *pcapgo.NgReader }
-
-func (s *pcapngSource) next() (packet, error) {
-	data, ci, opts, err := s.r.ReadPacketDataWithOptions()
-	if err != nil {
-		return packet{}, err
-	}
-	intf, err := s.r.Interface(ci.InterfaceIndex)
-	return packet{data: data, at: ci.Timestamp, link: intf.LinkType, side: intf.Name, note: firstComment(opts)}, err
-}
-
-func firstComment(opts pcapgo.NgPacketOptions) string {
-	if len(opts.Comments) == 0 {
-		return ""
-	}
-	return opts.Comments[0]
+	return func() (packet, error) {
+		data, ci, opts, err := ng.ReadPacketDataWithOptions()
+		if err != nil {
+			return packet{}, err
+		}
+		intf, err := ng.Interface(ci.InterfaceIndex)
+		return packet{data: data, at: ci.Timestamp, link: intf.LinkType, side: intf.Name, note: cmp.Or(opts.Comments...)}, err
+	}, err
 }

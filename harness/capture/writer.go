@@ -11,6 +11,7 @@ import (
 	"io"
 	"net/netip"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -132,13 +133,12 @@ func (w *Writer) write(ev Event) error {
 				return err
 			}
 		}
-		for b := ev.Bytes; len(b) > 0; {
-			n := min(len(b), maxSegment)
-			if err := w.segment(f, ev, layers.TCP{PSH: true, ACK: true}, b[:n]); err != nil {
+		for b := range slices.Chunk(ev.Bytes, maxSegment) {
+			if err := w.segment(f, ev, layers.TCP{PSH: true, ACK: true}, b); err != nil {
 				return err
 			}
-			w.flows[f].next += uint32(n)
-			b, ev.Note = b[n:], ""
+			w.flows[f].next += uint32(len(b))
+			ev.Note = ""
 		}
 		return nil
 	case Close:
@@ -148,39 +148,30 @@ func (w *Writer) write(ev Event) error {
 	}
 }
 
-// open writes the three-way handshake.
+// open writes the opening handshake.
 func (w *Writer) open(f flow, ev Event) error {
-	r := f.reverse()
-	w.flows[f] = &flowState{open: true}
-	w.flows[r] = &flowState{open: true}
-	if err := w.segment(f, ev, layers.TCP{SYN: true}, nil); err != nil {
-		return err
-	}
-	w.flows[f].next++
-	ev.Note = ""
-	if err := w.segment(r, ev, layers.TCP{SYN: true, ACK: true}, nil); err != nil {
-		return err
-	}
-	w.flows[r].next++
-	return w.segment(f, ev, layers.TCP{ACK: true}, nil)
+	w.flows[f], w.flows[f.reverse()] = &flowState{open: true}, &flowState{open: true}
+	return w.handshake(f, ev, layers.TCP{SYN: true})
 }
 
 // close writes the closing handshake. A second close writes nothing.
 func (w *Writer) close(f flow, ev Event) error {
-	r := f.reverse()
 	if w.flows[f] == nil || !w.flows[f].open {
 		return nil
 	}
-	if err := w.segment(f, ev, layers.TCP{FIN: true, ACK: true}, nil); err != nil {
-		return err
+	w.flows[f].open, w.flows[f.reverse()].open = false, false
+	return w.handshake(f, ev, layers.TCP{FIN: true, ACK: true})
+}
+
+// handshake writes a segment with these flags, the same from the other end with an acknowledgement, and the last acknowledgement.
+func (w *Writer) handshake(f flow, ev Event, flags layers.TCP) error {
+	for _, from := range []flow{f, f.reverse()} {
+		if err := w.segment(from, ev, flags, nil); err != nil {
+			return err
+		}
+		w.flows[from].next++
+		flags.ACK, ev.Note = true, ""
 	}
-	w.flows[f].next++
-	ev.Note = ""
-	if err := w.segment(r, ev, layers.TCP{FIN: true, ACK: true}, nil); err != nil {
-		return err
-	}
-	w.flows[r].next++
-	w.flows[f].open, w.flows[r].open = false, false
 	return w.segment(f, ev, layers.TCP{ACK: true}, nil)
 }
 

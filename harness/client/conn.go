@@ -234,9 +234,7 @@ func (c *Conn) Begin() {
 // fill reads more bytes into the buffer.
 func (c *Conn) fill() error {
 	if len(c.buf) == cap(c.buf) {
-		grown := make([]byte, len(c.buf), max(buffer, 2*cap(c.buf)))
-		copy(grown, c.buf)
-		c.buf = grown
+		c.buf = append(make([]byte, 0, max(buffer, 2*cap(c.buf))), c.buf...)
 	}
 	n, err := c.nc.Read(c.buf[len(c.buf):cap(c.buf)])
 	c.buf = c.buf[:len(c.buf)+n]

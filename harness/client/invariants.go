@@ -118,10 +118,9 @@ func (c *Conn) compareKeys(allSlots bool) error {
 	}
 	var slots []uint16
 	for _, k := range keys {
-		if len(slots) == 0 || slots[len(slots)-1] != k.Slot {
-			slots = append(slots, k.Slot)
-		}
+		slots = append(slots, k.Slot)
 	}
+	slots = slices.Compact(slots)
 	cmds := [][]string{{"DBSIZE"}, {"INFO", "keyspace"}}
 	for _, s := range slots {
 		arg := strconv.Itoa(int(s))

@@ -118,13 +118,5 @@ func checkAddress(field string, flags []string) error {
 
 // isID reports whether Redis accepts s as a node id (cluster_legacy.c:verifyClusterNodeId). It need not be hex.
 func isID(s string) bool {
-	if len(s) != 40 {
-		return false
-	}
-	for i := range len(s) {
-		if c := s[i]; (c < '0' || c > '9') && (c < 'a' || c > 'z') {
-			return false
-		}
-	}
-	return true
+	return len(s) == 40 && strings.Trim(s, "0123456789abcdefghijklmnopqrstuvwxyz") == ""
 }

@@ -59,13 +59,10 @@ func (r *Record) String() string {
 // Parse reads a ledger. The error names the line.
 func Parse(text []byte) ([]Record, error) {
 	var out []Record
-	for n, line := range bytes.Split(bytes.TrimSuffix(text, []byte("\n")), []byte("\n")) {
-		if len(text) == 0 {
-			break
-		}
+	for line := range bytes.Lines(text) {
 		var r Record
 		if err := json.Unmarshal(line, &r); err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", File, n+1, err)
+			return nil, fmt.Errorf("%s:%d: %w", File, len(out)+1, err)
 		}
 		out = append(out, r)
 	}

@@ -105,7 +105,6 @@ func (t *rewriter) read(p []byte, next func(in []byte) (piece []byte, n int)) (i
 	if t.buf == nil {
 		t.buf = make([]byte, 4<<10)
 	}
-	buf := t.buf
 	for len(t.out) == 0 {
 		if t.err != nil {
 			err := t.err
@@ -114,8 +113,8 @@ func (t *rewriter) read(p []byte, next func(in []byte) (piece []byte, n int)) (i
 			}
 			return 0, err
 		}
-		n, err := t.Conn.Read(buf)
-		t.in, t.err = append(t.in, buf[:n]...), err
+		n, err := t.Conn.Read(t.buf)
+		t.in, t.err = append(t.in, t.buf[:n]...), err
 		for {
 			piece, n := next(t.in)
 			if n == 0 {

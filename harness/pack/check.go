@@ -28,16 +28,12 @@ func Schema() []byte { return schema }
 // Check validates the pack of the checkout in root. It returns one line per problem, starting with the file name. The error is for a
 // checkout that cannot be read.
 func Check(root string) (faults []string, err error) {
-	files, err := readFiles(root)
+	have, err := readFiles(root)
 	if err != nil {
 		return nil, err
 	}
 	fault := func(name, format string, args ...any) {
 		faults = append(faults, Dir+"/"+name+": "+fmt.Sprintf(format, args...))
-	}
-	have := map[string][]byte{}
-	for _, f := range files {
-		have[f.name] = f.text
 	}
 	for _, name := range contract.PackFiles() {
 		if have[name] == nil {
@@ -45,9 +41,9 @@ func Check(root string) (faults []string, err error) {
 		}
 	}
 	changed := checkManifest(have, fault)
-	for _, f := range files {
-		if err := validate(f.name, f.text); err != nil {
-			fault(f.name, "does not match its schema: %s", strings.ReplaceAll(err.Error(), "\n", " "))
+	for _, name := range slices.Sorted(maps.Keys(have)) {
+		if err := validate(name, have[name]); err != nil {
+			fault(name, "does not match its schema: %s", strings.ReplaceAll(err.Error(), "\n", " "))
 		}
 	}
 	made, err := derive(root)
@@ -112,7 +108,7 @@ func checkManifest(have map[string][]byte, fault func(name, format string, args 
 		fault(manifestFile, "%v", err)
 		return changed
 	}
-	var asListed []file
+	asListed := map[string][]byte{}
 	listed := map[string]bool{manifestFile: true}
 	for _, f := range m.Files {
 		listed[f.Path] = true
@@ -124,7 +120,7 @@ func checkManifest(have map[string][]byte, fault func(name, format string, args 
 			changed[f.Path] = true
 			fault(f.Path, "has changed: its SHA-256 is %s, and %s has %s", digest(b), manifestFile, f.SHA256)
 		default:
-			asListed = append(asListed, file{f.Path, b})
+			asListed[f.Path] = b
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(have)) {
@@ -166,9 +162,6 @@ func validate(name string, text []byte) error {
 
 // firstDifference is the first line in which two texts differ, with its number; "" if they are equal.
 func firstDifference(have, want []byte) string {
-	if bytes.Equal(have, want) {
-		return ""
-	}
 	a, b := strings.Split(string(have), "\n"), strings.Split(string(want), "\n")
 	for i := range max(len(a), len(b)) {
 		line := func(l []string) string {
@@ -181,5 +174,5 @@ func firstDifference(have, want []byte) string {
 			return fmt.Sprintf("line %d is %s, want %s", i+1, line(a), line(b))
 		}
 	}
-	return "the line endings differ"
+	return ""
 }

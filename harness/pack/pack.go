@@ -13,8 +13,10 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/mod/modfile"
@@ -137,36 +139,28 @@ func digests(dir string) (cases map[string]string, recorded string, err error) {
 	return cases, recorded, nil
 }
 
-// file is a file of the pack.
-type file struct {
-	name string
-	text []byte
-}
-
-// readFiles reads every file of the pack, in the order of their names.
-func readFiles(root string) ([]file, error) {
+// readFiles reads every file of the pack, by name.
+func readFiles(root string) (map[string][]byte, error) {
 	dir := filepath.Join(root, filepath.FromSlash(Dir))
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	var out []file
+	out := map[string][]byte{}
 	for _, e := range entries {
-		b, err := os.ReadFile(filepath.Join(dir, e.Name()))
-		if err != nil {
+		if out[e.Name()], err = os.ReadFile(filepath.Join(dir, e.Name())); err != nil {
 			return nil, err
 		}
-		out = append(out, file{e.Name(), b})
 	}
 	return out, nil
 }
 
 // manifest lists all files but itself.
-func manifest(files []file) []byte {
+func manifest(files map[string][]byte) []byte {
 	m := evidence.Manifest{SchemaVersion: evidence.SchemaVersion, PacketID: contract.Packet, RunID: "phase2c"}
-	for _, f := range files {
-		if f.name != manifestFile {
-			m.Files = append(m.Files, evidence.FileInfo{Path: f.name, Size: int64(len(f.text)), SHA256: digest(f.text)})
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if b := files[name]; name != manifestFile {
+			m.Files = append(m.Files, evidence.FileInfo{Path: name, Size: int64(len(b)), SHA256: digest(b)})
 		}
 	}
 	return text(m)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -26,13 +27,7 @@ func checkout(t *testing.T) string {
 		}
 	}
 	for _, name := range append([]string{"go.mod", "go.sum"}, basis.Sources...) {
-		b, err := os.ReadFile(filepath.Join(repo, name))
-		if err == nil {
-			err = errors.Join(os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755), os.WriteFile(filepath.Join(root, name), b, 0o644))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		setuptest.Write(t, filepath.Join(root, name), setuptest.Read(t, filepath.Join(repo, name)))
 	}
 	measureLever(t, root)
 	// The page of the repository may lack a module that is new there.
@@ -172,19 +167,10 @@ func TestFaults(t *testing.T) {
 func TestRegenerate(t *testing.T) {
 	root := checkout(t)
 	before, err := readFiles(root)
-	if err == nil {
-		err = Write(root)
-	}
-	if err != nil {
+	if err := errors.Join(err, Write(root)); err != nil {
 		t.Fatal(err)
 	}
-	after, err := readFiles(root)
-	if err != nil || len(after) != len(before) {
-		t.Fatalf("%d files, %v", len(after), err)
-	}
-	for i := range after {
-		if !bytes.Equal(before[i].text, after[i].text) {
-			t.Errorf("%s is another", after[i].name)
-		}
+	if after, err := readFiles(root); err != nil || !reflect.DeepEqual(before, after) {
+		t.Errorf("the files have changed: %v", err)
 	}
 }

@@ -3,14 +3,10 @@ package puppet
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"time"
 )
-
-// clients is the client port of a puppet that listens there.
-type clients struct{ listener *net.TCPListener }
 
 // Listen opens the puppet's announced client port, to which nodes connect for replication and migration. Until then they are refused.
 func (p *Puppet) Listen() error {
@@ -26,7 +22,7 @@ func (p *Puppet) Listen() error {
 	if err != nil {
 		return p.errorf("", "%w", err)
 	}
-	p.clients = &clients{l}
+	p.clients = l
 	return nil
 }
 
@@ -39,21 +35,14 @@ func (p *Puppet) Accept(ctx context.Context) (net.Conn, error) {
 		return nil, p.errorf("", "nothing listens on its client port; add the step `%s listen` first", p.cfg.Name)
 	}
 	deadline, _ := ctx.Deadline()
-	if err := c.listener.SetDeadline(deadline); err != nil {
-		return nil, fmt.Errorf("puppet %s: %w", p.cfg.Name, err)
+	if err := c.SetDeadline(deadline); err != nil {
+		return nil, p.errorf("", "%w", err)
 	}
-	stop := context.AfterFunc(ctx, func() { _ = c.listener.SetDeadline(time.Unix(1, 0)) })
+	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	nc, err := c.listener.Accept()
+	nc, err := c.Accept()
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil, context.DeadlineExceeded
 	}
 	return nc, err
-}
-
-// close closes the listener, if there is one.
-func (c *clients) close() {
-	if c != nil {
-		c.listener.Close()
-	}
 }

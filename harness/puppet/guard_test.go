@@ -24,28 +24,20 @@ func TestForeignAddressesAreRefused(t *testing.T) {
 	if ip := p.Template().Header.IP.String(); ip != "" {
 		t.Errorf("a refused address stays: %s", ip)
 	}
-	if err := p.Dial(t.Context(), peer.BusAddr(), ""); err != nil {
-		t.Fatal(err)
-	}
+	must(t, p.Dial(t.Context(), peer.BusAddr(), ""))
 	send := func(words ...string) error {
 		b, err := p.Build(append([]string{"PING"}, words...), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return p.Send(t.Context(), "", b)
 	}
 	wantForeign(t, "a packet", send("ip=10.0.0.1"))
 
 	// The second write completes the first packet, and only together do they name the address.
-	if err := send("truncate=2000"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, send("truncate=2000"))
 	wantForeign(t, "two packets", send("raw@168=31302e302e302e3100"))
 
 	guard := loopback.In(loopback.Allow(context.Background(), netip.MustParsePrefix("10.0.0.0/8")))
 	free, err := puppet.New(puppet.Config{Name: "free", Guard: guard, Words: []string{"ip=10.0.0.1"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	free.Close()
 }

@@ -15,7 +15,5 @@ func TestAwaitLink(t *testing.T) {
 	if p.Gone(puppet.In) || ctx.Err() != nil {
 		t.Errorf("the link is missing, or the wait did not end by itself: %v", ctx.Err())
 	}
-	if err := <-dialed; err != nil {
-		t.Fatal(err)
-	}
+	must(t, <-dialed)
 }

@@ -9,6 +9,7 @@
 package puppet
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha1"
@@ -104,7 +105,7 @@ type Puppet struct {
 	inbound  int    // inbound links accepted so far
 	arrivals uint64 // events so far, over all links
 	changed  chan struct{}
-	clients  *clients // nil until Listen
+	clients  *net.TCPListener // the client port; nil until Listen
 	closed   bool
 }
 
@@ -166,7 +167,9 @@ func (p *Puppet) Close() error {
 	}
 	p.closed = true
 	links := p.links
-	p.clients.close()
+	if p.clients != nil {
+		p.clients.Close()
+	}
 	p.wake()
 	p.mu.Unlock()
 	err := p.listener.Close()
@@ -229,15 +232,11 @@ func (p *Puppet) addLink(name string, inbound bool, conn net.Conn) error {
 	if p.closed {
 		return p.errorf(name, "%w", net.ErrClosed)
 	}
-	for i, old := range p.links {
-		if old.name != name {
-			continue
-		}
-		if old.open {
+	if i := slices.IndexFunc(p.links, func(old *link) bool { return old.name == name }); i >= 0 {
+		if p.links[i].open {
 			return p.errorf(name, "there is an open link of that name")
 		}
-		p.links = append(p.links[:i:i], p.links[i+1:]...)
-		break
+		p.links = slices.Delete(p.links, i, i+1)
 	}
 	if p.cfg.Relay != nil {
 		l.conn = p.cfg.Relay(l.conn)
@@ -266,16 +265,15 @@ func (p *Puppet) find(name string) (*link, error) {
 			newest = l
 		}
 	}
-	if newest == nil {
-		if name == "" {
-			return nil, p.errorf("", "%w", ErrNoOpenLink)
-		}
-		if ended {
-			return nil, p.errorf(name, "%w", net.ErrClosed)
-		}
-		return nil, p.errorf(name, "%w", ErrNoLink)
+	switch {
+	case newest != nil:
+		return newest, nil
+	case name == "":
+		return nil, p.errorf("", "%w", ErrNoOpenLink)
+	case ended:
+		return nil, p.errorf(name, "%w", net.ErrClosed)
 	}
-	return newest, nil
+	return nil, p.errorf(name, "%w", ErrNoLink)
 }
 
 // Send writes bytes to a link in one piece; see [Puppet.SendPieces] for link names. If the node has closed the link, the error wraps
@@ -312,10 +310,7 @@ func (p *Puppet) SendPieces(ctx context.Context, link string, b []byte, cuts ...
 func (p *Puppet) Flood(ctx context.Context, link string, frame []byte, n int) error {
 	const batch = 64 << 10
 	per := max(1, batch/max(1, len(frame)))
-	var buf []byte
-	for range min(per, n) {
-		buf = append(buf, frame...)
-	}
+	buf := bytes.Repeat(frame, max(0, min(per, n)))
 	for n > 0 {
 		k := min(per, n)
 		if err := p.Send(ctx, link, buf[:k*len(frame)]); err != nil {

@@ -334,11 +334,8 @@ func TestTemplateWords(t *testing.T) {
 		t.Errorf("a FAIL of a puppet with extensions: %s", v)
 	}
 	for _, w := range puppet.Words() {
-		if err := p.Set(w.Key + "=\x00"); err == nil || strings.Contains(err.Error(), "unknown key") {
-			// Texts and ids take anything; whatever refuses must know the key.
-			if err != nil {
-				t.Errorf("listed word %s: %v", w.Key, err)
-			}
+		if err := p.Set(w.Key + "=\x00"); err != nil && strings.Contains(err.Error(), "unknown key") {
+			t.Errorf("listed word %s: %v", w.Key, err)
 		}
 		if w.Doc == "" {
 			t.Errorf("word %s has no doc", w.Key)

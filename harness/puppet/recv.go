@@ -3,6 +3,7 @@ package puppet
 import (
 	"context"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -96,15 +97,7 @@ func (p *Puppet) Recv(ctx context.Context, f Filter) (Event, error) {
 
 // mayHaveLink reports whether a link of that name exists or may still arrive. p.mu is held.
 func (p *Puppet) mayHaveLink(name string) bool {
-	if name == "" || isInboundName(name) {
-		return true
-	}
-	for _, l := range p.links {
-		if l.name == name {
-			return true
-		}
-	}
-	return false
+	return name == "" || isInboundName(name) || slices.ContainsFunc(p.links, func(l *link) bool { return l.name == name })
 }
 
 // take removes the earliest event that matches f. p.mu is held.

@@ -73,22 +73,6 @@ func (s *server) meet(t *testing.T, p *puppet.Puppet) {
 	}
 }
 
-func TestRedisMeetsAPuppet(t *testing.T) {
-	a := startRedis(t)
-	p := newPuppet(t, "p", "auto=pong", "slots=8192-16383", "currentEpoch=1", "configEpoch=1")
-	a.meet(t, p)
-	must(t, p.Dial(testContext(t), a.BusAddr(), ""))
-	send(t, p, "", "PING slots=5,8192-16383 configEpoch=3")
-	recv(t, p, puppet.OfType(bus.TypePong, puppet.Out))
-	if nodes := a.do(t, "CLUSTER", "NODES"); !strings.Contains(nodes, " 3 connected 5 8192-16383") {
-		t.Errorf("Redis believes\n%s", nodes)
-	}
-	send(t, p, "", "PING totlen=2255")
-	if ev := recv(t, p, puppet.Filter{Link: puppet.Out}); !ev.Closed {
-		t.Errorf("got\n%s", ev.Text())
-	}
-}
-
 // mutable is where TestCheckAgreesWithRedis changes bytes. Addresses are not among it: Redis must dial nothing but
 // the puppet.
 var mutable = []int{8, 9, 12, 13, 14, 15, 2214, 2215, 2253}

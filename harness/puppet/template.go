@@ -160,14 +160,10 @@ func setRole(t *Template, v string) error {
 }
 
 func setAuto(t *Template, v string) error {
-	switch v {
-	case "pong":
-		t.AutoPong = true
-	case "off":
-		t.AutoPong = false
-	default:
+	if v != "pong" && v != "off" {
 		return fmt.Errorf("%q is neither pong nor off", v)
 	}
+	t.AutoPong = v == "pong"
 	return nil
 }
 

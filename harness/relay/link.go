@@ -33,8 +33,8 @@ type link struct {
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 
-	dialler bus.ID       // as its last frame said; zero until one came. Guarded by net.mu
-	back    *net.TCPConn // to the node; nil until dialed. Guarded by net.mu
+	dialer bus.ID       // as its last frame said; zero until one came. Guarded by net.mu
+	back   *net.TCPConn // to the node; nil until dialed. Guarded by net.mu
 }
 
 // item is a frame under way.
@@ -61,10 +61,10 @@ func (l *link) run() {
 }
 
 // pump starts moving what comes in on c: from the dialer to the node, or back.
-func (l *link) pump(c *net.TCPConn, forth bool) {
+func (l *link) pump(c *net.TCPConn, toNode bool) {
 	queue := make(chan item, queueLen)
-	l.wg.Go(func() { l.read(c, forth, queue) })
-	l.wg.Go(func() { l.write(forth, queue) })
+	l.wg.Go(func() { l.read(c, toNode, queue) })
+	l.wg.Go(func() { l.write(toNode, queue) })
 }
 
 // close ends the link at both ends. It is idempotent. net.mu is held.
@@ -92,28 +92,27 @@ func (l *link) end() {
 	l.close()
 }
 
-// direction is the pair whose rule holds for a frame: the dialer may have got its
-// name only after it dialed.
-func (l *link) direction(forth bool) direction {
+// direction returns the pair whose rule applies to a frame. It is looked up each time, because a dialer is named by its first frame.
+func (l *link) direction(toNode bool) direction {
 	l.net.mu.RLock()
 	defer l.net.mu.RUnlock()
-	d := direction{l.diallerName(), l.relay.name}
-	if !forth {
+	d := direction{l.dialerName(), l.relay.name}
+	if !toNode {
 		d.from, d.to = d.to, d.from
 	}
 	return d
 }
 
-// diallerName is empty for a stranger. net.mu is held.
-func (l *link) diallerName() string {
+// dialerName is empty for a stranger. net.mu is held.
+func (l *link) dialerName() string {
 	if name, ok := l.net.sources[addrPort(l.front.RemoteAddr()).Addr()]; ok {
 		return name
 	}
-	return l.net.names[l.dialler]
+	return l.net.names[l.dialer]
 }
 
 // read takes frames from c, notes when each is due and queues it.
-func (l *link) read(c *net.TCPConn, forth bool, queue chan<- item) {
+func (l *link) read(c *net.TCPConn, toNode bool, queue chan<- item) {
 	defer close(queue)
 	r := bufio.NewReaderSize(c, strayLen)
 	next := readFrame
@@ -122,14 +121,14 @@ func (l *link) read(c *net.TCPConn, forth bool, queue chan<- item) {
 	}
 	for {
 		frame, err := next(r)
-		if forth && !l.net.cfg.Stream && len(frame) >= bus.HeaderLen && bus.View(frame).Sender() != l.dialler { // only this goroutine writes it
+		if toNode && !l.net.cfg.Stream && len(frame) >= bus.HeaderLen && bus.View(frame).Sender() != l.dialer { // only this goroutine writes it
 			l.net.mu.Lock()
-			l.dialler = bus.View(frame).Sender()
+			l.dialer = bus.View(frame).Sender()
 			l.net.mu.Unlock()
 		}
-		now, _ := l.net.look(l.direction(forth))
+		now, _ := l.net.look(l.direction(toNode))
 		it := item{due: time.Now().Add(now.delay), bytes: frame, last: err != nil}
-		if err != nil && forth && now.how == Silence && l.net.cfg.DropUnopened && l.unopened() {
+		if err != nil && toNode && now.how == Silence && l.net.cfg.DropUnopened && l.unopened() {
 			l.end()
 			return
 		}
@@ -152,16 +151,16 @@ func (l *link) unopened() bool {
 }
 
 // write delivers, holds back or refuses the queued frames, each when it is due.
-func (l *link) write(forth bool, queue <-chan item) {
+func (l *link) write(toNode bool, queue <-chan item) {
 	for it := range queue {
 		if !l.until(it.due) {
 			return
 		}
-		if len(it.bytes) > 0 && !l.deliver(forth, it.bytes) {
+		if len(it.bytes) > 0 && !l.deliver(toNode, it.bytes) {
 			return
 		}
 		if it.last {
-			if l.open(forth, nil) {
+			if l.open(toNode, nil) {
 				l.end()
 			}
 			return
@@ -175,10 +174,8 @@ func (l *link) until(due time.Time) bool {
 	if d <= 0 {
 		return true
 	}
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(d):
 		return true
 	case <-l.ctx.Done():
 		return false
@@ -186,26 +183,26 @@ func (l *link) until(due time.Time) bool {
 }
 
 // deliver does with a frame what the rule says; false means that the link has ended.
-func (l *link) deliver(forth bool, frame []byte) bool {
-	if !l.open(forth, frame) {
+func (l *link) deliver(toNode bool, frame []byte) bool {
+	if !l.open(toNode, frame) {
 		return false
 	}
-	d := l.direction(forth)
+	d := l.direction(toNode)
 	if now, _ := l.net.look(d); now.how == Reset {
-		l.trace(d, forth, Refused, frame)
+		l.trace(d, toNode, Refused, frame)
 		l.net.mu.Lock()
 		l.reset()
 		l.net.mu.Unlock()
 		return false
 	}
 	to := l.front
-	if forth {
+	if toNode {
 		if to = l.dial(); to == nil {
-			l.trace(d, forth, Refused, frame)
+			l.trace(d, toNode, Refused, frame)
 			return false
 		}
 	}
-	l.trace(d, forth, Passed, frame)
+	l.trace(d, toNode, Passed, frame)
 	if _, err := to.Write(frame); err != nil {
 		l.end()
 		return false
@@ -215,15 +212,15 @@ func (l *link) deliver(forth bool, frame []byte) bool {
 
 // open waits until the direction is not silent; false means that the link ended before.
 // The frame that waits is traced once; nil is the end of the link.
-func (l *link) open(forth bool, frame []byte) bool {
+func (l *link) open(toNode bool, frame []byte) bool {
 	for held := false; ; held = true {
-		d := l.direction(forth)
+		d := l.direction(toNode)
 		now, changed := l.net.look(d)
 		if now.how != Silence {
 			return true
 		}
 		if !held && frame != nil {
-			l.trace(d, forth, Held, frame)
+			l.trace(d, toNode, Held, frame)
 		}
 		select {
 		case <-changed:
@@ -234,7 +231,7 @@ func (l *link) open(forth bool, frame []byte) bool {
 }
 
 // dial returns the connection to the node, making it at first. Without one the dialer
-// is refused. Only the writer of the way forth calls it.
+// is refused. Only the writer toward the node calls it.
 func (l *link) dial() *net.TCPConn {
 	l.net.mu.RLock()
 	back, target := l.back, l.relay.target
@@ -263,7 +260,7 @@ func (l *link) dial() *net.TCPConn {
 	return l.back
 }
 
-func (l *link) trace(d direction, forth bool, fate Fate, frame []byte) {
+func (l *link) trace(d direction, toNode bool, fate Fate, frame []byte) {
 	f := l.net.cfg.Trace
 	if f == nil {
 		return
@@ -272,7 +269,7 @@ func (l *link) trace(d direction, forth bool, fate Fate, frame []byte) {
 		At: time.Now(), From: d.from, To: d.to, Fate: fate, Bytes: frame,
 		Src: addrPort(l.front.RemoteAddr()), Dst: addrPort(l.front.LocalAddr()),
 	}
-	if !forth {
+	if !toNode {
 		ev.Src, ev.Dst = ev.Dst, ev.Src
 	}
 	f(ev)

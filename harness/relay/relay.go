@@ -9,7 +9,7 @@
 // never import node/: the tester does not lean on the tested.
 //
 // With [Config].Stream the relays carry any protocol, such as replication, and know a
-// dialler by its source address.
+// dialer by its source address.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package relay
@@ -204,7 +204,7 @@ func (n *Net) change(from, to string, set func(*rule)) error {
 		return nil
 	}
 	for l := range n.links {
-		if dialler := l.diallerName(); dialler == from && l.relay.name == to || dialler == to && l.relay.name == from {
+		if dialer := l.dialerName(); dialer == from && l.relay.name == to || dialer == to && l.relay.name == from {
 			l.reset()
 		}
 	}

@@ -196,9 +196,7 @@ func TestResetTakesBothLinksOfAPair(t *testing.T) {
 		wantClosed(t, pup, "in1")
 	}
 	must(t, p.a.Dial(bounded(t), p.frontB, "again"))
-	b, err := p.a.Build([]string{"PING"}, nil)
-	must(t, err)
-	must(t, p.a.Send(bounded(t), "again", b))
+	send(t, p.a, "again", "PING")
 	wantClosed(t, p.a, "again")
 	if !p.sawTrace("a>b refused PING") {
 		t.Errorf("the trace lacks the refused PING: %q", p.traced)
@@ -291,25 +289,16 @@ func TestMisuse(t *testing.T) {
 // TestCloseLeavesNothing closes a network with links in every state.
 func TestCloseLeavesNothing(t *testing.T) {
 	before := runtime.NumGoroutine()
-	n := relay.New(relay.Config{})
-	sink, err := puppet.New(puppet.Config{Name: "sink"})
-	must(t, err)
-	a, err := puppet.New(puppet.Config{Name: "a"})
-	must(t, err)
-	front, err := n.Listen("sink", 0)
-	must(t, err)
-	_, err = n.Listen("a", 0)
-	must(t, err)
-	must(t, n.Serve("sink", sink.BusAddr()))
-	n.Know("a", a.ID())
+	p := newPair(t)
+	n, a, sink, front := p.net, p.a, p.b, p.frontB
 
 	must(t, a.Dial(bounded(t), front, "open"))
 	send(t, a, "open", "PING")
 	want(t, sink, "in1", bus.TypePing, 0)
 	must(t, a.Dial(bounded(t), front, "silent"))
-	must(t, n.Delay("a", "sink", time.Hour))
+	must(t, n.Delay("a", "b", time.Hour))
 	send(t, a, "open", "PING")
-	must(t, n.Cut("a", "sink", relay.Silence))
+	must(t, n.Cut("a", "b", relay.Silence))
 	must(t, a.Dial(bounded(t), front, "ended"))
 	must(t, a.CloseLink("ended"))
 

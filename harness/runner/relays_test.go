@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/relay"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -27,12 +26,8 @@ func TestReadPartition(t *testing.T) {
 		"a b c way=out how=reset": {From: "a", To: []string{"b", "c"}, How: relay.Reset},
 		"a b way=both by=20ms":    {From: "a", To: []string{"b"}, Both: true, How: relay.Silence, By: 20 * time.Millisecond},
 	} {
-		words, _, err := scenario.ParseWords(line)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, err := readPartition(words); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%q is read as %+v, %v; want %+v", line, got, err, want)
+		if got := Read(parseCase(t, threeNodes+"cut "+line+"\n----\n"))[3]; !reflect.DeepEqual(got.Op, &want) {
+			t.Errorf("%q is read as %+v, %v; want %+v", line, got.Op, got.Err, want)
 		}
 	}
 	var dirs []string

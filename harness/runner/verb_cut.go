@@ -21,61 +21,43 @@ type Partition struct {
 
 // partition parses the arguments of cut, heal and delay.
 func (r *reader) partition() *Partition {
-	p, err := readPartition(r.words)
-	if err != nil {
-		r.fail("%w", err)
+	p := &Partition{Both: true, How: relay.Silence}
+	r.options("by")
+	if _, given := r.text("by"); given {
+		p.By = r.duration("by")
 	}
-	return &p
-}
-
-func readPartition(words []word) (Partition, error) {
-	p := Partition{Both: true, How: relay.Silence}
 	var names []string
-	for _, w := range words {
+	for _, w := range r.words {
 		text, literal := w.Literal()
-		if !literal {
-			return p, fmt.Errorf("%s is not the name of a node", w)
-		}
-		key, value, isPair := w.KeyValue()
-		if !isPair {
+		switch _, _, isOption := w.KeyValue(); {
+		case !literal:
+			r.fail("%s is not the name of a node", w)
+		case !isOption:
 			names = append(names, text)
-			continue
-		}
-		v, _ := value.Literal()
-		switch {
-		case key == "way" && v == "both":
-		case key == "way" && v == "out":
+		case text == "way=out":
 			p.Both = false
-		case key == "how" && v == "silent":
-		case key == "how" && v == "reset":
+		case text == "how=reset":
 			p.How = relay.Reset
-		case key == "by":
-			d, err := time.ParseDuration(v)
-			if err != nil || d <= 0 {
-				return p, fmt.Errorf("by=%s: not a positive duration such as 500ms or 2s", v)
-			}
-			p.By = d
-		default:
-			return p, fmt.Errorf("option %s is not one of way=both way=out how=silent how=reset by=D", text)
+		case text != "way=both" && text != "how=silent":
+			r.fail("option %s is not one of way=both way=out how=silent how=reset by=D", text)
 		}
 	}
 	if len(names) < 2 {
-		return p, fmt.Errorf("want at least two nodes")
+		r.fail("want at least two nodes")
+		return p
 	}
 	p.From, p.To = names[0], names[1:]
-	return p, nil
+	return p
 }
 
 // each calls do for every affected direction.
 func (p *Partition) each(do func(from, to string) error) error {
 	for _, to := range p.To {
-		if err := do(p.From, to); err != nil {
-			return err
+		err := do(p.From, to)
+		if err == nil && p.Both {
+			err = do(to, p.From)
 		}
-		if !p.Both {
-			continue
-		}
-		if err := do(to, p.From); err != nil {
+		if err != nil {
 			return err
 		}
 	}

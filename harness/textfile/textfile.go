@@ -23,8 +23,7 @@ type Form struct {
 	Mark bool
 	// Order is the byte order of UTF-16. It is nil for UTF-8.
 	Order binary.AppendByteOrder
-	// LineEnd is the ending of the first line, or "
-	// " if there is only one line.
+	// LineEnd is the ending of the first line, or "\n" if there is only one line.
 	LineEnd string
 }
 
@@ -33,9 +32,8 @@ const (
 	mark         = '\uFEFF'
 )
 
-// Decode returns a text as UTF-8 with
-//
-//	line endings and no byte-order mark, and its original form. A \r that does not end a line is kept. The error is for invalid UTF-16.
+// Decode returns a text as UTF-8 with \n line endings and no byte-order mark, and its original form. A \r that does not end a line is
+// kept. The error is for invalid UTF-16.
 func Decode(b []byte) ([]byte, Form, error) {
 	f := Form{LineEnd: lf, Order: orderOf(b)}
 	if f.Order != nil {

@@ -2,6 +2,7 @@ package hexdump
 
 import (
 	"bytes"
+	"encoding/hex"
 	"regexp"
 	"strconv"
 	"strings"
@@ -226,15 +227,11 @@ func isText(text string, b []byte) bool {
 }
 
 func hexWord(digits string) []byte {
-	if len(digits)%2 != 0 {
+	b, err := hex.DecodeString(digits)
+	if err != nil {
 		return nil
 	}
-	out := make([]byte, 0, len(digits)/2)
-	for i := 0; i < len(digits); i += 2 {
-		v, _ := strconv.ParseUint(digits[i:i+2], 16, 8)
-		out = append(out, byte(v))
-	}
-	return out
+	return b
 }
 
 // octalWord decodes two bytes as od prints them on a little-endian machine.

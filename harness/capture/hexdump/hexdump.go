@@ -9,6 +9,7 @@ package hexdump
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -52,13 +53,9 @@ func Parse(text string, mark []byte) ([][]byte, error) {
 
 // swapWords reverses each word of n bytes.
 func swapWords(b []byte, n int) []byte {
-	out := make([]byte, 0, len(b))
-	for len(b) > 0 {
-		n = min(n, len(b))
-		for i := n - 1; i >= 0; i-- {
-			out = append(out, b[i])
-		}
-		b = b[n:]
+	out := slices.Clone(b)
+	for word := range slices.Chunk(out, n) {
+		slices.Reverse(word)
 	}
 	return out
 }

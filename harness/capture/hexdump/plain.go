@@ -64,23 +64,13 @@ func parsePlain(lines []string) ([]byte, error) {
 	if len(digits)%2 != 0 {
 		return nil, errorAt(odd, "an odd number of hex digits: one is missing")
 	}
-	out := make([]byte, len(digits)/2)
-	if _, err := hex.Decode(out, digits); err != nil {
-		panic(err) // all are digits
-	}
-	return out, nil
+	return hex.AppendDecode(nil, digits)
 }
 
 // hasBraces reports whether the text is an array literal.
 func hasBraces(lines []string) bool {
-	open := false
-	for _, l := range lines {
-		open = open || strings.Contains(l, "{")
-		if open && strings.Contains(l, "}") {
-			return true
-		}
-	}
-	return false
+	_, inside, _ := strings.Cut(strings.Join(lines, "\n"), "{")
+	return strings.Contains(inside, "}")
 }
 
 // cutComment cuts /* */ from the front of a line.
@@ -100,13 +90,7 @@ func hasPrefix0x(s string) bool {
 	return len(s) > 2 && s[0] == '0' && (s[1] == 'x' || s[1] == 'X') && hexDigit(s[2])
 }
 
-func digitsIn(s string) int {
-	n := 0
-	for n < len(s) && hexDigit(s[n]) {
-		n++
-	}
-	return n
-}
+func digitsIn(s string) int { return len(s) - len(strings.TrimLeft(s, "0123456789abcdefABCDEF")) }
 
 func excerpt(s string) string {
 	const most = 20
