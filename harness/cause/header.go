@@ -50,5 +50,6 @@ func flagDifference(want, got string) string {
 
 // without returns the words of the comma-separated list a that are not in b.
 func without(a, b string) []string {
-	return slices.DeleteFunc(strings.Split(a, ","), func(f string) bool { return slices.Contains(strings.Split(b, ","), f) })
+	b = "," + b + ","
+	return slices.DeleteFunc(strings.Split(a, ","), func(f string) bool { return strings.Contains(b, ","+f+",") })
 }

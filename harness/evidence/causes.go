@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/causekey"
-
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/causekey"
 )
 
 // Rank orders causes by severity. A lower rank is listed first.

@@ -121,7 +121,8 @@ func (l *link) read(c *net.TCPConn, toNode bool, queue chan<- item) {
 	}
 	for {
 		frame, err := next(r)
-		if toNode && !l.net.cfg.Stream && len(frame) >= bus.HeaderLen && bus.View(frame).Sender() != l.dialer { // only this goroutine writes it
+		// Only this goroutine writes l.dialer, so it may read it without the lock.
+		if toNode && !l.net.cfg.Stream && len(frame) >= bus.HeaderLen && bus.View(frame).Sender() != l.dialer {
 			l.net.mu.Lock()
 			l.dialer = bus.View(frame).Sender()
 			l.net.mu.Unlock()

@@ -61,7 +61,8 @@ func TestSetUp(t *testing.T) {
 
 func TestUnusableReplyIsADifference(t *testing.T) {
 	c := parseCase(t, "node a\n----\nok\n\na INFO stats | hits\n----\nhits:0\n\na PING\n----\n+PONG\n")
-	cfg := Config{Target: faketest.New(map[string]string{"INFO STATS": ":1\r\n"}), Probed: &Probed{Server: feature.Server{Lacks: feature.NodesConf}}}
+	target := faketest.New(map[string]string{"INFO STATS": ":1\r\n"})
+	cfg := Config{Target: target, Probed: &Probed{Server: feature.Server{Lacks: feature.NodesConf}}}
 	wantResult(t, Run(t.Context(), c, cfg), verdict.Fail, "a pipe takes")
 	cfg.Causes = acceptAll
 	if res := Run(t.Context(), c, cfg); res.Verdict != verdict.Known || res.EndedEarly == "" {

@@ -74,7 +74,8 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 			}
 			continue
 		}
-		if !n.reachable() || n.diskFull || len(n.unwritable) > 0 || !n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {
+		if !n.reachable() || n.diskFull || len(n.unwritable) > 0 ||
+			!n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {
 			continue
 		}
 		if err := n.save(ctx); err != nil {

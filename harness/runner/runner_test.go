@@ -54,6 +54,7 @@ a GET foo
 func TestVerdicts(t *testing.T) {
 	t.Parallel()
 	const lateReply = nodeA + "wait a within=30s\nGET late\n----\n\"x\"\n\na GET other\n----\n$-1\n"
+	late := map[string]string{"GET LATE": "late:$1\r\nx\r\n"}
 	wrong := map[string]string{"GET FOO": "$3\r\nbaz\r\n"}
 	for _, tc := range []struct {
 		what           string
@@ -73,7 +74,7 @@ func TestVerdicts(t *testing.T) {
 		{what: "target crashes with a report", steps: setGet, target: map[string]string{"GET FOO": "report"}, want: verdict.Fail, cause: "crash of a"},
 		{what: "target hangs up", steps: setGet, target: map[string]string{"GET FOO": "close"}, want: verdict.Fail, cause: "closed"},
 		{what: "target never replies", steps: setGet, target: map[string]string{"GET FOO": "hang"}, want: verdict.Fail, cause: "nothing"},
-		{what: "a late reply belongs to its own poll", steps: lateReply, noOracle: true, target: map[string]string{"GET LATE": "late:$1\r\nx\r\n"}, want: verdict.Pass},
+		{what: "a late reply belongs to its own poll", steps: lateReply, noOracle: true, target: late, want: verdict.Pass},
 		{what: "condition met", steps: nodeA + "wait a within=2s\nGET foo\n----\n$-1\n", noOracle: true, want: verdict.Pass},
 		{what: "condition never met", steps: nodeA + "wait a within=200ms\nGET foo\n----\n\"bar\"\n", noOracle: true, want: verdict.Fail},
 		{what: "held", steps: nodeA + "hold a for=200ms\nGET foo\n----\n$-1\n", noOracle: true, want: verdict.Pass},

@@ -8,11 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/crash"
-	"github.com/slotdiff/slotdiff/oracle/faketest"
-
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/crash"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // starter is a fake driver whose starts go through a function, which may call the fake's own.
@@ -48,10 +47,9 @@ func wrapping(wrap func(oracle.Node) oracle.Node) *starter {
 
 // A server that does not start, at first or from a saved nodes.conf, has crashed, unless it was never launched because no port was free.
 func TestStartFails(t *testing.T) {
-	for cause, want := range map[error]verdict.Verdict{
-		&oracle.StartError{Node: "a", Stage: "start", Cause: errors.New("no"), Addr: netip.MustParseAddrPort("127.0.0.1:16400")}: verdict.Fail,
-		&oracle.StartError{Node: "a", Stage: "reserve ports", Cause: errors.New("no free pair")}:                                 verdict.Unknown,
-	} {
+	launched := &oracle.StartError{Node: "a", Stage: "start", Cause: errors.New("no"), Addr: netip.MustParseAddrPort("127.0.0.1:16400")}
+	noPort := &oracle.StartError{Node: "a", Stage: "reserve ports", Cause: errors.New("no free pair")}
+	for cause, want := range map[error]verdict.Verdict{launched: verdict.Fail, noPort: verdict.Unknown} {
 		for _, atFirst := range []bool{true, false} {
 			d := failing(nil, cause, func(spec oracle.NodeSpec) bool { return atFirst || spec.Files != nil })
 			if res := runAlone(t, d, nodeA); res.Verdict != want {
@@ -64,7 +62,8 @@ func TestStartFails(t *testing.T) {
 // A restart from a saved nodes.conf that times out gets a second attempt, because the machine may be busy.
 func TestSlowRestartIsRetried(t *testing.T) {
 	starts := 0
-	d := failing(nil, &oracle.StartError{Node: "a", Stage: "wait for readiness", Cause: context.DeadlineExceeded}, func(oracle.NodeSpec) bool {
+	timeout := &oracle.StartError{Node: "a", Stage: "wait for readiness", Cause: context.DeadlineExceeded}
+	d := failing(nil, timeout, func(oracle.NodeSpec) bool {
 		starts++
 		return starts == 2
 	})
@@ -110,7 +109,9 @@ func TestSurvivedReportFailsTheCase(t *testing.T) {
 
 func TestTLSIsNotEnabledInABuildWithoutIt(t *testing.T) {
 	const steps = nodeA + "a CONFIG SET tls-cluster yes\n----\n-ERR no certificate\n"
-	for log, want := range map[string]verdict.Verdict{"Failed finding TLS support.": verdict.Skip, "Failed to configure TLS.": verdict.Fail} {
+	for log, want := range map[string]verdict.Verdict{
+		"Failed finding TLS support.": verdict.Skip, "Failed to configure TLS.": verdict.Fail,
+	} {
 		answers := map[string]string{"CONFIG SET TLS-CLUSTER YES": "die"}
 		res := runAlone(t, failing(answers, exited(log), func(spec oracle.NodeSpec) bool { return len(spec.Directives) > 0 }), steps)
 		if res.Verdict != want || want == verdict.Skip && !strings.HasPrefix(res.Cause, "needs TLS") {
