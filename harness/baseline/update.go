@@ -138,8 +138,8 @@ func (b *Baseline) sample(list []*scenario.Case) (sample []*scenario.Case, cause
 // reproduced reports whether a cause may be written. If the run was stopped before it could be confirmed, two cases must agree.
 func (n *newCause) reproduced() bool { return n.confirmed || !n.sampled && len(n.cases()) > 1 }
 
-// pinned returns value if later runs can be expected to show it too, and otherwise "". That takes two runs that agree on it, unless
-// the cause is the same difference wherever it appears: then the samples speak for all its cases.
+// pinned returns value if later runs can be expected to show it too, and otherwise "". That takes two runs that agree on it. A cause that
+// does not depend on the command needs only to be confirmed on its sample of cases.
 func (n *newCause) pinned(key, value string) string {
 	if !n.varies && (len(n.sources[value]) > 1 || n.confirmed && causekey.Parse(key).Anywhere()) {
 		return value

@@ -15,10 +15,9 @@ const (
 	// queueLen bounds the frames under way in one direction of a link; more than that
 	// stay in the sender's socket.
 	queueLen = 256
-	// maxFrame bounds what is buffered of one packet, in bytes. What announces more, or
-	// is no packet, is passed on as it comes.
+	// maxFrame limits the buffer for one packet, in bytes. Longer packets, and bytes that are not a packet, are forwarded as they arrive.
 	maxFrame = 16 << 20
-	// strayLen is how much of what is no packet is passed on at once, in bytes.
+	// strayLen is how many such bytes are forwarded at once.
 	strayLen = 16 << 10
 )
 
@@ -85,7 +84,7 @@ func (l *link) reset() {
 	l.close()
 }
 
-// end is close for those who do not hold net.mu.
+// end is close for callers that do not hold net.mu.
 func (l *link) end() {
 	l.net.mu.Lock()
 	defer l.net.mu.Unlock()
@@ -183,7 +182,7 @@ func (l *link) until(due time.Time) bool {
 	}
 }
 
-// deliver does with a frame what the rule says; false means that the link has ended.
+// deliver applies the rule of its direction to a frame. It returns false if the link has ended.
 func (l *link) deliver(toNode bool, frame []byte) bool {
 	if !l.open(toNode, frame) {
 		return false
@@ -231,8 +230,8 @@ func (l *link) open(toNode bool, frame []byte) bool {
 	}
 }
 
-// dial returns the connection to the node, making it at first. Without one the dialer
-// is refused. Only the writer toward the node calls it.
+// dial returns the connection to the node, and opens it on first use. If that fails, it resets the link and returns nil. Only the writer
+// toward the node calls it.
 func (l *link) dial() *net.TCPConn {
 	l.net.mu.RLock()
 	back, target := l.back, l.relay.target
@@ -276,8 +275,7 @@ func (l *link) trace(d direction, toNode bool, fate Fate, frame []byte) {
 	f(ev)
 }
 
-// readFrame reads one frame, or a piece of what is no frame. With an error comes what
-// there was of the last one.
+// readFrame reads one frame, or a chunk of bytes that are not a frame. On an error it also returns the incomplete frame.
 func readFrame(r *bufio.Reader) ([]byte, error) {
 	prefix, err := r.Peek(bus.PrefixLen)
 	if err != nil {

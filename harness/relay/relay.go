@@ -1,12 +1,8 @@
-// Package relay stands between the bus ports of real nodes and takes their links
-// apart: each node announces its relay's port as its bus port, so every link to the
-// node comes through here, and a pair of nodes can be cut, delayed and healed, each
-// direction by itself.
+// Package relay sits in front of the bus ports of real nodes. Each node announces its relay's port as its bus port, so every link to the
+// node passes through here, and each direction between two nodes can be cut, delayed and healed.
 //
-// It moves whole frames and looks at no more of them than their length and their
-// sender, by which it knows the pair that a link belongs to. It never changes, makes
-// or reorders a packet, has no opinion on clusters, touches loopback only and must
-// never import node/: the tester does not lean on the tested.
+// It forwards complete frames, and reads only their length and their sender, which tells it the pair of nodes. It never changes, creates
+// or reorders a packet, uses only loopback, and must never import node/, because the tester must not depend on the code under test.
 //
 // With [Config].Stream the relays carry any protocol, such as replication, and know a
 // dialer by its source address.
@@ -163,26 +159,23 @@ func (n *Net) KnowSource(name string, source netip.Addr) {
 	n.sources[source] = name
 }
 
-// Cut stops what from sends to to from now on; the other direction is as it was. A
-// frame whose writing has begun may still arrive. With [Reset] the links between the
-// two are gone when Cut returns, whoever opened them.
+// Cut stops the frames in one direction, and leaves the other as it is. A frame whose writing has begun may still arrive. With [Reset],
+// all links between the two nodes are gone when Cut returns, whoever opened them.
 func (n *Net) Cut(from, to string, how How) error {
 	return n.change(from, to, func(r *rule) { r.how = how })
 }
 
-// Delay holds each frame that from sends to to back for d, in order; 0 for no more.
-// Frames that are under way keep their time.
+// Delay delays each frame in one direction by d, and keeps their order; 0 ends the delay. Frames that are under way keep their time.
 func (n *Net) Delay(from, to string, d time.Duration) error {
 	return n.change(from, to, func(r *rule) { r.delay = d })
 }
 
-// Heal ends every cut and delay of what from sends to to. What was held back arrives at once.
+// Heal ends every cut and delay in one direction. Frames that were held back arrive at once.
 func (n *Net) Heal(from, to string) error {
 	return n.change(from, to, func(r *rule) { *r = rule{} })
 }
 
-// change sets the rule of a direction. Both nodes need relays: which of the two opens
-// a link is not for the caller to know.
+// change sets the rule of a direction. Both nodes need relays, because either may open a link.
 func (n *Net) change(from, to string, set func(*rule)) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -226,7 +219,7 @@ func (n *Net) look(d direction) (rule, <-chan struct{}) {
 	return n.rules[d], n.changed
 }
 
-// Close ends every relay and link and returns when nothing of them runs any more.
+// Close ends every relay and link, and waits for their goroutines.
 func (n *Net) Close() error {
 	n.mu.Lock()
 	n.closed = true

@@ -38,7 +38,7 @@ func sameFault(e *evidence.CauseEntry) (fault, command string) {
 	return k.String(), command
 }
 
-// join makes one finding of those that are one fault. The first stands for all.
+// join merges the findings that have the same key from sameFault into the first of them.
 func join(list []finding, s *evidence.Summary) []finding {
 	first := map[string]int{}
 	var out []finding
@@ -68,10 +68,10 @@ func join(list []finding, s *evidence.Summary) []finding {
 	return out
 }
 
-// maxAlso is how many commands are named that show the same.
+// maxAlso limits the commands that alike names.
 const maxAlso = 8
 
-// alike names the other commands that show the same; empty if there are none.
+// alike names the other commands that show the finding. It is empty if there are none.
 func (f *finding) alike() string {
 	if more := len(f.also) - maxAlso; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(f.also[:maxAlso], ", "), more)

@@ -245,7 +245,7 @@ type word = scenario.Word
 type call struct {
 	*Reading
 	side *side
-	// node is the node that the step addresses or names, and puppet the puppet that it addresses. Each is nil if the step has none.
+	// node is the node that the step addresses or names (the last of several), and puppet the puppet that it addresses. Each may be nil.
 	node   *node
 	puppet *actor
 }

@@ -37,8 +37,8 @@ type Retry struct {
 // flaky causes, and get half of that.
 const minRetryTime = time.Minute
 
-// enough flaky cases of one cause show that the cause is flaky: one retry that passes settles each of the others.
-const enough = 3
+// enoughFlaky is how many flaky cases show that their cause is flaky. Each of its other cases then needs only one retry that passes.
+const enoughFlaky = 3
 
 // applies reports whether a result must be retried before it counts.
 func (a *Retry) applies(r *verdict.Result) bool { return a != nil && a.Plays > 0 && notPassed(r) }
@@ -91,7 +91,7 @@ func (r *retries) confirm(ctx context.Context, group []int) {
 	for _, i := range group {
 		if !confirmed && ctx.Err() == nil && r.inTime() {
 			limit := r.Again.Plays
-			if flaky >= enough {
+			if flaky >= enoughFlaky {
 				limit = 1
 			}
 			res := r.retry(ctx, i, limit)
