@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Commands builds a topology with Redis's CLUSTER commands, as redis-cli --cluster does. It keeps no state: each build reads CLUSTER NODES
@@ -91,6 +93,23 @@ func (m *member) doAll(commands [][]string) error {
 		}
 	}
 	return nil
+}
+
+// doAtomically is doAll in a transaction, so that no packet of the node shows a part of the change. A server without transactions gets the
+// commands without one.
+func (m *member) doAtomically(commands [][]string) error {
+	begun, err := m.conn.Do("MULTI")
+	if err != nil {
+		return err
+	}
+	if err = m.doAll(commands); begun.IsError() {
+		return err
+	}
+	replies, execErr := m.conn.Do("EXEC") // also after a refusal, to end the transaction
+	if err == nil && (replies.IsError() || slices.ContainsFunc(replies.Elems, resp.Value.IsError)) {
+		err = &Error{Cause: "a transaction of CLUSTER commands is refused", Detail: "node " + m.Name}
+	}
+	return cmp.Or(execErr, err)
 }
 
 // doSlots sends ADDSLOTS or DELSLOTS. It prefers the RANGE form, which a server may lack.
@@ -235,27 +254,34 @@ func (c *cluster) awaitMembers(ctx context.Context, m *member) error {
 }
 
 // claim makes a master take the slots that it does not have yet. A new node may learn a slot's owner between reading its view and
-// ADDSLOTS, which it then refuses, so a refusal is retried once with a fresh view.
+// ADDSLOTS, which it then refuses, so a refusal is retried once with a fresh view, and without a transaction.
 func (c *cluster) claim(ctx context.Context, m *member) error {
-	err := c.claimOnce(ctx, m)
+	err := c.claimOnce(ctx, m, m.doAtomically)
 	if _, refused := errors.AsType[*Error](err); refused {
-		err = c.claimOnce(ctx, m)
+		err = c.claimOnce(ctx, m, m.doAll)
 	}
 	return err
 }
 
 // claimOnce claims by the node's present view. For a slot with another owner it needs the highest epoch.
-func (c *cluster) claimOnce(ctx context.Context, m *member) error {
+//
+// All the slots of a master are claimed with sendAtOnce, as a puppet claims them in one packet. A master that lost them in parts would
+// redirect its blocked clients before it becomes a replica, which ends their waits with another error.
+func (c *cluster) claimOnce(ctx context.Context, m *member, sendAtOnce func([][]string) error) error {
 	v, self, err := m.look()
 	if err != nil {
 		return err
 	}
 	wanted := m.Slots.Minus(&self.Slots)
 	var commands [][]string
+	send := m.doAll
 	for _, owner := range v {
 		taken := wanted.Intersect(&owner.Slots)
 		if wanted = wanted.Minus(&taken); taken.Empty() {
 			continue
+		}
+		if taken == owner.Slots {
+			send = sendAtOnce
 		}
 		for s := range taken.All() {
 			commands = append(commands, []string{"SETSLOT", number(s), "NODE", m.ID})
@@ -269,9 +295,9 @@ func (c *cluster) claimOnce(ctx context.Context, m *member) error {
 			return err
 		}
 		_ = m.do("BUMPEPOCH") // without it, the end of the import must raise the epoch
-	}
-	if err := m.doAll(commands); err != nil {
-		return err
+		if err := send(commands); err != nil {
+			return err
+		}
 	}
 	return m.doSlots("ADDSLOTS", wanted)
 }

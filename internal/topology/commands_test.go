@@ -2,6 +2,7 @@ package topology
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,12 +22,23 @@ func slots(t *testing.T, text string) slot.Set {
 }
 
 // Each topology is built on top of the one before it, and every node of real Redis must then say exactly that.
+// A master loses all its slots in one transaction, or without one if the server refuses that.
 func TestCommands(t *testing.T) {
+	for rule, transactions := range map[string]int{"+@all": 1, "-multi": 0, "-exec": 0} {
+		t.Run(rule, func(t *testing.T) {
+			t.Parallel()
+			testCommands(t, rule, transactions)
+		})
+	}
+}
+
+func testCommands(t *testing.T, aclRule string, transactions int) {
 	redis := oracletest.Redis(t)
 	var cluster Topology
 	var members []*member
 	for _, name := range []string{"a", "b", "c"} {
-		n := oracletest.Start(t, redis, oracle.NodeSpec{Name: name, Directives: [][2]string{{"repl-diskless-sync-delay", "0"}}})
+		directives := [][2]string{{"repl-diskless-sync-delay", "0"}, {"user", "default on nopass ~* &* +@all " + aclRule}}
+		n := oracletest.Start(t, redis, oracle.NodeSpec{Name: name, Directives: directives})
 		conn, err := client.Dial(t.Context(), n.Addr(), 10*time.Second)
 		if err != nil {
 			t.Fatal(err)
@@ -67,5 +79,9 @@ func TestCommands(t *testing.T) {
 				t.Errorf("topology %d: node %d has the open slots %s, want %s", i, j, got, want)
 			}
 		}
+	}
+	stats, err := members[1].conn.Text("INFO", "commandstats")
+	if got := strings.Count(stats, "cmdstat_exec:calls=1,"); err != nil || got != transactions {
+		t.Errorf("want %d transactions on the claiming node: %v\n%s", transactions, err, stats)
 	}
 }
