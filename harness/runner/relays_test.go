@@ -22,9 +22,9 @@ func TestRelayedNodes(t *testing.T) {
 
 func TestReadPartition(t *testing.T) {
 	for line, want := range map[string]Partition{
-		"a b":                     {From: "a", To: []string{"b"}, Both: true, How: relay.Silence},
-		"a b c way=out how=reset": {From: "a", To: []string{"b", "c"}, How: relay.Reset},
-		"a b way=both by=20ms":    {From: "a", To: []string{"b"}, Both: true, How: relay.Silence, By: 20 * time.Millisecond},
+		"a b":                        {From: "a", To: []string{"b"}, Both: true, How: relay.Silence},
+		"a b c way=out how=reset":    {From: "a", To: []string{"b", "c"}, How: relay.Reset},
+		"a b way=both by=1s by=20ms": {From: "a", To: []string{"b"}, Both: true, How: relay.Silence, By: 20 * time.Millisecond},
 	} {
 		if got := Read(parseCase(t, threeNodes+"cut "+line+"\n----\n"))[3]; !reflect.DeepEqual(got.Op, &want) {
 			t.Errorf("%q is read as %+v, %v; want %+v", line, got.Op, got.Err, want)

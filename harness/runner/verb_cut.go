@@ -22,18 +22,17 @@ type Partition struct {
 // partition parses the arguments of cut, heal and delay.
 func (r *reader) partition() *Partition {
 	p := &Partition{Both: true, How: relay.Silence}
-	r.options("by")
-	if _, given := r.text("by"); given {
-		p.By = r.duration("by")
-	}
 	var names []string
 	for _, w := range r.words {
 		text, literal := w.Literal()
-		switch _, _, isOption := w.KeyValue(); {
+		switch key, value, isOption := w.KeyValue(); {
 		case !literal:
 			r.fail("%s is not the name of a node", w)
 		case !isOption:
 			names = append(names, text)
+		case key == "by": // released cases may repeat it; the last one counts
+			r.opts = map[string]word{key: value}
+			p.By = r.duration(key)
 		case text == "way=out":
 			p.Both = false
 		case text == "how=reset":

@@ -20,7 +20,7 @@ func Rewrite(path string, src []byte, expect map[int][]string) ([]byte, error) {
 	}
 	steps := c.StepList()
 	for line := range expect {
-		if !slices.ContainsFunc(steps, func(s *Step) bool { return s.Line == line }) {
+		if _, found := slices.BinarySearchFunc(steps, line, func(s *Step, line int) int { return s.Line - line }); !found {
 			return nil, &Error{Path: path, Line: line, Msg: "no step starts on this line"}
 		}
 	}
