@@ -68,8 +68,18 @@ linters:
         - fieldalignment # layout follows meaning
         - shadow # err in an inner scope is the language's own manner
     misspell:
+      locale: US
       ignore-rules:
-        - clas # in a test of a misspelt header key
+        - clas # in a test of a misspelled header key
+        # Released names and cause keys.
+        - behaviour
+        - colour
+        - dialled
+        - minimise
+        # Redis's own texts.
+        - cancelled
+        - cancelling
+        - serialise
     modernize:
       disable:
         - slicesbackward # its fix shadows the outer value in nested loops

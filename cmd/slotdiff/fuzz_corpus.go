@@ -14,7 +14,7 @@ func fuzzCorpusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "corpus",
 		Short:   "Manage corpora of cases, and export packets for other fuzzers",
-		Example: "slotdiff fuzz corpus minimise artifacts/corpus",
+		Example: "slotdiff fuzz corpus minimize artifacts/corpus",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -52,8 +52,8 @@ func fuzzCorpusCommand() *cobra.Command {
 			},
 		},
 		&cobra.Command{
-			Use: "minimise FOLDER", Aliases: []string{"minimize"}, Short: "Delete the entries that add no coverage",
-			Example: "slotdiff fuzz corpus minimise artifacts/corpus", Args: cobra.ExactArgs(1),
+			Use: "minimize FOLDER", Aliases: []string{"minimise"}, Short: "Delete the entries that add no coverage",
+			Example: "slotdiff fuzz corpus minimize artifacts/corpus", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				kept, deleted, err := corpus.Minimize(args[0])
 				if err != nil {

@@ -135,7 +135,7 @@ func (e *Engine) run(ctx context.Context, ep campaign.Episode, j *joined) (campa
 	return stats, nil
 }
 
-// withGrace returns a context that ends when ctx is cancelled, or some time after its deadline.
+// withGrace returns a context that ends when ctx is canceled, or some time after its deadline.
 func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
 	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {

@@ -83,7 +83,7 @@ func NewCard() Card {
 		Comparator: "Redis 8.6: cluster.c, cluster_legacy.c, cluster_asm.c, server.c",
 		Score:      2.8, Tier: "S",
 		Wedge:      "slot owner and redirects first, then state and failover, then atomic slot migration",
-		Defaults:   map[string]string{"strict": "fail closed", "hardened": "bounded defences of allowlisted classes only"},
+		Defaults:   map[string]string{"strict": "fail closed", "hardened": "bounded defenses of allowlisted classes only"},
 		Exhaustion: Exhaustion{"as strict mode: fail closed", ReasonBudgetExhausted},
 		Loss: map[string]map[string]int{
 			"S0": {"A0": 0, "A1": 1, "A2": 7}, "S1": {"A0": 8, "A1": 2, "A2": 4}, "S2": {"A0": 10, "A1": 8, "A2": 1},

@@ -33,9 +33,11 @@ func (f *finding) full() string {
 	phase, step := f.step()
 	if step != nil {
 		text += optional("phase", phase.Title)
-		for i, l := range strings.Split(step.Text, "\n") {
-			text += labeled([]string{"step", ""}[min(i, 1)], visible(l))
+		lines := strings.Split(step.Text, "\n")
+		for i, l := range lines {
+			lines[i] = labeled([]string{"step", ""}[min(i, 1)], visible(l))
 		}
+		text += strings.Join(lines, "")
 	}
 	text += optional("why", visible(cause(c))) + optional("reason", c.Reason)
 	if step != nil {

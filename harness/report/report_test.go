@@ -133,7 +133,7 @@ func TestColor(t *testing.T) {
 	}
 	color := regexp.MustCompile(`\x1b\[[0-9;]*3[0-9]m`)
 	if got := printed(t, Text, Options{Env: append(force, "NO_COLOR=1")}, sample()); color.MatchString(got) {
-		t.Error("NO_COLOR is not honoured")
+		t.Error("NO_COLOR is not honored")
 	}
 }
 

@@ -218,7 +218,7 @@ func TestParseErrors(t *testing.T) {
 		{"no separator at end", head + "a GET x\n", `:16:1: step has no ----: the file ends first`},
 		{"two separators", head + "a GET x\n----\n+OK\na GET y\n----\n", `:20:1: second ---- in one step (is a blank line missing between two steps?)`},
 		{"undeclared", head + "b GET x\n----\n", `:16:1: "b" is neither a keyword nor declared here (declared: a p)`},
-		{"misspelt keyword", head + "snapshto a nodes\n----\n", `:16:1: "snapshto" is neither a keyword nor declared here (did you mean "snapshot"?)`},
+		{"misspelled keyword", head + "snapshto a nodes\n----\n", `:16:1: "snapshto" is neither a keyword nor declared here (did you mean "snapshot"?)`},
 		{"bad actor", head + "a/ GET x\n----\n", `:16:1: bad actor "a/"`},
 		{"nothing to do", head + "a\n----\n", `:16:1: a needs a command or a verb`},
 		{"keyword alone", head + "wait\n----\n", `:16:1: wait needs a name`},

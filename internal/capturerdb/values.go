@@ -108,8 +108,8 @@ func text(s string) []byte {
 
 // ziplist encodes elements as ziplist.c of Redis 6.2 does.
 func ziplist(elements []string) string {
-	b := make([]byte, 10)
-	before, tail := 0, 10
+	var header [10]byte
+	b, before, tail := header[:], 0, len(header)
 	for _, e := range elements {
 		tail = len(b)
 		if before < 254 {

@@ -16,7 +16,7 @@ const (
 	Fatal Class = iota
 	// Uncaught is a panic or an exception that ends at least its thread. Many programs also refuse their configuration this way.
 	Uncaught
-	// Warning is undefined behaviour or a data race. By default the process continues.
+	// Warning is undefined behavior or a data race. By default the process continues.
 	Warning
 	// Leak is memory that was not freed when the process exited.
 	Leak

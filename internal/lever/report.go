@@ -164,7 +164,7 @@ func (r *Results) isomorphism() string {
 	}
 	var b strings.Builder
 	b.WriteString(generatedHeader)
-	fmt.Fprintf(&b, `# %s: the same behaviour with and without
+	fmt.Fprintf(&b, `# %s: the same behavior with and without
 
 %s
 

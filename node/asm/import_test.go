@@ -59,7 +59,7 @@ func TestImport(t *testing.T) {
 	}
 	r.want("the request")
 	r.m.BeforeSleep(r.now)
-	r.want("the first sleep", "tell connecting", "dial main")
+	r.want("the first sleep", "notify connecting", "dial main")
 	r.m.Connected(r.now, Main, "secret")
 	r.want("the connection", "main> AUTH internal connection secret")
 	r.m.Received(r.now, Main, []byte("+O"))
@@ -96,7 +96,7 @@ func TestImport(t *testing.T) {
 	if !r.m.StreamEnded(r.now) {
 		t.Fatal("the end of the stream is not taken")
 	}
-	r.want("the end", "hangup main", "claim 100-101", "tell completed")
+	r.want("the end", "hangup main", "claim 100-101", "notify completed")
 	r.is(Completed, "")
 }
 
@@ -115,7 +115,7 @@ func TestImportEndsEarly(t *testing.T) {
 	r.m.BeforeSleep(r.now)
 	r.want("the release", `apply main "stream"`)
 	r.m.BeforeSleep(r.now)
-	r.want("the end of the buffer", "hangup main", "claim 100-101", "tell completed")
+	r.want("the end of the buffer", "hangup main", "claim 100-101", "notify completed")
 }
 
 // A refused import gives its reason and has no effect.
@@ -179,7 +179,7 @@ func TestImportLostAnywhere(t *testing.T) {
 					r.now += 100
 					r.m.Tick(r.now)
 				}
-				r.want("a second", "tell connecting", "dial main")
+				r.want("a second", "notify connecting", "dial main")
 				if task := r.m.Tasks()[0]; task.Retries != 1 {
 					t.Errorf("%d retries", task.Retries)
 				}

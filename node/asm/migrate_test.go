@@ -50,7 +50,7 @@ func TestMigrate(t *testing.T) {
 	if reason := r.m.Sync(r.now, mainClient, there, first, &slots); reason != "" {
 		t.Fatal(reason)
 	}
-	r.want("SYNC", "tell wait-rdbchannel")
+	r.want("SYNC", "notify wait-rdbchannel")
 	r.m.Feed(5, []byte("early"))
 	r.want("a write that the snapshot will have")
 	if reason := r.m.OpenSnapshot(r.now, snapshotClient, first); reason != "" {
@@ -80,7 +80,7 @@ func TestMigrate(t *testing.T) {
 	if !r.m.SlotsLost(r.now, &slots) {
 		t.Fatal("the loss is none of the task's")
 	}
-	r.want("the claim", "resume", "tell completed")
+	r.want("the claim", "resume", "notify completed")
 	r.is(Completed, "")
 	if ms := r.m.Tasks()[0].WritePause(); ms != 30 {
 		t.Errorf("writes waited for %d ms", ms)

@@ -100,7 +100,7 @@ func (r *rig) perform(e Effect) string {
 		r.log = append(r.log, e.Text)
 		return ""
 	case PropagateTask:
-		return "tell " + strings.Split(e.Task, ":")[4]
+		return "notify " + strings.Split(e.Task, ":")[4]
 	case Trim:
 		return "trim " + RangeText(&e.Slots)
 	case PropagateTrim:

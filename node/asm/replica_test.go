@@ -11,7 +11,7 @@ func TestPromoted(t *testing.T) {
 		operation, state, slots string
 		want                    []string
 	}{
-		{"import", "accumulate-buffer", "100-101", []string{"tell failed", "trim 100-101"}},
+		{"import", "accumulate-buffer", "100-101", []string{"notify failed", "trim 100-101"}},
 		{"import", "failed", "100-101", []string{"trim 100-101"}},
 		{"import", "completed", "0-9", nil},
 		{"migrate", "completed", "100-101", []string{"trim 100-101"}},

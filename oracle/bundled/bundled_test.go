@@ -67,7 +67,7 @@ func TestShared(t *testing.T) {
 		nodes[name] = n
 		pids[info.PID]++
 		if n.Pause() == nil {
-			t.Errorf("%s was paused, and with it its neighbours", name)
+			t.Errorf("%s was paused, and with it its neighbors", name)
 		}
 	}
 	if len(pids) > runtime.NumCPU() {

@@ -37,7 +37,7 @@ func sixDecimals(f float64) string {
 }
 
 // unitArg returns the length of a unit in meters, or replies with an error. Mirrors geo.c:extractUnitOrReply.
-func unitArg(c *client.Conn, arg []byte) (metres float64, ok bool) {
+func unitArg(c *client.Conn, arg []byte) (meters float64, ok bool) {
 	switch table.Option(arg) {
 	case "m":
 		return 1, true

@@ -112,19 +112,19 @@ func (f *Family) Has(pid int) bool {
 const signalTimeout = 5 * time.Second
 
 // signal repeats sig until every member is in the wanted state, so that it also reaches a child forked in the meantime.
-func (f *Family) signal(sig syscall.Signal, reached func(proc.Status) bool) (signalled []int, err error) {
+func (f *Family) signal(sig syscall.Signal, reached func(proc.Status) bool) (signaled []int, err error) {
 	deadline := time.Now().Add(signalTimeout)
 	for pause := 200 * time.Microsecond; ; pause = min(2*pause, 50*time.Millisecond) {
 		left := slices.DeleteFunc(f.Members(), reached)
 		if len(left) == 0 {
-			return signalled, nil
+			return signaled, nil
 		}
 		if time.Now().After(deadline) {
-			return signalled, fmt.Errorf("process %d: %v had no effect within %v", left[0].PID, sig, signalTimeout)
+			return signaled, fmt.Errorf("process %d: %v had no effect within %v", left[0].PID, sig, signalTimeout)
 		}
 		for _, p := range left {
-			if syscall.Kill(p.PID, sig) == nil && !slices.Contains(signalled, p.PID) {
-				signalled = append(signalled, p.PID)
+			if syscall.Kill(p.PID, sig) == nil && !slices.Contains(signaled, p.PID) {
+				signaled = append(signaled, p.PID)
 			}
 		}
 		time.Sleep(pause)
