@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/cases"
@@ -91,7 +92,27 @@ func match(patterns []string, mixes scenario.Mixes, extra []*scenario.Case) (lis
 	if len(list) > 0 && len(plain)+len(mixed) == 0 {
 		return list, nil
 	}
-	all, err := scenario.LoadAll(FS())
+	found, err := find(narrowed(FS(), slices.Concat(plain, mixed)), plain, mixed, mixes, extra)
+	if err != nil { // the error suggests similar names among all cases
+		if found, err = find(FS(), plain, mixed, mixes, extra); err != nil {
+			return nil, err
+		}
+	}
+	listed := map[string]bool{}
+	for _, c := range list {
+		listed[c.Name()] = true
+	}
+	for _, c := range found {
+		if !listed[c.Name()] {
+			list, listed[c.Name()] = append(list, c), true
+		}
+	}
+	return list, nil
+}
+
+// find returns the cases of fsys and extra that the patterns without and with a mix match.
+func find(fsys fs.FS, plain, mixed []string, mixes scenario.Mixes, extra []*scenario.Case) ([]*scenario.Case, error) {
+	all, err := scenario.LoadAll(fsys)
 	if err != nil {
 		return nil, err
 	}
@@ -109,16 +130,7 @@ func match(patterns []string, mixes scenario.Mixes, extra []*scenario.Case) (lis
 		}
 		found = append(found, more...)
 	}
-	listed := map[string]bool{}
-	for _, c := range list {
-		listed[c.Name()] = true
-	}
-	for _, c := range found {
-		if !listed[c.Name()] {
-			list, listed[c.Name()] = append(list, c), true
-		}
-	}
-	return list, nil
+	return found, nil
 }
 
 // LoadFile returns the case in a file on disk. If the file cannot be read or parsed, the error is in the case's Err.
