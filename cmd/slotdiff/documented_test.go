@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"github.com/slotdiff/slotdiff/internal/setuptest"
 )
 
@@ -20,6 +22,7 @@ var (
 	fencedCode = regexp.MustCompile("(?ms)^```[a-z]*\n(.*?)^```")
 	inlineCode = regexp.MustCompile("`([^`\n]+)`")
 	lowerWord  = regexp.MustCompile(`^[a-z][a-z-]*$`)
+	upperWord  = regexp.MustCompile(`^[A-Z]+$`)
 )
 
 // pages returns the Markdown files of the manual.
@@ -87,13 +90,21 @@ func missingInArgs(args []string) string {
 		return !cmd.Runnable() || cmd.HasSubCommands() && cmd.ValidateArgs([]string{w}) != nil
 	}
 	if len(rest) > 0 && !strings.HasPrefix(rest[0], "-") && takesNoWord(rest[0]) {
-		if lowerWord.MatchString(rest[0]) {
-			return "command " + rest[0]
+		if upperWord.MatchString(rest[0]) { // a placeholder, such as ENGINE: the flags must fit some subcommand
+			for _, sub := range cmd.Commands() {
+				if missingFlag(sub, rest) == "" {
+					return ""
+				}
+			}
 		}
-		return "" // a placeholder, such as ENGINE
+		return "command " + rest[0]
 	}
+	return missingFlag(cmd, rest)
+}
+
+func missingFlag(cmd *cobra.Command, args []string) string {
 	cmd.InitDefaultHelpFlag()
-	for _, w := range rest {
+	for _, w := range args {
 		w, _, _ = strings.Cut(w, "=")
 		if name, ok := strings.CutPrefix(w, "--"); ok && lowerWord.MatchString(name) && cmd.Flag(name) == nil {
 			return "flag " + w
@@ -119,11 +130,12 @@ func TestDocumentedCommandsExist(t *testing.T) {
 		}
 	}
 
-	got := problems("Run `slotdiff fuzz all`, `slotdiff run --seed 1` or `go test ./gone/...`.\n\n" +
+	got := problems("Run `slotdiff fuzz all2`, `slotdiff fuzz ENGINE --sede`, `slotdiff run --seed 1` or `go test ./gone/...`.\n\n" +
 		"```sh\n$ just tset   # all\ngo run ./cmd/slotdiff fuzz bus --large=1\n```\n")
 	want := []string{
 		"just tset: no recipe tset", "go run ./cmd/slotdiff fuzz bus --large=1: no flag --large",
-		"slotdiff fuzz all: no command all", "go test ./gone/...: no directory ./gone/...",
+		"slotdiff fuzz all2: no command all2", "slotdiff fuzz ENGINE --sede: no command ENGINE",
+		"go test ./gone/...: no directory ./gone/...",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("a wrong page has the problems %q, want %q", got, want)

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"bytes"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -75,7 +76,7 @@ func TestWindowsParse(t *testing.T) {
 // refused command, stay on loopback without holding anything back for it, and hold back each input that triggers a known bug of Redis.
 func TestStreams(t *testing.T) {
 	cat, seen, held := loadCatalog(), map[*command]bool{}, map[string]bool{}
-	lexRanges := 0
+	lexRanges, dialing := 0, 0
 	for seed := range fuzztest.Scale(20, 60) {
 		g, w := newGenerator(seed, testTopology(seed), testNodes, nil, DefaultWindow), &window{}
 		for range 60 {
@@ -88,6 +89,9 @@ func TestStreams(t *testing.T) {
 				}
 				if !staysLocal(argv) {
 					t.Fatalf("%q may leave loopback", argv)
+				}
+				if isOption(argv[0], "migrate") || isOption(argv[0], "replicaof") {
+					dialing++
 				}
 				if c == nil || !c.arityOK(len(argv)) {
 					continue
@@ -113,8 +117,8 @@ func TestStreams(t *testing.T) {
 			t.Errorf("%s never comes", c.Name)
 		}
 	}
-	if lexRanges == 0 || !held[quirkPFMerge] || !held[quirkErrno] || !held[quirkHSetEx] || held[loopback.Held] {
-		t.Errorf("%d lexicographic ranges; held back %v", lexRanges, held)
+	if lexRanges == 0 || dialing == 0 || !held[quirkPFMerge] || !held[quirkErrno] || !held[quirkHSetEx] || held[loopback.Held] {
+		t.Errorf("%d lexicographic ranges, %d commands that could dial; held back %v", lexRanges, dialing, held)
 	}
 }
 
@@ -228,10 +232,15 @@ func TestScriptCalls(t *testing.T) {
 	pools := map[string]use{
 		"EVAL_RO": useScript, "EVALSHA": useDigest, "EVALSHA_RO": useDigest, "FCALL": useFunction, "FCALL_RO": useFunction,
 	}
+	missing := maps.Clone(pools)
 	for _, o := range w.ops() {
+		delete(missing, string(o.argv[0]))
 		u, ok := pools[string(o.argv[0])]
 		if ok && !slices.ContainsFunc(g.vals[u], func(v []byte) bool { return bytes.Equal(v, o.argv[1]) }) {
 			t.Fatalf("a stream has %q", o.argv)
 		}
+	}
+	if len(missing) > 0 {
+		t.Errorf("never generated: %v", slices.Sorted(maps.Keys(missing)))
 	}
 }

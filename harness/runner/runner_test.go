@@ -82,6 +82,7 @@ func TestVerdicts(t *testing.T) {
 		{what: "target talks nonsense", steps: setGet, target: map[string]string{"GET FOO": "?what\r\n"}, want: verdict.Fail, cause: "malformed reply"},
 		{what: "error reply differs", steps: setGet, target: map[string]string{"SET FOO BAR": "-ERR no\r\n"}, want: verdict.Fail, cause: "-ERR no"},
 
+		{what: "bad id", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk("X" + line1[1:])}, want: verdict.Fail, cause: "40 digits and small letters"},
 		{what: "address", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, "127.0.0.1", "1.2.3", 1))}, want: verdict.Fail, cause: "not an address"},
 		{what: "port", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(strings.Replace(line1, ":7000", ":0", 1))}, want: verdict.Fail, cause: "not a port"},
 		{what: "no address, only named", steps: setGet, target: map[string]string{"CLUSTER NODES": bulk(line1 + noAddressLine("fail?"))}, want: verdict.Pass},

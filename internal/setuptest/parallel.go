@@ -4,16 +4,17 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 )
 
-// MostlyWaiting runs the tests of a package that mostly wait for servers. It lets more of them run at once than there are cores.
+// MostlyWaiting runs the tests of a package that mostly wait for servers. It lets at least eight run at once, even on two cores.
 // A -parallel on the command line still wins, because it is parsed later.
 func MostlyWaiting(m *testing.M) {
-	const atOnce = 8
+	atOnce := max(8, runtime.GOMAXPROCS(0))
 	if err := flag.Set("test.parallel", strconv.Itoa(atOnce)); err != nil {
 		panic(err)
 	}
