@@ -163,7 +163,7 @@ type NodeSpec struct {
 	Shared bool
 
 	// Relapses declares that the cluster goes down again after it was up. The time that it needs to recover depends on the server's
-	// history, so such a node cannot use a pooled server.
+	// history, so such a node needs a new server, not a reused one.
 	Relapses bool
 }
 

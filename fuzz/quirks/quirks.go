@@ -131,7 +131,7 @@ func parseQuirk(line string) (*Quirk, error) {
 	q := &Quirk{Name: f[0], When: f[1], Version: f[2], Pattern: f[3], Safe: f[5]}
 	var ok bool
 	if q.Effect, q.Seen, ok = strings.Cut(f[4], ": "); !ok || q.Effect != "crash" && q.Effect != "hang" && q.Effect != "corrupt" {
-		return nil, fmt.Errorf("effect %q: want crash, hang or corrupt, then what was seen", f[4])
+		return nil, fmt.Errorf("effect %q: want crash, hang or corrupt, followed by the symptom", f[4])
 	}
 	var err error
 	q.terms, err = parseTerms(q.When)

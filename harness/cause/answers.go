@@ -79,7 +79,7 @@ const eitherText = "ERR unknown subcommand or wrong number of arguments"
 // unknownArgument precedes an argument that an error repeats without quotes.
 const unknownArgument = "unknown argument:"
 
-// typeClasses name the RESP types that their first byte tells apart.
+// typeClasses maps the first byte of a RESP type to its name.
 var typeClasses = map[byte]string{
 	':': "integer", '"': "bulk", '%': "map", '~': "set", '>': "push", '_': "null", '#': "boolean", ',': "double", '(': "big number",
 	'=': "verbatim", '!': "blob error",

@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// StaysLocal returns an error for the first step of a case that would give a server an address that the guard forbids. Addresses that arise
-// only from adjacent packets on a link are caught by the sending puppet.
+// StaysLocal returns an error for the first step of a case that would give a server an address that the guard forbids. It looks at one step at a
+// time. If a truncated packet and the next one form an address together, the puppet refuses it when it sends them.
 func StaysLocal(c *scenario.Case, g loopback.Guard) error {
 	st, err := firstForbidden(c, g)
 	if err != nil {

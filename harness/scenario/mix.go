@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// make=oracle in a node step selects the server that the node runs on the target side.
+// A mix is a choice of the nodes on the target side that run the oracle's server. The option make=oracle of a node step chooses one.
 const (
 	MakeKey = "make"
 	// MakeOracle is the only value: the oracle's server.

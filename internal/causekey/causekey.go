@@ -17,7 +17,7 @@ type Key struct {
 	After string
 }
 
-// The kinds that packages other than harness/cause tell apart. That package documents them.
+// These kinds are documented in harness/cause. They are here because other packages check for them.
 const (
 	Divergence  = "divergence"
 	TargetCrash = "target-crash"

@@ -213,7 +213,7 @@ func (h *history) decide(d *Decisions) error {
 	}
 	got, want := h.with.Core.Route(q), h.without.Core.Route(q)
 	if got != want {
-		return fmt.Errorf("%+v gets %q with the lever, and %q without it", q, got.Error(), want.Error())
+		return fmt.Errorf("the route cache changes the answer to %+v: %q with it, %q without it", q, got.Error(), want.Error())
 	}
 	d.Compared++
 	if want.Kind == cluster.RouteServe {

@@ -194,7 +194,7 @@ func install(ctx context.Context, a archive, tmp string, w Want, root *pkg, pkgs
 }
 
 // withLock locks a directory of the cache, and calls work with an empty temporary directory in it. If another process holds the lock, it
-// waits and tells the user what that process is doing; work must then check whether its result is already there.
+// waits and reports what that process is doing; work must then check whether its result is already there.
 func withLock(ctx context.Context, dir string, p Progress, doing string, work func(tmp string) error) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -123,8 +123,8 @@ func (r *CommandReader) Next() (args [][]byte, ok bool, err error) {
 	return p.args, true, nil
 }
 
-// Ahead appends to list up to most of the commands that Next will return, so that the caller can prefetch for them. It appends nothing
-// until Next has returned all those from the previous call.
+// Ahead appends the commands that Next will return to list, so that the caller can prefetch for them. most limits their number. It appends
+// nothing until Next has returned all those from the previous call.
 func (r *CommandReader) Ahead(list [][][]byte, most int) [][][]byte {
 	if len(r.ahead) > 0 {
 		return list
@@ -258,7 +258,7 @@ func (r *CommandReader) Offset() int64 { return r.offset }
 // are valid until the next Fill.
 func (r *CommandReader) Buffered() []byte { return r.buf[r.start:] }
 
-// keepBuffer is the size above which a buffer, grown by one large command, is never overwritten where a command was; see Large.
+// keepBuffer is a buffer size. If a large command grows the buffer beyond it, the bytes of returned commands are never reused; see Large.
 const keepBuffer = 1 << 20
 
 // Large returns the argument of the last command that took up most of the buffer, or nil. The caller may keep its memory, so that a long
