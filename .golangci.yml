@@ -1,4 +1,4 @@
-# golangci-lint v2. What gofmt, go vet and internal/repotest say already is not said again.
+# golangci-lint v2. What gofmt, go vet and internal/test/repotest say already is not said again.
 version: "2"
 
 run:

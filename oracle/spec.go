@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/suggest"
+	"github.com/slotdiff/slotdiff/internal/base/suggest"
 )
 
 // The reference version of Redis, and its default image.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 // slowCRC16 is the definition of the checksum: division of polynomials, bit by bit.

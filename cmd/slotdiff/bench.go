@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/packets"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // benchmark measures one speed of the tool against the raw ceiling of the same work.

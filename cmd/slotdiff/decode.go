@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/safetext"
-	"github.com/slotdiff/slotdiff/internal/traffic"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/input/traffic"
 )
 
 func decodeCommand() *cobra.Command {

@@ -8,9 +8,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/internal/doctor"
-	"github.com/slotdiff/slotdiff/internal/gate"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/run/doctor"
+	"github.com/slotdiff/slotdiff/internal/run/gate"
 )
 
 func doctorCommand() *cobra.Command {

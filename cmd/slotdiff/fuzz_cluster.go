@@ -16,11 +16,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/clusterfuzz"
-	"github.com/slotdiff/slotdiff/internal/clusterfuzz/plan"
-	"github.com/slotdiff/slotdiff/internal/feature"
-	"github.com/slotdiff/slotdiff/internal/replay"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
+	"github.com/slotdiff/slotdiff/internal/run/replay"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 )
 
 // clusterFuzz are the flags of fuzz cluster, and what it has opened.

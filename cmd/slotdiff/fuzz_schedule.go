@@ -20,7 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/replay"
+	"github.com/slotdiff/slotdiff/internal/run/replay"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/internal/feature"
-	"github.com/slotdiff/slotdiff/internal/gate"
+	"github.com/slotdiff/slotdiff/internal/run/gate"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 )
 
 // gateFlags are the rules of a run: what it accepts, what it retries, and how it treats a target that lacks parts of Redis. Each command

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/importer"
+	"github.com/slotdiff/slotdiff/internal/input/importer"
 )
 
 func importCommand() *cobra.Command {

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/netns"
+	"github.com/slotdiff/slotdiff/internal/base/netns"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 )

@@ -17,8 +17,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/safetext"
-	"github.com/slotdiff/slotdiff/internal/suggest"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/suggest"
 	"github.com/slotdiff/slotdiff/node/server"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )

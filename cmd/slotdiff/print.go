@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/report"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 func newPrinter(w io.Writer, format string, verbose bool) report.Printer {

@@ -17,9 +17,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/catalog"
-	"github.com/slotdiff/slotdiff/internal/replay"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/run/catalog"
+	"github.com/slotdiff/slotdiff/internal/run/replay"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

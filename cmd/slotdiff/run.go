@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/catalog"
-	"github.com/slotdiff/slotdiff/internal/profile"
+	"github.com/slotdiff/slotdiff/internal/run/catalog"
+	"github.com/slotdiff/slotdiff/internal/target/profile"
 )
 
 func runCommand() *cobra.Command {

@@ -19,8 +19,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/checkout"
-	"github.com/slotdiff/slotdiff/internal/gate"
+	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/run/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/profile"
+	"github.com/slotdiff/slotdiff/internal/target/profile"
 )
 
 // unsafeProfile returns the cases of the unsafe profile. They are selected only by --profile unsafe or by a pattern below unsafe/.

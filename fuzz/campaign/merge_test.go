@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 // shard runs part i of 3 of six episodes. finds says which of its two episodes has a finding.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // progress shows a campaign while it runs: in place on a terminal, else line by line, or as JSON lines.

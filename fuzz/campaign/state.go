@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 // stateVersion is the schema version of state.json.

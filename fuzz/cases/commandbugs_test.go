@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
 func TestCommandBugsAreHeld(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )

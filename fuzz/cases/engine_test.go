@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cases"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
 func suite(t *testing.T) []*scenario.Case {

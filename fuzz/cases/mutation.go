@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 )
 
 // pool holds the parts that mutations splice in from other cases.

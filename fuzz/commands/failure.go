@@ -7,7 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/crash"
+	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

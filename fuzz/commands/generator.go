@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 )
 
 // generator makes the stream of one episode. Its windows depend on the seed, on what the target supports, and on the replies so far (see

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/inprocess"
+	"github.com/slotdiff/slotdiff/internal/measure/inprocess"
 	node "github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/feature"
-	cluster "github.com/slotdiff/slotdiff/internal/topology"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	cluster "github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )

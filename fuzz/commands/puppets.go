@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
-	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/test/longtest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/cases"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
 // The commands of the suite are seeds: each snippet comes up, with keys of the topology.

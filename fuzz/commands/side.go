@@ -13,7 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/puppet"
-	cluster "github.com/slotdiff/slotdiff/internal/topology"
+	cluster "github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )

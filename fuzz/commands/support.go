@@ -9,7 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 )
 
 // Features are those that streams test. If the target lacks one, its commands are left out, and are not reported one by one.

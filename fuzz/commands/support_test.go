@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/feature"
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

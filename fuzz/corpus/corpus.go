@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 // Entry is one case of a corpus.

@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/internal/longtest"
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/longtest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )

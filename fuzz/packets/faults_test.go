@@ -10,7 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
-	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/test/longtest"
 )
 
 // injected names the faults of harness/calibrate that packets can reveal.

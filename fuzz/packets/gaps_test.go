@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )

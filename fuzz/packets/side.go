@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"

@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/crash"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/crash"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )

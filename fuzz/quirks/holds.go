@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/suggest"
+	"github.com/slotdiff/slotdiff/internal/base/suggest"
 )
 
 // bugTerm selects the packets of known bugs of Redis by their names. It stands alone in a hold.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/profile"
+	"github.com/slotdiff/slotdiff/internal/target/profile"
 )
 
 // Bug returns the quirk as a case header names it.

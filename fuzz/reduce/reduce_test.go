@@ -10,7 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
 const header = "# A finding.\n\n" + casetest.PacketHeader

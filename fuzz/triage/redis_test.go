@@ -5,7 +5,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 

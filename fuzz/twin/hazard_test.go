@@ -3,7 +3,7 @@ package twin
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
 const head = casetest.PacketHeader + "\n"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/cases"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
 // Every case that Redis does not survive is detected before it runs.

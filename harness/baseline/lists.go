@@ -7,7 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/internal/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/checkout"
 )
 
 // Dir is the directory of the built-in lists in a checkout.

@@ -15,8 +15,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/causekey"
-	"github.com/slotdiff/slotdiff/internal/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/base/checkout"
 )
 
 // newCause is what a run that updates a baseline has seen of one new cause.

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/ledger"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/fallback"
+	"github.com/slotdiff/slotdiff/internal/base/fallback"
 )
 
 // S0 is the state of a healthy cluster.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/causekey"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // Limits on what one step reports.

@@ -1,6 +1,6 @@
 package contract
 
-import "github.com/slotdiff/slotdiff/internal/fallback"
+import "github.com/slotdiff/slotdiff/internal/base/fallback"
 
 // Card is the contract's recommendation card, with its other global parameters: losses, log fields, the optimization lever and the evidence
 // files.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/causekey"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 )
 
 // Rank orders causes by severity. A lower rank is listed first.

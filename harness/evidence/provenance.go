@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

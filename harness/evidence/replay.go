@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // Replay describes a command that reruns a case.

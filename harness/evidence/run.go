@@ -25,7 +25,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/profile"
+	"github.com/slotdiff/slotdiff/internal/target/profile"
 )
 
 // Score counts the cases of one profile. Each case is in one of the five counts.

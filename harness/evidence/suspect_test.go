@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/diagnose"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
 // This is a leave-one-out test: it replays the failures of each known fault with that fault removed from the dictionary, as a new bug

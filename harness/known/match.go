@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/causekey"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 )
 
 // Hit is an occurrence of a cause.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // Read reads a list. An entry is one line,

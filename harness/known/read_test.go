@@ -11,7 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 func day(s string) time.Time {

@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/lever/basis"
+	"github.com/slotdiff/slotdiff/internal/measure/lever/basis"
 )
 
 //go:embed pack.schema.json
@@ -53,7 +53,7 @@ func Check(root string) (faults []string, err error) {
 	for _, name := range slices.Sorted(maps.Keys(made)) {
 		if have[name] != nil && !changed[name] {
 			if at := firstDifference(have[name], made[name]); at != "" {
-				fault(name, "is out of date: %s; regenerate it with go generate ./internal/genpack", at)
+				fault(name, "is out of date: %s; regenerate it with go generate ./internal/tools/genpack", at)
 			}
 		}
 	}
@@ -63,7 +63,7 @@ func Check(root string) (faults []string, err error) {
 			return nil, err
 		}
 		if len(reasons) > 0 {
-			fault(profileFile, "the lever's files are stale: %s; run slotdiff lever, then go generate ./internal/genpack",
+			fault(profileFile, "the lever's files are stale: %s; run slotdiff lever, then go generate ./internal/tools/genpack",
 				strings.Join(reasons, "; "))
 		}
 	}

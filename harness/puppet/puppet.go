@@ -25,7 +25,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/internal/tcpreset"
+	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

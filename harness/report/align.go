@@ -6,7 +6,7 @@ import (
 
 	"github.com/sergi/go-diff/diffmatchpatch"
 
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // Kind says how the two sides of a row differ.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/causekey"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 )
 
 // refusal is an answer that says why a command is refused: "-MOVED". ERR may be anything.

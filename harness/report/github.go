@@ -6,7 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // GitHub keeps ten annotations per step and limits their length. It silently drops the rest.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // These limit the Markdown summary. GitHub rejects a summary of more than a megabyte.

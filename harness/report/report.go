@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // Format names a way of printing a run.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // cause explains in one line why a step did not pass.

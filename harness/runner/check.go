@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/suggest"
+	"github.com/slotdiff/slotdiff/internal/base/suggest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 

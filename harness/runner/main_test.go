@@ -3,7 +3,7 @@ package runner
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }

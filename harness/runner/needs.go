@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/feature"
-	"github.com/slotdiff/slotdiff/internal/topology"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
 )
 
 // plan is what the steps of a case say about the server that they need, and about the topology that they declare.

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/topology"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/slot"
 )
 

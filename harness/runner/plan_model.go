@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/topology"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/slot"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/feature"
-	"github.com/slotdiff/slotdiff/internal/profile"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/profile"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/feature"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/feature"
-	"github.com/slotdiff/slotdiff/internal/topology"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )

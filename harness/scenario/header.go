@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/internal/suggest"
+	"github.com/slotdiff/slotdiff/internal/base/suggest"
 )
 
 // headerKey is one key of the header: how it is read and written. The order of

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/internal/suggest"
+	"github.com/slotdiff/slotdiff/internal/base/suggest"
 )
 
 // idPattern matches a short or full contract id, case-insensitively.

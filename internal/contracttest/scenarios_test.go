@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/casetest"
-	"github.com/slotdiff/slotdiff/internal/gate"
+	"github.com/slotdiff/slotdiff/internal/run/gate"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )

@@ -1,7 +1,7 @@
 package command
 
 import (
-	"github.com/slotdiff/slotdiff/internal/compat"
+	"github.com/slotdiff/slotdiff/internal/base/compat"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/compat"
+	"github.com/slotdiff/slotdiff/internal/base/compat"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/config"
 	"github.com/slotdiff/slotdiff/node/command/glob"

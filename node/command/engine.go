@@ -3,7 +3,7 @@ package command
 import (
 	"slices"
 
-	"github.com/slotdiff/slotdiff/internal/compat"
+	"github.com/slotdiff/slotdiff/internal/base/compat"
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/config"

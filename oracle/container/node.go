@@ -11,7 +11,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
-	"github.com/slotdiff/slotdiff/internal/crash"
+	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"

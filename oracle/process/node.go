@@ -9,7 +9,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/slotdiff/slotdiff/internal/crash"
+	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"

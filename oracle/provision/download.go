@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

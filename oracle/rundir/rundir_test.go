@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 // childEnv makes the test binary a run that starts a program, records it as the

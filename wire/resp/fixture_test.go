@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
-	"github.com/slotdiff/slotdiff/internal/longtest"
+	"github.com/slotdiff/slotdiff/internal/test/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

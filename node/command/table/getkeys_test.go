@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 // getKeysAndFlags answers COMMAND GETKEYSANDFLAGS in the fixture's notation.

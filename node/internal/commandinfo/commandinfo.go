@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
-	"github.com/slotdiff/slotdiff/internal/compat"
+	"github.com/slotdiff/slotdiff/internal/base/compat"
 	"github.com/slotdiff/slotdiff/node/command/glob"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"

@@ -3,7 +3,7 @@ package stats
 import (
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/internal/compat"
+	"github.com/slotdiff/slotdiff/internal/base/compat"
 	"github.com/slotdiff/slotdiff/node/cluster"
 )
 

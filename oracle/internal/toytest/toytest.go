@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 // program is the static executable, which also runs in an empty container.

@@ -1,0 +1,264 @@
+// Package clusterfuzz is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and on one of
+// the oracle. A violation counts against the target only if it comes again and the oracle never shows it.
+//
+// The packages below it draw the schedules (plan), run them (live, workload), check the clients' view (history) and draw runs (timeline).
+package clusterfuzz
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"runtime"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/timeline"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Options say what an engine runs.
+type Options struct {
+	// Plan says what schedules are drawn. Faults that a server does not support are left out.
+	Plan plan.Options
+	// Old is the server that rolling upgrades start from, or nil.
+	Old oracle.Driver
+	// Hook is the target's topology hook, or empty.
+	Hook string
+	// Schedule, if not nil, is run in every episode, and is not reduced.
+	Schedule *sim.Schedule
+	// Workers is how many episodes run at once. Zero means as many as the processors can carry.
+	Workers int
+	// LazyOracle runs the oracle only on schedules that the target fails. That halves the load, and leaves no figures to compare.
+	LazyOracle bool
+}
+
+// Engine is a [campaign.Engine].
+type Engine struct {
+	opts           Options
+	oracle, target live.Side
+	baseline       *baseline.Baseline
+	// control is set if the target is the oracle's own server, so that its crashes are the oracle's.
+	control bool
+	// without are the features that some server lacks, so that all clients do the same.
+	without feature.Set
+	// LeftOut says which of the requested faults are not injected, and why.
+	LeftOut []string
+	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
+	Replay func(path string) string
+	// room has a unit for each cluster that may run.
+	room *semaphore.Weighted
+	// run is live.Run, except in tests.
+	run func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error)
+}
+
+// New probes the servers.
+func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
+	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run}
+	e.room = semaphore.NewWeighted(int64(2 * e.Workers()))
+	e.opts.Plan.Upgrade = opts.Old != nil
+	e.control = opts.Old == nil && env.Target.Identity().String() == env.Oracle.Identity().String()
+	judge, err := e.probe(ctx, env.Oracle, nil, "")
+	if err != nil {
+		return nil, err
+	}
+	e.oracle = live.Side{Old: judge, New: judge}
+	e.target = e.oracle
+	if env.Target != env.Oracle {
+		if e.target.New, err = e.probe(ctx, env.Target, &env.Server, opts.Hook); err != nil {
+			return nil, err
+		}
+		e.target.Old = e.target.New
+	}
+	if opts.Old != nil {
+		if e.target.Old, err = e.probe(ctx, opts.Old, nil, opts.Hook); err != nil {
+			return nil, err
+		}
+	}
+	if s := opts.Schedule; s != nil {
+		if plan.Upgrades(s) && opts.Old == nil {
+			return nil, errors.New("the schedule is a rolling upgrade: name the old version with --upgrade-from")
+		}
+		return e, plan.Validate(s, e.opts.Plan.Faults)
+	}
+	return e, nil
+}
+
+// probe finds out what a server supports, and leaves the rest out. found is the result of the feature probe, if that has run.
+func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Server, hook string) (s *live.Server, err error) {
+	if found == nil {
+		if found, err = feature.Probe(ctx, d, nil); err != nil {
+			return nil, fmt.Errorf("probing %s: %w", d.Identity().Short(), err)
+		}
+	}
+	if s, err = live.Probe(ctx, d, *found, hook); err != nil {
+		return nil, err
+	}
+	e.without |= s.Lacks
+	why := s.Unsupported()
+	for _, faults := range slices.Sorted(maps.Keys(why)) {
+		if lost := faults & e.opts.Plan.Faults; lost != 0 {
+			e.LeftOut = append(e.LeftOut, fmt.Sprintf("no %s faults for %s: %s", lost, d.Identity().Short(), why[faults]))
+			e.opts.Plan.Faults &^= lost
+		}
+	}
+	return s, nil
+}
+
+// Name implements [campaign.Engine].
+func (*Engine) Name() string { return "cluster" }
+
+// Digest identifies all that governs the schedules, apart from the seed. Shards and resumed campaigns must agree in it.
+func (e *Engine) Digest() string {
+	text := fmt.Sprintf("%+v %s", e.opts.Plan, e.target.Old.Driver.Identity())
+	if e.opts.Schedule != nil {
+		text += string(marshal(e.opts.Schedule))
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
+}
+
+// AllTokens implements [campaign.Total]. It lists what the enabled faults are meant to bring about.
+func (e *Engine) AllTokens() []string {
+	tokens := []string{"event:restart-with-data"}
+	for token, needs := range map[string]plan.Faults{
+		"event:failover": plan.Kill | plan.Failover, "event:manual-failover": plan.Failover,
+		"event:migration": plan.Migrate, "event:atomic-migration": plan.AtomicMigrate,
+	} {
+		if e.opts.Plan.Faults.Has(needs) && e.opts.Schedule == nil {
+			tokens = append(tokens, token)
+		}
+	}
+	return tokens
+}
+
+// Episode implements [campaign.Engine].
+func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
+	s := e.opts.Schedule
+	if s == nil {
+		s = plan.Generate(seed, e.opts.Plan)
+	}
+	target, judge, err := e.runBoth(ctx, s)
+	if err != nil {
+		return campaign.Stats{}, nil, err
+	}
+	stats := campaign.Stats{
+		Packets: target.Packets, Tokens: target.Tokens, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, judge),
+		Timeline: timeline.Page("Episode", marshal(s), target, judge),
+	}
+	if target.Complete || len(target.Violations) > 0 {
+		stats.Commands = target.Operations
+	}
+	if target.Starved || judge.Starved {
+		stats.Remarks = append(stats.Remarks, "a cluster was given up because the machine was too busy")
+	}
+	var found []triage.Candidate
+	for _, v := range judge.Violations {
+		if v.Check == record.Crash {
+			found = append(found, triage.Candidate{Subject: &suspect{e, s, v, judge, target, true}})
+		} else {
+			stats.Remarks = append(stats.Remarks, "the oracle itself failed "+v.Key())
+		}
+	}
+	for _, v := range target.Violations {
+		sus := &suspect{e, s, v, target, judge, false}
+		switch ca := sus.Cause(); {
+		case v.Check == record.Crash && e.control && judge.Find(v.Key()) == nil:
+			sus.ofOracle = true
+			found = append(found, triage.Candidate{Subject: sus})
+		case judge.Find(v.Key()) != nil:
+			stats.Remarks = append(stats.Remarks, "the target failed as the oracle did: "+v.Key())
+		case ca.Kind == cause.Invariant && e.baseline != nil && e.baseline.Listed(verdict.Cause{Key: cause.Stable(ca.Key())}) != "":
+			stats.Accepted = map[string]uint64{ca.Key(): 1}
+		case sus.isRare(ctx):
+			stats.Remarks = append(stats.Remarks, "the target failed once in three runs, as Redis does now and then: "+v.Key())
+		default:
+			found = append(found, triage.Candidate{Subject: sus})
+		}
+	}
+	return stats, found, nil
+}
+
+func (e *Engine) runBoth(ctx context.Context, s *sim.Schedule) (target, judge *record.Run, err error) {
+	if !e.opts.LazyOracle {
+		runs, err := e.runAll(ctx, s, live.Options{}, e.target, e.oracle)
+		return runs[0], runs[1], err
+	}
+	runs, err := e.runAll(ctx, s, live.Options{}, e.target)
+	if target = runs[0]; err != nil || len(target.Violations) == 0 {
+		return target, &record.Run{}, err
+	}
+	runs, err = e.runAll(ctx, s, live.Options{}, e.oracle)
+	return target, runs[0], err
+}
+
+// measures compares the sides, if both got to the end.
+func measures(target, judge *record.Run) map[string]float64 {
+	if !target.Complete || !judge.Complete {
+		return nil
+	}
+	m := map[string]float64{}
+	for side, run := range map[string]*record.Run{"target": target, "oracle": judge} {
+		m["acknowledged writes lost, "+side] = float64(len(run.Lost))
+		m["client errors, "+side] = float64(len(run.Errors))
+		if target.Recovery > 0 && judge.Recovery > 0 {
+			m["seconds to recover, "+side] = run.Recovery.Seconds()
+		}
+	}
+	return m
+}
+
+// nodesPerCPU bounds the nodes that run at once. Many more would starve the relays, and the clusters would fail by themselves.
+const nodesPerCPU = 18
+
+// Workers returns how many episodes run at once. Confirmation and reduction take their clusters from the same allowance.
+func (e *Engine) Workers() int {
+	if e.opts.Workers > 0 {
+		return e.opts.Workers
+	}
+	nodes := e.opts.Plan.MaxNodes()
+	if s := e.opts.Schedule; s != nil {
+		nodes = s.Nodes
+	}
+	return max(1, nodesPerCPU*runtime.GOMAXPROCS(0)/(2*nodes))
+}
+
+// runAll runs a schedule on several clusters. They start in pairs, so that the sides meet the same load of the machine.
+func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) ([]*record.Run, error) {
+	opts.Without = e.without
+	runs, errs := make([]*record.Run, len(sides)), make([]error, len(sides))
+	var wg sync.WaitGroup
+	for i, side := range sides {
+		if i%2 == 0 {
+			if errs[i] = e.room.Acquire(ctx, int64(min(2, len(sides)-i))); errs[i] != nil {
+				break
+			}
+		}
+		wg.Go(func() {
+			defer e.room.Release(1)
+			runs[i], errs[i] = e.run(ctx, s, side, opts)
+		})
+	}
+	wg.Wait()
+	return runs, errors.Join(errs...)
+}
+
+func marshal(s *sim.Schedule) []byte {
+	text, err := s.MarshalText()
+	if err != nil {
+		panic(err) // a schedule always marshals
+	}
+	return text
+}

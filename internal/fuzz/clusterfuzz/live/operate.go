@@ -1,0 +1,203 @@
+package live
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+)
+
+const (
+	defaultPatience = plan.Patience * time.Millisecond
+	calmTimeout     = plan.CalmTimeout * time.Millisecond
+)
+
+// replicaOf returns a running replica of a master, or nil. It takes the last one, which an upgrade has replaced first.
+func (vs views) replicaOf(master *memberView) *memberView {
+	for i, v := range slices.Backward(vs) {
+		if master != nil && v.self.Master == master.self.Name {
+			return &vs[i]
+		}
+	}
+	return nil
+}
+
+// behead kills the master of a slot.
+func (c *cluster) behead(ctx context.Context, s uint16) (*member, error) {
+	all, _ := c.pollAll(ctx) // the nodes that answer will do, here and below
+	master := all.claimant(s)
+	if master == nil {
+		return nil, skip("no running master has the slot")
+	}
+	c.locked(func() {
+		if c.faults == 0 && !c.changed && all.replicaOf(master) != nil && !c.Lacks().Has(feature.Failover) {
+			c.beheaded = master.member
+		}
+	})
+	return master.member, c.kill(master.member)
+}
+
+// failover sends CLUSTER FAILOVER to a host, or to its replica if it is a master.
+func (c *cluster) failover(ctx context.Context, m *member, option ...string) (*member, error) {
+	all, _ := c.pollAll(ctx)
+	if master := all.masterOf(m); master != nil && master.member == m {
+		replica := all.replicaOf(master)
+		if replica == nil {
+			return m, skip("it is a master without a running replica")
+		}
+		m = replica.member
+	}
+	if !slices.ContainsFunc(all, func(v memberView) bool { return v.member == m }) {
+		return m, skip("it is not running")
+	}
+	c.locked(func() {
+		c.changed, m.invited = true, len(option) == 0
+		c.unelected = c.unelected || slices.Contains(option, "TAKEOVER")
+		if c.exposure.beginHandoff(c.now()); len(option) > 0 {
+			c.forced = true
+			c.fault()
+		}
+	})
+	_, err := m.do(ctx, append([]string{"CLUSTER", "FAILOVER"}, option...)...)
+	return m, skipIf(err)
+}
+
+// switchOver replaces a master by one of its replicas. In a healthy cluster that must succeed.
+func (c *cluster) switchOver(ctx context.Context, find func(views) *memberView) (*member, error) {
+	if err := c.settleChanges(ctx); err != nil {
+		return nil, err
+	}
+	all, _ := c.pollAll(ctx)
+	master := find(all)
+	replica := all.replicaOf(master)
+	if replica == nil {
+		return nil, skip("there is no running master with a replica")
+	}
+	var asked time.Time
+	polls, broken := 0, false
+	var spaced bool // no earlier election keeps the masters from voting, so the first attempt must succeed
+	c.locked(func() { spaced = c.timeout >= calmTimeout && master.replaced.IsZero() && replica.replaced.IsZero() })
+	// Redis abandons an attempt after 5 s, and masters vote on one shard only once in two node timeouts.
+	err := c.await(ctx, defaultPatience+2*c.timeout, func() *record.Violation {
+		if v, err := c.poll(ctx, master.member); err == nil && v.self.Master != "" {
+			return nil
+		}
+		if time.Since(asked) > 6*time.Second {
+			if c.locked(func() { spaced = spaced && !c.disturbed }); spaced && !asked.IsZero() {
+				c.fail(ctx, record.Violated(record.Operates, "a manual failover times out in a healthy cluster", "from %s to %s", master.name, replica.name))
+			}
+			asked = time.Now()
+			if v, err := c.poll(ctx, replica.member); err == nil && v.self.Master != "" {
+				_, _ = c.failover(ctx, replica.member) // a refusal shows in the roles
+			}
+		}
+		polls++
+		if c.locked(func() { broken = c.faults > 0 && polls > 20 }); broken {
+			return nil
+		}
+		return record.Violated(record.Operates, "a manual failover does not succeed", "from %s to %s", master.name, replica.name)
+	})
+	if broken {
+		err = skip("a fault interrupted it")
+	}
+	_, _ = c.poll(ctx, replica.member) // so that the promotion is observed before the next op
+	return replica.member, err
+}
+
+// replace restarts a node as another version, on its own files. A master first hands its slots to a replica.
+func (c *cluster) replace(ctx context.Context, m *member, s *Server) error {
+	if !c.Lacks().Has(feature.Failover) {
+		_, err := c.switchOver(ctx, func(all views) *memberView {
+			if master := all.masterOf(m); master != nil && master.member == m {
+				return master
+			}
+			return nil
+		})
+		if ignoreSkip(err) != nil {
+			return err
+		}
+	}
+	if err := c.resume(m); err != nil {
+		return err
+	}
+	if err := c.shutDown(ctx, m); err != nil {
+		return err
+	}
+	c.locked(func() { c.changed = true })
+	return c.start(ctx, m, s)
+}
+
+// reset sends CLUSTER RESET to a replica. If forget is set, all other nodes forget it first.
+func (c *cluster) reset(ctx context.Context, m *member, hard, forget bool) error {
+	if err := c.settleChanges(ctx); err != nil {
+		return err
+	}
+	all, _ := c.pollAll(ctx)
+	i := slices.IndexFunc(all, func(v memberView) bool { return v.member == m })
+	if i < 0 || all[i].self.Master == "" {
+		return skip("it is not a running replica")
+	}
+	id, mode := all[i].self.Name, "SOFT"
+	if hard {
+		mode = "HARD"
+	}
+	for _, v := range all {
+		if forget && v.member != m {
+			_, _ = v.do(ctx, "CLUSTER", "FORGET", id) // it may have forgotten the node already; join retries
+		}
+	}
+	_, refused := m.do(ctx, "CLUSTER", "RESET", mode)
+	v, err := m.look(ctx)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err != nil {
+		return skipIf(err)
+	}
+	c.changed, c.exposure.reshuffled, m.stale, m.outside = true, true, true, refused == nil
+	if m.seen = nil; v.self.Name != id {
+		c.retired = append(c.retired, id)
+		c.identify(m, v.self.Name)
+	}
+	if blamed := c.blame(refused); blamed != nil {
+		return blamed
+	}
+	return skipIf(refused)
+}
+
+// join makes every node forget the retired ids, and introduces the nodes that were reset to all that they do not know.
+func (c *cluster) join(ctx context.Context, all views) {
+	for _, v := range all {
+		var retired []string
+		var outside bool
+		c.locked(func() { retired, outside = c.retired, v.outside })
+		for _, id := range retired {
+			if v.line(id) != nil {
+				_, _ = v.do(ctx, "CLUSTER", "FORGET", id) // here and below, the views say whether it has helped
+			}
+		}
+		for _, other := range all {
+			if outside && v.line(other.self.Name) == nil {
+				_, _ = v.do(ctx, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(int(other.announced.Port())), strconv.Itoa(int(other.bus.Port())))
+			}
+		}
+	}
+}
+
+// replicate makes a node without slots a replica in the shard of another.
+func (c *cluster) replicate(ctx context.Context, m, of *member) error {
+	if err := c.settleChanges(ctx); err != nil {
+		return err
+	}
+	all, _ := c.pollAll(ctx)
+	master := all.masterOf(of)
+	if master == nil || master.member == m {
+		return skip("there is no other running master")
+	}
+	c.locked(func() { c.changed, c.exposure.reshuffled, m.stale = true, true, m.stale || c.masters[m.shard] != m })
+	_, err := m.do(ctx, "CLUSTER", "REPLICATE", master.self.Name)
+	return skipIf(err)
+}

@@ -1,0 +1,73 @@
+package live
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// checkPlacement checks that no node holds a key of a slot that neither it nor its master owns.
+func (c *cluster) checkPlacement(ctx context.Context, all views) *record.Violation {
+	for _, v := range all {
+		owner := all.masterOf(v.member)
+		if c.mayNotSync(v.member, owner.member) {
+			continue
+		}
+		if wrong, err := c.misplaced(ctx, v.member, owner.view, true); err != nil {
+			return record.Violated(record.Converges, "a node does not answer", "%s: %v", v.name, err)
+		} else if wrong != nil {
+			return wrong
+		}
+	}
+	return nil
+}
+
+// misplaced compares the keys of a node with the slots that owner serves or imports. Unless the cluster has settled, slots that are
+// being migrated are left out.
+func (c *cluster) misplaced(ctx context.Context, m *member, owner *view, settled bool) (*record.Violation, error) {
+	if (c.Old.Missing|c.New.Missing)&client.NoKeys != 0 {
+		return nil, nil
+	}
+	replies, err := m.ask(ctx, []string{"KEYS", "*"}, []string{"INFO", "keyspace"})
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	const cause = "a node keeps a key of a slot that it does not own"
+	for _, key := range replies[0].Elems {
+		s := slot.Of(key.Str)
+		moving := owner.self.Importing[s] != "" || !settled && slices.Contains(c.exposure.unsettled, s)
+		if !owner.self.Slots.Has(s) && !moving && !c.exposure.unsafe(s) {
+			return record.Violated(record.Placement, cause, "%s has %.40q of slot %d", m.name, key.Str, s), nil
+		}
+	}
+	// Since Redis 8.4, KEYS hides such keys. INFO still counts them.
+	var held int
+	_, _ = fmt.Sscanf(field(string(replies[1].Str), "db0"), "keys=%d", &held) // it stays zero for a server that does not say
+	if listed := len(replies[0].Elems); held > listed && !replies[0].IsError() && (settled || c.exposure.unsettled == nil) && !c.exposure.stranded() {
+		return record.Violated(record.Placement, cause, "%s holds %d keys, and KEYS lists %d", m.name, held, listed), nil
+	}
+	return nil, nil
+}
+
+// checkMoved checks that the source of a slot no longer has the keys that MIGRATE has moved. No client can create them there again.
+func checkMoved(from, to string, moved, left []resp.Value) *record.Violation {
+	for _, key := range moved {
+		if slices.ContainsFunc(left, func(v resp.Value) bool { return slices.Equal(v.Str, key.Str) }) {
+			return record.Violated(record.Placement, "a key is on two masters", "%s still has %.40q after MIGRATE to %s", from, key.Str, to)
+		}
+	}
+	return nil
+}
+
+func (c *cluster) unsafe(s uint16) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.exposure.unsafe(s)
+}

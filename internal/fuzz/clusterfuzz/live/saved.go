@@ -1,0 +1,46 @@
+package live
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// checkSaved checks that the nodes.conf in dir has the epoch that a packet commits its sender to. A kill would rarely hit the moment
+// between sending and a late save, so the file is read while the packet is in the relay.
+func checkSaved(name, dir string, packet bus.View) *record.Violation {
+	if dir == "" {
+		return nil
+	}
+	text, _ := os.ReadFile(filepath.Join(dir, "nodes.conf")) // a missing or partial file proves nothing, and has no vars line
+	_, vars, _ := strings.Cut(string(text), "\nvars ")
+	var current, lastVote uint64
+	if _, err := fmt.Sscanf(vars, "currentEpoch %d lastVoteEpoch %d\n", &current, &lastVote); err != nil {
+		return nil
+	}
+	for text := range strings.Lines(string(text)) {
+		sender := packet.Sender()
+		self, ok := topology.ParseLine(text)
+		if !ok || self.Name != sender.String() || !strings.Contains(text, "myself") {
+			continue
+		}
+		what, sent, saved := "a config epoch", packet.ConfigEpoch(), self.Epoch
+		switch {
+		case packet.Type() == bus.TypeAuthAck:
+			what, sent, saved = "a vote", packet.CurrentEpoch(), lastVote
+		case packet.Type() == bus.TypeAuthRequest:
+			what, sent, saved = "a request for votes", packet.CurrentEpoch(), current
+		case self.Master != "": // the line has its new master's epoch
+			return nil
+		}
+		if saved < sent {
+			return record.Violated(record.Saved, what+" is sent before it is saved", "%s sends epoch %d, and its nodes.conf has %d", name, sent, saved)
+		}
+	}
+	return nil
+}

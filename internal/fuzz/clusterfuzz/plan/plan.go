@@ -1,0 +1,228 @@
+// Package plan draws fault schedules for real clusters from seeds. They have the format of harness/sim, and fuzz/schedule reduces them.
+//
+// It knows nothing of how a schedule is run or judged.
+package plan
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/base/suggest"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// Faults is a set of kinds of fault.
+type Faults uint16
+
+// The kinds, in the order of their names.
+const (
+	Kill Faults = 1 << iota
+	Pause
+	Partition
+	Delay
+	Lag
+	Failover
+	Migrate
+	AtomicMigrate
+	Membership
+
+	// All is every kind.
+	All Faults = 1<<iota - 1
+)
+
+var faultNames = []string{"kill", "pause", "partition", "delay", "lag", "failover", "migrate", "atomic-migrate", "membership"}
+
+// Has reports whether f contains all of other.
+func (f Faults) Has(other Faults) bool { return f&other == other }
+
+func (f Faults) String() string {
+	var names []string
+	for i, name := range faultNames {
+		if f.Has(1 << i) {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		return "none"
+	}
+	return strings.Join(names, ",")
+}
+
+// ParseFaults reads a list of names, "all" or "none".
+func ParseFaults(text string) (f Faults, err error) {
+	for name := range strings.SplitSeq(text, ",") {
+		switch i := slices.Index(faultNames, name); {
+		case i >= 0:
+			f |= 1 << i
+		case name == "all":
+			f = All
+		case name != "none":
+			if hint := suggest.DidYouMean(name, faultNames); hint != "" {
+				return 0, fmt.Errorf("unknown fault %q; %s", name, hint)
+			}
+			return 0, fmt.Errorf("unknown fault %q; want all, none, or some of %s", name, All)
+		}
+	}
+	return f, nil
+}
+
+// Features returns what a server must have for these faults.
+func (f Faults) Features() (needs feature.Set) {
+	for fault, features := range map[Faults]feature.Set{
+		Failover:      feature.Failover,
+		Migrate:       feature.Admin | feature.SlotKeys | feature.Dump,
+		AtomicMigrate: feature.Admin | feature.AtomicMigration,
+		Membership:    feature.Admin,
+	} {
+		if f.Has(fault) {
+			needs |= features
+		}
+	}
+	return needs
+}
+
+// Needs returns the kinds of fault that a server must support for an op.
+func Needs(op sim.Op) (f Faults, ok bool) {
+	switch op.(type) {
+	case *sim.Kill, *sim.Behead, *sim.Start:
+		return Kill, true
+	case *sim.Pause:
+		return Pause, true
+	case *sim.Cut, *sim.CutBus, *sim.Split, *sim.Sever, *sim.Mend:
+		return Partition, true
+	case *sim.Delay:
+		return Delay, true
+	case *sim.Lag:
+		return Lag, true
+	case *sim.Failover, *sim.ForceFailover, *sim.Takeover, *sim.Switch:
+		return Failover, true
+	case *sim.Move:
+		return Migrate, true
+	case *sim.Import:
+		return AtomicMigrate, true
+	case *sim.Remove, *sim.Reset, *sim.Join, *sim.Replicate, *sim.Bump:
+		return Membership, true
+	case *sim.Heal, *sim.StartAll, *sim.Wait, *sim.Converge, *sim.Upgrade, *sim.Downgrade:
+		return 0, true
+	}
+	return 0, false
+}
+
+// Limits of a cluster.
+const (
+	MinShards   = 3
+	MaxShards   = 16
+	MaxReplicas = 3
+)
+
+// Setting is a directive that schedules vary.
+type Setting struct {
+	Name   string
+	Values []string
+}
+
+// Settings are all directives that a schedule may set. None of them names an address or a file.
+var Settings = []Setting{
+	{"appendonly", []string{"yes", "no"}},
+	{"cluster-require-full-coverage", []string{"no", "yes"}},
+	{"repl-diskless-sync", []string{"no", "yes"}},
+	{"repl-diskless-load", []string{"swapdb", "disabled"}},
+	{"repl-backlog-size", []string{"16384", "1048576"}},
+	{"repl-ping-replica-period", []string{"1", "10"}},
+}
+
+// Directives returns the settings of a schedule.
+func Directives(s *sim.Setup) (list [][2]string, err error) {
+	for _, pair := range strings.FieldsFunc(s.Config, func(r rune) bool { return r == ',' }) {
+		name, value, _ := strings.Cut(pair, ":")
+		if !slices.ContainsFunc(Settings, func(s Setting) bool { return s.Name == name && slices.Contains(s.Values, value) }) {
+			return nil, fmt.Errorf("config: %q is not among the settings that a schedule can vary: %v", pair, Settings)
+		}
+		list = append(list, [2]string{name, value})
+	}
+	return list, nil
+}
+
+// maxMoved is the most slots that one op migrates.
+const maxMoved = 64
+
+// Validate says why a schedule cannot run on real servers that support the given faults.
+func Validate(s *sim.Schedule, supported Faults) error {
+	if s.Masters < MinShards || s.Masters > MaxShards || s.Nodes%s.Masters != 0 || Replicas(&s.Setup) > MaxReplicas {
+		return fmt.Errorf("nodes=%d masters=%d: want %d to %d masters, all with the same number of replicas, at most %d",
+			s.Nodes, s.Masters, MinShards, MaxShards, MaxReplicas)
+	}
+	if _, err := Directives(&s.Setup); err != nil {
+		return err
+	}
+	for _, ev := range s.Events {
+		if err := validateOp(&s.Setup, ev.Op, supported); err != nil {
+			return fmt.Errorf("%s: %w", sim.FormatOp(ev.Op), err)
+		}
+	}
+	return nil
+}
+
+func validateOp(s *sim.Setup, op sim.Op, supported Faults) error {
+	need, ok := Needs(op)
+	if !ok {
+		return errors.New("only the simulator has this op; use slotdiff fuzz schedule --replay")
+	}
+	if !supported.Has(need) {
+		return fmt.Errorf("the fault %q is not available with these servers and flags", need)
+	}
+	var lo, hi int
+	switch o := op.(type) {
+	case *sim.Move:
+		lo, hi = o.Lo, o.Hi
+	case *sim.Import:
+		lo, hi = o.Lo, o.Hi
+	}
+	if _, anchor := Share(s, ShardOf(s, uint16(lo))); hi >= int(anchor) || hi-lo >= maxMoved {
+		return fmt.Errorf("a migration must move at most %d slots, all below slot %d, which stays with its shard", maxMoved, anchor)
+	}
+	return nil
+}
+
+// Replicas returns the number of replicas that each master starts with.
+func Replicas(s *sim.Setup) int { return s.Nodes/s.Masters - 1 }
+
+// Share returns the slots that a shard starts with. The last one is never migrated, so it identifies the shard's master.
+func Share(s *sim.Setup, shard int) (lo, hi uint16) {
+	return uint16(shard * slot.Count / s.Masters), uint16((shard+1)*slot.Count/s.Masters - 1)
+}
+
+// ShardOf returns the shard that starts with a slot.
+func ShardOf(s *sim.Setup, of uint16) (shard int) {
+	for _, hi := Share(s, shard); hi < of; _, hi = Share(s, shard) {
+		shard++
+	}
+	return shard
+}
+
+// hotPerShard is how many slots of each shard the clients use. They are its first.
+const hotPerShard = 2
+
+// HotSlots returns the slots that the clients use.
+func HotSlots(s *sim.Setup) (slots []uint16) {
+	for shard := range s.Masters {
+		lo, _ := Share(s, shard)
+		for i := range uint16(hotPerShard) {
+			slots = append(slots, lo+i)
+		}
+	}
+	return slots
+}
+
+// Upgrades reports whether a schedule needs an old version to start from.
+func Upgrades(s *sim.Schedule) bool {
+	return slices.ContainsFunc(s.Events, func(ev sim.Event) bool {
+		_, up := ev.Op.(*sim.Upgrade)
+		_, down := ev.Op.(*sim.Downgrade)
+		return up || down
+	})
+}

@@ -1,0 +1,242 @@
+// Package workload runs go-redis clients against a cluster and records every operation.
+//
+// The clients are slow on purpose: a fault needs a few writes in flight, not a busy processor. What they saw is judged by package history.
+package workload
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
+	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+)
+
+// Node is one server that the clients may connect to. They connect to no other.
+type Node struct {
+	// Addr is where it listens, and Announced the address by which redirects name it.
+	Addr, Announced netip.AddrPort
+}
+
+// Config describes a workload.
+type Config struct {
+	Seed  uint64
+	Nodes []Node
+	// Slots are those that have keys.
+	Slots []uint16
+	// Replicas is the number that WAIT asks for. With zero, WAIT is not used.
+	Replicas int
+	// Lacks are the features whose commands are not sent.
+	Lacks feature.Set
+	// Now is the clock of the history.
+	Now func() time.Duration
+}
+
+const (
+	clients = 6
+	// pause is the mean time between two operations of a client.
+	pause = 30 * time.Millisecond
+	// replyTimeout is how long a client waits for a reply before it gives up on the connection.
+	replyTimeout = 1500 * time.Millisecond
+	// waitMillis is the timeout of WAIT, and blockSeconds that of BLPOP.
+	waitMillis   = 60
+	blockSeconds = "0.2"
+	channel      = "slotdiff:fuzz"
+)
+
+// Workload is a set of clients.
+type Workload struct {
+	cfg  Config
+	tags []string // of cfg.Slots
+	// kinds are the operations that clients draw from, with repetition.
+	kinds []history.Kind
+	stop  context.CancelFunc
+	wg    sync.WaitGroup
+	subs  subscribers
+
+	mu     sync.Mutex
+	ops    []history.Op
+	values int
+	focus  []string // the tags that get most operations
+}
+
+// New returns a workload that has sent nothing yet.
+func New(cfg Config) *Workload {
+	w := &Workload{cfg: cfg, stop: func() {}}
+	for _, s := range cfg.Slots {
+		w.tags = append(w.tags, writeledger.Tag(s))
+	}
+	w.kinds = []history.Kind{history.Incr, history.Incr, history.Get, history.Push, history.Push, history.Push, history.Range}
+	for kind, needs := range map[history.Kind]feature.Set{
+		history.Multi: feature.Transactions, history.Script: feature.Scripts, history.Publish: feature.PubSub,
+	} {
+		if !cfg.Lacks.Has(needs) {
+			w.kinds = append(w.kinds, kind)
+		}
+	}
+	slices.Sort(w.kinds)
+	return w
+}
+
+// Keys returns the keys that the clients change, without values.
+func (w *Workload) Keys() writeledger.Ledger {
+	keys := writeledger.Ledger{}
+	for _, tag := range w.tags {
+		keys[tag+"counter"] = writeledger.Entry{Kind: writeledger.String}
+		keys[tag+"list"] = writeledger.Entry{Kind: writeledger.List}
+		keys[tag+"queue"] = writeledger.Entry{Kind: writeledger.List}
+	}
+	return keys
+}
+
+// Preload writes keys of every type that are never changed again, and returns those that the server took. They expire in a day.
+func (w *Workload) Preload(ctx context.Context) (keys writeledger.Ledger, expiring map[string]bool) {
+	c := w.newClient(0)
+	defer c.close()
+	keys, expiring = writeledger.Ledger{}, map[string]bool{}
+	for i, tag := range w.tags {
+		for kind := range writeledger.Kinds {
+			key := fmt.Sprintf("%sstatic%d", tag, kind)
+			for n := range 3 {
+				if value := strconv.Itoa(n); c.send(ctx, key, kind.Add(key, value)).outcome == history.OK {
+					keys.Add(key, kind, value)
+				} else { // the key may or may not have the value, so it says nothing
+					delete(keys, key)
+					break
+				}
+			}
+			if _, ok := keys[key]; ok && (i+int(kind))%2 == 0 {
+				expiring[key] = c.send(ctx, key, []string{"EXPIRE", key, "86400"}).outcome == history.OK
+			}
+		}
+	}
+	return keys, expiring
+}
+
+// Start starts the clients.
+func (w *Workload) Start(ctx context.Context) {
+	if !w.cfg.Lacks.Has(feature.PubSub) {
+		w.subscribe(ctx)
+	}
+	running, stop := context.WithCancel(ctx)
+	w.stop = stop
+	for id := range clients {
+		w.wg.Go(func() {
+			c := w.newClient(id)
+			defer c.close()
+			random := rand.New(rand.NewPCG(w.cfg.Seed, uint64(id)))
+			for Sleep(running, time.Duration(random.Int64N(int64(2*pause)))) {
+				op, wait := w.draw(id, random)
+				c.run(ctx, op, wait) // an operation in flight is not cut short by Stop
+			}
+		})
+	}
+}
+
+// Focus aims three operations in four at a range of slots until end is called. A migration takes a fraction of a second, in which few
+// writes would otherwise meet it.
+func (w *Workload) Focus(lo, hi uint16) (end func()) {
+	var tags []string
+	for i, s := range w.cfg.Slots {
+		if lo <= s && s <= hi {
+			tags = append(tags, w.tags[i])
+		}
+	}
+	set := func(tags []string) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.focus = tags
+	}
+	set(tags)
+	return func() { set(nil) }
+}
+
+// draw picks a client's next operation. The last client only feeds and drains the queues.
+func (w *Workload) draw(client int, random *rand.Rand) (op history.Op, wait bool) {
+	w.mu.Lock()
+	tags := w.focus
+	w.mu.Unlock()
+	if len(tags) == 0 || random.IntN(4) == 0 {
+		tags = w.tags
+	}
+	tag := tags[random.IntN(len(tags))]
+	kind := w.kinds[random.IntN(len(w.kinds))]
+	switch {
+	case client == clients-1:
+		op = w.newOp(history.Pop, tag+"queue")
+	case kind == history.Push && random.IntN(5) == 0:
+		op = w.newOp(kind, tag+"queue")
+	case kind == history.Incr || kind == history.Get:
+		op = w.newOp(kind, tag+"counter")
+	case kind == history.Publish:
+		op = w.newOp(kind, channel)
+	default:
+		op = w.newOp(kind, tag+"list")
+	}
+	return op, w.cfg.Replicas > 0 && kind.Writes() && op.Kind != history.Pop && client < 2 && random.IntN(2) == 0
+}
+
+// newOp returns an operation with values that no other has.
+func (w *Workload) newOp(kind history.Kind, key string) history.Op {
+	op := history.Op{Kind: kind, Key: key}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for range map[history.Kind]int{history.Push: 1, history.Publish: 1, history.Multi: 2, history.Script: 2}[kind] {
+		w.values++
+		op.Values = append(op.Values, "v"+strconv.Itoa(w.values))
+	}
+	return op
+}
+
+func (w *Workload) record(op history.Op) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.ops = append(w.ops, op)
+}
+
+// Stop ends the clients and waits for their last operations. The subscribers stay until [Workload.Close].
+func (w *Workload) Stop() {
+	w.stop()
+	w.wg.Wait()
+}
+
+// TryWrites writes once to every slot. It returns the first operation that fails, or nil.
+func (w *Workload) TryWrites(ctx context.Context) *history.Op {
+	c := w.newClient(clients)
+	defer c.close()
+	for _, tag := range w.tags {
+		if op := c.run(ctx, w.newOp(history.Incr, tag+"counter"), false); op.Outcome != history.OK {
+			return &op
+		}
+	}
+	return nil
+}
+
+// Close ends everything and returns the operations in the order of their calls.
+func (w *Workload) Close() []history.Op {
+	w.Stop()
+	w.subs.close()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	slices.SortStableFunc(w.ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) })
+	return w.ops
+}
+
+// Sleep waits for d. It reports false if ctx ended first.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-t.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,9 +1,0 @@
-package migrationtest
-
-import (
-	"testing"
-
-	"github.com/slotdiff/slotdiff/internal/setuptest"
-)
-
-func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }

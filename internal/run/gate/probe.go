@@ -1,0 +1,50 @@
+package gate
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// Probe finds out what the target lacks, for [runner.Config.Probed]. reference is nil if a recording stands in for it.
+func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*runner.Probed, error) {
+	server, err := feature.Probe(ctx, target, g.firstTopology(ctx))
+	if err != nil {
+		return nil, fmt.Errorf("probing the target: %w", err)
+	}
+	if server.Lacks != 0 && reference != nil {
+		// Where both lack a command, the cases compare how they refuse it.
+		theirs, err := feature.Probe(ctx, reference, nil)
+		if err != nil {
+			return nil, fmt.Errorf("probing the oracle: %w", err)
+		}
+		server.Lacks &^= theirs.Lacks & feature.Commands
+	}
+	server.Without(g.opts.Without, "left out with --without")
+	gating := len(g.opts.Baselines) > 0 && !g.opts.Update && g.opts.Without == 0
+	return &runner.Probed{
+		Server: *server, Hook: g.opts.TopologyHook, Accept: g.Baseline.AcceptCause,
+		TryAnyway: gating, SkipDebug: gating && g.Baseline.PredatesProbe(),
+	}, nil
+}
+
+// firstTopology returns what gives the probed node every slot through the hook, or nil if there is no hook. A hook that cannot do that much
+// is an error of the run, so that the user sees it at once.
+func (g *Gate) firstTopology(ctx context.Context) func(n oracle.Node, id string) error {
+	if g.opts.TopologyHook == "" {
+		return nil
+	}
+	return func(n oracle.Node, id string) error {
+		if id == "" {
+			id = puppet.ID(0, n.Name()).String()
+		}
+		hook := topology.Hook{Command: g.opts.TopologyHook}
+		return hook.Build(ctx, topology.Topology{{Name: n.Name(), ID: id, Addr: n.Addr(), Bus: n.BusAddr(), Slots: slot.Full()}})
+	}
+}

@@ -1,0 +1,37 @@
+package gate
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/run/catalog"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// A case that waits for a minute of a live server's clock is skipped only under SkipSlow.
+func TestSkipSlow(t *testing.T) {
+	const slow = "timing/forget_lasts_a_minute"
+	list, _, err := catalog.Select([]string{slow, "redirect/moved_after_claim"}, scenario.MixesListed)
+	if err != nil || len(list) != 2 {
+		t.Fatal(len(list), err)
+	}
+	g, err := New(Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.Baseline.Bind(oracle.Identity{}, runner.Strict)
+	live, recorded := &Suite{Gate: g, Sides: &sides.Sides{Oracle: struct{ oracle.Driver }{}}}, &Suite{Gate: g, Sides: &sides.Sides{}}
+	for _, c := range list {
+		if skipped := live.config(Run{SkipSlow: true}).Skip(c) != ""; skipped != (c.Name() == slow) {
+			t.Errorf("%s under SkipSlow: skipped is %v", c.Name(), skipped)
+		}
+		if why := live.config(Run{}).Skip(c); why != "" {
+			t.Errorf("%s without SkipSlow: %s", c.Name(), why)
+		}
+		if why := recorded.config(Run{SkipSlow: true}).Skip(c); why != "" {
+			t.Errorf("%s against the recording: %s", c.Name(), why)
+		}
+	}
+}

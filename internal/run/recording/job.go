@@ -1,0 +1,142 @@
+package recording
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/aymanbagabas/go-udiff"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/run/catalog"
+)
+
+// Job records many cases, and reports what it changed.
+type Job struct {
+	Options
+	// Parallel is how many cases are recorded at once. Less than one picks a number for the machine.
+	Parallel int
+	// DryRun changes no file.
+	DryRun bool
+	// Out receives the diffs and the totals.
+	Out io.Writer
+	// Warn receives warnings about the files. It must be safe for concurrent use.
+	Warn func(line string)
+}
+
+func (j *Job) parallel() int {
+	if j.Parallel < 1 {
+		return suite.DefaultParallel(j.Redis)
+	}
+	return j.Parallel
+}
+
+// Rewrite records the cases into their files. An error in one case does not stop the others.
+func (j *Job) Rewrite(ctx context.Context, cases []*scenario.Case) error {
+	var (
+		mu                 sync.Mutex // guards the counts and Out
+		changed, unchanged int
+		errs               []error
+		group              errgroup.Group
+	)
+	group.SetLimit(j.parallel())
+	for _, c := range scenario.Files(cases) {
+		group.Go(func() error {
+			diff, err := j.rewrite(ctx, c)
+			mu.Lock()
+			defer mu.Unlock()
+			switch fmt.Fprint(j.Out, diff); {
+			case err != nil:
+				errs = append(errs, err)
+			case diff == "":
+				unchanged++
+			default:
+				changed++
+			}
+			return nil
+		})
+	}
+	err := group.Wait()
+	fmt.Fprintf(j.Out, "recorded from %s: %d changed, %d unchanged, %d not recorded\n", j.Redis.Identity(), changed, unchanged, len(errs))
+	return errors.Join(append(errs, err)...)
+}
+
+// rewrite records one case, replaces its file atomically, and returns the diff.
+func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (diff string, err error) {
+	file := filepath.Join(catalog.Dir, filepath.FromSlash(c.Path))
+	if _, err := os.Stat(file); c.Loose || err != nil {
+		file = filepath.FromSlash(c.Path) // a file named on the command line
+	}
+	before, err := os.ReadFile(file)
+	if err != nil {
+		return "", fmt.Errorf("record: %w", err)
+	}
+	for _, e := range scenario.AmbiguousComments(file, before) {
+		j.Warn("warning: " + e.Error())
+	}
+	after, err := Record(ctx, filepath.ToSlash(file), before, j.Options)
+	if err != nil {
+		return "", err
+	}
+	if diff = udiff.Unified(file, file, string(before), string(after)); diff == "" || j.DryRun {
+		return diff, nil
+	}
+	if err := fileutil.Replace(file, after); err != nil {
+		return diff, fmt.Errorf("record: %w", err)
+	}
+	return diff, nil
+}
+
+// SaveAnswers writes to dir the answers in which the server differs from the recorded ones. The cases stay unchanged.
+func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir string) error {
+	id := j.Redis.Identity()
+	set, err := witness.Load(dir, id.Short())
+	if err != nil {
+		return fmt.Errorf("--answers: %w", err)
+	}
+	var (
+		mu                  sync.Mutex // guards set and the counts
+		same, differ, steps int
+		failed              []string
+	)
+	files := scenario.Files(cases)
+	hints := (&sides.Sides{Oracle: j.Redis, Set: set}).Lay(files) // earlier answers tell a wait what to look for
+	err = runner.RecordAnswers(ctx, hints, j.Redis, j.Seed, j.parallel(), func(i int, answers map[int][]string, why string) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch n := set.Put(files[i], answers, why); {
+		case why != "":
+			failed = append(failed, files[i].Name()+": "+why)
+		case n == 0:
+			same++
+		default:
+			differ++
+			steps += n
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if !j.DryRun {
+		if err := set.Save(dir); err != nil {
+			return fmt.Errorf("--answers: %w", err)
+		}
+	}
+	slices.Sort(failed)
+	for _, line := range failed {
+		fmt.Fprintln(j.Out, "not recorded", line)
+	}
+	fmt.Fprintf(j.Out, "%s: %d cases as recorded, %d with other answers to %d steps, %d not recorded\n", id, same, differ, steps, len(failed))
+	return nil
+}

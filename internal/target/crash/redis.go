@@ -1,0 +1,103 @@
+package crash
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+)
+
+// The keys of Redis's reports are stored in baselines and campaigns, so their form is fixed.
+
+var (
+	redisAssertion = regexp.MustCompile(`==> (\S+?):\d+ '(.*)' is not true`)
+	redisPanic     = regexp.MustCompile(`Guru Meditation: ([^"#]*)[^#]*#(\S+?):\d+`) // a quoted text may be cut off
+	redisSignal    = regexp.MustCompile(`crashed by signal: (\d+)`)
+	// redisFrame is a line of backtrace_symbols. The program's name may be a process title, with blanks.
+	redisFrame   = regexp.MustCompile(`^(.*)\((\w+)\+0x[0-9a-f]+\)`)
+	sharedObject = regexp.MustCompile(`\.so[.\d]*$`)
+
+	// redisHandlers write the report, so they are on top of the stack.
+	redisHandlers = []string{"sigsegvHandler", "logStackTrace", "_serverAssert", "_serverPanic"}
+)
+
+// redisMessageLines is how much is shown of the lines before the stack.
+const redisMessageLines = 8
+
+// readRedis reads the bug report of Redis or a fork.
+func readRedis(r *Report, lines []string) int {
+	if strings.Contains(lines[0], "' is not true") && !redisAssertion.MatchString(lines[0]) {
+		return 0
+	}
+	if end := slices.IndexFunc(lines, func(l string) bool { return strings.Contains(l, "BUG REPORT END") }); end >= 0 {
+		lines = lines[:end+1]
+	}
+	stack := slices.IndexFunc(lines, func(l string) bool { return strings.Contains(l, "STACK TRACE") })
+	if stack < 0 {
+		stack = len(lines)
+	}
+	signal := "crash"
+	for _, line := range lines[:stack] {
+		known := r.Kind != ""
+		if m := redisAssertion.FindStringSubmatch(line); m != nil && !known {
+			r.Kind, r.depth = "assertion "+m[1]+" "+m[2], 0
+		} else if m := redisPanic.FindStringSubmatch(line); m != nil && !known {
+			r.Kind, r.depth = "panic "+m[2]+" "+safetext.Fold(m[1]), 0
+		} else if m := redisSignal.FindStringSubmatch(line); m != nil {
+			signal = "signal " + m[1]
+		}
+		if line != "" && len(r.excerpt) < redisMessageLines || !known && r.Kind != "" {
+			r.show(line)
+		}
+	}
+	if stack < len(lines) {
+		r.show(lines[stack])
+		r.redisStack(crashedThread(lines[stack+1:]))
+	}
+	if r.Kind == "" && len(r.Frames) > 0 {
+		r.Kind = signal
+	}
+	return len(lines)
+}
+
+// crashedThread returns the stack that the report marks with a star, or all stacks if none with a name is marked.
+func crashedThread(lines []string) []string {
+	if end := slices.IndexFunc(lines, func(l string) bool { return strings.Contains(l, "STACK TRACE DONE") }); end >= 0 {
+		lines = lines[:end]
+	}
+	star := slices.IndexFunc(lines, func(l string) bool { return strings.HasSuffix(l, " *") })
+	if star < 0 {
+		return lines
+	}
+	named := false
+	for i, line := range lines[star:] {
+		if named = named || redisFunction(line) != ""; named && line == "" {
+			return lines[star : star+i]
+		}
+	}
+	if named {
+		return lines[star:]
+	}
+	return lines
+}
+
+func (r *Report) redisStack(lines []string) {
+	for _, line := range lines {
+		// Old versions print the innermost function twice, and keys have it twice, so this is not addFrame.
+		if name := redisFunction(line); name != "" {
+			if r.Frames = append(r.Frames, name); len(r.Frames) <= excerptFrames {
+				r.show(line)
+			}
+		}
+	}
+}
+
+// redisFunction returns the function in a frame of the server's own program, or "".
+func redisFunction(line string) string {
+	m := redisFrame.FindStringSubmatch(line)
+	if m == nil || sharedObject.MatchString(m[1]) || slices.Contains(redisHandlers, m[2]) {
+		return ""
+	}
+	return m[2]
+}

@@ -1,0 +1,40 @@
+// Package profile names the groups of cases that are used for selection and scoring. Every case is in exactly one; harness/runner decides
+// which.
+package profile
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/suggest"
+)
+
+// The profiles.
+const (
+	Routing   = "routing"
+	Server    = "server"
+	Migration = "migration"
+	Failover  = "failover"
+	Bus       = "bus"
+	// Unsafe has the packets that break Redis. Its cases run on the target alone, and only if they are asked for.
+	Unsafe = "unsafe"
+)
+
+// Names lists the profiles in the order in which a new server is likely to reach them.
+func Names() []string { return []string{Routing, Server, Migration, Failover, Bus, Unsafe} }
+
+// Check returns an error for the first name that is not a profile.
+func Check(names []string) error {
+	for _, name := range names {
+		if slices.Contains(Names(), name) {
+			continue
+		}
+		hint := suggest.DidYouMean(name, Names())
+		if hint == "" {
+			hint = "profiles: " + strings.Join(Names(), ", ")
+		}
+		return fmt.Errorf("unknown profile %q (%s)", name, hint)
+	}
+	return nil
+}

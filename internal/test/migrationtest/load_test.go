@@ -1,0 +1,144 @@
+package migrationtest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// tags are hash tags of slots 0 and up.
+var tags = func() (list [100]string) {
+	for s := range list {
+		list[s] = writeledger.Tag(uint16(s))
+	}
+	return list
+}()
+
+// writer is a client that writes to keys of its own, so that it knows at any time what they must be. It follows redirections.
+type writer struct {
+	name  string
+	rand  *rand.Rand
+	addr  string // the last known owner of the slots
+	conns map[string]*client
+	want  writeledger.Ledger
+	done  int
+}
+
+// write changes a key and records the reply.
+func (w *writer) write() error {
+	n := w.rand.IntN(40)
+	kind := writeledger.Kind(n) % writeledger.Kinds
+	key := fmt.Sprintf("%s%s:%d", tags[w.rand.IntN(len(tags))], w.name, n)
+	value := fmt.Sprint(w.done)
+	words := kind.Add(key, value)
+	if len(w.want[key].Values) > 0 && w.rand.IntN(50) == 0 {
+		words, value = []string{"DEL", key}, ""
+	}
+	v, err := w.send(words)
+	if err != nil {
+		return err
+	}
+	if v.IsError() {
+		return fmt.Errorf("%q: %s", words, v.Str)
+	}
+	w.done++
+	if value == "" {
+		delete(w.want, key)
+	} else {
+		w.want.Add(key, kind, value)
+	}
+	return nil
+}
+
+// send sends a command to who owns its slot.
+func (w *writer) send(words []string) (v resp.Value, err error) {
+	for range 10 {
+		c := w.conns[w.addr]
+		if c == nil {
+			if c, err = dial(w.addr); err != nil {
+				return v, err
+			}
+			w.conns[w.addr] = c
+		}
+		if v, err = c.do(words...); err != nil {
+			return v, err
+		}
+		moved, isMoved := strings.CutPrefix(string(v.Str), "MOVED ")
+		if !v.IsError() || !isMoved {
+			return v, nil
+		}
+		_, w.addr, _ = strings.Cut(moved, " ")
+	}
+	return v, fmt.Errorf("%q is sent from one node to the other", words)
+}
+
+// load is a group of writers that run until they are stopped.
+type load struct {
+	writers []*writer
+	stop    atomic.Bool
+	wg      sync.WaitGroup
+}
+
+func startLoad(t testing.TB, addr string, writers int) *load {
+	l := &load{}
+	for i := range writers {
+		w := &writer{name: fmt.Sprint("w", i), rand: rand.New(rand.NewPCG(1, uint64(i))), addr: addr, conns: map[string]*client{}, want: writeledger.Ledger{}}
+		l.writers = append(l.writers, w)
+		l.wg.Go(func() {
+			for !l.stop.Load() {
+				if err := w.write(); err != nil {
+					t.Errorf("writer %d: %v", i, err)
+					return
+				}
+			}
+		})
+	}
+	return l
+}
+
+// end stops the writers and returns how much they wrote.
+func (l *load) end() (writes int) {
+	l.stop.Store(true)
+	l.wg.Wait()
+	for _, w := range l.writers {
+		writes += w.done
+		for _, c := range w.conns {
+			c.nc.Close()
+		}
+	}
+	return writes
+}
+
+// check compares all keys that the writers know with those of a server.
+func (l *load) check(t testing.TB, s *server) {
+	t.Helper()
+	keys := 0
+	for _, w := range l.writers {
+		for key, want := range w.want {
+			keys++
+			if got := want.Kind.Values(s.ask(want.Kind.Read(key)...)); !slices.Equal(got, want.Values) {
+				t.Errorf("%s has %d elements in %s, want %d; the last ones are %q, want %q",
+					s.Name(), len(got), key, len(want.Values), last(got), last(want.Values))
+			}
+		}
+	}
+	if n := s.ask("DBSIZE").Int; n != int64(keys) {
+		t.Errorf("%s has %d keys, want %d", s.Name(), n, keys)
+	}
+}
+
+func last(list []string) []string { return list[max(0, len(list)-3):] }
+
+func b2i(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}

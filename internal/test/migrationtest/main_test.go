@@ -1,0 +1,9 @@
+package migrationtest
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+)
+
+func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }
