@@ -57,6 +57,23 @@ func (id Identity) SameSeries(other Identity) bool {
 	return id.Product == other.Product && a == b
 }
 
+// SameRelease reports whether two servers are the same product in the same version.
+func (id Identity) SameRelease(other Identity) bool {
+	return id.Product == other.Product && id.Version == other.Version
+}
+
+// CompareVersions orders two dotted versions by their numbers. A part that is not a number counts as 0, and a prefix comes first.
+func CompareVersions(a, b string) int {
+	numbers := func(version string) (out []int) {
+		for part := range strings.SplitSeq(version, ".") {
+			n, _ := strconv.Atoi(part)
+			out = append(out, n)
+		}
+		return out
+	}
+	return slices.Compare(numbers(a), numbers(b))
+}
+
 // AtLeast compares the first two numbers of the version. It returns false if the version is not a dotted number.
 func (id Identity) AtLeast(major, minor int) bool {
 	v, ok := parseVersion(id.Version)

@@ -8,12 +8,17 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/suggest"
 )
 
-// The reference version of Redis, and its default image.
+// The contract's series of Redis, the release that the cases are recorded from, and its image. Patch releases change answers, so any
+// other one is a reference of its own.
 const (
 	BaselineProduct = "redis"
 	BaselineVersion = "8.6"
-	BaselineImage   = "redis:8.6"
+	RecordedVersion = "8.6.3"
+	BaselineImage   = BaselineProduct + ":" + RecordedVersion
 )
+
+// RecordedRelease returns the server that the cases are recorded from.
+func RecordedRelease() Identity { return Identity{Product: BaselineProduct, Version: RecordedVersion} }
 
 // Spec is the parsed value of --oracle or --target.
 type Spec struct {

@@ -35,7 +35,7 @@ func TestEveryQuirkHasItsCase(t *testing.T) {
 	}
 	for _, e := range entries {
 		if !known[e.Name()] {
-			t.Errorf("fixtures/findings/%s has no line in fixtures/oracle_quirks.txt", e.Name())
+			t.Errorf("fixtures/findings/%s has no row in fixtures/bugs.yaml", e.Name())
 		}
 	}
 }

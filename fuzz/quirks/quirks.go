@@ -1,4 +1,4 @@
-// Package quirks describes the inputs that crash, hang or corrupt Redis (fixtures/oracle_quirks.txt). Each has a version, and terms on the
+// Package quirks describes the packets in fixtures/bugs.yaml that crash, hang or corrupt Redis 8.6.3. Each has terms on the
 // decoded packet, its sender and the receiver's state. The terms identify which known bug a finding is, and which packets a baseline holds
 // back. Package twin decides what is unsafe for Redis in general.
 //
@@ -11,8 +11,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -68,9 +69,6 @@ type List struct {
 	version string // see For
 }
 
-// baseline is the version that every quirk was first seen in.
-const baseline = "8.6.3"
-
 // For returns a copy of the list in which [List.MatchOracle] uses that version.
 func (l *List) For(version string) *List {
 	if l == nil {
@@ -81,25 +79,55 @@ func (l *List) For(version string) *List {
 	return &out
 }
 
-// MatchOracle is [List.Match] for the version of the oracle, which is the baseline unless [List.For] has said otherwise.
+// MatchOracle is [List.Match] for the version of the oracle, which is the recorded one unless [List.For] has said otherwise.
 func (l *List) MatchOracle(in *Input) *Quirk {
 	if l == nil {
 		return nil
 	}
-	return l.Match(cmp.Or(l.version, baseline), in)
+	return l.Match(cmp.Or(l.version, oracle.RecordedVersion), in)
 }
 
 // All lists every quirk in the order of the file.
 func (l *List) All() []*Quirk { return l.quirks }
 
-// Load parses the list that the tool is built with.
-func Load() (*List, error) { return Parse("fixtures/oracle_quirks.txt", fixtures.OracleQuirks) }
+// Load returns the list that the tool is built with.
+func Load() (*List, error) { return fromTable(bugs.File, bugs.All()) }
 
-// Parse reads a list in the format that the file's header describes. It reports every error with file and line.
+// fromTable keeps the rows about packets that break the recorded release of Redis.
+func fromTable(file string, table []*bugs.Bug) (*List, error) {
+	l := &List{}
+	for _, b := range table {
+		if b.Packet == "" || !b.Affects(oracle.RecordedRelease()) {
+			continue
+		}
+		terms, err := parseTerms(b.Packet)
+		if err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", file, b.Line, err)
+		}
+		l.quirks = append(l.quirks, &Quirk{
+			Name: b.Name, Line: b.Line, When: b.Packet, Version: oracle.RecordedVersion, Pattern: b.Input,
+			Effect: string(b.Effect), Seen: b.What, Safe: b.Node, terms: terms,
+		})
+	}
+	return l, nil
+}
+
+// Parse reads a table in the format of fixtures/bugs.yaml, or a list with one packet on each line:
+//
+//	NAME | WHEN | VERSION | PATTERN | EFFECT: SYMPTOM | WHAT A SAFE NODE DOES
+//
+// It reports every error with file and line.
 func Parse(file string, text []byte) (*List, error) {
 	text, _, err := textfile.Decode(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	if strings.Contains("\n"+string(text), "\n- name: ") {
+		table, err := bugs.Parse(file, text)
+		if err != nil {
+			return nil, err
+		}
+		return fromTable(file, table)
 	}
 	l := &List{}
 	var errs []error

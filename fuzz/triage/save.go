@@ -58,7 +58,7 @@ func (t *Triage) describe(f *finding) Group {
 	}
 	if g.Known == "" && g.Kind.OfOracle() && (f.confirmed > 0 || f.outOfTime) {
 		if q := t.opts.Quirks.MatchCase(t.opts.Oracle.Identity().Version, f.reduced); q != nil {
-			g.Known = fmt.Sprintf("%s (oracle_quirks.txt:%d)", q.Name, q.Line)
+			g.Known = fmt.Sprintf("%s (bugs.yaml:%d)", q.Name, q.Line)
 		}
 	}
 	return g

@@ -200,7 +200,7 @@ func setClass(p *parser, h *Header, v string, col int) {
 // setReason does not validate; checkContract does, because it knows the scenario.
 func setReason(p *parser, h *Header, v string, col int) { h.Reason, p.reasonCol = v, col }
 
-// RedisBug names an entry of fixtures/oracle_quirks.txt.
+// RedisBug names an entry of fixtures/bugs.yaml.
 type RedisBug struct {
 	Name    string
 	Effect  string // "crash", "hang" or "corrupt"

@@ -140,7 +140,7 @@ func rules(b *bytes.Buffer) error {
 }
 
 func terms(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Packet terms\n\nTerms select cluster-bus packets in `fixtures/oracle_quirks.txt` and in the `hold` lines of a "+
+	fmt.Fprint(b, "# Packet terms\n\nTerms select cluster-bus packets in `fixtures/bugs.yaml` and in the `hold` lines of a "+
 		"[baseline](baseline.md). "+
 		"Join them with ` & `: all must match. The receiver is the node that gets the packet.\n\n| term | matches if | example |\n"+
 		"|---|---|---|\n")

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// unsafePackets writes fixtures/oracle_quirks.txt as tables, one for each effect, the worst first.
+// unsafePackets writes fixtures/bugs.yaml as tables, one for each effect, the worst first.
 func unsafePackets(b *bytes.Buffer) error {
 	list, err := quirks.Load()
 	if err != nil {

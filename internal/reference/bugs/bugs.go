@@ -1,0 +1,121 @@
+// Package bugs is the table of the reference servers' known bugs, fixtures/bugs.yaml. It says which release has which bug, and where that
+// shows. What a run or a campaign does about a bug is left to them.
+package bugs
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fixtures"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// File is the table's path in a checkout.
+const File = "fixtures/bugs.yaml"
+
+// Effect is what a bug does.
+type Effect string
+
+// The effects, worst first.
+const (
+	Crash   Effect = "crash"
+	Hang    Effect = "hang"
+	Corrupt Effect = "corrupt" // a state or a file that the server cannot use
+	Wrong   Effect = "wrong"   // an answer or a decision
+)
+
+// Effects lists the effects, worst first.
+func Effects() []Effect { return []Effect{Crash, Hang, Corrupt, Wrong} }
+
+// Bug is one row of the table. The head of the file describes the fields.
+type Bug struct {
+	Name     string
+	Effect   Effect
+	Input    string
+	What     string
+	In       []Release
+	Fixed    []Release
+	Upstream []string
+	Packet   string
+	Case     string
+	Shows    map[string][]int
+	Node     string
+
+	Line int `yaml:"-"` // in the file
+}
+
+// Release is a product and a version, or a prefix of one: "valkey-9.1.2".
+type Release string
+
+// Identity returns the release as a server names it.
+func (r Release) Identity() oracle.Identity {
+	product, version, _ := strings.Cut(string(r), "-")
+	return oracle.Identity{Product: product, Version: version}
+}
+
+// Title returns the release as a sentence has it: "Valkey 9.1.2".
+func (r Release) Title() string {
+	short := r.Identity().Short()
+	return strings.ToUpper(short[:1]) + short[1:]
+}
+
+// covers reports whether a server is this release or a later patch release. A version without a patch number stands for its series.
+func (r Release) covers(id oracle.Identity) bool {
+	own := r.Identity()
+	return id.SameSeries(own) && (oracle.MatchVersion(own.Version, id.Version) || oracle.CompareVersions(id.Version, own.Version) >= 0)
+}
+
+// ReleaseOf returns the release under which the table lists a server as having the bug, or "" if it does not.
+func (b *Bug) ReleaseOf(id oracle.Identity) Release {
+	for _, r := range b.In {
+		fixedSince := func(fix Release) bool {
+			f := fix.Identity()
+			return id.SameSeries(f) && oracle.CompareVersions(id.Version, f.Version) >= 0
+		}
+		if r.covers(id) && !slices.ContainsFunc(b.Fixed, fixedSince) {
+			return r
+		}
+	}
+	return ""
+}
+
+// Affects reports whether a server has the bug.
+func (b *Bug) Affects(id oracle.Identity) bool { return b.ReleaseOf(id) != "" }
+
+// All returns the table, in the order of the file. The caller must not change it.
+var All = sync.OnceValue(func() []*Bug {
+	table, err := Parse(File, fixtures.Bugs)
+	if err != nil {
+		panic(err) // it is embedded, and a test reads it
+	}
+	return table
+})
+
+// Named returns the bug with a name, or nil.
+func Named(name string) *Bug {
+	if i := slices.IndexFunc(All(), func(b *Bug) bool { return b.Name == name }); i >= 0 {
+		return All()[i]
+	}
+	return nil
+}
+
+// Of returns the bugs that a server has.
+func Of(id oracle.Identity) (out []*Bug) {
+	for _, b := range All() {
+		if b.Affects(id) {
+			out = append(out, b)
+		}
+	}
+	return out
+}
+
+// InCase returns the bugs that a built-in case proves or meets.
+func InCase(name string) (out []*Bug) {
+	for _, b := range All() {
+		if _, shows := b.Shows[name]; shows || b.Case == name {
+			out = append(out, b)
+		}
+	}
+	return out
+}
