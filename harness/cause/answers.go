@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -68,7 +69,7 @@ func within(before []string) string {
 const classText = "line"
 
 // unknown is the class of the answer to a command, or a subcommand, that the server does not have.
-const unknown = "-ERR unknown command"
+const unknown = causekey.UnknownCommand
 
 // arity is the class of the answer to a wrong number of arguments.
 const arity = "-ERR wrong number of arguments"

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 )
 
 // piece is one part in which two answers differ.
@@ -125,7 +127,7 @@ func (s *splitter) rest(want, got []string, path []int, name string) {
 }
 
 // another ends the class of two values of one type.
-const another = " of another value"
+const another = causekey.Another
 
 // namedFields are the commands whose replies hold pairs of a field's name and its value.
 var namedFields = []string{

@@ -1,13 +1,17 @@
 package verdict
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
+)
 
 // The kinds of [Cause] that only a case which is not run has. A set-up step that is answered differently has the usual kinds.
 const (
 	// Lacks is a feature that the target does not have: "lacks nodes.conf".
-	Lacks = "lacks"
+	Lacks = causekey.Lacks
 	// SetUp is a topology that could not be built: "set-up: the topology hook fails".
-	SetUp = "set-up"
+	SetUp = causekey.SetUp
 )
 
 // FailsAsNotRun reports whether a case was not run for a cause that no baseline accepts. Its verdict is skip, but it fails the run, as a

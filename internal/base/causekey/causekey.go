@@ -1,5 +1,6 @@
 // Package causekey is the grammar of a cause's key: its fields, and the one place where they become text and text becomes fields.
-// What the fields say is decided by harness/cause. The text is stored in users' baselines, so it must never change.
+// What the fields say is decided by harness/cause, and how severe that is follows from them.
+// The text is stored in users' baselines, so it must never change.
 package causekey
 
 import "strings"
@@ -22,6 +23,22 @@ const (
 	Divergence  = "divergence"
 	TargetCrash = "target-crash"
 	TargetHang  = "target-hang"
+	Lacks       = "lacks"
+	SetUp       = "set-up"
+)
+
+// These are the parts of keys that have a meaning outside harness/cause.
+const (
+	// UnknownCommand is the class of the answer to a command, or a subcommand, that the server does not have.
+	UnknownCommand = "-ERR unknown command"
+	// StrayReply is the class of a reply that no command asked for.
+	StrayReply = "stray reply"
+	// Another ends the class of two values of one type.
+	Another = " of another value"
+	// AnyError is the subject of an error that differs only in its sentence.
+	AnyError = "any error"
+	// HookDeclines begins the set-up failure for a topology that the server cannot have.
+	HookDeclines = "the topology hook declines"
 )
 
 // Fatal reports whether a kind is a crash or a hang of the target, which nothing accepts.
