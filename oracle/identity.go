@@ -23,13 +23,17 @@ const (
 // Identity names exactly what a driver runs. It goes into env.json, repro.lock and
 // the first line of a run. The zero Identity means that nothing was run.
 type Identity struct {
-	Product string   `json:"product"`            // "redis", "valkey", "slotnode", or what the server calls itself
-	Version string   `json:"version"`            // "8.6.3"
-	BuildID string   `json:"build_id,omitempty"` // redis_build_id of INFO server, or the like
-	How     How      `json:"how"`
-	Source  string   `json:"source,omitempty"` // "debian redis-server 5:8.6.3-1", "PATH", "image redis:8.6", an address
-	Digest  string   `json:"digest,omitempty"` // "sha256:..." of the image or the executable
-	Argv    []string `json:"argv,omitempty"`   // the command line of a node, with {conf} for the configuration file
+	Product string `json:"product"` // "redis", "valkey", "slotnode", or what the server calls itself
+	Version string `json:"version"` // "8.6.3"
+	// RedisVersion is the version of Redis that the server claims to be compatible with, redis_version of INFO. It may be empty.
+	RedisVersion string `json:"redis_version,omitempty"`
+	// OnceRedis is set for a server that earlier releases called redis, with RedisVersion as its version. Baselines may still do so.
+	OnceRedis bool     `json:"-"`
+	BuildID   string   `json:"build_id,omitempty"` // redis_build_id of INFO server, or the like
+	How       How      `json:"how"`
+	Source    string   `json:"source,omitempty"` // "debian redis-server 5:8.6.3-1", "PATH", "image redis:8.6", an address
+	Digest    string   `json:"digest,omitempty"` // "sha256:..." of the image or the executable
+	Argv      []string `json:"argv,omitempty"`   // the command line of a node, with {conf} for the configuration file
 }
 
 // String returns the form used in logs: "redis 8.6.3, process, debian redis-server 5:8.6.3-1".

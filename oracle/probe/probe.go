@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,13 +29,16 @@ func init() {
 
 // Info is what a server reports about itself.
 type Info struct {
-	Product string // "redis" or "valkey", or another server's server_name
+	Product string // "redis" or "valkey", or another server's server_name, or the NAME of its field NAME_version
 	Version string // its own version, not the Redis version it is compatible with
 	BuildID string
 	PID     int
 	Port    uint16
 	Cluster bool // runs in cluster mode
 	RunID   string
+	// RedisVersion and OnceRedis are those of [oracle.Identity].
+	RedisVersion string
+	OnceRedis    bool
 }
 
 // Client returns a client with one connection, no retries and no greeting beyond
@@ -103,22 +108,25 @@ func ReadInfo(text, name string) Info {
 }
 
 func parseInfo(text, name string) (Info, error) {
-	f := map[string]string{}
+	f, own := map[string]string{}, ""
 	for line := range strings.Lines(text) {
 		if k, v, ok := strings.Cut(strings.TrimRight(line, "\r\n"), ":"); ok {
 			f[k] = v
+			own = cmp.Or(own, productOf(k, v))
 		}
 	}
 	if f["redis_version"] != "" {
 		name = "redis"
 	}
-	name = cmp.Or(f["server_name"], name)
+	name = cmp.Or(f["server_name"], own, name)
 	info := Info{
-		Product: name,
-		Version: cmp.Or(f[name+"_version"], f["redis_version"]),
-		BuildID: f["redis_build_id"],
-		Cluster: f["redis_mode"] == "cluster" || f["server_mode"] == "cluster",
-		RunID:   f["run_id"],
+		Product:      name,
+		Version:      cmp.Or(versionPrefix.ReplaceAllString(f[name+"_version"], "$1"), f["redis_version"]),
+		RedisVersion: f["redis_version"],
+		OnceRedis:    f["redis_version"] != "" && f["server_name"] == "" && own != "",
+		BuildID:      f["redis_build_id"],
+		Cluster:      f["redis_mode"] == "cluster" || f["server_mode"] == "cluster",
+		RunID:        f["run_id"],
 	}
 	var errs []error
 	number := func(field string, bits int) uint64 {
@@ -131,6 +139,22 @@ func parseInfo(text, name string) (Info, error) {
 	}
 	info.PID, info.Port = int(number("process_id", 31)), uint16(number("tcp_port", 16))
 	return info, errors.Join(errs...)
+}
+
+// versionPrefix matches what precedes the numbers of a version such as "df-v1.40.0".
+var versionPrefix = regexp.MustCompile(`^(?:\w+-)?v(\d)`)
+
+// components are the names in fields NAME_version that say what a server is built with or compatible with.
+var components = strings.Fields(`redis valkey gcc clang msvc rust rustc go golang java jvm jdk python node dotnet runtime compiler os kernel
+	glibc libc libevent libuv openssl tls lua luajit jemalloc mimalloc rocksdb leveldb sqlite rdb resp protocol api build server config`)
+
+// productOf returns the product that a field of INFO names, or "".
+func productOf(field, value string) string {
+	name, ok := strings.CutSuffix(field, "_version")
+	if !ok || value == "" || strings.Contains(name, "_") || slices.Contains(components, name) {
+		return ""
+	}
+	return name
 }
 
 // Directives returns the names of all directives that the server has, or nil if CONFIG GET is unavailable.
@@ -148,5 +172,5 @@ func Directives(ctx context.Context, c *redis.Client) map[string]bool {
 
 // Identity returns the part of an oracle.Identity that the server reported.
 func (i Info) Identity() oracle.Identity {
-	return oracle.Identity{Product: i.Product, Version: i.Version, BuildID: i.BuildID}
+	return oracle.Identity{Product: i.Product, Version: i.Version, RedisVersion: i.RedisVersion, OnceRedis: i.OnceRedis, BuildID: i.BuildID}
 }
