@@ -96,11 +96,13 @@ var formats = []format{
 	{[]string{"WARNING: DATA RACE"}, readGoRace},
 	{[]string{"panicked at ", "has overflowed its stack", "memory allocation of "}, readRust},
 	{[]string{"terminate called ", "terminating "}, readTerminate},
+	{[]string{"Ooops! "}, readKvrocks},
 	{[]string{"] ", "*** SIG"}, readGlog},
 	{[]string{"Assertion ", "(): ", "corrupt", " detected ***"}, readLibc},
 	{[]string{"Exception in thread "}, readJava},
 	{[]string{"detected by the Java Runtime"}, readJVM},
 	{[]string{"Unhandled exception", "Unhandled Exception"}, readDotNet},
+	{[]string{"Fatal error.", "Stack overflow.", "Process terminated."}, readDotNetFatal},
 }
 
 var color = regexp.MustCompile("\x1b\\[[0-9;]*m")

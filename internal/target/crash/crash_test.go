@@ -67,6 +67,12 @@ var firstKeys = map[string]string{
 	"java-handled":        "",
 	"mono":                "uncaught System.ArgumentException in Bus.ReadLength < Bus.ProcessPacket",
 	"dotnet":              "uncaught System.ArgumentOutOfRangeException in Bus.ReadLength < Bus.ProcessPacket",
+	"dotnet-access":       "fatal error System.AccessViolationException in Bus.ReadLength < Bus.ProcessPacket",
+	"dotnet-recursion":    "stack overflow in Bus.Descend < Bus.ProcessPacket",
+	"dotnet-assert":       "assertion failed in Bus.ReadLength < Bus.ProcessPacket",
+	"dotnet-logged":       "",
+	"kvrocks":             "signal 11 in bus::Parser::Entry < bus::Process",
+	"kvrocks-terminate":   "uncaught std::out_of_range in bus::Parser::Entry < bus::Process",
 	"redis-renamed":       "signal 11 in debugCommand < call",
 }
 

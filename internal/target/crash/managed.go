@@ -14,6 +14,7 @@ var (
 	jvmFrame  = regexp.MustCompile(`^# \w+ +(?:\[([^+\]]+).*?\] *([^+( ]*)|(?:\d+%? +)?(?:[cC]\d +)?([\w.$]+))`)
 
 	dotNetHead  = regexp.MustCompile(`^Unhandled [eE]xception[.:]\s*(.*)`)
+	dotNetFatal = regexp.MustCompile(`^(Fatal error|Stack overflow|Process terminated)\.(?: (.*))?$`)
 	dotNetType  = regexp.MustCompile(`(?:^|---> )([\w.+]+(?:Exception|Error))\b`)
 	dotNetFrame = regexp.MustCompile(`^ +at (?:\(wrapper [^)]*\) )?([^\s(\[]+)`)
 )
@@ -76,7 +77,7 @@ func readDotNet(r *Report, lines []string) int {
 	n, inStack := 0, false
 	for i, line := range lines {
 		if m := dotNetFrame.FindStringSubmatch(line); m != nil {
-			if !hasAnyPrefix(m[1], "System.", "Microsoft.", "Mono.") {
+			if !hasAnyPrefix(m[1], dotNetRuntime...) {
 				r.addFrame(classAndMethod(m[1]), line)
 			}
 			n, inStack = i+1, true
@@ -110,6 +111,38 @@ func readDotNet(r *Report, lines []string) int {
 	}
 	return n
 }
+
+// readDotNetFatal reads an error that ends a .NET process without unwinding: an access violation, a stack overflow, a failed assertion or
+// FailFast. Any program may log the same first words, so it is a report only if a stack follows.
+func readDotNetFatal(r *Report, lines []string) (n int) {
+	head := dotNetFatal.FindStringSubmatch(lines[0])
+	if head == nil {
+		return 0
+	}
+	r.Kind = strings.ToLower(head[1])
+	if m := dotNetType.FindStringSubmatch(head[2]); m != nil {
+		r.Kind += " " + m[1]
+	} else if strings.HasPrefix(strings.ToLower(head[2]), "assertion failed") {
+		r.Kind = "assertion failed"
+	}
+	r.show(lines[0])
+	for i := 1; i < len(lines) && i <= managedMessageLines+n; i++ {
+		m := dotNetFrame.FindStringSubmatch(lines[i])
+		if m == nil && n > 0 && !strings.HasPrefix(lines[i], "----") { // dashes enclose the frames of a recursion
+			break
+		}
+		if m == nil {
+			continue
+		}
+		if n = i + 1; !hasAnyPrefix(m[1], dotNetRuntime...) {
+			r.addFrame(classAndMethod(m[1]), lines[i])
+		}
+	}
+	return n
+}
+
+// dotNetRuntime begins the names of the runtime's own methods.
+var dotNetRuntime = []string{"System.", "Microsoft.", "Mono."}
 
 // classAndMethod removes the package or namespace from a method's name.
 func classAndMethod(name string) string {

@@ -120,6 +120,9 @@ func readGlog(r *Report, lines []string) int {
 
 // glogStack reads the first of the stacks at the start of lines, and returns the number of lines in all of them.
 func (r *Report) glogStack(lines []string) (n int) {
+	if len(lines) > 0 && kvrocksHead.MatchString(lines[0]) {
+		return r.kvrocksStack(lines)
+	}
 	done := false
 	for ; n < len(lines); n++ {
 		m := glogFrame.FindStringSubmatch(lines[n])
