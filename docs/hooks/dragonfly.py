@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Topology hook for Dragonfly. See docs/porting.md.
+r"""Topology hook for Dragonfly, run only against a mock. See docs/porting.md.
 
 The admin port takes the place of the bus port:
 
-slotdiff run --profile routing --topology-hook docs/hooks/dragonfly.py \\
-    --target "cmd:dragonfly --bind 127.0.0.1 --port {port} --admin_bind 127.0.0.1 --admin_port {busport} --dir {dir} \\
-        --cluster_mode yes --proactor_threads 1 --dbfilename= --version_check=false"
+slotdiff run --profile routing --topology-hook docs/hooks/dragonfly.py \
+    --target "cmd:dragonfly --bind 127.0.0.1 --port {port} --admin_bind 127.0.0.1 --admin_port {busport} --dir {dir} --cluster_mode yes --proactor_threads 1 --dbfilename= --version_check=false"
 """
 import json
 import sys
+import time
 
 from hook import call, decline, decline_open_slots, serves_every_slot
 
@@ -34,8 +34,32 @@ shards = [
     if master["role"] == "master"
 ]
 
-for node in nodes:
-    if node["role"] == "replica":  # the configuration only describes replicas
-        master = by_id[node["master"]]
-        call(node["host"], node["bus_port"], "REPLICAOF", master["host"], master["port"])
-    call(node["host"], node["bus_port"], "DFLYCLUSTER", "CONFIG", json.dumps(shards))
+
+def admin(node, *words):
+    return call(node["host"], node["bus_port"], *words)
+
+
+def info(node):
+    return dict(line.split(":", 1) for line in admin(node, "INFO").splitlines() if ":" in line)
+
+
+def synced(node):
+    """The link is up as soon as the connection stands, so the sync must be over too."""
+    fields = info(node)
+    return fields.get("master_link_status") == "up" and "1" not in (fields.get("master_sync_in_progress"), fields.get("loading"))
+
+
+for node in nodes:  # first, because a replica refuses DFLYCLUSTER while it loads
+    admin(node, "DFLYCLUSTER", "CONFIG", json.dumps(shards))
+
+for node in nodes:  # the configuration only describes the roles
+    if node["role"] == "master" and info(node).get("role") != "master":
+        admin(node, "REPLICAOF", "NO", "ONE")
+
+replicas = [node for node in nodes if node["role"] == "replica"]
+for node in replicas:
+    master = by_id[node["master"]]
+    admin(node, "REPLICAOF", master["host"], master["port"])
+
+while not all(map(synced, replicas)):  # slotdiff ends a hook that takes too long
+    time.sleep(0.05)

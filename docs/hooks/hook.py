@@ -4,14 +4,18 @@ import sys
 
 
 def call(host, port, *words):
-    """Sends one command whose reply is one line. An error reply ends the hook."""
+    """Sends one command, and returns its reply, which must be a status or a string. An error reply ends the hook."""
     words = [str(word).encode() for word in words]
     request = b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
     with socket.create_connection((host, port), timeout=10) as conn:
         conn.sendall(request)
-        reply = conn.makefile("rb").readline().decode(errors="replace").strip()
+        replies = conn.makefile("rb")
+        reply = replies.readline().decode(errors="replace").strip()
+        if reply.startswith("$"):
+            return replies.read(max(0, int(reply[1:]))).decode(errors="replace")
     if not reply.startswith("+"):
-        sys.exit(f"{words[0].decode()} {words[1].decode()}: {reply or 'connection closed'}")
+        sys.exit(f"{b' '.join(words[:2]).decode()}: {reply or 'connection closed'}")
+    return reply[1:]
 
 
 def decline(what):

@@ -10,8 +10,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/test/setuptest"
@@ -63,15 +65,39 @@ func TestHookExitCodes(t *testing.T) {
 	}
 }
 
-// recorder answers +OK to one command on each connection, and keeps the commands.
+// recorder answers one command on each connection, and keeps the commands. After REPLICAOF it loads until INFO has been asked twice.
 func recorder(t *testing.T) (netip.AddrPort, <-chan string) {
 	t.Helper()
 	commands := make(chan string, 100)
+	var loading atomic.Int32
 	return setuptest.Serve(t, func(conn net.Conn) {
 		argv, _ := resp.NewCommandReader(conn, resp.CommandLimits{}).ReadCommand()
 		commands <- string(bytes.Join(argv, []byte(" ")))
-		_, _ = io.WriteString(conn, "+OK\r\n")
+		reply := "+OK"
+		switch {
+		case string(argv[0]) == "INFO":
+			left := max(0, loading.Load()-1)
+			loading.Store(left)
+			text := fmt.Sprintf("role:master\r\nmaster_link_status:up\r\nloading:%d\r\n", left)
+			reply = fmt.Sprintf("$%d\r\n%s", len(text), text)
+		case loading.Load() > 0:
+			reply = "-LOADING the dataset is being loaded"
+		case string(argv[0]) == "REPLICAOF":
+			loading.Store(2)
+		}
+		_, _ = io.WriteString(conn, reply+"\r\n")
 	}), commands
+}
+
+func TestRecipesCanBePasted(t *testing.T) {
+	for _, recipe := range []string{"kvrocks.py", "dragonfly.py"} {
+		text := string(setuptest.Read(t, "../../../docs/hooks/"+recipe))
+		line := regexp.MustCompile(`(?ms)^slotdiff run .*?"$`).FindString(text)
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", `slotdiff() { printf '%s\n' "$@"; }; `+line).CombinedOutput()
+		if err != nil || !regexp.MustCompile(`\n--target\ncmd:.*--cluster[^\n]*\n$`).Match(out) {
+			t.Errorf("%s: the shell reads %q, %v", recipe, out, err)
+		}
+	}
 }
 
 func TestRecipes(t *testing.T) {
@@ -87,7 +113,7 @@ func TestRecipes(t *testing.T) {
 	)
 	for recipe, want := range map[string][]string{
 		"kvrocks.py":   {"CLUSTERX SETNODEID A", setNodes, "CLUSTERX SETNODEID B", setNodes, "CLUSTERX SETNODEID R", setNodes},
-		"dragonfly.py": {config, config, "REPLICAOF 127.0.0.1 PORT", config},
+		"dragonfly.py": {config, config, config, "INFO", "INFO", "REPLICAOF 127.0.0.1 PORT", "INFO", "INFO"},
 	} {
 		addr, commands := recorder(t)
 		hook, cluster := Hook{Command: "../../../docs/hooks/" + recipe}, example(t, addr)
