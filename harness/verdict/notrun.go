@@ -1,17 +1,13 @@
 package verdict
 
-import (
-	"slices"
-
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
-)
+import "slices"
 
 // The kinds of [Cause] that only a case which is not run has. A set-up step that is answered differently has the usual kinds.
 const (
 	// Lacks is a feature that the target does not have: "lacks nodes.conf".
-	Lacks = causekey.Lacks
+	Lacks = "lacks"
 	// SetUp is a topology that could not be built: "set-up: the topology hook fails".
-	SetUp = causekey.SetUp
+	SetUp = "set-up"
 )
 
 // FailsAsNotRun reports whether a case was not run for a cause that no baseline accepts. Its verdict is skip, but it fails the run, as a
