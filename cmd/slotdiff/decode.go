@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/input/traffic"
 )
@@ -39,11 +38,12 @@ the output. It does not hide keys, values or addresses.`,
 			if err := printer.Check(); err != nil {
 				return fmt.Errorf("--type: %w", err)
 			}
-			data, err := readInput(args[0], cmd.InOrStdin())
+			in, err := openInput(args[0], cmd.InOrStdin())
 			if err != nil {
 				return fmt.Errorf("decode: %w", err)
 			}
-			err = decode(cmd.OutOrStdout(), data, &printer, timeline)
+			defer in.Close()
+			err = decode(cmd.OutOrStdout(), in.SectionReader, &printer, timeline)
 			if printer.ShowedSecret {
 				cmd.PrintErrln("warning: the output contains the cluster's internal secret, which AUTH accepts; use --redact before you share it")
 			}
@@ -60,23 +60,9 @@ the output. It does not hide keys, values or addresses.`,
 	return cmd
 }
 
-// maxInput is the size of the largest input, which is decoded in memory.
-const maxInput = 256 << 20
-
-func readInput(name string, stdin io.Reader) ([]byte, error) {
-	if name != "-" {
-		return textfile.ReadAtMost(name, maxInput)
-	}
-	data, err := io.ReadAll(io.LimitReader(stdin, maxInput+1))
-	if len(data) > maxInput {
-		return nil, fmt.Errorf("standard input is larger than the limit of %d MiB", maxInput>>20)
-	}
-	return data, err
-}
-
 // decode prints an input, including what precedes an error in it.
-func decode(w io.Writer, data []byte, p *traffic.Printer, timeline bool) error {
-	t, readErr := traffic.Read(data)
+func decode(w io.Writer, in *io.SectionReader, p *traffic.Printer, timeline bool) error {
+	t, readErr := traffic.Read(in)
 	show := p.Print
 	if timeline {
 		show = p.Timeline

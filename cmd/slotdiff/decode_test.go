@@ -18,7 +18,7 @@ import (
 func decoded(t *testing.T, input []byte) string {
 	t.Helper()
 	var out strings.Builder
-	if err := decode(&out, input, &traffic.Printer{}, false); err != nil {
+	if err := decode(&out, inMemory(input).SectionReader, &traffic.Printer{}, false); err != nil {
 		t.Fatalf("%v\n%.300s", err, input)
 	}
 	return out.String()
@@ -75,7 +75,7 @@ func TestDecodeWithoutPackets(t *testing.T) {
 		if err := w.Flush(); err != nil {
 			t.Fatal(err)
 		}
-		if err := decode(&out, file.Bytes(), &traffic.Printer{}, false); err == nil || !strings.Contains(err.Error(), want) || out.Len() > 0 {
+		if err := decode(&out, inMemory(file.Bytes()).SectionReader, &traffic.Printer{}, false); err == nil || !strings.Contains(err.Error(), want) || out.Len() > 0 {
 			t.Errorf("%q: %v, want %s\n%s", sent, err, want, out.String())
 		}
 	}

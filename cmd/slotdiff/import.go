@@ -41,11 +41,12 @@ Read the case, then let slotdiff record fill in Redis's answers.`,
 			if output != "" && !scenario.IsFile(output) {
 				return fmt.Errorf("--output %s: the name of a case must end in %s", output, scenario.Ext)
 			}
-			data, err := readImport(cmd, args[0])
+			in, err := openImport(cmd, args[0])
 			if err != nil {
 				return fmt.Errorf("import: %w", err)
 			}
-			res, err := importer.Import(data, opt)
+			defer in.Close()
+			res, err := importer.Import(in.SectionReader, opt)
 			if err != nil {
 				return fmt.Errorf("import %s: %w", args[0], err)
 			}
@@ -76,11 +77,12 @@ Read the case, then let slotdiff record fill in Redis's answers.`,
 	return cmd
 }
 
-func readImport(cmd *cobra.Command, name string) ([]byte, error) {
+func openImport(cmd *cobra.Command, name string) (input, error) {
 	if info, err := os.Stat(name); name != "-" && err == nil && (info.IsDir() || strings.HasSuffix(name, ".manifest")) {
-		return importer.ReadMultiPart(name, maxInput)
+		data, err := importer.ReadMultiPart(name, maxInput)
+		return inMemory(data), err
 	}
-	return readInput(name, cmd.InOrStdin())
+	return openInput(name, cmd.InOrStdin())
 }
 
 func writeCase(name string, text []byte, force bool) error {

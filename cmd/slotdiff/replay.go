@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -111,7 +112,7 @@ func (r *replayer) find(args []string) (*scenario.Case, error) {
 			dir = first
 		}
 		if last == "-" {
-			if line, err = readInput(last, r.cmd.InOrStdin()); err != nil {
+			if line, err = io.ReadAll(io.LimitReader(r.cmd.InOrStdin(), maxInput)); err != nil {
 				return nil, err
 			}
 		}

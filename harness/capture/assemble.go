@@ -1,21 +1,56 @@
 package capture
 
 import (
-	"bytes"
 	"cmp"
+	"container/heap"
 	"fmt"
 	"net/netip"
-	"slices"
 
 	"github.com/gopacket/gopacket"
 	"github.com/gopacket/gopacket/layers"
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
-// assembler groups packets by TCP connection.
+const (
+	// window is how many bytes of segments are held back, so that late ones can be sorted in. A segment counts with its overhead.
+	window, overhead = 4 << 20, 200
+	// maxStreams is how many streams are remembered. One that was forgotten continues as if the capture had started there.
+	maxStreams = 1 << 14
+)
+
+// assembler groups packets by TCP connection, and emits the content of all connections in time order.
 type assembler struct {
-	streams map[flow]*stream
-	order   []*stream
+	emit    func(Message)
+	streams *simplelru.LRU[flow, *stream]
+	held    byTime
+	size    int // of held
 	count   int
+}
+
+func newAssembler(emit func(Message)) *assembler {
+	streams, err := simplelru.NewLRU(maxStreams, func(_ flow, s *stream) { s.close() })
+	if err != nil {
+		panic(err) // only for a size below one
+	}
+	return &assembler{emit: emit, streams: streams}
+}
+
+// byTime is a heap of segments, the earliest first.
+type byTime []*segment
+
+func (h byTime) Len() int      { return len(h) }
+func (h byTime) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
+func (h *byTime) Push(seg any) { *h = append(*h, seg.(*segment)) }
+
+func (h byTime) Less(i, j int) bool {
+	return cmp.Or(h[i].at.Compare(h[j].at), cmp.Compare(h[i].order, h[j].order)) < 0
+}
+
+func (h *byTime) Pop() any {
+	last := len(*h) - 1
+	seg := (*h)[last]
+	(*h)[last], *h = nil, (*h)[:last]
+	return seg
 }
 
 // add processes one packet. It ignores anything but TCP, and returns an error for an unsupported link type.
@@ -24,7 +59,7 @@ func (a *assembler) add(p packet) error {
 	if dec == nil {
 		return fmt.Errorf("unsupported link type %d; capture on loopback or Ethernet", p.link)
 	}
-	f, tcp := tcpOf(gopacket.NewPacket(p.data, dec, gopacket.NoCopy))
+	f, tcp := tcpOf(gopacket.NewPacket(p.data, dec, gopacket.DecodeOptions{NoCopy: true, Lazy: true}))
 	if tcp != nil {
 		a.tcp(f, tcp, p)
 	}
@@ -33,31 +68,42 @@ func (a *assembler) add(p packet) error {
 
 func (a *assembler) tcp(f flow, tcp *layers.TCP, p packet) {
 	f.side = p.side
-	s := a.streams[f]
-	if s == nil || tcp.SYN { // a SYN starts a new connection on the same ports
-		s = &stream{flow: f}
-		if a.streams == nil {
-			a.streams = map[flow]*stream{}
-		}
-		a.streams[f] = s
-		a.order = append(a.order, s)
-	}
-	if tcp.SYN {
-		s.opened, s.known, s.next = true, true, int64(tcp.Seq)+1
+	if tcp.SYN { // it starts a new connection on the same ports
+		a.streams.Remove(f)
+		a.streams.Add(f, &stream{flow: f, emit: a.emit, opened: true, known: true, latest: int64(tcp.Seq) + 1})
 		return
 	}
+	if len(tcp.Payload) == 0 {
+		return
+	}
+	s, ok := a.streams.Get(f)
+	if !ok {
+		s = &stream{flow: f, emit: a.emit}
+		a.streams.Add(f, s)
+	}
 	a.count++
-	s.add(segment{order: a.count, at: p.at, seq: s.extend(tcp.Seq), data: bytes.Clone(tcp.Payload), note: p.note})
+	seg := &segment{stream: s, order: a.count, at: p.at, seq: s.extend(tcp.Seq), data: tcp.Payload, note: p.note}
+	s.add(seg)
+	heap.Push(&a.held, seg)
+	a.size += len(seg.data) + overhead
+	a.release(window)
 }
 
-// messages returns the content of all connections in time order.
-func (a *assembler) messages() []Message {
-	var all []Message
-	for _, s := range a.order {
-		all = append(all, s.messages()...)
+// release reads the earliest segments until at most keep bytes are held.
+func (a *assembler) release(keep int) {
+	for a.size > keep {
+		seg := heap.Pop(&a.held).(*segment)
+		a.size -= len(seg.data) + overhead
+		seg.stream.readThrough(seg.seq)
 	}
-	slices.SortStableFunc(all, func(a, b Message) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.order, b.order)) })
-	return all
+}
+
+// end emits what is still held.
+func (a *assembler) end() {
+	for _, s := range a.streams.Values() {
+		s.close()
+	}
+	a.release(0)
 }
 
 // These pcap link types carry raw IP packets, without a link header.
@@ -97,7 +143,7 @@ func tcpOf(p gopacket.Packet) (flow, *layers.TCP) {
 // Frames reads packets without a capture file around them, as tcpdump and Wireshark print them. Each starts at its Ethernet or IP header.
 // ok is false if the first is not such a packet.
 func Frames(frames [][]byte) (messages []Message, ok bool) {
-	var a assembler
+	a := newAssembler(func(m Message) { messages = append(messages, m) })
 	for i, f := range frames {
 		link, found := guess(f)
 		if !found && i == 0 {
@@ -107,7 +153,8 @@ func Frames(frames [][]byte) (messages []Message, ok bool) {
 			panic(err) // guess returns only supported link types
 		}
 	}
-	return a.messages(), true
+	a.end()
+	return messages, true
 }
 
 // guess finds the link type under which frame parses as a TCP packet.

@@ -19,8 +19,6 @@ type Message struct {
 	// Err says why a frame is incomplete: the framing is invalid, or bytes are missing from the file. It is [ErrLeftOut] for the rest of a
 	// frame whose beginning is missing. Other traffic has an error if bytes are missing after it.
 	Err error
-
-	order int // the position of its last segment in the file; it breaks ties in At
 }
 
 // ErrLeftOut is the error of bytes that belong to a frame whose beginning the file does not have.

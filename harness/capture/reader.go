@@ -26,24 +26,35 @@ type packet struct {
 	note string
 }
 
-// Read parses a pcapng or pcap file, optionally gzipped, and returns the content of its TCP connections in time order. Cluster-bus traffic
-// is split into frames, starting with the first whose beginning was captured. In other traffic, each segment is a message. Duplicate and
-// reordered segments are repaired. On an error, it also returns what it read before.
-func Read(r io.Reader) ([]Message, error) {
-	br := bufio.NewReader(r)
+// Read returns all messages that [Scan] finds. On an error, it also returns what it read before.
+func Read(r io.Reader) (messages []Message, err error) {
+	err = Scan(r, func(m Message) bool {
+		messages = append(messages, m)
+		return true
+	})
+	return messages, err
+}
+
+// Scan parses a pcapng or pcap file, optionally gzipped, and calls yield with the content of its TCP connections in time order, until yield
+// returns false. Cluster-bus traffic is split into frames, starting with the first whose beginning was captured. In other traffic, each
+// segment is a message. Its memory does not grow with the file, so a reordered segment is repaired only if it is less than 4 MiB late.
+func Scan(r io.Reader, yield func(Message) bool) error {
+	br := bufio.NewReaderSize(r, 64<<10)
 	if magic, _ := br.Peek(2); bytes.Equal(magic, gzipMagic) {
 		unzipped, err := gzip.NewReader(br)
 		if err != nil {
-			return nil, fmt.Errorf("capture: %w", err)
+			return fmt.Errorf("capture: %w", err)
 		}
 		br = bufio.NewReader(unzipped)
 	}
 	next, err := open(br)
 	if err != nil {
-		return nil, fmt.Errorf("capture: neither a pcapng nor a pcap file: %w", err)
+		return fmt.Errorf("capture: neither a pcapng nor a pcap file: %w", err)
 	}
-	var a assembler
-	for n := 1; ; n++ {
+	wanted := true
+	a := newAssembler(func(m Message) { wanted = wanted && yield(m) })
+	defer a.end()
+	for n := 1; wanted; n++ {
 		p, err := next()
 		if err == io.EOF {
 			break
@@ -52,10 +63,10 @@ func Read(r io.Reader) ([]Message, error) {
 			err = a.add(p)
 		}
 		if err != nil {
-			return a.messages(), fmt.Errorf("capture: packet %d: %w", n, err)
+			return fmt.Errorf("capture: packet %d: %w", n, err)
 		}
 	}
-	return a.messages(), nil
+	return nil
 }
 
 var (

@@ -13,161 +13,208 @@ import (
 
 // segment is the payload of one TCP packet.
 type segment struct {
-	at   time.Time
-	seq  int64 // the sequence number of its first byte, extended so that it does not wrap
-	data []byte
-	note string
+	stream *stream
+	at     time.Time
+	seq    int64 // the sequence number of its first byte, extended so that it does not wrap
+	data   []byte
+	note   string
 	// order counts the packets of the file.
 	order int
 }
 
-// stream is one direction of a connection. Its segments are sorted only once all are read, because captured segments may be duplicated,
-// late, truncated or missing.
+func (s *segment) end() int64 { return s.seq + int64(len(s.data)) }
+
+// stream is one direction of a connection. It is split into frames if it is a cluster-bus link, and otherwise into its segments.
 type stream struct {
 	flow
-	segments []segment
-	opened   bool  // the file has its SYN
-	next     int64 // sequence number after the last segment, or after the SYN
-	known    bool  // next is set
+	emit   func(Message)
+	opened bool  // the file has its SYN
+	latest int64 // the sequence number after the segment that was captured last, or after the SYN
+	known  bool  // latest is set
+	closed bool
+
+	// waiting holds the segments that are not yet read, by sequence number. They may overlap and have gaps.
+	waiting []*segment
+	last    *segment // the segment that was read last; nil before the first
+	isBus   bool
+	state   state
+	skip    int    // in the state skipping, the bytes up to the next frame
+	partial []byte // the bytes of a frame so far
+	note    string // of the segment in which partial began
 }
 
-// extend converts a 32-bit sequence number to 64 bits, relative to the last one.
+// state says what the next bytes of a stream are.
+type state uint8
+
+const (
+	lost     state = iota // unknown, at the start and after a gap
+	skipping              // the rest of a frame whose beginning is missing
+	framing               // frames
+	unframed              // anything else
+)
+
+// extend converts a 32-bit sequence number to 64 bits, relative to the latest one.
 func (s *stream) extend(seq uint32) int64 {
 	if !s.known {
 		return int64(seq)
 	}
-	return s.next + int64(int32(seq-uint32(s.next)))
+	return s.latest + int64(int32(seq-uint32(s.latest)))
 }
 
-func (s *stream) add(seg segment) {
-	if len(seg.data) == 0 {
-		return
-	}
-	s.segments = append(s.segments, seg)
-	s.next, s.known = seg.seq+int64(len(seg.data)), true
+func (s *stream) add(seg *segment) {
+	i, _ := slices.BinarySearchFunc(s.waiting, seg.seq+1, func(w *segment, seq int64) int { return cmp.Compare(w.seq, seq) })
+	s.waiting = slices.Insert(s.waiting, i, seg)
+	s.latest, s.known = seg.end(), true
 }
 
-// run is a part of a stream without gaps.
-type run struct {
-	segments []segment
-	data     []byte
-	missing  int64 // the bytes between it and the next run; 0 for the last
-}
-
-func (r *run) gap() error {
-	return fmt.Errorf("the next %d bytes are missing from the capture", r.missing)
-}
-
-// runs sorts the segments, drops duplicates, and joins them up to each gap.
-func (s *stream) runs() []run {
-	slices.SortStableFunc(s.segments, func(a, b segment) int { return cmp.Compare(a.seq, b.seq) })
-	var out []run
-	var next int64
-	for i, seg := range s.segments {
-		switch ahead := seg.seq - next; {
-		case i == 0:
-			out = append(out, run{})
-		case ahead > 0:
-			out[len(out)-1].missing = ahead
-			out = append(out, run{})
-		case -ahead >= int64(len(seg.data)):
-			continue
-		default:
-			seg.data = seg.data[-ahead:]
-			seg.seq = next
+// readThrough reads the waiting segments that start at or before seq.
+func (s *stream) readThrough(seq int64) {
+	for len(s.waiting) > 0 && s.waiting[0].seq <= seq {
+		if s.last == nil {
+			s.isBus = s.carriesFrames()
+		} else if missing := s.waiting[0].seq - s.last.end(); missing > 0 && s.state != lost {
+			s.interrupt(gap(missing))
 		}
-		r := &out[len(out)-1]
-		r.segments = append(r.segments, seg)
-		r.data = append(r.data, seg.data...)
-		next = seg.seq + int64(len(seg.data))
-	}
-	return out
-}
-
-// messages splits the stream into frames if it is a cluster-bus link, and otherwise into its segments.
-func (s *stream) messages() []Message {
-	runs := s.runs()
-	if len(runs) == 0 {
-		return nil
-	}
-	isBus := startsFrame(runs[0].data)
-	if !isBus && !s.opened { // the capture started after the link was opened
-		isBus = slices.ContainsFunc(runs, func(r run) bool { return firstFrame(r.data) < len(r.data) })
-	}
-	var out []Message
-	for _, r := range runs {
-		if isBus {
-			out = append(out, s.cut(r)...)
-		} else {
-			out = append(out, s.plain(r, 0)...)
-			if r.missing > 0 {
-				out[len(out)-1].Err = r.gap()
+		seg := s.waiting[0]
+		s.waiting[0], s.waiting = nil, s.waiting[1:]
+		data := seg.data
+		if s.last != nil {
+			if seg.end() <= s.last.end() {
+				continue
 			}
+			data = data[max(0, s.last.end()-seg.seq):]
 		}
+		s.last = seg
+		s.read(data)
 	}
-	return out
+	if s.closed {
+		s.close()
+	}
 }
 
-// plain returns the bytes of a run from an offset on, one message per segment.
-func (s *stream) plain(r run, from int) []Message {
-	var out []Message
-	at := 0
-	for _, seg := range r.segments {
-		if end := at + len(seg.data); end > from {
-			out = append(out, s.message(seg, seg.note, seg.data[max(0, from-at):], false, nil))
-		}
-		at += len(seg.data)
-	}
-	return out
+func gap(missing int64) error {
+	return fmt.Errorf("the next %d bytes are missing from the capture", missing)
 }
 
-// cut returns the frames of a run, starting with the first whose beginning it has.
-func (s *stream) cut(r run) []Message {
-	var out []Message
-	at := firstFrame(r.data)
-	if at > 0 {
-		first, _ := r.segmentAt(0)
-		last, _ := r.segmentAt(at - 1)
-		out = append(out, s.message(last, first.note, r.data[:at], true, ErrLeftOut))
-	}
-	for at < len(r.data) {
-		rest := r.data[at:]
-		first, _ := r.segmentAt(at)
-		n, err := bus.FrameLen(rest)
-		switch {
-		case err != nil: // a node would close the link here, so the rest is not framed
-			last, end := r.segmentAt(at + bus.PrefixLen - 1)
-			out = append(out, s.message(last, first.note, r.data[at:end], true, err))
-			return append(out, s.plain(r, end)...)
-		case n == 0 || n > len(rest):
-			err = io.ErrUnexpectedEOF
-			if r.missing > 0 {
-				err = r.gap()
-			}
-			last, end := r.segmentAt(len(r.data) - 1)
-			return append(out, s.message(last, first.note, r.data[at:end], true, err))
+// lookahead is how many waiting bytes are searched for the start of a frame.
+const lookahead = 256 << 10
+
+// run appends to data the waiting segments that follow the sequence number end without a gap, and returns the other segments.
+func run(data []byte, end int64, waiting []*segment) ([]byte, []*segment) {
+	for ; len(waiting) > 0 && waiting[0].seq <= end && len(data) < lookahead; waiting = waiting[1:] {
+		if seg := waiting[0]; seg.end() > end {
+			data, end = append(data, seg.data[end-seg.seq:]...), seg.end()
 		}
-		last, _ := r.segmentAt(at + n - 1)
-		out = append(out, s.message(last, first.note, rest[:n:n], true, nil))
-		at += n
 	}
-	return out
+	return data, waiting
 }
 
-// segmentAt returns the segment that holds a byte of the run, and the offset of its end.
-func (r *run) segmentAt(offset int) (segment, int) {
-	i, _ := slices.BinarySearchFunc(r.segments, r.segments[0].seq+int64(offset), func(s segment, seq int64) int {
-		if s.seq+int64(len(s.data)) <= seq {
-			return -1
+// carriesFrames reports whether a stream of which nothing has been read is a cluster-bus link.
+func (s *stream) carriesFrames() bool {
+	data, rest := run(nil, s.waiting[0].seq, s.waiting)
+	if starts := startsFrame(data); starts || s.opened {
+		return starts
+	}
+	for searched := len(data); firstFrame(data) == len(data); searched += len(data) { // the capture started after the link was opened
+		if len(rest) == 0 || searched >= lookahead {
+			return false
 		}
-		return 1
-	})
-	seg := r.segments[i]
-	return seg, int(seg.seq-r.segments[0].seq) + len(seg.data)
+		data, rest = run(nil, rest[0].seq, rest)
+	}
+	return true
 }
 
-func (s *stream) message(last segment, note string, b []byte, isBus bool, err error) Message {
-	return Message{order: last.order, At: last.at, Side: s.side, From: s.from, To: s.to, Note: note, Bus: isBus, Bytes: b, Err: err}
+// read takes the new bytes of the segment s.last.
+func (s *stream) read(data []byte) {
+	if s.state == lost && !s.isBus {
+		s.state = unframed
+	}
+	for len(data) > 0 && s.state != unframed {
+		data = s.frame(data)
+	}
+	var missing error
+	if len(s.waiting) > 0 && s.waiting[0].seq > s.last.end() {
+		missing = gap(s.waiting[0].seq - s.last.end())
+	}
+	switch {
+	case len(data) > 0:
+		if missing != nil {
+			s.state = lost
+		}
+		s.send(s.last.note, data, false, missing)
+	case missing != nil:
+		s.interrupt(missing)
+	}
+}
+
+// frame adds bytes to the current frame, and returns those that follow it.
+func (s *stream) frame(data []byte) (rest []byte) {
+	if len(s.partial) == 0 {
+		s.note = s.last.note
+	}
+	if s.state == lost {
+		ahead, _ := run(slices.Clip(data), s.last.end(), s.waiting)
+		s.state, s.skip = skipping, firstFrame(ahead)
+		if s.skip == 0 {
+			s.state = framing
+		}
+	}
+	if s.state == skipping {
+		n := min(s.skip, len(data))
+		s.partial, s.skip = append(s.partial, data[:n]...), s.skip-n
+		if s.skip == 0 {
+			s.flush(ErrLeftOut)
+			s.state = lost
+		}
+		return data[n:]
+	}
+	if len(s.partial) > 0 {
+		data = append(s.partial, data...)
+	}
+	n, err := bus.FrameLen(data)
+	switch {
+	case err != nil: // a node would close the link here, so the rest is not framed
+		s.partial, s.state = data, unframed
+		s.flush(err)
+	case n == 0 || n > len(data):
+		s.partial = data
+	default:
+		s.partial, rest = data[:n:n], data[n:]
+		s.flush(nil)
+	}
+	return rest
+}
+
+func (s *stream) flush(err error) {
+	if len(s.partial) > 0 {
+		s.send(s.note, s.partial, true, err)
+		s.partial = nil
+	}
+}
+
+// interrupt ends the current frame at a gap.
+func (s *stream) interrupt(err error) {
+	switch s.state {
+	case skipping:
+		s.flush(ErrLeftOut)
+	case unframed:
+		s.send("", nil, false, err)
+	default:
+		s.flush(err)
+	}
+	s.state = lost
+}
+
+// close says that no segment will be added. Once all are read, it reports the frame within which the stream ends.
+func (s *stream) close() {
+	s.closed = true
+	if len(s.waiting) == 0 && len(s.partial) > 0 {
+		s.interrupt(io.ErrUnexpectedEOF)
+	}
+}
+
+func (s *stream) send(note string, b []byte, isBus bool, err error) {
+	s.emit(Message{At: s.last.at, Side: s.side, From: s.from, To: s.to, Note: note, Bus: isBus, Bytes: b, Err: err})
 }
 
 var signature = []byte(bus.Signature)
@@ -203,18 +250,16 @@ func firstFrame(b []byte) int {
 }
 
 // Cut splits the bytes of one link into cluster-bus packets.
-func Cut(b []byte) []Message {
+func Cut(b []byte) (messages []Message) {
 	if len(b) == 0 {
 		return nil
 	}
-	s := &stream{}
-	r := run{segments: []segment{{data: b}}, data: b}
 	if firstFrame(b) == len(b) { // no frame: return the bytes with an error
 		_, err := bus.FrameLen(b)
-		if err == nil {
-			err = io.ErrUnexpectedEOF
-		}
-		return []Message{s.message(segment{}, "", b, true, err)}
+		return []Message{{Bus: true, Bytes: b, Err: cmp.Or(err, io.ErrUnexpectedEOF)}}
 	}
-	return s.cut(r)
+	s := &stream{emit: func(m Message) { messages = append(messages, m) }, isBus: true, last: &segment{data: b}}
+	s.read(b)
+	s.close()
+	return messages
 }

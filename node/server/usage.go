@@ -26,6 +26,9 @@ func (h *host) Usage() command.Usage {
 	}
 	if h.ownsProcess {
 		u.ThreadUserCPU, u.ThreadSystemCPU, u.OwnThread = h.cpu.read()
+	} else { // the event loop moves between the program's threads, so the time in which it did not wait stands for a thread's
+		_, _, u.OwnThread = threadCPU()
+		u.ThreadUserCPU = u.Busy
 	}
 	if text, err := os.ReadFile("/proc/self/statm"); err == nil {
 		var size, resident int64

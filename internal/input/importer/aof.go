@@ -18,7 +18,9 @@ import (
 
 var (
 	rdbStart = regexp.MustCompile(`^(REDIS\d{4}|VALKEY\d{3})`)
-	aofStart = regexp.MustCompile(`^(#[^\n]*\r\n)*\*\d+\r?\n\$\d+\r?\n`)
+	aofStart = regexp.MustCompile(`^(#[^\n]*\r\n|#TS:\d+\n)*\*\d+\r?\n\$\d+\r?\n`)
+	// bareLineEnd matches a command that has lost its CRLF.
+	bareLineEnd = regexp.MustCompile(`^\*\d+\n`)
 )
 
 func isAOF(data []byte) bool {
@@ -64,17 +66,23 @@ func (s *session) readAOF(data []byte) error {
 		if start, err = s.readRDB(data); err != nil {
 			return fmt.Errorf("RDB: %w", err)
 		}
-	} else if !bytes.Contains(data, []byte("\r\n")) { // pasted as text
-		data = bytes.ReplaceAll(data, []byte("\n"), []byte("\r\n"))
 	}
-	r := resp.NewCommandReader(bytes.NewReader(data[start:]), resp.CommandLimits{})
+	commands := data[start:]
+	if bytes.Contains(commands, []byte("\n")) && !bytes.Contains(commands, []byte("\r\n")) { // pasted as text, or converted by git
+		commands = withCRLF(commands)
+	}
+	r := resp.NewCommandReader(bytes.NewReader(commands), resp.CommandLimits{})
 	for {
-		a := &action{where: fmt.Sprintf("offset %d", int64(start)+r.Offset())}
+		at := r.Offset()
+		a := &action{where: fmt.Sprintf("offset %d", int64(start)+at)}
 		argv, err := r.ReadCommand()
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, io.ErrUnexpectedEOF):
+			if bareLineEnd.Match(commands[min(at, int64(len(commands))):]) {
+				return fmt.Errorf("%s: the line ends change from CRLF to LF; restore the file as the server wrote it", a.where)
+			}
 			s.note(a.where, "skipped: the file ends within this command")
 			return nil
 		case err != nil:
@@ -90,6 +98,19 @@ func (s *session) readAOF(data []byte) error {
 		s.postponeExpiry(a)
 		s.add(a)
 	}
+}
+
+// withCRLF restores the line ends of RESP. A line end within an argument stays as it is.
+func withCRLF(rest []byte) (out []byte) {
+	for len(rest) > 0 {
+		line, after, _ := bytes.Cut(rest, []byte("\n"))
+		out, rest = append(append(out, line...), "\r\n"...), after
+		digits, isLength := bytes.CutPrefix(line, []byte("$"))
+		if n, err := strconv.Atoi(string(digits)); isLength && err == nil && n >= 0 && n < len(rest) && rest[n] == '\n' {
+			out, rest = append(append(out, rest[:n]...), "\r\n"...), rest[n+1:]
+		}
+	}
+	return out
 }
 
 // readRDB turns the keys and functions of an RDB file into commands, and returns its length.

@@ -3,7 +3,9 @@ package importer
 import (
 	"cmp"
 	"fmt"
-	"slices"
+	"io"
+	"iter"
+	"net/netip"
 	"strconv"
 	"strings"
 
@@ -11,8 +13,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// importCapture converts a capture. readErr is why its end could not be read, or nil.
-func (s *session) importCapture(t *traffic.Traffic, readErr error, opt Options) (*Result, error) {
+// importCapture converts a capture, raw packets or a hex dump.
+func (s *session) importCapture(in *io.SectionReader, opt Options) (*Result, error) {
+	t, readErr := traffic.Read(in)
 	if err := t.Readable(); err != nil {
 		return nil, cmp.Or(readErr, err)
 	}
@@ -20,16 +23,7 @@ func (s *session) importCapture(t *traffic.Traffic, readErr error, opt Options) 
 	if readErr != nil {
 		s.note("", "the rest of the capture cannot be read: %v", readErr)
 	}
-	// A capture saved with a finding holds the oracle's run and the target's, and only the first is kept. Replication and migration
-	// connections are dropped too: running the clients' commands creates them again.
-	internal := map[string]bool{}
-	for _, e := range t.Events {
-		if e.Command != nil && (&action{args: e.Command}).is("PSYNC", "SYNC", "REPLCONF", "RESTORE-ASKING", "CLUSTER SYNCSLOTS") {
-			internal[e.From.String()] = true
-		}
-	}
-	t.Events = slices.DeleteFunc(t.Events, func(e *traffic.Event) bool { return e.Side == "target" || internal[e.From.String()] })
-	if !opt.NoBus && slices.ContainsFunc(t.Events, func(e *traffic.Event) bool { return e.Packet != nil }) {
+	if !opt.NoBus && t.HasPackets() {
 		return s.buildWithPuppets(t, opt.Node)
 	}
 	if opt.Node != "" {
@@ -40,32 +34,69 @@ func (s *session) importCapture(t *traffic.Traffic, readErr error, opt Options) 
 			s.ids[n.ID.String()] = n.Addr.String()
 		}
 	}
-	var listings listingReader
-	for _, e := range t.Events {
-		if a := s.captured(e); a != nil {
-			s.add(a)
-			for _, text := range a.reply {
-				listings.read(s, text, a)
-			}
-		}
+	clients := newClientReader(s)
+	for e := range events(t) {
+		clients.read(e)
 	}
 	return s.build()
 }
 
+// events leaves out the target's run, which a capture that was saved with a finding holds after the oracle's.
+func events(t *traffic.Traffic) iter.Seq[*traffic.Event] {
+	return func(yield func(*traffic.Event) bool) {
+		for e := range t.Events() {
+			if e.Side != "target" && !yield(e) {
+				return
+			}
+		}
+	}
+}
+
 func eventPlace(e *traffic.Event) string { return cmp.Or(e.Clock(), "a packet") }
 
-// captured returns the action of a command, and nil for any other event.
-func (s *session) captured(e *traffic.Event) *action {
-	if e.Command == nil {
-		if !e.Bus && e.Err != nil {
-			s.note(eventPlace(e), "client traffic is missing or unreadable here; capture with tcpdump -s 0")
+// clientReader adds the commands of a capture to a session.
+type clientReader struct {
+	*session
+	unanswered map[*traffic.Event]int // the index of the command's action
+	// internal holds the connections of replication and migration. Running the clients' commands creates them again.
+	internal map[netip.AddrPort]bool
+	listings listingReader
+}
+
+func newClientReader(s *session) *clientReader {
+	return &clientReader{session: s, unanswered: map[*traffic.Event]int{}, internal: map[netip.AddrPort]bool{}}
+}
+
+// read returns the action that it added for an event, or nil.
+func (r *clientReader) read(e *traffic.Event) *action {
+	switch i, known := r.unanswered[e.Request]; {
+	case e.Bus, r.internal[e.From]:
+	case e.Command != nil:
+		return r.command(e)
+	case known:
+		delete(r.unanswered, e.Request)
+		a := r.actions[i]
+		a.reply = replyLines(*e.Reply)
+		for _, text := range a.reply {
+			r.listings.read(r.session, text, a)
 		}
+	case e.Err != nil:
+		r.note(eventPlace(e), "client traffic is missing or unreadable here; capture with tcpdump -s 0")
+	}
+	return nil
+}
+
+func (r *clientReader) command(e *traffic.Event) *action {
+	a := &action{args: e.Command, blocked: true}
+	if a.is("PSYNC", "SYNC", "REPLCONF", "RESTORE-ASKING", "CLUSTER SYNCSLOTS") {
+		r.internal[e.From] = true
 		return nil
 	}
-	a := &action{where: eventPlace(e), addr: e.To.String(), conn: e.From.String(), args: e.Command, blocked: true}
-	if e.Peer != nil {
-		a.reply = replyLines(*e.Peer.Reply)
+	a.where, a.addr, a.conn = eventPlace(e), e.To.String(), e.From.String()
+	if !r.add(a) {
+		return nil
 	}
+	r.unanswered[e] = len(r.actions) - 1
 	return a
 }
 

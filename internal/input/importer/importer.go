@@ -8,6 +8,7 @@ package importer
 import (
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/input/traffic"
 	"github.com/slotdiff/slotdiff/node/command/table"
 )
@@ -40,37 +40,38 @@ type Result struct {
 }
 
 // Import converts one input. The case never names an address beyond loopback.
-func Import(data []byte, opt Options) (*Result, error) {
-	s := &session{limit: opt.Limit, ids: map[string]string{}}
+func Import(in *io.SectionReader, opt Options) (*Result, error) {
+	s := newSession(opt)
+	if traffic.IsCapture(in) {
+		return s.importCapture(in, opt)
+	}
+	data, err := traffic.ReadAll(in)
 	switch {
+	case err != nil:
 	case isAOF(data):
-		if err := s.readAOF(data); err != nil {
-			return nil, err
-		}
+		err = s.readAOF(data)
 	case traffic.IsBinary(data):
-		t, err := traffic.Read(data)
-		return s.importCapture(t, err, opt)
+		return s.importCapture(in, opt)
 	default:
-		text, _, err := textfile.Decode(data)
-		if err != nil {
-			return nil, err
+		if err = s.readText(data); err == nil && len(s.actions) == 0 && isHexDump(in) {
+			return newSession(opt).importCapture(in, opt)
 		}
-		if err := s.readText(string(text)); err != nil {
-			return nil, err
-		}
-		if len(s.actions) > 0 {
-			break
-		}
-		if t, err := traffic.Read(data); err == nil &&
-			slices.ContainsFunc(t.Events, func(e *traffic.Event) bool { return e.Packet != nil || e.Command != nil }) {
-			return (&session{limit: opt.Limit, ids: map[string]string{}}).importCapture(t, nil, opt) // a hex dump
-		}
+	}
+	if err != nil {
+		return nil, err
 	}
 	if opt.Node != "" {
 		return nil, fmt.Errorf("--node is for captures of the cluster bus, and this is %s", s.format)
 	}
 	return s.build()
 }
+
+func isHexDump(in *io.SectionReader) bool {
+	t, err := traffic.Read(in)
+	return err == nil && (t.HasPackets() || t.HasCommands())
+}
+
+func newSession(opt Options) *session { return &session{limit: opt.Limit, ids: map[string]string{}} }
 
 // session is what an input says happened.
 type session struct {
@@ -102,12 +103,14 @@ type action struct {
 	directives [][2]string
 }
 
-func (s *session) add(a *action) {
+// add reports whether the action is within the limit.
+func (s *session) add(a *action) bool {
 	if s.limit > 0 && len(s.actions) >= s.limit {
 		s.dropped++
-		return
+		return false
 	}
 	s.actions = append(s.actions, a)
+	return true
 }
 
 // name is the command in upper case, with its subcommand if it is a container.

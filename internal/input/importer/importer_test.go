@@ -1,8 +1,10 @@
 package importer
 
 import (
+	"bytes"
 	"encoding/binary"
 	"flag"
+	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -20,10 +22,14 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the .want files")
 
+func section(b []byte) *io.SectionReader {
+	return io.NewSectionReader(bytes.NewReader(b), 0, int64(len(b)))
+}
+
 // imported returns the notes and the case, without separators and blank lines.
 func imported(t *testing.T, input []byte) string {
 	t.Helper()
-	res, err := Import(input, Options{})
+	res, err := Import(section(input), Options{})
 	if err != nil {
 		t.Fatalf("%v\n%.500q", err, input)
 	}
@@ -86,7 +92,7 @@ func TestErrorsNameThePlace(t *testing.T) {
 		"*1\r\n$4\r\nPING\r\njunk\r\n": "offset 14: not a command",
 		"\x7fELF\x02\x01\x01\x00\x01":  "byte 7 is zero",
 	} {
-		if _, err := Import([]byte(input), Options{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Import(section([]byte(input)), Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", input, err, want)
 		}
 	}
@@ -122,7 +128,7 @@ func TestMutatedInputs(t *testing.T) {
 			input = append(input, strings.Join(words, " "))
 		}
 		text := strings.Join(input, "\n")
-		if _, err := Import([]byte(text), Options{}); err != nil && strings.Contains(err.Error(), "valid case") {
+		if _, err := Import(section([]byte(text)), Options{}); err != nil && strings.Contains(err.Error(), "valid case") {
 			t.Fatalf("%v\n%s", err, text)
 		}
 	}

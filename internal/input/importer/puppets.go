@@ -23,6 +23,9 @@ type replayer struct {
 	known   map[*host]bool // to the node
 	dialed  map[*host]bool
 	silent  map[*host]bool
+	// planned holds the commands to the node and its first MEET to each peer, by their position among the events. A MEET has no action.
+	planned map[int]*action
+	elections
 }
 
 const failing = bus.FlagPFail | bus.FlagFail
@@ -31,6 +34,7 @@ func (s *session) buildWithPuppets(t *traffic.Traffic, selected string) (*Result
 	r := &replayer{
 		builder: newBuilder(s), first: map[*host]*bus.Packet{}, fields: map[*host][]string{},
 		reports: map[[2]*host]bus.NodeFlags{}, known: map[*host]bool{}, dialed: map[*host]bool{}, silent: map[*host]bool{},
+		planned: map[int]*action{},
 	}
 	var err error
 	if r.id, err = chooseNode(t, selected); err != nil {
@@ -44,7 +48,7 @@ func (s *session) buildWithPuppets(t *traffic.Traffic, selected string) (*Result
 			r.byAddr[h.addr] = h
 		}
 	}
-	events := r.study(t)
+	r.study(t)
 	if len(r.first) == 0 {
 		return nil, errors.New("no packet is complete; capture with tcpdump -s 0, or import only client traffic with --no-bus")
 	}
@@ -52,21 +56,39 @@ func (s *session) buildWithPuppets(t *traffic.Traffic, selected string) (*Result
 	r.planConnections()
 	r.setUpPuppets()
 	r.section("the capture")
-	for _, e := range events {
-		if s.limit > 0 && r.commands+r.packets >= s.limit {
+	i := 0
+	for e := range events(t) {
+		a, planned := r.planned[i]
+		i++
+		switch {
+		case !planned && !r.concerns(e):
+		case s.limit > 0 && r.commands+r.packets >= s.limit:
 			s.dropped++
-		} else if e.action != nil {
-			r.perform(e.action)
-			if to := e.action.dialed(); to != "" && e.action.is("CLUSTER MEET") {
+		case a != nil:
+			r.perform(a)
+			if to := a.dialed(); to != "" && a.is("CLUSTER MEET") {
 				r.known[r.at(to)] = true
 				r.wait(r.node, "snapshot nodes")
 			}
-		} else {
-			r.replay(e.Event)
+		case e.Sender == r.id && !planned:
+			r.elect(e)
+		default:
+			r.replay(e)
 		}
 	}
 	r.end()
 	return r.finish()
+}
+
+// concerns reports whether an event is a complete packet to the node, or the start of a promotion of the node.
+func (r *replayer) concerns(e *traffic.Event) bool {
+	switch {
+	case e.Packet == nil || e.IsCut():
+		return false
+	case e.Sender == r.id:
+		return r.startsPromotion(e.Packet)
+	}
+	return e.Receiver == r.id && !r.isCastVote(e.Packet)
 }
 
 // chooseNode returns the id of the selected node, or else of the one that gets the most commands, then the most packets.
@@ -78,15 +100,16 @@ func chooseNode(t *traffic.Traffic, selected string) (id bus.ID, err error) {
 		}
 		return matching[0].ID, nil
 	}
-	score := map[bus.ID]int{}
-	for _, e := range t.Events {
+	const perCommand = 1 << 32
+	score := map[bus.ID]int64{}
+	for e := range events(t) {
 		if e.Command != nil {
-			score[e.Receiver] += len(t.Events)
+			score[e.Receiver] += perCommand
 		} else if e.Packet != nil {
 			score[e.Receiver]++
 		}
 	}
-	best := 0
+	var best int64
 	for _, n := range t.Nodes {
 		if score[n.ID] > best {
 			id, best = n.ID, score[n.ID]
@@ -106,29 +129,23 @@ func (r *replayer) peer(id bus.ID) *host {
 	return h
 }
 
-// replayed is a command or a packet to the node, or a MEET from it.
-type replayed struct {
-	*traffic.Event
-	action *action
-}
-
-// study finds all hosts and what the node knows at the start, and returns the events to replay.
-func (r *replayer) study(t *traffic.Traffic) (events []replayed) {
+// study finds all hosts, what the node knows at the start, its commands and its elections.
+func (r *replayer) study(t *traffic.Traffic) {
 	met := map[*host]bool{} // the node and this peer have been in touch
-	for _, e := range t.Events {
-		if a := r.captured(e); a != nil {
-			if e.Receiver != r.id {
-				r.note(a.where, "a command to another node was left out; select that node with --node, or use --no-bus")
-				continue
-			}
-			r.byAddr[parseAddress(a.addr)] = r.node
+	clients, i := newClientReader(r.session), -1
+	for e := range events(t) {
+		i++
+		if e.Command != nil && e.Receiver != r.id {
+			r.note(eventPlace(e), "a command to another node was left out; select that node with --node, or use --no-bus")
+			continue
+		}
+		if a := clients.read(e); a != nil {
+			r.byAddr[parseAddress(a.addr)], r.planned[i] = r.node, a
 			if to := a.dialed(); to != "" {
 				if h := r.at(to); h != r.node {
 					h.puppet, met[h] = true, met[h] || a.is("CLUSTER MEET")
 				}
 			}
-			r.actions, events = append(r.actions, a), append(events, replayed{e, a})
-			continue
 		}
 		if !e.Bus {
 			continue
@@ -139,6 +156,7 @@ func (r *replayer) study(t *traffic.Traffic) (events []replayed) {
 		}
 		from, to := r.peer(e.Sender), r.byID[e.Receiver.String()] // to is nil if the receiver is unknown
 		r.studyPacket(e, from)
+		r.studyElection(e)
 		other := from
 		if from == r.node {
 			other = to
@@ -150,15 +168,14 @@ func (r *replayer) study(t *traffic.Traffic) (events []replayed) {
 		if !met[other] && !isMeet {
 			r.known[other] = true
 		}
-		if from != r.node || isMeet && !met[other] {
-			events = append(events, replayed{Event: e})
+		if from == r.node && isMeet && !met[other] {
+			r.planned[i] = nil
 		}
 		met[other] = true
 	}
 	for _, h := range r.hosts {
 		r.known[h] = r.known[h] || !met[h] && r.first[h] == nil
 	}
-	return events
 }
 
 func (r *replayer) studyPacket(e *traffic.Event, from *host) {
@@ -269,6 +286,9 @@ func (r *replayer) nodesConf(state map[*host]*bus.Packet) (lines []string, cover
 		if !p.ReplicaOf.IsZero() {
 			slots = slot.Set{}
 		}
+		if !slots.Empty() {
+			r.voters++
+		}
 		line := fmt.Sprintf("%s %s %s%s 0 0 %d connected ", id, addr, flags, role, p.ConfigEpoch)
 		lines = append(lines, strings.TrimSpace(string(slots.AppendRanges([]byte(line), ' '))))
 		assigned, epoch = assigned.Union(&slots), max(epoch, p.ConfigEpoch)
@@ -331,6 +351,10 @@ func (r *replayer) replay(e *traffic.Event) {
 		body := p.Body.(*bus.Publish)
 		name := map[bus.Type]string{bus.TypePublish: "PUBLISH", bus.TypePublishShard: "SPUBLISH"}[p.Type]
 		r.deliver(&action{args: []string{name, string(body.Channel)}}, nil)
+	case bus.TypeAuthAck:
+		if !r.voting {
+			r.wait(r.node, "snapshot nodes")
+		}
 	case bus.TypeMFStart:
 		r.probeAtEnd = true // the node pauses its clients
 	default:

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -48,7 +49,12 @@ type textReader struct {
 	listing    listingReader
 }
 
-func (s *session) readText(text string) error {
+func (s *session) readText(data []byte) error {
+	decoded, _, err := textfile.Decode(data)
+	if err != nil {
+		return err
+	}
+	text := string(decoded)
 	if strings.ContainsRune(text, 0) {
 		return fmt.Errorf("byte %d is zero: this is neither text, an append-only file nor a capture", strings.IndexByte(text, 0))
 	}

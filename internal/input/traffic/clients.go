@@ -3,8 +3,11 @@ package traffic
 import (
 	"bytes"
 	"errors"
+	"net/netip"
 	"regexp"
 	"strings"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"github.com/slotdiff/slotdiff/harness/capture"
 	"github.com/slotdiff/slotdiff/node/command/table"
@@ -14,8 +17,14 @@ import (
 // commandStart matches the start of a command, as an array or inline, and captures its name.
 var commandStart = regexp.MustCompile(`^(?:\*\d+\r\n\$\d+\r\n)?([A-Za-z_-]+)[ \r\n]`)
 
+func startsCommand(segment []byte) bool {
+	name := commandStart.FindSubmatch(segment[:min(len(segment), 64)])
+	return name != nil && table.Lookup(name[1:]) != nil
+}
+
 // connection decodes both directions of a client's connection.
 type connection struct {
+	*clients
 	requests, replies direction
 	pending           []*Event // commands without a reply so far
 	unpaired          bool     // replies no longer follow commands one to one
@@ -27,43 +36,52 @@ type direction struct {
 	scanner resp.Scanner
 }
 
-// decodeClients turns messages into events. The segments of client connections become commands and replies.
-func decodeClients(messages []capture.Message) []*Event {
-	commands := map[flow]int{} // segments that start with a command
-	for i := range messages {
-		m := &messages[i]
-		if name := commandStart.FindSubmatch(m.Bytes[:min(len(m.Bytes), 64)]); !m.Bus && name != nil && table.Lookup(name[1:]) != nil {
-			commands[flowOf(m)]++
-		}
-	}
-	var events []*Event
-	connections := map[flow]*connection{} // by the client's direction
-	for _, m := range messages {
-		f := flowOf(&m)
-		sent, received := commands[f], commands[f.reverse()]
-		if m.Bus || sent+received == 0 {
-			events = append(events, &Event{Message: m})
-			continue
-		}
-		if connections[f] == nil && connections[f.reverse()] == nil {
-			client := f
-			if received > sent && !bytes.Contains(m.Bytes, []byte("\r\nREPLCONF\r\n")) { // a master sends more commands than its replica
-				client = f.reverse()
-			}
-			connections[client] = &connection{}
-		}
-		if c := connections[f]; c != nil {
-			events = append(events, c.decode(m, &c.requests)...)
-		} else if c = connections[f.reverse()]; !c.replication {
-			events = append(events, c.decode(m, &c.replies)...)
-		}
-	}
-	return events
+const (
+	// maxConnections is how many connections are remembered. One that was forgotten continues as if the capture had started there.
+	maxConnections = 1 << 13
+	// maxPending is how many commands may wait for their replies, on all connections. A capture of one direction has no replies.
+	maxPending = 1 << 15
+)
+
+// clients turns messages into events. The segments of client connections become commands and replies.
+type clients struct {
+	received    map[netip.AddrPort]int
+	connections *simplelru.LRU[flow, *connection] // by the client's direction
+	waiting     int                               // the pending commands of all connections
 }
 
-// decode adds a segment to one direction and returns what it completes. Bytes that cannot be read become an event with an error, and
+func newClients(received map[netip.AddrPort]int) *clients {
+	connections, err := simplelru.NewLRU(maxConnections, func(_ flow, c *connection) { c.unpair() })
+	if err != nil {
+		panic(err) // only for a size below one
+	}
+	return &clients{received: received, connections: connections}
+}
+
+func (cs *clients) decode(m capture.Message) []*Event {
+	f := flowOf(&m)
+	if m.Bus || cs.received[m.To]+cs.received[m.From] == 0 {
+		return []*Event{newEvent(m)}
+	}
+	if !cs.connections.Contains(f) && !cs.connections.Contains(f.reverse()) {
+		client := f
+		if cs.received[m.From] > cs.received[m.To] && !bytes.Contains(m.Bytes, []byte("\r\nREPLCONF\r\n")) { // its master sends it more
+			client = f.reverse()
+		}
+		cs.connections.Add(client, &connection{clients: cs})
+	}
+	if c, ok := cs.connections.Get(f); ok {
+		return c.read(m, &c.requests)
+	}
+	if c, _ := cs.connections.Get(f.reverse()); !c.replication {
+		return c.read(m, &c.replies)
+	}
+	return nil
+}
+
+// read adds a segment to one direction and returns what it completes. Bytes that cannot be read become an event with an error, and
 // decoding resumes with the next segment.
-func (c *connection) decode(m capture.Message, d *direction) (events []*Event) {
+func (c *connection) read(m capture.Message, d *direction) (events []*Event) {
 	d.buffer = append(d.buffer, m.Bytes...)
 	gap := m.Err
 	for m.Err = nil; len(d.buffer) > 0; {
@@ -83,7 +101,8 @@ func (c *connection) decode(m capture.Message, d *direction) (events []*Event) {
 	}
 	if gap != nil {
 		m.Bytes, m.Err = d.buffer, gap
-		*d, c.unpaired = direction{}, true
+		*d = direction{}
+		c.unpair()
 		events = append(events, &Event{Message: m})
 	}
 	return events
@@ -128,13 +147,24 @@ func (d *direction) next(e *Event, request bool) (int, error) {
 func (c *connection) pair(e *Event) {
 	switch {
 	case e.Command != nil:
-		c.pending = append(c.pending, e)
 		name := strings.ToUpper(e.Command[0])
 		c.replication = c.replication || name == "PSYNC" || name == "SYNC"
-		c.unpaired = c.unpaired || name == "CLIENT" && len(e.Command) > 1 && strings.EqualFold(e.Command[1], "REPLY")
-	case !c.unpaired && len(c.pending) > 0 && e.Reply.Kind != resp.Push:
-		e.Peer, c.pending[0].Peer, c.pending = c.pending[0], e, c.pending[1:]
-		name := strings.ToUpper(e.Peer.Command[0])
-		c.unpaired = name == "MONITOR" || strings.HasSuffix(name, "SUBSCRIBE")
+		if c.unpaired || c.waiting == maxPending || name == "CLIENT" && len(e.Command) > 1 && strings.EqualFold(e.Command[1], "REPLY") {
+			c.unpair()
+			return
+		}
+		c.pending = append(c.pending, e)
+		c.waiting++
+	case len(c.pending) > 0 && e.Reply.Kind != resp.Push:
+		e.Request, c.pending = c.pending[0], c.pending[1:]
+		c.waiting--
+		if name := strings.ToUpper(e.Request.Command[0]); name == "MONITOR" || strings.HasSuffix(name, "SUBSCRIBE") {
+			c.unpair()
+		}
 	}
+}
+
+func (c *connection) unpair() {
+	c.waiting -= len(c.pending)
+	c.pending, c.unpaired = nil, true
 }

@@ -71,8 +71,8 @@ func (e *Event) isType(name string) bool {
 	case e.Packet != nil:
 		typ, err := bus.ParseType(name)
 		return err == nil && typ == e.Packet.Type
-	case e.Reply != nil && e.Peer != nil:
-		e = e.Peer
+	case e.Reply != nil && e.Request != nil:
+		e = e.Request
 	}
 	return e.Command != nil && strings.EqualFold(e.Command[0], name)
 }

@@ -1,7 +1,6 @@
 package traffic
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -30,7 +29,7 @@ func (p *Printer) Print(w io.Writer, t *Traffic) error {
 		return err
 	}
 	ids, shown := p.selected(t), 0
-	for _, e := range t.Events {
+	for e := range t.Events() {
 		if !e.decoded() && e.Err == nil || !p.passes(e, ids) {
 			continue
 		}
@@ -142,23 +141,15 @@ func shortID(id bus.ID) string { return scenario.Lit(id.String()[:8]).String() }
 
 // Readable returns an error that says what the input has, if that is neither bus packets nor client traffic.
 func (t *Traffic) Readable() error {
-	if slices.ContainsFunc(t.Events, (*Event).decoded) {
+	if t.hasFrames || t.HasCommands() {
 		return nil
 	}
-	if len(t.Events) == 0 {
+	if len(t.others) == 0 {
 		return errors.New("no cluster-bus packet: the input has no TCP data")
 	}
-	var links []string
-	seen, encrypted := map[flow]bool{}, false
-	for _, e := range t.Events {
-		if f := flowOf(&e.Message); !seen[f] {
-			seen[f], links = true, append(links, fmt.Sprintf("%s -> %s", e.From, e.To))
-		}
-		encrypted = encrypted || bytes.HasPrefix(e.Bytes, []byte{22, 3}) // the start of a TLS handshake
-	}
 	hint := "The bus port of a node is its client port + 10000, unless cluster-port says otherwise"
-	if encrypted {
+	if t.encrypted {
 		hint = "Some of it is encrypted by TLS, which cannot be read"
 	}
-	return fmt.Errorf("no cluster-bus packet and no command, only other traffic: %s. %s", some(links), hint)
+	return fmt.Errorf("no cluster-bus packet and no command, only other traffic: %s. %s", some(t.others), hint)
 }

@@ -45,7 +45,7 @@ var revealing = regexp.MustCompile(`(?i)^(ACL (LIST|GETUSER|GENPASS)|DEBUG INTER
 // redactReply hides passwords in a reply. It reports whether there were any.
 func redactReply(e *Event) (v resp.Value, found bool) {
 	hidden := resp.Value{Kind: resp.Bulk, Str: []byte(redacted)}
-	if e.Peer != nil && !e.Reply.IsError() && revealing.MatchString(strings.Join(e.Peer.Command[:min(2, len(e.Peer.Command))], " ")) {
+	if e.Request != nil && !e.Reply.IsError() && revealing.MatchString(strings.Join(e.Request.Command[:min(2, len(e.Request.Command))], " ")) {
 		return hidden, true
 	}
 	v = *e.Reply
@@ -55,9 +55,9 @@ func redactReply(e *Event) (v resp.Value, found bool) {
 			v.Elems[i], found = hidden, true
 		}
 	}
-	if v.IsError() && e.Peer != nil { // an error may quote the arguments
-		for _, i := range passwordsIn(e.Peer.Command) {
-			v.Str = bytes.ReplaceAll(v.Str, []byte("'"+e.Peer.Command[i]+"'"), []byte(redacted))
+	if v.IsError() && e.Request != nil { // an error may quote the arguments
+		for _, i := range passwordsIn(e.Request.Command) {
+			v.Str = bytes.ReplaceAll(v.Str, []byte("'"+e.Request.Command[i]+"'"), []byte(redacted))
 		}
 	}
 	return v, found

@@ -12,7 +12,7 @@ import (
 
 // timeline follows what the nodes say about themselves and each other.
 type timeline struct {
-	last      map[bus.ID]*Event  // the latest packet of each sender
+	senders   map[bus.ID]*sender
 	owners    [slot.Count]bus.ID // the latest node to claim each slot
 	opinions  map[[2]bus.ID]bus.NodeFlags
 	announced map[string]bool // packets that a node sends to all others are reported once
@@ -25,13 +25,9 @@ func (p *Printer) Timeline(w io.Writer, t *Traffic) error {
 	if err := t.Readable(); err != nil {
 		return err
 	}
-	nodes := map[bus.ID]*Node{}
-	for _, n := range t.Nodes {
-		nodes[n.ID] = n
-	}
 	sides := map[string]*timeline{} // a finding's capture holds two clusters
 	ids, shown := p.selected(t), 0
-	for _, e := range t.Events {
+	for e := range t.Events() {
 		if !e.Has("sender") {
 			continue
 		}
@@ -40,11 +36,11 @@ func (p *Printer) Timeline(w io.Writer, t *Traffic) error {
 			side = e.Side
 		}
 		if sides[side] == nil {
-			sides[side] = &timeline{last: map[bus.ID]*Event{}, opinions: map[[2]bus.ID]bus.NodeFlags{}, announced: map[string]bool{}}
+			sides[side] = &timeline{senders: map[bus.ID]*sender{}, opinions: map[[2]bus.ID]bus.NodeFlags{}, announced: map[string]bool{}}
 		}
 		for _, change := range sides[side].changes(e) {
 			if (len(p.Nodes) == 0 || ids[e.Sender] || mentions(change, ids)) && p.hasType(e) {
-				fmt.Fprintln(w, strings.TrimSpace(strings.TrimSpace(e.Clock()+" "+side)+"  "+nodes[e.Sender].String()+"  "+change))
+				fmt.Fprintln(w, strings.TrimSpace(strings.TrimSpace(e.Clock()+" "+side)+"  "+t.byID[e.Sender].String()+"  "+change))
 				shown++
 			}
 		}
@@ -73,10 +69,13 @@ func (t *timeline) changes(e *Event) []string {
 		return nil
 	}
 	var out []string
-	// A packet with a lower epoch than the sender's last one was overtaken on another link.
-	if before := t.last[p.Sender]; before == nil || p.CurrentEpoch >= before.Packet.CurrentEpoch {
+	s := t.senders[p.Sender]
+	if s == nil {
+		s = &sender{}
+		t.senders[p.Sender] = s
+	}
+	if before := s.last; s.advance(e) {
 		out = t.header(e, before)
-		t.last[p.Sender] = e
 	}
 	for _, g := range e.Gossip() {
 		out = append(out, t.opinion(p.Sender, g.ID, g.Flags&(bus.FlagPFail|bus.FlagFail))...)

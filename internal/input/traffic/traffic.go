@@ -6,7 +6,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
+	"iter"
 	"net/netip"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/capture"
 	"github.com/slotdiff/slotdiff/harness/capture/hexdump"
@@ -26,15 +29,25 @@ type Event struct {
 
 	Command []string
 	Reply   *resp.Value
-	// Peer is the reply to a command, or the command of a reply. It is nil if that is missing or uncertain.
-	Peer *Event
+	// Request is the command of a reply. It is nil if that is missing or uncertain.
+	Request *Event
 }
 
-// Traffic is the content of a capture.
+// Traffic is the content of a capture. It holds only what one pass over the file has shown about its nodes; [Traffic.Events] reads the
+// file again.
 type Traffic struct {
-	Events []*Event // in order of time
 	// Nodes are those that sent a packet or were gossiped about, in order of appearance.
 	Nodes []*Node
+
+	scan      func(yield func(capture.Message) bool) error
+	byID      map[bus.ID]*Node
+	senders   map[flow]bus.ID
+	listeners map[netip.AddrPort]bus.ID
+	received  map[netip.AddrPort]int // how many segments to an address start with a command
+	hasFrames bool
+	hasPacket bool
+	others    []string // the first few flows, for an error message
+	encrypted bool
 }
 
 // Node is a member of the captured cluster. Its addresses are invalid if the capture does not show them.
@@ -43,31 +56,83 @@ type Node struct {
 	Addr, Bus netip.AddrPort
 }
 
-// Read decodes a capture, raw packets or a hex dump of either. With an error it returns what came before it.
-func Read(data []byte) (*Traffic, error) {
-	messages, err := messagesOf(data)
-	t := &Traffic{Events: decodeClients(messages)}
-	for _, e := range t.Events {
-		if e.Bus && !errors.Is(e.Err, capture.ErrLeftOut) {
-			e.Packet = parsePacket(e.Bytes)
+// Read surveys a capture, raw packets or a hex dump of either. With an error it returns what came before it. The input must stay open
+// while the result is used.
+func Read(in *io.SectionReader) (*Traffic, error) {
+	t := &Traffic{
+		byID: map[bus.ID]*Node{}, senders: map[flow]bus.ID{}, listeners: map[netip.AddrPort]bus.ID{}, received: map[netip.AddrPort]int{},
+	}
+	open := func() io.Reader { return io.NewSectionReader(in, 0, in.Size()) }
+	if IsCapture(in) {
+		t.scan = func(yield func(capture.Message) bool) error { return capture.Scan(open(), yield) }
+	} else {
+		data, err := ReadAll(in)
+		var messages []capture.Message
+		if err == nil {
+			messages, err = messagesOf(data)
+		}
+		t.scan = func(yield func(capture.Message) bool) error {
+			slices.Values(messages)(yield)
+			return err
 		}
 	}
-	t.identify()
-	return t, err
+	return t, t.scan(t.survey)
 }
 
-// IsBinary reports whether data is a capture or raw bus packets, and not text.
+// ReadAll returns the bytes of an input.
+func ReadAll(in *io.SectionReader) ([]byte, error) {
+	data := make([]byte, in.Size())
+	_, err := io.ReadFull(io.NewSectionReader(in, 0, in.Size()), data)
+	return data, err
+}
+
+// IsCapture reports whether an input is a capture file.
+func IsCapture(in io.ReaderAt) bool {
+	magic := make([]byte, 4)
+	n, _ := in.ReadAt(magic, 0) // a shorter input is no capture
+	return capture.Is(magic[:n])
+}
+
+// HasPackets reports whether any bus packet shows at least its type.
+func (t *Traffic) HasPackets() bool { return t.hasPacket }
+
+// HasCommands reports whether any client sent a command.
+func (t *Traffic) HasCommands() bool { return len(t.received) > 0 }
+
+// Events returns the events in order of time. It ends where [Read] reported an error.
+func (t *Traffic) Events() iter.Seq[*Event] {
+	return func(yield func(*Event) bool) {
+		clients := newClients(t.received)
+		_ = t.scan(func(m capture.Message) bool { // Read has returned the error
+			for _, e := range clients.decode(m) {
+				t.identify(e)
+				if !yield(e) {
+					return false
+				}
+			}
+			return true
+		})
+	}
+}
+
+func newEvent(m capture.Message) *Event {
+	e := &Event{Message: m}
+	if e.Bus && !errors.Is(e.Err, capture.ErrLeftOut) {
+		e.Packet = parsePacket(e.Bytes)
+	}
+	return e
+}
+
+// IsBinary reports whether data is raw bus packets, and not text.
 func IsBinary(data []byte) bool {
 	signature := []byte(bus.Signature)
-	return capture.Is(data) || bytes.HasPrefix(data, signature) || bytes.Contains(data, signature) && bytes.IndexByte(data, 0) >= 0
+	return bytes.HasPrefix(data, signature) || bytes.Contains(data, signature) && bytes.IndexByte(data, 0) >= 0
 }
 
 func messagesOf(data []byte) ([]capture.Message, error) {
 	switch {
 	case len(data) == 0:
 		return nil, errors.New("the input is empty")
-	case capture.Is(data):
-		return capture.Read(bytes.NewReader(data))
 	case IsBinary(data):
 		return capture.Cut(data), nil
 	}
@@ -102,54 +167,74 @@ func flowOf(m *capture.Message) flow { return flow{m.Side, m.From, m.To} }
 
 func (f flow) reverse() flow { return flow{f.side, f.to, f.from} }
 
-// identify lists the nodes and names the ends of each event.
-func (t *Traffic) identify() {
-	nodes := map[bus.ID]*Node{}
-	senders := map[flow]bus.ID{}
-	listeners := map[netip.AddrPort]bus.ID{}
-	see := func(id bus.ID, ip netip.Addr, port, cport uint16) {
-		n := nodes[id]
-		if n == nil {
-			n = &Node{ID: id}
-			nodes[id], t.Nodes = n, append(t.Nodes, n)
-		}
-		if !ip.IsValid() {
-			return
-		}
-		if port != 0 {
-			n.Addr = netip.AddrPortFrom(ip, port)
-			listeners[n.Addr] = id
-		}
-		if cport != 0 {
-			n.Bus = netip.AddrPortFrom(ip, cport)
-			listeners[n.Bus] = id
+// survey takes note of the nodes and servers that a message shows.
+func (t *Traffic) survey(m capture.Message) bool {
+	if !m.Bus {
+		t.surveyClient(&m)
+		return true
+	}
+	e := newEvent(m)
+	t.hasFrames, t.hasPacket = true, t.hasPacket || e.Packet != nil
+	if !e.Has("sender") {
+		return true
+	}
+	p := e.Packet
+	t.senders[flowOf(&m)] = p.Sender
+	if announced, err := netip.ParseAddr(p.IP.String()); err == nil {
+		t.see(p.Sender, announced, p.Port, p.CPort)
+	}
+	t.see(p.Sender, e.From.Addr(), p.Port, p.CPort)
+	for _, g := range e.Gossip() {
+		ip, _ := netip.ParseAddr(g.IP.String())
+		t.see(g.ID, ip, g.Port, g.CPort)
+	}
+	return true
+}
+
+func (t *Traffic) surveyClient(m *capture.Message) {
+	if startsCommand(m.Bytes) {
+		t.received[m.To]++
+	}
+	t.encrypted = t.encrypted || bytes.HasPrefix(m.Bytes, []byte{22, 3}) // the start of a TLS handshake
+	if !t.HasCommands() && len(t.others) < listed {
+		if link := fmt.Sprintf("%s -> %s", m.From, m.To); !slices.Contains(t.others, link) {
+			t.others = append(t.others, link)
 		}
 	}
-	for _, e := range t.Events {
-		if !e.Has("sender") {
-			continue
-		}
-		p := e.Packet
-		e.Sender, senders[flowOf(&e.Message)] = p.Sender, p.Sender
-		if announced, err := netip.ParseAddr(p.IP.String()); err == nil {
-			see(p.Sender, announced, p.Port, p.CPort)
-		}
-		see(p.Sender, e.From.Addr(), p.Port, p.CPort)
-		for _, g := range e.Gossip() {
-			ip, _ := netip.ParseAddr(g.IP.String())
-			see(g.ID, ip, g.Port, g.CPort)
-		}
+}
+
+func (t *Traffic) see(id bus.ID, ip netip.Addr, port, cport uint16) {
+	n := t.byID[id]
+	if n == nil {
+		n = &Node{ID: id}
+		t.byID[id], t.Nodes = n, append(t.Nodes, n)
 	}
-	for _, e := range t.Events {
-		if !e.From.IsValid() {
-			continue
-		}
-		if e.Receiver = senders[flowOf(&e.Message).reverse()]; e.Receiver.IsZero() {
-			e.Receiver = listeners[e.To]
-		}
-		if e.Sender.IsZero() {
-			e.Sender = listeners[e.From]
-		}
+	if !ip.IsValid() {
+		return
+	}
+	if port != 0 {
+		n.Addr = netip.AddrPortFrom(ip, port)
+		t.listeners[n.Addr] = id
+	}
+	if cport != 0 {
+		n.Bus = netip.AddrPortFrom(ip, cport)
+		t.listeners[n.Bus] = id
+	}
+}
+
+// identify names the ends of an event.
+func (t *Traffic) identify(e *Event) {
+	if e.Has("sender") {
+		e.Sender = e.Packet.Sender
+	}
+	if !e.From.IsValid() {
+		return
+	}
+	if e.Receiver = t.senders[flowOf(&e.Message).reverse()]; e.Receiver.IsZero() {
+		e.Receiver = t.listeners[e.To]
+	}
+	if e.Sender.IsZero() {
+		e.Sender = t.listeners[e.From]
 	}
 }
 

@@ -2,7 +2,9 @@ package traffic
 
 import (
 	"bytes"
+	"io"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +25,10 @@ func packet(t *testing.T, words string, lines ...string) []byte {
 		t.Fatal(err)
 	}
 	return frame
+}
+
+func section(b []byte) *io.SectionReader {
+	return io.NewSectionReader(bytes.NewReader(b), 0, int64(len(b)))
 }
 
 // failover is a capture in which b replaces c, while a client talks to a.
@@ -60,7 +66,7 @@ func failover(t *testing.T) *Traffic {
 	if err := w.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	tr, err := Read(file.Bytes())
+	tr, err := Read(section(file.Bytes()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,11 +126,11 @@ func TestCutPacketShowsOnlyCapturedFields(t *testing.T) {
 		1448:           "PONG sender=" + idA + "\n  ver=1 port=7000\n  currentEpoch=7 configEpoch=3 offset=0\n",
 		len(frame) - 1: "  slots=0-9 replicaof=-\n  flags=- state=ok mflags=040000\n",
 	} {
-		tr, err := Read(frame[:n])
+		tr, err := Read(section(frame[:n]))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := packetText(tr.Events[0]); !strings.HasSuffix(got, want) {
+		if got := packetText(slices.Collect(tr.Events())[0]); !strings.HasSuffix(got, want) {
 			t.Errorf("%d bytes:\n%s", n, got)
 		}
 	}

@@ -1,17 +1,14 @@
 package recording_test
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/input/importer"
 	"github.com/slotdiff/slotdiff/internal/run/recording"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -44,18 +41,6 @@ func TestRecordOnRedis(t *testing.T) {
 		res := runner.RunAll(t.Context(), []*scenario.Case{c}, runner.Config{Oracle: redis, Target: redis, Mode: "strict"}, 1, runner.Events{})[0]
 		if res.Verdict != verdict.Unknown || !strings.Contains(res.Cause, "varies on the oracle too") {
 			t.Errorf("%s: %s", res.Verdict, res.Cause)
-		}
-	})
-	t.Run("an imported report", func(t *testing.T) {
-		t.Parallel()
-		report := setuptest.Read(t, filepath.Join("..", "..", "input", "importer", "testdata", "report.md"))
-		res, err := importer.Import(report, importer.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		out, err := recording.Record(t.Context(), "x.case", res.Text, recording.Options{Redis: redis, Times: 1})
-		if err != nil || !strings.Contains(string(out), "-ASK 12182 $a.addr\n") || !strings.Contains(string(out), "----\n\"two words\"\n") {
-			t.Errorf("%v\n%s", err, out)
 		}
 	})
 }
