@@ -30,13 +30,17 @@ answering and restart from its own state. A hold line in a baseline puts them as
 	})
 }
 
-// packetsCommand is a campaign of the packet engine.
+// packetsCommand is a campaign of the packet engine. use.engine is only for a campaign in process.
 func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 	lanes := 0
 	use.flags = func(f *pflag.FlagSet) {
 		f.IntVar(&lanes, "lanes", packets.DefaultLanes, "servers of each side to fuzz in parallel")
 	}
+	inProcess := use.engine
 	use.engine = func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
+		if env.Target == nil {
+			return inProcess(ctx, env)
+		}
 		e, err := packets.Open(ctx, env, lanes)
 		if err != nil {
 			return nil, err

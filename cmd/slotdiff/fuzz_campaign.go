@@ -33,6 +33,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/run/gate"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
 // campaignUse plugs an engine into the tool: `slotdiff fuzz <name>` with the flags that all campaigns share.
@@ -46,6 +47,9 @@ type campaignUse struct {
 	hook bool
 	// targetOnly is set for an engine that needs no oracle.
 	targetOnly bool
+	// inProcess, if not nil, reports whether the engine tests the bundled node inside this process, and needs no server. Unless targetOnly
+	// is set it always does, and the command has no flags for servers.
+	inProcess func() bool
 	// help, if not empty, replaces campaignHelp.
 	help string
 	// adjust, if not nil, is called after engine and may change the campaign's options.
@@ -73,18 +77,17 @@ const campaignHelp = `
 
 Each episode depends only on --seed and its index: --shard 2/4 runs every fourth episode
 of the same sequence, and --resume continues where a campaign stopped. Findings are
-confirmed on fresh servers, reduced, grouped by cause and saved as cases with a replay
-command. --control runs Redis against itself and must find nothing.
+confirmed on fresh servers, reduced, grouped by cause and saved with a replay command.
 
 --baseline and --update-baseline work as in run, on the same file. The target is probed
-first, and what it lacks is left out. The command ends within ten seconds of --duration.
+first, and what it lacks is left out. The command ends within ten seconds of --duration,
+or half of it later if its exit code depends on a confirmation.
 
 Exit codes:
-  0  no findings, or only accepted differences
+  0  no findings, or only what a mask, a known bug of Redis or the baseline excuses
   1  a finding against the target, or a missing feature that is not accepted
-  2  only oracle faults, or differences that did not reproduce or were not
-     confirmed in time
-  3  usage error, or nothing was compared
+  2  a difference that did not repeat or was not confirmed in time, or a new fault of Redis
+  3  usage error, an interruption, or no episode was completed
 
 See docs/fuzzing.md.`
 
@@ -95,34 +98,41 @@ func campaignCommand(use campaignUse) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd, use) },
 	}
 	fl := cmd.Flags()
-	if f.oracle = string(oracle.SpecRecorded); !use.targetOnly {
-		fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-		fl.BoolVar(&f.control, "control", false, "use a second instance of the oracle as the target")
-		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
+	f.oracle, f.target, f.workers = string(oracle.SpecRecorded), defaultTarget, 1
+	if use.inProcess == nil || use.targetOnly {
+		f.serverFlags(fl, use)
 	}
-	fl.StringVar(&f.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	f.gate.baselineFlag(fl)
 	f.gate.updateFlag(fl)
-	if use.hook {
-		f.gate.featureFlags(fl)
-	} else {
-		f.gate.withoutFlag(fl)
-	}
 	fl.Uint64Var(&f.seed, "seed", 1, "random seed")
 	fl.DurationVar(&f.duration, "duration", 0, "stop after this time (10s if --execs is not given either)")
 	fl.Uint64Var(&f.execs, "execs", 0, "stop after this many episodes")
 	fl.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first finding against the target")
 	fl.StringVar(&f.shard, "shard", "1/1", "run shard `i/n` of the episodes")
 	fl.StringVar(&f.resume, "resume", "", "resume the campaign in this `folder`")
-	fl.StringVar(&f.corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
 	fl.DurationVar(&f.reduceBudget, "reduce-budget", reduce.DefaultBudget, "time limit for reducing one finding")
-	fl.IntVar(&f.workers, "workers", 2, "candidates to confirm and reduce in parallel")
 	fl.StringVar(&f.format, "format", "text", "output format: text or json")
 	fl.StringVar(&f.out, "out", campaign.DefaultDir, "`folder` for campaigns")
 	if use.flags != nil {
 		use.flags(fl)
 	}
 	return allowNet(completeFlags(cmd))
+}
+
+func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
+	if !use.targetOnly {
+		fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
+		fl.BoolVar(&f.control, "control", false, "use a second instance of the oracle as the target, which must find nothing")
+		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
+	}
+	fl.StringVar(&f.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
+	if use.hook {
+		f.gate.featureFlags(fl)
+	} else {
+		f.gate.withoutFlag(fl)
+	}
+	fl.StringVar(&f.corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
+	fl.IntVar(&f.workers, "workers", 2, "candidates to confirm and reduce in parallel")
 }
 
 func (f *campaignFlags) check() (campaign.Shard, error) {
@@ -177,22 +187,31 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	}
 	s := newSession(cmd, f.suiteOptions)
 	s.control = f.control
-	sides, err := s.open(ctx)
-	if err != nil {
-		return fmt.Errorf("fuzz %s: %w", use.name, err)
-	}
-	defer func() { err = errors.Join(err, sides.Close()) }()
-	if sides.Oracle == nil && !use.targetOnly {
-		return fmt.Errorf("fuzz %s: needs a live oracle. %s", use.name, strings.Join(sides.Why, "\n"))
-	}
-	env, seeds, err := f.env(ctx, sides, rules)
-	if err != nil {
-		return fmt.Errorf("fuzz %s: %w", use.name, err)
+	target := oracle.Identity{Product: bundled.Product, How: oracle.Bundled}
+	env, seeds, header := campaign.Env{Baseline: rules.Baseline}, seeds{}, ""
+	if use.inProcess != nil && use.inProcess() {
+		env.Baseline.BindForFuzzing(target)
+	} else {
+		sides, openErr := s.open(ctx)
+		if openErr != nil {
+			return fmt.Errorf("fuzz %s: %w", use.name, openErr)
+		}
+		defer func() { err = errors.Join(err, sides.Close()) }()
+		if target, header = sides.Target.Identity(), sides.Details(); use.targetOnly {
+			header = "target " + target.String()
+		} else if sides.Oracle == nil {
+			return fmt.Errorf("fuzz %s: needs a live oracle. %s", use.name, strings.Join(sides.Why, "\n"))
+		}
+		if env, seeds, err = f.env(ctx, sides, rules); err != nil {
+			return fmt.Errorf("fuzz %s: %w", use.name, err)
+		}
 	}
 	opts := f.options(s, env) // before the holds are added, so triage sees only the oracle's bugs
-	less, err := env.Without(rules.Baseline.Lists(), sides.Target.Identity())
-	if err != nil {
-		return fmt.Errorf("fuzz %s: %w", use.name, err)
+	var less []string
+	if env.Target != nil {
+		if less, err = env.Without(rules.Baseline.Lists(), target); err != nil {
+			return fmt.Errorf("fuzz %s: %w", use.name, err)
+		}
 	}
 	eng, err := use.engine(ctx, env)
 	if err != nil {
@@ -202,21 +221,17 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 		defer func() { err = errors.Join(err, c.Close()) }()
 	}
 	opts.Shard, opts.Corpus, opts.Own, opts.Lacks = shard, seeds.all, seeds.own, env.Lacking(use.features)
-	opts.Triage.AllowNet = loopback.In(ctx).Nets()
+	opts.InProcess, opts.Triage.AllowNet = target, loopback.In(ctx).Nets()
 	opts.Command = strings.Join(os.Args[min(1, len(os.Args)):], " ")
 	if use.adjust != nil {
 		use.adjust(env, &opts)
 	}
-	if f.format == "text" {
-		servers := sides.Details()
-		if use.targetOnly {
-			servers = "target " + sides.Target.Identity().String()
-		}
-		fmt.Fprintln(s.stdout, safetext.Lines(strings.Join(append([]string{servers}, less...), "\n")))
+	if f.format == "text" && header != "" {
+		fmt.Fprintln(s.stdout, safetext.Lines(strings.Join(append([]string{header}, less...), "\n")))
 	}
 	opts.Duration, opts.SetUp = afterSetUp(f.duration, time.Since(began))
 	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
-		err = errors.Join(err, f.writeLists(s, rules.Baseline, sides.Target.Identity(), sum))
+		err = errors.Join(err, f.writeLists(s, rules.Baseline, target, sum))
 	}
 	if err != nil {
 		return &exitError{verdict.ExitUsage, err}
@@ -274,10 +289,10 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	if f.control {
 		return env, seeds, nil
 	}
-	env.Baseline = rules.Baseline
+	env.Target, env.Baseline = triage.Watch(sides.Target), rules.Baseline
 	env.Baseline.BindForFuzzing(sides.Target.Identity())
 	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
-	probed, err := rules.Probe(ctx, sides.Oracle, sides.Target)
+	probed, err := rules.Probe(ctx, sides.Oracle, env.Target)
 	if err != nil {
 		return env, seeds, err
 	}

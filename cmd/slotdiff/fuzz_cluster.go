@@ -14,8 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
@@ -47,8 +45,8 @@ func fuzzClusterCommand() *cobra.Command {
 		long: `Starts a cluster of the target and one of Redis, and runs the same seeded schedule on both
 while clients write: kills, pauses, partitions, delays, failovers, slot migrations and
 membership changes. Checks epochs, votes, convergence, replicas, restarts and the clients'
-history. A violation counts only if it reproduces and Redis does not show it. It is
-reduced and saved with a replay command and a timeline.
+history. A violation that Redis does not show is confirmed, reduced, and saved with a
+replay command and a timeline.
 
 With --upgrade-from, each episode is a rolling upgrade to the target.`,
 		help: `
@@ -115,8 +113,11 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 		return fmt.Errorf("--faults: %w", err)
 	}
 	if c.replay != "" {
-		if c.opts.Schedule, err = readClusterSchedule(c.replay); err != nil {
+		if c.opts.Schedule, err = readSchedule(c.replay); err != nil {
 			return err
+		}
+		if err := plan.Validate(c.opts.Schedule, plan.All); err != nil {
+			return fmt.Errorf("%s: %w", c.replay, err)
 		}
 	}
 	if c.upgradeFrom == "" {
@@ -129,21 +130,6 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 		c.opts.Old = old.Driver
 	}
 	return err
-}
-
-func readClusterSchedule(file string) (*sim.Schedule, error) {
-	text, err := textfile.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	s := new(sim.Schedule)
-	if err = s.UnmarshalText(text); err == nil {
-		err = plan.Validate(s, plan.All)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	return s, nil
 }
 
 func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
@@ -206,7 +192,15 @@ func replayCluster(from *cobra.Command, args []string) (done bool, err error) {
 	for _, f := range flags {
 		words = append(words, "--"+f.Name+"="+f.Value)
 	}
+	return true, replayWith(fuzzClusterCommand(), from, words)
+}
+
+// replayWith runs a fuzzer on words and the flags of the command replay. If only is not empty, other flags do not concern the fuzzer.
+func replayWith(cmd, from *cobra.Command, words []string, only ...string) error {
 	from.Flags().Visit(func(f *pflag.Flag) {
+		if only != nil && !slices.Contains(only, f.Name) {
+			return
+		}
 		values := []string{f.Value.String()}
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			values = list.GetSlice()
@@ -215,13 +209,12 @@ func replayCluster(from *cobra.Command, args []string) (done bool, err error) {
 			words = append(words, "--"+strings.Replace(f.Name, "times", "execs", 1)+"="+value)
 		}
 	})
-	fmt.Fprintln(from.ErrOrStderr(), safetext.Line("running "+evidence.CommandLine(append([]string{"fuzz", "cluster"}, words...)...)))
-	cmd := fuzzClusterCommand()
+	fmt.Fprintln(from.ErrOrStderr(), safetext.Line("running "+evidence.CommandLine(append([]string{"fuzz", cmd.Name()}, words...)...)))
 	cmd.SetContext(from.Context())
 	cmd.SetOut(from.OutOrStdout())
 	cmd.SetErr(from.ErrOrStderr())
 	if err := cmd.ParseFlags(words); err != nil {
-		return true, fmt.Errorf("replay: a schedule runs with the flags of fuzz cluster: %w", err)
+		return fmt.Errorf("replay: a schedule runs with the flags of fuzz %s: %w", cmd.Name(), err)
 	}
-	return true, cmd.RunE(cmd, nil)
+	return cmd.RunE(cmd, nil)
 }

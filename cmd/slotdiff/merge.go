@@ -123,15 +123,6 @@ func (m *merging) campaigns(dirs []string) error {
 	if err != nil {
 		return err
 	}
-	for name, page := range map[string]func(*evidence.Summary) ([]byte, error){"report.html": report.HTML, "summary.md": report.Markdown} {
-		text, err := page(run)
-		if err == nil {
-			err = os.WriteFile(filepath.Join(sum.Dir, name), text, 0o644)
-		}
-		if err != nil {
-			return fmt.Errorf("merge: %w", err)
-		}
-	}
 	err = writeJUnit(filepath.Join(sum.Dir, "junit.xml"), run)
 	switch report.Format(m.format) {
 	case report.JSON:

@@ -58,10 +58,8 @@ run.`,
 			return names, cobra.ShellCompDirectiveDefault
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if file, err := findSchedule(args); err != nil {
+			if done, err := replaySimulated(cmd, args); done {
 				return err
-			} else if file != "" {
-				return (&scheduleFuzz{replay: file, faultFromFile: true, gate: opt.gate}).run(cmd)
 			}
 			if done, err := replayCluster(cmd, args); done {
 				return err

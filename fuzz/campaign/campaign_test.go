@@ -65,7 +65,7 @@ func (f *fake) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tria
 		return campaign.Stats{Commands: 7, Packets: 9, Tokens: []string{"rule:b"}}, nil, ctx.Err()
 	}
 	s := campaign.Stats{
-		Commands: 2, Windows: 1, Cut: 1, Flaky: 2, Restarts: 3, Tokens: []string{"rule:a"}, Held: map[string]uint64{"some-quirk": 1},
+		Commands: 2, Windows: 1, Cut: 1, Masked: 2, Restarts: 3, Tokens: []string{"rule:a"}, Held: map[string]uint64{"some-quirk": 1},
 		Digest: sha256.Sum256(fmt.Append(nil, seed)), Case: func() *scenario.Case { return parse(f.t, getFoo) },
 	}
 	var found []triage.Candidate
@@ -249,9 +249,9 @@ func TestEvidence(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"covered 1 of 3 rule, not rule:b rule:c", "held back 6 inputs: some-quirk",
-		"6 streams ended early", "12 differences did not reproduce", "18 servers were restarted", "DIVERGENCE, 1 times: GET: :1, not $-1",
-		g.Replay,
+		"covered 1 of 3 rule, not rule:b rule:c", "held back: 6 inputs (6 some-quirk)",
+		"6 streams ended early", "excused by masks: 12 answers", "18 servers were restarted", "DIVERGENCE, 1 times: GET: :1, not $-1",
+		"excused by bugs of the reference: 0 answers", "excused by the baseline: 0 answers", g.Replay,
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in\n%s", want, out.String())
@@ -314,7 +314,7 @@ func TestInterrupt(t *testing.T) {
 	e := &fake{t: t, wait: true}
 	time.AfterFunc(50*time.Millisecond, cancel)
 	sum, err := campaign.Run(ctx, e, options(t, quiet()))
-	if err != nil || !sum.Interrupted || sum.Totals.Episodes != 1 {
+	if err != nil || !sum.Interrupted || sum.Totals.Episodes != 1 || sum.ExitCode != 3 {
 		t.Errorf("%v, %+v", err, sum)
 	}
 }
@@ -326,7 +326,7 @@ func TestCutOff(t *testing.T) {
 	o.Execs, o.Duration = 0, 50*time.Millisecond
 	sum := run(t, &fake{t: t, none: true}, o)
 	if got := sum.Totals; got.Episodes != 0 || got.Commands != 7 || got.Packets != 9 ||
-		sum.Partial != (campaign.Partial{Commands: 7, Packets: 9}) || sum.ExitCode != 0 {
+		sum.Partial != (campaign.Partial{Commands: 7, Packets: 9}) || sum.ExitCode != 3 {
 		t.Errorf("%+v", sum)
 	}
 	if c := sum.Coverage; len(c) != 1 || c[0].Reached != 1 {
@@ -364,4 +364,37 @@ func TestJSON(t *testing.T) {
 	if last != "summary" || !bytes.Contains(out.Bytes(), []byte(`"type":"finding"`)) {
 		t.Errorf("ends with %q\n%s", last, out.String())
 	}
+}
+
+// The most severe causes are confirmed first, and the summary shows only the first of them.
+func TestMostSevereFirst(t *testing.T) {
+	var out bytes.Buffer
+	o := options(t, &out)
+	o.Execs, o.Serial = 1, true
+	reference, target := map[string]string{"GET FOO": "-MOVED 1 127.0.0.1:1\r\n"}, map[string]string{}
+	var found []triage.Candidate
+	for letter := 'A'; letter <= 'T'; letter++ {
+		name := "X" + string(letter)
+		reference[name], target[name] = "+OK\r\n", "-ERR unknown command\r\n"
+		c := parse(t, strings.Replace(getFoo, "GET foo", name, 1))
+		found = append(found, triage.Candidate{Case: c, Kind: triage.Divergence, Key: "divergence " + name + ": -ERR unknown command"})
+	}
+	const routing = "divergence GET: nil, not -MOVED"
+	found = append(found, triage.Candidate{Case: parse(t, getFoo), Kind: triage.Divergence, Key: routing})
+	o.Triage.Oracle, o.Triage.Target, o.Triage.ReduceBudget = faketest.New(reference), faketest.New(target), time.Nanosecond
+	sum := run(t, finding(found), o)
+	text := out.String()
+	if len(sum.Findings) != 21 || sum.Findings[0].Cause != routing || strings.Count(text, "  replay  ") != 15 ||
+		strings.Index(text, "found "+routing) != strings.Index(text, "found ") || !strings.Contains(text, "6 more causes") {
+		t.Errorf("%d findings\n%s", len(sum.Findings), text)
+	}
+}
+
+// finding is an engine that reports the same in every episode.
+type finding []triage.Candidate
+
+func (finding) Name() string { return "finding" }
+
+func (f finding) Episode(context.Context, uint64) (campaign.Stats, []triage.Candidate, error) {
+	return campaign.Stats{Commands: 1}, slices.Clone(f), nil
 }

@@ -29,7 +29,7 @@ type Engine interface {
 	// and the servers' answers, not on earlier episodes.
 	//
 	// The campaign fills in the Seed and Episode of candidates. When ctx ends, Episode returns within a second with its partial results and
-	// ctx's error. Any other error is a harness failure and ends the campaign.
+	// ctx's error, and they include what it has seen so far. Any other error is a harness failure and ends the campaign.
 	Episode(ctx context.Context, seed uint64) (Stats, []triage.Candidate, error)
 }
 
@@ -63,12 +63,18 @@ type Stats struct {
 	Packets  uint64 // packets sent, counted once for both sides
 	Windows  uint64 // windows compared
 	Restarts uint64 // servers restarted after a failure
-	Flaky    uint64 // differences that the engine could not reproduce
-	// Unconfirmed counts differences that were seen and then neither confirmed nor dismissed, mostly for lack of time.
-	Unconfirmed uint64
-	Cut         uint64 // streams that ended early because both sides deviated from the engine's model
+	Masked   uint64 // answers that differ and are equal under a mask
+	// Flaky and Unconfirmed count differences that an engine has kept to itself. Either makes the campaign inconclusive.
+	//
+	// Deprecated: Report a candidate.
+	Flaky, Unconfirmed uint64
+	// Abandoned is 1 for an episode that has no result because the machine was too busy, as the oracle has shown.
+	Abandoned uint64
+	Cut       uint64 // streams that ended early because both sides deviated from the engine's model
 	// Held counts the inputs that were not sent because they are unsafe for the oracle, by reason.
 	Held map[string]uint64
+	// Bugs counts the answers that a bug of the reference excuses, by its name.
+	Bugs map[string]uint64
 	// Accepted counts the differences that the baseline accepts and that the engine did not report, by cause; see [triage.Judge].
 	Accepted map[string]uint64
 	// Measures are figures of this episode, by a name that includes their unit. The summary gives the mean and the maximum of each.
@@ -94,10 +100,13 @@ func (s *Stats) Add(part *Stats) {
 	s.Packets += part.Packets
 	s.Windows += part.Windows
 	s.Restarts += part.Restarts
+	s.Masked += part.Masked
 	s.Flaky += part.Flaky
 	s.Unconfirmed += part.Unconfirmed
+	s.Abandoned += part.Abandoned
 	s.Cut += part.Cut
 	addCounts(&s.Held, part.Held)
+	addCounts(&s.Bugs, part.Bugs)
 	addCounts(&s.Accepted, part.Accepted)
 }
 
@@ -109,6 +118,9 @@ type Lacking interface {
 	// Lacks is called once, after the last episode.
 	Lacks() []Lack
 }
+
+// Counting is implemented by an engine whose episodes have the seeds that count up from the campaign's, in place of [EpisodeSeed].
+type Counting interface{ CountsSeeds() }
 
 // Underway is implemented by an engine with long episodes. It returns what the running episodes have compared so far, or zero if none is
 // running. It is called concurrently with them.

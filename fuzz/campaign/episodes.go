@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -8,8 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
@@ -22,18 +25,12 @@ type episode struct {
 	left     int  // candidates that are not filed yet
 }
 
-// job is a candidate with the index of its episode.
-type job struct {
-	index uint64
-	c     triage.Candidate
-}
-
 // corpusLag is how many episodes of a shard lie between the one that adds a case to the corpus and the first that is given it. A fixed
 // distance makes what an episode sends independent of which one happens to end first. It also bounds how many overlap.
 const corpusLag = 16
 
 // runEpisodes runs episodes until ctx ends or enough have run. Candidates are filed under filing, which outlasts ctx.
-func (r *runner) runEpisodes(ctx, filing context.Context, jobs chan<- job) {
+func (r *runner) runEpisodes(ctx, filing context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	shard, first := r.state.Shard, r.state.Next
@@ -47,7 +44,10 @@ func (r *runner) runEpisodes(ctx, filing context.Context, jobs chan<- job) {
 			left--
 		}
 		seed := EpisodeSeed(r.state.Seed, i)
-		report := func(c triage.Candidate) { r.report(filing, jobs, job{i, c}) }
+		if _, counts := r.eng.(Counting); counts {
+			seed = r.state.Seed + i
+		}
+		report := func(c triage.Candidate) { r.report(filing, i, c) }
 		eng, overlaps := r.eng.(Overlapping)
 		if !overlaps {
 			if slots <- struct{}{}; ctx.Err() != nil {
@@ -124,25 +124,27 @@ func (r *runner) begin(i uint64) {
 }
 
 // report hands a candidate to a worker, or files it at once if that takes no time or no worker may start servers.
-func (r *runner) report(ctx context.Context, jobs chan<- job, j job) {
+func (r *runner) report(ctx context.Context, i uint64, c triage.Candidate) {
 	r.mu.Lock()
-	j.c.Seed, j.c.Episode = r.state.Seed, int(j.index)
+	c.Seed, c.Episode = r.state.Seed, int(i)
 	r.queued++
-	r.pending[j.index].left++
+	r.pending[i].left++
 	r.mu.Unlock()
-	if r.opts.Serial || j.c.Again {
-		r.file(ctx, j)
-	} else {
-		jobs <- j
+	switch {
+	case r.tri.Count(c):
+		r.filed(i)
+	case r.opts.Serial:
+		r.file(ctx, c, 0)
+	default:
+		r.queue.put(c)
 	}
 }
 
-// finish records the result of an episode. One that was cut off does not advance the sequence, but its statistics and findings are
-// reported.
+// finish records the result of an episode. One that failed or was cut off does not advance the sequence, but its statistics and findings
+// are reported.
 func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []triage.Candidate, err error, report func(triage.Candidate)) {
 	if err != nil && ctx.Err() == nil {
 		r.fail(fmt.Errorf("%s: episode %d: %w", r.eng.Name(), i, err))
-		return
 	}
 	r.mu.Lock()
 	ep := r.pending[i]
@@ -150,6 +152,7 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 	ep.left++ // until every candidate is reported
 	r.harvest()
 	r.mu.Unlock()
+	slices.SortStableFunc(found, func(a, b triage.Candidate) int { return cmp.Compare(a.Severity(), b.Severity()) })
 	for _, c := range found {
 		report(c)
 	}
@@ -160,25 +163,26 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 	r.saveState(false)
 }
 
-// file passes a candidate to triage.
-func (r *runner) file(ctx context.Context, j job) {
-	var err error
-	filed := ctx.Err() == nil || j.c.Again
-	if ctx.Err() == nil {
-		_, err = r.tri.Add(ctx, j.c)
+// file passes a candidate to triage. If many are behind it, its reduction gets only a share of the time, so that all are confirmed.
+func (r *runner) file(ctx context.Context, c triage.Candidate, behind int) {
+	left := 2 * cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
+	if r.opts.Duration > 0 {
+		left = min(left, r.opts.Duration-r.opts.Now().Sub(r.start))
 	}
-	if err != nil && ctx.Err() == nil {
+	r.tri.LimitReductions(max(time.Nanosecond, left/time.Duration(1+behind/r.opts.Workers)))
+	if _, err := r.tri.Add(ctx, c); err != nil {
 		r.fail(err)
 	}
+	r.filed(uint64(c.Episode))
+}
+
+// filed notes that a candidate of episode i is done.
+func (r *runner) filed(i uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.queued--
-	if ctx.Err() == nil {
-		r.pending[j.index].left--
-		r.count()
-	} else if !filed || err != nil {
-		r.dropped++
-	}
+	r.pending[i].left--
+	r.count()
 }
 
 // count adds the episodes that are done to the totals, in order. r.mu is held.

@@ -2,7 +2,6 @@ package campaign
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,15 +17,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // part is a campaign that is merged with others.
 type part struct {
 	*Summary
-	dir  string
-	log  map[string]evidence.Line // by the directory of the finding
-	name string                   // of its directory, which starts with the time
+	dir string
+	log map[string]evidence.Line // by the directory of the finding
 }
 
 // IsCampaign reports whether a directory holds a campaign, and not a run of cases.
@@ -49,7 +46,7 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	first := parts[0]
 	s := &Summary{
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Command: first.Command, Engine: first.Engine, Seed: first.Seed,
-		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Pipeline: first.Pipeline, Lacks: first.Lacks,
+		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Build: first.Build, Pipeline: first.Pipeline,
 		Merged: len(parts), Shard: Shard{Count: 1},
 		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}, Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
 	}
@@ -57,8 +54,15 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 		return nil, nil, err
 	}
 	var names []string
+	var shards []*Summary
+	var codes []int
 	for _, p := range parts {
-		names = append(names, p.Shard.String())
+		names, shards, codes = append(names, p.Shard.String()), append(shards, p.Summary), append(codes, p.ExitCode)
+		for _, l := range p.Lacks {
+			if !slices.ContainsFunc(s.Lacks, func(old Lack) bool { return old.Cause == l.Cause && (old.Known == "" || l.Known != "") }) {
+				s.Lacks = append(s.Lacks, l)
+			}
+		}
 		s.TookMS = max(s.TookMS, p.TookMS) // shards run at once
 		s.Lives += p.Lives
 		s.Interrupted = s.Interrupted || p.Interrupted
@@ -71,84 +75,68 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	if s.Kept, err = joinCorpora(s.Dir, parts); err != nil {
 		return nil, nil, fmt.Errorf("merge: %w", err)
 	}
-	lines, err := s.joinFindings(parts)
-	if err != nil {
+	if err := s.joinFindings(parts); err != nil {
 		return nil, nil, fmt.Errorf("merge: %w", err)
 	}
-	s.ExitCode = exitCode(s)
-	if err := errors.Join(writeJSON(filepath.Join(s.Dir, "summary.json"), s), s.writeReport()); err != nil {
-		return nil, nil, err
-	}
-	return s, s.asRun(parts, lines), nil
+	s.ExitCode = evidence.WorstCode(append(codes, exitCode(s)))
+	run, err := s.write(shards...)
+	return s, run, err
 }
 
 // readParts reads the shards, newest first, and rejects those that do not belong to one campaign.
-func readParts(dirs []string) ([]*part, error) {
-	var parts []*part
+func readParts(dirs []string) (parts []*part, err error) {
 	for _, dir := range dirs {
-		p := &part{Summary: &Summary{}, dir: dir, log: map[string]evidence.Line{}}
+		p := &part{Summary: &Summary{}, dir: dir}
 		if err := readJSON(filepath.Join(dir, "summary.json"), p.Summary, &p.SchemaVersion); err != nil {
 			return nil, err
 		}
-		if err := p.readLog(); err != nil {
+		if p.log, err = readLog(dir); err != nil {
 			return nil, fmt.Errorf("%s: %w", dir, err)
 		}
-		p.name = filepath.Base(filepath.ToSlash(p.Dir))
 		parts = append(parts, p)
 	}
-	if len(parts) == 0 {
-		return nil, errors.New("no campaign directory was given")
+	// The name of a campaign's directory starts with the time.
+	slices.SortStableFunc(parts, func(a, b *part) int { return strings.Compare(filepath.Base(b.Dir), filepath.Base(a.Dir)) })
+	if parts, err = evidence.Current(parts); err != nil {
+		return nil, err
 	}
-	slices.SortStableFunc(parts, func(a, b *part) int { return strings.Compare(b.name, a.name) })
-	parts, err := evidence.OfPipeline(parts, func(p *part) string { return p.Pipeline })
+	for _, p := range parts {
+		if err := evidence.SameWork(parts[0].Origin(), p.Origin()); err != nil {
+			return nil, err
+		}
+	}
+	seen := map[string]bool{}
+	parts = slices.DeleteFunc(parts, func(p *part) bool {
+		superseded := seen[p.Shard.String()]
+		seen[p.Shard.String()] = true
+		return superseded
+	})
+	return parts, evidence.SameBuild(parts)
+}
+
+// Origin implements [evidence.Shard].
+func (p *part) Origin() evidence.Origin {
+	return evidence.Origin{
+		Dir: p.dir, Shard: p.Shard.String(), Pipeline: p.Pipeline, Error: p.Error, Build: p.Build,
+		Work: [][2]string{{"engine", p.Engine}, {"oracle", p.Oracle}, {"target", p.Target}, {"seed", fmt.Sprint(p.Seed)}, {"corpus", p.Corpus}},
+	}
+}
+
+// readLog returns the lines of a campaign's log.jsonl, by the name of each finding's directory.
+func readLog(dir string) (map[string]evidence.Line, error) {
+	text, err := os.ReadFile(filepath.Join(dir, "log.jsonl"))
 	if err != nil {
 		return nil, err
 	}
-	first, seen := parts[0], map[Shard]bool{}
-	var out []*part
-	for _, p := range parts {
-		if p.Error != "" && seen[p.Shard] {
-			continue
-		} else if p.Error != "" {
-			return nil, fmt.Errorf("shard %s failed (%s): %s", p.Shard, p.dir, p.Error)
-		}
-		for _, same := range []struct{ what, a, b string }{
-			{"engine", first.Engine, p.Engine},
-			{"oracle", first.Oracle, p.Oracle},
-			{"target", first.Target, p.Target},
-			{"seed", fmt.Sprint(first.Seed), fmt.Sprint(p.Seed)},
-			{"corpus", first.Corpus, p.Corpus},
-		} {
-			if same.a != same.b {
-				return nil, fmt.Errorf("the %s of %s is %s, that of %s is %s: merge them separately", same.what, first.dir, same.a, p.dir,
-					same.b)
-			}
-		}
-		if !seen[p.Shard] {
-			if p.Pipeline != first.Pipeline {
-				return nil, fmt.Errorf("%s is from pipeline %q and %s from %q: remove the stale results", first.dir, first.Pipeline, p.dir,
-					p.Pipeline)
-			}
-			seen[p.Shard] = true
-			out = append(out, p)
-		}
-	}
-	return out, nil
-}
-
-func (p *part) readLog() error {
-	text, err := os.ReadFile(filepath.Join(p.dir, "log.jsonl"))
-	if err != nil {
-		return err
-	}
+	lines := map[string]evidence.Line{}
 	for i, line := range slices.Collect(bytes.Lines(text)) {
 		var l evidence.Line
 		if err := json.Unmarshal(line, &l); err != nil {
-			return fmt.Errorf("log.jsonl:%d: %w", i+1, err)
+			return nil, fmt.Errorf("log.jsonl:%d: %w", i+1, err)
 		}
-		p.log[filepath.Base(filepath.Dir(filepath.FromSlash(l.Case)))] = l
+		lines[filepath.Base(filepath.Dir(filepath.FromSlash(l.Case)))] = l
 	}
-	return nil
+	return lines, nil
 }
 
 // joinCoverage adds up the coverage. A token is missing only if no part reached it.
@@ -178,8 +166,8 @@ func joinCorpora(dir string, parts []*part) (kept int, err error) {
 	return corpus.Merge(filepath.Join(dir, "corpus"), folders...)
 }
 
-// joinFindings joins the findings of each cause, prefers a reproducible case, and returns their log lines in order.
-func (s *Summary) joinFindings(parts []*part) ([]evidence.Line, error) {
+// joinFindings joins the findings of each cause, keeps the worst of them, and writes log.jsonl.
+func (s *Summary) joinFindings(parts []*part) error {
 	best := map[string]*triage.Group{}
 	from := map[string]*part{}
 	for _, p := range parts {
@@ -192,25 +180,23 @@ func (s *Summary) joinFindings(parts []*part) ([]evidence.Line, error) {
 				continue
 			}
 			count := old.Count + g.Count
-			if !old.Reproducible() && g.Reproducible() {
+			if rank(g) < rank(old) {
 				*old, from[g.Cause] = *g, p
 			}
 			old.Count = count
 		}
 	}
 	slices.SortStableFunc(s.Findings, bySeverity)
-	var lines []evidence.Line
 	var log []byte
 	for _, g := range s.Findings {
 		s.ByKind[g.Kind]++
 		line, err := s.adopt(g, from[g.Cause])
 		if err != nil {
-			return nil, err
+			return err
 		}
-		lines = append(lines, line)
 		log = line.Append(log)
 	}
-	return lines, os.WriteFile(filepath.Join(s.Dir, "log.jsonl"), log, 0o644)
+	return os.WriteFile(filepath.Join(s.Dir, "log.jsonl"), log, 0o644)
 }
 
 // adopt copies a finding's directory and updates the paths that refer to it.
@@ -225,67 +211,4 @@ func (s *Summary) adopt(g *triage.Group, p *part) (evidence.Line, error) {
 	g.Dir, g.Path, g.Replay = here, filepath.FromSlash(is), evidence.WithCase(g.Replay, evidence.Absolute(is))
 	line.Case, line.ReplayCmd = is, g.Replay
 	return line, writeJSON(filepath.Join(here, "finding.json"), g)
-}
-
-// asRun shows a merged campaign as a run: a case that passes for each shard, and one for each finding.
-func (s *Summary) asRun(parts []*part, lines []evidence.Line) *evidence.Summary {
-	t := &s.Totals
-	run := &evidence.Summary{
-		SchemaVersion: evidence.SchemaVersion, PacketID: s.PacketID, SuiteID: contract.SuiteE2E, RunID: filepath.Base(s.Dir),
-		Command: "fuzz " + s.Engine,
-		Meaning: fmt.Sprintf("%s against %s: %d episodes, %d commands and %d packets of seed %d.", s.Target, s.Oracle, t.Episodes,
-			t.Commands, t.Packets, s.Seed),
-		DurationMS: s.TookMS, Interrupted: s.Interrupted || len(s.Missing) > 0, Live: true, Witness: s.Oracle,
-		Counts: map[verdict.Verdict]int{}, ExitCode: s.ExitCode,
-	}
-	if len(s.Missing) > 0 {
-		run.Stopped = "missing shards: " + strings.Join(s.Missing, ", ")
-	}
-	for _, p := range parts {
-		outcome := verdict.Pass
-		if p.Totals.inconclusive() != "" {
-			outcome = verdict.Unknown
-		}
-		run.Cases = append(run.Cases, evidence.CaseEntry{
-			Case: fmt.Sprintf("fuzz %s, shard %s", s.Engine, p.Shard), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
-			Verdict: outcome, Cause: p.Totals.inconclusive(), DurationMS: p.TookMS, ReplayCmd: p.Command, Artifacts: []string{},
-			Phases: []evidence.Phase{},
-		})
-	}
-	for i, g := range s.Findings {
-		l := lines[i]
-		c := evidence.CaseEntry{
-			Case: l.Case, Scenario: l.TestOrScenarioID, Mode: cmp.Or(l.Mode, "strict"), Seed: l.Seed, Verdict: l.Outcome,
-			Reason: l.ReasonCode, Cause: g.Title,
-			DurationMS: l.DurationMS, InputDigest: l.InputDigest, OutputDigest: l.OutputDigest, ReplayCmd: g.Replay,
-			Artifacts: l.ArtifactRefs, Phases: []evidence.Phase{},
-		}
-		if l.Outcome != verdict.Unknown { // an unconfirmed finding has no cause
-			c.Causes = []string{g.Cause}
-			run.Causes = append(run.Causes, evidence.CauseEntry{
-				Cause: g.Cause, Kind: string(g.Kind), Title: g.Title, Count: g.Count, Case: l.Case, Reason: l.ReasonCode, Known: g.Known,
-				ReplayCmd: g.Replay,
-			})
-		}
-		run.Cases = append(run.Cases, c)
-	}
-	for _, l := range s.Lacks {
-		c := evidence.CaseEntry{
-			Case: fmt.Sprintf("fuzz %s, %s", s.Engine, l.Cause), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
-			Verdict: verdict.Fail,
-			Cause:   l.Evidence, Causes: []string{l.Cause}, ReplayCmd: s.Command, Artifacts: []string{}, Phases: []evidence.Phase{},
-		}
-		if l.Known != "" {
-			c.Verdict = verdict.Known
-		}
-		run.Cases = append(run.Cases, c)
-		run.Causes = append(run.Causes, evidence.CauseEntry{
-			Cause: l.Cause, Kind: verdict.Lacks, Title: l.Evidence, Count: 1, Case: c.Case, Known: l.Known, ReplayCmd: s.Command,
-		})
-	}
-	run.Causes = evidence.MergeCauses(run.Causes)
-	for i := range run.Cases {
-		run.Counts[run.Cases[i].Verdict]++
-	}
-	return run
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // shard runs part i of 3 of six episodes. finds says which of its two episodes has a finding.
@@ -87,5 +88,48 @@ func TestMergeOfAPart(t *testing.T) {
 	if _, _, err := campaign.Merge([]string{a.Dir, other.Dir}, t.TempDir(), time.Now()); err == nil ||
 		!strings.Contains(err.Error(), "the seed of ") {
 		t.Errorf("two seeds: %v", err)
+	}
+}
+
+type builtAs struct {
+	oracle.Driver
+	digest string
+}
+
+func (d builtAs) Identity() oracle.Identity {
+	id := d.Driver.Identity()
+	id.Digest = d.digest
+	return id
+}
+
+func TestMergeRefusesDifferentBuilds(t *testing.T) {
+	for _, name := range []string{evidence.PipelineVariable, "GITHUB_RUN_ID", "CI_PIPELINE_ID"} {
+		t.Setenv(name, "")
+	}
+	var dirs []string
+	for i, digest := range []string{"sha256:1", "sha256:2"} {
+		o := options(t, quiet())
+		o.Shard, o.Triage.Target = campaign.Shard{Index: uint64(i), Count: 2}, builtAs{o.Triage.Target, digest}
+		dirs = append(dirs, run(t, &fake{t: t}, o).Dir)
+	}
+	if _, _, err := campaign.Merge(dirs, t.TempDir(), time.Now()); err == nil || !strings.Contains(err.Error(), "different builds") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// What only one shard has, such as a missing feature or no complete episode, is not outweighed by the others.
+func TestMergeIsAsBadAsItsWorstShard(t *testing.T) {
+	for want, change := range map[int]func(*campaign.Options, *fake){
+		verdict.ExitDivergence: func(o *campaign.Options, _ *fake) { o.Lacks = []campaign.Lack{{Cause: "lacks scripts"}} },
+		verdict.ExitUnknown:    func(o *campaign.Options, e *fake) { o.Triage.Target, e.finds = o.Triage.Oracle, always },
+		verdict.ExitUsage:      func(o *campaign.Options, e *fake) { o.Duration, e.none = time.Millisecond, true },
+	} {
+		o, e := options(t, quiet()), &fake{t: t}
+		o.Shard = campaign.Shard{Index: 2, Count: 3}
+		change(&o, e)
+		dirs := []string{shard(t, 1, nil).Dir, shard(t, 2, nil).Dir, run(t, e, o).Dir}
+		if got, _, err := campaign.Merge(dirs, t.TempDir(), time.Now()); err != nil || got.ExitCode != want {
+			t.Errorf("want exit code %d: %+v, %v", want, got, err)
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -21,6 +22,7 @@ type progress struct {
 	terminal bool
 	every    time.Duration
 	drawn    bool // the terminal shows a status that the next output replaces
+	shown    int  // findings that were printed
 	last     Totals
 	lastAt   time.Time
 }
@@ -111,8 +113,10 @@ func (r *runner) status() (Status, Totals) {
 	}
 	s.Episodes, s.Commands, s.Packets, s.Tokens = t.Episodes, t.Commands, t.Packets, len(t.Tokens)
 	for _, g := range groups {
-		s.Findings[g.Kind]++
-		s.Hits += g.Count
+		if g.Verdict() != verdict.Known {
+			s.Findings[g.Kind]++
+			s.Hits += g.Count
+		}
 	}
 	return s, t
 }
@@ -183,10 +187,11 @@ func (p *progress) found(g *triage.Group) {
 		}{"finding", g})
 		return
 	}
-	p.clear()
-	var b strings.Builder
-	writeGroup(&b, g)
-	fmt.Fprint(p.w, safetext.Lines(b.String()))
+	if g.Verdict() == verdict.Fail && p.shown < findingsShown {
+		p.shown++
+		p.clear()
+		fmt.Fprintln(p.w, safetext.Line("found "+safetext.Cut(g.Cause, maxShown)))
+	}
 }
 
 // summary prints the end of the campaign.

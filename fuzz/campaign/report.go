@@ -1,69 +1,99 @@
 package campaign
 
 import (
-	"bytes"
-	"html/template"
+	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// These HTML files are written only for engines that render episodes as timelines. The report links to the timelines.
+// These pages are in a campaign's directory. Only an engine that draws its episodes has a timeline.
 const (
 	reportFile   = "report.html"
 	timelineFile = "timeline.html"
 )
 
-var reportPage = template.Must(template.New("").Parse(`<!DOCTYPE html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="color-scheme" content="light dark">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>slotdiff fuzz {{.Engine}}</title>
-<style>
-body { max-width: 1200px; margin: 0 auto; padding: 20px; font: 14px/1.45 system-ui, sans-serif; }
-pre { white-space: pre-wrap; overflow-wrap: anywhere; }
-</style>
-<h1>slotdiff fuzz {{.Engine}}</h1>
-<h2>Timelines</h2>
-<ul>
-{{range .Links}}<li><a href="{{.Path}}">{{.Title}}</a></li>
-{{end}}</ul>
-<h2>Summary</h2>
-<pre>{{.Text}}</pre>
-</html>
-`))
-
-type timelineLink struct{ Path, Title string }
-
-// timelines returns the timelines that are in the campaign's directory, with paths relative to it.
-func (s *Summary) timelines() (links []timelineLink) {
-	add := func(path, title string) {
-		if _, err := os.Stat(filepath.Join(s.Dir, path)); err == nil {
-			links = append(links, timelineLink{path, title})
-		}
+// write writes summary.json, and the reports that a run has. It reads the findings' lines from log.jsonl.
+func (s *Summary) write(shards ...*Summary) (*evidence.Summary, error) {
+	err := writeJSON(filepath.Join(s.Dir, "summary.json"), s)
+	lines, logErr := readLog(s.Dir)
+	run := s.asRun(shards, lines)
+	for name, page := range map[string]func(*evidence.Summary) ([]byte, error){reportFile: report.HTML, "summary.md": report.Markdown} {
+		text, pageErr := page(run)
+		err = cmp.Or(err, pageErr, os.WriteFile(filepath.Join(s.Dir, name), text, 0o644))
 	}
-	for _, g := range s.Findings {
-		add("findings/"+filepath.Base(g.Dir)+"/"+timelineFile, g.Cause)
-	}
-	add(timelineFile, "the last episode")
-	return links
+	return run, cmp.Or(err, logErr)
 }
 
-// writeReport writes a page with the summary and a link to each timeline. A campaign without timelines has no such page.
-func (s *Summary) writeReport() error {
-	links := s.timelines()
-	if links == nil {
-		return nil
+// asRun shows a campaign as a run: a case that passes for each shard, and one for each finding.
+func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evidence.Summary {
+	t := &s.Totals
+	run := &evidence.Summary{
+		SchemaVersion: evidence.SchemaVersion, PacketID: s.PacketID, SuiteID: contract.SuiteE2E, RunID: filepath.Base(s.Dir),
+		Command: "fuzz " + s.Engine,
+		Meaning: fmt.Sprintf("%s against %s: %d episodes, %d commands and %d packets of seed %d.", s.Target, s.Oracle, t.Episodes,
+			t.Commands, t.Packets, s.Seed),
+		DurationMS: s.TookMS, Interrupted: s.Interrupted || len(s.Missing) > 0, Live: true, Witness: s.Oracle,
+		Counts: map[verdict.Verdict]int{}, ExitCode: s.ExitCode,
 	}
-	var text strings.Builder
-	var page bytes.Buffer
-	if err := s.WriteText(&text); err != nil {
-		return err
+	if len(s.Missing) > 0 {
+		run.Stopped = "missing shards: " + strings.Join(s.Missing, ", ")
 	}
-	if err := reportPage.Execute(&page, map[string]any{"Engine": s.Engine, "Links": links, "Text": text.String()}); err != nil {
-		return err
+	timeline := []string{}
+	if _, err := os.Stat(filepath.Join(s.Dir, timelineFile)); err == nil {
+		timeline = append(timeline, timelineFile)
 	}
-	return os.WriteFile(filepath.Join(s.Dir, reportFile), page.Bytes(), 0o644)
+	for _, p := range shards {
+		outcome := verdict.Pass
+		if p.incomplete() != "" {
+			outcome = verdict.Unknown
+		}
+		run.Cases = append(run.Cases, evidence.CaseEntry{
+			Case: fmt.Sprintf("fuzz %s, shard %s", s.Engine, p.Shard), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
+			Verdict: outcome, Cause: p.incomplete(), DurationMS: p.TookMS, ReplayCmd: p.Command, Artifacts: timeline,
+			Phases: []evidence.Phase{},
+		})
+	}
+	for _, g := range s.Findings {
+		l := lines[filepath.Base(g.Dir)]
+		c := evidence.CaseEntry{
+			Case: l.Case, Scenario: l.TestOrScenarioID, Mode: cmp.Or(l.Mode, "strict"), Seed: l.Seed, Verdict: g.Verdict(),
+			Reason: l.ReasonCode, Cause: g.Title,
+			DurationMS: l.DurationMS, InputDigest: l.InputDigest, OutputDigest: l.OutputDigest, ReplayCmd: g.Replay,
+			Artifacts: l.ArtifactRefs, Phases: []evidence.Phase{},
+		}
+		if g.Reproducible() && g.Noise == 0 { // an unconfirmed finding has no cause
+			c.Causes = []string{g.Cause}
+			run.Causes = append(run.Causes, evidence.CauseEntry{
+				Cause: g.Cause, Kind: string(g.Kind), Title: g.Title, Count: g.Count, Case: l.Case, Reason: l.ReasonCode, Known: g.Known,
+				ReplayCmd: g.Replay,
+			})
+		}
+		run.Cases = append(run.Cases, c)
+	}
+	for _, l := range s.Lacks {
+		c := evidence.CaseEntry{
+			Case: fmt.Sprintf("fuzz %s, %s", s.Engine, l.Cause), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
+			Verdict: verdict.Fail,
+			Cause:   l.Evidence, Causes: []string{l.Cause}, ReplayCmd: s.Command, Artifacts: []string{}, Phases: []evidence.Phase{},
+		}
+		if l.Known != "" {
+			c.Verdict = verdict.Known
+		}
+		run.Cases = append(run.Cases, c)
+		run.Causes = append(run.Causes, evidence.CauseEntry{
+			Cause: l.Cause, Kind: verdict.Lacks, Title: l.Evidence, Count: 1, Case: c.Case, Known: l.Known, ReplayCmd: s.Command,
+		})
+	}
+	run.Causes = evidence.MergeCauses(run.Causes)
+	for i := range run.Cases {
+		run.Counts[run.Cases[i].Verdict]++
+	}
+	return run
 }

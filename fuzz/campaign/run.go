@@ -13,29 +13,36 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
-	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// maxQueued is how many candidates may wait for triage before the engine blocks.
-const maxQueued = 64
-
-// overtime is how long findings are still confirmed after the campaign's time is up. Reduction ends with the time.
-const overtime = 5 * time.Second
+// overtime is how long findings are still confirmed after the campaign's time is up. Reduction ends with the time. While no finding is
+// confirmed the exit code depends on the others, so they get half of the duration, up to maxOvertime.
+const (
+	overtime    = 5 * time.Second
+	maxOvertime = 5 * time.Minute
+)
 
 // noOracle stands for the oracle of a campaign that has none.
 const noOracle = "none"
 
 // runner is a campaign in progress.
 type runner struct {
-	eng  Engine
-	opts Options
-	dir  string
-	log  *os.File
-	tri  *triage.Triage
+	eng   Engine
+	opts  Options
+	dir   string
+	log   *os.File
+	tri   *triage.Triage
+	queue *queue
+	// target is the identity of the target.
+	target oracle.Identity
+	// decided ends with the first confirmed finding against the target.
+	decided context.Context
+	decide  context.CancelFunc
 	// oracleName names the oracle in log.jsonl.
 	oracleName string
 	start      time.Time
@@ -52,7 +59,6 @@ type runner struct {
 	seen       map[string]bool           // the tokens of the harvested episodes
 	kept       int                       // cases put into the corpus
 	queued     int                       // candidates that are not filed yet
-	dropped    uint64                    // candidates that an interruption kept from being filed
 	failed     error                     // the first error, which ends the campaign
 	stop       context.CancelFunc        // stops running episodes
 	progress   *progress
@@ -73,25 +79,24 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 		defer stop()
 	}
 	r.stop = stop
-	if r.opts.Duration > 0 {
-		defer time.AfterFunc(r.opts.Duration, r.tri.StopReducing).Stop()
-		defer time.AfterFunc(r.opts.Duration+max(0, overtime-r.opts.SetUp), r.tri.Stop).Stop()
+	defer r.decide()
+	if d := r.opts.Duration; d > 0 {
+		defer time.AfterFunc(d, r.tri.StopReducing).Stop()
+		defer time.AfterFunc(d+max(0, overtime-r.opts.SetUp), func() { context.AfterFunc(r.decided, r.tri.Stop) }).Stop()
+		defer time.AfterFunc(d+max(0, min(max(overtime, d/2), maxOvertime)-r.opts.SetUp), r.tri.Stop).Stop()
 	}
 
-	jobs := make(chan job, maxQueued)
 	var workers sync.WaitGroup
 	for range r.opts.Workers {
-		workers.Go(func() {
-			for j := range jobs {
-				r.file(ctx, j)
-			}
-		})
+		workers.Go(func() { r.queue.work(func(c triage.Candidate, behind int) { r.file(ctx, c, behind) }) })
 	}
 	shown := r.progress.start(r)
-	r.runEpisodes(running, ctx, jobs)
-	close(jobs)
-	r.shareReduceBudget()
+	r.runEpisodes(running, ctx)
+	r.queue.close()
 	workers.Wait()
+	if err := r.tri.Close(); err != nil {
+		r.fail(err)
+	}
 	shown()
 	return r.end(ctx.Err() != nil)
 }
@@ -107,11 +112,15 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	r := &runner{
 		eng: eng, opts: opts, start: opts.Now(), pending: map[uint64]*episode{}, seen: map[string]bool{},
-		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{},
+		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{}, queue: newQueue(), target: opts.InProcess,
+	}
+	r.decided, r.decide = context.WithCancel(context.Background())
+	if t := opts.Triage.Target; t != nil {
+		r.target = t.Identity()
 	}
 	r.state = State{
 		SchemaVersion: stateVersion, Engine: eng.Name(), Seed: opts.Seed, Shard: opts.Shard, Corpus: opts.Corpus, Own: opts.Own,
-		Oracle: noOracle, Target: opts.Triage.Target.Identity().String(),
+		Oracle: noOracle, Target: r.target.String(),
 		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}},
 	}
 	r.oracleName = noOracle
@@ -178,17 +187,6 @@ func (r *runner) onlyBuiltInChanged(s *State) bool {
 	return r.state.Own != "" && (s.Own == "" || s.Own == r.state.Own)
 }
 
-// shareReduceBudget divides the time of two reductions among the candidates that are still queued after the last episode.
-func (r *runner) shareReduceBudget() {
-	r.mu.Lock()
-	queued := r.queued
-	r.mu.Unlock()
-	if queued > r.opts.Workers {
-		budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
-		r.tri.LimitReductions(2 * budget * time.Duration(r.opts.Workers) / time.Duration(queued))
-	}
-}
-
 // fail ends the campaign.
 func (r *runner) fail(err error) {
 	r.mu.Lock()
@@ -200,17 +198,9 @@ func (r *runner) fail(err error) {
 // found writes the log line of a new group and shows it.
 func (r *runner) found(g triage.Group, res *verdict.Result) {
 	own := *res
-	own.Case, own.Reason = filepath.ToSlash(g.Path), ""
-	switch {
-	case !g.Reproducible() || g.Noise > 0:
-		own.Verdict = verdict.Unknown
-	case g.Kind.OfOracle():
-		own.Verdict = verdict.OracleFault
-	default:
-		own.Verdict, own.Reason = verdict.Fail, res.Reason
-		if g.Known != "" {
-			own.Verdict = verdict.Known
-		}
+	own.Case, own.Verdict = filepath.ToSlash(g.Path), g.Verdict()
+	if !g.Reproducible() || g.Noise > 0 || g.Kind.OfOracle() {
+		own.Reason = ""
 	}
 	var refs []string
 	files, err := os.ReadDir(g.Dir)
@@ -223,14 +213,12 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 		r.fail(fmt.Errorf("campaign: log.jsonl: %w", err))
 	}
 	r.progress.found(&g)
-	if r.opts.UntilFinding && isFinding(&g) {
-		r.stop()
+	if g.Verdict() == verdict.Fail {
+		r.decide()
+		if r.opts.UntilFinding {
+			r.stop()
+		}
 	}
-}
-
-// isFinding reports whether a group is a new, confirmed finding against the target.
-func isFinding(g *triage.Group) bool {
-	return g.Reproducible() && g.Noise == 0 && g.Known == "" && !g.Kind.OfOracle()
 }
 
 // stateEvery is the least time between two writes of the state.
@@ -261,7 +249,7 @@ func (r *runner) saveState(now bool) {
 func (r *runner) end(interrupted bool) (*Summary, error) {
 	r.saveState(true)
 	sum := r.summary(interrupted)
-	err := errors.Join(writeJSON(filepath.Join(r.dir, "summary.json"), sum), sum.writeReport())
+	_, err := sum.write(sum)
 	err = cmp.Or(err, r.progress.summary(sum))
 	r.mu.Lock()
 	defer r.mu.Unlock()

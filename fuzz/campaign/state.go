@@ -54,12 +54,15 @@ type Totals struct {
 	Packets     uint64             `json:"packets"`
 	Windows     uint64             `json:"windows"`
 	Restarts    uint64             `json:"restarts"`
-	Flaky       uint64             `json:"flaky"`
+	Masked      uint64             `json:"masked"`
+	Abandoned   uint64             `json:"abandoned,omitempty"`
+	Flaky       uint64             `json:"flaky"` // differences that an earlier release ignored
 	Unconfirmed uint64             `json:"unconfirmed,omitempty"`
 	Cut         uint64             `json:"cut"`
-	Held        map[string]uint64  `json:"held"`               // inputs not sent because of a quirk, by quirk
-	Accepted    map[string]uint64  `json:"accepted,omitempty"` // differences that the baseline accepts, by cause
-	Tokens      map[string]uint64  `json:"tokens"`             // number of episodes by token
+	Held        map[string]uint64  `json:"held"`                     // inputs not sent because of a quirk, by quirk
+	Bugs        map[string]uint64  `json:"reference_bugs,omitempty"` // answers that a bug of the reference excuses, by its name
+	Accepted    map[string]uint64  `json:"accepted,omitempty"`       // differences that the baseline accepts, by cause
+	Tokens      map[string]uint64  `json:"tokens"`                   // number of episodes by token
 	Measures    map[string]Measure `json:"measures,omitempty"`
 	Remarks     map[string]uint64  `json:"remarks,omitempty"` // episodes with each
 }
@@ -67,9 +70,9 @@ type Totals struct {
 // add adds an episode.
 func (t *Totals) add(s *Stats) {
 	one := Totals{
-		Episodes: 1, Cases: s.Cases, Commands: s.Commands, Packets: s.Packets, Windows: s.Windows, Restarts: s.Restarts, Flaky: s.Flaky,
-		Unconfirmed: s.Unconfirmed, Cut: s.Cut, Held: s.Held, Accepted: s.Accepted, Measures: map[string]Measure{},
-		Tokens: map[string]uint64{}, Remarks: map[string]uint64{},
+		Episodes: 1, Cases: s.Cases, Commands: s.Commands, Packets: s.Packets, Windows: s.Windows, Restarts: s.Restarts, Masked: s.Masked,
+		Unconfirmed: s.Flaky + s.Unconfirmed, Abandoned: s.Abandoned, Cut: s.Cut, Held: s.Held, Bugs: s.Bugs, Accepted: s.Accepted,
+		Measures: map[string]Measure{}, Tokens: map[string]uint64{}, Remarks: map[string]uint64{},
 	}
 	for _, token := range s.Tokens {
 		one.Tokens[token]++
@@ -91,10 +94,13 @@ func (t *Totals) join(o *Totals) {
 	t.Packets += o.Packets
 	t.Windows += o.Windows
 	t.Restarts += o.Restarts
+	t.Masked += o.Masked
+	t.Abandoned += o.Abandoned
 	t.Flaky += o.Flaky
 	t.Unconfirmed += o.Unconfirmed
 	t.Cut += o.Cut
 	addCounts(&t.Held, o.Held)
+	addCounts(&t.Bugs, o.Bugs)
 	addCounts(&t.Accepted, o.Accepted)
 	addCounts(&t.Tokens, o.Tokens)
 	addCounts(&t.Remarks, o.Remarks)
@@ -120,7 +126,7 @@ func addCounts(to *map[string]uint64, counts map[string]uint64) {
 // clone returns a deep copy.
 func (t Totals) clone() Totals {
 	t.Held, t.Accepted, t.Tokens = maps.Clone(t.Held), maps.Clone(t.Accepted), maps.Clone(t.Tokens)
-	t.Measures, t.Remarks = maps.Clone(t.Measures), maps.Clone(t.Remarks)
+	t.Measures, t.Remarks, t.Bugs = maps.Clone(t.Measures), maps.Clone(t.Remarks), maps.Clone(t.Bugs)
 	return t
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -51,7 +52,7 @@ type Engine struct {
 	admission *suite.Admission
 	slots     chan struct{} // bounds the chains that run at once
 	proven    runner.Proven
-	suspects  sync.Map // *suspect by cause
+	reference bugs.Detectors // of the oracle
 
 	commands, packets atomic.Int64 // compared in the episodes that have not ended
 }
@@ -65,6 +66,9 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 		env: env, probed: env.Probed(), batch: cmp.Or(batch, DefaultBatch), bySetup: map[string][]*seed{},
 		admission: suite.NewAdmission(suite.Drivers{Oracle: env.Oracle, Target: env.Target}),
 		slots:     make(chan struct{}, suite.DefaultParallel(env.Oracle)),
+	}
+	if env.Oracle != nil {
+		e.reference = bugs.Detect(env.Oracle.Identity())
 	}
 	var donors []*scenario.Case
 	for _, c := range env.Corpus {
@@ -183,6 +187,9 @@ func (e *Engine) mutate(r *rand.Rand, s *seed, keep int) *scenario.Case {
 	c := m.finish()
 	if c == nil || !e.runs(c) || keep == 0 && !e.asWritten(c) {
 		return nil
+	}
+	if keep == 0 { // otherwise the packets are those of the recorded case
+		return cmp.Or(fenced(c), c)
 	}
 	return c
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -68,20 +69,15 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	return func() (campaign.Stats, error) {
 		running.Wait()
 		e.sum(&stats, parts)
-		err := errors.Join(errs...)
-		if errors.Is(err, errNoTime) {
-			<-ctx.Done() // an episode may be cut off only by the end of the campaign
-			err = ctx.Err()
-		}
 		e.commands.Add(-int64(stats.Commands))
 		e.packets.Add(-int64(stats.Packets))
-		return stats, err
+		return stats, errors.Join(errs...)
 	}
 }
 
 // held names why a mutant is not sent, or is empty.
 func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
-	if name := hazard(c); name != "" {
+	if name := hazard(c, e.reference); name != "" {
 		return name
 	}
 	if e.env.Quirks.Holds() { // hazard covers what breaks Redis, not what the baselines hold back
@@ -95,60 +91,36 @@ func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
 	return ""
 }
 
-func (e *Engine) config(seed uint64) runner.Config {
-	return runner.Config{
-		Oracle: e.env.Oracle, Target: e.env.Target, Probed: e.probed, Proven: &e.proven, Seed: seed, Mode: "strict", Explore: true,
-	}
-}
+// patience is how far one side may lag the other. The waits of a mutant are short, because many wait for something that never comes.
+const patience = 10 * time.Second
 
-// grace is how long differences are still checked after the campaign's time is up, so that a flaky one does not leave it inconclusive.
-const grace = 4 * time.Second
-
-var errNoTime = errors.New("the time is up")
-
-// run runs a chain and checks what it shows. Near the campaign's end it gets less than half of the time that is left, because it takes a
-// second run to dismiss a flaky difference.
+// run runs a chain, and reports what it shows unless a mask or the baseline excuses that.
 func (e *Engine) run(ctx context.Context, ep campaign.Episode, j *joined) (campaign.Stats, error) {
-	if ctx.Err() != nil {
-		return campaign.Stats{}, errNoTime
+	cfg := runner.Config{
+		Oracle: e.env.Oracle, Target: e.env.Target, Probed: e.probed, Proven: &e.proven, Seed: ep.Seed, Mode: "strict", Explore: true,
+		Patience: patience,
 	}
-	first := ctx
-	if end, ok := ctx.Deadline(); ok {
-		var cancel context.CancelFunc
-		first, cancel = context.WithTimeout(ctx, (time.Until(end)+grace)*2/5)
-		defer cancel()
-	}
-	res := runner.Run(first, j.Case, e.config(ep.Seed).StartingThrough(e.admission.Starts()))
-	cutOff := first.Err() != nil
-	if cutOff && len(res.Steps) > 0 {
+	res := runner.Run(ctx, j.Case, cfg.StartingThrough(e.admission.Starts()))
+	cutOff := ctx.Err()
+	if cutOff != nil && len(res.Steps) > 0 {
 		res.Steps = res.Steps[:len(res.Steps)-1] // a step that was cut short may look like anything
 	}
 	stats := measure(j, res)
 	e.commands.Add(int64(stats.Commands))
 	e.packets.Add(int64(stats.Packets))
-	if cutOff {
-		return stats, errNoTime
-	}
-	checking, stop := withGrace(ctx)
-	defer stop()
-	e.judge(checking, ep, j, res, &stats)
-	return stats, nil
-}
-
-// withGrace returns a context that ends when ctx is canceled, or some time after its deadline.
-func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
-	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, func() {
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			time.AfterFunc(grace, cancel)
-		} else {
-			cancel()
+	switch key, accepted := triage.Judge(e.env.Baseline, j.Case, res); {
+	case triage.Masked(j.Case, res):
+		stats.Masked++
+	case accepted:
+		stats.Accepted = map[string]uint64{key: 1}
+	case key != "":
+		c := triage.Candidate{Case: j.Case, Kind: cause.Of(j.Case, res)[0].Kind, Note: key, Key: key, Result: res}
+		if i, within := j.reached(res); within && i > 0 {
+			c.Part = j.mutants[i]
 		}
-	})
-	return longer, func() {
-		stop()
-		cancel()
+		ep.Report(c)
 	}
+	return stats, cutOff
 }
 
 // sum adds the runs of an episode to its statistics. It offers each mutant that reaches a token which neither the seeds nor an earlier

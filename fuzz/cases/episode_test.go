@@ -2,7 +2,6 @@ package cases_test
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -63,35 +62,31 @@ func TestHeldBack(t *testing.T) {
 
 var gets = "node a\n----\n" + strings.Repeat("\na GET foo\n----\n", 8)
 
-// A difference that reproduces is reported. One that does not is counted as flaky.
-func TestDifferencesMustReproduce(t *testing.T) {
-	wrong := faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"})
-	stats, found := episode(t, 1, gets, campaign.Env{Oracle: faketest.New(nil), Target: wrong})
-	if len(found) == 0 || stats.Flaky != 0 {
-		t.Errorf("a difference: %d candidates, %d flaky", len(found), stats.Flaky)
-	}
-	right := faketest.New(nil)
+// A difference is reported with the run that has shown it, even if no other run would.
+func TestEveryDifferenceIsReported(t *testing.T) {
+	right, wrong := faketest.New(nil), faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"})
 	once := fuzztest.StartWith(right, func(ctx context.Context, spec oracle.NodeSpec, n int) (oracle.Node, error) {
 		if n == 1 {
 			return wrong.Start(ctx, spec)
 		}
 		return right.Start(ctx, spec)
 	})
-	stats, found, err := engine(t, gets, 1, campaign.Env{Oracle: faketest.New(nil), Target: once}).Episode(t.Context(), 1)
-	if err != nil || len(found) != 0 || stats.Flaky == 0 {
-		t.Errorf("a difference in the first run only: %d candidates, %d flaky", len(found), stats.Flaky)
+	_, found, err := engine(t, gets, 1, campaign.Env{Oracle: faketest.New(nil), Target: once}).Episode(t.Context(), 1)
+	if err != nil || len(found) != 1 || found[0].Result == nil || found[0].Key != "divergence GET: bulk, not nil" {
+		t.Errorf("%+v, %v", found, err)
 	}
 }
 
-// A reply that the oracle itself gives differently in every run is counted as random and not reported.
-func TestRandomRepliesAreFiltered(t *testing.T) {
-	changing := fuzztest.StartWith(faketest.New(nil), func(ctx context.Context, spec oracle.NodeSpec, n int) (oracle.Node, error) {
-		return faketest.New(map[string]string{"GET FOO": fmt.Sprintf("$3\r\n%03d\r\n", n)}).Start(ctx, spec)
-	})
-	env := campaign.Env{Oracle: changing, Target: faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"})}
-	stats, found, err := engine(t, gets, 1, env).Episode(t.Context(), 1)
-	if err != nil || len(found) != 0 || stats.Flaky != 0 || stats.Held["random-in-redis"] != 1 {
-		t.Errorf("%d candidates, %d flaky, held %v: %v", len(found), stats.Flaky, stats.Held, err)
+// Redis answers twice to SET with GET and a malformed digest. A mutant that sends it is held back only from a reference with that bug.
+func TestBugOfTheReferenceIsHeldBack(t *testing.T) {
+	steps := "node a\n----\n" + strings.Repeat("\na SET s x IFDNE other GET\n----\n", 8)
+	for product, held := range map[string]bool{"redis": true, "other": false} {
+		reference := faketest.New(nil)
+		reference.Product = product
+		stats, _ := episode(t, 1, steps, campaign.Env{Oracle: reference, Target: faketest.New(nil)})
+		if got := stats.Held["set-get-hash-ill-formed"] > 0; got != held {
+			t.Errorf("%s: held back %v", product, stats.Held)
+		}
 	}
 }
 
@@ -104,21 +99,6 @@ func TestKeptCasesAreMutated(t *testing.T) {
 		if used := slices.Contains(stats.Tokens, "command:ECHO"); err != nil || used != (corpus != nil) {
 			t.Errorf("with %d kept cases: ECHO was sent: %t, %v", len(corpus), used, err)
 		}
-	}
-}
-
-// A difference for which time runs out is reported, not dismissed.
-func TestOutOfTimeIsNotFlaky(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	target := fuzztest.BeforeStart(faketest.New(map[string]string{"GET FOO": "$3\r\nbar\r\n"}), func(_ context.Context, n int) {
-		if n == 2 {
-			cancel()
-		}
-	})
-	stats, found, _ := engine(t, gets, 1, campaign.Env{Oracle: faketest.New(nil), Target: target}).Episode(ctx, 1)
-	if len(found) != 1 || stats.Flaky != 0 {
-		t.Errorf("%d candidates, %d flaky", len(found), stats.Flaky)
 	}
 }
 

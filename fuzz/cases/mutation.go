@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 )
 
@@ -71,12 +72,13 @@ type mutation struct {
 	keep int
 }
 
-// stripped returns a copy of a case in one section, without expected answers other than the conditions of wait and hold.
+// stripped returns a copy of a case in one section, without expected answers other than the conditions of wait and hold, and
+// those by which [hazard] knows the channels of a slot migration.
 func stripped(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	var steps []scenario.Step
 	for _, st := range out.Steps() {
-		if !st.Conditional() {
+		if !st.Conditional() && !slices.Contains(st.Expect, bugs.MainChannel) && !slices.Contains(st.Expect, bugs.RDBChannel) {
 			st.Expect = nil
 		}
 		st.Comment = ""

@@ -142,7 +142,7 @@ func (c *catalog) idOf(argv [][]byte) uint16 {
 
 // lookup returns the command that argv names, or nil.
 func (c *catalog) lookup(argv [][]byte) *command {
-	if len(argv) == 0 || bytes.ContainsRune(argv[0], '|') { // see quirkFullName
+	if len(argv) == 0 || bytes.ContainsRune(argv[0], '|') { // a subcommand's full name is no command
 		return nil
 	}
 	name := string(bytes.ToLower(argv[0]))

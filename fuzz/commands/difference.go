@@ -23,6 +23,9 @@ type difference struct {
 	after   []op      // the state queries that show it after the stream
 	// harmless is set if both sides still have the same data and connections.
 	harmless bool
+	// log, report and late describe a failure, as in a [triage.Candidate].
+	log, report string
+	late        bool
 }
 
 // fault is the kind of a difference.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -59,28 +58,20 @@ type Engine struct {
 	target *support
 	// missing holds the commands that the oracle has and the target lacks.
 	missing  []missingCommand
-	windows  []*window           // reused by every episode
-	known    map[string]*finding // by cause
+	windows  []*window         // reused by every episode
+	notes    map[string]string // of the first hit, by cause
 	snippets []snippet
 	reached  map[string]bool // coverage tokens of all episodes
 	// queued holds the candidates that the current episode will return.
 	queued []triage.Candidate
 	// acceptedHits counts the differences of the current episode that the baseline accepts, by key.
 	acceptedHits map[string]uint64
+	// bugHits counts those that a bug of the oracle excuses, by its name.
+	bugHits map[string]uint64
 	// lastSent returns what the nodes received last. It is nil if there is nothing that a failure could be blamed on.
 	lastSent func() (*topology, []op)
 	// underway counts the commands that the current episode has compared.
 	underway atomic.Uint64
-}
-
-// finding is the first difference of a cause.
-type finding struct {
-	c    *scenario.Case
-	kind triage.Kind
-	note string
-	// topo and ops are what c was made from. They are nil for a large episode.
-	topo *topology
-	ops  []op
 }
 
 // New returns an engine. It starts no server.
@@ -93,7 +84,7 @@ func New(opts Options) *Engine {
 	}
 	return &Engine{
 		opts: opts, bed: newTestbed(opts),
-		snippets: snippets(opts.Corpus), reached: map[string]bool{}, known: map[string]*finding{}, acceptedHits: map[string]uint64{},
+		snippets: snippets(opts.Corpus), reached: map[string]bool{}, notes: map[string]string{}, acceptedHits: map[string]uint64{},
 	}
 }
 
@@ -114,7 +105,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 	e.bed.bind(ctx)
 	defer e.underway.Store(0)
 	restarts := e.bed.restarts
-	e.acceptedHits = map[string]uint64{}
+	e.acceptedHits, e.bugHits = map[string]uint64{}, map[string]uint64{}
 	switch err = e.prepare(ctx); {
 	case err != nil:
 	case e.isLarge(seed):
@@ -126,7 +117,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		e.queueInterrupted()
 		err = ctx.Err()
 	}
-	stats.Restarts, stats.Accepted = e.bed.restarts-restarts, e.acceptedHits
+	stats.Restarts, stats.Accepted, stats.Bugs = e.bed.restarts-restarts, e.acceptedHits, e.bugHits
 	found, e.queued = e.queued, nil
 	return stats, found, err
 }
@@ -141,10 +132,7 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	d, err := ep.run(ctx)
 	stats := campaign.Stats{
 		Commands: ep.p.compared(), Windows: ep.p.windows, Tokens: ep.p.coverage.tokens(), Digest: ep.sum, Held: ep.gen.held,
-		Case: e.corpusCase(ep),
-	}
-	for _, cause := range slices.Sorted(maps.Keys(ep.causes)) {
-		e.queueRepeat(cause)
+		Masked: ep.p.masked, Case: e.corpusCase(ep),
 	}
 	switch {
 	case err != nil:
@@ -153,7 +141,7 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 			e.stopFailed(d)
 		}
 		if d.sent = len(ep.p.sent); !e.accepted(d) {
-			ep.unseen = slices.Insert(ep.unseen, 0, d)
+			ep.seen = slices.Insert(ep.seen, 0, d)
 		}
 	case seed%quirkCheckEvery == 0 && e.bed.layout == layoutPuppets && !ep.p.tainted && !ep.topo.replica && ep.topo.state() == "ok":
 		var tokens []string
@@ -161,14 +149,13 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 		stats.Tokens = append(stats.Tokens, tokens...)
 		slices.Sort(stats.Tokens)
 	}
-	for _, d := range ep.unseen {
-		if e.queueRepeat(d.cause()) {
-			continue
-		}
-		if err == nil && ctx.Err() == nil && e.opts.ShrinkBudget > 0 {
+	shrunk := 0
+	for _, d := range ep.seen {
+		if e.notes[d.cause()] == "" && shrunk < maxShrunk && err == nil && ctx.Err() == nil && e.opts.ShrinkBudget > 0 {
+			shrunk++
 			err = e.queueShrunk(ctx, seed, ep.topo, ep.ops(d), d)
-		} else if !staleErrno(d) {
-			e.queue(ep.topo, tail(ep.ops(d), d), d, seed, false)
+		} else {
+			e.queue(ep.topo, ep.tail(d), d, seed, false)
 		}
 	}
 	if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -189,8 +176,17 @@ var faultKinds = map[fault][2]triage.Kind{
 // accepted reports whether the baseline accepts a difference as it stands, and counts it if so. Such a difference is neither shrunk nor
 // confirmed, which would take most of a campaign against a server with many. The rest are judged again once they are reduced.
 func (e *Engine) accepted(d *difference) bool {
-	if e.opts.Baseline == nil || d.fault != faultDiffers || d.argv == nil {
-		return false
+	key, ok := e.judge(d)
+	if ok {
+		e.acceptedHits[key]++
+	}
+	return ok
+}
+
+// judge is [triage.Judge] for a difference. The key is empty unless it is in the reply to a known command.
+func (e *Engine) judge(d *difference) (key string, accepted bool) {
+	if d.fault != faultDiffers || d.argv == nil {
+		return "", false
 	}
 	step := scenario.Step{Line: 1, Actor: nodeName}
 	for _, a := range d.argv {
@@ -198,37 +194,33 @@ func (e *Engine) accepted(d *difference) bool {
 	}
 	answer := func(side int) *verdict.Answer { return &verdict.Answer{Lines: strings.Split(d.answers[side], "\n")} }
 	res := &verdict.Result{Steps: []verdict.Step{{Line: 1, Verdict: verdict.Fail, Oracle: answer(oracleSide), Target: answer(targetSide)}}}
-	key, ok := triage.Judge(e.opts.Baseline, &scenario.Case{Sections: []scenario.Section{{Steps: []scenario.Step{step}}}}, res)
-	if ok {
-		e.acceptedHits[key]++
-	}
-	return ok
+	return triage.Judge(e.opts.Baseline, &scenario.Case{Sections: []scenario.Section{{Steps: []scenario.Step{step}}}}, res)
 }
 
 // queue makes a candidate of the commands that show a difference. small says that they need little further reduction.
 func (e *Engine) queue(t *topology, ops []op, d *difference, seed uint64, small bool) {
-	if e.queueRepeat(d.cause()) {
-		return
+	first, again := e.notes[d.cause()]
+	note := cmp.Or(first, d.note())
+	e.notes[d.cause()] = note
+	c := triage.Candidate{
+		Case: caseOf(t, ops, d.note(), seed), Kind: faultKinds[d.fault][d.side], Note: note, Small: small, Again: again,
+		Log: d.log, Report: d.report, Late: d.late,
 	}
-	f := &finding{c: caseOf(t, ops, d.note(), seed), kind: faultKinds[d.fault][d.side], note: d.note(), topo: t, ops: ops}
-	e.known[d.cause()] = f
-	e.queued = append(e.queued, triage.Candidate{Case: f.c, Kind: f.kind, Note: f.note, Small: small})
-}
-
-// queueRepeat counts another hit of a cause, with the case of the first. It reports false if the cause is new.
-func (e *Engine) queueRepeat(cause string) bool {
-	f := e.known[cause]
-	if f != nil {
-		e.queued = append(e.queued, triage.Candidate{Case: f.c, Kind: f.kind, Note: f.note, Again: true})
+	if d.fault == faultDiffers {
+		c.Key, _ = e.judge(d)
+		c.Transcript = fmt.Sprintf("%s %q\n---- oracle\n%s\n---- target\n%s\n", d.what, d.argv, d.answers[oracleSide], d.answers[targetSide])
 	}
-	return f != nil
+	e.queued = append(e.queued, c)
 }
 
 // queueShrunk shrinks a stream on the live nodes and queues it. A case with thousands of steps would take minutes to run.
 func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *topology, ops []op, d *difference) error {
 	e.opts.Progress(fmt.Sprintf("seed %d: %s: shrinking %d commands", seed, d.note(), len(ops)))
 	s := e.shrink(ctx, t, ops, d)
-	if s.last != nil || !staleErrno(d) {
+	// Redis reads ahead, so where a batch ends can undo the generator's reset of errno. The replay has shown that the sides agree otherwise.
+	if bug := e.bed.support.reference.Shown(d.answers[oracleSide]); bug != "" && s.agreed && !strings.HasPrefix(d.answers[targetSide], "-") {
+		e.bugHits[bug]++
+	} else {
 		e.queue(s.topo, s.ops, cmp.Or(s.last, d), seed, s.minimal)
 	}
 	if ctx.Err() != nil {

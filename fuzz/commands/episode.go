@@ -17,13 +17,13 @@ type episode struct {
 	sum [sha256.Size]byte
 	// causes holds the causes of the differences after which the stream continued.
 	causes map[string]bool
-	// unseen holds the first difference of each of those causes that no earlier episode had.
-	unseen []*difference
+	// seen holds the first difference of each of those causes that the baseline does not accept.
+	seen []*difference
 }
 
 const (
-	// maxUnseen limits the new causes of one episode, because each is shrunk before the next episode begins.
-	maxUnseen = 32
+	// maxShrunk limits how many new causes of one episode are shrunk before the next episode begins.
+	maxShrunk = 32
 	// keysEvery is the number of windows between two comparisons of the keys.
 	keysEvery = 16
 )
@@ -47,9 +47,9 @@ func (ep *episode) pass(d *difference) bool {
 	}
 	if cause := d.cause(); !ep.causes[cause] {
 		ep.causes[cause] = true
-		if ep.e.known[cause] == nil && !ep.e.accepted(d) && len(ep.unseen) < maxUnseen {
+		if !ep.e.accepted(d) {
 			d.sent = len(ep.p.sent)
-			ep.unseen = append(ep.unseen, d)
+			ep.seen = append(ep.seen, d)
 		}
 	}
 	return true
@@ -130,9 +130,21 @@ func (ep *episode) final(ctx context.Context) (*difference, error) {
 
 // ops returns the stream up to a difference, and the queries that show it. After a crash it includes the entire last window: a server
 // writes many replies at once, so it may have executed a command that it has not answered.
-func (ep *episode) ops(d *difference) []op {
+func (ep *episode) ops(d *difference) []op { return ep.opsFrom(0, d) }
+
+// tail is [tail] of ops, without decoding the windows before it.
+func (ep *episode) tail(d *difference) []op {
+	first := max(0, d.sent-1)
+	for n := 0; first > 0 && n < maxTail+DefaultWindow; n += ep.p.sent[first].len() {
+		first--
+	}
+	return tail(ep.opsFrom(first, d), d)
+}
+
+func (ep *episode) opsFrom(first int, d *difference) []op {
 	var out []op
-	for i, w := range ep.p.sent[:d.sent] {
+	for i := first; i < d.sent; i++ {
+		w := ep.p.sent[i]
 		ops := w.ops()
 		if i == d.window && w.mode == modeCount && d.fault == faultDiffers && d.command >= 0 && d.command < len(ops) {
 			ops = ops[:d.command+1]

@@ -59,10 +59,10 @@ func (e *Engine) queueInterrupted() {
 		switch ended := s.ended(); {
 		case e.lastSent == nil:
 		case ended != nil:
-			e.queueLastSent(&difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(ended)})
+			e.queueLastSent(&difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(ended), log: s.node.Log()})
 		case s.stalled.Load():
 			what := fmt.Sprintf("%s: no reply for %v when the time ran out", s.name, stallTime)
-			e.queueLastSent(&difference{window: -1, fault: faultHang, side: s.index, what: what})
+			e.queueLastSent(&difference{window: -1, fault: faultHang, side: s.index, what: what, log: s.node.Log(), late: true})
 		}
 	}
 }
@@ -89,9 +89,9 @@ func (s *side) failure(ctx context.Context, during string) *difference {
 	}
 	switch {
 	case errors.Is(err, client.ErrEnded): // any command of the window may be the cause, so none is named
-		return &difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(err)}
+		return &difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(err), log: s.node.Log()}
 	case errors.Is(err, client.ErrHangs):
-		return &difference{window: -1, fault: faultHang, side: s.index, what: s.name + ": " + during + ": " + failureReason(err)}
+		return &difference{window: -1, fault: faultHang, side: s.index, what: s.name + ": " + during + ": " + failureReason(err), log: s.node.Log()}
 	}
 	return nil
 }
@@ -145,7 +145,9 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 func (bed *testbed) loggedReports() (found []*difference) {
 	for _, s := range bed.sides {
 		for r := crash.Survived(s.node); r != nil; r = crash.Survived(s.node) {
-			found = append(found, &difference{window: -1, fault: faultReport, side: s.index, what: s.name + ": logged " + r.Key(), harmless: true})
+			found = append(found, &difference{
+				window: -1, fault: faultReport, side: s.index, what: s.name + ": logged " + r.Key(), harmless: true, report: r.Key(), log: s.node.Log(),
+			})
 		}
 	}
 	return found

@@ -8,6 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
@@ -107,28 +112,18 @@ func findFault(t *testing.T, redis, faulty oracle.Driver, healthy *Engine) int {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var f *finding
-		for _, known := range e.known {
-			if len(found) > 0 && known.c == found[len(found)-1].Case && !found[len(found)-1].Again {
-				f = known
+		for _, c := range found {
+			if c.Again {
+				continue
 			}
+			cfg := runner.Config{Oracle: redis, Target: healthy.opts.Target, Seed: nodeSeed, Mode: "strict", Explore: true, SkipEnd: true}
+			if res := runner.Run(ctx, casetest.Parse(t, "x.case", string(scenario.Format(c.Case))), cfg); res.Verdict != verdict.Pass {
+				t.Logf("episode %d: not the fault: %s", i, c.Note)
+				continue
+			}
+			t.Logf("episode %d: %s", i, c.Note)
+			return len(c.Case.Sections[len(c.Case.Sections)-1].Steps)
 		}
-		if f == nil {
-			continue
-		}
-		ops := f.ops
-		healthy.bed.bind(ctx)
-		healthy.bed.support = e.target
-		also, err := healthy.replay(ctx, f.topo, ops, &difference{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if also != nil {
-			t.Logf("episode %d: not the fault: %s", i, found[0].Note)
-			continue
-		}
-		t.Logf("episode %d: %s", i, found[0].Note)
-		return len(ops)
 	}
 	t.Fatalf("not found in %d episodes", maxEpisodes)
 	return 0

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 )
@@ -248,24 +250,18 @@ func (g *generator) runOne(w *window, c *command) {
 	g.put(w, c, g.f.command(c))
 }
 
-// put adds a command to execute, unless it would trigger a known bug of Redis (see quirks.go) or have an unspecified reply.
+// put adds a command to execute, unless it would trigger a known bug of the oracle or have an unspecified reply.
 func (g *generator) put(w *window, c *command, argv [][]byte) {
+	if bug := g.target.reference.Command(argv); bug != "" {
+		g.held[bug]++
+		return
+	}
 	switch c.Name {
 	case "xadd":
 		for i, a := range argv {
 			if i > 1 && string(a) == "*" {
 				argv[i] = pick(g.r, autoIDs)
 			}
-		}
-	case "pfmerge":
-		if len(argv) == 2 {
-			g.held[quirkPFMerge]++
-			return
-		}
-	case "hsetex":
-		if repeatsField(argv) {
-			g.held[quirkHSetEx]++
-			return
 		}
 	case "sort_ro", "sort":
 		if len(argv) < 2 {
@@ -274,11 +270,14 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 		if by := sortPattern(argv); by != nil && !bytes.Contains(by, []byte("*")) {
 			return // the result would be in hash table order
 		}
+		if !g.target.reference.Has(bugs.SortStaleErrno) {
+			break
+		}
 		if !g.target.has("xrange") {
 			return
 		}
-		// Parsing this invalid ID resets errno; see quirkErrno. XRANGE is served wherever SORT_RO is.
-		g.held[quirkErrno]++
+		// Parsing this invalid ID resets errno. XRANGE is served wherever SORT_RO is.
+		g.held[bugs.SortStaleErrno]++
 		g.first(w, "XRANGE", argv[1], []byte("x"), []byte("+"))
 	}
 	if key := lexKey(c, argv); key != nil {
@@ -423,8 +422,8 @@ func (g *generator) mutated(w *window) {
 	argv = g.mutate(argv)
 	c = g.cat.lookup(argv)
 	switch {
-	case c == nil && len(argv) > 0 && bytes.ContainsRune(argv[0], '|'):
-		g.held[quirkFullName]++
+	case c == nil && g.target.reference.Command(argv) != "":
+		g.held[g.target.reference.Command(argv)]++
 	case c == nil:
 		w.add(noCommand, argv...)
 	case !c.arityOK(len(argv)):

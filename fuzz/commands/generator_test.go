@@ -97,7 +97,7 @@ func TestStreams(t *testing.T) {
 					continue
 				}
 				checkNotRun(t, g.topo, c, argv)
-				if c.Name == "pfmerge" && len(argv) == 2 || c.Name == "hsetex" && repeatsField(argv) || large(c, argv) {
+				if c.Name == "pfmerge" && len(argv) == 2 || c.Name == "hsetex" && g.target.reference.Command(argv) != "" || large(c, argv) {
 					t.Fatalf("a stream has %q", argv)
 				}
 				if key := lexKey(c, argv); key != nil {
@@ -117,7 +117,7 @@ func TestStreams(t *testing.T) {
 			t.Errorf("%s never comes", c.Name)
 		}
 	}
-	if lexRanges == 0 || dialing == 0 || !held[quirkPFMerge] || !held[quirkErrno] || !held[quirkHSetEx] || held[loopback.Held] {
+	if lexRanges == 0 || dialing == 0 || !held["pfmerge-without-sources"] || !held["sort-stale-errno"] || !held["hsetex-field-twice"] || held[loopback.Held] {
 		t.Errorf("%d lexicographic ranges, %d commands that could dial; held back %v", lexRanges, dialing, held)
 	}
 }

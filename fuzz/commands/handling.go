@@ -7,15 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 )
 
-// handling says whether streams execute a command, and how its replies are compared. The routing, arity and keys of every command are
-// compared regardless.
+// handling says whether streams execute a command. The routing, arity and keys of every command are compared regardless.
 type handling struct {
-	run     bool   // it is executed with arguments from its tree
-	scene   bool   // only scenes execute it, because it changes the state of a connection or the slot table
-	reason  string // why it is never executed; empty if run or scene is set
-	order   bool   // the reply's elements come in no particular order
-	clock   bool   // the reply has a remaining TTL, or a time computed from a TTL
-	elapsed bool   // the reply has the time since some event
+	run    bool   // it is executed with arguments from its tree
+	scene  bool   // only scenes execute it, because it changes the state of a connection or the slot table
+	reason string // why it is never executed; empty if run or scene is set
 }
 
 // scenes are the commands that change the connection, the transaction or the slot table. The generator decides where each may appear.
@@ -39,8 +35,6 @@ var comparableCommands = []string{
 
 // handlingOf decides by name first (package fuzz/varies has the reasons), then by the command's flags and tips.
 func handlingOf(c *command) (w handling) {
-	w.order = slices.Contains(c.Tips, "nondeterministic_output_order") || varies.In(c.Name)&varies.Unordered != 0
-	w.clock, w.elapsed = varies.In(c.Name)&varies.Span != 0, varies.In(c.Name)&varies.Ago != 0
 	if w.reason = varies.NotSent(varies.Streams, strings.ToLower(c.Name)); w.reason != "" {
 		return w
 	}

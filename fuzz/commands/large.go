@@ -39,7 +39,7 @@ func (e *Engine) targetRuns(name string) bool {
 func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats, error) {
 	c, tokens := largeCase(seed, e.targetRuns)
 	if c == nil {
-		return campaign.Stats{Held: map[string]uint64{"target-does-not-execute": 1}}, nil
+		return campaign.Stats{Held: map[string]uint64{"target-lacks-command": 1}}, nil
 	}
 	res := runner.Run(ctx, c, runner.Config{
 		Oracle: e.opts.Oracle, Target: e.opts.Target, Probed: e.opts.Probed, Seed: nodeSeed, Mode: "strict", Explore: true, SkipEnd: true,
@@ -64,16 +64,9 @@ func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats,
 	}
 	slices.Sort(tokens)
 	stats.Tokens = slices.Compact(tokens)
-	if res.Verdict != verdict.Pass {
-		for _, why := range cause.Of(c, res) {
-			key := "large " + string(why.Kind) + " " + why.Core
-			k, repeated := e.known[key]
-			if !repeated {
-				k = &finding{c: c, kind: why.Kind, note: oneLine(why.Title)}
-				e.known[key] = k
-			}
-			e.queued = append(e.queued, triage.Candidate{Case: k.c, Kind: k.kind, Note: k.note, Again: repeated, Small: true})
-		}
+	if causes := cause.Of(c, res); causes != nil {
+		why := causes[0]
+		e.queued = append(e.queued, triage.Candidate{Case: c, Kind: why.Kind, Note: "large " + why.Core, Key: why.Key(), Small: true, Result: res})
 	}
 	return stats, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -24,6 +25,7 @@ func (e *Engine) prepare(ctx context.Context) error {
 		return nil
 	}
 	sup := newSupport()
+	sup.reference = bugs.Detect(e.opts.Oracle.Identity())
 	e.bed.support, e.missing = sup, nil
 	t, err := e.chooseLayout(ctx)
 	if err != nil {
@@ -42,7 +44,7 @@ func (e *Engine) prepare(ctx context.Context) error {
 	if err := e.bed.probeDirectives(); err != nil {
 		return fmt.Errorf("%w; use --without config to leave the configuration alone", err)
 	}
-	if err := e.probeNotExecuted(t); err != nil {
+	if err := e.probeExecution(ctx, t); err != nil {
 		return err
 	}
 	differing, err := e.probeWrites(ctx, t)
@@ -147,6 +149,43 @@ func (e *Engine) probeCommand(ctx context.Context, t *topology, c *command, args
 	m := newMissingCommand(args, want, got)
 	if !isUnknown(want) && !slices.Contains(e.missing, m) { // the subcommands of a missing command may share a cause
 		e.missing = append(e.missing, m)
+	}
+	return nil
+}
+
+// probeExecution finds the commands that the target lists and routes, but does not execute. They are missing commands too.
+func (e *Engine) probeExecution(ctx context.Context, t *topology) error {
+	sup, g := e.bed.support, newGenerator(0, t, nodeIDs(), nil, 1)
+	g.f.optionalPercent = 0
+	for i := range g.cat.all {
+		c := &g.cat.all[i]
+		sup.skipped[i] = sup.skipped[i] || c.handling.reason != ""
+		if sup.skipped[i] || !c.keyed || c.blocks || c.handling.scene {
+			continue
+		}
+		g.f.at(placeOwned)
+		w := &window{target: sup}
+		if g.put(w, c, g.f.command(c)); w.len() != 1 {
+			continue
+		}
+		var args []string
+		for _, a := range w.argv(0) {
+			args = append(args, string(a))
+		}
+		got, _, err := e.tryOnTarget(ctx, t, args)
+		if err != nil {
+			return err
+		}
+		if !isUnknown(got) {
+			continue
+		}
+		want, err := e.bed.sides[oracleSide].probe.Do(args...)
+		if err != nil {
+			return fmt.Errorf("oracle: %s: %w", c.kind(), err)
+		}
+		if !isUnknown(want) {
+			sup.skipped[i], e.missing = true, append(e.missing, newMissingCommand(args, want, got))
+		}
 	}
 	return nil
 }

@@ -3,12 +3,7 @@ package commands
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
-
-	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // The probe calls a command until each of its options has come up probeWords times, within these bounds.
@@ -44,45 +39,6 @@ func tokensOf(args []arg) (out []string) {
 		out = append(out, tokensOf(args[i].kids)...)
 	}
 	return out
-}
-
-// probeNotExecuted finds the commands and options that the bundled node knows but declines to execute.
-func (e *Engine) probeNotExecuted(t *topology) error {
-	sup, cat, s := e.bed.support, loadCatalog(), e.bed.sides[targetSide]
-	declines := strings.HasPrefix(cause.NotExecuted, "-ERR "+s.driver.Identity().Product+" ")
-	g := newGenerator(0, t, nodeIDs(), nil, 1)
-	for i := range cat.all {
-		c := &cat.all[i]
-		if c.handling.reason != "" {
-			sup.skipped[i] = true
-		}
-		if !declines || sup.skipped[i] || c.blocks || c.handling.scene {
-			continue
-		}
-		var b []byte
-		calls := g.samples(c, func() [][]byte { g.f.at(placeOwned); return g.f.command(c) })
-		for i := range calls {
-			b = resp.AppendCommand(b, calls[i].argv...)
-		}
-		s.probe.Begin()
-		if err := s.probe.Write(b); err != nil {
-			return err
-		}
-		raw, ends, err := s.probe.Frames(len(calls), nil, nil)
-		if err != nil {
-			return fmt.Errorf("target: probing %s: %w", c.name(), err)
-		}
-		conclusive := calls[:0]
-		for i := range ends {
-			frame := frameAt(raw, ends, i)
-			calls[i].failed = bytes.HasPrefix(frame, []byte(cause.NotExecuted))
-			if calls[i].failed || frame[0] != byte(resp.Error) { // another error proves nothing
-				conclusive = append(conclusive, calls[i])
-			}
-		}
-		sup.learn(c, conclusive)
-	}
-	return nil
 }
 
 // probeWrites runs every write command on both sides, with a key of each type to work on. Nothing can be compared after a command that
@@ -141,7 +97,7 @@ func (e *Engine) findFailures(ctx context.Context, t *topology, data []op, tries
 			continue
 		case d == nil:
 			size *= 2
-		case e.known[d.cause()] == nil && !e.accepted(d): // the case is short, and shrinking each would delay the first episode
+		case e.notes[d.cause()] == "" && !e.accepted(d): // the case is short, and shrinking each would delay the first episode
 			e.queue(t, append(ops, d.after...), d, 0, true)
 		}
 		for _, try := range batch {

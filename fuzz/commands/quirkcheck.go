@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -15,8 +16,8 @@ import (
 // quirkCheckEvery is the number of episodes to one that ends with the quirk checks.
 const quirkCheckEvery = 16
 
-// quirkCheck sends an input that streams leave out (see quirks.go), to see whether the oracle still has the bug and whether the target
-// shares it.
+// quirkCheck sends an input that streams leave out, to see whether the oracle still has the bug and whether the target shares it.
+// Its name is that of a row of the table of bugs.
 type quirkCheck struct {
 	name string
 	// commands are sent in one write. The keys k and l are in different slots of the node.
@@ -26,10 +27,10 @@ type quirkCheck struct {
 }
 
 var quirkChecks = []quirkCheck{
-	{quirkPFMerge, func(k, l string) [][]string {
+	{"pfmerge-without-sources", func(k, l string) [][]string {
 		return [][]string{{"MULTI"}, {"PFMERGE", k}, {"SET", l, "1"}, {"EXEC"}, {"CLUSTER", "COUNTKEYSINSLOT", itoa16(slot.Of([]byte(k)))}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 5 || r[4].Int != 1 }},
-	{quirkErrno, func(k, l string) [][]string {
+	{bugs.SortStaleErrno, func(k, l string) [][]string {
 		return [][]string{{"RPUSH", k, "1.5", "0.5"}, {"XRANGE", l, "99999999999999999999", "+"}, {"SORT_RO", k}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 3 || r[2].IsError() }},
 	{"auth-behind-unwritten-reply", func(string, string) [][]string {
@@ -38,7 +39,7 @@ var quirkChecks = []quirkCheck{
 	{"set-get-hash-ill-formed", func(k, _ string) [][]string {
 		return [][]string{{"SET", k, "v"}, {"SET", k, "w", "IFDEQ", "x", "GET"}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 2 }},
-	{quirkHSetEx, func(k, _ string) [][]string {
+	{"hsetex-field-twice", func(k, _ string) [][]string {
 		return [][]string{{"HSETEX", k, "PX", "100000000", "FIELDS", "2", "f", "1", "f", strings.Repeat("x", 65)}, {"HLEN", k}}
 	}, func(r []resp.Value, _ string) bool { return len(r) != 2 || r[1].Int != 1 }},
 }
@@ -91,7 +92,7 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 
 // isNotExecuted reports whether a reply, or a part of it, says that the target does not execute the command.
 func isNotExecuted(v resp.Value) bool {
-	return notExecuted(v) || isUnknown(v) || slices.ContainsFunc(v.Elems, isNotExecuted)
+	return isUnknown(v) || slices.ContainsFunc(v.Elems, isNotExecuted)
 }
 
 // repliesTo sends commands and a marker in one write, and returns the replies before the marker's. A correct server sends one for each

@@ -27,6 +27,7 @@ type session struct {
 	dialErrs    [2]error // why the last window could not be sent
 	pairs       uint64   // commands sent
 	windows     uint64
+	masked      uint64 // replies that differ and are equal under a mask
 	// unread is the number of commands of the last window whose replies have not been compared.
 	unread int
 	// tainted is set once the sides may hold different data. Nothing that follows proves anything.
@@ -204,19 +205,13 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 		}
 		if !bytes.Equal(frame[oracleSide], frame[targetSide]) {
 			c := p.coverage.cat.byID(id)
-			switch compareReplies(c, frame[oracleSide], frame[targetSide], fold, p.coverage.queue[w.conn]) {
-			case outcomeDiffers:
-				d := p.differs(w, i, c, frame)
-				if p.pass == nil || !p.pass(d) {
-					return d, nil
-				}
-				if p.tainted = p.tainted || !d.harmless; p.tainted {
-					return nil, nil
-				}
-			case outcomeNotRun:
-				if p.tainted = p.tainted || dataDiverged(c, frame[targetSide], p.coverage.queue[w.conn]); p.tainted {
-					return nil, nil // what follows in the window proves nothing either
-				}
+			if sameReplies(c, frame[oracleSide], frame[targetSide], fold, p.coverage.queue[w.conn]) {
+				p.masked++
+			} else if d := p.differs(w, i, c, frame); p.pass == nil || !p.pass(d) {
+				return d, nil
+			} else if !d.harmless {
+				p.tainted = true
+				return nil, nil
 			}
 		}
 		if frame[targetSide][0] != byte(resp.Push) {
@@ -229,25 +224,6 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 // frames returns the k-th reply of each side, or nil for a side that has sent fewer.
 func (p *session) frames(raw [2][]byte, k int) [2][]byte {
 	return [2][]byte{frameAt(raw[0], p.ends[0], k), frameAt(raw[1], p.ends[1], k)}
-}
-
-// dataDiverged reports whether a command that the target declined may have changed something on the oracle. For EXEC, that is any declined
-// command of the queue.
-func dataDiverged(c *command, target []byte, queue []*command) bool {
-	changes := func(c *command) bool { return c == nil || c.write || c.handling.scene }
-	if c == nil || c.Name != "exec" {
-		return changes(c)
-	}
-	v, _, err := resp.Parse(target)
-	if err != nil || len(v.Elems) != len(queue) {
-		return true
-	}
-	for i, q := range queue {
-		if notExecuted(v.Elems[i]) && changes(q) {
-			return true
-		}
-	}
-	return false
 }
 
 // differs returns the difference between two replies to c, which is nil for an unknown command.
@@ -304,7 +280,7 @@ func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value) {
 		return
 	}
 	for i, c := range queue {
-		if c == nil || o[i].Equal(t[i]) || compareValues(c, o[i], t[i], fold, nil) != outcomeDiffers {
+		if c == nil || o[i].Equal(t[i]) || sameValues(c, o[i], t[i], fold, nil) {
 			continue
 		}
 		d.what, d.id, d.argv = c.name(), c.id, c.words

@@ -33,6 +33,8 @@ type shrinker struct {
 	ops      []op
 	// last is the difference that ops show. It is nil if the stream did not reproduce it.
 	last *difference
+	// agreed is set if the stream was replayed and did not show the difference.
+	agreed bool
 	// minimal is set if the shrinker finished within its budget.
 	minimal bool
 	err     error
@@ -47,7 +49,7 @@ func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *differenc
 	}
 	// One try at a hang takes most of the budget. A case finds the command at once, because it sends one at a time.
 	if d.fault == faultHang || !s.try(t, ops) {
-		s.ops = tail(ops, d)
+		s.ops, s.agreed = tail(ops, d), d.fault == faultDiffers && s.err == nil && ctx.Err() == nil
 		return s
 	}
 	s.ends()
@@ -194,6 +196,8 @@ func (e *Engine) replay(ctx context.Context, t *topology, ops []op, want *differ
 	}
 	d, err := e.execute(ctx, p, t, ops)
 	switch {
+	case d != nil && d.fault != faultDiffers && d.cause() != want.cause():
+		e.queue(t, tail(ops, d), d, 0, false)
 	case d != nil:
 		d.adoptName(want)
 	case err == nil && !p.tainted && want.fault == faultInvariant:

@@ -189,7 +189,7 @@ func (s *side) do(args ...string) error {
 	return s.refusal(args, reply)
 }
 
-var unknownCommand = regexp.MustCompile(`(?i)(unknown|unsupported|unrecognized) (sub)?command|not (supported|implemented)`)
+var unknownCommand = regexp.MustCompile(`(?i)(unknown|unsupported|unrecognized) (sub)?command|not (supported|implemented)|does not execute`)
 
 // isUnknown reports whether a reply says that the server does not have the command.
 func isUnknown(v resp.Value) bool {

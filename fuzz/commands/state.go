@@ -128,7 +128,8 @@ func (p *session) ask(ctx context.Context, queries [][]string) (*difference, []r
 			continue
 		}
 		d := p.stateDifference(queries, i)
-		if compareReplies(&p.coverage.cat.all[d.id], frames[oracleSide], frames[targetSide], fold, nil) != outcomeDiffers {
+		if sameReplies(&p.coverage.cat.all[d.id], frames[oracleSide], frames[targetSide], fold, nil) {
+			p.masked++
 			continue
 		}
 		p.setAnswers(d, frames)

@@ -1,12 +1,5 @@
 package commands
 
-import (
-	"bytes"
-	"slices"
-
-	"github.com/slotdiff/slotdiff/wire/resp"
-)
-
 // streamUses are the arguments of stream commands whose names mean something else in other commands.
 var streamUses = map[string]use{
 	"id": useStreamID, "stream-id": useStreamID, "last-id": useStreamID, "lastid": useStreamID, "max-deleted-id": useStreamID,
@@ -26,33 +19,6 @@ var (
 	// idles are zero, invalid, or longer than any episode.
 	idles = texts("0", "0", "0", "1000000000", "-1", "x", "9223372036854775807")
 )
-
-// elapsedFields are the fields of XINFO that hold times, or that count what the cron expires.
-var elapsedFields = []string{"idle", "inactive", "seen-time", "active-time", "pids-tracked", "iids-tracked"}
-
-// withoutTimes returns a reply with its times set to zero. It keeps -1, which means never.
-func withoutTimes(v resp.Value) resp.Value {
-	if !v.Kind.IsAggregate() || len(v.Elems) == 0 {
-		return v
-	}
-	v.Elems = slices.Clone(v.Elems)
-	for i := range v.Elems {
-		ago := i > 0 && v.Elems[i-1].Kind == resp.Bulk && slices.Contains(elapsedFields, string(v.Elems[i-1].Str))
-		if ago || isPending(v.Elems, i) {
-			v.Elems[i].Int = min(v.Elems[i].Int, 0)
-		} else {
-			v.Elems[i] = withoutTimes(v.Elems[i])
-		}
-	}
-	return v
-}
-
-// isPending reports whether element i of an array is the time of a pending entry: its ID is first, its count last.
-func isPending(elems []resp.Value, i int) bool {
-	n := len(elems)
-	return (n == 3 || n == 4) && i == n-2 && elems[i].Kind == resp.Integer && elems[n-1].Kind == resp.Integer &&
-		elems[0].Kind == resp.Bulk && bytes.IndexByte(elems[0].Str, '-') > 0
-}
 
 // prime gives a stream in the chosen slot a consumer group with pending entries, which random commands rarely do.
 func (g *generator) prime(w *window) {

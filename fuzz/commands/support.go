@@ -9,7 +9,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Features are those that streams test. If the target lacks one, its commands are left out, and are not reported one by one.
@@ -31,6 +33,8 @@ type support struct {
 	unread []bool
 	// directives holds what episodes may draw.
 	directives []directive
+	// reference detects the inputs that the oracle is known to get wrong.
+	reference bugs.Detectors
 	// activeExpiry is set if a server may delete an expired key at any time.
 	activeExpiry bool
 	// hidesBlocked is set if INFO does not count blocked clients, so that a stream cannot wait for a client to block.
@@ -39,7 +43,10 @@ type support struct {
 
 func newSupport() *support {
 	n := len(loadCatalog().all)
-	return &support{absent: make([]bool, n), skipped: make([]bool, n), forbidden: make([][]string, n), unread: make([]bool, n)}
+	return &support{
+		absent: make([]bool, n), skipped: make([]bool, n), forbidden: make([][]string, n), unread: make([]bool, n),
+		reference: bugs.Detect(oracle.Identity{Product: "redis", Version: oracle.BaselineVersion}),
+	}
 }
 
 func (sup *support) omit(c *command) { sup.absent[c.id], sup.skipped[c.id] = true, true }

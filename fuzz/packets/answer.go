@@ -102,6 +102,7 @@ func (ln *lane) compareAnswers(l Link) difference {
 	defer co.forget()
 	defer ct.forget()
 	for i := range min(len(co.waiting), len(ct.waiting)) {
+		ln.masked++ // every packet has its sender's own ID
 		bo := o.blank(ln.omit.Apply(co.frame(i)))
 		bt := t.blank(ln.omit.Apply(ct.frame(i)))
 		if !bytes.Equal(bo, bt) {

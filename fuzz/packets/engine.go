@@ -259,13 +259,14 @@ type result struct {
 	err       error
 }
 
-// compareOn runs an episode on a lane. A failure is reproduced and shrunk there before it is reported.
+// compareOn runs an episode on a lane. A failure is shrunk there, if it comes again, and reported in any case.
 func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result) {
 	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
 	started := ln.started
-	ln.omit = e.omitted()
+	ln.omit, ln.masked = e.omitted(), 0
 	f, err := ln.run(ctx, ep, false)
-	if r.Packets, r.Windows = ln.sent, ln.waited; ln.cut != "" {
+	r.Packets, r.Windows, r.Masked = ln.sent, ln.waited, ln.masked
+	if ln.cut != "" {
 		r.Cut = 1
 	}
 	if err != nil {
@@ -273,21 +274,21 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result
 		return r
 	}
 	if f != nil {
-		r.candidate = e.seen.candidate(f.signature(), func() *triage.Candidate {
-			small, last, reproduced := ln.shrink(ctx, ep, f)
-			if !reproduced {
-				return nil
+		r.candidate = e.seen.candidate(f.signature(), func(shrink bool) *triage.Candidate {
+			small, last := ep.upTo(f), f
+			if shrink {
+				small, last = ln.shrink(ctx, small, f)
 			}
 			c := caseOf(small, last, ln.hidden, ln.gaps)
 			c.Header.Omit = ln.omit.String()
-			e.leaveOut(last.persistent)
-			return &triage.Candidate{Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")"}
+			if last != f { // it has come again
+				e.leaveOut(last.persistent)
+			}
+			return &triage.Candidate{
+				Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report,
+				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
+			}
 		})
-		if r.candidate == nil && ctx.Err() == nil {
-			r.Flaky = 1
-		} else if r.candidate == nil {
-			r.Unconfirmed = 1
-		}
 	}
 	r.Restarts = uint64(ln.started - started)
 	return r

@@ -28,6 +28,8 @@ type difference struct {
 	persistent bus.Omit
 	// text is the description for the user.
 	text string
+	// log and report describe the failure of a server, as in a [triage.Candidate].
+	log, report string
 }
 
 func (d difference) none() bool { return d.text == "" }

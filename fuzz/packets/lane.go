@@ -26,7 +26,8 @@ type lane struct {
 	// sent and waited count the packets and windows of the last run. cut says why it ended early, or is empty.
 	sent, waited uint64
 	cut          string
-	messages     int // received by the oracle's subscriber
+	masked       uint64 // answers that differ and are equal under a mask
+	messages     int    // received by the oracle's subscriber
 	// clean is set if both nodes have been reset since the last run.
 	clean bool
 	// linger is how long the end of an episode waits for a crash.
@@ -91,7 +92,8 @@ func (ln *lane) run(ctx context.Context, e *Episode, fresh bool) (*failure, erro
 		}
 		f, err := ln.perform(ctx, &sc.steps[i], &dials)
 		if errors.Is(err, errNoDial) {
-			return nil, nil // nothing guarantees how soon a node dials
+			ln.cut = err.Error() // the model has expected a dial that the oracle does not make
+			return f, nil
 		}
 		if f != nil || err != nil {
 			return f, err
@@ -146,10 +148,11 @@ func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (
 	case DoSettle:
 		for _, a := range st.dialed {
 			dials[a]++
-			for _, s := range ln.sides {
-				if err := s.awaitDial(a, dials[a], dialTime); err != nil {
-					return ln.health(st.op, err.Error()), err
-				}
+			if err := ln.sides[0].awaitDial(a, dials[a], dialTime); err != nil {
+				return ln.health(st.op, err.Error()), err
+			}
+			if err := ln.sides[1].awaitDial(a, dials[a], replyTimeout); err != nil && ctx.Err() == nil {
+				return ln.failureOf(st.op, difference{about: "dial", text: fmt.Sprintf("target: actor %s: %v", actorNames[a], err)}), nil
 			}
 		}
 	case DoSend:
@@ -231,6 +234,7 @@ func (ln *lane) health(op int, note string) *failure {
 			}
 			f = &failure{crashed[i], difference{about: "crash", text: fmt.Sprintf("%s: crash: %s", s.name, detail)}, op}
 		}
+		f.log = s.node.Log()
 		s.stop()
 		return f
 	}
@@ -256,8 +260,9 @@ func (ln *lane) judge(ctx context.Context, op int, open linkSet, dials *[actorCo
 	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
 		s := ln.sides[i]
 		if report := crash.Survived(s.node); report != nil {
+			d := difference{about: report.Key(), text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log()}
 			s.stop() // a process reports each place once
-			return &failure{kind, difference{about: report.Key(), text: s.name + ": logged " + report.Key()}, op}, nil
+			return &failure{kind, d, op}, nil
 		}
 		if s.broken != nil {
 			return &failure{kind, difference{about: "invariant", text: s.name + ": " + s.fold(s.broken.Error())}, op}, nil //nolint:nilerr // it is what was looked for

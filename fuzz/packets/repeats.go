@@ -15,24 +15,24 @@ type repeats struct {
 type repeat struct {
 	mu   sync.Mutex // held during a reduction, so that later hits are counted with its result
 	hits uint
-	last *triage.Candidate
+	kind triage.Kind
+	note string
 }
 
-// candidate returns what to report for a hit. It calls reduce for the first hit of a signature and then at every power of four, because
-// two bugs may look alike until they are reduced. Other hits repeat the last candidate. reduce returns nil for a hit that did not
-// reproduce.
-func (r *repeats) candidate(signature string, reduce func() *triage.Candidate) *triage.Candidate {
+// candidate returns what to report for a hit. It has the first hit of a signature shrunk, and then every power of four, because two bugs may
+// look alike until they are reduced. Other hits are reported as they are, under the note of the last one that was shrunk.
+func (r *repeats) candidate(signature string, report func(shrink bool) *triage.Candidate) *triage.Candidate {
 	entry, _ := r.faults.LoadOrStore(signature, &repeat{})
 	f := entry.(*repeat)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hits++
-	if powerOfFour := bits.OnesCount(f.hits) == 1 && bits.TrailingZeros(f.hits)%2 == 0; f.last != nil && !powerOfFour {
-		return &triage.Candidate{Case: f.last.Case, Kind: f.last.Kind, Note: f.last.Note, Again: true}
-	}
-	c := reduce()
-	if c != nil {
-		f.last = c
+	powerOfFour := bits.OnesCount(f.hits) == 1 && bits.TrailingZeros(f.hits)%2 == 0
+	c := report(powerOfFour)
+	if powerOfFour {
+		f.kind, f.note = c.Kind, c.Note
+	} else {
+		c.Kind, c.Note, c.Again = f.kind, f.note, true
 	}
 	return c
 }

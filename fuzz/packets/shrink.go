@@ -19,9 +19,16 @@ const crashTime = 300 * time.Millisecond
 // retrySettleTime replaces settleTime while shrinking. Most states converge within one tick.
 const retrySettleTime = 400 * time.Millisecond
 
+// upTo returns the episode without the ops after a failure.
+func (e *Episode) upTo(f *failure) *Episode {
+	short := *e
+	short.Ops, short.done = slices.Clone(e.Ops[:min(len(e.Ops), f.op+1)]), nil
+	return &short
+}
+
 // shrink removes the ops that a failure does not need. It runs on the same lane, where an episode costs only a tick. It returns the
-// smallest episode and its failure, or false if the original episode does not reproduce it.
-func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *failure, bool) {
+// smallest episode and its failure, or its arguments if the episode does not reproduce it.
+func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *failure) {
 	deadline := time.Now().Add(shrinkTime)
 	best, last := *e, f
 	ln.settle = retrySettleTime
@@ -31,7 +38,6 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *
 		deadline = deadline.Add(2 * shrinkTime)
 		defer func() { ln.linger = 0 }()
 	}
-	best.Ops = slices.Clone(e.Ops[:min(len(e.Ops), f.op+1)])
 	try := func(ops []Op, met []int) bool {
 		if time.Now().After(deadline) || ctx.Err() != nil {
 			return false
@@ -54,7 +60,7 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *
 		reproduced = try(best.Ops, best.Met)
 	}
 	if !reproduced {
-		return e, f, false
+		return e, f
 	}
 	for lo, hi := range spans(ctx, func() int { return len(best.Ops) }) {
 		try(slices.Concat(best.Ops[:lo], best.Ops[hi:]), best.Met)
@@ -71,7 +77,7 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *
 			try(ops, best.Met)
 		}
 	}
-	return &best, last, true
+	return &best, last
 }
 
 // spans yields the parts of a list that a reduction tries to drop: halves, then quarters and so on, each size from the end. The list may

@@ -54,6 +54,8 @@ type outcome struct {
 	// kind is empty if nothing failed. signature is equal for hits of one bug.
 	kind      triage.Kind
 	signature string
+	// log and report describe the failure, as in a [triage.Candidate].
+	log, report string
 	// unanswered is set if the node never dialed the actors that it was to meet.
 	unanswered bool
 }
@@ -84,6 +86,11 @@ func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
 		return out, err
 	}
 	node := s.node
+	defer func() {
+		if out.kind != "" {
+			out.log = node.Log()
+		}
+	}()
 	defer context.AfterFunc(ctx, func() { _ = node.Kill() })() // it ends every wait; an external server cannot be killed
 	if s.gaps.Lacks.Has(feature.Admin) {
 		for _, a := range t.met {
@@ -338,7 +345,7 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 		return
 	}
 	if report := crash.Survived(s.node); report != nil {
-		out.kind, out.signature = triage.Invariant, "logged "+report.Key()
+		out.kind, out.signature, out.report = triage.Invariant, "logged "+report.Key(), report.Key()
 		return
 	}
 	if out.end = end; !end {

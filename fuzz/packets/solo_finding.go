@@ -33,8 +33,11 @@ func (ln *solo) episode(ctx context.Context, e *Episode, seen *repeats, known *q
 
 // candidate reduces the failure of an outcome and returns it as a case.
 func (ln *solo) candidate(ctx context.Context, out *outcome, seed uint64, seen *repeats, known *quirks.List) *triage.Candidate {
-	return seen.candidate(string(out.kind)+" "+out.signature, func() *triage.Candidate {
-		small := ln.shrink(ctx, out)
+	return seen.candidate(string(out.kind)+" "+out.signature, func(shrink bool) *triage.Candidate {
+		small := out
+		if shrink {
+			small = ln.shrink(ctx, out)
+		}
 		c := soloCase(small, seed, ln.s.gaps)
 		if len(small.steps) <= attributable {
 			if q := known.MatchCase(oracle.BaselineVersion, c); q != nil {
@@ -42,7 +45,7 @@ func (ln *solo) candidate(ctx context.Context, out *outcome, seed uint64, seen *
 			}
 		}
 		after, _ := lastPacket(small.steps)
-		return &triage.Candidate{Case: c, Kind: small.kind, Note: "target: " + small.signature + after, Small: true}
+		return &triage.Candidate{Case: c, Kind: small.kind, Note: "target: " + small.signature + after, Small: true, Log: out.log, Report: out.report}
 	})
 }
 

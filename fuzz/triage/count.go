@@ -2,39 +2,20 @@ package triage
 
 import (
 	"math/bits"
-	"slices"
+	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
 )
 
 // seen tracks the hits of a folded note, or of a cause before reduction.
 type seen struct {
-	group   *Group // nil while the first hit is being triaged
-	same    *seen  // the cause of the note's first hit, while that is being triaged
-	hits    int
-	waiting []int // the episodes of the hits that wait for the group
-}
-
-// end follows same to the last entry.
-func (s *seen) end() *seen {
-	for s.same != nil {
-		s = s.same
-	}
-	return s
+	turn  sync.Mutex // held while a hit is tried, and guards the rest
+	group *Group     // nil before the first hit
+	hits  int
 }
 
 func noteKey(k Kind, note string) string { return "note " + string(k) + " " + cause.Fold(note) }
-
-// count adds one hit per episode to the group of s, or queues them until it exists. t.mu is held.
-func (t *Triage) count(s *seen, episodes ...int) {
-	if s = s.end(); s.group == nil {
-		s.waiting = append(s.waiting, episodes...)
-		return
-	}
-	for _, episode := range episodes {
-		t.hit(s.group, episode)
-	}
-}
 
 // hit adds one hit to a group. t.mu is held.
 func (t *Triage) hit(g *Group, episode int) {
@@ -45,81 +26,71 @@ func (t *Triage) hit(g *Group, episode int) {
 	g.Count++
 }
 
-// worthRunning reports whether the nth hit of a note or cause is run: the first and every power of four, because two bugs may look alike
-// until they are reduced.
-func worthRunning(hit int) bool {
-	return bits.OnesCount(uint(hit)) == 1 && bits.TrailingZeros(uint(hit))%2 == 0
-}
-
-// note records a hit of a folded text. If counted is set, the hit need not be run; g is then nil while the first hit is still being
-// triaged. A repeat is never run, and after reduction has stopped only a first hit is.
-func (t *Triage) note(text string, repeat bool, episode int) (g *Group, counted bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s := t.byNote[text]
-	if s == nil {
-		s = &seen{}
-		t.byNote[text] = s
+// tryOrCount adds a hit to the group of the earlier hits with the same text. If there is none, or the hit may say more than they did, it
+// calls try. Hits with one text take turns.
+func (t *Triage) tryOrCount(text string, c Candidate, try func() (*Group, error)) (*Group, error) {
+	entry, _ := t.byText.LoadOrStore(text, &seen{})
+	s := entry.(*seen)
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	if t.count(s, c) {
+		return s.group, nil
 	}
-	if !repeat {
-		if s.hits++; s.hits == 1 || worthRunning(s.hits) && t.reducing.Err() == nil {
-			return nil, false
-		}
-	}
-	t.count(s, episode)
-	return s.end().group, true
-}
-
-// recount adds a hit that could not be confirmed in time to the group of an earlier hit with the same text, if there is one.
-func (t *Triage) recount(text string, episode int) (g *Group, counted bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s := t.byNote[text]
-	if s == nil || s.end().group == nil {
-		return nil, false
-	}
-	t.count(s, episode)
-	return s.end().group, true
-}
-
-// settle links a text to the group of its hit or, while that group is pending, to the text of its cause.
-func (t *Triage) settle(text string, g *Group, key string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s := t.byNote[text]
-	if s == nil || s.group != nil || s.same != nil {
-		return
-	}
-	waiting := s.waiting
-	switch k := t.byNote[key]; {
-	case g != nil:
+	s.hits++
+	old := t.copy(s.group)
+	g, err := try()
+	if g != nil && (old == nil || t.copy(g).ruling() <= old.ruling()) {
 		s.group = g
-	case k != nil && k.end() != s:
-		s.same = k
-	default:
-		return
 	}
-	s.waiting = nil
-	t.count(s, waiting...)
+	return g, err
 }
 
-// reserve finds the group of a key and counts a hit, or makes an empty one for the caller to publish.
-func (t *Triage) reserve(key string, episode int) (g *Group, old bool) {
+// count adds a hit to the group of s, unless it is worth trying. s.turn is held.
+func (t *Triage) count(s *seen, c Candidate) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if g, old = t.byKey[key]; !old {
-		g = &Group{}
-		t.byKey[key] = g
+	if s.group == nil || t.worthTrying(s.group, s.hits+1, c) {
+		return false
 	}
-	t.hit(g, episode)
+	s.hits++
+	t.hit(s.group, c.Episode)
+	return true
+}
+
+// Count is [Triage.Add] if that takes no time, because the candidate is only another hit of a finding. It reports whether it was.
+func (t *Triage) Count(c Candidate) bool {
+	entry, _ := t.byText.Load(c.Text())
+	s, ok := entry.(*seen)
+	if !ok || !s.turn.TryLock() {
+		return false
+	}
+	defer s.turn.Unlock()
+	return t.count(s, c)
+}
+
+// worthTrying reports whether the nth hit of a group is tried. Noise never absorbs a hit. What was not confirmed gets another try whenever
+// its hits have doubled. A finding is reduced again at every power of four, because two bugs may look alike until they are reduced.
+func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
+	doubled := bits.OnesCount(uint(n)) == 1
+	switch g.ruling() {
+	case judge.Noise:
+		return true
+	case judge.Unconfirmed:
+		return doubled && t.running.Err() == nil
+	}
+	return doubled && bits.TrailingZeros(uint(n))%2 == 0 && !c.Again && c.Subject == nil && t.reducing.Err() == nil
+}
+
+// reserve counts a hit of the group that has the cause and the ruling of full. If there is none, it makes one for the caller to publish.
+func (t *Triage) reserve(full Group) (g *Group, old bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if g, old = t.byKey[full.key()]; !old {
+		g = &full
+		t.byKey[full.key()] = g
+	}
+	t.hit(g, full.Episode)
 	return g, old
-}
-
-func (t *Triage) release(key string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	delete(t.hits, t.byKey[key])
-	delete(t.byKey, key)
 }
 
 // Restore loads the groups of an earlier Triage, so that further hits are added to them.
@@ -130,9 +101,10 @@ func (t *Triage) Restore(groups []*Group) {
 		own := *g
 		t.rejudge(&own)
 		t.groups = append(t.groups, &own)
-		t.byKey[own.Cause] = &own
+		t.byKey[own.key()] = &own
+		t.saved[&own] = *g
 		if own.Note != "" {
-			t.byNote[noteKey(own.Kind, own.Note)] = &seen{group: &own, hits: 1}
+			t.byText.Store(noteKey(own.Kind, own.Note), &seen{group: &own, hits: 1})
 		}
 	}
 }
@@ -179,13 +151,8 @@ func (t *Triage) Checkpoint(next int) []*Group {
 func (t *Triage) Settled(episode int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, s := range t.byNote {
-		if s.hits > 0 && slices.Contains(s.waiting, episode) {
-			return false
-		}
-	}
 	for g, hits := range t.hits {
-		if unpublished := g.Cause == ""; hits[episode] > 0 && (unpublished || g.OutOfTime && g.Known == "") {
+		if _, published := t.saved[g]; hits[episode] > 0 && (!published || g.OutOfTime && g.Known == "") {
 			return false
 		}
 	}

@@ -4,14 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
-	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
-	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
 )
 
 // finding is a candidate that is being triaged.
@@ -22,10 +19,7 @@ type finding struct {
 	reduced   *scenario.Case
 	result    *verdict.Result // of the smallest case that was seen to show the cause
 	report    reduce.Report
-	confirmed int
-	times     int // how many runs confirmed counts; zero means Options.Times
-	noise     int
-	outOfTime bool // the time ran out before it was confirmed
+	tally     judge.Tally
 	alone     bool // the cause was seen on the oracle alone
 }
 
@@ -38,31 +32,31 @@ func (f *finding) shownBy(causes []named) int {
 	return slices.IndexFunc(causes, func(n named) bool { return n.Same(f.cause.Cause) })
 }
 
-// reduce confirms a finding, reduces its case and confirms the result. If the reduced case does not reproduce, or the oracle differs from
-// itself in it, the reduction is repeated with a stricter test. If that fails too, or ctx ends, the unreduced case is kept.
+// reduce confirms a finding, reduces its case and confirms the result. If the reduced case is not confirmed, the reduction is repeated with
+// a stricter test. If that fails too, or ctx ends, the unreduced case is kept.
 func (t *Triage) reduce(ctx context.Context, f *finding) {
-	short, end := cut(f.original, f.result)
-	took := waitsOf(f.result)
-	f.reduced = short
-	first, ok := t.confirm(ctx, *f, end)
-	if !ok {
-		if f.outOfTime = f.cause.Kind == Divergence; !f.outOfTime { // one crash on fresh servers is proof enough
-			f.confirmed, f.times = 1, 1
-		}
+	var end bool
+	f.reduced, end = cut(f.original, f.result)
+	*f = t.confirm(ctx, *f, end, true)
+	if f.tally.Hits == 0 && f.cause.Kind != Divergence && !end && ctx.Err() == nil { // a server may fail a while after its input
+		f.reduced, end = f.original, true
+		*f = t.confirm(ctx, *f, end, true)
+	}
+	if f.ruling() != judge.Confirmed || f.tally.Hits == 0 || f.candidate.Small && f.candidate.Result != nil {
 		return
 	}
-	*f = first
+	first, took := *f, waitsOf(f.result)
 	shows := func(ctx context.Context, c *scenario.Case) bool {
 		_, causes := t.run(ctx, took.limit(c), first.runOptions(end))
 		return first.shownBy(causes) >= 0
 	}
-	strictly := func(ctx context.Context, c *scenario.Case) bool {
-		for range 2 {
+	always := func(ctx context.Context, c *scenario.Case) bool {
+		for range t.opts.Times {
 			if !shows(ctx, c) {
 				return false
 			}
 		}
-		return !t.noisy(ctx, c, &first)
+		return true
 	}
 	t.mu.Lock()
 	opts := reduce.Options{Budget: t.budget, Parallel: t.opts.Parallel}
@@ -72,28 +66,35 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 	}
 	reducing, stop := until(ctx, t.reducing)
 	defer stop()
-	for _, test := range []reduce.Shows{shows, strictly} {
-		if reducing.Err() != nil || f.candidate.Small && f.candidate.Result != nil {
-			break
-		}
-		reduced := first
-		reduced.reduced, reduced.report = reduce.Case(reducing, short, opts, test)
-		t.together(ctx, &reduced, end)
-		if reduced, ok = t.confirm(ctx, reduced, end); ok && reduced.valid() &&
-			(reduced.confirmed >= first.confirmed || f.cause.Kind != Divergence) {
-			*f = reduced
+	from := first.reduced
+	if part, err := f.part(); err == nil && part != nil && shows(reducing, part) {
+		from = part
+	}
+	for _, test := range []reduce.Shows{shows, always} {
+		if reducing.Err() != nil {
 			return
 		}
-		if !first.valid() {
-			break
+		small := first
+		small.reduced, small.report = reduce.Case(reducing, from, opts, test)
+		if res, causes := t.run(ctx, small.reduced, first.runOptions(end)); first.cause.Kind == Divergence && first.shownBy(causes) >= 0 {
+			small.reduced, _ = cut(small.reduced, res) // the budget may have left steps after the difference
+		}
+		t.together(ctx, &small, end)
+		if small = t.confirm(ctx, small, end, false); small.ruling() == judge.Confirmed && small.tally.Hits > 0 {
+			*f = small
+			return
 		}
 	}
-	if first.confirmed == 0 {
-		first.reduced = first.original
-		if original, ok := t.confirm(ctx, first, true); ok {
-			*f = original
-		}
+}
+
+// part returns the prepared [Candidate.Part], or nil.
+func (f *finding) part() (*scenario.Case, error) {
+	c := f.candidate
+	if c.Part == nil {
+		return nil, nil
 	}
+	c.Case = c.Part
+	return prepare(c, f.original.Header.Source)
 }
 
 // together switches from the oracle alone to both sides, as a replay would run the case, if the cause shows there too.
@@ -102,58 +103,4 @@ func (t *Triage) together(ctx context.Context, f *finding, end bool) {
 		_, causes := t.run(ctx, f.reduced, runOptions{seed: f.candidate.Seed, end: end})
 		f.alone = f.shownBy(causes) < 0
 	}
-}
-
-// valid reports whether the finding reproduces and is not noise.
-func (f *finding) valid() bool { return f.confirmed > 0 && f.noise == 0 }
-
-// confirm runs a finding's case Times times on both sides and, for a difference, also on two instances of the oracle. It returns the
-// finding with the counts, and with the result and cause of a run that reproduced it. ok is false if ctx ended first.
-func (t *Triage) confirm(ctx context.Context, f finding, end bool) (_ finding, ok bool) {
-	results, causes := make([]*verdict.Result, t.opts.Times), make([][]named, t.opts.Times)
-	t.repeat(ctx, func(i int) { results[i], causes[i] = t.run(ctx, f.reduced, f.runOptions(end)) })
-	f.confirmed, f.noise = 0, 0
-	for i := range results {
-		if at := f.shownBy(causes[i]); at >= 0 {
-			f.confirmed++
-			f.result, f.cause = results[i], causes[i][at]
-		}
-	}
-	if f.confirmed > 0 && f.cause.Kind == Divergence {
-		var noise atomic.Int32
-		t.repeat(ctx, func(int) {
-			if t.noisy(ctx, f.reduced, &f) {
-				noise.Add(1)
-			}
-		})
-		f.noise = int(noise.Load())
-	}
-	return f, ctx.Err() == nil
-}
-
-// repeat calls run Times times, up to Parallel at once, unless ctx has ended.
-func (t *Triage) repeat(ctx context.Context, run func(i int)) {
-	var wg sync.WaitGroup
-	room := make(chan struct{}, cmp.Or(t.opts.Parallel, reduce.DefaultParallel))
-	for i := range t.opts.Times {
-		room <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-room }()
-			if ctx.Err() == nil {
-				run(i)
-			}
-		})
-	}
-	wg.Wait()
-}
-
-// noisy reports whether two instances of the oracle show the finding's difference, in either direction.
-func (t *Triage) noisy(ctx context.Context, c *scenario.Case, f *finding) bool {
-	if c.Header.TargetOnly {
-		return false
-	}
-	res := runner.Run(ctx, c, runner.Config{
-		Oracle: t.opts.Oracle, Target: t.opts.Oracle, Seed: f.candidate.Seed, Mode: mode, Explore: true, SkipEnd: true,
-	})
-	return slices.ContainsFunc(cause.Of(c, res), f.cause.general.SameEitherWay)
 }

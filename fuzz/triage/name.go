@@ -6,6 +6,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
@@ -17,19 +19,26 @@ type named struct {
 	general cause.Cause
 	// parts are the causes that a baseline must accept. There are none for a crash, a hang or a fault of the oracle.
 	parts []verdict.Cause
+	// fault is how the server failed. It is nil for a difference.
+	fault *verdict.Fault
 }
 
 // name returns what a result shows. With a baseline, a difference is named by the first of its parts that the files do not accept, so
 // that accepting the slot of a redirect does not hide its port, and a wrong slot is one finding for all commands.
 func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []named) {
+	if Masked(c, res) {
+		return nil
+	}
 	for _, ca := range cause.Of(c, res) {
-		n := named{Cause: ca, general: ca}
+		n, step := named{Cause: ca, general: ca}, deciding(res)
+		switch {
+		case ca.Kind.OfOracle():
+			n.fault = step.Oracle.Fault
+		case ca.Kind != Divergence:
+			n.fault = step.Target.Fault
+		}
 		if b != nil && (ca.Kind == Divergence || ca.Kind == Invariant) {
-			deciding := slices.IndexFunc(res.Steps, func(st verdict.Step) bool {
-				return st.Verdict == verdict.Fail || st.Verdict == verdict.OracleFault
-			})
-			n.parts = slices.DeleteFunc(cause.Parts(c, res, &res.Steps[deciding]),
-				func(p verdict.Cause) bool { return p.Kind != string(ca.Kind) })
+			n.parts = slices.DeleteFunc(cause.Parts(c, res, step), func(p verdict.Cause) bool { return p.Kind != string(ca.Kind) })
 		}
 		if ca.Kind == Divergence && n.parts != nil {
 			p := n.parts[max(0, slices.IndexFunc(n.parts, func(p verdict.Cause) bool { return b.Listed(p) == "" }))]
@@ -41,6 +50,13 @@ func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []na
 		out = append(out, n)
 	}
 	return out
+}
+
+// deciding returns the first step in which a side failed or the sides differ. There must be one.
+func deciding(res *verdict.Result) *verdict.Step {
+	return &res.Steps[slices.IndexFunc(res.Steps, func(st verdict.Step) bool {
+		return st.Verdict == verdict.Fail || st.Verdict == verdict.OracleFault
+	})]
 }
 
 // afterWord separates the core of a key from its trigger.
@@ -73,15 +89,27 @@ func Judge(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (key str
 	return causes[0].Key(), len(causes) == 1 && causes[0].accepted(b) != ""
 }
 
-// rejudge applies the current baseline to a group from before a resume.
+// rejudge applies the current baseline to a group that has no case at hand: one from before a resume, or that of a subject.
 func (t *Triage) rejudge(g *Group) {
 	b := t.opts.Baseline
-	if b == nil || g.Kind != Divergence && g.Kind != Invariant {
+	if b == nil || g.Bug != "" || g.Kind != Divergence && g.Kind != Invariant {
 		return
 	}
-	v := verdict.Cause{Key: cause.Stable(g.Cause), General: g.General, Title: g.Title}
+	v := verdict.Cause{Key: cause.Stable(strings.Replace(g.Cause, unconfirmedWord, "", 1)), General: g.General, Title: g.Title}
 	if g.Learnable() {
 		b.AddFinding(v)
 	}
 	g.Known = b.AcceptFinding(v)
+}
+
+// Masked reports whether the answers that ended a run of a case are equal under the masks for fuzzing.
+func Masked(c *scenario.Case, res *verdict.Result) bool {
+	if res.Verdict != verdict.Fail || cause.Of(c, res) == nil {
+		return false
+	}
+	step := deciding(res)
+	want, got := step.Oracle.Given(), step.Target.Given()
+	return want != nil && got != nil && slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool {
+		return st.Line == step.Line && mask.SameInFuzzing(runner.Describe(c, st), want, got)
+	})
 }

@@ -40,7 +40,14 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 	if ctx.Err() != nil {
 		return res, nil // an interrupted run proves nothing
 	}
-	return res, name(t.opts.Baseline, c, res)
+	causes := name(t.opts.Baseline, c, res)
+	if len(causes) == 1 && res.TargetFailed() && causes[0].Kind != Invariant {
+		f := &finding{cause: causes[0], candidate: Candidate{Seed: h.seed, Episode: noEpisode}, original: c, reduced: c, result: res}
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.incidents[f.cause.Kind] = cmp.Or(t.incidents[f.cause.Kind], f)
+	}
+	return res, causes
 }
 
 // prepare completes the header of a candidate's case, removes the expected answers other than conditions, and reparses it to get line

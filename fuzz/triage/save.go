@@ -17,19 +17,20 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// save adds a reduced finding to the group of its cause, which it creates if necessary.
+// save adds a finding that was tried to the group of its cause, which it creates if necessary.
 func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
-	g, old := t.reserve(f.cause.Key(), f.candidate.Episode)
+	full := t.describe(f)
+	g, old := t.reserve(full)
 	if old {
 		return g, nil
 	}
-	full := t.describe(f)
-	if full.Kind.OfOracle() {
+	if full.Kind.OfOracle() && full.Reproducible() {
 		if err := t.judgeSurvival(ctx, &full, f); err != nil {
-			t.release(f.cause.Key())
 			return nil, err
 		}
 	}
@@ -38,11 +39,9 @@ func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
 
 // describe returns the group of a finding, without its count and its files.
 func (t *Triage) describe(f *finding) Group {
-	g := Group{
-		Kind: f.cause.Kind, Cause: f.cause.Key(), Title: f.cause.Title, Confirmed: f.confirmed, Noise: f.noise,
-		Times: cmp.Or(f.times, t.opts.Times), OutOfTime: f.outOfTime, Digest: f.result.OutputDigest,
-		Note: f.candidate.Note, Seed: f.candidate.Seed, Episode: f.candidate.Episode,
-	}
+	g := Ruled(f.tally, f.class())
+	g.Kind, g.Cause, g.Title, g.Digest = f.cause.Kind, g.named(f.cause.Cause).Key(), f.cause.Title, f.result.OutputDigest
+	g.Note, g.Seed, g.Episode = f.candidate.Note, f.candidate.Seed, f.candidate.Episode
 	if f.report.Tries > 0 {
 		g.Reduction = f.report.String()
 	}
@@ -56,13 +55,21 @@ func (t *Triage) describe(f *finding) Group {
 	if g.Known == "" && t.opts.Known != nil {
 		g.Known, _ = t.opts.Known(f.cause.general, t.opts.Target.Identity())
 	}
-	if g.Known == "" && g.Kind.OfOracle() && (f.confirmed > 0 || f.outOfTime) {
-		if q := t.opts.Quirks.MatchCase(t.opts.Oracle.Identity().Version, f.reduced); q != nil {
-			g.Known = fmt.Sprintf("%s (bugs.yaml:%d)", q.Name, q.Line)
+	if g.Known == "" && g.Kind.OfOracle() {
+		id := t.opts.Oracle.Identity()
+		g.Bug = bugs.Detect(id).Shown(g.Cause)
+		if q := t.opts.Quirks.MatchCase(id.Version, f.reduced); q != nil {
+			g.Bug = q.Name
 		}
+	}
+	if g.Bug != "" {
+		g.Known = knownBug + g.Bug
 	}
 	return g
 }
+
+// knownBug begins the reason of a group that a bug of the reference excuses.
+const knownBug = "a known bug of the reference: "
 
 // judgeSurvival runs a case that breaks the oracle on the target alone. A failure of the target is a separate finding, unless it is the
 // same corruption that the oracle shows.
@@ -75,8 +82,6 @@ func (t *Triage) judgeSurvival(ctx context.Context, g *Group, f *finding) error 
 	}
 	res, causes := t.run(ctx, c, runOptions{seed: f.candidate.Seed, end: true})
 	switch {
-	case interrupted(ctx) != nil:
-		return ctx.Err()
 	case causes == nil && ctx.Err() != nil:
 		g.Survival = "not tried: the time ran out"
 	case causes == nil:
@@ -86,34 +91,38 @@ func (t *Triage) judgeSurvival(ctx context.Context, g *Group, f *finding) error 
 	default:
 		g.Survival = causes[0].Key()
 		own := *f
-		own.cause, own.reduced, own.result, own.confirmed, own.times = causes[0], c, res, 1, 1
+		own.cause, own.reduced, own.result, own.tally = causes[0], c, res, judge.Tally{Runs: 1, Hits: 1}
 		_, err = t.save(ctx, &own)
 	}
 	return err
 }
 
-// unconfirmed files a candidate that did not reproduce, or that there was no time to confirm.
-func (t *Triage) unconfirmed(f *finding) (*Group, error) {
+// saveOnce files what an engine saw and no run of its case has shown.
+func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 	c := f.candidate
-	if f.outOfTime {
-		for _, text := range []string{keyText(f.cause), noteKey(c.Kind, c.Note)} {
-			if g, counted := t.recount(text, c.Episode); counted {
-				return g, nil
-			}
-		}
-	}
 	if f.result == nil {
 		h := f.original.Header
 		f.result = &verdict.Result{
 			Scenario: h.Scenario, Contract: h.Contract, Mode: mode, Seed: c.Seed, Verdict: verdict.Unknown, Started: time.Now(),
 		}
 	}
-	if f.cause.Kind == "" {
-		f.cause.Cause = cause.Cause{Kind: c.Kind, Core: cause.Fold(strings.TrimPrefix(c.Note, string(c.Kind)+" ")), Title: c.Note}
+	core := strings.TrimPrefix(cmp.Or(c.Key, cause.Fold(c.Note)), string(c.Kind)+" ")
+	if t.opts.Oracle == t.opts.Target { // in a control run, every failure is the oracle's
+		c.Kind = cmp.Or(map[Kind]Kind{TargetCrash: OracleCrash, TargetHang: OracleHang}[c.Kind], c.Kind)
 	}
-	f.cause.Core = "unconfirmed " + f.cause.Core
+	f.cause.Cause = cause.Cause{Kind: c.Kind, Core: core, Title: c.Note}
+	if c.Kind == TargetCrash || c.Kind == OracleCrash {
+		f.cause.Core = cmp.Or(cause.Crash(c.Log), f.cause.Core)
+	}
+	if c.Report != "" {
+		f.cause.Core = logged + c.Report
+		f.cause.parts = t.partsOf(f.cause.Cause)
+	}
+	if c.Kind != Divergence {
+		f.cause.fault = &verdict.Fault{Timing: c.Late, Report: c.Report}
+	}
 	switch failed, ok := cause.HarnessFailed(f.result); {
-	case f.outOfTime:
+	case f.tally.OutOfTime:
 	case ok:
 		f.cause.Title += " (the case cannot be run: " + failed + ")"
 	case f.result.Verdict == verdict.Skip:
@@ -121,11 +130,15 @@ func (t *Triage) unconfirmed(f *finding) (*Group, error) {
 	default:
 		f.cause.Title += " (it did not reproduce)"
 	}
-	g, old := t.reserve(f.cause.Key(), c.Episode)
-	if old {
-		return g, nil
+	return t.save(ctx, f)
+}
+
+// partsOf returns a cause as the baseline lists it, or nil if there is no baseline.
+func (t *Triage) partsOf(c cause.Cause) []verdict.Cause {
+	if t.opts.Baseline == nil {
+		return nil
 	}
-	return g, t.publish(g, t.describe(f), f)
+	return []verdict.Cause{{Key: cause.Stable(c.Key()), Kind: string(c.Kind), Title: c.Title}}
 }
 
 // publish writes the directory of a reserved group and then makes the group visible.
@@ -173,7 +186,7 @@ func comments(g *Group, f *finding) []string {
 
 // write creates a finding's directory atomically.
 func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
-	g.Dir = filepath.Join(t.opts.Dir, f.cause.Slug())
+	g.Dir = filepath.Join(t.opts.Dir, g.named(f.cause.Cause).Slug())
 	g.Path = filepath.Join(g.Dir, "repro"+scenario.Ext)
 	g.Replay = t.replay(g, f)
 
@@ -186,6 +199,11 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
 		return fmt.Errorf("triage: %s: %w", g.Dir, err)
 	}
 	files = append(files, evidence.File{Name: "original" + scenario.Ext, Data: scenario.Format(f.original)})
+	for name, text := range map[string]string{"seen.txt": f.candidate.Transcript, "seen.log": f.candidate.Log} {
+		if text != "" {
+			files = append(files, evidence.File{Name: name, Data: []byte(text)})
+		}
+	}
 	return t.writeFolder(g, files)
 }
 

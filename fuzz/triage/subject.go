@@ -3,19 +3,20 @@ package triage
 import (
 	"cmp"
 	"context"
-	"math/bits"
+	"crypto/sha256"
+	"fmt"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// Subject is a candidate that is not a case, such as a fault schedule. It confirms and reduces itself, and is grouped and saved like any
-// other. Subjects must be added one at a time.
+// Subject is a candidate that is not a case, such as a fault schedule. It runs its own trial and reduces itself, and is grouped and saved like
+// any other.
 type Subject interface {
 	// Cause names the fault.
 	Cause() cause.Cause
@@ -26,7 +27,7 @@ type Subject interface {
 
 // Investigation is the result of [Subject.Investigate].
 type Investigation struct {
-	// Group has the fields Confirmed, Times, Noise, Flaky, OutOfTime, Steps and Reduction set.
+	// Group is what [Ruled] returns, with Steps, Reduction and Bug.
 	Group Group
 	// Result is for the log.
 	Result *verdict.Result
@@ -36,57 +37,52 @@ type Investigation struct {
 	Replay func(path string) string
 }
 
-// addSubject counts a hit of a confirmed fault, and otherwise investigates. A fault that was not confirmed gets another try whenever its
-// hits have doubled, because a later hit may be easier to reproduce.
-func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Group, error) {
-	confirmed := c.Subject.Cause()
-	unconfirmed := confirmed
-	unconfirmed.Core = "unconfirmed " + confirmed.Core
-	turn, _ := t.subjects.LoadOrStore(confirmed.Key(), new(sync.Mutex))
-	turn.(*sync.Mutex).Lock()
-	defer turn.(*sync.Mutex).Unlock()
-	t.mu.Lock()
-	g, budget := t.byKey[confirmed.Key()], cmp.Or(t.budget, reduce.DefaultBudget)
-	if doubtful := t.byKey[unconfirmed.Key()]; g == nil && doubtful != nil && bits.OnesCount(uint(doubtful.Count+1)) != 1 {
-		g = doubtful
+// ResultOf returns the result for the log of a subject whose input has a digest.
+func ResultOf(s Subject, input [sha256.Size]byte, began time.Time) *verdict.Result {
+	return &verdict.Result{
+		Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: began, Duration: time.Since(began),
+		InputDigest: fmt.Sprintf("%x", input), OutputDigest: fmt.Sprintf("%x", sha256.Sum256([]byte(s.Cause().Key()))),
 	}
-	if g != nil {
-		t.hit(g, c.Episode)
-	}
-	t.mu.Unlock()
-	if g != nil {
-		return t.copy(g), nil
-	}
+}
 
-	ctx, cancel := until(ctx, t.running)
-	defer cancel()
+// addSubject investigates a subject.
+func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Group, error) {
+	t.mu.Lock()
+	budget := cmp.Or(t.budget, reduce.DefaultBudget)
+	t.mu.Unlock()
 	reducing, stop := until(ctx, t.reducing)
 	defer stop()
 	defer time.AfterFunc(budget, stop).Stop()
 	found, err := c.Subject.Investigate(ctx, reducing, t.opts.Times)
-	if err = cmp.Or(interrupted(ctx), err); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	full, ca := found.Group, confirmed
-	if full.Kind = ca.Kind; !full.Reproducible() || full.Noise > 0 {
-		ca = unconfirmed
+	return t.saveSubject(c, c.Subject.Cause(), found)
+}
+
+// saveSubject adds an investigation to the group of its cause, which it creates if necessary.
+func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) (*Group, error) {
+	full := found.Group
+	full.Kind = ca.Kind
+	ca = full.named(ca)
+	full.Cause, full.Title, full.Digest, full.Seed, full.Episode = ca.Key(), ca.Title, found.Result.OutputDigest, c.Seed, c.Episode
+	if full.Bug != "" {
+		full.Known = knownBug + full.Bug
 	}
-	g, old := t.reserve(ca.Key(), c.Episode)
-	if old {
-		return t.copy(g), nil
-	}
-	full.Cause, full.Title, full.Digest, full.Seed, full.Episode, full.Count = ca.Key(), ca.Title, found.Result.OutputDigest, c.Seed, c.Episode, 1
 	t.rejudge(&full)
+	g, old := t.reserve(full)
+	if old {
+		return g, nil
+	}
 	if t.opts.Dir != "" {
 		full.Dir = filepath.Join(t.opts.Dir, ca.Slug())
 		full.Path = filepath.Join(full.Dir, found.Files[0].Name)
-		full.Replay = found.Replay(filepath.ToSlash(full.Path))
+		full.Replay, full.Count = found.Replay(evidence.Absolute(full.Path)), 1
 		if err := t.writeFolder(&full, found.Files); err != nil {
-			t.release(ca.Key())
 			return nil, err
 		}
 	}
 	found.Result.Seed = c.Seed
 	t.announce(g, full, found.Result)
-	return t.copy(g), nil
+	return g, nil
 }

@@ -1,10 +1,9 @@
-// Package triage turns candidates into findings. It reruns a candidate on fresh servers, reduces the case, records the oracle's answers,
-// names the cause, groups the hits of each cause, and saves the case with a replay command. It generates nothing, and package runner judges
-// the answers.
+// Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces the case,
+// records the oracle's answers, names the cause, groups the hits of each cause, and saves the case with a replay command.
 //
-// An engine reports whatever looks wrong and continues. Candidates of one kind whose notes are equal after [cause.Fold] count as hits of
-// one bug: the first is run, and later ones less and less often. So a note should say what was sent and what each side answered, such as
-// `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always run.
+// An engine reports whatever looks wrong and that no mask or baseline excuses, whether or not it comes again, and continues. Candidates of one kind whose
+// notes are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should say
+// what was sent and what each side answered, such as `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always run.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package triage
@@ -12,8 +11,8 @@ package triage
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -53,7 +53,7 @@ type Candidate struct {
 	// Seed is the campaign's seed and Episode the episode's index. The seed also determines the IDs of the case's puppets.
 	Seed    uint64
 	Episode int
-	// Again is set if the engine has reported this case before. It is then counted but not run.
+	// Again is set if the engine has reported the note before, and has not shrunk this case. It is not run if the note is confirmed.
 	Again bool
 	// Undefined is set if Redis leaves the input's effect undefined. Then only a failure of the oracle counts, not a difference.
 	Undefined bool
@@ -62,6 +62,16 @@ type Candidate struct {
 	// Result is what the engine saw when it ran this very case, or nil. It replaces the first run. A Small case with a Result is not
 	// reduced.
 	Result *verdict.Result
+	// Key is the key of the cause, if the engine can tell. It decides which candidate is confirmed first.
+	Key string
+	// Part, if not nil, is a part of Case that may show the same by itself. The reduction tries it first.
+	Part *scenario.Case
+	// Transcript is what each side answered and Log the log of a server that failed, if there is no Result. They are kept with the finding.
+	Transcript, Log string
+	// Report is the key of a sanitizer's report that the server has survived, if that is what the engine saw.
+	Report string
+	// Late is set for a hang that is only an overdue reply so far, and has to come again.
+	Late bool
 	// Subject, if not nil, is a candidate that is not a case. Then only Seed and Episode are used besides it.
 	Subject Subject
 }
@@ -103,54 +113,6 @@ type Options struct {
 // DefaultTimes is how often a reduced case is run to confirm it.
 const DefaultTimes = 3
 
-// Group is one bug with all its hits.
-type Group struct {
-	Kind  Kind   `json:"kind"`
-	Cause string `json:"cause"` // the key, see cause.Cause
-	// General is the key of the step as a whole, if Cause names one part of its answer.
-	General string `json:"general,omitempty"`
-	Title   string `json:"title"` // one line of the first hit
-	Count   int    `json:"count"` // hits so far
-	// Dir is the finding's directory, Path its reduced case and Replay the command that replays it. They are empty if nothing is saved.
-	Dir    string `json:"dir"`
-	Path   string `json:"path"`
-	Replay string `json:"replay_cmd"`
-	// Digest is the output digest of the reduced case. Equal behavior gives equal digests.
-	Digest string `json:"output_digest"`
-	// Confirmed is how many of Times runs of the reduced case reproduced the bug.
-	Confirmed int `json:"confirmed"`
-	Times     int `json:"times"`
-	Steps     int `json:"steps"` // of the reduced case
-	// OutOfTime is set if the campaign ended before the hit could be confirmed or dismissed.
-	OutOfTime bool `json:"not_confirmed_in_time,omitempty"`
-	// Flaky is set if the bug reproduced too rarely to tell the target from the oracle.
-	Flaky bool `json:"flaky,omitempty"`
-	// Reduction is one line on what the reduction did.
-	Reduction string `json:"reduction"`
-	// Survival is set for a failure of the oracle. It says how the target alone handled the case: "lives", "shows the same", or its own
-	// cause.
-	Survival string `json:"survival,omitempty"`
-	// Noise is how many of Times runs on two instances of the oracle also differ. If it is not zero, the case says nothing about the
-	// target.
-	Noise int `json:"noise"`
-	// Known is the reason why the difference is accepted, if it is.
-	Known string `json:"known,omitempty"`
-	// Seed and Episode are those of the first hit.
-	Seed    uint64 `json:"seed"`
-	Episode int    `json:"episode"`
-	Note    string `json:"note,omitempty"` // of the first hit
-}
-
-// Reproducible reports whether the bug reproduced. A difference must reproduce every time, because otherwise it depends on timing.
-func (g *Group) Reproducible() bool {
-	return g.Confirmed > 0 && !g.Flaky && (g.Kind != Divergence || g.Confirmed == g.Times)
-}
-
-// Learnable reports whether a baseline can accept the group: it is a confirmed difference of the target, and no crash or hang.
-func (g *Group) Learnable() bool {
-	return g.Reproducible() && g.Noise == 0 && (g.Kind == Divergence || g.Kind == Invariant)
-}
-
 // Triage collects candidates into groups. It is safe for concurrent use.
 type Triage struct {
 	reducing     context.Context // ends with StopReducing
@@ -161,17 +123,17 @@ type Triage struct {
 	opts Options
 
 	announcing sync.Mutex // orders the calls of OnGroup
-	// subjects has a *sync.Mutex for each cause key, so that episodes with one cause wait for a single investigation.
-	subjects sync.Map
+	byText     sync.Map   // *seen by the text of a note or a cause
 
 	mu     sync.Mutex
 	groups []*Group
 	byKey  map[string]*Group
-	byNote map[string]*seen
-	hits   map[*Group]map[int]int // since the start or Restore, by episode
-	saved  map[*Group]Group       // as finding.json has it
-	runs   int
-	budget time.Duration // of a reduction
+	// incidents has the first crash and the first hang of the target in any run of a case.
+	incidents map[Kind]*finding
+	hits      map[*Group]map[int]int // since the start or Restore, by episode
+	saved     map[*Group]Group       // as finding.json has it
+	runs      int
+	budget    time.Duration // of a reduction
 }
 
 // New makes an empty Triage.
@@ -179,7 +141,7 @@ func New(opts Options) *Triage {
 	opts.Times = cmp.Or(opts.Times, DefaultTimes)
 	t := &Triage{
 		opts: opts, budget: opts.ReduceBudget,
-		byKey: map[string]*Group{}, byNote: map[string]*seen{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
+		byKey: map[string]*Group{}, incidents: map[Kind]*finding{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
 	}
 	t.running, t.stop = context.WithCancel(context.Background())
 	t.reducing, t.stopReducing = context.WithCancel(t.running)
@@ -193,35 +155,24 @@ func (t *Triage) StopReducing() { t.stopReducing() }
 // reduction, and any other as [Group.OutOfTime].
 func (t *Triage) Stop() { t.stop() }
 
-// errStopped is the cause of a context that [until] ended.
-var errStopped = errors.New("the campaign's time is up")
-
 // until returns a context that also ends when limit does.
 func until(ctx, limit context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancel(ctx)
 	if limit.Err() != nil {
-		cancel(errStopped)
+		cancel()
 	}
-	release := context.AfterFunc(limit, func() { cancel(errStopped) })
+	release := context.AfterFunc(limit, cancel)
 	return ctx, func() {
 		release()
-		cancel(nil)
+		cancel()
 	}
-}
-
-// interrupted returns ctx's error, unless it is [Triage.Stop] that ended it.
-func interrupted(ctx context.Context) error {
-	if errors.Is(context.Cause(ctx), errStopped) {
-		return nil
-	}
-	return ctx.Err()
 }
 
 // LimitReductions caps the budget of reductions that start from now on.
 func (t *Triage) LimitReductions(budget time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.budget = min(budget, cmp.Or(t.budget, reduce.DefaultBudget))
+	t.budget = min(budget, cmp.Or(t.opts.ReduceBudget, reduce.DefaultBudget))
 }
 
 // Runs returns how many cases have been run so far.
@@ -231,24 +182,41 @@ func (t *Triage) Runs() int {
 	return t.runs
 }
 
-// Add confirms, reduces and files a candidate, unless its note matches a known group. It returns a copy of the group, or nil for another
-// hit of a bug that is still being triaged. The error is about an invalid candidate, or is ctx's.
-func (t *Triage) Add(ctx context.Context, c Candidate) (*Group, error) {
+// Text is equal for the candidates that count as hits of one bug, and empty for one that is always run. Add takes those with one text in
+// turn.
+func (c *Candidate) Text() string {
+	switch {
+	case c.Subject != nil:
+		return "subject " + c.Subject.Cause().Key()
+	case c.Note != "":
+		return noteKey(c.Kind, c.Note)
+	}
+	return ""
+}
+
+// Severity estimates the severity of a candidate's cause.
+func (c *Candidate) Severity() cause.Severity {
 	if c.Subject != nil {
-		return t.addSubject(ctx, c)
+		return c.Subject.Cause().Severity()
 	}
-	text := ""
-	if c.Note != "" {
-		text = noteKey(c.Kind, c.Note)
-		if g, counted := t.note(text, c.Again, c.Episode); counted {
-			return t.copy(g), nil
-		}
-	}
+	return cause.SeverityOf(cmp.Or(c.Key, string(c.Kind)+" "+c.Note))
+}
+
+// Add confirms, reduces and files a candidate, unless it is another hit of a finding. It returns a copy of the group. If ctx ends, the
+// candidate is filed as after [Triage.Stop]. The error is about an invalid candidate or a file.
+func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 	ctx, cancel := until(ctx, t.running)
 	defer cancel()
-	g, key, err := t.add(ctx, c)
-	if text != "" {
-		t.settle(text, g, key)
+	try := func() (*Group, error) {
+		if c.Subject != nil {
+			return t.addSubject(ctx, c)
+		}
+		return t.add(ctx, c)
+	}
+	if text := c.Text(); text != "" {
+		g, err = t.tryOrCount(text, c, try)
+	} else {
+		g, err = try()
 	}
 	return t.copy(g), err
 }
@@ -282,40 +250,42 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 	if err != nil {
 		return nil, nil, err
 	}
-	return &Group{
-		Kind: f.cause.Kind, Cause: f.cause.Key(), Title: f.cause.Title, Count: 1, Confirmed: f.confirmed, Noise: f.noise,
-		Times: t.opts.Times, Digest: f.result.OutputDigest, Reduction: f.report.String(), Seed: c.Seed,
-	}, small, nil
+	g := t.describe(&f)
+	g.Cause, g.Count, g.Reduction = f.cause.Key(), 1, f.report.String()
+	return &g, small, nil
 }
 
-// add runs a candidate and files its causes. key is the text of the first cause.
-func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, key string, err error) {
+// add runs a candidate, files its causes, and returns the group of the first.
+func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error) {
 	original, err := prepare(c, fmt.Sprintf("slotdiff fuzz, seed %d, episode %d", c.Seed, c.Episode))
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	res, causes, alone := t.reproduce(ctx, original, c)
-	if err := interrupted(ctx); err != nil {
-		return nil, "", err
+	if causes == nil || c.failed() && c.Result == nil && !slices.ContainsFunc(causes, func(n named) bool { return n.fault != nil }) {
+		once := finding{candidate: c, original: original, reduced: original, result: res, tally: judge.Tally{OutOfTime: ctx.Err() != nil}}
+		if causes == nil && res != nil {
+			once.tally.Runs = t.opts.Times
+		}
+		if first, err = t.saveOnce(ctx, &once); err != nil {
+			return nil, err
+		}
 	}
-	if causes == nil {
-		first, err = t.unconfirmed(&finding{candidate: c, original: original, reduced: original, result: res, outOfTime: ctx.Err() != nil})
-		return first, "", err
-	}
-	for i, ca := range causes {
-		g, err := t.file(ctx, &finding{cause: ca, candidate: c, original: original, result: res, alone: alone})
+	for _, ca := range causes {
+		f := &finding{cause: ca, candidate: c, original: original, result: res, alone: alone}
+		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode}, func() (*Group, error) { return t.file(ctx, f) })
 		if err != nil {
-			return first, key, err
+			return nil, err
 		}
-		if i == 0 {
-			first, key = g, keyText(ca)
-		}
+		first = cmp.Or(first, g)
 	}
-	return first, key, nil
+	return first, nil
 }
 
-// keyText returns the text under which a cause is tracked before reduction.
-func keyText(c named) string { return "key " + c.Key() }
+// failed reports whether the engine saw the target crash, hang or log a report. A difference in its case does not stand for that.
+func (c *Candidate) failed() bool {
+	return c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != ""
+}
 
 // reproduce runs a case until it fails, at most Times times. A suspected failure of the oracle is tried on the oracle alone first, because
 // an earlier difference would end a run of both sides. res is nil if ctx ended first.
@@ -346,26 +316,13 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 	return res, nil, false
 }
 
-// file returns the group of a reproduced cause. If there is none, it reduces the case and creates one.
-func (t *Triage) file(ctx context.Context, f *finding) (g *Group, err error) {
-	raw := keyText(f.cause)
-	if g, counted := t.note(raw, false, f.candidate.Episode); counted {
-		return g, nil
-	}
+// file confirms and reduces a finding, and returns its group.
+func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
 	if f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" { // reduction could change only the trigger
 		f.reduced, _ = cut(f.original, f.result)
-		f.confirmed, f.times = 1, 1
+		f.tally = judge.Tally{Runs: 1, Hits: 1}
 	} else {
 		t.reduce(ctx, f)
 	}
-	if err := interrupted(ctx); err != nil {
-		return nil, err
-	}
-	if f.outOfTime {
-		g, err = t.unconfirmed(f)
-	} else {
-		g, err = t.save(ctx, f)
-	}
-	t.settle(raw, g, "")
-	return g, err
+	return t.save(ctx, f)
 }

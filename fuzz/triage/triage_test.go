@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -228,7 +229,7 @@ func TestNoise(t *testing.T) {
 		o.Parallel = 1
 	})
 	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Note: "GET"})
-	if g.Confirmed == 0 || g.Noise == 0 {
+	if g.Noise == 0 || g.Verdict() != verdict.Known {
 		t.Errorf("%+v", g)
 	}
 }
@@ -236,7 +237,7 @@ func TestNoise(t *testing.T) {
 // A candidate that does not reproduce is kept unreduced and marked as unconfirmed.
 func TestUnconfirmed(t *testing.T) {
 	tri := newTriage(t, nil, nil, nil)
-	c := triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs"}
+	c := triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs", Late: true}
 	g := add(t, tri, c)
 	if g.Confirmed != 0 || g.Kind != triage.TargetHang || !strings.Contains(g.Title, "did not reproduce") {
 		t.Errorf("%+v", g)
@@ -364,5 +365,90 @@ func TestResultOfTheEngine(t *testing.T) {
 	g := add(t, tri, triage.Candidate{Case: c, Result: res, Small: true})
 	if g.Cause != "divergence GET: -MOVED, not nil" || !g.Reproducible() || g.Steps != 3 || tri.Runs() != triage.DefaultTimes {
 		t.Errorf("%+v after %d runs", g, tri.Runs())
+	}
+}
+
+// switching returns a driver whose servers give the answers that a function returns for the number of their start.
+func switching(answers func(n int) map[string]string) oracle.Driver {
+	return fuzztest.StartWith(faketest.New(nil), func(ctx context.Context, spec oracle.NodeSpec, n int) (oracle.Node, error) {
+		return faketest.New(answers(n)).Start(ctx, spec)
+	})
+}
+
+// seenOnce returns a candidate with the result of a run on servers with these answers.
+func seenOnce(t *testing.T, oracleAnswers, targetAnswers map[string]string) triage.Candidate {
+	c, err := runner.Validate(steps("node a", "a GET foo"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	res := runner.Run(t.Context(), c, runner.Config{Oracle: faketest.New(oracleAnswers), Target: faketest.New(targetAnswers), Explore: true})
+	return triage.Candidate{Case: c, Kind: triage.Divergence, Note: "GET", Result: res, Small: true}
+}
+
+// The side that changes its answer decides: the reference's variation is noise, and the target's is never a pass.
+func TestWhichSideChanged(t *testing.T) {
+	t.Parallel()
+	if g := add(t, newTriage(t, nil, nil, nil), seenOnce(t, moved, nil)); g.Verdict() != verdict.Known || g.Noise == 0 {
+		t.Errorf("the oracle has changed: %+v", g)
+	}
+	g := add(t, newTriage(t, nil, nil, func(o *triage.Options) { o.Times = 1 }), seenOnce(t, nil, moved))
+	if g.Verdict() != verdict.Unknown || !strings.Contains(string(setuptest.Read(t, filepath.Join(g.Dir, "target.txt"))), "MOVED") {
+		t.Errorf("the target has changed: %+v", g)
+	}
+}
+
+func TestNoiseAbsorbsNoLaterHit(t *testing.T) {
+	broken := false
+	target := switching(func(int) map[string]string { return map[bool]map[string]string{true: moved}[broken] })
+	reference := switching(func(int) map[string]string { return map[bool]map[string]string{false: moved}[broken] })
+	tri := newTriage(t, nil, nil, func(o *triage.Options) { o.Oracle, o.Target = reference, target })
+	noise := add(t, tri, seenOnce(t, nil, moved))
+	broken = true
+	later := seenOnce(t, nil, moved)
+	later.Again = true
+	if found := add(t, tri, later); noise.Verdict() != verdict.Known || found.Verdict() != verdict.Fail || found.Dir == noise.Dir {
+		t.Errorf("%+v\n%+v", noise, found)
+	}
+}
+
+// A crash counts whenever it was seen, and its log is kept.
+func TestCrashCountsOnce(t *testing.T) {
+	die := map[string]string{"GET FOO": "die"}
+	for what, see := range map[string]func(*triage.Triage, oracle.Driver){
+		"in an episode": func(tri *triage.Triage, _ oracle.Driver) {
+			tri.Stop()
+			add(t, tri, triage.Candidate{Case: steps("node a", "a PING"), Kind: triage.TargetCrash, Note: "gone", Log: "fake log\n"})
+		},
+		"during a confirmation": func(tri *triage.Triage, _ oracle.Driver) { add(t, tri, seenOnce(t, moved, nil)) },
+		"between episodes": func(_ *triage.Triage, target oracle.Driver) {
+			runner.Run(t.Context(), seenOnce(t, nil, nil).Case, runner.Config{Oracle: faketest.New(nil), Target: target, Explore: true})
+		},
+	} {
+		target := triage.Watch(switching(func(n int) map[string]string { return map[int]map[string]string{1: die}[n] }))
+		tri := newTriage(t, nil, nil, func(o *triage.Options) { o.Target = target })
+		see(tri, target)
+		if err := tri.Close(); err != nil {
+			t.Fatal(err)
+		}
+		crashes := slices.DeleteFunc(tri.Groups(), func(g *triage.Group) bool { return g.Kind != triage.TargetCrash })
+		if len(crashes) != 1 || crashes[0].Verdict() != verdict.Fail {
+			t.Errorf("%s: %+v", what, crashes)
+			continue
+		}
+		logs, _ := filepath.Glob(filepath.Join(crashes[0].Dir, "*.log"))
+		if len(logs) == 0 || !strings.Contains(string(setuptest.Read(t, logs[0])), "fake log") {
+			t.Errorf("%s: logs %q", what, logs)
+		}
+	}
+}
+
+func TestReportOfAStoppedServerCounts(t *testing.T) {
+	d := faketest.New(nil)
+	d.Log = "t_list.c:12:3: runtime error: signed integer overflow\n"
+	target := triage.Watch(d)
+	runner.Run(t.Context(), seenOnce(t, nil, nil).Case, runner.Config{Oracle: faketest.New(nil), Target: target, Explore: true})
+	tri := triage.New(triage.Options{Target: target})
+	if err := tri.Close(); err != nil || len(tri.Groups()) != 1 || tri.Groups()[0].Verdict() != verdict.Fail {
+		t.Errorf("%+v, %v", tri.Groups(), err)
 	}
 }

@@ -2,6 +2,8 @@ package varies
 
 import (
 	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/mask"
 )
 
 // Reply is a set of ways in which the replies of two correct servers may differ.
@@ -24,6 +26,8 @@ var replies = map[string]Reply{
 }
 
 // In returns what varies in the replies to a command, which is named as for [NotSent].
+//
+// Deprecated: The engines use [mask.ForFuzzing].
 func In(name string) Reply { return replies[name] }
 
 // settings are directives under which no two servers reply alike.
@@ -41,28 +45,9 @@ func Setting(step string) (reason string) {
 	return ""
 }
 
-// linkStates are the states that a replica cycles through while its master serves no replication.
-var linkStates = strings.NewReplacer(`"connecting"`, `"connect"`, `"handshake"`, `"connect"`)
-
-// Hide removes from a reply the timing-dependent parts that no mask hides, because cases wait for them. kind is as in a mask's context.
+// Hide removes from a reply the timing-dependent parts that no mask of a case hides. kind is as in a mask's context.
+//
+// Deprecated: Use [mask.ApplyFuzzing].
 func Hide(kind, text string) string {
-	switch kind {
-	case "CLUSTER INFO":
-		return withoutTraffic(text)
-	case "ROLE":
-		return linkStates.Replace(text)
-	}
-	return text
-}
-
-// withoutTraffic drops the counters of bus packets from CLUSTER INFO. A type is listed only after its first packet, and pings are sent on
-// timers.
-func withoutTraffic(text string) string {
-	var b strings.Builder
-	for line := range strings.Lines(text) {
-		if !strings.Contains(line, "cluster_stats_messages_") {
-			b.WriteString(line)
-		}
-	}
-	return b.String()
+	return strings.Join(mask.ApplyFuzzing(kind, strings.Split(text, "\n")), "\n")
 }

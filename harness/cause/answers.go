@@ -141,7 +141,7 @@ func errorClass(text string) string {
 	if strings.HasPrefix(text, arity[1:]) || strings.HasPrefix(text, eitherText) {
 		return arity
 	}
-	if strings.HasPrefix(text, unknown[1:]) || strings.HasPrefix(text, "ERR unknown subcommand") {
+	if strings.HasPrefix(text, unknown[1:]) || strings.HasPrefix(text, "ERR unknown subcommand") || strings.HasPrefix(text, NotExecuted[1:]) {
 		return unknown
 	}
 	if before, _, ok := strings.Cut(text, unknownArgument); ok {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// NotExecuted is how the bundled node begins its refusal of a command that it knows but does not implement. For such a command, only the
-// checks before execution are compared: arity, permissions and routing.
+// NotExecuted is how the bundled node begins its refusal of a command that it knows but does not implement. It is a missing command
+// like any other server's, and fixtures/divergences.txt lists each.
 const NotExecuted = "-ERR slotnode does not execute '"
 
 // beforeRunning are the prefixes of the errors that reject a command before it runs.

@@ -121,38 +121,40 @@ func readShards(dirs []string) ([]*shard, error) {
 		}
 		shards = append(shards, &shard{Summary: s, dir: dir, caseDirs: map[string]string{}, taken: map[caseKey]bool{}})
 	}
-	if len(shards) == 0 {
-		return nil, errors.New("no run directory given")
-	}
 	slices.SortStableFunc(shards, func(a, b *shard) int {
 		return cmp.Or(strings.Compare(b.StartedUTC, a.StartedUTC), strings.Compare(b.RunID, a.RunID))
 	})
 	if err := unfinished(shards); err != nil {
 		return nil, err
 	}
-	shards, err := current(shards)
+	shards, err := Current(shards)
 	if err != nil {
 		return nil, err
 	}
 	chooseResults(shards)
 	shards = slices.DeleteFunc(shards, func(sh *shard) bool { return len(sh.taken) == 0 && len(sh.Cases) > 0 }) // fully superseded
-	first := shards[0]
+	counted := shards[:1:1]
 	for _, sh := range shards[1:] {
-		for _, same := range []struct{ what, a, b string }{
-			{"command", first.Command, sh.Command},
-			{"target", short(first.Target), short(sh.Target)},
-			{"reference", first.Witness, sh.Witness},
-		} {
-			if same.a != same.b && (same.what != "reference" || first.Live == sh.Live) { // a shard may have had no live oracle
-				return nil, fmt.Errorf("the %s of %s is %s, but that of %s is %s; merge them separately", same.what, first.dir, same.a,
-					sh.dir, same.b)
-			}
-		}
-		if err := sameBuild(first, sh); err != nil && len(sh.Cases) > 0 {
+		if err := SameWork(shards[0].Origin(), sh.Origin()); err != nil {
 			return nil, err
 		}
+		if len(sh.Cases) > 0 {
+			counted = append(counted, sh)
+		}
 	}
-	return shards, nil
+	return shards, SameBuild(counted)
+}
+
+// Origin implements [Shard]. A shard that had no live oracle may be merged with one that had.
+func (sh *shard) Origin() Origin {
+	reference := "reference"
+	if !sh.Live {
+		reference = "recorded reference"
+	}
+	return Origin{
+		Dir: sh.dir, Shard: sh.Shard, Pipeline: sh.Pipeline, Error: sh.Error, Build: Build(sh.Target),
+		Work: [][2]string{{"command", sh.Command}, {"target", short(sh.Target)}, {reference, sh.Witness}},
+	}
 }
 
 func short(id *oracle.Identity) string {
@@ -305,7 +307,7 @@ func sumUp(s *Summary, shards []*shard) {
 	slices.Sort(stopped)
 	s.Stopped = strings.Join(slices.DeleteFunc(slices.Compact(stopped), func(why string) bool { return why == "" }), ", ")
 	s.Causes = Suspect(s.Cases).Rank(causes)
-	s.ExitCode = worstCode(codes)
+	s.ExitCode = WorstCode(codes)
 }
 
 // add copies the entries of from that are about the shard's selected cases.
@@ -361,8 +363,8 @@ func MissingShards(finished []string) (missing []string) {
 	return missing
 }
 
-// worstCode combines the exit codes of shards: a divergence wins over unknown, and unknown over an error.
-func worstCode(codes []int) int {
+// WorstCode combines the exit codes of shards: a divergence wins over unknown, and unknown over an error.
+func WorstCode(codes []int) int {
 	for _, code := range []int{verdict.ExitDivergence, verdict.ExitUnknown, verdict.ExitUsage} {
 		if slices.Contains(codes, code) {
 			return code

@@ -36,41 +36,73 @@ func OfPipeline[T any](results []T, pipelineOf func(T) string) ([]T, error) {
 	return kept, nil
 }
 
-// current returns the runs that count, from a list that has the newest first. It fails if the newest run of a shard failed to start.
-func current(shards []*shard) ([]*shard, error) {
-	shards, err := OfPipeline(shards, func(sh *shard) string { return sh.Pipeline })
-	if err != nil {
-		return nil, err
-	}
-	var out []*shard
-	var errs []error
-	seen := map[string]bool{}
-	for _, sh := range shards {
-		if sh.Error == "" {
-			out = append(out, sh)
-		} else if !seen[sh.Shard] {
-			errs = append(errs, fmt.Errorf("shard %s did not run (%s): %s", sh.Shard, sh.dir, sh.Error))
-		}
-		seen[sh.Shard] = true
-	}
-	return out, errors.Join(errs...)
+// Origin says where the result of a run or a campaign comes from, as far as a merge has to know.
+type Origin struct {
+	Dir, Shard, Pipeline string
+	// Error says why the shard has no result, or is empty.
+	Error string
+	// Build is [Build] of the target.
+	Build string
+	// Work has the names and values of all else in which shards must agree.
+	Work [][2]string
 }
 
-// sameBuild reports an error if two runs whose results count may have tested different builds of the target. Within one pipeline the
-// executables may differ, because each job may build its own.
-func sameBuild(a, b *shard) error {
-	build := func(id *oracle.Identity) string {
-		if id == nil {
-			return ""
-		}
-		return id.BuildID + " " + id.Digest
+// Shard is a result that is merged with others.
+type Shard interface{ Origin() Origin }
+
+// Build identifies the executable of a server, which may be nil.
+func Build(id *oracle.Identity) string {
+	if id == nil {
+		return "none"
 	}
-	switch {
-	case a.Pipeline != b.Pipeline:
-		return fmt.Errorf("%s is from pipeline %q and %s from %q: remove the stale results", a.dir, a.Pipeline, b.dir, b.Pipeline)
-	case a.Pipeline == "" && build(a.Target) != build(b.Target):
-		return fmt.Errorf("%s and %s tested different builds of the target: remove the stale results, or give all shards one %s", a.dir,
-			b.dir, PipelineVariable)
+	return cmp.Or(strings.TrimSpace(id.BuildID+" "+id.Digest), "unknown")
+}
+
+// Current returns the results that count, from a list that has the newest first. It fails if the newest result of a shard is an error.
+func Current[S Shard](shards []S) (out []S, err error) {
+	if len(shards) == 0 {
+		return nil, errors.New("no directory was given")
+	}
+	if shards, err = OfPipeline(shards, func(sh S) string { return sh.Origin().Pipeline }); err != nil {
+		return nil, err
+	}
+	seen := map[string]bool{}
+	for _, sh := range shards {
+		o := sh.Origin()
+		if o.Error == "" {
+			out = append(out, sh)
+		} else if !seen[o.Shard] {
+			err = errors.Join(err, fmt.Errorf("shard %s did not run (%s): %s", o.Shard, o.Dir, o.Error))
+		}
+		seen[o.Shard] = true
+	}
+	return out, err
+}
+
+// SameWork reports an error if two results are not parts of one run or campaign.
+func SameWork(a, b Origin) error {
+	for _, x := range a.Work {
+		for _, y := range b.Work {
+			if x[0] == y[0] && x[1] != y[1] {
+				return fmt.Errorf("the %s of %s is %s, but that of %s is %s; merge them separately", x[0], a.Dir, x[1], b.Dir, y[1])
+			}
+		}
+	}
+	return nil
+}
+
+// SameBuild reports an error if results that count may be of different builds of the target. Within one pipeline the executables may
+// differ, because each job may build its own.
+func SameBuild[S Shard](shards []S) error {
+	a := shards[0].Origin()
+	for _, sh := range shards[1:] {
+		switch b := sh.Origin(); {
+		case a.Pipeline != b.Pipeline:
+			return fmt.Errorf("%s is from pipeline %q and %s from %q: remove the stale results", a.Dir, a.Pipeline, b.Dir, b.Pipeline)
+		case a.Pipeline == "" && a.Build != b.Build:
+			return fmt.Errorf("%s and %s tested different builds of the target: remove the stale results, or give all shards one %s", a.Dir,
+				b.Dir, PipelineVariable)
+		}
 	}
 	return nil
 }

@@ -56,9 +56,14 @@ func Absolute(file string) string {
 
 var aroundCase = regexp.MustCompile(`^(.*? (?:replay|control) ).*?( --mode .*)$`)
 
-// WithCase returns a line of [ReplayCommand] with another case in it. Any other line is returned as it is.
+var aroundSchedule = regexp.MustCompile(`^(.*? (?:--)?replay ).*?\.schedule'?( .*|)$`)
+
+// WithCase returns a line of [ReplayCommand], or one that replays a schedule, with another file in it. Any other line is returned as it is.
 func WithCase(line, name string) string {
 	if m := aroundCase.FindStringSubmatch(line); m != nil {
+		return m[1] + quote(name) + m[2]
+	}
+	if m := aroundSchedule.FindStringSubmatch(line); m != nil {
 		return m[1] + quote(name) + m[2]
 	}
 	return line

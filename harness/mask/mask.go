@@ -32,6 +32,8 @@ type Mask struct {
 	Before, After, Leaves string
 
 	apply func(lines []string) []string // may change lines in place
+	// slack, in place of apply, is by how much the numbers of two answers may differ.
+	slack int64
 }
 
 // All returns every mask in the order in which they are applied: values before orders,

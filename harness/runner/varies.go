@@ -4,16 +4,15 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
-	"sync"
+	"sync/atomic"
 
-	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
 )
 
-// The oracle repeats a failed case in up to sampleRounds rounds of sampleRuns concurrent runs.
-const sampleRounds, sampleRuns = 2, 3
+// sampleRuns is how many runs of the oracle a round of the judge has.
+const sampleRuns = 3
 
 // excuseVarying makes a failure inconclusive if the target differs only where the oracle's own answers differ from run to run. It is for
 // users' cases: those of the suite are known to be stable, and a young target fails hundreds of them.
@@ -29,46 +28,29 @@ func excuseVarying(ctx context.Context, c *scenario.Case, cfg Config, res *verdi
 	prefix := c.Clone()
 	prefix.Keep(func(_ int, s *scenario.Step) bool { return s.Line <= step.Line })
 	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: "strict", Omit: cfg.Omit, SkipEnd: true, starts: cfg.starts}
-	answers := [][]string{step.Oracle.Lines}
-	for range sampleRounds {
-		for _, r := range Repeat(ctx, prefix, alone, sampleRuns) {
-			if a := OracleAnswer(r, step.Line); a != nil && a.Fault == nil {
-				answers = append(answers, a.Lines)
+	var other atomic.Pointer[[]string]
+	trial := judge.Trial{
+		Seen: judge.Run{Hit: true, Reference: step.Oracle.Given(), Target: step.Target.Given()}, Runs: sampleRuns, Parallel: sampleRuns,
+		Control: func(ctx context.Context, _ int, _ bool) judge.Run {
+			answer := OracleAnswer(Run(ctx, prefix, alone), step.Line).Given()
+			if answer != nil && !slices.Equal(answer, step.Oracle.Lines) {
+				other.Store(&answer)
 			}
-		}
-		if !withinVariation(answers, step.Target.Lines) {
-			continue
-		}
-		other := slices.IndexFunc(answers, func(a []string) bool { return !slices.Equal(a, answers[0]) })
-		step.Verdict, res.Verdict, res.Reason = verdict.Unknown, verdict.Unknown, ""
-		res.Causes = slices.DeleteFunc(res.Causes, func(c verdict.Cause) bool { return c.Line == step.Line })
-		res.Cause = fmt.Sprintf("line %d: the answer varies on the oracle too: another run %s; slotdiff record suggests a mask or a wait",
-			step.Line, firstDifference(answers[0], answers[other]))
+			return judge.Run{Reference: answer}
+		},
+	}
+	if trial.Confirm(ctx).Noise == 0 {
 		return
 	}
-}
-
-// withinVariation reports whether the answers vary, and got differs from them only where they do.
-func withinVariation(answers [][]string, got []string) bool {
-	isError := func(a []string) bool { return len(a) > 0 && strings.HasPrefix(a[0], "-") }
-	block := mask.Generalize(answers)
-	masked, _ := mask.Placeholders(block, got)
-	return !slices.Equal(block, answers[0]) && slices.Equal(masked, block) && (!isError(got) || slices.ContainsFunc(answers, isError))
+	step.Verdict, res.Verdict, res.Reason = verdict.Unknown, verdict.Unknown, ""
+	res.Causes = slices.DeleteFunc(res.Causes, func(c verdict.Cause) bool { return c.Line == step.Line })
+	res.Cause = fmt.Sprintf("line %d: the answer varies on the oracle too: another run %s; slotdiff record suggests a mask or a wait",
+		step.Line, firstDifference(step.Oracle.Lines, *other.Load()))
 }
 
 // Repeat runs a case several times, at most four at once.
 func Repeat(ctx context.Context, c *scenario.Case, cfg Config, times int) []*verdict.Result {
-	results, slots := make([]*verdict.Result, times), make(chan struct{}, 4)
-	var wg sync.WaitGroup
-	for i := range results {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			results[i] = Run(ctx, c, cfg)
-		})
-	}
-	wg.Wait()
-	return results
+	return judge.Repeat(context.WithoutCancel(ctx), times, 4, func(int) *verdict.Result { return Run(ctx, c, cfg) })
 }
 
 // OracleAnswer returns the oracle's answer to the step on a line, or nil if that step did not run.

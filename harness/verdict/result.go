@@ -178,3 +178,11 @@ func (r *Result) OnlyLate() bool {
 	}
 	return late
 }
+
+// Given returns the lines of an answer. It is nil if a is, or if the side could not answer.
+func (a *Answer) Given() []string {
+	if a == nil || a.Fault != nil {
+		return nil
+	}
+	return append([]string{}, a.Lines...)
+}

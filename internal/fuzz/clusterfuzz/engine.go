@@ -1,5 +1,5 @@
 // Package clusterfuzz is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and on one of
-// the oracle. A violation counts against the target only if it comes again and the oracle never shows it.
+// the oracle. Every violation is reported, and package judge decides whether it counts.
 //
 // The packages below it draw the schedules (plan), run them (live, workload), check the clients' view (history) and draw runs (timeline).
 package clusterfuzz
@@ -26,6 +26,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/timeline"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -55,8 +56,12 @@ type Engine struct {
 	control bool
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
-	// LeftOut says which of the requested faults are not injected, and why.
+	// LeftOut says which of the requested faults are not injected, and why. lost are those that the target is to blame for.
 	LeftOut []string
+	lost    []campaign.Lack
+	// reference detects the known bugs of the oracle, and load is what its clusters show of the machine.
+	reference bugs.Detectors
+	load      live.Load
 	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
 	Replay func(path string) string
 	// room has a unit for each cluster that may run.
@@ -67,7 +72,7 @@ type Engine struct {
 
 // New probes the servers.
 func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
-	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run}
+	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, reference: bugs.Detect(env.Oracle.Identity())}
 	e.room = semaphore.NewWeighted(int64(2 * e.Workers()))
 	e.opts.Plan.Upgrade = opts.Old != nil
 	e.control = opts.Old == nil && env.Target.Identity().String() == env.Oracle.Identity().String()
@@ -75,8 +80,8 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.oracle = live.Side{Old: judge, New: judge}
-	e.target = e.oracle
+	e.oracle, e.target = live.Side{Old: judge, New: judge, Reference: true}, live.Side{Old: judge, New: judge}
+	e.lost = nil // what the oracle cannot do is not the target's lack
 	if env.Target != env.Oracle {
 		if e.target.New, err = e.probe(ctx, env.Target, &env.Server, opts.Hook); err != nil {
 			return nil, err
@@ -113,9 +118,25 @@ func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Serv
 		if lost := faults & e.opts.Plan.Faults; lost != 0 {
 			e.LeftOut = append(e.LeftOut, fmt.Sprintf("no %s faults for %s: %s", lost, d.Identity().Short(), why[faults]))
 			e.opts.Plan.Faults &^= lost
+			if s.Lacks&lost.Features() == 0 { // otherwise the feature is reported
+				e.lost = append(e.lost, campaign.Lack{Cause: fmt.Sprintf("%s %s faults", verdict.Lacks, lost), Evidence: why[faults]})
+			}
 		}
 	}
 	return s, nil
+}
+
+// Lacks implements [campaign.Lacking]. A kind of fault that cannot be injected into the target fails the campaign until it is accepted.
+func (e *Engine) Lacks() []campaign.Lack {
+	for i := range e.lost {
+		l := &e.lost[i]
+		key := fmt.Sprintf("%s cluster %s", cause.Invariant, l.Cause)
+		l.Differences = []verdict.Cause{{Key: key, General: key, Title: l.Evidence}}
+		if e.baseline != nil {
+			l.Known = e.baseline.AddFinding(l.Differences[0])
+		}
+	}
+	return e.lost
 }
 
 // Name implements [campaign.Engine].
@@ -150,45 +171,29 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	if s == nil {
 		s = plan.Generate(seed, e.opts.Plan)
 	}
-	target, judge, err := e.runBoth(ctx, s)
-	if err != nil {
-		return campaign.Stats{}, nil, err
-	}
-	stats := campaign.Stats{
-		Packets: target.Packets, Tokens: target.Tokens, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, judge),
-		Timeline: timeline.Page("Episode", marshal(s), target, judge),
+	target, reference, err := e.runBoth(ctx, s)
+	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference)}
+	if err == nil {
+		stats.Tokens, stats.Timeline = target.Tokens, timeline.Page("Episode", marshal(s), target, reference)
 	}
 	if target.Complete || len(target.Violations) > 0 {
 		stats.Commands = target.Operations
 	}
-	if target.Starved || judge.Starved {
-		stats.Remarks = append(stats.Remarks, "a cluster was given up because the machine was too busy")
+	if target.Starved {
+		stats.Abandoned = 1
 	}
 	var found []triage.Candidate
-	for _, v := range judge.Violations {
+	for _, v := range reference.Violations {
 		if v.Check == record.Crash {
-			found = append(found, triage.Candidate{Subject: &suspect{e, s, v, judge, target, true}})
+			found = append(found, triage.Candidate{Subject: &suspect{e, s, v, reference, target, true}})
 		} else {
 			stats.Remarks = append(stats.Remarks, "the oracle itself failed "+v.Key())
 		}
 	}
 	for _, v := range target.Violations {
-		sus := &suspect{e, s, v, target, judge, false}
-		switch ca := sus.Cause(); {
-		case v.Check == record.Crash && e.control && judge.Find(v.Key()) == nil:
-			sus.ofOracle = true
-			found = append(found, triage.Candidate{Subject: sus})
-		case judge.Find(v.Key()) != nil:
-			stats.Remarks = append(stats.Remarks, "the target failed as the oracle did: "+v.Key())
-		case ca.Kind == cause.Invariant && e.baseline != nil && e.baseline.Listed(verdict.Cause{Key: cause.Stable(ca.Key())}) != "":
-			stats.Accepted = map[string]uint64{ca.Key(): 1}
-		case sus.isRare(ctx):
-			stats.Remarks = append(stats.Remarks, "the target failed once in three runs, as Redis does now and then: "+v.Key())
-		default:
-			found = append(found, triage.Candidate{Subject: sus})
-		}
+		found = append(found, triage.Candidate{Subject: &suspect{e, s, v, target, reference, v.Check == record.Crash && e.control}})
 	}
-	return stats, found, nil
+	return stats, found, err
 }
 
 func (e *Engine) runBoth(ctx context.Context, s *sim.Schedule) (target, judge *record.Run, err error) {
@@ -237,9 +242,12 @@ func (e *Engine) Workers() int {
 
 // runAll runs a schedule on several clusters. They start in pairs, so that the sides meet the same load of the machine.
 func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) ([]*record.Run, error) {
-	opts.Without = e.without
+	opts.Without, opts.Load = e.without, &e.load
 	runs, errs := make([]*record.Run, len(sides)), make([]error, len(sides))
 	var wg sync.WaitGroup
+	for i := range runs {
+		runs[i] = &record.Run{} // in case it does not begin
+	}
 	for i, side := range sides {
 		if i%2 == 0 {
 			if errs[i] = e.room.Acquire(ctx, int64(min(2, len(sides)-i))); errs[i] != nil {

@@ -12,9 +12,14 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // fakeEngine has a target that fails whenever n3 is upgraded. The oracle does so from its run number oracleFrom on.
@@ -46,7 +51,8 @@ func investigate(t *testing.T, e *Engine) *triage.Group {
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%d candidates, %v", len(found), err)
 	}
-	g, err := triage.New(triage.Options{Dir: t.TempDir()}).Add(t.Context(), found[0])
+	t.Chdir(t.TempDir())
+	g, err := triage.New(triage.Options{Dir: "relative"}).Add(t.Context(), found[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +61,7 @@ func investigate(t *testing.T, e *Engine) *triage.Group {
 
 func TestFindingIsReducedAndSaved(t *testing.T) {
 	g := investigate(t, fakeEngine(100))
-	if !g.Learnable() || g.Confirmed != 3 || g.Steps != 1 || g.Replay != "replay "+g.Path {
+	if !g.Learnable() || g.Confirmed != 3 || g.Steps != 1 || g.Replay != "replay "+filepath.Join(os.Getenv("PWD"), g.Path) {
 		t.Errorf("%+v", g)
 	}
 	for name, want := range map[string]string{"repro.schedule": "upgrade host=n3", "timeline.html": "&lt;b&gt;"} {
@@ -66,34 +72,64 @@ func TestFindingIsReducedAndSaved(t *testing.T) {
 }
 
 func TestOracleIsTheJudge(t *testing.T) {
-	if stats, found, err := fakeEngine(0).Episode(t.Context(), 1); err != nil || len(found) > 0 || len(stats.Remarks) == 0 {
-		t.Errorf("both fail: %d candidates, remarks %q, %v", len(found), stats.Remarks, err)
+	if g := investigate(t, fakeEngine(0)); g.Verdict() != verdict.Known {
+		t.Errorf("both fail: %+v", g)
 	}
 	if g := investigate(t, fakeEngine(1)); g.Noise == 0 || g.Learnable() {
 		t.Errorf("the oracle fails in the reruns: %+v", g)
 	}
 }
 
-func TestKnownRaceMustComeAgain(t *testing.T) {
-	const race = "the config epoch of a master falls"
+// A known race of the reference excuses only that violation, only if it is rare, and only against a reference that has the race.
+func TestKnownRace(t *testing.T) {
+	const chained = "a replica follows a node that is not a running master"
 	for _, c := range []struct {
-		cause           string
-		starved         bool
-		failures, found int
-	}{{race, false, 1, 0}, {race, false, 2, 1}, {race, true, 1, 1}, {"the current epoch falls", false, 1, 1}} {
+		cause, reference string
+		failures         int
+		want             verdict.Verdict
+	}{
+		{chained, "redis 8.6.3", 1, verdict.Known},
+		{chained, "redis 8.6.3", 100, verdict.Fail},
+		{chained, "other 1.0", 1, verdict.Unknown},
+		{"a dead master is not replaced", "redis 8.6.3", 1, verdict.Unknown},
+	} {
 		e := fakeEngine(0)
+		e.reference = bugs.Detect(oracle.ParseShort(c.reference))
 		var runs atomic.Int32
 		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
 			run := &record.Run{Complete: true}
 			if side.New != nil && int(runs.Add(1)) <= c.failures {
-				run.Violations = append(run.Violations, record.Violated(record.EpochsRise, c.cause, ""))
-			} else if side.New != nil {
-				run.Starved = c.starved
+				run.Violations = append(run.Violations, record.Violated(record.Converges, c.cause, ""))
 			}
 			return run, nil
 		}
-		if stats, found, err := e.Episode(t.Context(), 1); err != nil || len(found) != c.found || len(stats.Remarks) != 1-c.found {
-			t.Errorf("%+v: %d candidates, remarks %q, %v", c, len(found), stats.Remarks, err)
+		if g := investigate(t, e); g.Verdict() != c.want {
+			t.Errorf("%+v: %+v", c, g)
 		}
+	}
+}
+
+func TestViolationOfACutOffEpisodeIsReported(t *testing.T) {
+	e := fakeEngine(0)
+	e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
+		if side.New == nil {
+			return &record.Run{}, context.Canceled
+		}
+		return &record.Run{Violations: []*record.Violation{record.Violated(record.Crash, "gone", "")}}, nil
+	}
+	if _, found, err := e.Episode(t.Context(), 1); err == nil || len(found) != 1 {
+		t.Errorf("%d candidates, %v", len(found), err)
+	}
+}
+
+func TestLostKindOfFaultIsALack(t *testing.T) {
+	d := faketest.New(nil)
+	d.Caps &^= oracle.CapPause
+	e := &Engine{opts: Options{Plan: plan.Options{Faults: plan.Kill | plan.Pause}}}
+	if _, err := e.probe(t.Context(), d, &feature.Server{}, ""); err != nil {
+		t.Fatal(err)
+	}
+	if lacks := e.Lacks(); len(lacks) != 1 || lacks[0].Cause != "lacks pause faults" || lacks[0].Known != "" {
+		t.Errorf("%+v", lacks)
 	}
 }

@@ -1,27 +1,30 @@
 package clusterfuzz
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/timeline"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
 )
 
-// suspect is a violation that one side showed and the other did not. It is a [triage.Subject].
+// suspect is a violation that one side showed. It is a [triage.Subject].
 type suspect struct {
 	*Engine
 	schedule  *sim.Schedule
@@ -59,94 +62,94 @@ func (s *suspect) options() live.Options {
 
 // proof is the result of running one schedule several times on both sides.
 type proof struct {
-	schedule                *sim.Schedule
-	times, confirmed, noise int
-	// failed is a run with the violation, and other one of the other side. They are nil if there was none.
+	judge.Tally
+	schedule *sim.Schedule
+	// failed is a run with the violation, and other the one of the other side.
 	failed, other *record.Run
 }
 
-// racy reports whether Redis itself fails a check now and then, through races in its gossip or on a starved machine.
-func racy(v *record.Violation) bool {
-	checks := []record.Check{record.Hang, record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves, record.Saved}
-	return slices.Contains(checks, v.Check) || live.KnownRace(v)
-}
-
-// isRare reports whether a violation is one of Redis's known races and two more runs complete without any violation.
-// A replay sets nothing aside.
-func (s *suspect) isRare(ctx context.Context) bool {
-	if !live.KnownRace(s.violation) || s.opts.Schedule != nil {
-		return false
+// class returns how much proof the violation needs. Redis itself fails some checks now and then, through races in its gossip.
+func (s *suspect) class() judge.Class {
+	racy := []record.Check{record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves, record.Saved}
+	switch check := s.violation.Check; {
+	case check == record.Crash || check == record.Logged || check == record.Hang && s.other.Find(s.violation.Key()) == nil:
+		return judge.Fatal
+	case slices.Contains(racy, check) || s.reference.Shown(s.violation.Cause) != "":
+		return judge.Difference
 	}
-	runs, err := s.runAll(ctx, s.schedule, s.options(), s.target, s.target)
-	return err == nil && !slices.ContainsFunc(runs, func(r *record.Run) bool { return !r.Complete || r.Starved || len(r.Violations) > 0 })
+	return judge.Broken
 }
 
-// racyRounds is how many rounds a violation gets that does not come every time, and racyHits how often a racy one must come in them.
-// With rounds of three, a race that both sides have passes either test less than once in fifty tries, whatever its frequency.
-const (
-	racyRounds = 3
-	racyHits   = 5
-)
-
-func (p *proof) holds(v *record.Violation) bool {
-	return p.noise == 0 && p.confirmed > 0 && (!racy(v) || p.confirmed == p.times || p.confirmed >= racyHits)
+// shownIn returns whether a pair of runs has the violation, as the answers of a trial.
+func (s *suspect) shownIn(accused, other *record.Run) judge.Run {
+	answer := func(r *record.Run) []string { return []string{strconv.FormatBool(r.Find(s.violation.Key()) != nil)} }
+	return judge.Run{Hit: accused.Find(s.violation.Key()) != nil, Target: answer(accused), Reference: answer(other)}
 }
 
-// prove runs a schedule in rounds until the result is clear. The error is ctx's or the harness's own.
-func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, times, rounds int) (proof, error) {
-	accused, other := s.sides()
-	p := proof{schedule: sched}
-	for range rounds {
-		runs, err := s.runAll(ctx, sched, s.options(), slices.Repeat([]live.Side{accused, other}, times)...)
-		if err != nil {
-			return p, err
-		}
-		for pair := range slices.Chunk(runs, 2) {
-			if p.times++; pair[0].Find(s.violation.Key()) != nil {
-				p.confirmed++
-				p.failed, p.other = pair[0], pair[1]
+// prove lets the judge try a schedule. The error is the harness's own.
+func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, times int) (p proof, failure error) {
+	var mu sync.Mutex
+	p = proof{schedule: sched, failed: s.failed, other: s.other}
+	trial := judge.Trial{
+		Class: s.class(), Seen: s.shownIn(s.failed, s.other), Exact: true, Runs: times, Parallel: times,
+		Rerun: func(ctx context.Context) judge.Run {
+			accused, other := s.sides()
+			runs, err := s.runAll(ctx, sched, s.options(), accused, other)
+			r := s.shownIn(runs[0], runs[1])
+			mu.Lock()
+			defer mu.Unlock()
+			if ctx.Err() == nil {
+				failure = cmp.Or(failure, err)
 			}
-			if !s.ofOracle && pair[1].Find(s.violation.Key()) != nil {
-				p.noise++
+			if r.Hit {
+				p.failed, p.other = runs[0], runs[1]
 			}
-		}
-		if p.noise > 0 || p.holds(s.violation) || p.confirmed == 0 && racy(s.violation) {
-			break
-		}
+			return r
+		},
 	}
-	return p, nil
+	tally := trial.Confirm(ctx)
+	p.Tally = tally
+	return p, failure
 }
 
 // Investigate implements [triage.Subject]. It confirms first, so that a finding survives a reduction that runs out of time.
-func (s *suspect) Investigate(ctx, reducing context.Context, times int) (*triage.Investigation, error) {
-	began, check := time.Now(), s.violation.Check
-	p, err := s.prove(ctx, s.schedule, times, racyRounds)
-	if err != nil && ctx.Err() == nil {
-		return nil, err
-	}
-	g := triage.Group{OutOfTime: err != nil}
-	if p.holds(s.violation) && s.opts.Schedule == nil && reducing.Err() == nil {
-		small, tries := s.reduce(reducing)
-		if len(small.Events) < len(s.schedule.Events) {
-			if reduced, err := s.prove(ctx, small, times, 1); err == nil && reduced.holds(s.violation) {
-				p = reduced
-			}
+func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *triage.Investigation, err error) {
+	began, reduction := time.Now(), ""
+	p := proof{Tally: judge.Tally{Runs: 1, Hits: 1}, schedule: s.schedule, failed: s.failed, other: s.other}
+	bug := s.reference.Shown(s.violation.Cause)
+	switch ca := s.Cause(); {
+	case s.class() != judge.Fatal && s.other.Find(s.violation.Key()) != nil:
+		p.Noise = 1
+	case s.ofOracle && bug != "":
+	case ca.Kind == cause.Invariant && s.baseline != nil && s.baseline.Listed(verdict.Cause{Key: cause.Stable(ca.Key())}) != "":
+	default:
+		if p, err = s.prove(ctx, s.schedule, times); err != nil {
+			return nil, err
 		}
-		g.Reduction = fmt.Sprintf("from %d events to %d in %d runs", len(s.schedule.Events), len(p.schedule.Events), tries)
+		if p.Hits > 0 && p.Rule(s.class()) == judge.Confirmed && s.opts.Schedule == nil && reducing.Err() == nil {
+			p, reduction = s.smallest(ctx, reducing, p, times)
+		}
 	}
-	if check == record.Crash && p.confirmed == 0 { // a crash needs no second proof
-		p.confirmed, p.times, g.OutOfTime = 1, p.times+1, false
+	g := triage.Ruled(p.Tally, s.class())
+	g.Steps, g.Reduction = len(p.schedule.Events), reduction
+	// A race of the reference excuses a target that has it now and then, and not one that has it as a rule. A replay sets nothing aside.
+	if s.ofOracle || p.Rule(s.class()) != judge.Confirmed && !p.OutOfTime && s.opts.Schedule == nil {
+		g.Bug = bug
 	}
-	if p.failed == nil {
-		p.failed, p.other = s.failed, s.other
+	return &triage.Investigation{
+		Group: g, Result: triage.ResultOf(s, sha256.Sum256(marshal(p.schedule)), began), Files: s.files(&p), Replay: s.Replay,
+	}, nil
+}
+
+// smallest returns the proof of a reduced schedule if that is confirmed too, and otherwise p.
+func (s *suspect) smallest(ctx, reducing context.Context, p proof, times int) (_ proof, reduction string) {
+	small, tries := s.reduce(reducing)
+	if len(small.Events) < len(s.schedule.Events) {
+		if reduced, err := s.prove(ctx, small, times); err == nil && reduced.Hits > 0 && reduced.Rule(s.class()) == judge.Confirmed {
+			p = reduced
+		}
 	}
-	g.Confirmed, g.Times, g.Noise, g.Steps = p.confirmed, p.times, p.noise, len(p.schedule.Events)
-	g.Flaky = p.confirmed > 0 && p.noise == 0 && !p.holds(s.violation)
-	res := &verdict.Result{
-		Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: "strict", Started: began, Duration: time.Since(began),
-		InputDigest: fmt.Sprintf("%x", sha256.Sum256(marshal(p.schedule))), OutputDigest: fmt.Sprintf("%x", sha256.Sum256([]byte(s.violation.Key()))),
-	}
-	return &triage.Investigation{Group: g, Result: res, Files: s.files(&p), Replay: s.Replay}, nil
+	return p, fmt.Sprintf("from %d events to %d in %d runs", len(s.schedule.Events), len(p.schedule.Events), tries)
 }
 
 // reduce drops events for as long as the accused side still shows the violation. Runs take seconds, so it starts with the likeliest gains:
@@ -188,15 +191,15 @@ func (s *suspect) reduce(ctx context.Context) (small *sim.Schedule, tries int) {
 // files returns the finding's folder.
 func (s *suspect) files(p *proof) []evidence.File {
 	v := p.failed.Find(s.violation.Key())
-	head := fmt.Sprintf("# %s\n# reproduced %d of %d\n", v.Key(), p.confirmed, p.times)
-	target, judge, side := p.failed, p.other, "target"
+	head := fmt.Sprintf("# %s\n# reproduced %d of %d\n", v.Key(), p.Hits, p.Runs)
+	target, reference, side := p.failed, p.other, "target"
 	if s.ofOracle {
-		target, judge, side = judge, target, "oracle"
+		target, reference, side = reference, target, "oracle"
 	}
 	files := []evidence.File{
 		{Name: "repro.schedule", Data: append([]byte(head), marshal(p.schedule)...)},
 		{Name: "original.schedule", Data: marshal(s.schedule)},
-		{Name: "timeline.html", Data: timeline.Page(v.Key(), marshal(p.schedule), target, judge)},
+		{Name: "timeline.html", Data: timeline.Page(v.Key(), marshal(p.schedule), target, reference)},
 		{Name: "history.txt", Data: p.failed.History},
 	}
 	for _, lane := range p.failed.Lanes {

@@ -26,6 +26,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -130,7 +131,7 @@ func hunt(ctx context.Context, env campaign.Env, dir string) (string, error) {
 		return "", err
 	}
 	for _, g := range sum.Findings {
-		if g.Reproducible() && g.Noise == 0 && !g.Kind.OfOracle() {
+		if g.Verdict() == verdict.Fail {
 			return fmt.Sprintf("found in episode %d, after %d s, reproduced %d of %d: %s",
 				g.Episode+1, sum.TookMS/1000, g.Confirmed, g.Times, g.Cause), nil
 		}

@@ -1,7 +1,7 @@
 // Package live runs a fault schedule on a cluster of real servers under a workload, and checks the cluster while and after it runs.
 //
-// No check may fail because the machine is busy. Time limits therefore count polls rather than seconds, and what is promised to clients
-// follows from the failovers that were observed. Comparing two products is left to package clusterfuzz.
+// No check may fail because the machine is busy. Time limits therefore stretch while the reference is slow too, and what is promised to
+// clients follows from the failovers that were observed. Comparing two products is left to package clusterfuzz.
 package live
 
 import (
@@ -30,6 +30,8 @@ import (
 type Side struct {
 	// New is the server under test. Old is the one that an upgrade starts from; it is New if there is none.
 	Old, New *Server
+	// Reference is set for the oracle's side, whose delays show the load of the machine.
+	Reference bool
 }
 
 // Lacks returns the features that either version lacks.
@@ -48,6 +50,7 @@ type cluster struct {
 	timeout time.Duration
 	durable bool
 
+	machine *Load
 	// sleep is workload.Sleep, except in tests.
 	sleep func(context.Context, time.Duration) bool
 	// abort ends the run. background waits for monitors and timers, and migration for the migration in progress.
@@ -65,8 +68,8 @@ type cluster struct {
 	// faults counts kills, pauses and cuts since the cluster last converged, and beheaded is the shard's master if killing it was the first.
 	faults   int
 	beheaded *member
-	// slowed is set if links were delayed since then, and changed if the operator has changed the topology.
-	slowed, changed bool
+	// slowed is set if links were delayed since then, changed if the operator has changed the topology, and stopped if a node was ended.
+	slowed, changed, stopped bool
 	// disturbed is set by the first fault of the run.
 	disturbed bool
 	// forced is set once a failover has been asked for that skips the checks of a replica's data.

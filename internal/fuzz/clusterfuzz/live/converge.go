@@ -55,7 +55,7 @@ func (c *cluster) converge(ctx context.Context, patience time.Duration) error {
 		c.run.Recovery = max(c.run.Recovery, c.now()-began)
 	}
 	c.exposure.converged(c.now())
-	c.faults, c.beheaded, c.slowed, c.changed = 0, nil, false, false
+	c.faults, c.beheaded, c.slowed, c.changed, c.stopped = 0, nil, false, false, false
 	for _, m := range c.members {
 		if m.stale, m.invited = m.stale && m.down, false; m.down {
 			c.faults++
@@ -105,10 +105,13 @@ func compareViews(all views, members int, epochs bool) *record.Violation {
 		return record.Violated(record.Converges, cause, format, args...)
 	}
 	var served slot.Set
+	var orphan, chained *memberView // replicas of a node that is down, and of a replica
 	for i, v := range all {
 		if v.self.Master != "" {
-			if master := all.byID(v.self.Master); master == nil || master.self.Master != "" {
-				return fails(chainedReplica, "%s follows %s", v.name, v.self.Master)
+			if master := all.byID(v.self.Master); master == nil {
+				orphan = &all[i]
+			} else if master.self.Master != "" {
+				chained = &all[i]
 			}
 			continue
 		}
@@ -125,8 +128,16 @@ func compareViews(all views, members int, epochs bool) *record.Violation {
 		}
 		served = served.Union(&v.self.Slots)
 	}
-	if full := slot.Full(); served != full {
+	// Redis has a harmless race that chains replicas. It comes last, so that it never names an outage.
+	switch full := slot.Full(); {
+	case served != full && orphan != nil:
+		return fails("a dead master is not replaced", "%s still follows it, and no running master claims %s", orphan.name, full.Minus(&served))
+	case served != full:
 		return fails("slots are not served", "no running master claims %s", full.Minus(&served))
+	case orphan != nil:
+		return fails("a replica follows a master that is gone", "%s follows %s", orphan.name, orphan.self.Master)
+	case chained != nil && !slices.ContainsFunc(all, func(v memberView) bool { return field(v.info, "cluster_state") == "fail" }):
+		return fails("a replica follows a node that is not a running master", "%s follows %s", chained.name, chained.self.Master)
 	}
 	for _, v := range all {
 		if len(v.lines) != members {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -32,13 +31,17 @@ func (c *cluster) interval() time.Duration {
 	return pollInterval * time.Duration(1+len(c.members)/12)
 }
 
-// await polls until check finds nothing, and otherwise returns its last violation. A poll counts as one interval however long it takes,
-// so the limit stretches on a busy machine. Beyond maxStretch the run is given up without a verdict.
+// await polls until check finds nothing, and otherwise returns its last violation. While the reference is slow, a poll counts as one
+// interval however long it takes, so the limit stretches on a busy machine. Beyond maxStretch the run is given up without a verdict.
 func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *record.Violation) error {
 	began := time.Now()
 	var wrongData time.Duration
-	for spent := time.Duration(0); ; spent += c.interval() {
+	for spent, last := time.Duration(0), began; ; spent += c.interval() {
 		v := check()
+		if !c.machine.busySince(last) {
+			spent += max(0, time.Since(last)-c.interval())
+		}
+		last = time.Now()
 		if wrongData += c.interval(); v == nil || v.Check != record.Placement && v.Check != record.ReplicasSame {
 			wrongData = 0
 		}
@@ -61,8 +64,15 @@ func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *
 func (c *cluster) monitor(ctx context.Context, m *member) {
 	var silence time.Duration
 	misplaced := 0
-	for polls := 1; c.sleep(ctx, c.interval()); polls++ {
+	for polls := 1; ; polls++ {
+		began := time.Now()
+		if !c.sleep(ctx, c.interval()) {
+			return
+		}
 		v, err := c.poll(ctx, m)
+		if c.Reference && err == nil {
+			c.machine.note(time.Since(began) - c.interval())
+		}
 		if err == nil && v.self.Master == "" && (polls%placementPolls == 0 || misplaced > 0) {
 			if wrong, _ := c.misplaced(ctx, m, v, false); wrong == nil { // the next poll reports a node that does not answer
 				misplaced = 0
@@ -114,16 +124,6 @@ func (c *cluster) poll(ctx context.Context, m *member) (*view, error) {
 	return v, nil
 }
 
-const (
-	configEpochFalls = "the config epoch of a master falls"
-	chainedReplica   = "a replica follows a node that is not a running master"
-)
-
-// KnownRace reports whether Redis itself is known to show a violation now and then (docs/findings.md).
-func KnownRace(v *record.Violation) bool {
-	return v.Cause == configEpochFalls || strings.HasSuffix(v.Cause, chainedReplica)
-}
-
 // checkEpochs compares two views of one node. voted is an epoch in which the node had voted before the second was taken.
 //
 // Redis does not save an epoch that it has only seen in a packet, so the current epoch may fall in a restart, but not below a vote.
@@ -139,7 +139,7 @@ func checkEpochs(name string, before, now *view, voted uint64) *record.Violation
 		return record.Violated(record.EpochsRise, "the current epoch falls", "%s: from %d to %d", name, was, current)
 	}
 	if !before.self.Slots.Empty() && !now.self.Slots.Empty() && now.self.Epoch < before.self.Epoch {
-		return record.Violated(record.EpochsRise, configEpochFalls, "%s: from %d to %d", name, before.self.Epoch, now.self.Epoch)
+		return record.Violated(record.EpochsRise, "the config epoch of a master falls", "%s: from %d to %d", name, before.self.Epoch, now.self.Epoch)
 	}
 	return nil
 }
@@ -151,7 +151,10 @@ func (c *cluster) observe(m *member, v *view) {
 	c.votes.polled(m.name, v)
 	for _, line := range v.lines {
 		if failed := c.byID(line.Name); failed != nil && c.faults == 0 && slices.Contains(line.Flags, "fail") {
-			c.fault() // the machine has starved it
+			if !c.stopped && !c.slowed && !c.changed && !c.machine.busySince(time.Now()) {
+				c.violate(record.Violated(record.Converges, "a node is flagged as failed without a fault", "%s by %s", failed.name, m.name))
+			}
+			c.fault()
 		}
 	}
 	if master := c.byID(v.self.Master); v.self.Master != "" {

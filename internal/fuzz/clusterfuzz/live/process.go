@@ -113,7 +113,7 @@ func (c *cluster) markDown(m *member) oracle.Node {
 		return nil
 	}
 	m.life++
-	m.down, m.paused = true, false
+	m.down, m.paused, c.stopped = true, false, true
 	c.votes.restarted(m.name, "")
 	c.show(m, record.Change{State: record.Down})
 	c.endIsolation(m)

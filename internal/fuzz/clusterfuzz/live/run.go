@@ -29,13 +29,17 @@ type Options struct {
 	Without feature.Set
 	// NoRestart skips the last check, which restarts all nodes.
 	NoRestart bool
+	// Load is shared by the runs on one machine. It may be nil.
+	Load *Load
 }
 
 // Run runs a schedule that [plan.Validate] accepts.
 // The error is ctx's or the harness's own; what the servers do wrong is in the record, which is never nil.
 func Run(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
+	began := time.Now()
 	run, err := runOnce(ctx, s, side, opts)
-	if errors.Is(err, ErrSetup) || run.Fails(record.Forms) && err == nil { // on a busy machine, a handshake can time out
+	// On a busy machine, a start or a handshake can time out.
+	if errors.Is(err, ErrSetup) || run.Fails(record.Forms) && err == nil && (side.Reference || opts.Load.busySince(began)) {
 		run, err = runOnce(ctx, s, side, opts)
 	}
 	return run, err
@@ -45,7 +49,7 @@ func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options) (*
 	ctx, abort := context.WithCancel(outer)
 	defer abort()
 	c := &cluster{
-		Side: side, setup: s.Setup, began: time.Now(), votes: newElections(), abort: abort, sleep: workload.Sleep,
+		Side: side, setup: s.Setup, began: time.Now(), votes: newElections(), abort: abort, sleep: workload.Sleep, machine: opts.Load,
 		everMasters: map[*member]bool{}, tokens: map[string]bool{},
 		exposure: exposure{shards: make([]shardExposure, s.Masters), migrated: map[uint16]bool{}},
 	}

@@ -35,7 +35,7 @@ func scripted(ctx context.Context, t *testing.T, node string, answers map[string
 	server := &Server{}
 	c := &cluster{
 		load: workload.New(workload.Config{}),
-		Side: Side{server, server}, setup: sim.Setup{Nodes: 3, Masters: 2}, began: time.Now(), votes: newElections(), net: newNetwork(nil),
+		Side: Side{Old: server, New: server}, setup: sim.Setup{Nodes: 3, Masters: 2}, began: time.Now(), votes: newElections(), net: newNetwork(nil),
 		abort: abort, sleep: func(ctx context.Context, _ time.Duration) bool { return ctx.Err() == nil }, timeout: calmTimeout,
 		builder: topology.Commands{}, tokens: map[string]bool{}, exposure: exposure{migrated: map[uint16]bool{}, shards: make([]shardExposure, 2)},
 	}

@@ -97,7 +97,7 @@ type Run struct {
 	Events []Event
 	// Complete is set if the run got as far as checking the history.
 	Complete bool
-	// Starved is set if the run was given up because the machine was too busy.
+	// Starved is set if the run was given up because the machine was too busy for the reference as well.
 	Starved    bool
 	Violations []*Violation
 	// Recovery is the longest time that the cluster took to converge after a fault. It is zero if there was no fault.

@@ -1,0 +1,86 @@
+package campaign
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+)
+
+// maxQueued is how many candidates may wait for triage before the engine blocks.
+const maxQueued = 256
+
+// queue holds the candidates that wait for a worker. The most severe leaves first, and those with one text leave one at a time, so that no
+// worker waits for another.
+type queue struct {
+	mu      sync.Mutex
+	changed sync.Cond
+	waiting []job
+	taken   map[string]bool // the texts that workers have
+	closed  bool
+}
+
+// job is a candidate with its text and its severity.
+type job struct {
+	triage.Candidate
+	text     string
+	severity cause.Severity
+}
+
+func newQueue() *queue {
+	q := &queue{taken: map[string]bool{}}
+	q.changed.L = &q.mu
+	return q
+}
+
+// update makes a change once ready holds.
+func (q *queue) update(ready func() bool, change func()) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for ready != nil && !ready() {
+		q.changed.Wait()
+	}
+	change()
+	q.changed.Broadcast()
+}
+
+func (q *queue) put(c triage.Candidate) {
+	j := job{c, c.Text(), c.Severity()}
+	q.update(func() bool { return len(q.waiting) < maxQueued }, func() {
+		at := slices.IndexFunc(q.waiting, func(w job) bool { return w.severity > j.severity })
+		if at < 0 {
+			at = len(q.waiting)
+		}
+		q.waiting = slices.Insert(q.waiting, at, j)
+	})
+}
+
+func (q *queue) close() { q.update(nil, func() { q.closed = true }) }
+
+// work calls file for one candidate after another, until the queue is closed and empty. behind is how many other texts are waiting.
+func (q *queue) work(file func(c triage.Candidate, behind int)) {
+	for {
+		var c job
+		at, behind := -1, map[string]bool{}
+		q.update(func() bool {
+			at = slices.IndexFunc(q.waiting, func(w job) bool { return !q.taken[w.text] })
+			return at >= 0 || q.closed && len(q.waiting) == 0
+		}, func() {
+			if at < 0 {
+				return
+			}
+			c, q.waiting = q.waiting[at], slices.Concat(q.waiting[:at], q.waiting[at+1:])
+			q.taken[c.text] = c.text != ""
+			for _, w := range q.waiting {
+				behind[w.text] = true
+			}
+			delete(behind, c.text)
+		})
+		if at < 0 {
+			return
+		}
+		file(c.Candidate, len(behind))
+		q.update(nil, func() { delete(q.taken, c.text) })
+	}
+}

@@ -1,0 +1,126 @@
+package triage
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+)
+
+// class returns how much proof a finding needs.
+func (f *finding) class() judge.Class {
+	switch {
+	case f.cause.fault == nil || f.cause.fault.Timing:
+		return judge.Difference
+	case f.cause.Kind == TargetCrash || f.cause.Kind == TargetHang || f.cause.Kind == Invariant && f.cause.fault.Report != "":
+		return judge.Fatal
+	}
+	return judge.Broken
+}
+
+func (f *finding) ruling() judge.Ruling { return f.tally.Rule(f.class()) }
+
+// confirm lets the judge try a finding's case. It returns the finding with the tally, and with the result of a run that reproduced it.
+// A difference must be in the last step. seen says that f.result is of this very case.
+func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding {
+	var mu sync.Mutex
+	out, steps := f, f.reduced.StepList()
+	at := len(steps) - 1
+	trial := judge.Trial{
+		Class: f.class(), Runs: t.opts.Times, Parallel: cmp.Or(t.opts.Parallel, reduce.DefaultParallel),
+		Exact: mask.Slack(runner.Describe(f.reduced, steps[at])) > 0,
+		Rerun: func(ctx context.Context) judge.Run {
+			res, causes := t.run(ctx, f.reduced, f.runOptions(end))
+			i := f.shownBy(causes)
+			if i >= 0 {
+				mu.Lock()
+				defer mu.Unlock()
+				out.result, out.cause = res, causes[i]
+			}
+			return answersAt(res, at, i >= 0)
+		},
+	}
+	if seen {
+		trial.Seen = answersAt(f.result, at, true)
+	}
+	if f.cause.Kind == Divergence && !f.reduced.Header.TargetOnly {
+		trial.Control = func(ctx context.Context, n int, unstable bool) judge.Run { return t.control(ctx, &f, n, unstable) }
+	}
+	out.tally = trial.Confirm(ctx)
+	if late := f.cause.fault != nil && f.cause.fault.Timing; late && out.tally.Runs > 0 && out.tally.Hits == 0 && oracleWasSlow(f.result) {
+		out.tally.Noise = 1 // the machine was busy
+	}
+	return out
+}
+
+// answersAt returns the answers to the step with an index.
+func answersAt(res *verdict.Result, at int, hit bool) judge.Run {
+	r := judge.Run{Hit: hit}
+	if at < len(res.Steps) {
+		r.Reference, r.Target = res.Steps[at].Oracle.Given(), res.Steps[at].Target.Given()
+	}
+	return r
+}
+
+// oracleWasSlow reports whether the oracle missed a timeout in a run.
+func oracleWasSlow(res *verdict.Result) bool {
+	return slices.ContainsFunc(res.Steps, func(st verdict.Step) bool {
+		return st.Oracle != nil && st.Oracle.Fault != nil && st.Oracle.Fault.Timing
+	})
+}
+
+// pauses are the delays by which controls imitate a server that was held up: a cron tick, a second, and a master's start-up delay.
+var pauses = []time.Duration{150 * time.Millisecond, 1100 * time.Millisecond, 2100 * time.Millisecond}
+
+// passingState is how long the oracle must stay in a state for a server to be blamed for never showing it.
+const passingState = 300 * time.Millisecond
+
+// control runs a finding's case without the target, and returns the oracle's answer to the last step. Some controls give the oracle the
+// handicaps that the target had: real nodes in place of puppets, a look at a passing state a moment later, and delays.
+func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) judge.Run {
+	cfg := runner.Config{Oracle: t.opts.Oracle, Seed: f.candidate.Seed, Mode: mode, Explore: true, SkipEnd: true}
+	c, shifted := f.reduced, true
+	switch steps := c.StepList(); {
+	case n == 0 && t.opts.Probed != nil && !runner.DemandOf(c).AsWritten(t.opts.Probed.Server, t.opts.Probed.Hook != "", t.opts.Target):
+		cfg.Target, cfg.Probed = cfg.Oracle, &runner.Probed{Server: feature.Server{Lacks: feature.Bus | feature.NodesConf}}
+	case n == 1 && steps[len(steps)-1].Actor == "wait":
+		hold := steps[len(steps)-1].Clone()
+		hold.Actor, hold.Words = "hold", append(hold.Words[:1], scenario.Lit("for="+passingState.String()))
+		c = withStep(c, len(steps), hold)
+	case unstable && n >= t.opts.Times:
+		node := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Actor == "node" })
+		words := scenario.Words(steps[max(0, node)].Words[0].String()+"/pause", "for="+pauses[n%len(pauses)].String())
+		c = withStep(c, len(steps)-1, scenario.Step{Actor: "hold", Words: words, Input: []string{"PING"}})
+	default:
+		shifted = false
+	}
+	r := answersAt(runner.Run(ctx, c, cfg), len(c.StepList())-1, false)
+	if cfg.Target != nil {
+		r.Reference = r.Target
+	}
+	return judge.Run{Reference: r.Reference, Shifted: shifted}
+}
+
+// withStep returns a case with one more step at an index, or the case as it is if that would be invalid.
+func withStep(c *scenario.Case, at int, st scenario.Step) *scenario.Case {
+	var steps []scenario.Step
+	for _, old := range c.Steps() {
+		steps = append(steps, *old)
+	}
+	longer := *c
+	longer.Sections = []scenario.Section{{Steps: slices.Insert(steps, at, st)}}
+	longer.Header.Deadline = c.Deadline() + slices.Max(pauses)
+	if valid, err := runner.Validate(&longer); err == nil {
+		return valid
+	}
+	return c
+}

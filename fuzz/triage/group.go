@@ -1,0 +1,126 @@
+package triage
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
+)
+
+// Group is one bug with all its hits.
+type Group struct {
+	Kind  Kind   `json:"kind"`
+	Cause string `json:"cause"` // the key, see cause.Cause
+	// General is the key of the step as a whole, if Cause names one part of its answer.
+	General string `json:"general,omitempty"`
+	Title   string `json:"title"` // one line of the first hit
+	Count   int    `json:"count"` // hits so far
+	// Dir is the finding's directory, Path its reduced case and Replay the command that replays it. They are empty if nothing is saved.
+	Dir    string `json:"dir"`
+	Path   string `json:"path"`
+	Replay string `json:"replay_cmd"`
+	// Digest is the output digest of the reduced case. Equal behavior gives equal digests.
+	Digest string `json:"output_digest"`
+	// Confirmed is how many of Times runs of the reduced case reproduced the bug.
+	Confirmed int `json:"confirmed"`
+	Times     int `json:"times"`
+	Steps     int `json:"steps"` // of the reduced case
+	// OutOfTime is set if the campaign ended before the hit could be confirmed or dismissed.
+	OutOfTime bool `json:"not_confirmed_in_time,omitempty"`
+	// Flaky is set if the bug reproduced too rarely to tell the target from the oracle.
+	Flaky bool `json:"flaky,omitempty"`
+	// Reduction is one line on what the reduction did.
+	Reduction string `json:"reduction"`
+	// Survival is set for a failure of the oracle. It says how the target alone handled the case: "lives", "shows the same", or its own
+	// cause.
+	Survival string `json:"survival,omitempty"`
+	// Noise is how often the oracle changed its own answer, if that explains the target's. The group then says nothing about the target.
+	Noise int `json:"noise"`
+	// Known is the reason why the difference is accepted, if it is.
+	Known string `json:"known,omitempty"`
+	// Bug names the bug of the reference that excuses the group, if one does. Known is then set too.
+	Bug string `json:"reference_bug,omitempty"`
+	// Seed and Episode are those of the first hit. Episode is -1 for a failure that no episode reported.
+	Seed    uint64 `json:"seed"`
+	Episode int    `json:"episode"`
+	Note    string `json:"note,omitempty"` // of the first hit
+}
+
+// Ruled returns a group with the counts of a trial. What is fatal counts as reproduced by the run in which it was seen.
+func Ruled(t judge.Tally, class judge.Class) Group {
+	switch {
+	case class == judge.Fatal && t.Hits == 0:
+		return Group{Confirmed: 1, Times: t.Runs + 1}
+	case class == judge.Fatal:
+		return Group{Confirmed: t.Hits, Times: t.Runs}
+	}
+	unconfirmed := t.Rule(class) == judge.Unconfirmed
+	return Group{Confirmed: t.Hits, Times: t.Runs, Noise: t.Noise, OutOfTime: t.OutOfTime, Flaky: unconfirmed && t.Hits > 0}
+}
+
+// Reproducible reports whether the bug reproduced as often as the judge demands of its kind.
+func (g *Group) Reproducible() bool {
+	class := judge.Broken
+	if g.Kind == Divergence { // campaigns of earlier releases did not set Flaky for it
+		class = judge.Difference
+	}
+	return !g.Flaky && judge.Tally{Runs: g.Times, Hits: g.Confirmed}.Rule(class) == judge.Confirmed
+}
+
+// ruling returns the judge's decision. A race that the reference is known to have counts as noise.
+func (g *Group) ruling() judge.Ruling {
+	switch {
+	case g.Noise > 0 || g.Bug != "" && !g.Kind.OfOracle():
+		return judge.Noise
+	case g.Reproducible():
+		return judge.Confirmed
+	}
+	return judge.Unconfirmed
+}
+
+// Verdict returns what the group means for the exit code.
+func (g *Group) Verdict() verdict.Verdict {
+	switch {
+	case g.Known != "" || g.ruling() == judge.Noise:
+		return verdict.Known
+	case g.ruling() == judge.Unconfirmed:
+		return verdict.Unknown
+	case g.Kind.OfOracle():
+		return verdict.OracleFault
+	}
+	return verdict.Fail
+}
+
+// These words mark the causes of groups that are not confirmed, so that they never share a name with one that is.
+const (
+	unconfirmedWord = "unconfirmed "
+	noiseWord       = "noise "
+)
+
+// named returns a cause under the name that it has with the group's ruling.
+func (g *Group) named(c cause.Cause) cause.Cause {
+	ruled := *g
+	ruled.Kind = c.Kind
+	switch ruled.ruling() {
+	case judge.Unconfirmed:
+		c.Core = unconfirmedWord + c.Core
+	case judge.Noise:
+		c.Core = noiseWord + c.Core
+	}
+	return c
+}
+
+// key identifies a group. It has the ruling, because earlier releases did not mark every cause.
+func (g *Group) key() string { return fmt.Sprint(g.ruling(), g.Cause) }
+
+// Learnable reports whether a baseline can accept the group: it is a confirmed difference of the target, and no crash or hang.
+func (g *Group) Learnable() bool {
+	return g.Reproducible() && g.Noise == 0 && (g.Kind == Divergence || g.Kind == Invariant)
+}
+
+// Severity returns the severity of the group's cause.
+func (g *Group) Severity() cause.Severity {
+	return cause.SeverityOf(strings.Replace(g.Cause, unconfirmedWord, "", 1))
+}

@@ -1,0 +1,159 @@
+package triage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/target/crash"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Watch returns a driver for the target that notes every crash and sanitizer report of its servers, whoever started them and whatever
+// became of that run. [Triage.Close] files them. A driver of servers that slotdiff does not own is returned as it is.
+func Watch(d oracle.Driver) oracle.Driver {
+	if _, limited := d.(oracle.Limited); limited {
+		return d
+	}
+	return &watched{Driver: d, running: map[oracle.Node]bool{}, failures: map[string]failure{}}
+}
+
+type watched struct {
+	oracle.Driver
+
+	mu       sync.Mutex
+	running  map[oracle.Node]bool
+	failures map[string]failure // the first of each cause
+}
+
+// failure is a crash or a sanitizer report, with the server's log.
+type failure struct {
+	cause.Cause
+	log string
+	// located is set if a report names it. Crashes without one cannot be told apart.
+	located bool
+}
+
+func (w *watched) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	n, err := w.Driver.Start(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.running[n] = true
+	done := n.Done()
+	go func() {
+		<-done
+		w.inspect(n)
+	}()
+	return n, nil
+}
+
+// inspect notes the failures of a node, and forgets the node.
+func (w *watched) inspect(n oracle.Node) {
+	log := n.Log()
+	var found []failure
+	if exit, ok := errors.AsType[*oracle.ExitError](n.Err()); ok && exit.Crashed {
+		core := cmp.Or(exit.Cause, cause.Fold(exit.Status))
+		found = append(found, failure{cause.Cause{Kind: TargetCrash, Core: core, Title: "target: crash: " + core}, log, exit.Cause != ""})
+	} else {
+		for _, r := range crash.Logged(log) {
+			found = append(found, failure{cause.Cause{Kind: Invariant, Core: logged + r.Key(), Title: "target: " + logged + r.Key()}, log, true})
+		}
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.running, n)
+	for _, f := range found {
+		if _, seen := w.failures[f.Key()]; !seen {
+			w.failures[f.Key()] = f
+		}
+	}
+}
+
+// all returns the failures so far, including those of servers that are still running.
+func (w *watched) all() []failure {
+	w.mu.Lock()
+	running := slices.Collect(maps.Keys(w.running))
+	w.mu.Unlock()
+	for _, n := range running {
+		w.inspect(n)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.SortedFunc(maps.Values(w.failures), func(a, b failure) int { return cmp.Compare(a.Key(), b.Key()) })
+}
+
+// Paced implements [oracle.Paced].
+func (w *watched) Paced() bool {
+	p, ok := w.Driver.(oracle.Paced)
+	return ok && p.Paced()
+}
+
+// LeftOut implements [oracle.Configurable].
+func (w *watched) LeftOut() []string {
+	if c, ok := w.Driver.(oracle.Configurable); ok {
+		return c.LeftOut()
+	}
+	return nil
+}
+
+// TakesConf implements [oracle.Configurable].
+func (w *watched) TakesConf() bool {
+	c, ok := w.Driver.(oracle.Configurable)
+	return !ok || c.TakesConf()
+}
+
+// logged begins the core of a report that a server has survived.
+const logged = "logged "
+
+// Close files the crashes, hangs and reports of the target that no finding shows: those of servers between episodes, and those that came
+// up while something else was confirmed or reduced. No call of Add may be running.
+func (t *Triage) Close() error {
+	var errs []error
+	for _, kind := range []Kind{TargetCrash, TargetHang} {
+		if f := t.incidents[kind]; f != nil && !t.shows(kind, "") {
+			_, err := t.save(context.Background(), f)
+			errs = append(errs, err)
+		}
+	}
+	w, ok := t.opts.Target.(*watched)
+	if !ok {
+		return errors.Join(errs...)
+	}
+	for _, f := range w.all() {
+		report := ""
+		if f.located {
+			report = strings.TrimPrefix(f.Core, logged)
+		}
+		if t.shows(f.Kind, report) {
+			continue
+		}
+		_, err := t.saveSubject(Candidate{Episode: noEpisode}, f.Cause, &Investigation{
+			Group: Group{Confirmed: 1, Times: 1}, Result: &verdict.Result{Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: time.Now()},
+			Files: []evidence.File{{Name: "target.log", Data: []byte(f.log)}}, Replay: func(string) string { return "" },
+		})
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+// noEpisode is the episode of a failure that no episode has reported.
+const noEpisode = -1
+
+// shows reports whether a confirmed finding of a kind names a crash report. Any such finding does if report is empty.
+func (t *Triage) shows(kind Kind, report string) bool {
+	return slices.ContainsFunc(t.Groups(), func(g *Group) bool {
+		return g.Kind == kind && g.Reproducible() && strings.Contains(g.Cause, report)
+	})
+}

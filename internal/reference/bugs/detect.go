@@ -1,0 +1,234 @@
+package bugs
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// detector is the predicate of a bug that is not in a packet. Any part may be missing.
+type detector struct {
+	// command reports whether one command can trigger the bug, and steps whether a case can. Neither works out slots or types, so they also
+	// match some safe input. A fuzzer does not send what they match.
+	command func(argv [][]byte) bool
+	steps   func(steps []*scenario.Step) bool
+	// shows matches the reference's wrong reply, the key of its crash, or the check that its cluster fails.
+	shows *regexp.Regexp
+}
+
+// detectors has the predicates by the names of their rows.
+var detectors = map[string]detector{
+	"replicate-with-slots":            {shows: regexp.MustCompile(`numslots.*clusterSetMaster`)},
+	"hsetex-field-twice":              {command: setsFieldTwice, shows: regexp.MustCompile(`expireMeta\.trash`)},
+	"auth-behind-unwritten-reply":     {steps: queues(`AUTH`, ``)},
+	"set-get-hash-ill-formed":         {command: getsWithMalformedDigest},
+	"subcommand-by-full-name":         {command: func(argv [][]byte) bool { return bytes.ContainsRune(argv[0], '|') }},
+	"pfmerge-without-sources":         {command: func(argv [][]byte) bool { return len(argv) == 2 && is(argv[0], "PFMERGE") }},
+	SortStaleErrno:                    {steps: sortsAfterRangeError, shows: regexp.MustCompile(`^-ERR One or more scores can't be converted`)},
+	"syncslots-retry-without-node-id": {steps: retriesSync},
+	"client-kill-in-a-transaction":    {steps: queues(`CLIENT KILL|ACL (DELUSER|SETUSER)`, `SSUBSCRIBE`)},
+	"randomkey-in-a-transaction":      {steps: queues(`RANDOMKEY`, `PX|PEXPIRE|PSETEX`)},
+	"watch-of-another-slot":           {steps: queues(`FLUSH(ALL|DB)`, `WATCH|XREADGROUP`)},
+	"reply-on-main-channel":           {steps: repliesOnMainChannel},
+	"reply-in-stream":                 {steps: repliesInStream},
+	"slot-lost-during-a-pause":        {shows: regexp.MustCompile(`isPausedActions`)},
+	"config-epoch-decreases":          {shows: regexp.MustCompile(`^the config epoch of a master falls$`)},
+	"replica-of-a-replica":            {shows: regexp.MustCompile(`a replica follows a node that is not a running master$`)},
+	"vote-before-save":                {shows: regexp.MustCompile(`votes? is sent before it is saved$`)},
+}
+
+// SortStaleErrno names the bug for which streams of commands reset errno before each SORT.
+const SortStaleErrno = "sort-stale-errno"
+
+// Detectors are the predicates of the bugs that one server has. Each method returns the name of a bug, or "".
+type Detectors []namedDetector
+
+type namedDetector struct {
+	name string
+	detector
+}
+
+// Detect returns the detectors for a server.
+func Detect(id oracle.Identity) (out Detectors) {
+	for _, b := range Of(id) {
+		if d, ok := detectors[b.Name]; ok {
+			out = append(out, namedDetector{b.Name, d})
+		}
+	}
+	return out
+}
+
+func (ds Detectors) first(matches func(d *namedDetector) bool) string {
+	for i := range ds {
+		if matches(&ds[i]) {
+			return ds[i].name
+		}
+	}
+	return ""
+}
+
+// Has reports whether the server has the bug with a name.
+func (ds Detectors) Has(name string) bool {
+	return ds.first(func(d *namedDetector) bool { return d.name == name }) != ""
+}
+
+// Command returns the bug that a command can trigger.
+func (ds Detectors) Command(argv [][]byte) string {
+	return ds.first(func(d *namedDetector) bool { return len(argv) > 0 && d.command != nil && d.command(argv) })
+}
+
+// Case returns the bug that the commands of a case can trigger.
+func (ds Detectors) Case(c *scenario.Case) string {
+	steps := c.StepList()
+	for _, st := range steps {
+		var argv [][]byte
+		for _, w := range st.Words {
+			if text, _ := w.Literal(); len(argv) > 0 || text != "send" {
+				argv = append(argv, []byte(text))
+			}
+		}
+		if name := ds.Command(argv); name != "" {
+			return name
+		}
+	}
+	return ds.first(func(d *namedDetector) bool { return d.steps != nil && d.steps(steps) })
+}
+
+// Shown returns the bug that a reply, the key of a crash or the cause of a failed check shows.
+func (ds Detectors) Shown(text string) string {
+	return ds.first(func(d *namedDetector) bool { return d.shows != nil && d.shows.MatchString(text) })
+}
+
+// is compares an argument with a keyword as Redis does, up to a NUL.
+func is(arg []byte, words ...string) bool {
+	arg, _, _ = bytes.Cut(arg, []byte{0})
+	return slices.ContainsFunc(words, func(w string) bool { return bytes.EqualFold(arg, []byte(w)) })
+}
+
+func index(argv [][]byte, words ...string) int {
+	return slices.IndexFunc(argv, func(a []byte) bool { return is(a, words...) })
+}
+
+// setsFieldTwice reports whether HSETEX sets a TTL and names a field twice.
+func setsFieldTwice(argv [][]byte) bool {
+	if !is(argv[0], "HSETEX") || index(argv, "EX", "PX", "EXAT", "PXAT") < 0 {
+		return false
+	}
+	seen := map[string]bool{}
+	for i, a := range argv {
+		for j := i + 2; is(a, "FIELDS") && j < len(argv); j += 2 {
+			if seen[string(argv[j])] {
+				return true
+			}
+			seen[string(argv[j])] = true
+		}
+	}
+	return false
+}
+
+// digestLen is the length of a well-formed digest.
+const digestLen = 16
+
+func getsWithMalformedDigest(argv [][]byte) bool {
+	if len(argv) < 6 || !is(argv[0], "SET") || index(argv[3:], "GET") < 0 {
+		return false
+	}
+	for i := 3; i+1 < len(argv); i++ {
+		if is(argv[i], "IFDEQ", "IFDNE") && len(argv[i+1]) != digestLen {
+			return true
+		}
+	}
+	return false
+}
+
+// queues returns a predicate for a case that sends a command inside a transaction, and somewhere has what that command could reach.
+func queues(command, reached string) func([]*scenario.Step) bool {
+	queued, elsewhere := regexp.MustCompile(`(?i)^(`+command+`)\b`), regexp.MustCompile(`(?i)\b(`+reached+`)\b`)
+	return func(steps []*scenario.Step) bool {
+		inMulti, found := map[string]bool{}, false
+		for _, st := range steps {
+			switch words := strings.ToUpper(strings.TrimPrefix(wordsOf(st), "send ")); words {
+			case "MULTI", "EXEC", "DISCARD":
+				inMulti[st.Actor] = words == "MULTI"
+			default:
+				found = found || inMulti[st.Actor] && queued.MatchString(words)
+			}
+		}
+		return found && slices.ContainsFunc(steps, func(st *scenario.Step) bool { return elsewhere.MatchString(st.Text()) })
+	}
+}
+
+func wordsOf(st *scenario.Step) string { return strings.TrimPrefix(st.Text(), st.Actor+" ") }
+
+var (
+	// outOfRange matches a number that can set ERANGE.
+	outOfRange = regexp.MustCompile(`(?i)\de[-+]?\d{3}|\b\d{20}\b`)
+	sorts      = regexp.MustCompile(`(?i)\bSORT(_RO)?\b`)
+	syncSlots  = regexp.MustCompile(`(?i)\bSYNCSLOTS SYNC (\S+)`)
+	nodeID     = regexp.MustCompile(`(?i)\bSYNCSLOTS CONF\b.* NODE-ID\b`)
+)
+
+func sortsAfterRangeError(steps []*scenario.Step) bool {
+	at := slices.IndexFunc(steps, func(st *scenario.Step) bool { return outOfRange.MatchString(st.Text()) })
+	return at >= 0 && slices.ContainsFunc(steps[at:], func(st *scenario.Step) bool { return sorts.MatchString(st.Text()) })
+}
+
+// retriesSync reports whether a client that has not named its node asks for a task that was asked for before.
+func retriesSync(steps []*scenario.Step) bool {
+	identified, tasks := map[string]bool{}, map[string]bool{}
+	for _, st := range steps {
+		identified[st.Actor] = identified[st.Actor] || nodeID.MatchString(st.Text())
+		if m := syncSlots.FindStringSubmatch(st.Text()); m != nil {
+			if tasks[m[1]] && !identified[st.Actor] {
+				return true
+			}
+			tasks[m[1]] = true
+		}
+	}
+	return false
+}
+
+// These replies turn a connection into the main channel or the RDB channel of a slot migration. The detectors need them in the expected
+// blocks of a case.
+const (
+	MainChannel = "+RDBCHANNELSYNCSLOTS"
+	RDBChannel  = "+SLOTSSNAPSHOT"
+)
+
+// repliesOnMainChannel reports whether a case sends a command on the main channel before the snapshot begins. An acknowledgment has no
+// reply, so it does not count.
+func repliesOnMainChannel(steps []*scenario.Step) bool {
+	waiting := ""
+	for _, st := range steps {
+		switch words := wordsOf(st); {
+		case st.Actor == waiting && strings.HasPrefix(words, "close"), st.Actor != waiting && slices.Contains(st.Expect, RDBChannel):
+			waiting = ""
+		case st.Actor == waiting && !strings.HasPrefix(words, "recv") && !strings.Contains(words, "SYNCSLOTS ACK"):
+			return true
+		case slices.Contains(st.Expect, MainChannel):
+			waiting = st.Actor
+		}
+	}
+	return false
+}
+
+// repliesInStream reports whether a scripted source sends a reply where only commands may follow.
+func repliesInStream(steps []*scenario.Step) bool {
+	streaming := map[string]bool{}
+	for _, st := range steps {
+		reply, answers := strings.CutPrefix(wordsOf(st), "answer ")
+		switch reply = strings.TrimPrefix(reply, `"`); {
+		case !answers:
+			streaming[st.Actor] = streaming[st.Actor] && !strings.HasPrefix(reply, "accept")
+		case streaming[st.Actor] && strings.IndexAny(reply, "+-") == 0:
+			return true
+		case reply == RDBChannel || reply == MainChannel:
+			streaming[st.Actor] = true
+		}
+	}
+	return false
+}

@@ -1,0 +1,46 @@
+package judge
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/mask"
+)
+
+// Varies reports whether the answers that a reference gave to one input are not all the same.
+func Varies(answers [][]string) bool {
+	return slices.ContainsFunc(answers, func(a []string) bool { return !slices.Equal(a, answers[0]) })
+}
+
+func among(answers [][]string, got []string) bool {
+	return got != nil && slices.ContainsFunc(answers, func(a []string) bool { return slices.Equal(a, got) })
+}
+
+// withinVariation reports whether the answers vary, and got differs from them only as they do: in the order of its lines, or in the places
+// where they have different values. An answer of another type, or an error with another code, never does.
+func withinVariation(answers [][]string, got []string) bool {
+	if got == nil || !Varies(answers) {
+		return false
+	}
+	sorted := make([][]string, len(answers))
+	for i, a := range answers {
+		sorted[i] = slices.Sorted(slices.Values(a))
+	}
+	if !Varies(sorted) {
+		return among(sorted, slices.Sorted(slices.Values(got)))
+	}
+	block := mask.Generalize(answers)
+	masked, _ := mask.Placeholders(block, got)
+	return slices.Equal(masked, block) && slices.ContainsFunc(answers, func(a []string) bool { return shape(a) == shape(got) })
+}
+
+// shape returns the code of an error, and the first byte of any other answer, which is its type.
+func shape(answer []string) string {
+	if len(answer) == 0 || answer[0] == "" {
+		return ""
+	}
+	if code, _, _ := strings.Cut(answer[0], " "); strings.HasPrefix(code, "-") {
+		return code
+	}
+	return answer[0][:1]
+}
