@@ -11,12 +11,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/input/importer"
 )
 
 func importCommand() *cobra.Command {
 	var opt importer.Options
-	var output string
+	var output, topology string
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "import FILE|-",
@@ -31,7 +32,17 @@ func importCommand() *cobra.Command {
 
 The case starts the cluster that the input implies. Ids and addresses become names, so it never
 connects to the hosts of the report. What was left out or guessed is listed on standard error.
-Read the case, then let slotdiff record fill in Redis's answers.`,
+Read the case, then let slotdiff record fill in Redis's answers and compare them with the report's.
+
+--topology gives the cluster instead: '7000=0-8191 7001=8192-16383 7003=replica:7000', a file
+with lines of CLUSTER NODES, or standalone. For a step that a report gives only in prose, add one
+of these lines at its place. A NODE is a port or HOST:PORT.
+
+  slotdiff: move slot 866 to NODE
+  slotdiff: start moving slot 866 to NODE
+  slotdiff: fail over to NODE
+  slotdiff: stop NODE
+  slotdiff: start NODE`,
 		Example: "slotdiff import report.md -o bug.case\n  slotdiff import capture.pcap --node 7001 -o failover.case",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,6 +51,10 @@ Read the case, then let slotdiff record fill in Redis's answers.`,
 			}
 			if output != "" && !scenario.IsFile(output) {
 				return fmt.Errorf("--output %s: the name of a case must end in %s", output, scenario.Ext)
+			}
+			var err error
+			if opt.Topology, err = readTopology(topology); err != nil {
+				return fmt.Errorf("--topology: %w", err)
 			}
 			in, err := openImport(cmd, args[0])
 			if err != nil {
@@ -73,8 +88,24 @@ Read the case, then let slotdiff record fill in Redis's answers.`,
 	cmd.Flags().BoolVar(&force, "force", false, "replace the output file if it exists")
 	cmd.Flags().IntVar(&opt.Limit, "limit", 1000, "import at most this many commands and packets; 0 imports all")
 	cmd.Flags().StringVar(&opt.Node, "node", "", "the `node` of a capture to test: id prefix, IP address, port or IP:PORT")
+	cmd.Flags().StringVar(&topology, "topology", "", "the `cluster` that the case starts with: nodes and their slots, a file, or standalone")
 	cmd.Flags().BoolVar(&opt.NoBus, "no-bus", false, "import only the client traffic of a capture, with all nodes real")
 	return cmd
+}
+
+// readTopology reads the value of --topology, or the file that it names. It returns nil for an empty value.
+func readTopology(value string) (*importer.Topology, error) {
+	if value == "" {
+		return nil, nil //nolint:nilnil // the flag is optional
+	}
+	if info, err := os.Stat(value); err == nil && !info.IsDir() {
+		text, err := textfile.ReadFile(value)
+		if err != nil {
+			return nil, err
+		}
+		value = string(text)
+	}
+	return importer.ParseTopology(value)
 }
 
 func openImport(cmd *cobra.Command, name string) (input, error) {

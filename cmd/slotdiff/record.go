@@ -27,6 +27,9 @@ Built-in cases can only be recorded in a checkout.
 A case whose answers change is run several times. If Redis's answers vary, the file is
 left as it is, and record names each such step with the mask or wait that would help.
 
+An imported case is then compared with its report. Redis reproduces the report, or answers
+otherwise at some steps, or the case's cluster is not the report's. The last exits with 2.
+
 With --answers the cases are left unchanged. The answers in which another server differs
 are saved in a separate directory, for run --oracle recorded:DIR. Each case runs on two
 instances, and only answers that they agree on are recorded. Nothing is ever recorded from

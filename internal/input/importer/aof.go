@@ -74,7 +74,7 @@ func (s *session) readAOF(data []byte) error {
 	r := resp.NewCommandReader(bytes.NewReader(commands), resp.CommandLimits{})
 	for {
 		at := r.Offset()
-		a := &action{where: fmt.Sprintf("offset %d", int64(start)+at)}
+		a := &action{where: fmt.Sprintf("offset %d", int64(start)+at), logged: true}
 		argv, err := r.ReadCommand()
 		switch {
 		case errors.Is(err, io.EOF):

@@ -2,7 +2,7 @@ package importer
 
 import (
 	"cmp"
-	"fmt"
+	"errors"
 	"io"
 	"iter"
 	"net/netip"
@@ -24,10 +24,13 @@ func (s *session) importCapture(in *io.SectionReader, opt Options) (*Result, err
 		s.note("", "the rest of the capture cannot be read: %v", readErr)
 	}
 	if !opt.NoBus && t.HasPackets() {
+		if opt.Topology != nil {
+			return nil, errors.New("--topology: the bus packets of the capture give the cluster; add --no-bus to ignore them")
+		}
 		return s.buildWithPuppets(t, opt.Node)
 	}
 	if opt.Node != "" {
-		return nil, fmt.Errorf("--node is for captures of the cluster bus, and only client traffic is imported")
+		return nil, errors.New("--node is for captures of the cluster bus, and only client traffic is imported")
 	}
 	for _, n := range t.Nodes {
 		if n.Addr.IsValid() {
@@ -77,8 +80,16 @@ func (r *clientReader) read(e *traffic.Event) *action {
 		delete(r.unanswered, e.Request)
 		a := r.actions[i]
 		a.reply = replyLines(*e.Reply)
-		for _, text := range a.reply {
-			r.listings.read(r.session, text, a)
+		if a.mayBlock() {
+			a.took = e.At.Sub(e.Request.At)
+		}
+		if a.is("INFO", "CLUSTER INFO", "CLUSTER NODES") && !e.Reply.IsError() {
+			a.reply = strings.FieldsFunc(string(e.Reply.Str), func(r rune) bool { return r == '\r' || r == '\n' })
+		}
+		if a.is("CLUSTER NODES") {
+			for _, text := range a.reply {
+				r.listings.read(r.session, a.where, text, a)
+			}
 		}
 	case e.Err != nil:
 		r.note(eventPlace(e), "client traffic is missing or unreadable here; capture with tcpdump -s 0")
@@ -100,7 +111,7 @@ func (r *clientReader) command(e *traffic.Event) *action {
 	return a
 }
 
-// replyLines prints a reply roughly as redis-cli does.
+// replyLines prints a reply as redis-cli does, without the indentation.
 func replyLines(v resp.Value) (lines []string) {
 	switch {
 	case v.IsError():
@@ -109,15 +120,21 @@ func replyLines(v resp.Value) (lines []string) {
 		return []string{"(nil)"}
 	case v.Kind == resp.Integer:
 		return []string{"(integer) " + strconv.FormatInt(v.Int, 10)}
-	case v.Kind == resp.SimpleString, strings.HasSuffix(string(v.Str), "\n"):
-		return strings.FieldsFunc(string(v.Str), func(r rune) bool { return r == '\r' || r == '\n' })
+	case v.Kind == resp.Double:
+		return []string{"(double) " + string(v.Str)}
+	case v.Kind == resp.Boolean:
+		return []string{"(" + strconv.FormatBool(v.Int != 0) + ")"}
+	case v.Kind == resp.SimpleString:
+		return []string{string(v.Str)}
 	case !v.Kind.IsAggregate():
 		return []string{resp.Quote(v.Str)}
+	case len(v.Elems) == 0:
+		return []string{"(empty array)"}
 	}
 	for i, elem := range v.Elems {
-		for _, l := range replyLines(elem) {
-			lines = append(lines, strconv.Itoa(i+1)+") "+l)
-		}
+		member := replyLines(elem)
+		member[0] = strconv.Itoa(i+1) + ") " + member[0]
+		lines = append(lines, member...)
 	}
 	return lines
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -18,8 +19,11 @@ type connection struct {
 	host  *host
 	actor string // "a" or "a/c1"
 
-	inMulti, waiting bool
-	subscriptions    [][2]string // the command and its argument
+	inMulti       bool
+	blocking      *action // the command that it waits for
+	db            uint16
+	subscriptions [][2]string // the command and its argument
+	messages      []string    // the comments of the messages that the report shows for it, and that the case has not read yet
 }
 
 // mayBlock reports whether the command waits if there is no data.
@@ -33,17 +37,20 @@ func (a *action) mayBlock() bool {
 
 // hasState reports whether the command changes or occupies its connection.
 func (a *action) hasState() bool {
-	return a.mayBlock() || strings.HasPrefix(a.name(), "CLIENT ") ||
-		a.is("MULTI", "WATCH", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "READONLY", "ASKING", "HELLO", "AUTH", "RESET", "QUIT")
+	return a.mayBlock() || strings.HasPrefix(a.name(), "CLIENT ") || a.db != 0 ||
+		a.is("SELECT", "MULTI", "WATCH", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "READONLY", "ASKING", "HELLO", "AUTH", "RESET", "QUIT")
 }
 
 // planConnections gives each connection of the input one of the case. Those without any state share a node's default connection.
 func (b *builder) planConnections() {
 	b.bySource = map[source]*connection{}
+	b.setsPassword = slices.ContainsFunc(b.actions, func(a *action) bool {
+		return a.is("ACL SETUSER") || a.is("CONFIG SET") && a.arg(2) == "REQUIREPASS"
+	})
 	var all []*connection
 	stateful, count, busy := map[*connection]bool{}, map[*host]int{}, map[*host]bool{}
 	for _, a := range b.actions {
-		if a.directives != nil {
+		if a.event != nil || a.isAutomatic() {
 			continue
 		}
 		h := b.at(a.addr)
@@ -53,7 +60,7 @@ func (b *builder) planConnections() {
 			b.bySource[source{h, a.conn}], all = c, append(all, c)
 			count[h]++
 		}
-		stateful[c] = stateful[c] || a.hasState()
+		stateful[c] = stateful[c] || a.hasState() && (b.setsPassword || !a.is("AUTH")) && !(b.showKeys && a.is("SELECT"))
 		busy[h] = busy[h] || a.blocked && a.mayBlock() || a.failure() == "" && strings.HasSuffix(a.name(), "SUBSCRIBE") || a.is("QUIT")
 	}
 	named := map[*host]int{}
@@ -91,29 +98,32 @@ func (b *builder) connection(a *action, h *host) *connection {
 func (b *builder) perform(a *action) {
 	h := b.at(a.addr)
 	switch {
-	case a.directives != nil:
-		if h.down {
-			b.step("restart", h.name)
-			h.down, h.awaited, b.unsettled[h] = false, 0, false
-		}
+	case a.event != nil:
+		b.happen(a)
 		return
 	case b.leftOut(a):
+		return
+	case a.lostConnection() && strings.HasPrefix(a.reply[0], "Could not") && !a.stopsNode():
+		b.note(a.where, "skipped: redis-cli could not connect")
+		if !h.down && b.hints&stops != 0 {
+			b.stop(h)
+		}
 		return
 	case !a.changesTopology() || a.is("CLUSTER REPLICATE", "CLUSTER FAILOVER", "CLUSTER FORGET", "CLUSTER RESET", "CLUSTER MIGRATION"):
 		b.settle()
 	}
 	if h.down {
 		b.note(a.where, "the node was down, so it is restarted for this command")
-		b.perform(&action{addr: a.addr, directives: [][2]string{}})
+		b.restart(h)
 		b.settle()
 	}
-	if a.is("SHUTDOWN", "DEBUG SEGFAULT", "DEBUG PANIC") && a.failure() == "" {
-		b.note(a.where, "%s became kill, which saves nothing; add a wait for what the other nodes do then", a.name())
-		b.step("kill", h.name)
-		h.down, b.diverged = true, true
+	if a.stopsNode() {
+		b.note(a.where, "%s became kill, which saves nothing", a.name())
+		b.stop(h)
 		b.commands++
 		return
 	}
+	b.sleep(a, h)
 	s, hasKeys := a.slot()
 	if a.redirected && hasKeys && slices.ContainsFunc(b.hosts, func(o *host) bool { return o.migrating[s] == h }) {
 		b.step(b.connection(a, h).actor, "ASKING") // redis-cli prints ASK like MOVED
@@ -123,15 +133,40 @@ func (b *builder) perform(a *action) {
 		b.send(a, h)
 		return
 	}
-	first := *a
-	first.reply, first.blocked = nil, false
-	b.send(&first, h)
+	if words, ok := b.words(a, h); ok {
+		b.step(b.connection(a, h).actor, words).Comment = "redis-cli -c follows this redirect"
+	}
 	b.send(a, owner)
+}
+
+// expiring matches the arguments that give a key a time to live.
+var expiring = regexp.MustCompile(`(?i)^(h?p?expire|p?setex|ex|px)$`)
+
+// maxPause is the longest sleep of a shell that a case repeats.
+const maxPause = 10 * time.Second
+
+// sleep lets the time pass that the shell slept, if a key could expire in it. For changes of the cluster, the case waits anyway.
+func (b *builder) sleep(a *action, h *host) {
+	if a.pause > maxPause && b.expires {
+		b.note(a.where, "the sleep before this command was shortened to %v", maxPause)
+	}
+	if a.pause > 0 && b.expires {
+		b.step("hold", h.name+"/sleep", "for="+min(a.pause, maxPause).String()).Input = []string{"PING"}
+		b.slowSteps += 1 + int(min(a.pause, maxPause)/(3*time.Second))
+	}
+	b.expires = b.expires || slices.ContainsFunc(a.args, func(arg string) bool { return len(arg) < 9 && expiring.MatchString(arg) })
+}
+
+// isAutomatic reports whether a command of a log or a capture is one that clients send by themselves when they connect.
+func (a *action) isAutomatic() bool {
+	return !a.typed && (a.is("COMMAND", "CLIENT SETINFO", "CLIENT MAINT_NOTIFICATIONS") || a.is("COMMAND DOCS") && len(a.args) == 2)
 }
 
 // machineDirective matches the directives that would let a stranger's report write files or listen anywhere.
 var machineDirective = regexp.MustCompile(
 	`(?i)^(dir|dbfilename|append(file|dir)name|(log|pid|acl)file|cluster-config-file|unixsocket.*|bind|port|tls-.*|protected-mode)$`)
+
+const noteDatabase = "a cluster has only database 0, which is used instead"
 
 // leftOut reports whether a command cannot be part of a case, and says why.
 func (b *builder) leftOut(a *action) bool {
@@ -139,13 +174,15 @@ func (b *builder) leftOut(a *action) bool {
 	switch {
 	case a.is("MONITOR"), a.is("SELECT") && a.arg(1) == "0" && b.showKeys:
 		return true
-	case a.is("SELECT") && len(a.reply) == 0 && a.arg(1) != "0":
+	case a.isAutomatic():
+		why = "clients send it by themselves"
+	case a.is("SELECT") && len(a.reply) == 0 && a.arg(1) != "0" && !b.standalone:
 		why = noteDatabase
 	case a.is("SYNC", "PSYNC", "REPLCONF", "CLIENT REPLY"):
 		why = "it changes how the connection is answered"
 	case a.is("MODULE LOAD", "MODULE LOADEX", "DEBUG RESTART", "DEBUG CRASH-AND-RECOVER", "DEBUG OOM", "DEBUG ASSERT"):
 		why = "it would load code or crash the server"
-	case a.is("AUTH") && !b.setsPassword():
+	case a.is("AUTH") && !b.setsPassword:
 		why = "the nodes of the case have no password"
 	case a.is("CONFIG SET"):
 		for i := 2; i < len(a.args); i += 2 {
@@ -160,13 +197,6 @@ func (b *builder) leftOut(a *action) bool {
 	return why != ""
 }
 
-func (b *builder) setsPassword() bool {
-	return slices.ContainsFunc(b.actions, func(a *action) bool {
-		return a.is("ACL SETUSER") ||
-			a.is("CONFIG SET") && a.arg(2) == "REQUIREPASS"
-	})
-}
-
 // send writes one command, and the steps that read what it causes on other connections.
 func (b *builder) send(a *action, h *host) {
 	words, ok := b.words(a, h)
@@ -174,37 +204,76 @@ func (b *builder) send(a *action, h *host) {
 		return
 	}
 	c := b.connection(a, h)
-	b.collect(c)
-	cmd, _ := a.command()
-	if writer := b.unreplicated[h.master]; writer != "" && !h.master.down {
-		b.step(writer, "WAIT", strconv.Itoa(b.replicas(h.master)), "4000")
-		delete(b.unreplicated, h.master)
-	}
-	if c.waiting = a.blocked && a.mayBlock() && !c.inMulti; c.waiting {
-		words = slices.Insert(words, 0, scenario.Lit("send"))
-	}
-	s := b.step(c.actor)
-	s.Words = words
-	if len(a.reply) > 0 && isReply(a.reply[0]) && !strings.HasPrefix(a.reply[0], "1) ") && a.reply[0] != "OK" && a.reply[0] != "QUEUED" {
-		s.Comment = "reported: " + commentText(b.foldText(a.reply[0]))
-	}
+	b.prepare(a, c)
+	c.messages = append(c.messages, a.cutMessages()...)
 	b.commands++
-	if c.waiting {
+	if a.blocked && a.mayBlock() && !c.inMulti {
+		c.blocking = a
+		b.step(c.actor, "send", words)
 		b.wait(h, "INFO clients | blocked_clients")
+		return
 	}
+	b.step(c.actor, words).Comment = b.reportedAnswer(a)
+	b.follow(a, c)
+}
+
+// prepare brings a connection and its node into the state in which the report sent a command.
+func (b *builder) prepare(a *action, c *connection) {
+	b.collect(c)
+	b.replicate(c.host.master)
+	b.scripts.learn(a)
+	if b.scripts.lacks(a) && a.succeeded() {
+		b.note(a.where, "the input lacks the script of %s; add the command that loads it", a.name())
+	}
+	switch {
+	case a.db == c.db, a.is("SELECT"), a.db == 0 && !a.showsDB:
+	case !b.standalone:
+		b.note(a.where, noteDatabase)
+	default:
+		b.step(c.actor, "SELECT", strconv.Itoa(int(a.db)))
+		c.db = a.db
+	}
+}
+
+// replicate waits until the replicas of a master have its writes. master may be nil.
+func (b *builder) replicate(master *host) {
+	if writer := b.unreplicated[master]; writer != "" && !master.down && b.replicas(master) > 0 {
+		b.step(writer, "WAIT", strconv.Itoa(b.replicas(master)), "4000")
+	}
+	delete(b.unreplicated, master)
+}
+
+// follow applies a command to what the builder knows of its connection, its keys and the cluster.
+func (b *builder) follow(a *action, c *connection) {
 	if a.is("CLIENT PAUSE", "CLIENT KILL", "CLIENT LIST", "CONFIG RESETSTAT") || a.is("INFO") && strings.HasSuffix(a.arg(1), "STATS") {
 		b.probeAtEnd = true
 	}
 	c.inMulti = a.is("MULTI") || c.inMulti && !a.is("EXEC", "DISCARD", "RESET")
-	if a.failure() != "" || cmd == nil || c.inMulti {
+	if cmd, _ := a.command(); a.failure() != "" || cmd == nil {
 		return
 	}
-	if (cmd.Has(table.Write) || a.is("EVAL", "EVALSHA", "FCALL", "EXEC")) && !c.waiting && b.replicas(h) > 0 {
-		b.unreplicated[h] = c.actor
+	if a.writes() && len(b.hosts) > 1 {
+		holder := c.host
+		if a.is("MIGRATE") && a.dialed() != "" {
+			holder = b.at(a.dialed())
+		}
+		for _, key := range a.keys() {
+			b.wrote(key, holder)
+		}
 	}
-	b.deliver(a, c)
+	if c.inMulti {
+		return
+	}
+	if db, err := strconv.ParseUint(a.arg(1), 10, 16); err == nil && a.is("SELECT") && b.standalone {
+		c.db = uint16(db)
+	}
+	if a.writes() && b.replicas(c.host) > 0 {
+		b.unreplicated[c.host] = c.actor
+	}
+	b.deliver(a)
+	c.subscribe(a)
 	if !b.hasPuppets() {
-		b.track(a, h)
+		b.track(a, c.host)
 	}
 }
 
@@ -223,35 +292,50 @@ func (b *builder) replicas(master *host) (n int) {
 
 // collect reads the reply that a connection is waiting for.
 func (b *builder) collect(c *connection) {
-	if c.waiting {
-		b.step(c.actor, "recv", "within=3s")
-		c.waiting = false
-		b.slowSteps++
+	if a := c.blocking; a != nil {
+		within := min(a.took.Truncate(time.Second), 3*maxPause) + 3*time.Second
+		b.step(c.actor, "recv", "within="+within.String()).Comment = b.reportedAnswer(a)
+		c.blocking = nil
+		b.slowSteps += int(within / (3 * time.Second))
 	}
 }
 
-// deliver follows subscriptions, and reads a published message on every connection that should get it.
-func (b *builder) deliver(a *action, from *connection) {
+// subscribe follows the subscriptions of a connection.
+func (c *connection) subscribe(a *action) {
 	switch name := a.name(); name {
 	case "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE":
 		for _, channel := range a.args[1:] {
-			if s := [2]string{name, channel}; !slices.Contains(from.subscriptions, s) {
-				from.subscriptions = append(from.subscriptions, s)
+			if s := [2]string{name, channel}; !slices.Contains(c.subscriptions, s) {
+				c.subscriptions = append(c.subscriptions, s)
 			}
 		}
 	case "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE":
-		from.subscriptions = slices.DeleteFunc(from.subscriptions, func(s [2]string) bool {
+		c.subscriptions = slices.DeleteFunc(c.subscriptions, func(s [2]string) bool {
 			return s[0] == strings.Replace(name, "UN", "", 1) && (len(a.args) == 1 || slices.Contains(a.args[1:], s[1]))
 		})
-	case "PUBLISH", "SPUBLISH":
-		for _, c := range b.connections {
-			for _, s := range c.subscriptions {
-				matches := s[1] == a.args[1] || s[0] == "PSUBSCRIBE" && glob.Match(s[1], a.args[1], false)
-				if matches && (s[0] == "SSUBSCRIBE") == (name == "SPUBLISH") && !c.host.down {
-					b.step(c.actor, "recv", "within=3s")
-				}
+	}
+}
+
+// deliver reads a published message on every connection that should get it.
+func (b *builder) deliver(a *action) {
+	if !a.is("PUBLISH", "SPUBLISH") {
+		return
+	}
+	for _, c := range b.connections {
+		for _, s := range c.subscriptions {
+			matches := s[1] == a.args[1] || s[0] == "PSUBSCRIBE" && glob.Match(s[1], a.args[1], false)
+			if matches && (s[0] == "SSUBSCRIBE") == a.is("SPUBLISH") && !c.host.down {
+				b.receive(c)
 			}
 		}
+	}
+}
+
+// receive reads the next message of a connection.
+func (b *builder) receive(c *connection) {
+	s := b.step(c.actor, "recv", "within=3s")
+	if len(c.messages) > 0 {
+		s.Comment, c.messages = c.messages[0], c.messages[1:]
 	}
 }
 
@@ -262,8 +346,12 @@ func (b *builder) end() {
 		if !c.host.down {
 			b.collect(c)
 		}
+		for len(c.messages) > 0 && !c.host.down { // such as notifications
+			b.receive(c)
+			b.slowSteps++
+		}
 	}
-	if b.showKeys {
+	if b.showKeys && !b.standalone {
 		b.section("the keys")
 		b.step("snapshot", b.hosts[0].name, "keys")
 	}
@@ -280,11 +368,11 @@ func (b *builder) words(a *action, h *host) (words []scenario.Word, ok bool) {
 	// a name would change a key's slot
 	data := cmd != nil && cmd.HasKeys() || a.is("PUBLISH", "SUBSCRIBE", "SPUBLISH", "SSUBSCRIBE", "CLUSTER KEYSLOT")
 	for i, arg := range a.args {
-		switch named := b.byID[arg]; {
+		switch {
 		case i == 0, data:
 			words = append(words, scenario.Lit(arg))
-		case i == a.idArgument() && named != nil:
-			words = append(words, named.ref("id"))
+		case i == a.idArgument() && b.withID(arg) != nil:
+			words = append(words, b.withID(arg).ref("id"))
 		default:
 			words = append(words, b.fold(arg))
 		}
@@ -333,7 +421,7 @@ func (b *builder) withoutPassword(a *action, words []scenario.Word) []scenario.W
 	first := map[string]int{"HELLO": 2, "MIGRATE": 6}[a.name()]
 	for i := first; first > 0 && i < len(a.args) && a.arg(i) != "KEYS"; i++ {
 		n := map[string]int{"HELLO AUTH": 3, "MIGRATE AUTH": 2, "MIGRATE AUTH2": 3}[a.name()+" "+a.arg(i)]
-		if n > 0 && !b.setsPassword() {
+		if n > 0 && !b.setsPassword {
 			b.note(a.where, "the password was left out: the nodes of the case have none")
 			return slices.Delete(words, i, min(i+n, len(words)))
 		}

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -19,19 +20,32 @@ type host struct {
 	addr   address
 	hasID  bool
 	puppet bool
+	// listed is set if a listing shows it, and aliased once an address that the listing does not have is taken for it.
+	listed, aliased bool
+	failsLater      bool    // a listing shows it as failed
+	stopped         *action // the first that stops it, or nil
 
 	slots                slot.Set
 	master               *host // nil for a master
 	migrating, importing map[uint16]*host
 	group                int // hosts that have met are in one group
 	directives           [][2]string
-	down                 bool
+	down, noticed        bool     // noticed is set once the case has waited for the others to find it down
+	handled              slot.Set // the session itself has sent it CLUSTER SETSLOT for these
 	// awaited is the size of its group when the case last waited for it to be ready, or 0.
 	awaited int
 }
 
 func (h *host) ref(field string) scenario.Word {
 	return scenario.Word{Parts: []scenario.Part{{Ref: scenario.Ref{Name: h.name, Field: field}}}}
+}
+
+// directive returns the value that the host is started with, or "".
+func (h *host) directive(name string) string {
+	if i := slices.IndexFunc(h.directives, func(d [2]string) bool { return d[0] == name }); i >= 0 {
+		return h.directives[i][1]
+	}
+	return ""
 }
 
 // address is a client address as the input spells it. Neither part has to be valid.
@@ -93,6 +107,7 @@ func (d *directory) at(text string) *host {
 		return h
 	}
 	samePort := slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.addr.port != a.port || !h.addr.mayBe(a) })
+	unaliased := slices.IndexFunc(samePort, func(h *host) bool { return h.listed && !h.aliased })
 	var h *host
 	switch {
 	case d.myself != nil && (a.port == "" || slices.Contains(samePort, d.myself)):
@@ -101,6 +116,9 @@ func (d *directory) at(text string) *host {
 		h = d.hosts[0]
 	case d.portsDiffer && len(samePort) == 1 && a.port != "":
 		h = samePort[0]
+	case unaliased >= 0:
+		h = samePort[unaliased]
+		h.aliased = true
 	default:
 		h = d.newHost(a)
 	}
@@ -109,6 +127,26 @@ func (d *directory) at(text string) *host {
 }
 
 func (d *directory) setID(h *host, id string) { d.byID[id], h.hasID = h, true }
+
+// minIDPrefix is the length from which the start of an id identifies a node.
+const minIDPrefix = 6
+
+// withID returns the host with an id, or nil. People shorten ids, as in "07c37d...".
+func (d *directory) withID(id string) *host {
+	if h := d.byID[id]; h != nil {
+		return h
+	}
+	for _, known := range slices.Sorted(maps.Keys(d.byID)) {
+		short, long := strings.TrimRight(id, ".…"), strings.TrimRight(known, ".…")
+		if len(short) > len(long) {
+			short, long = long, short
+		}
+		if len(short) >= minIDPrefix && len(long) == idLength && strings.HasPrefix(long, short) {
+			return d.byID[known]
+		}
+	}
+	return nil
+}
 
 // nameHosts calls the nodes a, b, c and the puppets p, q, r.
 func (d *directory) nameHosts() {
@@ -156,6 +194,17 @@ func (d *directory) owner(s uint16) *host {
 		return d.hosts[i]
 	}
 	return nil
+}
+
+func (d *directory) assigned() (slots slot.Set) {
+	for _, h := range d.hosts {
+		slots = slots.Union(&h.slots)
+	}
+	return slots
+}
+
+func (d *directory) mastersWithSlots() []*host {
+	return slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.slots.Empty() })
 }
 
 func (d *directory) assign(slots slot.Set, owner *host) {

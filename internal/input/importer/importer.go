@@ -9,15 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/input/reported"
 	"github.com/slotdiff/slotdiff/internal/input/traffic"
-	"github.com/slotdiff/slotdiff/node/command/table"
 )
 
 // Options select what is imported.
@@ -28,6 +27,8 @@ type Options struct {
 	Node string
 	// NoBus ignores the bus packets of a capture, so that all nodes are real and get their clients' commands.
 	NoBus bool
+	// Topology is the cluster that the case starts with. If it is nil, the cluster is inferred.
+	Topology *Topology
 }
 
 // Result is an imported case.
@@ -71,7 +72,16 @@ func isHexDump(in *io.SectionReader) bool {
 	return err == nil && (t.HasPackets() || t.HasCommands())
 }
 
-func newSession(opt Options) *session { return &session{limit: opt.Limit, ids: map[string]string{}} }
+func newSession(opt Options) *session {
+	s := &session{limit: opt.Limit, ids: map[string]string{}, noted: map[string]*note{}, hinted: map[hint]string{}}
+	if t := opt.Topology; t != nil {
+		s.standalone = t.standalone
+		if !t.standalone {
+			s.listings = []*listing{{where: "--topology", members: t.members, source: stated}}
+		}
+	}
+	return s
+}
 
 // session is what an input says happened.
 type session struct {
@@ -82,82 +92,34 @@ type session struct {
 	limit    int
 	dropped  int  // actions beyond the limit
 	showKeys bool // the input has only writes, so the case ends with a look at the keys
+	size     int  // a lower bound of the size of the case
 	notes    []*note
+	noted    map[string]*note // by text
+
+	// hints are what the prose since the last action or listing speaks of, and hinted where it first did so.
+	hints  hint
+	hinted map[hint]string
+	// aboutReplica is set if the prose speaks of a replica, and aboutCluster if a program was started for a cluster.
+	aboutReplica, aboutCluster bool
+	// standalone is set if the nodes are not in cluster mode.
+	standalone bool
 }
 
-// action is a command, or the start of a server.
-type action struct {
-	where string // "line 3"
-	addr  string // the node's address as the input spells it; empty if it has none
-	conn  string // distinguishes the connections of a node
-	args  []string
-	// reply is the reply as redis-cli prints it, and the prose that follows it.
-	reply []string
-	// blocked is set if the reply did not come at once, or is not known to.
-	blocked bool
-	// follows is set for redis-cli -c where it follows redirects without saying so.
-	follows bool
-	// redirected is set if the action repeats the previous one after a redirect.
-	redirected bool
-	// directives is not nil for the start of a server.
-	directives [][2]string
-}
-
-// add reports whether the action is within the limit.
+// add reports whether the action is within the limit, and within what a case can hold.
 func (s *session) add(a *action) bool {
-	if s.limit > 0 && len(s.actions) >= s.limit {
+	if s.limit > 0 && len(s.actions) >= s.limit || s.size > scenario.MaxSize {
 		s.dropped++
 		return false
 	}
-	s.actions = append(s.actions, a)
-	return true
-}
-
-// name is the command in upper case, with its subcommand if it is a container.
-func (a *action) name() string {
-	if len(a.args) == 0 {
-		return ""
-	}
-	name := strings.ToUpper(a.args[0])
-	if c := table.LookupName(strings.ToLower(name)); len(a.args) > 1 && (c != nil && c.Container() || name == "DEBUG") {
-		name += " " + strings.ToUpper(a.args[1])
-	}
-	return name
-}
-
-func (a *action) is(names ...string) bool { return slices.Contains(names, a.name()) }
-
-// arg is an argument in upper case, or "" if there are fewer.
-func (a *action) arg(i int) string {
-	if i >= len(a.args) {
-		return ""
-	}
-	return strings.ToUpper(a.args[i])
-}
-
-// command returns the command's entry in Redis's table, or nil if it is unknown or has the wrong arity.
-func (a *action) command() (*table.Command, [][]byte) {
-	argv := make([][]byte, len(a.args))
-	for i, arg := range a.args {
-		argv[i] = []byte(arg)
-	}
-	if len(argv) == 0 {
-		return nil, nil
-	}
-	if c := table.Lookup(argv); c != nil && c.ArityOK(len(argv)) {
-		return c, argv
-	}
-	return nil, nil
-}
-
-// failure is the error that the input shows as the reply, or "".
-func (a *action) failure() string {
-	if len(a.reply) > 0 {
-		if m := errorReply.FindStringSubmatch(a.reply[0]); m != nil {
-			return m[1] + m[2]
+	s.size += len("a\n----\n\n")
+	for _, words := range [][]string{a.args, a.reply} {
+		for _, w := range words {
+			s.size += len(w) + 1
 		}
 	}
-	return ""
+	a.hints, s.hints = a.hints|s.hints, 0
+	s.actions = append(s.actions, a)
+	return true
 }
 
 // note is a message about one or more places of the input.
@@ -169,15 +131,19 @@ type note struct {
 
 func (s *session) note(where, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	i := slices.IndexFunc(s.notes, func(n *note) bool { return n.text == text })
-	if i < 0 {
-		i, s.notes = len(s.notes), append(s.notes, &note{text: text, first: where})
+	n := s.noted[text]
+	if n == nil {
+		n = &note{text: text, first: where}
+		s.noted[text], s.notes = n, append(s.notes, n)
 	}
-	s.notes[i].count++
+	n.count++
 }
 
+// maxNotes is how many different notes are shown.
+const maxNotes = 50
+
 func (s *session) noteLines() (lines []string) {
-	for _, n := range s.notes {
+	for _, n := range s.notes[:min(maxNotes, len(s.notes))] {
 		switch {
 		case n.first == "":
 			lines = append(lines, n.text)
@@ -186,6 +152,9 @@ func (s *session) noteLines() (lines []string) {
 		default:
 			lines = append(lines, fmt.Sprintf("%s and %d more: %s", n.first, n.count-1, n.text))
 		}
+	}
+	if more := len(s.notes) - maxNotes; more > 0 {
+		lines = append(lines, fmt.Sprintf("%d more notes are not shown", more))
 	}
 	if s.dropped > 0 {
 		lines = append(lines, fmt.Sprintf("only the first %d commands and packets were imported, and %d left out; raise --limit",
@@ -201,29 +170,36 @@ func (s *session) nothingFound() error {
 	return errors.New(strings.Join(append([]string{text}, s.noteLines()...), "\n  "))
 }
 
+var errTooLarge = fmt.Errorf("the case would be larger than %d MiB; lower --limit", scenario.MaxSize>>20)
+
 // finish formats the case and checks it as record would.
 func (b *builder) finish() (*Result, error) {
 	if b.commands+b.packets == 0 {
 		return nil, b.nothingFound()
 	}
-	c := &scenario.Case{Path: "imported case", Comments: []string{"Imported from " + b.format + "."}, Sections: b.sections}
+	res := &Result{Summary: b.summary(), Notes: b.noteLines()}
+	c := &scenario.Case{Path: "imported case", Comments: []string{reported.Origin + b.format + "."}, Sections: b.sections}
+	for _, note := range res.Notes {
+		c.Comments = append(c.Comments, commentText("Note: "+note))
+	}
 	c.Keep(func(int, *scenario.Step) bool { return true }) // drops empty sections
 	c.Header.ProbeAtEnd = b.probeAtEnd
 	if b.slowSteps > 3 {
 		c.Header.Deadline = scenario.DefaultDeadline + 3*time.Second*time.Duration(b.slowSteps)
 	}
-	text := scenario.Format(c)
-	if len(text) > scenario.MaxSize {
-		return nil, fmt.Errorf("the case would be larger than %d MiB; lower --limit", scenario.MaxSize>>20)
+	res.Text = scenario.Format(c)
+	if len(res.Text) > scenario.MaxSize {
+		return nil, errTooLarge
 	}
-	c, err := c.Reparse()
+	*b.session, *b = session{}, builder{} // frees the steps before they are read back
+	c, err := scenario.Parse(c.Path, res.Text)
 	if err == nil {
 		err = errors.Join(runner.Check(c), runner.StaysLocal(c, loopback.Guard{}))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the input does not make a valid case: %w", err)
 	}
-	return &Result{Text: text, Summary: b.summary(), Notes: b.noteLines()}, nil
+	return res, nil
 }
 
 func (b *builder) summary() string {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"flag"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
@@ -26,14 +27,16 @@ func section(b []byte) *io.SectionReader {
 	return io.NewSectionReader(bytes.NewReader(b), 0, int64(len(b)))
 }
 
-// imported returns the notes and the case, without separators and blank lines.
+func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }
+
+// imported returns the summary and the case with its notes, without separators and blank lines.
 func imported(t *testing.T, input []byte) string {
 	t.Helper()
 	res, err := Import(section(input), Options{})
 	if err != nil {
 		t.Fatalf("%v\n%.500q", err, input)
 	}
-	return strings.Join(append(res.Notes, res.Summary, strings.NewReplacer("----\n\n", "", "\n\n", "\n").Replace(string(res.Text))), "\n")
+	return strings.Join(append([]string{res.Summary}, strings.NewReplacer("----\n\n", "", "\n\n", "\n").Replace(string(res.Text))), "\n")
 }
 
 func TestTextInputs(t *testing.T) {
@@ -63,6 +66,19 @@ func TestInputsBecomeSteps(t *testing.T) {
 	}
 	for input, want := range map[string]string{
 		"CLUSTER MEET 192.0.2.1 7000 17000":                                                  "a CLUSTER MEET $b.ip $b.port $b.cport\n",
+		"$ redis-cli -p 1 set {a,b} '$x' \"$y\" ~root # why":                                 "a set a b $x $y ~root\n",
+		"u@h:~$ redis-cli cluster addslots {1..3}":                                           "a cluster addslots 1 2 3\n",
+		"f() { redis-cli set \"$@\"; }\nf k $'a\\tb'":                                        "a set k \"a\\tb\"\n",
+		"echo v | redis-cli -x set k":                                                        "a set k \"v\\n\"\n",
+		"C:\\redis>.\\redis-cli.exe get k":                                                   "a get k\n",
+		"redis-cli ping; redis-cli < file":                                                   "the input of redis-cli is not in the report",
+		"redis-cli ping || redis-cli get k":                                                  "1 node, 1 command",
+		"redis-cli set k v ex 1; sleep 2; redis-cli get k":                                   "hold a/sleep for=2s\n",
+		"h:1> get k\nThen the slot moves.\nh:1> get k":                                       "line 2: the text speaks of a slot that moves",
+		"client1> multi\nclient2> get k\nclient1> exec":                                      "a/c1 multi\na get k\na/c1 exec\n",
+		"h:1> evalsha 0123 0\nOK":                                                            "lacks the script of EVALSHA",
+		"1700000000.1 [0 lua] \"incr\" \"k\"\n1700000000.2 [0 c:1] \"fcall\" \"f\" \"0\"":    "a incr k\n",
+		"*3\n$3\nSET\n$1\nk\n$3\na\nb\n":                                                     "a SET k \"a\\nb\"\n",
 		"CLUSTER MEET 192.0.2.1 99999":                                                       "a CLUSTER MEET $a.ip 99999\n",
 		"REPLICAOF db.example 6379":                                                          "a REPLICAOF $b.ip $b.port\n",
 		"FAILOVER TO 2001:db8::1 6379":                                                       "a FAILOVER TO $b.ip $b.port\n",
@@ -88,6 +104,8 @@ func TestErrorsNameThePlace(t *testing.T) {
 	for input, want := range map[string]string{
 		"":                             "found no command",
 		"Set up a cluster of three.":   "line 1: skipped: not a command",
+		"h:1> ping\nslotdiff: move 5":  "line 2: after \"slotdiff:\", want one of",
+		"$ redis-cli set k 'v":         "line 1: a shell would not run",
 		"h:1> ping\nh:1> set k \"v":    "line 2: unbalanced quotes",
 		"*1\r\n$4\r\nPING\r\njunk\r\n": "offset 14: not a command",
 		"\x7fELF\x02\x01\x01\x00\x01":  "byte 7 is zero",
@@ -115,13 +133,19 @@ func TestMutatedInputs(t *testing.T) {
 		text := setuptest.Read(t, filepath.Join("testdata", name))
 		lines = append(lines, strings.Split(string(text), "\n")...)
 	}
-	lines = append(lines, "redis-cli --cluster create h:1 h:2 h:3 h:4 h:5 h:6 h:7 h:8 --cluster-replicas 1", "h:7> shutdown", "h:8> cluster failover",
+	lines = append(lines, strings.Split(string(setuptest.Read(t, filepath.Join("testdata", "reports.txtar"))), "\n")...)
+	lines = append(lines, "slotdiff: stop 1", "slotdiff: start moving slot 5 to 2", "redis-cli --cluster create h:1 h:2 h:3 h:4 h:5 h:6 h:7 h:8 --cluster-replicas 1", "h:7> shutdown", "h:8> cluster failover",
 		"h:1> cluster migration import 0 5", "(error) ASK 5 h:3", "h:2> cluster setslot 1 node x", "h:3> cluster delslots 1", "h:1> cluster")
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 3000 {
 		var input []string
-		for range 1 + random.IntN(8) {
-			words := strings.Split(lines[random.IntN(len(lines))], " ")
+		at := 0
+		for i := range 1 + random.IntN(12) {
+			at++
+			if i == 0 || random.IntN(3) == 0 {
+				at = random.IntN(len(lines))
+			}
+			words := strings.Split(lines[at%len(lines)], " ")
 			if i := random.IntN(3 * len(words)); i < len(words) {
 				words = slices.Delete(words, i, i+1+random.IntN(len(words)-i))
 			}
@@ -131,5 +155,62 @@ func TestMutatedInputs(t *testing.T) {
 		if _, err := Import(section([]byte(text)), Options{}); err != nil && strings.Contains(err.Error(), "valid case") {
 			t.Fatalf("%v\n%s", err, text)
 		}
+	}
+}
+
+func TestAppendOnlyFileWithUnixLineEndsAfterRDB(t *testing.T) {
+	base := "REDIS0009\xff\x00\x00\x00\x00\x00\x00\x00\x00"
+	if got := imported(t, []byte(base+"*3\n$3\nSET\n$5\ncolor\n$3\nred\n")); !strings.Contains(got, "\na SET color red\n") {
+		t.Error(got)
+	}
+}
+
+// CLUSTER SLOTS involves every node, and loopback is another name for one of them.
+func TestListingKeepsAllNodes(t *testing.T) {
+	report := "127.0.0.1:7000> cluster slots\n"
+	for i := range 4 {
+		report += fmt.Sprintf("%d) 1) (integer) %d\n2) (integer) %d\n3) 1) \"192.0.2.%[1]d\"\n2) (integer) 7000\n4) 1) \"192.0.2.%[1]d\"\n"+
+			"2) (integer) 7001\n", i+1, i*4096, i*4096+4095)
+	}
+	if got := imported(t, []byte(report)); !strings.Contains(got, ": 8 nodes") || strings.Count(got, "ADDSLOTSRANGE") != 4 {
+		t.Error(got)
+	}
+}
+
+func TestStatedTopology(t *testing.T) {
+	for topology, want := range map[string]string{
+		"7000 7001 7003=replica:7001": "c CLUSTER REPLICATE $b.id",
+		"7000=0-5 h:7001=6-16383":     "b CLUSTER ADDSLOTSRANGE 6 16383",
+		"standalone":                  "node a cluster-enabled=no",
+		"x h:7000@1 myself,master - 0 0 1 connected 7-16383\r\ny h:7001@2 master - 0 0 2 connected 0-6\r\n": "b CLUSTER ADDSLOTSRANGE 0 6",
+		"7000=0-5 7001=5":   "another node has slots 5",
+		"7003=replica:7000": "which is not given as a master",
+		"nodes.txt":         `"nodes.txt" is not a port`,
+	} {
+		var res *Result
+		stated, err := ParseTopology(topology)
+		if err == nil {
+			res, err = Import(section([]byte("h:7000> ping")), Options{Topology: stated})
+		}
+		if err != nil {
+			res = &Result{Text: []byte(err.Error())}
+		}
+		if !strings.Contains(string(res.Text), want) {
+			t.Errorf("%q lacks %q:\n%s", topology, want, res.Text)
+		}
+	}
+}
+
+// The work for a log does not grow faster than the log. Allocations stand for time, which a busy machine distorts.
+func TestWorkIsLinear(t *testing.T) {
+	allocations := func(connections int) float64 {
+		var log []byte
+		for i := range connections {
+			log = fmt.Appendf(log, "1700000000.1 [0 h:%d] \"AUTH\" \"x\"\n1700000000.2 [0 h:%[1]d] \"config\" \"get\" \"save\"\n", i)
+		}
+		return testing.AllocsPerRun(1, func() { imported(t, log) })
+	}
+	if small, large := allocations(250), allocations(1000); large > 5*small {
+		t.Errorf("%v allocations, and %v for four times the lines", small, large)
 	}
 }

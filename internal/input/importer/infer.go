@@ -2,362 +2,340 @@ package importer
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/input/reported"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-var (
-	redirectError = regexp.MustCompile(`^(?:ERR )?(MOVED|ASK) (\d+) (\S+)`)
-	unknownNode   = regexp.MustCompile(`(?i)unknown node|don't know about node`)
-	nodeID        = regexp.MustCompile(`^"?(\w{40})"?$`)
-)
-
-// redirect returns the redirect that the input shows as the reply. kind is empty if there is none.
-func (a *action) redirect() (kind string, s uint16, addr string) {
-	if m := redirectError.FindStringSubmatch(a.failure()); m != nil {
-		if n, err := strconv.Atoi(m[2]); err == nil && n < slot.Count {
-			return m[1], uint16(n), m[3]
-		}
-	}
-	return "", 0, ""
+// inference finds the roles and slots that the hosts have before the first command. For each role and slot the earliest evidence counts,
+// and a listing beats a reply unless the cluster changed between them. Later evidence is left to [builder.reconcile].
+type inference struct {
+	*builder
+	evidence []evidence
+	// initial holds the hosts of the listings that precede every change, and settled their slots.
+	initial []*host
+	settled slot.Set
+	decided map[*host]bool   // the role is known
+	owners  map[uint16]*host // what the replies show; nil if the slot starts unassigned
+	// fromScratch is set if the cluster starts without slots.
+	fromScratch bool
+	slotless    []*host // they become replicas, so they start without slots
 }
 
-// slot returns the slot of the command's keys. ok is false if it has none, or several.
-func (a *action) slot() (s uint16, ok bool) {
-	c, argv := a.command()
-	if c == nil {
-		return 0, false
-	}
-	for i, k := range c.RoutingKeys(argv, nil) {
-		if i > 0 && slot.Of(argv[k.Pos]) != s {
-			return 0, false
-		}
-		s, ok = slot.Of(argv[k.Pos]), true
-	}
-	return s, ok
+// evidence is an action with its claim, which may be empty.
+type evidence struct {
+	claim
+	*action
+	hints hint // of all prose before it
 }
 
-// slotArguments returns the slots that a CLUSTER subcommand names. It is empty if Redis would refuse them.
-func (a *action) slotArguments() (slots slot.Set) {
-	args, ranges := a.args[2:], strings.HasSuffix(a.name(), "RANGE")
-	if a.is("CLUSTER SETSLOT") {
-		args = args[:min(1, len(args))]
-	} else if a.is("CLUSTER MIGRATION") && a.arg(2) == "IMPORT" {
-		args, ranges = args[1:], true
-	}
-	for i := 0; i < len(args); i++ {
-		text := args[i]
-		if ranges && i+1 < len(args) {
-			i++
-			text += "-" + args[i]
-		}
-		lo, hi, err := slot.ParseRange(text)
-		if err != nil || ranges != strings.Contains(text, "-") {
-			return slot.Set{}
-		}
-		slots.AddRange(lo, hi)
-	}
-	return slots
-}
-
-// idArgument returns the index of the argument that is a node id, or 0.
-func (a *action) idArgument() int {
-	switch {
-	case a.is("CLUSTER SETSLOT") && len(a.args) > 4:
-		return 4
-	case a.is("CLUSTER REPLICATE", "CLUSTER FORGET", "CLUSTER REPLICAS", "CLUSTER SLAVES", "CLUSTER COUNT-FAILURE-REPORTS") &&
-		len(a.args) > 2:
-		return 2
-	case a.is("DEBUG CLUSTERLINK") && len(a.args) > 4 && a.arg(4) != "ALL":
-		return 4
-	}
-	return 0
-}
-
-// hostArgument returns the index of the host that the command makes a server dial, or 0. The port follows it.
-func (a *action) hostArgument() int {
-	at := 0
-	switch {
-	case a.is("MIGRATE"), a.is("REPLICAOF", "SLAVEOF") && a.arg(1) != "NO":
-		at = 1
-	case a.is("CLUSTER MEET"), a.is("FAILOVER") && a.arg(1) == "TO":
-		at = 2
-	}
-	if at >= len(a.args) {
-		return 0
-	}
-	return at
-}
-
-// dialed returns the address that the command makes a server dial, or "" if it has none or one that Redis refuses.
-func (a *action) dialed() string {
-	at := a.hostArgument()
-	if at == 0 || at+1 >= len(a.args) || a.is("CLUSTER MEET") && a.failure() != "" {
-		return ""
-	}
-	port := a.args[at+1]
-	if n, err := strconv.ParseUint(port, 10, 16); (err != nil || n == 0) && !placeholder.MatchString(port) &&
-		!strings.HasPrefix(port, "$") {
-		return ""
-	}
-	return a.args[at] + ":" + port
-}
-
-func (a *action) changesTopology() bool {
-	return a.failure() == "" && (a.is("CLUSTER SETSLOT") && a.arg(3) == "NODE" || a.is("CLUSTER MIGRATION") && a.arg(2) == "IMPORT" ||
-		a.is("CLUSTER MEET", "CLUSTER REPLICATE", "CLUSTER FAILOVER", "CLUSTER FORGET", "CLUSTER RESET", "CLUSTER FLUSHSLOTS",
-			"CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE", "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"))
-}
-
-// infer finds the hosts of the session, and the roles and slots that they have before its first command.
 func (b *builder) infer() {
-	for i, a := range b.actions {
-		if a.is("CLUSTER SLOTS") {
-			if l := slotsListing(a.reply, i+1); len(l.members) > 0 {
-				b.listings = append(b.listings, l)
-			}
-		}
-	}
+	b.collectListings()
+	b.detectStandalone()
 	b.findHosts()
-	var base *listing
-	for _, l := range b.listings {
-		if base == nil || base.assumed && b.isInitial(l) {
-			base = l
-		}
+	in := &inference{builder: b, decided: map[*host]bool{}, owners: map[uint16]*host{}}
+	in.gather()
+	in.adoptListings()
+	in.inferRoles()
+	if b.standalone {
+		return
 	}
-	if base != nil {
-		b.adopt(base)
-	}
-	if base == nil || !b.isInitial(base) {
-		b.inferRoles()
-		b.inferSlots()
-		base = &listing{}
-	}
-	b.separate(base)
+	in.inferOwners()
+	in.distribute()
+	in.followInfo()
+	b.separate(in.initial)
 	b.shrink()
 	b.partial = b.servesPartially()
 }
 
-// servesPartially reports whether a key was served although the session never assigns all slots.
-func (b *builder) servesPartially() bool {
-	var assigned slot.Set
-	for _, h := range b.hosts {
-		assigned = assigned.Union(&h.slots)
-	}
-	served := false
-	for _, a := range b.actions {
-		if a.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE") {
-			added := a.slotArguments()
-			assigned = assigned.Union(&added)
+// gather keeps the actions that say something new about the cluster, or change it.
+func (in *inference) gather() {
+	w, seen := newWitness(&in.directory), map[claim]bool{}
+	var hints hint
+	listings := in.listings
+	for i, a := range in.actions {
+		for ; len(listings) > 0 && listings[0].after <= i; listings = listings[1:] {
+			hints |= listings[0].hints
 		}
-		_, hasKeys := a.slot()
-		served = served || hasKeys && len(a.reply) > 0 && a.failure() == ""
-	}
-	return served && assigned.Len() < slot.Count
-}
-
-// isInitial reports whether a listing shows the cluster before any command changed it.
-func (b *builder) isInitial(l *listing) bool {
-	return !slices.ContainsFunc(b.actions[:l.after], (*action).changesTopology)
-}
-
-func (b *builder) findHosts() {
-	ports := map[string]bool{}
-	for _, a := range b.actions {
-		_, _, to := a.redirect()
-		for _, addr := range []string{a.addr, to, a.dialed()} {
-			ports[parseAddress(addr).port] = true
+		hints |= a.hints
+		c, isChange := w.claim(a), a.event != nil || a.changesTopology() || a.is("CLUSTER SETSLOT")
+		if isChange || a.hints != 0 {
+			clear(seen)
+		}
+		if isChange || a.is("REPLICAOF", "SLAVEOF") || c.kind != 0 && !seen[c] {
+			seen[c], in.evidence = true, append(in.evidence, evidence{c, a, hints})
 		}
 	}
-	delete(ports, "")
-	for _, l := range b.listings {
+}
+
+// adoptListings lays the listings over each other, the most reliable last: those after a change, the layout that redis-cli usually
+// creates, those before any change, and the user's.
+func (in *inference) adoptListings() {
+	firstChange := slices.IndexFunc(in.actions, func(a *action) bool {
+		return a.changesTopology() || a.hints != 0 || a.stopsNode() || a.event != nil && a.event.kind != start
+	})
+	var later, usual, initial []*listing
+	hinted := false
+	for _, l := range in.listings {
+		hinted = hinted || l.hints != 0 || l.asked != nil && l.asked.hints != 0
+		switch {
+		case l.source == assumed:
+			usual = append(usual, l)
+		case hinted || firstChange >= 0 && l.after > firstChange:
+			later = append(later, l)
+		default:
+			initial = append(initial, l)
+		}
+	}
+	for _, l := range slices.Backward(slices.Concat(initial, usual, later)) {
+		in.adopt(l)
+	}
+	for _, l := range initial {
 		for _, m := range l.members {
-			ports[parseAddress(m.addr).port] = true
-		}
-	}
-	b.portsDiffer = len(ports) > 1
-	for _, l := range b.listings {
-		b.listHosts(l)
-	}
-	for _, a := range b.actions {
-		h := b.at(a.addr)
-		if _, _, to := a.redirect(); to != "" {
-			b.at(to)
-		}
-		if to := a.dialed(); to != "" {
-			b.at(to)
-		}
-		if a.is("CLUSTER MYID") && len(a.reply) > 0 && nodeID.MatchString(a.reply[0]) {
-			b.setID(h, strings.Trim(a.reply[0], `"`))
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(b.ids)) {
-		b.setID(b.at(b.ids[id]), id)
-	}
-	for _, a := range b.actions {
-		if at := a.idArgument(); at > 0 && b.byID[a.args[at]] == nil && !unknownNode.MatchString(a.failure()) {
-			b.guessID(a, a.args[at])
-		}
-	}
-}
-
-func (b *builder) listHosts(l *listing) {
-	var seen []*host
-	for _, m := range l.members {
-		h := b.byID[m.Name]
-		if h == nil {
-			if h = b.at(m.addr); slices.Contains(seen, h) { // an old node at the same address
-				h = b.newHost(h.addr)
-			}
-			b.byID[m.Name], h.hasID = h, h.hasID || m.Name != m.addr
-		}
-		seen = append(seen, h)
-	}
-	for _, m := range l.members {
-		if m.myself && l.asked != "" {
-			b.byAddr[parseAddress(l.asked)] = b.byID[m.Name]
-		} else if m.myself && b.myself == nil {
-			b.myself = b.byID[m.Name]
-		}
-	}
-}
-
-// guessID gives an id that the input does not explain to a node without one. A node does not name itself, except in SETSLOT NODE.
-func (b *builder) guessID(a *action, id string) {
-	var naming []*host
-	for _, other := range b.actions {
-		if at := other.idArgument(); at > 0 && other.args[at] == id && other.arg(3) != "NODE" {
-			naming = append(naming, b.at(other.addr))
-		}
-	}
-	candidates := slices.DeleteFunc(slices.Clone(b.hosts), func(h *host) bool { return h.hasID || slices.Contains(naming, h) })
-	if len(candidates) == 0 {
-		candidates = []*host{b.newHost(address{})}
-	}
-	// "<id-of-7001>" names its node.
-	h := candidates[max(0, slices.IndexFunc(candidates, func(h *host) bool {
-		return len(id) != idLength && h.addr.port != "" && strings.Contains(id, h.addr.port)
-	}))]
-	b.setID(h, id)
-	b.guesses = append(b.guesses, guess{a.where, id, h})
-}
-
-// guess is an id that was given to a host without evidence.
-type guess struct {
-	where, id string
-	host      *host
-}
-
-// adopt gives the hosts the roles and slots of a listing.
-func (b *builder) adopt(l *listing) {
-	opened := slices.ContainsFunc(b.actions[:l.after], func(a *action) bool { return a.is("CLUSTER SETSLOT") })
-	for _, m := range l.members {
-		h := b.byID[m.Name]
-		if m.down {
-			b.note("", "the node at %s had failed, but starts healthy; add kill and a wait if that matters", m.addr)
-		}
-		if master := b.byID[m.Master]; master != nil && master != h {
-			h.master = master
-			continue
-		}
-		b.assign(m.Slots, h)
-		for s, id := range m.Migrating {
-			if peer := b.byID[id]; peer != nil && !opened {
-				h.migrating[s] = peer
-			}
-		}
-		for s, id := range m.Importing {
-			if peer := b.byID[id]; peer != nil && !opened {
-				h.importing[s] = peer
+			h := in.byID[m.Name]
+			in.decided[h], in.settled = true, in.settled.Union(&m.Slots)
+			if l == initial[0] {
+				in.initial = append(in.initial, h)
 			}
 		}
 	}
-	for _, h := range b.hosts { // Redis has no chains of replicas
+	for _, l := range usual {
+		for _, m := range l.members {
+			in.initial = append(in.initial, in.byID[m.Name])
+		}
+		if len(later) > 0 {
+			in.pairReplicas(later[0])
+		}
+	}
+	for _, h := range in.hosts { // a chain of replicas comes from listings of different times
 		if h.master != nil && h.master.master != nil {
 			h.master = nil
 		}
 	}
 }
 
-// inferRoles makes a replica of each node that acts as one, unless a command of the session does that.
-func (b *builder) inferRoles() {
-	decided := map[*host]bool{}
-	for _, a := range b.actions {
-		h := b.at(a.addr)
-		isReplica := a.is("CLUSTER FAILOVER") && a.failure() == "" || a.is("INFO") && slices.Contains(a.reply, "role:slave") ||
-			a.is("ROLE") && slices.Contains(a.reply, `1) "slave"`)
-		switch {
-		case decided[h]:
-		case a.is("CLUSTER REPLICATE") && a.failure() == "":
-			decided[h], h.master = true, nil
-			b.slotless = append(b.slotless, h)
-		case isReplica && h.master == nil:
-			decided[h] = true
-			i := slices.IndexFunc(b.hosts, func(o *host) bool { return o.master == h }) // a later listing shows its old master
-			if i >= 0 {
-				b.promote(b.hosts[i])
-			} else if i = slices.IndexFunc(b.hosts, func(o *host) bool { return o != h && o.master == nil && !decided[o] }); i >= 0 {
-				h.master = b.hosts[i]
-			} else {
-				h.master = b.newHost(address{})
-			}
-			b.assign(h.slots, h.master)
+// adopt gives the hosts the roles and slots of a listing.
+func (in *inference) adopt(l *listing) {
+	for _, m := range l.members {
+		h := in.byID[m.Name]
+		h.master, h.slots, h.failsLater = nil, slot.Set{}, h.failsLater || m.Failed
+		if m.Master == "" {
+			in.assign(m.Slots, h)
+			continue
+		}
+		if in.withID(m.Master) == nil { // the listing shows only the replica
+			in.setID(in.masterOf(h), m.Master)
+		}
+		if master := in.withID(m.Master); master != h {
+			h.master = master
 		}
 	}
 }
 
-// inferSlots gives each slot to the node that the replies show as its first owner. Other slots go with the nearest such slot.
-func (b *builder) inferSlots() {
-	owners := map[uint16]*host{} // nil: it starts unassigned
-	see := func(slots slot.Set, h *host) {
-		if h != nil && h.master != nil {
-			h = h.master
+// masterOf returns a host that no listing shows, for a replica whose master is known only by its id.
+func (in *inference) masterOf(replica *host) *host {
+	if i := slices.IndexFunc(in.hosts, func(h *host) bool { return h != replica && !h.listed && !h.hasID }); i >= 0 {
+		return in.hosts[i]
+	}
+	return in.newHost(address{})
+}
+
+// pairReplicas takes from a later listing which master each replica follows. redis-cli picks them at random.
+func (in *inference) pairReplicas(l *listing) {
+	for _, m := range l.members {
+		slots := m.Slots
+		if at := slices.IndexFunc(l.members, func(o *reported.Member) bool { return o.Name == m.Master }); at >= 0 {
+			slots = l.members[at].Slots
 		}
-		for s := range slots.All() {
-			if _, seen := owners[s]; !seen {
-				owners[s] = h
-			}
+		if h := in.byID[m.Name]; h.master != nil && !in.decided[h] && !slots.Empty() && in.owner(firstSlot(slots)) != nil {
+			h.master = in.owner(firstSlot(slots))
 		}
 	}
-	fromScratch := false // the session assigns the slots itself
-	relaxed := map[[2]string]bool{}
-	for _, a := range b.actions {
-		h, conn := b.at(a.addr), [2]string{a.addr, a.conn}
-		kind, redirected, to := a.redirect()
-		keySlot, hasKeys := a.slot()
-		switch failure := a.failure(); {
-		case kind == "MOVED":
-			see(single(redirected), b.at(to))
-		case kind == "ASK":
-			if _, seen := owners[redirected]; !seen && b.at(to) != h {
-				h.migrating[redirected], b.at(to).importing[redirected] = b.at(to), h
+}
+
+func firstSlot(slots slot.Set) uint16 { return uint16(slots.Next(0)) }
+
+// inferRoles makes a replica of each node that acts as one, unless a command of the session does that.
+func (in *inference) inferRoles() {
+	owner := map[uint16]*host{} // the latest that a reply has shown
+	for i, e := range in.evidence {
+		h := in.at(e.addr)
+		switch before := owner[e.claim.slot]; {
+		case e.is("CLUSTER REPLICATE", "REPLICAOF", "SLAVEOF") && e.failure() == "" && e.arg(1) != "NO":
+			if !in.decided[h] {
+				h.master, in.slotless = nil, append(in.slotless, h)
 			}
-			see(single(redirected), h)
-		case strings.Contains(failure, "Hash slot not served") && len(owners) == 0:
-			fromScratch = true
-		case a.is("ASKING", "READONLY"):
-			relaxed[conn] = true
-		case hasKeys && !a.follows && !relaxed[conn] && !strings.HasPrefix(failure, "CLUSTERDOWN") && !fromScratch &&
-			!slices.Contains(b.slotless, h):
-			see(single(keySlot), h)
-		case failure != "":
-		case a.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"):
-			slots := a.slotArguments()
-			fromScratch = fromScratch || len(owners) == 0 && !slots.Empty()
-			see(slots, nil)
-		case a.is("CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"), a.is("CLUSTER SETSLOT") && a.arg(3) == "MIGRATING":
-			see(a.slotArguments(), h)
-		case a.is("CLUSTER SETSLOT") && a.arg(3) == "IMPORTING" && a.idArgument() > 0:
-			see(a.slotArguments(), b.byID[a.args[4]])
-		case a.is("CLUSTER MIGRATION") && a.arg(2) == "IMPORT":
-			see(a.slotArguments(), b.otherMaster(h))
+			in.decided[h] = true
+		case e.is("CLUSTER FAILOVER") && e.failure() == "", e.event != nil && e.event.kind == failOver:
+			in.makeReplica(h, nil)
+		case e.kind == replicates:
+			in.makeReplica(h, e.peer)
+		case e.kind == leads && e.hints == 0:
+			in.decided[h] = in.decided[h] || h.master == nil
+		case e.kind == reads:
+			in.inferReader(e, before, in.evidence[i:])
+		case e.kind == owns && !in.standalone:
+			tookOver := e.hints&(failsOver|stops) != 0 && e.hints&moves == 0 || in.stopsBefore(before, i)
+			if before != nil && before != e.host && tookOver && !slices.Contains(slices.Collect(maps.Values(owner)), e.host) {
+				in.makeReplica(e.host, before)
+			}
+			owner[e.claim.slot] = e.host
 		}
 	}
-	b.distribute(owners, fromScratch)
+}
+
+// stopsBefore reports whether the session stops a host before the evidence with an index.
+func (in *inference) stopsBefore(h *host, index int) bool {
+	if h == nil || h.stopped == nil {
+		return false
+	}
+	return slices.Index(in.actions, h.stopped) < slices.Index(in.actions, in.evidence[index].action)
+}
+
+// inferReader finds the master of a node that served a slot after READONLY.
+func (in *inference) inferReader(e evidence, owner *host, later []evidence) {
+	isOwner := func(o evidence) bool { return (o.kind == owns || o.kind == mayOwn) && o.claim.slot == e.claim.slot }
+	if i := slices.IndexFunc(later, isOwner); owner == nil && i >= 0 {
+		owner = later[i].host
+	}
+	if i := slices.IndexFunc(in.evidence, isOwner); owner == nil && i >= 0 {
+		owner = in.evidence[i].host
+	}
+	if owner == nil {
+		owner = in.owner(e.claim.slot)
+	}
+	ownsAny := slices.ContainsFunc(in.evidence, func(o evidence) bool { return o.kind == owns && o.host == e.host })
+	if owner != e.host && (owner != nil || in.aboutReplica && !ownsAny) {
+		in.makeReplica(e.host, owner)
+	}
+}
+
+// makeReplica decides that a host starts as a replica, unless its role is known. master may be nil.
+func (in *inference) makeReplica(h, master *host) {
+	if in.decided[h] || h.master != nil && master == nil {
+		in.decided[h] = true
+		return
+	}
+	if master == nil {
+		master = in.likelyMaster(h)
+	}
+	if master.master == h { // a later listing shows them after the failover
+		in.promote(master)
+	} else if master.master != nil {
+		master = master.master
+	}
+	if master == h {
+		return
+	}
+	for _, o := range in.hosts {
+		if o.master == h {
+			o.master = master
+		}
+	}
+	in.assign(h.slots, master)
+	h.master, in.decided[h], in.decided[master] = master, true, true
+}
+
+// likelyMaster returns the host that a replica follows if nothing names it.
+func (in *inference) likelyMaster(h *host) *host {
+	// It redirects to its master before it owns a slot, and it later owns a slot that its master had.
+	isRelated := func(o *host) bool {
+		for _, e := range in.evidence {
+			if in.at(e.addr) == h && (e.event != nil || e.is("CLUSTER FAILOVER")) {
+				break
+			}
+			if e.kind == owns && e.host == o && (in.at(e.addr) == h || slices.ContainsFunc(in.evidence, func(later evidence) bool {
+				return later.claim == claim{kind: owns, host: h, slot: e.claim.slot}
+			})) {
+				return true
+			}
+		}
+		return false
+	}
+	for _, fits := range []func(*host) bool{
+		func(o *host) bool { return o.failsLater && o.slots.Empty() && (o.master == nil || o.master == h) },
+		func(o *host) bool { return o.master == h },
+		func(o *host) bool { return o.master == nil && o.stopped != nil },
+		func(o *host) bool { return o.master == nil && isRelated(o) },
+	} {
+		if i := slices.IndexFunc(in.hosts, func(o *host) bool { return o != h && fits(o) }); i >= 0 {
+			return in.hosts[i]
+		}
+	}
+	master := in.otherMaster(h)
+	if len(in.hosts) > 2 {
+		in.note("", "the report does not say whose replica %s is; it was taken for one of %s", h.addr, master.addr)
+	}
+	return master
+}
+
+// see notes the first owner of slots. h is nil if they start unassigned.
+func (in *inference) see(slots slot.Set, h *host) {
+	if h != nil && h.master != nil {
+		h = h.master
+	}
+	for s := range slots.All() {
+		if _, seen := in.owners[s]; !seen && !in.settled.Has(s) {
+			in.owners[s] = h
+		}
+	}
+}
+
+// inferOwners finds the first owner of each slot that a reply or a command concerns.
+func (in *inference) inferOwners() {
+	for _, e := range in.evidence {
+		h, s := in.at(e.addr), single(e.claim.slot)
+		switch {
+		case e.kind == owns && !slices.Contains(in.slotless, e.host), e.kind == migrates:
+			in.undoFailover(e.claim)
+			in.see(s, e.host)
+		case e.kind == unassigned:
+			in.fromScratch = in.fromScratch || len(in.owners) == 0 && len(in.initial) == 0
+			in.see(s, nil)
+		case e.failure() != "":
+		case e.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"):
+			slots := e.slotArguments()
+			in.fromScratch = in.fromScratch || len(in.owners) == 0 && in.settled.Empty() && !slots.Empty()
+			in.see(slots, nil)
+		case e.is("CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"), e.is("CLUSTER SETSLOT") && e.arg(3) == "MIGRATING":
+			in.see(e.slotArguments(), h)
+		case e.is("CLUSTER SETSLOT") && e.arg(3) == "IMPORTING" && e.idArgument() > 0:
+			in.see(e.slotArguments(), in.withID(e.args[4]))
+		case e.is("CLUSTER MIGRATION") && e.arg(2) == "IMPORT":
+			in.seeElsewhere(e.slotArguments(), h)
+		case e.event != nil && e.event.kind >= startMoving:
+			in.seeElsewhere(e.event.slots, h)
+		}
+	}
+	for _, e := range in.evidence { // these count only where nothing else does
+		switch s := single(e.claim.slot); {
+		case in.fromScratch, e.kind == 0:
+		case e.kind == disowns, e.kind == imports:
+			in.seeElsewhere(s, e.host)
+		case (e.kind == mayOwn || e.kind == reads) && in.owner(e.claim.slot) == nil && !slices.Contains(in.slotless, e.host):
+			in.see(s, e.host)
+		}
+	}
+}
+
+// undoFailover gives a host its slots back if a later listing shows it as failed, or as a replica of their new master.
+func (in *inference) undoFailover(c claim) {
+	_, seen := in.owners[c.slot]
+	winner := in.owner(c.slot)
+	if !seen && winner != nil && !in.decided[c.host] && c.host.slots.Empty() && (c.host.master == winner || c.host.failsLater) {
+		in.makeReplica(winner, c.host)
+	}
+}
+
+// seeElsewhere notes that slots do not start on a host.
+func (in *inference) seeElsewhere(slots slot.Set, h *host) {
+	for s := range slots.All() {
+		if _, seen := in.owners[s]; !seen && !in.settled.Has(s) && (in.owner(s) == nil || in.owner(s) == h) {
+			in.see(single(s), in.otherMaster(h))
+		}
+	}
 }
 
 func single(s uint16) (set slot.Set) {
@@ -366,102 +344,136 @@ func single(s uint16) (set slot.Set) {
 }
 
 // otherMaster returns a master other than h that may have slots, and adds one if there is none.
-func (b *builder) otherMaster(h *host) *host {
-	if i := slices.IndexFunc(b.hosts, func(o *host) bool { return o != h && o.master == nil && !slices.Contains(b.slotless, o) }); i >= 0 {
-		return b.hosts[i]
+func (in *inference) otherMaster(h *host) *host {
+	if i := slices.IndexFunc(in.hosts, func(o *host) bool { return o != h && o.master == nil && !slices.Contains(in.slotless, o) }); i >= 0 {
+		return in.hosts[i]
 	}
-	return b.newHost(address{})
+	return in.newHost(address{})
 }
 
-func (b *builder) distribute(owners map[uint16]*host, fromScratch bool) {
-	known := slices.DeleteFunc(slices.Sorted(maps.Keys(owners)), func(s uint16) bool { return owners[s] == nil })
-	listed := slices.ContainsFunc(b.hosts, func(h *host) bool { return !h.slots.Empty() })
+// distribute assigns the slots. One of which nothing is known goes with the nearest known one, where no listing says otherwise.
+func (in *inference) distribute() {
+	info, hasInfo := in.firstInfo()
+	assigned := in.assigned()
+	free := slot.Full()
+	free = free.Minus(&assigned)
+	known := slices.DeleteFunc(slices.Sorted(maps.Keys(in.owners)), func(s uint16) bool { return in.owners[s] == nil || assigned.Has(s) })
+	isListed := slices.ContainsFunc(in.hosts, func(h *host) bool { return h.listed })
 	switch {
-	case fromScratch:
-		b.assign(slot.Full(), nil)
-	case listed:
-	case len(known) == 0:
-		b.assign(slot.Full(), b.otherMaster(nil))
+	case in.fromScratch, hasInfo && info["cluster_slots_assigned"] == "0":
+		in.assign(slot.Full(), nil)
+	case isListed && !in.isCovered(info):
+	case len(known) == 0 && !free.Empty():
+		rest := in.otherMaster(nil)
+		if i := slices.IndexFunc(in.hosts, func(h *host) bool { return !h.listed && h.master == nil }); i >= 0 {
+			rest = in.hosts[i]
+		} else if !assigned.Empty() {
+			rest = in.newHost(address{})
+		}
+		in.assign(free, rest)
 	default:
 		for i, s := range known {
-			var from slot.Set
-			if i == 0 {
-				from = slot.Full()
-			} else if owners[s] != owners[known[i-1]] {
+			from := slot.Full()
+			if i > 0 {
+				from = slot.Set{}
 				from.AddRange((known[i-1]+s)/2+1, slot.Count-1)
 			}
-			b.assign(from, owners[s])
-		}
-	}
-	for s, h := range owners {
-		if b.owner(s) != h {
-			b.assign(single(s), h)
-		}
-	}
-}
-
-// separate keeps the nodes that the session introduces with CLUSTER MEET out of the cluster that it starts with.
-func (b *builder) separate(initial *listing) {
-	var stay []*host
-	for _, m := range initial.members {
-		stay = append(stay, b.byID[m.Name])
-	}
-	for i, a := range b.actions {
-		if !a.is("CLUSTER MEET") || a.dialed() == "" {
-			continue
-		}
-		if len(stay) == 0 {
-			stay = append(stay, b.at(a.addr))
-		}
-		for j, h := range []*host{b.at(a.addr), b.at(a.dialed())} {
-			if h.group == 0 && !slices.Contains(stay, h) {
-				h.group = 2*i + j + 1
+			if i == 0 || in.owners[s] != in.owners[known[i-1]] {
+				in.assign(from.Intersect(&free), in.owners[s])
 			}
 		}
 	}
-	for _, h := range b.hosts {
-		if h.master != nil {
-			h.group = h.master.group
+	for s, h := range in.owners {
+		if in.owner(s) != h && (h == nil || h.master == nil) {
+			in.assign(single(s), h)
 		}
 	}
 }
 
-// maxNodes is the size of a cluster above which nodes that no command involves are left out.
-const maxNodes = 6
+// isCovered reports whether the cluster works, so that a listing without some slots shows only a part of it.
+func (in *inference) isCovered(info map[string]string) bool {
+	if slices.ContainsFunc(in.evidence, func(e evidence) bool {
+		return e.kind == unassigned || e.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE")
+	}) {
+		return false
+	}
+	if n, ok := info["cluster_slots_assigned"]; ok {
+		return n == strconv.Itoa(slot.Count)
+	}
+	return slices.ContainsFunc(in.evidence, func(e evidence) bool { return e.kind >= owns && e.kind <= imports })
+}
 
-func (b *builder) shrink() {
-	if len(b.hosts) <= maxNodes {
-		return
+// firstInfo returns the first reply to CLUSTER INFO, unless nodes or slots have come or gone before it.
+func (in *inference) firstInfo() (fields map[string]string, ok bool) {
+	for _, a := range in.actions {
+		if a.changesTopology() && !a.is("CLUSTER FAILOVER", "CLUSTER SETSLOT", "CLUSTER MIGRATION") {
+			break
+		}
+		if a.is("CLUSTER INFO") && a.succeeded() {
+			return reported.Fields(a.reply), true
+		}
 	}
-	keep := map[*host]bool{}
+	return nil, false
+}
+
+// followInfo adds the nodes that CLUSTER INFO counts and nothing else shows, and gives as many of them slots as it says.
+func (in *inference) followInfo() {
+	info, _ := in.firstInfo()
+	count := func(name string) int {
+		n, _ := strconv.Atoi(info["cluster_"+name]) // a missing field asks for nothing
+		return n
+	}
+	var added []*host
+	for len(in.hosts) < count("known_nodes") && count("known_nodes") <= maxListed {
+		added = append(added, in.newHost(address{}))
+	}
+	fixed := in.settled
+	for s := range in.owners {
+		fixed.Add(s)
+	}
+	assigned := in.assigned()
+	if want := count("slots_assigned"); want > 0 {
+		for s, n := uint16(slot.Count-1), assigned.Len(); n > want && s > 0; s-- {
+			if assigned.Has(s) && !fixed.Has(s) {
+				in.owner(s).slots.Remove(s)
+				n--
+			}
+		}
+	}
+	masters := in.mastersWithSlots()
+	for _, h := range in.hosts {
+		switch {
+		case len(masters) == 0, h.listed, h.master != nil, !h.slots.Empty(), slices.Contains(in.slotless, h):
+		case len(masters) < count("size"):
+			largest := slices.MaxFunc(masters, func(a, b *host) int { return a.slots.Len() - b.slots.Len() })
+			in.assign(upperHalf(largest.slots.Minus(&fixed)), h)
+			masters = append(masters, h)
+		case slices.Contains(added, h):
+			h.master = masters[slices.Index(added, h)%len(masters)]
+		}
+	}
+	if len(added) > 0 {
+		in.note("", "CLUSTER INFO counts more nodes than the report shows; the roles and slots of the others are a guess")
+	}
+}
+
+func upperHalf(slots slot.Set) (half slot.Set) {
+	for _, s := range slices.Collect(slots.All())[slots.Len()/2:] {
+		half.Add(s)
+	}
+	return half
+}
+
+// servesPartially reports whether a key was served although the session never assigns all slots.
+func (b *builder) servesPartially() bool {
+	assigned, served := b.assigned(), false
 	for _, a := range b.actions {
-		_, _, to := a.redirect()
-		for _, addr := range []string{a.addr, to, a.dialed()} {
-			keep[b.byAddr[parseAddress(addr)]] = true
+		if a.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE") {
+			added := a.slotArguments()
+			assigned = assigned.Union(&added)
 		}
-		if keep[b.at(a.addr)] = true; a.idArgument() > 0 {
-			keep[b.byID[a.args[a.idArgument()]]] = true
-		}
+		kind, _, _ := a.redirect()
+		served = served || (a.succeeded() || kind != "") && len(a.keys()) > 0
 	}
-	for _, h := range b.hosts {
-		for _, peer := range slices.Concat(slices.Collect(maps.Values(h.migrating)), slices.Collect(maps.Values(h.importing))) {
-			keep[h], keep[peer] = true, true
-		}
-		keep[h.master] = keep[h.master] || keep[h]
-	}
-	var rest *host // takes the slots of the masters that are left out
-	all := len(b.hosts)
-	b.hosts = slices.DeleteFunc(b.hosts, func(h *host) bool {
-		if keep[h] || h.slots.Empty() {
-			return !keep[h]
-		}
-		if rest == nil {
-			rest = h
-		}
-		rest.slots = rest.slots.Union(&h.slots)
-		return h != rest
-	})
-	if len(b.hosts) < all {
-		b.note("", "%d of %d nodes were left out, because no command involves them", all-len(b.hosts), all)
-	}
+	return served && assigned.Len() < slot.Count
 }

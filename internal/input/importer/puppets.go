@@ -350,7 +350,7 @@ func (r *replayer) replay(e *traffic.Event) {
 	case bus.TypePublish, bus.TypePublishShard:
 		body := p.Body.(*bus.Publish)
 		name := map[bus.Type]string{bus.TypePublish: "PUBLISH", bus.TypePublishShard: "SPUBLISH"}[p.Type]
-		r.deliver(&action{args: []string{name, string(body.Channel)}}, nil)
+		r.deliver(&action{args: []string{name, string(body.Channel)}})
 	case bus.TypeAuthAck:
 		if !r.voting {
 			r.wait(r.node, "snapshot nodes")

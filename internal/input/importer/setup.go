@@ -1,11 +1,9 @@
 package importer
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/slot"
@@ -15,14 +13,25 @@ import (
 type builder struct {
 	*session
 	directory
-	guesses  []guess
-	partial  bool    // the nodes serve keys without full coverage
-	slotless []*host // they become replicas, so they start without slots
+	guesses []guess
+	partial bool // the nodes serve keys without full coverage
+	shrunk  bool // nodes were left out
+
+	witness *witness
+	// remaining holds the current action and those after it, and next the one after it, or nil.
+	remaining []*action
+	next      *action
+	done      hint // the kinds of change that the case has made
+	// written holds the keys that the case may have written, by slot, with the host that has each.
+	written map[uint16]map[string]*host
+	scripts scripts
 
 	sections          []scenario.Section
 	commands, packets int
 	slowSteps         int // steps that take a second or more
 	probeAtEnd        bool
+	setsPassword      bool
+	expires           bool // a command has set a time to live
 
 	bySource    map[source]*connection
 	connections []*connection // those with a state
@@ -35,12 +44,20 @@ type builder struct {
 }
 
 func newBuilder(s *session) *builder {
-	return &builder{session: s, directory: newDirectory(), unsettled: map[*host]bool{}, unreplicated: map[*host]string{}}
+	b := &builder{
+		session: s, directory: newDirectory(), unsettled: map[*host]bool{}, unreplicated: map[*host]string{},
+		written: map[uint16]map[string]*host{},
+	}
+	b.witness = newWitness(&b.directory)
+	return b
 }
 
 // build writes the case of a session in which every node is real.
 func (s *session) build() (*Result, error) {
-	if !slices.ContainsFunc(s.actions, func(a *action) bool { return a.directives == nil }) {
+	if s.size > scenario.MaxSize {
+		return nil, errTooLarge
+	}
+	if !slices.ContainsFunc(s.actions, func(a *action) bool { return a.event == nil }) {
 		return nil, s.nothingFound()
 	}
 	b := newBuilder(s)
@@ -51,10 +68,27 @@ func (s *session) build() (*Result, error) {
 		b.note(g.where, "the input does not say whose id %.44s is; it was taken for that of node %s", g.id, g.host.name)
 	}
 	b.setUp()
+	b.seed()
 	b.section("the commands")
-	for _, a := range b.actions {
+	b.hints = 0 // prose after the last command explains nothing
+	listings := b.listings
+	for i, a := range b.actions {
+		b.remaining, b.next = b.actions[i:], nil
+		if i+1 < len(b.actions) {
+			b.next = b.actions[i+1]
+		}
+		for ; len(listings) > 0 && listings[0].after <= i; listings = listings[1:] {
+			if listings[0].asked == nil {
+				b.reconcileListing(listings[0])
+			}
+		}
+		b.reconcile(a)
 		b.perform(a)
 	}
+	if i := slices.IndexFunc(listings, func(l *listing) bool { return l.source == shown }); i >= 0 {
+		b.note(listings[i].where, "this listing answers no command, so record cannot check it; put \"HOST:PORT> cluster nodes\" before it")
+	}
+	b.unusedHints()
 	b.end()
 	return b.finish()
 }
@@ -63,7 +97,7 @@ func (b *builder) section(title string) {
 	b.sections = append(b.sections, scenario.Section{Title: title})
 }
 
-// step adds a step. A word is a string or a [scenario.Word]. The result is valid until the next call.
+// step adds a step. A word is a string, a [scenario.Word] or a slice of those Words. The result is valid until the next call.
 func (b *builder) step(actor string, words ...any) *scenario.Step {
 	s := scenario.Step{Actor: actor}
 	for _, w := range words {
@@ -72,6 +106,8 @@ func (b *builder) step(actor string, words ...any) *scenario.Step {
 			s.Words = append(s.Words, scenario.Lit(w))
 		case scenario.Word:
 			s.Words = append(s.Words, w)
+		case []scenario.Word:
+			s.Words = append(s.Words, w...)
 		default:
 			panic("importer: a word is neither a string nor a Word")
 		}
@@ -99,10 +135,10 @@ var given = regexp.MustCompile(
 
 func (b *builder) startNode(h *host, replicates bool) {
 	for _, a := range b.actions {
-		if a.directives == nil || b.at(a.addr) != h {
+		if a.event == nil || a.event.kind != start || b.at(a.addr) != h {
 			continue
 		}
-		for _, d := range a.directives {
+		for _, d := range a.event.directives {
 			if behavior.MatchString(d[0]) {
 				h.directives = append(h.directives, d)
 			} else if !given.MatchString(d[0]) {
@@ -112,10 +148,11 @@ func (b *builder) startNode(h *host, replicates bool) {
 		break
 	}
 	add := func(needed bool, name, value string) {
-		if needed && !slices.ContainsFunc(h.directives, func(d [2]string) bool { return d[0] == name }) {
+		if needed && h.directive(name) == "" {
 			h.directives = append(h.directives, [2]string{name, value})
 		}
 	}
+	add(b.standalone, "cluster-enabled", "no")
 	add(replicates, "repl-diskless-sync-delay", "0")
 	add(b.partial, "cluster-require-full-coverage", "no")
 	s := b.step("node", h.name)
@@ -128,22 +165,38 @@ func (b *builder) startNode(h *host, replicates bool) {
 // setUp starts the nodes and forms the cluster with CLUSTER commands, which also work on servers without Redis's nodes.conf.
 func (b *builder) setUp() {
 	b.section("set-up")
-	uses := func(name string) bool {
-		return slices.ContainsFunc(b.actions, func(a *action) bool { return a.is(name) })
+	uses := func(names ...string) bool {
+		return slices.ContainsFunc(b.actions, func(a *action) bool { return a.is(names...) })
 	}
-	replicates := uses("CLUSTER REPLICATE") || slices.ContainsFunc(b.hosts, func(h *host) bool { return h.master != nil })
+	replicates := uses("CLUSTER REPLICATE", "REPLICAOF", "SLAVEOF") || slices.ContainsFunc(b.hosts, func(h *host) bool { return h.master != nil })
 	for _, h := range b.hosts {
 		b.startNode(h, replicates)
 	}
+	if !b.standalone {
+		b.meet(!uses("CLUSTER SET-CONFIG-EPOCH"))
+	}
+	for _, h := range b.hosts {
+		switch {
+		case h.master == nil:
+			continue
+		case b.standalone:
+			b.step(h.name, "REPLICAOF", h.master.ref("ip"), h.master.ref("port"))
+		default:
+			b.step(h.name, "CLUSTER", "REPLICATE", h.master.ref("id"))
+		}
+		b.unsettled[h] = true
+	}
+	b.settle()
+}
+
+// meet assigns the slots and introduces the nodes of each group to each other.
+func (b *builder) meet(setEpochs bool) {
 	for i, h := range b.hosts {
-		if len(b.hosts) > 1 && !uses("CLUSTER SET-CONFIG-EPOCH") { // or random ids would decide the collisions
+		if len(b.hosts) > 1 && setEpochs { // or random ids would decide the collisions
 			b.step(h.name, "CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1))
 		}
 		if !h.slots.Empty() {
-			s := b.step(h.name, "CLUSTER", "ADDSLOTSRANGE")
-			for lo, hi := range h.slots.Ranges() {
-				s.Words = append(s.Words, scenario.Words(strconv.Itoa(int(lo)), strconv.Itoa(int(hi)))...)
-			}
+			b.step(h.name, "CLUSTER", "ADDSLOTSRANGE", rangeWords(h.slots))
 		}
 	}
 	for i, h := range b.hosts {
@@ -155,140 +208,56 @@ func (b *builder) setUp() {
 		b.unsettled[h] = h.slots.Empty() && h.master == nil // cluster_state does not show that it is known
 	}
 	b.settle()
-	for _, h := range b.hosts {
-		if h.master != nil {
-			b.step(h.name, "CLUSTER", "REPLICATE", h.master.ref("id"))
-			b.unsettled[h] = true
-		}
-	}
-	b.settle()
-	for _, h := range b.hosts {
-		for _, s := range slices.Sorted(maps.Keys(h.importing)) {
-			b.step(h.name, "CLUSTER", "SETSLOT", strconv.Itoa(int(s)), "IMPORTING", h.importing[s].ref("id"))
-		}
-		for _, s := range slices.Sorted(maps.Keys(h.migrating)) {
-			b.step(h.name, "CLUSTER", "SETSLOT", strconv.Itoa(int(s)), "MIGRATING", h.migrating[s].ref("id"))
-		}
-	}
 }
 
 // settle waits for topology changes to take effect. In the original session they did so while somebody typed the next command.
 func (b *builder) settle() {
-	defer clear(b.unsettled)
+	if len(b.unsettled) == 0 {
+		return
+	}
 	done := map[int]bool{}
 	for _, first := range b.hosts {
-		if _, changed := b.unsettled[first]; !changed || done[first.group] {
-			continue
-		}
-		done[first.group] = true
-		group := b.group(first)
-		if b.diverged && len(group) > 1 {
-			continue
-		}
-		var covered slot.Set
-		var names []any
-		agree := false
-		for _, h := range group {
-			covered, names, agree = covered.Union(&h.slots), append(names, h.name), agree || b.unsettled[h]
-		}
-		for _, h := range group {
-			switch {
-			case covered.Len() < slot.Count && !b.partial, covered.Empty():
-				h.awaited = 0
-				continue
-			case h.awaited == len(group):
-			case len(group) == 1:
-				b.wait(h, "CLUSTER INFO | cluster_state", "cluster_state:ok")
-			default:
-				b.wait(h, "CLUSTER INFO | cluster_state cluster_known_nodes", "cluster_state:ok",
-					"cluster_known_nodes:"+strconv.Itoa(len(group)))
-			}
-			h.awaited = len(group)
-		}
-		for _, h := range group {
-			if b.unsettled[h] && h.master != nil {
-				b.wait(h, "INFO replication | master_link_status", "master_link_status:up")
-			}
-		}
-		if agree && len(group) > 1 {
-			b.step("agree", append(names, "within=15s")...).Input = []string{"snapshot members"}
-			b.slowSteps++
+		if _, changed := b.unsettled[first]; changed && !done[first.group] {
+			done[first.group] = true
+			b.settleGroup(b.group(first))
 		}
 	}
+	clear(b.unsettled)
 }
 
-// track applies a command that changes the topology to the hosts.
-func (b *builder) track(a *action, h *host) {
-	var named *host
-	if at := a.idArgument(); at > 0 {
-		named = b.byID[a.args[at]]
+func (b *builder) settleGroup(group []*host) {
+	size := len(group)
+	if b.diverged && size > 1 {
+		return
 	}
-	switch a.name() {
-	case "CLUSTER MEET":
-		if a.dialed() != "" {
-			for _, other := range b.group(b.at(a.dialed())) {
-				other.group = h.group
-			}
-			b.unsettled[h] = true
-		}
-	case "CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE", "CLUSTER MIGRATION":
-		if slots := a.slotArguments(); !slots.Empty() {
-			b.assign(slots, h)
-			b.unsettled[h] = true
-		}
-	case "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE":
-		if slots := a.slotArguments(); !slots.Empty() {
-			b.assign(slots, nil)
-			h.awaited, b.diverged = 0, true
-		}
-	case "CLUSTER FLUSHSLOTS", "CLUSTER RESET":
-		h.slots, h.master, h.awaited, b.diverged = slot.Set{}, nil, 0, b.diverged || len(b.group(h)) > 1
-	case "CLUSTER FORGET":
-		b.diverged = b.diverged || named != nil
-	case "CLUSTER REPLICATE":
-		if named != nil && named != h && h.slots.Empty() && named.master == nil && named.group == h.group {
-			h.master = named
-			b.unsettled[h] = true
-		}
-	case "CLUSTER FAILOVER":
-		if old := h.master; old != nil {
-			b.promote(h)
-			b.wait(h, "INFO replication | role", "role:master")
-			b.unsettled[old] = true
-		}
-	case "CLUSTER SETSLOT":
-		b.trackSlot(a, h, named)
+	running := slices.DeleteFunc(group, func(h *host) bool { return h.down })
+	var covered slot.Set
+	var names []any
+	agree := false
+	for _, h := range running {
+		covered, names, agree = covered.Union(&h.slots), append(names, h.name), agree || b.unsettled[h]
 	}
-}
-
-func (b *builder) trackSlot(a *action, h, named *host) {
-	slots := a.slotArguments()
-	for s := range slots.All() {
-		delete(h.migrating, s)
+	for _, h := range running {
 		switch {
-		case named == nil:
-		case a.arg(3) == "MIGRATING":
-			h.migrating[s] = named
-		case a.arg(3) == "NODE" && named == h: // only the new owner's claim spreads
-			b.assign(slots, h)
-			b.unsettled[h] = true
+		case covered.Len() < slot.Count && !b.partial, covered.Empty():
+			h.awaited = 0
+			continue
+		case h.awaited == size:
+		case size == 1:
+			b.wait(h, "CLUSTER INFO | cluster_state", "cluster_state:ok")
+		default:
+			b.wait(h, "CLUSTER INFO | cluster_state cluster_known_nodes", "cluster_state:ok", "cluster_known_nodes:"+strconv.Itoa(size))
+		}
+		h.awaited = size
+	}
+	for _, h := range running {
+		if b.unsettled[h] && h.master != nil && !h.master.down {
+			b.wait(h, "INFO replication | master_link_status", "master_link_status:up")
 		}
 	}
-}
-
-// maxComment is the length of the longest comment on a step, in characters.
-const maxComment = 100
-
-// commentText makes a text fit for the end of a step's line.
-func commentText(text string) string {
-	runes := []rune(strings.Map(func(r rune) rune {
-		if strconv.IsPrint(r) {
-			return r
-		}
-		return '?'
-	}, text))
-	if len(runes) > maxComment {
-		runes = append(runes[:maxComment], []rune("...")...)
+	if agree && len(running) > 1 && !b.standalone {
+		b.awaitFailure() // or what they agree on would change during the wait
+		b.step("agree", append(names, "within=15s")...).Input = []string{"snapshot members"}
+		b.slowSteps++
 	}
-	return strings.TrimSpace(string(runes))
 }

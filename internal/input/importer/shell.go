@@ -2,295 +2,244 @@ package importer
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"net"
-	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
-	"github.com/kballard/go-shellquote"
+	"github.com/slotdiff/slotdiff/internal/input/shell"
 )
 
 var (
-	// program captures what precedes redis-cli or redis-server, which of the two it is, and its arguments.
-	program = regexp.MustCompile(`^(.*?)(?:[\w./~\\-]*[/\\])?\b(?:redis|valkey|keydb)-(cli|server)(?:\.exe)?(?:\s+(.*))?$`)
-	// launcher matches what may precede a program in a shell: a prompt, then commands that run another.
-	launcher = regexp.MustCompile(
-		`^(?:.*[$#%>❯➜λ✗»]\s*(?:\S+\s+)?)?(?:(?:sudo|time|watch|do|exec|docker|podman|kubectl|oc|docker-compose)\s.*)?$`)
-	// container captures the container or pod in which a program runs.
-	container  = regexp.MustCompile(`\bexec\s+(?:(?:-n|--namespace|-c|-u)\s+\S+\s+|-\S+\s+)*([\w][\w./-]*)`)
-	echoed     = regexp.MustCompile(`\b(?:echo(?:\s+-[en]+)?|printf)\s+(.*?)\s*\|\s*$`)
-	assignment = regexp.MustCompile(`^(?:.*[$#%] )?(?:export )?([A-Za-z_]\w*)=("[^"]*"|'[^']*'|\S*)$`)
-	variable   = regexp.MustCompile(`\$(\w+)|\$\{(\w+)\}`)
-	// askedID captures the arguments of redis-cli in a command substitution that asks a node for its id.
-	askedID = regexp.MustCompile("(?i)(?:\\$\\(|`)\\s*\\S*-cli\\s+([^()`]*?)cluster\\s+myid[^()`]*[)`]")
-	// shellPrompt matches a line that was typed into a shell.
-	shellPrompt = regexp.MustCompile(`^(\$|%|❯|➜|\[?[\w.-]+@[\w.-]+\S*( \S+\])?\s?[$#%]) `)
+	// program captures which of the programs of Redis or a fork a name is.
+	program = regexp.MustCompile(`^(?:redis|valkey|keydb)-(cli|server|trib\.rb)$|^(create-cluster)$`)
+	// promptEnd matches where the prompt of a shell may end.
+	promptEnd = regexp.MustCompile(`[$#%>❯✗»λ]\s*|^➜\s+\S+\s+(git:\S+\s+)?`)
+	// shellPrompt matches a prompt that no prose starts with, and captures its machine.
+	shellPrompt = regexp.MustCompile(`^(?:[$%❯]|➜\s+\S+|(?:\(\w+\) )?\[?[\w .!-]+@([\w.-]+)\S*(?: \S+)?\s?[$#%])(?:\s|$)`)
+	// construct matches the start of a statement that may hold or prepare a call of redis-cli.
+	construct = regexp.MustCompile(`^(for (\w+ in |\(\()|while \S.*; *do\b|(export +)?[A-Za-z_]\w*=|(function +)?\w+ *\(\) *\{|sleep [\d.]+$|` +
+		`(echo|printf|cat|seq) .*(\||<<)|[({] )`)
+	// Commands of the shell that stop or start a server.
+	stopper = regexp.MustCompile(`^(p?kill(all)?|(docker|podman|docker-compose|systemctl|service|kubectl) .*\b(stop|kill|pause|delete|restart))\b`)
+	starter = regexp.MustCompile(`^(docker|podman|docker-compose|systemctl|service) .*\b((re)?start|unpause)\b`)
 )
 
-// invocation is a command line of redis-cli.
-type invocation struct {
-	host, port string
-	times      int
-	follows    bool // -c
-	resp3      bool
-	unread     string   // an option that takes input from elsewhere, or starts another mode
-	cluster    []string // the words after --cluster
-	args       []string
-}
-
-// valued are the options of redis-cli that take a value and do not matter here.
-var valued = []string{
-	"-a", "--pass", "--user", "-n", "-i", "-d", "-D", "-t", "--cacert", "--cacertdir", "--cert", "--key", "--sni", "--name",
-	"--show-pushes",
-}
-
-// otherModes are the options with which redis-cli does not send the command of its line.
-var otherModes = regexp.MustCompile(`^(-x|-X|-v|--(eval|pipe|scan|rdb|stat|latency.*|.*keys|keystats|replica|slave|version|help))$`)
-
-func parseInvocation(words []string) (in invocation) {
-	in.times = 1
-	for ; len(words) > 0; words = words[1:] {
-		option := strings.NewReplacer("–", "-", "—", "--").Replace(words[0])
-		value := func() string {
-			if len(words) < 2 {
-				return ""
-			}
-			words = words[1:]
-			return words[0]
+// cutShellPrompt returns the command of a line that was typed into a shell. ok is false if no part of the line concerns Redis.
+func (r *textReader) cutShellPrompt(text string) (command string, ok bool) {
+	starts := func(text string) bool {
+		fields := strings.Fields(text)
+		if len(fields) == 0 || strings.ContainsAny(fields[0][1:], ">#") { // a prompt without a space after it
+			return false
 		}
-		switch {
-		case !strings.HasPrefix(option, "-"):
-			in.args = words
-			return in
-		case option == "-h", option == "-s":
-			in.host = value()
-		case option == "-p":
-			in.port = value()
-		case option == "-u":
-			if u, err := url.Parse(value()); err == nil {
-				in.host, in.port = u.Hostname(), u.Port()
-			}
-		case option == "-r":
-			in.times, _ = strconv.Atoi(value())
-		case option == "-c":
-			in.follows = true
-		case option == "-3":
-			in.resp3 = true
-		case option == "--cluster":
-			in.cluster = words[1:]
-			return in
-		case slices.Contains(valued, option):
-			value()
-		case otherModes.MatchString(option):
-			in.unread = option
-			return in
+		name := shell.ProgramName(fields[0])
+		return program.MatchString(name) || construct.MatchString(text) || r.shell.Defines(strings.Trim(fields[0], `"${}`)) ||
+			(slices.Contains(shell.Wrappers, name) || name == "time" || name == "sh" || name == "bash") && mentionsProgram(text)
+	}
+	if starts(text) && !shellPrompt.MatchString(text) {
+		return text, true
+	}
+	for _, at := range promptEnd.FindAllStringIndex(text, 4) {
+		if starts(text[at[1]:]) && (len(strings.Fields(text[:at[1]])) < 7) {
+			return text[at[1]:], true
 		}
 	}
-	return in
+	return "", false
 }
 
-func (in invocation) addr(defaultHost string) string {
-	return net.JoinHostPort(cmp.Or(in.host, defaultHost, loopbackIP), cmp.Or(in.port, "6379"))
+func mentionsProgram(text string) bool {
+	return strings.Contains(text, "-cli") || strings.Contains(text, "-server")
 }
 
-// cutOperator cuts a shell line at its first operator or comment outside quotes. open is set if a quote is not closed.
-func cutOperator(text string) (command, rest string, open bool) {
-	var quote byte
-	for i := 0; i < len(text); i++ {
-		switch c, afterBlank := text[i], i == 0 || text[i-1] == ' '; {
-		case c == '\\' && quote != '\'':
-			i++
-		case quote != 0:
-			if c == quote {
-				quote = 0
-			}
-		case c == '"' || c == '\'':
-			quote = c
-		case placeholder.MatchString(text[i:]):
-			i += len(placeholder.FindString(text[i:])) - 1
-		case strings.IndexByte("|;&<>", c) >= 0, afterBlank && (strings.HasPrefix(text[i:], "2>") || strings.HasPrefix(text[i:], "# ")):
-			return text[:i], text[i:], false
-		}
-	}
-	return text, "", quote != 0
-}
-
-// placeholder matches "<node-id>", which people write for a value. It is no redirection.
-var placeholder = regexp.MustCompile(`^<[\w-]+>`)
-
-// cutProgram finds redis-cli or redis-server in a shell line.
-func cutProgram(text string) (before, name, arguments string, ok bool) {
-	if !strings.Contains(text, "-cli") && !strings.Contains(text, "-server") {
-		return "", "", "", false
-	}
-	m := program.FindStringSubmatch(text)
-	if m == nil || !launcher.MatchString(m[1]) && !echoed.MatchString(m[1]) {
-		return "", "", "", false
-	}
-	return m[1], m[2], m[3], true
-}
+// cliCall captures the arguments of redis-cli, wherever a line has it.
+var cliCall = regexp.MustCompile(`\b(?:redis|valkey|keydb)-cli(?:\.exe)?\s+(.*)`)
 
 // hasCLICommand reports whether a line runs redis-cli with a command other than MONITOR.
 func hasCLICommand(text string) bool {
-	before, name, arguments, ok := cutProgram(text)
-	if !ok || name != "cli" {
+	if !strings.Contains(text, "-cli") {
 		return false
 	}
-	args := parseInvocation(strings.Fields(arguments)).args
-	return echoed.MatchString(before) || len(args) > 0 && knownCommand(strings.Trim(args[0], `"'`)) &&
-		!strings.EqualFold(args[0], "monitor")
-}
-
-// expand replaces the shell variables that the text has set, and command substitutions that ask for a node's id.
-func (r *textReader) expand(text string) string {
-	text = variable.ReplaceAllStringFunc(text, func(ref string) string { return cmp.Or(r.variables[strings.Trim(ref, "${}")], ref) })
-	return askedID.ReplaceAllStringFunc(text, func(call string) string {
-		id := fmt.Sprintf("id-of-node-%d.", len(r.ids))
-		r.ids[id] = parseInvocation(strings.Fields(askedID.FindStringSubmatch(call)[1])).addr("")
-		return id
-	})
-}
-
-// shell reads the current line if it was typed into a shell, and reports whether it was.
-func (r *textReader) shell() (bool, error) {
-	text := r.expand(r.lines[r.at].text)
-	if m := assignment.FindStringSubmatch(text); m != nil {
-		r.variables[m[1]] = strings.Trim(m[2], `"'`)
-		return true, nil
+	m := cliCall.FindStringSubmatch(text)
+	if m == nil {
+		return false
 	}
-	if _, _, _, ok := cutProgram(text); !ok {
-		if shellPrompt.MatchString(text) {
-			r.note(r.where(), "skipped: a shell command other than redis-cli or redis-server")
-			r.last, r.bare = nil, false
-			return true, nil
-		}
-		if hasCLICommand("$ " + text[max(0, strings.LastIndexAny(text[:max(0, strings.Index(text, "-cli "))], " `(")+1):]) {
-			r.note(r.where(), "skipped: redis-cli within other text; put it on a line of its own")
-		}
-		return false, nil
+	args := parseInvocation(strings.Fields(m[1])).args
+	return len(args) > 0 && knownCommand(strings.Trim(args[0], "\"'`")) && !strings.EqualFold(args[0], "monitor")
+}
+
+// typographicDash matches an option whose hyphens a word processor has replaced.
+var typographicDash = strings.NewReplacer(" –", " -", " —", " --")
+
+// shellLine reads the current line and its continuation if it was typed into a shell, and reports whether it was.
+func (r *textReader) shellLine() (bool, error) {
+	first := r.lines[r.at].text
+	text, ok := r.cutShellPrompt(first)
+	if !ok {
+		return r.otherShellLine(first), nil
 	}
 	end := r.at
-	for isShell := false; ; isShell = true {
-		before, name, arguments, ok := cutProgram(text)
-		if !ok {
-			r.at = end
-			return true, nil
-		}
-		command, rest, open := cutOperator(arguments)
-		for (open || strings.HasSuffix(command, `\`)) && end+1 < min(len(r.lines), r.at+maxCommandLines) {
-			end++
-			arguments += "\n" + r.expand(r.lines[end].text)
-			command, rest, open = cutOperator(arguments)
-		}
-		words, err := shellquote.Split(command)
-		if err != nil && hasCLICommand(text) {
-			return true, fmt.Errorf("unbalanced quotes in %.60q", text)
-		}
-		if prose := err != nil; prose || !r.run(before, name, words) {
-			return isShell, nil //nolint:nilerr // text with an unbalanced quote is prose
-		}
-		text = strings.TrimLeft(rest, ";& ")
+	runs, err := r.shell.Read(typographicDash.Replace(text))
+	for errors.Is(err, shell.ErrIncomplete) && end+1 < min(len(r.lines), r.at+maxCommandLines) && r.lines[end+1].text != endOfBlock {
+		end++
+		text += "\n" + r.lines[end].text
+		runs, err = r.shell.Read(typographicDash.Replace(text))
 	}
+	switch {
+	case err != nil && hasCLICommand(first) && (r.lines[r.at].block > 0 || !strings.HasPrefix(first, text[:1]) || errors.Is(err, shell.ErrIncomplete)):
+		return true, fmt.Errorf("a shell would not run %.60q: %w", first, err)
+	case err != nil, len(runs) == 1 && text == first && isAboutProgram(runs[0]):
+		return r.otherShellLine(first), nil
+	}
+	r.closeOutput()
+	machine := ""
+	if m := shellPrompt.FindStringSubmatch(first); m != nil {
+		machine = m[1]
+	}
+	for _, run := range runs {
+		run.Machine = cmp.Or(run.Machine, machine)
+		r.run(run)
+	}
+	r.at = end
+	return true, nil
 }
 
-// run follows one program. It returns false if the line turns out to be prose.
-func (r *textReader) run(before, name string, words []string) bool {
-	host := ""
-	if m := container.FindStringSubmatch(before); m != nil {
-		host = m[1]
-	}
-	if name == "server" {
-		return r.startServer(words)
-	}
-	if strings.Contains(before, "do ") {
-		r.note(r.where(), "the body of a loop is imported once")
-	}
-	in := parseInvocation(words)
-	switch {
-	case in.cluster != nil:
-		r.manage(in.cluster)
-		return true
-	case in.unread != "":
-		r.note(r.where(), "skipped: redis-cli %s", in.unread)
-		r.last = nil
-		return true
-	case len(in.args) > 0 && !knownCommand(in.args[0]) && len(in.args) == len(words) && before == "":
+// isAboutProgram reports whether a run is really a sentence, such as "redis-cli hangs after that".
+func isAboutProgram(run shell.Run) bool {
+	return len(run.Args) > 0 && !strings.HasPrefix(run.Args[0], "-") && !knownCommand(run.Args[0]) && !strings.Contains(run.Args[0], ".") &&
+		run.Args[0] != "create" && strings.Contains(run.Program, "-")
+}
+
+// otherShellLine takes note of a line that starts nothing of Redis, and reports whether it was typed into a shell.
+func (r *textReader) otherShellLine(text string) bool {
+	prompt := shellPrompt.FindString(text)
+	if prompt == "" {
+		if hasCLICommand(text) {
+			r.note(r.where(), "skipped: redis-cli within other text; put it on a line of its own")
+		}
 		return false
 	}
-	r.reconnect()
-	r.addr, r.follows, r.bare = in.addr(host), in.follows, len(in.args) == 0
-	send := func(args []string, times int) {
-		r.repeat(action{where: r.where(), addr: r.addr, conn: r.conn + r.label, args: args, blocked: true, follows: r.follows}, times)
-	}
-	if in.resp3 {
-		send([]string{"HELLO", "3"}, 1)
-	}
-	if len(in.args) > 0 {
-		send(in.args, in.times)
-	} else if m := echoed.FindStringSubmatch(before); m != nil {
-		input, _ := shellquote.Split(m[1])
-		for text := range strings.Lines(strings.NewReplacer(`\r\n`, "\n", `\n`, "\n").Replace(strings.Join(input, " "))) {
-			if args, ok := splitArgs(text); ok && len(args) > 0 {
-				send(args, 1)
-			}
-		}
-		r.bare = false
-	}
-	if !r.bare { // it has ended, so the next prompt is another connection
-		last := r.last
-		r.reconnect()
-		r.last = last
+	r.closeOutput()
+	r.current.bare = false
+	if command := strings.TrimSpace(text[len(prompt):]); command != "" {
+		r.skipProgram(strings.TrimPrefix(command, "sudo "))
 	}
 	return true
 }
 
-func (r *textReader) startServer(words []string) bool {
-	first := slices.IndexFunc(words, func(w string) bool { return strings.HasPrefix(w, "--") })
-	if first < 0 || first > 1 || words[first] == "--version" {
-		return false
+func (r *textReader) skipProgram(command string) {
+	if stopper.MatchString(command) {
+		r.hint(stops)
 	}
-	a := &action{where: r.where(), directives: [][2]string{}}
-	in := invocation{}
-	for _, w := range words[first:] {
+	if starter.MatchString(command) {
+		r.hint(starts)
+	}
+	r.note(r.where(), "skipped: a shell command other than redis-cli or redis-server")
+}
+
+// run follows one program.
+func (r *textReader) run(run shell.Run) {
+	kind := ""
+	if m := program.FindStringSubmatch(run.Program); m != nil {
+		kind = m[1] + m[2]
+	}
+	switch {
+	case kind == "cli":
+		r.startCLI(run)
+	case kind == "server":
+		r.startServer(run)
+	case kind == "trib.rb":
+		r.manage(run.Args)
+	case kind == "create-cluster" && slices.Contains(run.Args, "create"): // the script in Redis's utils, with its defaults
+		r.manage(strings.Fields("create :30001 :30002 :30003 :30004 :30005 :30006 --cluster-replicas 1"))
+	case kind != "":
+	case run.Program == "sleep" && len(run.Args) == 1:
+		d, _ := time.ParseDuration(strings.TrimSuffix(run.Args[0], "s") + "s") // any other time is not waited for
+		r.pause += d
+	case run.Stdin.Redirected && !mentionsProgram(strings.Join(run.Args, " ")): // it filters the output of another
+	default:
+		r.skipProgram(run.Program + " " + strings.Join(run.Args, " "))
+	}
+}
+
+// askedPort captures the port by which a line of CLUSTER NODES is selected.
+var askedPort = regexp.MustCompile(`\|.*?\b(\d{4,5})\b`)
+
+// substitute returns a name for the output of a command substitution.
+func (r *textReader) substitute(source string, runs []shell.Run) (output string, ok bool) {
+	if len(runs) > 0 && strings.HasSuffix(runs[0].Program, "-cli") {
+		in := parseInvocation(runs[0].Args)
+		addr, asked := in.addr(), &action{args: in.args}
+		id := fmt.Sprintf("<id-%d>", len(r.ids)+1)
+		if m := askedPort.FindStringSubmatch(source); m != nil && asked.is("CLUSTER NODES") {
+			r.ids[id] = parseAddress(addr).ip + ":" + m[1]
+			return id, true
+		}
+		if asked.is("CLUSTER MYID") || asked.is("CLUSTER NODES") && strings.Contains(source, "myself") {
+			r.ids[id] = addr
+			return id, true
+		}
+	}
+	r.note(r.where(), "the output of %.60s is unknown, so <output> stands for it", source)
+	return "<output>", false
+}
+
+func (r *textReader) startServer(run shell.Run) {
+	first := slices.IndexFunc(run.Args, func(w string) bool { return strings.HasPrefix(w, "--") })
+	if first != 0 && len(run.Args) > 0 {
+		r.hint(starts)
+		r.note(r.where(), "the server's configuration file is unknown; add the directives that matter to its node step")
+	}
+	if first < 0 || run.Args[first] == "--version" {
+		return
+	}
+	e, in := &event{kind: start}, invocation{}
+	for _, w := range run.Args[first:] {
 		if name, isName := strings.CutPrefix(w, "--"); isName {
-			a.directives = append(a.directives, [2]string{strings.ToLower(name), ""})
+			name, value, _ := strings.Cut(name, " ")
+			e.directives = append(e.directives, [2]string{strings.ToLower(name), value})
 			continue
 		}
-		d := &a.directives[len(a.directives)-1]
+		d := &e.directives[len(e.directives)-1]
 		if d[1] = strings.TrimSpace(d[1] + " " + w); d[0] == "port" {
 			in.port = w
 		}
 	}
-	a.addr, r.last = in.addr(""), nil
-	r.add(a)
-	return true
+	r.aboutCluster = r.aboutCluster || slices.Contains(e.directives, [2]string{"cluster-enabled", "yes"})
+	r.add(&action{where: r.where(), addr: in.addr(), event: e})
 }
 
 // manage follows redis-cli --cluster.
 func (r *textReader) manage(words []string) {
-	r.last = nil
-	if len(words) == 0 || words[0] == "check" || words[0] == "info" {
-		return
-	}
-	if words[0] != "create" {
-		r.note(r.where(), "skipped: redis-cli --cluster %.20s; write the commands that it sends", words[0])
-		return
-	}
+	r.aboutCluster = true
 	var addrs []string
-	replicas := 0
+	options := map[string]string{}
 	for i, w := range words {
-		if hostAndPort.MatchString(w) {
+		if name, ok := strings.CutPrefix(w, "--"); ok {
+			options[strings.TrimPrefix(name, "cluster-")] = strings.Join(words[i+1:min(i+2, len(words))], "")
+		} else if hostAndPort.MatchString(w) {
 			addrs = append(addrs, w)
-		} else if w == "--cluster-replicas" && i+1 < len(words) {
-			replicas, _ = strconv.Atoi(words[i+1])
 		}
 	}
-	if len(addrs) == 0 {
-		r.note(r.where(), "skipped: redis-cli --cluster create without addresses")
-		return
+	send := func(addr string, args ...string) { r.add(&action{where: r.where(), addr: addr, args: args}) }
+	_, isReplica := options["slave"]
+	switch {
+	case len(words) == 0 || words[0] == "check" || words[0] == "info":
+	case words[0] == "create" && len(addrs) > 0:
+		replicas, _ := strconv.Atoi(options["replicas"])
+		r.addListing(created(addrs, max(0, replicas)), r.where())
+	case words[0] == "add-node" && len(addrs) == 2 && (!isReplica || options["master-id"] != ""):
+		to := parseAddress(addrs[1])
+		send(addrs[0], "CLUSTER", "MEET", to.ip, to.port)
+		if isReplica {
+			send(addrs[0], "CLUSTER", "REPLICATE", options["master-id"])
+		}
+	default:
+		if words[0] == "reshard" || words[0] == "rebalance" || words[0] == "fix" {
+			r.hint(moves)
+		}
+		r.note(r.where(), "skipped: redis-cli --cluster %.20s; write the commands that it sends", words[0])
 	}
-	r.listings = append(r.listings, created(addrs, max(0, replicas), len(r.actions)))
 }

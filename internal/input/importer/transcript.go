@@ -7,9 +7,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/input/reported"
+	"github.com/slotdiff/slotdiff/internal/input/shell"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -19,16 +22,7 @@ var (
 	prompt = regexp.MustCompile(
 		`^(?:(?:redis|valkey) )?(not connected|[\w.:/*<>\[\]%-]*?[\w>\]])(?:\[(\d+)\])?((?:\([\w ]+\))*) ?>(?:\s*(.*))$`)
 	hostAndPort = regexp.MustCompile(`^\S*:\d{1,5}$|^/\S+\.sock(et)?$`)
-	monitorLine = regexp.MustCompile(`^\+?\d{9,}\.\d+ (?:\[(\d+) (\S+)\] )?(".*)$`)
 	redirection = regexp.MustCompile(`^-> Redirected to slot \[(\d+)\] located at (\S+)`)
-	// errorReply captures the text of an error in either group.
-	errorReply = regexp.MustCompile(`^\(error\) (.*)|^-?((?:ERR|MOVED|ASK|CROSSSLOT|CLUSTERDOWN|TRYAGAIN|WRONGTYPE|EXECABORT|NO[A-Z]+) .*)`)
-	anyReply   = regexp.MustCompile(
-		`^(\+?(OK|PONG|QUEUED|RESET)$|\((integer|nil|empty|error|double|true|false)|\d+[)#~] |".*"$|-?\d+$|BUMPED |STILL )`)
-	elapsed = regexp.MustCompile(`^\(\d+\.\d+s\)$`)
-	// terminal captures the label in a line that says which client types what follows.
-	terminal = regexp.MustCompile(
-		`(?i)^\W*(?:(?:in|on|from|back in|then in) )?(?:client|terminal|session|connection|window|shell)[ _#-]*(\d+|[a-z])\b.{0,40}$`)
 	// remark matches what people write after a command, where it cannot be an argument.
 	remark = regexp.MustCompile(`\s+(<-+|<=+|←)\s.*$|\s+(#|//)\s+[^\s"'][^"']*$|\s\s+(#|//|--\s)[^"']+$`)
 )
@@ -39,14 +33,13 @@ type textReader struct {
 	lines []line
 	at    int
 
-	addr, conn string // of the redis-cli that is running
-	label      string // of the terminal that the text last named
-	follows    bool   // it was started with -c
-	bare       bool   // lines without a prompt are commands
-	last       *action
-	started    int               // counts the starts of redis-cli
-	variables  map[string]string // of the shell
-	listing    listingReader
+	terminals
+	output  output // of the line that was typed last
+	shell   shell.Shell
+	listing listingReader
+	monitor monitorReader
+	pause   time.Duration // how long the shell has slept since the last command
+	wished  bool          // the text is in a section that says what should have happened
 }
 
 func (s *session) readText(data []byte) error {
@@ -58,7 +51,9 @@ func (s *session) readText(data []byte) error {
 	if strings.ContainsRune(text, 0) {
 		return fmt.Errorf("byte %d is zero: this is neither text, an append-only file nor a capture", strings.IndexByte(text, 0))
 	}
-	r := &textReader{session: s, lines: cleanLines(text), variables: map[string]string{}}
+	r := &textReader{session: s, lines: cleanLines(text), terminals: newTerminals()}
+	r.shell = shell.Shell{Substitute: r.substitute, Note: func(text string) { r.note(r.where(), "%s", text) }}
+	r.showsMulti = strings.Contains(text, "(TX)")
 	typed := slices.ContainsFunc(r.lines, func(l line) bool {
 		_, rest, ok := cutPrompt(l)
 		return ok && isCommand(rest) && !strings.EqualFold(rest, "monitor") || hasCLICommand(l.text)
@@ -78,6 +73,9 @@ func (s *session) readText(data []byte) error {
 			return fmt.Errorf("%s: %w", r.where(), err)
 		}
 	}
+	r.closeOutput()
+	r.endScript()
+	r.separateMachines()
 	return nil
 }
 
@@ -85,48 +83,72 @@ func (r *textReader) where() string { return "line " + strconv.Itoa(r.lines[r.at
 
 // line reads the current line. plain says that it needs no prompt to be a command.
 func (r *textReader) line(l line, monitored, plain bool) error {
-	if r.listing.read(r.session, l.text, r.last) {
-		return nil
-	}
 	if m := monitorLine.FindStringSubmatch(l.text); m != nil {
 		r.monitored(m[1], m[2], m[3], monitored)
 		return nil
 	}
+	if r.isWish(l) || r.listed(l.text) {
+		return nil
+	}
+	if text, ok := strings.CutPrefix(l.text, instructionPrefix); ok {
+		return r.instruction(text)
+	}
 	if p, rest, ok := cutPrompt(l); ok {
 		return r.typed(p, rest)
 	}
-	if isShell, err := r.shell(); isShell || err != nil {
+	if isShell, err := r.shellLine(); isShell || err != nil {
 		return err
 	}
 	switch m := redirection.FindStringSubmatch(l.text); {
-	case m != nil && r.last != nil:
-		next := *r.last
-		next.addr, next.reply, next.redirected, next.follows = m[2], nil, true, false
-		r.last.reply, r.last.blocked, r.last.follows = []string{"(error) MOVED " + m[1] + " " + m[2]}, false, false
-		r.addr, r.last = m[2], &next
-		r.add(&next)
+	case m != nil && len(r.output.actions) > 0:
+		r.redirected(m[1], m[2])
 	case l.text == "":
-	case l.text == endOfBlock, l.text == "EOF":
-		r.last, r.bare = nil, false
-	case terminal.MatchString(l.text):
-		r.label, r.last = strings.ToLower(terminal.FindStringSubmatch(l.text)[1]), nil
-	case (plain || r.bare) && isCommand(l.text):
-		return r.command(l.text, false)
-	case r.last != nil && (len(r.last.reply) > 0 && !plain || isReply(l.text) || !plain && !isProse(l.text)):
-		r.last.blocked = elapsed.MatchString(l.text) || r.last.blocked && !isReply(l.text)
-		r.last.reply = append(r.last.reply, l.text)
-	case strings.HasPrefix(l.text, "(error) ") && len(r.actions) > 0 && len(r.actions[len(r.actions)-1].reply) == 0:
+		r.output.gap = true
+	case l.text == endOfBlock:
+		r.closeOutput()
+		r.current.bare = false
+	case (plain || r.current.bare) && isCommand(l.text) && !r.output.expects(l.text):
+		return r.command(l.text, promptInfo{})
+	case r.output.take(l.text):
+	case reported.ErrorText(l.text) != "" && len(r.actions) > 0 && r.actions[len(r.actions)-1].awaitsReply():
+		r.closeOutput()
 		a := r.actions[len(r.actions)-1] // a report's form has a section of its own for the result
 		a.reply, a.blocked = []string{l.text}, false
-	case plain && !strings.HasPrefix(l.text, "#") && !strings.HasPrefix(l.text, "//"):
-		r.note(r.where(), "skipped: not a command of Redis")
-	case isCommand(l.text) && l.block > 0:
-		r.note(r.where(), "skipped: it looks like a command, but has no prompt")
+	default:
+		r.closeOutput()
+		r.prose(l, plain)
 	}
 	return nil
 }
 
-func isReply(text string) bool { return anyReply.MatchString(text) || errorReply.MatchString(text) }
+// listed reads a line of a listing, and reports whether it was one.
+func (r *textReader) listed(text string) bool {
+	var asked *action
+	if n := len(r.output.actions); n > 0 {
+		asked = r.output.actions[n-1]
+	}
+	return r.listing.read(r.session, r.where(), text, asked)
+}
+
+// redirected repeats the last command where redis-cli -c did, on a new connection.
+func (r *textReader) redirected(slot, addr string) {
+	if len(r.output.actions) > 1 { // the case follows the redirects of these commands by itself
+		return
+	}
+	last := r.output.actions[0]
+	next := *last
+	last.reply, last.blocked, last.follows = []string{"(error) MOVED " + slot + " " + addr}, false, false
+	next.addr, next.redirected, next.follows, next.hints, next.pause = addr, true, false, 0, 0
+	if !r.output.raw {
+		r.current.quit()
+		r.current.addr = addr
+		c := r.connect(r.current)
+		next.conn, c.last = c.id, &next
+	}
+	r.add(&next)
+	r.aboutCluster, r.machines[&next] = true, r.machines[last]
+	r.output = output{actions: []*action{&next}, raw: r.output.raw}
+}
 
 // isCommand reports whether text starts with a command of Redis and is no sentence, such as "Set up three nodes".
 func isCommand(text string) bool {
@@ -151,10 +173,11 @@ func isProse(text string) bool {
 	return capitalized && (len(fields) > 3 || strings.ContainsAny(text[len(text)-1:], ".:?!")) || strings.HasPrefix(text, "**")
 }
 
-// promptInfo is what a prompt shows. addr is empty for one that names no node.
+// promptInfo is what a prompt shows. addr is empty for one that names no node, and terminal for one that names no client.
 type promptInfo struct {
-	addr, db   string
-	subscribed bool
+	addr, terminal      string
+	db                  uint16
+	inMulti, subscribed bool
 }
 
 // cutPrompt splits a line that was typed into redis-cli. A prompt without an address only counts before a command.
@@ -167,31 +190,35 @@ func cutPrompt(l line) (p promptInfo, rest string, ok bool) {
 	case m == nil:
 		return p, l.text, l.quoted && isCommand(l.text)
 	case m[1] == "not connected", m[1] == "redis", m[1] == "valkey":
+	case clientPrompt.MatchString(m[1]) && isCommand(m[4]):
+		p.terminal = clientPrompt.FindStringSubmatch(m[1])[1]
 	case hostAndPort.MatchString(m[1]), isCommand(m[4]):
 		p.addr = m[1]
 	default:
 		return p, "", false
 	}
-	p.db, p.subscribed = m[2], strings.Contains(m[3], "subscribed")
+	db, _ := strconv.ParseUint(m[2], 10, 16) // it is 0 if the prompt shows none
+	p.db, p.inMulti, p.subscribed = uint16(db), strings.Contains(m[3], "TX"), strings.Contains(m[3], "subscribed")
 	return p, m[4], true
 }
 
 func (r *textReader) typed(p promptInfo, text string) error {
-	r.addr, r.bare, r.last = cmp.Or(p.addr, r.addr), false, nil
-	r.follows = false // at a prompt, redis-cli prints the redirects that it follows
-	if p.db != "" {
-		r.note(r.where(), noteDatabase)
+	r.closeOutput()
+	if p.terminal != "" {
+		r.switchTo(p.terminal)
 	}
-	return r.command(strings.TrimSuffix(text, "```"), p.subscribed)
+	t := r.current
+	t.addr, t.bare = cmp.Or(p.addr, t.addr), false
+	t.follows = false // at a prompt, redis-cli prints the redirects that it follows
+	return r.command(strings.TrimSuffix(text, "```"), p)
 }
-
-const noteDatabase = "a cluster has only database 0, which is used instead"
 
 // maxCommandLines is over how many lines a quoted argument may continue.
 const maxCommandLines = 200
 
-// command adds what was typed on the current line. subscribed says that the prompt shows a connection in subscribed mode.
-func (r *textReader) command(text string, subscribed bool) error {
+// command adds what was typed on the current line.
+func (r *textReader) command(text string, p promptInfo) error {
+	r.closeOutput()
 	if m := remark.FindStringIndex(text); m != nil && !strings.HasPrefix(strings.ToUpper(text), "SORT") {
 		if _, ok := splitArgs(text[:m[0]]); ok {
 			r.note(r.where(), "the end of the line was taken for a remark, not for arguments")
@@ -217,58 +244,57 @@ func (r *textReader) command(text string, subscribed bool) error {
 		return fmt.Errorf("unbalanced quotes in %.60q; close the quote, and put a space after it", r.lines[r.at].text)
 	}
 	if len(args) > 0 {
-		r.send(args, subscribed)
+		r.send(args, p)
 	}
 	r.at = end
 	return nil
 }
 
-func (r *textReader) send(args []string, subscribed bool) {
-	times := 1
+func (r *textReader) send(args []string, p promptInfo) {
+	t, times := r.current, 1
 	if n, err := strconv.Atoi(args[0]); err == nil && len(args) > 1 && n > 0 { // redis-cli repeats the command
 		times, args = n, args[1:]
 	}
 	switch strings.ToLower(args[0]) {
 	case "quit", "exit", "^c", "^d":
-		r.reconnect()
+		t.quit()
 		return
-	case "clear", "help", "?", "connect", "...":
+	case "connect":
+		t.quit()
+		t.addr = strings.Join(args[1:], ":")
+		return
+	case "clear", "help", "?":
+		return
+	case "...":
+		r.note(r.where(), "the report leaves out commands here")
 		return
 	}
-	if !knownCommand(args[0]) {
-		r.note(r.where(), "Redis has no command %.40q; the case will record its error", args[0])
-	}
-	// A client that waits cannot type, so this must be another one.
-	for _, a := range slices.Backward(r.actions) {
-		if a.addr != r.addr || a.conn != r.conn+r.label {
-			continue
-		}
-		if a.is("SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE") && !subscribed && !strings.HasSuffix(strings.ToUpper(args[0]), "SUBSCRIBE") &&
-			a.failure() == "" || a.blocked && a.mayBlock() && r.label == "" {
-			r.reconnect()
-		}
-		break
-	}
-	r.repeat(action{where: r.where(), addr: r.addr, conn: r.conn + r.label, args: args, blocked: true, follows: r.follows}, times)
+	c := r.clientAt(p, args)
+	c.last = r.repeat(action{addr: t.addr, conn: c.id, args: args, follows: t.follows, db: p.db, showsDB: p.addr != ""}, times, t.machine)
 }
 
 // maxRepeats limits the repetitions of one command.
 const maxRepeats = 100
 
-func (r *textReader) repeat(a action, times int) {
+// repeat adds a command that was typed on the current line, and returns its last repetition.
+func (r *textReader) repeat(a action, times int, machine string) (last *action) {
+	a.where, a.blocked, a.typed = r.where(), true, true
+	if !knownCommand(a.args[0]) {
+		r.note(a.where, "Redis has no command %.40q; the case will record its error", a.args[0])
+	}
 	if times > maxRepeats || times < 1 {
 		r.note(a.where, "the command is repeated only %d times", maxRepeats)
 		times = maxRepeats
 	}
 	for range times {
-		r.last = new(a)
-		r.add(r.last)
+		last = new(a)
+		last.pause, r.pause = r.pause, 0
+		if r.add(last) && machine != "" {
+			r.machines[last] = machine
+		}
+		r.output.actions = append(r.output.actions, last)
 	}
-}
-
-func (r *textReader) reconnect() {
-	r.started++
-	r.conn, r.last = "cli"+strconv.Itoa(r.started)+"/", nil
+	return last
 }
 
 func splitArgs(text string) (args []string, ok bool) {
@@ -277,22 +303,4 @@ func splitArgs(text string) (args []string, ok bool) {
 		args = append(args, string(w))
 	}
 	return args, ok
-}
-
-// monitored reads a line of MONITOR's output. It only counts where no typed commands could duplicate it.
-func (r *textReader) monitored(db, client, text string, counts bool) {
-	args, ok := splitArgs(text)
-	switch {
-	case !counts:
-		r.note(r.where(), "skipped: MONITOR's output in a transcript that has typed commands")
-	case client == "lua": // the script is run again
-	case !ok:
-		r.note(r.where(), "skipped: the line is cut off")
-	default:
-		if db != "" && db != "0" {
-			r.note(r.where(), noteDatabase)
-		}
-		r.add(&action{where: r.where(), addr: r.addr, conn: client, args: args, blocked: true})
-	}
-	r.last = nil
 }

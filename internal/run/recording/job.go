@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/input/reported"
 	"github.com/slotdiff/slotdiff/internal/run/catalog"
 )
 
@@ -42,20 +43,25 @@ func (j *Job) parallel() int {
 	return j.Parallel
 }
 
-// Rewrite records the cases into their files. An error in one case does not stop the others.
+// Rewrite records the cases into their files. An error in one case does not stop the others. It ends by comparing each case that was
+// made from a report with that report; a case with another cluster than the report's is recorded, and is an error.
 func (j *Job) Rewrite(ctx context.Context, cases []*scenario.Case) error {
 	var (
 		mu                 sync.Mutex // guards the counts and Out
 		changed, unchanged int
 		errs               []error
+		checks             []*reported.Result
 		group              errgroup.Group
 	)
 	group.SetLimit(j.parallel())
 	for _, c := range scenario.Files(cases) {
 		group.Go(func() error {
-			diff, err := j.rewrite(ctx, c)
+			diff, check, err := j.rewrite(ctx, c)
 			mu.Lock()
 			defer mu.Unlock()
+			if check != nil {
+				checks = append(checks, check)
+			}
 			switch fmt.Fprint(j.Out, diff); {
 			case err != nil:
 				errs = append(errs, err)
@@ -69,33 +75,43 @@ func (j *Job) Rewrite(ctx context.Context, cases []*scenario.Case) error {
 	}
 	err := group.Wait()
 	fmt.Fprintf(j.Out, "recorded from %s: %d changed, %d unchanged, %d not recorded\n", j.Redis.Identity(), changed, unchanged, len(errs))
+	for _, check := range checks {
+		if check.Outcome == reported.OtherCluster {
+			errs = append(errs, errors.New(check.String()))
+		} else {
+			fmt.Fprintln(j.Out, check)
+		}
+	}
 	return errors.Join(append(errs, err)...)
 }
 
-// rewrite records one case, replaces its file atomically, and returns the diff.
-func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (diff string, err error) {
+// rewrite records one case and replaces its file atomically. It returns the diff, and the comparison with the case's report if it has one.
+func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (diff string, check *reported.Result, err error) {
 	file := filepath.Join(catalog.Dir, filepath.FromSlash(c.Path))
 	if _, err := os.Stat(file); c.Loose || err != nil {
 		file = filepath.FromSlash(c.Path) // a file named on the command line
 	}
 	before, err := os.ReadFile(file)
 	if err != nil {
-		return "", fmt.Errorf("record: %w", err)
+		return "", nil, fmt.Errorf("record: %w", err)
 	}
 	for _, e := range scenario.AmbiguousComments(file, before) {
 		j.Warn("warning: " + e.Error())
 	}
 	after, err := Record(ctx, filepath.ToSlash(file), before, j.Options)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	if diff = udiff.Unified(file, file, string(before), string(after)); diff == "" || j.DryRun {
-		return diff, nil
+	recorded, err := scenario.Parse(filepath.ToSlash(file), after)
+	if err != nil {
+		return "", nil, err
 	}
-	if err := fileutil.Replace(file, after); err != nil {
-		return diff, fmt.Errorf("record: %w", err)
+	if diff = udiff.Unified(file, file, string(before), string(after)); diff != "" && !j.DryRun {
+		if err := fileutil.Replace(file, after); err != nil {
+			return diff, nil, fmt.Errorf("record: %w", err)
+		}
 	}
-	return diff, nil
+	return diff, reported.Check(recorded), nil
 }
 
 // SaveAnswers writes to dir the answers in which the server differs from the recorded ones. The cases stay unchanged.

@@ -1,0 +1,144 @@
+package importer
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/input/reported"
+)
+
+var (
+	// marked matches a line that only redis-cli writes, apart from errors.
+	marked = regexp.MustCompile(
+		`^(\+?(OK|PONG|QUEUED|RESET|NOKEY)$|\((integer|nil|empty|error|double|true|false|big number)|\d+[)#~]( |$)|".*"$|-?\d+$|BUMPED |STILL )`)
+	member  = regexp.MustCompile(`^\d+[)#~]( |$)`)
+	elapsed = regexp.MustCompile(`^\((\d+\.\d+s)\)$`)
+	// status matches what redis-cli prints without a mark at a prompt.
+	status   = regexp.MustCompile(`^([\w.:+-]*\w|Background .*(started|scheduled)|OK .*)$`)
+	infoLine = regexp.MustCompile(`^(# [A-Z][A-Za-z]*|[a-z][\w|.-]*:\S.*|[a-z]\w*_\w+:)$`)
+	// lostConnection matches what redis-cli prints in place of a reply.
+	lostConnection = regexp.MustCompile(`^(Error: (Server closed|Connection reset)|Could not connect to )`)
+	ellipsis       = regexp.MustCompile(`^[(\[<]?(\.{3,}|…)[)\]>]?$`)
+	// afterReply matches what people write after a reply.
+	afterReply = regexp.MustCompile(`\s+(<-+|<=+|←|//|#\s|--\s|-+>)[^"]*$|\s\s+#[^"]*$`)
+)
+
+func isReply(text string) bool { return marked.MatchString(text) || reported.ErrorText(text) != "" }
+
+// awaitsReply reports whether the action is a command for which the input has shown nothing.
+func (a *action) awaitsReply() bool { return a.event == nil && a.listing == nil && len(a.reply) == 0 }
+
+// output collects what follows a typed line, as long as that can be the replies to its commands.
+type output struct {
+	actions []*action
+	lines   []string
+	raw     bool // redis-cli ran in a shell, where it may print values without marks
+	gap     bool // a blank line precedes the current one
+	took    time.Duration
+}
+
+// expects reports whether a line that looks like a command is rather a reply, as "set" is to TYPE.
+func (o *output) expects(text string) bool {
+	return len(o.actions) == 1 && len(o.lines) == 0 && (o.actions[0].is("TYPE") && text == "set" || o.actions[0].is("RESET") && text == "RESET")
+}
+
+// take adds a line to the replies, and reports whether it belongs to them.
+func (o *output) take(text string) bool {
+	if len(o.actions) == 0 {
+		return false
+	}
+	if plain := afterReply.ReplaceAllString(text, ""); isReply(plain) {
+		text = plain
+	}
+	a, gap := o.actions[0], o.gap
+	o.gap = false
+	if m := elapsed.FindStringSubmatch(text); m != nil {
+		o.took, _ = time.ParseDuration(m[1])
+		return true
+	}
+	switch {
+	case strings.HasPrefix(text, "Warning: Using a password"), strings.HasPrefix(text, "Reading messages..."):
+		return true
+	case ellipsis.MatchString(text):
+		text = reported.More
+	case lostConnection.MatchString(text), a.is("INFO", "CLUSTER INFO") && infoLine.MatchString(text):
+	case len(o.lines) > 0 && len(o.actions) == 1 && isReply(o.lines[0]) && !o.isRaw():
+		if !member.MatchString(text) || !member.MatchString(o.lines[0]) {
+			return false
+		}
+	case isReply(text):
+	case gap, len(o.lines) > 0 && !o.raw:
+		return false
+	case o.raw:
+		if len(strings.Fields(text)) > 3 && !a.is("GET", "HGET") || isProse(text) || strings.ContainsAny(text[:1], "#$") ||
+			strings.HasSuffix(text, ":") {
+			return false
+		}
+	case !status.MatchString(text):
+		return false
+	}
+	o.lines = append(o.lines, text)
+	return true
+}
+
+// isRaw reports whether the first line may be a member of an array that redis-cli printed into a pipe.
+func (o *output) isRaw() bool {
+	_, err := strconv.Atoi(o.lines[0])
+	return o.raw && err == nil
+}
+
+// closeOutput gives the collected lines to their commands.
+func (r *textReader) closeOutput() {
+	o := r.output
+	r.output = output{}
+	if len(o.lines) == 0 {
+		return
+	}
+	replies := [][]string{o.lines}
+	if len(o.actions) > 1 {
+		replies = splitReplies(o.lines)
+		o.actions = slices.DeleteFunc(o.actions, func(a *action) bool { return a.filtered })
+	}
+	if len(replies) != len(o.actions) {
+		if len(o.actions) > 0 {
+			r.note(o.actions[0].where, "the output does not have one answer for each command of the line, so record cannot check them")
+		}
+		return
+	}
+	for i, a := range o.actions {
+		if !a.filtered || a.is("INFO", "CLUSTER INFO") {
+			a.reply, a.took, a.blocked = replies[i], o.took, o.took > 0
+		}
+	}
+}
+
+// splitReplies takes each line for a reply, except for the further members of an array.
+func splitReplies(lines []string) (replies [][]string) {
+	for _, text := range lines {
+		if len(replies) > 0 && member.MatchString(text) && !strings.HasPrefix(text, "1)") {
+			replies[len(replies)-1] = append(replies[len(replies)-1], text)
+		} else {
+			replies = append(replies, []string{text})
+		}
+	}
+	return replies
+}
+
+// replyText joins the lines of a reply, up to an omission. Lines without marks become the members of an array.
+func replyText(lines []string) string {
+	var b strings.Builder
+	for i, text := range lines {
+		if text == reported.More {
+			b.WriteString(text)
+			break
+		}
+		if len(lines) > 1 && !member.MatchString(lines[0]) {
+			b.WriteString(strconv.Itoa(i+1) + ") ")
+		}
+		b.WriteString(text + " ")
+	}
+	return strings.TrimSpace(b.String())
+}

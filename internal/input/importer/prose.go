@@ -1,0 +1,120 @@
+package importer
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// hint is a set of changes to a cluster that prose speaks of. Prose alone never adds a step. It only explains why two answers differ.
+type hint uint8
+
+const (
+	failsOver hint = 1 << iota
+	stops
+	starts
+	moves
+)
+
+var hintWords = []struct {
+	hint
+	*regexp.Regexp
+}{
+	{failsOver, regexp.MustCompile(`(?i)fail(s|ed|ing)?[ -]?over|promot|t(akes?|ook) over|\belect|bec[ao]mes? (the |a )?(new )?(master|primary)`)},
+	{stops, regexp.MustCompile(`(?i)\b(kill|shut(s|ting)? ?down|stop|(go|goes|went|is|was|brought|take|took|bring)( \w+){0,3} down\b)`)},
+	{starts, regexp.MustCompile(`(?i)restart|start.* again|c[ao]mes? back|br(ing|ought).* (up|back)\b|rejoin`)},
+	{moves, regexp.MustCompile(`(?i:migrat|reshard|rebalanc)|[Mm]ov(e|es|ed|ing) .*slot|[Ss]lot.* mov`)},
+}
+
+var aboutReplica = regexp.MustCompile(`(?i)\b(replica|slave)s?\b`)
+
+// prose reads a line that is neither a command nor a reply. plain says that it could have been a command without a prompt.
+func (r *textReader) prose(l line, plain bool) {
+	r.aboutReplica = r.aboutReplica || aboutReplica.MatchString(l.text)
+	for _, w := range hintWords {
+		if w.MatchString(l.text) {
+			r.hint(w.hint)
+		}
+	}
+	switch {
+	case r.label(l.text):
+	case plain && !strings.HasPrefix(l.text, "#") && !strings.HasPrefix(l.text, "//"):
+		r.note(r.where(), "skipped: not a command of Redis")
+	case isCommand(l.text) && l.block > 0:
+		r.note(r.where(), "skipped: it looks like a command, but has no prompt")
+	}
+}
+
+// hint takes note of a change. Before the first command or listing, prose describes the bug rather than a step.
+func (r *textReader) hint(h hint) {
+	if len(r.actions)+len(r.listings) == 0 {
+		return
+	}
+	r.hints |= h
+	if r.hinted[h] == "" {
+		r.hinted[h] = r.where()
+	}
+}
+
+var (
+	heading = regexp.MustCompile(`^(#{1,6} +\S.*|\*\*.+\*\*:?|[A-Z][\w ]{3,30}:)$`)
+	wish    = regexp.MustCompile(`(?i)^\W*(expected( (behaviou?r|results?|output))?|what (did you|i|you) expect(ed)?[\w ]*)\W*$`)
+)
+
+// isWish reports whether a line is in a section that shows what should have happened, after the report has shown what did.
+func (r *textReader) isWish(l line) bool {
+	if l.block == 0 && (heading.MatchString(l.text) || wish.MatchString(l.text)) {
+		if r.wished = wish.MatchString(l.text) && len(r.actions) > 0; r.wished {
+			r.closeOutput()
+		}
+	}
+	if _, rest, ok := cutPrompt(l); r.wished && (ok && rest != "" || hasCLICommand(l.text)) {
+		r.note(r.where(), "skipped: the command is in a section on the expected behavior")
+	}
+	return r.wished && !strings.HasPrefix(l.text, instructionPrefix)
+}
+
+// event is something that happens to a node without a command of the input.
+type event struct {
+	kind       eventKind
+	directives [][2]string // of a start
+	slots      slot.Set    // of a move
+}
+
+type eventKind uint8
+
+const (
+	start eventKind = iota
+	stop
+	failOver
+	startMoving
+	move
+)
+
+// instructionPrefix starts a line that the user adds to a report, for a step that the report gives only in prose.
+const instructionPrefix = "slotdiff:"
+
+// instructionText captures the verb, its slots and the node.
+var instructionText = regexp.MustCompile(`^(?:(start|stop)|(fail over) to|(move|start moving) slots? (\S+) to) (\S+)$`)
+
+func (r *textReader) instruction(text string) error {
+	r.closeOutput()
+	m := instructionText.FindStringSubmatch(strings.Join(strings.Fields(text), " "))
+	if m == nil {
+		return fmt.Errorf("after %q, want one of: move slot N to NODE, start moving slot N to NODE, fail over to NODE, stop NODE, start NODE",
+			instructionPrefix)
+	}
+	kinds := map[string]eventKind{"start": start, "stop": stop, "fail over": failOver, "start moving": startMoving, "move": move}
+	e := &event{kind: kinds[m[1]+m[2]+m[3]]}
+	addr, err := statedAddress(m[5])
+	if err == nil && m[4] != "" {
+		e.slots, err = slot.Parse(m[4])
+	}
+	if err != nil {
+		return err
+	}
+	r.add(&action{where: r.where(), addr: addr, event: e})
+	return nil
+}

@@ -1,0 +1,158 @@
+package importer
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// terminal is a window in which somebody types. If the text names no terminals, one stands for all.
+type terminal struct {
+	addr    string // of the node at its prompt
+	machine string // on which its redis-cli runs; empty if the text does not say
+	follows bool   // its redis-cli was started with -c, and has shown no prompt
+	bare    bool   // lines without a prompt are commands
+	open    []*client
+}
+
+// client is a redis-cli that waits at a prompt, with its connection.
+type client struct {
+	id, machine string
+	addr        address
+	last        *action // its latest command; the fields below do not include it yet
+
+	inMulti, subscribed bool
+}
+
+// terminals gives each prompt the connection that it belongs to.
+type terminals struct {
+	current *terminal
+	byName  map[string]*terminal
+	named   bool // the text has named a terminal
+	clients int
+	// showsMulti is set if the text's redis-cli marks the prompt of a transaction, as it does since Redis 6.2.
+	showsMulti bool
+	// machines holds the machine on which a command was typed, where the text says it.
+	machines map[*action]string
+}
+
+func newTerminals() terminals {
+	first := &terminal{}
+	return terminals{current: first, byName: map[string]*terminal{"1": first}, machines: map[*action]string{}}
+}
+
+const terminalWord = `(?:client|terminal|session|connection|window|shell|console|tab|redis-cli|cli)`
+
+var (
+	// numbered captures the name in "Client 2:", and counted the word in "then, in another terminal".
+	numbered = regexp.MustCompile(`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )` + terminalWord + `[ _#-]*(\d+|(?-i:[A-Z])|[a-d])\b`)
+	counted  = regexp.MustCompile(
+		`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )(?:the |an? )?(first|original|second|third|another|other|new|separate|different) ` +
+			`(?:redis )?` + terminalWord + `\b`)
+	// clientPrompt captures the name in a prompt such as "client1>".
+	clientPrompt = regexp.MustCompile(`(?i)^(?:` + terminalWord + `|conn|c|t)[_-]?(\d|[a-d])$`)
+)
+
+// label follows a line that says which terminal comes next, and reports whether it is one.
+func (ts *terminals) label(text string) bool {
+	if m := numbered.FindStringSubmatch(text); m != nil && len(text) < 100 {
+		ts.switchTo(m[1])
+		return true
+	}
+	m := counted.FindStringSubmatch(text)
+	if m == nil {
+		return false
+	}
+	name := map[string]string{"first": "1", "original": "1", "second": "2", "third": "3"}[strings.ToLower(m[1])]
+	switch {
+	case name != "":
+	case !strings.HasSuffix(strings.ToLower(m[1]), "other"):
+		name = strconv.Itoa(len(ts.byName) + 1)
+	case ts.current == ts.byName["1"]:
+		name = "2"
+	default:
+		name = "1"
+	}
+	ts.switchTo(name)
+	return true
+}
+
+// switchTo selects a terminal. Terminal A is terminal 1, which is also the one in which the text starts.
+func (ts *terminals) switchTo(name string) {
+	if name = strings.ToLower(name); name[0] >= 'a' {
+		name = strconv.Itoa(int(name[0]-'a') + 1)
+	}
+	if ts.byName[name] == nil {
+		ts.byName[name] = &terminal{addr: ts.current.addr, machine: ts.current.machine}
+	}
+	ts.current, ts.named = ts.byName[name], true
+}
+
+func (ts *terminals) newID() string {
+	ts.clients++
+	return "cli" + strconv.Itoa(ts.clients)
+}
+
+// connect opens a connection to the node at a terminal's prompt.
+func (ts *terminals) connect(t *terminal) *client {
+	c := &client{id: ts.newID(), machine: t.machine, addr: parseAddress(t.addr)}
+	t.open = append(t.open, c)
+	return c
+}
+
+// quit closes the connection that a terminal used last.
+func (t *terminal) quit() { t.open = t.open[:max(0, len(t.open)-1)] }
+
+// clientAt returns the client that shows a prompt: the one that the terminal used last, of those that can.
+func (ts *terminals) clientAt(p promptInfo, args []string) *client {
+	t, addr := ts.current, parseAddress(ts.current.addr)
+	subscribes := strings.HasSuffix(strings.ToUpper(args[0]), "SUBSCRIBE")
+	for i, c := range slices.Backward(t.open) {
+		waits := c.update()
+		switch {
+		case c.addr != addr, c.machine != t.machine && addr.ip == loopbackIP:
+		case waits && !ts.named: // it cannot type, so this is another window
+		case ts.showsMulti && c.inMulti != p.inMulti, c.subscribed != p.subscribed && !subscribes:
+		default:
+			t.open = append(slices.Delete(t.open, i, i+1), c)
+			return c
+		}
+	}
+	return ts.connect(t)
+}
+
+// update applies a client's latest command to its state, and reports whether that command still waits for its reply.
+func (c *client) update() (waits bool) {
+	switch a := c.last; {
+	case a == nil:
+	case a.is("EXEC", "DISCARD", "RESET"):
+		c.inMulti, c.subscribed = false, c.subscribed && !a.is("RESET")
+	case a.failure() != "":
+	case a.is("MULTI"):
+		c.inMulti = true
+	case strings.HasSuffix(a.name(), "SUBSCRIBE"):
+		c.subscribed = !strings.Contains(a.name(), "UN") || c.subscribed && len(a.args) > 1
+	default:
+		return a.blocked && a.mayBlock() && !c.inMulti && len(a.reply) == 0 || a.mayBlock() && a.took > 0 && a.reply[0] != "(nil)"
+	}
+	return false
+}
+
+// separateMachines replaces loopback with the name of the machine, where several machines use one port.
+func (r *textReader) separateMachines() {
+	first, shared := map[address]string{}, map[address]bool{}
+	for _, a := range r.actions {
+		if addr, machine := parseAddress(a.addr), r.machines[a]; machine != "" && addr.ip == loopbackIP {
+			if first[addr] == "" {
+				first[addr] = machine
+			}
+			shared[addr] = shared[addr] || first[addr] != machine
+		}
+	}
+	for a, machine := range r.machines {
+		if addr := parseAddress(a.addr); machine != "" && shared[addr] {
+			a.addr = machine + ":" + addr.port
+		}
+	}
+}

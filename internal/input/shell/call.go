@@ -1,0 +1,176 @@
+package shell
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"mvdan.cc/sh/v3/expand"
+	"mvdan.cc/sh/v3/syntax"
+)
+
+func (sh *Shell) call(c *syntax.CallExpr, s streams) error {
+	if len(c.Args) == 0 {
+		return sh.assign(c.Assigns)
+	}
+	words, err := sh.fields(c.Args)
+	if err != nil || len(words) == 0 {
+		return err
+	}
+	if written := c.Args[0].Lit(); strings.HasSuffix(written, ".exe") { // a path of Windows, where a backslash is no escape
+		words[0] = written
+	}
+	if body := sh.functions[words[0]]; body != nil {
+		for i, arg := range words[1:] {
+			sh.variables.setString(strconv.Itoa(i+1), arg)
+		}
+		sh.variables["@"] = expand.Variable{Set: true, Kind: expand.Indexed, List: words[1:]}
+		return sh.nested([]*syntax.Stmt{body}, sh.machine, s)
+	}
+	words, machine := unwrap(words)
+	return sh.start(Run{Program: ProgramName(words[0]), Args: words[1:], Machine: cmp.Or(machine, sh.machine)}, s)
+}
+
+func (sh *Shell) nested(list []*syntax.Stmt, machine string, s streams) error {
+	if sh.depth == maxDepth {
+		return errTooLong
+	}
+	outer := sh.machine
+	sh.machine = machine
+	sh.depth++
+	defer func() { sh.machine, sh.depth = outer, sh.depth-1 }()
+	return sh.statements(list, s)
+}
+
+func (sh *Shell) start(r Run, s streams) error {
+	if at := slices.Index(r.Args, "-c"); (r.Program == "sh" || r.Program == "bash") && at >= 0 && at+1 < len(r.Args) {
+		file, err := parse(r.Args[at+1])
+		if err != nil {
+			return err
+		}
+		return sh.nested(file.Stmts, r.Machine, s)
+	}
+	output, known := builtIn(r, s.in)
+	if s.out != nil {
+		s.out.Text += output
+		s.out.Unknown = s.out.Unknown || !known
+		if len(s.out.Text) > maxText {
+			return errTooLong
+		}
+	}
+	if !known {
+		r.Stdin, r.Filtered = s.in, s.out != nil
+		r.Stdin.Text = brackets.Replace(r.Stdin.Text)
+		sh.runs = append(sh.runs, r)
+	}
+	return nil
+}
+
+// ProgramName returns a program's name without its directory and ".exe".
+func ProgramName(path string) string {
+	return strings.TrimSuffix(path[strings.LastIndexAny(path, `/\`)+1:], ".exe")
+}
+
+var echoOption = regexp.MustCompile(`^-[neE]+$`)
+
+// builtIn returns the output of a command that only makes text.
+func builtIn(r Run, in Input) (output string, known bool) {
+	switch args := r.Args; r.Program {
+	case "echo":
+		options := ""
+		for len(args) > 0 && echoOption.MatchString(args[0]) {
+			options, args = options+args[0], args[1:]
+		}
+		output = strings.Join(args, " ")
+		if strings.Contains(options, "e") {
+			output, _, _ = expand.Format(nil, output, nil) // without arguments it only reads escapes, and cannot fail
+		}
+		if !strings.Contains(options, "n") {
+			output += "\n"
+		}
+		return output, true
+	case "printf":
+		return printf(args)
+	case "seq":
+		return seq(args)
+	case "cat":
+		return in.Text, len(args) == 0 && in.Redirected && !in.Unknown
+	case "true", ":", "cd", "set":
+		return "", true
+	}
+	return "", false
+}
+
+func printf(args []string) (output string, ok bool) {
+	if len(args) == 0 {
+		return "", false
+	}
+	for format, rest := args[0], args[1:]; ; {
+		text, used, err := expand.Format(nil, format, rest)
+		if output, rest = output+text, rest[used:]; err != nil || used == 0 || len(rest) == 0 {
+			return output, err == nil
+		}
+	}
+}
+
+func seq(args []string) (output string, ok bool) {
+	var n []int
+	for _, arg := range args {
+		value, err := strconv.ParseInt(arg, 10, 32)
+		if err != nil {
+			return "", false
+		}
+		n = append(n, int(value))
+	}
+	if len(n) == 0 || len(n) > 3 {
+		return "", false
+	}
+	first, step, last := 1, 1, n[len(n)-1]
+	if len(n) > 1 {
+		first = n[0]
+	}
+	if len(n) == 3 {
+		step = n[1]
+	}
+	var b strings.Builder
+	for i, count := first, 0; (step > 0 && i <= last || step < 0 && i >= last) && count <= maxSteps; i, count = i+step, count+1 {
+		b.WriteString(strconv.Itoa(i) + "\n")
+	}
+	return b.String(), true
+}
+
+// Wrappers are the programs that start another, which their arguments name.
+var Wrappers = []string{
+	"sudo", "watch", "timeout", "env", "nohup", "exec", "ssh", "docker", "podman", "docker-compose", "kubectl", "oc", "k",
+}
+
+// wrapped matches the programs that are looked for among a wrapper's arguments.
+var wrapped = regexp.MustCompile(`^((redis|valkey|keydb)-(cli|server)|sh|bash)$`)
+
+// valued are the options of wrappers that take a value and may precede the name of a machine.
+var valued = []string{"-n", "--namespace", "-c", "--container", "-u", "--user", "-e", "--env", "-w", "-p", "-l"}
+
+// unwrap removes the wrappers before a program, and returns the machine on which they start it.
+func unwrap(words []string) (inner []string, machine string) {
+	if words[0] == "sudo" && len(words) > 1 && !strings.HasPrefix(words[1], "-") {
+		words = words[1:]
+	}
+	at := slices.IndexFunc(words, func(w string) bool { return wrapped.MatchString(ProgramName(w)) })
+	if at < 1 || !slices.Contains(Wrappers, ProgramName(words[0])) {
+		return words, ""
+	}
+	for at+1 < len(words) && wrapped.MatchString(ProgramName(words[at+1])) { // a container is named after the program
+		at++
+	}
+	from := slices.IndexFunc(words[:at], func(w string) bool { return w == "exec" || w == "ssh" })
+	for i := from + 1; from >= 0 && i < at && machine == ""; i++ {
+		if slices.Contains(valued, words[i]) {
+			i++
+		} else if !strings.HasPrefix(words[i], "-") {
+			machine = words[i][strings.LastIndexAny(words[i], "@/")+1:]
+		}
+	}
+	return words[at:], machine
+}
