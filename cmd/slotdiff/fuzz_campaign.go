@@ -221,7 +221,10 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 		defer func() { err = errors.Join(err, c.Close()) }()
 	}
 	opts.Shard, opts.Corpus, opts.Own, opts.Lacks = shard, seeds.all, seeds.own, env.Lacking(use.features)
-	opts.InProcess, opts.Triage.AllowNet = target, loopback.In(ctx).Nets()
+	if target.How == oracle.Command && target.Digest == "" {
+		target.Digest = commandDigest(target.Argv)
+	}
+	opts.Target, opts.Triage.AllowNet = target, loopback.In(ctx).Nets()
 	opts.Command = strings.Join(os.Args[min(1, len(os.Args)):], " ")
 	if use.adjust != nil {
 		use.adjust(env, &opts)
@@ -290,7 +293,11 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 		return env, seeds, nil
 	}
 	env.Target, env.Baseline = triage.Watch(sides.Target), rules.Baseline
-	env.Baseline.BindForFuzzing(sides.Target.Identity())
+	id := sides.Target.Identity()
+	if id.BuildID == bundled.Product { // a command that starts the bundled node has its missing commands too
+		id.Product = bundled.Product
+	}
+	env.Baseline.BindForFuzzing(id)
 	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
 	probed, err := rules.Probe(ctx, sides.Oracle, env.Target)
 	if err != nil {

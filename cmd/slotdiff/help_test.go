@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -9,7 +10,10 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// The help of every command fits into 80 columns, shows an example, and has no markup.
+// describedFlag matches a flag that is the subject of a sentence or a clause.
+var describedFlag = regexp.MustCompile(`(?:^|\n\n|[.,:]\s+(?:and\s+)?)--([a-z-]+)`)
+
+// The help of every command fits into 80 columns, shows an example, has no markup, and describes only its own flags.
 func TestHelp(t *testing.T) {
 	var check func(cmd *cobra.Command)
 	check = func(cmd *cobra.Command) {
@@ -29,6 +33,11 @@ func TestHelp(t *testing.T) {
 				}
 				if strings.Contains(line, "`") {
 					t.Errorf("a backtick: %s", line)
+				}
+			}
+			for _, flag := range describedFlag.FindAllStringSubmatch(cmd.Long, -1) {
+				if cmd.Flags().Lookup(flag[1]) == nil {
+					t.Errorf("it describes --%s, which the command does not have", flag[1])
 				}
 			}
 			if cmd.Runnable() && !strings.Contains(out.String(), "\nExample:\n  "+cmd.CommandPath()+" ") {

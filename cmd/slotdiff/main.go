@@ -44,7 +44,7 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	context.AfterFunc(ctx, func() {
-		stop()
+		time.AfterFunc(time.Second/2, stop) // timeout(1) sends one signal twice: to the process, and to its group
 		time.AfterFunc(shutdownLimit, func() { os.Exit(verdict.ExitUsage) })
 		time.AfterFunc(shutdownLimit-100*time.Millisecond, func() { // on its own, because the write may block
 			fmt.Fprintln(os.Stderr, "slotdiff: interrupted, and did not finish in time; the results are incomplete")

@@ -37,8 +37,8 @@ type Options struct {
 	Resume string
 	// Triage configures how findings are confirmed. The campaign sets its Dir and OnGroup.
 	Triage triage.Options
-	// InProcess names the target of an engine that starts no server. Triage.Target is nil then.
-	InProcess oracle.Identity
+	// Target identifies the target. It defaults to the identity of Triage.Target, which is nil for an engine that starts no server.
+	Target oracle.Identity
 	// Workers is how many candidates are triaged at once. Zero means 2.
 	Workers int
 	// Serial triages candidates between episodes, for drivers that cannot start more servers while the engine's are running.

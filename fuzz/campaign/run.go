@@ -112,11 +112,11 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	r := &runner{
 		eng: eng, opts: opts, start: opts.Now(), pending: map[uint64]*episode{}, seen: map[string]bool{},
-		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{}, queue: newQueue(), target: opts.InProcess,
+		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{}, queue: newQueue(), target: opts.Target,
 	}
 	r.decided, r.decide = context.WithCancel(context.Background())
-	if t := opts.Triage.Target; t != nil {
-		r.target = t.Identity()
+	if r.target.How == "" {
+		r.target = opts.Triage.Target.Identity()
 	}
 	r.state = State{
 		SchemaVersion: stateVersion, Engine: eng.Name(), Seed: opts.Seed, Shard: opts.Shard, Corpus: opts.Corpus, Own: opts.Own,

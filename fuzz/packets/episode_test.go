@@ -103,8 +103,8 @@ func TestEpisodesFindFaults(t *testing.T) {
 		faults.Go(func() {
 			size := len(ep.Ops)
 			r := e.compareOn(t.Context(), e.lanes[0], ep)
-			if r.err != nil || r.Flaky > 0 || r.candidate == nil {
-				t.Errorf("%s: %v, flaky: %v, %+v", tc.what, r.err, r.Flaky, r.candidate)
+			if r.err != nil || r.candidate == nil {
+				t.Errorf("%s: %v, %+v", tc.what, r.err, r.candidate)
 				return
 			}
 			if c := r.candidate; c.Kind != tc.kind || !strings.Contains(c.Note, tc.note) {

@@ -301,7 +301,8 @@ func (ln *lane) look(ctx context.Context, op int) (*failure, error) {
 	return &failure{triage.Divergence, d, op}, nil
 }
 
-// explain returns the crash or hang behind a state comparison that gave note or err. If both servers are healthy it returns err.
+// explain returns the crash or hang behind a state comparison that gave note or err. If both servers are healthy, an error of the
+// target is a difference, and any other is returned.
 func (ln *lane) explain(op int, note string, err error) (*failure, error) {
 	if err != nil {
 		note = err.Error()
@@ -312,14 +313,23 @@ func (ln *lane) explain(op int, note string, err error) (*failure, error) {
 	if f := ln.health(op, note); f != nil {
 		return f, nil
 	}
+	if _, ok := errors.AsType[*unanswered](err); ok && !isClosed(ln.sides[1].quit) {
+		ln.sides[1].stop() // its connection is out of step
+		return &failure{triage.Divergence, difference{about: "state", text: "the target does not show its state: " + note}, op}, nil
+	}
 	return nil, err
 }
+
+// unanswered is the target's failure to answer a query that the oracle has answered.
+type unanswered struct{ error }
 
 func (ln *lane) compareViews(last bool) (difference, error) {
 	var v [2][]view
 	for i, s := range ln.sides {
 		var err error
-		if v[i], err = s.views(last); err != nil {
+		if v[i], err = s.views(last); err != nil && i == 1 {
+			return difference{}, &unanswered{err}
+		} else if err != nil {
 			return difference{}, err
 		}
 	}

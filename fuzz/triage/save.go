@@ -106,11 +106,12 @@ func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 			Scenario: h.Scenario, Contract: h.Contract, Mode: mode, Seed: c.Seed, Verdict: verdict.Unknown, Started: time.Now(),
 		}
 	}
-	core := strings.TrimPrefix(cmp.Or(c.Key, cause.Fold(c.Note)), string(c.Kind)+" ")
+	note, _, _ := strings.Cut(c.Note, "\n")
+	core := strings.TrimPrefix(cmp.Or(c.Key, cause.Fold(note)), string(c.Kind)+" ")
 	if t.opts.Oracle == t.opts.Target { // in a control run, every failure is the oracle's
 		c.Kind = cmp.Or(map[Kind]Kind{TargetCrash: OracleCrash, TargetHang: OracleHang}[c.Kind], c.Kind)
 	}
-	f.cause.Cause = cause.Cause{Kind: c.Kind, Core: core, Title: c.Note}
+	f.cause.Cause = cause.Cause{Kind: c.Kind, Core: core, Title: note}
 	if c.Kind == TargetCrash || c.Kind == OracleCrash {
 		f.cause.Core = cmp.Or(cause.Crash(c.Log), f.cause.Core)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
 )
 
 // Again is the former name of [Retry].
@@ -159,7 +160,11 @@ func (r *retries) retry(ctx context.Context, i, limit int) *verdict.Result {
 		last.Again = again // the retry was inconclusive, so it confirms nothing against the target
 		return last
 	}
-	if again.Came > 0 || again.Plays < limit || first.TargetFailed() {
+	class := judge.Broken // the suite's cases are known to be stable, so one more failure is proof
+	if first.TargetFailed() {
+		class = judge.Fatal
+	}
+	if again.Plays < limit || (judge.Tally{Runs: again.Plays, Hits: again.Came}).Rule(class) == judge.Confirmed {
 		first.Again = again
 		return first
 	}

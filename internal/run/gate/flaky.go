@@ -2,6 +2,8 @@ package gate
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -28,12 +30,54 @@ func (g *Gate) exitCode(code int, results []*verdict.Result) int {
 				return verdict.ExitDivergence
 			}
 			counts[first.Verdict]++
+		} else if unstable(r) {
+			counts[verdict.Unknown]++
 		}
 	}
 	if len(counts) == 0 {
 		return code
 	}
 	return verdict.ExitCode(counts)
+}
+
+// command matches a step that sends a command and reads its reply.
+var command = regexp.MustCompile(`^\S+ [A-Z]`)
+
+// unstable reports whether a flaky case first got a wrong reply to a command. The reference is stable there, and no timeout is involved, so
+// it is the target that has changed its answer.
+func unstable(r *verdict.Result) bool {
+	if r.Flaky() == "" {
+		return false
+	}
+	steps := r.Again.First.Steps
+	at := slices.IndexFunc(steps, func(st verdict.Step) bool { return st.Verdict == verdict.Fail })
+	return at >= 0 && command.MatchString(steps[at].Text) && !steps[at].Faulty() && !slices.Contains(steps[at].Target.Given(), "nothing")
+}
+
+// judged returns the notes on what was excused, and on the cases in which the target was unstable.
+func judged(results []*verdict.Result) []string {
+	var masked, accepted, changed int
+	for _, r := range results {
+		for _, st := range r.Steps {
+			if st.Target != nil && len(st.Target.Masks) > 0 {
+				masked++
+			}
+			if st.Verdict == verdict.Known {
+				accepted++
+			}
+		}
+		if unstable(r) {
+			changed++
+		}
+	}
+	var notes []string
+	if masked+accepted > 0 {
+		notes = append(notes, fmt.Sprintf("excused: %d answers by masks, %d by the baseline", masked, accepted))
+	}
+	if changed > 0 {
+		notes = append(notes, fmt.Sprintf("inconclusive: in %d flaky cases the target gave a wrong reply once, and the right one when retried", changed))
+	}
+	return notes
 }
 
 // notRetried says how many cases did not pass and were not retried, and why. It is empty if there are none.

@@ -61,7 +61,7 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 	if note := s.notRetried(out.Results); note != "" {
 		notes = append(notes, note)
 	}
-	return notes
+	return append(notes, judged(out.Results)...)
 }
 
 // CheckMerged applies the baselines to the summary of merged shards, and returns notes on their stale entries. An entry that names no case

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -103,17 +104,13 @@ func (opt Options) compare(ctx context.Context, c, written *scenario.Case) ([]va
 	}
 	var varying []variation
 	for i, r := range runner.Read(c) {
-		if list := answers[r.Step.Line]; !allEqual(list) {
+		if list := answers[r.Step.Line]; judge.Varies(list) {
 			varying = append(varying, variation{
 				step: r.Step, query: queryOf(r), line: original[i].Line, isCondition: runner.HasCondition(original[i]), answers: list,
 			})
 		}
 	}
 	return varying, nil
-}
-
-func allEqual(answers [][]string) bool {
-	return !slices.ContainsFunc(answers, func(a []string) bool { return !slices.Equal(a, answers[0]) })
 }
 
 // settle returns the answer that every run gives to a step if it starts three seconds late, or nil if there is none. A query is
@@ -144,7 +141,7 @@ func (opt Options) settle(ctx context.Context, c *scenario.Case, step *scenario.
 			}
 		}
 	}
-	if len(answers) == 0 || !allEqual(answers) {
+	if len(answers) == 0 || judge.Varies(answers) {
 		return nil
 	}
 	return answers[0]

@@ -87,7 +87,7 @@ var importRules = []importRule{
 		Reason: "the runner knows oracle's interfaces, never a driver, and treats both sides alike",
 	},
 	{
-		From: []string{"harness/suite"}, Ours: []string{"harness/scenario", "harness/verdict", "oracle"},
+		From: []string{"harness/suite"}, Ours: []string{"harness/scenario", "harness/verdict", "internal/run/judge", "oracle"},
 		Reason: "it decides when a case runs, not how",
 	},
 	{

@@ -1,11 +1,16 @@
 package live
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/target/topology"
 )
 
@@ -58,6 +63,41 @@ func TestCompareViews(t *testing.T) {
 			all = append(all, memberView{&member{name: name}, viewOf(name, text)})
 		}
 		wantCause(t, compareViews(all, 3, true), c.want)
+	}
+}
+
+// An outage never has the name of the harmless race that chains replicas.
+func TestDeadMasterHasItsOwnCause(t *testing.T) {
+	running := func(text string) views {
+		return views{{&member{name: "b"}, viewOf("b", text)}, {&member{name: "c"}, viewOf("c", text)}}
+	}
+	wantCause(t, compareViews(running(healthy), 3, true), "a dead master is not replaced")
+	wantCause(t, compareViews(running(strings.Replace(healthy, "slave a", "slave c", 1)), 3, true), "slots are not served")
+	wantCause(t, compareViews(running(strings.Replace(healthy, "100-16383", "0-16383", 1)), 3, true), "a master that is gone")
+}
+
+func TestMachineIsBlamedOnlyIfTheReferenceIsSlow(t *testing.T) {
+	for referenceDelay, blamed := range map[time.Duration]bool{0: false, time.Second: true} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, abort := context.WithCancel(t.Context())
+			defer abort()
+			c := &cluster{machine: &Load{}, abort: abort, sleep: workload.Sleep}
+			err := c.await(ctx, 4*time.Second, func() *record.Violation {
+				time.Sleep(600 * time.Millisecond) // a slow answer
+				c.machine.note(referenceDelay)
+				return record.Violated(record.Converges, "slow", "")
+			})
+			if _, violated := errors.AsType[*record.Violation](err); c.run.Starved != blamed || violated == blamed {
+				t.Errorf("the reference is slow: %t; given up: %t, %v", blamed, c.run.Starved, err)
+			}
+		})
+		_, c := scripted(t.Context(), t, "", nil)
+		c.machine = &Load{}
+		c.machine.note(referenceDelay)
+		c.observe(c.members[0], viewOf("a", strings.Replace(healthy, "b :3@4 master", "b :3@4 master,fail", 1)))
+		if err := c.close(); err != nil || c.run.Fails(record.Converges) == blamed {
+			t.Errorf("the reference is slow: %t; a false alarm gives %v, %v", blamed, c.run.Violations, err)
+		}
 	}
 }
 

@@ -70,7 +70,7 @@ func (c *cluster) monitor(ctx context.Context, m *member) {
 			return
 		}
 		v, err := c.poll(ctx, m)
-		if c.Reference && err == nil {
+		if c.Reference && (err == nil || client.IsTimeout(err)) {
 			c.machine.note(time.Since(began) - c.interval())
 		}
 		if err == nil && v.self.Master == "" && (polls%placementPolls == 0 || misplaced > 0) {

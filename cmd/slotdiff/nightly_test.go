@@ -1,0 +1,63 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+)
+
+// The nightly workflow runs for two nights, with one short episode of the bundled node against itself in each.
+func TestNightlyWorkflow(t *testing.T) {
+	t.Parallel()
+	var doc struct {
+		Env  map[string]string
+		Jobs map[string]struct {
+			Steps []struct {
+				Uses, Run string
+				With      map[string]string
+			}
+		}
+	}
+	recipe(t, "nightly.yml", &doc)
+	tool, err := exec.LookPath("slotdiff")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cache := t.TempDir()
+	night := func(id string) (sum campaign.Summary) {
+		w, artifact := newWorkspace(t, "GITHUB_RUN_ID="+id), t.TempDir()
+		for k, v := range doc.Env {
+			w.env = append(w.env, k+"="+v)
+		}
+		w.write(t, ".bin/go", "#!/bin/sh\ntest \"$1\" = install\n")
+		w.write(t, ".bin/slotdiff", "#!/bin/sh\n"+
+			`if test "$2" = commands; then set -- "$@" --oracle bundled --execs 1 --commands 300 --only get,set --large 0; fi`+"\nexec "+tool+` "$@"`)
+		for _, st := range doc.Jobs["fuzz"].Steps {
+			path := filepath.Join(w.dir, st.With["path"])
+			switch action, _, _ := strings.Cut(st.Uses, "@"); action {
+			case "actions/cache/restore":
+				copyAll(t, path, cache)
+			case "actions/cache/save":
+				copyAll(t, cache, path)
+			case "actions/upload-artifact":
+				copyAll(t, artifact, path)
+			case "":
+				if code, out := w.run(t, "bash", strings.ReplaceAll(st.Run, "${{ matrix.engine }}", "commands")); code != 0 {
+					t.Fatalf("%s: exit code %d\n%s", st.Run, code, out)
+				}
+			}
+		}
+		setuptest.Decode(t, setuptest.Read(t, filepath.Join(artifact, "summary.json")), &sum)
+		return sum
+	}
+	first, second := night("20000000001"), night("20000000002")
+	kept, err := os.ReadDir(cache)
+	if first.Seed == second.Seed || first.Corpus == second.Corpus || len(kept) == 0 {
+		t.Errorf("seeds %d and %d, corpora %.8s and %.8s, %d cases kept, %v", first.Seed, second.Seed, first.Corpus, second.Corpus, len(kept), err)
+	}
+}

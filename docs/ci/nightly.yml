@@ -1,0 +1,57 @@
+# A GitHub workflow that fuzzes a server every night, with a new seed and the corpus of the nights before.
+# Copy it to .github/workflows/ and change the marked lines.
+name: redis-cluster-fuzzing
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+env:
+  TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
+  DURATION: 30m
+
+jobs:
+  fuzz:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        engine: [commands, bus, cases, cluster] # remove bus if the server has a bus of its own
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+      - name: Build the server
+        run: make my-server # your own build
+      - name: Install slotdiff
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest
+      - uses: actions/cache/restore@v4
+        with:
+          path: corpus
+          key: corpus-${{ matrix.engine }}-${{ github.run_id }}
+          restore-keys: corpus-${{ matrix.engine }}-
+      - name: Fuzz
+        # The id of the run is new each night, and stays the same when a job is run again.
+        run: |
+          if [ -d corpus ]; then set -- --corpus corpus; fi
+          slotdiff fuzz ${{ matrix.engine }} --target "$TARGET" --seed "$GITHUB_RUN_ID" --duration "$DURATION" --out results "$@"
+      - name: Keep what reached something new
+        if: ${{ !cancelled() }}
+        run: |
+          if [ -d results/latest/corpus ]; then
+            slotdiff fuzz corpus merge corpus results/latest/corpus
+            slotdiff fuzz corpus minimize corpus
+          fi
+      - uses: actions/cache/save@v4
+        if: ${{ !cancelled() && hashFiles('corpus/**') != '' }}
+        with:
+          path: corpus
+          key: corpus-${{ matrix.engine }}-${{ github.run_id }}
+      - uses: actions/upload-artifact@v6
+        if: ${{ !cancelled() }}
+        with:
+          name: findings-${{ matrix.engine }}
+          path: results/latest/

@@ -1,0 +1,184 @@
+package judgetest
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/fuzz/commands"
+	"github.com/slotdiff/slotdiff/fuzz/packets"
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/longtest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// The test executable is also the server.
+func TestMain(m *testing.M) {
+	if len(os.Args) == 4 && os.Args[1] == "faulty" {
+		serve(os.Args[2], os.Args[3])
+	}
+	os.Exit(m.Run())
+}
+
+// fuzzer is a real engine, with the place where a fault meets it.
+type fuzzer struct {
+	name   string
+	open   func(ctx context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error)
+	execs  uint64
+	faulty *faulty
+	// quick are the faults that a plain go test tries.
+	quick []kind
+}
+
+// slotBits is an offset in the slots of a packet's header.
+const slotBits = 2000
+
+var fuzzers = []fuzzer{
+	{
+		name: "commands", execs: 5, quick: []kind{crashLate},
+		faulty: &faulty{Trigger: "\r\nSET\r\n", Late: 200, From: "-MOVED ", To: "-MOVEE ", Every: 100},
+		open: func(_ context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
+			return commands.New(commands.Options{Oracle: env.Oracle, Target: env.Target, Commands: 3000, ShrinkBudget: time.Millisecond}), nil
+		},
+	},
+	{
+		name: "cases", execs: 8, quick: []kind{crashOnce},
+		faulty: &faulty{Trigger: "ECHO", Late: 100, From: "-ERR wrong", To: "-ERR wrung", Every: 500},
+		open: func(_ context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error) {
+			env.Corpus = []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\n"+strings.Repeat("\na ECHO x\n----\n\na ECHO\n----\n", 8))}
+			return cases.New(env, 24)
+		},
+	},
+	{
+		name: "bus", execs: 1,
+		faulty: &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
+		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
+			return packets.Open(ctx, env, 2)
+		},
+	},
+	{
+		name: "garbage", execs: 1, quick: []kind{crashOnce},
+		faulty: &faulty{Trigger: "\r\nPING\r\n", Late: 200, From: "myself,", To: "mysilf,", Every: 5},
+		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
+			return packets.Open(ctx, env, 2)
+		},
+	},
+	{
+		name: "cluster", execs: 1,
+		faulty: &faulty{Trigger: "INCR", Late: 20, From: "\r\nINCR\r\n", To: "\r\nDECR\r\n", Every: 40},
+		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
+			s := new(sim.Schedule)
+			if err := s.UnmarshalText([]byte("cluster seed=1 nodes=6 masters=3 timeout=5000 barrier=1 meet=true\n+6000 wait\n")); err != nil {
+				return nil, err
+			}
+			e, err := clusterfuzz.New(ctx, env, clusterfuzz.Options{Plan: plan.Options{Faults: plan.Kill}, Schedule: s, Workers: 1})
+			if err == nil {
+				e.Replay = func(path string) string { return path }
+			}
+			return e, err
+		},
+	},
+}
+
+// start returns the driver of a server with a fault, and a function that reports whether the fault has occurred.
+func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) {
+	dir := t.TempDir()
+	text, err := json.Marshal(&faulty{
+		Kind: k, Dir: dir, Trigger: settings.Trigger, Late: settings.Late,
+		From: settings.From, To: settings.To, Offset: settings.Offset, Every: settings.Every,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	command := shellquote.Join(self, "faulty", setuptest.Write(t, filepath.Join(dir, "settings"), text))
+	server, err := sides.OpenSpec(t.Context(), "--target", "cmd:"+command, func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return setuptest.CloseAtEnd(t, server.Driver), func() bool {
+		_, err := os.Stat(filepath.Join(dir, occurred))
+		return err == nil
+	}
+}
+
+// No campaign passes if a fault has occurred, and a crash or a hang is a finding even once. The healthy server shows that it is the fault
+// which fails them.
+func TestCalibration(t *testing.T) {
+	for _, fz := range fuzzers {
+		for _, k := range []kind{healthy, crashOnce, crashLate, hang, slow, wrongStart, wrongRare} {
+			t.Run(fz.name+"/"+string(k), func(t *testing.T) {
+				if !slices.Contains(fz.quick, k) {
+					longtest.Skip(t)
+				}
+				t.Parallel()
+				target, hasOccurred := start(t, fz.faulty, k)
+				sum, text := run(t, fz, triage.Watch(target))
+				want := []int{verdict.ExitDivergence, verdict.ExitUnknown}
+				switch k {
+				case healthy:
+					want = []int{verdict.ExitOK}
+				case crashOnce, crashLate, hang:
+					want = []int{verdict.ExitDivergence}
+				}
+				if hasOccurred() == (k == healthy) || !slices.Contains(want, sum.ExitCode) {
+					t.Errorf("the fault has occurred: %t; exit code %d, want %v\n%s", hasOccurred(), sum.ExitCode, want, text)
+				}
+				t.Logf("exit code %d", sum.ExitCode)
+			})
+		}
+	}
+}
+
+func run(t *testing.T, fz fuzzer, target oracle.Driver) (*campaign.Summary, string) {
+	list, err := quirks.Load()
+	if err == nil {
+		list, err = list.With([]string{"bug=all"}) // their cases would take most of the time
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	env := campaign.Env{Target: target, Quirks: list}
+	if fz.name != "garbage" {
+		env.Oracle, _ = start(t, fz.faulty, healthy)
+	}
+	engine, err := fz.open(t.Context(), t, env)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c, ok := engine.(io.Closer); ok {
+		defer c.Close()
+	}
+	var out bytes.Buffer
+	sum, err := campaign.Run(t.Context(), engine, campaign.Options{
+		Seed: 1, Execs: fz.execs, UntilFinding: true, Dir: t.TempDir(), Out: &out, Every: time.Hour,
+		Triage: triage.Options{Oracle: env.Oracle, Target: target, Times: 1, ReduceBudget: time.Nanosecond},
+	})
+	if sum == nil {
+		t.Fatal(err)
+	}
+	return sum, out.String()
+}
