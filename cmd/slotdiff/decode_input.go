@@ -6,10 +6,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 )
 
 // maxInput is the size of the largest input of decode and import.
 const maxInput = 256 << 20
+
+// spareMemory is the size that the heap should stay below, besides twice the size of the input.
+const spareMemory = 64 << 20
 
 // input is what decode or import reads. A capture is read several times, and never held in memory.
 type input struct {
@@ -64,6 +68,9 @@ func sized(name string, f *os.File, size int64) (input, error) {
 	if size > maxInput {
 		f.Close()
 		return input{}, fmt.Errorf("%s is larger than the limit of %d MiB", name, maxInput>>20)
+	}
+	if os.Getenv("GOMEMLIMIT") == "" { // or the collector would let the heap grow to five times what is in use
+		debug.SetMemoryLimit(2*size + spareMemory)
 	}
 	return input{io.NewSectionReader(f, 0, size), f}, nil
 }

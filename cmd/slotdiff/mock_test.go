@@ -45,6 +45,9 @@ func mockMain() {
 	if err != nil {
 		panic(err)
 	}
+	if mode == "bus-panic" {
+		proxyBus(text, port)
+	}
 	fmt.Println("Ready to accept connections")
 	for {
 		c, err := l.Accept()

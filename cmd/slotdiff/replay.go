@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/run/catalog"
 	"github.com/slotdiff/slotdiff/internal/run/replay"
@@ -26,9 +26,10 @@ import (
 
 func replayCommand() *cobra.Command {
 	var opt suiteOptions
+	var bisect bool
 	cmd := &cobra.Command{
 		Use:   "replay CASE|DIR|INPUT [NAME]",
-		Short: "Replay one case, finding or crashing input",
+		Short: "Replay a case, a finding or crashing inputs",
 		Long: `Runs one case, which is given as:
 
   CASE          its name, or a .case file
@@ -38,6 +39,7 @@ func replayCommand() *cobra.Command {
   [DIR] LINE    a line of log.jsonl, or - for standard input
   SCHEDULE      a .schedule file, or a DIR [NAME] with one
   INPUT         bus bytes from libFuzzer, AFL++, cargo-fuzz or go test -fuzz
+  FOLDER        their crashing inputs, which are then grouped by cause
 
 Directories may have been moved or downloaded. A directory or a line also supplies the
 mode, seed, servers and baselines of its run, unless you give those flags. This starts the
@@ -47,8 +49,11 @@ which supplies no flags.
 An INPUT goes to the target alone, from a stranger and then from a known node. The target
 must survive, keep answering and restart.
 
-With --times it reports how often the finding reproduced. Exit codes are the same as for
-run.`,
+A finding is confirmed first: replay says whether its own cause still shows, whatever else
+differs. With --times it reports how often the case failed. Exit codes are the same as for
+run, except with --bisect:
+
+  git bisect run sh -c 'make || exit 125; slotdiff replay --bisect CASE --target cmd:./srv'`,
 		Example: `slotdiff replay redirect/moved_after_claim --times 5
   slotdiff replay ~/Downloads/slotdiff-run redirect/moved_after_claim
   slotdiff replay crash-5f1c --target "cmd:./my-server"`,
@@ -58,27 +63,21 @@ run.`,
 			return names, cobra.ShellCompDirectiveDefault
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if done, err := replaySimulated(cmd, args); done {
-				return err
+			r := replayer{cmd: cmd, opt: &opt, inputs: map[string]replay.Input{}}
+			err := r.replay(args, bisect)
+			if bisect {
+				return r.forBisect(cmd.Context(), err)
 			}
-			if done, err := replayCluster(cmd, args); done {
-				return err
-			}
-			r := replayer{cmd: cmd, opt: &opt}
-			c, err := r.find(args)
-			if err != nil {
-				return err
-			}
-			if err := opt.check(); err != nil {
-				return r.explain(err)
-			}
-			s := newSession(cmd, opt)
-			if r.control {
-				s.command, s.control, s.target = "control", true, ""
-			}
-			return r.explain(s.run(cmd.Context(), []*scenario.Case{c}))
+			return err
 		},
 	}
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if slices.Contains(os.Args, "--bisect") {
+			return &exitError{bisectAbort, flagError(cmd, err)}
+		}
+		return flagError(cmd, err)
+	})
+	cmd.Flags().BoolVar(&bisect, "bisect", false, "exit as git bisect run expects: 0 good, 1 bad, 125 could not test")
 	opt.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
 	opt.gate.baselineFlag(cmd.Flags())
@@ -91,8 +90,41 @@ run.`,
 type replayer struct {
 	cmd     *cobra.Command
 	opt     *suiteOptions
-	control bool     // the case was recorded in a control run
-	servers []string // the recorded flags that name a server, as "--target"
+	control bool                    // the case was recorded in a control run
+	servers []string                // the recorded flags that name a server, as "--target"
+	inputs  map[string]replay.Input // by the file name of the case that sends each
+
+	started      bool                 // the arguments were accepted
+	confirmation *replay.Confirmation // nil unless the case is a finding
+	results      []*verdict.Result
+}
+
+func (r *replayer) replay(args []string, bisect bool) error {
+	if bisect && strings.HasSuffix(args[0], ".schedule") {
+		return errors.New("--bisect takes a case or an input, not a schedule")
+	}
+	if !bisect {
+		if done, err := replaySimulated(r.cmd, args); done {
+			return err
+		}
+		if done, err := replayCluster(r.cmd, args); done {
+			return err
+		}
+	}
+	c, err := r.find(args)
+	cases := []*scenario.Case{c}
+	if errors.Is(err, replay.ErrNoEvidence) && len(args) == 1 {
+		if files := replay.InputFiles(args[0]); files != nil {
+			cases, err = r.ofFolder(files)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if err := r.opt.check(); err != nil {
+		return r.explain(err)
+	}
+	return r.run(r.cmd.Context(), cases)
 }
 
 func (r *replayer) note(format string, args ...any) {
@@ -255,21 +287,4 @@ func (r *replayer) explain(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w\nthe servers are those of the recorded run; pass %s to name your own", err, strings.Join(r.servers, " or "))
-}
-
-var oddInName = regexp.MustCompile(`[^\w-]+`)
-
-// ofInput writes the case that sends a raw input, and returns it.
-func (r *replayer) ofInput(file string) (*scenario.Case, error) {
-	input, err := replay.ReadInput(file)
-	if err != nil {
-		return nil, fmt.Errorf("replay: %w", err)
-	}
-	name := filepath.Base(file)
-	saved := filepath.Join(r.opt.out, "inputs", oddInName.ReplaceAllString(name[:min(100, len(name))], "_")+scenario.Ext)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(saved), 0o755), os.WriteFile(saved, replay.InputCase(name, input), 0o644)); err != nil {
-		return nil, fmt.Errorf("--out: %w", err)
-	}
-	r.note("%s: %s; saved as %s", file, replay.Describe(input), saved)
-	return oneCase("replay", saved)
 }

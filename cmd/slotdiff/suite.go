@@ -34,6 +34,9 @@ type session struct {
 	incomplete bool // some selected files were left out because they have errors
 	stdout     io.Writer
 	stderr     io.Writer
+	// before runs once the sides are open, and after once the cases have run. Both return notes, and either may be nil.
+	before func(context.Context, *gate.Suite) string
+	after  func([]*verdict.Result) []string
 }
 
 func newSession(cmd *cobra.Command, o suiteOptions) *session {
@@ -81,6 +84,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	}
 	list = slices.Repeat(list, max(1, s.times))
 	out := s.begin(suite, list)
+	if s.before != nil {
+		out.Note(s.before(ctx, suite))
+	}
 	var writeErr error // is the first error in writing the run directory
 	outcome := suite.Run(ctx, list, gate.Run{
 		Seed: s.seed, Parallel: s.parallel, Lag: s.lag, FailFast: s.failFast, MaxTime: s.maxTime, SkipSlow: s.unnamed, Skip: held,
@@ -109,6 +115,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	notes, err := rules.Baseline.Write(sum)
 	if notes = append(notes, suite.Notes(outcome, fullRun)...); s.times > 1 {
 		notes = append(notes, reproduced(outcome.Results))
+	}
+	if s.after != nil {
+		notes = append(notes, s.after(outcome.Results)...)
 	}
 	for _, note := range notes {
 		out.Note(note)

@@ -59,7 +59,7 @@ func Check(c *scenario.Case) *Result {
 			continue
 		}
 		step := *s
-		step.Input = nil
+		step.Input = nil // Text has the first line and these
 		d := Difference{Line: s.Line, Step: step.Text(), Reported: text, Redis: oneLine(s.Expect)}
 		d.compare(commandOf(s), s.Expect)
 		if d.Outcome != Reproduced {

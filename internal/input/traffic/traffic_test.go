@@ -2,8 +2,11 @@ package traffic
 
 import (
 	"bytes"
+	"errors"
 	"io"
+	"iter"
 	"net/netip"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -133,5 +136,84 @@ func TestCutPacketShowsOnlyCapturedFields(t *testing.T) {
 		if got := packetText(slices.Collect(tr.Events())[0]); !strings.HasSuffix(got, want) {
 			t.Errorf("%d bytes:\n%s", n, got)
 		}
+	}
+}
+
+// written returns a capture of segments, each a source, a destination and bytes.
+func written(t *testing.T, segments iter.Seq[[3]string]) *io.SectionReader {
+	t.Helper()
+	var file bytes.Buffer
+	w, err := capture.NewWriter(&file, "", "lo")
+	at := time.Unix(0, 0)
+	for s := range segments {
+		at = at.Add(time.Millisecond)
+		if err == nil {
+			err = w.Write(capture.Event{
+				Kind: capture.Data, At: at, Side: "lo", From: netip.MustParseAddrPort(s[0]), To: netip.MustParseAddrPort(s[1]), Bytes: []byte(s[2]),
+			})
+		}
+	}
+	if err != nil || w.Flush() != nil {
+		t.Fatal(err, w.Flush())
+	}
+	return section(file.Bytes())
+}
+
+func TestTimelineIgnoresLatePackets(t *testing.T) {
+	const toA, toC = "127.0.0.1:17000", "127.0.0.1:17002"
+	from := func(to, words string) [3]string {
+		return [3]string{"127.0.0.1:40001", to, string(packet(t, words+" port=7001 cport=17001 slots=10-20 currentEpoch=4 sender="+idB))}
+	}
+	tr, err := Read(written(t, slices.Values([][3]string{
+		from(toA, "PING configEpoch=3 state=fail replicaof="+idC),
+		from(toA, "PONG configEpoch=4 state=fail"),
+		from(toC, "PING configEpoch=3 state=fail replicaof="+idC), // late, as its epoch shows
+		from(toC, "PONG configEpoch=4 state=fail"),
+		from(toA, "PING configEpoch=4 state=ok"),
+		from(toC, "PING configEpoch=4 state=fail"), // late, because this link has not carried the change
+		from(toC, "PING configEpoch=4 state=ok"),
+		from(toC, "PING configEpoch=4 state=fail"), // a change
+	})))
+	var out strings.Builder
+	if err := errors.Join(err, new(Printer).Timeline(&out, tr)); err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]int{"becomes a master": 1, "becomes a replica": 0, "fail -> ok": 1, "ok -> fail": 1} {
+		if got := strings.Count(out.String(), text); got != want {
+			t.Errorf("%q %d times, want %d:\n%s", text, got, want, &out)
+		}
+	}
+}
+
+func TestCaptureIsNotHeldInMemory(t *testing.T) {
+	const commands = 40_000
+	in := written(t, func(yield func([3]string) bool) {
+		const client, server = "127.0.0.1:40001", "127.0.0.1:7000"
+		set := "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$500\r\n" + strings.Repeat("v", 500) + "\r\n"
+		for i := 0; i < commands && yield([3]string{client, server, set}) && yield([3]string{server, client, "+OK\r\n"}); i++ {
+		}
+	})
+	live := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	before, answered := live(), 0
+	tr, err := Read(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for e := range tr.Events() {
+		if e.Request == nil {
+			continue
+		}
+		answered++
+		if answered == commands*3/4 && live()-before > in.Size()/3 {
+			t.Errorf("%d bytes are held of a capture of %d", live()-before, in.Size())
+		}
+	}
+	if answered != commands {
+		t.Errorf("%d commands were answered, want %d", answered, commands)
 	}
 }

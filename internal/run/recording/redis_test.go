@@ -1,6 +1,7 @@
 package recording_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/run/recording"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -33,6 +35,26 @@ func TestRecordOnRedis(t *testing.T) {
 			}
 			if !strings.Contains(string(out), tc.want) {
 				t.Errorf("got\n%s\nwant %q", out, tc.want)
+			}
+		})
+	}
+	for reply, want := range map[string]string{
+		"PONG":                   "the report is reproduced: Redis gives 1 of 1",
+		"PANG":                   "Redis answers otherwise at 1 of 1",
+		"(error) MOVED 1 a.b:12": "error: x.case:7: a PING\n  reported  (error) MOVED 1 a.b:12\n  Redis     +PONG\nx.case: the cluster is not the report's",
+	} {
+		t.Run("reported "+reply, func(t *testing.T) {
+			t.Parallel()
+			file, src := filepath.Join(t.TempDir(), "x.case"), "node a\n----\n\na PING    # reported: "+reply+"\n----\n"
+			setuptest.Write(t, file, src)
+			var out strings.Builder
+			job := recording.Job{Options: recording.Options{Redis: redis, Times: 1}, Out: &out}
+			if err := job.Rewrite(t.Context(), []*scenario.Case{casetest.Parse(t, file, src)}); err != nil {
+				out.WriteString("error: " + err.Error())
+			}
+			got := strings.ReplaceAll(out.String(), file, "x.case")
+			if !strings.Contains(got, want) || !strings.Contains(string(setuptest.Read(t, file)), "+PONG") {
+				t.Errorf("got\n%s\nwant %q and a recorded file", got, want)
 			}
 		})
 	}

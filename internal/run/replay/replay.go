@@ -1,5 +1,5 @@
 // Package replay finds the case and the flags for "slotdiff replay" in the evidence of a run or a campaign, wherever that has been
-// moved, and turns a raw input of another fuzzer into a case. It runs nothing.
+// moved, turns the raw inputs of other fuzzers into cases, and confirms findings. The replay itself is left to package gate.
 package replay
 
 import (

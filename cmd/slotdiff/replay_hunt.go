@@ -1,0 +1,122 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/run/gate"
+	"github.com/slotdiff/slotdiff/internal/run/replay"
+)
+
+// run replays the cases. It confirms a finding first, and groups the inputs of a folder by cause.
+func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
+	s := newSession(r.cmd, *r.opt)
+	if r.control {
+		s.command, s.control, s.target = "control", true, ""
+	}
+	if finding := replay.FindingOf(filepath.FromSlash(cases[0].Path)); finding != nil {
+		s.before = func(ctx context.Context, suite *gate.Suite) string {
+			r.confirmation = new(finding.Confirm(ctx, suite, cases[0], s.seed, s.times))
+			return r.confirmation.String()
+		}
+	}
+	s.after = func(results []*verdict.Result) []string {
+		r.results = results
+		if len(r.inputs) > 1 {
+			return replay.ByCause(r.inputs, results)
+		}
+		return nil
+	}
+	r.started = true
+	err := r.explain(s.run(ctx, cases))
+	passed := !slices.ContainsFunc(r.results, func(r *verdict.Result) bool { return r.Verdict != verdict.Pass })
+	if c := r.confirmation; err == nil && passed && c != nil && c.Shown && !s.control {
+		return &exitError{verdict.ExitDivergence, errors.New("the finding reproduced once, although the run after that passed")}
+	}
+	return err
+}
+
+// The exit codes of git bisect run, besides 0 for a good commit.
+const bisectBad, bisectSkip, bisectAbort = 1, 125, 255
+
+// forBisect translates the result of a replay for git bisect run, to which the usual codes 2 and 3 would mean "bad".
+func (r *replayer) forBisect(ctx context.Context, err error) error {
+	code, c := bisectSkip, r.confirmation
+	switch {
+	case !r.started || ctx.Err() != nil: // the arguments are wrong for every commit
+		code = bisectAbort
+	case c != nil && (c.Shown || slices.ContainsFunc(r.results, c.ShownBy)):
+		code = bisectBad
+	case c != nil && c.Reached, c == nil && err == nil:
+		code = verdict.ExitOK
+	case c == nil && slices.ContainsFunc(r.results, func(r *verdict.Result) bool { return r.Verdict == verdict.Fail }):
+		code = bisectBad
+	}
+	if e, ok := errors.AsType[*exitError](err); ok {
+		err = e.err
+	}
+	return &exitError{code, err}
+}
+
+// ofFolder writes the cases of the crashing inputs in a folder, and returns them. Of inputs with the same bytes, the first counts.
+func (r *replayer) ofFolder(files []string) (cases []*scenario.Case, err error) {
+	seen := map[string]bool{}
+	for _, file := range files {
+		input, err := replay.ReadInput(file)
+		if err != nil {
+			r.note("left out: %v", err)
+			continue
+		}
+		if seen[string(input)] {
+			continue
+		}
+		seen[string(input)] = true
+		c, err := r.saveInput(file, input)
+		if err != nil {
+			return nil, err
+		}
+		cases = append(cases, c)
+	}
+	if cases == nil {
+		return nil, errors.New("replay: no input of the folder can be sent")
+	}
+	r.note("%d files, %d different inputs; saved as cases in %s", len(files), len(cases), filepath.Dir(cases[0].Path))
+	return cases, nil
+}
+
+// ofInput writes the case that sends a raw input, and returns it.
+func (r *replayer) ofInput(file string) (*scenario.Case, error) {
+	input, err := replay.ReadInput(file)
+	if err != nil {
+		return nil, fmt.Errorf("replay: %w", err)
+	}
+	c, err := r.saveInput(file, input)
+	if err == nil {
+		r.note("%s: %s; saved as %s", file, replay.Describe(input), c.Path)
+	}
+	return c, err
+}
+
+var oddInName = regexp.MustCompile(`[^\w-]+`)
+
+func (r *replayer) saveInput(file string, input []byte) (*scenario.Case, error) {
+	name := filepath.Base(file)
+	base := oddInName.ReplaceAllString(name[:min(100, len(name))], "_")
+	if _, taken := r.inputs[base+scenario.Ext]; taken { // each instance of AFL++ counts from zero
+		base += "-" + strconv.Itoa(len(r.inputs))
+	}
+	r.inputs[base+scenario.Ext] = replay.Input{File: file, Size: len(input)}
+	saved := filepath.Join(r.opt.out, "inputs", base+scenario.Ext)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(saved), 0o755), os.WriteFile(saved, replay.InputCase(name, input), 0o644)); err != nil {
+		return nil, fmt.Errorf("--out: %w", err)
+	}
+	return oneCase("replay", saved)
+}
