@@ -72,13 +72,13 @@ type mutation struct {
 	keep int
 }
 
-// stripped returns a copy of a case in one section, without expected answers other than the conditions of wait and hold, and
+// stripped returns a copy of a case in one section, without expected answers other than the conditions of steps that poll, and
 // those by which [hazard] knows the channels of a slot migration.
 func stripped(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	var steps []scenario.Step
 	for _, st := range out.Steps() {
-		if !st.Conditional() && !slices.Contains(st.Expect, bugs.MainChannel) && !slices.Contains(st.Expect, bugs.RDBChannel) {
+		if !runner.HasCondition(st) && !slices.Contains(st.Expect, bugs.MainChannel) && !slices.Contains(st.Expect, bugs.RDBChannel) {
 			st.Expect = nil
 		}
 		st.Comment = ""

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -19,7 +20,7 @@ import (
 // class returns how much proof a finding needs.
 func (f *finding) class() judge.Class {
 	switch {
-	case f.cause.fault == nil || f.cause.fault.Timing:
+	case f.cause.fault == nil || f.cause.fault.Timing || f.cause.busy:
 		return judge.Difference
 	case f.cause.Kind == TargetCrash || f.cause.Kind == TargetHang || f.cause.Kind == Invariant && f.cause.fault.Report != "":
 		return judge.Fatal
@@ -56,8 +57,8 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 		trial.Control = func(ctx context.Context, n int, unstable bool) judge.Run { return t.control(ctx, &f, n, unstable) }
 	}
 	out.tally = trial.Confirm(ctx)
-	if late := f.cause.fault != nil && f.cause.fault.Timing; late && out.tally.Runs > 0 && out.tally.Hits == 0 && oracleWasSlow(f.result) {
-		out.tally.Noise = 1 // the machine was busy
+	if f.cause.busy && (f.cause.Kind.OfOracle() || out.tally.Runs > 0 && out.tally.Hits == 0) {
+		out.tally.Noise = 1
 	}
 	return out
 }
@@ -71,11 +72,13 @@ func answersAt(res *verdict.Result, at int, hit bool) judge.Run {
 	return r
 }
 
-// oracleWasSlow reports whether the oracle missed a timeout in a run.
-func oracleWasSlow(res *verdict.Result) bool {
-	return slices.ContainsFunc(res.Steps, func(st verdict.Step) bool {
-		return st.Oracle != nil && st.Oracle.Fault != nil && st.Oracle.Fault.Timing
-	})
+// slowOnBothSides reports whether one side has hung at a step or answered it late, and the other has not answered it promptly either. Only
+// then may the machine be to blame.
+func slowOnBothSides(step *verdict.Step) bool {
+	slow := func(a *verdict.Answer) bool {
+		return a != nil && (a.Fault == nil && a.Duration >= client.Pulse || a.Fault != nil && a.Fault.Kind == verdict.FaultHang)
+	}
+	return step.Faulty() && slow(step.Oracle) && slow(step.Target)
 }
 
 // pauses are the delays by which controls imitate a server that was held up: a cron tick, a second, and a master's start-up delay.
@@ -87,7 +90,7 @@ const passingState = 300 * time.Millisecond
 // control runs a finding's case without the target, and returns the oracle's answer to the last step. Some controls give the oracle the
 // handicaps that the target had: real nodes in place of puppets, a look at a passing state a moment later, and delays.
 func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) judge.Run {
-	cfg := runner.Config{Oracle: t.opts.Oracle, Seed: f.candidate.Seed, Mode: mode, Explore: true, SkipEnd: true}
+	cfg := runner.Config{Oracle: t.opts.Oracle, Seed: f.candidate.runSeed(), Mode: mode, Explore: true, SkipEnd: true}
 	c, shifted := f.reduced, true
 	switch steps := c.StepList(); {
 	case n == 0 && t.opts.Probed != nil && !runner.DemandOf(c).AsWritten(t.opts.Probed.Server, t.opts.Probed.Hook != "", t.opts.Target):
@@ -96,10 +99,10 @@ func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) 
 		hold := steps[len(steps)-1].Clone()
 		hold.Actor, hold.Words = "hold", append(hold.Words[:1], scenario.Lit("for="+passingState.String()))
 		c = withStep(c, len(steps), hold)
+	case n == 1:
+		c = withPause(c, passingState)
 	case unstable && n >= t.opts.Times:
-		node := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Actor == "node" })
-		words := scenario.Words(steps[max(0, node)].Words[0].String()+"/pause", "for="+pauses[n%len(pauses)].String())
-		c = withStep(c, len(steps)-1, scenario.Step{Actor: "hold", Words: words, Input: []string{"PING"}})
+		c = withPause(c, pauses[n%len(pauses)])
 	default:
 		shifted = false
 	}
@@ -108,6 +111,17 @@ func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) 
 		r.Reference = r.Target
 	}
 	return judge.Run{Reference: r.Reference, Shifted: shifted}
+}
+
+// withPause returns a case that pauses before its last step.
+func withPause(c *scenario.Case, d time.Duration) *scenario.Case {
+	steps := c.StepList()
+	node := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Actor == "node" })
+	if node < 0 {
+		return c
+	}
+	words := scenario.Words(steps[node].Words[0].String()+"/pause", "for="+d.String())
+	return withStep(c, len(steps)-1, scenario.Step{Actor: "hold", Words: words, Input: []string{"PING"}})
 }
 
 // withStep returns a case with one more step at an index, or the case as it is if that would be invalid.

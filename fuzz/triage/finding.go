@@ -24,7 +24,7 @@ type finding struct {
 }
 
 func (f *finding) runOptions(end bool) runOptions {
-	return runOptions{f.candidate.Seed, end, f.alone}
+	return runOptions{f.candidate.runSeed(), end, f.alone}
 }
 
 // shownBy returns the index of the finding's cause among causes, or -1.
@@ -100,7 +100,7 @@ func (f *finding) part() (*scenario.Case, error) {
 // together switches from the oracle alone to both sides, as a replay would run the case, if the cause shows there too.
 func (t *Triage) together(ctx context.Context, f *finding, end bool) {
 	if f.alone && ctx.Err() == nil {
-		_, causes := t.run(ctx, f.reduced, runOptions{seed: f.candidate.Seed, end: end})
+		_, causes := t.run(ctx, f.reduced, runOptions{seed: f.candidate.runSeed(), end: end})
 		f.alone = f.shownBy(causes) < 0
 	}
 }

@@ -21,6 +21,8 @@ type named struct {
 	parts []verdict.Cause
 	// fault is how the server failed. It is nil for a difference.
 	fault *verdict.Fault
+	// busy is set if it is a timeout, and the other side was slow as well.
+	busy bool
 }
 
 // name returns what a result shows. With a baseline, a difference is named by the first of its parts that the files do not accept, so
@@ -30,7 +32,8 @@ func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []na
 		return nil
 	}
 	for _, ca := range cause.Of(c, res) {
-		n, step := named{Cause: ca, general: ca}, deciding(res)
+		step := deciding(res)
+		n := named{Cause: ca, general: ca, busy: slowOnBothSides(step)}
 		switch {
 		case ca.Kind.OfOracle():
 			n.fault = step.Oracle.Fault

@@ -41,7 +41,7 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 		return res, nil // an interrupted run proves nothing
 	}
 	causes := name(t.opts.Baseline, c, res)
-	if len(causes) == 1 && res.TargetFailed() && causes[0].Kind != Invariant {
+	if len(causes) == 1 && res.TargetFailed() && causes[0].Kind != Invariant && !causes[0].busy {
 		f := &finding{cause: causes[0], candidate: Candidate{Seed: h.seed, Episode: noEpisode}, original: c, reduced: c, result: res}
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -79,7 +79,7 @@ func prepare(c Candidate, source string) (*scenario.Case, error) {
 	}
 	for _, st := range out.Steps() {
 		// The runner follows the topology by the steps that succeed. Without their answers it could not build one in another way.
-		if succeeds := len(st.Expect) == 1 && (st.Expect[0] == "ok" || st.Expect[0] == "+OK"); !st.Conditional() && !succeeds {
+		if succeeds := len(st.Expect) == 1 && (st.Expect[0] == "ok" || st.Expect[0] == "+OK"); !runner.HasCondition(st) && !succeeds {
 			st.Expect = nil
 		}
 	}

@@ -80,7 +80,7 @@ func (t *Triage) judgeSurvival(ctx context.Context, g *Group, f *finding) error 
 	if err != nil {
 		return err
 	}
-	res, causes := t.run(ctx, c, runOptions{seed: f.candidate.Seed, end: true})
+	res, causes := t.run(ctx, c, runOptions{seed: f.candidate.runSeed(), end: true})
 	switch {
 	case causes == nil && ctx.Err() != nil:
 		g.Survival = "not tried: the time ran out"
@@ -263,7 +263,8 @@ func (t *Triage) Flush() error {
 // replay returns the command that replays a group's case.
 func (t *Triage) replay(g *Group, f *finding) string {
 	r := evidence.Replay{
-		Command: t.opts.Command, Case: evidence.Absolute(g.Path), Mode: mode, Seed: g.Seed, Oracle: t.opts.OracleFlag,
+		Command: t.opts.Command, Case: evidence.Absolute(g.Path), Mode: mode, Seed: f.candidate.runSeed(),
+		Oracle: t.opts.OracleFlag,
 		Target: t.opts.TargetFlag,
 		Flags:  evidence.Flags(nil, t.opts.AllowNet) + strings.TrimPrefix(evidence.CommandLine(t.opts.Flags...), evidence.CommandLine()),
 	}

@@ -194,6 +194,14 @@ func (c *Candidate) Text() string {
 	return ""
 }
 
+// runSeed returns the seed for the runs of the case: that of the run in which the engine saw it, if there is one.
+func (c *Candidate) runSeed() uint64 {
+	if c.Result != nil {
+		return c.Result.Seed
+	}
+	return c.Seed
+}
+
 // Severity estimates the severity of a candidate's cause.
 func (c *Candidate) Severity() cause.Severity {
 	if c.Subject != nil {
@@ -305,7 +313,7 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 			if ctx.Err() != nil {
 				return nil, nil, false
 			}
-			if res, causes = t.run(ctx, original, runOptions{c.Seed, true, alone}); causes != nil {
+			if res, causes = t.run(ctx, original, runOptions{c.runSeed(), true, alone}); causes != nil {
 				return res, causes, alone
 			}
 		}

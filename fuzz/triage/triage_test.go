@@ -452,3 +452,15 @@ func TestReportOfAStoppedServerCounts(t *testing.T) {
 		t.Errorf("%+v, %v", tri.Groups(), err)
 	}
 }
+
+// A hang that does not come again is a finding, unless the oracle was slow at the same step.
+func TestMachineIsBlamedOnlyIfTheOracleWasSlow(t *testing.T) {
+	for took, want := range map[time.Duration]verdict.Verdict{time.Millisecond: verdict.Fail, 2 * time.Second: verdict.Known} {
+		c := seenOnce(t, nil, moved)
+		step := &c.Result.Steps[1]
+		step.Oracle.Duration, step.Target.Fault = took, &verdict.Fault{Kind: verdict.FaultHang, Node: "a"}
+		if g := add(t, newTriage(t, nil, nil, nil), c); g.Kind != triage.TargetHang || g.Verdict() != want {
+			t.Errorf("the oracle took %v: %+v", took, g)
+		}
+	}
+}

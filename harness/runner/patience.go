@@ -29,7 +29,7 @@ func newRendezvous(cfg Config, sides int, st *scenario.Step) *rendezvous {
 		return nil
 	}
 	p := &rendezvous{patience: cfg.Patience, running: sides, changed: make(chan struct{})}
-	if st.Actor == verbWait.Name {
+	if st.Actor == verbWait.Name || st.Actor == verbAgree.Name {
 		p.want = st.Expect
 	}
 	return p
