@@ -81,7 +81,7 @@ confirmed on fresh servers, reduced, grouped by cause and saved with a replay co
 
 --baseline and --update-baseline work as in run, on the same file. The target is probed
 first, and what it lacks is left out. The command ends within ten seconds of --duration,
-or half of it later if its exit code depends on a confirmation.
+or half of it later if its exit code depends on a confirmation or on the first episode.
 
 Exit codes:
   0  no findings, or only what a mask, a known bug of Redis or the baseline excuses

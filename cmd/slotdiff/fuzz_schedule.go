@@ -122,8 +122,9 @@ func replaySimulated(from *cobra.Command, args []string) (done bool, err error) 
 func findSchedule(args []string, hasTarget bool) (string, error) {
 	dir, name := args[0], strings.Join(args[1:], "")
 	if len(args) == 1 && filepath.Ext(dir) == schedule.Ext {
-		if s, err := readSchedule(dir); schedule.IsFinding(dir) || err == nil && !hasTarget && plan.Validate(s, plan.All) != nil {
-			return dir, nil
+		s, err := readSchedule(dir)
+		if simulated := schedule.IsFinding(dir) || err == nil && !hasTarget && plan.Validate(s, plan.All) != nil; simulated {
+			return dir, err
 		}
 	}
 	if replay.IsEvidence(dir) {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -323,7 +324,7 @@ func TestInterrupt(t *testing.T) {
 func TestCutOff(t *testing.T) {
 	var out bytes.Buffer
 	o := options(t, &out)
-	o.Execs, o.Duration = 0, 50*time.Millisecond
+	o.Execs, o.Duration, o.SetUp = 0, 50*time.Millisecond, time.Hour
 	sum := run(t, &fake{t: t, none: true}, o)
 	if got := sum.Totals; got.Episodes != 0 || got.Commands != 7 || got.Packets != 9 ||
 		sum.Partial != (campaign.Partial{Commands: 7, Packets: 9}) || sum.ExitCode != 3 {
@@ -397,4 +398,33 @@ func (finding) Name() string { return "finding" }
 
 func (f finding) Episode(context.Context, uint64) (campaign.Stats, []triage.Candidate, error) {
 	return campaign.Stats{Commands: 1}, slices.Clone(f), nil
+}
+
+// slowEngine takes a minute for each episode.
+type slowEngine struct{}
+
+func (slowEngine) Name() string { return "slow" }
+
+func (slowEngine) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	select {
+	case <-time.After(time.Minute):
+	case <-ctx.Done():
+	}
+	return campaign.Stats{Commands: 1}, nil, ctx.Err()
+}
+
+// Only the first episode may run beyond the duration, by up to half of it.
+func TestOvertime(t *testing.T) {
+	for duration, want := range map[time.Duration]struct {
+		took time.Duration
+		code int
+	}{30 * time.Second: {45 * time.Second, 3}, 50 * time.Second: {time.Minute, 0}, 90 * time.Second: {90 * time.Second, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			o := options(t, quiet())
+			o.Execs, o.Duration = 0, duration
+			if sum := run(t, slowEngine{}, o); sum.TookMS != want.took.Milliseconds() || sum.ExitCode != want.code {
+				t.Errorf("--duration %v: exit code %d after %d ms", duration, sum.ExitCode, sum.TookMS)
+			}
+		})
+	}
 }

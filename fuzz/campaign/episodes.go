@@ -145,6 +145,8 @@ func (r *runner) report(ctx context.Context, i uint64, c triage.Candidate) {
 func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []triage.Candidate, err error, report func(triage.Candidate)) {
 	if err != nil && ctx.Err() == nil {
 		r.fail(fmt.Errorf("%s: episode %d: %w", r.eng.Name(), i, err))
+	} else if err == nil && stats.Abandoned == 0 {
+		r.complete()
 	}
 	r.mu.Lock()
 	ep := r.pending[i]

@@ -20,8 +20,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// overtime is how long findings are still confirmed after the campaign's time is up. Reduction ends with the time. While no finding is
-// confirmed the exit code depends on the others, so they get half of the duration, up to maxOvertime.
+// overtime is how long findings are still confirmed after the campaign's time is up. Reduction ends with the time. While the exit code
+// depends on a confirmation, or on the end of the first episode, those get half of the duration, up to maxOvertime.
 const (
 	overtime    = 5 * time.Second
 	maxOvertime = 5 * time.Minute
@@ -40,9 +40,9 @@ type runner struct {
 	queue *queue
 	// target is the identity of the target.
 	target oracle.Identity
-	// decided ends with the first confirmed finding against the target.
-	decided context.Context
-	decide  context.CancelFunc
+	// decided ends with the first confirmed finding against the target, and completed with the first episode that has a result.
+	decided, completed context.Context
+	decide, complete   context.CancelFunc
 	// oracleName names the oracle in log.jsonl.
 	oracleName string
 	start      time.Time
@@ -74,16 +74,20 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	defer r.log.Close()
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	if r.opts.Duration > 0 {
-		running, stop = context.WithTimeout(running, r.opts.Duration)
-		defer stop()
-	}
 	r.stop = stop
 	defer r.decide()
+	defer r.complete()
 	if d := r.opts.Duration; d > 0 {
-		defer time.AfterFunc(d, r.tri.StopReducing).Stop()
+		defer time.AfterFunc(d, func() {
+			r.tri.StopReducing()
+			context.AfterFunc(r.completed, stop)
+			context.AfterFunc(r.decided, stop)
+		}).Stop()
 		defer time.AfterFunc(d+max(0, overtime-r.opts.SetUp), func() { context.AfterFunc(r.decided, r.tri.Stop) }).Stop()
-		defer time.AfterFunc(d+max(0, min(max(overtime, d/2), maxOvertime)-r.opts.SetUp), r.tri.Stop).Stop()
+		defer time.AfterFunc(d+max(0, min(max(overtime, d/2), maxOvertime)-r.opts.SetUp), func() {
+			stop()
+			r.tri.Stop()
+		}).Stop()
 	}
 
 	var workers sync.WaitGroup
@@ -115,6 +119,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{}, queue: newQueue(), target: opts.Target,
 	}
 	r.decided, r.decide = context.WithCancel(context.Background())
+	r.completed, r.complete = context.WithCancel(context.Background())
 	if r.target.How == "" {
 		r.target = opts.Triage.Target.Identity()
 	}
@@ -135,6 +140,9 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if t := &r.state.Totals; t.Episodes > t.Abandoned {
+		r.complete()
 	}
 	r.state.Lives++
 	r.state.Next = r.state.Shard.after(r.state.Next)

@@ -8,14 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/calibrate"
+	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
-
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/harness/calibrate"
-	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 	"github.com/slotdiff/slotdiff/internal/test/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"

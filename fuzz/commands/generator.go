@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/reference/bugs"
-
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 )
 

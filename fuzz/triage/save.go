@@ -55,7 +55,7 @@ func (t *Triage) describe(f *finding) Group {
 	if g.Known == "" && t.opts.Known != nil {
 		g.Known, _ = t.opts.Known(f.cause.general, t.opts.Target.Identity())
 	}
-	if g.Known == "" && g.Kind.OfOracle() {
+	if g.Known == "" && (g.Kind.OfOracle() || t.opts.Oracle == t.opts.Target && f.cause.fault != nil) {
 		id := t.opts.Oracle.Identity()
 		g.Bug = bugs.Detect(id).Shown(g.Cause)
 		if q := t.opts.Quirks.MatchCase(id.Version, f.reduced); q != nil {

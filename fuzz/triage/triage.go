@@ -1,9 +1,9 @@
 // Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces the case,
 // records the oracle's answers, names the cause, groups the hits of each cause, and saves the case with a replay command.
 //
-// An engine reports whatever looks wrong and that no mask or baseline excuses, whether or not it comes again, and continues. Candidates of one kind whose
-// notes are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should say
-// what was sent and what each side answered, such as `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always run.
+// An engine reports whatever looks wrong, whether or not it comes again, unless a mask or the baseline excuses it. Candidates of one kind
+// whose notes are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should
+// say what was sent and what each side answered, such as `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always run.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package triage
@@ -13,6 +13,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -270,7 +271,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 		return nil, err
 	}
 	res, causes, alone := t.reproduce(ctx, original, c)
-	if causes == nil || c.failed() && c.Result == nil && !slices.ContainsFunc(causes, func(n named) bool { return n.fault != nil }) {
+	if !slices.ContainsFunc(causes, func(n named) bool { return t.standsFor(n, c) }) {
 		once := finding{candidate: c, original: original, reduced: original, result: res, tally: judge.Tally{OutOfTime: ctx.Err() != nil}}
 		if causes == nil && res != nil {
 			once.tally.Runs = t.opts.Times
@@ -290,9 +291,16 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	return first, nil
 }
 
-// failed reports whether the engine saw the target crash, hang or log a report. A difference in its case does not stand for that.
-func (c *Candidate) failed() bool {
-	return c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != ""
+// standsFor reports whether a cause that a candidate's case shows may take the place of what the engine saw. A difference does not stand
+// for a crash, and one that the baseline accepts not for another one.
+func (t *Triage) standsFor(n named, c Candidate) bool {
+	switch {
+	case c.Result != nil || n.fault != nil:
+		return true
+	case c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != "":
+		return false
+	}
+	return n.accepted(t.opts.Baseline) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
 }
 
 // reproduce runs a case until it fails, at most Times times. A suspected failure of the oracle is tried on the oracle alone first, because

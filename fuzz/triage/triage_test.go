@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -461,6 +462,24 @@ func TestMachineIsBlamedOnlyIfTheOracleWasSlow(t *testing.T) {
 		step.Oracle.Duration, step.Target.Fault = took, &verdict.Fault{Kind: verdict.FaultHang, Node: "a"}
 		if g := add(t, newTriage(t, nil, nil, nil), c); g.Kind != triage.TargetHang || g.Verdict() != want {
 			t.Errorf("the oracle took %v: %+v", took, g)
+		}
+	}
+}
+
+// An accepted difference early in a case does not excuse what the engine saw after it.
+func TestExcuseCoversOneAnswer(t *testing.T) {
+	file := setuptest.Write(t, filepath.Join(t.TempDir(), "b.txt"), "ok case=fuzz | divergence GET: -MOVED, not nil | by design\n")
+	b, err := baseline.Load([]string{file}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.BindForFuzzing(faketest.New(nil).Identity())
+	for key, want := range map[string]verdict.Verdict{
+		"divergence GET: -MOVED, not nil": verdict.Known, "divergence DBSIZE: integer of another value": verdict.Unknown,
+	} {
+		tri := newTriage(t, nil, moved, func(o *triage.Options) { o.Baseline = b })
+		if g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo", "a DBSIZE"), Kind: triage.Divergence, Key: key}); g.Verdict() != want {
+			t.Errorf("%s: %+v", key, g)
 		}
 	}
 }

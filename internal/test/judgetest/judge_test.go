@@ -56,7 +56,7 @@ const slotBits = 2000
 var fuzzers = []fuzzer{
 	{
 		name: "commands", execs: 5, quick: []kind{crashLate},
-		faulty: &faulty{Trigger: "\r\nSET\r\n", Late: 200, From: "-MOVED ", To: "-MOVEE ", Every: 100},
+		faulty: &faulty{Trigger: "\r\nHSET\r\n", Late: 120, From: "-MOVED ", To: "-MOVEE ", Every: 100},
 		open: func(_ context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return commands.New(commands.Options{Oracle: env.Oracle, Target: env.Target, Commands: 3000, ShrinkBudget: time.Millisecond}), nil
 		},
