@@ -1,6 +1,7 @@
 package cause_test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -40,7 +41,7 @@ func TestReleasedKeys(t *testing.T) {
 		}
 		var parts []string
 		for _, p := range cause.Parts(c, res, &step) {
-			parts = append(parts, p.Key)
+			parts = append(parts, cmp.Or(p.Exact, p.Key))
 		}
 		if !slices.Equal(parts, want.Parts) {
 			t.Errorf("%s: parts %q, want %q", last.Text(), parts, want.Parts)

@@ -26,6 +26,9 @@ const (
 
 // Parts returns the causes of a step as a run reports them. [OfStep] names only the first line in which two answers differ. Parts names
 // every part that differs, such as the slot of a redirect or a field, so that accepting one does not accept the others.
+//
+// One bug is one cause: a reworded error has the same key in every command, and what only follows from a missing command or a stray reply
+// has the key of that. [verdict.Cause.Exact] then keeps the key of the part itself. res must hold the earlier steps and their causes.
 func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []verdict.Cause) {
 	for _, found := range OfStep(c, res, step) {
 		general := verdict.Cause{Key: found.Key(), Kind: string(found.Kind), Title: found.Title, Line: step.Line, General: found.Key()}
@@ -37,6 +40,9 @@ func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []ver
 	}
 	for i := range out {
 		out[i].Key, out[i].Title = Stable(out[i].Key), safetext.Cut(out[i].Title, maxTitle)
+		if out[i].Exact = Stable(out[i].Exact); out[i].Exact == out[i].Key {
+			out[i].Exact = ""
+		}
 		out[i].General = safetext.Prefix(out[i].General, 16*maxKey)
 	}
 	return out
@@ -57,7 +63,12 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 			case a.multi != 0:
 				key.After = "MULTI"
 			}
-			v.Key = key.String()
+			v.Key, v.Exact = key.String(), key.String()
+			if name := a.missing(step); name != "" {
+				v.Key = causekey.MissingCommand(name)
+			} else if p.reworded != "" {
+				v.Key = causekey.Reworded(p.reworded)
+			}
 			v.Title = fmt.Sprintf("%s: %s, not %s", a.name, safetext.Cut(p.got, maxValue), safetext.Cut(p.want, maxValue))
 			v.Value = fingerprint(fmt.Sprint(a.index), p.value)
 			out = addPart(out, v)
@@ -65,21 +76,25 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 	}
 	if out == nil { // nothing but layout differs
 		general.Value = fingerprint(step.Target.Lines...)
-		return []verdict.Cause{general}
+		out = append(out, general)
 	}
+	blameEarlier(c, res, step, out)
 	return out
 }
 
-// addPart adds a cause, or merges its value into an earlier one with the same key.
+// addPart adds a cause, or merges its value into an earlier one with the same exact key.
 func addPart(list []verdict.Cause, v verdict.Cause) []verdict.Cause {
-	i := slices.IndexFunc(list, func(old verdict.Cause) bool { return old.Key == v.Key })
+	i := slices.IndexFunc(list, func(old verdict.Cause) bool { return old.Exact == v.Exact })
 	if i < 0 && len(list) < maxParts {
 		return append(list, v)
 	}
 	if i < 0 {
 		i = len(list) - 1
 	}
-	list[i].Value = fingerprint(list[i].Value, v.Key, v.Value)
+	list[i].Value = fingerprint(list[i].Value, v.Exact, v.Value)
+	if list[i].Key != v.Key { // it stands for more than wording now
+		list[i].Key = list[i].Exact
+	}
 	return list
 }
 

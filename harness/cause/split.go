@@ -16,6 +16,8 @@ type piece struct {
 	state     bool   // see [difference]
 	// subject replaces the command if the difference does not depend on it: "any redirect".
 	subject string
+	// reworded is the class of the reference's error if only its sentence differs, and otherwise empty.
+	reworded string
 }
 
 // item is a line of an answer with the lines that belong to it: the members of an aggregate, or the lines of a text.
@@ -60,10 +62,7 @@ const (
 
 // split lists the parts in which two answers to a command differ.
 func split(what string, want, got []string) []piece {
-	s := &splitter{command: what, packet: packetVerb(what)}
-	for _, verb := range []string{"wait ", "hold ", "agree ", "recv of "} {
-		s.command = strings.TrimPrefix(s.command, verb)
-	}
+	s := &splitter{command: causekey.Key{Subject: what}.Command(), packet: packetVerb(what)}
 	if len(want) > 0 {
 		s.inside = within(want)
 	}
@@ -115,6 +114,9 @@ func (s *splitter) rest(want, got []string, path []int, name string) {
 		d = compare(want, got)
 	}
 	p := piece{class: d.class, want: d.want, got: d.got, state: d.state, value: fingerprint(want...) + fingerprint(got...)}
+	if len(want) == 1 && len(got) == 1 && sameError(want[0], got[0]) {
+		p.reworded = lineClass(want[0])
+	}
 	switch {
 	case name != "" && strings.HasSuffix(d.class, another):
 		p.class = name + another

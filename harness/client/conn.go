@@ -340,3 +340,17 @@ func (c *Conn) Waiting() bool {
 	}
 	return c.fill() == nil
 }
+
+// surplusWait is how long [Conn.Surplus] waits for a reply that is on its way.
+const surplusWait = 2 * time.Millisecond
+
+// Surplus reports whether an unread reply other than a push message is in the buffer. With wait, it also looks at the socket.
+func (c *Conn) Surplus(wait bool) bool {
+	if wait && len(c.buf) == c.start && c.nc.SetReadDeadline(time.Now().Add(surplusWait)) == nil {
+		closed := c.closed
+		_ = c.fill() // the next read reports the end of the connection
+		c.closed = closed
+	}
+	_, err := (&resp.Scanner{Limits: replyLimits}).Scan(c.buf[c.start:])
+	return err == nil && c.buf[c.start] != byte(resp.Push)
+}

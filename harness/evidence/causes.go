@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
 )
 
-// Rank orders causes by severity. A lower rank is listed first.
+// Rank orders causes by how much attention they need. A lower rank is listed first.
 type Rank int
 
 // The ranks, from most to least severe.
@@ -26,7 +26,7 @@ const (
 // Deprecated: Use Fatal.
 const Grave = Fatal
 
-// Rank returns the severity of the cause.
+// Rank returns the rank of the cause.
 func (c *CauseEntry) Rank() Rank {
 	switch {
 	case causekey.Fatal(c.Kind):
@@ -52,13 +52,13 @@ func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 		keys = append(keys, c.Key)
 		*g = append(*g, CauseEntry{
 			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: 1, Case: res.Case, Line: c.Line, Reason: res.Reason, Known: c.Known,
-			ReplayCmd: replay,
+			ReplayCmd: replay, Replaced: c.Replaced,
 		})
 	}
 	return keys
 }
 
-// Rank merges the entries of each cause and sorts them by severity, then by how suspect their contract row is, then by frequency. A cause
+// Rank merges the entries of each cause and sorts them by rank, severity, how suspect their contract row is, and frequency. A cause
 // is represented by a case of the suspected row if there is one, and otherwise by its first case by name.
 func (s Suspicion) Rank(list []CauseEntry) []CauseEntry {
 	byCause := map[string]CauseEntry{}
@@ -66,17 +66,22 @@ func (s Suspicion) Rank(list []CauseEntry) []CauseEntry {
 		if old, ok := byCause[e.Cause]; ok {
 			e = s.merge(old, e)
 		}
+		e.Severity = causekey.SeverityOf(e.Cause).String()
 		byCause[e.Cause] = e
 	}
 	out := slices.Collect(maps.Values(byCause))
+	severity := map[string]causekey.Severity{}
+	for key := range byCause {
+		severity[key] = causekey.SeverityOf(key)
+	}
 	slices.SortFunc(out, func(a, b CauseEntry) int {
-		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), lacksFirst(a)-lacksFirst(b), cmp.Compare(s[b.Reason], s[a.Reason]),
+		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(severity[a.Cause], severity[b.Cause]), lacksFirst(a)-lacksFirst(b), cmp.Compare(s[b.Reason], s[a.Reason]),
 			cmp.Compare(b.Count, a.Count), cmp.Compare(a.Cause, b.Cause))
 	})
 	return out
 }
 
-// lacksFirst puts missing features before differences: they have no reason code to be ranked by, and keep the most cases from running.
+// lacksFirst puts missing features before missing commands: they have no reason code to be ranked by, and keep the most cases from running.
 func lacksFirst(e CauseEntry) int {
 	if e.Kind == verdict.Lacks {
 		return 0

@@ -56,7 +56,7 @@ type Summary struct {
 	Profiles []Score     `json:"profiles,omitempty"`
 	Cases    []CaseEntry `json:"cases"`
 	// Causes has one entry per cause, however many cases show it. Crashes and hangs of the target come first, then new differences, then
-	// accepted ones.
+	// accepted ones, each by severity.
 	Causes []CauseEntry `json:"causes,omitempty"`
 	// IdleMasks are the masks that changed nothing in a full run. Each is either obsolete or lacks a case.
 	IdleMasks []string `json:"idle_masks,omitempty"`
@@ -74,6 +74,10 @@ type CauseEntry struct {
 	// Cause is its key in a baseline: "divergence GET: -MOVED, not bulk".
 	Cause string `json:"cause"`
 	Kind  string `json:"kind"` // the first word of Cause: divergence, target-crash, target-hang ...
+	// Severity ranks it by its effect on a client: crash, routing, data, type, missing or wording. It follows from Cause.
+	Severity string `json:"severity,omitempty"`
+	// Replaced is set for what the server does without by design, as its topology hook shows.
+	Replaced bool `json:"replaced_by_hook,omitempty"`
 	// Title is a readable line from the first case, with its numbers and names intact.
 	Title string `json:"title"`
 	Count int    `json:"count"` // the number of cases
@@ -124,6 +128,8 @@ type CaseEntry struct {
 // Difference is one hit of a cause in a case; see [verdict.Cause].
 type Difference struct {
 	Cause   string `json:"cause"`
+	Exact   string `json:"exact,omitempty"`
+	Follows bool   `json:"follows,omitempty"`
 	General string `json:"general,omitempty"` // left out if it equals Cause
 	Step    string `json:"step,omitempty"`
 	Value   string `json:"value,omitempty"`
@@ -132,7 +138,7 @@ type Difference struct {
 func differences(causes []verdict.Cause) (out []Difference) {
 	seen := map[Difference]bool{}
 	for _, c := range causes {
-		d := Difference{Cause: c.Key, Step: c.Step, Value: c.Value}
+		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Step: c.Step, Value: c.Value}
 		if c.General != c.Key {
 			d.General = c.General
 		}

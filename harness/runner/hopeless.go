@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// permanentError matches the errors that do not go away with time.
-var permanentError = regexp.MustCompile(`(?i)^-(ERR unknown (sub)?command|ERR unsupported|NOPERM )`)
+// permanentError matches the errors of Redis that do not go away with time. The probe knows another server's word for a missing command.
+var permanentError = regexp.MustCompile(`(?i)^-(ERR unknown (sub)?command|NOPERM )`)
 
 // waitRecord remembers how the waits of a run ended, so that hundreds of cases need not time out on the same hopeless wait. It is safe for
 // concurrent use.

@@ -25,6 +25,9 @@ func (r *run) judge(step *verdict.Step) {
 	}
 	// A verdict that ends the case overrides earlier ones, and unknown overrides known.
 	before := r.res.Verdict
+	if before == verdict.Fail && !fatal(step) { // see [run.carryOn]
+		return
+	}
 	if before == verdict.Pass || step.Verdict != verdict.Unknown && step.Verdict != verdict.Known ||
 		before == verdict.Known && step.Verdict == verdict.Unknown {
 		r.res.Verdict = step.Verdict
@@ -41,7 +44,7 @@ func (r *run) accept(step *verdict.Step) {
 	if fatal(step) || step.Verdict != verdict.Fail && step.Verdict != verdict.Unknown {
 		return
 	}
-	if r.res.Verdict == verdict.Known {
+	if r.res.Verdict == verdict.Known || r.res.Verdict == verdict.Fail {
 		if why := derailed(step); why != "" {
 			r.end(step, why)
 			return
@@ -73,7 +76,7 @@ func (r *run) accept(step *verdict.Step) {
 // end ends the case at a step after which there is nothing more to learn.
 func (r *run) end(step *verdict.Step, why string) {
 	step.Verdict, r.over = verdict.Known, true
-	if step.Line > 0 { // line 0 is the final check, after the last step
+	if step.Line > 0 && r.res.Verdict != verdict.Fail { // line 0 is the final check, after the last step
 		r.res.EndedEarly = fmt.Sprintf("line %d: %s", step.Line, why)
 	}
 }

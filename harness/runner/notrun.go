@@ -130,7 +130,7 @@ func (r *run) judgeSetup(st *Reading, step *verdict.Step) {
 // judgeSilence ends a case after a command that got no reply, if the baseline lists that difference. Every later command on that
 // connection would wait as long, or take the reply of the one before it.
 func (r *run) judgeSilence(st *Reading, step *verdict.Step) {
-	if _, isCommand := st.Op.(*Command); isCommand && r.cfg.Probed != nil && !r.over && step.Verdict == verdict.Known &&
+	if isCommand(st) && r.cfg.Probed != nil && !r.over && step.Verdict == verdict.Known &&
 		slices.Equal(step.Target.Lines, []string{"nothing"}) && !slices.Equal(step.Want, step.Target.Lines) {
 		r.end(step, "the target did not reply, so its later replies would be out of step")
 	}

@@ -227,6 +227,7 @@ func (r *run) runSteps(ctx context.Context) {
 			r.judgeImpossible(step)
 			r.judgeSetup(op, step)
 			r.judgeSilence(op, step)
+			r.carryOn(op, r.stepAt(next), step)
 		}
 		r.res.Steps = append(r.res.Steps, *step)
 		if r.cfg.OnStep != nil {

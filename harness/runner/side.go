@@ -117,6 +117,8 @@ type output struct {
 	errorReply bool
 	// replyPending is set when a reply timed out and may still arrive.
 	replyPending bool
+	// surplus is set when a further reply followed the one to a command.
+	surplus bool
 	// lacks is what the server does not have that the step needs.
 	lacks string
 	// exact holds values that the lines do not show but on which nodes must also agree.
@@ -144,7 +146,7 @@ func (s *side) perform(ctx context.Context, st *Reading) *verdict.Answer {
 	if err == nil {
 		err = s.checkInvariants(ctx, out)
 	}
-	a.Lacks = out.lacks
+	a.Lacks, a.Surplus, a.NoCommand = out.lacks, out.surplus, s.server.NoCommand(out.kind, out.lines)
 	var need *oracle.NeedError
 	switch {
 	case errors.As(err, &need):

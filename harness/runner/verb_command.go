@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -64,6 +65,10 @@ func (op *Command) run(ctx context.Context, c *call) (output, error) {
 	defer c.side.clock.accelerate(blockThreshold)()
 	out, err := c.node.command(ctx, c.Conn, args, op.Fields)
 	c.node.followPort(args, out)
+	if conn := c.node.conns[c.Conn]; err == nil && !conn.Closed() && !out.replyPending {
+		// A stray reply mostly comes in one segment with the one before it. Looking for a later one takes time, so it needs a reason.
+		out.surplus = conn.Surplus(c.side.role == verdict.Target && !slices.Equal(c.side.canonical(out).Lines, c.Step.Expect))
+	}
 	return out, err
 }
 

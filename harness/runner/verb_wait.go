@@ -175,8 +175,8 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		if over {
 			c.side.waits.note(c.Step, seen, false)
 		}
-		if goal.want == nil && time.Since(since) > time.Second && !out.split || over ||
-			goal.referenceAnswer == nil && c.side.waits.hopeless(c.Step, seen, time.Since(since)) {
+		hopeless := c.side.server.NoCommand(out.kind, out.lines) || c.side.waits.hopeless(c.Step, seen, time.Since(since))
+		if goal.want == nil && time.Since(since) > time.Second && !out.split || over || goal.referenceAnswer == nil && hopeless {
 			return out, nil
 		}
 		if err := pause(ctx, min(interval, max(time.Until(end), pollMin)), logged); err != nil {

@@ -28,6 +28,10 @@ type Answer struct {
 	Fault *Fault
 	// Lacks names what the step needs and the server does not have, if anything. The case is then skipped, unless it expects the refusal.
 	Lacks string
+	// NoCommand is set if Lines is the error that this server gives for any command or subcommand that it does not have.
+	NoCommand bool
+	// Surplus is set if the connection held a further reply, although only one command had been sent.
+	Surplus bool
 	// Duration is how long the side took for the step.
 	Duration time.Duration
 }
@@ -118,6 +122,13 @@ type Cause struct {
 	Ends  bool   // it is accepted and ends the case, whose later steps would show only its effects
 	// General is the key of the step as a whole, which names only its first difference. An entry for it accepts all causes of the step.
 	General string
+	// Exact is the key of this difference alone, if Key joins it with others of the same bug, and otherwise empty. Earlier releases
+	// wrote it into baselines.
+	Exact string
+	// Follows is set if the difference only follows from an earlier step, whose cause Key is.
+	Follows bool
+	// Replaced is set for a missing feature or a topology that the server does without by design, as its topology hook shows.
+	Replaced bool
 	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.
 	Step, Value string
 }

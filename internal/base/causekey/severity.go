@@ -86,27 +86,32 @@ var routingCodes = []string{"MOVED", "ASK", "CROSSSLOT", "TRYAGAIN", "CLUSTERDOW
 // noReply are the classes of an answer that a client cannot use at all.
 var noReply = []string{"nothing", "closed", "malformed reply", "reply too large", StrayReply}
 
-func (k Key) ofAnswers() Severity {
+// classes returns the classes of the two answers, wherever in a reply they are. want is empty if the key does not name it.
+func (k Key) classes() (got, want string) {
 	got, another := strings.CutSuffix(inside.ReplaceAllString(k.Got, ""), Another)
-	want := k.Want
 	if another {
-		want = got
+		return got, got
 	}
+	return got, k.Want
+}
+
+func (k Key) ofAnswers() Severity {
+	got, want := k.classes()
 	gotCode, gotError := ErrorCode(got)
 	wantCode, wantError := ErrorCode(want)
-	redirect := func(code string) bool { return code == "MOVED" || code == "ASK" }
+	gotRouting, wantRouting := slices.Contains(routingCodes, gotCode), slices.Contains(routingCodes, wantCode)
 	switch {
 	case k.Subject == AnyError || strings.HasSuffix(k.Subject, " HELP") && !gotError || strings.HasPrefix(got, "extra fields "):
 		return Wording
-	case got == UnknownCommand && !another || strings.HasPrefix(got, "lacks fields "):
+	case got == UnknownCommand && want == "" || strings.HasPrefix(got, "lacks fields "):
 		return Missing
-	case redirect(gotCode) || redirect(wantCode):
+	case gotRouting && wantRouting && (gotCode != wantCode || gotCode == "MOVED" || gotCode == "ASK"):
 		return Routing
 	case gotError && wantError && gotCode == wantCode:
 		return Wording
 	case gotError && wantError:
 		return Type
-	case slices.Contains(routingCodes, gotCode) || slices.Contains(routingCodes, wantCode):
+	case gotRouting || wantRouting:
 		return Routing
 	case slices.Contains(noReply, got):
 		return Data

@@ -15,7 +15,7 @@ func TestSeverityOf(t *testing.T) {
 			"divergence DUMP: nil, not -MOVED", "divergence SORT: integer, not -CROSSSLOT", "divergence GET: -MOVED, not bulk",
 			"divergence GET: -MOVED, not -ASK", "divergence GET: -MOVED of another value", "divergence any redirect: port",
 			"divergence SET: +QUEUED, not -MOVED after MULTI", "divergence EVAL: in array bulk, not -MOVED",
-			"divergence GET: -ERR no such key, not -MOVED", "divergence SET: +OK, not -READONLY",
+			"divergence SORT: -MOVED, not -CROSSSLOT", "divergence SET: +OK, not -READONLY",
 			"divergence CLUSTER SLOTS: port of another value", "divergence CLUSTER KEYSLOT: integer of another value",
 			"divergence snapshot nodes: slots of a node after PING", "set-up: nodes do not agree on the owners of the slots",
 		},
@@ -26,7 +26,8 @@ func TestSeverityOf(t *testing.T) {
 			"divergence any packet: mflags none, not ext", "lost-write",
 		},
 		Type: {
-			"divergence INCR: bulk, not integer", "divergence GET: -ERR wrong kind, not -WRONGTYPE",
+			"divergence INCR: bulk, not integer", "divergence GET: -ERR no such key, not -MOVED",
+			"divergence GET: -ERR wrong kind, not -WRONGTYPE",
 			"divergence MGET: -ERR keys differ, not -CROSSSLOT", "divergence SET: +OK, not -ERR syntax error",
 			"divergence GET: an answer, not -ERR wrong number of arguments", "divergence GET: -no such key, not -ERR no such key",
 		},

@@ -29,6 +29,9 @@ type Server struct {
 	Refused []string
 	// StartsFull is set if a new node serves every slot. A new Redis node serves none.
 	StartsFull bool
+
+	// unknown has the server's refusal of an unknown subcommand, by command, and under "" that of an unknown command.
+	unknown map[string]sentence
 }
 
 // Tuning are the directives with which cases make Redis fast and quiet. No case is about them, so a server that refuses one is started
@@ -178,6 +181,7 @@ func (p *prober) ask(ctx context.Context) {
 	}
 	wg.Wait()
 	p.require(ctx, Admin, slotIsTaken, "CLUSTER", "ADDSLOTS", "0") // last, because it changes the node
+	p.askUnknown(ctx)
 }
 
 // These errors show that a server knows the command it refuses.

@@ -1,0 +1,131 @@
+package causekey
+
+import (
+	"slices"
+	"strings"
+)
+
+// Group is what a cause has in common with others that a person fixes or accepts in one go. Reports and baselines show them as one.
+type Group struct {
+	// Theme is the same for the whole group: "a value, not -MOVED". Baselines store it, so it must not change.
+	Theme string
+	// Member is the command that shows the cause, or the code of a reworded error.
+	Member string
+}
+
+// These themes have a meaning outside this package.
+const (
+	MissingCommands = "missing commands"
+	AnyWording      = "wording"
+)
+
+// The themes that say too little to join two commands.
+const (
+	wrongRouting = "wrong routing"
+	wrongData    = "wrong data"
+)
+
+// wordingOf precedes the class of the reference's error in the key of a reworded one.
+const wordingOf = "wording of "
+
+// Reworded is the key of an error that has the right code and another sentence. class is that of the reference's error.
+func Reworded(class string) string {
+	return Key{Kind: Divergence, Subject: AnyError, Got: wordingOf + class}.String()
+}
+
+// MissingCommand is the key of a command that the server does not have.
+func MissingCommand(name string) string {
+	return Key{Kind: Divergence, Subject: name, Got: UnknownCommand}.String()
+}
+
+// Command returns the subject without the verb that repeats the command or reads its reply.
+func (k Key) Command() string {
+	name := k.Subject
+	for _, verb := range []string{"wait ", "hold ", "agree ", "recv of "} {
+		name = strings.TrimPrefix(name, verb)
+	}
+	return name
+}
+
+// GroupOf returns the group of the cause with this key. ok is false if it stands alone.
+func GroupOf(text string) (g Group, ok bool) {
+	k := Parse(text)
+	if k.Subject == AnyError {
+		code, _ := ErrorCode(strings.TrimPrefix(k.Got, wordingOf))
+		return Group{AnyWording, code}, true
+	}
+	g.Member, _, _ = strings.Cut(k.Command(), " of ")
+	if k.Kind != Divergence || k.Anywhere() || g.Member == "" || strings.Contains(g.Member, ",") {
+		return Group{}, false
+	}
+	got, want := k.classes()
+	_, gotError := ErrorCode(got)
+	_, wantError := ErrorCode(want)
+	switch severity := k.ofAnswers(); {
+	case got == UnknownCommand && want == "":
+		g.Theme = MissingCommands
+	case severity == Missing && gotError:
+		g.Theme = "missing options"
+	case severity == Missing || severity == Wording || got == StrayReply:
+		return Group{}, false
+	case gotError && wantError && severity == Type:
+		g.Theme = "another error code, not " + side(want)
+	case gotError || wantError || slices.Contains(noReply, got):
+		g.Theme = side(got) + beforeWant + side(want)
+	case severity == Type:
+		g.Theme = "another type"
+	case severity == Routing:
+		g.Theme = wrongRouting
+	default:
+		g.Theme = wrongData
+	}
+	return g, true
+}
+
+// side names one of two answers in a theme.
+func side(class string) string {
+	code, isError := ErrorCode(class)
+	switch {
+	case slices.Contains(routingCodes, code):
+		return "-" + code
+	case isError:
+		return "an error"
+	case slices.Contains(noReply, class):
+		return class
+	}
+	return "a value"
+}
+
+// ID is equal for the causes that are shown as one.
+func (g Group) ID() string {
+	if g.Theme == wrongRouting || g.Theme == wrongData {
+		return List(g.Theme, []string{g.Member})
+	}
+	return g.Theme
+}
+
+// List is the text of a group: "missing commands: COPY, LCS".
+func List(theme string, members []string) string {
+	return theme + beforeGot + strings.Join(members, ", ")
+}
+
+// ParseList reads what [List] writes. members is nil if the text is only a theme.
+func ParseList(text string) (theme string, members []string) {
+	theme, rest, ok := strings.Cut(text, beforeGot)
+	if !ok {
+		return text, nil
+	}
+	for m := range strings.SplitSeq(rest, ",") {
+		members = append(members, strings.TrimSpace(m))
+	}
+	return theme, members
+}
+
+// In reports whether a text names the group's member, or its theme as a whole.
+func (g Group) In(text string) bool {
+	if g.Theme == "" || !strings.HasPrefix(text, g.Theme) {
+		return false
+	}
+	theme, members := ParseList(text)
+	return theme == g.Theme && (members == nil || slices.Contains(members, g.Member))
+}
