@@ -24,6 +24,10 @@ func (g *gateFlags) updateFlag(f *pflag.FlagSet) {
 	f.BoolVar(&g.Update, "update-baseline", false, "add new differences to the last --baseline file for review")
 }
 
+func (g *gateFlags) pruneFlag(f *pflag.FlagSet) {
+	f.BoolVar(&g.Prune, "prune-baseline", false, "remove from the --baseline files what this run shows to be fixed")
+}
+
 func (g *gateFlags) staleFlag(f *pflag.FlagSet) {
 	f.BoolVar(&g.FailStale, "fail-stale", false, "exit with 1 if a baseline entry is unused or has expired")
 }
@@ -68,6 +72,8 @@ func (g *gateFlags) check() error {
 		return fmt.Errorf("--retries or --again %d: must not be negative", g.Retries)
 	case g.FailFlaky && g.Retries == 0:
 		return errors.New("--fail-flaky or --fail-unsteady needs --retries 1 or more")
+	case g.Prune && len(g.Baselines) == 0:
+		return errors.New("--prune-baseline needs --baseline FILE")
 	case g.FailStale && len(g.Baselines) == 0:
 		return errors.New("--fail-stale needs --baseline FILE")
 	}

@@ -2,10 +2,12 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/run/catalog"
 	"github.com/slotdiff/slotdiff/internal/target/profile"
@@ -14,7 +16,7 @@ import (
 func runCommand() *cobra.Command {
 	var opt suiteOptions
 	var list bool
-	var mixes string
+	var mixes, restOf string
 	var profiles []string
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
@@ -59,7 +61,9 @@ survive, keep answering and restart. A default run leaves these cases out.
 			if cases, err = catalog.InProfiles(cases, profiles); err != nil {
 				return fmt.Errorf("--profile: %w", err)
 			}
-			cases = opt.ofShard(cases)
+			if cases, err = notRunIn(restOf, opt.ofShard(cases)); err != nil {
+				return err
+			}
 			if list {
 				return withInvalid(printList(cmd.OutOrStdout(), cases, false), invalid)
 			}
@@ -68,7 +72,7 @@ survive, keep answering and restart. A default run leaves these cases out.
 			}
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
-			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && m == scenario.MixesListed && invalid == nil
+			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
 			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
 		},
 	}
@@ -79,8 +83,10 @@ survive, keep answering and restart. A default run leaves these cases out.
 	opt.gate.baselineFlag(cmd.Flags())
 	opt.gate.staleFlag(cmd.Flags())
 	opt.gate.updateFlag(cmd.Flags())
+	opt.gate.pruneFlag(cmd.Flags())
 	opt.gate.featureFlags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
+	cmd.Flags().StringVar(&restOf, "rest-of", "", "run only the selected cases that the run in this `directory` did not get to")
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
 	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed),
 		"mixed clusters to run: listed (those in the case's header) or all (every assignment of servers to nodes)")
@@ -121,4 +127,24 @@ is too short.
 	opt.selection.flags(cmd.Flags())
 	cmd.Flags().IntVar(&opt.times, "times", 1, "run every case `N` times")
 	return cmd
+}
+
+// notRunIn returns the cases that an earlier run, which was stopped, has left. Without a run directory it returns them all.
+func notRunIn(dir string, cases []*scenario.Case) ([]*scenario.Case, error) {
+	if dir == "" {
+		return cases, nil
+	}
+	sum, err := evidence.ReadSummary(dir)
+	if err != nil {
+		return nil, fmt.Errorf("--rest-of: %w", err)
+	}
+	if len(sum.NotRun) == 0 {
+		return nil, fmt.Errorf("--rest-of %s: that run got to all its cases", dir)
+	}
+	cases = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return !slices.Contains(sum.NotRun, c.Name()) })
+	if len(cases) == 0 {
+		return nil, fmt.Errorf("--rest-of %s: none of the cases that it left, such as %s, is selected; repeat that run's arguments",
+			dir, sum.NotRun[0])
+	}
+	return cases, nil
 }

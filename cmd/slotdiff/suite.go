@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/run/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -102,27 +103,33 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	})
 	fullRun := s.allCases && outcome.NotRun == nil
 	var problems error
+	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		if sum.Shard = s.shard; len(list) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
 		problems = suite.Summarize(sum, outcome, fullRun)
+		var unsaved error
+		notes, unsaved = suite.Save(sum, fullRun)
+		problems = errors.Join(problems, unsaved)
 		if (problems != nil || writeErr != nil || s.incomplete) && sum.ExitCode == verdict.ExitOK {
 			sum.ExitCode = verdict.ExitUsage
 		}
 	})
 	writeErr = errors.Join(cmp.Or(writeErr, err), writeForCI(s.junit, sum))
-	notes, err := rules.Baseline.Write(sum)
 	if notes = append(notes, suite.Notes(outcome, fullRun)...); s.times > 1 {
 		notes = append(notes, reproduced(outcome.Results))
 	}
 	if s.after != nil {
 		notes = append(notes, s.after(outcome.Results)...)
 	}
+	if outcome.NotRun != nil && s.command == "run" {
+		notes = append(notes, "to run only the rest, repeat the command with --rest-of "+path)
+	}
 	for _, note := range notes {
 		out.Note(note)
 	}
-	err = errors.Join(problems, writeErr, err, prefixed("print", out.End(sum, path)))
+	err = errors.Join(problems, writeErr, prefixed("print", out.End(sum, path)))
 	s.warn(suite.Fallback(s.oracle))
 	return exitWith(sum.ExitCode, err)
 }
@@ -148,13 +155,14 @@ func (s *session) begin(suite *gate.Suite, list []*scenario.Case) report.Printer
 
 // announceRetries returns a callback that prints one line for each of the first few causes. The end of the run lists them all.
 func announceRetries(out report.Printer) func(*verdict.Result) {
-	const maxLines = 5
+	const maxLines, maxCause = 5, 120
 	announced := map[string]bool{}
 	return func(r *verdict.Result) {
 		report.Pending(out, r.Case, r.Mode)
 		if key := cause.Shown(r); !announced[key] && len(announced) < maxLines {
 			announced[key] = true
-			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried", "retry", r.Case, r.Mode))
+			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried: %s", "retry", r.Case, r.Mode,
+				safetext.Ellipsis(safetext.Line(r.Cause), maxCause)))
 		}
 	}
 }

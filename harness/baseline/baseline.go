@@ -31,10 +31,11 @@ type Baseline struct {
 	builtIn []*known.Differences // for other servers, whether in use or not
 	ofNode  *known.Differences   // for the bundled node
 	file    string               // receives new entries; empty unless the run updates a baseline
+	pruned  bool                 // what is fixed has been removed from the user's files
 	*known.Set
 
 	mu    sync.Mutex           // guards what follows
-	fresh map[string]*newCause // by cause
+	fresh map[string]*newCause // by exact key
 	added []known.Difference   // the findings of a fuzz campaign
 	rerun bool                 // [Baseline.Confirm] is running
 }
@@ -102,6 +103,9 @@ func Load(names []string, update bool) (*Baseline, error) {
 // Bind applies the lists to the server under test. It must be called before any method of the embedded set.
 func (b *Baseline) Bind(id oracle.Identity, mode string) {
 	b.Set = known.NewSet(b.lists, id.Product, id.Version, mode, time.Now())
+	if id.OnceRedis {
+		b.OnceRedis(id.RedisVersion)
+	}
 }
 
 // Hold is the former name of [Baseline.Bind].
@@ -131,33 +135,23 @@ func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.S
 	return found
 }
 
-// PredatesProbe reports whether the user's baselines come from a release that did not probe for features: they have entries, and none
-// of a form that only later releases write.
+// PredatesProbe reports whether all the user's baselines say that they come from a release which did not probe for features.
 func (b *Baseline) PredatesProbe() bool {
-	entries := 0
-	for _, d := range b.own {
-		entries += len(d.Entries)
-		if slices.ContainsFunc(d.Entries, func(e known.Difference) bool {
-			return e.Listing != nil || known.OfServer(e.Cause)
-		}) {
-			return false
-		}
-	}
-	return entries > 0
+	return len(b.own) > 0 && !slices.ContainsFunc(b.own, func(d *known.Differences) bool { return !d.BeforeProbe })
 }
 
 // AcceptCause returns a cause of a case with the reason why it is accepted, if it is. A run that updates a baseline accepts what is new.
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {
 	v.Key = cause.Stable(v.Key)
-	v.Known, v.Ends = b.AcceptHit(known.Hit{Cause: v.Key, Case: c.Name(), General: v.General, Step: v.Step, Value: v.Value})
+	v.Known, v.Ends = b.AcceptHit(known.HitOf(v, c.Name()))
 	if v.Known == "" && b.file != "" {
 		b.note(v, c.Name())
-		v.Known = b.newReason()
+		v.Known = "new for " + b.file // [Baseline.Write] says what became of it
 	}
 	return v
 }
 
-// newReason is why an update accepts a new cause.
+// newReason is why a cause is accepted that an update has written.
 func (b *Baseline) newReason() string { return "new, and written to " + b.file }
 
 // Account records which entries the cases of a summary use. The summary may be that of merged shards.
@@ -169,14 +163,16 @@ func (b *Baseline) Account(sum *evidence.Summary) {
 		}
 		b.Skip(c.Case)
 		for _, d := range c.Differences {
-			b.AcceptHit(known.Hit{Cause: d.Cause, Case: c.Case, General: d.General, Step: d.Step, Value: d.Value})
+			b.AcceptHit(known.Hit{
+				Cause: d.Cause, Case: c.Case, General: d.General, Exact: d.Exact, Follows: d.Follows, Step: d.Step, Value: d.Value,
+			})
 		}
 		if len(c.Differences) == 0 { // older summaries have only the keys
 			for _, key := range c.Causes {
 				b.Accept(key, c.Case)
 			}
 		}
-		b.Ran(c.Case, c.Verdict == verdict.Pass || c.Verdict == verdict.Known)
+		b.Ran(c.Case, c.Verdict == verdict.Pass || c.Verdict == verdict.Known && c.EndedEarly == "")
 	}
 }
 
@@ -188,11 +184,16 @@ const maxNamed = 10
 // Notes reports the entries of the user's files that are stale, wide or not reviewed. fullRun means that every case was run.
 func (b *Baseline) Notes(fullRun bool) (out []string) {
 	for _, d := range b.own {
-		stale := b.Stale(d, fullRun)
-		if more := len(stale) - maxNamed; more > 0 {
-			stale = append(stale[:maxNamed], fmt.Sprintf("%s: and %d more stale entries", d.File, more))
+		void, fixed := b.Unneeded(d, fullRun)
+		out = append(out, firstFew(void, "")...)
+		if len(fixed) > 0 {
+			advice := "; --prune-baseline removes what is no longer needed"
+			if b.pruned {
+				advice = ""
+			}
+			out = append(out, fmt.Sprintf("fixed since %s, wholly or in part: %s%s", d.File, count(len(fixed), "entry", "entries"), advice))
+			out = append(out, firstFew(fixed, "  ")...)
 		}
-		out = append(out, stale...)
 		if wide := b.Wide(d); len(wide) > 0 {
 			lines := strings.Trim(fmt.Sprint(wide[:min(len(wide), maxNamed)]), "[]")
 			if len(wide) > maxNamed {
@@ -207,6 +208,30 @@ func (b *Baseline) Notes(fullRun bool) (out []string) {
 		}
 	}
 	return out
+}
+
+// firstFew indents the first lines, and counts the others.
+func firstFew(lines []string, indent string) (out []string) {
+	for _, line := range lines[:min(len(lines), maxNamed)] {
+		out = append(out, indent+line)
+	}
+	if more := len(lines) - maxNamed; more > 0 {
+		out = append(out, fmt.Sprintf("%sand %d more", indent, more))
+	}
+	return out
+}
+
+// Prune removes what is fixed from the user's files, and says what it did. It must come before [Baseline.Write].
+func (b *Baseline) Prune(fullRun bool) (notes []string, err error) {
+	for _, d := range b.own {
+		removed, narrowed, err := b.Set.Prune(d, fullRun)
+		if err != nil {
+			return notes, fmt.Errorf("--prune-baseline: %w", err)
+		}
+		notes = append(notes, fmt.Sprintf("%s removed from %s, %d narrowed", count(removed, "entry", "entries"), d.File, narrowed))
+	}
+	b.pruned = true
+	return notes, nil
 }
 
 // StaleCount counts the stale entries of the user's files.

@@ -6,6 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -31,7 +32,7 @@ func (b *Baseline) Lists() (out []*known.Differences) {
 
 // Listed returns the reason why the files accept a cause that a fuzzer found, or "". [Baseline.AddFinding] does not change the answer.
 func (b *Baseline) Listed(v verdict.Cause) string {
-	reason, _ := b.AcceptHit(known.Hit{Cause: v.Key, Case: known.Fuzzing, General: v.General})
+	reason, _ := b.AcceptHit(known.HitOf(v, known.Fuzzing))
 	return reason
 }
 
@@ -77,5 +78,9 @@ func (b *Baseline) WriteFindings() (note string, err error) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.write(b.added, len(b.added))
+	var sections []known.Section
+	for _, e := range b.added {
+		sections = append(sections, known.Section{Severity: causekey.SeverityOf(e.Cause), Entries: []known.Difference{e}})
+	}
+	return b.write(sections, len(b.added))
 }

@@ -5,18 +5,13 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
-	"time"
 
-	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
 )
 
 // newCause is what a run that updates a baseline has seen of one new cause.
@@ -46,10 +41,11 @@ type source struct {
 func (b *Baseline) note(v verdict.Cause, name string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	n := b.fresh[v.Key]
+	exact := cmp.Or(v.Exact, v.Key)
+	n := b.fresh[exact]
 	if n == nil {
 		n = &newCause{places: map[place]sighting{}, sources: map[string]map[source]bool{}}
-		b.fresh[v.Key] = n
+		b.fresh[exact] = n
 	}
 	at := place{name, b.Mode(), v.Step}
 	old, seen := n.places[at]
@@ -135,8 +131,8 @@ func (b *Baseline) sample(list []*scenario.Case) (sample []*scenario.Case, cause
 	return sample, causes
 }
 
-// reproduced reports whether a cause may be written. If the run was stopped before it could be confirmed, two cases must agree.
-func (n *newCause) reproduced() bool { return n.confirmed || !n.sampled && len(n.cases()) > 1 }
+// written reports whether a cause is written: it has reproduced, or the run was stopped before it could be confirmed.
+func (n *newCause) written() bool { return n.confirmed || !n.sampled }
 
 // pinned returns value if later runs can be expected to show it too, and otherwise "". That takes two runs that agree on it. A cause that
 // does not depend on the command needs only to be confirmed on its sample of cases.
@@ -145,137 +141,4 @@ func (n *newCause) pinned(key, value string) string {
 		return value
 	}
 	return ""
-}
-
-// baselineHead begins a file that does not exist yet.
-const baselineHead = `# Accepted differences of the server under test, for "slotdiff run --baseline FILE".
-# Review each entry marked new: replace its reason with why the difference is right, and change new to ok.
-# An entry with cases=below accepts only the cases, steps and values on the lines below it.
-# An entry can expire: ok expires=2027-01-31 | ...
-#
-# STATUS | CAUSE | REASON
-#   in CASE STEP=VALUE...
-
-`
-
-// Write adds the new causes of a run to the user's file, in the order of the summary. Crashes and hangs cannot be accepted: their cases
-// get a skip line that is commented out.
-func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
-	if b.file == "" {
-		return nil, nil
-	}
-	shown := map[string]map[place]bool{} // a run that was discarded may have shown more
-	for i := range sum.Cases {
-		c := &sum.Cases[i]
-		for _, d := range c.Differences {
-			if shown[d.Cause] == nil {
-				shown[d.Cause] = map[place]bool{}
-			}
-			shown[d.Cause][place{c.Case, c.Mode, d.Step}] = true
-		}
-	}
-	var entries []known.Difference
-	for i := range sum.Causes {
-		key := sum.Causes[i].Cause
-		if n := b.fresh[key]; n != nil && n.reproduced() {
-			entries = append(entries, n.entries(key, shown[key])...)
-		}
-	}
-	faults := faulty(sum)
-	note, err := b.write(append(entries, faults...), len(entries))
-	if err != nil {
-		return nil, err
-	}
-	notes = append(notes, note)
-	if n := len(faults); n > 0 {
-		notes = append(notes, fmt.Sprintf("%s ended in a crash or a hang, which cannot be accepted; to skip a case, uncomment its line in %s",
-			count(n, "case", "cases"), b.file))
-	}
-	return notes, nil
-}
-
-// write adds entries to the user's file, or creates it. fresh is how many of them are new causes.
-func (b *Baseline) write(entries []known.Difference, fresh int) (note string, err error) {
-	if _, missing := os.Stat(b.file); len(entries) > 0 || missing != nil {
-		if err := known.Update(b.file, baselineHead, entries, time.Now()); err != nil {
-			return "", fmt.Errorf("--update-baseline: %w", err)
-		}
-	}
-	if fresh == 0 {
-		return "nothing is new for " + b.file, nil
-	}
-	entered := count(fresh, "new entry", "new entries")
-	return fmt.Sprintf("%s in %s: %s", entered, b.file, howToReview), nil
-}
-
-// entries returns the entry for a cause, and a second one for what only hardened mode shows.
-func (n *newCause) entries(key string, shown map[place]bool) (out []known.Difference) {
-	places := slices.SortedFunc(maps.Keys(n.places), func(a, b place) int {
-		return cmp.Or(cmp.Compare(a.name, b.name), n.places[a].line-n.places[b].line, cmp.Compare(a.step, b.step))
-	})
-	for _, mode := range []string{runner.Strict, runner.Hardened} {
-		e := known.Difference{Cause: key, Listing: new(known.Listing)}
-		for _, at := range places {
-			seen, strict := n.places[at], place{at.name, runner.Strict, at.step}
-			if at.mode != mode || !shown[at] || at != strict && shown[strict] && n.places[strict].value == seen.value {
-				continue
-			}
-			cases := &e.Listing.Cases
-			if len(*cases) == 0 {
-				e.Reason = fmt.Sprintf("%s (%s)", seen.title, placeOf(at.name, seen.line))
-			}
-			if len(*cases) == 0 || (*cases)[len(*cases)-1].Case != at.name {
-				*cases = append(*cases, known.Listed{Case: at.name})
-			}
-			if last := &(*cases)[len(*cases)-1]; at.step != "" {
-				last.Steps = append(last.Steps, known.Step{ID: at.step, Value: n.pinned(key, seen.value)})
-			}
-		}
-		if len(e.Listing.Cases) == 0 {
-			continue
-		}
-		if known.OfServer(key) {
-			e.Listing = nil
-			return []known.Difference{e}
-		}
-		if mode == runner.Hardened {
-			e.Mode = mode
-		}
-		out = append(out, e)
-	}
-	return out
-}
-
-// faulty offers to skip the cases in which the target crashed or hung.
-func faulty(sum *evidence.Summary) (out []known.Difference) {
-	titles, seen := map[string]string{}, map[string]bool{}
-	for i := range sum.Causes {
-		if e := &sum.Causes[i]; e.Rank() == evidence.Fatal {
-			titles[e.Cause] = e.Title
-		}
-	}
-	for i := range sum.Cases {
-		c := &sum.Cases[i]
-		for _, key := range c.Causes {
-			if title := titles[key]; title != "" && !seen[c.Case] { // a case may run in two modes
-				out = append(out, known.Difference{Skips: true, Offered: true, Case: known.Pattern(c.Case), Reason: title})
-				seen[c.Case] = true
-			}
-		}
-	}
-	return out
-}
-
-// placeOf names a line of a case, by its file where the user has one.
-func placeOf(name string, line int) string {
-	file, _ := scenario.SplitMix(name)
-	c := evidence.CaseEntry{Case: name, BuiltIn: !checkout.Here() && !scenario.IsFile(file)}
-	return c.Place(line, "")
-}
-
-func count(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }

@@ -52,7 +52,7 @@ func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 		keys = append(keys, c.Key)
 		*g = append(*g, CauseEntry{
 			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: 1, Case: res.Case, Line: c.Line, Reason: res.Reason, Known: c.Known,
-			ReplayCmd: replay, Replaced: c.Replaced,
+			ReplayCmd: replay,
 		})
 	}
 	return keys
@@ -70,9 +70,9 @@ func (s Suspicion) Rank(list []CauseEntry) []CauseEntry {
 		byCause[e.Cause] = e
 	}
 	out := slices.Collect(maps.Values(byCause))
-	severity := map[string]causekey.Severity{}
+	severity := map[string]int{}
 	for key := range byCause {
-		severity[key] = causekey.SeverityOf(key)
+		severity[key] = causekey.Order(key)
 	}
 	slices.SortFunc(out, func(a, b CauseEntry) int {
 		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(severity[a.Cause], severity[b.Cause]), lacksFirst(a)-lacksFirst(b), cmp.Compare(s[b.Reason], s[a.Reason]),

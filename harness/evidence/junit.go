@@ -3,6 +3,7 @@ package evidence
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -31,9 +33,9 @@ func WriteJUnit(w io.Writer, s *Summary) error {
 	if s.Target != nil {
 		suite.AddProperty("target", clean(s.Target.String()))
 	}
-	for i := range s.Cases {
-		tc := junitCase(&s.Cases[i])
-		if why := s.Unsteady[s.Cases[i].Case]; why != "" {
+	for _, c := range bySeverity(s) {
+		tc := junitCase(c)
+		if why := s.Unsteady[c.Case]; why != "" {
 			tc.SystemOut = &junit.Output{Data: clean("flaky: " + why)}
 		}
 		suite.AddTestcase(tc)
@@ -46,6 +48,26 @@ func WriteJUnit(w io.Writer, s *Summary) error {
 	all.AddSuite(suite)
 	all.Skipped = 0
 	return all.WriteXML(w)
+}
+
+// bySeverity lists the cases that need attention in the order of the summary's causes, and then the others.
+func bySeverity(s *Summary) []*CaseEntry {
+	position := map[string]int{}
+	for i := range s.Causes {
+		position[s.Causes[i].Cause] = i - len(s.Causes)
+	}
+	list, first := make([]*CaseEntry, len(s.Cases)), map[*CaseEntry]int{}
+	for i := range s.Cases {
+		c := &s.Cases[i]
+		list[i] = c
+		for _, key := range c.Causes {
+			if c.Bad() {
+				first[c] = min(first[c], position[key])
+			}
+		}
+	}
+	slices.SortStableFunc(list, func(a, b *CaseEntry) int { return first[a] - first[b] })
+	return list
 }
 
 func junitCase(c *CaseEntry) junit.Testcase {
@@ -92,7 +114,7 @@ func overview(s *Summary) string {
 	var b strings.Builder
 	for i := range s.Causes {
 		c := &s.Causes[i]
-		fmt.Fprintf(&b, "%s, %s: %s\n", c.Kind, plural(c.Count, "case"), c.Title)
+		fmt.Fprintf(&b, "%s (%s), %s: %s\n", c.Kind, causekey.SeverityOf(c.Cause), plural(c.Count, "case"), c.Title)
 		if c.Known != "" {
 			fmt.Fprintf(&b, "  known   %s\n", c.Known)
 		}

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/internal/target/profile"
 )
 
@@ -21,7 +23,8 @@ type Score struct {
 	NotRun int `json:"not_run"`
 	// Skipped cases were left out for a reason that is not the target's.
 	Skipped int `json:"skipped"`
-	// Next is what to implement next: the cause that keeps the most cases from passing, accepted or not. NextCases is how many.
+	// Next is what to implement next: the most severe cause, accepted or not, and of those the one in the most cases. It is never a
+	// fault of the oracle, or something that the topology hook replaces. NextCases is the number of its cases.
 	Next      string `json:"next,omitempty"`
 	NextCases int    `json:"next_cases,omitempty"`
 }
@@ -35,13 +38,15 @@ func scores(cases []CaseEntry) []Score {
 			if c := &cases[i]; c.Profile == name {
 				s.add(c)
 				for _, key := range c.Causes {
-					blocks[key]++
+					if c.canFix(key) {
+						blocks[key]++
+					}
 				}
 			}
 		}
 		if len(blocks) > 0 {
 			s.Next = slices.MinFunc(slices.Collect(maps.Keys(blocks)), func(a, b string) int {
-				return cmp.Or(cmp.Compare(blocks[b], blocks[a]), cmp.Compare(a, b))
+				return cmp.Or(causekey.Order(a)-causekey.Order(b), cmp.Compare(blocks[b], blocks[a]), cmp.Compare(a, b))
 			})
 			s.NextCases = blocks[s.Next]
 		}
@@ -50,6 +55,12 @@ func scores(cases []CaseEntry) []Score {
 		}
 	}
 	return out
+}
+
+// canFix reports whether a cause of the case is for the target's author to fix.
+func (c *CaseEntry) canFix(key string) bool {
+	return !strings.HasPrefix(key, "oracle-") &&
+		!slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Cause == key && d.Replaced })
 }
 
 func (s *Score) add(c *CaseEntry) {

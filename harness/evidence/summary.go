@@ -76,8 +76,6 @@ type CauseEntry struct {
 	Kind  string `json:"kind"` // the first word of Cause: divergence, target-crash, target-hang ...
 	// Severity ranks it by its effect on a client: crash, routing, data, type, missing or wording. It follows from Cause.
 	Severity string `json:"severity,omitempty"`
-	// Replaced is set for what the server does without by design, as its topology hook shows.
-	Replaced bool `json:"replaced_by_hook,omitempty"`
 	// Title is a readable line from the first case, with its numbers and names intact.
 	Title string `json:"title"`
 	Count int    `json:"count"` // the number of cases
@@ -86,7 +84,9 @@ type CauseEntry struct {
 	// Reason is the reason_code of the first case.
 	Reason string `json:"reason_code,omitempty"`
 	// Known is the reason why the cause is accepted, or empty if it is not.
-	Known     string `json:"known"`
+	Known string `json:"known"`
+	// WrittenTo is the baseline to which this run has added the cause, or empty.
+	WrittenTo string `json:"written_to,omitempty"`
 	ReplayCmd string `json:"replay_cmd"`
 }
 
@@ -127,18 +127,19 @@ type CaseEntry struct {
 
 // Difference is one hit of a cause in a case; see [verdict.Cause].
 type Difference struct {
-	Cause   string `json:"cause"`
-	Exact   string `json:"exact,omitempty"`
-	Follows bool   `json:"follows,omitempty"`
-	General string `json:"general,omitempty"` // left out if it equals Cause
-	Step    string `json:"step,omitempty"`
-	Value   string `json:"value,omitempty"`
+	Cause    string `json:"cause"`
+	Exact    string `json:"exact,omitempty"`
+	Follows  bool   `json:"follows,omitempty"`
+	Replaced bool   `json:"replaced_by_hook,omitempty"`
+	General  string `json:"general,omitempty"` // left out if it equals Cause
+	Step     string `json:"step,omitempty"`
+	Value    string `json:"value,omitempty"`
 }
 
 func differences(causes []verdict.Cause) (out []Difference) {
 	seen := map[Difference]bool{}
 	for _, c := range causes {
-		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Step: c.Step, Value: c.Value}
+		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value}
 		if c.General != c.Key {
 			d.General = c.General
 		}

@@ -7,6 +7,7 @@
 package known
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strings"
@@ -20,7 +21,7 @@ type Difference struct {
 	Line int // in the file, 1-based
 	// Reviewed is false for an entry that slotdiff wrote and that is still marked new.
 	Reviewed bool
-	Cause    string // the key: "divergence GET: -MOVED, not bulk"
+	Cause    string // the key, "divergence GET: -MOVED, not bulk", or a group of keys, "missing commands: COPY, LCS"
 	Reason   string
 	// Ends stops the case, because its later differences would only follow from this one.
 	Ends bool
@@ -42,9 +43,16 @@ type Differences struct {
 	File string
 	// Product and Version come from the name fixtures/versions/<product>-<version>.txt. They are empty in a list for any server.
 	Product, Version string
-	Entries          []Difference
-	Omits            []Omit
-	Holds            []Hold
+	// Format is the number on the file's format line. It is zero without one.
+	Format int
+	// BeforeProbe is set if the file says that a release wrote it which did not probe for features.
+	BeforeProbe bool
+	Entries     []Difference
+	Omits       []Omit
+	Holds       []Hold
+
+	digest [sha256.Size]byte   // of the text
+	blocks map[string]*Listing // by id, also those that no entry refers to
 }
 
 // Omit names the parts of packets that are not compared (see [bus.Omit]), because the server differs in nearly every packet, and the views

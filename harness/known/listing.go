@@ -1,6 +1,8 @@
 package known
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"regexp"
@@ -11,12 +13,19 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
-// Listing is the evidence to which an entry with cases=below is limited: the lines that follow it.
+// Listing is the evidence to which an entry is limited. With cases=ID it is a block at the end of the file, and with cases=below the
+// lines that follow the entry.
 //
-//	new cases=below | divergence any redirect: slot | GET: -MOVED 362 $p.addr, not -MOVED 866 $p.addr
+//	new cases=5c01d2 | divergence any redirect: slot | GET: -MOVED 362 $p.addr, not -MOVED 866 $p.addr
+//
+//	cases 5c01d2
 //	  in redirect/moved_after_claim 3fa2c1=9b0e77d4 77aa01
 type Listing struct {
+	// ID names the block. It is empty for cases=below.
+	ID    string
 	Cases []Listed
+
+	line int // of the block's first line; zero if there is no block
 }
 
 // Listed is one case of a [Listing].
@@ -25,6 +34,8 @@ type Listed struct {
 	Case string // its name, not a pattern
 	// Steps are the steps in which the cause is accepted. If there are none, it is accepted in every step.
 	Steps []Step
+
+	ids []string // see [Differences.caseIDs]
 }
 
 // Step is a step of a listed case. Both fields are fingerprints from package cause.
@@ -36,7 +47,10 @@ type Step struct {
 const (
 	listedWord  = "in"
 	listedBelow = "below"
+	blockWord   = "cases"
 )
+
+var blockID = regexp.MustCompile(`^[0-9a-f]{6}$`)
 
 var stepWord = regexp.MustCompile(`^([0-9a-f]{6})(?:=([0-9a-f]{8}))?$`)
 
@@ -85,13 +99,37 @@ func (s Step) String() string {
 	return s.ID + "=" + s.Value
 }
 
-// accepts returns the index of the step that accepts a hit, or 0 if every step does.
-func (l *Listed) accepts(h *Hit) (step int, ok bool) {
+// accepts returns the index of the step that accepts a hit, or 0 if every step does. cause is that of the entry.
+func (l *Listed) accepts(cause string, h *Hit) (step int, ok bool) {
 	if len(l.Steps) == 0 {
 		return 0, true
 	}
-	step = slices.IndexFunc(l.Steps, func(s Step) bool { return s.ID == h.Step && (s.Value == "" || s.Value == h.Value) })
+	id := StepID(cause, h.exact(), h.Step)
+	step = slices.IndexFunc(l.Steps, func(s Step) bool { return s.ID == id && (s.Value == "" || s.Value == h.Value) })
 	return step, step >= 0
+}
+
+// StepID returns the fingerprint under which an entry lists a step. An entry that stands for several differences includes the exact key of
+// each, so that it accepts no more than an entry for each of them would.
+func StepID(cause, exact, step string) string {
+	if cause == exact {
+		return step
+	}
+	return shortHash(step + " " + exact)
+}
+
+func shortHash(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:3])
+}
+
+// block is the listing as the end of a file has it.
+func (l *Listing) block() string {
+	lines := []string{blockWord + " " + l.ID}
+	for _, c := range l.Cases {
+		lines = append(lines, c.String())
+	}
+	return strings.Join(lines, "\n")
 }
 
 // Pattern returns a pattern that matches the case with this name and survives a round trip through a file.

@@ -1,7 +1,7 @@
 package known
 
 import (
-	"path"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -17,9 +17,21 @@ type Hit struct {
 	Product, Version string // of the target
 	Mode             string
 	At               time.Time // zero: no entry has expired
-	// General, Step and Value are those of verdict.Cause. They may be empty.
-	General, Step, Value string
+	// These are the fields of [verdict.Cause]. They may be empty.
+	General, Exact, Step, Value string
+	Follows                     bool
+
+	// onceRedis is the version under which earlier releases knew the target as redis, or empty.
+	onceRedis string
 }
+
+// HitOf returns the hit of a cause in a case.
+func HitOf(v verdict.Cause, name string) Hit {
+	return Hit{Cause: v.Key, Case: name, General: v.General, Exact: v.Exact, Step: v.Step, Value: v.Value, Follows: v.Follows}
+}
+
+// exact is the key of the difference alone.
+func (h *Hit) exact() string { return cmp.Or(h.Exact, h.Cause) }
 
 // Fuzzing is the case name of a fuzzer's findings, so an entry with case=fuzz applies to no case.
 const Fuzzing = "fuzz"
@@ -44,14 +56,16 @@ func (s server) covers(product, version string) bool {
 	return (s.product == "" || s.product == product) && (s.version == "" || version == s.version || strings.HasPrefix(version, s.version+"."))
 }
 
-// applies reports whether the entry's qualifiers match a hit. It ignores the cause.
-func (e *Difference) applies(h *Hit) bool {
-	if e.Case != "" {
-		if ok, _ := path.Match(e.Case, h.Case); !ok { // Read has checked the pattern
-			return false
-		}
-	}
-	return server{e.Product, e.Version}.covers(h.Product, h.Version) && (e.Mode == "" || e.Mode == h.Mode)
+// applies reports whether an entry's qualifiers match a hit, and it has not expired. It ignores the cause.
+func (d *Differences) applies(e *Difference, h *Hit) bool {
+	return !e.Expired(h.At) && e.isAbout(h.Product, h.Version, h.onceRedis) && (e.Mode == "" || e.Mode == h.Mode) &&
+		(e.Case == "" || d.matchesCase(e.Case, h.Case))
+}
+
+// isAbout reports whether the entry is for a server.
+func (e *Difference) isAbout(product, version, onceRedis string) bool {
+	s := server{e.Product, e.Version}
+	return s.covers(product, version) || onceRedis != "" && s.covers("redis", onceRedis)
 }
 
 // Expired reports whether the entry has expired at that time.
@@ -70,30 +84,49 @@ type use struct {
 	step   int
 }
 
-// find prefers an entry that lists the hit, then one for its cause, then one for its step as a whole.
+// find prefers an entry that lists the hit, then one for its cause, then one for its step as a whole, then one for its group.
 func (d *Differences) find(h *Hit) use {
 	if fatal(h.Cause) {
 		return use{}
 	}
-	name := listedName(h.Case)
+	group, _ := causekey.GroupOf(h.Cause)
+	if u := d.listed(h, group); u.entry != nil {
+		return u
+	}
+	for _, key := range []string{h.exact(), h.General} {
+		if key == "" {
+			continue
+		}
+		if e := d.unlisted(h, key); e != nil {
+			return use{entry: e}
+		}
+	}
+	for i := range d.Entries {
+		// The entry for a key has never accepted what follows from that difference.
+		if e := &d.Entries[i]; e.Listing == nil && (group.In(e.Cause) || e.Cause == h.Cause && !h.Follows) && d.applies(e, h) {
+			return use{entry: e}
+		}
+	}
+	return use{}
+}
+
+// listed finds an entry whose listing has the hit.
+func (d *Differences) listed(h *Hit, group causekey.Group) use {
+	id := caseID(".", h.Case)
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if e.Listing == nil || e.Cause != h.Cause || e.Expired(h.At) || !e.applies(h) {
+		if e.Listing == nil || e.Cause != h.exact() && (e.Listing.ID == "" || e.Cause != h.Cause && !group.In(e.Cause)) || !d.applies(e, h) {
 			continue
 		}
 		for j := range e.Listing.Cases {
-			if l := &e.Listing.Cases[j]; l.Case == name {
-				if step, ok := l.accepts(h); ok {
+			if l := &e.Listing.Cases[j]; l.Case == h.Case || slices.Contains(l.ids, id) {
+				if step, ok := l.accepts(e.Cause, h); ok {
 					return use{e, l, step}
 				}
 			}
 		}
 	}
-	e := d.unlisted(h, h.Cause)
-	if e == nil && h.General != "" && h.General != h.Cause {
-		e = d.unlisted(h, h.General)
-	}
-	return use{entry: e}
+	return use{}
 }
 
 // unlisted finds an entry without a listing. The cause's own entry comes before one with a *, and both come before an entry that does
@@ -134,7 +167,7 @@ func fatal(cause string) bool { return causekey.Fatal(causekey.Parse(cause).Kind
 // named returns the entry without a listing whose text is exactly cause.
 func (d *Differences) named(h *Hit, cause string) *Difference {
 	for i := range d.Entries {
-		if e := &d.Entries[i]; e.Cause == cause && e.Listing == nil && !e.Expired(h.At) && e.applies(h) {
+		if e := &d.Entries[i]; e.Cause == cause && e.Listing == nil && d.applies(e, h) {
 			return e
 		}
 	}

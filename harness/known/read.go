@@ -1,11 +1,15 @@
 package known
 
 import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,7 +25,7 @@ import (
 //
 //	ok expires=2027-01-31 for=valkey-9.1 case=redirect/* | CAUSE | REASON
 //
-// docs/baseline.md describes the other statuses, the wildcards and the [Listing] of cases=below. Lines in the format of [Parse] are
+// docs/baseline.md describes the other statuses, the wildcards and the [Listing] of cases=. Lines in the format of [Parse] are
 // accepted too. Every error is reported with its line.
 func Read(file string, text []byte) (*Differences, error) {
 	text, _, err := textfile.Decode(text)
@@ -31,7 +35,7 @@ func Read(file string, text []byte) (*Differences, error) {
 	if len(text) > MaxSize {
 		return nil, fmt.Errorf("%s: the file is larger than the limit of %d MiB", file, MaxSize>>20)
 	}
-	d := &reader{Differences: &Differences{File: file}, lines: map[string]int{}}
+	d := &reader{Differences: &Differences{File: file, digest: sha256.Sum256(text), blocks: map[string]*Listing{}}, lines: map[string]int{}}
 	var errs []error
 	n := 0
 	for line := range strings.Lines(string(text)) {
@@ -48,8 +52,19 @@ func Read(file string, text []byte) (*Differences, error) {
 			break
 		}
 	}
+	d.BeforeProbe = d.Format == 0 && (d.firstFormat || bytes.Contains(text, []byte(headBeforeProbe))) &&
+		!slices.ContainsFunc(d.Entries, func(e Difference) bool { return e.Listing != nil || OfServer(e.Cause) })
 	return d.Differences, errors.Join(errs...)
 }
+
+// Format is the number that new files state on a line of their own. Format 2 has groups of causes, and listings at the end of the file.
+const Format = 2
+
+const formatWord = "format"
+
+// headBeforeProbe is in the first comment of a file that the second release created. Its successor changed the comment, and may also have
+// added its own kinds of entries to such a file.
+const headBeforeProbe = "and change new to ok.\n# An entry can expire:"
 
 // MaxSize is the size of the largest list, in bytes.
 const MaxSize = 16 << 20
@@ -61,6 +76,8 @@ type reader struct {
 	*Differences
 	lines   map[string]int // the line of each entry, by cause and qualifiers
 	listing *Listing       // of the entry above, until a blank line
+	// firstFormat is set if an entry has the format of the first release.
+	firstFormat bool
 }
 
 // bar separates the fields of a line.
@@ -74,15 +91,22 @@ func (d *reader) read(n int, line string) error {
 			if err != nil {
 				return err
 			}
+			d.firstFormat = true
 			return d.add(n, old.difference())
 		}
 	}
+	switch words[0] {
+	case formatWord:
+		return d.readFormat(words[1:])
+	case blockWord:
+		return d.beginBlock(n, words[1:])
+	}
 	if words[0] == listedWord {
 		if d.listing == nil {
-			return errors.New("a line that begins with in must follow an entry with cases=below, with no blank line between them")
+			return errors.New("a line that begins with in must follow cases ID or an entry with cases=below, with no blank line between them")
 		}
 		l, err := parseListed(strings.TrimSpace(line[len(listedWord):]))
-		l.Line = n
+		l.Line, l.ids = n, d.caseIDs(l.Case)
 		d.listing.Cases = append(d.listing.Cases, l)
 		return err
 	}
@@ -108,7 +132,12 @@ func (d *reader) read(n int, line string) error {
 	}
 	e := Difference{Reviewed: status != statusNew, Ends: status == statusEnd, Skips: status == statusSkip, Cause: what, Reason: strings.TrimSpace(f[2])}
 	err := e.limit(limits)
-	if d.listing = e.Listing; err != nil {
+	if e.Listing != nil && e.Listing.ID != "" {
+		e.Listing = d.block(e.Listing.ID)
+	} else {
+		d.listing = e.Listing
+	}
+	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	if e.Skips {
@@ -121,6 +150,37 @@ func (d *reader) read(n int, line string) error {
 		return errors.New("* accepts any difference, so it must name its cases, as in ok case=redirect/* | * | REASON")
 	}
 	return d.add(n, e)
+}
+
+func (d *reader) readFormat(words []string) (err error) {
+	if d.Format, err = strconv.Atoi(strings.Join(words, " ")); err != nil || d.Format < 1 {
+		return fmt.Errorf("want %s %d", formatWord, Format)
+	}
+	if d.Format > Format {
+		return fmt.Errorf("the file has format %d, and this slotdiff reads formats up to %d; use a later release", d.Format, Format)
+	}
+	return nil
+}
+
+// block returns the listing with an id. Its entry and its lines may come in either order.
+func (d *reader) block(id string) *Listing {
+	if d.blocks[id] == nil {
+		d.blocks[id] = &Listing{ID: id}
+	}
+	return d.blocks[id]
+}
+
+func (d *reader) beginBlock(n int, words []string) error {
+	d.listing = new(Listing) // so that an error here is not repeated for each of its lines
+	if len(words) != 1 || !blockID.MatchString(words[0]) {
+		return errors.New("want cases ID, with the six digits of an entry's cases=ID")
+	}
+	if twin := d.block(words[0]).line; twin != 0 {
+		return fmt.Errorf("cases %s is already on line %d", words[0], twin)
+	}
+	d.listing = d.block(words[0])
+	d.listing.line = n
+	return nil
 }
 
 func (d *reader) add(n int, e Difference) error {
@@ -155,10 +215,10 @@ func (e *Difference) limit(words string) error {
 			}
 			e.Case = value
 		case "cases":
-			if value != listedBelow {
-				return fmt.Errorf("%s: want cases=below, followed by one line for each case, or case=PATTERN", word)
+			if value != listedBelow && !blockID.MatchString(value) {
+				return fmt.Errorf("%s: want cases=below or cases=ID, with one line for each case, or case=PATTERN", word)
 			}
-			e.Listing = new(Listing)
+			e.Listing = &Listing{ID: strings.TrimPrefix(value, listedBelow)}
 		case "mode":
 			e.Mode = value
 		default:
@@ -187,12 +247,12 @@ func (e *Difference) limits() string {
 	add("case", e.Case)
 	add("mode", e.Mode)
 	if e.Listing != nil {
-		add("cases", listedBelow)
+		add("cases", cmp.Or(e.Listing.ID, listedBelow))
 	}
 	return b.String()
 }
 
-// String is an entry as the file has it. The reason is one line.
+// String is an entry as the file has it, without the block that it refers to. The reason is one line.
 func (e Difference) String() string {
 	status, what := statusNew, e.Cause
 	switch {
@@ -207,7 +267,7 @@ func (e Difference) String() string {
 		status = "# " + status
 	}
 	lines := []string{fmt.Sprintf("%s%s | %s | %s", status, e.limits(), escape(what), safetext.Line(strings.Join(strings.Fields(e.Reason), " ")))}
-	if e.Listing != nil {
+	if e.Listing != nil && e.Listing.ID == "" {
 		for _, l := range e.Listing.Cases {
 			lines = append(lines, l.String())
 		}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -18,19 +19,34 @@ type Set struct {
 	product, version, mode string
 	modes                  []string // in which the server has run
 	now                    time.Time
+	onceRedis              string // see [Hit]
 
 	mu   sync.Mutex // guards what follows
 	used map[use]bool
 	// complete has the cases of the run, and says whether each has shown all its differences.
 	complete map[string]bool
+	// members has the members of groups that each entry has accepted.
+	members map[*Difference][]string
+	// disproved has the causes about the server as a whole that the probe did not find.
+	disproved []string
 }
 
 // NewSet returns the set for a server that runs in a mode.
 func NewSet(lists []*Differences, product, version, mode string, now time.Time) *Set {
 	return &Set{
 		lists: lists, product: product, version: version, mode: mode, modes: []string{mode}, now: now,
-		used: map[use]bool{}, complete: map[string]bool{},
+		used: map[use]bool{}, complete: map[string]bool{}, members: map[*Difference][]string{},
 	}
+}
+
+// OnceRedis makes entries for Redis in this version apply too, because earlier releases gave the server that name.
+func (s *Set) OnceRedis(version string) { s.onceRedis = version }
+
+// Disprove records that a cause about the server as a whole does not hold, whichever cases run.
+func (s *Set) Disprove(cause string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.disproved = append(s.disproved, cause)
 }
 
 // SetMode continues with the same server in another mode. No case may be running.
@@ -48,13 +64,22 @@ func (s *Set) Accept(cause, name string) (reason string, ends bool) {
 
 // AcceptHit is [Set.Accept] for a hit with its fingerprints. The set fills in the server, the mode and the time.
 func (s *Set) AcceptHit(h Hit) (reason string, ends bool) {
-	h.Product, h.Version, h.Mode, h.At = s.product, s.version, s.mode, s.now
+	h.Product, h.Version, h.Mode, h.At, h.onceRedis = s.product, s.version, s.mode, s.now, s.onceRedis
 	for _, d := range s.lists {
 		if u := d.find(&h); u.entry != nil {
+			s.noteMember(u.entry, h.Cause)
 			return s.use(d, u), u.entry.Ends
 		}
 	}
 	return "", false
+}
+
+func (s *Set) noteMember(e *Difference, cause string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if g, ok := causekey.GroupOf(cause); ok && !slices.Contains(s.members[e], g.Member) {
+		s.members[e] = append(s.members[e], g.Member)
+	}
 }
 
 // Mode is the mode in which the server runs now.
@@ -65,16 +90,16 @@ func (s *Set) Mode() string { return s.mode }
 func (s *Set) Ran(name string, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	name = listedName(name)
+	name = caseID(".", name)
 	s.complete[name] = s.complete[name] || complete
 }
 
 // Skip returns why a case is skipped, or "".
 func (s *Set) Skip(name string) string {
-	h := Hit{Case: name, Product: s.product, Version: s.version, Mode: s.mode, At: s.now}
+	h := Hit{Case: name, Product: s.product, Version: s.version, Mode: s.mode, At: s.now, onceRedis: s.onceRedis}
 	for _, d := range s.lists {
 		for i := range d.Entries {
-			if e := &d.Entries[i]; e.Skips && !e.Expired(h.At) && e.applies(&h) {
+			if e := &d.Entries[i]; e.Skips && d.applies(e, &h) {
 				return s.use(d, use{entry: e})
 			}
 		}
@@ -118,88 +143,26 @@ func (s *Set) Holds() iter.Seq2[string, Hold] {
 	}
 }
 
-// Stale describes the entries of a list that accept nothing: expired, for a crash or a hang, or unused. fullRun means that all cases ran.
-func (s *Set) Stale(d *Differences, fullRun bool) []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	var out []string
-	for i := range d.Entries {
-		e := &d.Entries[i]
-		if !s.about(e) {
-			continue
-		}
-		var why string
-		switch {
-		case fatal(e.Cause):
-			why = "a crash or a hang of the server under test cannot be accepted"
-		case e.Expired(s.now):
-			why = "expired on " + e.Expires.Format(time.DateOnly)
-		case e.Listing != nil && len(e.Listing.Cases) == 0:
-			why = "it lists no case: delete it"
-		case e.Listing != nil:
-			out = append(out, s.staleListed(d, e, fullRun)...)
-			continue
-		case s.used[use{entry: e}] || !s.wouldShow(e.Case, fullRun):
-			continue
-		case e.Skips:
-			why = "there is no such case"
-		default:
-			why = "unused in this run: delete the entry if the difference is gone"
-		}
-		what := e.Cause
-		if what == anything || e.Skips {
-			what = e.Case
-		}
-		out = append(out, fmt.Sprintf("%s:%d: %s: %s", d.File, e.Line, what, why))
-	}
-	return out
-}
-
 // about reports whether an entry is about this server and a mode in which it ran.
 func (s *Set) about(e *Difference) bool {
-	return server{e.Product, e.Version}.covers(s.product, s.version) && (e.Mode == "" || slices.Contains(s.modes, e.Mode))
-}
-
-// wouldShow reports whether the run would have shown a difference in a case, in those of a pattern, or in any if name is empty.
-func (s *Set) wouldShow(name string, fullRun bool) bool {
-	if complete, ran := s.complete[listedName(name)]; ran {
-		return complete
-	}
-	return fullRun && name != Fuzzing && !strings.HasSuffix(name, ".case") // a run of all cases has none of the user's files
-}
-
-// staleListed names the listed cases and steps of an entry that did not show its cause.
-func (s *Set) staleListed(d *Differences, e *Difference, fullRun bool) (out []string) {
-	const format = "%s:%d: %s: unused in %s: delete %s if the difference is gone"
-	for i := range e.Listing.Cases {
-		l := &e.Listing.Cases[i]
-		var unused []string
-		for j, step := range l.Steps {
-			if !s.used[use{e, l, j}] {
-				unused = append(unused, step.String())
-			}
-		}
-		switch {
-		case !s.wouldShow(l.Case, fullRun):
-		case len(unused) == len(l.Steps) && !s.used[use{e, l, 0}]:
-			out = append(out, fmt.Sprintf(format, d.File, l.Line, e.Cause, l.Case, "the line"))
-		case len(unused) > 0:
-			out = append(out, fmt.Sprintf(format, d.File, l.Line, e.Cause, l.Case, strings.Join(unused, " ")))
-		}
-	}
-	return out
+	return e.isAbout(s.product, s.version, s.onceRedis) && (e.Mode == "" || slices.Contains(s.modes, e.Mode))
 }
 
 // Wide returns the lines of the entries that accept a difference in cases which they do not name one by one.
 func (s *Set) Wide(d *Differences) (lines []int) {
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !OfServer(e.Cause) &&
+		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !OfServer(e.Cause) && !isWording(e.Cause) &&
 			(e.Case == "" || strings.ContainsAny(e.Case, "*?[")) {
 			lines = append(lines, e.Line)
 		}
 	}
 	return lines
+}
+
+func isWording(cause string) bool {
+	theme, _ := causekey.ParseList(cause)
+	return theme == causekey.AnyWording
 }
 
 // Unreviewed counts the entries that are still marked new.

@@ -16,6 +16,11 @@ import (
 // Update adds entries to a file, or creates it with head. The user's comments, reasons, order and line endings are kept. An expired entry
 // without a listing is renewed in place. The file is replaced atomically.
 func Update(file, head string, entries []Difference, now time.Time) error {
+	return edit(file, head, func(d *Differences, t *layout) { d.append(t, entries, now) })
+}
+
+// edit changes the lines of a file, which is created with head if it does not exist.
+func edit(file, head string, change func(*Differences, *layout)) error {
 	if real, err := filepath.EvalSymlinks(file); err == nil {
 		file = real
 	}
@@ -36,44 +41,42 @@ func Update(file, head string, entries []Difference, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	text = []byte(list.with(string(text), entries, now))
+	t := newLayout(string(text))
+	change(list, t)
+	text = []byte(t.String())
 	if _, err := Read(file, text); err != nil {
 		return fmt.Errorf("the new entries would not load, so the file is unchanged: %w", err)
 	}
 	return replace(file, form.Encode(text), mode)
 }
 
-// with returns the text of the list with more entries.
-func (d *Differences) with(text string, entries []Difference, now time.Time) string {
-	lines := strings.SplitAfter(text, "\n")
-	if last := lines[len(lines)-1]; last == "" {
-		lines = lines[:len(lines)-1]
-	} else {
-		lines[len(lines)-1] += "\n"
-	}
-	for _, e := range entries {
-		if e.Offered && offered(lines, e) {
-			continue
-		}
+// append adds entries at the end of the text.
+func (d *Differences) append(t *layout, entries []Difference, now time.Time) {
+	for _, e := range d.unwritten(t, entries, now) {
 		if e.Listing != nil { // blank lines keep its cases apart from those of other entries
-			if n := len(lines); n > 0 && strings.TrimSpace(lines[n-1]) != "" {
-				lines = append(lines, "\n")
-			}
-			lines = append(lines, e.String()+"\n")
-			continue
+			t.gap(len(t.lines))
 		}
-		i := slices.IndexFunc(d.Entries, func(old Difference) bool {
-			return old.Cause == e.Cause && old.Case == e.Case && old.Listing == nil && old.Expired(now)
-		})
-		if i < 0 {
-			lines = append(lines, e.String()+"\n")
-			continue
-		}
-		renewed := d.Entries[i]
-		renewed.Reviewed, renewed.Expires = false, time.Time{}
-		lines[renewed.Line-1] = renewed.String() + "\n"
+		t.lines = append(t.lines, e.String())
 	}
-	return strings.Join(lines, "")
+}
+
+// unwritten returns the entries that the text does not have. One that it has, but expired, is renewed. No line is added or removed.
+func (d *Differences) unwritten(t *layout, entries []Difference, now time.Time) (out []Difference) {
+	for _, e := range entries {
+		i := slices.IndexFunc(d.Entries, func(old Difference) bool {
+			return old.Cause == e.Cause && old.Case == e.Case && old.Listing == nil && e.Listing == nil && old.Expired(now)
+		})
+		switch {
+		case e.Offered && offered(t.lines, e):
+		case i < 0:
+			out = append(out, e)
+		default:
+			renewed := d.Entries[i]
+			renewed.Reviewed, renewed.Expires = false, time.Time{}
+			t.lines[renewed.Line-1] = renewed.String()
+		}
+	}
+	return out
 }
 
 // offered reports whether the lines have the entry, with any reason, even as a comment.

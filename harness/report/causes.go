@@ -2,24 +2,13 @@ package report
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
-	"github.com/charmbracelet/x/ansi"
-
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 )
-
-// maxFull is the most findings for which the expected and actual answers are printed. With more, each gets a few lines.
-const maxFull = 5
-
-// maxShown is how many findings End shows.
-const maxShown = 20
-
-// maxTitle is how many columns of a title a short block shows.
-const maxTitle = 160
 
 // finding is one block at the end of a run: a cause with all its cases, or a case that did not pass and has no cause.
 type finding struct {
@@ -35,10 +24,12 @@ type finding struct {
 	notRun   bool   // its cases were not run
 	evidence string // for a missing feature, what the probe saw
 
-	causes  []string // the keys of the causes grouped into this finding
-	fault   string   // see sameFault
-	command string   // the command that shows it
-	also    []string // other commands that show it
+	severity causekey.Severity // zero if it has no cause
+	written  string            // the baseline to which this run has added it, if it has
+
+	causes   []string // the keys of the causes grouped into this finding
+	also     []string // other commands that show it
+	variants int      // other causes of the same command
 }
 
 // firstCase returns the result in which a cause was seen first, nil if there is none. A case has several results if it ran in both modes.
@@ -59,9 +50,8 @@ func ofCauses(s *evidence.Summary, accepted bool) (out []finding) {
 		e := &s.Causes[i]
 		f := finding{
 			label: "FAIL", class: verdict.Fail, title: e.Title, count: e.Count, first: firstCase(s, e), line: e.Line,
-			causes: []string{e.Cause},
+			causes: []string{e.Cause}, severity: causekey.SeverityOf(e.Cause), written: e.WrittenTo,
 		}
-		f.fault, f.command = sameFault(e)
 		switch e.Rank() {
 		case evidence.KnownCause:
 			f.label, f.class, f.known = "KNOWN", verdict.Known, e.Known
@@ -89,30 +79,6 @@ func findings(s *evidence.Summary) []finding {
 		}
 	}
 	return out
-}
-
-// writeFindings prints the blocks, and how many more there are. Missing features come last and are all shown.
-func writeFindings(b *strings.Builder, all []finding, dir string) {
-	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.evidence != "" })
-	defer writeLacking(b, all)
-	for i := range list {
-		b.WriteString("\n")
-		switch {
-		case i == maxShown:
-			fmt.Fprintf(b, "%d more: see %s\n", len(list)-i, path.Join(dir, "report.html"))
-			return
-		case len(list) > maxFull:
-			b.WriteString(list[i].short())
-		default:
-			b.WriteString(list[i].full())
-		}
-	}
-}
-
-// short formats a finding in a few lines.
-func (f *finding) short() string {
-	head := style[f.class].Render(f.label) + " " + bold.Render(ansi.Truncate(visible(f.title), maxTitle, "…")) + "\n"
-	return head + optional("also", f.alike()) + labeled("at", f.place()) + labeled("replay", f.first.ReplayCmd)
 }
 
 // step returns the step that shows the finding, and its phase. They are nil if the case did not run.
@@ -162,8 +128,7 @@ func advice(s *evidence.Summary, list []finding) string {
 		b.WriteString(hint + "\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.evidence != "" }) {
-		b.WriteString("slotdiff doctor shows which cases each missing feature would unlock. A baseline accepts a missing feature like " +
-			"a difference.\n")
+		b.WriteString("slotdiff doctor shows what each missing feature would unlock. A baseline accepts one like a difference.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.fatal }) {
 		b.WriteString("To accept differences, run again with --baseline FILE --update-baseline, then review the new entries in FILE.\n")

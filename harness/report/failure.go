@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 )
 
 // maxDiffLines is how much of a long difference is shown.
@@ -39,7 +40,7 @@ func (f *finding) full() string {
 		}
 		text += strings.Join(lines, "")
 	}
-	text += optional("why", visible(cause(c))) + optional("reason", c.Reason)
+	text += optional("effect", f.effect()) + optional("why", visible(cause(c))) + optional("reason", c.Reason)
 	if step != nil {
 		text += difference(step)
 	}
@@ -48,6 +49,14 @@ func (f *finding) full() string {
 		text += labeled("retry", "failed "+c.Again+" retries")
 	}
 	return text + labeled("replay", bold.Render(c.ReplayCmd))
+}
+
+// effect names the severity, unless the label of the block says it.
+func (f *finding) effect() string {
+	if f.severity <= causekey.Crash || f.class != verdict.Fail {
+		return ""
+	}
+	return strings.ToLower(f.severity.Title())
 }
 
 // labeled is one line of a block. optional leaves it out if it has no value.

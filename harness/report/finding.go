@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -10,6 +11,11 @@ import (
 
 // accepted lists the accepted causes, each with its reason.
 func accepted(s *evidence.Summary) []finding { return ofCauses(s, true) }
+
+// written lists the causes that this run has added to a baseline.
+func written(s *evidence.Summary) []finding {
+	return join(slices.DeleteFunc(accepted(s), func(f finding) bool { return f.written == "" }), s)
+}
 
 // headline is "CRASH in 7 cases: signal 11 ...".
 func (f *finding) headline() string {

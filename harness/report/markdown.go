@@ -69,9 +69,12 @@ func summaryTitle(s *evidence.Summary) string {
 	}
 }
 
-// list writes causes as a numbered list.
+// list writes causes as a numbered list, with a heading for each severity of those that fail the run.
 func list(b *strings.Builder, all []finding) {
 	for i, f := range all {
+		if f.class == verdict.Fail && f.severity != 0 && i < maxListed && (i == 0 || all[i-1].severity != f.severity) {
+			fmt.Fprintf(b, "\n### %s\n", f.severity.Title())
+		}
 		if i == maxListed {
 			fmt.Fprintf(b, "\n%d more are in report.html.\n", len(all)-maxListed)
 			break

@@ -75,7 +75,7 @@ func (a areaView) Open() bool {
 }
 
 // maxCauses is how many causes the first screen shows.
-const maxCauses = 20
+const maxCauses = maxLines
 
 func newPage(s *evidence.Summary) *pageData {
 	p := &pageData{Summary: s, Headline: headline(s), Hint: hint(s), Took: took(s.DurationMS), Outcome: outcome(s), Facts: facts(s)}

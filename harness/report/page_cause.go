@@ -37,6 +37,9 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	byKey := map[string]*causeView{}
 	add := func(key string, e evidence.CauseEntry) *causeView {
 		c := &causeView{CauseEntry: e, Anchor: ids.add("cause", slug(key)), Mark: kindMarks[e.Kind], Title: visible(e.Title)}
+		if c.Severity == "" && len(s.Causes) > 0 { // earlier releases did not store it
+			c.Severity = causekey.SeverityOf(e.Cause).String()
+		}
 		if c.Mark != "" {
 			// In "target: crash at SPUBLISH: server crashed", the mark already says the first words.
 			if _, at, ok := strings.Cut(c.Title, " at "); ok {
@@ -96,6 +99,9 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			if c.First.Steps[i].Line != c.Line {
 				continue // it shows another cause
 			}
+			if shares(c, out) {
+				break // the step's first difference may be another's, so the title shows its own
+			}
 			if c.Short = c.First.Steps[i].Delta.short(); len(c.Short.Want)+len(c.Short.Got) > 0 {
 				c.Title, _, _ = strings.Cut(c.Title, ": ")
 			}
@@ -103,6 +109,11 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		}
 	}
 	return out
+}
+
+// shares reports whether another cause first shows in the same step.
+func shares(c *causeView, all []*causeView) bool {
+	return slices.ContainsFunc(all, func(o *causeView) bool { return o != c && o.First == c.First && o.Line == c.Line })
 }
 
 // derivedCause derives a cause from a case's first bad step.

@@ -76,7 +76,7 @@ func (f *finding) markNotRun(e *evidence.CauseEntry) {
 	if !f.first.NotRun || f.fatal {
 		return
 	}
-	if f.notRun, f.fault = true, ""; f.known == "" {
+	if f.notRun = true; f.known == "" {
 		f.label = notRunLabel
 	}
 	if e.Kind == verdict.Lacks {

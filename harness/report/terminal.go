@@ -28,7 +28,9 @@ type Options struct {
 	Live bool
 	// Width of the terminal in columns; zero means 100.
 	Width int
-	// Verbose prints a line for every case even with Live.
+	// Height of the terminal in lines; zero if it is unknown.
+	Height int
+	// Verbose prints a line for every case.
 	Verbose bool
 	// Env is the environment that selects colors (NO_COLOR, TERM ...). Nil means os.Environ.
 	Env []string
@@ -42,8 +44,8 @@ type Options struct {
 
 // Terminal returns options for a file: Live with its width if it is a terminal.
 func Terminal(f *os.File) Options {
-	width, _, err := term.GetSize(f.Fd())
-	return Options{Live: err == nil && term.IsTerminal(f.Fd()), Width: width}
+	width, height, err := term.GetSize(f.Fd())
+	return Options{Live: err == nil && term.IsTerminal(f.Fd()), Width: width, Height: height}
 }
 
 // plainPeriod is how often progress is written to a log. CI systems kill a job that is silent for a few minutes.
@@ -66,7 +68,7 @@ var (
 	}
 )
 
-// terminal prints a plain line per case or, in live mode, a redrawn progress line with only the failures above it.
+// terminal prints a line for each case that needs attention, and progress: now and then or, in live mode, in a line that is redrawn.
 type terminal struct {
 	opts Options
 	w    io.Writer // strips what the output cannot show, and defuses CI commands
@@ -161,11 +163,23 @@ func (t *terminal) Done(e evidence.CaseEntry) {
 		t.bad++
 	}
 	reported := t.reported(&e)
-	quiet := e.NotRun && (reported || len(e.Phases) == 0) // End lists the missing features
-	if t.opts.Verbose || !quiet && (!t.opts.Live || e.Bad() && !reported) {
+	if t.opts.Verbose || t.worthALine(&e, reported) {
 		t.println(caseLine(&e, reported))
 	}
 	t.draw()
+}
+
+// worthALine reports whether a case gets a line without Verbose. A log names every failure, and each reason to skip cases once.
+func (t *terminal) worthALine(e *evidence.CaseEntry, reported bool) bool {
+	switch {
+	case e.NotRun:
+		return e.Bad() && !reported && len(e.Phases) > 0 // End lists the missing features
+	case e.Verdict == verdict.Skip:
+		first := !t.seen[e.Cause]
+		t.seen[e.Cause] = true
+		return first && !t.opts.Live
+	}
+	return e.Bad() && !(reported && t.opts.Live)
 }
 
 // Pending tells a printer that a case has ended without passing, and that [Printer.Done] follows once its cause is confirmed.
@@ -215,7 +229,7 @@ func (t *terminal) Note(line string) {
 	t.draw()
 }
 
-// End prints one block per cause, the most severe first. Advice, the counts, the conclusion and the path of the report follow.
+// End prints the causes, the most severe first. Advice, the counts, the conclusion and the path of the report follow.
 func (t *terminal) End(s *evidence.Summary, dir string) error {
 	if t.stop != nil {
 		close(t.stop)
@@ -228,7 +242,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	var b strings.Builder
 	list := findings(s)
 	b.WriteString(flaky(s))
-	writeFindings(&b, list, dir)
+	writeFindings(&b, s, list, t.opts)
 	b.WriteString("\n")
 	if len(list) > 0 {
 		b.WriteString(advice(s, list))

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -58,7 +59,7 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 	var causes []verdict.Cause
 	for f := range r.missing.Each() {
 		key := verdict.Lacks + " " + f.Title()
-		causes = append(causes, p.accept(r.c, verdict.Cause{Key: key, Kind: verdict.Lacks, Title: p.Evidence[f]}))
+		causes = append(causes, p.accept(r.c, verdict.Cause{Key: key, Kind: verdict.Lacks, Title: p.Evidence[f], Replaced: p.Hook != "" && feature.Topology.Has(f)}))
 	}
 	if p.TryAnyway && !known(causes) && feature.Commands.Has(r.missing) {
 		cfg := r.cfg
@@ -78,6 +79,7 @@ func (r *run) judgeUnbuilt(step *verdict.Step) bool {
 		return false
 	}
 	cause := verdict.Cause{Key: verdict.SetUp + ": " + b.failure.Cause, Kind: verdict.SetUp, Title: b.failure.Error(), Line: step.Line}
+	cause.Replaced = strings.HasPrefix(b.failure.Cause, causekey.HookDeclines)
 	step.Verdict = verdict.Skip
 	r.res.Causes = append(r.res.Causes, r.cfg.Probed.accept(r.c, cause))
 	r.notRun(step, b.failure.Error())

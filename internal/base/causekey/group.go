@@ -82,6 +82,8 @@ func GroupOf(text string) (g Group, ok bool) {
 	return g, true
 }
 
+const aValue = "a value"
+
 // side names one of two answers in a theme.
 func side(class string) string {
 	code, isError := ErrorCode(class)
@@ -93,15 +95,19 @@ func side(class string) string {
 	case slices.Contains(noReply, class):
 		return class
 	}
-	return "a value"
+	return aValue
 }
 
-// ID is equal for the causes that are shown as one.
-func (g Group) ID() string {
-	if g.Theme == wrongRouting || g.Theme == wrongData {
+// GroupID is equal for the keys of causes that are shown as one.
+func GroupID(key string) string {
+	switch g, ok := GroupOf(key); {
+	case !ok:
+		return key
+	case g.Theme == wrongRouting || g.Theme == wrongData:
 		return List(g.Theme, []string{g.Member})
+	default:
+		return g.Theme
 	}
-	return g.Theme
 }
 
 // List is the text of a group: "missing commands: COPY, LCS".
@@ -128,4 +134,14 @@ func (g Group) In(text string) bool {
 	}
 	theme, members := ParseList(text)
 	return theme == g.Theme && (members == nil || slices.Contains(members, g.Member))
+}
+
+// Order places a cause among others, lower first: by severity, and a value where a redirect or another refusal of the keys is due before
+// other wrong routing, because no client notices it.
+func Order(key string) int {
+	order := 2 * int(SeverityOf(key))
+	if g, _ := GroupOf(key); !strings.HasPrefix(g.Theme, aValue+beforeWant+"-") {
+		order++
+	}
+	return order
 }

@@ -26,6 +26,8 @@ type Options struct {
 	Baselines []string
 	// Update accepts new differences, so that they can be written to the last of Baselines.
 	Update bool
+	// Prune removes from Baselines what the run shows to be fixed.
+	Prune bool
 	// Mode is runner.Strict, runner.Hardened or Both. Empty means strict.
 	Mode string
 	// Retries is how often a case that did not pass is retried at most. Zero disables retries.

@@ -44,6 +44,15 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 	return errors.Join(append(errs, s.checkBaseline(sum, fullRun))...)
 }
 
+// Save changes the baselines as the options ask, and says what it did. It follows [Suite.Summarize], and completes the summary.
+func (s *Suite) Save(sum *evidence.Summary, fullRun bool) (notes []string, err error) {
+	if s.opts.Prune {
+		notes, err = s.Baseline.Prune(fullRun)
+	}
+	written, writeErr := s.Baseline.Write(sum)
+	return append(notes, written...), errors.Join(err, writeErr)
+}
+
 // Notes returns the lines that end a run's report. fullRun is as for [Suite.Summarize].
 func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 	notes := s.Baseline.Notes(fullRun)
@@ -81,7 +90,7 @@ func (g *Gate) CheckMerged(sum *evidence.Summary, all []*scenario.Case) (notes [
 func (g *Gate) checkBaseline(sum *evidence.Summary, fullRun bool) error {
 	g.Baseline.Account(sum)
 	n := g.Baseline.StaleCount(fullRun)
-	if !g.opts.FailStale || n == 0 {
+	if !g.opts.FailStale || g.opts.Prune || n == 0 {
 		return nil
 	}
 	if sum.ExitCode == verdict.ExitOK {

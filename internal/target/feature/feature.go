@@ -38,7 +38,9 @@ const (
 	// All is every feature.
 	All Set = 1<<iota - 1
 	// Commands are the features whose absence only makes commands fail, so that the rest of a case can still run.
-	Commands = All &^ (Admin | Bus | NodesConf | RedisConf)
+	Commands = All &^ Topology
+	// Topology are the features with which cases set up their clusters, and which a topology hook replaces.
+	Topology = Admin | Bus | NodesConf | RedisConf
 )
 
 // info describes one feature.

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -56,7 +57,7 @@ func (h *Hook) Build(ctx context.Context, t Topology) error {
 	case running.Err() != nil:
 		return &Error{Cause: "the topology hook does not finish", Detail: fmt.Sprintf("it was stopped after %v", hookTimeout)}
 	case exited && exit.ExitCode() == ExitUnsupported:
-		return &Error{Cause: fmt.Sprintf("the topology hook declines: %.80s", output.lastLine())}
+		return &Error{Cause: fmt.Sprintf("%s: %.80s", causekey.HookDeclines, output.lastLine())}
 	default:
 		return &Error{Cause: "the topology hook fails", Detail: fmt.Sprintf("%v: %q", err, output.lastLine())}
 	}

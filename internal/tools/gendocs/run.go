@@ -184,6 +184,7 @@ func reason(list *known.Differences, target *oracle.Identity, c *evidence.CaseEn
 	hit := known.Hit{Cause: cause, Case: c.Case, Product: target.Product, Version: target.Version, Mode: c.Mode}
 	if i := slices.IndexFunc(c.Differences, func(d evidence.Difference) bool { return d.Cause == cause }); i >= 0 {
 		hit.General, hit.Step, hit.Value = c.Differences[i].General, c.Differences[i].Step, c.Differences[i].Value
+		hit.Exact = c.Differences[i].Exact
 	}
 	if e := list.Find(hit); e != nil {
 		return e.Reason

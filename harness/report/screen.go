@@ -1,0 +1,155 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
+)
+
+// Limits that make the end of a run fit one screen.
+const (
+	// maxFull is the most findings for which the expected and actual answers are printed. With more, each gets one line.
+	maxFull = 3
+	// A table has between minLines and maxLines rows, as the terminal allows besides the otherLines that follow it.
+	minLines, maxLines, otherLines = 5, 15, 15
+	// logWidth is the width of a table that is not written to a terminal. Below placeWidth it leaves out the places.
+	logWidth, placeWidth = 130, 100
+)
+
+// writeFindings prints what needs attention, and what the run has written to a baseline.
+func writeFindings(b *strings.Builder, s *evidence.Summary, bad []finding, opts Options) {
+	all := append(slices.Clone(bad), written(s)...)
+	var list []finding
+	for _, f := range all {
+		if f.evidence == "" && !slices.ContainsFunc(list, func(g finding) bool { return f.written == "" && f.sameStep(&g) }) {
+			list = append(list, f)
+		}
+	}
+	if len(list) > maxFull {
+		writeTable(b, s, all, opts)
+		return
+	}
+	for i := range list {
+		b.WriteString("\n")
+		if f := &list[i]; f.written == "" {
+			b.WriteString(f.full())
+		} else {
+			b.WriteString(style[f.class].Render("NEW") + " " + bold.Render(ansi.Truncate(visible(f.title), logWidth, "…")) + "\n" +
+				optional("also", f.alike()) + labeled("at", f.place()+", written to "+f.written))
+		}
+	}
+	writeLacking(b, all)
+}
+
+// writeTable prints a line for each of the most severe findings, and counts the others. What keeps cases from running by design or for
+// want of a feature shares one line.
+func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Options) {
+	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.notRun && f.severity == causekey.Missing })
+	rows, width := maxLines, logWidth
+	if opts.Live {
+		rows, width = min(maxLines, max(minLines, cmp.Or(opts.Height, 100)-otherLines)), opts.Width-1
+	}
+	shown := list[:min(rows, len(list))]
+	places := 0
+	for i := range shown {
+		if width >= placeWidth {
+			places = min(width/3, max(places, len(shown[i].at())))
+		}
+	}
+	row := func(class verdict.Verdict, severity string, cases any, what, place string) string {
+		const before = len("severity  cases  ")
+		room := max(20, width-before-places-2)
+		what = ansi.Truncate(what, room, "…")
+		if places > 0 {
+			what += strings.Repeat(" ", room-ansi.StringWidth(what)+2) + faint.Render(place)
+		}
+		return fmt.Sprintf("%s  %5v  %s\n", style[class].Render(fmt.Sprintf("%-8s", severity)), cases, what)
+	}
+	b.WriteString("\n" + row("", "severity", "cases", "cause", "first in"))
+	for i := range shown {
+		f := &shown[i]
+		b.WriteString(row(f.class, f.rank(), f.count, visible(f.summary()), visible(f.at())))
+	}
+	if rest := list[len(shown):]; len(rest) > 0 {
+		fmt.Fprintf(b, "%d more in the report: %s\n", len(rest), byRank(rest))
+	}
+	if text := notRunText(s, all); text != "" {
+		b.WriteString(ansi.Truncate(text, width, "…") + "\n")
+	}
+	if len(shown) > 0 {
+		fmt.Fprintf(b, "replay the first: %s\n", shown[0].first.ReplayCmd)
+	}
+}
+
+// rank is the word in the first column.
+func (f *finding) rank() string {
+	switch {
+	case f.class == verdict.OracleFault:
+		return "oracle"
+	case f.severity == 0:
+		return string(f.class)
+	case f.fatal:
+		return strings.ToLower(f.label)
+	}
+	return f.severity.String()
+}
+
+// summary is the finding in one line.
+func (f *finding) summary() string {
+	if len(f.causes) == 0 {
+		return f.title
+	}
+	g, grouped := causekey.GroupOf(f.causes[0])
+	switch key := causekey.Parse(f.causes[0]); {
+	case f.fatal || f.class == verdict.OracleFault:
+		at := strings.TrimPrefix(f.causes[0], key.Kind+" ")
+		if _, step := f.step(); step != nil && step.Line > 0 {
+			at += ", at " + firstLine(step.Text)
+		}
+		return at
+	case f.notRun || !grouped:
+		return firstLine(f.title)
+	case len(f.also) > 0 || g.Theme == causekey.MissingCommands:
+		return causekey.List(g.Theme, append([]string{f.member()}, f.also...))
+	}
+	return firstLine(f.title)
+}
+
+// byRank counts findings by their first column: "3 routing, 20 data".
+func byRank(list []finding) string {
+	var ranks []string
+	count := map[string]int{}
+	for i := range list {
+		rank := list[i].rank()
+		if count[rank]++; count[rank] == 1 {
+			ranks = append(ranks, rank)
+		}
+	}
+	for i, rank := range ranks {
+		ranks[i] = fmt.Sprintf("%d %s", count[rank], rank)
+	}
+	return strings.Join(ranks, ", ")
+}
+
+// notRunText names the findings that [writeTable] leaves out of its rows, or is empty.
+func notRunText(s *evidence.Summary, all []finding) string {
+	var keys, names []string
+	for _, f := range all {
+		if f.notRun && f.severity == causekey.Missing {
+			keys = append(keys, f.causes[0])
+			name := strings.TrimPrefix(f.causes[0], verdict.SetUp+": "+causekey.HookDeclines+": ")
+			names = append(names, fmt.Sprintf("%s (%d)", visible(strings.TrimPrefix(name, verdict.Lacks+" ")), f.count))
+		}
+	}
+	if keys == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s not run, for want of %s", plural(casesWith(s, keys), "case"), strings.Join(names, ", "))
+}
