@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
@@ -19,13 +20,16 @@ func doctorCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what the target supports, and what to run next",
-		Long: `Starts the target and probes it, as run does. Prints which features it has, how many
-cases each missing feature would unlock, and the next command to run. It needs no Redis,
-runs no case, and exits with 0 if the target could be probed. Like run, it resets a server
-that is given as addr:, and deletes its data.`,
+		Long: `Starts the target and probes it, as run does. Then it builds each kind of topology once.
+Prints which features the target has, which set-ups fail, how many cases can run, and the
+next command. It needs no Redis, compares nothing, and exits with 0 if the target could be
+probed. Like run, it resets a server that is given as addr:, and deletes its data.`,
 		Example: `slotdiff doctor --target "cmd:./my-server --port {port}"`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if err := flags.check(); err != nil {
+				return err
+			}
 			cases, _, err := validCases(nil, scenario.MixesListed)
 			if err != nil {
 				return err
@@ -43,7 +47,8 @@ that is given as addr:, and deletes its data.`,
 				words := append([]string{"run", "--target", target}, flags.featureWords()...)
 				return evidence.CommandLine(append(words, more...)...)
 			}
-			return doctor.Write(safetext.Writer{W: cmd.OutOrStdout()}, s.Target, s.Probed, cases, run)
+			cfg := runner.Config{Target: s.Target, Probed: s.Probed, Pace: s.Pace}
+			return doctor.Write(cmd.Context(), safetext.Writer{W: cmd.OutOrStdout()}, cfg, cases, run)
 		},
 	}
 	cmd.Flags().StringVar(&target, "target", defaultTarget, "the server under test")

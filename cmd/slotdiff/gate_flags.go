@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -43,6 +44,8 @@ func (g *gateFlags) retryFlags(f *pflag.FlagSet) {
 func (g *gateFlags) featureFlags(f *pflag.FlagSet) {
 	f.StringVar(&g.TopologyHook, "topology-hook", "",
 		"shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
+	f.IntVar(&g.Slowdown, "slowdown", 0,
+		"wait `N` times longer than usual before the target counts as silent or hung; 0 goes by how fast it answers the probe")
 	g.withoutFlag(f)
 }
 
@@ -55,13 +58,16 @@ func (g *gateFlags) withoutFlag(f *pflag.FlagSet) {
 		})
 }
 
-// featureWords returns --topology-hook and --without as they were given, for commands that the user is to run.
+// featureWords returns the flags of featureFlags as they were given, for commands that the user is to run.
 func (g *gateFlags) featureWords() (words []string) {
 	if g.TopologyHook != "" {
 		words = append(words, "--topology-hook", g.TopologyHook)
 	}
 	if g.Without != 0 {
 		words = append(words, "--without", g.Without.String())
+	}
+	if g.Slowdown != 0 {
+		words = append(words, "--slowdown", strconv.Itoa(g.Slowdown))
 	}
 	return words
 }
@@ -72,6 +78,8 @@ func (g *gateFlags) check() error {
 		return fmt.Errorf("--retries or --again %d: must not be negative", g.Retries)
 	case g.FailFlaky && g.Retries == 0:
 		return errors.New("--fail-flaky or --fail-unsteady needs --retries 1 or more")
+	case g.Slowdown < 0 || g.Slowdown > 1000:
+		return fmt.Errorf("--slowdown %d: want 1 to 1000, or 0 to go by the probe", g.Slowdown)
 	case g.Prune && len(g.Baselines) == 0:
 		return errors.New("--prune-baseline needs --baseline FILE")
 	case g.FailStale && len(g.Baselines) == 0:

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/run/doctor"
 	"github.com/slotdiff/slotdiff/internal/run/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -146,6 +147,12 @@ func (s *session) begin(suite *gate.Suite, list []*scenario.Case) report.Printer
 	out.Begin(len(list)*len(suite.Modes()), headline)
 	if s.allCases {
 		out.Note(unsafeNote())
+	}
+	for _, line := range doctor.Problems(suite.Probed) {
+		out.Note(line)
+	}
+	if n := suite.Slowdown(); n > 1 && s.verbose {
+		out.Note(doctor.SlowNote(n))
 	}
 	for _, line := range suite.Baseline.OtherServers(suite.Target.Identity()) {
 		out.Note(line)

@@ -31,6 +31,8 @@ import (
 type Conn struct {
 	// Timeout limits each write, and each reply of Do and Pipeline.
 	Timeout time.Duration
+	// Serial makes Pipeline wait for each reply before it sends the next command, for a server that mixes up the replies to a pipeline.
+	Serial bool
 
 	nc     net.Conn
 	scan   resp.Scanner
@@ -198,6 +200,9 @@ func (c *Conn) Text(args ...string) (string, error) {
 
 // Pipeline sends all commands at once and reads a reply for each.
 func (c *Conn) Pipeline(cmds ...[]string) ([]resp.Value, error) {
+	if c.Serial {
+		return c.oneByOne(cmds)
+	}
 	var b []byte
 	for _, cmd := range cmds {
 		b = resp.AppendCommandStrings(b, cmd...)
@@ -214,6 +219,16 @@ func (c *Conn) Pipeline(cmds ...[]string) ([]resp.Value, error) {
 		out[i] = v
 	}
 	return out, nil
+}
+
+func (c *Conn) oneByOne(cmds [][]string) (replies []resp.Value, err error) {
+	replies = make([]resp.Value, len(cmds))
+	for i, cmd := range cmds {
+		if replies[i], err = c.Do(cmd...); err != nil {
+			return nil, err
+		}
+	}
+	return replies, nil
 }
 
 // Reserve grows the buffer by n bytes.

@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/netip"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
 // Server is the part of a server that health checks need. Every oracle.Node implements it.
@@ -17,7 +19,7 @@ type Server interface {
 	Err() error
 }
 
-// A healthy server answers PING on a new connection within Pulse. One that misses three in a row hangs.
+// A healthy server answers PING on a new connection within Pulse, or a multiple of it if it is known to be slow. One that misses three in a row hangs.
 const (
 	Pulse = time.Second
 	tries = 3
@@ -49,8 +51,9 @@ func Ended(s Server) error {
 // error, which says nothing about the server.
 func Health(ctx context.Context, s Server) error {
 	var last error
+	pulse := slowdown.Limit(ctx, Pulse)
 	for range tries {
-		if last = Ping(ctx, s.Addr(), Pulse); last == nil {
+		if last = Ping(ctx, s.Addr(), pulse); last == nil {
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -68,11 +71,11 @@ func Health(ctx context.Context, s Server) error {
 	case <-time.After(crashReportTime):
 	}
 	if !IsTimeout(last) {
-		if last = Ping(ctx, s.Addr(), Pulse); last == nil {
+		if last = Ping(ctx, s.Addr(), pulse); last == nil {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w within %v, three times: %w", ErrHangs, Pulse, bare(last))
+	return fmt.Errorf("%w within %v, three times: %w", ErrHangs, pulse, bare(last))
 }
 
 // Ping returns nil if a server answers PING on a fresh connection.

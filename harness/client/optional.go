@@ -18,6 +18,8 @@ const (
 	NoCountKeysInSlot
 	NoGetKeysInSlot
 	NoSaveConfig
+	// NoPipelines is no command: the replies to a pipeline are out of order or incomplete.
+	NoPipelines
 )
 
 // OptionalCommand says how to find out whether a server has a command.
@@ -50,6 +52,9 @@ func (m Missing) String() string {
 		if m&c.Bit != 0 {
 			names = append(names, c.Name)
 		}
+	}
+	if m&NoPipelines != 0 {
+		names = append(names, "pipelines")
 	}
 	return strings.Join(names, ", ")
 }

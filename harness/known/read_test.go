@@ -79,7 +79,7 @@ func TestReadAsPeopleSave(t *testing.T) {
 		"no end of line":  strings.TrimSuffix(everyEntry, "\n"),
 		"UTF-16 and CRLF": string(textfile.Form{Mark: true, Order: binary.LittleEndian, LineEnd: "\r\n"}.Encode([]byte(everyEntry))),
 	} {
-		if diff := cmp.Diff(want, read(t, text)); diff != "" {
+		if diff := cmp.Diff(want, read(t, text), exported); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", what, diff)
 		}
 	}
@@ -134,3 +134,6 @@ func TestReadFirstFormat(t *testing.T) {
 		t.Error("an entry for a version accepts nothing")
 	}
 }
+
+// exported compares what a list says, and not how it was read.
+var exported = cmpopts.IgnoreUnexported(known.Differences{}, known.Listing{}, known.Listed{})

@@ -133,6 +133,9 @@ func advice(s *evidence.Summary, list []finding) string {
 	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.fatal }) {
 		b.WriteString("To accept differences, run again with --baseline FILE --update-baseline, then review the new entries in FILE.\n")
 	}
+	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal && strings.HasSuffix(f.title, verdict.AnsweredLater) }) {
+		b.WriteString("The server answered after it seemed to hang. If it is only slow, wait longer for it, as with --slowdown 5.\n")
+	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal }) {
 		b.WriteString("A baseline cannot accept a crash or a hang. To leave a case out, add the line \"skip | CASE | REASON\".\n")
 	}

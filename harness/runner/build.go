@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/topology"
@@ -32,13 +32,17 @@ type builder struct {
 	want []string
 }
 
-func newBuilder(w setupMethod, p *plan, probed *Probed) *builder {
+func newBuilder(w setupMethod, p *plan, cfg Config) *builder {
+	probed, failures := cfg.Probed, &cfg.Probed.failures
+	if cfg.retry {
+		failures = nil
+	}
 	b := &builder{method: w, plan: p, probed: probed}
 	switch {
 	case w == withHook:
-		b.build = &topology.Hook{Command: probed.Hook}
+		b.build = &topology.Hook{Command: probed.Hook, Failures: failures}
 	case w == withCommands || w == asWritten && probed.StartsFull && p.asWritten != 0 && !probed.Lacks.Has(feature.Admin):
-		b.build = topology.Commands{}
+		b.build = topology.Commands{Serial: probed.Missing&client.NoPipelines != 0, Failures: failures}
 	}
 	return b
 }
@@ -48,7 +52,7 @@ func (b *builder) run(ctx context.Context, c *call) (output, error) {
 	b.want = c.Step.Expect
 	out, err := b.perform(ctx, c, b.plan.steps[c.Reading])
 	if failure, unbuilt := errors.AsType[*topology.Error](err); unbuilt {
-		b.failure = &topology.Error{Cause: c.side.names.fold(failure.Cause), Detail: c.side.names.fold(failure.Detail)}
+		b.failure = &topology.Error{Cause: c.side.names.fold(failure.Cause), Detail: c.side.names.fold(failure.Detail), Former: failure.Former}
 		return output{kind: "topology", lines: []string{b.failure.Error()}}, nil
 	}
 	return out, err
@@ -97,11 +101,11 @@ func (b *builder) perform(ctx context.Context, c *call, step *planned) (out outp
 	return out, b.apply(ctx, c.side, step.after)
 }
 
-// asWritten runs a step. If it is a set-up command that the server rejects in this form, an older form is tried. SET-CONFIG-EPOCH is
+// asWritten runs a step. If it is a set-up command that the server rejects, whatever it says, an older form is tried. SET-CONFIG-EPOCH is
 // skipped if clients cannot see the epoch.
 func (b *builder) asWritten(ctx context.Context, c *call, step *planned) (output, error) {
 	out, err := c.run(ctx)
-	if err != nil || !step.setup || step.role != roleAdmin || !out.errorReply || !unknownForm.MatchString(out.lines[0]) {
+	if err != nil || !step.setup || step.role != roleAdmin || !out.errorReply {
 		return out, err
 	}
 	args, err := c.expandAll(c.Op.(*Command).Words)
@@ -122,8 +126,6 @@ func (b *builder) asWritten(ctx context.Context, c *call, step *planned) (output
 	}
 	return out, nil
 }
-
-var unknownForm = regexp.MustCompile(`(?i)unknown|unsupported|not supported|number of arguments|syntax`)
 
 // olderForm returns a CLUSTER command in the syntax of Redis 3, which has no ranges and no bus port, or nil if there is no such form.
 func olderForm(args []string) []string {

@@ -22,10 +22,11 @@ func (r *run) carryOn(st, next *Reading, step *verdict.Step) {
 	if step.Verdict != verdict.Fail {
 		return
 	}
-	refused := len(step.Want) == 1 && strings.HasPrefix(step.Want[0], "-") // so the reference has changed nothing
+	// The reference changes nothing if it refuses a command, or is only asked about one.
+	inert := len(step.Want) == 1 && strings.HasPrefix(step.Want[0], "-") || strings.HasPrefix(st.Op.(*Command).describe(), "COMMAND ")
 	r.over = len(step.Target.Lines) == 0 || step.Target.Surplus || noReply(step.Target.Lines[len(step.Target.Lines)-1]) ||
 		slices.ContainsFunc(r.res.Causes, func(c verdict.Cause) bool {
-			return c.Line == step.Line && c.Known == "" && !refused && causekey.SeverityOf(c.Key) < causekey.Missing
+			return c.Line == step.Line && c.Known == "" && !inert && causekey.SeverityOf(c.Key) < causekey.Missing
 		})
 }
 

@@ -5,11 +5,12 @@ import (
 	"net"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
 // newConn returns a client connection whose traffic is traced.
-func newConn(nc net.Conn, t *trace) *client.Conn {
-	return client.New(traced{nc, t}, replyTimeout)
+func newConn(ctx context.Context, nc net.Conn, t *trace) *client.Conn {
+	return client.New(traced{nc, t}, slowdown.Limit(ctx, replyTimeout))
 }
 
 // traced is a connection whose bytes are kept as evidence.
@@ -34,5 +35,9 @@ func (c traced) Write(p []byte) (int, error) {
 
 // dialUntraced opens a connection for the harness's own checks.
 func (n *node) dialUntraced(ctx context.Context) (*client.Conn, error) {
-	return client.Dial(ctx, n.listening().Addr(), replyTimeout)
+	c, err := client.Dial(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
+	if err == nil {
+		c.Serial = n.missing&client.NoPipelines != 0
+	}
+	return c, err
 }

@@ -116,14 +116,16 @@ type Demand struct {
 	// Profile is the one profile that the case belongs to: routing, server, migration, failover or bus.
 	Profile string
 
-	plan *plan
+	c     *scenario.Case
+	steps []*Reading
+	plan  *plan
 }
 
 // DemandOf derives the demand of a case from its steps.
 func DemandOf(c *scenario.Case) Demand {
 	steps := Read(c)
 	p := newPlan(c, steps)
-	return Demand{p.profile(c, steps), p}
+	return Demand{p.profile(c, steps), c, steps, p}
 }
 
 // Blocking returns the missing features that keep the case from running on a server, with or without a topology hook.

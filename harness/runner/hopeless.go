@@ -50,8 +50,8 @@ func (w *waitRecord) note(st *scenario.Step, seen []string, met bool) {
 }
 
 // hopeless reports whether a wait can end early: the server rejects its query, or has never met its condition and gave this same answer
-// when several other waits timed out. unchanged is how long the answer has been the same.
-func (w *waitRecord) hopeless(st *scenario.Step, seen []string, unchanged time.Duration) bool {
+// when several other waits timed out. settled says that the answer has been the same for minWait.
+func (w *waitRecord) hopeless(st *scenario.Step, seen []string, settled bool) bool {
 	if w == nil {
 		return false
 	}
@@ -60,5 +60,5 @@ func (w *waitRecord) hopeless(st *scenario.Step, seen []string, unchanged time.D
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return unchanged > minWait && !w.met[condition(st)] && w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}] >= enoughTimeouts
+	return settled && !w.met[condition(st)] && w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}] >= enoughTimeouts
 }

@@ -3,6 +3,8 @@ package runner
 import (
 	"context"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
 // dialAllowance is how long a step waits for a link that a node has yet to open.
@@ -15,7 +17,7 @@ func (c *call) link(ctx context.Context, w word) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialAllowance)
+	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, dialAllowance))
 	defer cancel()
 	c.puppet.AwaitLink(ctx, name)
 	return name, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/liar"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -53,11 +54,11 @@ func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {
 	if c := n.conns[name]; !c.Closed() {
 		return c, nil
 	}
-	nc, err := client.Open(ctx, n.listening().Addr(), replyTimeout)
+	nc, err := client.Open(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
 	if err != nil {
 		return nil, n.explain(ctx, err)
 	}
-	c := newConn(n.injected.Client(nc), n.trace)
+	c := newConn(ctx, n.injected.Client(nc), n.trace)
 	n.conns[name] = c
 	return c, nil
 }
@@ -117,9 +118,9 @@ func (n *node) ping(ctx context.Context) error {
 		return err
 	}
 	hang := verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: err.Error()}
-	if n.retryPing && client.Ping(ctx, n.listening().Addr(), lateAnswer) == nil {
+	if n.retryPing && client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, lateAnswer)) == nil {
 		hang.Timing = true
-		hang.Detail += "; it answered later"
+		hang.Detail += verdict.AnsweredLater
 	}
 	return &faultError{hang}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -31,7 +32,8 @@ type Probed struct {
 	// SkipDebug skips the cases that need DEBUG if the target lacks it, as the release that wrote the baseline did.
 	SkipDebug bool
 
-	waits waitRecord
+	waits    waitRecord
+	failures topology.Failures
 }
 
 // canStartPeers reports whether a driver has nodes to spare for the puppets of a case.
@@ -61,7 +63,7 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 		key := verdict.Lacks + " " + f.Title()
 		causes = append(causes, p.accept(r.c, verdict.Cause{Key: key, Kind: verdict.Lacks, Title: p.Evidence[f], Replaced: p.Hook != "" && feature.Topology.Has(f)}))
 	}
-	if p.TryAnyway && !known(causes) && feature.Commands.Has(r.missing) {
+	if p.TryAnyway && !known(causes) && (feature.Commands | feature.Meet).Has(r.missing) {
 		cfg := r.cfg
 		cfg.despiteMissing = true
 		if res := runOnce(ctx, r.c, cfg); !res.FailsAsNotRun() && (res.Verdict != verdict.Fail || res.TargetFailed()) {
@@ -79,6 +81,9 @@ func (r *run) judgeUnbuilt(step *verdict.Step) bool {
 		return false
 	}
 	cause := verdict.Cause{Key: verdict.SetUp + ": " + b.failure.Cause, Kind: verdict.SetUp, Title: b.failure.Error(), Line: step.Line}
+	if former := b.failure.Former; former != "" {
+		cause.Exact = verdict.SetUp + ": " + former
+	}
 	cause.Replaced = strings.HasPrefix(b.failure.Cause, causekey.HookDeclines)
 	step.Verdict = verdict.Skip
 	r.res.Causes = append(r.res.Causes, r.cfg.Probed.accept(r.c, cause))

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -111,15 +110,15 @@ func TestHopelessWait(t *testing.T) {
 	down := []string{"cluster_state:fail"}
 	var w waitRecord
 	for range enoughTimeouts {
-		if w.hopeless(step, down, time.Hour) {
+		if w.hopeless(step, down, true) {
 			t.Fatal("hopeless before enough waits have run out")
 		}
 		w.note(step, down, false)
 	}
-	if !w.hopeless(step, down, time.Hour) || w.hopeless(step, down, time.Second) || w.hopeless(step, []string{"other"}, time.Hour) {
+	if !w.hopeless(step, down, true) || w.hopeless(step, down, false) || w.hopeless(step, []string{"other"}, true) {
 		t.Error("want only the same answer to be hopeless, once it has lasted")
 	}
-	if w.note(step, step.Expect, true); w.hopeless(step, down, time.Hour) {
+	if w.note(step, step.Expect, true); w.hopeless(step, down, true) {
 		t.Error("hopeless although the server has reached the condition")
 	}
 }

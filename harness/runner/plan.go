@@ -30,7 +30,9 @@ type plan struct {
 	// anyTopology is set if the case has one node, never gives it a topology, and does not look at it.
 	anyTopology bool
 	peers       bool
-	steps       map[*Reading]*planned
+	// several is set if the topology ever has more than one member.
+	several bool
+	steps   map[*Reading]*planned
 }
 
 // stepRole is what a step has to do with the topology.
@@ -93,6 +95,10 @@ func newPlan(c *scenario.Case, steps []*Reading) *plan {
 		step.role, step.meets = m.follow(st)
 		if step.after = m.current; step.role == roleReady {
 			step.asks = readinessQuery(st)
+		}
+		p.several = p.several || len(step.after) > 1
+		if op, is := st.Op.(*Command); is && step.role == roleAdmin && step.meets == "" && op.describe() == "CLUSTER MEET" {
+			p.asWritten |= feature.Meet // of two real nodes
 		}
 		if asWritten.Has(feature.Admin) && step.role != roleAdmin {
 			m.adminOnly = true
@@ -187,6 +193,8 @@ func (p *plan) choose(t feature.Server, hook, canStartPeers bool) (setupMethod, 
 		return asWritten, missing | feature.Admin
 	case written == 0:
 		return asWritten, missing
+	case buildable && !noAdmin && p.several:
+		return withCommands, missing | t.Lacks&feature.Meet
 	case buildable && !noAdmin:
 		return withCommands, missing
 	case t.StartsFull && p.hookable && p.oneFullNode && !p.peers:

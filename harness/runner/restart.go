@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -135,7 +136,7 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 		return fault
 	}
 	defer func() { _ = live.Stop() }() // the driver's Close reports leftovers
-	c, err := client.Dial(ctx, live.Addr(), replyTimeout)
+	c, err := client.Dial(ctx, live.Addr(), slowdown.Limit(ctx, replyTimeout))
 	if err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -87,6 +88,7 @@ type Config struct {
 
 	starts         suite.Gate
 	retry          bool // this is a retry, so no wait is cut short because of other cases
+	setUpUntil     int  // if not zero, only the steps up to this line run, and of those only the ones that build the topology
 	despiteMissing bool // see [Probed.TryAnyway]
 }
 
@@ -167,7 +169,7 @@ func runOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result 
 			if c.Header.TargetOnly && c.Loose { // a finding was made on this target, whatever it lacks
 				w, r.missing = asWritten, 0
 			}
-			target.adapt(cfg, newBuilder(w, r.plan, cfg.Probed))
+			target.adapt(cfg, newBuilder(w, r.plan, cfg))
 		}
 		r.sides = append(r.sides, target)
 	}
@@ -197,7 +199,7 @@ const endAllowance = 60 * time.Second
 
 // within starts the time budget for the next part of the case.
 func (r *run) within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	ctx, b, cancel := withBudget(ctx, d)
+	ctx, b, cancel := withBudget(ctx, slowdown.Limit(ctx, d))
 	for _, s := range r.sides {
 		s.budget = b
 	}
@@ -216,7 +218,10 @@ func (r *run) runSteps(ctx context.Context) {
 	for phase, st := range r.c.Steps() {
 		op := r.steps[next]
 		next++
-		if !r.holds(st.Conds) {
+		if r.cfg.setUpUntil != 0 && st.Line > r.cfg.setUpUntil {
+			return
+		}
+		if !r.holds(st.Conds) || r.cfg.setUpUntil != 0 && r.plan.steps[op].role == roleNone {
 			continue
 		}
 		step := r.lockstep(ctx, phase, op)

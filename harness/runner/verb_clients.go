@@ -41,7 +41,7 @@ var verbAccept = &Verb{
 }
 
 func (op *Accept) run(ctx context.Context, c *call) (output, error) {
-	end, restore := c.allow(op.Within)
+	end, restore := c.allow(ctx, op.Within)
 	defer restore()
 	nc, err := patiently(ctx, c, &end, c.puppet.accept)
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -51,7 +51,7 @@ func (op *Accept) run(ctx context.Context, c *call) (output, error) {
 		return output{}, err
 	}
 	c.puppet.conns[c.Conn].Close()
-	c.puppet.conns[c.Conn] = newConn(nc, c.side.trace)
+	c.puppet.conns[c.Conn] = newConn(ctx, nc, c.side.trace)
 	return ok, nil
 }
 
@@ -97,7 +97,7 @@ func (op *ClientRecv) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	end, restore := c.allow(op.Within)
+	end, restore := c.allow(ctx, op.Within)
 	defer restore()
 	out := output{kind: "recv"}
 	for got := 0; got < op.Count; {

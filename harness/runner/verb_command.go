@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -95,14 +96,14 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 		replies = max(1, len(args)-1)
 	}
 	pushed := 0 // bytes of text
-	for end := time.Now().Add(replyTimeout); replies > 0; {
+	for end := time.Now().Add(c.Timeout); replies > 0; {
 		v, err := c.ReadContext(ctx, time.Until(end))
 		if err != nil {
 			return n.noReply(ctx, out, err)
 		}
 		if v.Kind != resp.Push || isPubSub(args[0]) {
 			replies--
-			end = time.Now().Add(replyTimeout)
+			end = time.Now().Add(c.Timeout)
 		} else if pushed += len(resp.Text(v)); pushed > maxPushed {
 			return out, c.Refuse(fmt.Sprintf("%d MiB of push messages", maxPushed>>20))
 		}
@@ -245,12 +246,12 @@ func (op *Send) run(ctx context.Context, c *call) (output, error) {
 
 // allow returns until when to wait for something due within d, and accelerates the nodes' clock until restore is called. If the step
 // expects nothing, d on the nodes' clock is enough. Otherwise d is a real-time limit, which allows for a slow machine.
-func (c *call) allow(d time.Duration) (end time.Time, restore func()) {
+func (c *call) allow(ctx context.Context, d time.Duration) (end time.Time, restore func()) {
 	if slices.Contains(c.Step.Expect, "nothing") {
 		restore = c.side.clock.accelerate(0)
 		return time.Now().Add(c.side.clock.real(d)), restore
 	}
-	return time.Now().Add(d), c.side.clock.accelerate(waitThreshold)
+	return time.Now().Add(slowdown.Limit(ctx, d)), c.side.clock.accelerate(waitThreshold)
 }
 
 // Recv is the op of recv on a node.
@@ -278,7 +279,7 @@ func (op *Recv) run(ctx context.Context, c *call) (output, error) {
 		return output{}, err
 	}
 	out := output{kind: "recv"}
-	end, restore := c.allow(op.Within)
+	end, restore := c.allow(ctx, op.Within)
 	defer restore()
 	for range op.Count {
 		v, err := patiently(ctx, c, &end, conn.ReadContext)

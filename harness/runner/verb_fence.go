@@ -75,7 +75,7 @@ func (c *call) fence(ctx context.Context, link string, within time.Duration) (ou
 	if err != nil {
 		return output{}, err
 	}
-	end, restore := c.allow(within)
+	end, restore := c.allow(ctx, within)
 	defer restore()
 	if out, err := linkAnswer(a.Flood(ctx, link, frame, count)); err != nil || out.lines[0] != ok.lines[0] {
 		return out, err

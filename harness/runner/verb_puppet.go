@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -252,7 +253,7 @@ func (op *SendPacket) run(ctx context.Context, c *call) (output, error) {
 	if err != nil {
 		return output{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, replyTimeout))
 	defer cancel()
 	p.sent(link, frame, op.Times)
 	if op.Times > 1 {
@@ -373,7 +374,7 @@ func (c *call) recv(ctx context.Context, w *Awaited) (ev puppet.Event, _ output,
 	if err != nil {
 		return puppet.Event{}, output{}, err
 	}
-	end, restore := c.allow(w.Within)
+	end, restore := c.allow(ctx, w.Within)
 	defer restore()
 	ev, err = patiently(ctx, c, &end, func(ctx context.Context, d time.Duration) (puppet.Event, error) {
 		ctx, cancel := context.WithTimeout(ctx, d)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -134,7 +135,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 	look func(ctx context.Context, last bool) (output, error),
 ) (output, error) {
 	goal := c.side.goal(c.Step)
-	end := time.Now().Add(within)
+	end := time.Now().Add(slowdown.Limit(ctx, within))
 	defer c.side.clock.accelerate(waitThreshold)()
 	most := waitMax
 	if n.logged() != nil {
@@ -175,7 +176,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		if over {
 			c.side.waits.note(c.Step, seen, false)
 		}
-		hopeless := c.side.server.NoCommand(out.kind, out.lines) || c.side.waits.hopeless(c.Step, seen, time.Since(since))
+		hopeless := c.side.server.NoCommand(out.kind, out.lines) || c.side.waits.hopeless(c.Step, seen, time.Since(since) > slowdown.Limit(ctx, minWait))
 		if goal.want == nil && time.Since(since) > time.Second && !out.split || over || goal.referenceAnswer == nil && hopeless {
 			return out, nil
 		}

@@ -56,6 +56,9 @@ type Fault struct {
 	Timing bool   // it is only a timeout, which a busy machine may have caused
 }
 
+// AnsweredLater ends the detail of a hang that was over when the server was asked once more.
+const AnsweredLater = "; it answered later"
+
 // Subject says what failed: "crash of a", or "the harness".
 func (f *Fault) Subject() string {
 	if f.Kind == FaultHarness {

@@ -11,6 +11,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -224,7 +225,7 @@ func (n *node) Restart(ctx context.Context) error {
 	if err := n.kill(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.d.opt.StartTimeout)
+	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, n.d.opt.StartTimeout))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
 	n.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
@@ -151,7 +152,7 @@ func (n *node) stop() error {
 
 // launch starts an incarnation and waits until it is ready and verified.
 func (n *node) launch(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, n.d.opt.StartTimeout)
+	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, n.d.opt.StartTimeout))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
 	place := launch.NewPlace(n.Port, n.Dir(), n.Directives)

@@ -1,15 +1,20 @@
-// Package doctor explains what the probe found: which features a server has, which cases it can run, and what to do next.
+// Package doctor tries the set-ups of the cases on a server, and explains what that and the probe found: which features it has, which
+// cases it can run, and what to do next.
 package doctor
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/profile"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -24,9 +29,15 @@ type census struct {
 	needing, unlocks map[feature.Set]int
 	// withHook counts the cases that would run if only a topology hook were added.
 	withHook int
+	// kinds is the number of set-ups that were tried, and failing counts the cases by why theirs failed.
+	kinds   int
+	failing map[string]int
 }
 
-func count(target oracle.Driver, probed *runner.Probed, cases []*scenario.Case) census {
+func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case) census {
+	target, probed := cfg.Target, cfg.Probed
+	var setUps [][]runner.SetUp // of the cases that need no missing feature
+	var profiles []string       // of the same cases
 	n := census{all: map[string]int{}, runnable: map[string]int{}, needing: map[feature.Set]int{}, unlocks: map[feature.Set]int{}}
 	for _, c := range cases {
 		if needs, err := runner.Needs(c); err != nil || !target.Capabilities().Has(needs) {
@@ -37,7 +48,7 @@ func count(target oracle.Driver, probed *runner.Probed, cases []*scenario.Case) 
 		n.all[demand.Profile]++
 		blocking := demand.Blocking(probed.Server, probed.Hook != "", target)
 		if blocking == 0 {
-			n.runnable[demand.Profile]++
+			setUps, profiles = append(setUps, demand.SetUps(probed, target)), append(profiles, demand.Profile)
 			continue
 		}
 		for f := range probed.Lacks.Each() {
@@ -54,16 +65,78 @@ func count(target oracle.Driver, probed *runner.Probed, cases []*scenario.Case) 
 			n.withHook++
 		}
 	}
+	var failed map[string]string
+	n.kinds, failed = try(ctx, cfg, slices.Concat(setUps...))
+	n.failing = map[string]int{}
+	for i, own := range setUps {
+		if at := slices.IndexFunc(own, func(s runner.SetUp) bool { return failed[s.Kind] != "" }); at >= 0 {
+			n.failing[failed[own[at].Kind]]++
+		} else {
+			n.runnable[profiles[i]]++
+		}
+	}
 	return n
 }
 
-// Write prints the findings. run returns the command line of slotdiff run for the target, with more flags.
-func Write(w io.Writer, target oracle.Driver, probed *runner.Probed, cases []*scenario.Case, run func(flags ...string) string) error {
-	n := count(target, probed, cases)
+// Problems returns a sentence for each thing that the probe found wrong with a server as a whole. probed may be nil.
+func Problems(probed *runner.Probed) (out []string) {
+	if probed == nil {
+		return nil
+	}
+	if probed.ClusterOff {
+		out = append(out, "Cluster mode is off: the server answers no CLUSTER command. Add what turns it on to the command line, such as "+
+			"{conf} or --cluster-enabled yes.")
+	}
+	return append(out, probed.Problems...)
+}
+
+// SlowNote says that waits are longer than usual.
+func SlowNote(factor int) string {
+	return fmt.Sprintf("slotdiff waits %d times longer than usual for this server; --slowdown sets that.", factor)
+}
+
+// maxFailures is how many ways of failing the table of set-ups shows.
+const maxFailures = 8
+
+// writeSetUps says how the set-ups went.
+func writeSetUps(w io.Writer, n *census) {
+	if len(n.failing) == 0 {
+		fmt.Fprintf(w, "Set-ups were tried in %d kinds, and all were built.\n", n.kinds)
+		return
+	}
+	fmt.Fprintf(w, "Set-ups were tried in %d kinds. These failed:\n\ncases\tset-up\n", n.kinds)
+	reasons := slices.SortedFunc(maps.Keys(n.failing), func(a, b string) int { return cmp.Or(n.failing[b]-n.failing[a], cmp.Compare(a, b)) })
+	others := 0
+	for i, why := range reasons {
+		if i < maxFailures {
+			fmt.Fprintf(w, "%d\t%s\n", n.failing[why], safetext.Ellipsis(safetext.Line(why), 150))
+		} else {
+			others += n.failing[why]
+		}
+	}
+	if others > 0 {
+		fmt.Fprintf(w, "%d\tin %d other ways\n", others, len(reasons)-maxFailures)
+	}
+}
+
+// Write tries the set-ups on cfg.Target, and prints the findings. run returns the command line of slotdiff run for it, with more flags.
+func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenario.Case, run func(flags ...string) string) error {
+	target, probed := cfg.Target, cfg.Probed
+	fmt.Fprintf(w, "%s starts and answers PING.\n", target.Identity().Short())
+	for _, line := range Problems(probed) {
+		fmt.Fprintln(w, line)
+	}
+	n := count(ctx, cfg, cases)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(tw, "%s starts and answers PING.\n\n", target.Identity().Short())
-	if has := feature.All &^ probed.Lacks; has != 0 {
+	fmt.Fprintln(tw)
+	if has := feature.All &^ (probed.Lacks | probed.Untried); has != 0 {
 		fmt.Fprintf(tw, "It has: %s.\n", has.Title())
+	}
+	if untried := probed.Untried &^ (probed.Lacks | feature.Meet); untried != 0 { // the set-ups try MEET where a case needs it
+		fmt.Fprintf(tw, "The probe could not try, and takes for granted: %s.\n", untried.Title())
 	}
 	if probed.Lacks != 0 {
 		fmt.Fprint(tw, "\nit lacks\tname\tblocks\tunlocks\tthe probe saw\n")
@@ -75,13 +148,18 @@ func Write(w io.Writer, target oracle.Driver, probed *runner.Probed, cases []*sc
 	for _, note := range notes(target, probed, &n) {
 		fmt.Fprintln(tw, note)
 	}
+	writeSetUps(tw, &n)
 	fmt.Fprint(tw, "\nprofile\tcases\tcan run\n")
 	for _, name := range profile.Names() {
 		if n.all[name] > 0 {
 			fmt.Fprintf(tw, "%s\t%d\t%d\n", name, n.all[name], n.runnable[name])
 		}
 	}
-	fmt.Fprintf(tw, "\nNext: %s\n", run(nextFlags(probed, &n)...))
+	if probed.ClusterOff {
+		fmt.Fprintf(tw, "\nNext: turn cluster mode on, and run doctor again. Until then: %s\n", run("--profile", profile.Server))
+	} else {
+		fmt.Fprintf(tw, "\nNext: %s\n", run(nextFlags(probed, &n)...))
+	}
 	return tw.Flush()
 }
 
@@ -97,13 +175,19 @@ func notes(target oracle.Driver, probed *runner.Probed, n *census) (out []string
 	if probed.Missing != 0 {
 		out = append(out, "Set-up and the checks between steps do without "+probed.Missing.String()+".")
 	}
+	if probed.Slowdown > 1 {
+		out = append(out, SlowNote(probed.Slowdown))
+	}
 	if n.skipped > 0 {
 		out = append(out, fmt.Sprintf("%d cases are skipped, because slotdiff cannot restart or configure this target, or reach its "+
 			"files. With cmd: it can.", n.skipped))
 	}
 	switch {
-	case probed.Hook != "" && probed.Lacks&(feature.Admin|feature.Bus|feature.NodesConf) != 0:
+	case probed.ClusterOff:
+	case probed.Hook != "" && probed.Lacks&(feature.Admin|feature.Bus|feature.NodesConf|feature.Meet) != 0:
 		out = append(out, "Topologies are built by the hook.")
+	case probed.Lacks.Has(feature.Meet):
+		out = append(out, "Topologies of one node are built with CLUSTER commands. Those of several need CLUSTER MEET.")
 	case n.withHook > 0 && probed.Lacks.Has(feature.Admin):
 		out = append(out, fmt.Sprintf("A topology hook (--topology-hook, see docs/porting.md) would unlock %d cases.", n.withHook))
 	case probed.Lacks&(feature.Bus|feature.NodesConf) != 0 && !probed.Lacks.Has(feature.Admin):
@@ -112,8 +196,11 @@ func notes(target oracle.Driver, probed *runner.Probed, n *census) (out []string
 	return out
 }
 
-// nextFlags select the first profile in which something can run, unless the target has everything.
+// nextFlags select the first profile in which something can run, unless the target has everything, or is only a bus.
 func nextFlags(probed *runner.Probed, n *census) []string {
+	if probed.Lacks.Has(feature.Data) && !probed.Lacks.Has(feature.Bus) && n.runnable[profile.Bus] > 0 {
+		return []string{"--profile", profile.Bus}
+	}
 	for _, name := range profile.Names() {
 		if probed.Lacks != 0 && n.runnable[name] > 0 {
 			return []string{"--profile", name}

@@ -38,6 +38,8 @@ type Options struct {
 	TopologyHook string
 	// Without are features that count as missing, whatever the probe finds.
 	Without feature.Set
+	// Slowdown is how many times longer than usual to wait for the servers. Zero leaves it to the probe.
+	Slowdown int
 	// NoProbe makes Open take the target to have every feature.
 	NoProbe bool
 	// FailStale fails a run if an entry of Baselines is unused or has expired.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -17,6 +18,11 @@ func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*run
 	server, err := feature.Probe(ctx, target, g.firstTopology(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("probing the target: %w", err)
+	}
+	if g.Baseline.Set != nil {
+		for f := range (feature.All &^ (server.Lacks | server.Untried | g.opts.Without)).Each() {
+			g.Baseline.Disprove(verdict.Lacks + " " + f.Title())
+		}
 	}
 	if server.Lacks != 0 && reference != nil {
 		// Where both lack a command, the cases compare how they refuse it.

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
 )
@@ -31,6 +32,7 @@ type Suite struct {
 
 // Open starts the sides, and probes the target unless it is a second oracle. The caller must close the suite.
 func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
+	ctx = slowdown.With(ctx, g.opts.Slowdown)
 	opened, err := sides.Open(ctx, o)
 	if err != nil {
 		return nil, err
@@ -53,6 +55,14 @@ func (g *Gate) On(target oracle.Driver) *Suite {
 func (g *Gate) bind(s *sides.Sides) *Suite {
 	g.bound.Do(func() { g.Baseline.Bind(s.Target.Identity(), g.Modes()[0]) })
 	return &Suite{Gate: g, Sides: s}
+}
+
+// Slowdown is how many times longer than usual the suite waits for its servers.
+func (s *Suite) Slowdown() int {
+	if s.Probed != nil {
+		return s.Probed.Slowdown
+	}
+	return max(1, s.opts.Slowdown)
 }
 
 // Run holds the settings of one call of [Suite.Run].
@@ -104,6 +114,7 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		ctx, cancel = context.WithTimeoutCause(ctx, r.MaxTime, errMaxTime)
 		defer cancel()
 	}
+	ctx = slowdown.With(ctx, s.Slowdown())
 	cases = s.Lay(cases)
 	cfg, parallel := s.config(r), cmp.Or(r.Parallel, suite.DefaultParallel(s.Oracle))
 	if o := s.Oracle; o != nil && o.Capabilities().Has(oracle.CapFresh) && len(cases)*len(s.Modes()) > parallel {

@@ -34,13 +34,15 @@ const (
 	ACL
 	Config
 	Debug
+	Meet
+	Data
 
 	// All is every feature.
 	All Set = 1<<iota - 1
 	// Commands are the features whose absence only makes commands fail, so that the rest of a case can still run.
 	Commands = All &^ Topology
 	// Topology are the features with which cases set up their clusters, and which a topology hook replaces.
-	Topology = Admin | Bus | NodesConf | RedisConf
+	Topology = Admin | Bus | NodesConf | RedisConf | Meet
 )
 
 // info describes one feature.
@@ -109,6 +111,11 @@ var table = []info{
 		probe: []string{"CONFIG", "GET", "maxmemory"},
 	},
 	{name: "debug", title: "DEBUG", doc: "the DEBUG command", commands: []string{"DEBUG"}, probe: []string{"DEBUG", "SLEEP", "0"}},
+	{name: "meet", title: "CLUSTER MEET", doc: "two nodes that know each other after CLUSTER MEET"},
+	{
+		name: "data", title: "data commands", doc: "GET, SET and the other commands on keys",
+		commands: strings.Fields("GET SET DEL EXISTS MGET MSET INCR APPEND EXPIRE HSET LPUSH RPUSH SADD ZADD XADD BLPOP"),
+	},
 }
 
 // Has reports whether s contains every feature of other.

@@ -1,6 +1,7 @@
 package feature
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -29,6 +31,14 @@ type Server struct {
 	Refused []string
 	// StartsFull is set if a new node serves every slot. A new Redis node serves none.
 	StartsFull bool
+	// Untried are the features that count as present although the probe could not show them.
+	Untried Set
+	// ClusterOff is set if the server neither says that it is in cluster mode nor answers any CLUSTER command.
+	ClusterOff bool
+	// Problems are sentences about replies that the harness depends on and cannot use.
+	Problems []string
+	// Slowdown is how many times longer than usual to wait for the server, going by the probe's own timings. It is at least 1.
+	Slowdown int
 
 	// unknown has the server's refusal of an unknown subcommand, by command, and under "" that of an unknown command.
 	unknown map[string]sentence
@@ -69,16 +79,20 @@ func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id 
 	p := &prober{driver: d}
 	if c, ok := d.(oracle.Configurable); ok && !c.TakesConf() {
 		p.lacks(RedisConf, "the command line has no {conf}")
+	} else if !d.Capabilities().Has(oracle.CapConf) {
+		p.untried(RedisConf)
 	}
 	n, err := p.start(ctx)
 	if err != nil {
 		return nil, err
 	}
 	p.node = n
+	given := slowdown.Factor(ctx)
+	ctx = p.measure(ctx)
 	p.found.StartsFull = p.servesEverySlot(ctx)
 	if prepare != nil {
 		var id string
-		if reply, refusal := p.try(ctx, nil, "CLUSTER", "MYID"); refusal == "" {
+		if reply, refusal := p.try(ctx, "CLUSTER", "MYID"); refusal == "" {
 			id = string(reply.Str)
 		}
 		if err := prepare(n, id); err != nil {
@@ -86,6 +100,8 @@ func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id 
 		}
 	}
 	p.ask(ctx)
+	p.found.Slowdown = cmp.Or(given, p.slowdown())
+	p.found.Untried &^= p.found.Lacks
 	return &p.found, errors.Join(n.Stop(), ctx.Err())
 }
 
@@ -94,8 +110,21 @@ type prober struct {
 	node   oracle.Node
 	seeded bool // node was given a nodes.conf
 
+	// turn lets only one question through at a time. It is nil unless the node is slow.
+	turn chan struct{}
+
 	mu    sync.Mutex
 	found Server
+	// startTime is how long the node took to start, and replyTime the longest that it took to answer.
+	startTime, replyTime time.Duration
+	// byRouting are the features whose commands were only answered with a routing error.
+	byRouting Set
+}
+
+func (p *prober) untried(f Set) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.found.Untried |= f
 }
 
 func (p *prober) lacks(f Set, evidence string) {
@@ -122,8 +151,10 @@ func (p *prober) start(ctx context.Context) (oracle.Node, error) {
 	start := func(directives [][2]string, files map[string][]byte) (oracle.Node, error) {
 		return p.driver.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true, Directives: directives, Files: files})
 	}
+	begun := time.Now()
 	n, err := start(tuning, files)
 	if err == nil {
+		p.startTime = time.Since(begun)
 		return n, nil
 	}
 	if n, err = start(nil, files); err != nil {
@@ -164,15 +195,16 @@ func (p *prober) ask(ctx context.Context) {
 	var wg sync.WaitGroup
 	for i := range table {
 		if probe := table[i].probe; probe != nil {
-			wg.Go(func() { p.require(ctx, 1<<i, routed, probe...) })
+			wg.Go(func() { p.require(ctx, 1<<i, probe...) })
 		}
 	}
-	wg.Go(func() { p.require(ctx, Failover, notAReplica, "CLUSTER", "FAILOVER") })
 	wg.Go(func() { p.askBus(ctx) })
 	wg.Go(func() { p.askNodesConf(ctx) })
+	var failover string
+	wg.Go(func() { _, failover = p.try(ctx, "CLUSTER", "FAILOVER") })
 	for _, c := range client.Optional {
 		wg.Go(func() {
-			if reply, refusal := p.try(ctx, nil, c.Example...); refusal != "" || !strings.Contains(string(reply.Str), c.Contains) {
+			if reply, refusal := p.try(ctx, c.Example...); refusal != "" || !strings.Contains(string(reply.Str), c.Contains) {
 				p.mu.Lock()
 				defer p.mu.Unlock()
 				p.found.Missing |= c.Bit
@@ -180,38 +212,56 @@ func (p *prober) ask(ctx context.Context) {
 		})
 	}
 	wg.Wait()
-	p.require(ctx, Admin, slotIsTaken, "CLUSTER", "ADDSLOTS", "0") // last, because it changes the node
+	p.askReplies(ctx)
+	p.askAdmin(ctx) // late, because it changes the node
 	p.askUnknown(ctx)
+	p.askData(ctx)
+	p.askPair(ctx, failover)
 }
 
-// These errors show that a server knows the command it refuses.
-var (
-	routed      = regexp.MustCompile(`^(CLUSTERDOWN|MOVED|ASK) `)
-	notAReplica = regexp.MustCompile(`(?i)\b(replica|slave|master|primary)\b`)
-	slotIsTaken = regexp.MustCompile(`(?i)\b(busy|already)\b`)
-)
+// routed matches the errors that a server gives for a command whose keys it has found.
+var routed = regexp.MustCompile(`^(CLUSTERDOWN|MOVED|ASK) `)
 
-// require notes a feature as missing if the server refuses a command with an error that fine does not match.
-func (p *prober) require(ctx context.Context, f Set, fine *regexp.Regexp, args ...string) {
-	if _, refusal := p.try(ctx, fine, args...); refusal != "" {
+// require notes a feature as missing if the server refuses a command for another reason than where its key is.
+func (p *prober) require(ctx context.Context, f Set, args ...string) {
+	switch reply, refusal := p.try(ctx, args...); {
+	case reply.IsError() && routed.Match(reply.Str):
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.byRouting |= f
+	case refusal != "":
 		p.lacks(f, strings.Join(args, " ")+": "+refusal)
+	case reply.Kind == 0:
+		p.untried(f)
 	}
 }
 
-// try sends a command on a new connection. refusal is empty if the server took the command, or died of it.
-func (p *prober) try(ctx context.Context, fine *regexp.Regexp, args ...string) (reply resp.Value, refusal string) {
-	c, err := client.Dial(ctx, p.node.Addr(), probeTimeout)
+// try sends a command to the node on a new connection. refusal is empty if the server took the command, or died of it. The reply is then
+// the zero value.
+func (p *prober) try(ctx context.Context, args ...string) (reply resp.Value, refusal string) {
+	return p.tryOn(ctx, p.node, args...)
+}
+
+func (p *prober) tryOn(ctx context.Context, n oracle.Node, args ...string) (reply resp.Value, refusal string) {
+	if p.turn != nil {
+		p.turn <- struct{}{}
+		defer func() { <-p.turn }()
+	}
+	c, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, probeTimeout))
 	if err == nil {
 		defer c.Close()
-		reply, err = c.Do(args...)
+		begun := time.Now()
+		if reply, err = c.Do(args...); err == nil {
+			p.answeredIn(time.Since(begun))
+		}
 	}
 	switch {
-	case err == nil && (!reply.IsError() || fine != nil && fine.Match(reply.Str)):
+	case err == nil && !reply.IsError():
 		return reply, ""
 	case err == nil:
 		return reply, fmt.Sprintf("%+.100q", "-"+string(reply.Str))
-	case client.Health(ctx, p.node) != nil:
-		return reply, ""
+	case client.Health(ctx, n) != nil:
+		return resp.Value{}, ""
 	case client.IsTimeout(err):
 		return reply, "no reply"
 	default:
@@ -222,22 +272,25 @@ func (p *prober) try(ctx context.Context, fine *regexp.Regexp, args ...string) (
 // askNodesConf checks that the node took its id from the seeded file.
 func (p *prober) askNodesConf(ctx context.Context) {
 	if !p.seeded {
+		p.untried(NodesConf)
 		return
 	}
 	for _, sub := range []string{"MYID", "NODES"} {
-		if reply, _ := p.try(ctx, nil, "CLUSTER", sub); strings.Contains(string(reply.Str), seededID) {
+		if reply, _ := p.try(ctx, "CLUSTER", sub); strings.Contains(string(reply.Str), seededID) {
 			return
 		}
 	}
 	if client.Ended(p.node) == nil {
 		p.lacks(NodesConf, "it does not take its node id from a nodes.conf in its directory")
 	}
+	p.untried(NodesConf)
 }
 
 // askBus sends a PING and a MEET to the bus port. Any answer with Redis's signature will do: the cases judge the rest.
 func (p *prober) askBus(ctx context.Context) {
 	port, err := oracle.AcquirePort() // the node may dial back
 	if err != nil {
+		p.untried(Bus)
 		return
 	}
 	defer port.Release()
@@ -255,30 +308,35 @@ func (p *prober) askBus(ctx context.Context) {
 		if client.Ended(p.node) == nil {
 			p.lacks(Bus, "nothing listens on the bus port")
 		}
+		p.untried(Bus)
 		return
 	}
 	defer c.Close()
 	signature := make([]byte, len(bus.Signature))
-	if err = c.SetDeadline(time.Now().Add(probeTimeout)); err == nil {
+	if err = c.SetDeadline(time.Now().Add(slowdown.Limit(ctx, probeTimeout))); err == nil {
 		if _, err = c.Write(packets); err == nil {
 			_, err = io.ReadFull(c, signature)
 		}
 	}
-	if (err != nil || string(signature) != bus.Signature) && client.Health(ctx, p.node) == nil {
+	if err == nil && string(signature) == bus.Signature {
+		return
+	}
+	if client.Health(ctx, p.node) == nil {
 		p.lacks(Bus, "the bus port does not answer Redis's PING and MEET packets")
 	}
+	p.untried(Bus)
 }
 
 // servesEverySlot reports whether the new node owns all slots, or serves keys without regard to slots.
 func (p *prober) servesEverySlot(ctx context.Context) bool {
-	if reply, refusal := p.try(ctx, nil, "CLUSTER", "NODES"); refusal == "" {
+	if reply, refusal := p.try(ctx, "CLUSTER", "NODES"); refusal == "" {
 		if self, err := client.ReadNodes(string(reply.Str)); err == nil && self.Whole {
 			return true
 		}
 	}
 	firstAndLastSlot := []string{"la2", "hia"}
 	return !slices.ContainsFunc(firstAndLastSlot, func(key string) bool {
-		_, refusal := p.try(ctx, nil, "GET", key)
+		_, refusal := p.try(ctx, "GET", key)
 		return refusal != ""
 	})
 }

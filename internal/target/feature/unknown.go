@@ -3,13 +3,14 @@ package feature
 import (
 	"context"
 	"strings"
+	"sync"
 )
 
 // madeUp is the name of a command, and of a subcommand, that no server has.
 const madeUp = "slotdiffnosuch"
 
-// containers are the commands whose way of refusing an unknown subcommand the probe learns.
-var containers = strings.Fields("CLUSTER CLIENT CONFIG COMMAND MEMORY OBJECT PUBSUB SCRIPT FUNCTION ACL XINFO")
+// containers are the commands whose way of refusing an unknown subcommand the probe learns. The first stands for the commands themselves.
+var containers = []string{"", "CLUSTER", "CLIENT", "CONFIG", "COMMAND", "MEMORY", "OBJECT", "PUBSUB", "SCRIPT", "FUNCTION", "ACL", "XINFO"}
 
 // sentence is how a server refuses what it does not have, without the name that it repeats.
 type sentence struct {
@@ -27,17 +28,42 @@ func (s sentence) matches(text string) bool {
 
 // askUnknown learns the sentence for an unknown command, and those for unknown subcommands.
 func (p *prober) askUnknown(ctx context.Context) {
+	sentences := make([]string, len(containers))
+	var wg sync.WaitGroup
+	for i, container := range containers {
+		wg.Go(func() {
+			if reply, _ := p.try(ctx, strings.Fields(container+" "+madeUp)...); reply.IsError() && !routed.Match(reply.Str) {
+				sentences[i] = strings.ToLower(string(reply.Str))
+			}
+		})
+	}
+	wg.Go(func() {
+		// A server that routes first may say the same of the commands that it does not have.
+		if reply, _ := p.try(ctx, madeUp, "slotdiff:probe"); reply.IsError() && routed.Match(reply.Str) {
+			p.untried(p.byRouting)
+		}
+	})
+	wg.Wait()
 	p.found.unknown = map[string]sentence{}
-	for _, container := range append([]string{""}, containers...) {
-		reply, _ := p.try(ctx, nil, strings.Fields(container+" "+madeUp)...)
-		text := strings.ToLower(string(reply.Str))
-		if !reply.IsError() || routed.Match(reply.Str) {
-			continue
-		}
+	for i, text := range sentences {
 		var s sentence
-		if s.before, s.after, s.named = strings.Cut(text, madeUp); !p.found.unknown[""].matches(text) {
-			p.found.unknown[container] = s
+		if s.before, s.after, s.named = strings.Cut(text, madeUp); text != "" && !p.found.unknown[""].matches(text) {
+			p.found.unknown[containers[i]] = s
 		}
+	}
+}
+
+// isUnknown reports whether the server refuses a command as one that it does not have.
+func (p *prober) isUnknown(ctx context.Context, args ...string) (refusal string, unknown bool) {
+	reply, refusal := p.try(ctx, args...)
+	return refusal, reply.IsError() && p.found.NoCommand(args[0], []string{"-" + string(reply.Str)})
+}
+
+// askData finds a server that has no keys at all, such as one that is only a bus so far.
+func (p *prober) askData(ctx context.Context) {
+	refusal, noGet := p.isUnknown(ctx, "GET", "slotdiff:probe")
+	if _, noDel := p.isUnknown(ctx, "DEL", "slotdiff:probe"); noGet && noDel {
+		p.lacks(Data, "GET slotdiff:probe: "+refusal)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -20,11 +21,17 @@ import (
 type Commands struct {
 	// Login is sent first on each connection, if it is not nil.
 	Login [][]string
+	// Serial avoids pipelines.
+	Serial bool
+	// Failures is shared by the builds of a run. It may be nil.
+	Failures *Failures
 }
 
 const (
 	// convergeTimeout bounds each wait for the nodes to agree.
 	convergeTimeout = 20 * time.Second
+	// hopelessWait replaces it where such builds have always failed.
+	hopelessWait = time.Second
 	// syncTimeout bounds the wait for a replica's first sync. It is no failure if that takes longer.
 	syncTimeout = 8 * time.Second
 	// pollInterval is the pause between two looks at a node.
@@ -35,13 +42,14 @@ const (
 
 // Build implements [Builder].
 func (b Commands) Build(ctx context.Context, t Topology) error {
-	c := &cluster{want: t}
+	c := &cluster{want: t, failures: b.Failures}
 	for i := range t {
-		conn, err := client.Dial(ctx, t[i].Addr, replyTimeout)
+		conn, err := client.Dial(ctx, t[i].Addr, slowdown.Limit(ctx, replyTimeout))
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
+		conn.Serial = b.Serial
 		c.members = append(c.members, &member{&t[i], conn})
 		if _, err := conn.Pipeline(b.Login...); err != nil {
 			return err
@@ -57,13 +65,15 @@ func (b Commands) Build(ctx context.Context, t Topology) error {
 			}
 		}
 	}
+	b.Failures.built(t)
 	return nil
 }
 
 // cluster is one build in progress.
 type cluster struct {
-	want    Topology
-	members []*member
+	want     Topology
+	members  []*member
+	failures *Failures
 }
 
 type member struct {
@@ -139,9 +149,16 @@ func (m *member) look() (v view, self *Node, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	const unlisted = "CLUSTER NODES does not list the node itself"
+	detail := fmt.Sprintf("node %s: %+.200q", m.Name, reply.Str)
+	for line := range strings.Lines(string(reply.Str)) {
+		if why := Unreadable(line); why != "" && strings.Contains(line, "myself") {
+			return nil, nil, &Error{Cause: "CLUSTER NODES cannot be read: " + why, Detail: detail, Former: unlisted}
+		}
+	}
 	v = parseView(string(reply.Str))
 	if self = v.Node(m.ID); self == nil {
-		return nil, nil, &Error{Cause: "CLUSTER NODES does not list the node itself", Detail: fmt.Sprintf("node %s: %+.200q", m.Name, reply.Str)}
+		return nil, nil, &Error{Cause: unlisted, Detail: detail}
 	}
 	return v, self, nil
 }
@@ -211,6 +228,7 @@ func (c *cluster) meet(_ context.Context, m *member) error {
 // await polls a node until what it says of every member satisfies agrees.
 func (c *cluster) await(ctx context.Context, m *member, cause string, agrees func(want, seen *Node) bool) error {
 	var behind string
+	begun, gaveUp := time.Now(), false
 	done, err := poll(ctx, convergeTimeout, func() (bool, error) {
 		v, _, err := m.look()
 		if err != nil {
@@ -219,19 +237,24 @@ func (c *cluster) await(ctx context.Context, m *member, cause string, agrees fun
 		for _, other := range c.members {
 			if seen := v.Node(other.ID); seen == nil || !agrees(other.Node, seen) {
 				behind = other.Name
-				return false, nil
+				gaveUp = time.Since(begun) > slowdown.Limit(ctx, hopelessWait) && c.failures.hopeless(cause, c.want)
+				return gaveUp, nil
 			}
 		}
 		return true, nil
 	})
-	if err != nil || done {
+	if err != nil {
 		return err
 	}
-	return &Error{Cause: cause, Detail: fmt.Sprintf("what node %s says of node %s, after %v", m.Name, behind, convergeTimeout)}
+	if done && !gaveUp {
+		return nil
+	}
+	c.failures.failed(cause, c.want)
+	return &Error{Cause: cause, Detail: fmt.Sprintf("what node %s says of node %s, after %v", m.Name, behind, time.Since(begun).Round(time.Second))}
 }
 
 func poll(ctx context.Context, within time.Duration, look func() (bool, error)) (done bool, err error) {
-	end := time.Now().Add(within)
+	end := time.Now().Add(slowdown.Limit(ctx, within))
 	for interval := pollInterval; ; interval = min(interval*3/2, 8*pollInterval) {
 		if done, err := look(); done || err != nil || time.Now().After(end) {
 			return done, err

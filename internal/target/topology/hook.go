@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -22,6 +23,8 @@ import (
 type Hook struct {
 	// Command is run by the shell.
 	Command string
+	// Failures is shared by the builds of a run. It may be nil.
+	Failures *Failures
 
 	revision int
 }
@@ -34,12 +37,17 @@ const hookTimeout = 30 * time.Second
 
 // Build implements [Builder].
 func (h *Hook) Build(ctx context.Context, t Topology) error {
+	const unfinished = "the topology hook does not finish"
+	if h.Failures.hopeless(unfinished, t) {
+		return &Error{Cause: unfinished, Detail: "it was not tried again"}
+	}
 	h.revision++
 	input, err := json.Marshal(t.Document(h.revision))
 	if err != nil {
 		return err
 	}
-	running, cancel := context.WithTimeout(ctx, hookTimeout)
+	limit := slowdown.Limit(ctx, hookTimeout)
+	running, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	cmd := exec.CommandContext(running, "/bin/sh", "-c", h.Command)
 	var output tail
@@ -51,11 +59,13 @@ func (h *Hook) Build(ctx context.Context, t Topology) error {
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil || errors.Is(err, exec.ErrWaitDelay):
+		h.Failures.built(t)
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case running.Err() != nil:
-		return &Error{Cause: "the topology hook does not finish", Detail: fmt.Sprintf("it was stopped after %v", hookTimeout)}
+		h.Failures.failed(unfinished, t)
+		return &Error{Cause: unfinished, Detail: fmt.Sprintf("it was stopped after %v", limit)}
 	case exited && exit.ExitCode() == ExitUnsupported:
 		return &Error{Cause: fmt.Sprintf("%s: %.80s", causekey.HookDeclines, output.lastLine())}
 	default:

@@ -71,6 +71,8 @@ type Error struct {
 	Cause string
 	// Detail is for people, and may be empty.
 	Detail string
+	// Former is the cause that earlier releases gave for this failure, if that was another one. Baselines may have it.
+	Former string
 }
 
 func (e *Error) Error() string {

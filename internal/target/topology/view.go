@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,6 +53,30 @@ func ParseLine(text string) (l Line, ok bool) {
 		}
 	}
 	return l, true
+}
+
+// columns name the fields that every line of CLUSTER NODES has.
+var columns = []string{"node id", "address", "flags", "master", "ping time", "pong time", "config epoch", "link state"}
+
+// Unreadable says which column of a line of CLUSTER NODES cannot be read, without its value. It is empty for a good line.
+func Unreadable(line string) string {
+	f := strings.Fields(line)
+	for i, name := range columns {
+		if i == len(f) {
+			return fmt.Sprintf("column %d, the %s, is missing", i+1, name)
+		}
+		isNumber := strings.HasSuffix(name, " time") || name == "config epoch"
+		switch {
+		case name == "link state" && strings.ContainsAny(f[i], "0123456789"): // the slots have taken its place
+			return fmt.Sprintf("column %d, the %s, is missing", i+1, name)
+		case name == "address" && !strings.Contains(f[i], ":"), isNumber && strings.Trim(f[i], "-0123456789") != "":
+			return fmt.Sprintf("column %d is not the %s", i+1, name)
+		}
+	}
+	if _, ok := ParseLine(line); !ok {
+		return "the columns after the link state are not slots"
+	}
+	return ""
 }
 
 // view is what one node says in CLUSTER NODES, without the nodes that it is still shaking hands with. Its names are ids.

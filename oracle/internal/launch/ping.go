@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -20,7 +21,7 @@ const answerTime = 2 * time.Second
 
 // Ask sends one command on a new connection, without the HELLO that client libraries send first.
 func Ask(ctx context.Context, addr netip.AddrPort, args ...string) (resp.Value, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, answerTime))
 	defer cancel()
 	c, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", addr.String())
 	if err != nil {

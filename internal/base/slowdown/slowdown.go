@@ -1,0 +1,29 @@
+// Package slowdown carries in a context how many times longer than usual slotdiff waits for a slow server. It stretches only limits, which
+// a server that is right never uses up, and no time that a case lets pass on purpose.
+package slowdown
+
+import (
+	"context"
+	"time"
+)
+
+type key struct{}
+
+// With returns a context in which limits are factor times as long. A factor below 1 changes nothing.
+func With(ctx context.Context, factor int) context.Context {
+	if factor < 1 {
+		return ctx
+	}
+	return context.WithValue(ctx, key{}, factor)
+}
+
+// Factor returns what [With] has set, or 0.
+func Factor(ctx context.Context) int {
+	factor, _ := ctx.Value(key{}).(int)
+	return factor
+}
+
+// Limit stretches a limit by the context's factor.
+func Limit(ctx context.Context, d time.Duration) time.Duration {
+	return d * time.Duration(max(1, Factor(ctx)))
+}

@@ -1,0 +1,92 @@
+package feature
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+)
+
+// askReplies reads the replies that the harness depends on, as a run reads them.
+func (p *prober) askReplies(ctx context.Context) {
+	p.askClusterMode(ctx)
+	p.askPipeline(ctx)
+	if p.found.Missing&client.NoClusterNodes != 0 {
+		return
+	}
+	nodes, _ := p.try(ctx, "CLUSTER", "NODES")
+	for line := range strings.Lines(string(nodes.Str)) {
+		if why := topology.Unreadable(line); why != "" && strings.TrimSpace(line) != "" {
+			p.problem("CLUSTER NODES cannot be read: %s in %+.150q.", why, strings.TrimSpace(line))
+			return
+		}
+	}
+	c, err := client.Dial(ctx, p.node.Addr(), slowdown.Limit(ctx, probeTimeout))
+	if err != nil {
+		return // the cases report a crash
+	}
+	defer c.Close()
+	c.Serial = true
+	_, _, err = c.Check(p.found.Missing)
+	if broken, ok := errors.AsType[*client.Broken](err); ok {
+		p.problem("The check after each step fails on a new node: %.200s.", broken.What)
+	}
+}
+
+func (p *prober) problem(format string, args ...any) {
+	p.found.Problems = append(p.found.Problems, fmt.Sprintf(format, args...))
+}
+
+// inClusterMode matches the fields of INFO by which a server says so.
+var inClusterMode = regexp.MustCompile(`(?m)^(cluster_enabled:1|\w+_mode:cluster)\r?$`)
+
+func (p *prober) askClusterMode(ctx context.Context) {
+	const basics = client.NoClusterInfo | client.NoClusterNodes | client.NoClusterMyID
+	if p.found.Missing&basics != basics {
+		return
+	}
+	_, refusal := p.try(ctx, "CLUSTER", "SLOTS")
+	info, _ := p.try(ctx, "INFO")
+	p.found.ClusterOff = refusal != "" && !inClusterMode.Match(info.Str)
+}
+
+// askPipeline sends PINGs between other commands, and looks where the PONGs are.
+func (p *prober) askPipeline(ctx context.Context) {
+	const rounds = 4
+	var others, pipeline [][]string
+	for _, c := range client.Optional {
+		if p.found.Missing&c.Bit == 0 && c.Bit != client.NoSaveConfig {
+			others = append(others, c.Example)
+		}
+	}
+	for _, other := range slices.Repeat(others, max(1, rounds/slowdown.Factor(ctx))) {
+		pipeline = append(pipeline, other, []string{"PING"})
+	}
+	c, err := client.Dial(ctx, p.node.Addr(), slowdown.Limit(ctx, probeTimeout))
+	if err != nil {
+		return // the cases report a crash
+	}
+	defer c.Close()
+	replies, err := c.Pipeline(pipeline...)
+	pongs, misplaced := 0, false
+	for i, reply := range replies {
+		if string(reply.Str) == "PONG" {
+			pongs, misplaced = pongs+1, misplaced || i%2 == 0
+		}
+	}
+	switch {
+	case err != nil && client.Health(ctx, p.node) == nil:
+		p.problem("It does not answer every command of a pipeline, so the cases that send one will fail.")
+	case misplaced && 2*pongs == len(pipeline):
+		p.problem("The replies to a pipeline come out of order, so the cases that send one will fail.")
+	default:
+		return
+	}
+	p.found.Missing |= client.NoPipelines
+}
