@@ -41,7 +41,7 @@ func (h hit) accepted(b *Baseline) bool {
 
 const wrongSlot, wrongType = "divergence any redirect: slot", "divergence GET: nil, not bulk"
 
-// An update accepts exactly what the run saw and reproduced, however many cases show it.
+// An update accepts exactly what the run saw, however many cases show it.
 func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 	name := file(t, "")
 	b := load(t, true, name)
@@ -58,7 +58,7 @@ func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 			Case: h.name, Mode: runner.Strict, Differences: []evidence.Difference{{Cause: h.key, Step: h.step, Value: h.value}},
 		})
 	}
-	if notes, err := b.Write(sum); err != nil || len(notes) != 1 || !strings.HasPrefix(notes[0], "1 new entry in ") {
+	if notes, err := b.Write(sum); err != nil || len(notes) != 2 || !strings.HasPrefix(notes[0], "2 new entries in ") {
 		t.Fatalf("%q, %v", notes, err)
 	}
 	b = load(t, false, name)
@@ -67,7 +67,7 @@ func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 		{"x/a", wrongSlot, "aaaaaa", "22222222"}:     false,
 		{"x/a", wrongSlot, "bbbbbb", "11111111"}:     false,
 		{"x/other", wrongSlot, "aaaaaa", "11111111"}: false,
-		hits[0]: false, // it was seen once, and not confirmed
+		hits[0]: true, // the run has ended before it could be confirmed
 	} {
 		if h.accepted(b) != want {
 			t.Errorf("%v: want accepted to be %v", h, want)
@@ -97,7 +97,7 @@ func TestStaleEntriesNeedAFullRun(t *testing.T) {
 	b.Account(&evidence.Summary{Cases: []evidence.CaseEntry{
 		{Case: "x/a", Mode: runner.Strict, Verdict: verdict.Known, Causes: []string{wrongSlot}},
 	}})
-	if part, full := b.StaleCount(false), b.StaleCount(true); part != 0 || full != 1 || !strings.Contains(b.Notes(true)[0], ":2: "+wrongType) {
+	if part, full := b.StaleCount(false), b.StaleCount(true); part != 0 || full != 1 || !strings.Contains(b.Notes(true)[1], ":2: "+wrongType) {
 		t.Errorf("%d stale after some cases, %d after all: %q", part, full, b.Notes(true))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // baselineHead begins a file that does not exist yet.
@@ -23,6 +24,9 @@ const baselineHead = `# Accepted differences of the server under test, for "slot
 #
 # STATUS | CAUSE | REASON
 `
+
+// maxReason is how much of a title a new entry has as its reason.
+const maxReason = 160
 
 // newHit is a new difference in one step, which an entry is to accept.
 type newHit struct {
@@ -146,7 +150,8 @@ func (b *Baseline) entries(keys []string, byKey map[string][]newHit) (out []know
 		if len(own) == 0 {
 			continue
 		}
-		e := known.Difference{Cause: causeOf(keys), Reason: fmt.Sprintf("%s (%s)", own[0].title, placeOf(own[0].name, own[0].line))}
+		e := known.Difference{Cause: causeOf(keys), Reason: fmt.Sprintf("%s (%s)", safetext.Ellipsis(own[0].title, maxReason),
+			placeOf(own[0].name, own[0].line))}
 		if known.OfServer(e.Cause) {
 			return []known.Difference{e}
 		}

@@ -36,30 +36,44 @@ func blameEarlier(c *scenario.Case, res *verdict.Result, step *verdict.Step, cau
 	}
 }
 
-// unasked matches the steps after which a connection rightly has more replies than commands, or fewer.
-var unasked = regexp.MustCompile(`^[a-z]|SUBSCRIBE$|^(MONITOR|P?SYNC|CLIENT REPLY)$`)
-
 // shiftedBy returns the cause that has put the replies on the connection of a step out of step with its commands, if there is one.
 func shiftedBy(c *scenario.Case, res *verdict.Result, step *verdict.Step, st *scenario.Step) (origin verdict.Cause, found bool) {
-	plain := true // the connection has had only commands with one reply each
 	for _, before := range append(stepsBefore(res, step), step) {
 		sent := find(c, before)
 		if sent == nil || sent.Actor != st.Actor || before.Target == nil {
 			continue
 		}
-		name := runner.Describe(c, sent)
-		plain = plain && !unasked.MatchString(name)
-		if plain && before.Target.Surplus && (before.Oracle == nil || !before.Oracle.Surplus) {
-			key := causekey.Key{Kind: causekey.Divergence, Subject: name, Got: causekey.StrayReply}
-			return verdict.Cause{Key: key.String(), Title: name + ": more than one reply, so the later ones answer the wrong commands"}, true
-		}
 		i := slices.IndexFunc(res.Causes, func(v verdict.Cause) bool { return v.Line == before.Line })
 		if lines := before.Target.Lines; before != step && i >= 0 && len(lines) > 0 && lineClass(lines[len(lines)-1]) == "malformed reply" {
 			return res.Causes[i], true
 		}
+		switch name := runner.Describe(c, sent); {
+		case !found && hasStrayReply(c, before, sent):
+			key := causekey.Key{Kind: causekey.Divergence, Subject: name, Got: causekey.StrayReply}
+			origin.Key, origin.Title, found = key.String(), name+": more than one reply, so the later ones answer the wrong commands", true
+		case before != step && (name == "close" || slices.Contains(before.Target.Lines, "closed")):
+			found = false // the next step has a new connection
+		}
 	}
-	return origin, false
+	return origin, found
 }
+
+// hasStrayReply reports whether the target sent more than the reply to a command, and the reference did not. A case reads a
+// further reply of the reference with recv.
+func hasStrayReply(c *scenario.Case, step *verdict.Step, st *scenario.Step) bool {
+	if !step.Target.Surplus || step.Oracle != nil && step.Oracle.Surplus {
+		return false
+	}
+	for _, later := range c.Steps() {
+		if later.Line > st.Line && later.Actor == st.Actor {
+			return !strings.HasPrefix(runner.Describe(c, later), "recv")
+		}
+	}
+	return !endless.MatchString(runner.Describe(c, st))
+}
+
+// endless matches the commands that the reference answers with more than one reply.
+var endless = regexp.MustCompile(`SUBSCRIBE$|^(MONITOR|P?SYNC)$`)
 
 func stepsBefore(res *verdict.Result, step *verdict.Step) (out []*verdict.Step) {
 	for i := range res.Steps {

@@ -1,11 +1,13 @@
 package evidence
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 )
 
 // A cause is one entry however many cases show it, and the most severe come first.
@@ -29,7 +31,8 @@ func TestCauses(t *testing.T) {
 	entry := func(c verdict.Cause, n int, first string) CauseEntry {
 		return CauseEntry{
 			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: n, Case: first, Line: c.Line, Known: c.Known,
-			Reason: "cluster.redirect_reply_contract_violation", ReplayCmd: r.Replay(first, "strict", result(verdict.Fail, first).Seed),
+			Severity: causekey.SeverityOf(c.Key).String(),
+			Reason:   "cluster.redirect_reply_contract_violation", ReplayCmd: r.Replay(first, "strict", result(verdict.Fail, first).Seed),
 		}
 	}
 	want := []CauseEntry{entry(crash, 1, "x/b"), entry(differs, 2, "x/b"), entry(seldom, 1, "x/a"), entry(oracle, 1, "x/e"), entry(known, 3, "x/a")}
@@ -69,7 +72,45 @@ func TestSuspicion(t *testing.T) {
 		{Cause: "divergence SLOTS", Case: "z", Reason: slots, Count: 1},
 	})
 	want := []CauseEntry{{Cause: "divergence SLOTS", Case: "z", Reason: slots, Count: 2}, {Cause: "divergence GET", Case: "a", Reason: moved, Count: 2}}
+	want[0].Severity, want[1].Severity = "data", "data"
 	if d := cmp.Diff(want, list); d != "" {
 		t.Errorf("-want +got:\n%s", d)
+	}
+}
+
+// The order of causes, of JUnit's cases and what to implement next all follow the severity, whatever the counts and names.
+func TestSeverityComesFirst(t *testing.T) {
+	want := []string{
+		"divergence SORT: integer, not -CROSSSLOT", "divergence any redirect: port", "divergence GET: nil, not bulk",
+		"divergence INCR: bulk, not integer", "divergence LCS: -ERR unknown command", "divergence any error: wording of -CROSSSLOT",
+	}
+	s := new(Summary)
+	for i, key := range slices.Backward(want) {
+		for range i + 1 {
+			s.Cases = append(s.Cases, CaseEntry{Profile: "routing", Verdict: verdict.Fail, Causes: []string{key}})
+			s.Causes = append(s.Causes, CauseEntry{Cause: key, Count: 1})
+		}
+	}
+	s.Causes = MergeCauses(s.Causes)
+	var causes, junit []string
+	for _, c := range s.Causes {
+		causes = append(causes, c.Cause)
+	}
+	for _, c := range bySeverity(s) {
+		junit = append(junit, c.Causes[0])
+	}
+	if next := scores(s.Cases)[0].Next; !slices.Equal(causes, want) || !slices.Equal(slices.Compact(junit), want) || next != want[0] {
+		t.Errorf("causes %q\nJUnit %q\nnext %q", causes, junit, next)
+	}
+}
+
+func TestNextIsNotWhatTheHookReplaces(t *testing.T) {
+	const admin, wording = "lacks CLUSTER administration", "divergence any error: wording of -CROSSSLOT"
+	cases := []CaseEntry{
+		{Profile: "routing", NotRun: true, Causes: []string{admin}, Differences: []Difference{{Cause: admin, Replaced: true}}},
+		{Profile: "routing", Verdict: verdict.Fail, Causes: []string{wording}},
+	}
+	if next := scores(cases)[0].Next; next != wording {
+		t.Errorf("next: %s", next)
 	}
 }

@@ -105,7 +105,7 @@ func TestJUnitKeepsToTheSchema(t *testing.T) {
 			t.Errorf("%v\n%s", err, b.String())
 		}
 		if sum == s {
-			for _, want := range []string{"target-crash, 2 cases: crash ]] > of ?a", "slotdiff replay redirect/fail", "1 case not run: redirect/late", `skipped="1"`} {
+			for _, want := range []string{"target-crash (crash), 2 cases: crash ]] > of ?a", "slotdiff replay redirect/fail", "1 case not run: redirect/late", `skipped="1"`} {
 				if !strings.Contains(b.String(), want) {
 					t.Errorf("lacks %q:\n%s", want, b.String())
 				}

@@ -53,8 +53,7 @@ func TestListingAcceptsOnlyItsEvidence(t *testing.T) {
 	s.Ran("a/pinned", true)
 	s.Ran("a/whole", true)
 	want := []string{
-		"mine.txt:2: " + port + ": unused in a/pinned: delete 222222 if the difference is gone",
-		"mine.txt:4: " + port + ": unused in a/whole: delete the line if the difference is gone",
+		"mine.txt:1: " + port + ": unused in 1 of 2 steps of a/pinned and 1 more, and still needed elsewhere",
 	}
 	if stale := s.Stale(d, false); !slices.Equal(stale, want) {
 		t.Errorf("stale: %q, want %q", stale, want)

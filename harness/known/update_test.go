@@ -100,7 +100,7 @@ omit | ext=shardid | x
 		t.Errorf("stale in a part of a run:\n%s", got)
 	}
 	if got := strings.Join(s.Stale(d, true),
-		"\n"); got != always+"\nmine.txt:7: divergence GONE: nil: unused in this run: delete the entry if the difference is gone" {
+		"\n"); got != always+"\nmine.txt:7: divergence GONE: nil: unused in this run" {
 		t.Errorf("stale in a full run:\n%s", got)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 )
 
-// One fault that shows in many commands takes one block, and the commands are named.
+// One fault that shows in many commands takes one line, and the commands are named.
 func TestOneFault(t *testing.T) {
 	s := sample()
 	fail := s.Cases[1]
@@ -31,14 +31,28 @@ func TestOneFault(t *testing.T) {
 	add("redirect/g", "divergence HGET: -ERR syntax error, not bulk")
 	add("redirect/h", "divergence SET: -ERR syntax error, not +OK")
 	got := printed(t, Text, Options{}, s)
-	_, end, _ := strings.Cut(got, "\n\n")
-	contains(t, end,
-		"FAIL GET: bulk, not -MOVED\n  also    SET, DEL\n  at      cases/redirect/a.case:53, the first of 2 cases\n",
-		"FAIL GET: -MOVED, not -ASK\n  also    MGET\n  at      cases/redirect/c.case:53, the first of 2 cases\n",
-		"6 new differences, in 8 of 8 cases\n",
+	contains(t, strings.Join(strings.Fields(got), " "),
+		"routing 2 a value, not -MOVED: GET, SET, DEL redirect/a, line 53 routing 2 -MOVED, not -ASK: GET, MGET redirect/c, line 53",
+		"data 1 GET: nil, not bulk redirect/e, line 53 data 1 HGET: nil, not bulk", "missing 2 missing options: HGET, SET",
+		"5 new differences, in 8 of 8 cases",
 	)
-	if n := strings.Count(end, "\nFAIL ") + strings.Count(end[:5], "FAIL "); n != 6 {
-		t.Errorf("%d blocks, want 6:\n%s", n, end)
+	contains(t, string(must(Markdown(s))), "### Wrong routing\n", "The same in SET, DEL.")
+}
+
+// The causes of one step share a block on the terminal. On the page each row shows its own field.
+func TestCausesOfOneStep(t *testing.T) {
+	s := sample()
+	s.Cases, s.Causes = s.Cases[1:2], nil
+	s.Cases[0].Causes = nil
+	for _, part := range []string{"slot", "port"} {
+		key := "divergence any redirect: " + part
+		s.Cases[0].Causes = append(s.Cases[0].Causes, key)
+		s.Causes = append(s.Causes, evidence.CauseEntry{
+			Cause: key, Kind: "divergence", Title: "GET: another " + part, Count: 1, Case: s.Cases[0].Case, Line: 53,
+		})
 	}
-	contains(t, string(must(Markdown(s))), "The same in SET, DEL.")
+	if got := printed(t, Text, Options{}, s); strings.Count(got, "\nFAIL ") != 1 {
+		t.Errorf("want one block:\n%s", got)
+	}
+	contains(t, string(must(HTML(s))), "routing</b> GET: another slot<", "routing</b> GET: another port<")
 }

@@ -196,16 +196,27 @@ func TestManyFailures(t *testing.T) {
 		t.Errorf("the cause is printed more than once:\n%s", live)
 	}
 
-	for i := range maxShown + 4 {
-		cause.Cause = fmt.Sprintf("divergence %d", i)
+	for i := range maxLines + 4 {
+		cause.Cause, cause.Line = fmt.Sprintf("divergence %d", i), i+1
 		s.Causes = append(s.Causes, cause)
 	}
 	got = printed(t, Text, Options{}, s)
-	if n := strings.Count(got, "\nFAIL "); n != maxShown {
-		t.Errorf("%d failures shown", n)
+	if n := strings.Count(got, "  redirect/fail000, line "); n != maxLines || !strings.Contains(got, "\n5 more in the report: 5 data\n") {
+		t.Errorf("%d causes shown:\n%s", n, got[strings.Index(got, "severity"):])
 	}
-	if !strings.Contains(got, "5 more: see artifacts/runs/20261123T180405Z-run/report.html") {
-		t.Error("the rest is not named")
+	_, end, _ := strings.Cut(printed(t, Text, Options{Live: true, Width: 80, Height: 24}, s), "severity")
+	if n := strings.Count(end, "\n"); n >= 24 {
+		t.Errorf("the end takes %d lines of 24:\n%s", n, end)
+	}
+}
+
+// A log has no line for a case that needs no attention.
+func TestQuietWithoutATerminal(t *testing.T) {
+	quiet, verbose := printed(t, Text, Options{}, sample()), printed(t, Text, Options{Verbose: true}, sample())
+	for _, name := range []string{"redirect/pass [", "redirect/known ["} {
+		if strings.Contains(quiet, name) || !strings.Contains(verbose, name) {
+			t.Errorf("%s\nwithout -v:\n%s\nwith it:\n%s", name, quiet, verbose)
+		}
 	}
 }
 

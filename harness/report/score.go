@@ -26,7 +26,7 @@ func next(s evidence.Score) string {
 	if key.Kind == verdict.Lacks || key.Kind == causekey.Divergence {
 		key.Kind = ""
 	}
-	what := strings.TrimSpace(key.String())
+	what := strings.TrimPrefix(strings.TrimSpace(key.String()), "target-")
 	return fmt.Sprintf("%s (%s)", ansi.Truncate(what, 56, "…"), plural(s.NextCases, "case"))
 }
 
@@ -73,7 +73,7 @@ func (p *pageData) Scores() (rows []scoreView) {
 
 // markNotRun relabels a finding that kept its first case from running.
 func (f *finding) markNotRun(e *evidence.CauseEntry) {
-	if !f.first.NotRun || f.fatal {
+	if !f.first.NotRun || f.fatal || !stopped(f.first, e) {
 		return
 	}
 	if f.notRun = true; f.known == "" {
@@ -84,6 +84,17 @@ func (f *finding) markNotRun(e *evidence.CauseEntry) {
 	} else {
 		f.title = "set-up fails: " + e.Title
 	}
+}
+
+// stopped reports whether a cause is what ended a case that was not run. The steps before a later part of the set-up may have others.
+func stopped(c *evidence.CaseEntry, e *evidence.CauseEntry) bool {
+	last := 0
+	for _, p := range c.Phases {
+		for _, step := range p.Bad {
+			last = max(last, step.Line)
+		}
+	}
+	return e.Line >= last
 }
 
 // writeLacking prints a line for each missing feature, with what the probe saw.

@@ -69,7 +69,7 @@ func GroupOf(text string) (g Group, ok bool) {
 	case severity == Missing || severity == Wording || got == StrayReply:
 		return Group{}, false
 	case gotError && wantError && severity == Type:
-		g.Theme = "another error code, not " + side(want)
+		g.Theme = strings.TrimSuffix("another error code, not "+side(want), beforeWant+anError)
 	case gotError || wantError || slices.Contains(noReply, got):
 		g.Theme = side(got) + beforeWant + side(want)
 	case severity == Type:
@@ -82,7 +82,7 @@ func GroupOf(text string) (g Group, ok bool) {
 	return g, true
 }
 
-const aValue = "a value"
+const aValue, anError = "a value", "an error"
 
 // side names one of two answers in a theme.
 func side(class string) string {
@@ -91,7 +91,7 @@ func side(class string) string {
 	case slices.Contains(routingCodes, code):
 		return "-" + code
 	case isError:
-		return "an error"
+		return anError
 	case slices.Contains(noReply, class):
 		return class
 	}

@@ -117,7 +117,7 @@ func (k Key) ofAnswers() Severity {
 		return Data
 	case gotError && lacksOption.MatchString(got):
 		return Missing
-	case gotError || wantError || isType(got) && isType(want) && got != want:
+	case gotError || wantError || got != want && (isType(got) && isType(want) || isNull(got) && isNull(want)):
 		return Type
 	}
 	return k.ofValue()
@@ -130,6 +130,8 @@ func (k Key) ofValue() Severity {
 	}
 	return Data
 }
+
+func isNull(class string) bool { return class == "nil" || class == "nil array" || class == "null" }
 
 // isType reports whether a class is that of a RESP value which is neither absent nor an error.
 func isType(class string) bool {

@@ -2,8 +2,10 @@ package feature
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
+	"unicode"
 )
 
 // madeUp is the name of a command, and of a subcommand, that no server has.
@@ -74,10 +76,16 @@ func (s *Server) NoCommand(command string, reply []string) bool {
 		return false
 	}
 	text := strings.ToLower(strings.Trim(reply[0][1:], `"`))
-	container, _, isSub := strings.Cut(command, " ")
+	container, name, isSub := strings.Cut(command, " ")
 	if top, ok := s.unknown[""]; ok && top.matches(text) {
 		return true
 	}
 	sub, ok := s.unknown[container]
-	return ok && isSub && sub.matches(text)
+	// A sentence that lists the subcommands which there are is also the answer to their wrong use.
+	listed := slices.Contains(strings.FieldsFunc(sub.before+" "+sub.after, separates), strings.ToLower(name))
+	return ok && isSub && !listed && sub.matches(text)
+}
+
+func separates(r rune) bool {
+	return !unicode.IsLetter(r) && r != '-'
 }
