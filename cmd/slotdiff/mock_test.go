@@ -71,10 +71,17 @@ func proxy(c net.Conn, backend, mode string, args []string) {
 			if _, body, ok := bytes.Cut(b, []byte("\r\n")); ok && mode == "hostile-version" && bytes.Contains(b, []byte("redis_version:")) {
 				b = bulk(strings.ReplaceAll(strings.TrimSuffix(string(body), "\r\n"), "_version:8.6.3", "_version:8.6.3"+hostile))
 			}
+			if _, body, ok := bytes.Cut(b, []byte("\r\n")); ok && mode == "no-link-state" && b[0] == '$' && bytes.Contains(b, []byte("myself")) {
+				b = bulk(strings.ReplaceAll(strings.TrimSuffix(string(body), "\r\n"), " connected", ""))
+			}
 			_, _ = c.Write(b) // the next read fails too
 		})
 	}()
 	relay(c, func(b []byte) {
+		if ping := []byte("*1\r\n$4\r\nPING\r\n"); mode == "pong-first" {
+			_, _ = c.Write(bytes.Repeat([]byte("+PONG\r\n"), bytes.Count(b, ping))) // the next read fails too
+			b = bytes.ReplaceAll(b, ping, nil)
+		}
 		if !bytes.Contains(b, []byte("trigger")) || !misbehave(c, mode, args) {
 			_, _ = s.Write(b) // the next read fails too
 		}
@@ -99,6 +106,8 @@ func misbehave(c net.Conn, mode string, args []string) bool {
 	switch mode {
 	case "reply": // PID stands for a value that differs in every run
 		first = []byte(strings.ReplaceAll(strings.Join(args, " "), "PID", "p"+strconv.Itoa(os.Getpid())) + "\r\n")
+	case "twice":
+		first = append(bulk("trigger"), "+OK\r\n"...)
 	case "hostile-reply":
 		first = bulk("##[error]old\n::error title=REPLY::injected\n")
 	case "hostile-error":

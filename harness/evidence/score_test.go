@@ -29,9 +29,9 @@ func TestScores(t *testing.T) {
 	}
 }
 
-func TestMissingFeaturesRankBeforeDifferences(t *testing.T) {
+func TestMissingFeaturesRankBeforeMissingCommands(t *testing.T) {
 	ranked := Suspicion{"suspected": 1}.Rank([]CauseEntry{
-		{Cause: "divergence GET: nil, not bulk", Kind: "divergence", Reason: "suspected", Count: 9},
+		{Cause: "divergence LCS: -ERR unknown command", Kind: "divergence", Reason: "suspected", Count: 9},
 		{Cause: "lacks DEBUG", Kind: verdict.Lacks, Count: 1},
 		{Cause: "target-crash signal 11", Kind: "target-crash", Count: 1},
 	})

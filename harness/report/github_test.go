@@ -57,7 +57,7 @@ func TestGitHubLimits(t *testing.T) {
 	s := caused()
 	s.Interrupted, s.Stopped, s.NotRun = true, "--max-time 10m0s", []string{"a/b"}
 	for i := range 30 {
-		s.Causes = append(s.Causes, evidence.CauseEntry{Kind: "divergence", Title: fmt.Sprint(strings.Repeat("ä\n%", 3000), i), Case: "redirect/fail", Count: 1, ReplayCmd: "slotdiff replay x/y"})
+		s.Causes = append(s.Causes, evidence.CauseEntry{Cause: fmt.Sprint(i), Kind: "divergence", Title: fmt.Sprint(strings.Repeat("ä\n%", 3000), i), Case: "redirect/fail", Count: 1, ReplayCmd: "slotdiff replay x/y"})
 	}
 	got := annotations(s, nil)
 	if len(got) != maxAnnotations {

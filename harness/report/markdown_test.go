@@ -1,6 +1,7 @@
 package report
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -21,8 +22,8 @@ func TestMarkdownGolden(t *testing.T) {
 func TestMarkdownOfManyCauses(t *testing.T) {
 	s := caused()
 	long := strings.Repeat("x", 10_000)
-	for range 1000 {
-		s.Causes = append(s.Causes, evidence.CauseEntry{Kind: "divergence", Title: long, Count: 1, Case: "redirect/fail", Line: 53, ReplayCmd: "slotdiff replay " + long})
+	for i := range 1000 {
+		s.Causes = append(s.Causes, evidence.CauseEntry{Cause: strconv.Itoa(i), Kind: "divergence", Title: long, Count: 1, Case: "redirect/fail", Line: 53, ReplayCmd: "slotdiff replay " + long})
 	}
 	got := must(Markdown(s))
 	if len(got) > 1<<20 || !strings.Contains(string(got), "954 more are in report.html") {

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -100,9 +99,15 @@ func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
 		return []verdict.Cause{{Known: "only the set-up is tried"}}
 	}
 	res := Run(ctx, s.c, cfg)
-	if res.Verdict != verdict.Skip {
+	if res.Verdict != verdict.Skip || len(res.Steps) == 0 { // a case that is skipped at once lacks something of ours
 		return ""
 	}
-	_, detail, _ := strings.Cut(res.Cause, ": ")
-	return cmp.Or(detail, res.Cause)
+	last := &res.Steps[len(res.Steps)-1]
+	if n := len(res.Causes); n > 0 && res.Causes[n-1].Kind == verdict.SetUp {
+		return strings.TrimPrefix(res.Causes[n-1].Key, verdict.SetUp+": ")
+	}
+	if !res.NotRun {
+		return res.Cause
+	}
+	return strings.ReplaceAll(last.Text, "\n", " ") + " " + firstDifference(last.Want, last.Target.Lines)
 }

@@ -34,6 +34,9 @@ func (p *prober) askAdmin(ctx context.Context) {
 		p.untried(Admin)
 	case listed && readable && topology.Unreadable(self) == "" && !line.Slots.Has(0):
 		p.lacks(Admin, command+" answers OK, but CLUSTER NODES does not show the slot")
+	default:
+		// Nearly every case begins with this, and it is the most work of any set-up, so its time counts for the slowdown.
+		p.try(patient(ctx), "CLUSTER", "ADDSLOTSRANGE", "1", "16383")
 	}
 }
 

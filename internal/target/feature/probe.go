@@ -220,7 +220,7 @@ func (p *prober) ask(ctx context.Context) {
 }
 
 // routed matches the errors that a server gives for a command whose keys it has found.
-var routed = regexp.MustCompile(`^(CLUSTERDOWN|MOVED|ASK) `)
+var routed = regexp.MustCompile(`^(ERR )?(CLUSTERDOWN|MOVED|ASK) `)
 
 // require notes a feature as missing if the server refuses a command for another reason than where its key is.
 func (p *prober) require(ctx context.Context, f Set, args ...string) {

@@ -19,7 +19,7 @@ const (
 // measure times a PING, and returns the context for the other questions. A slow node gets them one at a time, so that none times out
 // in the queue.
 func (p *prober) measure(ctx context.Context) context.Context {
-	p.try(slowdown.With(ctx, max(slowdown.Factor(ctx), maxSlowdown/2)), "PING")
+	p.try(patient(ctx), "PING")
 	if p.replyTime > usualReply/4 {
 		p.turn = make(chan struct{}, 1)
 	}
@@ -27,6 +27,11 @@ func (p *prober) measure(ctx context.Context) context.Context {
 		return ctx
 	}
 	return slowdown.With(ctx, p.slowdown())
+}
+
+// patient returns the context for a question that is asked for its time.
+func patient(ctx context.Context) context.Context {
+	return slowdown.With(ctx, max(slowdown.Factor(ctx), maxSlowdown/2))
 }
 
 func (p *prober) answeredIn(d time.Duration) {
