@@ -3,6 +3,7 @@ package oracle
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/suggest"
@@ -25,8 +26,8 @@ type Spec struct {
 	Kind    SpecKind
 	Image   string           // container: the image, empty for the default
 	Path    string           // process: the executable, empty to find one
-	Product string           // debian: "redis" or "valkey"
-	Version string           // debian: "8.6", "9", or empty for the newest
+	Product string           // debian and release: one of [Products]
+	Version string           // debian and release: "8.6", "9", or empty for the newest
 	Addrs   []netip.AddrPort // addr: loopback addresses of the client ports
 	Command []string         // cmd: program and arguments; container: arguments
 	Set     string           // recorded: the set of answers, empty for those in the case files
@@ -45,7 +46,12 @@ const (
 	SpecRecorded  SpecKind = "recorded"
 	SpecBundled   SpecKind = "bundled"
 	SpecCmd       SpecKind = "cmd"
+	// SpecRelease is written without its word, as PRODUCT@VERSION.
+	SpecRelease SpecKind = "release"
 )
+
+// Products lists the real servers that slotdiff can fetch.
+func Products() []string { return []string{"redis", "valkey", "redict"} }
 
 // SpecForm is one way of writing a Spec, for help texts and errors.
 type SpecForm struct{ Form, Means string }
@@ -56,11 +62,12 @@ func SpecForms() []SpecForm {
 		{"auto", "a container, else a process, else the recording"},
 		{"container[:IMAGE [ARG...]]", "a container of IMAGE, " + BaselineImage + " by default; ARG as for cmd"},
 		{"process[:PATH]", "the redis-server at PATH; without PATH the one found or provisioned here"},
-		{"debian:PRODUCT[@VERSION]", "redis or valkey from Debian's packages: debian:redis@8.6, debian:valkey@9"},
+		{"PRODUCT@VERSION", "a release of redis, valkey or redict from a package, an image or its archive: redis@7.4"},
+		{"debian:PRODUCT[@VERSION]", "the same, from Debian's packages: debian:redis@8.6, debian:valkey@9"},
 		{"addr:HOST:PORT[,HOST:PORT...]", "running servers on loopback; slotdiff deletes their data"},
 		{"cmd:PROGRAM [ARG...]", "any server; ARG may use {port}, {busport}, {dir} and {conf}, else {conf} is appended"},
 		{"bundled", "slotdiff's own node"},
-		{"recorded[:SET]", "recorded answers: those in the case files, valkey-9.1, or a directory from record --witness"},
+		{"recorded[:SET]", "recorded answers: those in the cases, valkey-9.1 and the like, any, or a directory from record --answers"},
 	}
 }
 
@@ -87,6 +94,10 @@ func parseSpec(s string) (Spec, error) {
 	if colon && arg == "" {
 		return sp, fmt.Errorf("nothing follows the colon")
 	}
+	if !colon && strings.Contains(word, "@") {
+		sp.Kind = SpecRelease
+		return sp, sp.setRelease(word)
+	}
 	switch sp.Kind {
 	case SpecRecorded:
 		sp.Set = arg
@@ -111,13 +122,7 @@ func parseSpec(s string) (Spec, error) {
 	case SpecProcess:
 		sp.Path = arg
 	case SpecDebian:
-		sp.Product, sp.Version, _ = strings.Cut(arg, "@")
-		if sp.Product != "redis" && sp.Product != "valkey" {
-			return sp, fmt.Errorf("the product %q is neither redis nor valkey", sp.Product)
-		}
-		if _, ok := parseVersion(sp.Version); !ok && strings.Contains(arg, "@") {
-			return sp, fmt.Errorf("the version %q is not a dotted number such as %s", sp.Version, BaselineVersion)
-		}
+		return sp, sp.setRelease(arg)
 	case SpecAddr:
 		for a := range strings.SplitSeq(arg, ",") {
 			ap, err := parseLoopback(a)
@@ -138,6 +143,19 @@ func parseSpec(s string) (Spec, error) {
 		return sp, fmt.Errorf("unknown kind of server%s", hint(word))
 	}
 	return sp, nil
+}
+
+// setRelease parses PRODUCT[@VERSION].
+func (s *Spec) setRelease(text string) error {
+	var at bool
+	s.Product, s.Version, at = strings.Cut(text, "@")
+	if !slices.Contains(Products(), s.Product) {
+		return fmt.Errorf("the product %q is none of %s", s.Product, strings.Join(Products(), ", "))
+	}
+	if _, ok := parseVersion(s.Version); at && !ok {
+		return fmt.Errorf("the version %q is not a dotted number such as %s", s.Version, BaselineVersion)
+	}
+	return nil
 }
 
 // hint suggests the kind closest to a word, preceded by a comma. It returns "" if none is close.
@@ -187,6 +205,8 @@ func (s Spec) String() string {
 		if s.Version != "" {
 			arg += "@" + s.Version
 		}
+	case SpecRelease:
+		return s.Product + "@" + s.Version
 	case SpecAddr:
 		var a []string
 		for _, ap := range s.Addrs {

@@ -73,13 +73,13 @@ func completeCases(_ *cobra.Command, _ []string, prefix string) ([]string, cobra
 func completeFlags(cmd *cobra.Command) *cobra.Command {
 	var servers []string
 	for _, f := range oracle.SpecForms() {
-		if !strings.HasPrefix(f.Form, "debian:") {
+		if !strings.Contains(f.Form, "PRODUCT") {
 			word, _, _ := strings.Cut(f.Form, ":")
 			word, _, _ = strings.Cut(word, "[")
 			servers = append(servers, word+"\t"+f.Means)
 		}
 	}
-	servers = append(servers, "debian:redis@7.0", "debian:redis@8.0", "debian:redis@8.6", "debian:valkey@9")
+	servers = append(servers, "debian:redis@7.0", "debian:redis@8.0", "debian:redis@8.6", "debian:valkey@9", "redis@7.4", "recorded:any")
 	for flag, words := range map[string][]string{
 		"oracle": servers, "target": servers, "format": {"text", "json", "github"},
 		"mode": {runner.Strict, runner.Hardened, gate.Both}, "mixes": {string(scenario.MixesListed), string(scenario.MixesAll)},

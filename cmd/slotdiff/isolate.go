@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/netns"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
+	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
 // isolate runs the whole command again in a network namespace if a case names an address beyond loopback, and exits with the
@@ -63,8 +64,14 @@ func prepareIsolation(ctx context.Context, specs []oracle.Spec, progress func(st
 			return fmt.Errorf("%s runs outside slotdiff's network namespace; to run these cases, name a process: or cmd: server", spec)
 		case oracle.SpecAuto:
 			spec.Kind = oracle.SpecProcess
-			fallthrough
-		case oracle.SpecProcess, oracle.SpecDebian:
+		case oracle.SpecRelease:
+			release, err := provision.Pin(provision.Want{Product: spec.Product, Version: spec.Version})
+			if err != nil {
+				return err
+			}
+			spec.Kind, spec.Version = oracle.SpecDebian, release.Version
+		}
+		if spec.Kind == oracle.SpecProcess || spec.Kind == oracle.SpecDebian {
 			if _, err := choose.Get(ctx, spec, progress); err != nil {
 				return err
 			}

@@ -65,12 +65,11 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	allow := "a name would be looked up; only localhost is allowed"
-	if ip, err := netip.ParseAddr(e.Host); err == nil {
-		ip = ip.Unmap().WithZone("")
-		allow = "--allow-net " + netip.PrefixFrom(ip, ip.BitLen()).String() + " allows it"
+	advice := "a name would be looked up; only localhost is allowed"
+	if _, err := netip.ParseAddr(e.Host); err == nil {
+		advice = "use an address in 127.0.0.0/8, or run it in a network namespace"
 	}
-	return fmt.Sprintf("%s: a server could dial %q, which is not on loopback (%s)", e.Where, e.Host, allow)
+	return fmt.Sprintf("%s: a server could dial %q, which is not on loopback (%s)", e.Where, e.Host, advice)
 }
 
 // Host reports whether a server may dial host, which ends at its first NUL. An empty host is allowed: the server then dials nobody, or the

@@ -27,6 +27,9 @@ func (r *run) unmetNeed() string {
 	if r.cfg.Oracle == nil && r.c.Unrecorded != "" {
 		return "recorded answers: " + r.c.Unrecorded
 	}
+	if missing := missingAddress(r.c, r.steps, hostHas); missing != "" {
+		return missing
+	}
 	if r.foreign {
 		if beyond := beyondReference(r.c, r.cfg.Oracle.Identity()); beyond != "" {
 			return beyond
@@ -44,6 +47,9 @@ func (r *run) unmetNeed() string {
 func Needs(c *scenario.Case) (oracle.Capabilities, error) {
 	var needs oracle.Capabilities
 	for _, name := range c.Header.Needs {
+		if isHostNeed(name) {
+			continue
+		}
 		n, _, err := parseNeed(name)
 		if err != nil {
 			return 0, fmt.Errorf("needs: %w", err)

@@ -70,6 +70,7 @@ type side struct {
 
 	probeAtEnd bool // see scenario.Header.ProbeAtEnd
 	targetOnly bool // see scenario.Header.TargetOnly
+	needsX86   bool // see [needX86]
 	trusted    bool // see Config.TrustRecording
 }
 
@@ -94,6 +95,7 @@ func newSide(w verdict.Source, d oracle.Driver, cfg Config, c *scenario.Case, st
 		s.omit = c.Header.Omit
 		s.probeAtEnd = c.Header.ProbeAtEnd
 		s.targetOnly = c.Header.TargetOnly
+		s.needsX86 = slices.Contains(c.Header.Needs, needX86)
 		s.goesDownAgain = goesDownAgain(c)
 		s.ownProcess = slices.ContainsFunc(c.StepList(), actsOnProcess)
 	}

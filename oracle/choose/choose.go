@@ -1,7 +1,7 @@
 // Package choose opens the driver that an --oracle or --target value selects, and explains what was chosen and why the alternatives were
 // not.
 //
-// Only "auto" falls back to another kind of server.
+// Only "auto" and PRODUCT@VERSION fall back to another kind of server.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package choose
@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/oracle"
@@ -98,7 +99,7 @@ func open(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.
 	case oracle.SpecContainer:
 		opt := container.Options{Image: spec.Image, Args: spec.Command, Progress: progress}
 		if spec.Image == "" {
-			opt.Product, opt.Version = oracle.BaselineProduct, oracle.BaselineVersion
+			opt.Product, opt.Version = oracle.BaselineProduct, oracle.RecordedVersion
 		}
 		return container.Open(ctx, opt)
 	case oracle.SpecProcess, oracle.SpecDebian:
@@ -112,6 +113,8 @@ func open(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.
 			Version:  srv.Version,
 			Progress: progress,
 		})
+	case oracle.SpecRelease:
+		return firstSource(ctx, spec, func(source oracle.Spec) (oracle.Driver, error) { return open(ctx, source, progress) })
 	case oracle.SpecAddr:
 		return external.Open(ctx, spec.Addrs)
 	case oracle.SpecCmd:
@@ -129,7 +132,38 @@ func find(ctx context.Context, spec oracle.Spec, progress func(string)) (*provis
 	case spec.Path != "":
 		return provision.At(ctx, spec.Path)
 	}
-	return provision.Find(ctx, provision.Baseline, progress)
+	srv, err := provision.Find(ctx, provision.Baseline, progress)
+	if err == nil || ctx.Err() != nil {
+		return srv, err
+	}
+	// Another patch release is a reference of its own, and better than none.
+	if other, otherErr := provision.Find(ctx, provision.Want{Product: oracle.BaselineProduct, Version: oracle.BaselineVersion}, progress); otherErr == nil {
+		return other, nil
+	}
+	return nil, err
+}
+
+// firstSource tries each source of a release until one works. Debian comes first for the releases whose answers were recorded from it.
+func firstSource[T any](ctx context.Context, spec oracle.Spec, try func(oracle.Spec) (T, error)) (result T, err error) {
+	release, err := provision.Pin(provision.Want{Product: spec.Product, Version: spec.Version})
+	if err != nil {
+		return result, err
+	}
+	sources := []oracle.Spec{{Kind: oracle.SpecDebian, Product: release.Product, Version: release.Version}}
+	if image := provision.Image(release); image != "" {
+		sources = append(sources, oracle.Spec{Kind: oracle.SpecContainer, Image: image})
+	}
+	if _, err := provision.Ready(release); err != nil && !provision.InDebian(release) {
+		slices.Reverse(sources)
+	}
+	var errs []error
+	for _, source := range sources {
+		if result, err = try(source); err == nil || ctx.Err() != nil {
+			return result, err
+		}
+		errs = append(errs, err)
+	}
+	return result, errors.Join(errs...)
 }
 
 // Get downloads whatever spec needs, and returns a description of what is now available.
@@ -145,6 +179,8 @@ func Get(ctx context.Context, spec oracle.Spec, progress func(string)) (string, 
 			return s, nil
 		}
 		return "", errors.Join(err, err2)
+	case oracle.SpecRelease:
+		return firstSource(ctx, spec, func(source oracle.Spec) (string, error) { return Get(ctx, source, progress) })
 	case oracle.SpecContainer:
 		s, err := container.Fetch(ctx, container.Options{Image: spec.Image, Progress: progress})
 		if err != nil {
@@ -158,5 +194,5 @@ func Get(ctx context.Context, spec oracle.Spec, progress func(string)) (string, 
 		}
 		return fmt.Sprintf("%s %s, %s\n%s", srv.Product, srv.Version, srv.Source, strings.Join(srv.Argv, " ")), nil
 	}
-	return "", fmt.Errorf("%s: nothing to download; want auto, container[:IMAGE], process or debian:PRODUCT[@VERSION]", spec)
+	return "", fmt.Errorf("%s: nothing to download; want auto, container[:IMAGE], process, PRODUCT@VERSION or debian:PRODUCT[@VERSION]", spec)
 }

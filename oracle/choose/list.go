@@ -48,7 +48,7 @@ func List(ctx context.Context) []Offer {
 		}
 		return o
 	}
-	base := debian(provision.Baseline)
+	base := debian(provision.Want{Product: oracle.BaselineProduct, Version: oracle.BaselineVersion})
 
 	box := Offer{Spec: string(oracle.SpecContainer)}
 	switch s, err := container.Look(ctx, ""); {

@@ -100,7 +100,8 @@ func connect(ctx context.Context) (*engine, error) {
 		return nil, errors.Join(err, e.close())
 	}
 	if host := e.api.DaemonHost(); otherNetwork(ctx, host) {
-		return nil, errors.Join(fmt.Errorf("engine %s: in another network namespace; slotdiff reaches its nodes over loopback", host), e.close())
+		return nil, errors.Join(fmt.Errorf("engine %s: in another network namespace, as a rootless engine is, but slotdiff reaches its nodes "+
+			"over loopback; use --oracle process and a cmd: target, or name an engine that runs as root in DOCKER_HOST", host), e.close())
 	}
 	v, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {

@@ -24,7 +24,7 @@ type suite struct {
 // suites, newest first, as of late 2026.
 var suites = []suite{
 	{"experimental", []string{"experimental", "sid"}, map[string]string{"redis": "8.6", "valkey": "9"}},
-	{"sid", []string{"sid"}, map[string]string{"redis": "8.0", "valkey": "9"}},
+	{"sid", []string{"sid"}, map[string]string{"redis": "8.0", "valkey": "9", "redict": "7.3"}},
 	{"trixie", []string{"trixie"}, map[string]string{"redis": "8.0", "valkey": "8.1"}},
 	{"bookworm", []string{"bookworm"}, map[string]string{"redis": "7.0"}},
 }
@@ -33,7 +33,7 @@ var suites = []suite{
 func Known() []Want {
 	var out []Want
 	for _, s := range suites {
-		for _, p := range []string{"redis", "valkey"} {
+		for _, p := range oracle.Products() {
 			if w := (Want{p, s.holds[p]}); w.Version != "" && !slices.Contains(out, w) {
 				out = append(out, w)
 			}

@@ -156,7 +156,8 @@ func needed(name string) bool {
 	case strings.HasPrefix(name, "lib"), strings.HasPrefix(name, "lua-"), name == "zlib1g":
 		return true
 	}
-	return strings.HasPrefix(name, "redis-") || strings.HasPrefix(name, "valkey-")
+	product, _, ok := strings.Cut(name, "-")
+	return ok && slices.Contains(oracle.Products(), product)
 }
 
 // parseDep reads one alternative: "libc6 (>= 2.38)", "libc6:any", "libc6 [amd64]".

@@ -25,8 +25,8 @@ import (
 // Want names a server. An empty Version means the newest available.
 type Want struct{ Product, Version string }
 
-// Baseline is the reference server of the contract.
-var Baseline = Want{oracle.BaselineProduct, oracle.BaselineVersion}
+// Baseline is the reference server of the contract, in the release that the cases are recorded from.
+var Baseline = Want{oracle.BaselineProduct, oracle.RecordedVersion}
 
 func (w Want) String() string {
 	if w.Version == "" {

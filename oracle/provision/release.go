@@ -40,10 +40,14 @@ func Get(ctx context.Context, w Want, p Progress) (*Server, error) {
 		return s, nil
 	}
 	s, err := Debian(ctx, w, p)
-	if err != nil && pinned.is(w) && ctx.Err() == nil {
+	if err != nil && w.Product == "redis" && ctx.Err() == nil {
 		debianErr := err
-		if s, err = pinned.build(ctx, p); err != nil {
-			err = fmt.Errorf("%w\nrelease archive of redis %s: %w", debianErr, pinned.version, err)
+		var r release
+		if r, err = archiveOf(ctx, w); err == nil {
+			s, err = r.build(ctx, p)
+		}
+		if err != nil {
+			err = fmt.Errorf("%w\nrelease archive of %s: %w", debianErr, w, err)
 		}
 	}
 	if err != nil {
@@ -55,8 +59,8 @@ func Get(ctx context.Context, w Want, p Progress) (*Server, error) {
 // Ready returns the server that Get would take from the cache.
 func Ready(w Want) (*Server, error) {
 	s, err := Cached(w)
-	if err != nil && pinned.is(w) {
-		if built, err := pinned.cached(); err == nil {
+	if exact, pinErr := Pin(w); err != nil && pinErr == nil && w.Product == "redis" {
+		if built, err := (release{version: exact.Version}).cached(); err == nil {
 			return built, nil
 		}
 	}
@@ -65,8 +69,8 @@ func Ready(w Want) (*Server, error) {
 
 // CanBuild returns nil if the server could be built from a release archive here. It does not try the network.
 func CanBuild(w Want) error {
-	if !pinned.is(w) {
-		return fmt.Errorf("cannot build this version: only the release archive of redis %s is known", pinned.version)
+	if !pinned.is(w) && (w.Product != "redis" || os.Getenv(hashesVariable) == "") {
+		return fmt.Errorf("cannot build this version: without %s, only the release archive of redis %s is known", hashesVariable, pinned.version)
 	}
 	for _, tool := range []string{"make", "cc", "c++", "tar"} {
 		if _, err := exec.LookPath(tool); err != nil {

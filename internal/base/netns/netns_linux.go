@@ -42,7 +42,7 @@ func Rerun(ctx context.Context) (code int, err error) {
 	cmd, err := start(fds[1])
 	unix.Close(fds[1])
 	if err != nil {
-		return 0, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return 0, fmt.Errorf("%w: %w", ErrUnavailable, withAdvice(err))
 	}
 	// A signal would not do: the child also gets the terminal's, and exits at once on a second one.
 	defer context.AfterFunc(ctx, func() { _ = unix.Shutdown(fds[0], unix.SHUT_WR) })()
@@ -55,6 +55,15 @@ func Rerun(ctx context.Context) (code int, err error) {
 		return 0, fmt.Errorf("in the network namespace: %w", err)
 	}
 	return cmd.ProcessState.ExitCode(), nil
+}
+
+// withAdvice says what to do if the system forbids user namespaces. Ubuntu 24.04 lets a program make one, but not configure it.
+func withAdvice(err error) error {
+	if !errors.Is(err, os.ErrPermission) && !errors.Is(err, syscall.ENOSPC) {
+		return err
+	}
+	return fmt.Errorf("%w. This user may not make namespaces: run slotdiff as root, or allow user namespaces "+
+		"(on Ubuntu 24.04: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0)", err)
 }
 
 // start tries without a user namespace first. The child inherits link under its own number, so that it also keeps the
@@ -97,7 +106,7 @@ func Enter(ctx context.Context) (_ context.Context, inside bool) {
 	if stage == stageSetup {
 		runtime.LockOSThread() // capabilities belong to a thread
 		if err := setUp(); err != nil {
-			Decline(err)
+			Decline(withAdvice(err))
 		}
 		Decline(syscall.Exec(self, os.Args, append(os.Environ(), stageVariable+"="+stageRun+" "+number)))
 	}
