@@ -32,8 +32,10 @@ otherwise at some steps, or the case's cluster is not the report's. The last exi
 
 With --answers the cases are left unchanged. The answers in which another server differs
 are saved in a separate directory, for run --oracle recorded:DIR. Each case runs on two
-instances, and only answers that they agree on are recorded. Nothing is ever recorded from
-the bundled node.
+instances and then against its new answers, and only answers that are stable are recorded.
+
+A case about what only another server does names it in its header, as "reference: valkey",
+and is recorded from that server. Nothing is ever recorded from the bundled node.
 
 ` + patternHelp,
 		Example: `slotdiff record redirect/moved_after_claim
@@ -81,14 +83,10 @@ the bundled node.
 	return cmd
 }
 
-// checkReference reports an error unless the answers of a server belong where the flags say: in the cases, or in the directory dir.
+// checkReference reports an error if the directory dir is to hold the answers that the cases already have.
 func checkReference(dir string, id oracle.Identity) error {
-	redis := oracle.Identity{Product: oracle.BaselineProduct, Version: oracle.BaselineVersion}
-	switch {
-	case strings.TrimSpace(dir) == "" && !id.SameSeries(redis):
-		return fmt.Errorf("the cases are recorded only from %s, not from %s; use --answers DIR to save its answers separately", redis.Short(), id)
-	case dir != "" && id.SameSeries(redis):
-		return fmt.Errorf("--answers: the cases already hold the answers of %s; name another server with --oracle", redis.Short())
+	if dir != "" && id.SameRelease(oracle.RecordedRelease()) {
+		return fmt.Errorf("--answers: the cases already hold the answers of %s; name another server with --oracle", id.Short())
 	}
 	return nil
 }

@@ -24,16 +24,14 @@ func (r *run) unmetNeed() string {
 	if r.cfg.Oracle == nil && mixed(r.steps) {
 		return "a live oracle, because the case mixes Redis and the target in one cluster"
 	}
-	if r.cfg.Oracle == nil && r.c.Unrecorded != "" {
+	if r.cfg.Oracle == nil && r.c.Unrecorded != "" && r.c.UnrecordedFrom == 0 {
 		return "recorded answers: " + r.c.Unrecorded
 	}
 	if missing := missingAddress(r.c, r.steps, hostHas); missing != "" {
 		return missing
 	}
-	if r.foreign {
-		if beyond := beyondReference(r.c, r.cfg.Oracle.Identity()); beyond != "" {
-			return beyond
-		}
+	if r.foreign && r.c.UnrecordedFrom == 0 && strings.HasSuffix(r.c.Unrecorded, inconsistent) {
+		return stableAnswers(r.cfg.Oracle.Identity())
 	}
 	for _, s := range r.sides {
 		if missing := s.driver.Capabilities().Missing(needs); missing != 0 {

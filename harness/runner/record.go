@@ -9,22 +9,21 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// referenceVersion is the server that cases are recorded from.
-var referenceVersion = oracle.Identity{Product: oracle.BaselineProduct, Version: oracle.BaselineVersion}
-
-// Record runs the case in src on real Redis alone, and returns src with every expected block replaced by Redis's answer. It rejects any
-// other driver: nothing is ever recorded from the bundled node. A fault, an unreached step and an unmet condition are errors.
+// Record runs the case in src on a real server alone, and returns src with every expected block replaced by its answer. The server must be
+// Redis 8.6, or the reference that the case's header names: nothing is ever recorded from the bundled node. A fault, an unreached step and
+// an unmet condition are errors.
 func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, seed uint64) ([]byte, *verdict.Result, error) {
 	id := redis.Identity()
-	if !id.SameSeries(referenceVersion) || id.How == oracle.Recorded || isBundled(id) {
-		return nil, nil, fmt.Errorf("%s: cases are recorded from %s, not from %s", path, referenceVersion.Short(), id)
-	}
 	c, err := scenario.Parse(path, src)
 	if err != nil {
 		return nil, nil, err
+	}
+	if err := recordable(c, id); err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}
 	res := Run(ctx, c, Config{Oracle: redis, Seed: seed, Mode: "strict"})
 	answers := map[int][]string{}
@@ -49,9 +48,9 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 		case reached && slices.Equal(answer, st.Step.Expect):
 			delete(answers, st.Step.Line) // a new text with the same meaning would outdate the answer sets
 		case reached && HasCondition(st.Step):
-			return nil, res, fmt.Errorf("%s:%d: Redis does not meet the condition of this %s step, so nothing was recorded: its answer %s; "+
+			return nil, res, fmt.Errorf("%s:%d: %s does not meet the condition of this %s step, so nothing was recorded: its answer %s; "+
 				"correct the expected block, or delete it to record the answer",
-				path, st.Step.Line, st.Step.Actor, firstDifference(st.Step.Expect, answer))
+				path, st.Step.Line, strings.ToUpper(id.Product[:1])+id.Product[1:], st.Step.Actor, firstDifference(st.Step.Expect, answer))
 		}
 	}
 	out, err := scenario.Rewrite(path, src, answers)
@@ -62,28 +61,67 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 	return out, res, err
 }
 
+// recordable returns an error unless the expected blocks of a case may come from a server.
+func recordable(c *scenario.Case, id oracle.Identity) error {
+	switch ref := c.Header.Reference; {
+	case id.How == oracle.Recorded || isBundled(id):
+		return fmt.Errorf("cases are recorded from real servers, not from %s", id)
+	case ref != "" && !HasBehaviorOf(c, id):
+		return fmt.Errorf("its header names the reference %s, not %s; choose that server with --oracle", ref, id)
+	case ref == "" && !id.SameSeries(oracle.RecordedRelease()):
+		return fmt.Errorf("cases are recorded from %s %s, not from %s; if this one is about what only that server does, add \"reference: %s\" "+
+			"to its header, and otherwise save the server's answers with --answers DIR", oracle.BaselineProduct, oracle.BaselineVersion, id, id.Product)
+	}
+	return nil
+}
+
+// HasBehaviorOf reports whether a server is the reference that the header of a case names, if it names one.
+func HasBehaviorOf(c *scenario.Case, id oracle.Identity) bool {
+	product, version, _ := strings.Cut(c.Header.Reference, "-")
+	return product == "" || product == id.Product && (version == "" || oracle.CompareVersions(id.Version, version) >= 0)
+}
+
 // HasCondition reports whether a step polls for an expected block that it has. Recording does not replace such a block.
 func HasCondition(s *scenario.Step) bool {
 	return (s.Conditional() || s.Actor == verbAgree.Name) && s.Expect != nil
 }
 
-// RecordAnswers runs cases on two instances of a server other than the one they were recorded from. For each case it calls done with the
-// case's index and either its answers by line or the reason why it has none: the server failed, or the two instances disagreed. It rejects
-// the bundled node.
+// RecordAnswers is [RecordUpTo] for callers that want a case whole or not at all. done receives the reason why a case has no answers.
 func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Driver, seed uint64, parallel int,
 	done func(i int, answers map[int][]string, without string),
 ) error {
-	if id := server.Identity(); id.How == oracle.Recorded || isBundled(id) {
+	return RecordUpTo(ctx, cases, Config{Oracle: server, Seed: seed}, parallel, func(i int, answers map[int][]string, end panel.End) {
+		if end.Step != 0 {
+			answers = nil
+		}
+		done(i, answers, end.Reason)
+	})
+}
+
+// RecordUpTo runs cases on two instances of cfg.Oracle, which is not the server that they were recorded from. For each case it calls done
+// with the case's index, the answers by line, and where they end: the server may fail, lack what the rest needs, or disagree with itself.
+// It rejects the bundled node.
+func RecordUpTo(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int,
+	done func(i int, answers map[int][]string, end panel.End),
+) error {
+	if id := cfg.Oracle.Identity(); id.How == oracle.Recorded || isBundled(id) {
 		return fmt.Errorf("cannot record answers from %s; use a live server other than the bundled node", id)
 	}
-	results := RunAll(ctx, cases, Config{Oracle: server, Target: server, Seed: seed, Mode: "strict", Again: &suite.Retry{Plays: 2}},
-		parallel, Events{})
+	cfg.Target, cfg.Mode, cfg.Again = cfg.Oracle, Strict, &suite.Retry{Plays: 2}
+	results := RunAll(ctx, cases, cfg, parallel, Events{})
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	for i, r := range results {
-		answers, without := answersOf(r)
-		done(i, answers, without)
+		answers := map[int][]string{}
+		end := EndOf(cases[i], r)
+		for n, st := range cases[i].StepList() {
+			at := slices.IndexFunc(r.Steps, func(s verdict.Step) bool { return s.Line == st.Line })
+			if at >= 0 && end.Covers(n+1) {
+				answers[st.Line] = r.Steps[at].Oracle.Lines
+			}
+		}
+		done(i, answers, end)
 	}
 	return nil
 }
@@ -103,25 +141,41 @@ func isBundled(id oracle.Identity) bool {
 	return id.How == oracle.Bundled || id.Product == name || id.BuildID == name
 }
 
-func answersOf(r *verdict.Result) (answers map[int][]string, without string) {
-	switch r.Verdict {
-	case verdict.Pass:
-	case verdict.Skip:
-		if strings.HasSuffix(r.Cause, inconsistent) { // found by an earlier recording; one run that happens to agree does not refute it
-			return nil, inconsistent
-		}
-		return nil, "it " + r.Cause
-	case verdict.OracleFault:
-		_, fault, _ := strings.Cut(r.Cause, "oracle: ")
-		return nil, fault
-	default:
-		return nil, inconsistent
+// EndOf returns the step from which a result has no answers that can be recorded.
+func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
+	steps := c.StepList()
+	last, number := new(verdict.Step), 0
+	if len(r.Steps) > 0 {
+		last = &r.Steps[len(r.Steps)-1]
+		number = 1 + slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Line == last.Line })
 	}
-	answers = map[int][]string{}
-	for _, st := range r.Steps {
-		if st.Line > 0 && st.Oracle != nil {
-			answers[st.Line] = st.Oracle.Lines
+	if len(r.Steps) > 0 && number == 0 {
+		number = len(steps) + 1 // the checks after the last step
+	}
+	if r.Verdict == verdict.Pass {
+		return panel.End{}
+	}
+	for _, a := range []*verdict.Answer{last.Oracle, last.Target} {
+		if a != nil && a.Fault != nil && a.Fault.Kind != verdict.FaultHarness {
+			detail, _, _ := strings.Cut(a.Fault.Detail, "\n")
+			return panel.End{Step: number, Kind: panel.Fails, Reason: a.Fault.Subject() + ": " + short(detail)}
 		}
 	}
-	return answers, ""
+	switch {
+	case r.Verdict != verdict.Skip:
+		first := slices.IndexFunc(r.Steps, func(st verdict.Step) bool { return st.Verdict != verdict.Pass })
+		if at := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Line == r.Steps[first].Line }); at >= 0 {
+			number = at + 1
+		}
+		return panel.End{Step: number, Kind: panel.Varies, Reason: inconsistent}
+	case strings.HasSuffix(r.Cause, inconsistent): // found by an earlier recording; one run that happens to agree does not refute it
+		return panel.End{Step: number + 1, Kind: panel.Varies, Reason: inconsistent}
+	case strings.HasSuffix(r.Cause, noSecret):
+		return panel.End{Step: number + 1, Kind: panel.Varies, Reason: noSecret}
+	case last.Verdict == verdict.Skip && last.Oracle != nil && !slices.Equal(last.Oracle.Lines, last.Target.Lines):
+		return panel.End{Step: number, Kind: panel.Varies, Reason: "it " + r.Cause}
+	case number == len(steps) && last.Verdict == verdict.Pass:
+		return panel.End{} // it lacks a command, as its answers show
+	}
+	return panel.End{Step: number + 1, Kind: panel.Lacks, Reason: strings.TrimPrefix(r.Cause, "needs ")}
 }

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,10 +10,11 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Cases are recorded from Redis 8.6. If that is the oracle, the recording is compared too. Any other oracle is a foreign reference, and the
+// Cases are recorded from Redis 8.6.3. If that is the oracle, the recording is compared too. Any other oracle is a foreign reference, and the
 // target is compared with it alone. The recording then only lets a wait end early; if the reference never gives the recorded answer, the
 // target must reach the reference's last answer.
 
@@ -21,24 +23,45 @@ func isForeign(c *scenario.Case, d oracle.Driver) bool {
 	if d == nil {
 		return false
 	}
-	return !d.Identity().SameSeries(referenceVersion) ||
-		c.Header.Recorded != "" && !oracle.ParseShort(c.Header.Recorded).SameSeries(referenceVersion)
+	recorded := oracle.RecordedRelease()
+	return !d.Identity().SameRelease(recorded) || c.Header.Recorded != "" && !oracle.ParseShort(c.Header.Recorded).SameRelease(recorded)
 }
 
 // inconsistent is the reason stored for a case that was not recorded because two nodes of one server answered differently.
 // Users' recordings contain this text, so it must not change.
 const inconsistent = "two of its nodes do not agree"
 
-// beyondReference returns what a case needs that a foreign reference lacks, or "".
-func beyondReference(c *scenario.Case, id oracle.Identity) string {
-	if strings.HasSuffix(c.Unrecorded, inconsistent) {
-		return "the same answers in every run, which " + id.Short() + " does not give: " + inconsistent
+func stableAnswers(id oracle.Identity) string {
+	return "the same answers in every run, which " + id.Short() + " does not give: " + inconsistent
+}
+
+// noSecret is why Valkey has no answers after a packet with Redis's secret. It uses that extension's number for the sender's address, and
+// reads past its end.
+const noSecret = "it does not know the internal secret in packets"
+
+// unrecorded returns why the reference's recording ends before a step and the case with it, or "".
+func (r *run) unrecorded(number int) string {
+	switch from := r.c.UnrecordedFrom; {
+	case from == 0 || number < from:
+	case r.cfg.Oracle == nil:
+		return "needs recorded answers: " + r.c.Unrecorded
+	case strings.HasSuffix(r.c.Unrecorded, inconsistent):
+		return "needs " + stableAnswers(r.cfg.Oracle.Identity())
 	}
-	for _, st := range c.Steps() {
-		// Valkey uses this extension's number for another purpose, and reports the secret as the sender's address.
-		if id.Product == "valkey" && slices.ContainsFunc(st.Input, func(l string) bool { return strings.HasPrefix(l, "ext secret ") }) {
-			return "a reference that knows the internal secret in packets, which " + id.Short() + " does not"
-		}
+	return ""
+}
+
+// beyondReference returns why the reference, live or recorded, cannot judge a step or any later one. It returns "" if it can.
+func (r *run) beyondReference(number int, op *Reading) string {
+	if why := r.unrecorded(number); why != "" {
+		return why
+	}
+	if r.missingCommand.offScript && !r.missingCommand.harmless(op) {
+		return r.missingCommand.need
+	}
+	sendsSecret := slices.ContainsFunc(op.Step.Input, func(l string) bool { return strings.HasPrefix(l, "ext secret ") })
+	if sendsSecret && r.foreign && r.cfg.Oracle.Identity().Product == "valkey" {
+		return "needs another reference than " + r.cfg.Oracle.Identity().Short() + ": " + noSecret
 	}
 	return ""
 }
@@ -59,24 +82,45 @@ func noteMissingReply(op *Reading, a *verdict.Answer, id oracle.Identity) {
 	}
 }
 
-// unknownCommand is the first command of a case that the reference does not know although its recorded reply is not an error. It is "" if
-// there is none. After such a command, later waits may never be satisfied.
-type unknownCommand string
+// missingCommand is about the first command of a case that the reference does not know. The reference has no vote on that command, so the
+// case cannot pass. If the target lacks the command too, the case goes on, and a later difference counts.
+type missingCommand struct {
+	need string // the reason for skipping the case; empty if the reference has known every command
+	// offScript is set if Redis executed such a command, so that later steps may wait in vain.
+	offScript bool
+}
 
-// note inspects the reference's answer to a step.
-func (u *unknownCommand) note(op *Reading, a *verdict.Answer, id oracle.Identity) {
-	st := op.Step
-	if c, is := op.Op.(*Command); is && *u == "" && len(a.Lines) > 0 && strings.HasPrefix(a.Lines[0], "-ERR unknown ") &&
-		(len(st.Expect) == 0 || !strings.HasPrefix(st.Expect[0], "-")) {
-		name := strings.ToUpper(c.Words[0].String())
-		if strings.HasPrefix(a.Lines[0], "-ERR unknown subcommand") && len(c.Words) > 1 {
-			name += " " + strings.ToUpper(c.Words[1].String())
-		}
-		*u = unknownCommand(name + ", which " + id.Short() + " does not know")
+// harmless reports whether a step only asks, and does not wait for an effect of earlier steps.
+func (missingCommand) harmless(op *Reading) bool {
+	switch op.Op.(type) {
+	case *Command, *Snapshot:
+		return true
 	}
-	if *u != "" && a.Fault != nil && a.Fault.Kind == verdict.FaultHarness {
-		a.Lacks, a.Fault = string(*u), nil
+	return false
+}
+
+// noteMissingCommand inspects the reference's answer to a step. noVote is set if the step is not to be judged, and skip says why the case
+// ends with it.
+func (r *run) noteMissingCommand(op *Reading, step *verdict.Step) (noVote bool, skip string) {
+	server, answer := r.c.Header.Recorded, op.Step.Expect
+	if r.foreign {
+		server, answer = r.cfg.Oracle.Identity().Short(), step.Oracle.Lines
 	}
+	if !r.foreign && op.Step.Replaced == nil || step.Target == nil || step.Faulty() {
+		return false, ""
+	}
+	redis := op.Step.Original()
+	name := panel.MissingCommand(answer, redis)
+	if name == "" {
+		return false, ""
+	}
+	need := "needs " + name + ", which " + server + " does not know"
+	m := &r.missingCommand
+	m.need, m.offScript = cmp.Or(m.need, need), m.offScript || !panel.IsError(redis)
+	if !slices.Equal(step.Target.Lines, answer) && !panel.IsError(step.Target.Lines) {
+		return true, need // the target has executed it
+	}
+	return true, ""
 }
 
 // outOfStep is the first line at which a scripted master or migration source did not receive the recorded command from the reference.

@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -52,6 +53,12 @@ type Config struct {
 	Causes func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause
 	// Skip returns the reason to skip a case, or "" to run it. If Skip is nil, all cases run.
 	Skip func(c *scenario.Case) string
+	// Any returns the recordings of a case from all real servers. If it is set, the target may answer the case as any one of them did,
+	// and Oracle must be nil.
+	Any func(c *scenario.Case) []*panel.Recording
+	// Like returns the recordings of a case from the servers whose answers Causes accepts. The case stops where they have none. It may
+	// be nil.
+	Like func(c *scenario.Case) []*panel.Recording
 	// Omit is removed from the packets that puppets receive before answers are compared.
 	Omit bus.Omit
 	// Proven caches the nodes.conf files that a server has already started from, so that cases which end in the same state skip that check.
@@ -94,18 +101,19 @@ type Config struct {
 
 // run is one case in progress.
 type run struct {
-	cfg       Config
-	foreign   bool // the oracle is a foreign reference
-	unknown   unknownCommand
-	outOfStep outOfStep
-	c         *scenario.Case
-	steps     []*Reading
-	plan      *plan       // nil unless the target was probed
-	missing   feature.Set // what the case needs and the target lacks
-	res       *verdict.Result
-	sides     []*side // the oracle first, if there is one
-	over      bool    // a step has ended the case
-	unsent    int     // the line of the first packet that a target-only case could not send, or 0
+	cfg            Config
+	foreign        bool // the oracle is a foreign reference
+	missingCommand missingCommand
+	recordings     recordings
+	outOfStep      outOfStep
+	c              *scenario.Case
+	steps          []*Reading
+	plan           *plan       // nil unless the target was probed
+	missing        feature.Set // what the case needs and the target lacks
+	res            *verdict.Result
+	sides          []*side // the oracle first, if there is one
+	over           bool    // a step has ended the case
+	unsent         int     // the line of the first packet that a target-only case could not send, or 0
 }
 
 // Run runs c and returns its result. It has no error: any problem with the case, a server or the harness becomes a verdict with a cause.
@@ -115,7 +123,7 @@ type run struct {
 // is seconds on a fast clock. Result.Hurried records this. A crash, hang or broken invariant does not depend on the clock, and is not
 // rerun.
 func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
-	if c.Header.TargetOnly && cfg.Target != nil {
+	if (c.Header.TargetOnly || c.Header.OwnAnswers) && cfg.Target != nil {
 		cfg.Oracle, cfg.Reused = nil, nil
 	}
 	if res := newRun(c, cfg).refused(ctx); res != nil {
@@ -145,7 +153,7 @@ func mayBeTiming(r *verdict.Result) bool {
 }
 
 func newRun(c *scenario.Case, cfg Config) *run {
-	r := &run{cfg: cfg, foreign: !cfg.Explore && isForeign(c, cfg.Oracle), c: c, steps: readMasked(c), res: &verdict.Result{
+	r := &run{cfg: cfg, foreign: !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle), c: c, steps: readMasked(c), res: &verdict.Result{
 		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
 		Mode: cfg.Mode, Seed: cfg.Seed, Verdict: verdict.Pass, Started: time.Now(), CaseText: scenario.Format(c),
 		Sides: map[verdict.Source]*verdict.Side{},
@@ -188,8 +196,10 @@ func runOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result 
 		return res
 	}
 	defer oracle.AvoidPorts(portLike(r.res.CaseText)...)()
+	r.openRecordings()
 	r.runSteps(ctx)
 	r.close(ctx)
+	r.concludeRecordings()
 	return r.finish()
 }
 
@@ -209,7 +219,7 @@ func (r *run) within(ctx context.Context, d time.Duration) (context.Context, con
 // runSteps executes the steps until one ends the case.
 func (r *run) runSteps(ctx context.Context) {
 	deadline := r.c.Deadline()
-	if r.foreign {
+	if r.foreign || r.recordings.differ() {
 		deadline *= foreignSlowdown
 	}
 	ctx, cancel := r.within(ctx, deadline)
@@ -224,11 +234,26 @@ func (r *run) runSteps(ctx context.Context) {
 		if !r.holds(st.Conds) || r.cfg.setUpUntil != 0 && r.plan.steps[op].role == roleNone {
 			continue
 		}
+		if why := cmp.Or(r.beyondReference(next, op), r.recordings.stop(next)); why != "" {
+			r.stopEarly(why)
+			return
+		}
+		r.lastSide().alternatives = r.recordings.alternatives(next)
 		step := r.lockstep(ctx, phase, op)
+		noVote, unjudged := r.noteMissingCommand(op, step)
+		if unjudged = cmp.Or(unjudged, r.consultRecordings(next, op, step)); unjudged != "" {
+			step.Verdict = verdict.Skip
+			r.res.Steps = append(r.res.Steps, *step)
+			r.stopEarly(unjudged)
+			return
+		}
 		r.applyOmit(op, step)
-		if r.c.Header.TargetOnly {
+		switch {
+		case noVote:
+			step.Verdict = verdict.Pass
+		case r.c.Header.TargetOnly:
 			r.judgeSurvival(op, step)
-		} else if !r.judgeUnbuilt(step) {
+		case !r.judgeUnbuilt(step):
 			r.judgeImpossible(step)
 			r.judgeSetup(op, step)
 			r.judgeSilence(op, step)
@@ -241,6 +266,9 @@ func (r *run) runSteps(ctx context.Context) {
 		if r.over {
 			return
 		}
+	}
+	if why := cmp.Or(r.unrecorded(next+1), r.recordings.stop(next+1)); why != "" { // about the checks after the last step
+		r.stopEarly(why)
 	}
 }
 
@@ -274,7 +302,6 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 	if r.foreign {
 		noteRefusedStart(st, step.Oracle, r.cfg.Oracle.Identity())
 		noteMissingReply(op, step.Oracle, r.cfg.Oracle.Identity())
-		r.unknown.note(op, step.Oracle, r.cfg.Oracle.Identity())
 		r.outOfStep.note(op, step, r.cfg.Oracle.Identity())
 	}
 	if step.Oracle != nil && step.Oracle.Lacks == "" && (r.foreign || r.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {

@@ -53,6 +53,8 @@ type side struct {
 	turn      turn
 	waiter    *waiter
 	reference *referenceAnswer
+	// alternatives are the answers of other servers that the target may give too.
+	alternatives [][]string
 
 	exitsAfter map[*Reading]string // see [exitsAfter]
 	replaced   map[string]bool     // see [replaced]

@@ -211,15 +211,17 @@ func (c *call) always(ctx context.Context, long time.Duration, ask func(context.
 	if c.side.trusted {
 		least, most = trustedPoll, trustedPoll
 	}
+	first := true
 	for interval := least; ; interval = min(2*interval, max(most, pollMin)) {
 		out, err := ask(ctx)
 		if err != nil {
 			return out, err
 		}
 		seen := c.side.canonical(out).Lines
-		if want == nil {
+		if want == nil || first && slices.ContainsFunc(c.side.alternatives, func(a []string) bool { return slices.Equal(a, seen) }) {
 			want = seen
 		}
+		first = false
 		if !slices.Equal(seen, want) || time.Now().After(end) {
 			return out, nil
 		}

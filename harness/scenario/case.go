@@ -39,7 +39,9 @@ type Case struct {
 	Mix []string
 	// Unrecorded says why the expected blocks cannot replace a live oracle, or is empty if they can. It is not part of the text.
 	Unrecorded string
-	file       *Case // for a variant, the case it was made from
+	// UnrecordedFrom is the number of the first step that Unrecorded is about. Zero means the whole case.
+	UnrecordedFrom int
+	file           *Case // for a variant, the case it was made from
 	// Sections are in file order. Only the first may have an empty title: it holds the steps before the first title.
 	Sections []Section
 }
@@ -73,6 +75,12 @@ type Header struct {
 	// TargetOnly ("compare: none") runs the case on the target alone, because its input is unsafe for the reference. No answer is
 	// compared: the target must survive, keep answering and restart from its own state.
 	TargetOnly bool
+	// OwnAnswers ("compare: recording") compares the target with the expected blocks, whatever the oracle is. It is for behavior that the
+	// oracle may have wrong.
+	OwnAnswers bool
+	// Reference ("reference: valkey-9") is the product, and its lowest version, that has the behavior under test. The case is recorded
+	// from it, and skipped with any other reference. It is empty for the behavior of Redis 8.6.
+	Reference string
 	// RedisBug ("redis-bug: own-master hang 8.6.3") is the known bug of Redis that the case triggers. The zero value is none.
 	RedisBug RedisBug
 	// Recorded is the server that the expected blocks come from, such as "redis 8.6.3". It is empty until the case is recorded.
@@ -108,6 +116,16 @@ type Step struct {
 	// Expect holds the lines after "----", without trailing blanks; an answer that ends in a blank is written in quotes. It is nil if the
 	// block is empty.
 	Expect []string
+	// Replaced is the block in the file, if Expect holds another server's answer. It is not part of the text.
+	Replaced []string
+}
+
+// Original returns the expected block as the file has it.
+func (s *Step) Original() []string {
+	if s.Replaced != nil {
+		return s.Replaced
+	}
+	return s.Expect
 }
 
 // Cond is a condition in front of a step: [name] or [!name].

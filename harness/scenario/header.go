@@ -31,7 +31,8 @@ var headerKeys = []headerKey{
 	{"mixes", setMixes, func(h *Header) string { return formatMixes(h.Mixes) }},
 	textKey("omit", func(h *Header) *string { return &h.Omit }),
 	flagKey("probe", "end", func(h *Header) *bool { return &h.ProbeAtEnd }),
-	flagKey("compare", "none", func(h *Header) *bool { return &h.TargetOnly }),
+	{"compare", setCompare, formatCompare},
+	{"reference", setReference, func(h *Header) string { return h.Reference }},
 	{"redis-bug", setRedisBug, func(h *Header) string { return h.RedisBug.String() }},
 	textKey("recorded", func(h *Header) *string { return &h.Recorded }),
 	{"deadline", setDeadline, func(h *Header) string {
@@ -199,6 +200,32 @@ func setClass(p *parser, h *Header, v string, col int) {
 
 // setReason does not validate; checkContract does, because it knows the scenario.
 func setReason(p *parser, h *Header, v string, col int) { h.Reason, p.reasonCol = v, col }
+
+func setCompare(p *parser, h *Header, v string, col int) {
+	h.TargetOnly, h.OwnAnswers = v == "none", v == "recording"
+	if !h.TargetOnly && !h.OwnAnswers {
+		p.fail(col, "write compare: none or compare: recording, or leave the key out", "bad compare %q", v)
+	}
+}
+
+func formatCompare(h *Header) string {
+	switch {
+	case h.TargetOnly:
+		return "none"
+	case h.OwnAnswers:
+		return "recording"
+	}
+	return ""
+}
+
+var referenceName = regexp.MustCompile(`^[a-z][a-z0-9_]*(-\d+(\.\d+)*)?$`)
+
+func setReference(p *parser, h *Header, v string, col int) {
+	h.Reference = v
+	if !referenceName.MatchString(v) {
+		p.fail(col, "write a product, or a product and its lowest version: valkey-9", "bad reference %q", v)
+	}
+}
 
 // RedisBug names an entry of fixtures/bugs.yaml.
 type RedisBug struct {

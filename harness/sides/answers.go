@@ -7,11 +7,17 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/choose"
 )
 
-// answersOf returns the set of answers that the oracle names, or the built-in set for its version. It returns nil for Redis 8.6, whose
+// Any is the name, after recorded:, of the answers of all real servers together.
+const Any = "any"
+
+// ownSet is the name of the answers in the cases.
+const ownSet = oracle.BaselineProduct + "-" + oracle.BaselineVersion
+
+// answersOf returns the set of answers that the oracle names, or the built-in set for its version. It returns nil for Redis 8.6.3, whose
 // answers are in the cases.
 func answersOf(c *choose.Choice) (*witness.Set, error) {
 	if c.Recorded() {
-		if c.Spec.Set == "" {
+		if c.Spec.Set == "" || c.Spec.Set == Any || c.Spec.Set == ownSet {
 			return nil, nil
 		}
 		return witness.Open(c.Spec.Set)
@@ -36,5 +42,11 @@ func (s *Sides) Recorded() string {
 	if s.Set != nil {
 		return s.Set.Server
 	}
+	if s.Any != nil {
+		return anyServer
+	}
 	return oracle.BaselineProduct + " " + oracle.BaselineVersion
 }
+
+// anyServer stands for the reference in messages about a run with [Any].
+const anyServer = "any real server"

@@ -38,6 +38,8 @@ type Sides struct {
 	Why       []string
 	Pace      int          // how many times as fast as real time the target's clock runs while a step waits
 	Set       *witness.Set // the oracle's answers if it is not the server that the cases were recorded from; otherwise nil
+	// Any has the answers of the other real servers, if the target may answer as any of them. Otherwise it is nil.
+	Any witness.References
 }
 
 // Open opens both sides. In a control run they share one driver, which starts separate nodes for each.
@@ -49,6 +51,11 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 	out := &Sides{Oracle: chosen.Driver, Reference: chosen.Identity, Why: chosen.Why}
 	if out.Set, err = answersOf(chosen); err != nil {
 		return nil, errors.Join(fmt.Errorf("--oracle: %w", err), out.Close())
+	}
+	if chosen.Spec.Set == Any {
+		if out.Any, err = witness.All(); err != nil {
+			return nil, fmt.Errorf("--oracle: %w", err)
+		}
 	}
 	if out.Oracle == nil && out.Set != nil {
 		out.Reference = oracle.ParseShort(out.Set.Server)
@@ -107,6 +114,8 @@ func (s *Sides) Headline(wanted string) string {
 	case s.Oracle == nil && wanted == DefaultOracle:
 		return fmt.Sprintf("the recorded answers of %s and %s, because no Redis can run here:\n  %s",
 			s.Reference.Short(), how(s.Target.Identity()), strings.Join(s.Why[1:], "\n  "))
+	case s.Any != nil:
+		return fmt.Sprintf("%s (recorded) and %s", anyServer, how(s.Target.Identity()))
 	case s.Oracle == s.Target:
 		return "two instances of " + how(s.Reference)
 	}

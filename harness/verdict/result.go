@@ -77,6 +77,14 @@ type Step struct {
 	Want    []string // recorded lines
 	Oracle  *Answer
 	Target  *Answer
+	// References is what each real server answered. It is set only under --oracle recorded:any, in a step that differs.
+	References []Opinion
+}
+
+// Opinion is one answer to a step, and the servers that gave it.
+type Opinion struct {
+	Servers []string `json:"servers"`
+	Lines   []string `json:"lines"`
 }
 
 // Result is the outcome of one case on one pair of sides.
@@ -99,6 +107,8 @@ type Result struct {
 	Causes []Cause
 	// EndedEarly says why a case ended before its last step although all its differences are accepted, or is empty.
 	EndedEarly string
+	// Agreeing names the real servers that answer the whole case as the target does. It is set only under --oracle recorded:any.
+	Agreeing []string
 	// Hurried is the discarded result of a run with an accelerated clock. It is empty unless the case was rerun in real time.
 	Hurried string
 	// Again counts the retries of a case that did not pass. It is nil if there were none.

@@ -12,21 +12,26 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
 )
 
 // A file begins with the server. Each case has its name and digest, the reason if it has no answers, and its steps by number. The lines of
-// an answer are indented by a tab, and "=3" stands for three lines as recorded:
+// an answer are indented by a tab, and "=3" stands for three lines as recorded. "end" gives the step from which there are no answers:
 //
 //	recorded: valkey 9.1.2
+//	lacks: atomic-migration
 //
 //	case bus/ping 0123456789ab
 //	step 4
 //	=1
 //		  flags=master,myself,0x1800
+//	end 9 varies two of its nodes do not agree
 //	case bus/pong 0123456789ab without crash of a
 
 const (
 	headWord    = "recorded: "
+	lacksWord   = "lacks: "
+	endWord     = "end "
 	caseWord    = "case "
 	stepWord    = "step "
 	withoutWord = " without "
@@ -42,7 +47,11 @@ func (s *Set) format() map[string]string {
 		}
 		var b strings.Builder
 		if files[area] == "" {
-			b.WriteString(headWord + s.Server + "\n\n")
+			b.WriteString(headWord + s.Server + "\n")
+			if s.Lacks != "" {
+				b.WriteString(lacksWord + s.Lacks + "\n")
+			}
+			b.WriteString("\n")
 		}
 		b.WriteString(caseWord + name + " " + e.digest)
 		if e.without != "" {
@@ -54,6 +63,9 @@ func (s *Set) format() map[string]string {
 			for _, l := range e.answers[n] {
 				b.WriteString(l + "\n")
 			}
+		}
+		if e.end.Step != 0 {
+			fmt.Fprintf(&b, "%s%d %s %s\n", endWord, e.end.Step, e.end.Kind, e.end.Reason)
 		}
 		files[area] += b.String()
 	}
@@ -105,6 +117,15 @@ func (s *Set) parse(src string) error {
 			s.Server = server
 		case s.Server == "":
 			return fail("want \"" + headWord + "SERVER\" before everything else")
+		case strings.HasPrefix(line, lacksWord):
+			s.Lacks = strings.TrimSpace(line[len(lacksWord):])
+		case strings.HasPrefix(line, endWord) && e != nil:
+			m := endLine.FindStringSubmatch(line)
+			if m == nil {
+				return fail("want the number of a step, then lacks, varies or fails, and a reason")
+			}
+			n, _ := strconv.Atoi(m[1]) // the pattern limits its digits
+			e.end, step = panel.End{Step: n, Kind: panel.EndKind(m[2]), Reason: strings.TrimSpace(m[3])}, 0
 		case strings.HasPrefix(line, caseWord):
 			head, without, _ := strings.Cut(line[len(caseWord):], withoutWord)
 			head = strings.TrimSpace(head)
@@ -129,6 +150,8 @@ func (s *Set) parse(src string) error {
 	}
 	return nil
 }
+
+var endLine = regexp.MustCompile(`^end +([1-9]\d{0,8}) +(lacks|varies|fails) +(\S.*)$`)
 
 // unchanged matches an edit that keeps some lines as recorded.
 var unchanged = regexp.MustCompile(`^=(\d+)\s*$`)

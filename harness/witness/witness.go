@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -21,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -30,13 +32,16 @@ const Ext = ".answers"
 // Set is what one server answered.
 type Set struct {
 	Server string // "valkey 9.1.2"
-	cases  map[string]*entry
+	// Lacks lists the features whose commands the server does not have, as flags take them. Older sets do not say.
+	Lacks string
+	cases map[string]*entry
 }
 
 // entry is one case in a set.
 type entry struct {
 	digest  string
-	without string           // why the case has no answers; empty if it has them
+	without string // why the case has no answers; empty if it has them
+	end     panel.End
 	answers map[int][]string // those that differ, by the step's number from 1, as edits of the recorded ones
 }
 
@@ -97,12 +102,37 @@ func (s *Set) Put(c *scenario.Case, answers map[int][]string, without string) (d
 	return len(e.answers)
 }
 
+// PutUpTo is [Set.Put] for answers that may end before the case does.
+func (s *Set) PutUpTo(c *scenario.Case, answers map[int][]string, end panel.End) {
+	s.Put(c, answers, "")
+	s.Truncate(c, end)
+}
+
+// Truncate drops the answers of a case from a step on, unless they already end before it.
+func (s *Set) Truncate(c *scenario.Case, end panel.End) {
+	if e := s.cases[key(c)]; end.Step != 0 && e.end.Covers(end.Step) {
+		e.end = end
+		maps.DeleteFunc(e.answers, func(step int, _ []string) bool { return step >= end.Step })
+	}
+}
+
+// MarkVarying returns a copy of the case that says where the server is known to vary, and has its own expected blocks.
+func (s *Set) MarkVarying(c *scenario.Case) *scenario.Case {
+	out := c.Clone()
+	if r := s.Recording(c); r != nil && r.End.Kind == panel.Varies {
+		out.Unrecorded, out.UnrecordedFrom = r.End.Reason, r.End.Step
+	}
+	return out
+}
+
 // Lay returns a copy of the case with the set's answers as its expected blocks. If the set lacks the case, or has another version of it,
 // Unrecorded says so. Such a case still runs with a live server, unless that server is known to vary in it.
 func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
-	if oracle.ParseShort(c.Header.Recorded).SameSeries(oracle.ParseShort(s.Server)) {
-		return out // a repro.case, say
+	recorded, server := oracle.ParseShort(c.Header.Recorded), oracle.ParseShort(s.Server)
+	ownAnswers := recorded.SameSeries(server) && (s.cases[key(c)] == nil || recorded.SameRelease(server)) // a repro.case, say
+	if ownAnswers || c.Header.OwnAnswers || c.Header.TargetOnly {
+		return out
 	}
 	switch e := s.cases[key(c)]; {
 	case e == nil:
@@ -113,9 +143,15 @@ func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 		out.Unrecorded = s.Server + " gave none: " + e.without
 	default:
 		out.Header.Recorded = s.Server
+		if e.end.Step != 0 {
+			out.Unrecorded, out.UnrecordedFrom = s.Server+" gave none from this step on: "+e.end.Reason, e.end.Step
+		}
+		if e.end.Kind == panel.Lacks {
+			out.Unrecorded = "they end where the case needs " + e.end.Reason
+		}
 		for i, st := range out.StepList() {
 			if a, differs := e.answers[i+1]; differs {
-				st.Expect = apply(st.Expect, a)
+				st.Replaced, st.Expect = append([]string{}, st.Expect...), apply(st.Expect, a)
 			}
 		}
 	}
@@ -169,7 +205,7 @@ func digest(c *scenario.Case) string {
 			_, err := oracle.ParseCapability(c.Name)
 			return err != nil && !c.Not
 		})
-		fmt.Fprintf(h, "%s\n----\n%s\n\n", plain.Text(), strings.Join(st.Expect, "\n"))
+		fmt.Fprintf(h, "%s\n----\n%s\n\n", plain.Text(), strings.Join(st.Original(), "\n"))
 	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:6])
 }

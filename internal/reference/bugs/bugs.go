@@ -68,11 +68,11 @@ func (r Release) covers(id oracle.Identity) bool {
 
 // ReleaseOf returns the release under which the table lists a server as having the bug, or "" if it does not.
 func (b *Bug) ReleaseOf(id oracle.Identity) Release {
+	fixedSince := func(fix Release) bool {
+		f := fix.Identity()
+		return id.SameSeries(f) && oracle.CompareVersions(id.Version, f.Version) >= 0
+	}
 	for _, r := range b.In {
-		fixedSince := func(fix Release) bool {
-			f := fix.Identity()
-			return id.SameSeries(f) && oracle.CompareVersions(id.Version, f.Version) >= 0
-		}
 		if r.covers(id) && !slices.ContainsFunc(b.Fixed, fixedSince) {
 			return r
 		}
@@ -82,6 +82,11 @@ func (b *Bug) ReleaseOf(id oracle.Identity) Release {
 
 // Affects reports whether a server has the bug.
 func (b *Bug) Affects(id oracle.Identity) bool { return b.ReleaseOf(id) != "" }
+
+// FixedIn reports whether a server is known not to have the bug.
+func (b *Bug) FixedIn(id oracle.Identity) bool {
+	return slices.ContainsFunc(b.Fixed, func(r Release) bool { return r.covers(id) })
+}
 
 // All returns the table, in the order of the file. The caller must not change it.
 var All = sync.OnceValue(func() []*Bug {

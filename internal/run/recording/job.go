@@ -7,17 +7,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 
 	"github.com/aymanbagabas/go-udiff"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/suite"
-	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/input/reported"
 	"github.com/slotdiff/slotdiff/internal/run/catalog"
@@ -112,47 +108,4 @@ func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (diff string, check
 		}
 	}
 	return diff, reported.Check(recorded), nil
-}
-
-// SaveAnswers writes to dir the answers in which the server differs from the recorded ones. The cases stay unchanged.
-func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir string) error {
-	id := j.Redis.Identity()
-	set, err := witness.Load(dir, id.Short())
-	if err != nil {
-		return fmt.Errorf("--answers: %w", err)
-	}
-	var (
-		mu                  sync.Mutex // guards set and the counts
-		same, differ, steps int
-		failed              []string
-	)
-	files := scenario.Files(cases)
-	hints := (&sides.Sides{Oracle: j.Redis, Set: set}).Lay(files) // earlier answers tell a wait what to look for
-	err = runner.RecordAnswers(ctx, hints, j.Redis, j.Seed, j.parallel(), func(i int, answers map[int][]string, why string) {
-		mu.Lock()
-		defer mu.Unlock()
-		switch n := set.Put(files[i], answers, why); {
-		case why != "":
-			failed = append(failed, files[i].Name()+": "+why)
-		case n == 0:
-			same++
-		default:
-			differ++
-			steps += n
-		}
-	})
-	if err != nil {
-		return err
-	}
-	if !j.DryRun {
-		if err := set.Save(dir); err != nil {
-			return fmt.Errorf("--answers: %w", err)
-		}
-	}
-	slices.Sort(failed)
-	for _, line := range failed {
-		fmt.Fprintln(j.Out, "not recorded", line)
-	}
-	fmt.Fprintf(j.Out, "%s: %d cases as recorded, %d with other answers to %d steps, %d not recorded\n", id, same, differ, steps, len(failed))
-	return nil
 }

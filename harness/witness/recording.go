@@ -1,0 +1,71 @@
+package witness
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Recording returns the set's answers to a case, or nil if it has none for this version of it. A mixed cluster gets those of its file.
+func (s *Set) Recording(c *scenario.Case) *panel.Recording {
+	c = scenario.Files([]*scenario.Case{c})[0]
+	e := s.cases[key(c)]
+	if e == nil || e.digest != digest(c) {
+		return nil
+	}
+	r := &panel.Recording{Server: oracle.ParseShort(s.Server), Answers: map[int][]string{}, End: e.end}
+	if e.without != "" {
+		r.End = panel.End{Step: 1, Kind: panel.Varies, Reason: e.without}
+	}
+	for i, st := range c.StepList() {
+		if a, differs := e.answers[i+1]; differs {
+			r.Answers[i+1] = apply(st.Original(), a)
+		}
+	}
+	return r
+}
+
+// References are the recorded answers of several servers.
+type References []*Set
+
+// All returns every built-in set: Redis's releases first, then the others, and the newest first within each. The caller must not change them.
+var All = sync.OnceValues(func() (References, error) {
+	var all References
+	for _, name := range BuiltIn() {
+		s, err := Open(name)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, s)
+	}
+	slices.SortFunc(all, func(a, b *Set) int {
+		x, y := oracle.ParseShort(a.Server), oracle.ParseShort(b.Server)
+		if order := slices.Index(oracle.Products(), x.Product) - slices.Index(oracle.Products(), y.Product); order != 0 {
+			return order
+		}
+		return oracle.CompareVersions(y.Version, x.Version)
+	})
+	return all, nil
+})
+
+// Of returns the recordings that the sets have of a case.
+func (refs References) Of(c *scenario.Case) (out []*panel.Recording) {
+	for _, s := range refs {
+		if r := s.Recording(c); r != nil {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// WithRedis is [References.Of], after the recording that the case itself holds.
+func (refs References) WithRedis(c *scenario.Case) []*panel.Recording {
+	own := &panel.Recording{Server: oracle.RecordedRelease()}
+	if c.Header.Recorded != "" {
+		own.Server = oracle.ParseShort(c.Header.Recorded)
+	}
+	return append([]*panel.Recording{own}, refs.Of(c)...)
+}
