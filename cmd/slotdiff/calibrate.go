@@ -25,6 +25,7 @@ type calibration struct {
 	cases                                           []string
 	shard, target                                   string
 	list, asJSON, mutate, relay, hardened, baseline bool
+	anyServer                                       bool
 
 	stdout io.Writer
 }
@@ -56,6 +57,7 @@ With --mutate, it is a file, a directory or a function. Without a pattern, every
 	f.BoolVar(&c.asJSON, "json", false, "print JSON")
 	f.BoolVar(&c.hardened, "hardened", false, "report how hardened mode handles safe and unsafe input")
 	f.BoolVar(&c.baseline, "baseline", false, "measure how many faults a generated baseline hides; exit with 1 above 1%")
+	f.BoolVar(&c.anyServer, "any", false, "measure how many faults --oracle recorded:any catches; exit with 1 below 95%")
 	f.BoolVar(&c.relay, "relay", false, "alter the server's replies and packets in transit instead of its source")
 	f.StringVar(&c.target, "target", defaultTarget, "with --relay: the server behind the relay")
 	f.BoolVar(&c.mutate, "mutate", false, "try mutants, mechanical changes to the source, instead of the registry of faults")
@@ -64,7 +66,7 @@ With --mutate, it is a file, a directory or a function. Without a pattern, every
 	f.IntVar(&c.mutation.Limit, "limit", -1, "with --mutate: run at most `n` cases per mutant; 0 only replays tapes, -1 is no limit")
 	f.IntVar(&c.Parallel, "parallel", 0, "number of cases to run at once; 0 picks a number for this machine")
 	for _, other := range []string{"all", "hardened", "relay", "mutate"} {
-		cmd.MarkFlagsMutuallyExclusive("baseline", other)
+		cmd.MarkFlagsMutuallyExclusive("baseline", "any", other)
 	}
 	return cmd
 }
@@ -101,6 +103,12 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 		return c.runHardened(ctx)
 	case len(faults) == 0:
 		return errors.New("--shard selects none of the faults, so nothing was measured; use fewer shards or name more faults")
+	case c.anyServer:
+		l, err := calibrate.Any(ctx, c.Options, faults)
+		if l == nil {
+			return err
+		}
+		return failIf(l.TooMany(), errors.Join(err, c.print(l, l.WriteText)))
 	case c.baseline:
 		return c.runBaseline(ctx, faults)
 	}

@@ -33,15 +33,13 @@ func unmixedCases(patterns []string) ([]*scenario.Case, error) {
 	return slices.DeleteFunc(list, func(c *scenario.Case) bool { return c.Mix != nil }), err
 }
 
-// validCases is [catalog.Select], with the unsafe profile if a pattern names it.
+// validCases is [catalog.Select], with the opt-in profiles that a pattern names.
 func validCases(patterns []string, mixes scenario.Mixes) (list []*scenario.Case, invalid, err error) {
-	var unsafe []*scenario.Case
-	if slices.ContainsFunc(patterns, namesUnsafe) {
-		if unsafe, err = unsafeProfile(); err != nil {
-			return nil, nil, err
-		}
+	optIn, err := optInCases(patterns)
+	if err != nil {
+		return nil, nil, err
 	}
-	return catalog.Select(patterns, mixes, unsafe...)
+	return catalog.Select(patterns, mixes, optIn...)
 }
 
 // withInvalid adds the errors of case files that were left out to the outcome of the other cases.

@@ -297,6 +297,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	if id.BuildID == bundled.Product { // a command that starts the bundled node has its missing commands too
 		id.Product = bundled.Product
 	}
+	env.Baseline.Against(sides.Reference)
 	env.Baseline.BindForFuzzing(id)
 	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
 	probed, err := rules.Probe(ctx, sides.Oracle, env.Target)

@@ -35,7 +35,8 @@ with 1 only for new differences. For a Redis fork, start with a built-in list: -
 valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
 
 --profile unsafe sends the packets that break Redis to the target alone, which must
-survive, keep answering and restart. A default run leaves these cases out.
+survive, keep answering and restart. --profile fixes demands that known bugs of Redis are
+fixed. A default run leaves both out.
 
 ` + patternHelp + selectionHelp,
 		Example: `slotdiff run 'redirect/*' --oracle process --target debian:redis@7.0

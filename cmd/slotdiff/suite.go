@@ -63,7 +63,7 @@ func (s *session) openLive(ctx context.Context) (*sides.Sides, error) {
 
 // run runs the cases and returns an exitError with the run's code, or nil.
 func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
-	if allTargetOnly(list) && !s.control {
+	if needNoOracle(list) && !s.control {
 		s.oracle = gate.Recorded // Redis is neither fetched nor started
 	}
 	ctx = isolate(ctx, list, s.stderr, s.oracle, s.target)
@@ -140,6 +140,8 @@ func (s *session) begin(suite *gate.Suite, list []*scenario.Case) report.Printer
 	headline := suite.Headline(s.oracle)
 	if allTargetOnly(list) {
 		headline = suite.Target.Identity().Short() + " alone: it must survive, keep answering and restart"
+	} else if needNoOracle(list) {
+		headline = "the recorded answers of servers that have each fix, and " + suite.Target.Identity().Short()
 	} else if s.verbose {
 		headline = suite.Details()
 	}

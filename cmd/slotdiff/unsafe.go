@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/internal/target/profile"
 )
 
@@ -20,14 +21,29 @@ func unsafeProfile() ([]*scenario.Case, error) {
 	return list.Cases()
 }
 
-func namesUnsafe(pattern string) bool {
-	return pattern == profile.Unsafe || strings.HasPrefix(pattern, profile.Unsafe+"/")
+// optInCases returns the cases of the profiles that a default run leaves out, if a pattern names them.
+func optInCases(patterns []string) (cases []*scenario.Case, err error) {
+	for _, p := range []struct {
+		name string
+		load func() ([]*scenario.Case, error)
+	}{{profile.Unsafe, unsafeProfile}, {profile.Fixes, bugs.FixCases}} {
+		if !slices.ContainsFunc(patterns, func(pattern string) bool { return pattern == p.name || strings.HasPrefix(pattern, p.name+"/") }) {
+			continue
+		}
+		more, err := p.load()
+		if err != nil {
+			return nil, err
+		}
+		cases = append(cases, more...)
+	}
+	return cases, nil
 }
 
-// patternsFor returns the patterns of a run. Without any, --profile unsafe adds its cases to all the others.
+// patternsFor returns the patterns of a run. Without any, --profile unsafe and fixes add their cases to all the others.
 func patternsFor(args, profiles []string) []string {
-	if len(args) == 0 && slices.Contains(profiles, profile.Unsafe) {
-		return []string{"**", profile.Unsafe}
+	optIn := slices.DeleteFunc(slices.Clone(profiles), func(p string) bool { return !profile.OptIn(p) })
+	if len(args) == 0 && len(optIn) > 0 {
+		return append([]string{"**"}, optIn...)
 	}
 	return args
 }
@@ -41,7 +57,12 @@ func unsafeNote() string {
 	return fmt.Sprintf("left out: %d cases with packets that break Redis; --profile unsafe sends them to the target alone", len(cases))
 }
 
-// allTargetOnly reports whether no case needs an oracle.
+// needNoOracle reports whether every case runs on the target alone or against its own expected blocks.
+func needNoOracle(cases []*scenario.Case) bool {
+	return len(cases) > 0 && !slices.ContainsFunc(cases, func(c *scenario.Case) bool { return !c.Header.TargetOnly && !c.Header.OwnAnswers })
+}
+
+// allTargetOnly reports whether no case compares answers.
 func allTargetOnly(cases []*scenario.Case) bool {
 	return len(cases) > 0 && !slices.ContainsFunc(cases, func(c *scenario.Case) bool { return !c.Header.TargetOnly })
 }

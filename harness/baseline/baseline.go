@@ -5,6 +5,7 @@
 package baseline
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -33,6 +35,9 @@ type Baseline struct {
 	file    string               // receives new entries; empty unless the run updates a baseline
 	pruned  bool                 // what is fixed has been removed from the user's files
 	*known.Set
+
+	recorded          witness.References // of the built-in lists in use
+	target, reference oracle.Identity
 
 	mu    sync.Mutex           // guards what follows
 	fresh map[string]*newCause // by exact key
@@ -48,7 +53,7 @@ const divergencesFile = "fixtures/divergences.txt"
 
 // Load reads the files and built-in lists that --baseline names. With update, [Baseline.Write] adds to the last file.
 func Load(names []string, update bool) (*Baseline, error) {
-	b := &Baseline{fresh: map[string]*newCause{}}
+	b := &Baseline{reference: oracle.RecordedRelease(), fresh: map[string]*newCause{}}
 	builtIn, err := BuiltIn()
 	if err != nil {
 		return nil, err
@@ -59,6 +64,9 @@ func Load(names []string, update bool) (*Baseline, error) {
 		missing := errors.Is(err, fs.ErrNotExist)
 		if i := slices.IndexFunc(builtIn, func(d *known.Differences) bool { return d.Name() == from }); missing && i >= 0 {
 			b.lists = append(b.lists, builtIn[i])
+			if err := b.openRecorded(builtIn[i]); err != nil {
+				return nil, fmt.Errorf("--baseline: %w", err)
+			}
 			continue
 		}
 		if missing && update {
@@ -102,6 +110,7 @@ func Load(names []string, update bool) (*Baseline, error) {
 
 // Bind applies the lists to the server under test. It must be called before any method of the embedded set.
 func (b *Baseline) Bind(id oracle.Identity, mode string) {
+	b.target = id
 	b.Set = known.NewSet(b.lists, id.Product, id.Version, mode, time.Now())
 	if id.OnceRedis {
 		b.OnceRedis(id.RedisVersion)
@@ -127,6 +136,8 @@ func (b *Baseline) OtherServers(id oracle.Identity) (out []string) {
 // Causes returns the causes in a step, each with the reason why it is accepted, if it is.
 func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
 	found := cause.Parts(c, res, step)
+	b.acceptRecorded(c, res, step, found)
+	b.nameBugs(c, step, found)
 	for i, v := range found {
 		if kind := cause.Kind(v.Kind); kind == cause.Divergence || kind == cause.Invariant {
 			found[i] = b.AcceptCause(c, v)
@@ -143,7 +154,9 @@ func (b *Baseline) PredatesProbe() bool {
 // AcceptCause returns a cause of a case with the reason why it is accepted, if it is. A run that updates a baseline accepts what is new.
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {
 	v.Key = cause.Stable(v.Key)
+	recorded := v
 	v.Known, v.Ends = b.AcceptHit(known.HitOf(v, c.Name()))
+	v.Known, v.Ends = cmp.Or(v.Known, recorded.Known), v.Ends || recorded.Ends
 	if v.Known == "" && b.file != "" {
 		b.note(v, c.Name())
 		v.Known = "new for " + b.file // [Baseline.Write] says what became of it

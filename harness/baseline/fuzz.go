@@ -7,17 +7,37 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// BindForFuzzing is [Baseline.Bind] for a campaign, which also uses the built-in lists of the target's version.
+// BindForFuzzing is [Baseline.Bind] for a campaign. The built-in lists say how a server differs from Redis 8.6, so they apply only if that
+// is the reference ([Baseline.Against]). The list of the target's version then applies without being named.
 func (b *Baseline) BindForFuzzing(id oracle.Identity) {
+	againstRedis := b.reference.SameSeries(oracle.RecordedRelease())
 	for _, d := range b.builtIn {
-		if d.Covers(id.Product, id.Version) && !slices.Contains(b.lists, d) {
+		switch named := slices.Index(b.lists, d); {
+		case named >= 0 && !againstRedis:
+			b.lists = slices.Delete(b.lists, named, named+1)
+		case named < 0 && againstRedis && d.Covers(id.Product, id.Version):
 			b.lists = append(b.lists, d)
 		}
 	}
+	if holds := holdsFor(b.reference); !againstRedis && len(holds.Holds) > 0 {
+		b.lists = append(b.lists, holds)
+	}
 	b.Bind(id, runner.Strict)
+}
+
+// holdsFor returns a list that holds back the packets which are known to break a reference.
+func holdsFor(reference oracle.Identity) *known.Differences {
+	list := &known.Differences{File: bugs.File}
+	for _, bug := range bugs.Of(reference) {
+		if bug.Packet != "" {
+			list.Holds = append(list.Holds, known.Hold{Line: bug.Line, When: bug.Packet, Reason: bug.ReleaseOf(reference).Title() + " has bug " + bug.Name})
+		}
+	}
+	return list
 }
 
 // Lists returns the lists in use. Each covers any server, because a fork may name the list of the product that it was made from.

@@ -146,6 +146,9 @@ func (d *reader) read(n int, line string) error {
 		}
 		e.Case, e.Cause = what, ""
 	}
+	if err := e.checkBugs(); err != nil {
+		return err
+	}
 	if e.Cause == anything && e.Case == "" {
 		return errors.New("* accepts any difference, so it must name its cases, as in ok case=redirect/* | * | REASON")
 	}

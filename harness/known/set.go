@@ -104,7 +104,7 @@ func (s *Set) Skip(name string) string {
 			}
 		}
 	}
-	return ""
+	return s.skipForBug(name)
 }
 
 // use marks an entry as used, and returns its reason with its file and line.
@@ -152,7 +152,7 @@ func (s *Set) about(e *Difference) bool {
 func (s *Set) Wide(d *Differences) (lines []int) {
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !OfServer(e.Cause) && !isWording(e.Cause) &&
+		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !e.aboutBugs() && !OfServer(e.Cause) && !isWording(e.Cause) &&
 			(e.Case == "" || strings.ContainsAny(e.Case, "*?[")) {
 			lines = append(lines, e.Line)
 		}

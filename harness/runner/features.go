@@ -148,6 +148,8 @@ func (p *plan) profile(c *scenario.Case, steps []*Reading) string {
 	switch {
 	case c.Header.TargetOnly:
 		return profile.Unsafe
+	case c.Header.OwnAnswers:
+		return profile.Fixes
 	case inScenario(c, "E011", "E025", "E030", "E031", "E032") || needs.Has(feature.AtomicMigration):
 		return profile.Migration
 	case inScenario(c, "E010", "E018", "E019", "E023") || inScenario(c, "E026") && needs.Has(feature.Replication):

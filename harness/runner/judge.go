@@ -54,7 +54,7 @@ func (r *run) accept(step *verdict.Step) {
 		return
 	}
 	causes := r.cfg.Causes(r.c, r.res, step)
-	if known(causes) && step.Faulty() { // an accepted invariant violation must not hide a different answer
+	if known(causes) && step.Faulty() && !r.recordings.failsToo() { // an accepted invariant violation must not hide a different answer
 		answers := *step
 		target := *step.Target
 		target.Fault, answers.Target = nil, &target

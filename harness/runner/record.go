@@ -157,8 +157,7 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 	}
 	for _, a := range []*verdict.Answer{last.Oracle, last.Target} {
 		if a != nil && a.Fault != nil && a.Fault.Kind != verdict.FaultHarness {
-			detail, _, _ := strings.Cut(a.Fault.Detail, "\n")
-			return panel.End{Step: number, Kind: panel.Fails, Reason: a.Fault.Subject() + ": " + short(detail)}
+			return panel.End{Step: number, Kind: panel.Fails, Reason: RecordedFault(a.Fault)}
 		}
 	}
 	switch {
@@ -178,4 +177,11 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 		return panel.End{} // it lacks a command, as its answers show
 	}
 	return panel.End{Step: number + 1, Kind: panel.Lacks, Reason: strings.TrimPrefix(r.Cause, "needs ")}
+}
+
+// RecordedFault returns a fault as a recording has it. It leaves out a path at the end, which differs from run to run.
+func RecordedFault(f *verdict.Fault) string {
+	detail, _, _ := strings.Cut(f.Detail, "\n")
+	detail, _, _ = strings.Cut(detail, ": open /")
+	return f.Subject() + ": " + short(detail)
 }

@@ -16,6 +16,7 @@ type recordings struct {
 	any  *panel.Panel // nil without Config.Any
 	all  []*panel.Recording
 	like []*likeness
+	step int // the number of the current step
 }
 
 // likeness is a server that the user's baseline names.
@@ -55,6 +56,11 @@ func (rs *recordings) differ() bool {
 	return slices.ContainsFunc(rs.all, func(rec *panel.Recording) bool { return len(rec.Answers) > 0 })
 }
 
+// failsToo reports whether a server that the baseline names fails in the current step, so that its answer there is not recorded.
+func (rs *recordings) failsToo() bool {
+	return slices.ContainsFunc(rs.like, func(l *likeness) bool { return l.End.Kind == panel.Fails && l.End.Step == rs.step })
+}
+
 // stop returns why the case cannot go on with a step, or "".
 func (rs *recordings) stop(number int) string {
 	if rs.any != nil {
@@ -72,6 +78,7 @@ func (rs *recordings) stop(number int) string {
 
 // consultRecordings sets the answer that a step wants. It returns why no recording can judge the target's answer, or "".
 func (r *run) consultRecordings(number int, op *Reading, step *verdict.Step) (skip string) {
+	r.recordings.step = number
 	t := step.Target
 	if t == nil || t.Fault != nil && t.Fault.Kind != verdict.FaultInvariant {
 		return ""

@@ -71,35 +71,14 @@ func TestReferenceLacks(t *testing.T) {
 	}
 }
 
-// If a step is impossible after a command that the reference does not know, the case is skipped for that command.
-func TestReferenceWithoutACommand(t *testing.T) {
-	c := parseCase(t, "node a\n----\nok\n\npuppet p\n----\nok\n\na CLUSTER MIGRATION IMPORT 0 1\n----\n\"task\"\n\np/m accept within=1s\n----\nok\n")
-	id := oracle.Identity{Product: "redis", Version: "8.0.6"}
-	cannot := func() *verdict.Answer {
-		return &verdict.Answer{Fault: &verdict.Fault{Kind: verdict.FaultHarness, Detail: "no connection"}}
-	}
-	steps := Read(c)[2:]
-	var u unknownCommand
-	alone := cannot()
-	u.note(steps[1], alone, id)
-	u.note(steps[0], &verdict.Answer{Lines: []string{"-ERR unknown subcommand 'MIGRATION'. Try CLUSTER HELP."}}, id)
-	after := cannot()
-	u.note(steps[1], after, id)
-	step := &verdict.Step{Want: steps[1].Step.Expect, Oracle: after, Target: cannot()}
-	if want := "CLUSTER MIGRATION, which redis 8.0.6 does not know"; after.Lacks != want || judgeStep(step) != verdict.Skip {
-		t.Errorf("it lacks %q and is %s, want %q and a skip", after.Lacks, judgeStep(step), want)
-	}
-	if alone.Fault == nil {
-		t.Error("a fault of the harness is forgiven where every command is known")
-	}
-}
-
 func TestReference(t *testing.T) {
 	for _, tc := range []struct {
 		recorded, product, version string
 		want                       bool
 	}{
-		{"redis 8.6.3", "redis", "8.6.4", false},
+		{"redis 8.6.3", "redis", "8.6.3", false},
+		{"redis 8.6.3", "redis", "8.6.4", true},
+		{"redis 8.6.4", "redis", "8.6.3", true},
 		{"redis 8.6.3", "redis", "8.0.2", true},
 		{"redis 8.6.3", "valkey", "8.6.3", true},
 		{"valkey 9.1.2", "valkey", "9.1.2", true},
@@ -150,23 +129,8 @@ func TestRecordAnswers(t *testing.T) {
 		t.Error("our own node is recorded")
 	}
 	own.id.Version = "8.6.3"
-	if _, _, err := Record(t.Context(), "x.case", []byte(text), own, 1); err == nil || !strings.Contains(err.Error(), "are recorded from redis 8.6, not from") {
+	if _, _, err := Record(t.Context(), "x.case", []byte(text), own, 1); err == nil || !strings.Contains(err.Error(), "are recorded from real servers, not from") {
 		t.Errorf("our own node is recorded into a case: %v", err)
-	}
-}
-
-// A case in which the reference is known to differ from itself cannot judge a target, and recording it again keeps that knowledge.
-func TestInconsistentReference(t *testing.T) {
-	c := parseCase(t, "node a\n----\nok\n")
-	valkey := oracle.Identity{Product: "valkey", Version: "9.1.2"}
-	c.Unrecorded = "it was not recorded from valkey 9.1.2"
-	if need := beyondReference(c, valkey); need != "" {
-		t.Errorf("a new case needs %s", need)
-	}
-	c.Unrecorded = "valkey 9.1.2 gave none: two of its nodes do not agree"
-	need := beyondReference(c, valkey)
-	if _, without := answersOf(&verdict.Result{Verdict: verdict.Skip, Cause: "needs " + need}); without != "two of its nodes do not agree" {
-		t.Errorf("it needs %q and is recorded as %q", need, without)
 	}
 }
 

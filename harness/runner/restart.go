@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -81,6 +82,9 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 		}
 		if err := n.save(ctx); err != nil {
 			return nil, s.fault(err)
+		}
+		if slices.ContainsFunc(n.spec.Directives, func(d [2]string) bool { return d[0] == "cluster-config-file" && d[1] != "nodes.conf" }) {
+			continue
 		}
 		conf, err := n.live.ReadFile("nodes.conf")
 		if err != nil {

@@ -61,6 +61,8 @@ type Config struct {
 	Like func(c *scenario.Case) []*panel.Recording
 	// Omit is removed from the packets that puppets receive before answers are compared.
 	Omit bus.Omit
+	// OmitIn, if set, replaces Omit with what it returns for the case.
+	OmitIn func(c *scenario.Case) bus.Omit
 	// Proven caches the nodes.conf files that a server has already started from, so that cases which end in the same state skip that check.
 	// If it is nil, every case makes the check.
 	Proven *Proven
@@ -125,6 +127,9 @@ type run struct {
 func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 	if (c.Header.TargetOnly || c.Header.OwnAnswers) && cfg.Target != nil {
 		cfg.Oracle, cfg.Reused = nil, nil
+	}
+	if cfg.OmitIn != nil {
+		cfg.Omit = cfg.OmitIn(c)
 	}
 	if res := newRun(c, cfg).refused(ctx); res != nil {
 		return res

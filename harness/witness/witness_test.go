@@ -121,7 +121,7 @@ func TestOpenRefuses(t *testing.T) {
 		return dir
 	}
 	for want, dir := range map[string]string{
-		"built-in set (valkey-9.1":               filepath.Join(t.TempDir(), "missing"),
+		"built-in set (redict-7.3, ":             filepath.Join(t.TempDir(), "missing"),
 		"there are no .answers files":            t.TempDir(),
 		`x.answers:1: want "recorded: SERVER"`:   file("case x/y 12\n"),
 		"x.answers:2: want a case and its":       file("recorded: valkey 9\ncase x/y\n"),

@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/run/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -47,6 +48,8 @@ type Options struct {
 type engine struct {
 	Options
 	gates map[string]*gate.Gate // by mode
+	// references makes the cases run as under --oracle recorded:any. It may be nil.
+	references witness.References
 
 	// start opens the bundled node with the fault of that number, or without a fault for 0.
 	start func(ctx context.Context, number int) (oracle.Driver, error)

@@ -119,6 +119,7 @@ func (e *engine) searchBatch(ctx context.Context, o *registry.Outcome, faulty su
 // run returns the failures and the number of cases that finished. Unless the search is exhaustive, the first failure stops it.
 func (e *engine) run(ctx context.Context, s subject, cases ...*scenario.Case) (failed []*verdict.Result, ran int) {
 	on := e.gates[s.mode()].On(s.Driver)
+	on.Any = e.references
 	if s.realTime {
 		on.Pace = 1
 	}

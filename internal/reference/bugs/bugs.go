@@ -60,6 +60,12 @@ func (r Release) Title() string {
 	return strings.ToUpper(short[:1]) + short[1:]
 }
 
+// Series returns the release without its patch number: "valkey-9.1".
+func (r Release) Series() string {
+	parts := strings.SplitN(string(r), ".", 3)
+	return strings.Join(parts[:min(2, len(parts))], ".")
+}
+
 // covers reports whether a server is this release or a later patch release. A version without a patch number stands for its series.
 func (r Release) covers(id oracle.Identity) bool {
 	own := r.Identity()

@@ -41,6 +41,11 @@ const (
 // Covers reports whether a step comes before the end.
 func (e End) Covers(step int) bool { return e.Step == 0 || step < e.Step }
 
+// MayBeNoise reports whether a busy machine could have ended a recording in this way.
+func (e End) MayBeNoise() bool {
+	return e.Kind == Varies || e.Kind == Fails && strings.HasPrefix(e.Reason, "hang ")
+}
+
 // Answer returns the server's answer to a step whose expected block is given. ok is false from the end on.
 func (r *Recording) Answer(step int, expected []string) (lines []string, ok bool) {
 	if lines, differs := r.Answers[step]; differs {

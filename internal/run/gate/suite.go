@@ -42,6 +42,7 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 		if s.Probed, err = g.Probe(ctx, s.Oracle, s.Target); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}
+		s.Probed.Lacks &^= recordedLacks(opened) &^ g.opts.Without
 	}
 	return s, nil
 }
@@ -53,8 +54,16 @@ func (g *Gate) On(target oracle.Driver) *Suite {
 }
 
 func (g *Gate) bind(s *sides.Sides) *Suite {
-	g.bound.Do(func() { g.Baseline.Bind(s.Target.Identity(), g.Modes()[0]) })
-	return &Suite{Gate: g, Sides: s}
+	suite := &Suite{Gate: g, Sides: s}
+	g.bound.Do(func() {
+		g.Baseline.Bind(s.Target.Identity(), g.Modes()[0])
+		if s.Any == nil {
+			g.Baseline.Against(suite.reference())
+		} else {
+			g.Baseline.Against(oracle.Identity{}) // no bug is demanded
+		}
+	})
+	return suite
 }
 
 // Slowdown is how many times longer than usual the suite waits for its servers.
@@ -166,9 +175,9 @@ func (s *Suite) config(r Run) runner.Config {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true,
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
-		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(),
+		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		Skip: func(c *scenario.Case) string {
-			why := s.Baseline.Skip(c.Name())
+			why := cmp.Or(s.Baseline.Skip(c.Name()), s.beyondReference(c))
 			if why == "" && r.Skip != nil {
 				why = r.Skip(c)
 			}
@@ -177,6 +186,9 @@ func (s *Suite) config(r Run) runner.Config {
 			}
 			return why
 		},
+	}
+	if s.Any != nil {
+		cfg.Any = s.Any.WithRedis
 	}
 	if s.opts.Retries > 0 {
 		cfg.Again = &suite.Retry{Plays: s.opts.Retries, Cause: func(_ *scenario.Case, r *verdict.Result) string { return cause.Shown(r) }}

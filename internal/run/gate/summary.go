@@ -67,8 +67,10 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 			fmt.Sprintf("%d of %d cases ended before the last step because of a known difference; see ended_early in summary.json",
 				early, len(out.Results)+len(out.NotRun)))
 	}
-	if note := s.notRetried(out.Results); note != "" {
-		notes = append(notes, note)
+	for _, note := range []string{knownFaultsNote(s.reference(), out.Results), closestNote(agreement(out.Results)), s.notRetried(out.Results)} {
+		if note != "" {
+			notes = append(notes, note)
+		}
 	}
 	return append(notes, judged(out.Results)...)
 }

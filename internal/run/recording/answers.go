@@ -28,14 +28,7 @@ func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir strin
 	files := slices.DeleteFunc(scenario.Files(cases), func(c *scenario.Case) bool {
 		return c.Header.Reference != "" || c.Header.OwnAnswers // their own blocks are all that counts
 	})
-	marked := make([]*scenario.Case, len(files))
-	for i, c := range files {
-		marked[i] = set.MarkVarying(c)
-	}
-	cfg := runner.Config{Oracle: j.Redis, Seed: j.Seed}
-	err = runner.RecordUpTo(ctx, marked, cfg, j.parallel(), func(i int, answers map[int][]string, end panel.End) {
-		set.PutUpTo(files[i], answers, end)
-	})
+	err = j.record(ctx, set, files)
 	if err == nil {
 		err = j.verify(ctx, set, files)
 	}
@@ -51,6 +44,29 @@ func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir strin
 	return nil
 }
 
+// record runs the cases on two instances. Those that a busy machine may have cut short run again when the others are done.
+func (j *Job) record(ctx context.Context, set *witness.Set, files []*scenario.Case) error {
+	marked := make([]*scenario.Case, len(files))
+	for i, c := range files {
+		marked[i] = set.MarkVarying(c)
+	}
+	for range 2 {
+		var unsure, unsureMarked []*scenario.Case
+		err := runner.RecordUpTo(ctx, marked, runner.Config{Oracle: j.Redis, Seed: j.Seed}, j.parallel(),
+			func(i int, answers map[int][]string, end panel.End) {
+				set.PutUpTo(files[i], answers, end)
+				if end.MayBeNoise() && end.Step != marked[i].UnrecordedFrom {
+					unsure, unsureMarked = append(unsure, files[i]), append(unsureMarked, marked[i])
+				}
+			})
+		if err != nil {
+			return err
+		}
+		files, marked = unsure, unsureMarked
+	}
+	return nil
+}
+
 // secondChances is how often a case that has failed its verification runs again. It varies if it fails once more; a single failure may be
 // the machine's.
 const secondChances = 4
@@ -61,7 +77,7 @@ func (j *Job) verify(ctx context.Context, set *witness.Set, files []*scenario.Ca
 	differing := slices.DeleteFunc(slices.Clone(files), func(c *scenario.Case) bool { return len(set.Recording(c).Answers) == 0 })
 	var doubted []*scenario.Case
 	j.replay(ctx, set, slices.Repeat(differing, max(0, j.Times-2)), func(c *scenario.Case, end panel.End) {
-		if end.Kind == panel.Fails {
+		if !end.MayBeNoise() {
 			set.Truncate(c, end)
 		} else if !slices.Contains(doubted, c) {
 			doubted = append(doubted, c)

@@ -19,10 +19,15 @@ const (
 	Bus       = "bus"
 	// Unsafe has the packets that break Redis. Its cases run on the target alone, and only if they are asked for.
 	Unsafe = "unsafe"
+	// Fixes demands that known bugs of the references are fixed. Its cases too run only if they are asked for.
+	Fixes = "fixes"
 )
 
 // Names lists the profiles in the order in which a new server is likely to reach them.
-func Names() []string { return []string{Routing, Server, Migration, Failover, Bus, Unsafe} }
+func Names() []string { return []string{Routing, Server, Migration, Failover, Bus, Unsafe, Fixes} }
+
+// OptIn reports whether a default run leaves a profile out.
+func OptIn(name string) bool { return name == Unsafe || name == Fixes }
 
 // Check returns an error for the first name that is not a profile.
 func Check(names []string) error {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 )
 
 // unsafePackets writes fixtures/bugs.yaml as tables, one for each effect, the worst first.
@@ -38,12 +39,12 @@ way that Redis does not check: truncated, sent without the flag, or with an unte
 	for _, effect := range []struct{ name, title string }{
 		{"crash", "Crashes"}, {"hang", "Hangs"}, {"corrupt", "Corrupted state"},
 	} {
-		fmt.Fprintf(b, "\n## %s\n\n| case | packet | what happens | a safe node |\n|---|---|---|---|\n", effect.title)
+		fmt.Fprintf(b, "\n## %s\n\n| case | packet | what happens | a safe node | upstream |\n|---|---|---|---|---|\n", effect.title)
 		for _, q := range list.All() {
 			if q.Effect == effect.name {
 				file := strings.ReplaceAll(q.Name, "-", "_") + scenario.Ext
-				fmt.Fprintf(b, "| [%s](../fixtures/findings/%s) | `%s` | %s | %s |\n", q.Name, file, cell(q.Pattern), cell(q.Seen),
-					cell(q.Safe))
+				fmt.Fprintf(b, "| [%s](../fixtures/findings/%s) | `%s` | %s | %s | %s |\n", q.Name, file, cell(q.Pattern), cell(q.Seen),
+					cell(q.Safe), upstream(bugs.Named(q.Name)))
 			}
 		}
 	}

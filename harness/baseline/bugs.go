@@ -1,0 +1,80 @@
+package baseline
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Against says which server's answers the target is held to, so that its bugs can be named. It is Redis 8.6.3 until this is called.
+func (b *Baseline) Against(reference oracle.Identity) { b.reference = reference }
+
+// nameBugs says which of a step's causes are known bugs: of the target, or of the reference if the target has the fix. It accepts a fix if
+// a baseline says so.
+func (b *Baseline) nameBugs(c *scenario.Case, step *verdict.Step, found []verdict.Cause) {
+	if step.Verdict != verdict.Fail {
+		return
+	}
+	for _, bug := range bugs.InCase(c.Name()) {
+		remark, fixed := b.remarkOn(bug, c, step)
+		if remark == "" {
+			continue
+		}
+		for i := range found {
+			v := &found[i]
+			v.Title, v.Bug = v.Title+"; "+remark, bug.Name
+			if fixed && v.Known == "" {
+				v.Known = b.AcceptFix(bug)
+			}
+			if key := causekey.Parse(v.Key); c.Header.OwnAnswers { // bugs whose symptoms look alike stay apart
+				key.After = bug.Name
+				v.Key = cause.Stable(key.String())
+			}
+		}
+		return
+	}
+}
+
+// remarkOn returns what a failed step has to do with a bug, or "". fixed is set if the target fails because it does not have it.
+func (b *Baseline) remarkOn(bug *bugs.Bug, c *scenario.Case, step *verdict.Step) (remark string, fixed bool) {
+	steps, shows := bug.Shows[c.Name()]
+	number, release := stepNumber(c, step), bug.ReleaseOf(b.target)
+	switch {
+	case c.Header.OwnAnswers:
+		return fmt.Sprintf("the case tests for bug %s of %s", bug.Name, bug.In[0].Title()), false
+	case !shows:
+		return "", false
+	case step.Faulty() && len(steps) == 0 && release != "":
+		return fmt.Sprintf("this is bug %s of %s, and the baseline line \"skip | bugs=%s | REASON\" puts it aside",
+			bug.Name, release.Title(), release.Series()), false
+	case step.Faulty() || len(steps) == 0 || number < steps[0]:
+		return "", false
+	}
+	all, err := witness.All()
+	if err != nil {
+		panic(err) // they are embedded
+	}
+	expected := c.StepList()[number-1].Original()
+	for _, r := range all.WithRedis(c) {
+		lines, ok := r.Answer(number, expected)
+		if !ok || !runner.SameDespiteDialect(lines, step.Target.Lines) {
+			continue
+		}
+		wasFixed := !runner.SameDespiteDialect(lines, step.Want)
+		if has := bug.ReleaseOf(b.reference); has != "" && bug.FixedIn(r.Server) && wasFixed {
+			return fmt.Sprintf("%s has bug %s here, and the baseline line \"ok | fixes=all | REASON\" accepts its fix", has.Title(), bug.Name), true
+		}
+		if has := bug.ReleaseOf(r.Server); has != "" && slices.Contains(steps, number) {
+			return fmt.Sprintf("this is bug %s of %s", bug.Name, has.Title()), false
+		}
+	}
+	return "", false
+}

@@ -1,0 +1,87 @@
+package known
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/suggest"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+)
+
+// Two kinds of entry name known bugs in place of a cause or a case:
+//
+//	ok | fixes=all | REASON            accepts the answers of a target that has fixed them
+//	skip | bugs=valkey-9.1 | REASON    skips the cases in which they make a server fail
+//
+// Each takes names of bugs, releases, or all, separated by commas.
+const (
+	fixesKey = "fixes="
+	bugsKey  = "bugs="
+	allBugs  = "all"
+)
+
+// selects reports whether a word of such an entry stands for a bug.
+func selects(word string, b *bugs.Bug) bool {
+	return word == allBugs || word == b.Name || strings.Contains(word, "-") && b.Affects(bugs.Release(word).Identity())
+}
+
+// namesBug reports whether text is key followed by a word that stands for the bug.
+func namesBug(text, key string, b *bugs.Bug) bool {
+	words, ok := strings.CutPrefix(text, key)
+	return ok && slices.ContainsFunc(strings.Split(words, ","), func(w string) bool { return selects(w, b) })
+}
+
+// checkBugs returns an error if an entry names a bug or a release that the table does not have.
+func (e *Difference) checkBugs() error {
+	words, ok := strings.CutPrefix(e.Cause, fixesKey)
+	if e.Skips {
+		words, ok = strings.CutPrefix(e.Case, bugsKey)
+	}
+	if !ok {
+		return nil
+	}
+	for word := range strings.SplitSeq(words, ",") {
+		if slices.ContainsFunc(bugs.All(), func(b *bugs.Bug) bool { return selects(word, b) }) {
+			continue
+		}
+		var names []string
+		for _, b := range bugs.All() {
+			names = append(names, b.Name)
+		}
+		return fmt.Errorf("%q is not all, a known bug or a release that has one (%s)", word, cmp.Or(suggest.DidYouMean(word, names), "see docs/findings.md"))
+	}
+	return nil
+}
+
+// aboutBugs reports whether an entry names bugs. Such an entry is neither wide nor stale: the table limits it, and may grow.
+func (e *Difference) aboutBugs() bool {
+	return strings.HasPrefix(e.Cause, fixesKey) || e.Skips && strings.HasPrefix(e.Case, bugsKey)
+}
+
+// AcceptFix returns why the lists accept the fix of a bug, or "".
+func (s *Set) AcceptFix(b *bugs.Bug) string {
+	return s.forBug(func(e *Difference) bool { return namesBug(e.Cause, fixesKey, b) })
+}
+
+// skipForBug returns why a case is skipped as one in which a known bug makes a server fail, or "".
+func (s *Set) skipForBug(name string) string {
+	for _, b := range bugs.InCase(name) {
+		if why := s.forBug(func(e *Difference) bool { return e.Skips && b.Effect != bugs.Wrong && namesBug(e.Case, bugsKey, b) }); why != "" {
+			return "bug " + b.Name + ": " + why
+		}
+	}
+	return ""
+}
+
+func (s *Set) forBug(matches func(*Difference) bool) string {
+	for _, d := range s.lists {
+		for i := range d.Entries {
+			if e := &d.Entries[i]; matches(e) && s.about(e) && !e.Expired(s.now) {
+				return s.use(d, use{entry: e})
+			}
+		}
+	}
+	return ""
+}

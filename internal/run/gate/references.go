@@ -1,0 +1,110 @@
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// reference returns the server whose answers count. Under recorded:any that is the target's own release, as far as one is needed.
+func (s *Suite) reference() oracle.Identity {
+	switch {
+	case s.Any != nil:
+		return s.Target.Identity()
+	case s.Oracle == nil && s.Set == nil:
+		return oracle.RecordedRelease()
+	}
+	return s.Reference
+}
+
+// knownFault begins the reason for skipping a case in which the reference fails.
+const knownFault = "the reference fails here: "
+
+// beyondReference returns why the reference cannot judge a case, or "".
+func (s *Suite) beyondReference(c *scenario.Case) string {
+	if c.Header.OwnAnswers || c.Header.TargetOnly {
+		return ""
+	}
+	reference := s.reference()
+	if !runner.HasBehaviorOf(c, reference) {
+		return "needs " + strings.Replace(c.Header.Reference, "-", " ", 1) + " as the reference"
+	}
+	for _, b := range bugs.InCase(c.Name()) {
+		if release := b.ReleaseOf(reference); release != "" && b.Effect != bugs.Wrong && s.Any == nil {
+			return knownFault + release.Title() + " has bug " + b.Name
+		}
+	}
+	return ""
+}
+
+// recordedLacks returns the features whose commands a recorded reference does not have. Under recorded:any, one such server is enough.
+func recordedLacks(s *sides.Sides) (lacks feature.Set) {
+	sets := s.Any
+	if s.Oracle == nil && s.Set != nil {
+		sets = witness.References{s.Set}
+	}
+	for _, set := range sets {
+		for name := range strings.SplitSeq(set.Lacks, ",") {
+			f, _ := feature.Parse(name) // a later release may know more features
+			lacks |= f
+		}
+	}
+	return lacks
+}
+
+// knownFaultsNote sums up the cases that were skipped because the reference fails in them. It is empty if there are none.
+func knownFaultsNote(reference oracle.Identity, results []*verdict.Result) string {
+	var names []string
+	cases := 0
+	for _, r := range results {
+		if r.Verdict == verdict.Skip && strings.HasPrefix(r.Cause, knownFault) {
+			cases++
+			names = append(names, r.Cause[strings.LastIndexByte(r.Cause, ' ')+1:])
+		}
+	}
+	if cases == 0 {
+		return ""
+	}
+	slices.Sort(names)
+	return fmt.Sprintf("cases skipped because %s fails in them: %d (known bugs: %s)",
+		reference.Short(), cases, strings.Join(slices.Compact(names), ", "))
+}
+
+// agreement counts the cases in which each real server answers as the target does.
+func agreement(results []*verdict.Result) map[string]int {
+	counts := map[string]int{}
+	for _, r := range results {
+		for _, server := range r.Agreeing {
+			counts[server]++
+		}
+	}
+	return counts
+}
+
+// closestNote names the real server that the target resembles most. It is empty unless the run compared with all of them.
+func closestNote(counts map[string]int) string {
+	servers := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(b, a)) })
+	if len(servers) == 0 {
+		return ""
+	}
+	var others []string
+	for _, server := range servers[1:] {
+		others = append(others, fmt.Sprintf("%s %d", server, counts[server]))
+	}
+	note := fmt.Sprintf("closest reference: %s, which answers %d cases as the target does", servers[0], counts[servers[0]])
+	if others != nil {
+		note += " (" + strings.Join(others, ", ") + ")"
+	}
+	return note
+}

@@ -1,0 +1,119 @@
+package repotest
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/cases"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/provision"
+)
+
+func referencesAndCases(t *testing.T) (witness.References, []*scenario.Case) {
+	t.Helper()
+	refs, err := witness.All()
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := scenario.Load(cases.FS)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return refs, all
+}
+
+// Every case has the answers of every reference that Debian packages, or the reason why they end early. Where that is a crash, a hang or
+// a broken invariant, the table of bugs names it.
+func TestEveryCaseHasAnswers(t *testing.T) {
+	t.Parallel()
+	refs, all := referencesAndCases(t)
+	for _, w := range provision.Known() {
+		release, err := provision.Pin(w)
+		if err != nil || release != provision.Baseline && !slices.ContainsFunc(refs, func(s *witness.Set) bool { return s.Server == release.String() }) {
+			t.Errorf("%s has no recorded answers (%v)", w, err)
+		}
+	}
+	for _, set := range refs {
+		for _, c := range all {
+			r := set.Recording(c)
+			switch {
+			case c.Header.Reference != "":
+			case r == nil:
+				t.Errorf("%s has no answers of %s: go run ./internal/tools/recordrefs %s", c.Name(), set.Server, c.Name())
+			case r.End.Kind == panel.Fails && !slices.ContainsFunc(bugs.InCase(c.Name()), func(b *bugs.Bug) bool {
+				return b.Effect != bugs.Wrong && b.Affects(r.Server)
+			}):
+				t.Errorf("%s fails in %s (%s), and no row of %s shows it", set.Server, c.Name(), r.End.Reason, bugs.File)
+			}
+		}
+	}
+}
+
+// What the table says of a case agrees with the recordings.
+func TestBugsShowWhereTheTableSays(t *testing.T) {
+	t.Parallel()
+	refs, all := referencesAndCases(t)
+	for _, b := range bugs.All() {
+		for name, steps := range b.Shows {
+			i := slices.IndexFunc(all, func(c *scenario.Case) bool { return c.Name() == name })
+			if i < 0 || (len(steps) > 0) != (b.Effect == bugs.Wrong) {
+				t.Errorf("%s: %s is no case, or its steps %v do not fit the effect", b.Name, name, steps)
+				continue
+			}
+			recordings := refs.WithRedis(all[i])
+			if len(steps) == 0 && !slices.ContainsFunc(recordings, func(r *panel.Recording) bool { return b.Affects(r.Server) && r.End.Step != 0 }) {
+				t.Errorf("%s: no release that has it fails in %s", b.Name, name)
+			}
+			for _, step := range steps {
+				if !fixDiffers(b, recordings, step, all[i].StepList()[step-1].Expect) {
+					t.Errorf("%s: in step %d of %s, the fix is not recorded or makes no difference", b.Name, step, name)
+				}
+			}
+		}
+	}
+}
+
+// fixDiffers reports whether the first release with a bug and the first without it answer a step differently.
+func fixDiffers(b *bugs.Bug, recordings []*panel.Recording, step int, expected []string) bool {
+	first := func(is func(oracle.Identity) bool) []string {
+		for _, r := range recordings {
+			if lines, ok := r.Answer(step, expected); ok && is(r.Server) {
+				return lines
+			}
+		}
+		return nil
+	}
+	buggy, fixed := first(b.Affects), first(b.FixedIn)
+	return buggy != nil && fixed != nil && !runner.SameDespiteDialect(buggy, fixed)
+}
+
+func TestBugsHaveTheirCases(t *testing.T) {
+	fixes, err := bugs.FixCases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if files, _ := filepath.Glob(filepath.Join(root, "fixtures", "fixes", "*.case")); len(files) != len(fixes) {
+		t.Errorf("fixtures/fixes has %d cases, and the table names %d", len(files), len(fixes))
+	}
+	for _, c := range fixes {
+		if b := bugs.InCase(c.Name())[0]; !c.Header.OwnAnswers || !b.FixedIn(oracle.ParseShort(c.Header.Recorded)) {
+			t.Errorf("%s must compare with its recording, and come from a release that has fixed %s", c.Path, b.Name)
+		}
+	}
+	for _, b := range bugs.All() {
+		if _, err := os.Stat(filepath.Join(root, b.CaseFile())); b.Case != "" && err != nil {
+			t.Errorf("%s: %v", b.Name, err)
+		}
+		if strings.HasPrefix(b.Case, "unsafe/") != (b.Packet != "" && b.Affects(oracle.RecordedRelease())) {
+			t.Errorf("%s: the packets that break Redis 8.6.3, and only they, have a case in the unsafe profile", b.Name)
+		}
+	}
+}

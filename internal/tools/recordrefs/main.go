@@ -1,0 +1,62 @@
+// Command recordrefs records the answers of every built-in reference into fixtures/answers. Run it at the root of a checkout:
+//
+//	go run ./internal/tools/recordrefs [-times 3] [-only valkey-9.1] [PATTERN...]
+//
+// Without patterns it records every case, which takes about five minutes for each server.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/run/catalog"
+	"github.com/slotdiff/slotdiff/internal/run/recording"
+)
+
+func main() {
+	times := flag.Int("times", 3, "runs that must give the same answers")
+	only := flag.String("only", "", "record this `set` alone")
+	flag.Parse()
+	if err := record(*times, *only, flag.Args()); err != nil {
+		fmt.Fprintln(os.Stderr, "recordrefs:", err)
+		os.Exit(1)
+	}
+}
+
+func record(times int, only string, patterns []string) error {
+	if !checkout.Here() {
+		return errors.New("run it at the root of a checkout")
+	}
+	cases, invalid, err := catalog.Select(patterns, scenario.MixesListed)
+	if err = errors.Join(err, invalid); err != nil {
+		return err
+	}
+	names := witness.BuiltIn()
+	if only != "" {
+		names = []string{only}
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	progress := func(line string) { fmt.Fprintln(os.Stderr, line) }
+	for _, name := range names {
+		server, err := sides.OpenSpec(ctx, name, "debian:"+strings.Replace(name, "-", "@", 1), progress)
+		if err != nil {
+			return err
+		}
+		job := recording.Job{Options: recording.Options{Redis: server.Driver, Seed: 1, Times: times}, Out: os.Stdout, Warn: progress}
+		if err := errors.Join(job.SaveAnswers(ctx, cases, filepath.Join("fixtures", "answers", name)), server.Driver.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
