@@ -24,19 +24,19 @@ func (b *Baseline) nameBugs(c *scenario.Case, step *verdict.Step, found []verdic
 		return
 	}
 	for _, bug := range bugs.InCase(c.Name()) {
-		remark, fixed := b.remarkOn(bug, c, step)
+		remark, advice, fixed := b.remarkOn(bug, c, step)
 		if remark == "" {
 			continue
 		}
 		for i := range found {
 			v := &found[i]
-			v.Title, v.Bug = v.Title+"; "+remark, bug.Name
+			v.Title, v.Bug, v.Remark = v.Title+"; "+remark, bug.Name, remark+advice
 			if fixed && v.Known == "" {
 				v.Known = b.AcceptFix(bug)
 			}
 			if key := causekey.Parse(v.Key); c.Header.OwnAnswers { // bugs whose symptoms look alike stay apart
 				key.After = bug.Name
-				v.Key = cause.Stable(key.String())
+				v.Key, v.Exact = cause.Stable(key.String()), ""
 			}
 		}
 		return
@@ -44,19 +44,19 @@ func (b *Baseline) nameBugs(c *scenario.Case, step *verdict.Step, found []verdic
 }
 
 // remarkOn returns what a failed step has to do with a bug, or "". fixed is set if the target fails because it does not have it.
-func (b *Baseline) remarkOn(bug *bugs.Bug, c *scenario.Case, step *verdict.Step) (remark string, fixed bool) {
+func (b *Baseline) remarkOn(bug *bugs.Bug, c *scenario.Case, step *verdict.Step) (remark, advice string, fixed bool) {
 	steps, shows := bug.Shows[c.Name()]
 	number, release := stepNumber(c, step), bug.ReleaseOf(b.target)
 	switch {
 	case c.Header.OwnAnswers:
-		return fmt.Sprintf("the case tests for bug %s of %s", bug.Name, bug.In[0].Title()), false
+		return fmt.Sprintf("the case tests for bug %s of %s", bug.Name, bug.In[0].Title()), "", false
 	case !shows:
-		return "", false
+		return "", "", false
 	case step.Faulty() && len(steps) == 0 && release != "":
-		return fmt.Sprintf("this is bug %s of %s, and the baseline line \"skip | bugs=%s | REASON\" puts it aside",
-			bug.Name, release.Title(), release.Series()), false
+		return fmt.Sprintf("this is bug %s of %s", bug.Name, release.Title()),
+			fmt.Sprintf("; the baseline line \"skip | bugs=%s | REASON\" puts it aside", release.Series()), false
 	case step.Faulty() || len(steps) == 0 || number < steps[0]:
-		return "", false
+		return "", "", false
 	}
 	all, err := witness.All()
 	if err != nil {
@@ -70,11 +70,11 @@ func (b *Baseline) remarkOn(bug *bugs.Bug, c *scenario.Case, step *verdict.Step)
 		}
 		wasFixed := !runner.SameDespiteDialect(lines, step.Want)
 		if has := bug.ReleaseOf(b.reference); has != "" && bug.FixedIn(r.Server) && wasFixed {
-			return fmt.Sprintf("%s has bug %s here, and the baseline line \"ok | fixes=all | REASON\" accepts its fix", has.Title(), bug.Name), true
+			return fmt.Sprintf("%s has bug %s here", has.Title(), bug.Name), "; the baseline line \"ok | fixes=all | REASON\" accepts the fix", true
 		}
 		if has := bug.ReleaseOf(r.Server); has != "" && slices.Contains(steps, number) {
-			return fmt.Sprintf("this is bug %s of %s", bug.Name, has.Title()), false
+			return fmt.Sprintf("this is bug %s of %s", bug.Name, has.Title()), "", false
 		}
 	}
-	return "", false
+	return "", "", false
 }

@@ -65,7 +65,7 @@ func (b *Baseline) acceptRecorded(c *scenario.Case, res *verdict.Result, step *v
 			theirs = cause.Parts(c, res, &recorded)
 		}
 		for i, v := range found {
-			if exact || slices.ContainsFunc(theirs, func(t verdict.Cause) bool { return t.Key == v.Key && t.Value == v.Value }) {
+			if exact || slices.ContainsFunc(theirs, func(t verdict.Cause) bool { return t.Key == v.Key && t.Exact == v.Exact && t.Value == v.Value }) {
 				found[i].Known = r.Server.Short() + " answers the same"
 			}
 		}

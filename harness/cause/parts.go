@@ -43,9 +43,25 @@ func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []ver
 		if out[i].Exact = Stable(out[i].Exact); out[i].Exact == out[i].Key {
 			out[i].Exact = ""
 		}
+		out[i].Input = inputOf(c, step)
 		out[i].General = safetext.Prefix(out[i].General, 16*maxKey)
 	}
 	return out
+}
+
+// inputOf returns the text of a step. That of EXEC and recv begins with the earlier steps of the same connection.
+func inputOf(c *scenario.Case, step *verdict.Step) string {
+	st := find(c, step)
+	if st == nil || len(st.Words) == 0 || !slices.Contains([]string{"EXEC", "RECV"}, strings.ToUpper(st.Words[0].String())) {
+		return step.Text
+	}
+	var b strings.Builder
+	for _, earlier := range c.Steps() {
+		if earlier.Line <= st.Line && earlier.Actor == st.Actor {
+			b.WriteString(earlier.Text() + "\n")
+		}
+	}
+	return b.String()
 }
 
 func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, general verdict.Cause) (out []verdict.Cause) {

@@ -65,6 +65,8 @@ type Summary struct {
 	// Unsteady maps the flaky cases, which failed and then passed every retry, to their first result and the number of retries. Their last
 	// result counts.
 	Unsteady map[string]string `json:"unsteady,omitempty"`
+	// Closest is the real server that answers most cases as the target does, under --oracle recorded:any.
+	Closest string `json:"closest_reference,omitempty"`
 	// OtherServers has one warning for each baseline that was written for a server other than the target.
 	OtherServers []string `json:"other_servers,omitempty"`
 }
@@ -111,6 +113,8 @@ type CaseEntry struct {
 	Causes []string `json:"causes,omitempty"`
 	// Differences has every hit of those causes, with what a baseline needs to match it.
 	Differences []Difference `json:"differences,omitempty"`
+	// Agreeing names the real servers that answer the case as the target does, under --oracle recorded:any.
+	Agreeing []string `json:"agreeing,omitempty"`
 	// EndedEarly says why the case ended before its last step although all its differences are accepted.
 	EndedEarly   string `json:"ended_early,omitempty"`
 	DurationMS   int64  `json:"duration_ms"`
@@ -134,12 +138,16 @@ type Difference struct {
 	General  string `json:"general,omitempty"` // left out if it equals Cause
 	Step     string `json:"step,omitempty"`
 	Value    string `json:"value,omitempty"`
+	// Bug is the known bug of a real server that the target has here, or has fixed, and Remark says which of the two.
+	Bug    string `json:"bug,omitempty"`
+	Remark string `json:"remark,omitempty"`
 }
 
 func differences(causes []verdict.Cause) (out []Difference) {
 	seen := map[Difference]bool{}
 	for _, c := range causes {
 		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value}
+		d.Bug, d.Remark = c.Bug, c.Remark
 		if c.General != c.Key {
 			d.General = c.General
 		}
@@ -170,6 +178,8 @@ type StepEntry struct {
 	Want    []string        `json:"want"` // the recording
 	Oracle  *AnswerEntry    `json:"oracle,omitempty"`
 	Target  *AnswerEntry    `json:"target,omitempty"`
+	// References is what each real server answers, under --oracle recorded:any.
+	References []verdict.Opinion `json:"references,omitempty"`
 }
 
 // AnswerEntry is one side's answer.
@@ -245,7 +255,8 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 	return CaseEntry{
 		Case: res.Case, About: about(res.CaseText), Scenario: res.Scenario, Contract: res.Contract, Mode: res.Mode, Seed: res.Seed,
 		Verdict: res.Verdict, Reason: res.Reason, Cause: safetext.Cut(res.Cause, 2*maxLineBytes), EndedEarly: res.EndedEarly,
-		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
+		Agreeing: res.Agreeing,
+		Again:    again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
 		FailsAsNotRun: res.FailsAsNotRun(), InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: nonNil(artifacts), Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
 	}
@@ -277,7 +288,7 @@ func phases(steps []verdict.Step) []Phase {
 			at := focusOf(s)
 			p.Bad = append(p.Bad, StepEntry{
 				Line: s.Line, Text: s.Text, Verdict: s.Verdict, Want: at.excerpt(s.Want, "repro.case"),
-				Oracle: answer(s.Oracle, at, "oracle.txt"), Target: answer(s.Target, at, "target.txt"),
+				Oracle: answer(s.Oracle, at, "oracle.txt"), Target: answer(s.Target, at, "target.txt"), References: opinions(s.References, at),
 			})
 		}
 	}
@@ -343,4 +354,11 @@ func nonNil(s []string) []string {
 		return []string{}
 	}
 	return s
+}
+
+func opinions(all []verdict.Opinion, at focus) (out []verdict.Opinion) {
+	for _, o := range all {
+		out = append(out, verdict.Opinion{Servers: o.Servers, Lines: at.excerpt(o.Lines, "repro.case")})
+	}
+	return out
 }

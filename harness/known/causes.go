@@ -32,6 +32,7 @@ type Difference struct {
 
 	Case             string    // a glob such as "redirect/*"; empty matches every case
 	Product, Version string    // empty matches any; a version matches as a prefix of components
+	With             string    // words, separated by commas, of which the input must contain one; empty is any
 	Mode             string    // of the run; empty is any
 	Expires          time.Time // from this day on it accepts nothing; zero is never
 	// Listing limits the entry to some cases, steps and values, and its Cause is then matched exactly. It is nil if there is no such limit.

@@ -18,8 +18,8 @@ type Hit struct {
 	Mode             string
 	At               time.Time // zero: no entry has expired
 	// These are the fields of [verdict.Cause]. They may be empty.
-	General, Exact, Step, Value string
-	Follows                     bool
+	General, Exact, Step, Value, Input string
+	Follows                            bool
 
 	// onceRedis is the version under which earlier releases knew the target as redis, or empty.
 	onceRedis string
@@ -27,7 +27,7 @@ type Hit struct {
 
 // HitOf returns the hit of a cause in a case.
 func HitOf(v verdict.Cause, name string) Hit {
-	return Hit{Cause: v.Key, Case: name, General: v.General, Exact: v.Exact, Step: v.Step, Value: v.Value, Follows: v.Follows}
+	return Hit{Cause: v.Key, Case: name, General: v.General, Exact: v.Exact, Step: v.Step, Value: v.Value, Input: v.Input, Follows: v.Follows}
 }
 
 // exact is the key of the difference alone.
@@ -59,7 +59,13 @@ func (s server) covers(product, version string) bool {
 // applies reports whether an entry's qualifiers match a hit, and it has not expired. It ignores the cause.
 func (d *Differences) applies(e *Difference, h *Hit) bool {
 	return !e.Expired(h.At) && e.isAbout(h.Product, h.Version, h.onceRedis) && (e.Mode == "" || e.Mode == h.Mode) &&
-		(e.Case == "" || d.matchesCase(e.Case, h.Case))
+		(e.Case == "" || d.matchesCase(e.Case, h.Case)) && (e.With == "" || hasAny(h.Input, e.With))
+}
+
+// hasAny reports whether a text contains one of the words, which commas separate, in either case.
+func hasAny(text, words string) bool {
+	text = strings.ToLower(text)
+	return slices.ContainsFunc(strings.Split(strings.ToLower(words), ","), func(w string) bool { return strings.Contains(text, w) })
 }
 
 // isAbout reports whether the entry is for a server.
@@ -158,6 +164,11 @@ func forms(k causekey.Key) []causekey.Key {
 	anyWant.Want, anyWant.After = anything, ""
 	onlyGot := anyWant
 	onlyGot.Subject = anything
+	if code, _, _ := strings.Cut(k.Got, " "); strings.HasPrefix(code, "-") {
+		anyText := k
+		anyText.Got = code + " " + anything
+		return []causekey.Key{k, anySubject, anyText, anyGot, anyWant, onlyGot}
+	}
 	return []causekey.Key{k, anySubject, anyGot, anyWant, onlyGot}
 }
 

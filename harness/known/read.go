@@ -224,8 +224,13 @@ func (e *Difference) limit(words string) error {
 			e.Listing = &Listing{ID: strings.TrimPrefix(value, listedBelow)}
 		case "mode":
 			e.Mode = value
+		case "with":
+			if slices.Contains(strings.Split(value, ","), "") {
+				return fmt.Errorf("%s: want words that the command must contain, such as with=IFEQ,IFNE", word)
+			}
+			e.With = value
 		default:
-			return fmt.Errorf("%q: want expires=DATE, for=PRODUCT-VERSION, case=PATTERN, cases=below or mode=MODE", word)
+			return fmt.Errorf("%q: want expires=DATE, for=PRODUCT-VERSION, case=PATTERN, cases=below, mode=MODE or with=WORDS", word)
 		}
 	}
 	return nil
@@ -249,6 +254,7 @@ func (e *Difference) limits() string {
 	add("for", server)
 	add("case", e.Case)
 	add("mode", e.Mode)
+	add("with", e.With)
 	if e.Listing != nil {
 		add("cases", cmp.Or(e.Listing.ID, listedBelow))
 	}

@@ -23,7 +23,7 @@ func (s *Set) fixes(d *Differences, fullRun bool) (out []fix) {
 		e := &d.Entries[i]
 		f := fix{entry: e}
 		switch {
-		case !s.about(e) || s.void(e) != "":
+		case !s.about(e) || s.void(e) != "" || e.aboutBugs():
 		case e.Listing != nil:
 			f = s.fixOfListing(d, e, fullRun)
 		case !s.used[use{entry: e}]:

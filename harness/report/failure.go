@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // maxDiffLines is how much of a long difference is shown.
@@ -42,7 +43,10 @@ func (f *finding) full() string {
 	}
 	text += optional("effect", f.effect()) + optional("why", visible(cause(c))) + optional("reason", c.Reason)
 	if step != nil {
-		text += difference(step)
+		text += difference(step) + opinions(step)
+	}
+	if i := slices.IndexFunc(c.Differences, func(d evidence.Difference) bool { return d.Remark != "" }); i >= 0 {
+		text += labeled("bug", c.Differences[i].Remark)
 	}
 	text += optional("also", f.alike())
 	if c.Again != "" {
@@ -106,6 +110,25 @@ func difference(step *evidence.StepEntry) string {
 		}
 	}
 	return b.String()
+}
+
+// opinions says what each real server answers, by the first line in which it differs from the target.
+func opinions(step *evidence.StepEntry) (text string) {
+	_, _, _, got := step.Sides()
+	for i, o := range step.References {
+		at := 0
+		for at < len(o.Lines) && at < len(got) && o.Lines[at] == got[at] {
+			at++
+		}
+		says := "the same as the target"
+		if at < len(o.Lines) {
+			says = safetext.Ellipsis(visible(strings.TrimSpace(o.Lines[at])), longLine)
+		} else if at < len(got) {
+			says = "ends before " + safetext.Ellipsis(visible(strings.TrimSpace(got[at])), longLine)
+		}
+		text += labeled([]string{"servers", ""}[min(i, 1)], says+"  "+faint.Render("("+strings.Join(o.Servers, ", ")+")"))
+	}
+	return text
 }
 
 // near reports whether a differing row is within n rows of row i.

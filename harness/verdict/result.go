@@ -133,8 +133,11 @@ type Cause struct {
 	Line  int    // the step's line in the case file; 0 for the check after the last step
 	Known string // why it is accepted; empty if it is not
 	Ends  bool   // it is accepted and ends the case, whose later steps would show only its effects
-	// Bug names the known bug of a real server that the target has here, or has fixed. It may be empty.
-	Bug string
+	// Bug names the known bug of a real server that the target has here, or has fixed. It may be empty. Remark says which, and
+	// what the user can do.
+	Bug, Remark string
+	// Input is what was sent: the step, and for one that reads earlier replies, the steps before it.
+	Input string
 	// General is the key of the step as a whole, which names only its first difference. An entry for it accepts all causes of the step.
 	General string
 	// Exact is the key of this difference alone, if Key joins it with others of the same bug, and otherwise empty. Earlier releases

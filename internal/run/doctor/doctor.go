@@ -155,6 +155,9 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 			fmt.Fprintf(tw, "%s\t%d\t%d\n", name, n.all[name], n.runnable[name])
 		}
 	}
+	if advice := recommendReference(target.Identity(), probed.Lacks); advice != "" {
+		fmt.Fprintf(tw, "\n%s\n", advice)
+	}
 	if probed.ClusterOff {
 		fmt.Fprintf(tw, "\nNext: turn cluster mode on, and run doctor again. Until then: %s\n", run("--profile", profile.Server))
 	} else {

@@ -1,9 +1,7 @@
 package gate
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -81,30 +79,29 @@ func knownFaultsNote(reference oracle.Identity, results []*verdict.Result) strin
 		reference.Short(), cases, strings.Join(slices.Compact(names), ", "))
 }
 
-// agreement counts the cases in which each real server answers as the target does.
-func agreement(results []*verdict.Result) map[string]int {
-	counts := map[string]int{}
+// byAgreement counts the cases in which each real server answers as the target does, and lists the servers from the closest on.
+func byAgreement(results []*verdict.Result) (servers []string, counts map[string]int) {
+	counts = map[string]int{}
 	for _, r := range results {
 		for _, server := range r.Agreeing {
-			counts[server]++
+			if counts[server]++; counts[server] == 1 {
+				servers = append(servers, server)
+			}
 		}
 	}
-	return counts
+	slices.SortStableFunc(servers, func(a, b string) int { return counts[b] - counts[a] })
+	return servers, counts
 }
 
 // closestNote names the real server that the target resembles most. It is empty unless the run compared with all of them.
-func closestNote(counts map[string]int) string {
-	servers := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(b, a)) })
+func closestNote(results []*verdict.Result) string {
+	servers, counts := byAgreement(results)
 	if len(servers) == 0 {
 		return ""
 	}
-	var others []string
-	for _, server := range servers[1:] {
-		others = append(others, fmt.Sprintf("%s %d", server, counts[server]))
+	var ranking []string
+	for _, server := range servers {
+		ranking = append(ranking, fmt.Sprintf("%s %d", server, counts[server]))
 	}
-	note := fmt.Sprintf("closest reference: %s, which answers %d cases as the target does", servers[0], counts[servers[0]])
-	if others != nil {
-		note += " (" + strings.Join(others, ", ") + ")"
-	}
-	return note
+	return fmt.Sprintf("closest reference: %s (cases answered alike: %s)", servers[0], strings.Join(ranking, ", "))
 }

@@ -22,6 +22,9 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 	if s.Pace > 1 {
 		sum.Pace = s.Pace
 	}
+	if servers, _ := byAgreement(out.Results); servers != nil {
+		sum.Closest = servers[0]
+	}
 	sum.Hurried = map[string]string{}
 	for _, r := range out.Results {
 		if r.Hurried != "" {
@@ -67,7 +70,7 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 			fmt.Sprintf("%d of %d cases ended before the last step because of a known difference; see ended_early in summary.json",
 				early, len(out.Results)+len(out.NotRun)))
 	}
-	for _, note := range []string{knownFaultsNote(s.reference(), out.Results), closestNote(agreement(out.Results)), s.notRetried(out.Results)} {
+	for _, note := range []string{knownFaultsNote(s.reference(), out.Results), closestNote(out.Results), s.notRetried(out.Results)} {
 		if note != "" {
 			notes = append(notes, note)
 		}
