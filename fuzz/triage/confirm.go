@@ -88,7 +88,8 @@ var pauses = []time.Duration{150 * time.Millisecond, 1100 * time.Millisecond, 21
 const passingState = 300 * time.Millisecond
 
 // control runs a finding's case without the target, and returns the oracle's answer to the last step. Some controls give the oracle the
-// handicaps that the target had: real nodes in place of puppets, a look at a passing state a moment later, and delays.
+// handicaps that the target had: real nodes in place of puppets, a look at a passing state a moment later, and delays. A delay of the
+// harness lets the oracle's timers run ahead, and shorter holds leave them behind.
 func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) judge.Run {
 	cfg := runner.Config{Oracle: t.opts.Oracle, Seed: f.candidate.runSeed(), Mode: mode, Explore: true, SkipEnd: true}
 	c, shifted := f.reduced, true
@@ -101,6 +102,8 @@ func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) 
 		c = withStep(c, len(steps), hold)
 	case n == 1:
 		c = withPause(c, passingState)
+	case unstable && n >= 2*t.opts.Times && slices.ContainsFunc(steps, isHold):
+		c = withShorterHolds(c, 2+n%len(pauses))
 	case unstable && n >= t.opts.Times:
 		c = withPause(c, pauses[n%len(pauses)])
 	default:
@@ -122,6 +125,20 @@ func withPause(c *scenario.Case, d time.Duration) *scenario.Case {
 	}
 	words := scenario.Words(steps[node].Words[0].String()+"/pause", "for="+d.String())
 	return withStep(c, len(steps)-1, scenario.Step{Actor: "hold", Words: words, Input: []string{"PING"}})
+}
+
+func isHold(st *scenario.Step) bool { return st.Actor == "hold" }
+
+// withShorterHolds returns a case in which the time of each hold is divided by a number.
+func withShorterHolds(c *scenario.Case, by int) *scenario.Case {
+	out := c.Clone()
+	for _, st := range out.Steps() {
+		value, _ := st.Option("for")
+		if d, err := time.ParseDuration(value.String()); err == nil && isHold(st) {
+			st.SetOption("for", (d / time.Duration(by)).Round(time.Millisecond).String())
+		}
+	}
+	return out
 }
 
 // withStep returns a case with one more step at an index, or the case as it is if that would be invalid.

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/longtest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -25,6 +26,26 @@ func TestPassingState(t *testing.T) {
 	for ttl, want := range map[string]verdict.Verdict{"250": verdict.Known, "250000": verdict.Fail} {
 		tri := triage.New(triage.Options{Oracle: reference, Target: target, Times: 2})
 		if g := add(t, tri, triage.Candidate{Case: expiring(ttl), Kind: triage.Divergence, Result: seen, Small: true}); g.Verdict() != want {
+			t.Errorf("PX %s: %+v", ttl, g)
+		}
+	}
+}
+
+// A server that was held up shows the state of a moment before. Here the target has once shown a key that had expired during a hold.
+func TestTargetThatWasBehind(t *testing.T) {
+	t.Parallel()
+	longtest.Skip(t)
+	reference := oracletest.Redis(t)
+	expiring := func(ttl string) *scenario.Case {
+		return casetest.Parse(t, "x.case", "node a cluster-enabled=no\n----\n\na SET k v PX "+ttl+"\n----\n\n"+
+			"hold a for=4s\nPING\n----\n+PONG\n\na EXISTS k\n----\n")
+	}
+	seen := runner.Run(t.Context(), expiring("3900"), runner.Config{Oracle: reference, Target: reference, Explore: true, SkipEnd: true})
+	last := &seen.Steps[len(seen.Steps)-1]
+	seen.Verdict, last.Verdict, last.Target.Lines = verdict.Fail, verdict.Fail, []string{":1"}
+	for ttl, want := range map[string]verdict.Verdict{"3900": verdict.Known, "1": verdict.Unknown} {
+		tri := triage.New(triage.Options{Oracle: reference, Target: reference, Times: 1})
+		if g := add(t, tri, triage.Candidate{Case: expiring(ttl), Kind: triage.Divergence, Result: seen}); g.Verdict() != want {
 			t.Errorf("PX %s: %+v", ttl, g)
 		}
 	}

@@ -44,6 +44,8 @@ type faulty struct {
 	From, To string
 	Offset   int
 	Every    int64
+	// Start says which of five starts is wrong, after those that open the driver. Zero is the fifth.
+	Start int64
 
 	requests atomic.Int64
 	wrong    bool // in this start
@@ -66,8 +68,11 @@ func (f *faulty) count(name string) int64 {
 	return n
 }
 
-// occurred is the counter of faults.
-const occurred = "occurred"
+// These counters are those of faults and of starts.
+const (
+	occurred = "occurred"
+	starts   = "starts"
+)
 
 func check(err error) {
 	if err != nil {
@@ -85,7 +90,7 @@ func serve(settings, conf string) {
 	text, err = os.ReadFile(conf)
 	check(err)
 	port := directive(text, "port", 0)
-	f.wrong = f.Kind == wrongStart && f.count("starts")%5 == 0
+	f.wrong = f.Kind == wrongStart && f.count(starts)%5 == f.Start
 	go func() {
 		os.Exit(server.Main(context.Background(), []string{conf, "--bind", "127.0.0.2"}, os.Stdout, os.Stderr))
 	}()

@@ -56,7 +56,7 @@ const slotBits = 2000
 var fuzzers = []fuzzer{
 	{
 		name: "commands", execs: 5, quick: []kind{crashLate},
-		faulty: &faulty{Trigger: "\r\nHSET\r\n", Late: 120, From: "-MOVED ", To: "-MOVEE ", Every: 100},
+		faulty: &faulty{Trigger: "\r\nHSET\r\n", Late: 120, From: "-MOVED ", To: "-MOVEE ", Every: 100, Start: 1},
 		open: func(_ context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return commands.New(commands.Options{Oracle: env.Oracle, Target: env.Target, Commands: 3000, ShrinkBudget: time.Millisecond}), nil
 		},
@@ -105,7 +105,7 @@ func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) 
 	dir := t.TempDir()
 	text, err := json.Marshal(&faulty{
 		Kind: k, Dir: dir, Trigger: settings.Trigger, Late: settings.Late,
-		From: settings.From, To: settings.To, Offset: settings.Offset, Every: settings.Every,
+		From: settings.From, To: settings.To, Offset: settings.Offset, Every: settings.Every, Start: settings.Start,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -119,6 +119,7 @@ func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) 
 	if err != nil {
 		t.Fatal(err)
 	}
+	setuptest.Write(t, filepath.Join(dir, starts), "")
 	return setuptest.CloseAtEnd(t, server.Driver), func() bool {
 		_, err := os.Stat(filepath.Join(dir, occurred))
 		return err == nil
