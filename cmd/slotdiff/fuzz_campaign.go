@@ -236,10 +236,10 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
 		err = errors.Join(err, f.writeLists(s, rules.Baseline, target, sum))
 	}
-	if err != nil {
+	if sum == nil {
 		return &exitError{verdict.ExitUsage, err}
 	}
-	return exitWith(sum.ExitCode, nil)
+	return exitWith(sum.ExitCode, err)
 }
 
 // afterSetUp charges a slow set-up to the campaign's duration, of which it leaves at least a third. It returns the rest of both.

@@ -32,6 +32,9 @@ func (e *Engine) setUp(ctx context.Context, build func() error) error {
 			return ctx.Err()
 		}
 		e.bed.close()
+		if failed != nil && e.lastSent == nil {
+			e.queue(e.bed.topo, nil, failed, 0, true) // the set-up itself is to blame, and would fail again
+		}
 		if failed == nil || e.lastSent == nil {
 			return fmt.Errorf("set-up: %w", err)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/target/crash"
+	"github.com/slotdiff/slotdiff/internal/test/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -90,5 +91,22 @@ func TestLoggedReport(t *testing.T) {
 	}
 	if text := string(scenario.Format(found[0].Case)); !strings.Contains(text, " WATCH ") || strings.Count(text, "\na/c") > 1000 {
 		t.Errorf("the case has no WATCH, or the entire stream:\n%.2000s", text)
+	}
+}
+
+// A server that hangs before it has been sent any command ends the campaign, and is reported all the same.
+func TestHangInTheSetUp(t *testing.T) {
+	t.Parallel()
+	longtest.Skip(t)
+	d := oracletest.Redis(t)
+	target := fuzztest.Wrapping(d, func(n oracle.Node) oracle.Node {
+		if err := n.Pause(); err != nil {
+			t.Error(err)
+		}
+		return n
+	})
+	_, found, err := newEngine(t, Options{Oracle: d, Target: target}).Episode(t.Context(), 1)
+	if err == nil || len(found) != 1 || found[0].Kind != triage.TargetHang {
+		t.Errorf("got %v and %+v", err, found)
 	}
 }
