@@ -1,6 +1,7 @@
 package report
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -48,11 +49,12 @@ func TestCausesOfOneStep(t *testing.T) {
 		key := "divergence any redirect: " + part
 		s.Cases[0].Causes = append(s.Cases[0].Causes, key)
 		s.Causes = append(s.Causes, evidence.CauseEntry{
-			Cause: key, Kind: "divergence", Title: "GET: another " + part, Count: 1, Case: s.Cases[0].Case, Line: 53,
+			Cause: key, Kind: "divergence", Title: "GET: wrong, not " + part, Count: 1, Case: s.Cases[0].Case, Line: 53,
 		})
 	}
 	if got := printed(t, Text, Options{}, s); strings.Count(got, "\nFAIL ") != 1 {
 		t.Errorf("want one block:\n%s", got)
 	}
-	contains(t, string(must(HTML(s))), "routing</b> GET: another slot<", "routing</b> GET: another port<")
+	page := regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(must(HTML(s))), "")
+	contains(t, page, "routing GETexpected slot got wrong", "routing GETexpected port got wrong")
 }

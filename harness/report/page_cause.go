@@ -99,16 +99,28 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			if c.First.Steps[i].Line != c.Line {
 				continue // it shows another cause
 			}
-			if shares(c, out) {
-				break // the step's first difference may be another's, so the title shows its own
+			c.Short = c.First.Steps[i].Delta.short()
+			if shares(c, out) { // the step's first difference may be another's
+				c.Short = shortOfTitle(c.Title)
 			}
-			if c.Short = c.First.Steps[i].Delta.short(); len(c.Short.Want)+len(c.Short.Got) > 0 {
+			if len(c.Short.Want)+len(c.Short.Got) > 0 {
 				c.Title, _, _ = strings.Cut(c.Title, ": ")
 			}
 			break
 		}
 	}
 	return out
+}
+
+// shortOfTitle returns the two values that a title names, or nothing if it names none.
+func shortOfTitle(title string) short {
+	_, values, _ := strings.Cut(title, ": ")
+	got, want, ok := strings.Cut(values, ", not ")
+	if !ok {
+		return short{}
+	}
+	w, g := marks(want, got)
+	return short{Want: excerpt(w), Got: excerpt(g)}
 }
 
 // shares reports whether another cause first shows in the same step.
