@@ -75,8 +75,8 @@ func (s Suspicion) Rank(list []CauseEntry) []CauseEntry {
 		severity[key] = causekey.Order(key)
 	}
 	slices.SortFunc(out, func(a, b CauseEntry) int {
-		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(severity[a.Cause], severity[b.Cause]), lacksFirst(a)-lacksFirst(b), cmp.Compare(s[b.Reason], s[a.Reason]),
-			cmp.Compare(b.Count, a.Count), cmp.Compare(a.Cause, b.Cause))
+		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(severity[a.Cause], severity[b.Cause]), lacksFirst(a)-lacksFirst(b),
+			cmp.Compare(s[b.Reason], s[a.Reason]), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Cause, b.Cause))
 	})
 	return out
 }

@@ -61,7 +61,8 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 	var causes []verdict.Cause
 	for f := range r.missing.Each() {
 		key := verdict.Lacks + " " + f.Title()
-		causes = append(causes, p.accept(r.c, verdict.Cause{Key: key, Kind: verdict.Lacks, Title: p.Evidence[f], Replaced: p.Hook != "" && feature.Topology.Has(f)}))
+		replaced := p.Hook != "" && feature.Topology.Has(f)
+		causes = append(causes, p.accept(r.c, verdict.Cause{Key: key, Kind: verdict.Lacks, Title: p.Evidence[f], Replaced: replaced}))
 	}
 	if p.TryAnyway && !known(causes) && (feature.Commands | feature.Meet).Has(r.missing) {
 		cfg := r.cfg

@@ -250,7 +250,8 @@ func (c *cluster) await(ctx context.Context, m *member, cause string, agrees fun
 		return nil
 	}
 	c.failures.failed(cause, c.want)
-	return &Error{Cause: cause, Detail: fmt.Sprintf("what node %s says of node %s, after %v", m.Name, behind, time.Since(begun).Round(time.Second))}
+	waited := time.Since(begun).Round(time.Second)
+	return &Error{Cause: cause, Detail: fmt.Sprintf("what node %s says of node %s, after %v", m.Name, behind, waited)}
 }
 
 func poll(ctx context.Context, within time.Duration, look func() (bool, error)) (done bool, err error) {
