@@ -64,6 +64,7 @@ var entries = []entry{
 	{"debug|internal_secret", Streams | Cases, "its reply is random"},
 	{"acl|genpass", Streams | Cases, "its reply is random"},
 	{"lolwut", Streams, "its reply is random"},
+	{"vlinks", Streams, "its reply has a random number of levels"},
 	{"memory|usage", Streams, "it depends on the allocator"},
 	{"object|freq", Streams, "it is an estimate"},
 	{"function|stats", Streams, "lists engines with counts of memory"},

@@ -12,7 +12,7 @@ import (
 func TestTable(t *testing.T) {
 	table := commands.Table()
 	known := func(name string) bool {
-		return strings.HasPrefix(name, "debug|") || slices.ContainsFunc(table, func(c commands.Info) bool { return c.Name == name })
+		return strings.HasPrefix(name, "debug|") || slices.ContainsFunc(table, func(c commands.Info) bool { return strings.EqualFold(c.Name, name) })
 	}
 	for _, e := range entries {
 		if !known(e.name) || e.not == 0 || e.reason == "" {

@@ -49,6 +49,18 @@ var fuzzingMasks = []Mask{
 		},
 	},
 	{
+		Name: "vector-levels", Field: "the highest level of a vector set",
+		Reason: "Each element draws its level at random.",
+		Kinds:  []string{"VINFO"},
+		apply: eachTree(func(reply *block) {
+			for i, member := range reply.children {
+				if i > 0 && reply.children[i-1].head() == "+max-level" && isInteger(member.head()) {
+					member.replace(":" + Number)
+				}
+			}
+		}),
+	},
+	{
 		Name: "info-traffic", Field: "the counters of bus packets",
 		Reason: "A type is listed only after its first packet, and pings are sent on timers.",
 		Kinds:  []string{"CLUSTER INFO"},

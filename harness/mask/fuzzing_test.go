@@ -21,6 +21,8 @@ func TestSameInFuzzing(t *testing.T) {
 		{"PTTL", ":100000", ":121000", false},
 		{"HEXPIRETIME", "*2,  :-2,  :9000", "*2,  :-2,  :9001", true},
 		{"HEXPIRETIME", "*2,  :-2,  :9000", "*2,  :-2,  :27000", false},
+		{"VINFO", "*4,  +size,  :1,  +max-level,  :0", "*4,  +size,  :1,  +max-level,  :1", true},
+		{"VINFO", "*4,  +size,  :1,  +max-level,  :0", "*4,  +size,  :2,  +max-level,  :0", false},
 		{"STRLEN", ":1", ":2", false},
 		{"SMEMBERS", `*2,  "a",  "b"`, `*2,  "b",  "a"`, true},
 		{"SPOP", `*2,  "a",  "b"`, `*2,  "b",  "c"`, false},

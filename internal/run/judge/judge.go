@@ -98,7 +98,7 @@ func (tr *Trial) Confirm(ctx context.Context) (t Tally) {
 	runs := []Run{tr.Seen}
 	for round := range rounds {
 		// An answer that came once and not again is not expected back. Only the reference can still explain it.
-		if tr.Rerun != nil && (round == 0 || t.Hits > 0 || tr.Class == Broken) {
+		if tr.Rerun != nil && (round == 0 || t.Rule(tr.Class) == Unconfirmed && (t.Hits > 0 || tr.Class == Broken)) {
 			for _, r := range Repeat(ctx, tr.Runs, tr.Parallel, func(int) Run { return tr.Rerun(ctx) }) {
 				runs = append(runs, r)
 				t.Runs++
@@ -116,7 +116,8 @@ func (tr *Trial) Confirm(ctx context.Context) (t Tally) {
 			t.OutOfTime = t.Noise == 0
 			break
 		}
-		if t.Rule(tr.Class) != Unconfirmed {
+		// A reference that varies needs more runs to show all that it may answer.
+		if ruling := t.Rule(tr.Class); ruling == Noise || ruling == Confirmed && (tr.Control == nil || !Varies(undisturbed(runs))) {
 			break
 		}
 	}
@@ -151,23 +152,32 @@ func Repeat[T any](ctx context.Context, n, parallel int, run func(i int) T) []T 
 
 // noise returns how many answers of the reference differ from its first, or zero unless they explain the target's answer in every hit.
 func noise(runs []Run, exact bool) (n int) {
-	var all, undisturbed [][]string
+	var all [][]string
 	for _, r := range runs {
 		if r.Reference == nil {
 			continue
 		}
 		all = append(all, r.Reference)
-		if !r.Shifted {
-			undisturbed = append(undisturbed, r.Reference)
-		}
 		if !slices.Equal(r.Reference, all[0]) {
 			n++
 		}
 	}
 	hits := slices.DeleteFunc(slices.Clone(runs), func(r Run) bool { return !r.Hit })
-	wrong := func(r Run) bool { return !among(all, r.Target) && (exact || !withinVariation(undisturbed, r.Target)) }
+	wrong := func(r Run) bool {
+		return !among(all, r.Target) && (exact || !withinVariation(undisturbed(runs), r.Target))
+	}
 	if len(hits) == 0 || slices.ContainsFunc(hits, wrong) {
 		return 0
 	}
 	return n
+}
+
+// undisturbed returns the answers that the reference gave when it ran as the case says.
+func undisturbed(runs []Run) (answers [][]string) {
+	for _, r := range runs {
+		if r.Reference != nil && !r.Shifted {
+			answers = append(answers, r.Reference)
+		}
+	}
+	return answers
 }
