@@ -34,24 +34,25 @@ func (f *finding) ruling() judge.Ruling { return f.tally.Rule(f.class()) }
 // A difference must be in the last step. seen says that f.result is of this very case.
 func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding {
 	var mu sync.Mutex
-	out, steps := f, f.reduced.StepList()
-	at := len(steps) - 1
+	out, last := f, lastStep(f.reduced)
 	trial := judge.Trial{
 		Class: f.class(), Runs: t.opts.Times, Parallel: cmp.Or(t.opts.Parallel, reduce.DefaultParallel),
-		Exact: mask.Slack(runner.Describe(f.reduced, steps[at])) > 0,
+		Exact: mask.Slack(runner.Describe(f.reduced, last)) > 0,
 		Rerun: func(ctx context.Context) judge.Run {
 			res, causes := t.run(ctx, f.reduced, f.runOptions(end))
 			i := f.shownBy(causes)
-			if i >= 0 {
+			// The same cause at an earlier step is another observation. It is what a race looks like.
+			hit := i >= 0 && (f.cause.Kind != Divergence || deciding(res).Line == last.Line)
+			if hit {
 				mu.Lock()
 				defer mu.Unlock()
 				out.result, out.cause = res, causes[i]
 			}
-			return answersAt(res, at, i >= 0)
+			return answersAt(res, last, hit)
 		},
 	}
 	if seen {
-		trial.Seen = answersAt(f.result, at, true)
+		trial.Seen = answersAt(f.result, last, true)
 	}
 	if f.cause.Kind == Divergence && !f.reduced.Header.TargetOnly {
 		trial.Control = func(ctx context.Context, n int, unstable bool) judge.Run { return t.control(ctx, &f, n, unstable) }
@@ -63,10 +64,15 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 	return out
 }
 
-// answersAt returns the answers to the step with an index.
-func answersAt(res *verdict.Result, at int, hit bool) judge.Run {
+func lastStep(c *scenario.Case) *scenario.Step {
+	steps := c.StepList()
+	return steps[len(steps)-1]
+}
+
+// answersAt returns the answers to a step.
+func answersAt(res *verdict.Result, step *scenario.Step, hit bool) judge.Run {
 	r := judge.Run{Hit: hit}
-	if at < len(res.Steps) {
+	if at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Line == step.Line }); at >= 0 {
 		r.Reference, r.Target = res.Steps[at].Oracle.Given(), res.Steps[at].Target.Given()
 	}
 	return r
@@ -109,7 +115,7 @@ func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) 
 	default:
 		shifted = false
 	}
-	r := answersAt(runner.Run(ctx, c, cfg), len(c.StepList())-1, false)
+	r := answersAt(runner.Run(ctx, c, cfg), lastStep(c), false)
 	if cfg.Target != nil {
 		r.Reference = r.Target
 	}

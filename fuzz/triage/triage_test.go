@@ -483,3 +483,17 @@ func TestExcuseCoversOneAnswer(t *testing.T) {
 		}
 	}
 }
+
+// A difference that moves from step to step is not reproduced by its other occurrences.
+func TestHitAtAnotherStep(t *testing.T) {
+	t.Parallel()
+	c, err := runner.Validate(steps("node a", "a GET bar", "a GET foo"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	res := runner.Run(t.Context(), c, runner.Config{Oracle: faketest.New(nil), Target: faketest.New(moved), Explore: true})
+	tri := newTriage(t, nil, map[string]string{"GET BAR": moved["GET FOO"]}, func(o *triage.Options) { o.Times = 1 })
+	if g := add(t, tri, triage.Candidate{Case: c, Result: res}); g.Verdict() != verdict.Unknown {
+		t.Errorf("%+v", g)
+	}
+}
