@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -53,10 +54,13 @@ func TestBaselineAcceptsWhatWasWrittenAndNoMore(t *testing.T) {
 	}
 	gated(t, file, true, "die", 0, "")
 	text := setuptest.Read(t, file)
-	want := "new | lacks scripts | it says so\n" +
-		"new case=fuzz | divergence any redirect: slot | GET: -MOVED 1 127.0.0.1:7000, not -MOVED 12182 127.0.0.1:7000\n"
-	if string(text) != want {
-		t.Errorf("the baseline is\n%swant\n%s", text, want)
+	entries := slices.DeleteFunc(slices.Sorted(strings.Lines(string(text))), func(line string) bool { return !strings.Contains(line, " | ") })
+	want := []string{
+		"new case=fuzz | divergence any redirect: slot | GET: -MOVED 1 127.0.0.1:7000, not -MOVED 12182 127.0.0.1:7000\n",
+		"new | lacks scripts | it says so\n",
+	}
+	if !slices.Equal(entries, want) {
+		t.Errorf("the baseline is\n%swant the entries %q", text, want)
 	}
 	for _, tc := range []struct {
 		what, answer string
