@@ -111,13 +111,13 @@ func (r *textReader) startCLI(run shell.Run) {
 		if r.named {
 			t.open = nil
 		}
-		t.addr, t.machine, t.follows, t.bare = a.addr, run.Machine, in.follows, true
+		t.addr, t.machine, t.follows, t.bare, t.raw = a.addr, run.Machine, in.follows, true, slices.Contains(run.Args, "--raw")
 		a.conn = r.connect(t).id
 	}
 	if in.resp3 {
 		r.add(&action{where: r.where(), addr: a.addr, conn: a.conn, args: []string{"HELLO", "3"}})
 	}
-	r.output.raw = true
+	r.output.raw, r.output.oneShot = true, true
 	if len(in.args) > 0 {
 		a.args = in.args
 		if name := r.shell.Unset(strings.Join(a.args, " ")); name != "" {

@@ -221,8 +221,11 @@ func (b *builder) send(a *action, h *host) {
 func (b *builder) prepare(a *action, c *connection) {
 	b.collect(c)
 	b.replicate(c.host.master)
+	if a.is("CLIENT UNBLOCK") || a.is("CLIENT KILL") && a.arg(2) == "ID" || a.is("CLIENT TRACKING") && a.arg(3) == "REDIRECT" {
+		b.note(a.where, "%s names a client by its id, which will be another one in the case", a.name())
+	}
 	b.scripts.learn(a)
-	if b.scripts.lacks(a) && a.succeeded() {
+	if b.scripts.lacks(a) && a.failure() == "" {
 		b.note(a.where, "the input lacks the script of %s; add the command that loads it", a.name())
 	}
 	switch {

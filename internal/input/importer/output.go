@@ -17,13 +17,17 @@ var (
 	member  = regexp.MustCompile(`^\d+[)#~]( |$)`)
 	elapsed = regexp.MustCompile(`^\((\d+\.\d+s)\)$`)
 	// status matches what redis-cli prints without a mark at a prompt.
-	status   = regexp.MustCompile(`^([\w.:+-]*\w|Background .*(started|scheduled)|OK .*)$`)
+	status   = regexp.MustCompile(`^([\pL\d_.:+-]*[\pL\d]|Background .*(started|scheduled)|OK .*)$`)
 	infoLine = regexp.MustCompile(`^(# [A-Z][A-Za-z]*|[a-z][\w|.-]*:\S.*|[a-z]\w*_\w+:)$`)
 	// lostConnection matches what redis-cli prints in place of a reply.
 	lostConnection = regexp.MustCompile(`^(Error: (Server closed|Connection reset)|Could not connect to )`)
 	ellipsis       = regexp.MustCompile(`^[(\[<]?(\.{3,}|…)[)\]>]?$`)
 	// afterReply matches what people write after a reply.
-	afterReply = regexp.MustCompile(`\s+(<-+|<=+|←|//|#\s|--\s|-+>)[^"]*$|\s\s+#[^"]*$`)
+	afterReply = regexp.MustCompile(`\s+(<-+|<=+|←|//|#\s|--\s|-+>)[^"]*$|\s\s+#\s.*$`)
+	// bold matches the marks of Markdown's emphasis at either end of a line.
+	bold = regexp.MustCompile(`^\*\*\b|^\*\*(\()|(\w|\))\*\*$`)
+	// certainReply matches a line that no prose looks like.
+	certainReply = regexp.MustCompile(`^(\d+\) +)*(\((integer|nil|error|empty)\b)|^(\d+\) +)+"|^cluster_state:`)
 )
 
 func isReply(text string) bool { return marked.MatchString(text) || reported.ErrorText(text) != "" }
@@ -35,8 +39,10 @@ func (a *action) awaitsReply() bool { return a.event == nil && a.listing == nil 
 type output struct {
 	actions []*action
 	lines   []string
-	raw     bool // redis-cli ran in a shell, where it may print values without marks
+	raw     bool // redis-cli may print values without marks
+	oneShot bool // it has no prompt
 	gap     bool // a blank line precedes the current one
+	resumed bool // other commands came between the command and its reply
 	took    time.Duration
 }
 
@@ -50,7 +56,10 @@ func (o *output) take(text string) bool {
 	if len(o.actions) == 0 {
 		return false
 	}
-	if plain := afterReply.ReplaceAllString(text, ""); isReply(plain) {
+	if plain := bold.ReplaceAllString(text, "$1$2"); isReply(plain) || infoLine.MatchString(plain) {
+		text = plain
+	}
+	if plain := afterReply.ReplaceAllString(text, ""); isReply(plain) && strings.Count(plain, `"`)%2 == 0 {
 		text = plain
 	}
 	a, gap := o.actions[0], o.gap
@@ -90,6 +99,15 @@ func (o *output) isRaw() bool {
 	return o.raw && err == nil
 }
 
+// resume lets the lines after a terminal's label answer the command that waits in that terminal.
+func (r *textReader) resume() {
+	if open := r.current.open; len(open) > 0 {
+		if a := open[len(open)-1].last; a != nil && a.mayBlock() && a.awaitsReply() {
+			r.output = output{actions: []*action{a}, gap: true, resumed: true}
+		}
+	}
+}
+
 // closeOutput gives the collected lines to their commands.
 func (r *textReader) closeOutput() {
 	o := r.output
@@ -110,7 +128,7 @@ func (r *textReader) closeOutput() {
 	}
 	for i, a := range o.actions {
 		if !a.filtered || a.is("INFO", "CLUSTER INFO") {
-			a.reply, a.took, a.blocked = replies[i], o.took, o.took > 0
+			a.reply, a.took, a.blocked = replies[i], o.took, o.took > 0 || o.resumed
 		}
 	}
 }

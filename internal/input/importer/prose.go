@@ -30,8 +30,9 @@ var hintWords = []struct {
 
 var aboutReplica = regexp.MustCompile(`(?i)\b(replica|slave)s?\b`)
 
-// prose reads a line that is neither a command nor a reply. plain says that it could have been a command without a prompt.
-func (r *textReader) prose(l line, plain bool) {
+// prose reads a line that is neither a command nor a reply. plain says that it could have been a command without a prompt, and follows that it
+// stands where a reply would.
+func (r *textReader) prose(l line, plain, follows bool) {
 	r.aboutReplica = r.aboutReplica || aboutReplica.MatchString(l.text)
 	for _, w := range hintWords {
 		if w.MatchString(l.text) {
@@ -40,11 +41,33 @@ func (r *textReader) prose(l line, plain bool) {
 	}
 	switch {
 	case r.label(l.text):
+		r.resume()
+	case certainReply.MatchString(l.text):
+		r.note(r.where(), "this answer follows no command, so record cannot check it")
+	case plain && r.inlineCommands(l.text):
 	case plain && !strings.HasPrefix(l.text, "#") && !strings.HasPrefix(l.text, "//"):
 		r.note(r.where(), "skipped: not a command of Redis")
 	case isCommand(l.text) && l.block > 0:
 		r.note(r.where(), "skipped: it looks like a command, but has no prompt")
+	case follows && !strings.HasPrefix(l.text, "#"):
+		r.note(r.where(), "this was not taken for the answer to the command before it")
 	}
+}
+
+var codeSpan = regexp.MustCompile("`([^`]+)`")
+
+// inlineCommands adds the commands with arguments that a sentence has in backticks, and reports whether there are any.
+func (r *textReader) inlineCommands(text string) (found bool) {
+	for _, m := range codeSpan.FindAllStringSubmatch(text, -1) {
+		args, _ := splitArgs(m[1])
+		if c, _ := (&action{args: args}).command(); c != nil && len(args) > 1 {
+			r.note(r.where(), "a command was taken from within a sentence")
+			r.closeOutput()
+			r.send(args, promptInfo{})
+			found = true
+		}
+	}
+	return found
 }
 
 // hint takes note of a change. Before the first command or listing, prose describes the bug rather than a step.

@@ -84,6 +84,7 @@ func (s *session) build() (*Result, error) {
 		}
 		b.reconcile(a)
 		b.perform(a)
+		b.actions[i] = nil // a long input would be in memory twice
 	}
 	if i := slices.IndexFunc(listings, func(l *listing) bool { return l.source == shown }); i >= 0 {
 		b.note(listings[i].where, "this listing answers no command, so record cannot check it; put \"HOST:PORT> cluster nodes\" before it")

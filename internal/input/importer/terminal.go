@@ -13,6 +13,7 @@ type terminal struct {
 	machine string // on which its redis-cli runs; empty if the text does not say
 	follows bool   // its redis-cli was started with -c, and has shown no prompt
 	bare    bool   // lines without a prompt are commands
+	raw     bool   // its redis-cli prints values without marks
 	open    []*client
 }
 
@@ -46,7 +47,7 @@ const terminalWord = `(?:client|terminal|session|connection|window|shell|console
 
 var (
 	// numbered captures the name in "Client 2:", and counted the word in "then, in another terminal".
-	numbered = regexp.MustCompile(`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )` + terminalWord + `[ _#-]*(\d+|(?-i:[A-Z])|[a-d])\b`)
+	numbered = regexp.MustCompile(`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )` + terminalWord + `[ _#-]*(\d+|one|two|three|(?-i:[A-Z])|[a-d])\b`)
 	counted  = regexp.MustCompile(
 		`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )(?:the |an? )?(first|original|second|third|another|other|new|separate|different) ` +
 			`(?:redis )?` + terminalWord + `\b`)
@@ -80,7 +81,10 @@ func (ts *terminals) label(text string) bool {
 
 // switchTo selects a terminal. Terminal A is terminal 1, which is also the one in which the text starts.
 func (ts *terminals) switchTo(name string) {
-	if name = strings.ToLower(name); name[0] >= 'a' {
+	name = strings.ToLower(name)
+	if i := slices.Index([]string{"one", "two", "three"}, name); i >= 0 {
+		name = strconv.Itoa(i + 1)
+	} else if name[0] >= 'a' {
 		name = strconv.Itoa(int(name[0]-'a') + 1)
 	}
 	if ts.byName[name] == nil {

@@ -99,6 +99,7 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 	if isShell, err := r.shellLine(); isShell || err != nil {
 		return err
 	}
+	wasGap := r.output.gap
 	switch m := redirection.FindStringSubmatch(l.text); {
 	case m != nil && len(r.output.actions) > 0:
 		r.redirected(m[1], m[2])
@@ -115,8 +116,9 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 		a := r.actions[len(r.actions)-1] // a report's form has a section of its own for the result
 		a.reply, a.blocked = []string{l.text}, false
 	default:
+		follows := len(r.output.actions) > 0 && len(r.output.lines) == 0 && !wasGap && l.block > 0
 		r.closeOutput()
-		r.prose(l, plain)
+		r.prose(l, plain, follows)
 	}
 	return nil
 }
@@ -139,7 +141,7 @@ func (r *textReader) redirected(slot, addr string) {
 	next := *last
 	last.reply, last.blocked, last.follows = []string{"(error) MOVED " + slot + " " + addr}, false, false
 	next.addr, next.redirected, next.follows, next.hints, next.pause = addr, true, false, 0, 0
-	if !r.output.raw {
+	if !r.output.oneShot {
 		r.current.quit()
 		r.current.addr = addr
 		c := r.connect(r.current)
@@ -147,7 +149,7 @@ func (r *textReader) redirected(slot, addr string) {
 	}
 	r.add(&next)
 	r.aboutCluster, r.machines[&next] = true, r.machines[last]
-	r.output = output{actions: []*action{&next}, raw: r.output.raw}
+	r.output = output{actions: []*action{&next}, raw: r.output.raw, oneShot: r.output.oneShot}
 }
 
 // isCommand reports whether text starts with a command of Redis and is no sentence, such as "Set up three nodes".
@@ -269,7 +271,11 @@ func (r *textReader) send(args []string, p promptInfo) {
 		r.note(r.where(), "the report leaves out commands here")
 		return
 	}
+	if slices.ContainsFunc(t.open, func(c *client) bool { return c.update() && c.last.awaitsReply() && slices.Equal(c.last.args, args) }) {
+		r.note(r.where(), "the same command is still waiting; if this line only shows its answer, delete the command here")
+	}
 	c := r.clientAt(p, args)
+	r.output.raw = t.raw
 	c.last = r.repeat(action{addr: t.addr, conn: c.id, args: args, follows: t.follows, db: p.db, showsDB: p.addr != ""}, times, t.machine)
 }
 
