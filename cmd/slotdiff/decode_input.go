@@ -13,7 +13,7 @@ import (
 const maxInput = 256 << 20
 
 // spareMemory is the size that the heap should stay below, besides twice the size of the input.
-const spareMemory = 48 << 20
+const spareMemory = 56 << 20
 
 // input is what decode or import reads. A capture is read several times, and never held in memory.
 type input struct {

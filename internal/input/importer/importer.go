@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/input/reported"
 	"github.com/slotdiff/slotdiff/internal/input/traffic"
+	"github.com/slotdiff/slotdiff/node/command/table"
 )
 
 // Options select what is imported.
@@ -172,6 +173,17 @@ func (s *session) nothingFound() error {
 
 var errTooLarge = fmt.Errorf("the case would be larger than %d MiB; lower --limit", scenario.MaxSize>>20)
 
+// maxChecked is the number of steps after which commands on keys are not read back. That would double the memory for a long input.
+const maxChecked = 5000
+
+func onlyTouchesKeys(s *scenario.Step) bool {
+	if len(s.Words) == 0 || s.Input != nil {
+		return false
+	}
+	c := table.LookupName(strings.ToLower(s.Words[0].String()))
+	return c != nil && c.HasKeys() && !c.Has(table.MovableKeys) // scripts and MIGRATE have movable keys
+}
+
 // finish formats the case and checks it as record would.
 func (b *builder) finish() (*Result, error) {
 	if b.commands+b.packets == 0 {
@@ -191,8 +203,8 @@ func (b *builder) finish() (*Result, error) {
 	if len(res.Text) > scenario.MaxSize {
 		return nil, errTooLarge
 	}
-	*b.session, *b = session{}, builder{} // frees the steps before they are read back
-	c, err := scenario.Parse(c.Path, res.Text)
+	c.Keep(func(i int, s *scenario.Step) bool { return i < maxChecked || !onlyTouchesKeys(s) })
+	c, err := c.Reparse()
 	if err == nil {
 		err = errors.Join(runner.Check(c), runner.StaysLocal(c, loopback.Guard{}))
 	}
