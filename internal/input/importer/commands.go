@@ -60,7 +60,7 @@ func (b *builder) planConnections() {
 			b.bySource[source{h, a.conn}], all = c, append(all, c)
 			count[h]++
 		}
-		stateful[c] = stateful[c] || a.hasState() && (b.setsPassword || !a.is("AUTH")) && !(b.showKeys && a.is("SELECT"))
+		stateful[c] = stateful[c] || a.hasState() && (b.setsPassword || !a.is("AUTH")) && (!b.showKeys || !a.is("SELECT"))
 		busy[h] = busy[h] || a.blocked && a.mayBlock() || a.failure() == "" && strings.HasSuffix(a.name(), "SUBSCRIBE") || a.is("QUIT")
 	}
 	named := map[*host]int{}
@@ -172,7 +172,7 @@ const noteDatabase = "a cluster has only database 0, which is used instead"
 func (b *builder) leftOut(a *action) bool {
 	why := ""
 	switch {
-	case a.is("MONITOR"), a.is("SELECT") && a.arg(1) == "0" && b.showKeys:
+	case a.is("MONITOR"), a.is("SELECT") && a.arg(1) == "0" && b.showKeys && !b.standalone:
 		return true
 	case a.isAutomatic():
 		why = "clients send it by themselves"

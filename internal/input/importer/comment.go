@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// comparable matches the fields of INFO and CLUSTER INFO that the commands of a report decide, rather than its machine or its history.
+// comparableField matches the fields of INFO and CLUSTER INFO that the commands of a report decide, rather than its machine or its history.
 var comparableField = regexp.MustCompile(`^(cluster_slots_p?fail|connected_slaves|db\d+)$`)
 
 // maxFiltered is the number of fields up to which a reply counts as the result of a search, so that all of them matter.

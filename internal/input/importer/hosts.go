@@ -165,7 +165,7 @@ func (d *directory) nameHosts() {
 }
 
 // idOrAddress matches what may be a node's id or address within a text.
-var idOrAddress = regexp.MustCompile(`\b[0-9a-f]{40}\b|[\w.-]*:\d{2,5}\b`)
+var idOrAddress = regexp.MustCompile(`\b[0-9a-f]{40}\b|[\w.-]*:\d{1,5}\b`)
 
 // fold replaces the ids and addresses of hosts in a text with references.
 func (d *directory) fold(text string) (w scenario.Word) {

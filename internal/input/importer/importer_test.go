@@ -88,6 +88,7 @@ func TestInputsBecomeSteps(t *testing.T) {
 		"h:1> blpop k 1\nh:1> blpop k 1\n(nil)":                                              "line 2: the same command is still waiting",
 		"h:1> client unblock 3":                                                              "names a client by its id",
 		"h:1> get k\n\"a  # b\"":                                                             "a SET k \"a  # b\"\n",
+		logged("SELECT 1", "SET k 1", "SELECT 0", "SET k 0"):                                 "a SET k 1\na SELECT 0\n",
 		"CLUSTER MEET 192.0.2.1 99999":                                                       "a CLUSTER MEET $a.ip 99999\n",
 		"REPLICAOF db.example 6379":                                                          "a REPLICAOF $b.ip $b.port\n",
 		"FAILOVER TO 2001:db8::1 6379":                                                       "a FAILOVER TO $b.ip $b.port\n",

@@ -52,7 +52,8 @@ func created(addrs []string, replicas int) *listing {
 	masters := max(1, len(addrs)/(min(replicas, len(addrs))+1))
 	for i, addr := range addrs {
 		m := &reported.Member{Addr: addr}
-		if m.Name = addr; i < masters {
+		m.Name = addr
+		if i < masters {
 			m.Slots = evenShare(i, masters)
 		} else {
 			m.Master = addrs[i%masters]
@@ -85,7 +86,8 @@ func (r *listingReader) read(s *session, where, text string, asked *action) bool
 	found := false
 	for text := range strings.SplitSeq(decoration.ReplaceAllString(text, ""), `\n`) { // an old redis-cli prints one quoted string
 		m, usable := nodesLine(text)
-		switch found = found || m != nil; {
+		found = found || m != nil
+		switch {
 		case m == nil:
 		case !usable:
 			s.note(where, "a node in handshake or without an address was left out")
@@ -126,7 +128,8 @@ func (r *listingReader) add(s *session, where string, m *reported.Member, asked 
 	if l == nil || l.asked != asked || asked == nil && (l.after != len(s.actions) || s.hints != 0) ||
 		slices.ContainsFunc(l.members, func(o *reported.Member) bool { return o.Name == m.Name }) {
 		l = &listing{where: where}
-		if r.current = l; asked != nil && asked.listing == nil {
+		r.current = l
+		if asked != nil && asked.listing == nil {
 			l.asked, asked.listing = asked, l
 		} else {
 			s.addListing(l, where)

@@ -89,7 +89,8 @@ var (
 // isWish reports whether a line is in a section that shows what should have happened, after the report has shown what did.
 func (r *textReader) isWish(l line) bool {
 	if l.block == 0 && (heading.MatchString(l.text) || wish.MatchString(l.text)) {
-		if r.wished = wish.MatchString(l.text) && len(r.actions) > 0; r.wished {
+		r.wished = wish.MatchString(l.text) && len(r.actions) > 0
+		if r.wished {
 			r.closeOutput()
 		}
 	}

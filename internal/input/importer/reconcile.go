@@ -211,7 +211,7 @@ func (b *builder) reconcileMember(where string, m *reported.Member) {
 		b.note(where, "the report does not show how slots %.60s moved to node %s; the case moves them here", gained, h.name)
 		b.move(gained, h)
 	default:
-		b.contradict(where, "node %s has slots %.60s, but of the first %s", h.name, gained, strings.TrimPrefix(whose(b.owner(firstSlot(gained))), "it "))
+		b.contradict(where, "slot %d is on node %s, but %s", firstSlot(gained), h.name, whose(b.owner(firstSlot(gained))))
 	}
 	for _, s := range slices.Sorted(maps.Keys(m.Importing)) {
 		if from := b.withID(m.Importing[s]); from != nil {

@@ -80,7 +80,7 @@ func (r *textReader) shellLine() (bool, error) {
 	if !ok {
 		return r.otherShellLine(first), nil
 	}
-	end := r.at
+	end, hasPrompt := r.at, text != first
 	runs, err := r.shell.Read(typographicDash.Replace(text))
 	for errors.Is(err, shell.ErrIncomplete) && end+1 < min(len(r.lines), r.at+maxCommandLines) && r.lines[end+1].text != endOfBlock {
 		end++
@@ -88,10 +88,10 @@ func (r *textReader) shellLine() (bool, error) {
 		runs, err = r.shell.Read(typographicDash.Replace(text))
 	}
 	switch {
-	case err != nil && hasCLICommand(first) && (r.lines[r.at].block > 0 || !strings.HasPrefix(first, text[:1]) || errors.Is(err, shell.ErrIncomplete)):
+	case err != nil && hasCLICommand(first) && (hasPrompt || r.lines[r.at].block > 0 || errors.Is(err, shell.ErrIncomplete)):
 		return true, fmt.Errorf("a shell would not run %.60q: %w", first, err)
-	case err != nil, len(runs) == 1 && text == first && isAboutProgram(runs[0]):
-		return r.otherShellLine(first), nil
+	case err != nil, len(runs) == 1 && !hasPrompt && isAboutProgram(runs[0]):
+		return r.otherShellLine(first), nil //nolint:nilerr // what does not parse is prose
 	}
 	r.closeOutput()
 	machine := ""
@@ -203,7 +203,8 @@ func (r *textReader) startServer(run shell.Run) {
 			continue
 		}
 		d := &e.directives[len(e.directives)-1]
-		if d[1] = strings.TrimSpace(d[1] + " " + w); d[0] == "port" {
+		d[1] = strings.TrimSpace(d[1] + " " + w)
+		if d[0] == "port" {
 			in.port = w
 		}
 	}

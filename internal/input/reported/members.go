@@ -1,6 +1,7 @@
 package reported
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -27,24 +28,16 @@ func (m *Member) Describe(name func(id string) string) string {
 	case m.Slots.Empty():
 		text = name(m.Name) + " master"
 	}
-	for _, s := range sortedSlots(m.Migrating) {
+	for _, s := range slices.Sorted(maps.Keys(m.Migrating)) {
 		text += " migrating " + strconv.Itoa(int(s))
 	}
-	for _, s := range sortedSlots(m.Importing) {
+	for _, s := range slices.Sorted(maps.Keys(m.Importing)) {
 		text += " importing " + strconv.Itoa(int(s))
 	}
 	if m.Failed {
 		text += " failed"
 	}
 	return text
-}
-
-func sortedSlots(open map[uint16]string) (slots []uint16) {
-	for s := range open {
-		slots = append(slots, s)
-	}
-	slices.Sort(slots)
-	return slots
 }
 
 // MemberSeparator stands between the members in a comment.
@@ -150,7 +143,8 @@ func ofShards(values []string) (members []*Member) {
 			master = m.Name
 		}
 		for _, m := range shard {
-			if m.Slots = (slot.Set{}); m.Name == master {
+			m.Slots = slot.Set{}
+			if m.Name == master {
 				m.Slots = slots
 			} else if m.Master != "" && master != "" {
 				m.Master = master

@@ -109,7 +109,8 @@ func printf(args []string) (output string, ok bool) {
 	}
 	for format, rest := args[0], args[1:]; ; {
 		text, used, err := expand.Format(nil, format, rest)
-		if output, rest = output+text, rest[used:]; err != nil || used == 0 || len(rest) == 0 {
+		output, rest = output+text, rest[used:]
+		if err != nil || used == 0 || len(rest) == 0 {
 			return output, err == nil
 		}
 	}
