@@ -53,7 +53,8 @@ A finding is confirmed first: replay says whether its own cause still shows, wha
 differs. With --times it reports how often the case failed. Exit codes are the same as for
 run, except with --bisect:
 
-  git bisect run sh -c 'make || exit 125; slotdiff replay --bisect CASE --target ...'`,
+  git bisect run sh -c 'make || exit 125
+    slotdiff replay --bisect CASE --target cmd:./my-server'`,
 		Example: `slotdiff replay redirect/moved_after_claim --times 5
   slotdiff replay ~/Downloads/slotdiff-run redirect/moved_after_claim
   slotdiff replay crash-5f1c --target "cmd:./my-server"`,
