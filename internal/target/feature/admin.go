@@ -71,7 +71,7 @@ func (p *prober) askPair(ctx context.Context, refusal string) {
 	if second == nil {
 		p.untried(Meet)
 	} else {
-		defer second.Stop() // the driver's Close reports what is left
+		defer func() { _ = second.Stop() }() // the driver's Close reports what is left
 		if p.askMeet(ctx, second) && !failover {
 			failover = p.failsOver(ctx, second)
 		}
