@@ -38,6 +38,7 @@ func blameEarlier(c *scenario.Case, res *verdict.Result, step *verdict.Step, cau
 
 // shiftedBy returns the cause that has put the replies on the connection of a step out of step with its commands, if there is one.
 func shiftedBy(c *scenario.Case, res *verdict.Result, step *verdict.Step, st *scenario.Step) (origin verdict.Cause, found bool) {
+	previous := "" // the name of the step before on this connection
 	for _, before := range append(stepsBefore(res, step), step) {
 		sent := find(c, before)
 		if sent == nil || sent.Actor != st.Actor || before.Target == nil {
@@ -47,13 +48,18 @@ func shiftedBy(c *scenario.Case, res *verdict.Result, step *verdict.Step, st *sc
 		if lines := before.Target.Lines; before != step && i >= 0 && len(lines) > 0 && lineClass(lines[len(lines)-1]) == "malformed reply" {
 			return res.Causes[i], true
 		}
-		switch name := runner.Describe(c, sent); {
+		name := runner.Describe(c, sent)
+		switch {
 		case !found && hasStrayReply(c, before, sent):
+			if unread, ok := strings.CutPrefix(previous, "send "); ok { // the case expects no reply to it
+				name = unread
+			}
 			key := causekey.Key{Kind: causekey.Divergence, Subject: name, Got: causekey.StrayReply}
-			origin.Key, origin.Title, found = key.String(), name+": more than one reply, so the later ones answer the wrong commands", true
+			origin.Key, origin.Title, found = key.String(), name+": a reply too many, so the later ones answer the wrong commands", true
 		case before != step && (name == "close" || slices.Contains(before.Target.Lines, "closed")):
 			found = false // the next step has a new connection
 		}
+		previous = name
 	}
 	return origin, found
 }

@@ -83,6 +83,9 @@ func TestOneBugIsOneCause(t *testing.T) {
 			[]string{"a RESET => +RESET => +RESET +more", "a GET k => $-1 => +OK +more", "a PING => +PONG => $-1 +more", "a/b PING => +PONG => +OK"},
 			[]string{"RESET: stray reply", "RESET: stray reply", "PING: +OK, not +PONG"},
 		},
+		"a reply to what should have none": {
+			[]string{"a send CLIENT REPLY OFF => ok => ok", "a GET k => $-1 => +OK +more"}, []string{"CLIENT REPLY: stray reply"},
+		},
 		"a further reply that the case reads": {
 			[]string{"a GET k => $-1 => :0 +more", "a recv within=1s => +OK => +OK"}, []string{"GET: integer, not nil"},
 		},
