@@ -31,8 +31,10 @@ missing feature fails the run until a baseline accepts it; see slotdiff doctor.
 
 To gate a server that differs from Redis on purpose, run once with --baseline FILE
 --update-baseline and review the new entries in FILE. Later runs with --baseline FILE exit
-with 1 only for new differences. For a Redis fork, start with a built-in list: --baseline
-valkey-9.1 --baseline FILE. Crashes and hangs are never accepted.
+with 1 only for new differences. Crashes and hangs are never accepted.
+
+Compare a fork with its own last release, or with --oracle recorded:valkey-9.1 and the
+like. --oracle recorded:any accepts the answers of any real server.
 
 --profile unsafe sends the packets that break Redis to the target alone, which must
 survive, keep answering and restart. --profile fixes demands that known bugs of Redis are

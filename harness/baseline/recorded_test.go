@@ -110,3 +110,21 @@ func TestFuzzListsApplyOnlyAgainstRedis(t *testing.T) {
 		}
 	}
 }
+
+func TestFuzzEntriesAreAsNarrowAsTheirReasons(t *testing.T) {
+	b := bound(t, "valkey 9.1.2", "")
+	b.BindForFuzzing(oracle.ParseShort("valkey 9.1.2"))
+	for _, tc := range []struct {
+		key, input string
+		accepted   bool
+	}{
+		{"divergence XREAD: -ERR syntax error, not -MOVED", "a XREAD x STREAMS foo 0", true},
+		{"divergence XREAD: null array, not -MOVED", "a XREAD STREAMS foo 0", false},
+		{"divergence SET: -ERR syntax error, not +OK", "a SET k v ifne w", true},
+		{"divergence SET: -ERR syntax error, not +OK", "a SET k v KEEPTTL", false},
+	} {
+		if why := b.Listed(verdict.Cause{Key: tc.key, Input: tc.input}); (why != "") != tc.accepted {
+			t.Errorf("%s after %s is accepted as %q", tc.key, tc.input, why)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/profile"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -77,6 +78,25 @@ func knownFaultsNote(reference oracle.Identity, results []*verdict.Result) strin
 	slices.Sort(names)
 	return fmt.Sprintf("cases skipped because %s fails in them: %d (known bugs: %s)",
 		reference.Short(), cases, strings.Join(slices.Compact(names), ", "))
+}
+
+// ownFaultsNote sums up the cases in which the target fails as its own release is known to. It is empty if there are none.
+func ownFaultsNote(target oracle.Identity, results []*verdict.Result) string {
+	var release bugs.Release
+	cases := 0
+	for _, r := range results {
+		for _, c := range r.Causes {
+			if b := bugs.Named(c.Bug); b != nil && c.Known == "" && b.Effect != bugs.Wrong && b.Affects(target) && r.Profile != profile.Fixes {
+				cases, release = cases+1, b.ReleaseOf(target)
+				break
+			}
+		}
+	}
+	if cases == 0 {
+		return ""
+	}
+	return fmt.Sprintf("cases that fail for known bugs of %s: %d; the baseline line \"skip | bugs=%s | REASON\" puts them aside",
+		release.Title(), cases, release.Series())
 }
 
 // byAgreement counts the cases in which each real server answers as the target does, and lists the servers from the closest on.

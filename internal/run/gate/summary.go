@@ -70,7 +70,10 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 			fmt.Sprintf("%d of %d cases ended before the last step because of a known difference; see ended_early in summary.json",
 				early, len(out.Results)+len(out.NotRun)))
 	}
-	for _, note := range []string{knownFaultsNote(s.reference(), out.Results), closestNote(out.Results), s.notRetried(out.Results)} {
+	for _, note := range []string{
+		knownFaultsNote(s.reference(), out.Results), ownFaultsNote(s.Target.Identity(), out.Results), closestNote(out.Results),
+		s.notRetried(out.Results),
+	} {
 		if note != "" {
 			notes = append(notes, note)
 		}

@@ -2,13 +2,15 @@ package repotest
 
 import (
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/known"
 )
 
-// Known differences of other versions are written by the tool and reviewed by people: what is committed has a reason.
+// The built-in lists accept nothing that a recording can say, and every entry has a reason.
 func TestKnownDifferencesAreReviewed(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(root, "fixtures", "versions", "*.txt"))
 	if err != nil {
@@ -22,6 +24,11 @@ func TestKnownDifferencesAreReviewed(t *testing.T) {
 			continue
 		}
 		for _, e := range d.Entries {
+			mixed := e.Skips && strings.Contains(e.Case, "@") ||
+				e.Listing != nil && !slices.ContainsFunc(e.Listing.Cases, func(l known.Listed) bool { return !strings.Contains(l.Case, "@") })
+			if e.Case != known.Fuzzing && !known.OfServer(e.Cause) && !mixed {
+				t.Errorf("%s:%d: %s applies to cases that have recorded answers; limit it with case=fuzz", name, e.Line, e.Cause)
+			}
 			if !e.Reviewed {
 				t.Errorf("%s:%d: %s is not reviewed: read the finding, write down the reason, and make the entry ok", name, e.Line, e.Cause)
 			}
