@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
@@ -60,7 +62,7 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 				return errors.New("record: needs real Redis. " + strings.Join(chosen.Why, "\n"))
 			}
 			defer chosen.Driver.Close()
-			if err := checkReference(answers, chosen.Driver.Identity()); err != nil {
+			if err := checkReference(list, answers, chosen.Driver.Identity()); err != nil {
 				return err
 			}
 			if job.Redis = chosen.Driver; answers != "" {
@@ -83,10 +85,23 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 	return cmd
 }
 
-// checkReference reports an error if the directory dir is to hold the answers that the cases already have.
-func checkReference(dir string, id oracle.Identity) error {
-	if dir != "" && id.SameRelease(oracle.RecordedRelease()) {
+// checkReference reports an error unless the answers of a server belong where the flags say: in the cases, or in the directory dir.
+func checkReference(list []*scenario.Case, dir string, id oracle.Identity) error {
+	recorded := oracle.RecordedRelease()
+	if dir != "" && id.SameRelease(recorded) {
 		return fmt.Errorf("--answers: the cases already hold the answers of %s; name another server with --oracle", id.Short())
+	}
+	if dir != "" {
+		return nil
+	}
+	for _, c := range list {
+		if err := runner.CheckRecordable(c, id); err != nil {
+			return fmt.Errorf("%s: %w", c.Name(), err)
+		}
+		if !c.Loose && c.Header.Reference == "" && !id.SameRelease(recorded) {
+			return fmt.Errorf("%s: the built-in cases are recorded from %s, not from %s; save its answers with --answers DIR",
+				c.Name(), recorded.Short(), id.Short())
+		}
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := recordable(c, id); err != nil {
+	if err := CheckRecordable(c, id); err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}
 	res := Run(ctx, c, Config{Oracle: redis, Seed: seed, Mode: "strict"})
@@ -61,8 +61,8 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 	return out, res, err
 }
 
-// recordable returns an error unless the expected blocks of a case may come from a server.
-func recordable(c *scenario.Case, id oracle.Identity) error {
+// CheckRecordable returns an error unless the expected blocks of a case may come from a server.
+func CheckRecordable(c *scenario.Case, id oracle.Identity) error {
 	switch ref := c.Header.Reference; {
 	case id.How == oracle.Recorded || isBundled(id):
 		return fmt.Errorf("cases are recorded from real servers, not from %s", id)
