@@ -324,7 +324,7 @@ func TestInterrupt(t *testing.T) {
 func TestCutOff(t *testing.T) {
 	var out bytes.Buffer
 	o := options(t, &out)
-	o.Execs, o.Duration, o.SetUp = 0, 50*time.Millisecond, time.Hour
+	o.Execs, o.Duration = 0, 50*time.Millisecond
 	sum := run(t, &fake{t: t, none: true}, o)
 	if got := sum.Totals; got.Episodes != 0 || got.Commands != 7 || got.Packets != 9 ||
 		sum.Partial != (campaign.Partial{Commands: 7, Packets: 9}) || sum.ExitCode != 3 {

@@ -122,7 +122,7 @@ func TestMergeIsAsBadAsItsWorstShard(t *testing.T) {
 	for want, change := range map[int]func(*campaign.Options, *fake){
 		verdict.ExitDivergence: func(o *campaign.Options, _ *fake) { o.Lacks = []campaign.Lack{{Cause: "lacks scripts"}} },
 		verdict.ExitUnknown:    func(o *campaign.Options, e *fake) { o.Triage.Target, e.finds = o.Triage.Oracle, always },
-		verdict.ExitUsage:      func(o *campaign.Options, e *fake) { o.Duration, o.SetUp, e.none = time.Millisecond, time.Hour, true },
+		verdict.ExitUsage:      func(o *campaign.Options, e *fake) { o.Duration, e.none = time.Millisecond, true },
 	} {
 		o, e := options(t, quiet()), &fake{t: t}
 		o.Shard = campaign.Shard{Index: 2, Count: 3}

@@ -78,16 +78,17 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	defer r.decide()
 	defer r.complete()
 	if d := r.opts.Duration; d > 0 {
+		more := min(d/2, maxOvertime)
+		var release context.CancelFunc
+		running, release = context.WithTimeout(running, d+more)
+		defer release()
 		defer time.AfterFunc(d, func() {
 			r.tri.StopReducing()
 			context.AfterFunc(r.completed, stop)
 			context.AfterFunc(r.decided, stop)
 		}).Stop()
 		defer time.AfterFunc(d+max(0, overtime-r.opts.SetUp), func() { context.AfterFunc(r.decided, r.tri.Stop) }).Stop()
-		defer time.AfterFunc(d+max(0, min(max(overtime, d/2), maxOvertime)-r.opts.SetUp), func() {
-			stop()
-			r.tri.Stop()
-		}).Stop()
+		defer time.AfterFunc(d+max(0, max(overtime, more)-r.opts.SetUp), r.tri.Stop).Stop()
 	}
 
 	var workers sync.WaitGroup
