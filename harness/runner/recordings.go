@@ -147,7 +147,12 @@ func (r *run) concludeRecordings() {
 	if p := r.recordings.any; p != nil && (r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known && !r.over) {
 		r.res.Agreeing, why = p.Agreeing()
 	}
+	if r.cfg.ReferenceLacks != 0 && why == "" && !r.c.Header.OwnAnswers && !r.c.Header.TargetOnly {
+		if lacks := newPlan(r.c, r.steps).needs & r.cfg.ReferenceLacks; lacks != 0 {
+			why = "needs " + lacks.Title() + ", which the reference lacks"
+		}
+	}
 	if why != "" && r.res.Verdict == verdict.Pass {
-		r.res.Verdict, r.res.Cause = verdict.Skip, why
+		r.res.Verdict, r.res.Cause, r.res.Agreeing = verdict.Skip, why, nil
 	}
 }

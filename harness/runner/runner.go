@@ -59,6 +59,8 @@ type Config struct {
 	// Like returns the recordings of a case from the servers whose answers Causes accepts. The case stops where they have none. It may
 	// be nil.
 	Like func(c *scenario.Case) []*panel.Recording
+	// ReferenceLacks are features that the reference does not have. A case that needs one cannot pass, whatever both sides answer.
+	ReferenceLacks feature.Set
 	// Omit is removed from the packets that puppets receive before answers are compared.
 	Omit bus.Omit
 	// OmitIn, if set, replaces Omit with what it returns for the case.

@@ -94,6 +94,8 @@ func TestMissingCommand(t *testing.T) {
 		{"-ERR unknown subcommand 'migration'. Try CLUSTER HELP.", "+OK", "CLUSTER MIGRATION"},
 		{"-ERR unknown command 'delex', with args beginning with: 'k'", "-MOVED 1 $p.addr", "DELEX"},
 		{"-ERR unknown command 'nope'", "-ERR unknown command 'nope', with args beginning with:", ""},
+		{`-"ERR unknown command 'TRIMSLOTS', with args beginning with: 'x' "`, "-ERR syntax error", "TRIMSLOTS"},
+		{"-ERR unknown command 'nope'", `-"ERR unknown command 'nope', with args beginning with: 'x' "`, ""},
 		{either, "+OK", "DEBUG ASM-FAILPOINT"},
 		{either, "-ERR syntax error", ""},
 		{"-ERR unknown argument: x", "+OK", ""},

@@ -62,10 +62,11 @@ func (r *Recording) Silence() string {
 	return "needs answers that " + r.Server.Short() + " did not give: " + r.End.Reason
 }
 
+// An error that ends with a blank, as that for an unknown command does, is written in quotes.
 var (
-	unknownCommand = regexp.MustCompile("(?i)^ *-ERR (?:unknown command(?: ['`]([^'`]*))?|Invalid command specified)")
+	unknownCommand = regexp.MustCompile("(?i)^ *-\"?ERR (?:unknown command(?: ['`]([^'`]*))?|Invalid command specified)")
 	// unknownSubcommand does not match "unknown subcommand or wrong number of arguments", which also answers a malformed call.
-	unknownSubcommand = regexp.MustCompile(`(?i)^ *-ERR unknown subcommand '([^']*)'(?:\. Try (\S+) HELP)?`)
+	unknownSubcommand = regexp.MustCompile(`(?i)^ *-"?ERR unknown subcommand '([^']*)'(?:\. Try (\S+) HELP)?`)
 	eitherError       = regexp.MustCompile(`(?i)^-ERR unknown subcommand or wrong number of arguments for '([^']*)'(?:\. Try (\S+) HELP)?`)
 )
 
@@ -77,7 +78,7 @@ func MissingCommand(answer, expected []string) string {
 		return ""
 	}
 	for _, line := range answer {
-		if !strings.Contains(line, "-ERR ") {
+		if !strings.Contains(line, "ERR ") {
 			continue
 		}
 		m := unknownSubcommand.FindStringSubmatch(line)

@@ -50,7 +50,7 @@ func (s *Suite) beyondReference(c *scenario.Case) string {
 // recordedLacks returns the features whose commands a recorded reference does not have. Under recorded:any, one such server is enough.
 func recordedLacks(s *sides.Sides) (lacks feature.Set) {
 	sets := s.Any
-	if s.Oracle == nil && s.Set != nil {
+	if s.Set != nil {
 		sets = witness.References{s.Set}
 	}
 	for _, set := range sets {

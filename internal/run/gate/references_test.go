@@ -54,14 +54,14 @@ func TestFixesProfile(t *testing.T) {
 	}
 }
 
-// Valkey under each way of naming its own answers. The cases show a command that it lacks, a crash, a bug of its own, a bug of Redis, and
-// a plain difference.
+// Valkey under each way of naming its own answers. The cases show a command that it lacks, a crash, a bug of its own, a bug of Redis, a
+// plain difference, and a feature that it lacks although no command of the case is refused.
 func TestValkeyAgainstItsAnswers(t *testing.T) {
 	t.Parallel()
 	oracletest.Server(t, "valkey", "9.1")
 	names := []string{
 		"asm/import_ranges_that_touch", "regress/spublish_without_shard_ids", "keys/mset_without_last_value", "cron/lost_link_of_a_handshake",
-		"admin/setslot_has_no_timeout_option",
+		"admin/setslot_has_no_timeout_option", "asm/replica_misses_a_failed_import",
 	}
 	cases, _, err := catalog.Select(names, scenario.MixesListed)
 	if err != nil {
@@ -73,10 +73,10 @@ func TestValkeyAgainstItsAnswers(t *testing.T) {
 		baselines []string
 		want      []verdict.Verdict
 	}{
-		{"valkey@9.1", nil, []verdict.Verdict{skip, skip, pass, pass, pass}},
-		{"recorded:valkey-9.1", nil, []verdict.Verdict{skip, skip, pass, pass, pass}},
-		{"recorded:any", nil, []verdict.Verdict{skip, fail, fail, pass, pass}},
-		{"recorded", []string{"valkey-9.1"}, []verdict.Verdict{skip, fail, known, known, known}},
+		{"valkey@9.1", nil, []verdict.Verdict{skip, skip, pass, pass, pass, skip}},
+		{"recorded:valkey-9.1", nil, []verdict.Verdict{skip, skip, pass, pass, pass, skip}},
+		{"recorded:any", nil, []verdict.Verdict{skip, fail, fail, pass, pass, skip}},
+		{"recorded", []string{"valkey-9.1"}, []verdict.Verdict{skip, fail, known, known, known, skip}},
 	} {
 		t.Run(tc.reference, func(t *testing.T) {
 			t.Parallel()

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
 )
@@ -28,6 +29,8 @@ type Suite struct {
 	*sides.Sides
 	// Probed is what the target lacks. It is nil if the target was not probed.
 	Probed *runner.Probed
+	// referenceLacks is what the reference is recorded to lack. Under recorded:any, it is what the target lacks as a real server does.
+	referenceLacks feature.Set
 }
 
 // Open starts the sides, and probes the target unless it is a second oracle. The caller must close the suite.
@@ -38,11 +41,15 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 		return nil, err
 	}
 	s := g.bind(opened)
+	s.referenceLacks = recordedLacks(opened)
 	if !o.Control && !g.opts.NoProbe {
 		if s.Probed, err = g.Probe(ctx, s.Oracle, s.Target); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}
-		s.Probed.Lacks &^= recordedLacks(opened) &^ g.opts.Without
+		if s.Any != nil {
+			s.referenceLacks &= s.Probed.Lacks
+		}
+		s.Probed.Lacks &^= s.referenceLacks &^ g.opts.Without
 	}
 	return s, nil
 }
@@ -176,6 +183,7 @@ func (s *Suite) config(r Run) runner.Config {
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true,
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
+		ReferenceLacks: s.referenceLacks,
 		Skip: func(c *scenario.Case) string {
 			why := cmp.Or(s.Baseline.Skip(c.Name()), s.beyondReference(c))
 			if why == "" && r.Skip != nil {

@@ -73,16 +73,17 @@ func TestBugsShowWhereTheTableSays(t *testing.T) {
 				t.Errorf("%s: no release that has it fails in %s", b.Name, name)
 			}
 			for _, step := range steps {
-				if !fixDiffers(b, recordings, step, all[i].StepList()[step-1].Expect) {
-					t.Errorf("%s: in step %d of %s, the fix is not recorded or makes no difference", b.Name, step, name)
-				}
+				checkStep(t, b, recordings, all[i], step)
 			}
 		}
 	}
 }
 
-// fixDiffers reports whether the first release with a bug and the first without it answer a step differently.
-func fixDiffers(b *bugs.Bug, recordings []*panel.Recording, step int, expected []string) bool {
+// checkStep checks that the fix changes the answer to a step, and that every server which gives the wrong answer is listed. One that is not
+// would make recorded:any accept the bug.
+func checkStep(t *testing.T, b *bugs.Bug, recordings []*panel.Recording, c *scenario.Case, step int) {
+	t.Helper()
+	expected := c.StepList()[step-1].Expect
 	first := func(is func(oracle.Identity) bool) []string {
 		for _, r := range recordings {
 			if lines, ok := r.Answer(step, expected); ok && is(r.Server) {
@@ -92,7 +93,14 @@ func fixDiffers(b *bugs.Bug, recordings []*panel.Recording, step int, expected [
 		return nil
 	}
 	buggy, fixed := first(b.Affects), first(b.FixedIn)
-	return buggy != nil && fixed != nil && !runner.SameDespiteDialect(buggy, fixed)
+	if buggy == nil || fixed == nil || runner.SameDespiteDialect(buggy, fixed) {
+		t.Errorf("%s: in step %d of %s, the fix is not recorded or makes no difference", b.Name, step, c.Name())
+	}
+	for _, r := range recordings {
+		if lines, ok := r.Answer(step, expected); ok && !b.Affects(r.Server) && runner.SameDespiteDialect(lines, buggy) {
+			t.Errorf("%s: %s gives the wrong answer to step %d of %s too, and is not listed", b.Name, r.Server.Short(), step, c.Name())
+		}
+	}
 }
 
 func TestBugsHaveTheirCases(t *testing.T) {
