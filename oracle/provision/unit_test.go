@@ -252,7 +252,10 @@ func fakeTool(t *testing.T, name, text string) string {
 
 func TestOnPath(t *testing.T) {
 	path := fakeTool(t, "redis-server", "echo 'Redis server v=8.6.1 sha=0:0 malloc=libc bits=64 build=1'\n")
-	s, err := OnPath(t.Context(), Baseline)
+	if _, err := OnPath(t.Context(), Baseline); err == nil {
+		t.Error("another patch release is taken for the recorded one")
+	}
+	s, err := OnPath(t.Context(), Want{"redis", "8.6"})
 	if err != nil || s.Version != "8.6.1" || s.Argv[0] != path || s.Source != "PATH "+path {
 		t.Errorf("%+v %v", s, err)
 	}

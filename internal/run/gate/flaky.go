@@ -56,7 +56,7 @@ func unstable(r *verdict.Result) bool {
 
 // judged returns the notes on what was excused, and on the cases in which the target was unstable.
 func judged(results []*verdict.Result) []string {
-	var masked, accepted, changed int
+	var masked, accepted, bugs, changed int
 	for _, r := range results {
 		for _, st := range r.Steps {
 			if st.Target != nil && len(st.Target.Masks) > 0 {
@@ -66,13 +66,16 @@ func judged(results []*verdict.Result) []string {
 				accepted++
 			}
 		}
+		if r.Verdict == verdict.Skip && strings.HasPrefix(r.Cause, knownFault) {
+			bugs++
+		}
 		if unstable(r) {
 			changed++
 		}
 	}
 	var notes []string
-	if masked+accepted > 0 {
-		notes = append(notes, fmt.Sprintf("excused: %d answers by masks, %d by the baseline", masked, accepted))
+	if masked+accepted+bugs > 0 {
+		notes = append(notes, fmt.Sprintf("excused: %d answers by masks, %d by the baseline, %d cases by bugs of the reference", masked, accepted, bugs))
 	}
 	if changed > 0 {
 		notes = append(notes, fmt.Sprintf("inconclusive: in %d flaky cases the target gave a wrong reply once, and the right one when retried", changed))
