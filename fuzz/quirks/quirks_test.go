@@ -427,11 +427,11 @@ func TestPlainPacketsPass(t *testing.T) {
 
 // A list that was saved on Windows parses the same.
 func TestParseSaved(t *testing.T) {
-	want, err := quirks.Parse("list", fixtures.OracleQuirks)
+	want, err := quirks.Parse("list", fixtures.Bugs)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := quirks.Parse("list", textfile.Form{Mark: true, Order: binary.LittleEndian, LineEnd: "\r\n"}.Encode(fixtures.OracleQuirks))
+	got, err := quirks.Parse("list", textfile.Form{Mark: true, Order: binary.LittleEndian, LineEnd: "\r\n"}.Encode(fixtures.Bugs))
 	if err != nil || len(got.All()) != len(want.All()) || len(want.All()) == 0 || got.All()[0].Safe != want.All()[0].Safe {
 		t.Errorf("%d quirks of %d, %v", len(got.All()), len(want.All()), err)
 	}
