@@ -35,7 +35,8 @@ func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
 	}
 	opts := Options{Oracle: redis, Target: other, Commands: 4000, ShrinkBudget: -1}
 	e := newEngine(t, opts)
-	alone := run(e, 5)
+	const complete = 2 // a seed whose stream has no difference that ends it early
+	alone := run(e, complete)
 	if alone == [sha256.Size]byte{} {
 		t.Fatalf("the stream ended early; found %q", notes)
 	}
@@ -48,7 +49,7 @@ func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
 		}
 		run(e, seed)
 	}
-	if run(e, 5) != alone {
-		t.Errorf("seed 5 gives another stream after episodes that found %q", notes)
+	if run(e, complete) != alone {
+		t.Errorf("seed %d gives another stream after episodes that found %q", complete, notes)
 	}
 }
