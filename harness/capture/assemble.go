@@ -8,7 +8,8 @@ import (
 
 	"github.com/gopacket/gopacket"
 	"github.com/gopacket/gopacket/layers"
-	"github.com/hashicorp/golang-lru/v2/simplelru"
+
+	"github.com/slotdiff/slotdiff/internal/base/lru"
 )
 
 const (
@@ -21,17 +22,14 @@ const (
 // assembler groups packets by TCP connection, and emits the content of all connections in time order.
 type assembler struct {
 	emit    func(Message)
-	streams *simplelru.LRU[flow, *stream]
+	streams *lru.Cache[flow, *stream]
 	held    byTime
 	size    int // of held
 	count   int
 }
 
 func newAssembler(emit func(Message)) *assembler {
-	streams, err := simplelru.NewLRU(maxStreams, func(_ flow, s *stream) { s.close() })
-	if err != nil {
-		panic(err) // only for a size below one
-	}
+	streams := lru.New[flow](maxStreams, (*stream).close)
 	return &assembler{emit: emit, streams: streams}
 }
 

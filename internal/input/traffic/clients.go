@@ -7,9 +7,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
-
 	"github.com/slotdiff/slotdiff/harness/capture"
+	"github.com/slotdiff/slotdiff/internal/base/lru"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -46,15 +45,12 @@ const (
 // clients turns messages into events. The segments of client connections become commands and replies.
 type clients struct {
 	received    map[netip.AddrPort]int
-	connections *simplelru.LRU[flow, *connection] // by the client's direction
-	waiting     int                               // the pending commands of all connections
+	connections *lru.Cache[flow, *connection] // by the client's direction
+	waiting     int                           // the pending commands of all connections
 }
 
 func newClients(received map[netip.AddrPort]int) *clients {
-	connections, err := simplelru.NewLRU(maxConnections, func(_ flow, c *connection) { c.unpair() })
-	if err != nil {
-		panic(err) // only for a size below one
-	}
+	connections := lru.New[flow](maxConnections, (*connection).unpair)
 	return &clients{received: received, connections: connections}
 }
 
