@@ -117,7 +117,7 @@ type Demand struct {
 	Profile string
 
 	c     *scenario.Case
-	steps []*Reading
+	steps *[]*Reading // a pointer, so that demands stay comparable
 	plan  *plan
 }
 
@@ -125,7 +125,7 @@ type Demand struct {
 func DemandOf(c *scenario.Case) Demand {
 	steps := Read(c)
 	p := newPlan(c, steps)
-	return Demand{p.profile(c, steps), c, steps, p}
+	return Demand{p.profile(c, steps), c, &steps, p}
 }
 
 // Blocking returns the missing features that keep the case from running on a server, with or without a topology hook.

@@ -29,7 +29,7 @@ type SetUp struct {
 func (d Demand) SetUps(p *Probed, driver oracle.Driver) (out []SetUp) {
 	method, _ := d.plan.choose(p.Server, p.Hook != "", canStartPeers(driver))
 	whole, traits, builds := SetUp{c: d.c}, map[string]bool{}, 0
-	for _, st := range d.steps {
+	for _, st := range *d.steps {
 		step := d.plan.steps[st]
 		if method == asWritten && !step.setup {
 			break // a later step may rest on those before it
@@ -41,7 +41,7 @@ func (d Demand) SetUps(p *Probed, driver oracle.Driver) (out []SetUp) {
 		whole.Cost++
 		if names := ownDirectives(st); names != nil {
 			out = append(out, SetUp{Kind: "directives " + strings.Join(names, " "), Cost: whole.Cost, c: d.c, until: st.Step.Line})
-			whole.Cost += len(d.steps) // it could fail for them
+			whole.Cost += len(*d.steps) // it could fail for them
 		}
 		if step.setup && (step.role == roleReady || step.role == roleAdmin && method != withHook) {
 			traits[stepTrait(st)] = true
