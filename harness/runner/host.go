@@ -15,7 +15,8 @@ import (
 
 // Some answers depend on the machine. A case that has one is skipped elsewhere, with what it needs.
 
-// needX86 is the need of a case that shows the digits of C's long double, which has 80 bits on x86 and 64 or 128 on other processors.
+// needX86 is the need of a case that shows the last digits of a computation. C's long double has 80 bits only on x86, and compilers for
+// arm64 fuse multiplications and additions.
 const needX86 = "x86"
 
 // hostAddresses are the needs that stand for an address of the loopback interface.

@@ -170,7 +170,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	}
 	if s.needsX86 {
 		if machine := n.otherProcessor(ctx); machine != "" {
-			return output{lines: []string{"runs on " + machine}, lacks: "the 80-bit long double of x86, which " + machine + " does not have"}, nil
+			return output{lines: []string{"runs on " + machine}, lacks: "the floating-point arithmetic of x86, which " + machine + " does not have"}, nil
 		}
 	}
 	if slices.Contains(spec.Directives, [2]string{"cluster-enabled", "no"}) {

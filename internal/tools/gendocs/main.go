@@ -102,7 +102,7 @@ func verbs(b *bytes.Buffer) error {
 	fmt.Fprintf(b, "\n## Needs and conditions\n\nWhat a case needs is derived from its steps; `needs:` in its header adds to that. "+
 		"`[need]` or `[!need]` "+
 		"makes a step conditional.\n\nA need is a capability of the driver, without which the case is skipped: %s.\n\n"+
-		"Or it is something of the host, without which the case is skipped too: `x86` for the digits of an 80-bit long double, `ipv6` for "+
+		"Or it is something of the host, without which the case is skipped too: `x86` for the last digits of floating-point results, `ipv6` for "+
 		"the address ::1, and `loopback-range` for addresses such as 127.0.0.2. These three cannot be conditions.\n\n"+
 		"Or it is a [feature](porting.md#features) of the server, without which the case is not run:\n\n| feature | meaning |\n|---|---|\n",
 		strings.Join(oracle.CapabilityNames(), ", "))
