@@ -63,7 +63,7 @@ type Candidate struct {
 	// Result is what the engine saw when it ran this very case, or nil. It replaces the first run. A Small case with a Result is not
 	// reduced.
 	Result *verdict.Result
-	// Key is the key of the cause, if the engine can tell. It decides which candidate is confirmed first.
+	// Key is the key of the cause, if the engine knows it. It decides which candidate is confirmed first.
 	Key string
 	// Part, if not nil, is a part of Case that may show the same by itself. The reduction tries it first.
 	Part *scenario.Case

@@ -217,7 +217,7 @@ func (b *builder) send(a *action, h *host) {
 	b.follow(a, c)
 }
 
-// prepare brings a connection and its node into the state in which the report sent a command.
+// prepare puts a connection and its node into the state in which the report sent a command.
 func (b *builder) prepare(a *action, c *connection) {
 	b.collect(c)
 	b.replicate(c.host.master)

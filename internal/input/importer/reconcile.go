@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// reconcile compares what an action's reply says with the cluster that the steps so far have made. If the report tells why they differ,
+// reconcile compares what an action's reply says with the cluster that the steps so far have made. If the report explains why they differ,
 // it adds the steps that the report leaves out. Otherwise it says what contradicts, because that may be the bug.
 func (b *builder) reconcile(a *action) {
 	b.hints |= a.hints
