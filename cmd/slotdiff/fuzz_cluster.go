@@ -150,7 +150,7 @@ func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campai
 func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
 	opts.Serial, opts.Corpus, opts.Own = true, c.engine.Digest(), ""
 	opts.Concurrency = c.engine.Workers()
-	opts.Lacks = env.Lacking(feature.Transactions | feature.Scripts | feature.PubSub | c.opts.Plan.Faults.Features())
+	opts.Lacks = env.Lacking(feature.Transactions | feature.Scripts | feature.PubSub | c.engine.Needs(c.opts.Plan.Faults))
 	switch {
 	case opts.Duration > 0 || opts.Execs > 0:
 	case c.replay != "":

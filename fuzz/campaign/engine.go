@@ -122,6 +122,10 @@ type Lacking interface {
 // Counting is implemented by an engine whose episodes have the seeds that count up from the campaign's, in place of [EpisodeSeed].
 type Counting interface{ CountsSeeds() }
 
+// Rotating is implemented by an engine that has a few kinds of episode, and selects one by the seed modulo Period. The campaign gives it
+// the remainders in turn, because a few random draws would leave some out.
+type Rotating interface{ Period() uint64 }
+
 // Underway is implemented by an engine with long episodes. It returns what the running episodes have compared so far, or zero if none is
 // running. It is called concurrently with them.
 type Underway interface {

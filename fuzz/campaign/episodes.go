@@ -46,6 +46,9 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 		seed := EpisodeSeed(r.state.Seed, i)
 		if _, counts := r.eng.(Counting); counts {
 			seed = r.state.Seed + i
+		} else if eng, rotates := r.eng.(Rotating); rotates {
+			n := eng.Period()
+			seed += (r.state.Seed%n+i)%n - seed%n
 		}
 		report := func(c triage.Candidate) { r.report(filing, i, c) }
 		eng, overlaps := r.eng.(Overlapping)

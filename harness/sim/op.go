@@ -421,13 +421,13 @@ func (s *Setup) checkOp(op Op) error {
 	}
 	switch o := op.(type) {
 	case *Move:
-		if o.Lo < 0 || o.Hi < o.Lo || o.Hi > 16383 {
-			return fmt.Errorf("invalid slot range %d-%d: want 0 <= lo <= hi <= 16383", o.Lo, o.Hi)
-		}
+		return checkRange(o.Lo, o.Hi)
+	case *RetryMove:
+		return checkRange(o.Lo, o.Hi)
+	case *Seize:
+		return checkRange(o.Lo, o.Hi)
 	case *Import:
-		if o.Lo < 0 || o.Hi < o.Lo || o.Hi > 16383 {
-			return fmt.Errorf("invalid slot range %d-%d: want 0 <= lo <= hi <= 16383", o.Lo, o.Hi)
-		}
+		return checkRange(o.Lo, o.Hi)
 	case *Behead:
 		return checkSlot(o.Slot)
 	case *Switch:
@@ -441,6 +441,13 @@ func (s *Setup) checkOp(op Op) error {
 		if o.Rate < 1 || o.Jump < 0 {
 			return fmt.Errorf("jump=%d rate=%d: a clock can neither stop nor go back; want jump >= 0 and rate >= 1", o.Jump, o.Rate)
 		}
+	}
+	return nil
+}
+
+func checkRange(lo, hi int) error {
+	if lo < 0 || hi < lo || hi > 16383 {
+		return fmt.Errorf("invalid slot range %d-%d: want 0 <= lo <= hi <= 16383", lo, hi)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func Ops() []Op {
 		&Failover{}, &ForceFailover{}, &Takeover{}, &Bump{}, &Move{}, &Import{}, &Replicate{},
 		&Forget{}, &Reset{}, &Join{}, &Wait{},
 		&Converge{}, &Switch{},
-		&CutBus{}, &Remove{}, &Upgrade{}, &Downgrade{},
+		&CutBus{}, &Remove{}, &Upgrade{}, &Downgrade{}, &RetryMove{}, &Seize{},
 	}
 }
 

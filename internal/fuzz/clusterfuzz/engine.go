@@ -1,10 +1,11 @@
 // Package clusterfuzz is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and on one of
 // the oracle. Every violation is reported, and package judge decides whether it counts.
 //
-// The packages below it draw the schedules (plan), run them (live, workload), check the clients' view (history) and draw runs (timeline).
+// The packages below it draw the schedules (plan), run them (live, workload), hold the rules (check, history) and draw runs (timeline).
 package clusterfuzz
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -22,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
@@ -62,9 +64,11 @@ type Engine struct {
 	// reference detects the known bugs of the oracle, and load is what its clusters show of the machine.
 	reference bugs.Detectors
 	load      live.Load
+	// waivers are the policies that the oracle does not follow.
+	waivers live.Waivers
 	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
 	Replay func(path string) string
-	// room has a unit for each cluster that may run.
+	// room has a unit for each node that may run.
 	room *semaphore.Weighted
 	// run is live.Run, except in tests.
 	run func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error)
@@ -73,7 +77,7 @@ type Engine struct {
 // New probes the servers.
 func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, reference: bugs.Detect(env.Oracle.Identity())}
-	e.room = semaphore.NewWeighted(int64(2 * e.Workers()))
+	e.room = semaphore.NewWeighted(e.maxRunning())
 	e.opts.Plan.Upgrade = opts.Old != nil
 	e.control = opts.Old == nil && env.Target.Identity().String() == env.Oracle.Identity().String()
 	judge, err := e.probe(ctx, env.Oracle, nil, "")
@@ -91,6 +95,10 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	if opts.Old != nil {
 		if e.target.Old, err = e.probe(ctx, opts.Old, nil, opts.Hook); err != nil {
 			return nil, err
+		}
+		if e.opts.Plan.Faults.Has(plan.AtomicMigrate) && !e.target.Old.MigratesLike(e.target.New) {
+			e.LeftOut = append(e.LeftOut, fmt.Sprintf("no %s faults: the two versions have different protocols for it", plan.AtomicMigrate))
+			e.opts.Plan.Faults &^= plan.AtomicMigrate
 		}
 	}
 	if s := opts.Schedule; s != nil {
@@ -118,7 +126,7 @@ func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Serv
 		if lost := faults & e.opts.Plan.Faults; lost != 0 {
 			e.LeftOut = append(e.LeftOut, fmt.Sprintf("no %s faults for %s: %s", lost, d.Identity().Short(), why[faults]))
 			e.opts.Plan.Faults &^= lost
-			if s.Lacks&lost.Features() == 0 { // otherwise the feature is reported
+			if s.Wants()&lost.Features() == 0 { // otherwise the feature is reported
 				e.lost = append(e.lost, campaign.Lack{Cause: fmt.Sprintf("%s %s faults", verdict.Lacks, lost), Evidence: why[faults]})
 			}
 		}
@@ -138,6 +146,14 @@ func (e *Engine) Lacks() []campaign.Lack {
 	}
 	return e.lost
 }
+
+// Needs returns the features that the faults need. The target's substitute for a feature will do.
+func (e *Engine) Needs(faults plan.Faults) feature.Set {
+	return faults.Features() &^ (e.target.New.Lacks &^ e.target.New.Wants())
+}
+
+// Period implements [campaign.Rotating].
+func (*Engine) Period() uint64 { return plan.Themes }
 
 // Name implements [campaign.Engine].
 func (*Engine) Name() string { return "cluster" }
@@ -186,9 +202,14 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	for _, v := range reference.Violations {
 		if v.Check == record.Crash {
 			found = append(found, triage.Candidate{Subject: &suspect{e, s, v, reference, target, true}})
+		} else if bug := e.reference.Shown(v.Cause); bug != "" {
+			stats.Remarks = append(stats.Remarks, "the oracle showed its bug "+bug)
 		} else {
 			stats.Remarks = append(stats.Remarks, "the oracle itself failed "+v.Key())
 		}
+	}
+	for _, key := range e.waivers.Keys() {
+		stats.Remarks = append(stats.Remarks, "this was not checked, because the oracle does it too: "+key)
 	}
 	for _, v := range target.Violations {
 		found = append(found, triage.Candidate{Subject: &suspect{e, s, v, target, reference, v.Check == record.Crash && e.control}})
@@ -198,8 +219,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 
 func (e *Engine) runBoth(ctx context.Context, s *sim.Schedule) (target, judge *record.Run, err error) {
 	if !e.opts.LazyOracle {
-		runs, err := e.runAll(ctx, s, live.Options{}, e.target, e.oracle)
-		return runs[0], runs[1], err
+		return e.runPair(ctx, s, live.Options{}, e.target, e.oracle)
 	}
 	runs, err := e.runAll(ctx, s, live.Options{}, e.target)
 	if target = runs[0]; err != nil || len(target.Violations) == 0 {
@@ -207,6 +227,15 @@ func (e *Engine) runBoth(ctx context.Context, s *sim.Schedule) (target, judge *r
 	}
 	runs, err = e.runAll(ctx, s, live.Options{}, e.oracle)
 	return target, runs[0], err
+}
+
+// runPair runs a schedule on two sides, and adds to each run where it did much worse than the other.
+func (e *Engine) runPair(ctx context.Context, s *sim.Schedule, opts live.Options, a, b live.Side) (_, _ *record.Run, _ error) {
+	runs, err := e.runAll(ctx, s, opts, a, b)
+	for i, run := range runs {
+		run.Violations = append(slices.DeleteFunc(run.Violations, e.waivers.Has), check.Compare(run, runs[1-i])...)
+	}
+	return runs[0], runs[1], err
 }
 
 // measures compares the sides, if both got to the end.
@@ -228,21 +257,32 @@ func measures(target, judge *record.Run) map[string]float64 {
 // nodesPerCPU bounds the nodes that run at once. Many more would starve the relays, and the clusters would fail by themselves.
 const nodesPerCPU = 18
 
-// Workers returns how many episodes run at once. Confirmation and reduction take their clusters from the same allowance.
-func (e *Engine) Workers() int {
-	if e.opts.Workers > 0 {
-		return e.opts.Workers
-	}
-	nodes := e.opts.Plan.MaxNodes()
+// sizes returns the number of nodes in the smallest and in the largest cluster.
+func (e *Engine) sizes() (least, most int) {
 	if s := e.opts.Schedule; s != nil {
-		nodes = s.Nodes
+		return s.Nodes, s.Nodes
 	}
-	return max(1, nodesPerCPU*runtime.GOMAXPROCS(0)/(2*nodes))
+	return e.opts.Plan.MinNodes(), e.opts.Plan.MaxNodes()
+}
+
+// maxRunning returns how many nodes may run at once. Confirmation and reduction take theirs from the same allowance.
+func (e *Engine) maxRunning() int64 {
+	_, most := e.sizes()
+	if e.opts.Workers > 0 {
+		return int64(2 * most * e.opts.Workers)
+	}
+	return int64(max(2*most, nodesPerCPU*runtime.GOMAXPROCS(0)))
+}
+
+// Workers returns how many episodes run at once at most.
+func (e *Engine) Workers() int {
+	least, _ := e.sizes()
+	return cmp.Or(e.opts.Workers, int(e.maxRunning())/(2*least))
 }
 
 // runAll runs a schedule on several clusters. They start in pairs, so that the sides meet the same load of the machine.
 func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) ([]*record.Run, error) {
-	opts.Without, opts.Load = e.without, &e.load
+	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, &e.waivers
 	runs, errs := make([]*record.Run, len(sides)), make([]error, len(sides))
 	var wg sync.WaitGroup
 	for i := range runs {
@@ -250,12 +290,12 @@ func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options,
 	}
 	for i, side := range sides {
 		if i%2 == 0 {
-			if errs[i] = e.room.Acquire(ctx, int64(min(2, len(sides)-i))); errs[i] != nil {
+			if errs[i] = e.room.Acquire(ctx, int64(s.Nodes*min(2, len(sides)-i))); errs[i] != nil {
 				break
 			}
 		}
 		wg.Go(func() {
-			defer e.room.Release(1)
+			defer e.room.Release(int64(s.Nodes))
 			runs[i], errs[i] = e.run(ctx, s, side, opts)
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
@@ -25,7 +26,7 @@ import (
 // fakeEngine has a target that fails whenever n3 is upgraded. The oracle does so from its run number oracleFrom on.
 func fakeEngine(oracleFrom int) *Engine {
 	e := &Engine{opts: Options{Plan: plan.Options{Shards: 3, Replicas: 1, Upgrade: true}}, target: live.Side{New: &live.Server{}}}
-	e.room = semaphore.NewWeighted(2)
+	e.room = semaphore.NewWeighted(12)
 	e.Replay = func(path string) string { return "replay " + path }
 	oracleRuns := make(chan struct{}, oracleFrom)
 	e.run = func(_ context.Context, s *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
@@ -38,7 +39,9 @@ func fakeEngine(oracleFrom int) *Engine {
 			}
 		}
 		if strings.Contains(string(marshal(s)), "upgrade host=n3") {
-			run.Violations = append(run.Violations, record.Violated(record.Integrity, "broken", "<b>"))
+			v := record.Violated(record.Integrity, "broken", "<b>").When(1500 * time.Millisecond)
+			v.Steps = len(s.Events)
+			run.Violations = append(run.Violations, v)
 		}
 		return run, nil
 	}
@@ -64,7 +67,9 @@ func TestFindingIsReducedAndSaved(t *testing.T) {
 	if !g.Learnable() || g.Confirmed != 3 || g.Steps != 1 || g.Replay != "replay "+filepath.Join(os.Getenv("PWD"), g.Path) {
 		t.Errorf("%+v", g)
 	}
-	for name, want := range map[string]string{"repro.schedule": "upgrade host=n3", "timeline.html": "&lt;b&gt;"} {
+	for want, name := range map[string]string{
+		"upgrade host=n3": "repro.schedule", "&lt;b&gt;": "timeline.html", "at 1.50 s": "timeline.html", ">integrity fails<": "timeline.html",
+	} {
 		if text, err := os.ReadFile(filepath.Join(g.Dir, name)); !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %q: %v", name, want, err)
 		}
@@ -131,5 +136,23 @@ func TestLostKindOfFaultIsALack(t *testing.T) {
 	}
 	if lacks := e.Lacks(); len(lacks) != 1 || lacks[0].Cause != "lacks pause faults" || lacks[0].Known != "" {
 		t.Errorf("%+v", lacks)
+	}
+}
+
+// A measurement counts against the target only if it is bad as a rule.
+func TestSlowRecovery(t *testing.T) {
+	for slowRuns, want := range map[int32]verdict.Verdict{1: verdict.Known, 2: verdict.Known, 1000: verdict.Fail} {
+		e := fakeEngine(0)
+		var runs atomic.Int32
+		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
+			round := record.Round{Recovery: time.Second, Replaced: true}
+			if side.New != nil && runs.Add(1) <= slowRuns {
+				round.Recovery *= 5
+			}
+			return &record.Run{Complete: true, Rounds: []record.Round{round}}, nil
+		}
+		if g := investigate(t, e); g.Verdict() != want {
+			t.Errorf("slow in %d runs: %+v", slowRuns, g)
+		}
 	}
 }

@@ -70,14 +70,28 @@ type proof struct {
 
 // class returns how much proof the violation needs. Redis itself fails some checks now and then, through races in its gossip.
 func (s *suspect) class() judge.Class {
-	racy := []record.Check{record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves, record.Saved}
+	racy := []record.Check{record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves, record.Saved, record.Routes}
 	switch check := s.violation.Check; {
 	case check == record.Crash || check == record.Logged || check == record.Hang && s.other.Find(s.violation.Key()) == nil:
 		return judge.Fatal
-	case slices.Contains(racy, check) || s.reference.Shown(s.violation.Cause) != "":
+	case slices.Contains(racy, check) || s.compares() || s.reference.Shown(s.violation.Cause) != "":
 		return judge.Difference
 	}
 	return judge.Broken
+}
+
+// compares reports whether the violation is a measurement that is much worse than the other side's.
+func (s *suspect) compares() bool {
+	return s.violation.Check == record.RecoveryTime || s.violation.Check == record.LostWrites
+}
+
+// reached returns the part of the schedule that leads to the violation, with the next event for the time that passes before it.
+func (s *suspect) reached() *sim.Schedule {
+	n := s.violation.Steps + 1
+	if s.opts.Schedule != nil || n > len(s.schedule.Events) {
+		return s.schedule
+	}
+	return &sim.Schedule{Setup: s.schedule.Setup, Events: s.schedule.Events[:n]}
 }
 
 // shownIn returns whether a pair of runs has the violation, as the answers of a trial.
@@ -94,15 +108,15 @@ func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, times int) (p 
 		Class: s.class(), Seen: s.shownIn(s.failed, s.other), Exact: true, Runs: times, Parallel: times,
 		Rerun: func(ctx context.Context) judge.Run {
 			accused, other := s.sides()
-			runs, err := s.runAll(ctx, sched, s.options(), accused, other)
-			r := s.shownIn(runs[0], runs[1])
+			own, others, err := s.runPair(ctx, sched, s.options(), accused, other)
+			r := s.shownIn(own, others)
 			mu.Lock()
 			defer mu.Unlock()
 			if ctx.Err() == nil {
 				failure = cmp.Or(failure, err)
 			}
 			if r.Hit {
-				p.failed, p.other = runs[0], runs[1]
+				p.failed, p.other = own, others
 			}
 			return r
 		},
@@ -123,8 +137,12 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *tria
 	case s.ofOracle && bug != "":
 	case ca.Kind == cause.Invariant && s.baseline != nil && s.baseline.Listed(verdict.Cause{Key: cause.Stable(ca.Key())}) != "":
 	default:
-		if p, err = s.prove(ctx, s.schedule, times); err != nil {
+		if p, err = s.prove(ctx, s.reached(), times); err != nil {
 			return nil, err
+		}
+		// A measurement that is bad only now and then is chance, and a policy that the oracle has broken meanwhile is no check.
+		if s.waivers.Has(s.violation) || s.compares() && p.Hits < p.Runs && p.Rule(s.class()) == judge.Unconfirmed {
+			p.Noise, p.OutOfTime = max(1, p.Noise), false
 		}
 		if p.Hits > 0 && p.Rule(s.class()) == judge.Confirmed && s.opts.Schedule == nil && reducing.Err() == nil {
 			p, reduction = s.smallest(ctx, reducing, p, times)
@@ -144,7 +162,7 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *tria
 // smallest returns the proof of a reduced schedule if that is confirmed too, and otherwise p.
 func (s *suspect) smallest(ctx, reducing context.Context, p proof, times int) (_ proof, reduction string) {
 	small, tries := s.reduce(reducing)
-	if len(small.Events) < len(s.schedule.Events) {
+	if len(small.Events) < len(p.schedule.Events) {
 		if reduced, err := s.prove(ctx, small, times); err == nil && reduced.Hits > 0 && reduced.Rule(s.class()) == judge.Confirmed {
 			p = reduced
 		}
@@ -155,18 +173,16 @@ func (s *suspect) smallest(ctx, reducing context.Context, p proof, times int) (_
 // reduce drops events for as long as the accused side still shows the violation. Runs take seconds, so it starts with the likeliest gains:
 // the events that the failed run never reached, and each kind of event that occurs often.
 func (s *suspect) reduce(ctx context.Context) (small *sim.Schedule, tries int) {
-	accused, _ := s.sides()
 	tried := map[string]bool{}
 	fails := func(try *sim.Schedule) bool {
 		text := string(marshal(try))
 		if _, known := tried[text]; !known && ctx.Err() == nil {
 			tries++
-			runs, err := s.runAll(ctx, try, s.options(), accused)
-			tried[text] = err == nil && runs[0].Find(s.violation.Key()) != nil
+			tried[text] = s.shows(ctx, try)
 		}
 		return tried[text]
 	}
-	small = &sim.Schedule{Setup: s.schedule.Setup, Events: s.schedule.Events[:min(len(s.schedule.Events), len(s.failed.Events))]}
+	small = s.reached()
 	if none := (&sim.Schedule{Setup: small.Setup}); fails(none) {
 		return none, tries
 	}
@@ -186,6 +202,17 @@ func (s *suspect) reduce(ctx context.Context) (small *sim.Schedule, tries int) {
 		return true
 	})
 	return small, tries
+}
+
+// shows runs a schedule once on the accused side, and reports whether the violation comes again.
+func (s *suspect) shows(ctx context.Context, try *sim.Schedule) bool {
+	accused, other := s.sides()
+	if s.compares() {
+		run, _, err := s.runPair(ctx, try, s.options(), accused, other)
+		return err == nil && run.Find(s.violation.Key()) != nil
+	}
+	runs, err := s.runAll(ctx, try, s.options(), accused)
+	return err == nil && runs[0].Find(s.violation.Key()) != nil
 }
 
 // files returns the finding's folder.

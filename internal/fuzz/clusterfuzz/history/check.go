@@ -80,11 +80,12 @@ func (h *History) lastConfirmed(byKey map[string][]*Op) map[term]*Op {
 func checkLoss(k *Key, lost, confirmed *Op) *record.Violation {
 	switch {
 	case k.Level == Linearizable:
-		return record.Violated(record.Linearizable, "an acknowledged write is lost without an automatic or forced failover", "%s", lost)
+		return record.Violated(record.Linearizable, "an acknowledged write is lost without an automatic or forced failover", "%s", lost).When(lost.Return)
 	case k.Level >= KeepsConfirmed && lost.Confirmed:
-		return record.Violated(record.BoundedLoss, "a failover loses a write that all replicas had confirmed", "%s", lost)
+		return record.Violated(record.BoundedLoss, "a failover loses a write that all replicas had confirmed", "%s", lost).When(lost.Return)
 	case k.Level == KeepsPrefix && confirmed != nil && lost.Return < confirmed.Call:
-		return record.Violated(record.BoundedLoss, "a failover loses a write that all replicas had confirmed", "%s, before %s", lost, confirmed)
+		return record.Violated(record.BoundedLoss, "a failover loses a write that all replicas had confirmed",
+			"%s, before %s", lost, confirmed).When(lost.Return)
 	}
 	return nil
 }
@@ -111,7 +112,7 @@ func checkCounter(k *Key, ops []*Op) (lost []*Op, v *record.Violation) {
 			continue
 		}
 		if before, _ := slices.BinarySearch(calls, o.Return+1); o.N > int64(before) {
-			return nil, record.Violated(record.Integrity, tooHigh, "%s, after %d increments", o, before)
+			return nil, record.Violated(record.Integrity, tooHigh, "%s, after %d increments", o, before).When(o.Return)
 		}
 		switch twin := byResult[o.N]; {
 		case o.Kind != Incr:
@@ -188,15 +189,15 @@ func checkState(key string, values []string, writers map[string]*Op, queue bool)
 		case w == nil:
 			return record.Violated(record.Integrity, "a list has a value that nobody wrote", "%.40q in %s", value, key)
 		case w.Outcome == Refused:
-			return record.Violated(record.Integrity, "a write that was refused took effect", "%s", w)
+			return record.Violated(record.Integrity, "a write that was refused took effect", "%s", w).When(w.Return)
 		case seen[value]:
-			return record.Violated(record.Integrity, "a write was applied twice", "%s", w)
+			return record.Violated(record.Integrity, "a write was applied twice", "%s", w).When(w.Return)
 		case latest != nil && w.Outcome == OK && w.Return < latest.Call:
-			return record.Violated(record.Integrity, "writes were applied out of order", "%s stands behind %s", w, latest)
+			return record.Violated(record.Integrity, "writes were applied out of order", "%s stands behind %s", w, latest).When(w.Return)
 		}
 		first := i - slices.Index(w.Values, value)
 		if end := first + len(w.Values); !queue && (first < 0 || end > len(values) || !slices.Equal(values[first:end], w.Values)) {
-			return record.Violated(record.Integrity, "a transaction or script was applied in part", "%s", w)
+			return record.Violated(record.Integrity, "a transaction or script was applied in part", "%s", w).When(w.Return)
 		}
 		if seen[value] = true; latest == nil || w.Call > latest.Call {
 			latest = w
@@ -226,9 +227,9 @@ func (h *History) checkMessages() *record.Violation {
 		d := delivery{o.Client, o.Values[0]}
 		switch {
 		case !published[d.value]:
-			return record.Violated(record.Integrity, "a subscriber gets a message that nobody published", "%s", o)
+			return record.Violated(record.Integrity, "a subscriber gets a message that nobody published", "%s", o).When(o.Return)
 		case received[d]:
-			return record.Violated(record.Integrity, "a subscriber gets a message twice", "%s", o)
+			return record.Violated(record.Integrity, "a subscriber gets a message twice", "%s", o).When(o.Return)
 		}
 		received[d] = true
 	}
@@ -250,7 +251,7 @@ func (h *History) checkPauses() *record.Violation {
 		case o.Return > until[o.Node]:
 			paused[o.Node] += o.Return - max(o.Call, until[o.Node])
 			if until[o.Node] = o.Return; paused[o.Node] > maxPause {
-				return record.Violated(record.Serves, "a node pauses writes for more than ten seconds", "%s", o)
+				return record.Violated(record.Serves, "a node pauses writes for more than ten seconds", "%s", o).When(o.Return)
 			}
 		}
 	}
@@ -275,7 +276,7 @@ func (h *History) checkIsolation(iso Isolation) *record.Violation {
 		}
 		if last = o.Call; active > limit {
 			return record.Violated(record.BoundedLoss, "a master keeps taking writes without a majority",
-				"%s, cut off since %.3f with a node timeout of %v", o, iso.From.Seconds(), h.NodeTimeout)
+				"%s, cut off since %.3f with a node timeout of %v", o, iso.From.Seconds(), h.NodeTimeout).When(o.Return)
 		}
 	}
 	return nil

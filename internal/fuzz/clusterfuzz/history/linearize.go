@@ -81,7 +81,11 @@ func (r *Result) linearize(k *Key, ops []*Op) *record.Violation {
 	case porcupine.Ok:
 		r.Linearized++
 	case porcupine.Illegal:
-		return record.Violated(record.Linearizable, "the operations on a key fit no single order", "%s: %s", k.Name, stuckAt(list, info))
+		const cause = "the operations on a key fit no single order"
+		if o := stuckAt(list, info); o != nil {
+			return record.Violated(record.Linearizable, cause, "%s: no order includes %s", k.Name, o).When(o.Return)
+		}
+		return record.Violated(record.Linearizable, cause, "%s: no order ends in its final content", k.Name)
 	}
 	return nil
 }
@@ -90,8 +94,8 @@ func (k *Key) inHandoff(o *Op) bool {
 	return slices.ContainsFunc(k.Handoffs, func(s Span) bool { return o.Return >= s.From && o.Call <= s.To })
 }
 
-// stuckAt names the first acknowledged operation that the longest order leaves out.
-func stuckAt(list []porcupine.Operation, info porcupine.LinearizationInfo) string {
+// stuckAt returns the first acknowledged operation that the longest order leaves out, or nil.
+func stuckAt(list []porcupine.Operation, info porcupine.LinearizationInfo) *Op {
 	var longest []int
 	for _, orders := range info.PartialLinearizations() {
 		for _, order := range orders {
@@ -102,8 +106,8 @@ func stuckAt(list []porcupine.Operation, info porcupine.LinearizationInfo) strin
 	}
 	for i, op := range list[:len(list)-1] {
 		if o := op.Input.(*Op); o.Outcome == OK && !slices.Contains(longest, i) {
-			return "no order includes " + o.String()
+			return o
 		}
 	}
-	return "no order ends in its final content"
+	return nil
 }

@@ -3,23 +3,19 @@ package live
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
 )
-
-func wantCause(t *testing.T, got *record.Violation, want string) {
-	t.Helper()
-	if (got == nil) != (want == "") || got != nil && !strings.Contains(got.Cause, want) {
-		t.Errorf("got %v, want %q", got, want)
-	}
-}
 
 const healthy = `a :1@2 master - 0 0 1 connected 0-99
 b :3@4 master - 0 0 2 connected 100-16383
@@ -27,53 +23,14 @@ c :5@6 slave a 0 0 1 connected
 cluster_state:ok
 cluster_current_epoch:2`
 
-func viewOf(self, text string) *view {
-	v := &view{info: text}
-	for text := range strings.Lines(text) {
-		if line, ok := topology.ParseLine(text); ok {
-			v.lines = append(v.lines, line)
-		}
+func viewOf(t *testing.T, self, text string) *check.View {
+	t.Helper()
+	port := map[string]string{"a": "@2 ", "b": "@4 ", "c": "@6 ", "d": "@8 "}[self]
+	v, err := check.ParseView(strings.Replace(text, port, port+"myself,", 1), text)
+	if err != nil {
+		t.Fatal(err)
 	}
-	v.self = v.line(self)
 	return v
-}
-
-func TestCompareViews(t *testing.T) {
-	for _, c := range []struct{ node, old, new, want string }{
-		{"a", "", "", ""},
-		{"a", "0-99", "0-100", "claim one slot"},
-		{"a", "0-99", "0-98", "not served"},
-		{"a", "0-99", "0-99 [5->-b]", "stays open"},
-		{"a", "0 0 1", "0 0 2", "one config epoch"},
-		{"c", "slave a", "slave c", "not a running master"},
-		{"b", "slave a", "slave b", "on a role"},
-		{"c", "0-99", "0-9", "owner of a slot"},
-		{"c", "0 0 2", "0 0 3", "on a config epoch"},
-		{"b", "c :5", "d :5", "on the members"},
-		{"b", "slave", "slave,fail", "flagged"},
-		{"b", "epoch:2", "epoch:3", "on the current epoch"},
-		{"b", ":ok", ":fail", "return to ok"},
-	} {
-		var all views
-		for _, name := range []string{"a", "b", "c"} {
-			text := healthy
-			if name == c.node {
-				text = strings.Replace(text, c.old, c.new, 1)
-			}
-			all = append(all, memberView{&member{name: name}, viewOf(name, text)})
-		}
-		wantCause(t, compareViews(all, 3, true), c.want)
-	}
-}
-
-// An outage never has the name of the harmless race that chains replicas.
-func TestDeadMasterHasItsOwnCause(t *testing.T) {
-	running := func(text string) views {
-		return views{{&member{name: "b"}, viewOf("b", text)}, {&member{name: "c"}, viewOf("c", text)}}
-	}
-	wantCause(t, compareViews(running(healthy), 3, true), "a dead master is not replaced")
-	wantCause(t, compareViews(running(strings.Replace(healthy, "slave a", "slave c", 1)), 3, true), "slots are not served")
-	wantCause(t, compareViews(running(strings.Replace(healthy, "100-16383", "0-16383", 1)), 3, true), "a master that is gone")
 }
 
 func TestMachineIsBlamedOnlyIfTheReferenceIsSlow(t *testing.T) {
@@ -94,38 +51,96 @@ func TestMachineIsBlamedOnlyIfTheReferenceIsSlow(t *testing.T) {
 		_, c := scripted(t.Context(), t, "", nil)
 		c.machine = &Load{}
 		c.machine.note(referenceDelay)
-		c.observe(c.members[0], viewOf("a", strings.Replace(healthy, "b :3@4 master", "b :3@4 master,fail", 1)))
+		c.observe(c.members[0], viewOf(t, "a", strings.Replace(healthy, "b :3@4 master", "b :3@4 master,fail", 1)))
 		if err := c.close(); err != nil || c.run.Fails(record.Converges) == blamed {
 			t.Errorf("the reference is slow: %t; a false alarm gives %v, %v", blamed, c.run.Violations, err)
 		}
 	}
 }
 
-func TestEpochs(t *testing.T) {
-	before, fallen := viewOf("b", healthy), viewOf("b", strings.Replace(healthy, "epoch:2", "epoch:1", 1))
-	wantCause(t, checkEpochs("b", before, before, 2), "")
-	wantCause(t, checkEpochs("b", before, fallen, 0), "current epoch falls")
-	fallen.life++
-	wantCause(t, checkEpochs("b", before, fallen, 0), "")
-	wantCause(t, checkEpochs("b", before, fallen, 2), "in which it voted")
-	wantCause(t, checkEpochs("b", before, viewOf("b", strings.Replace(healthy, "0 0 2", "0 0 1", 1)), 0), "config epoch")
-}
-
 func TestExposure(t *testing.T) {
+	restore := func(e *exposure) {
+		e.converged(1)
+		e.restore(func(uint16) int { return 1 })
+	}
 	for name, c := range map[string]struct {
 		happens func(*exposure)
 		want    history.Level
 	}{
-		"manual failover":     {func(e *exposure) { e.promoted(0, true, false); e.converged(1); e.fault() }, history.Linearizable},
-		"interrupted":         {func(e *exposure) { e.promoted(0, true, false); e.fault() }, history.KeepsPrefix},
-		"two failovers":       {func(e *exposure) { e.promoted(0, false, false); e.promoted(0, false, false) }, history.KeepsConfirmed},
-		"stale replica":       {func(e *exposure) { e.promoted(0, false, true) }, history.Intact},
-		"migration":           {func(e *exposure) { e.migrating(5, 5); e.converged(1); e.fault() }, history.Linearizable},
-		"disturbed migration": {func(e *exposure) { e.migrating(5, 5); e.fault() }, history.Intact},
+		"manual failover":      {func(e *exposure) { e.promoted(0, true, false); e.converged(1); e.fault() }, history.Linearizable},
+		"interrupted":          {func(e *exposure) { e.promoted(0, true, false); e.fault() }, history.KeepsPrefix},
+		"two failovers":        {func(e *exposure) { e.promoted(0, false, false); e.promoted(0, false, false) }, history.KeepsConfirmed},
+		"stale replica":        {func(e *exposure) { e.promoted(0, false, true) }, history.Intact},
+		"migration":            {func(e *exposure) { e.migrating(5, 5); e.converged(1); e.fault() }, history.Linearizable},
+		"disturbed migration":  {func(e *exposure) { e.migrating(5, 5); e.fault() }, history.Intact},
+		"next round":           {func(e *exposure) { e.promoted(0, false, true); restore(e) }, history.Linearizable},
+		"stranded keys stay":   {func(e *exposure) { e.migrating(5, 5); e.fault(); restore(e) }, history.Intact},
+		"old shard fails over": {func(e *exposure) { e.migrating(5, 5); restore(e); e.promoted(0, false, false) }, history.Linearizable},
+		"new shard fails over": {func(e *exposure) { e.migrating(5, 5); restore(e); e.promoted(1, false, false) }, history.KeepsPrefix},
+		"old keys come back":   {func(e *exposure) { e.migrating(5, 5); restore(e); e.promoted(0, false, true) }, history.Intact},
+		"seized":               {func(e *exposure) { e.migrating(5, 5); e.seized = []uint16{5} }, history.Intact},
+		"seized before":        {func(e *exposure) { e.migrating(5, 5); e.seized = []uint16{5}; restore(e) }, history.Linearizable},
 	} {
-		e := &exposure{shards: make([]shardExposure, 3), migrated: map[uint16]bool{}}
-		if c.happens(e); e.level(5, 0) != c.want {
+		e := newExposure(3)
+		if c.happens(&e); e.level(5, 0) != c.want {
 			t.Errorf("%s: %v, want %v", name, e.level(5, 0), c.want)
+		}
+	}
+}
+
+// A policy that the reference breaks ends no run, and is no longer held against the target. An invariant still is.
+func TestWaivers(t *testing.T) {
+	var waivers Waivers
+	violations := func(reference bool, v *record.Violation) int {
+		c := &cluster{Side: Side{Reference: reference}, waivers: &waivers, abort: func() {}}
+		c.violate(v)
+		return len(c.run.Violations)
+	}
+	policy, invariant := record.Violated(record.Votes, "too soon", "").AsPolicy(), record.Violated(record.Votes, "twice", "")
+	got := []int{violations(false, policy), violations(true, policy), violations(false, policy), violations(true, invariant), violations(false, invariant)}
+	if !slices.Equal(got, []int{1, 0, 0, 1, 1}) {
+		t.Errorf("got %v", got)
+	}
+}
+
+// The replicas c and d have lost their master a, and c is promoted.
+func TestPromotionIsJudgedByWhatIsCertain(t *testing.T) {
+	const orphans = `a :1@2 master,fail - 0 0 1 connected 0-8191
+b :3@4 master - 0 0 2 connected 8192-16383
+c :5@6 slave a 0 0 1 connected
+d :7@8 slave a 0 0 1 connected
+`
+	fair := func(c *cluster) { c.beheaded, c.faults, c.fairSince = c.members[0], 1, time.Now() }
+	cutOff := func(c *cluster) {
+		c.setup.Validity, c.settings[plan.PingPeriod], c.net.data = 1, "1", relay.New(relay.Config{})
+		c.net.paths[0][2].cut, c.net.paths[2][0].cut = true, true
+		c.members[2].changed = time.Now().Add(-time.Minute)
+	}
+	for name, test := range map[string]struct {
+		happens func(*cluster)
+		want    string
+	}{
+		"behind":            {fair, "another has more data"},
+		"second fault":      {func(c *cluster) { fair(c); c.faults++ }, ""},
+		"the other is slow": {func(c *cluster) { fair(c); c.members[3].stalled = time.Now() }, ""},
+		"asked":             {func(c *cluster) { fair(c); c.members[2].asked = time.Now() }, ""},
+		"barred":            {func(c *cluster) { c.settings[plan.NoFailover] = "yes" }, "in spite of"},
+		"cut off":           {cutOff, "too old"},
+		"cut off just now":  {func(c *cluster) { cutOff(c); c.net.times[0][2].cutSince = time.Now() }, ""},
+	} {
+		_, c := scripted(t.Context(), t, "", nil)
+		c.members = append(c.members, &member{index: 3, name: "d", id: "d"})
+		c.net, c.faults = newNetwork([]string{"a", "b", "c", "d"}), 1
+		for i, m := range c.members[2:] {
+			v := viewOf(t, m.name, orphans)
+			v.Offset, v.Asked = uint64(100+i), time.Now()
+			c.observe(m, v)
+		}
+		test.happens(c)
+		c.observe(c.members[2], viewOf(t, "c", strings.NewReplacer(" 0-8191", "", "6 slave a 0 0 1 connected", "6 master - 0 0 3 connected 0-8191").Replace(orphans)))
+		got := c.run.Violations
+		if err := c.close(); err != nil || c.masters[0].name != "c" || (got == nil) != (test.want == "") || got != nil && !strings.Contains(got[0].Cause, test.want) {
+			t.Errorf("%s: got %v, %v", name, got, err)
 		}
 	}
 }

@@ -1,10 +1,14 @@
 // Package live runs a fault schedule on a cluster of real servers under a workload, and checks the cluster while and after it runs.
 //
+// The files fault_*.go change the cluster, and the files verify_*.go observe it and apply the rules of packages check and history. They
+// meet in the cluster's exposure, which says what is promised after the faults so far.
+//
 // No check may fail because the machine is busy. Time limits therefore stretch while the reference is slow too, and what is promised to
 // clients follows from the failovers that were observed. Comparing two products is left to package clusterfuzz.
 package live
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,10 +20,12 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
+	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -43,14 +49,21 @@ type cluster struct {
 	began   time.Time
 	members []*member
 	net     *network
-	votes   *elections
+	bus     *check.Bus
 	builder topology.Builder
 	load    *workload.Workload // nil until the cluster is formed
 	// timeout is the servers' node timeout, and durable says whether they have an append-only file.
 	timeout time.Duration
 	durable bool
+	// settings are the schedule's directives that both versions accept.
+	settings map[string]string
 
 	machine *Load
+	waivers *Waivers
+	// keys are all that clients have written, and kept their contents at the end of the last round. waiters were parked then.
+	keys    writeledger.Ledger
+	kept    check.Dataset
+	waiters []*waiter
 	// sleep is workload.Sleep, except in tests.
 	sleep func(context.Context, time.Duration) bool
 	// abort ends the run. background waits for monitors and timers, and migration for the migration in progress.
@@ -62,14 +75,26 @@ type cluster struct {
 	// err is a failure of the harness or the machine.
 	err      error
 	exposure exposure
+	// round is the one in progress. It began at roundBegan, with the current epoch at epoch.
+	round      record.Round
+	roundBegan time.Time
+	epoch      uint64
+	// steps counts the events of the schedule that have begun.
+	steps int
 	// masters has the last node that was seen to become the master of each shard, and everMasters all of them.
 	masters     []*member
 	everMasters map[*member]bool
 	// faults counts kills, pauses and cuts since the cluster last converged, and beheaded is the shard's master if killing it was the first.
 	faults   int
 	beheaded *member
+	// fairSince is when that master was killed, if no earlier election of its shard can still affect the next one.
+	fairSince time.Time
+	// contested has the last time at which each shard had a failed node or a manual failover.
+	contested map[int]time.Time
 	// slowed is set if links were delayed since then, changed if the operator has changed the topology, and stopped if a node was ended.
 	slowed, changed, stopped bool
+	// ending is set once the schedule has ended, and all nodes are to run.
+	ending bool
 	// disturbed is set by the first fault of the run.
 	disturbed bool
 	// forced is set once a failover has been asked for that skips the checks of a replica's data.
@@ -90,9 +115,12 @@ func (c *cluster) locked(f func()) {
 	f()
 }
 
-// violate records a violation, if v is one, and ends the run. c.mu is held.
+// violate records a violation, if v is one, and ends the run. A policy that the reference breaks is waived instead. c.mu is held.
 func (c *cluster) violate(v *record.Violation) {
-	if v != nil && c.run.Find(v.Key()) == nil {
+	if v != nil && v.Policy && c.Reference {
+		c.waivers.add(v)
+	} else if v != nil && !c.waivers.Has(v) && c.run.Find(v.Key()) == nil {
+		v.At, v.Steps = cmp.Or(v.At, c.now()), c.steps
 		c.run.Violations = append(c.run.Violations, v)
 		c.abort()
 	}
@@ -123,7 +151,7 @@ func (c *cluster) open() (err error) {
 		cfg := relay.Config{Stream: c.Lacks().Has(feature.Bus), DropUnopened: true}
 		if !cfg.Stream {
 			cfg.Trace = func(ev relay.TraceEvent) {
-				if v := c.votes.observe(ev); v != nil {
+				if v := c.bus.Observe(ev, c.net.punctual(ev.From, ev.To) && !c.machine.busySince(ev.At)); v != nil {
 					c.locked(func() { c.violate(v) })
 				}
 			}
@@ -196,9 +224,15 @@ func (c *cluster) form(ctx context.Context) error {
 			c.timeout = time.Duration(ms) * time.Millisecond
 		}
 	}
-	c.votes.locked(func() { c.votes.timeout = c.timeout })
+	c.bus.Configure(c.timeout, c.setup.Masters)
+	settings, err := plan.Directives(&c.setup)
+	must(err) // the schedule was validated
+	c.settings = map[string]string{}
+	for _, d := range c.Old.accepted(c.New.accepted(settings)) {
+		c.settings[d[0]] = d[1]
+	}
 	reply, _ := c.members[0].do(ctx, "INFO", "persistence") // a server without it is not taken to be durable
-	c.durable = field(string(reply.Str), "aof_enabled") == "1" && !c.New.refused["appendonly"]
+	c.durable = check.Field(string(reply.Str), "aof_enabled") == "1" && !c.New.refused["appendonly"]
 	c.builder = topology.Commands{}
 	if c.Old.Hook != "" {
 		c.builder = &topology.Hook{Command: c.Old.Hook}
@@ -264,6 +298,7 @@ func (c *cluster) running() (list []*member) {
 func (c *cluster) close() error {
 	c.abort()
 	c.migration.Wait()
+	c.dismissWaiters()
 	c.background.Wait()
 	err := each(c.members, func(m *member) error {
 		if m.hangUp(); m.node == nil {

@@ -1,22 +1,30 @@
 package live
 
 import (
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
+	"github.com/slotdiff/slotdiff/slot"
 )
 
 // exposure derives what Redis promises for each slot from what has happened to the cluster. It goes by what was observed and not by the
-// schedule alone, because a busy machine causes failovers of its own. Every doubt lowers the promise.
+// schedule alone, because a busy machine causes failovers of its own. Every doubt lowers the promise until the end of the round.
 type exposure struct {
 	shards []shardExposure
 	// reshuffled is set once a node has changed its shard. WAIT then no longer knows what "all replicas" are.
 	reshuffled bool
 	// migrated has the slots that a migration was started for. The value is true if a fault or a failover has overlapped it.
 	migrated map[uint16]bool
-	// byKey are those of them that were migrated key by key.
-	byKey []uint16
+	// homes has the shard of each slot whose migration has ended in an earlier round.
+	homes map[uint16]int
+	// byKey are the slots that were ever migrated key by key, and seized those that have lost their keys in this round.
+	byKey, seized []uint16
+	// exported has the node that was the source of a slot's last atomic migration.
+	exported map[uint16]int
+	// changes counts the promotions and faults.
+	changes int
 	// unsettled are the migrated slots that the cluster has not converged on since.
 	unsettled []uint16
 	// handoffs are the times of manual failovers and atomic migrations. The last one may be open, with To at forever.
@@ -26,10 +34,14 @@ type exposure struct {
 type shardExposure struct {
 	// promotions counts all changes of master, and failovers those that were not coordinated with the old master.
 	promotions, failovers int
-	// switching is set from a coordinated promotion until the cluster has converged.
+	// switching is set while an old master has yet to learn that it was replaced, which is safe only if no fault hinders it.
 	switching bool
 	// amnesia is set once a node that may have lost its data has been the master.
 	amnesia bool
+}
+
+func newExposure(shards int) exposure {
+	return exposure{shards: make([]shardExposure, shards), migrated: map[uint16]bool{}, homes: map[uint16]int{}, exported: map[uint16]int{}}
 }
 
 const forever = time.Duration(1<<63 - 1)
@@ -37,6 +49,7 @@ const forever = time.Duration(1<<63 - 1)
 // promoted records a new master. stale says that it has restarted or changed its shard since it was last known to be in sync.
 func (e *exposure) promoted(shard int, coordinated, stale bool) {
 	s := &e.shards[shard]
+	e.changes++
 	s.promotions++
 	s.amnesia = s.amnesia || stale && !coordinated
 	if s.switching = s.switching || coordinated; !coordinated {
@@ -47,6 +60,7 @@ func (e *exposure) promoted(shard int, coordinated, stale bool) {
 
 // fault records that a node was killed, paused or cut off. A handoff that is under way can lose writes then.
 func (e *exposure) fault() {
+	e.changes++
 	for i := range e.shards {
 		if s := &e.shards[i]; s.switching {
 			s.switching = false
@@ -88,11 +102,44 @@ func (e *exposure) converged(at time.Duration) {
 	}
 }
 
-// level returns the promise for a slot that started in a shard.
+// restore renews all promises once every replica has its master's data. home returns the shard that a slot is in. A slot that may have
+// stranded keys stays unsafe.
+func (e *exposure) restore(home func(uint16) int) {
+	unsafe := e.unsafeSlots()
+	for s := range e.migrated {
+		e.homes[s] = home(s)
+	}
+	clear(e.migrated)
+	for s := range unsafe.All() {
+		e.migrated[s] = true
+	}
+	clear(e.shards)
+	e.seized = nil
+}
+
+// level returns the promise for the keys of a slot that started in a shard.
 func (e *exposure) level(slot uint16, shard int) history.Level {
-	disturbed, moved := e.migrated[slot]
-	if !moved && !e.reshuffled {
-		return e.shards[shard].level()
+	if slices.Contains(e.seized, slot) {
+		return history.Intact
+	}
+	return e.levelAfterFaults(slot, shard)
+}
+
+// home returns the shard that a slot was in when the round began.
+func (e *exposure) home(slot uint16, first int) int {
+	if shard, moved := e.homes[slot]; moved {
+		return shard
+	}
+	return first
+}
+
+func (e *exposure) levelAfterFaults(slot uint16, shard int) history.Level {
+	if _, moved := e.homes[slot]; moved && e.amnesia() { // a node may have come back with the keys that it once had
+		return history.Intact
+	}
+	disturbed, moving := e.migrated[slot]
+	if !moving && !e.reshuffled {
+		return e.shards[e.home(slot, shard)].level()
 	}
 	if disturbed {
 		return history.Intact
@@ -103,6 +150,10 @@ func (e *exposure) level(slot uint16, shard int) history.Level {
 		}
 	}
 	return history.Linearizable
+}
+
+func (e *exposure) amnesia() bool {
+	return slices.ContainsFunc(e.shards, func(s shardExposure) bool { return s.amnesia })
 }
 
 func (s shardExposure) level() history.Level {
@@ -120,8 +171,28 @@ func (s shardExposure) level() history.Level {
 // unsafe reports whether a slot may have keys on nodes that do not own it. Redis does not replicate the state of a migration, so a
 // failover can strand keys, also if it comes after the migration and promotes a replica that has not seen them leave.
 func (e *exposure) unsafe(slot uint16) bool {
-	_, moved := e.migrated[slot]
-	return moved && e.level(slot, 0) == history.Intact
+	_, moving := e.migrated[slot]
+	_, moved := e.homes[slot]
+	return (moving || moved) && e.levelAfterFaults(slot, 0) == history.Intact
+}
+
+func (e *exposure) unsafeSlots() (slots slot.Set) {
+	for _, s := range slices.Concat(slices.Collect(maps.Keys(e.migrated)), slices.Collect(maps.Keys(e.homes))) {
+		if e.unsafe(s) {
+			slots.Add(s)
+		}
+	}
+	return slots
+}
+
+// abandonedExport reports whether a node was the source of an atomic migration that a fault has overlapped.
+func (e *exposure) abandonedExport(node int) bool {
+	for s, source := range e.exported {
+		if source == node && e.migrated[s] {
+			return true
+		}
+	}
+	return false
 }
 
 // stranded reports whether an interrupted migration may have left keys behind. An atomic one must trim them.

@@ -2,18 +2,15 @@ package live
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -49,9 +46,16 @@ type member struct {
 	invited bool
 	// replaced is when it last lost its shard to another master. It is zero if it never has.
 	replaced time.Time
+	// asked is when it was last sent CLUSTER FAILOVER, and stalled when a poll of it was last slow.
+	asked, stalled time.Time
+	// asReplica is its last view as a replica. orphanedAt is its first offset since it lost contact with its master, or zero.
+	asReplica  *check.View
+	orphanedAt uint64
 	// seen is the last poll of this identity. It may be of an earlier life.
-	seen *view
-	lane record.Lane
+	seen *check.View
+	// changed is when it last changed its state or its master.
+	changed time.Time
+	lane    record.Lane
 }
 
 // connection keeps the socket, which another goroutine may close.
@@ -121,59 +125,24 @@ func (m *member) hangUp() {
 	}
 }
 
-// view is what one node says of the cluster.
-type view struct {
-	text  string
-	lines []topology.Line
-	self  *topology.Line
-	// info has the fields of CLUSTER INFO.
-	info string
-	life int
-}
-
-var errNoSelf = errors.New("CLUSTER NODES has no line for the node itself")
-
-func (m *member) look(ctx context.Context) (*view, error) {
-	replies, err := m.ask(ctx, []string{"CLUSTER", "NODES"}, []string{"CLUSTER", "INFO"})
+// look returns what the node says of the cluster. With offset, it also asks how far the node has replicated.
+func (m *member) look(ctx context.Context, offset bool) (*check.View, error) {
+	commands := [][]string{{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}}
+	if offset {
+		commands = append(commands, []string{"INFO", "replication"})
+	}
+	asked := time.Now()
+	replies, err := m.ask(ctx, commands...)
 	if err != nil {
 		return nil, err
 	}
-	v := &view{text: string(replies[0].Str), info: string(replies[1].Str)}
-	for text := range strings.Lines(v.text) {
-		if line, ok := topology.ParseLine(text); ok {
-			v.lines = append(v.lines, line)
-		}
+	v, err := check.ParseView(string(replies[0].Str), string(replies[1].Str))
+	if err != nil {
+		return nil, err
 	}
-	if v.self = v.find(func(l *topology.Line) bool { return slices.Contains(l.Flags, "myself") }); v.self == nil {
-		return nil, fmt.Errorf("%w: %.80q", errNoSelf, v.text)
+	v.Asked = asked
+	if offset {
+		v.Offset = check.Number(string(replies[2].Str), "slave_repl_offset")
 	}
 	return v, nil
-}
-
-func (v *view) find(match func(*topology.Line) bool) *topology.Line {
-	for i := range v.lines {
-		if match(&v.lines[i]) {
-			return &v.lines[i]
-		}
-	}
-	return nil
-}
-
-func (v *view) line(id string) *topology.Line {
-	return v.find(func(l *topology.Line) bool { return l.Name == id })
-}
-
-// owner returns the master of a slot. Some servers also list a master's slots with its replicas.
-func (v *view) owner(slot uint16) *topology.Line {
-	return v.find(func(l *topology.Line) bool { return l.Master == "" && l.Slots.Has(slot) })
-}
-
-// field returns a value of INFO or CLUSTER INFO, or "".
-func field(info, name string) string {
-	for line := range strings.Lines(info) {
-		if value, ok := strings.CutPrefix(line, name+":"); ok {
-			return strings.TrimSpace(value)
-		}
-	}
-	return ""
 }

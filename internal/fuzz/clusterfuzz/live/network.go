@@ -3,6 +3,7 @@ package live
 import (
 	"errors"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,6 +19,9 @@ type path struct {
 	delay       time.Duration
 }
 
+// pathTimes says when a path was last cut, mended or reset, and from when on nothing that it has held back is under way.
+type pathTimes struct{ cutSince, clearAt time.Time }
+
 // network leads the nodes' links through relays: bus packets through one net, replication and atomic migration through another.
 // Either may be nil. Clients connect to the nodes directly.
 type network struct {
@@ -26,13 +30,15 @@ type network struct {
 
 	mu    sync.Mutex
 	paths [][]path // by sender and receiver
-	lags  []int    // how many lags hold back what each node receives through data
+	times [][]pathTimes
+	lags  []int // how many lags hold back what each node receives through data
 }
 
 func newNetwork(names []string) *network {
 	n := &network{names: names, lags: make([]int, len(names))}
 	for range names {
 		n.paths = append(n.paths, make([]path, len(names)))
+		n.times = append(n.times, make([]pathTimes, len(names)))
 	}
 	return n
 }
@@ -44,7 +50,15 @@ func (n *network) change(selects func(from, to int) bool, edit func(*path)) {
 	for from := range n.paths {
 		for to := range n.paths {
 			if from != to && selects(from, to) {
-				edit(&n.paths[from][to])
+				p, t := &n.paths[from][to], &n.times[from][to]
+				before := *p
+				edit(p)
+				if before != (path{}) {
+					t.clearAt = later(t.clearAt, time.Now().Add(before.delay+time.Second))
+				}
+				if p.cut != before.cut {
+					t.cutSince = time.Now()
+				}
 				n.apply(from, to)
 			}
 		}
@@ -84,6 +98,38 @@ func (n *network) sever(a, b int) {
 		}
 	}
 	n.apply(a, b)
+	n.times[a][b].cutSince = time.Now() // the reset reaches both nodes
+}
+
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
+
+// stall records that a node does not read its links for a time.
+func (n *network) stall(node int, d time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for to := range n.times[node] {
+		t := &n.times[node][to]
+		t.clearAt = later(t.clearAt, time.Now().Add(d+aftermath))
+	}
+}
+
+// punctual reports whether packets between two nodes are read when they are sent.
+func (n *network) punctual(from, to string) bool {
+	a, b := slices.Index(n.names, from), slices.Index(n.names, to)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return a >= 0 && b >= 0 && n.paths[a][b] == path{} && n.paths[b][a] == path{} &&
+		time.Now().After(later(n.times[a][b].clearAt, n.times[b][a].clearAt))
+}
+
+// silentSince returns since when no byte of replication has passed between two nodes. ok is false unless both directions are cut.
+func (n *network) silentSince(a, b int) (since time.Time, ok bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.data == nil || !n.paths[a][b].cut || !n.paths[b][a].cut {
+		return since, false
+	}
+	return later(n.times[a][b].cutSince, n.times[b][a].cutSince), true
 }
 
 func (n *network) close() {

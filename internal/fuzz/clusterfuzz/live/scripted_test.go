@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
@@ -30,21 +33,26 @@ func (w watched) NextReport() *crash.Report { return w.report }
 func bulk(text string) string { return string(resp.AppendBulkString(nil, text)) }
 
 // scripted returns the cluster of the text healthy, with scripted servers and no pauses between polls. The answers override those of one node.
+// Three keys are special: "more" is a further line of CLUSTER NODES, "others" the keyspace of the other nodes, and "log" a report.
 func scripted(ctx context.Context, t *testing.T, node string, answers map[string]string) (context.Context, *cluster) {
 	ctx, abort := context.WithCancel(ctx)
 	server := &Server{}
 	c := &cluster{
 		load: workload.New(workload.Config{}),
-		Side: Side{Old: server, New: server}, setup: sim.Setup{Nodes: 3, Masters: 2}, began: time.Now(), votes: newElections(), net: newNetwork(nil),
+		Side: Side{Old: server, New: server}, setup: sim.Setup{Nodes: 3, Masters: 2}, began: time.Now(), bus: check.NewBus(), net: newNetwork(nil),
 		abort: abort, sleep: func(ctx context.Context, _ time.Duration) bool { return ctx.Err() == nil }, timeout: calmTimeout,
-		builder: topology.Commands{}, tokens: map[string]bool{}, exposure: exposure{migrated: map[uint16]bool{}, shards: make([]shardExposure, 2)},
+		builder: topology.Commands{}, tokens: map[string]bool{}, exposure: newExposure(2),
+		contested: map[int]time.Time{}, settings: map[string]string{}, everMasters: map[*member]bool{},
 	}
 	for i, name := range []string{"a", "b", "c"} {
 		port := []string{"@2 ", "@4 ", "@6 "}[i]
 		d := faketest.New(map[string]string{
-			"CLUSTER NODES": bulk(strings.Replace(healthy, port, port+"myself,", 1)),
+			"CLUSTER NODES": bulk(answers["more"] + strings.Replace(healthy, port, port+"myself,", 1)),
 			"READONLY":      "+OK\r\n", "GET {3560}K": bulk("1 2"), "TTL {3560}K": ":-1\r\n", // the tag is of slot 0
 		})
+		if keyspace := answers["others"]; keyspace != "" {
+			d.Answers["INFO KEYSPACE"] = keyspace
+		}
 		if name == node {
 			maps.Copy(d.Answers, answers)
 		}
@@ -56,8 +64,11 @@ func scripted(ctx context.Context, t *testing.T, node string, answers map[string
 			n = watched{n, crash.All(log)[0]}
 		}
 		m := &member{index: i, name: name, id: name, node: n, server: server, addr: n.Addr(), announced: n.Addr(), idle: make(chan connection, 1)}
+		m.shard = i % 2
 		c.members = append(c.members, m)
 	}
+	c.masters = slices.Clone(c.members[:2])
+	c.everMasters[c.masters[0]], c.everMasters[c.masters[1]] = true, true
 	return ctx, c
 }
 
@@ -77,7 +88,41 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 	}
 	migrate := func(ctx context.Context, c *cluster) error {
 		defer c.migration.Wait()
-		return c.migrate(ctx, 100, 100, c.members[0], false)
+		return c.migrate(ctx, 100, 100, c.members[0], byKey)
+	}
+	withViews := func(try func(*cluster, context.Context, views) *record.Violation) func(context.Context, *cluster) error {
+		return func(ctx context.Context, c *cluster) error {
+			all, err := c.pollAll(ctx)
+			if v := try(c, ctx, all); v != nil {
+				return v
+			}
+			return err
+		}
+	}
+	wait := withViews(func(c *cluster, ctx context.Context, all views) *record.Violation {
+		c.parkWaiters(ctx, all[:1])
+		return c.checkWaiters(ctx, all)
+	})
+	openSlot := func(ctx context.Context, c *cluster) error {
+		all, _ := c.pollAll(ctx)
+		return checkOpenSlot(ctx, 0, "{3560}k", &all[0], &all[1])
+	}
+	state := func(ctx context.Context, c *cluster) error {
+		c.settings[plan.FullCoverage], c.faults = "yes", 1
+		return monitor(ctx, c)
+	}
+	bereft := func(ctx context.Context, c *cluster) error {
+		c.setup.Nodes, c.faults, c.members[2].down = 6, 2, true
+		c.members = append(c.members, &member{name: "d", down: true})
+		return converge(ctx, c)
+	}
+	nodes := func(edits ...string) map[string]string {
+		return map[string]string{"CLUSTER NODES": bulk(strings.NewReplacer(edits...).Replace(healthy)), "CLUSTER INFO": bulk("cluster_state:ok")}
+	}
+	deserts := func(ctx context.Context, c *cluster) error {
+		c.setup.Barrier = 1
+		_, err := c.poll(ctx, c.members[2])
+		return err
 	}
 	foreignKey := map[string]string{"KEYS *": "*1\r\n" + bulk("foo")}
 	for _, test := range []struct {
@@ -101,6 +146,16 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		{"replicas-equal: ", read, "c", map[string]string{"GET {3560}K": bulk("1")}},
 		{"replicas-equal: ", read, "c", map[string]string{"TTL {3560}K": ":5\r\n"}},
 		{"serves: ", read, "a", map[string]string{"GET {3560}K": "-CLUSTERDOWN\r\n"}},
+		{"replicas-equal: a replica has more keys", read, "c", map[string]string{"INFO KEYSPACE": bulk("db0:keys=2\r\n"), "others": bulk("db0:keys=1\r\n")}},
+		{"", withViews((*cluster).checkReports), "", nil},
+		{"detects: ", withViews((*cluster).checkReports), "a", map[string]string{"CLUSTER COUNT-FAILURE-REPORTS B": ":1\r\n"}},
+		{"routes: CLUSTER SLOTS", withViews((*cluster).checkRoutes), "a", map[string]string{"CLUSTER SLOTS": "*0\r\n"}},
+		{"routes: a node serves", withViews((*cluster).checkRoutes), "a", map[string]string{"GET " + writeledger.Tag(8192) + "ABSENT": "$-1\r\n"}},
+		{"routes: a node serves", openSlot, "a", map[string]string{"GET {3560}ABSENT": "$-1\r\n"}},
+		{"routes: a blocked client", wait, "a", map[string]string{"BLPOP {3560}WAITED0 0": "hang"}},
+		{"state: ", state, "a", nodes("@2 ", "@2 myself,", "@4 master", "@4 master,fail")},
+		{"converges: a replica leaves", deserts, "c", nodes("@6 slave a", "@6 myself,slave b")},
+		{"converges: no spare replica", bereft, "all", map[string]string{"more": "d :7@8 slave a 0 0 1 connected\n"}},
 		{"restarts: a node has another id", start, "a", map[string]string{"CLUSTER NODES": bulk("z :1@2 myself,master - 0 0 1 connected\n")}},
 	} {
 		ctx, c := scripted(t.Context(), t, test.node, test.answers)
@@ -111,13 +166,5 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		if got := c.run.Violations; (got == nil) != (test.want == "") || got != nil && !strings.HasPrefix(got[0].Key(), test.want) {
 			t.Errorf("got %v, want %q", got, test.want)
 		}
-	}
-}
-
-func TestKeyOnTwoMasters(t *testing.T) {
-	keys := []resp.Value{{Str: []byte("k")}, {Str: []byte("l")}}
-	wantCause(t, checkMoved("a", "b", keys[:1], keys[1:]), "")
-	if v := checkMoved("a", "b", keys[:1], keys); v == nil || v.Check != record.Placement {
-		t.Errorf("got %v", v)
 	}
 }

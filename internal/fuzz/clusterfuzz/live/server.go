@@ -28,6 +28,8 @@ type Server struct {
 	refused map[string]bool
 	// busRelay and dataRelay say whether its bus and its replication links can be led through relays.
 	busRelay, dataRelay bool
+	// exportsSlots is set if it has Valkey's atomic migration, CLUSTER MIGRATESLOTS, in place of Redis's.
+	exportsSlots bool
 }
 
 // tuning makes a cluster react quickly.
@@ -37,7 +39,10 @@ var tuning = [][2]string{
 	{"appendfsync", "no"}, // the write reaches the kernel before the reply, which is enough to survive SIGKILL
 }
 
-const validityFactor = "cluster-replica-validity-factor"
+const (
+	validityFactor   = "cluster-replica-validity-factor"
+	migrationBarrier = "cluster-migration-barrier"
+)
 
 // The directives that lead a node's links through its relays.
 const (
@@ -82,7 +87,7 @@ func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook stri
 			return nil, err
 		}
 	}
-	return s, errors.Join(s.checkRelays(ctx, n, front), n.Stop())
+	return s, errors.Join(s.inspect(ctx, n, front), n.Stop())
 }
 
 // tryEach finds the directives that keep the server from starting.
@@ -100,17 +105,18 @@ func (s *Server) tryEach(ctx context.Context, directives [][2]string) {
 	})
 }
 
-// checkRelays sees whether the node does what the relay directives say. A young server may accept them and ignore them.
-func (s *Server) checkRelays(ctx context.Context, n oracle.Node, front *oracle.Port) error {
+// inspect sees how the node migrates slots, and whether it does what the relay directives say. A young server may accept them and ignore them.
+func (s *Server) inspect(ctx context.Context, n oracle.Node, front *oracle.Port) error {
 	conn, err := client.Dial(ctx, n.Addr(), 10*time.Second)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	replies, err := conn.Pipeline([]string{"CLUSTER", "NODES"}, []string{"CONFIG", "GET", sourceAddr})
+	replies, err := conn.Pipeline([]string{"CLUSTER", "NODES"}, []string{"CONFIG", "GET", sourceAddr}, []string{"CLUSTER", "GETSLOTMIGRATIONS"})
 	if err != nil {
 		return err
 	}
+	s.exportsSlots = s.Lacks.Has(feature.AtomicMigration) && !replies[2].IsError()
 	nodes, source := string(replies[0].Str), sourceOf(0).String()
 	bySource := len(replies[1].Elems) == 2 && string(replies[1].Elems[1].Str) == source && !s.refused[announceIP] && canBind(ctx, source)
 	s.busRelay = s.Hook == "" && strings.Contains(nodes, fmt.Sprintf("@%d", front.Bus())) && (bySource || !s.Lacks.Has(feature.Bus))
@@ -142,15 +148,23 @@ func timingDirectives(timeout int64, validity, barrier int) [][2]string {
 	return [][2]string{
 		{"cluster-node-timeout", strconv.FormatInt(timeout, 10)},
 		{validityFactor, strconv.Itoa(validity)},
-		{"cluster-migration-barrier", strconv.Itoa(barrier)},
+		{migrationBarrier, strconv.Itoa(barrier)},
 	}
+}
+
+// Wants returns the features that the server lacks and has no substitute for.
+func (s *Server) Wants() feature.Set {
+	if s.exportsSlots {
+		return s.Lacks &^ feature.AtomicMigration
+	}
+	return s.Lacks
 }
 
 // Unsupported returns the faults that cannot be injected into this server, each with the reason.
 func (s *Server) Unsupported() map[plan.Faults]string {
 	why := map[plan.Faults]string{}
 	for fault := plan.Faults(1); fault < plan.All; fault <<= 1 {
-		if missing := s.Lacks & fault.Features(); missing != 0 {
+		if missing := s.Wants() & fault.Features(); missing != 0 {
 			why[fault] = "it lacks " + missing.Title()
 		}
 	}
@@ -164,6 +178,9 @@ func (s *Server) Unsupported() map[plan.Faults]string {
 	}
 	return why
 }
+
+// MigratesLike reports whether nodes of the two servers can migrate slots to each other atomically, provided that each can at all.
+func (s *Server) MigratesLike(other *Server) bool { return s.exportsSlots == other.exportsSlots }
 
 // each calls f for all items at once, and joins the errors.
 func each[T any](items []T, f func(T) error) error {

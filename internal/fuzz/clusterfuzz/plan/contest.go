@@ -8,15 +8,14 @@ func (g *generator) contest() {
 		{Kill | Partition | Delay, 4, g.splitVote},
 		{Kill, 2, g.loseShard},
 		{Partition, 2, g.suspectMaster},
+		{Partition, 2, g.isolateMaster},
 		{Failover, 4, g.rivalCandidates},
 		{Membership | Delay, 1, g.collideEpochs},
 		{Failover | Partition, 1, g.abandonFailover},
 		{AtomicMigrate, 2, g.interruptImport},
 	})
-	for range 3 {
+	for range 4 {
 		g.pick(steps)
-		g.converge(0)
-		g.add(0, &sim.StartAll{})
 		g.converge(0)
 	}
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -26,6 +27,14 @@ func (o Options) MaxNodes() int {
 	return o.Shards * (1 + o.Replicas)
 }
 
+// MinNodes returns the size of the smallest one.
+func (o Options) MinNodes() int {
+	if o.Replicas < 0 {
+		return o.Shards * 2
+	}
+	return o.MaxNodes()
+}
+
 const maxDrawnReplicas = 2
 
 // Node timeouts, in milliseconds.
@@ -42,6 +51,9 @@ type generator struct {
 	*rand.Rand
 	Options
 	sim.Schedule
+	// drawn is set if the number of replicas is the generator's choice.
+	drawn    bool
+	settings map[string]string
 }
 
 // choice is one way to go on. It is drawn in proportion to its weight, if its faults are enabled.
@@ -54,43 +66,67 @@ type choice struct {
 // Generate returns the schedule of a seed. The same arguments give the same schedule.
 func Generate(seed uint64, opts Options) *sim.Schedule {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0x636c7573746572)), Options: opts}
-	if g.Replicas < 0 {
+	if g.drawn = g.Replicas < 0; g.drawn {
 		g.Replicas = 1 + g.IntN(maxDrawnReplicas)
 	}
 	g.Setup = sim.Setup{
 		Seed: seed, Nodes: g.Shards * (1 + g.Replicas), Masters: g.Shards, Timeout: shortTimeout, Validity: 10 * g.IntN(2), Barrier: 1, Meet: true,
 	}
-	var config []string
+	g.settings = map[string]string{}
 	for _, s := range Settings {
-		config = append(config, s.Name+":"+s.Values[g.IntN(len(s.Values))])
+		if s.Name != NoFailover {
+			g.settings[s.Name] = s.Values[g.IntN(len(s.Values))]
+		}
 	}
-	g.Config = strings.Join(config, ",")
 	if g.Replicas == 0 {
 		g.Faults &^= Failover | Lag
 	}
+	themes := g.themes()
 	if g.Upgrade {
 		g.upgrade()
-	} else if !g.pick(g.themes()) {
+	} else if !g.pick(themes[seed%Themes]) && !g.pick(slices.Concat(themes[:]...)) {
 		g.add(1000, &sim.Wait{})
 	}
+	var config []string
+	for _, name := range slices.Sorted(maps.Keys(g.settings)) {
+		config = append(config, name+":"+g.settings[name])
+	}
+	g.Config = strings.Join(config, ",")
 	return &g.Schedule
 }
 
+// Themes is the number of kinds of schedule. A seed's remainder selects one, so that a short campaign can run them all in turn.
+const Themes = 7
+
 // themes keep most schedules within what Redis promises something for. After arbitrary faults it promises little.
-func (g *generator) themes() []choice {
+func (g *generator) themes() [Themes][]choice {
 	weightIf := func(faults Faults, weight int) int {
 		if g.Faults&faults == 0 {
 			return 0
 		}
 		return weight
 	}
-	return []choice{
-		{0, weightIf(Failover|Migrate|AtomicMigrate|Membership, 8), g.maintenance},
-		{Kill, 3, g.loseMaster},
-		{Partition, 1, g.isolateMaster},
-		{Partition | AtomicMigrate, 2, g.stallHandoff},
-		{0, weightIf(Partition|Failover|AtomicMigrate, 7), g.contest},
-		{0, weightIf(All, 4), g.chaos},
+	replicated := min(1, g.Replicas)
+	return [Themes][]choice{
+		{{0, weightIf(Migrate|AtomicMigrate, 4), g.reshard}},
+		{{Kill, 4 * replicated, g.loseMasters}},
+		{{0, weightIf(Partition|Failover|AtomicMigrate, 4), g.contest}},
+		{{Partition, 2, g.cutOff}},
+		{{0, weightIf(Failover|Migrate|AtomicMigrate|Membership, 4), g.maintenance}},
+		{{Kill, 2 * replicated, g.restrain}},
+		{
+			{0, weightIf(All, 4), g.chaos},
+			{Kill, 2, g.loseMaster},
+			{Partition | AtomicMigrate, 2, g.stallHandoff},
+			{0, weightIf(Partition|Failover|AtomicMigrate, 2), g.contest},
+		},
+	}
+}
+
+// prefer sets the number of replicas, unless the user has. It must come before the first op.
+func (g *generator) prefer(replicas int) {
+	if g.drawn {
+		g.Replicas, g.Nodes = replicas, g.Shards*(1+replicas)
 	}
 }
 
@@ -176,112 +212,6 @@ func (g *generator) slow(a, b int) {
 	if g.IntN(3) > 0 {
 		g.delay(a, b, g.millis(30, 150))
 	}
-}
-
-// maintenance is what operators do to a healthy cluster. No write may be lost.
-func (g *generator) maintenance() {
-	g.Timeout = CalmTimeout
-	migrate := func(atomic bool) func() {
-		return func() {
-			from := g.IntN(g.Shards)
-			to := g.otherShard(from)
-			g.slow(from, to)
-			g.add(g.between(0, 200), g.migration(atomic, from, sim.Host(to)))
-			if g.IntN(4) == 0 {
-				g.add(g.between(0, 300), &sim.Sever{From: sim.Host(from), To: sim.Host(to)})
-			}
-		}
-	}
-	failover := func(hinder func(shard int)) func() {
-		return func() {
-			shard := g.IntN(g.Shards)
-			hinder(shard)
-			g.add(g.between(100, 400), &sim.Switch{Slot: g.anchor(shard)})
-		}
-	}
-	steps := once([]choice{
-		{Migrate, 4, migrate(false)},
-		{AtomicMigrate, 6, func() { // each takes only a moment, and a rebalancing has many
-			for range 2 * MinShards {
-				migrate(true)()
-				g.converge(0)
-			}
-		}},
-		{Failover, 2, failover(func(shard int) { g.slow(shard, shard) })},
-		{Failover | Lag, 6, failover(func(shard int) { // the master stays paused until its replicas have caught up
-			for _, h := range g.members(shard) {
-				g.add(0, &sim.Lag{Host: h, Ms: g.millis(1400, 2000)})
-			}
-		})},
-		{Membership, 2, g.rejoin},
-		{Partition | Lag, 2, func() { // a partial resynchronization, with writes that the replica has missed
-			shard := g.IntN(g.Shards)
-			h := g.replica(shard)
-			g.add(0, &sim.Lag{Host: h, Ms: g.millis(300, 900)})
-			g.add(g.between(100, 300), &sim.Sever{From: sim.Host(shard), To: h})
-		}},
-		{Kill, 2, func() {
-			h := g.host()
-			g.add(0, &sim.Kill{Host: h})
-			g.add(g.between(0, 500), &sim.Start{Host: h})
-		}},
-	})
-	for range g.between(3, 4) {
-		g.add(g.between(100, 400), &sim.Wait{})
-		g.pick(steps)
-		g.converge(100)
-	}
-}
-
-// rejoin takes a replica out of the cluster and adds it again, as a replica or as a master with some slots.
-func (g *generator) rejoin() {
-	shard := g.IntN(g.Shards)
-	h := g.replica(shard)
-	if g.IntN(2) == 0 {
-		g.add(0, &sim.Remove{Host: h})
-	} else {
-		g.add(0, &sim.Reset{Host: h, Hard: g.IntN(2) == 0})
-	}
-	g.add(g.between(0, 300), &sim.Join{})
-	g.converge(0)
-	if g.IntN(2) == 0 {
-		g.add(0, g.migration(g.Faults.Has(AtomicMigrate) && g.IntN(2) == 0, shard, h))
-	} else {
-		g.add(0, &sim.Replicate{Host: h, Of: sim.Host(g.IntN(g.Shards))})
-	}
-}
-
-// loseMaster kills a master, whose replica must take over. Sometimes slots have just arrived there, or a second master follows.
-func (g *generator) loseMaster() {
-	shard := g.IntN(g.Shards)
-	if g.IntN(4) == 0 {
-		g.add(200, g.migration(g.Faults.Has(AtomicMigrate) && g.IntN(2) == 0, g.otherShard(shard), sim.Host(shard)))
-		g.converge(0)
-	}
-	for range 1 + g.IntN(3)/2 {
-		if g.IntN(3) > 0 {
-			g.add(300, &sim.Lag{Host: g.replica(shard), Ms: g.millis(600, 1500)})
-		}
-		if g.IntN(3) == 0 {
-			g.add(g.between(100, 400), &sim.Sever{From: sim.Host(shard), To: g.replica(shard)})
-		}
-		g.add(g.between(200, 500), &sim.Behead{Slot: g.anchor(shard)})
-		g.converge(0)
-		g.add(g.between(0, 500), &sim.StartAll{})
-		g.converge(0)
-		shard = g.IntN(g.Shards)
-	}
-}
-
-// isolateMaster cuts a master off for so long that it must stop taking writes.
-func (g *generator) isolateMaster() {
-	shard := g.IntN(g.Shards)
-	side := sim.Hosts{sim.Host(shard)}
-	if other := g.replica(g.IntN(g.Shards)); g.IntN(3) == 0 && other != side[0] {
-		side = append(side, other)
-	}
-	g.add(g.between(200, 600), &sim.Split{Side: side})
-	g.add(g.between(4200, 5000), &sim.Heal{})
 }
 
 // chaos is any faults at any times. Each seed has its own weights, so that some schedules dwell on few kinds.

@@ -100,7 +100,7 @@ func Needs(op sim.Op) (f Faults, ok bool) {
 		return Lag, true
 	case *sim.Failover, *sim.ForceFailover, *sim.Takeover, *sim.Switch:
 		return Failover, true
-	case *sim.Move:
+	case *sim.Move, *sim.RetryMove, *sim.Seize:
 		return Migrate, true
 	case *sim.Import:
 		return AtomicMigrate, true
@@ -125,14 +125,22 @@ type Setting struct {
 	Values []string
 }
 
+// The settings that checks depend on. NoFailover is set only by the schedules that are about it.
+const (
+	FullCoverage = "cluster-require-full-coverage"
+	PingPeriod   = "repl-ping-replica-period"
+	NoFailover   = "cluster-replica-no-failover"
+)
+
 // Settings are all directives that a schedule may set. None of them names an address or a file.
 var Settings = []Setting{
 	{"appendonly", []string{"yes", "no"}},
-	{"cluster-require-full-coverage", []string{"no", "yes"}},
+	{FullCoverage, []string{"no", "yes"}},
 	{"repl-diskless-sync", []string{"no", "yes"}},
 	{"repl-diskless-load", []string{"swapdb", "disabled"}},
 	{"repl-backlog-size", []string{"16384", "1048576"}},
-	{"repl-ping-replica-period", []string{"1", "10"}},
+	{PingPeriod, []string{"1", "10"}},
+	{NoFailover, []string{"yes"}},
 }
 
 // Directives returns the settings of a schedule.
@@ -178,6 +186,10 @@ func validateOp(s *sim.Setup, op sim.Op, supported Faults) error {
 	var lo, hi int
 	switch o := op.(type) {
 	case *sim.Move:
+		lo, hi = o.Lo, o.Hi
+	case *sim.RetryMove:
+		lo, hi = o.Lo, o.Hi
+	case *sim.Seize:
 		lo, hi = o.Lo, o.Hi
 	case *sim.Import:
 		lo, hi = o.Lo, o.Hi

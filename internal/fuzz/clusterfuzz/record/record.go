@@ -28,6 +28,12 @@ const (
 	Integrity    Check = "integrity"
 	Linearizable Check = "linearizable"
 	BoundedLoss  Check = "bounded-loss"
+	Detects      Check = "detects"
+	Elects       Check = "elects"
+	ClusterState Check = "state"
+	Routes       Check = "routes"
+	RecoveryTime Check = "recovery-time"
+	LostWrites   Check = "lost-writes"
 )
 
 // Violation is a failed check.
@@ -36,11 +42,35 @@ type Violation struct {
 	// Cause is the same for every hit of one fault: it has no names or numbers.
 	Cause  string `json:"cause"`
 	Detail string `json:"detail"`
+	// At is when it happened, if that is known, and otherwise when it was noticed.
+	At time.Duration `json:"-"`
+	// Steps is how many events of the schedule had begun when it was noticed.
+	Steps int `json:"-"`
+	// Policy is set for a rule that a correct server may do without. It holds only as long as the reference follows it.
+	Policy bool `json:"-"`
 }
 
 // Violated returns a violation with a formatted detail.
 func Violated(check Check, cause, format string, args ...any) *Violation {
-	return &Violation{check, cause, fmt.Sprintf(format, args...)}
+	return &Violation{Check: check, Cause: cause, Detail: fmt.Sprintf(format, args...)}
+}
+
+// AsPolicy sets Policy, and returns v.
+func (v *Violation) AsPolicy() *Violation {
+	v.Policy = true
+	return v
+}
+
+// When sets At, and returns v.
+func (v *Violation) When(at time.Duration) *Violation {
+	v.At = at
+	return v
+}
+
+// In places v at the end of a round, and returns it.
+func (v *Violation) In(r *Round) *Violation {
+	v.At, v.Steps = r.At, r.Steps
+	return v
 }
 
 // Key identifies the fault.
@@ -89,16 +119,38 @@ type Event struct {
 	Nodes []int
 }
 
+// Round is a part of a run that ends with a convergence and a check of the clients' history.
+type Round struct {
+	// At is when the cluster had converged, and Steps how many events of the schedule had begun.
+	At    time.Duration
+	Steps int
+	// Recovery is how long the nodes took to agree once the faults had ended. It is zero if there was no fault.
+	Recovery time.Duration
+	// Replaced is set if the only fault was the death of a master.
+	Replaced bool
+	// Lost counts the acknowledged writes that are gone. Bounded is set unless a node that had lost its data took over.
+	Lost    int
+	Bounded bool
+	// Course is equal for two rounds with the same masters at the start and the same failovers.
+	// Elections is by how much the current epoch rose.
+	Course    string
+	Elections uint64
+	// Busy is set if the machine was too busy for the reference.
+	Busy bool
+}
+
 // Run is one schedule on one cluster.
 type Run struct {
 	Server string
 	Took   time.Duration
 	Lanes  []Lane
 	Events []Event
-	// Complete is set if the run got as far as checking the history.
+	Rounds []Round
+	// Complete is set if the run got as far as checking the history of its last round.
 	Complete bool
-	// Starved is set if the run was given up because the machine was too busy for the reference as well.
+	// Starved is set if the run was given up because the machine was too busy for the reference as well. Awaited is what it was waiting to end.
 	Starved    bool
+	Awaited    *Violation
 	Violations []*Violation
 	// Recovery is the longest time that the cluster took to converge after a fault. It is zero if there was no fault.
 	Recovery time.Duration

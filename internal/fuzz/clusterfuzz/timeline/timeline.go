@@ -48,12 +48,17 @@ type step struct {
 	At, Text, Note string
 }
 
+// violation is a failed check, with its time in seconds.
+type violation struct {
+	Key, At, Detail string
+}
+
 type chart struct {
 	Side, Server, Figures string
-	Violations            []record.Violation
+	Violations            []violation
 	Height                int
 	Ticks, Labels, Boxes  []box
-	Marks                 []box
+	Marks, Alarms         []box
 	Steps                 []step
 
 	scale float64 // pixels for each second
@@ -82,8 +87,13 @@ func draw(side string, run *record.Run, span time.Duration) *chart {
 	if run.Recovery > 0 {
 		c.Figures += fmt.Sprintf(", recovered in %.1f s", run.Recovery.Seconds())
 	}
+	if run.Awaited != nil {
+		c.Figures += "; given up on a busy machine, at " + safetext.Line(run.Awaited.Error())
+	}
 	for _, v := range run.Violations {
-		c.Violations = append(c.Violations, record.Violation{Check: v.Check, Cause: safetext.Line(v.Cause), Detail: safetext.Lines(v.Detail)})
+		key := safetext.Line(v.Key())
+		c.Violations = append(c.Violations, violation{key, fmt.Sprintf("%.2f", v.At.Seconds()), safetext.Lines(v.Detail)})
+		c.Alarms = append(c.Alarms, box{X: c.x(min(v.At, span)), Text: string(v.Check), Hint: key})
 	}
 	tick := time.Second + (span / 24).Truncate(time.Second)
 	for at := time.Duration(0); at <= span; at += tick {

@@ -72,15 +72,22 @@ func (c *client) nodeAt(addr string) int {
 	})
 }
 
-// route returns the node for a slot. If the client has none, it asks the next node for its slot map, or else tries that node.
+// route returns the node for a slot. If the client has none, it asks the next node that is up for its slot map, or else tries that node.
 func (c *client) route(ctx context.Context, s uint16) int {
 	if node, ok := c.owners[s]; ok {
 		return node
 	}
-	c.asked = (c.asked + 1) % len(c.conns)
-	ranges, err := c.conn(c.asked).ClusterSlots(ctx).Result() //nolint:staticcheck // young servers lack CLUSTER SHARDS
-	if err != nil {
-		c.disconnect(c.asked)
+	var ranges []redis.ClusterSlot
+	for range c.conns {
+		c.asked = (c.asked + 1) % len(c.conns)
+		var err error
+		ranges, err = c.conn(c.asked).ClusterSlots(ctx).Result() //nolint:staticcheck // young servers lack CLUSTER SHARDS
+		if err != nil {
+			c.disconnect(c.asked)
+		}
+		if !isDial(err) {
+			break
+		}
 	}
 	for _, r := range ranges {
 		if r.Start <= int(s) && int(s) <= r.End && len(r.Nodes) > 0 && c.nodeAt(r.Nodes[0].Addr) >= 0 {
@@ -156,12 +163,17 @@ func (c *client) sendTo(ctx context.Context, node int, asking bool, commands [][
 		}
 		r.outcome, r.err, r.timeout = history.Unknown, err.Error(), os.IsTimeout(err)
 		code, _, _ := strings.Cut(r.err, " ")
-		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" || isReply(err) && slices.Contains(refusals, code) {
+		if isDial(err) || isReply(err) && slices.Contains(refusals, code) {
 			r.outcome = history.Refused
 		}
 		break
 	}
 	return r
+}
+
+func isDial(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial"
 }
 
 func isReply(err error) bool {

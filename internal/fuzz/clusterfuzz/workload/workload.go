@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/slot"
 )
 
 // Node is one server that the clients may connect to. They connect to no other.
@@ -40,7 +41,9 @@ type Config struct {
 }
 
 const (
-	clients = 6
+	clients = 7
+	// wanderer is the client that begins every operation at a random node, as one with an outdated slot map does.
+	wanderer = clients - 2
 	// pause is the mean time between two operations of a client.
 	pause = 30 * time.Millisecond
 	// replyTimeout is how long a client waits for a reply before it gives up on the connection.
@@ -61,10 +64,12 @@ type Workload struct {
 	wg    sync.WaitGroup
 	subs  subscribers
 
-	mu     sync.Mutex
-	ops    []history.Op
-	values int
-	focus  []string // the tags that get most operations
+	mu      sync.Mutex
+	ops     []history.Op
+	values  int
+	running bool
+	round   int      // part of the names of the keys
+	focus   []string // the tags that get most operations
 }
 
 // New returns a workload that has sent nothing yet.
@@ -85,18 +90,24 @@ func New(cfg Config) *Workload {
 	return w
 }
 
-// Keys returns the keys that the clients change, without values.
+// Keys returns the keys that the clients change in this round, without values.
 func (w *Workload) Keys() writeledger.Ledger {
 	keys := writeledger.Ledger{}
 	for _, tag := range w.tags {
-		keys[tag+"counter"] = writeledger.Entry{Kind: writeledger.String}
-		keys[tag+"list"] = writeledger.Entry{Kind: writeledger.List}
-		keys[tag+"queue"] = writeledger.Entry{Kind: writeledger.List}
+		keys[w.key(tag, "counter")] = writeledger.Entry{Kind: writeledger.String}
+		keys[w.key(tag, "list")] = writeledger.Entry{Kind: writeledger.List}
+		keys[w.key(tag, "queue")] = writeledger.Entry{Kind: writeledger.List}
 	}
 	return keys
 }
 
-// Preload writes keys of every type that are never changed again, and returns those that the server took. They expire in a day.
+func (w *Workload) key(tag, use string) string { return tag + use + strconv.Itoa(w.round) }
+
+// TTL is the expiry of the preloaded keys that have one.
+const TTL = 24 * time.Hour
+
+// Preload writes keys of every type that are never changed again, and returns those that the server took. expiring says for some of them
+// whether it also took an expiry.
 func (w *Workload) Preload(ctx context.Context) (keys writeledger.Ledger, expiring map[string]bool) {
 	c := w.newClient(0)
 	defer c.close()
@@ -113,29 +124,54 @@ func (w *Workload) Preload(ctx context.Context) (keys writeledger.Ledger, expiri
 				}
 			}
 			if _, ok := keys[key]; ok && (i+int(kind))%2 == 0 {
-				expiring[key] = c.send(ctx, key, []string{"EXPIRE", key, "86400"}).outcome == history.OK
+				expiring[key] = c.send(ctx, key, []string{"EXPIRE", key, strconv.Itoa(int(TTL.Seconds()))}).outcome == history.OK
 			}
 		}
 	}
 	return keys, expiring
 }
 
-// Start starts the clients.
+// Start starts the clients on new keys, so that the history of each round can be checked by itself. They must not be running.
 func (w *Workload) Start(ctx context.Context) {
-	if !w.cfg.Lacks.Has(feature.PubSub) {
+	if w.round == 0 && !w.cfg.Lacks.Has(feature.PubSub) {
 		w.subscribe(ctx)
 	}
+	w.mu.Lock()
+	w.round++
+	w.running = true
+	w.mu.Unlock()
 	running, stop := context.WithCancel(ctx)
 	w.stop = stop
 	for id := range clients {
 		w.wg.Go(func() {
 			c := w.newClient(id)
 			defer c.close()
-			random := rand.New(rand.NewPCG(w.cfg.Seed, uint64(id)))
+			random := rand.New(rand.NewPCG(w.cfg.Seed, uint64(w.round*clients+id)))
 			for Sleep(running, time.Duration(random.Int64N(int64(2*pause)))) {
 				op, wait := w.draw(id, random)
+				if id == wanderer {
+					c.owners[slot.Of([]byte(op.Key))] = random.IntN(len(w.cfg.Nodes))
+				}
 				c.run(ctx, op, wait) // an operation in flight is not cut short by Stop
 			}
+		})
+	}
+}
+
+// Visit sends a write for every slot to one node, in the background, as clients do that take it for the owner. It does nothing while the
+// clients are stopped.
+func (w *Workload) Visit(ctx context.Context, node int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.running {
+		return
+	}
+	for i, tag := range w.tags {
+		w.wg.Go(func() {
+			c := w.newClient(clients)
+			defer c.close()
+			c.owners[w.cfg.Slots[i]] = node
+			c.run(ctx, w.newOp(history.Push, w.key(tag, "list")), false)
 		})
 	}
 }
@@ -170,15 +206,15 @@ func (w *Workload) draw(client int, random *rand.Rand) (op history.Op, wait bool
 	kind := w.kinds[random.IntN(len(w.kinds))]
 	switch {
 	case client == clients-1:
-		op = w.newOp(history.Pop, tag+"queue")
+		op = w.newOp(history.Pop, w.key(tag, "queue"))
 	case kind == history.Push && random.IntN(5) == 0:
-		op = w.newOp(kind, tag+"queue")
+		op = w.newOp(kind, w.key(tag, "queue"))
 	case kind == history.Incr || kind == history.Get:
-		op = w.newOp(kind, tag+"counter")
+		op = w.newOp(kind, w.key(tag, "counter"))
 	case kind == history.Publish:
 		op = w.newOp(kind, channel)
 	default:
-		op = w.newOp(kind, tag+"list")
+		op = w.newOp(kind, w.key(tag, "list"))
 	}
 	return op, w.cfg.Replicas > 0 && kind.Writes() && op.Kind != history.Pop && client < 2 && random.IntN(2) == 0
 }
@@ -203,6 +239,9 @@ func (w *Workload) record(op history.Op) {
 
 // Stop ends the clients and waits for their last operations. The subscribers stay until [Workload.Close].
 func (w *Workload) Stop() {
+	w.mu.Lock()
+	w.running = false
+	w.mu.Unlock()
 	w.stop()
 	w.wg.Wait()
 }
@@ -212,21 +251,25 @@ func (w *Workload) TryWrites(ctx context.Context) *history.Op {
 	c := w.newClient(clients)
 	defer c.close()
 	for _, tag := range w.tags {
-		if op := c.run(ctx, w.newOp(history.Incr, tag+"counter"), false); op.Outcome != history.OK {
+		if op := c.run(ctx, w.newOp(history.Incr, w.key(tag, "counter")), false); op.Outcome != history.OK {
 			return &op
 		}
 	}
 	return nil
 }
 
-// Close ends everything and returns the operations in the order of their calls.
-func (w *Workload) Close() []history.Op {
+// Close ends the clients and the subscribers.
+func (w *Workload) Close() {
 	w.Stop()
 	w.subs.close()
+}
+
+// Ops returns the operations so far, in the order of their calls.
+func (w *Workload) Ops() []history.Op {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	slices.SortStableFunc(w.ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) })
-	return w.ops
+	return slices.Clone(w.ops)
 }
 
 // Sleep waits for d. It reports false if ctx ended first.

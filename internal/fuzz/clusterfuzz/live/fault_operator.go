@@ -16,14 +16,10 @@ const (
 	calmTimeout     = plan.CalmTimeout * time.Millisecond
 )
 
-// replicaOf returns a running replica of a master, or nil. It takes the last one, which an upgrade has replaced first.
-func (vs views) replicaOf(master *memberView) *memberView {
-	for i, v := range slices.Backward(vs) {
-		if master != nil && v.self.Master == master.self.Name {
-			return &vs[i]
-		}
-	}
-	return nil
+// failsOver reports whether a replica that is in sync must replace its dead master. With a small validity factor, its data may be too old
+// by the time of the election.
+func (c *cluster) failsOver() bool {
+	return !c.Lacks().Has(feature.Failover) && c.settings[plan.NoFailover] != "yes" && (c.setup.Validity == 0 || c.setup.Validity >= 10)
 }
 
 // behead kills the master of a slot.
@@ -34,8 +30,12 @@ func (c *cluster) behead(ctx context.Context, s uint16) (*member, error) {
 		return nil, skip("no running master has the slot")
 	}
 	c.locked(func() {
-		if c.faults == 0 && !c.changed && all.replicaOf(master) != nil && !c.Lacks().Has(feature.Failover) {
-			c.beheaded = master.member
+		if c.faults == 0 && !c.changed && all.replicaOf(master) != nil && c.failsOver() {
+			c.beheaded, c.fairSince = master.member, time.Time{}
+			// A candidate keeps to its schedule for two attempts, each of two node timeouts and at least two seconds.
+			if time.Since(c.contested[master.shard]) > 4*c.timeout+4*time.Second {
+				c.fairSince = time.Now()
+			}
 		}
 	})
 	return master.member, c.kill(master.member)
@@ -56,6 +56,7 @@ func (c *cluster) failover(ctx context.Context, m *member, option ...string) (*m
 	}
 	c.locked(func() {
 		c.changed, m.invited = true, len(option) == 0
+		m.asked, c.contested[m.shard] = time.Now(), time.Now()
 		c.unelected = c.unelected || slices.Contains(option, "TAKEOVER")
 		if c.exposure.beginHandoff(c.now()); len(option) > 0 {
 			c.forced = true
@@ -83,7 +84,7 @@ func (c *cluster) switchOver(ctx context.Context, find func(views) *memberView) 
 	c.locked(func() { spaced = c.timeout >= calmTimeout && master.replaced.IsZero() && replica.replaced.IsZero() })
 	// Redis abandons an attempt after 5 s, and masters vote on one shard only once in two node timeouts.
 	err := c.await(ctx, defaultPatience+2*c.timeout, func() *record.Violation {
-		if v, err := c.poll(ctx, master.member); err == nil && v.self.Master != "" {
+		if v, err := c.poll(ctx, master.member); err == nil && v.Self.Master != "" {
 			return nil
 		}
 		if time.Since(asked) > 6*time.Second {
@@ -91,7 +92,7 @@ func (c *cluster) switchOver(ctx context.Context, find func(views) *memberView) 
 				c.fail(ctx, record.Violated(record.Operates, "a manual failover times out in a healthy cluster", "from %s to %s", master.name, replica.name))
 			}
 			asked = time.Now()
-			if v, err := c.poll(ctx, replica.member); err == nil && v.self.Master != "" {
+			if v, err := c.poll(ctx, replica.member); err == nil && v.Self.Master != "" {
 				_, _ = c.failover(ctx, replica.member) // a refusal shows in the roles
 			}
 		}
@@ -138,10 +139,10 @@ func (c *cluster) reset(ctx context.Context, m *member, hard, forget bool) error
 	}
 	all, _ := c.pollAll(ctx)
 	i := slices.IndexFunc(all, func(v memberView) bool { return v.member == m })
-	if i < 0 || all[i].self.Master == "" {
+	if i < 0 || all[i].Self.Master == "" {
 		return skip("it is not a running replica")
 	}
-	id, mode := all[i].self.Name, "SOFT"
+	id, mode := all[i].Self.Name, "SOFT"
 	if hard {
 		mode = "HARD"
 	}
@@ -151,16 +152,16 @@ func (c *cluster) reset(ctx context.Context, m *member, hard, forget bool) error
 		}
 	}
 	_, refused := m.do(ctx, "CLUSTER", "RESET", mode)
-	v, err := m.look(ctx)
+	v, err := m.look(ctx, false)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil {
 		return skipIf(err)
 	}
 	c.changed, c.exposure.reshuffled, m.stale, m.outside = true, true, true, refused == nil
-	if m.seen = nil; v.self.Name != id {
+	if m.seen = nil; v.Self.Name != id {
 		c.retired = append(c.retired, id)
-		c.identify(m, v.self.Name)
+		c.identify(m, v.Self.Name)
 	}
 	if blamed := c.blame(refused); blamed != nil {
 		return blamed
@@ -175,12 +176,12 @@ func (c *cluster) join(ctx context.Context, all views) {
 		var outside bool
 		c.locked(func() { retired, outside = c.retired, v.outside })
 		for _, id := range retired {
-			if v.line(id) != nil {
+			if v.Line(id) != nil {
 				_, _ = v.do(ctx, "CLUSTER", "FORGET", id) // here and below, the views say whether it has helped
 			}
 		}
 		for _, other := range all {
-			if outside && v.line(other.self.Name) == nil {
+			if outside && v.Line(other.Self.Name) == nil {
 				_, _ = v.do(ctx, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(int(other.announced.Port())), strconv.Itoa(int(other.bus.Port())))
 			}
 		}
@@ -198,6 +199,18 @@ func (c *cluster) replicate(ctx context.Context, m, of *member) error {
 		return skip("there is no other running master")
 	}
 	c.locked(func() { c.changed, c.exposure.reshuffled, m.stale = true, true, m.stale || c.masters[m.shard] != m })
-	_, err := m.do(ctx, "CLUSTER", "REPLICATE", master.self.Name)
+	_, err := m.do(ctx, "CLUSTER", "REPLICATE", master.Self.Name)
+	return skipIf(err)
+}
+
+func (c *cluster) bump(ctx context.Context, m *member) error {
+	if !slices.Contains(c.running(), m) {
+		return skip("it is not running")
+	}
+	c.locked(func() {
+		c.unelected = true // it may take the epoch of its own election
+		c.fault()          // an epoch without consensus can undo a failover or a migration
+	})
+	_, err := m.do(ctx, "CLUSTER", "BUMPEPOCH")
 	return skipIf(err)
 }

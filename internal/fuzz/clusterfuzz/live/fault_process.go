@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
@@ -67,7 +68,7 @@ func (c *cluster) started(ctx context.Context, m *member, n oracle.Node) error {
 	if housed, ok := n.(oracle.Housed); ok && !c.Lacks().Has(feature.NodesConf) {
 		dir = housed.Dir()
 	}
-	c.votes.restarted(m.name, dir)
+	c.bus.Restarted(m.name, dir)
 	done := n.Done()
 	c.background.Go(func() {
 		select {
@@ -82,10 +83,10 @@ func (c *cluster) started(ctx context.Context, m *member, n oracle.Node) error {
 			})
 		}
 	})
-	var v *view
+	var v *check.View
 	if err := c.await(ctx, hangLimit, func() (why *record.Violation) {
 		var err error
-		if v, err = m.look(ctx); err != nil {
+		if v, err = m.look(ctx, false); err != nil {
 			return record.Violated(record.Hang, "a node does not answer CLUSTER NODES after its start", "%s: %v", m.name, err)
 		}
 		return nil
@@ -95,9 +96,9 @@ func (c *cluster) started(ctx context.Context, m *member, n oracle.Node) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if m.id == "" {
-		c.identify(m, v.self.Name)
-	} else if m.id != v.self.Name {
-		return record.Violated(record.Restarts, "a node has another id after a restart", "%s was %s and is %s", m.name, m.id, v.self.Name)
+		c.identify(m, v.Self.Name)
+	} else if m.id != v.Self.Name {
+		return record.Violated(record.Restarts, "a node has another id after a restart", "%s was %s and is %s", m.name, m.id, v.Self.Name)
 	}
 	return nil
 }
@@ -114,7 +115,7 @@ func (c *cluster) markDown(m *member) oracle.Node {
 	}
 	m.life++
 	m.down, m.paused, c.stopped = true, false, true
-	c.votes.restarted(m.name, "")
+	c.bus.Restarted(m.name, "")
 	c.show(m, record.Change{State: record.Down})
 	c.endIsolation(m)
 	return n
@@ -168,7 +169,7 @@ func (c *cluster) shutDown(ctx context.Context, m *member) error {
 func (c *cluster) checkIdle(ctx context.Context, m *member) *record.Violation {
 	reply, _ := m.do(ctx, "INFO", "persistence") // the monitor reports a node that does not answer
 	for _, name := range []string{"aof_rewrite_in_progress", "aof_rewrite_scheduled", "rdb_bgsave_in_progress"} {
-		if field(string(reply.Str), name) == "1" {
+		if check.Field(string(reply.Str), name) == "1" {
 			return record.Violated(record.Hang, "a background save does not end", "%s has %s", m.name, name)
 		}
 	}
@@ -182,13 +183,14 @@ func (c *cluster) start(ctx context.Context, m *member, s *Server) error {
 	// A master that comes back without its data, before it is replaced, empties its replicas.
 	if down && m.stale && c.masters[m.shard] == m {
 		c.exposure.shards[m.shard].amnesia = true
-	} else if down && m.stale && m.seen != nil && !m.seen.self.Slots.Empty() && !c.everMasters[m] {
+	} else if down && m.stale && m.seen != nil && !m.seen.Self.Slots.Empty() && !c.everMasters[m] {
 		c.exposure.reshuffled, c.exposure.shards[m.shard].amnesia = true, true // it was added as a master of migrated slots
 	}
 	c.mu.Unlock()
 	if !down {
 		return skip("it is running")
 	}
+	defer c.load.Visit(ctx, m.index)
 	if same {
 		if err := n.Restart(ctx); err != nil {
 			return startFailure(true, err)
@@ -217,7 +219,8 @@ func (c *cluster) pause(ctx context.Context, m *member, d time.Duration) error {
 	n, life, idle := m.node, m.life, m.down || m.paused
 	if !idle {
 		m.paused = true
-		c.votes.skew(m.name)
+		c.bus.Skew(m.name)
+		c.net.stall(m.index, d)
 		c.fault()
 		c.show(m, record.Change{State: record.Paused})
 	}

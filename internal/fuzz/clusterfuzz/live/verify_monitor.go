@@ -1,12 +1,13 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
@@ -17,11 +18,13 @@ const (
 	pollInterval = 100 * time.Millisecond
 	// placementPolls is how many polls of a master pass between two looks at its keys, and for how many in a row a key must be misplaced.
 	placementPolls = 5
+	// statePolls is for how many polls in a row a node's state must contradict its view.
+	statePolls = 8
 	// maxStretch is how many times its limit a wait may take in real time.
 	maxStretch = 3
 	// hangLimit is how long a node may fail to answer.
 	hangLimit = 20 * time.Second
-	// dataLimit is how long keys may be misplaced or differ on a replica while all nodes agree.
+	// dataLimit is how long keys may be misplaced, differ on a replica or be routed wrongly while all nodes agree.
 	dataLimit = 6 * time.Second
 	// stallLimit is how long writes may time out in a converged cluster that has had no fault.
 	stallLimit = 2 * time.Second
@@ -31,49 +34,72 @@ func (c *cluster) interval() time.Duration {
 	return pollInterval * time.Duration(1+len(c.members)/12)
 }
 
-// await polls until check finds nothing, and otherwise returns its last violation. While the reference is slow, a poll counts as one
+// await polls until try finds nothing, and otherwise returns its last violation. While the reference is slow, a poll counts as one
 // interval however long it takes, so the limit stretches on a busy machine. Beyond maxStretch the run is given up without a verdict.
-func (c *cluster) await(ctx context.Context, limit time.Duration, check func() *record.Violation) error {
+func (c *cluster) await(ctx context.Context, limit time.Duration, try func() *record.Violation) error {
 	began := time.Now()
-	var wrongData time.Duration
-	for spent, last := time.Duration(0), began; ; spent += c.interval() {
-		v := check()
+	var lasted time.Duration // in which the nodes have agreed, and a check that needs no more has failed
+	for spent, last := time.Duration(0), began; ; {
+		v := try()
+		took := c.interval()
 		if !c.machine.busySince(last) {
-			spent += max(0, time.Since(last)-c.interval())
+			took = max(took, time.Since(last))
 		}
-		last = time.Now()
-		if wrongData += c.interval(); v == nil || v.Check != record.Placement && v.Check != record.ReplicasSame {
-			wrongData = 0
+		last, spent, lasted = time.Now(), spent+took, lasted+took
+		grace := c.grace(v)
+		if grace == forever {
+			lasted = 0
 		}
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case v == nil:
 			return nil
-		case spent >= limit || wrongData > dataLimit:
+		case spent >= limit || lasted > grace:
 			return v
 		case time.Since(began) > maxStretch*limit:
-			c.locked(func() { c.run.Starved = true })
+			c.locked(func() { c.run.Starved, c.run.Awaited = true, v })
 			c.abort()
 		}
 		c.sleep(ctx, c.interval())
 	}
 }
 
+// grace returns how long a check may fail while all nodes agree. It is forever for the checks that wait for them to agree.
+func (c *cluster) grace(v *record.Violation) time.Duration {
+	switch {
+	case v == nil:
+	case v.Check == record.Placement || v.Check == record.ReplicasSame || v.Check == record.Routes:
+		return dataLimit
+	case v.Check == record.Detects:
+		return check.ReportLife(c.timeout)
+	}
+	return forever
+}
+
 // monitor polls a node until the run ends.
 func (c *cluster) monitor(ctx context.Context, m *member) {
 	var silence time.Duration
-	misplaced := 0
+	misplaced, wrongState := 0, 0
 	for polls := 1; ; polls++ {
 		began := time.Now()
 		if !c.sleep(ctx, c.interval()) {
 			return
 		}
 		v, err := c.poll(ctx, m)
+		late := time.Since(began) - c.interval()
 		if c.Reference && (err == nil || client.IsTimeout(err)) {
-			c.machine.note(time.Since(began) - c.interval())
+			c.machine.note(late)
 		}
-		if err == nil && v.self.Master == "" && (polls%placementPolls == 0 || misplaced > 0) {
+		if late > slowPoll {
+			c.locked(func() { m.stalled = time.Now() })
+		}
+		if wrong := c.checkState(m, v); wrong == nil {
+			wrongState = 0
+		} else if wrongState++; wrongState == statePolls {
+			c.locked(func() { c.violate(wrong.AsPolicy()) })
+		}
+		if err == nil && v.Self.Master == "" && (polls%placementPolls == 0 || misplaced > 0) {
 			if wrong, _ := c.misplaced(ctx, m, v, false); wrong == nil { // the next poll reports a node that does not answer
 				misplaced = 0
 			} else if misplaced++; misplaced == placementPolls {
@@ -94,18 +120,27 @@ func (c *cluster) monitor(ctx context.Context, m *member) {
 	}
 }
 
+// checkState applies check.State to a server that detects failures as Redis does. v may be nil.
+func (c *cluster) checkState(m *member, v *check.View) *record.Violation {
+	coverage, known := c.settings[plan.FullCoverage]
+	if v == nil || !known || c.Lacks().Has(feature.Bus) {
+		return nil
+	}
+	return check.State(m.name, v, coverage == "yes")
+}
+
 // poll returns a node's view, after checking it and drawing conclusions from it.
-func (c *cluster) poll(ctx context.Context, m *member) (*view, error) {
+func (c *cluster) poll(ctx context.Context, m *member) (*check.View, error) {
 	m.polling.Lock() // so that views are observed in the order in which they were taken
 	defer m.polling.Unlock()
 	c.mu.Lock()
-	life, id, idle := m.life, m.id, m.down || m.paused
+	life, id, idle, orphaned := m.life, m.id, m.down || m.paused, m.seen.Orphaned()
 	c.mu.Unlock()
 	if idle {
 		return nil, skip(m.name + " is not running")
 	}
-	voted := c.votes.lastVote(id)
-	v, err := m.look(ctx)
+	voted := c.bus.LastVote(id)
+	v, err := m.look(ctx, orphaned)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if m.life != life || m.paused {
@@ -114,99 +149,66 @@ func (c *cluster) poll(ctx context.Context, m *member) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.life = life
-	if v.self.Name == m.id {
+	v.Life = life
+	if v.Self.Name == m.id {
 		if !c.Lacks().Has(feature.Bus) {
-			c.violate(checkEpochs(m.name, m.seen, v, voted))
+			c.violate(check.Epochs(m.name, m.seen, v, voted))
 		}
 		c.observe(m, v)
 	}
 	return v, nil
 }
 
-// checkEpochs compares two views of one node. voted is an epoch in which the node had voted before the second was taken.
-//
-// Redis does not save an epoch that it has only seen in a packet, so the current epoch may fall in a restart, but not below a vote.
-func checkEpochs(name string, before, now *view, voted uint64) *record.Violation {
-	current, err := strconv.ParseUint(field(now.info, "cluster_current_epoch"), 10, 64)
-	if err == nil && current < voted {
-		return record.Violated(record.EpochsRise, "a node forgets an epoch in which it voted", "%s voted in %d and is at %d", name, voted, current)
-	}
-	if before == nil {
-		return nil
-	}
-	if was, _ := strconv.ParseUint(field(before.info, "cluster_current_epoch"), 10, 64); err == nil && before.life == now.life && current < was {
-		return record.Violated(record.EpochsRise, "the current epoch falls", "%s: from %d to %d", name, was, current)
-	}
-	if !before.self.Slots.Empty() && !now.self.Slots.Empty() && now.self.Epoch < before.self.Epoch {
-		return record.Violated(record.EpochsRise, "the config epoch of a master falls", "%s: from %d to %d", name, before.self.Epoch, now.self.Epoch)
-	}
-	return nil
-}
-
 // observe records the roles in a view. c.mu is held.
-func (c *cluster) observe(m *member, v *view) {
+func (c *cluster) observe(m *member, v *check.View) {
 	before := m.seen
-	m.seen, m.lane.View = v, v.text
-	c.votes.polled(m.name, v)
-	for _, line := range v.lines {
-		if failed := c.byID(line.Name); failed != nil && c.faults == 0 && slices.Contains(line.Flags, "fail") {
+	m.seen, m.lane.View = v, v.Text
+	c.bus.Polled(m.name, v)
+	for _, line := range v.Lines {
+		failed := c.byID(line.Name)
+		if failed == nil || !slices.Contains(line.Flags, "fail") {
+			continue
+		}
+		c.contested[failed.shard] = time.Now()
+		if c.faults == 0 {
 			if !c.stopped && !c.slowed && !c.changed && !c.machine.busySince(time.Now()) {
 				c.violate(record.Violated(record.Converges, "a node is flagged as failed without a fault", "%s by %s", failed.name, m.name))
 			}
 			c.fault()
 		}
 	}
-	if master := c.byID(v.self.Master); v.self.Master != "" {
+	if master := c.byID(v.Self.Master); v.Self.Master != "" {
 		change := record.Change{State: record.Replica, Of: "?"}
 		if m.copied = true; master != nil {
 			change.Of = master.name
 			if master.shard != m.shard {
+				if c.movesReplicas() && plan.Replicas(&c.setup) <= c.setup.Barrier {
+					c.violate(record.Violated(record.Converges, "a replica leaves a master that cannot spare it", "%s follows %s", m.name, master.name).AsPolicy())
+				}
 				m.shard, m.stale, c.exposure.reshuffled = master.shard, true, true
 			}
 		}
 		c.show(m, change)
+		m.asReplica, m.orphanedAt = v, cmp.Or(m.orphanedAt, v.Offset)
+		if !v.Orphaned() {
+			m.orphanedAt = 0
+		}
 	} else {
-		c.show(m, record.Change{State: record.Master, Epoch: v.self.Epoch})
+		defer c.show(m, record.Change{State: record.Master, Epoch: v.Self.Epoch}) // promote needs the time of the change before
 	}
 	for shard := range c.masters {
 		_, anchor := plan.Share(&c.setup, shard)
-		line := v.owner(anchor)
+		line := v.Owner(anchor)
 		if line == nil {
 			continue
 		}
 		// Other nodes may have seen a master that is gone before its own next poll. Their views can be old, so they only count once.
-		if owner := c.byID(line.Name); owner == m && before != nil && before.self.Master != "" && c.masters[shard] != m {
+		if owner := c.byID(line.Name); owner == m && before != nil && before.Self.Master != "" && c.masters[shard] != m {
 			c.promote(shard, m, line.Epoch)
 		} else if owner != nil && !c.everMasters[owner] {
 			c.promote(shard, owner, line.Epoch)
 		}
 	}
-}
-
-// promote records the new master of a shard. c.mu is held.
-func (c *cluster) promote(shard int, m *member, epoch uint64) {
-	coordinated := m.invited && c.faults == 0 && c.timeout >= plan.CalmTimeout*time.Millisecond
-	// With a validity factor, a replica stands for election by itself only if it has reached its master since its start.
-	vetted := c.setup.Validity > 0 && !c.forced && !c.exposure.reshuffled && !c.Lacks().Has(feature.Bus) && !m.server.refused[validityFactor]
-	c.exposure.promoted(shard, coordinated, m.stale && !vetted)
-	c.masters[shard].replaced = time.Now()
-	c.masters[shard], c.everMasters[m], m.invited = m, true, false
-	if coordinated {
-		c.tokens["event:manual-failover"] = true
-	} else {
-		c.tokens["event:failover"] = true
-	}
-	if !c.unelected {
-		c.violate(c.votes.checkWin(m.name, epoch, c.setup.Masters/2+1))
-	}
-}
-
-// fault records a kill, a pause or a cut. c.mu is held.
-func (c *cluster) fault() {
-	c.faults++
-	c.disturbed = true
-	c.exposure.fault()
 }
 
 // show adds a change to a node's lane, if it is one. c.mu is held.
@@ -216,6 +218,6 @@ func (c *cluster) show(m *member, change record.Change) {
 			return
 		}
 	}
-	change.At = c.now()
+	change.At, m.changed = c.now(), time.Now()
 	m.lane.Changes = append(m.lane.Changes, change)
 }

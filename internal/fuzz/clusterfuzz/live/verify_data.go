@@ -3,41 +3,29 @@ package live
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// content is the state of one key.
-type content struct {
-	values  []string
-	expires bool
-}
-
-func (a content) equal(b content) bool {
-	return a.expires == b.expires && slices.Equal(a.values, b.values)
-}
-
-// dataset maps keys to their contents.
-type dataset map[string]content
-
 // readData waits until every replica has the data of its master, and returns it. The clients must have stopped.
-func (c *cluster) readData(ctx context.Context, keys writeledger.Ledger) (data dataset, err error) {
+func (c *cluster) readData(ctx context.Context, keys writeledger.Ledger) (data check.Dataset, err error) {
 	err = c.await(ctx, defaultPatience+4*c.timeout, func() *record.Violation {
 		all, v := c.checkViews(ctx)
 		if v != nil {
 			return v
 		}
-		data = dataset{}
-		copies := make([]dataset, len(all))
+		data = check.Dataset{}
+		copies := make([]check.Dataset, len(all))
 		for i, v := range all {
 			master := all.masterOf(v.member)
 			var err error
-			if copies[i], err = read(ctx, v, &master.self.Slots, keys); err != nil {
+			if copies[i], err = read(ctx, v, &master.Self.Slots, keys); err != nil {
 				return record.Violated(record.Serves, "a node does not serve its keys", "%v", err)
 			}
 			if master.member == v.member {
@@ -46,18 +34,36 @@ func (c *cluster) readData(ctx context.Context, keys writeledger.Ledger) (data d
 		}
 		for i, v := range all {
 			for _, key := range slices.Sorted(maps.Keys(copies[i])) {
-				if got := copies[i][key]; !got.equal(data[key]) && !c.unsafe(slot.Of([]byte(key))) {
-					return record.Violated(record.ReplicasSame, "a replica differs from its master", "%s on %s: %s", key, v.name, difference(got, data[key]))
+				if how := copies[i][key].Differs(data[key]); how != "" && !c.unsafe(slot.Of([]byte(key))) {
+					return record.Violated(record.ReplicasSame, "a replica differs from its master", "%s on %s: %s", key, v.name, how)
 				}
 			}
 		}
-		return nil
+		return c.compareSizes(ctx, all)
 	})
 	return data, err
 }
 
+// compareSizes checks that no replica has more keys than its master, such as those that have expired.
+func (c *cluster) compareSizes(ctx context.Context, all views) *record.Violation {
+	var unsafe slot.Set
+	c.locked(func() { unsafe = c.exposure.unsafeSlots() })
+	for _, v := range all {
+		master := all.masterOf(v.member)
+		if master.member == v.member || !unsafe.Empty() || c.mayNotSync(v.member, master.member) {
+			continue
+		}
+		want, _ := master.do(ctx, "INFO", "keyspace") // the next poll reports a node that does not answer
+		got, _ := v.do(ctx, "INFO", "keyspace")
+		if want, got := countKeys(want), countKeys(got); got > want && want > 0 {
+			return record.Violated(record.ReplicasSame, "a replica has more keys than its master", "%s has %d, and %s has %d", v.name, got, master.name, want)
+		}
+	}
+	return nil
+}
+
 // read returns a node's copy of the keys in some slots. It is empty for a replica that has no READONLY.
-func read(ctx context.Context, v memberView, slots *slot.Set, keys writeledger.Ledger) (dataset, error) {
+func read(ctx context.Context, v memberView, slots *slot.Set, keys writeledger.Ledger) (check.Dataset, error) {
 	commands := [][]string{{"READONLY"}}
 	var names []string
 	for key, entry := range keys {
@@ -67,39 +73,22 @@ func read(ctx context.Context, v memberView, slots *slot.Set, keys writeledger.L
 		}
 	}
 	replies, err := v.ask(ctx, append(commands, []string{"READWRITE"})...)
-	if err != nil || replies[0].IsError() && v.self.Master != "" {
+	if err != nil || replies[0].IsError() && v.Self.Master != "" {
 		return nil, err
 	}
-	data := dataset{}
+	data := check.Dataset{}
 	for i, key := range names {
 		value, ttl := replies[1+2*i], replies[2+2*i]
 		if value.IsError() {
 			return nil, &refusal{v.name, commands[1+2*i][0] + " " + key, string(value.Str)}
 		}
-		data[key] = content{keys[key].Kind.Values(value), ttl.Int > 0}
+		data[key] = check.Content{Values: keys[key].Kind.Values(value), TTL: time.Duration(max(0, ttl.Int)) * time.Second}
 	}
 	return data, nil
 }
 
-// difference describes how got differs from want.
-func difference(got, want content) string {
-	if slices.Equal(got.values, want.values) {
-		if got.expires {
-			return "it has an expiry, and should have none"
-		}
-		return "it has lost its expiry"
-	}
-	same := 0
-	for same < min(len(got.values), len(want.values)) && got.values[same] == want.values[same] {
-		same++
-	}
-	return fmt.Sprintf("after %d equal values it has %.20q, not %.20q", same, head(got.values[same:]), head(want.values[same:]))
-}
-
-func head(values []string) []string { return values[:min(4, len(values))] }
-
 // restartAll kills every node, starts it from its files, and checks that the cluster and its data are as they were.
-func (c *cluster) restartAll(ctx context.Context, keys writeledger.Ledger, before dataset) error {
+func (c *cluster) restartAll(ctx context.Context) error {
 	saved := true
 	for _, m := range c.members {
 		if err := c.await(ctx, hangLimit, func() *record.Violation { return c.checkIdle(ctx, m) }); err != nil {
@@ -121,9 +110,9 @@ func (c *cluster) restartAll(ctx context.Context, keys writeledger.Ledger, befor
 		return err
 	}
 	err = c.converge(ctx, defaultPatience)
-	var after dataset
+	var after check.Dataset
 	if err == nil {
-		after, err = c.readData(ctx, keys)
+		after, err = c.readData(ctx, c.keys)
 	}
 	if v, ok := errors.AsType[*record.Violation](err); ok && v.Check == record.Converges {
 		return &record.Violation{Check: record.Restarts, Cause: "after a restart of all nodes, " + v.Cause, Detail: v.Detail}
@@ -131,10 +120,8 @@ func (c *cluster) restartAll(ctx context.Context, keys writeledger.Ledger, befor
 	if err != nil || !saved {
 		return err
 	}
-	for _, key := range slices.Sorted(maps.Keys(before)) {
-		if !after[key].equal(before[key]) && !c.unsafe(slot.Of([]byte(key))) {
-			return record.Violated(record.Restarts, "data changes in a restart of all nodes", "%s: %s", key, difference(after[key], before[key]))
-		}
+	if v := check.Unchanged(c.kept, after, func(key string) bool { return c.unsafe(slot.Of([]byte(key))) }); v != nil {
+		return record.Violated(record.Restarts, "data changes in a restart of all nodes", "%s", v.Detail)
 	}
 	c.locked(func() { c.tokens["event:restart-with-data"] = true })
 	return nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -18,7 +19,7 @@ func (c *cluster) checkPlacement(ctx context.Context, all views) *record.Violati
 		if c.mayNotSync(v.member, owner.member) {
 			continue
 		}
-		if wrong, err := c.misplaced(ctx, v.member, owner.view, true); err != nil {
+		if wrong, err := c.misplaced(ctx, v.member, owner.View, true); err != nil {
 			return record.Violated(record.Converges, "a node does not answer", "%s: %v", v.name, err)
 		} else if wrong != nil {
 			return wrong
@@ -29,7 +30,7 @@ func (c *cluster) checkPlacement(ctx context.Context, all views) *record.Violati
 
 // misplaced compares the keys of a node with the slots that owner serves or imports. Unless the cluster has settled, slots that are
 // being migrated are left out.
-func (c *cluster) misplaced(ctx context.Context, m *member, owner *view, settled bool) (*record.Violation, error) {
+func (c *cluster) misplaced(ctx context.Context, m *member, owner *check.View, settled bool) (*record.Violation, error) {
 	if (c.Old.Missing|c.New.Missing)&client.NoKeys != 0 {
 		return nil, nil
 	}
@@ -39,31 +40,29 @@ func (c *cluster) misplaced(ctx context.Context, m *member, owner *view, settled
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	const cause = "a node keeps a key of a slot that it does not own"
+	cause := "a node keeps a key of a slot that it does not own"
 	for _, key := range replies[0].Elems {
 		s := slot.Of(key.Str)
-		moving := owner.self.Importing[s] != "" || !settled && slices.Contains(c.exposure.unsettled, s)
-		if !owner.self.Slots.Has(s) && !moving && !c.exposure.unsafe(s) {
+		moving := owner.Self.Importing[s] != "" || !settled && slices.Contains(c.exposure.unsettled, s)
+		if !owner.Self.Slots.Has(s) && !moving && !c.exposure.unsafe(s) {
 			return record.Violated(record.Placement, cause, "%s has %.40q of slot %d", m.name, key.Str, s), nil
 		}
 	}
 	// Since Redis 8.4, KEYS hides such keys. INFO still counts them.
-	var held int
-	_, _ = fmt.Sscanf(field(string(replies[1].Str), "db0"), "keys=%d", &held) // it stays zero for a server that does not say
+	held := countKeys(replies[1])
 	if listed := len(replies[0].Elems); held > listed && !replies[0].IsError() && (settled || c.exposure.unsettled == nil) && !c.exposure.stranded() {
+		if c.exposure.abandonedExport(m.index) {
+			cause = "the source of an interrupted atomic migration keeps the keys"
+		}
 		return record.Violated(record.Placement, cause, "%s holds %d keys, and KEYS lists %d", m.name, held, listed), nil
 	}
 	return nil, nil
 }
 
-// checkMoved checks that the source of a slot no longer has the keys that MIGRATE has moved. No client can create them there again.
-func checkMoved(from, to string, moved, left []resp.Value) *record.Violation {
-	for _, key := range moved {
-		if slices.ContainsFunc(left, func(v resp.Value) bool { return slices.Equal(v.Str, key.Str) }) {
-			return record.Violated(record.Placement, "a key is on two masters", "%s still has %.40q after MIGRATE to %s", from, key.Str, to)
-		}
-	}
-	return nil
+// countKeys reads the reply to INFO keyspace. It returns zero for a server that does not say.
+func countKeys(info resp.Value) (n int) {
+	_, _ = fmt.Sscanf(check.Field(string(info.Str), "db0"), "keys=%d", &n)
+	return n
 }
 
 func (c *cluster) unsafe(s uint16) bool {

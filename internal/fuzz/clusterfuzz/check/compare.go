@@ -1,0 +1,44 @@
+package check
+
+import (
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+)
+
+// Compare holds each round of a run against the same round on the reference. Only rounds that took the same course are compared: an
+// election that is repeated by chance takes seconds, and a master that is replaced loses writes that one that is not replaced keeps.
+func Compare(run, reference *record.Run) (found []*record.Violation) {
+	var slow, lossy *record.Violation
+	for i := range min(len(run.Rounds), len(reference.Rounds)) {
+		got, want := &run.Rounds[i], &reference.Rounds[i]
+		if got.Course != want.Course || got.Busy || want.Busy {
+			continue
+		}
+		if slow == nil && want.Recovery > 0 && got.Elections == want.Elections && got.Recovery > maxRecovery(want) {
+			slow = record.Violated(record.RecoveryTime, "the cluster takes much longer to recover than the reference",
+				"%.1f s against %.1f s", got.Recovery.Seconds(), want.Recovery.Seconds()).In(got)
+		}
+		if lossy == nil && got.Bounded && want.Bounded && got.Lost > lossFactor*want.Lost+lossSlack {
+			lossy = record.Violated(record.LostWrites, "a fault loses many more acknowledged writes than on the reference",
+				"%d against %d", got.Lost, want.Lost).In(got)
+		}
+	}
+	return slices.DeleteFunc([]*record.Violation{slow, lossy}, func(v *record.Violation) bool { return v == nil })
+}
+
+// The clients are not in step on the two sides, so the number of writes that meet a fault varies widely.
+const (
+	lossFactor = 3
+	lossSlack  = 20
+)
+
+// maxRecovery returns the longest time that is about as good as the reference's. The replacement of a dead master varies by the random
+// delay of one election. Other rounds vary by whole timeouts, such as the two after which a FAIL flag is cleared.
+func maxRecovery(reference *record.Round) time.Duration {
+	if reference.Replaced {
+		return reference.Recovery + 1500*time.Millisecond
+	}
+	return 2*reference.Recovery + 5*time.Second
+}

@@ -1,0 +1,62 @@
+package check
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// Epochs compares two views of one node. voted is an epoch in which the node had voted before the second was taken.
+//
+// Redis does not save an epoch that it has only seen in a packet, so the current epoch may fall in a restart, but not below a vote.
+func Epochs(name string, before, now *View, voted uint64) *record.Violation {
+	current, err := strconv.ParseUint(Field(now.Info, "cluster_current_epoch"), 10, 64)
+	if err == nil && current < voted {
+		return record.Violated(record.EpochsRise, "a node forgets an epoch in which it voted", "%s voted in %d and is at %d", name, voted, current)
+	}
+	if before == nil {
+		return nil
+	}
+	if was, _ := strconv.ParseUint(Field(before.Info, "cluster_current_epoch"), 10, 64); err == nil && before.Life == now.Life && current < was {
+		return record.Violated(record.EpochsRise, "the current epoch falls", "%s: from %d to %d", name, was, current)
+	}
+	if !before.Self.Slots.Empty() && !now.Self.Slots.Empty() && now.Self.Epoch < before.Self.Epoch {
+		return record.Violated(record.EpochsRise, "the config epoch of a master falls", "%s: from %d to %d", name, before.Self.Epoch, now.Self.Epoch)
+	}
+	return nil
+}
+
+// State checks that a node's cluster_state follows from its own view (cluster_legacy.c:clusterUpdateState). The state changes a moment
+// after the view, so only a violation that lasts counts.
+func State(name string, v *View, fullCoverage bool) *record.Violation {
+	var served slot.Set
+	masters, reachable := 0, 0
+	for i := range v.Lines {
+		line := &v.Lines[i]
+		if line.Master != "" || line.Slots.Empty() {
+			continue
+		}
+		masters++
+		if !slices.Contains(line.Flags, "fail") {
+			served = served.Union(&line.Slots)
+			if !slices.Contains(line.Flags, "fail?") {
+				reachable++
+			}
+		}
+	}
+	minority, uncovered := reachable <= masters/2, fullCoverage && served != slot.Full()
+	cause := ""
+	switch state := Field(v.Info, "cluster_state"); {
+	case state == "ok" && minority:
+		cause = "a node without a majority reports the state ok"
+	case state == "ok" && uncovered:
+		cause = "a node reports the state ok although full coverage is required and slots are not served"
+	case state == "fail" && !minority && !uncovered && v.Self.Master != "": // a master waits before it serves again
+		cause = "a replica reports the state fail without a reason"
+	default:
+		return nil
+	}
+	return record.Violated(record.ClusterState, cause, "%s reaches %d of %d masters, and %d slots are served", name, reachable, masters, served.Len())
+}

@@ -1,0 +1,53 @@
+package live
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// repair does what Redis leaves to the operator: it adds the nodes that were reset, and ends interrupted migrations. The slot map is
+// touched only when the nodes have had some time to agree by themselves.
+func (c *cluster) repair(ctx context.Context, all views, overdue bool) {
+	c.join(ctx, all)
+	if !overdue {
+		return
+	}
+	if c.Old.Hook != "" && len(all) == len(c.members) && slices.ContainsFunc(all, func(v memberView) bool { return len(v.Lines) < len(all) }) {
+		_ = c.build(ctx) // the views say whether it has helped
+	}
+	var slots slot.Set
+	c.locked(func() { slots = c.exposure.unsafeSlots() })
+	if slots.Empty() {
+		return
+	}
+	masters := slices.DeleteFunc(slices.Clone(all), func(v memberView) bool { return v.Self.Master != "" })
+	for _, v := range masters {
+		if c.New.exportsSlots {
+			_, _ = v.do(ctx, "CLUSTER", "CANCELSLOTMIGRATIONS") // here and below, the views say whether it has helped
+		} else if !c.Lacks().Has(feature.AtomicMigration) {
+			_, _ = v.do(ctx, "CLUSTER", "MIGRATION", "CANCEL", "ALL")
+		}
+	}
+	for s := range slots.All() {
+		owner := all.claimant(s)
+		if owner == nil {
+			if owner = all.claimant(slot.Count - 1); owner == nil {
+				return
+			}
+		}
+		agreed := !slices.ContainsFunc(all, func(v memberView) bool { return v.Owner(s) == nil || v.Owner(s).Name != owner.Self.Name })
+		number := strconv.Itoa(int(s))
+		for _, v := range masters {
+			if v.Self.Migrating[s] != "" || v.Self.Importing[s] != "" {
+				_, _ = v.do(ctx, "CLUSTER", "SETSLOT", number, "STABLE")
+			}
+		}
+		if !agreed {
+			_, _ = owner.ask(ctx, []string{"CLUSTER", "SETSLOT", number, "NODE", owner.Self.Name}, []string{"CLUSTER", "BUMPEPOCH"})
+		}
+	}
+}

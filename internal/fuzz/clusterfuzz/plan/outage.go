@@ -1,0 +1,114 @@
+package plan
+
+import "github.com/slotdiff/slotdiff/harness/sim"
+
+// loseMaster kills a master, whose replica must take over. Sometimes slots have just arrived there, or a second master follows.
+func (g *generator) loseMaster() {
+	shard := g.IntN(g.Shards)
+	if g.IntN(4) == 0 {
+		g.add(200, g.migration(g.Faults.Has(AtomicMigrate) && g.IntN(2) == 0, g.otherShard(shard), sim.Host(shard)))
+		g.converge(0)
+	}
+	for range 1 + g.IntN(3)/2 {
+		if g.IntN(3) > 0 {
+			g.add(300, &sim.Lag{Host: g.replica(shard), Ms: g.millis(600, 1500)})
+		}
+		if g.IntN(3) == 0 {
+			g.add(g.between(100, 400), &sim.Sever{From: sim.Host(shard), To: g.replica(shard)})
+		}
+		g.add(g.between(200, 500), &sim.Behead{Slot: g.anchor(shard)})
+		g.converge(0)
+		g.add(g.between(0, 500), &sim.StartAll{})
+		g.converge(0)
+		shard = g.IntN(g.Shards)
+	}
+}
+
+// isolateMaster cuts a master off for so long that it must stop taking writes.
+func (g *generator) isolateMaster() {
+	shard := g.IntN(g.Shards)
+	side := sim.Hosts{sim.Host(shard)}
+	if other := g.replica(g.IntN(g.Shards)); g.IntN(3) == 0 && other != side[0] {
+		side = append(side, other)
+	}
+	g.add(g.between(200, 600), &sim.Split{Side: side})
+	g.add(g.between(4200, 5000), &sim.Heal{})
+}
+
+// loseMasters takes the masters away one after another, each time in a way that decides who may replace it.
+func (g *generator) loseMasters() {
+	g.prefer(2)
+	shards := g.Perm(g.Shards)
+	for _, shard := range shards[:2] {
+		master, behind := sim.Host(shard), g.replica(shard)
+		g.add(0, &sim.Lag{Host: behind, Ms: 800})
+		g.add(g.between(300, 500), &sim.Behead{Slot: g.anchor(shard)})
+		g.add(0, &sim.Sever{From: master, To: behind}) // so that it never gets what was held back
+		g.converge(0)
+		g.bringBack(shard)
+	}
+	if g.Faults.Has(Partition) {
+		g.loseWitness(shards[2])
+	}
+}
+
+// bringBack restarts the first master of a shard after it was replaced: over slow links, or out of reach of its successor.
+func (g *generator) bringBack(shard int) {
+	master, apart := sim.Host(shard), g.IntN(2) == 0
+	for h := range sim.Host(g.Nodes) {
+		switch {
+		case h == master:
+		case !apart:
+			g.add(0, &sim.Delay{From: h, To: master, Ms: shortTimeout / 10})
+		case int(h)%g.Shards == shard:
+			g.add(0, &sim.CutBus{From: h, To: master})
+		}
+	}
+	g.add(0, &sim.Start{Host: master})
+	if apart {
+		g.converge(2500)
+	} else {
+		g.converge(500)
+	}
+}
+
+// loseWitness lets the master of a shard report another, and die before it can withdraw that. Later, a third one suspects the same master.
+// At no time does a majority.
+func (g *generator) loseWitness(witness int) {
+	suspect := (witness + 1) % g.Shards
+	estrange := func(shard int) {
+		g.eachLink(suspect, shard, func(from, to sim.Host) { g.add(0, &sim.CutBus{From: from, To: to}) })
+	}
+	estrange(witness)
+	g.add(2000, &sim.Behead{Slot: g.anchor(witness)})
+	g.add(0, &sim.Heal{})
+	g.converge(3000)
+	estrange((witness + 2) % g.Shards)
+	g.add(2000, &sim.Heal{})
+}
+
+// cutOff separates a master from its replicas for longer than their data is valid, and kills it. Then another loses the majority.
+func (g *generator) cutOff() {
+	g.prefer(1)
+	g.Validity, g.settings[PingPeriod] = 1, "1"
+	shards := g.Perm(g.Shards)
+	if g.Faults.Has(Kill) && g.Replicas > 0 {
+		g.eachLink(shards[0], shards[0], func(from, to sim.Host) { g.add(0, &sim.Cut{From: from, To: to}) })
+		g.add(g.between(3200, 3600), &sim.Behead{Slot: g.anchor(shards[0])})
+		g.converge(3500)
+	}
+	g.isolateMaster()
+}
+
+// restrain has replicas that must not replace their master by themselves. Then a master loses its replicas, and gets one from another if
+// that can spare it.
+func (g *generator) restrain() {
+	g.settings[NoFailover] = "yes"
+	shards := g.Perm(g.Shards)
+	g.add(0, &sim.Behead{Slot: g.anchor(shards[0])})
+	g.converge(3500)
+	for _, h := range g.members(shards[1])[1:] {
+		g.add(0, &sim.Kill{Host: h})
+	}
+	g.converge(7500) // Redis waits for five seconds before it moves a replica
+}
