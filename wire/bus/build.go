@@ -13,6 +13,7 @@ type BuildWord struct{ Key, Doc string }
 // BuildWords is every such key.
 func BuildWords() []BuildWord {
 	return []BuildWord{
+		{"header=light", "send Valkey's header of 16 bytes, which has only sig, totlen, ver, port and count"},
 		{"type=N", "announce another type; the body stays that of the type sent"},
 		{"raw@OFF=HEX", "overwrite bytes from offset OFF of the finished packet"},
 		{"truncate=N", "send the first N bytes only"},
@@ -71,7 +72,10 @@ func Build(tmpl Header, words, lines []string) ([]byte, error) {
 	if _, exts := c.pkt.counts(); exts > 0 && !c.given["mflags"] {
 		c.pkt.MFlags[0] |= MFlagExtData
 	}
-	b := c.finish().Append(nil)
+	if err := c.finish(); err != nil {
+		return nil, fmt.Errorf("bus: %w", err)
+	}
+	b := c.pkt.Append(nil)
 	for _, patch := range patches {
 		var err error
 		if b, err = patch(b); err != nil {

@@ -130,29 +130,34 @@ func checkPing(frame []byte) Rule {
 	if at != len(frame) {
 		return RuleLengthMismatch
 	}
-	return checkExtPayloads(frame[want:])
+	return Redis.checkExtPayloads(frame[want:])
 }
 
 // checkExtPayloads validates what clusterProcessPingExtensions reads of each extension. The lengths have been checked.
-func checkExtPayloads(exts []byte) Rule {
+func (d Dialect) checkExtPayloads(exts []byte) Rule {
 	be := binary.BigEndian
 	for len(exts) > 0 {
 		rest := exts[ExtHeaderLen:]
-		switch ExtType(be.Uint16(exts[4:])) {
-		case ExtHostname, ExtNodename:
+		switch d.extForm(ExtType(be.Uint16(exts[4:]))) {
+		case formText:
 			if bytes.IndexByte(rest, 0) < 0 {
 				return RuleExtTextUnterminated
 			}
-		case ExtForgotten:
+		case formForgotten:
 			if len(rest) < forgottenLen {
 				return RuleExtShort
 			}
-		case ExtShardID, ExtSecret:
+		case formID:
 			if len(rest) < IDLen {
 				return RuleExtShort
 			}
+		case formPort:
+			if len(rest) < 2 {
+				return RuleExtShort
+			}
+		case formUnknown:
 		}
-		exts = exts[be.Uint16(exts[2:]):]
+		exts = exts[d.extLen(be.Uint32(exts)):]
 	}
 	return RuleNone
 }

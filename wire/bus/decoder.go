@@ -16,7 +16,7 @@ type Decoder struct {
 // Decode is [Parse] without allocation: the packet and its body are valid until the next call,
 // and their byte slices alias b.
 func (d *Decoder) Decode(b []byte) (*Packet, error) {
-	if err := checkExtent(b); err != nil {
+	if err := checkExtent(b, HeaderLen); err != nil {
 		return nil, err
 	}
 	d.pkt.Header.read(b)

@@ -11,6 +11,8 @@
 // [Packet.MarshalText] gives the form that people read in cases and transcripts, and
 // [Build] makes the packets, right or deliberately wrong, that a test sends.
 //
+// The functions speak Redis's bus. [Dialect] has the same ones for Valkey's, and [Detect] says which of the two a packet is in.
+//
 // The package does not interpret packets: a node decides who the sender is, whether to accept its claims, and what to answer. It opens no
 // connections and keeps no state between packets.
 package bus

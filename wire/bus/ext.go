@@ -8,7 +8,7 @@ import (
 
 // Extension is one extension of a PING, PONG or MEET.
 type Extension struct {
-	// Length is the announced length with header and padding. In a packet that parses its
+	// Length is the announced length with header and padding. In a packet of Redis that parses its
 	// low 16 bits are the real length; the others are zero except perhaps in the last extension,
 	// where Redis never looks at them.
 	Length  uint32
@@ -25,26 +25,34 @@ func (e *Extension) append(b []byte) []byte {
 }
 
 // read decodes one extension from the start of b. It returns its length, or the reason why it is invalid.
-func (e *Extension) read(b []byte, last bool) (n int, reason string) {
+func (e *Extension) read(d Dialect, b []byte, last bool) (n int, reason string) {
 	if len(b) < ExtHeaderLen {
 		return 0, fmt.Sprintf("%d bytes of %d", len(b), ExtHeaderLen)
 	}
 	e.Length = binary.BigEndian.Uint32(b)
 	e.Type = ExtType(binary.BigEndian.Uint16(b[4:]))
 	e.Unused = binary.BigEndian.Uint16(b[6:])
-	n = int(uint16(e.Length))
+	n = d.extLen(e.Length)
 	switch {
 	case n%ExtAlign != 0:
 		return 0, fmt.Sprintf("length %d is not a multiple of %d", n, ExtAlign)
 	case n < ExtHeaderLen:
 		return 0, fmt.Sprintf("length %d is less than its own header", n)
-	case e.Length > 0xffff && !last:
+	case d == Redis && e.Length > 0xffff && !last:
 		return 0, fmt.Sprintf("length %d does not fit in 16 bits", e.Length)
 	case n > len(b):
 		return 0, fmt.Sprintf("%d bytes of %d", len(b), n)
 	}
 	e.Payload = b[ExtHeaderLen:n:n]
 	return n, ""
+}
+
+// extLen is the length that a node takes an extension to have.
+func (d Dialect) extLen(announced uint32) int {
+	if d == Redis {
+		return int(uint16(announced))
+	}
+	return int(announced)
 }
 
 // seal pads the payload to a multiple of 8 and sets the length.

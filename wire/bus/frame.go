@@ -27,8 +27,10 @@ func FrameLen(b []byte) (int, error) {
 }
 
 // CutFrame splits the first packet off b. If the packet is incomplete, or [FrameLen] returns an error, frame is nil and rest is all of b.
-func CutFrame(b []byte) (frame, rest []byte, err error) {
-	n, err := FrameLen(b)
+func CutFrame(b []byte) (frame, rest []byte, err error) { return cutFrame(b, FrameLen) }
+
+func cutFrame(b []byte, frameLen func([]byte) (int, error)) (frame, rest []byte, err error) {
+	n, err := frameLen(b)
 	if err != nil || n == 0 || n > len(b) {
 		return nil, b, err
 	}
@@ -38,6 +40,8 @@ func CutFrame(b []byte) (frame, rest []byte, err error) {
 var (
 	errSignature         = &RuleError{Rule: RuleSignature}
 	errLengthBelowHeader = &RuleError{Rule: RuleLengthBelowHeader}
+
+	errLengthBelowLightHeader = &RuleError{Rule: RuleLengthBelowLightHeader}
 )
 
 // Bare returns a PING, PONG or MEET with only its header, dropping the gossip and extensions even if they are malformed. frame must have a

@@ -142,9 +142,9 @@ func ParseType(s string) (Type, error) {
 // String is the flags' names in the order of their bits, "-" for none.
 func (f NodeFlags) String() string { return string(flagNames.appendBits(nil, uint64(f))) }
 
-// ParseNodeFlags reads what NodeFlags.String writes, and "slave" for replica.
+// ParseNodeFlags reads what NodeFlags.String and [Dialect.FlagsText] write, and "slave" for replica.
 func ParseNodeFlags(s string) (NodeFlags, error) {
-	v, err := flagNames.parseBits(s, 16)
+	v, err := valkeyFlagNames.parseBits(s, 16)
 	return NodeFlags(v), err
 }
 

@@ -11,6 +11,8 @@ import (
 type Packet struct {
 	Header
 	Body Body
+	// Light is set if the packet has a light header; see [LightHeaderLen]. Type is without the bit that says so on the wire.
+	Light bool
 }
 
 // Body is what follows the header: [*Ping] for PING, PONG and MEET, [*Fail], [*Publish] for
@@ -41,23 +43,35 @@ func (e *FormatError) Error() string {
 // Parse reads one complete packet. It checks only the layout: every field must be present and nothing may follow, but any value is
 // accepted, even one that [Check] rejects. Append of the result gives b back. The packet shares no memory with b. The error is a
 // [*FormatError].
-func Parse(b []byte) (*Packet, error) {
-	if err := checkExtent(b); err != nil {
+func Parse(b []byte) (*Packet, error) { return Redis.Parse(b) }
+
+// Parse is [Parse] in the dialect.
+func (d Dialect) Parse(b []byte) (*Packet, error) {
+	if d == Valkey && View(b).Light() {
+		return parseLight(b)
+	}
+	if err := checkExtent(b, HeaderLen); err != nil {
 		return nil, err
 	}
 	p := new(Packet)
 	p.Header.read(b)
 	p.Body = newBody(p.Type)
-	if err := p.Body.decode(&p.Header, bytes.Clone(b[HeaderLen:])); err != nil {
+	var err *FormatError
+	if ping, ok := p.Body.(*Ping); ok {
+		err = ping.decodeIn(d, &p.Header, bytes.Clone(b[HeaderLen:]))
+	} else {
+		err = p.Body.decode(&p.Header, bytes.Clone(b[HeaderLen:]))
+	}
+	if err != nil {
 		return nil, err
 	}
 	return p, nil
 }
 
 // checkExtent requires a complete header and the length that it announces.
-func checkExtent(b []byte) *FormatError {
-	if len(b) < HeaderLen {
-		return short("header", 0, len(b), HeaderLen)
+func checkExtent(b []byte, headerLen int) *FormatError {
+	if len(b) < headerLen {
+		return short("header", 0, len(b), headerLen)
 	}
 	if n := binary.BigEndian.Uint32(b[offTotLen:]); uint64(n) != uint64(len(b)) {
 		return &FormatError{
@@ -71,7 +85,11 @@ func checkExtent(b []byte) *FormatError {
 // Append appends exactly the fields of p to b, legal or not: counts and lengths in the header
 // are written as they are, whatever the body holds. A nil body is an empty one.
 func (p *Packet) Append(b []byte) []byte {
-	b = p.Header.Append(b)
+	if p.Light {
+		b = p.appendLight(b)
+	} else {
+		b = p.Header.Append(b)
+	}
 	if p.Body != nil {
 		b = p.Body.append(b)
 	}
@@ -80,10 +98,14 @@ func (p *Packet) Append(b []byte) []byte {
 
 // Size is the number of bytes that Append writes.
 func (p *Packet) Size() int {
-	if p.Body == nil {
-		return HeaderLen
+	n := HeaderLen
+	if p.Light {
+		n = LightHeaderLen
 	}
-	return HeaderLen + p.Body.size()
+	if p.Body == nil {
+		return n
+	}
+	return n + p.Body.size()
 }
 
 // Seal fills in what a legal packet needs and returns p: signature, version and total length,
@@ -91,7 +113,7 @@ func (p *Packet) Size() int {
 // length and padding of each extension. A nil body becomes the empty one of the header's type.
 func (p *Packet) Seal() *Packet {
 	if p.Body == nil {
-		p.Body = newBody(p.Type)
+		p.Body = p.newBody()
 	}
 	copy(p.Sig[:], Signature)
 	p.Ver = Version
@@ -104,6 +126,14 @@ func (p *Packet) Seal() *Packet {
 	}
 	p.TotLen = uint32(p.Size())
 	return p
+}
+
+// newBody is an empty body for p. What follows a light header of a type that may not have one has no layout.
+func (p *Packet) newBody() Body {
+	if p.Light && !p.Type.MayBeLight() {
+		return &Unknown{}
+	}
+	return newBody(p.Type)
 }
 
 // newBody is an empty body for packets of type t.

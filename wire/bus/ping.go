@@ -93,7 +93,9 @@ func (p *Ping) seal(h *Header) {
 	}
 }
 
-func (p *Ping) decode(h *Header, b []byte) *FormatError {
+func (p *Ping) decode(h *Header, b []byte) *FormatError { return p.decodeIn(Redis, h, b) }
+
+func (p *Ping) decodeIn(d Dialect, h *Header, b []byte) *FormatError {
 	p.Gossip, p.Exts = p.Gossip[:0], p.Exts[:0]
 	off := HeaderLen
 	for i := range int(h.Count) {
@@ -107,7 +109,7 @@ func (p *Ping) decode(h *Header, b []byte) *FormatError {
 	if h.MFlags.Has(MFlagExtData) {
 		for i := range int(h.Extensions) {
 			p.Exts = append(p.Exts, Extension{})
-			n, reason := p.Exts[i].read(b, i == int(h.Extensions)-1)
+			n, reason := p.Exts[i].read(d, b, i == int(h.Extensions)-1)
 			if reason != "" {
 				return &FormatError{Field: fmt.Sprintf("ext[%d]", i), Offset: off, Reason: reason}
 			}

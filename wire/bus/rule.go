@@ -47,7 +47,12 @@ const (
 	RuleModuleShort
 	RuleModuleLengthWraps
 
+	// Valkey only.
+	RuleLengthBelowLightHeader
+	RuleLightType
+
 	ruleCount
+	redisRuleCount = RuleLengthBelowLightHeader
 )
 
 type ruleInfo struct {
@@ -166,11 +171,22 @@ var rules = [ruleCount]ruleInfo{
 		"A MODULE packet of 2268 bytes announces a payload of 2^32-1 bytes, so the 32-bit sum wraps to the right value. Redis accepts " +
 			"it and, if the sender is known, passes a length of 4 GB to a module. A safe node drops the packet. (clusterProcessPacket)",
 	},
+
+	RuleLengthBelowLightHeader: {
+		"length-below-light-header", CloseLink, false,
+		"The type has the light bit, and the announced length is less than the light header's 16 bytes. Seen as soon as 14 bytes are " +
+			"there: one warning in the log, and the link is closed. (clusterReadHandler)",
+	},
+	RuleLightType: {
+		"light-type", Ignore, false,
+		"The type has the light bit, and is not PUBLISH, PUBLISHSHARD or MODULE. Dropped with a notice, before the version is checked. " +
+			"(clusterIsValidPacket)",
+	},
 }
 
-// Rules is every rule, in the order of the enum.
+// Rules is every rule of Redis, in the order of the enum.
 func Rules() []Rule {
-	all := make([]Rule, ruleCount)
+	all := make([]Rule, redisRuleCount)
 	for i := range all {
 		all[i] = Rule(i)
 	}

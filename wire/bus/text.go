@@ -25,7 +25,7 @@ var (
 //	  gossip 67ed2db8d677e59ec4a4cefb06858cf2a1a89fa1 addr=127.0.0.1:7001@17001 pport=0 flags=master ping=0 pong=1700000000
 //	  ext hostname "h.example"
 func (p *Packet) MarshalText() ([]byte, error) {
-	if p.Body != nil && reflect.TypeOf(p.Body) != reflect.TypeOf(newBody(p.Type)) {
+	if p.Body != nil && reflect.TypeOf(p.Body) != reflect.TypeOf(p.newBody()) {
 		return nil, fmt.Errorf("bus: a %s packet with a body of type %T has no text form", p.Type, p.Body)
 	}
 	return p.AppendText(nil)
@@ -33,7 +33,16 @@ func (p *Packet) MarshalText() ([]byte, error) {
 
 // AppendText appends what MarshalText gives to b.
 func (p *Packet) AppendText(b []byte) ([]byte, error) {
-	return appendBodyText(p.appendHeaderText(b), p.Body), nil
+	return Redis.AppendText(b, p), nil
+}
+
+// AppendText appends the text form of p to b, with the dialect's names for flags and extensions. [Packet.UnmarshalText] and [Build] read
+// the names of every dialect.
+func (d Dialect) AppendText(b []byte, p *Packet) []byte {
+	if p.Light {
+		return d.appendBodyText(p.appendLightText(b), p.Body)
+	}
+	return d.appendBodyText(p.appendHeaderText(d, b), p.Body)
 }
 
 // UnmarshalText reads what MarshalText writes. Words that are left out are zero, apart from the
@@ -61,7 +70,10 @@ func (p *Packet) UnmarshalText(text []byte) error {
 			return fmt.Errorf("bus: line %d: %w", i+2, err)
 		}
 	}
-	*p = *c.finish()
+	if err := c.finish(); err != nil {
+		return fmt.Errorf("bus: %w", err)
+	}
+	*p = c.pkt
 	return nil
 }
 
@@ -87,6 +99,9 @@ func (c *composer) start(tmpl Header, typeName string) error {
 
 // headerWord sets one header field; known is false for a key that names none.
 func (c *composer) headerWord(key, value string) (known bool, err error) {
+	if key == "header" {
+		return true, c.setHeaderKind(value)
+	}
 	known, err = SetHeader(&c.pkt.Header, key, value)
 	if !known || err != nil {
 		return known, err
@@ -131,7 +146,7 @@ func (c *composer) line(line string) error {
 }
 
 // finish sets the length and the counts that were not given.
-func (c *composer) finish() *Packet {
+func (c *composer) finish() error {
 	p := &c.pkt
 	gossip, exts := p.counts()
 	if !c.given["count"] {
@@ -143,16 +158,21 @@ func (c *composer) finish() *Packet {
 	if !c.given["totlen"] {
 		p.TotLen = uint32(p.Size())
 	}
-	return p
+	if p.Light {
+		return c.trimToLight()
+	}
+	return nil
 }
 
 // FrameText returns the text form of a frame. Bytes that are not a packet are shown as "BYTES" with their length and the reason, followed
 // by hex lines, so that a transcript can show whatever was on the wire.
-func FrameText(frame []byte) string {
-	var d Decoder
-	p, err := d.Decode(frame)
+func FrameText(frame []byte) string { return Redis.FrameText(frame) }
+
+// FrameText is [FrameText] in the dialect.
+func (d Dialect) FrameText(frame []byte) string {
+	p, err := d.Parse(frame)
 	if err != nil {
-		return string(appendBodyText(fmt.Appendf(nil, "BYTES len=%d # %s\n", len(frame), err), &Unknown{frame}))
+		return string(d.appendBodyText(fmt.Appendf(nil, "BYTES len=%d # %s\n", len(frame), err), &Unknown{frame}))
 	}
-	return string(appendBodyText(p.appendHeaderText(nil), p.Body))
+	return string(d.AppendText(nil, p))
 }

@@ -3,6 +3,7 @@ package bus
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -17,14 +18,14 @@ import (
 const rawLineLen = 32
 
 // appendBodyText writes the indented lines of the body.
-func appendBodyText(b []byte, body Body) []byte {
+func (d Dialect) appendBodyText(b []byte, body Body) []byte {
 	switch body := body.(type) {
 	case *Ping:
 		for i := range body.Gossip {
-			b = body.Gossip[i].appendText(b)
+			b = body.Gossip[i].appendText(d, b)
 		}
 		for i := range body.Exts {
-			b = body.Exts[i].appendText(b)
+			b = body.Exts[i].appendText(d, b)
 		}
 	case *Fail:
 		b = append(appendFixed(append(b, "  about "...), body.About[:]), '\n')
@@ -48,7 +49,7 @@ func appendBodyText(b []byte, body Body) []byte {
 	return b
 }
 
-func (g *Gossip) appendText(b []byte) []byte {
+func (g *Gossip) appendText(d Dialect, b []byte) []byte {
 	b = appendFixed(append(b, "  gossip "...), g.ID[:])
 	b = append(b, " addr="...)
 	if !g.IP.IsZero() {
@@ -57,7 +58,7 @@ func (g *Gossip) appendText(b []byte) []byte {
 	b = strconv.AppendUint(append(b, ':'), uint64(g.Port), 10)
 	b = strconv.AppendUint(append(b, '@'), uint64(g.CPort), 10)
 	b = strconv.AppendUint(append(b, " pport="...), uint64(g.PPort), 10)
-	b = flagNames.appendBits(append(b, " flags="...), uint64(g.Flags))
+	b = d.flagNames().appendBits(append(b, " flags="...), uint64(g.Flags))
 	b = strconv.AppendUint(append(b, " ping="...), uint64(g.PingSent), 10)
 	b = strconv.AppendUint(append(b, " pong="...), uint64(g.PongReceived), 10)
 	if g.Unused != 0 {
@@ -66,28 +67,35 @@ func (g *Gossip) appendText(b []byte) []byte {
 	return append(b, '\n')
 }
 
-// appendText writes an extension by its meaning if it is encoded exactly as Redis would, and otherwise as raw bytes.
-func (e *Extension) appendText(b []byte) []byte {
-	b = extNames.append(append(b, "  ext "...), uint64(e.Type))
+// appendText writes an extension by its meaning if it is encoded exactly as a node would, and otherwise as raw bytes.
+func (e *Extension) appendText(d Dialect, b []byte) []byte {
+	b = d.extNames().append(append(b, "  ext "...), uint64(e.Type))
 	start := len(b)
-	switch e.Type {
-	case ExtHostname, ExtNodename:
+	switch d.extForm(e.Type) {
+	case formText:
 		text, _, _ := bytes.Cut(e.Payload, []byte{0})
 		b = appendQuoted(append(b, ' '), text)
 		if e.equal(textExt(e.Type, string(text))) {
 			return append(b, '\n')
 		}
-	case ExtForgotten:
+	case formForgotten:
 		p := Ping{Exts: []Extension{*e}}
 		if id, ttl, ok := p.ExtForgotten(0); ok && e.equal(ForgottenExt(id, ttl)) {
 			b = appendFixed(append(b, ' '), id[:])
 			return append(strconv.AppendUint(append(b, " ttl="...), ttl, 10), '\n')
 		}
-	case ExtShardID, ExtSecret:
+	case formID:
 		p := Ping{Exts: []Extension{*e}}
 		if id, ok := p.ExtID(0); ok && e.equal(makeExt(e.Type, id[:])) {
 			return append(appendFixed(append(b, ' '), id[:]), '\n')
 		}
+	case formPort:
+		if len(e.Payload) >= 2 {
+			if port := binary.BigEndian.Uint16(e.Payload); e.equal(PortExt(e.Type, port)) {
+				return fmt.Appendf(b, " %d\n", port)
+			}
+		}
+	case formUnknown:
 	}
 	b = append(b[:start], " payload="...)
 	if len(e.Payload) == 0 {
@@ -232,7 +240,11 @@ func (p *Ping) parseExt(words []string) error {
 	if len(words) < 2 {
 		return errors.New("want a type and a value")
 	}
-	v, err := extNames.parse(words[0], 16)
+	d := Redis
+	if slices.Contains(valkeyExtNames.of, words[0]) {
+		d = Valkey
+	}
+	v, err := d.extNames().parse(words[0], 16)
 	if err != nil {
 		return err
 	}
@@ -242,25 +254,31 @@ func (p *Ping) parseExt(words []string) error {
 	}
 	var id ID
 	var e Extension
-	switch t {
-	case ExtHostname, ExtNodename:
+	switch d.extForm(t) {
+	case formText:
 		text, err := parseText(value)
 		if err != nil {
 			return err
 		}
 		e = textExt(t, string(text))
-	case ExtForgotten:
+	case formForgotten:
 		var ttl uint64
 		if err := errors.Join(parseFixed(id[:], value), setters{"ttl": number(&ttl, 64)}.set(rest)); err != nil {
 			return err
 		}
 		rest = nil
 		e = ForgottenExt(id, ttl)
-	case ExtShardID, ExtSecret:
+	case formID:
 		if err := parseFixed(id[:], value); err != nil {
 			return err
 		}
 		e = makeExt(t, id[:])
+	case formPort:
+		var port uint16
+		if err := number(&port, 16)(value); err != nil {
+			return err
+		}
+		e = PortExt(t, port)
 	default:
 		return fmt.Errorf("type %d has no value form, want payload=HEX", t)
 	}

@@ -16,7 +16,8 @@ type headerField struct {
 	key string
 	doc string
 	// line is the word's line in the text form, counted from 0. Words of the last line are omitted when they have their usual value.
-	line   int
+	line int
+	// append writes the value. It is nil for the flags, whose names depend on the dialect.
 	append func(b []byte, h *Header) []byte
 	parse  func(h *Header, v string) error
 	// usual reports whether a word of the last line has its usual value.
@@ -63,7 +64,6 @@ var headerFields = []headerField{
 
 	{
 		key: "flags", doc: "node flags of the sender: names and numbers joined by commas, or -", line: 4,
-		append: func(b []byte, h *Header) []byte { return flagNames.appendBits(b, uint64(h.Flags)) },
 		parse: func(h *Header, v string) (err error) {
 			h.Flags, err = ParseNodeFlags(v)
 			return err
@@ -165,7 +165,7 @@ func SetHeader(h *Header, key, value string) (known bool, err error) {
 }
 
 // appendHeaderText writes the first line and the indented lines of the header.
-func (p *Packet) appendHeaderText(b []byte) []byte {
+func (p *Packet) appendHeaderText(d Dialect, b []byte) []byte {
 	b = typeNames.append(b, uint64(p.Type))
 	line := 0
 	for _, f := range headerFields {
@@ -179,7 +179,11 @@ func (p *Packet) appendHeaderText(b []byte) []byte {
 		b = append(b, ' ')
 		b = append(b, f.key...)
 		b = append(b, '=')
-		b = f.append(b, &p.Header)
+		if f.append == nil {
+			b = d.flagNames().appendBits(b, uint64(p.Flags))
+		} else {
+			b = f.append(b, &p.Header)
+		}
 	}
 	return append(bytes.TrimRight(b, " "), '\n')
 }

@@ -1,0 +1,114 @@
+package bus
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// The node flags that Valkey adds. Source: cluster_legacy.h of Valkey 9.1.2.
+const (
+	FlagLightPublish  NodeFlags = 1 << 11 // takes light PUBLISH and PUBLISHSHARD; since 8.0
+	FlagLightModule   NodeFlags = 1 << 12 // takes light MODULE, and a repeated MEET; since 8.1
+	FlagPrimaryFailed NodeFlags = 1 << 13 // a replica whose master has failed in its own view
+)
+
+// The extensions that Valkey adds. They say what clients are to see of the sender.
+const (
+	ExtClientIPv4    ExtType = 4 // NUL-terminated text; the same number as Redis's [ExtSecret]
+	ExtClientIPv6    ExtType = 5 // NUL-terminated text
+	ExtClientPort    ExtType = 6 // 2 bytes
+	ExtClientTLSPort ExtType = 7 // 2 bytes
+	ExtZone          ExtType = 8 // AVAILABILITY_ZONE, NUL-terminated text
+
+	// ValkeyExtCount is the number of extension types that Valkey knows.
+	ValkeyExtCount = 9
+)
+
+var valkeyFlagNames = names{
+	of:      slices.Concat(flagNames.of, []string{"light_publish", "light_module", "primary_failed"}),
+	aliases: flagNames.aliases,
+}
+
+var valkeyExtNames = names{
+	of: slices.Concat(extNames.of[:ExtSecret], []string{"client_ipv4", "client_ipv6", "client_port", "client_tls_port", "zone"}),
+}
+
+// TextExt announces a text in an extension of type t: terminated and padded with NUL.
+func TextExt(t ExtType, text string) Extension { return textExt(t, text) }
+
+// PortExt announces a port in an extension of type t.
+func PortExt(t ExtType, port uint16) Extension {
+	return makeExt(t, binary.BigEndian.AppendUint16(nil, port))
+}
+
+// valkeyRules are the rules of checkValkey. Where Redis reads beyond a packet for its lengths, Valkey finds that they do not match.
+var valkeyRules = []Rule{
+	RuleNone, RuleSignature, RuleLengthBelowHeader, RuleLengthBelowLightHeader, RuleFrameLength, RuleLightType, RuleVersion, RuleExtPadding,
+	RuleExtExceedsPacket, RuleLengthMismatch, RuleUnknownType, RuleExtWithoutFlag, RuleExtTextUnterminated, RuleExtShort,
+}
+
+// checkValkey mirrors cluster_legacy.c:clusterIsValidPacket of Valkey 9.1.2.
+func checkValkey(frame []byte) Rule {
+	n, err := Valkey.FrameLen(frame)
+	if err != nil {
+		return err.(*RuleError).Rule
+	}
+	if n == 0 || n != len(frame) {
+		return RuleFrameLength
+	}
+	v := View(frame)
+	t, headerLen := v.BaseType(), HeaderLen
+	if View(frame).Light() {
+		if headerLen = LightHeaderLen; !t.MayBeLight() {
+			return RuleLightType
+		}
+	}
+	if v.Ver() != Version {
+		return RuleVersion
+	}
+	rule := RuleNone
+	switch body := frame[headerLen:]; t {
+	case TypePing, TypePong, TypeMeet:
+		return checkValkeyPing(frame)
+	case TypePublish, TypePublishShard:
+		rule = checkPublish(body)
+	case TypeModule:
+		rule = checkModule(body)
+	default:
+		return check(frame, NoFilter)
+	}
+	if rule != RuleNone {
+		return RuleLengthMismatch
+	}
+	return RuleNone
+}
+
+// checkValkeyPing walks the extensions by all 32 bits of their lengths, and never beyond the frame.
+func checkValkeyPing(frame []byte) Rule {
+	v := View(frame)
+	start := v.GossipEnd()
+	if start > len(frame) {
+		return RuleLengthMismatch
+	}
+	if frame[offMFlags]&MFlagExtData == 0 {
+		return checkPing(frame)
+	}
+	rest := frame[start:]
+	for range v.Extensions() {
+		if len(rest) < ExtHeaderLen {
+			return RuleExtExceedsPacket
+		}
+		size := uint64(binary.BigEndian.Uint32(rest))
+		switch {
+		case size%ExtAlign != 0:
+			return RuleExtPadding
+		case size > uint64(len(rest)):
+			return RuleExtExceedsPacket
+		}
+		rest = rest[size:]
+	}
+	if len(rest) > 0 {
+		return RuleLengthMismatch
+	}
+	return Valkey.checkExtPayloads(frame[start:])
+}
