@@ -38,7 +38,8 @@ like. --oracle recorded:any accepts the answers of any real server.
 
 --profile unsafe sends the packets that break Redis to the target alone, which must
 survive, keep answering and restart. --profile fixes demands that known bugs of Redis are
-fixed. A default run leaves both out.
+fixed. A default run leaves both out. --profile valkey has what only Valkey does; a default
+run includes it if the reference or the target speaks Valkey's dialect of the bus.
 
 ` + patternHelp + selectionHelp,
 		Example: `slotdiff run 'redirect/*' --oracle process --target debian:redis@7.0
@@ -75,6 +76,7 @@ fixed. A default run leaves both out.
 			}
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
+			s.everyProfile = len(args) == 0 && len(profiles) == 0 && restOf == ""
 			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
 			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
 		},
@@ -122,7 +124,7 @@ is too short.
 			cases = opt.ofShard(cases)
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
-			s.control = true
+			s.control, s.everyProfile = true, len(args) == 0
 			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
 		},
 	}

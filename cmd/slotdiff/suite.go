@@ -29,13 +29,14 @@ import (
 // session is one run of cases, with its run directory and its report.
 type session struct {
 	suiteOptions
-	command    string
-	control    bool // the target is a second oracle
-	allCases   bool // every case was selected
-	unnamed    bool // the cases were selected without a name or pattern
-	incomplete bool // some selected files were left out because they have errors
-	stdout     io.Writer
-	stderr     io.Writer
+	command      string
+	control      bool // the target is a second oracle
+	allCases     bool // every case was selected
+	unnamed      bool // the cases were selected without a name or pattern
+	everyProfile bool // neither a pattern nor a profile narrows the selection
+	incomplete   bool // some selected files were left out because they have errors
+	stdout       io.Writer
+	stderr       io.Writer
 	// before runs once the sides are open, and after once the cases have run. Both return notes, and either may be nil.
 	before func(context.Context, *gate.Suite) string
 	after  func([]*verdict.Result) []string
@@ -80,6 +81,11 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if err != nil {
 		return err
 	}
+	more, err := s.valkeyCases(suite)
+	if err != nil {
+		return err
+	}
+	list = append(list, more...)
 	dir, err := evidence.Create(s.evidenceOptions(ctx, suite.Sides))
 	if err != nil {
 		return err

@@ -9,6 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/run/catalog"
+	"github.com/slotdiff/slotdiff/internal/run/gate"
 	"github.com/slotdiff/slotdiff/internal/target/profile"
 )
 
@@ -26,7 +28,7 @@ func optInCases(patterns []string) (cases []*scenario.Case, err error) {
 	for _, p := range []struct {
 		name string
 		load func() ([]*scenario.Case, error)
-	}{{profile.Unsafe, unsafeProfile}, {profile.Fixes, bugs.FixCases}} {
+	}{{profile.Unsafe, unsafeProfile}, {profile.Fixes, bugs.FixCases}, {profile.Valkey, catalog.Valkey}} {
 		if !slices.ContainsFunc(patterns, func(pattern string) bool { return pattern == p.name || strings.HasPrefix(pattern, p.name+"/") }) {
 			continue
 		}
@@ -46,6 +48,15 @@ func patternsFor(args, profiles []string) []string {
 		return append([]string{"**"}, optIn...)
 	}
 	return args
+}
+
+// valkeyCases returns the cases that a run of all cases gains if a server speaks Valkey's dialect.
+func (s *session) valkeyCases(suite *gate.Suite) ([]*scenario.Case, error) {
+	if !s.everyProfile || !suite.SpeaksValkey() {
+		return nil, nil
+	}
+	cases, err := catalog.Valkey()
+	return s.ofShard(cases), err
 }
 
 // unsafeNote says what a run of all cases leaves out.

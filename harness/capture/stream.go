@@ -171,7 +171,7 @@ func (s *stream) frame(data []byte) (rest []byte) {
 	if len(s.partial) > 0 {
 		data = append(s.partial, data...)
 	}
-	n, err := bus.FrameLen(data)
+	n, err := bus.AnyFrameLen(data)
 	switch {
 	case err != nil: // a node would close the link here, so the rest is not framed
 		s.partial, s.state = data, unframed
@@ -237,7 +237,7 @@ func firstFrame(b []byte) int {
 			break
 		}
 		at += i
-		n, err := bus.FrameLen(b[at:])
+		n, err := bus.AnyFrameLen(b[at:])
 		if err != nil {
 			continue
 		}
@@ -255,7 +255,7 @@ func Cut(b []byte) (messages []Message) {
 		return nil
 	}
 	if firstFrame(b) == len(b) { // no frame: return the bytes with an error
-		_, err := bus.FrameLen(b)
+		_, err := bus.AnyFrameLen(b)
 		return []Message{{Bus: true, Bytes: b, Err: cmp.Or(err, io.ErrUnexpectedEOF)}}
 	}
 	s := &stream{emit: func(m Message) { messages = append(messages, m) }, isBus: true, last: &segment{data: b}}

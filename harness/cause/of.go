@@ -237,6 +237,9 @@ func packetName(frame []byte) string {
 	if typ, ok := (puppet.Event{Frame: frame}).Type(); ok {
 		name = typ.String()
 	}
+	if bus.IsLight(frame) {
+		v, name = bus.Valkey.Check(frame), "light "+name
+	}
 	if v.Rule != bus.RuleNone {
 		return name + " " + v.Rule.String()
 	}

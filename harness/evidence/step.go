@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/target/profile"
 )
 
 // stepDuration is how long the slower side took.
@@ -55,6 +56,9 @@ func CaseFile(name string) string {
 	if isFile(name) {
 		return name
 	}
+	if strings.HasPrefix(name, profile.Valkey+"/") {
+		return "fixtures/" + name + ".case"
+	}
 	return "cases/" + name + ".case"
 }
 
@@ -69,7 +73,7 @@ func (c *CaseEntry) Place(line int, phase string) string {
 	place := Place(c.Case, line, phase)
 	if c.BuiltIn {
 		file := CaseFile(c.Case)
-		place = strings.TrimSuffix(strings.TrimPrefix(file, "cases/"), scenario.Ext) + strings.TrimPrefix(place, file)
+		place = strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(file, "cases/"), "fixtures/"), scenario.Ext) + strings.TrimPrefix(place, file)
 	}
 	return place
 }

@@ -213,11 +213,11 @@ func (c *peer) Read(p []byte) (int, error) {
 		if len(in) < bus.PrefixLen {
 			return nil, 0
 		}
-		n, err := bus.FrameLen(in)
+		n, err := bus.AnyFrameLen(in)
 		switch {
 		case err != nil: // the harness reports it
 			return in, len(in)
-		case n > len(in):
+		case n == 0 || n > len(in):
 			return nil, 0
 		}
 		frame := in[:n]

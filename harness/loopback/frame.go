@@ -23,19 +23,20 @@ func (g Guard) Frame(frame []byte) error {
 // reach is the length of the packet prefix that can hold addresses.
 const reach = bus.HeaderLen + 0xffff*bus.GossipLen
 
-// Stream frames the bytes of one bus link as the receiver does: a packet may arrive in pieces, and a truncated one is completed by whatever
+// Stream frames the bytes of one bus link as a receiver of any dialect does: a packet may arrive in pieces, and a truncated one is completed by whatever
 // is sent next. The zero value is a new link.
 type Stream struct {
-	part []byte // the incomplete packet, up to reach bytes
-	left int    // its missing bytes; 0 if its length is not known yet
-	dead bool   // the receiver reads no further
+	part  []byte // the incomplete packet, up to reach bytes
+	sized bool   // its length is known
+	left  int    // its missing bytes, if it is sized
+	dead  bool   // the receiver reads no further
 }
 
 // Next returns an error if b completes a packet that [Guard.Frame] rejects. In that case b must not be sent.
 func (s *Stream) Next(g Guard, b []byte) error {
 	for len(b) > 0 && !s.dead {
 		if len(s.part) == 0 {
-			if frame, rest, _ := bus.CutFrame(b); frame != nil {
+			if frame, rest, _ := bus.CutAnyFrame(b); frame != nil {
 				if err := g.Frame(frame); err != nil {
 					return err
 				}
@@ -43,24 +44,23 @@ func (s *Stream) Next(g Guard, b []byte) error {
 				continue
 			}
 		}
-		if b = s.gather(b); s.left > 0 || len(s.part) < bus.PrefixLen || s.dead {
+		if b = s.gather(b); s.left > 0 || !s.sized || s.dead {
 			continue
 		}
 		if err := g.Frame(s.part); err != nil {
 			return err
 		}
-		s.part = s.part[:0]
+		s.part, s.sized = s.part[:0], false
 	}
 	return nil
 }
 
 // gather consumes the part of b that belongs to the incomplete packet, and returns the rest.
 func (s *Stream) gather(b []byte) []byte {
-	if len(s.part) < bus.PrefixLen {
-		n := min(len(b), bus.PrefixLen-len(s.part))
-		s.part, b = append(s.part, b[:n]...), b[n:]
-		size, err := bus.FrameLen(s.part)
-		s.dead = err != nil
+	if !s.sized {
+		s.part, b = append(s.part, b[0]), b[1:]
+		size, err := bus.AnyFrameLen(s.part)
+		s.sized, s.dead = size > 0, err != nil
 		s.left = max(0, size-len(s.part))
 		return b
 	}

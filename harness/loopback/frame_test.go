@@ -46,10 +46,12 @@ func TestFrame(t *testing.T) {
 // However a stream is split, it is rejected exactly when a packet with a foreign address is completed.
 func TestStreamInPieces(t *testing.T) {
 	good, bad := packet("127.0.0.1", "::1"), packet("", "127.0.0.1", "10.0.0.1")
+	light := (&bus.Packet{Header: bus.Header{Type: bus.TypePublish}, Light: true}).Seal().Append(nil)
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
 		var s Stream
 		stream := bytes.Repeat(good, r.IntN(3))
+		stream = append(stream, bytes.Repeat(light, r.IntN(3))...) // Redis closes the link here, and Valkey reads on
 		stream = append(stream, bad...)
 		end := len(stream)
 		stream = append(stream, good...)

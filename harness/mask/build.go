@@ -92,6 +92,12 @@ var buildMasks = []Mask{
 		apply: eachMember("memory-bytes", ":<bytes>", isPositive),
 	},
 	{
+		Name: "slot-stats-cpu-usec", Field: "cpu-usec of a slot, if it is above 0", Reason: "It is a measured time.",
+		Kinds:  []string{"CLUSTER SLOT-STATS"},
+		Before: "%1\n  \"cpu-usec\"\n  :32", After: "%1\n  \"cpu-usec\"\n  :<usec>", Leaves: "%1\n  \"cpu-usec\"\n  :0",
+		apply: eachMember("cpu-usec", ":<usec>", isPositive),
+	},
+	{
 		Name: "expiretime-overflow", Field: "the reply to EXPIRETIME for the last half second of the 64-bit range",
 		Reason: "Rounding overflows a signed integer, which is undefined in C (expire.c:ttlGenericCommand). No other time gives either " +
 			"of the two results.",

@@ -60,7 +60,7 @@ func (l *link) read() {
 			return
 		}
 		l.autoReply(frame)
-		if o := l.puppet.cfg.Omit; !o.IsZero() {
+		if o := l.puppet.cfg.Omit; !o.IsZero() && !bus.IsLight(frame) {
 			frame = o.Apply(bytes.Clone(frame))
 		}
 		l.push(Event{Link: l.name, Inbound: l.inbound, Frame: frame})
@@ -100,6 +100,7 @@ func (l *link) push(ev Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.arrivals++
+	ev.dialect = p.tmpl.Dialect
 	l.events = append(l.events, queued{Event: ev, arrival: p.arrivals})
 	if ev.Closed {
 		l.open, l.closed = false, ev
@@ -110,7 +111,7 @@ func (l *link) push(ev Event) {
 // readFrame reads one frame. On an error it returns the bytes so far, with io.EOF at a frame boundary, io.ErrUnexpectedEOF inside a frame,
 // or the reason why they are invalid.
 func readFrame(r *bufio.Reader) ([]byte, error) {
-	prefix, err := r.Peek(bus.PrefixLen)
+	prefix, err := bus.PeekPrefix(r)
 	if err != nil {
 		rest, _ := io.ReadAll(r)
 		if err == io.EOF && len(rest) > 0 {
@@ -118,7 +119,7 @@ func readFrame(r *bufio.Reader) ([]byte, error) {
 		}
 		return rest, err
 	}
-	n, err := bus.FrameLen(prefix)
+	n, err := bus.AnyFrameLen(prefix)
 	if err == nil && n > maxFrame {
 		err = fmt.Errorf("a packet of %d bytes exceeds the puppet's limit of %d", n, maxFrame)
 	}

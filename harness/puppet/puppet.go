@@ -49,6 +49,9 @@ type Config struct {
 	Words []string
 	// Omit is removed from received packets. The trace has them in full.
 	Omit bus.Omit
+	// NoSecret leaves Redis's internal secret out of every packet that the puppet builds. It is for nodes of another dialect, to which
+	// that extension means something else.
+	NoSecret bool
 	// Guard says which addresses its packets may name besides those on loopback.
 	Guard loopback.Guard
 	// Lag delays every packet, which exposes scripts that do not wait for delivery. Each link gets its own delay between Lag and
@@ -117,6 +120,7 @@ func New(cfg Config) (*Puppet, error) {
 	}
 	p := &Puppet{cfg: cfg, listener: l, changed: make(chan struct{})}
 	p.tmpl = NewTemplate(ID(cfg.Seed, cfg.Name), p.BusAddr().Port())
+	p.tmpl.noSecret = cfg.NoSecret
 	if err := p.Set(cfg.Words...); err != nil {
 		l.Close()
 		return nil, err

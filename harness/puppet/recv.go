@@ -18,22 +18,22 @@ type Event struct {
 	Closed bool
 	// Err is why the link failed, such as a reset or invalid bytes. It is nil for an orderly close by either side.
 	Err error
+
+	dialect bus.Dialect // of the puppet when the frame arrived
 }
 
 // Type is the packet's type; ok is false for a frame that ends before it, as one of eight bytes does.
-func (e Event) Type() (t bus.Type, ok bool) {
-	if len(e.Frame) < bus.HeaderLen {
-		return 0, false
-	}
-	return bus.View(e.Frame).Type(), true
-}
+func (e Event) Type() (t bus.Type, ok bool) { return bus.TypeOf(e.Frame) }
 
 // Text is what a case shows of the event: the packet's text form, or "closed".
 func (e Event) Text() string {
 	if e.Closed {
 		return "closed\n"
 	}
-	return bus.FrameText(e.Frame)
+	if bus.IsLight(e.Frame) {
+		return bus.Valkey.FrameText(e.Frame)
+	}
+	return e.dialect.FrameText(e.Frame)
 }
 
 // Filter says which events Recv waits for. The zero Filter takes any frame.

@@ -18,6 +18,10 @@ type Template struct {
 	Exts []string
 	// AutoPong answers each PING and MEET with a PONG on the link it came on.
 	AutoPong bool
+	// Dialect names the flags and extensions of received packets.
+	Dialect bus.Dialect
+
+	noSecret bool // see [Config.NoSecret]
 }
 
 // NewTemplate returns a master without slots that announces its ports, but no address or extensions.
@@ -49,6 +53,13 @@ var words = []struct {
 	{Word{"nodename", "announced human node name, or - for none"}, setText("nodename")},
 	{Word{"shardid", "announced shard id, or - for none"}, setText("shardid")},
 	{Word{"secret", "announced internal secret, or - for none"}, setText("secret")},
+	{Word{"client_ipv4", "Valkey: announced IPv4 address for clients, or - for none"}, setText("client_ipv4")},
+	{Word{"client_ipv6", "Valkey: announced IPv6 address for clients, or - for none"}, setText("client_ipv6")},
+	{Word{"client_port", "Valkey: announced port for clients, or - for none"}, setText("client_port")},
+	{Word{"client_tls_port", "Valkey: announced TLS port for clients, or - for none"}, setText("client_tls_port")},
+	{Word{"zone", "Valkey: announced availability zone, or - for none"}, setText("zone")},
+	{Word{"dialect", "valkey: announce what a Valkey node does (the flags extensions, light_publish and light_module, and " +
+		"mflags=ext), and print received packets with its names; redis: do neither"}, setDialect},
 	{Word{"auto", "pong: answer PING and MEET; off: answer nothing"}, setAuto},
 }
 
@@ -125,6 +136,9 @@ func (t *Template) Build(words, lines []string) ([]byte, error) {
 			lines = append(slices.Clone(t.Exts), lines...)
 		}
 	}
+	if t.noSecret {
+		lines = slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), "ext secret ") })
+	}
 	return bus.Build(t.Header, words, lines)
 }
 
@@ -159,6 +173,18 @@ func setRole(t *Template, v string) error {
 	return nil
 }
 
+func setDialect(t *Template, v string) (err error) {
+	const capabilities = bus.FlagExtensions | bus.FlagLightPublish | bus.FlagLightModule
+	if t.Dialect, err = bus.ParseDialect(v); t.Dialect == bus.Valkey {
+		t.Header.Flags |= capabilities
+		t.Header.MFlags[0] |= bus.MFlagExtData
+	} else {
+		t.Header.Flags &^= capabilities
+		t.Header.MFlags[0] &^= bus.MFlagExtData
+	}
+	return err
+}
+
 func setAuto(t *Template, v string) error {
 	if v != "pong" && v != "off" {
 		return fmt.Errorf("%q is neither pong nor off", v)
@@ -167,7 +193,7 @@ func setAuto(t *Template, v string) error {
 	return nil
 }
 
-// setText makes the setter of a one-value extension. Lines are kept in the order in which Redis writes
+// setText makes the setter of a one-value extension. Lines are kept in the order in which nodes write
 // extensions.
 func setText(ext string) func(t *Template, v string) error {
 	prefix := "ext " + ext + " "
@@ -187,7 +213,8 @@ func setText(ext string) func(t *Template, v string) error {
 }
 
 func extRank(line string) int {
-	return slices.IndexFunc([]string{"hostname", "nodename", "shardid", "secret"}, func(ext string) bool {
+	order := []string{"hostname", "nodename", "client_ipv4", "client_ipv6", "client_port", "client_tls_port", "zone", "shardid", "secret"}
+	return slices.IndexFunc(order, func(ext string) bool {
 		return strings.HasPrefix(line, "ext "+ext+" ")
 	})
 }

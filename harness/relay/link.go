@@ -121,7 +121,7 @@ func (l *link) read(c *net.TCPConn, toNode bool, queue chan<- item) {
 	for {
 		frame, err := next(r)
 		// Only this goroutine writes l.dialer, so it may read it without the lock.
-		if toNode && !l.net.cfg.Stream && len(frame) >= bus.HeaderLen && bus.View(frame).Sender() != l.dialer {
+		if toNode && !l.net.cfg.Stream && len(frame) >= bus.HeaderLen && !bus.IsLight(frame) && bus.View(frame).Sender() != l.dialer {
 			l.net.mu.Lock()
 			l.dialer = bus.View(frame).Sender()
 			l.net.mu.Unlock()
@@ -277,12 +277,12 @@ func (l *link) trace(d direction, toNode bool, fate Fate, frame []byte) {
 
 // readFrame reads one frame, or a chunk of bytes that are not a frame. On an error it also returns the incomplete frame.
 func readFrame(r *bufio.Reader) ([]byte, error) {
-	prefix, err := r.Peek(bus.PrefixLen)
+	prefix, err := bus.PeekPrefix(r)
 	if err != nil {
 		rest, _ := io.ReadAll(r)
 		return rest, err
 	}
-	n, err := bus.FrameLen(prefix)
+	n, err := bus.AnyFrameLen(prefix)
 	if err != nil || n > maxFrame {
 		return readChunk(r)
 	}

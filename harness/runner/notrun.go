@@ -51,8 +51,8 @@ func (p *Probed) accept(c *scenario.Case, cause verdict.Cause) verdict.Cause {
 
 // lacking returns the result of a case that needs features which the target lacks, or nil if it can run.
 func (r *run) lacking(ctx context.Context) *verdict.Result {
-	p := r.cfg.Probed
-	if r.missing == 0 || r.cfg.despiteMissing {
+	p, clash := r.cfg.Probed, r.clash()
+	if r.missing == 0 && clash == "" || r.cfg.despiteMissing {
 		return nil
 	}
 	if p.SkipDebug && r.missing.Has(feature.Debug) {
@@ -64,6 +64,10 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 		replaced := p.Hook != "" && feature.Topology.Has(f)
 		causes = append(causes, p.accept(r.c, verdict.Cause{Key: key, Kind: verdict.Lacks, Title: p.Evidence[f], Replaced: replaced}))
 	}
+	why := verdict.Lacks + " " + r.missing.Title()
+	if r.missing == 0 {
+		why, causes = dialectClash, []verdict.Cause{p.accept(r.c, verdict.Cause{Key: dialectClash, Kind: verdict.Lacks, Title: clash})}
+	}
 	if p.TryAnyway && !known(causes) && (feature.Commands | feature.Meet).Has(r.missing) {
 		cfg := r.cfg
 		cfg.despiteMissing = true
@@ -72,7 +76,7 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 		}
 	}
 	r.res.NotRun, r.res.Causes = true, causes
-	return r.skip(verdict.Lacks + " " + r.missing.Title())
+	return r.skip(why)
 }
 
 // judgeUnbuilt ends the case if the topology could not be built in this step, and reports whether it did.

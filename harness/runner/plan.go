@@ -104,6 +104,9 @@ func newPlan(c *scenario.Case, steps []*Reading) *plan {
 			m.adminOnly = true
 		}
 	}
+	if forValkey(c) {
+		p.needs &^= feature.AtomicMigration // its SYNCSLOTS belongs to MIGRATESLOTS
+	}
 	p.markSetup(c, steps)
 	p.peers = len(m.peers) > 0
 	clientVisible := c.Header.Scenario == "" || inScenario(c, clientScenarios...)

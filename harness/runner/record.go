@@ -169,8 +169,6 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 		return panel.End{Step: number, Kind: panel.Varies, Reason: inconsistent}
 	case strings.HasSuffix(r.Cause, inconsistent): // found by an earlier recording; one run that happens to agree does not refute it
 		return panel.End{Step: number + 1, Kind: panel.Varies, Reason: inconsistent}
-	case strings.HasSuffix(r.Cause, noSecret):
-		return panel.End{Step: number + 1, Kind: panel.Varies, Reason: noSecret}
 	case last.Verdict == verdict.Skip && last.Oracle != nil && !slices.Equal(last.Oracle.Lines, last.Target.Lines):
 		return panel.End{Step: number, Kind: panel.Varies, Reason: "it " + r.Cause}
 	case number == len(steps) && last.Verdict == verdict.Pass:

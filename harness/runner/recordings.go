@@ -27,10 +27,10 @@ type likeness struct {
 }
 
 func (r *run) openRecordings() {
-	if r.cfg.Target == nil || r.c.Header.TargetOnly || r.c.Header.OwnAnswers {
+	if r.cfg.Target == nil || r.c.Header.TargetOnly || r.c.Header.OwnAnswers || r.c.Header.Reference != "" {
 		return
 	}
-	if r.cfg.Any != nil && r.c.Header.Reference == "" {
+	if r.cfg.Any != nil {
 		r.recordings.all = r.cfg.Any(r.c)
 		r.recordings.any = panel.New(r.c.Name(), r.recordings.all, r.cfg.Target.Identity())
 	}
@@ -147,7 +147,7 @@ func (r *run) concludeRecordings() {
 	if p := r.recordings.any; p != nil && (r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known && !r.over) {
 		r.res.Agreeing, why = p.Agreeing()
 	}
-	if r.cfg.ReferenceLacks != 0 && why == "" && !r.c.Header.OwnAnswers && !r.c.Header.TargetOnly {
+	if r.cfg.ReferenceLacks != 0 && why == "" && !r.c.Header.OwnAnswers && !r.c.Header.TargetOnly && r.c.Header.Reference == "" {
 		if lacks := newPlan(r.c, r.steps).needs & r.cfg.ReferenceLacks; lacks != 0 {
 			why = "needs " + lacks.Title() + ", which the reference lacks"
 		}

@@ -35,10 +35,6 @@ func stableAnswers(id oracle.Identity) string {
 	return "the same answers in every run, which " + id.Short() + " does not give: " + inconsistent
 }
 
-// noSecret is why Valkey has no answers after a packet with Redis's secret. It uses that extension's number for the sender's address, and
-// reads past its end.
-const noSecret = "it does not know the internal secret in packets"
-
 // unrecorded returns why the reference's recording ends before a step and the case with it, or "".
 func (r *run) unrecorded(number int) string {
 	switch from := r.c.UnrecordedFrom; {
@@ -58,10 +54,6 @@ func (r *run) beyondReference(number int, op *Reading) string {
 	}
 	if r.missingCommand.offScript && !r.missingCommand.harmless(op) {
 		return r.missingCommand.need
-	}
-	sendsSecret := slices.ContainsFunc(op.Step.Input, func(l string) bool { return strings.HasPrefix(l, "ext secret ") })
-	if sendsSecret && r.foreign && r.cfg.Oracle.Identity().Product == "valkey" {
-		return "needs another reference than " + r.cfg.Oracle.Identity().Short() + ": " + noSecret
 	}
 	return ""
 }

@@ -52,13 +52,6 @@ func TestForeignReference(t *testing.T) {
 
 // A case is skipped if the reference lacks the feature that it tests.
 func TestReferenceLacks(t *testing.T) {
-	valkey := faketest.New(nil)
-	valkey.Product = "valkey"
-	c := parseCase(t, "node a\n----\nok\n\npuppet p\n----\nok\n\np send PING\next secret 0000000000000000000000000000000000000000\n----\nok\n")
-	if res := Run(t.Context(), c, Config{Oracle: valkey, Target: valkey, Mode: "strict"}); res.Verdict != verdict.Skip {
-		t.Errorf("Valkey is sent a secret: %s (%s)", res.Verdict, res.Cause)
-	}
-
 	st := parseCase(t, "node a some=thing\n----\nok\n").Sections[0].Steps[0]
 	a := &verdict.Answer{Lines: []string{"refused to start at some thing", "Bad directive"}}
 	noteRefusedStart(&st, a, oracle.Identity{Product: "valkey", Version: "9.1.2"})

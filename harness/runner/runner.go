@@ -127,7 +127,7 @@ type run struct {
 // is seconds on a fast clock. Result.Hurried records this. A crash, hang or broken invariant does not depend on the clock, and is not
 // rerun.
 func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
-	if (c.Header.TargetOnly || c.Header.OwnAnswers) && cfg.Target != nil {
+	if (c.Header.TargetOnly || c.Header.OwnAnswers) && cfg.Target != nil || cfg.byRecording(c) {
 		cfg.Oracle, cfg.Reused = nil, nil
 	}
 	if cfg.OmitIn != nil {

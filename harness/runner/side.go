@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -27,6 +28,7 @@ type side struct {
 	role          verdict.Source
 	driver        oracle.Driver // starts its nodes
 	oracle        oracle.Driver // starts nodes with make=oracle; equals driver on the oracle side
+	dialect       bus.Dialect   // of the driver's servers
 	seed          uint64
 	starts        suite.Gate
 	budget        *budget // for the steps, and then for the end-of-case checks
@@ -83,6 +85,9 @@ func newSide(w verdict.Source, d oracle.Driver, cfg Config, c *scenario.Case, st
 		starts: cfg.starts, names: newNames(),
 		nodes: map[string]*node{}, puppets: map[string]*actor{}, trace: newTrace(), clock: fastClock{speed: 1},
 		relayed: relayed(steps), replaced: replaced(steps), retired: map[string]string{}, exitsAfter: exitsAfter(steps),
+	}
+	if d != nil {
+		s.dialect = cfg.dialectOf(d)
 	}
 	s.names.free = map[string]*oracle.Port{}
 	s.hardened = w == verdict.Target && cfg.Mode == Hardened

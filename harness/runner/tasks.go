@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,6 +14,9 @@ const noTask = "0000000000000000000000000000000000000000"
 // noteTask records the id that CLUSTER MIGRATION IMPORT returns. $a.task is the first slot migration that node a started, and $a.task2 the
 // second. Both ends of a migration use the same id, so answers show which nodes take part.
 func (n *names) noteTask(actor string, args []string, v resp.Value) {
+	if len(args) == 2 && strings.EqualFold(args[0], "cluster") && strings.EqualFold(args[1], "getslotmigrations") {
+		n.noteExports(actor, v)
+	}
 	if len(args) < 3 || !strings.EqualFold(args[0], "cluster") || !strings.EqualFold(args[1], "migration") ||
 		!strings.EqualFold(args[2], "import") || v.Kind != resp.Bulk || len(v.Str) != len(noTask) {
 		return
@@ -21,6 +25,21 @@ func (n *names) noteTask(actor string, args []string, v resp.Value) {
 	defer n.mu.Unlock()
 	n.tasks[actor] = append(n.tasks[actor], string(v.Str))
 	n.folds = nil
+}
+
+// noteExports records the migrations that a Valkey node lists as its exports, newest first. MIGRATESLOTS does not return their names.
+func (n *names) noteExports(actor string, list resp.Value) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, job := range slices.Backward(list.Elems) {
+		lines, _ := keepMembers(resp.Value{Kind: resp.Array, Elems: []resp.Value{job}}, []string{"operation", "name"})
+		if len(lines) != 2 || lines[0] != "operation:EXPORT" {
+			continue
+		}
+		if name := strings.TrimPrefix(lines[1], "name:"); len(name) == len(noTask) && !slices.Contains(n.tasks[actor], name) {
+			n.tasks[actor], n.folds = append(n.tasks[actor], name), nil
+		}
+	}
 }
 
 // task is the value of $actor.task or $actor.taskN.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"strings"
 	"time"
 
@@ -108,7 +107,7 @@ func (op *ClientRecv) run(ctx context.Context, c *call) (output, error) {
 		if err != nil {
 			return endOfInput(out, err)
 		}
-		if with == "" || slices.ContainsFunc(v.Elems, func(e resp.Value) bool { return string(e.Str) == with }) {
+		if hasWord(v, with) {
 			out.lines = append(out.lines, valueLines(v, nil)...)
 			got++
 		}

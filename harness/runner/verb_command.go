@@ -258,17 +258,21 @@ func (c *call) allow(ctx context.Context, d time.Duration) (end time.Time, resto
 type Recv struct {
 	Count  int
 	Within time.Duration
+	with   string // if it is not empty, only arrays with this word count
 }
 
 var verbRecv = &Verb{
 	Name: "recv", Where: OnNode,
-	Usage: "NODE[/CONN] recv [count=N] within=D",
-	Doc: "Reads one reply or push message, or N of them. The answer is `nothing` if none arrived in time and `closed` if the server " +
-		"closed the connection.",
+	Usage: "NODE[/CONN] recv [count=N] within=D [with=WORD]",
+	Doc: "Reads one reply or push message, or N of them. With `with=`, messages are skipped until one is an array that contains this " +
+		"word. The answer is `nothing` if none arrived in time and `closed` if the server closed the connection.",
 	read: func(r *reader) Op {
-		r.options("within", "count")
-		r.end()
-		return &Recv{r.count("count"), r.duration("within")}
+		op := new(Recv)
+		op.Within, op.Count, _ = r.awaitedClient()
+		if with, given := r.text("with"); given {
+			op.with = with
+		}
+		return op
 	},
 	fixed: 1,
 }
@@ -281,15 +285,24 @@ func (op *Recv) run(ctx context.Context, c *call) (output, error) {
 	out := output{kind: "recv"}
 	end, restore := c.allow(ctx, op.Within)
 	defer restore()
-	for range op.Count {
+	for got := 0; got < op.Count; {
 		v, err := patiently(ctx, c, &end, conn.ReadContext)
 		if err != nil {
 			return c.node.noReply(ctx, out, err)
 		}
+		if !hasWord(v, op.with) {
+			continue
+		}
+		got++
 		out.errorReply = out.errorReply || v.IsError()
 		out.lines = append(out.lines, valueLines(v, nil)...)
 	}
 	return out, nil
+}
+
+// hasWord reports whether a word is empty or an element of v.
+func hasWord(v resp.Value, word string) bool {
+	return word == "" || slices.ContainsFunc(v.Elems, func(e resp.Value) bool { return string(e.Str) == word })
 }
 
 // isPubSub reports whether a command gets one confirmation per channel.

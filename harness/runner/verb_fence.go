@@ -128,7 +128,7 @@ func linkKey(link string) string { return cmp.Or(link, puppet.Out) }
 
 // sent records a packet that the node will count like a fence.
 func (a *actor) sent(link string, frame []byte, times int) {
-	if len(frame) >= bus.HeaderLen && bus.View(frame).Type() == fenceType {
+	if t, ok := bus.TypeOf(frame); ok && t == fenceType {
 		a.uncounted[linkKey(link)] += times
 	}
 }

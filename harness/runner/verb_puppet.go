@@ -75,7 +75,7 @@ func (op *StartPuppet) run(ctx context.Context, c *call) (output, error) {
 	err = s.reservePorts("puppet "+op.Name, func(port *oracle.Port) (err error) {
 		p, err = puppet.New(puppet.Config{
 			Name: op.Name, Seed: s.seed, Port: port.Client(), Words: words, Omit: omit, Guard: loopback.In(ctx), Lag: s.lag.packets(),
-			Relay: s.injected.Peer, Trace: s.tracePuppet,
+			NoSecret: s.dialect != bus.Redis && !s.targetOnly, Relay: s.injected.Peer, Trace: s.tracePuppet,
 		})
 		return err
 	})

@@ -56,7 +56,9 @@ func Format(c *Case) []byte {
 	return b.Bytes()
 }
 
-func formatKey(key, value string) string { return fmt.Sprintf("%-*s%s", headerColumn, key+":", value) }
+func formatKey(key, value string) string {
+	return fmt.Sprintf("%-*s %s", headerColumn-1, key+":", value)
+}
 
 // FormatLike is Format for a case that replaces src. It keeps the encoding and line endings of src.
 func FormatLike(src []byte, c *Case) []byte {

@@ -131,7 +131,7 @@ func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	recorded, server := oracle.ParseShort(c.Header.Recorded), oracle.ParseShort(s.Server)
 	ownAnswers := recorded.SameSeries(server) && (s.cases[key(c)] == nil || recorded.SameRelease(server)) // a repro.case, say
-	if ownAnswers || c.Header.OwnAnswers || c.Header.TargetOnly {
+	if ownAnswers || c.Header.OwnAnswers || c.Header.TargetOnly || c.Header.Reference != "" {
 		return out
 	}
 	switch e := s.cases[key(c)]; {

@@ -10,13 +10,18 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/cases"
+	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/target/profile"
 )
 
 // Dir is the directory of the cases in a checkout.
 const Dir = "cases"
+
+// fixturesDir has the cases of the opt-in profiles in a checkout.
+const fixturesDir = "fixtures"
 
 // FS returns the cases of the checkout, so that an edit needs no new build, or else the built-in ones.
 func FS() fs.FS {
@@ -24,6 +29,37 @@ func FS() fs.FS {
 		return os.DirFS(Dir)
 	}
 	return cases.FS
+}
+
+// File returns where a checkout has a built-in case.
+func File(c *scenario.Case) string {
+	if strings.HasPrefix(c.Path, profile.Valkey+"/") {
+		return filepath.Join(fixturesDir, filepath.FromSlash(c.Path))
+	}
+	return filepath.Join(Dir, filepath.FromSlash(c.Path))
+}
+
+// Valkey returns the cases of the valkey profile, from the checkout if there is one.
+func Valkey() ([]*scenario.Case, error) {
+	var fsys fs.FS = fixtures.Valkey
+	if checkout.Here() {
+		fsys = os.DirFS(fixturesDir)
+	}
+	paths, err := fs.Glob(fsys, profile.Valkey+"/*"+scenario.Ext)
+	if err != nil {
+		return nil, err
+	}
+	list := make([]*scenario.Case, len(paths))
+	for i, path := range paths {
+		text, err := fs.ReadFile(fsys, path)
+		if err != nil {
+			return nil, err
+		}
+		if list[i], err = scenario.Parse(path, text); err != nil {
+			return nil, err
+		}
+	}
+	return list, nil
 }
 
 // Select returns the valid cases that the patterns match, among those of [FS] and extra. invalid joins the errors in the files of the
@@ -63,7 +99,7 @@ func Select(patterns []string, mixes scenario.Mixes, extra ...*scenario.Case) (l
 
 // withUserPath makes the path in an error about a case relative to the working directory.
 func withUserPath(c *scenario.Case, err error) error {
-	text, path := err.Error(), Dir+"/"+c.Path
+	text, path := err.Error(), filepath.ToSlash(File(c))
 	if c.Loose || !checkout.Here() || strings.HasPrefix(text, path) {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/profile"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // reference returns the server whose answers count. Under recorded:any that is the target's own release, as far as one is needed.
@@ -27,6 +28,11 @@ func (s *Suite) reference() oracle.Identity {
 	return s.Reference
 }
 
+// SpeaksValkey reports whether the reference or the target speaks Valkey's dialect of the bus, so that Valkey's own cases apply.
+func (s *Suite) SpeaksValkey() bool {
+	return feature.DialectOf(s.reference()) == bus.Valkey || s.Probed != nil && s.Probed.Dialect == bus.Valkey
+}
+
 // knownFault begins the reason for skipping a case in which the reference fails.
 const knownFault = "the reference fails here: "
 
@@ -36,7 +42,7 @@ func (s *Suite) beyondReference(c *scenario.Case) string {
 		return ""
 	}
 	reference := s.reference()
-	if !runner.HasBehaviorOf(c, reference) {
+	if !runner.HasBehaviorOf(c, reference) && !s.Probed.HasBehaviorOf(c, s.Target.Identity()) {
 		return "needs " + strings.Replace(c.Header.Reference, "-", " ", 1) + " as the reference"
 	}
 	for _, b := range bugs.InCase(c.Name()) {

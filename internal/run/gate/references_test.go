@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -88,5 +89,65 @@ func TestValkeyAgainstItsAnswers(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Valkey's own cases run on a target that speaks its dialect, whatever the reference is, and on no other. A mixed case has one cause, and a
+// puppet leaves out the secret.
+func TestDialectsDecideWhatRuns(t *testing.T) {
+	t.Parallel()
+	oracletest.Server(t, "valkey", "9.1")
+	own, err := catalog.Valkey()
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := []string{"valkey/migrateslots_arguments", "valkey/second_meet_of_a_handshake", "gossip/smaller_secret_wins"}
+	cases, _, err := catalog.Select(names, scenario.MixesListed, own...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const pass, skip, fail = verdict.Pass, verdict.Skip, verdict.Fail
+	for _, tc := range []struct {
+		reference, target string
+		want              []verdict.Verdict
+	}{
+		{"recorded", "bundled", []verdict.Verdict{skip, skip, pass}},
+		{"process", "valkey@9.1", []verdict.Verdict{pass, pass, fail}},
+		{"recorded:valkey-9.1", "valkey@9.1", []verdict.Verdict{pass, pass, pass}},
+	} {
+		t.Run(tc.reference, func(t *testing.T) {
+			t.Parallel()
+			for _, r := range runOn(t, tc.reference, tc.target, gate.Options{}, cases) {
+				if want := tc.want[slices.Index(names, r.Case)]; r.Verdict != want || r.TargetFailed() {
+					t.Errorf("%s: %s (%s), want %s", r.Case, r.Verdict, r.Cause, want)
+				}
+			}
+		})
+	}
+	t.Run("mixed", func(t *testing.T) {
+		t.Parallel()
+		mixed, _, err := catalog.Select([]string{"mixed/*"}, scenario.MixesListed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range runOn(t, "process", "valkey@9.1", gate.Options{}, mixed[:2]) {
+			if !r.FailsAsNotRun() || len(r.Causes) != 1 || r.Causes[0].Key != "lacks the oracle's dialect of the bus" {
+				t.Errorf("%s: %s (%v)", r.Case, r.Verdict, r.Causes)
+			}
+		}
+	})
+}
+
+// Every case of the valkey profile is valid, and is recorded from Valkey.
+func TestValkeyCasesAreRecorded(t *testing.T) {
+	cases, err := catalog.Valkey()
+	if err != nil || len(cases) == 0 {
+		t.Fatalf("%d cases, %v", len(cases), err)
+	}
+	for _, c := range cases {
+		unrecorded := slices.ContainsFunc(c.StepList(), func(s *scenario.Step) bool { return s.Expect == nil })
+		if err := runner.Check(c); err != nil || unrecorded || c.Header.Reference != "valkey-9" || c.Header.Recorded != "valkey 9.1.2" {
+			t.Errorf("%s: %v; reference %q, recorded from %q", c.Name(), err, c.Header.Reference, c.Header.Recorded)
+		}
 	}
 }

@@ -83,7 +83,7 @@ func (j *Job) Rewrite(ctx context.Context, cases []*scenario.Case) error {
 
 // rewrite records one case and replaces its file atomically. It returns the diff, and the comparison with the case's report if it has one.
 func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (diff string, check *reported.Result, err error) {
-	file := filepath.Join(catalog.Dir, filepath.FromSlash(c.Path))
+	file := catalog.File(c)
 	if _, err := os.Stat(file); c.Loose || err != nil {
 		file = filepath.FromSlash(c.Path) // a file named on the command line
 	}

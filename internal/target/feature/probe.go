@@ -31,6 +31,10 @@ type Server struct {
 	Refused []string
 	// StartsFull is set if a new node serves every slot. A new Redis node serves none.
 	StartsFull bool
+	// Dialect is that of the node's answer on the bus.
+	Dialect bus.Dialect
+	// MigratesSlots is set if the server has Valkey's atomic migration, CLUSTER MIGRATESLOTS.
+	MigratesSlots bool
 	// Untried are the features that count as present although the probe could not show them.
 	Untried Set
 	// ClusterOff is set if the server neither says that it is in cluster mode nor answers any CLUSTER command.
@@ -212,6 +216,7 @@ func (p *prober) ask(ctx context.Context) {
 		})
 	}
 	wg.Wait()
+	p.askMigrateSlots(ctx)
 	p.askReplies(ctx)
 	p.askAdmin(ctx) // late, because it changes the node
 	p.askUnknown(ctx)
@@ -319,6 +324,10 @@ func (p *prober) askBus(ctx context.Context) {
 		}
 	}
 	if err == nil && string(signature) == bus.Signature {
+		rest, _ := io.ReadAll(io.LimitReader(c, int64(bus.HeaderLen-len(signature)))) // a short answer shows no dialect
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.found.Dialect = bus.Detect(append(signature, rest...))
 		return
 	}
 	if client.Health(ctx, p.node) == nil {

@@ -21,13 +21,17 @@ const (
 	Unsafe = "unsafe"
 	// Fixes demands that known bugs of the references are fixed. Its cases too run only if they are asked for.
 	Fixes = "fixes"
+	// Valkey has what only Valkey does. Its cases run if they are asked for, or if the reference or the target speaks its dialect.
+	Valkey = "valkey"
 )
 
 // Names lists the profiles in the order in which a new server is likely to reach them.
-func Names() []string { return []string{Routing, Server, Migration, Failover, Bus, Unsafe, Fixes} }
+func Names() []string {
+	return []string{Routing, Server, Migration, Failover, Bus, Unsafe, Fixes, Valkey}
+}
 
 // OptIn reports whether a default run leaves a profile out.
-func OptIn(name string) bool { return name == Unsafe || name == Fixes }
+func OptIn(name string) bool { return name == Unsafe || name == Fixes || name == Valkey }
 
 // Check returns an error for the first name that is not a profile.
 func Check(names []string) error {

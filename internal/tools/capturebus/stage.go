@@ -67,7 +67,7 @@ func (s *stage) must(err error) {
 
 // capture saves a frame under a name, with how Redis was made to send it.
 func (s *stage) capture(name string, frame []byte, how string) {
-	s.must(write(s.dir, name, "redis "+s.driver.Identity().Version, how, frame))
+	s.must(write(s.dir, name, s.driver.Identity().Short(), how, frame))
 	fmt.Printf("%-24s %5d bytes  %s\n", name, len(frame), how)
 }
 
@@ -172,7 +172,7 @@ func (s *stage) await(p *puppet.Puppet, t bus.Type, link string, want func(*bus.
 		if ev.Closed {
 			s.fail("the link %s was closed", ev.Link)
 		}
-		pkt, err := bus.Parse(ev.Frame)
+		pkt, err := bus.Detect(ev.Frame).Parse(ev.Frame)
 		s.must(err)
 		ping, _ := pkt.Body.(*bus.Ping)
 		if want == nil || want(pkt, ping) {
@@ -204,5 +204,5 @@ func write(dir, name, source, how string, frame []byte) error {
 	if err := os.WriteFile(base+".hex", b.Bytes(), 0o644); err != nil {
 		return err
 	}
-	return os.WriteFile(base+".txt", []byte(bus.FrameText(frame)), 0o644)
+	return os.WriteFile(base+".txt", []byte(bus.Detect(frame).FrameText(frame)), 0o644)
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/cases"
@@ -68,6 +69,7 @@ func verbs(b *bytes.Buffer) error {
 		"`$a.id $a.addr $a.port $a.cport $a.ip` expand to the values of a node or puppet. In answers, those values are replaced by "+
 		"these names.\n"+
 		"`$a.task` is the id of the first slot migration that node a started with CLUSTER MIGRATION IMPORT, `$a.task2` the second.\n"+
+		"On Valkey they are the names of its exports, once CLUSTER GETSLOTMIGRATIONS has listed them.\n"+
 		"`$a.freeport` is an unused port, and so are `$a.freeport2` to `$a.freeport9`. After `CONFIG SET port`, new connections go to "+
 		"the new port.\n"+
 		"After a hard reset, a node's new id is printed as `$a.newid` until it restarts; a second reset gives `$a.newid2`.\n")
@@ -131,12 +133,28 @@ func rules(b *bytes.Buffer) error {
 		"of that validation.\n"+
 		"\"Unsafe\" means that Redis reads past the end of the packet; the outcome shown is then what a safe node does.\n\n"+
 		"| rule | outcome | unsafe | description |\n|---|---|---|---|\n")
-	for _, r := range bus.Rules() {
+	row := func(r bus.Rule) {
 		unsafe := ""
 		if r.Unsafe() {
 			unsafe = "yes"
 		}
 		fmt.Fprintf(b, "| `%s` | %s | %s | %s |\n", r, r.Action(), unsafe, cell(r.Doc()))
+	}
+	var absent []string
+	for _, r := range bus.Rules() {
+		row(r)
+		if r != bus.RuleDebugDrop && !slices.Contains(bus.Valkey.Rules(), r) {
+			absent = append(absent, "`"+r.String()+"`")
+		}
+	}
+	fmt.Fprintf(b, "\n## Valkey\n\nValkey 9.1 judges the signature and the length after 14 bytes, and uses all 32 bits of an extension's "+
+		"length. It drops a packet whose inner lengths point past its end, so it has none of these rules: %s.\n\n"+
+		"It closes a link on which a well-formed light packet arrives before the link belongs to a known node. It adds these rules:\n\n"+
+		"| rule | outcome | unsafe | description |\n|---|---|---|---|\n", strings.Join(absent, ", "))
+	for _, r := range bus.Valkey.Rules() {
+		if !slices.Contains(bus.Rules(), r) {
+			row(r)
+		}
 	}
 	return nil
 }

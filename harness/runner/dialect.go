@@ -1,0 +1,74 @@
+package runner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// dialectOf returns the dialect of the bus that a driver's servers speak.
+func (cfg Config) dialectOf(d oracle.Driver) bus.Dialect {
+	if cfg.Probed == nil || cfg.Target == nil {
+		return feature.DialectOf(d.Identity())
+	}
+	return feature.ReferenceDialect(d.Identity(), cfg.Target.Identity(), cfg.Probed.Dialect)
+}
+
+// dialectClash is the cause of every mixed case whose two servers cannot share a cluster.
+const dialectClash = verdict.Lacks + " the oracle's dialect of the bus"
+
+// clash returns why the oracle and the target cannot share the cluster of a mixed case, or "". Since 8.0 Redis sends its internal secret in
+// the extension in which Valkey sends an address, so each takes random bytes from the other.
+func (r *run) clash() string {
+	if r.cfg.Probed == nil || len(r.sides) < 2 || r.sides[0].dialect == r.sides[1].dialect || !mixed(r.steps) {
+		return ""
+	}
+	redis, valkey := r.sides[0].driver.Identity(), r.sides[1].driver.Identity()
+	if r.sides[0].dialect == bus.Valkey {
+		redis, valkey = valkey, redis
+	}
+	version := redis
+	if redis.RedisVersion != "" {
+		version.Version = redis.RedisVersion
+	}
+	if !version.AtLeast(8, 0) {
+		return ""
+	}
+	return fmt.Sprintf("%s reads the internal secret of %s as an address for clients, so they cannot share a cluster", valkey.Short(), redis.Short())
+}
+
+// forValkey reports whether the header of a case names Valkey as its reference.
+func forValkey(c *scenario.Case) bool {
+	product, _, _ := strings.Cut(c.Header.Reference, "-")
+	return product == bus.Valkey.String()
+}
+
+// HasBehaviorOf reports whether the probe found what a case for another reference is about, so that the target can be held to the case's
+// expected blocks whatever the oracle is.
+func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
+	switch {
+	case p == nil || p.Dialect != bus.Valkey || !forValkey(c):
+		return false
+	case target.Product == bus.Valkey.String() && !HasBehaviorOf(c, target):
+		return false // an earlier release
+	}
+	return p.MigratesSlots || !slices.ContainsFunc(Read(c), func(st *Reading) bool {
+		op, ok := st.Op.(*Command)
+		if !ok || len(op.Words) < 2 {
+			return false
+		}
+		first, second := op.Words[0].String(), op.Words[1].String()
+		return feature.IsMigrateSlots(first, second) || feature.OfCommand(first, second).Has(feature.AtomicMigration)
+	})
+}
+
+// byRecording reports whether a case is compared with its expected blocks although there is an oracle, which lacks its behavior.
+func (cfg Config) byRecording(c *scenario.Case) bool {
+	return cfg.Oracle != nil && cfg.Target != nil && !HasBehaviorOf(c, cfg.Oracle.Identity()) && cfg.Probed.HasBehaviorOf(c, cfg.Target.Identity())
+}
