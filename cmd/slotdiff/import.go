@@ -78,7 +78,9 @@ of these lines at its place. A NODE is a port or HOST:PORT.
 				say("note: " + note)
 			}
 			say("imported " + res.Summary)
-			if output != "" {
+			if output != "" && res.Reference != "" {
+				say("next: slotdiff record " + shellquote.Join(output, "--oracle", res.Reference+"@9.1"))
+			} else if output != "" {
 				say("next: slotdiff record " + shellquote.Join(output))
 			}
 			return nil

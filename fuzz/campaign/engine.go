@@ -163,7 +163,7 @@ type Env struct {
 
 // Probed returns the runner's description of a target that lacks something, or nil if it lacks nothing.
 func (env *Env) Probed() *caserunner.Probed {
-	if s := env.Server; s.Lacks == 0 && s.Missing == 0 && s.Refused == nil {
+	if s := env.Server; s.Lacks == 0 && s.Missing == 0 && s.Refused == nil && s.Dialect == bus.Redis {
 		return nil
 	}
 	return &caserunner.Probed{Server: env.Server, Hook: env.Hook}

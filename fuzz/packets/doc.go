@@ -21,6 +21,8 @@
 // then hunts, each on a new server that only has to survive (solo.go). Without an oracle the engine does nothing else. Whatever the target
 // lacks is left out (gaps.go).
 //
+// Episodes are in the dialect of the bus that the probe found (dialect.go).
+//
 // Ports and the node's ID vary between runs, so episodes consist of canonical frames with fixed placeholders, which are replaced on
 // sending. Equal seeds give equal canonical frames.
 //

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -86,11 +87,16 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			return err
 		}
 		hunters = e.parallel
+	} else {
+		e.gaps.Dialect = feature.DialectOf(env.Oracle.Identity())
 	}
 	if why := e.gaps.incomparable(); compares && why != "" {
 		compares, e.notes = false, []string{"nothing is compared, and the target only has to survive: " + why}
 	}
 	e.notes = append(e.notes, e.gaps.notes(compares)...)
+	if compares && e.compared().shared {
+		e.notes = append(e.notes, "the oracle and the target speak different dialects of the bus, so only what both have is compared")
+	}
 	if e.hidden, err = hide(slices.Concat(env.Views, e.gaps.views())); err != nil {
 		return err
 	}
@@ -177,11 +183,20 @@ func forEach[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int))
 	wg.Wait()
 }
 
+// compared returns the options of the episodes that run on both sides.
+func (e *Engine) compared() options {
+	o := options{quirks: e.quirks, gaps: &e.gaps, dialect: e.gaps.Dialect}
+	if o.shared = feature.ReferenceDialect(e.env.Oracle.Identity(), e.env.Target.Identity(), o.dialect) != o.dialect; o.shared {
+		o.dialect = bus.Redis
+	}
+	return o
+}
+
 // compare runs the episodes of a seed on both sides. It keeps the first, which may join the corpus, and frees the others.
 func (e *Engine) compare(ctx context.Context, seed uint64) (results []result, first *Episode) {
 	results = make([]result, subEpisodes)
 	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
-		ep := options{quirks: e.quirks, gaps: &e.gaps}.episode(campaign.EpisodeSeed(seed, uint64(i)))
+		ep := e.compared().episode(campaign.EpisodeSeed(seed, uint64(i)))
 		results[i] = e.compareOn(ctx, ln, ep)
 		e.underway.Add(results[i].Packets)
 		if i == 0 {
@@ -215,7 +230,7 @@ func (e *Engine) hunt(ctx context.Context, seed uint64) (results []result) {
 		hunts = make([]result, subEpisodes/2)
 	}
 	forEach(ctx, e.solos, len(hunts), func(ln *solo, i int) {
-		o := options{hunt: true, bytewise: i%2 == 1, avoid: e.avoid, quirks: e.quirks, gaps: &e.gaps}
+		o := options{hunt: true, bytewise: i%2 == 1, avoid: e.avoid, quirks: e.quirks, gaps: &e.gaps, dialect: e.gaps.Dialect}
 		ep := o.episode(campaign.EpisodeSeed(seed, uint64(subEpisodes+i)))
 		defer ep.mem.free()
 		hunts[i] = ln.episode(ctx, ep, &e.seen, e.quirks)
@@ -313,7 +328,7 @@ func (e *Engine) Underway() (commands, packets uint64) { return 0, e.underway.Lo
 // AllTokens lists the rules and packet types that an episode can reach. Tokens from the model's log are not known in advance.
 func (e *Engine) AllTokens() []string {
 	var all []string
-	for _, r := range bus.Rules() {
+	for _, r := range e.gaps.Dialect.Rules() {
 		if !unreachable[r] {
 			all = append(all, "rule:"+r.String())
 		}

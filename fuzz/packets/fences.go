@@ -9,6 +9,7 @@ import (
 // linkStates tracks what a case has sent on each link. A node processes one link in order, but not several. So a case needs a fence before
 // it switches links, sends a command or ends. A fence changes no state, and is harmless if reduction removes the packets before it.
 type linkStates struct {
+	dialect  bus.Dialect
 	unfenced linkSet
 	// pending holds each link's partial packet. A link that has one cannot be fenced.
 	pending [linkCount][]byte
@@ -23,14 +24,14 @@ func (s *linkStates) opened(l Link) {
 func (s *linkStates) wrote(st *step) {
 	s.unfenced.add(st.link)
 	for range max(1, st.times) {
-		s.pending[st.link.index()] = remainder(append(s.pending[st.link.index()], st.frame...))
+		s.pending[st.link.index()] = remainder(s.dialect, append(s.pending[st.link.index()], st.frame...))
 	}
 }
 
 // remainder returns the bytes after the last complete packet.
-func remainder(b []byte) []byte {
+func remainder(d bus.Dialect, b []byte) []byte {
 	for {
-		frame, after, err := bus.CutFrame(b)
+		frame, after, err := d.CutFrame(b)
 		if err != nil {
 			return nil // the node closes the link
 		}
@@ -48,7 +49,7 @@ func (w *writer) fencesBefore(st *step) {
 		if w.floods(st) || len(st.frame) == 0 {
 			return
 		}
-		complete := len(remainder(append(w.pending[st.link.index()], st.frame...))) == 0
+		complete := len(remainder(w.dialect, append(w.pending[st.link.index()], st.frame...))) == 0
 		w.fences(st.link, !complete)
 	case DoLook:
 	default:

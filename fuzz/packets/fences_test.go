@@ -77,14 +77,14 @@ func TestRemainder(t *testing.T) {
 		{0, 0}, {7, 7}, {8, 8}, {len(frame) - 1, len(frame) - 1}, {len(frame), 0}, {len(frame) + 9, 9},
 	} {
 		b := slices.Concat(frame, frame)[:tc.have]
-		if got := len(remainder(b)); got != tc.want {
+		if got := len(remainder(bus.Redis, b)); got != tc.want {
 			t.Errorf("of %d bytes %d are left, want %d", tc.have, got, tc.want)
 		}
 	}
 	// An invalid prefix, such as an HTTP request, closes the link and leaves nothing. Seven bytes may still become a packet.
 	for n, want := range map[int]int{7: 7, 8: 0, 12: 0} {
 		b := append(slices.Clone(frame), "GET / HTTP/1"[:n]...)
-		if got := len(remainder(b)); got != want {
+		if got := len(remainder(bus.Redis, b)); got != want {
 			t.Errorf("of %d bytes that are no packet %d are left, want %d", n, got, want)
 		}
 	}

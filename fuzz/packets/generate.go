@@ -44,6 +44,9 @@ type options struct {
 	avoid  map[string]bool
 	quirks *quirks.List
 	gaps   *gaps
+	// dialect is that of the nodes. shared is set if the target speaks another than the oracle.
+	dialect bus.Dialect
+	shared  bool
 }
 
 func (o options) episode(seed uint64) *Episode {
@@ -78,11 +81,11 @@ type generator struct {
 
 func generate(src *source, most int, o options) *Episode {
 	g := &generator{
-		rng: &rng{rnd: rand.New(src), safe: !o.hunt}, src: src, seen: map[plan]int{}, options: o,
-		e: &Episode{Hunt: o.hunt, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: &arena{}},
+		rng: &rng{rnd: rand.New(src), safe: !o.hunt, valkey: o.dialect == bus.Valkey}, src: src, seen: map[plan]int{}, options: o,
+		e: &Episode{Hunt: o.hunt, Dialect: o.dialect, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: &arena{}},
 	}
 	g.e.Met = pick(g.rng, [][]int{{actorP}, {actorP, actorR}, {actorP, actorQ}, {actorP, actorQ, actorR}})
-	g.sched = newScheduler(g.e.Met)
+	g.sched = g.e.scheduler()
 	for a := range actorCount {
 		g.self[a] = template(a)
 	}
@@ -139,7 +142,7 @@ func (g *generator) try(op Op) bool {
 		if op.Link.Which == In && g.closesIn(op.Link, op.Frame) && !g.oneIn(24) {
 			return false
 		}
-		if !g.framed(op.Link, op.Frame) && !g.oneIn(brokenEvery) {
+		if (!g.framed(op.Link, op.Frame) || g.sched.lightFromStranger(g.sched.links[op.Link.index()], op.Frame)) && !g.oneIn(brokenEvery) {
 			return false
 		}
 		if name := g.sched.held(g.quirks, op.Link, all); name != "" {
@@ -195,11 +198,12 @@ const maxSettles = 8
 // closesIn reports whether a frame makes the node close a link that it dialed, which costs a tick. That happens if the frame is malformed
 // or has another sender.
 func (g *generator) closesIn(l Link, frame []byte) bool {
-	n, err := bus.FrameLen(frame)
+	n, err := g.dialect.FrameLen(frame)
 	if err != nil || n < bus.HeaderLen || n > len(frame) {
 		return err != nil
 	}
-	return bus.View(frame).Type().Gossips() && bus.View(frame).Sender() != actorIDs[l.Actor] && bus.Check(frame[:n]).Action == bus.Accept
+	return bus.View(frame).Type().Gossips() && bus.View(frame).Sender() != actorIDs[l.Actor] &&
+		g.dialect.Check(frame[:n]).Action == bus.Accept
 }
 
 // rollBack restores the model to the state after the kept ops.
@@ -211,7 +215,7 @@ func (g *generator) rollBack() {
 	if n := len(g.saved); n > 0 {
 		g.sched = g.saved[n-1].resume(g.sched)
 	} else {
-		g.sched = newScheduler(g.e.Met)
+		g.sched = g.e.scheduler()
 	}
 	g.sched.replay(g.e.Ops[g.sched.op:])
 	g.rollbacks++
@@ -326,6 +330,10 @@ func (g *generator) round() int {
 		sent++
 		if g.hunt && g.oneIn(32) {
 			g.try(g.overrun(l))
+			continue
+		}
+		if g.dialect == bus.Valkey && g.oneIn(lightEvery) {
+			g.try(g.light(l))
 			continue
 		}
 		// Of two plans, the less used one wins.

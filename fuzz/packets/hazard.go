@@ -29,8 +29,8 @@ func (c *scheduler) held(known *quirks.List, l Link, frame []byte) string {
 // completed yields the packets that bytes would complete on a link, until one has an invalid prefix.
 func (c *scheduler) completed(l Link, b []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		for frame, rest, _ := bus.CutFrame(c.withPending(l, b)); frame != nil && yield(frame); {
-			frame, rest, _ = bus.CutFrame(rest)
+		for frame, rest, _ := c.dialect.CutFrame(c.withPending(l, b)); frame != nil && yield(frame); {
+			frame, rest, _ = c.dialect.CutFrame(rest)
 		}
 	}
 }
@@ -38,7 +38,7 @@ func (c *scheduler) completed(l Link, b []byte) iter.Seq[[]byte] {
 // stream returns the bytes that an op writes. One copy of a complete packet stands for all, but repeated partial packets combine into new
 // ones.
 func (c *scheduler) stream(op *Op) []byte {
-	if op.Times < 2 || c.pending(op.Link) == 0 && len(remainder(op.Frame)) == 0 {
+	if op.Times < 2 || c.pending(op.Link) == 0 && len(remainder(c.dialect, op.Frame)) == 0 {
 		return op.Frame
 	}
 	return bytes.Repeat(op.Frame, op.Times)
@@ -58,6 +58,9 @@ func (c *scheduler) withPending(l Link, frame []byte) []byte {
 // It saves a rollback.
 func (g *generator) bannedRule(l Link, b []byte) string {
 	tl := g.sched.links[l.index()]
+	if g.shared && !sameInBoth(g.sched.withPending(l, b)) {
+		return otherDialect
+	}
 	for frame := range g.sched.completed(l, b) {
 		if !dialsNobody(frame) {
 			return foreignAddress
@@ -68,6 +71,10 @@ func (g *generator) bannedRule(l Link, b []byte) string {
 		if g.hunt && len(g.avoid) == 0 {
 			continue
 		}
+		if rule := g.dialect.Check(frame).Rule; g.dialect != bus.Redis && rule.Unsafe() && g.bans(rule.String()) {
+			return rule.String()
+		}
+		frame = g.sched.forCore(frame)
 		for u := range g.sched.n.Foresee(tl.id, frame).All() {
 			name := u.String()
 			if u == cluster.UnsafeFrame {

@@ -61,7 +61,7 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 	var reached tokens
 	for _, p := range runner.Packets(c) {
 		if slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == p.Step.Line }) {
-			reached.frame(p.Frame)
+			reached.frame(e.gaps.Dialect, p.Frame)
 			r.Packets++
 		}
 	}

@@ -28,6 +28,7 @@ type model struct {
 	// failed are the dials of the current step that nobody answers.
 	failed   []cluster.LinkID
 	coverage tokens
+	dialect  bus.Dialect
 	// sent collects digests of the outgoing frames, in order, unless it is nil.
 	sent []uint64
 }
@@ -173,9 +174,9 @@ func (t *model) send(name Link, b []byte) (eff effect) {
 		rest = l.buf
 	}
 	for l.open {
-		n, err := bus.FrameLen(rest)
+		n, err := t.dialect.FrameLen(rest)
 		if err != nil {
-			n = bus.PrefixLen
+			n = t.dialect.PrefixLen()
 		} else if n == 0 || n > len(rest) {
 			break
 		}
@@ -191,8 +192,21 @@ func (t *model) recv(l *modelLink, frame []byte, eff *effect) {
 		eff.unsafe = append(eff.unsafe, foreignAddress)
 		return
 	}
-	v := bus.Check(frame)
+	v := t.dialect.Check(frame)
 	t.coverage.rule(v.Rule)
+	if t.dialect != bus.Redis {
+		if v.Rule.Unsafe() {
+			eff.unsafe = append(eff.unsafe, v.Rule.String())
+		}
+		if t.lightFromStranger(l, frame) {
+			defer t.drop(l, eff)
+		}
+		if bus.View(frame).Light() || v.Action == bus.CloseLink {
+			t.coverage.frame(t.dialect, frame)
+			t.stepInto(cluster.Recv{Link: l.id, Frame: t.forCore(frame)}, eff)
+			return
+		}
+	}
 	if eff.resized && v.Action == bus.Accept {
 		eff.unsafe = append(eff.unsafe, oneRead)
 	}
@@ -210,7 +224,7 @@ func (t *model) recv(l *modelLink, frame []byte, eff *effect) {
 			l.bound = id
 		}
 	}
-	t.stepInto(cluster.Recv{Link: l.id, Frame: frame}, eff)
+	t.stepInto(cluster.Recv{Link: l.id, Frame: t.forCore(frame)}, eff)
 	if v.Action == bus.Accept && announcesNothing(frame) {
 		if name := twin.InvalidAddress(t.n); name != "" {
 			eff.unsafe = append(eff.unsafe, name)

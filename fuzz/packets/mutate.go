@@ -12,6 +12,7 @@ type plan struct {
 	typ        bus.Type
 	field      [3]int8 // indices into fields, or -1
 	disruption int8    // argument of disrupt, or -1
+	light      bool    // the header is a light one
 }
 
 var fieldCounts = []int{0, 0, 1, 1, 1, 2, 3}
@@ -42,6 +43,9 @@ func (p plan) String() string {
 	if p.seed >= 0 {
 		s = "seed:" + seeds()[p.seed].name
 	}
+	if p.light {
+		s += "+light"
+	}
 	for _, f := range p.field {
 		if f >= 0 {
 			s += "+" + fields[f].name
@@ -57,6 +61,9 @@ func (g *generator) packet(l Link, pl plan) Op {
 	p := &g.pkt
 	if pl.seed >= 0 {
 		seeds()[pl.seed].fill(p, a, &g.self[a])
+		if ping, ok := p.Body.(*bus.Ping); ok && (g.shared || g.dialect != bus.Redis) {
+			ping.Exts = slices.DeleteFunc(ping.Exts, isValkeyExt) // the seeds are Redis's, with its secret
+		}
 	} else {
 		p.Header = g.self[a]
 		p.Type = pl.typ

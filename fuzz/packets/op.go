@@ -89,6 +89,8 @@ type Episode struct {
 	Ops []Op
 	// Hunt is set if the episode has inputs that are unsafe for Redis. It goes to the target alone, and only survival is judged.
 	Hunt bool
+	// Dialect is that of the nodes.
+	Dialect bus.Dialect
 	// Held counts the ops that were discarded because of their effect on Redis, by reason.
 	Held map[string]uint64
 	// Tokens is the coverage that the model reached during generation.

@@ -42,6 +42,8 @@ type rng struct {
 	rnd *rand.Rand
 	// safe excludes names, addresses and shard IDs that Redis cannot load again from its nodes.conf.
 	safe bool
+	// valkey puts the extensions of that dialect in the place of the secret.
+	valkey bool
 }
 
 // Intn returns a number in [0, n).
@@ -204,6 +206,9 @@ func (c *rng) gossip() bus.Gossip {
 
 // extension returns a valid extension of a known type, or a well-framed one with any payload.
 func (c *rng) extension() bus.Extension {
+	if c.valkey && c.oneIn(3) {
+		return c.valkeyExtension()
+	}
 	switch c.Intn(9) {
 	case 0, 1:
 		return bus.HostnameExt(c.name())
@@ -217,9 +222,17 @@ func (c *rng) extension() bus.Extension {
 		}
 		return bus.ShardIDExt(actorIDs[actorP])
 	case 6:
+		if c.valkey {
+			return c.valkeyExtension()
+		}
 		return bus.SecretExt(c.id())
 	}
 	e := bus.Extension{Unused: c.small16(), Type: pick(c, []bus.ExtType{0, 1, 2, 3, 4, 5, 77, 65535})}
+	if c.valkey && !c.safe && c.oneIn(2) {
+		e.Type = pick(c, valkeyExts.Exts)
+	} else if c.valkey && c.safe && isValkeyExt(e) {
+		e.Type = bus.ValkeyExtCount
+	}
 	e.Payload = make([]byte, 8*c.Intn(12))
 	for i := range e.Payload {
 		e.Payload[i] = pick(c, []byte{0, 'a', 'b', '1', 0xff, ' '})

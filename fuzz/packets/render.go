@@ -59,7 +59,7 @@ type writer struct {
 }
 
 func newWriter(e *Episode, g *gaps) *writer {
-	return &writer{e: e, gaps: g, dialed: map[Link]bool{}, c: &scenario.Case{
+	return &writer{e: e, gaps: g, linkStates: linkStates{dialect: e.Dialect}, dialed: map[Link]bool{}, c: &scenario.Case{
 		Comments: []string{fmt.Sprintf("An episode of slotdiff fuzz bus, seed %d.", e.Seed)},
 		Header: scenario.Header{
 			Scenario: "FR-P2C-007-E009", Contract: "B09", Anchors: []string{"A12"}, Class: "adversarial",
@@ -252,7 +252,7 @@ func (w *writer) step(s *step, matters bool) {
 
 // send adds the step that sends a frame.
 func (w *writer) send(s *step) {
-	words, lines := Spell(s.link.Actor, s.frame)
+	words, lines := spell(w.dialect, s.link.Actor, s.frame)
 	line := fmt.Sprintf("%s send %s link=%s", actorNames[s.link.Actor], strings.Join(words, " "), s.link.Which)
 	if s.times > 1 {
 		line += fmt.Sprintf(" times=%d", s.times)
@@ -284,14 +284,19 @@ func named(text string) string {
 }
 
 // Spell returns the words and lines of a puppet's send step that produce exactly the bytes of a canonical frame.
-func Spell(a int, frame []byte) (words, lines []string) {
+func Spell(a int, frame []byte) (words, lines []string) { return spell(bus.Redis, a, frame) }
+
+func spell(d bus.Dialect, a int, frame []byte) (words, lines []string) {
 	base := frame
-	if n, err := bus.FrameLen(frame); err == nil && n > bus.HeaderLen && n < len(frame) {
+	if n, err := d.FrameLen(frame); err == nil && n > bus.HeaderLen && n < len(frame) {
 		base = frame[:n]
 	}
-	words, lines, ok := spellPacket(a, base)
+	words, lines, ok := spellPacket(d, a, base)
 	if !ok {
 		words, lines = []string{"PING"}, nil
+		if d == bus.Valkey && bus.View(frame).Light() {
+			words = append(words, "header=light")
+		}
 	}
 	built, err := bus.Build(template(a), unquoted(words), lines)
 	if err != nil {
@@ -321,19 +326,15 @@ func unquoted(words []string) []string {
 }
 
 // spellPacket returns the text form of a frame that parses. Patches must add what that form cannot express.
-func spellPacket(a int, frame []byte) (words, lines []string, ok bool) {
-	p, err := bus.Parse(frame)
+func spellPacket(d bus.Dialect, a int, frame []byte) (words, lines []string, ok bool) {
+	p, err := d.Parse(frame)
 	if err != nil {
 		return nil, nil, false
 	}
 	own := (&bus.Packet{Header: template(a)})
 	own.Type, own.Body = p.Type, p.Body
 	own.TotLen, own.Count, own.Extensions = p.TotLen, p.Count, p.Extensions
-	mine, err1 := textOf(p)
-	usual, err2 := textOf(own)
-	if err1 != nil || err2 != nil {
-		return nil, nil, false
-	}
+	mine, usual := textOf(d, p), textOf(d, own)
 	words = []string{strings.Fields(mine[0])[0]}
 	known, _ := split(usual)
 	head, body := split(mine)
@@ -359,9 +360,8 @@ func spellPacket(a int, frame []byte) (words, lines []string, ok bool) {
 	return words, lines, true
 }
 
-func textOf(p *bus.Packet) ([]string, error) {
-	b, err := p.MarshalText()
-	return strings.Split(strings.TrimRight(string(b), "\n"), "\n"), err
+func textOf(d bus.Dialect, p *bus.Packet) []string {
+	return strings.Split(strings.TrimRight(string(d.AppendText(nil, p)), "\n"), "\n")
 }
 
 // split separates the text form into header words and body lines.

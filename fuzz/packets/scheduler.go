@@ -80,11 +80,18 @@ func newScheduler(met []int) *scheduler {
 	return c
 }
 
+// scheduler returns the scheduler before the episode's first op.
+func (e *Episode) scheduler() *scheduler {
+	c := newScheduler(e.Met)
+	c.dialect = e.Dialect
+	return c
+}
+
 func scriptOf(e *Episode) *script {
 	if e.done != nil {
 		return e.done
 	}
-	c := newScheduler(e.Met)
+	c := e.scheduler()
 	c.coverage.muted = true
 	for i := range e.Ops {
 		c.op = i

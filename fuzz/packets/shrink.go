@@ -100,7 +100,7 @@ func without(actors []int, a int) []int {
 
 // isUnsafe reports whether a shrunk episode is unsafe for the oracle or sends what a baseline holds back.
 func isUnsafe(e *Episode, known *quirks.List) bool {
-	c := newScheduler(e.Met)
+	c := e.scheduler()
 	c.coverage.muted = true
 	for i := range e.Ops {
 		op := &e.Ops[i]

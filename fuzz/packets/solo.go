@@ -113,7 +113,7 @@ func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
 		// A server may close the link after a malformed packet, and later packets would be lost.
 		unsynced++
 		if next := i + 1; next == len(t.steps) || t.steps[next].do != DoSend || t.steps[next].link != st.link || st.do != DoSend ||
-			unsynced >= windowPackets || bus.Check(st.frame).Action != bus.Accept {
+			unsynced >= windowPackets || s.gaps.Dialect.Check(st.frame).Action != bus.Accept {
 			alive, unsynced = ln.alive(ctx, out), 0
 		}
 	}
@@ -253,7 +253,7 @@ func (ln *solo) send(st *step, out *outcome) error {
 			left = append(slices.Clip(left), st.frame...)
 		}
 		for len(left) > 0 {
-			frame, after, err := bus.CutFrame(left)
+			frame, after, err := ln.s.gaps.Dialect.CutFrame(left)
 			if err != nil {
 				frame, after = left, nil
 			} else if frame == nil {
@@ -262,7 +262,7 @@ func (ln *solo) send(st *step, out *outcome) error {
 			if !dialsNobody(frame) {
 				return nil
 			}
-			reached.frame(frame)
+			reached.frame(ln.s.gaps.Dialect, frame)
 			left = after
 		}
 	}

@@ -40,11 +40,11 @@ func (ln *solo) candidate(ctx context.Context, out *outcome, seed uint64, seen *
 		}
 		c := soloCase(small, seed, ln.s.gaps)
 		if len(small.steps) <= attributable {
-			if q := known.MatchCase(oracle.BaselineVersion, c); q != nil {
+			if q := known.MatchCase(oracle.BaselineVersion, c); q != nil && q.Effect != "" { // a hold has no effect
 				c.Header.RedisBug = q.Bug()
 			}
 		}
-		after, _ := lastPacket(small.steps)
+		after, _ := lastPacket(ln.s.gaps.Dialect, small.steps)
 		return &triage.Candidate{Case: c, Kind: small.kind, Note: "target: " + small.signature + after, Small: true, Log: out.log, Report: out.report}
 	})
 }
@@ -53,16 +53,18 @@ func (ln *solo) candidate(ctx context.Context, out *outcome, seed uint64, seen *
 const attributable = 12
 
 // lastPacket describes the last packet of some steps, and returns the rule that applies to it. The text is empty if there is none.
-func lastPacket(steps []step) (text string, rule bus.Rule) {
+func lastPacket(d bus.Dialect, steps []step) (text string, rule bus.Rule) {
 	for _, st := range slices.Backward(steps) {
 		if st.do != DoSend {
 			continue
 		}
 		name := "a frame"
-		if v := bus.View(st.frame); v.Whole() {
+		if v := bus.View(st.frame); d == bus.Valkey && v.Light() {
+			name = "light " + typeToken(v.BaseType())
+		} else if v.Whole() {
 			name = typeToken(v.Type())
 		}
-		rule = bus.Check(st.frame).Rule
+		rule = d.Check(st.frame).Rule
 		return fmt.Sprintf(" after %s, rule %s", name, rule), rule
 	}
 	return "", bus.RuleNone
@@ -106,7 +108,7 @@ func (ln *solo) shrink(ctx context.Context, best *outcome) *outcome {
 
 // soloCase renders an outcome as a case that runs on the target alone.
 func soloCase(out *outcome, seed uint64, g *gaps) *scenario.Case {
-	e := &Episode{Seed: seed, Met: out.met}
+	e := &Episode{Seed: seed, Met: out.met, Dialect: g.Dialect}
 	for _, st := range out.steps {
 		e.Ops = append(e.Ops, Op{Do: st.do, Link: st.link, Frame: st.frame, Args: st.args})
 	}

@@ -54,7 +54,7 @@ func (s *side) views(last bool) ([]view, error) {
 		{name: "nodes", lines: hideLinkState(s.canonical("CLUSTER NODES", textLines(string(r[0].Str))))},
 		{name: "info", lines: infoLines(string(r[1].Str))},
 		{name: "slots", lines: textLines(s.fold(resp.Text(r[2]))), masks: "CLUSTER SLOTS"},
-		{name: "links", lines: s.linkLines(r[3])},
+		{name: "links", lines: s.linkLines(r[3], string(r[0].Str))},
 		{name: "role", lines: roleLines(r[4])},
 		{name: "messages", lines: s.sub.messages},
 	}
@@ -174,17 +174,28 @@ func infoLines(text string) []string {
 	return out
 }
 
-// linkLines lists the inbound links that belong to a node. Outbound links come and go with the ticks.
-func (s *side) linkLines(v resp.Value) []string {
+// linkLines lists the inbound links that belong to a node. Outbound links come and go with the ticks. Valkey gives the link of a
+// MEET to the node in handshake, whose ID is random.
+func (s *side) linkLines(v resp.Value, nodes string) []string {
 	var out []string
 	for _, l := range v.Elems {
 		if dir, _ := l.Lookup("direction"); string(dir.Str) == "from" {
 			node, _ := l.Lookup("node")
-			out = append(out, "from "+s.fold(string(node.Str)))
+			name := s.fold(string(node.Str))
+			if _, after, _ := strings.Cut(nodes, name+" "); inHandshake(after) {
+				name = "a node in handshake"
+			}
+			out = append(out, "from "+name)
 		}
 	}
 	slices.Sort(out)
 	return out
+}
+
+// inHandshake reports whether the flags say so in what follows a node's ID in CLUSTER NODES.
+func inHandshake(rest string) bool {
+	fields := strings.SplitN(rest, " ", 3)
+	return len(fields) == 3 && strings.Contains(fields[1], "handshake")
 }
 
 func roleLines(v resp.Value) []string {

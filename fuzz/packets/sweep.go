@@ -12,9 +12,10 @@ import (
 func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
 	r = result{Stats: campaign.Stats{Held: map[string]uint64{}}, tokens: map[string]bool{}}
 	l, model := Link{actorU, Out}, newScheduler(nil)
+	model.dialect = e.gaps.Dialect
 	model.dial(l)
 	var steps []step
-	for _, frame := range vectors.OnePerRule() {
+	for _, frame := range vectors.OnePerRule(e.gaps.Dialect) {
 		if hold := model.held(e.quirks, l, frame); hold != "" {
 			r.Held["quirk:"+hold]++
 			continue
@@ -44,7 +45,7 @@ func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
 // reportSweep returns the findings of a sweep, without those that the case of a known Redis bug has shown already.
 func (e *Engine) reportSweep(ctx context.Context, failures []*outcome) (results []result) {
 	for _, out := range failures {
-		if _, rule := lastPacket(out.steps); !e.avoid[rule.String()] {
+		if _, rule := lastPacket(e.gaps.Dialect, out.steps); !e.avoid[rule.String()] {
 			c := e.solos[0].candidate(ctx, out, 0, &e.seen, e.quirks)
 			results = append(results, result{Stats: campaign.Stats{Restarts: 1}, candidate: c})
 		}

@@ -39,9 +39,12 @@ func (k *tokens) log(text string) {
 }
 
 // frame records the rule and the type of a frame.
-func (k *tokens) frame(b []byte) {
-	v := bus.Check(b)
-	if k.rule(v.Rule); len(b) >= bus.HeaderLen {
+func (k *tokens) frame(d bus.Dialect, b []byte) {
+	v := d.Check(b)
+	k.rule(v.Rule)
+	if d == bus.Valkey && bus.View(b).Light() {
+		k.add("light:" + typeToken(bus.View(b).BaseType()) + ":" + v.Action.String())
+	} else if len(b) >= bus.HeaderLen {
 		k.packet(bus.View(b).Type(), v.Action)
 	}
 }

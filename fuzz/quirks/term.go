@@ -158,6 +158,13 @@ func number(get func(*bus.Header) uint64, op, value string) (term, error) {
 
 func word(key, value string) (term, error) {
 	switch key {
+	case "valkeyrule":
+		known := bus.Valkey.Rules()
+		i := slices.IndexFunc(known, func(r bus.Rule) bool { return r.String() == value })
+		if i < 0 {
+			return nil, fmt.Errorf("unknown rule %q", value)
+		}
+		return func(s *subject) bool { return bus.Valkey.Check(s.Frame).Rule == known[i] }, nil
 	case "rule":
 		var rules []bus.Rule
 		for name := range strings.SplitSeq(value, ",") {

@@ -15,6 +15,7 @@ var docs = []Doc{
 	{
 		"rule=NAME,...", "the packet breaks one of these [rules](rules.md); `none` is a well-formed packet, `read` one that Redis reads as if it were well formed, because it does not check for the defect or finds zeros past the end", "rule=none",
 	},
+	{"valkeyrule=NAME", "the packet breaks this [rule](rules.md#valkey) as Valkey reads it", "valkeyrule=ext-text-unterminated"},
 	{"flag=NAME", "the sender sets this flag for itself", "flag=slave"},
 	{
 		"FIELD=N", "a number in the header is N; also `FIELD>=N` and `FIELD<=N`. Fields: `count`, `extcount`, `currentEpoch`, `configEpoch`, `offset`, `port`, `cport`", "extcount>=1",

@@ -248,6 +248,8 @@ func (b *builder) track(a *action, h *host) {
 			b.unsettled[h] = true
 			b.done |= moves
 		}
+	case "CLUSTER MIGRATESLOTS":
+		b.trackExports(a, h)
 	case "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE":
 		if slots := a.slotArguments(); !slots.Empty() {
 			b.assign(slots, nil)

@@ -109,7 +109,8 @@ func (b *builder) perform(a *action) {
 			b.stop(h)
 		}
 		return
-	case !a.changesTopology() || a.is("CLUSTER REPLICATE", "CLUSTER FAILOVER", "CLUSTER FORGET", "CLUSTER RESET", "CLUSTER MIGRATION"):
+	case !a.changesTopology() || a.is("CLUSTER REPLICATE", "CLUSTER FAILOVER", "CLUSTER FORGET", "CLUSTER RESET", "CLUSTER MIGRATION",
+		"CLUSTER MIGRATESLOTS"):
 		b.settle()
 	}
 	if h.down {
@@ -252,7 +253,7 @@ func (b *builder) follow(a *action, c *connection) {
 		b.probeAtEnd = true
 	}
 	c.inMulti = a.is("MULTI") || c.inMulti && !a.is("EXEC", "DISCARD", "RESET")
-	if cmd, _ := a.command(); a.failure() != "" || cmd == nil {
+	if cmd, _ := a.command(); a.failure() != "" || cmd == nil && !a.is("CLUSTER MIGRATESLOTS") {
 		return
 	}
 	if a.writes() && len(b.hosts) > 1 {

@@ -39,6 +39,8 @@ type Result struct {
 	Summary string
 	// Notes say what was left out, changed or guessed.
 	Notes []string
+	// Reference is the product that the case must be recorded from. It is empty for Redis.
+	Reference string
 }
 
 // Import converts one input. The case never names an address beyond loopback.
@@ -196,6 +198,9 @@ func (b *builder) finish() (*Result, error) {
 	}
 	c.Keep(func(int, *scenario.Step) bool { return true }) // drops empty sections
 	c.Header.ProbeAtEnd = b.probeAtEnd
+	if needsValkey(c) {
+		c.Header.Reference, res.Reference = "valkey", "valkey"
+	}
 	if b.slowSteps > 3 {
 		c.Header.Deadline = scenario.DefaultDeadline + 3*time.Second*time.Duration(b.slowSteps)
 	}

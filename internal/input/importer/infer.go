@@ -305,6 +305,10 @@ func (in *inference) inferOwners() {
 			in.see(e.slotArguments(), in.withID(e.args[4]))
 		case e.is("CLUSTER MIGRATION") && e.arg(2) == "IMPORT":
 			in.seeElsewhere(e.slotArguments(), h)
+		case e.is("CLUSTER MIGRATESLOTS"):
+			for _, export := range e.exports() {
+				in.see(export.slots, h)
+			}
 		case e.event != nil && e.event.kind >= startMoving:
 			in.seeElsewhere(e.event.slots, h)
 		}
@@ -406,7 +410,7 @@ func (in *inference) isCovered(info map[string]string) bool {
 // firstInfo returns the first reply to CLUSTER INFO, unless nodes or slots have come or gone before it.
 func (in *inference) firstInfo() (fields map[string]string, ok bool) {
 	for _, a := range in.actions {
-		if a.changesTopology() && !a.is("CLUSTER FAILOVER", "CLUSTER SETSLOT", "CLUSTER MIGRATION") {
+		if a.changesTopology() && !a.is("CLUSTER FAILOVER", "CLUSTER SETSLOT", "CLUSTER MIGRATION", "CLUSTER MIGRATESLOTS") {
 			break
 		}
 		if a.is("CLUSTER INFO") && a.succeeded() {

@@ -72,6 +72,8 @@ func (s *session) buildWithPuppets(t *traffic.Traffic, selected string) (*Result
 			}
 		case e.Sender == r.id && !planned:
 			r.elect(e)
+		case e.Packet.Light:
+			r.replayLight(e)
 		default:
 			r.replay(e)
 		}
@@ -154,6 +156,9 @@ func (r *replayer) study(t *traffic.Traffic) {
 			r.note(eventPlace(e), "a packet was left out, because it is cut or malformed; slotdiff decode shows it")
 			continue
 		}
+		if e.Packet.Light { // it says nothing of its sender
+			continue
+		}
 		from, to := r.peer(e.Sender), r.byID[e.Receiver.String()] // to is nil if the receiver is unknown
 		r.studyPacket(e, from)
 		r.studyElection(e)
@@ -202,7 +207,7 @@ func (r *replayer) announced(p *bus.Packet) []string {
 		master = r.idRef(p.ReplicaOf)
 	}
 	return []string{
-		"flags=" + (p.Flags &^ (bus.FlagMigrateTo | bus.FlagExtensions)).String(), "replicaof=" + master, "slots=" + slotList(p.Slots),
+		"flags=" + bus.Valkey.FlagsText(p.Flags&^(bus.FlagMigrateTo|bus.FlagExtensions)), "replicaof=" + master, "slots=" + slotList(p.Slots),
 		fmt.Sprint("currentEpoch=", p.CurrentEpoch), fmt.Sprint("configEpoch=", p.ConfigEpoch),
 	}
 }
@@ -348,9 +353,7 @@ func (r *replayer) replay(e *traffic.Event) {
 		r.step(from.name, "recv", bus.TypeAuthAck.String(), "within=2s")
 		r.slowSteps++
 	case bus.TypePublish, bus.TypePublishShard:
-		body := p.Body.(*bus.Publish)
-		name := map[bus.Type]string{bus.TypePublish: "PUBLISH", bus.TypePublishShard: "SPUBLISH"}[p.Type]
-		r.deliver(&action{args: []string{name, string(body.Channel)}})
+		r.deliverPacket(p)
 	case bus.TypeAuthAck:
 		if !r.voting {
 			r.wait(r.node, "snapshot nodes")
@@ -359,6 +362,14 @@ func (r *replayer) replay(e *traffic.Event) {
 		r.probeAtEnd = true // the node pauses its clients
 	default:
 		r.wait(r.node, "snapshot nodes")
+	}
+}
+
+// deliverPacket lets the subscribers read the message of a packet, if it has one.
+func (r *replayer) deliverPacket(p *bus.Packet) {
+	if body, ok := p.Body.(*bus.Publish); ok {
+		name := map[bus.Type]string{bus.TypePublish: "PUBLISH", bus.TypePublishShard: "SPUBLISH"}[p.Type]
+		r.deliver(&action{args: []string{name, string(body.Channel)}})
 	}
 }
 
@@ -403,7 +414,8 @@ func (r *replayer) body(e *traffic.Event, from *host) (lines []string, news bool
 		key := [2]*host{from, h}
 		news = news || r.reports[key] != g.Flags&failing || h != r.node && !r.known[h] && r.known[from]
 		r.reports[key], r.known[h] = g.Flags&failing, r.known[h] || r.known[from]
-		lines = append(lines, fmt.Sprintf("gossip %s addr=%s@%s flags=%s", h.ref("id"), h.ref("addr"), h.ref("cport"), g.Flags))
+		lines = append(lines, fmt.Sprintf("gossip %s addr=%s@%s flags=%s", h.ref("id"), h.ref("addr"), h.ref("cport"),
+			e.Dialect().FlagsText(g.Flags)))
 	}
 	for i, ext := range ping.Exts {
 		id, ttl, ok := ping.ExtForgotten(i)

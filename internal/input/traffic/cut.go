@@ -18,15 +18,21 @@ var fieldEnd = map[string]int{
 // Has reports whether the event is a packet of which the capture has this header field.
 func (e *Event) Has(field string) bool {
 	end, listed := fieldEnd[field]
+	if e.Packet != nil && e.Packet.Light {
+		return field == "ver" || field == "type"
+	}
 	return e.Packet != nil && (len(e.Bytes) >= bus.HeaderLen || listed && len(e.Bytes) >= end)
 }
+
+// Dialect is that of a packet's sender.
+func (e *Event) Dialect() bus.Dialect { return bus.Detect(e.Bytes) }
 
 // IsCut reports whether the event is a packet that is shorter than it announces.
 func (e *Event) IsCut() bool { return e.Packet != nil && len(e.Bytes) < int(e.Packet.TotLen) }
 
-// parsePacket is [bus.Parse], but of a packet that was cut short it returns the header and the complete gossip entries.
+// parsePacket parses a packet in its dialect. Of one that was cut short it returns the header and the complete gossip entries.
 func parsePacket(b []byte) *bus.Packet {
-	if p, err := bus.Parse(b); err == nil {
+	if p, err := bus.Detect(b).Parse(b); err == nil {
 		return p
 	}
 	announced, err := bus.FrameLen(b)
@@ -57,7 +63,7 @@ func parsePacket(b []byte) *bus.Packet {
 func (e *Event) cutText() string {
 	p := *e.Packet
 	p.TotLen = uint32(p.Size())
-	text, _ := p.AppendText(nil)
+	text := e.Dialect().AppendText(nil, &p)
 	var out strings.Builder
 	for line := range strings.Lines(string(text)) {
 		if len(e.Bytes) >= bus.HeaderLen {

@@ -92,7 +92,8 @@ func (p *Printer) text(e *Event) string {
 // packetText is the text of a packet, with what is wrong with it.
 func packetText(e *Event) string {
 	var b strings.Builder
-	if want, err := bus.FrameLen(e.Bytes); err != nil {
+	d := e.Dialect()
+	if want, err := d.FrameLen(e.Bytes); err != nil {
 		fmt.Fprintf(&b, "# the link is closed here: %v\n", err)
 	} else if want > len(e.Bytes) {
 		fmt.Fprintf(&b, "# the packet announces %d bytes, %d are there\n", want, len(e.Bytes))
@@ -100,8 +101,8 @@ func packetText(e *Event) string {
 	if e.IsCut() {
 		return b.String() + e.cutText()
 	}
-	b.WriteString(bus.FrameText(e.Bytes))
-	if v := bus.Check(e.Bytes); v.Action != bus.Accept {
+	b.WriteString(d.FrameText(e.Bytes))
+	if v := d.Check(e.Bytes); v.Action != bus.Accept {
 		fmt.Fprintf(&b, "  # %s: %s\n", v.Action, v.Rule)
 	}
 	return b.String()

@@ -65,7 +65,7 @@ func mentions(change string, ids map[bus.ID]bool) bool {
 
 func (t *timeline) changes(e *Event) []string {
 	p := e.Packet
-	if !e.IsCut() && bus.Check(e.Bytes).Action != bus.Accept {
+	if !e.IsCut() && e.Dialect().Check(e.Bytes).Action != bus.Accept {
 		return nil
 	}
 	var out []string

@@ -230,6 +230,9 @@ func (t *Traffic) identify(e *Event) {
 	if !e.From.IsValid() {
 		return
 	}
+	if e.Packet != nil && e.Packet.Light { // its sender is that of the link's other packets
+		e.Sender = t.senders[flowOf(&e.Message)]
+	}
 	if e.Receiver = t.senders[flowOf(&e.Message).reverse()]; e.Receiver.IsZero() {
 		e.Receiver = t.listeners[e.To]
 	}

@@ -16,17 +16,19 @@ import (
 
 // Formats lists the values that [Export] takes.
 func Formats() []string {
-	return []string{"all", "libfuzzer", "afl", "cargo-fuzz", "go", "dict", "vectors"}
+	return []string{"all", "libfuzzer", "afl", "cargo-fuzz", "go", "dict", "vectors", "valkey-vectors"}
 }
 
-// Export writes the packets to path in a format, and returns a line for each thing written. path is a file for dict and vectors, and
+// Export writes the packets to path in a format, and returns a line for each thing written. path is a file for dict and the vectors, and
 // a directory otherwise. Files of other names in it are kept, so that it may be a fuzzer's own corpus.
 func Export(path, format string) (written []string, err error) {
 	files := map[string][]byte{}
 	var what string
 	switch format {
 	case "all":
-		for _, part := range [][2]string{{"raw", "libfuzzer"}, {"go", "go"}, {"bus.dict", "dict"}, {"vectors.json", "vectors"}} {
+		for _, part := range [][2]string{
+			{"raw", "libfuzzer"}, {"go", "go"}, {"bus.dict", "dict"}, {"vectors.json", "vectors"}, {"vectors-valkey.json", "valkey-vectors"},
+		} {
 			lines, err := Export(filepath.Join(path, part[0]), part[1])
 			if written = append(written, lines...); err != nil {
 				return written, err
@@ -45,9 +47,13 @@ func Export(path, format string) (written []string, err error) {
 		files[""] = dictionary()
 		what = fmt.Sprintf("a dictionary of %d tokens", bytes.Count(files[""], []byte("=\"")))
 	case "vectors":
-		all := load()
-		files[""] = vectorsJSON(all)
+		all := load(bus.Redis)
+		files[""] = vectorsJSON(bus.Redis, all)
 		what = fmt.Sprintf("%d test vectors with the reactions of Redis %s", len(all), redisVersion)
+	case "valkey-vectors":
+		all := load(bus.Valkey)
+		files[""] = vectorsJSON(bus.Valkey, all)
+		what = fmt.Sprintf("%d test vectors with the reactions of Valkey %s", len(all), valkeyVersion)
 	default:
 		return nil, fmt.Errorf("unknown format %q: want one of %s", format, strings.Join(Formats(), ", "))
 	}
@@ -63,15 +69,15 @@ func Export(path, format string) (written []string, err error) {
 	return []string{path + ": " + what}, nil
 }
 
-// inputs returns the packets of the table and those captured from Redis, by file name.
+// inputs returns the packets of the tables and those captured from Redis and Valkey, by file name.
 func inputs() map[string][]byte {
 	files := map[string][]byte{}
-	for _, s := range load() {
+	for _, s := range slices.Concat(load(bus.Redis), load(bus.Valkey)) {
 		files[s.name] = s.data
 	}
-	for _, c := range captures.Captures() {
+	for _, c := range slices.Concat(captures.Captures(), captures.ValkeyCaptures()) {
 		if c.Source != captures.Handmade {
-			files["captured-"+strings.ReplaceAll(c.Name, "_", "-")] = c.Frame
+			files["captured-"+strings.NewReplacer("_", "-", "/", "-").Replace(c.Name)] = c.Frame
 		}
 	}
 	return files
@@ -105,8 +111,17 @@ func dictionary() []byte {
 			add(fmt.Sprintf("ext_%s_%d", t, length), be.AppendUint32(be.AppendUint32(nil, length), uint32(t)<<16))
 		}
 	}
+	for _, t := range []bus.Type{bus.TypePublish, bus.TypeModule, bus.TypePublishShard} {
+		add("light_"+t.String(), (&bus.Packet{Header: bus.Header{Type: t}, Light: true}).Seal().Append(nil)[bus.PrefixLen:bus.LightHeaderLen])
+	}
+	for f := bus.FlagLightPublish; f <= bus.FlagPrimaryFailed; f <<= 1 {
+		add("flag_"+bus.Valkey.FlagsText(f), be.AppendUint16(nil, uint16(f|bus.FlagMyself)))
+	}
+	for t := bus.ExtClientIPv4; t < bus.ValkeyExtCount; t++ {
+		add("ext_"+bus.Valkey.ExtName(t), be.AppendUint32(be.AppendUint32(nil, 2*bus.ExtHeaderLen), uint32(t)<<16))
+	}
 	lengths := map[uint32]bool{bus.PrefixLen: true, 1 << 16: true, 1<<31 - 1: true, 1 << 31: true, 1<<32 - 8: true, 1<<32 - 1: true}
-	for _, s := range load() {
+	for _, s := range load(bus.Redis) {
 		if s.class == "valid" {
 			lengths[uint32(len(s.data))] = true
 		}

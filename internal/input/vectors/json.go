@@ -10,24 +10,27 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// vectorFile is vectors.json. docs/fuzzing.md describes its fields. Numbers of 64 bits are strings, because many JSON readers round them.
+// vectorFile is vectors.json or vectors-valkey.json. docs/fuzzing.md describes its fields. Numbers of 64 bits are strings, because many JSON readers round them.
 type vectorFile struct {
 	SchemaVersion int               `json:"schema_version"`
-	Redis         string            `json:"redis_version"`
+	Redis         string            `json:"redis_version,omitempty"`
+	Valkey        string            `json:"valkey_version,omitempty"`
 	Receiver      string            `json:"receiver"`
 	Rules         map[string]string `json:"rules"`
 	Vectors       []vector          `json:"vectors"`
 }
 
 type vector struct {
-	Name     string  `json:"name"`
-	Class    string  `json:"class"`
-	Action   string  `json:"action"`
-	Rule     string  `json:"rule"`
-	Reaction string  `json:"redis_reaction"`
-	Reply    string  `json:"redis_reply,omitempty"`
-	Fields   *fields `json:"fields"`
-	Hex      string  `json:"hex"`
+	Name           string  `json:"name"`
+	Class          string  `json:"class"`
+	Action         string  `json:"action"`
+	Rule           string  `json:"rule"`
+	Reaction       string  `json:"redis_reaction,omitempty"`
+	Reply          string  `json:"redis_reply,omitempty"`
+	ValkeyReaction string  `json:"valkey_reaction,omitempty"`
+	ValkeyReply    string  `json:"valkey_reply,omitempty"`
+	Fields         *fields `json:"fields"`
+	Hex            string  `json:"hex"`
 }
 
 type fields struct {
@@ -35,6 +38,7 @@ type fields struct {
 	Version      uint16      `json:"version"`
 	Type         uint16      `json:"type"`
 	TypeName     string      `json:"type_name"`
+	Light        bool        `json:"light,omitempty"`
 	Sender       string      `json:"sender"`
 	ReplicaOf    string      `json:"replica_of"`
 	IP           string      `json:"ip"`
@@ -73,10 +77,15 @@ type extension struct {
 	Payload string `json:"payload_hex"`
 }
 
-func vectorsJSON(all []seed) []byte {
+func vectorsJSON(d bus.Dialect, all []seed) []byte {
 	file := vectorFile{
 		SchemaVersion: 1, Redis: redisVersion, Rules: map[string]string{},
 		Receiver: "Each packet is the first on a new link to a new node " + receiverID + " in epoch 1, which knows the master " + senderID + ".",
+	}
+	if d == bus.Valkey {
+		file.Redis, file.Valkey = "", valkeyVersion
+		file.Receiver = "Each packet follows a PING in epoch 1 from the master " + senderID + " on a new link to a new node " + receiverID +
+			", which knows that master."
 	}
 	for _, s := range all {
 		action, rule := s.verdict()
@@ -84,7 +93,10 @@ func vectorsJSON(all []seed) []byte {
 		v := vector{
 			Name: s.name, Class: s.class, Action: action, Rule: rule.String(), Reaction: s.reaction, Reply: s.reply, Hex: hex.EncodeToString(s.data),
 		}
-		if p, err := bus.Parse(s.data); err == nil && action == accept {
+		if d == bus.Valkey {
+			v.Reaction, v.Reply, v.ValkeyReaction, v.ValkeyReply = "", "", s.reaction, s.reply
+		}
+		if p, err := d.Parse(s.data); err == nil && action == accept {
 			v.Fields = fieldsOf(p)
 		}
 		file.Vectors = append(file.Vectors, v)
@@ -98,7 +110,7 @@ func vectorsJSON(all []seed) []byte {
 
 func fieldsOf(p *bus.Packet) *fields {
 	f := &fields{
-		Length: p.TotLen, Version: p.Ver, Type: uint16(p.Type), TypeName: p.Type.String(),
+		Length: p.TotLen, Version: p.Ver, Type: uint16(p.Type), TypeName: p.Type.String(), Light: p.Light,
 		Sender: cString(p.Sender[:]), ReplicaOf: cString(p.ReplicaOf[:]), IP: cString(p.IP[:]), Port: p.Port, PPort: p.PPort, CPort: p.CPort,
 		CurrentEpoch: p.CurrentEpoch, ConfigEpoch: p.ConfigEpoch, Offset: p.Offset, Slots: ranges(&p.Slots),
 		Flags: uint16(p.Flags), State: uint8(p.State), MFlags: [3]int{int(p.MFlags[0]), int(p.MFlags[1]), int(p.MFlags[2])},

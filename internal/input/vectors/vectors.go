@@ -1,4 +1,4 @@
-// Package vectors has cluster-bus packets for in-process fuzzers and for a parser's unit tests, with Redis's reaction to each.
+// Package vectors has cluster-bus packets for in-process fuzzers and for a parser's unit tests, with the reaction of Redis or Valkey to each.
 // It writes them in the formats of those tools, and needs no server.
 package vectors
 
@@ -11,10 +11,16 @@ import (
 )
 
 //go:embed packets.txt
-var table string
+var redisTable string
 
-// redisVersion is the server whose reactions the table has.
-const redisVersion = "8.6.3"
+//go:embed valkey.txt
+var valkeyTable string
+
+// The servers whose reactions the tables have.
+const (
+	redisVersion  = "8.6.3"
+	valkeyVersion = "9.1.2"
+)
 
 // Reactions of a receiver. The first three are the names of [bus.Action].
 const (
@@ -30,8 +36,9 @@ const (
 type seed struct {
 	name     string
 	class    string // valid, boundary or malformed
-	reaction string // of Redis
-	reply    string // the type of the packet with which Redis answers on the same link; empty for none
+	dialect  bus.Dialect
+	reaction string // of the dialect's server
+	reply    string // the type of the packet with which it answers on the same link; empty for none
 	data     []byte
 }
 
@@ -42,8 +49,12 @@ var (
 	otherID    = strings.Repeat("3", bus.IDLen)
 )
 
-// load builds the packets of the table. It panics on a bad line, which a test would have found.
-func load() (all []seed) {
+// load builds the packets of a dialect's table. It panics on a bad line, which a test would have found.
+func load(d bus.Dialect) (all []seed) {
+	table, prefix := redisTable, ""
+	if d == bus.Valkey {
+		table, prefix = valkeyTable, "valkey-"
+	}
 	ids := strings.NewReplacer("$sender", senderID, "$receiver", receiverID, "$other", otherID)
 	// A receiver dials the ports, so they are ones at which nothing listens.
 	header := bus.Header{
@@ -64,27 +75,27 @@ func load() (all []seed) {
 		parts := strings.Split(columns[2], " + ")
 		data, err := bus.Build(header, strings.Fields(parts[0]), parts[1:])
 		if err != nil {
-			panic(fmt.Sprintf("vectors: packets.txt: %s: %v", columns[0], err))
+			panic(fmt.Sprintf("vectors: %s%s: %v", prefix, columns[0], err))
 		}
 		reaction, reply, _ := strings.Cut(columns[1], " ")
-		all = append(all, seed{name: class + "-" + columns[0], class: class, reaction: reaction, reply: reply, data: data})
+		all = append(all, seed{name: prefix + class + "-" + columns[0], dialect: d, class: class, reaction: reaction, reply: reply, data: data})
 	}
 	return all
 }
 
 // verdict returns what a safe receiver does with the bytes, and the rule that says so.
 func (s seed) verdict() (action string, rule bus.Rule) {
-	if frame, _, err := bus.CutFrame(s.data); err == nil && frame == nil {
+	if frame, _, err := s.dialect.CutFrame(s.data); err == nil && frame == nil {
 		return wait, bus.RuleNone
 	}
-	v := bus.Check(s.data)
+	v := s.dialect.Check(s.data)
 	return v.Action.String(), v.Rule
 }
 
-// OnePerRule returns the first complete packet of the table for each rule that bytes on a socket can reach.
-func OnePerRule() (frames [][]byte) {
+// OnePerRule returns the first complete packet of a dialect's table for each rule that bytes on a socket can reach.
+func OnePerRule(d bus.Dialect) (frames [][]byte) {
 	seen := map[bus.Rule]bool{}
-	for _, s := range load() {
+	for _, s := range load(d) {
 		if action, rule := s.verdict(); action != wait && !seen[rule] {
 			seen[rule], frames = true, append(frames, s.data)
 		}

@@ -14,10 +14,17 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// The action of a vector comes from the codec, and the reaction from Redis. They may differ only where Redis is unsafe.
-func TestActionsAreThoseOfRedis(t *testing.T) {
+// The action of a vector comes from the codec, and the reaction from a server. They may differ only where that is unsafe.
+func TestActionsAreThoseOfTheServers(t *testing.T) {
+	for _, d := range bus.Dialects() {
+		t.Run(d.String(), func(t *testing.T) { checkActions(t, d) })
+	}
+}
+
+func checkActions(t *testing.T, d bus.Dialect) {
+	t.Helper()
 	reached, names := map[bus.Rule]bool{}, map[string]bool{}
-	for _, s := range load() {
+	for _, s := range load(d) {
 		action, rule := s.verdict()
 		if names[s.name] {
 			t.Errorf("%s: the name is taken", s.name)
@@ -27,14 +34,14 @@ func TestActionsAreThoseOfRedis(t *testing.T) {
 			t.Errorf("%s: the action is %s", s.name, action)
 		}
 		if action != s.reaction && !rule.Unsafe() && s.reaction != crash {
-			t.Errorf("%s: the action is %s, but Redis's reaction is %s", s.name, action, s.reaction)
+			t.Errorf("%s: the action is %s, but the reaction is %s", s.name, action, s.reaction)
 		}
 		readsBehind := slices.Contains([]bus.Rule{bus.RuleExtOutOfBounds, bus.RulePublishShort, bus.RuleModuleShort}, rule)
 		if readsBehind != (s.reaction == undefined) {
 			t.Errorf("%s: the rule is %s, and the reaction %s", s.name, rule, s.reaction)
 		}
 	}
-	for _, rule := range bus.Rules() {
+	for _, rule := range d.Rules() {
 		if !reached[rule] && rule != bus.RuleFrameLength && rule != bus.RuleDebugDrop { // bytes on a link cannot cause these two
 			t.Errorf("no packet meets the rule %s", rule)
 		}
@@ -50,8 +57,12 @@ func TestExport(t *testing.T) {
 		return setuptest.Read(t, filepath.Join(dir, filepath.Join(name...)))
 	}
 	var file vectorFile
-	if err := json.Unmarshal(read("vectors.json"), &file); err != nil || len(file.Vectors) != len(load()) {
-		t.Fatalf("%d vectors: %v", len(file.Vectors), err)
+	for d, name := range map[bus.Dialect]string{bus.Redis: "vectors.json", bus.Valkey: "vectors-valkey.json"} {
+		one := vectorFile{Rules: file.Rules}
+		if err := json.Unmarshal(read(name), &one); err != nil || len(one.Vectors) != len(load(d)) {
+			t.Fatalf("%s: %d vectors: %v", name, len(one.Vectors), err)
+		}
+		file.Rules, file.Vectors = one.Rules, append(file.Vectors, one.Vectors...)
 	}
 	for _, v := range file.Vectors {
 		raw := read("raw", v.Name)

@@ -71,17 +71,20 @@ func decodeInput(data []byte) ([]byte, error) {
 // Describe says in a few words what an input begins with: "2304 bytes, PING, rule ext-padding".
 func Describe(input []byte) string {
 	text := fmt.Sprintf("%d bytes", len(input))
-	frame, _, err := bus.CutFrame(input)
+	d := bus.Detect(input)
+	frame, _, err := d.CutFrame(input)
 	if rule, ok := errors.AsType[*bus.RuleError](err); ok {
 		return fmt.Sprintf("%s, rule %s: Redis closes the link after the first %d", text, rule.Rule, bus.PrefixLen)
 	}
 	if frame == nil {
 		return text + ", an incomplete packet: a server waits for the rest and may never call its parser"
 	}
-	if len(frame) >= bus.HeaderLen {
-		text += ", " + bus.View(frame).Type().String()
+	if t, ok := bus.TypeOf(frame); ok && bus.IsLight(frame) {
+		text += ", light " + t.String()
+	} else if ok {
+		text += ", " + t.String()
 	}
-	if rule := bus.Check(frame).Rule; rule != bus.RuleNone {
+	if rule := d.Check(frame).Rule; rule != bus.RuleNone {
 		text += ", rule " + rule.String()
 	}
 	return text
@@ -94,7 +97,7 @@ func InputCase(name string, input []byte) []byte {
 	step := func(text, answer string) { fmt.Fprintf(&b, "%s\n----\n%s\n\n", text, answer) }
 	send := func(puppet string) {
 		for rest, n := input, 1; len(rest) > 0; n++ {
-			frame, after, _ := bus.CutFrame(rest)
+			frame, after, _ := bus.CutAnyFrame(rest)
 			if frame == nil || n == maxFrames {
 				frame, after = rest, nil
 			}
@@ -128,7 +131,7 @@ func InputCase(name string, input []byte) []byte {
 // the case can be read and reduced, and else hex.
 func sendWords(frame []byte) string {
 	var head, body []string
-	for line := range strings.Lines(bus.FrameText(frame)) {
+	for line := range strings.Lines(bus.Detect(frame).FrameText(frame)) {
 		line = strings.TrimSpace(line)
 		if first, _, _ := strings.Cut(line, " "); head == nil || strings.Contains(first, "=") {
 			head = append(head, line)
