@@ -11,7 +11,7 @@ import (
 )
 
 // byHand are pages that people write, because they explain what no registry knows.
-var byHand = map[string]bool{"simulation.md": true, "fuzzing.md": true, "cluster.md": true, "findings.md": true, "figures.md": true, "baseline.md": true, "references.md": true, "ci": true, "library.md": true, "limits.md": true, "calibrate.md": true, "node.md": true, "modes.md": true, "contract.md": true, "starting.md": true, "porting.md": true, "hooks": true, "tutorial.md": true, "import.md": true}
+var byHand = map[string]bool{"simulation.md": true, "fuzzing.md": true, "cluster.md": true, "findings.md": true, "figures.md": true, "baseline.md": true, "references.md": true, "ci": true, "library.md": true, "limits.md": true, "calibrate.md": true, "node.md": true, "modes.md": true, "contract.md": true, "starting.md": true, "porting.md": true, "hooks": true, "tutorial.md": true, "import.md": true, "valkey.md": true}
 
 // The pages of docs are what their generator writes today: a registry that
 // changed without its page is caught here, and again by CI.
