@@ -177,7 +177,7 @@ func (e *Engine) syncSlots(c *client.Conn) {
 		e.performMigration()
 		return
 	}
-	e.downstream.CreateBacklog() // writes are propagated from now on
+	e.downstream.BeginStream() // writes are propagated from now on
 	c.Flags |= client.Importer
 	e.performMigration()
 	c.Status("RDBCHANNELSYNCSLOTS")

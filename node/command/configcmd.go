@@ -77,7 +77,8 @@ func (e *Engine) apply(changed []string) (name, reason string) {
 		case strings.HasPrefix(n, "cluster-"):
 			reconfigure = true
 		case n == "notify-keyspace-events": // it is only read from the settings
-		case strings.Contains(n, "-max-listpack-") || n == "set-max-intset-entries" || n == "maxmemory-policy" || strings.HasPrefix(n, "lfu-"):
+		case strings.Contains(n, "-max-listpack-") || n == "set-max-intset-entries" || n == "maxmemory-policy" || strings.HasPrefix(n, "lfu-"),
+			n == "list-compress-depth":
 			*e.DB.Limits = e.encodingLimits()
 		case n == "repl-backlog-size" && e.downstream.Backlog.Active():
 			e.downstream.CreateBacklog()
@@ -181,7 +182,7 @@ func (e *Engine) encodingLimits() store.Limits {
 		SetEntries:    n("set-max-listpack-entries"), SetValue: n("set-max-listpack-value"),
 		HashEntries: n("hash-max-listpack-entries"), HashValue: n("hash-max-listpack-value"),
 		ZSetEntries: n("zset-max-listpack-entries"), ZSetValue: n("zset-max-listpack-value"),
-		ListSize:  n("list-max-listpack-size"),
+		ListSize: n("list-max-listpack-size"), CompressLists: n("list-compress-depth") > 0,
 		Changes:   strings.HasSuffix(e.settings.MaxMemoryPolicy, "-lrm"),
 		Frequency: strings.HasSuffix(e.settings.MaxMemoryPolicy, "-lfu"),
 		LogFactor: n("lfu-log-factor"), DecayTime: n("lfu-decay-time"),

@@ -77,6 +77,7 @@ func (e *Engine) Resume(h rdb.Head) {
 	}
 	e.downstream.CreateBacklog()
 	e.downstream.Backlog.Adopt(h.ReplID, h.ReplOffset)
+	e.downstream.Backlog.Restored = e.upstream.IsReplica()
 	if !e.upstream.IsReplica() {
 		e.downstream.Backlog.ShiftID(e.downstream.NewID())
 	}

@@ -170,7 +170,7 @@ func (r *scriptRun) Call(argv [][]byte, protocol int) (reply []byte, refused str
 		return nil, refused
 	}
 	c.Out = c.Out[:0]
-	// A script's commands count toward the slots of their own keys, and the script itself then counts toward none.
+	// A script's commands count toward the slots of their own keys, and the script itself toward none if it may use several.
 	r.outer.Slot, c.Slot = client.NoSlot, client.NoSlot
 	if !r.oneSlot {
 		r.outer.CPUSlot = client.NoSlot
@@ -179,6 +179,9 @@ func (r *scriptRun) Call(argv [][]byte, protocol int) (reply []byte, refused str
 	e.propagation.SkipAOF, e.propagation.SkipReplicas = r.noLog, r.noReplicas
 	e.call(c)
 	e.propagation.SkipAOF, e.propagation.SkipReplicas = false, false
+	if r.oneSlot {
+		r.outer.Slot = c.Slot
+	}
 	return c.Out, ""
 }
 

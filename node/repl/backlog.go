@@ -10,6 +10,8 @@ type Backlog struct {
 	Offset int64
 	// OldUntil is the last offset that is valid under OldID. It is -1 if there is no old ID.
 	OldUntil int64
+	// Restored is set from when a replica reads the ID and the offset from its RDB file until its master streams to it.
+	Restored bool
 
 	buf    []byte // the most recent bytes; a ring once it is full
 	start  int    // index of the oldest byte in buf
@@ -34,9 +36,12 @@ func (h *Backlog) Resize(size int) {
 
 // Drop frees the backlog. The stream takes a new ID, because it will have gaps from now on.
 func (h *Backlog) Drop(id string) {
-	h.ID, h.OldID, h.OldUntil = id, noID, -1
-	h.active, h.buf, h.start, h.size = false, nil, 0, 0
+	h.Rename(id)
+	h.Free()
 }
+
+// Free frees the backlog and keeps the IDs.
+func (h *Backlog) Free() { h.active, h.Restored, h.buf, h.start, h.size = false, false, nil, 0, 0 }
 
 // Rename changes the replication ID and clears the old one, so that no replica can resume.
 func (h *Backlog) Rename(id string) { h.ID, h.OldID, h.OldUntil = id, noID, -1 }

@@ -472,6 +472,7 @@ func (r *Replica) Loaded(now int64) {
 }
 
 func (r *Replica) online(now int64) {
+	r.backlog.Restored = false
 	if r.DownSince != 0 {
 		r.Down += now - r.DownSince
 	}

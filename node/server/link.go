@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -203,6 +204,9 @@ func (s *server) readFrames(l *link, nc *net.TCPConn) {
 	for {
 		err := r.fill(nc)
 		list, bad := r.frames()
+		if at := slices.IndexFunc(list, isMeet); at >= 0 && !hasPeer(nc) {
+			list, bad, err = list[:at], false, errors.New("the link was reset before its MEET was read")
+		}
 		if len(list) > 0 && !s.lend(frames{l, list}, l.done) {
 			return
 		}
@@ -268,4 +272,22 @@ func (r *frameReader) frames() (list [][]byte, bad bool) {
 		list = append(list, frame)
 		r.start += len(frame)
 	}
+}
+
+func isMeet(frame []byte) bool {
+	return len(frame) >= bus.HeaderLen && bus.View(frame).Type() == bus.TypeMeet
+}
+
+// hasPeer reports whether the kernel still knows the other end of a connection. Redis takes the address of a new node from there, and
+// drops a MEET without one (cluster_legacy.c:nodeIp2String).
+func hasPeer(nc *net.TCPConn) (known bool) {
+	raw, err := nc.SyscallConn()
+	if err != nil {
+		return false
+	}
+	err = raw.Control(func(fd uintptr) {
+		_, err := syscall.Getpeername(int(fd))
+		known = err == nil
+	})
+	return known && err == nil
 }

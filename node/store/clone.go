@@ -20,7 +20,9 @@ func (o *Object) Clone() *Object {
 func (o *Object) fork() *Object {
 	c := &Object{Kind: o.Kind, Str: slices.Clone(o.Str), Encoding: o.Encoding, Items: slices.Clone(o.Items)}
 	if o.listState != nil {
-		c.listState = &listState{limits: o.listState.limits, quick: o.listState.quick, chunks: o.listState.chunks.fork()}
+		c.listState = &listState{
+			limits: o.listState.limits, quick: o.listState.quick, compressed: o.listState.compressed, chunks: o.listState.chunks.fork(),
+		}
 	}
 	if o.Dict != nil {
 		c.Dict = o.Dict.fork()

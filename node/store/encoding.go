@@ -8,6 +8,9 @@ type Limits struct {
 	ZSetEntries, ZSetValue int // zset-max-listpack-entries and -value
 	ListSize               int // list-max-listpack-size
 
+	// CompressLists is set if list-compress-depth is. It only shows in DEBUG OBJECT.
+	CompressLists bool
+
 	// PlainItem is the size from which a list item is a node of its own (DEBUG QUICKLIST-PACKED-THRESHOLD). Zero means that ListSize decides.
 	PlainItem int64
 
@@ -108,7 +111,7 @@ func (o *Object) isLoose() bool {
 func (o *Object) settle(l *Limits) {
 	switch o.Kind {
 	case List:
-		o.list().limits = l
+		o.list().limits, o.list().compressed = l, l.CompressLists
 		o.Grow()
 		o.chunkIfLong()
 	case Set:

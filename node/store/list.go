@@ -15,9 +15,11 @@ const longList = 16
 // listState holds the state of a list apart from [Object.Items].
 type listState struct {
 	limits *Limits
-	quick  bool    // it is a quicklist: several listpacks
-	size   int     // the size as a single listpack, in bytes; zero if not yet computed
-	chunks *chunks // if not nil, it has the items
+	quick  bool // it is a quicklist: several listpacks
+	// compressed is what [Limits.CompressLists] was when it became a quicklist.
+	compressed bool
+	size       int     // the size as a single listpack, in bytes; zero if not yet computed
+	chunks     *chunks // if not nil, it has the items
 }
 
 // list returns a list's state, creating it for an Object that was built as a literal.
@@ -187,7 +189,11 @@ func (o *Object) Grow(items ...[]byte) {
 	}
 	bytes, most := o.list().limits.list()
 	o.list().quick = size > bytes || o.Len()+len(items) > most
+	o.list().compressed = o.list().limits.CompressLists
 }
+
+// Compressed reports whether Redis would compress the inner nodes of a quicklist.
+func (o *Object) Compressed() bool { return o.list().compressed }
 
 // Shrunk must be called after a list has lost items, since it may now fit one listpack. Mirrors t_list.c:listTypeTryConvertQuicklist,
 // except for short lists that Redis still holds in several listpacks.

@@ -67,7 +67,7 @@ func (ks *Keyspace) DebugObject(c *client.Conn) {
 			}
 		})
 		text += fmt.Sprintf(" ql_nodes:%d ql_avg_node:%.2f ql_listpack_max:%d ql_compressed:%d ql_uncompressed_size:%d",
-			nodes, float64(o.Len())/float64(nodes), ks.DB.Limits.ListSize, cstr.BoolInt(ks.Settings.ListCompressDepth > 0), size)
+			nodes, float64(o.Len())/float64(nodes), ks.DB.Limits.ListSize, cstr.BoolInt(o.Compressed()), size)
 	}
 	c.Status(text)
 }

@@ -120,6 +120,10 @@ func (h *Hub) subscribe(c *client.Conn, s *space, name string) {
 func (h *Hub) notifySubscription(c *client.Conn, s *space, what string, name *string) {
 	if c.Has(client.ReplyOff | client.ReplySkip) {
 		defer h.Clients.PushTo(c)()
+		if n := h.stats.Slots.Of(c.Slot); n != nil && h.Settings.SlotStats.Net && c == h.Clients.Current {
+			start := len(c.Out)
+			defer func() { n.Out += int64(len(c.Out) - start) }()
+		}
 	}
 	c.Push(3)
 	c.Text(what)

@@ -66,6 +66,9 @@ func New(e *env.Env, backlog *repl.Backlog, server Server, executor Executor, s 
 
 // Lead continues the former master's stream under a new replication ID.
 func (d *Downstream) Lead() {
+	if d.Backlog.Restored { // Redis has only a cached master then
+		d.Backlog.Free()
+	}
 	d.Backlog.ShiftID(d.NewID())
 	d.Selected, d.noReplicasSince = false, d.Clock.Mono
 }
@@ -240,6 +243,15 @@ func (d *Downstream) dropIdleBacklog() {
 	}
 	d.Backlog.Drop(d.NewID())
 	d.Logf(cluster.LevelNotice, "Replication backlog freed after %d seconds without connected replicas.", limit)
+}
+
+// BeginStream creates the backlog for the first receiver. No stream leads up to it, so it gets a new replication ID. Mirrors
+// replication.c:createReplicationBacklogIfNeeded.
+func (d *Downstream) BeginStream() {
+	if !d.Backlog.Active() {
+		d.Backlog.Rename(d.NewID())
+	}
+	d.CreateBacklog()
 }
 
 // CreateBacklog creates the backlog, or applies a new repl-backlog-size.

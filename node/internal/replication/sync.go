@@ -60,7 +60,7 @@ func psync(d *Downstream, c *client.Conn) {
 	}
 	if c.Repl.RDBChannel {
 		d.Logf(cluster.LevelNotice, "Replica %s is capable of rdb channel synchronization, and partial sync isn't possible. Full sync will continue with dedicated rdb channel.", c.Peer)
-		d.CreateBacklog()
+		d.BeginStream()
 		c.Repl.State, c.Repl.LastAck = client.WaitRDBChannel, d.Clock.Mono
 		d.Replicas = append(d.Replicas, c)
 		c.Status("RDBCHANNELSYNC " + strconv.FormatUint(c.ID, 10))
@@ -101,7 +101,7 @@ func (d *Downstream) maySync(c *client.Conn) bool {
 // fullSync sends a snapshot, followed by the stream from the current offset.
 func (d *Downstream) fullSync(c *client.Conn) {
 	d.propagation.Commit()
-	d.CreateBacklog()
+	d.BeginStream()
 	d.stats.FullSyncs++
 	d.Selected = false       // the stream repeats its SELECT
 	d.lastFed = d.Clock.Mono // and does not start with a PING

@@ -36,7 +36,6 @@ type Settings struct {
 	LazyFreeLazyExpire              bool   `conf:"lazyfree-lazy-expire"`
 	LazyFreeLazyServerDel           bool   `conf:"lazyfree-lazy-server-del"`
 	LazyFreeLazyUserFlush           bool   `conf:"lazyfree-lazy-user-flush"`
-	ListCompressDepth               int64  `conf:"list-compress-depth"`
 	LuaEnableDeprecatedAPI          bool   `conf:"lua-enable-deprecated-api"`
 	MasterAuth                      string `conf:"masterauth"`
 	MasterUser                      string `conf:"masteruser"`

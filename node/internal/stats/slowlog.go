@@ -60,6 +60,10 @@ func shortened(argv [][]byte) [][]byte {
 }
 
 func slowlogGet(s *Stats, c *client.Conn) {
+	if len(c.Argv) > 3 {
+		c.SubcommandSyntaxError()
+		return
+	}
 	count := int64(10)
 	if len(c.Argv) == 3 {
 		var ok bool
