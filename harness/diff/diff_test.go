@@ -155,3 +155,11 @@ func TestLongLinesAreMarkedByTheirEnds(t *testing.T) {
 		t.Errorf("a line twice as long: marked %d and %d spans", len(wants), len(gots))
 	}
 }
+
+// join terminates every line with a newline.
+func join(lines []string) string {
+	if len(lines) == 0 {
+		return ""
+	}
+	return strings.Join(lines, "\n") + "\n"
+}

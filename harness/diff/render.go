@@ -3,8 +3,6 @@ package diff
 import (
 	"fmt"
 	"strings"
-
-	"github.com/aymanbagabas/go-udiff"
 )
 
 // Context is the number of equal lines that are usually shown around a difference.
@@ -12,7 +10,8 @@ const Context = 3
 
 // Unified returns d as a unified diff that patch understands.
 func (d *Diff) Unified(wantName, gotName string) string {
-	return udiff.UnifiedDiff{From: wantName, To: gotName, Hunks: d.hunks(Context)}.String()
+	want, got := d.escaped()
+	return Unified(wantName, gotName, want, got)
 }
 
 // Style is how a terminal shows the parts of a diff. A nil function leaves text as it is.

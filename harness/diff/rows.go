@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aymanbagabas/go-udiff"
 	"github.com/sergi/go-diff/diffmatchpatch"
 )
 
@@ -44,23 +43,24 @@ func (r Row) Text() string {
 // Rows returns the differences with up to context equal lines around them. Changes within replaced lines are marked.
 func (d *Diff) Rows(context int) []Row {
 	var rows []Row
-	for i, h := range d.hunks(context) {
-		if i > 0 || h.FromLine > 1 {
-			rows = append(rows, Row{Side: Gap, Line: h.FromLine})
+	want, got := d.escaped()
+	for i, h := range hunks(want, got, context) {
+		if i > 0 || h.from > 1 {
+			rows = append(rows, Row{Side: Gap, Line: h.from})
 		}
-		from, to := h.FromLine, h.ToLine
-		for j := 0; j < len(h.Lines); {
-			if h.Lines[j].Kind == udiff.Equal {
-				rows = append(rows, Row{Both, from, []Span{{Text: content(h.Lines[j])}}})
+		from, to := h.from, h.to
+		for j := 0; j < len(h.lines); {
+			if h.lines[j].side == Both {
+				rows = append(rows, Row{Both, from, []Span{{Text: h.lines[j].text}}})
 				from, to, j = from+1, to+1, j+1
 				continue
 			}
 			var removed, added []string
-			for ; j < len(h.Lines) && h.Lines[j].Kind != udiff.Equal; j++ {
-				if h.Lines[j].Kind == udiff.Delete {
-					removed = append(removed, content(h.Lines[j]))
+			for ; j < len(h.lines) && h.lines[j].side != Both; j++ {
+				if h.lines[j].side == Want {
+					removed = append(removed, h.lines[j].text)
 				} else {
-					added = append(added, content(h.Lines[j]))
+					added = append(added, h.lines[j].text)
 				}
 			}
 			rows = append(rows, replaced(removed, added, from, to)...)
@@ -70,24 +70,9 @@ func (d *Diff) Rows(context int) []Row {
 	return rows
 }
 
-func content(l udiff.Line) string { return strings.TrimSuffix(l.Content, "\n") }
-
-func (d *Diff) hunks(context int) []*udiff.Hunk {
+func (d *Diff) escaped() (want, got []string) {
 	esc := escaper(d.want, d.got)
-	want, got := join(escapeAll(esc, d.want)), join(escapeAll(esc, d.got))
-	u, err := udiff.ToUnifiedDiff("want", "got", want, udiff.Lines(want, got), context)
-	if err != nil {
-		panic("diff: the edits do not apply to their text: " + err.Error())
-	}
-	return u.Hunks
-}
-
-// join terminates every line with a newline.
-func join(lines []string) string {
-	if len(lines) == 0 {
-		return ""
-	}
-	return strings.Join(lines, "\n") + "\n"
+	return escapeAll(esc, d.want), escapeAll(esc, d.got)
 }
 
 // replaced pairs removed and added lines in order. If there are equally many, each removed line is directly above its replacement.

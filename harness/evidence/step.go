@@ -1,12 +1,12 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
-	"github.com/aymanbagabas/go-udiff"
-
+	"github.com/slotdiff/slotdiff/harness/diff"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/profile"
@@ -40,11 +40,8 @@ func DiffText(c *CaseEntry) string {
 			for l := range strings.SplitSeq(s.Text, "\n") {
 				fmt.Fprintf(&b, "    %s\n", l)
 			}
-			diff := udiff.Unified(wantName, gotName, join(want), join(got))
-			if diff == "" {
-				diff = fmt.Sprintf("(%s and %s are identical)\n", wantName, gotName)
-			}
-			b.WriteString(diff)
+			same := fmt.Sprintf("(%s and %s are identical)\n", wantName, gotName)
+			b.WriteString(cmp.Or(diff.Unified(wantName, gotName, want, got), same))
 		}
 	}
 	return b.String()
@@ -88,11 +85,4 @@ func Place(name string, line int, phase string) string {
 		s += ", " + phase
 	}
 	return s
-}
-
-func join(lines []string) string {
-	if len(lines) == 0 {
-		return ""
-	}
-	return strings.Join(lines, "\n") + "\n"
 }

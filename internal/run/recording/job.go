@@ -7,11 +7,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 
-	"github.com/aymanbagabas/go-udiff"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slotdiff/slotdiff/harness/diff"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
@@ -52,16 +53,16 @@ func (j *Job) Rewrite(ctx context.Context, cases []*scenario.Case) error {
 	group.SetLimit(j.parallel())
 	for _, c := range scenario.Files(cases) {
 		group.Go(func() error {
-			diff, check, err := j.rewrite(ctx, c)
+			changes, check, err := j.rewrite(ctx, c)
 			mu.Lock()
 			defer mu.Unlock()
 			if check != nil {
 				checks = append(checks, check)
 			}
-			switch fmt.Fprint(j.Out, diff); {
+			switch fmt.Fprint(j.Out, changes); {
 			case err != nil:
 				errs = append(errs, err)
-			case diff == "":
+			case changes == "":
 				unchanged++
 			default:
 				changed++
@@ -82,7 +83,7 @@ func (j *Job) Rewrite(ctx context.Context, cases []*scenario.Case) error {
 }
 
 // rewrite records one case and replaces its file atomically. It returns the diff, and the comparison with the case's report if it has one.
-func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (diff string, check *reported.Result, err error) {
+func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (changes string, check *reported.Result, err error) {
 	file := catalog.File(c)
 	if _, err := os.Stat(file); c.Loose || err != nil {
 		file = filepath.FromSlash(c.Path) // a file named on the command line
@@ -102,10 +103,12 @@ func (j *Job) rewrite(ctx context.Context, c *scenario.Case) (diff string, check
 	if err != nil {
 		return "", nil, err
 	}
-	if diff = udiff.Unified(file, file, string(before), string(after)); diff != "" && !j.DryRun {
+	if changes = diff.Unified(file, file, lines(before), lines(after)); changes != "" && !j.DryRun {
 		if err := fileutil.Replace(file, after); err != nil {
-			return diff, nil, fmt.Errorf("record: %w", err)
+			return changes, nil, fmt.Errorf("record: %w", err)
 		}
 	}
-	return diff, reported.Check(recorded), nil
+	return changes, reported.Check(recorded), nil
 }
+
+func lines(text []byte) []string { return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n") }
