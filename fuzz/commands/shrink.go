@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/shrink"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -98,22 +99,10 @@ func (s *shrinker) ends() {
 	}
 }
 
-// runs drops runs of commands, starting at the end, because earlier commands do not depend on later ones.
+// runs drops runs of commands. The last one, which shows the difference, stays.
 func (s *shrinker) runs() {
-	for chunk := (len(s.ops) + 1) / 2; chunk >= 1; {
-		dropped := false
-		for end := len(s.ops) - 1; end > 0; end -= chunk {
-			from := max(0, end-chunk)
-			if end <= len(s.ops) && s.try(s.topo, slices.Concat(s.ops[:from], s.ops[end:])) {
-				dropped = true
-			}
-		}
-		if chunk == 1 && !dropped {
-			return
-		}
-		if !dropped || chunk > 1 {
-			chunk = max(1, chunk/2)
-		}
+	for lo, hi := range shrink.Spans(s.ctx, func() int { return len(s.ops) - 1 }) {
+		s.try(s.topo, slices.Concat(s.ops[:lo], s.ops[hi:]))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
+	"github.com/slotdiff/slotdiff/internal/base/shrink"
 	"github.com/slotdiff/slotdiff/internal/test/longtest"
 )
 
@@ -124,7 +125,7 @@ func findFaults(t *testing.T, faults []calibrate.Fault) {
 			}
 			found = true
 			small := e
-			for lo, hi := range spans(t.Context(), func() int { return len(small.Ops) }) {
+			for lo, hi := range shrink.Spans(t.Context(), func() int { return len(small.Ops) }) {
 				if try := (&Episode{Met: e.Met, Ops: slices.Concat(small.Ops[:lo], small.Ops[hi:])}); differs(try, i+1) != "" {
 					small = try
 				}

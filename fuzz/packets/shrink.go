@@ -2,12 +2,12 @@ package packets
 
 import (
 	"context"
-	"iter"
 	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/base/shrink"
 )
 
 // shrinkTime limits the shrinking of an episode. Triage then reduces the case more slowly and more thoroughly.
@@ -62,7 +62,7 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *
 	if !reproduced {
 		return e, f
 	}
-	for lo, hi := range spans(ctx, func() int { return len(best.Ops) }) {
+	for lo, hi := range shrink.Spans(ctx, func() int { return len(best.Ops) }) {
 		try(slices.Concat(best.Ops[:lo], best.Ops[hi:]), best.Met)
 	}
 	for _, a := range slices.Clone(best.Met) {
@@ -78,20 +78,6 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *
 		}
 	}
 	return &best, last
-}
-
-// spans yields the parts of a list that a reduction tries to drop: halves, then quarters and so on, each size from the end. The list may
-// shrink between two of them, so length returns its current length.
-func spans(ctx context.Context, length func() int) iter.Seq2[int, int] {
-	return func(yield func(lo, hi int) bool) {
-		for size := max(1, length()/2); size > 0; size /= 2 {
-			for hi := length(); hi > 0; hi = min(hi-size, length()) {
-				if ctx.Err() != nil || !yield(max(0, hi-size), hi) {
-					return
-				}
-			}
-		}
-	}
 }
 
 func without(actors []int, a int) []int {

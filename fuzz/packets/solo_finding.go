@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/shrink"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -95,7 +96,7 @@ func (ln *solo) shrink(ctx context.Context, best *outcome) *outcome {
 			break
 		}
 	}
-	for lo, hi := range spans(ctx, func() int { return len(best.steps) }) {
+	for lo, hi := range shrink.Spans(ctx, func() int { return len(best.steps) }) {
 		if hi-lo > 1 || best.steps[lo].do != DoDial {
 			try(best.met, slices.Concat(best.steps[:lo], best.steps[hi:]))
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/shrink"
 )
 
 type reducer struct {
@@ -71,71 +72,39 @@ func (r *reducer) minimize(n int, build func(keep []bool) *scenario.Case) {
 	if n == 0 {
 		return
 	}
-	keep := make([]bool, n)
-	if r.accept(build(keep)) {
+	if r.accept(build(make([]bool, n))) {
 		return
 	}
-	for i := range keep {
-		keep[i] = true
+	left := make([]int, n)
+	for i := range left {
+		left[i] = i
 	}
-	for size := (n + 1) / 2; size >= 1 && n > 1; size /= 2 {
-		for r.pass(keep, size, build) && size == 1 {
+	caseOf := func(parts []int) *scenario.Case {
+		keep := make([]bool, n)
+		for _, part := range parts {
+			keep[part] = true
 		}
-		if r.ctx.Err() != nil {
-			return
+		return build(keep)
+	}
+	for batch := range shrink.Batches(r.ctx, r.parallel, func() int { return len(left) }) {
+		candidates := make([]*scenario.Case, len(batch))
+		for i := range batch {
+			candidates[i] = caseOf(without(left, batch, i))
+		}
+		switch good := r.try(candidates); {
+		case len(good) > 1 && r.accept(caseOf(without(left, batch, good...))):
+			left = without(left, batch, good...)
+		case len(good) > 0: // a later pass retries the others
+			left, r.best = without(left, batch, good[0]), candidates[good[0]]
 		}
 	}
 }
 
-// pass tries to drop each chunk of size remaining parts, and reports whether it dropped any.
-func (r *reducer) pass(keep []bool, size int, build func([]bool) *scenario.Case) bool {
-	var left []int
-	for i, k := range keep {
-		if k {
-			left = append(left, i)
-		}
-	}
-	if len(left) <= size && len(left) > 1 {
-		return false // dropping all was already tried
-	}
-	runs := slices.Collect(slices.Chunk(left, size))
-	dropped := false
-	for len(runs) > 0 && r.ctx.Err() == nil {
-		wave := runs[:min(len(runs), r.parallel)]
-		runs = runs[len(wave):]
-		candidates := make([]*scenario.Case, len(wave))
-		for i, run := range wave {
-			candidates[i] = build(without(keep, run))
-		}
-		good := r.try(candidates)
-		if len(good) == 0 {
-			continue
-		}
-		dropped = true
-		if len(good) > 1 {
-			all := slices.Clone(keep)
-			for _, i := range good {
-				all = without(all, wave[i])
-			}
-			if r.accept(build(all)) {
-				copy(keep, all)
-				continue
-			}
-			// They cannot all be dropped together, so the others are retried.
-			for _, i := range good[1:] {
-				runs = append(runs, wave[i])
-			}
-		}
-		copy(keep, without(keep, wave[good[0]]))
-		r.best = candidates[good[0]]
-	}
-	return dropped
-}
-
-func without(keep []bool, run []int) []bool {
-	out := slices.Clone(keep)
-	for _, i := range run {
-		out[i] = false
+// without returns parts without some spans of a batch, which are in descending order.
+func without(parts []int, batch []shrink.Span, indexes ...int) []int {
+	out := slices.Clone(parts)
+	for _, i := range indexes {
+		out = slices.Delete(out, batch[i].Lo, batch[i].Hi)
 	}
 	return out
 }

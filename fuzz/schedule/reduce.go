@@ -1,13 +1,15 @@
 package schedule
 
 import (
+	"context"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/base/shrink"
 )
 
-// Reduce shrinks a schedule while fails returns true, in at most so many tries. It drops shorter and shorter runs of events (the ddmin of
-// Zeller and Hildebrandt), then shortens the delays between the rest. fails must be true for s.
+// Reduce shrinks a schedule while fails returns true, in at most so many tries. It drops shorter and shorter runs of events, then
+// shortens the delays between the rest. fails must be true for s.
 func Reduce(s *sim.Schedule, tries int, fails func(*sim.Schedule) bool) *sim.Schedule {
 	r := &reducer{best: *s, tries: tries, fails: fails}
 	r.drop()
@@ -38,18 +40,9 @@ func (r *reducer) accept(events []sim.Event) bool {
 
 // drop removes events, half of them at first and one at a time in the end. It keeps their delay if the failure needs it.
 func (r *reducer) drop() {
-	for size := max(1, len(r.best.Events)/2); ; size = max(1, size/2) {
-		dropped := false
-		for at := 0; at < len(r.best.Events) && r.tries > 0; {
-			end := min(at+size, len(r.best.Events))
-			if r.accept(without(r.best.Events, at, end, false)) || r.accept(without(r.best.Events, at, end, true)) {
-				dropped = true
-				continue
-			}
-			at = end
-		}
-		if r.tries == 0 || (size == 1 && !dropped) {
-			return
+	for lo, hi := range shrink.Spans(context.Background(), func() int { return len(r.best.Events) }) {
+		if !r.accept(without(r.best.Events, lo, hi, false)) && hi < len(r.best.Events) {
+			r.accept(without(r.best.Events, lo, hi, true))
 		}
 	}
 }
