@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,8 +14,10 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/internal/run/judge"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/state"
 )
 
 // class returns how much proof a finding needs.
@@ -35,6 +38,7 @@ func (f *finding) ruling() judge.Ruling { return f.tally.Rule(f.class()) }
 func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding {
 	var mu sync.Mutex
 	out, last := f, lastStep(f.reduced)
+	relevant := f.relevant()
 	trial := judge.Trial{
 		Class: f.class(), Runs: t.opts.Times, Parallel: cmp.Or(t.opts.Parallel, reduce.DefaultParallel),
 		Exact: mask.Slack(runner.Describe(f.reduced, last)) > 0,
@@ -48,20 +52,39 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 				defer mu.Unlock()
 				out.result, out.cause = res, causes[i]
 			}
-			return answersAt(res, last, hit)
+			return relevant(answersAt(res, last, hit))
 		},
 	}
 	if seen {
-		trial.Seen = answersAt(f.result, last, true)
+		trial.Seen = relevant(answersAt(f.result, last, true))
 	}
 	if f.cause.Kind == Divergence && !f.reduced.Header.TargetOnly {
-		trial.Control = func(ctx context.Context, n int, unstable bool) judge.Run { return t.control(ctx, &f, n, unstable) }
+		trial.Control = func(ctx context.Context, n int, unstable bool) judge.Run {
+			return relevant(t.control(ctx, &f, n, unstable))
+		}
 	}
 	out.tally = trial.Confirm(ctx)
 	if f.cause.busy && (f.cause.Kind.OfOracle() || out.tally.Runs > 0 && out.tally.Hits == 0) {
 		out.tally.Noise = 1
 	}
 	return out
+}
+
+// relevant returns a function that narrows the answers of a run to what the finding is about. In a full snapshot that is one fact, whatever
+// else varies beside it.
+func (f *finding) relevant() func(judge.Run) judge.Run {
+	var differences []state.Difference
+	if strings.HasPrefix(f.cause.Core, causekey.Snapshot+": ") {
+		step := deciding(f.result)
+		differences = state.Differences(step.Want, step.Target.Lines)
+	}
+	at := slices.IndexFunc(differences, func(d state.Difference) bool { return strings.HasSuffix(f.cause.Core, ": "+d.Want.Kind) })
+	return func(r judge.Run) judge.Run {
+		if at >= 0 {
+			r.Reference, r.Target = state.Select(r.Reference, differences[at:at+1]), state.Select(r.Target, differences[at:at+1])
+		}
+		return r
+	}
 }
 
 func lastStep(c *scenario.Case) *scenario.Step {

@@ -151,6 +151,13 @@ func (b *Baseline) PredatesProbe() bool {
 	return len(b.own) > 0 && !slices.ContainsFunc(b.own, func(d *known.Differences) bool { return !d.BeforeProbe })
 }
 
+// CoversSnapshots reports whether the lists can accept a difference in the final snapshot of a case. A built-in list is made of recorded
+// answers, which have none, and a file without a format line is of a release that took none.
+func (b *Baseline) CoversSnapshots() bool {
+	builtIn := len(b.lists) > len(b.own)+1 // one is that of the bundled node
+	return !builtIn && (b.file != "" || !slices.ContainsFunc(b.own, func(d *known.Differences) bool { return d.Format == 0 }))
+}
+
 // AcceptCause returns a cause of a case with the reason why it is accepted, if it is. A run that updates a baseline accepts what is new.
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {
 	v.Key = cause.Stable(v.Key)

@@ -143,6 +143,9 @@ func invariant(detail string) string {
 }
 
 func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause {
+	if runner.IsFullSnapshot(step) {
+		return ofSnapshot(step)[0]
+	}
 	first := differingParts(c, res, step)[0]
 	what, want, have := first.name, first.want, first.got
 	d := compare(want, have)

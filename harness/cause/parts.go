@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
@@ -32,10 +33,13 @@ const (
 func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []verdict.Cause) {
 	for _, found := range OfStep(c, res, step) {
 		general := verdict.Cause{Key: found.Key(), Kind: string(found.Kind), Title: found.Title, Line: step.Line, General: found.Key()}
-		if found.Kind == Divergence {
-			out = append(out, partsOfAnswers(c, res, step, general)...)
-		} else {
+		switch {
+		case found.Kind != Divergence:
 			out = append(out, general)
+		case runner.IsFullSnapshot(step):
+			out = append(out, partsOfSnapshot(step)...)
+		default:
+			out = append(out, partsOfAnswers(c, res, step, general)...)
 		}
 	}
 	for i := range out {

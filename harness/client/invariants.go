@@ -163,9 +163,12 @@ func volatileKeys(keyspace string) (n int64) {
 	return n
 }
 
+// CheckKey is the key that [Conn.Serves] reads.
+const CheckKey = "slotdiff:invariant"
+
 // Serves checks that the connection gets answers to PING, GET and a script. The script is read-only, because writes block while a manual
 // failover pauses clients.
 func (c *Conn) Serves() error {
-	_, err := c.Pipeline([]string{"PING"}, []string{"GET", "slotdiff:invariant"}, []string{"EVAL_RO", "return 1", "0"})
+	_, err := c.Pipeline([]string{"PING"}, []string{"GET", CheckKey}, []string{"EVAL_RO", "return 1", "0"})
 	return err
 }

@@ -36,8 +36,12 @@ func (h *Hit) exact() string { return cmp.Or(h.Exact, h.Cause) }
 // Fuzzing is the case name of a fuzzer's findings, so an entry with case=fuzz applies to no case.
 const Fuzzing = "fuzz"
 
-// OfServer reports whether a cause is about the server as a whole, so that limiting it to cases has no meaning: a missing feature.
-func OfServer(cause string) bool { return causekey.Parse(cause).Kind == verdict.Lacks }
+// OfServer reports whether a cause is about the server as a whole, so that limiting it to cases has no meaning: a missing feature, or a
+// kind of fact in the snapshot with which every case ends.
+func OfServer(cause string) bool {
+	key := causekey.Parse(cause)
+	return key.Kind == verdict.Lacks || key.Subject == causekey.Snapshot
+}
 
 // anything is the wildcard, for a whole cause or for one of its fields.
 const anything = "*"

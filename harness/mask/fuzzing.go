@@ -49,6 +49,10 @@ var fuzzingMasks = []Mask{
 		},
 	},
 	{
+		Name: "slot-stats-cpu", Field: "the processor time of a slot", Reason: "It measures time spent.",
+		Kinds: []string{"CLUSTER SLOT-STATS"}, apply: eachMember("cpu-usec", ":"+Number, isInteger),
+	},
+	{
 		Name: "vector-levels", Field: "the highest level of a vector set",
 		Reason: "Each element draws its level at random.",
 		Kinds:  []string{"VINFO"},

@@ -40,7 +40,7 @@ type Mask struct {
 // because an order must not depend on a value that is about to be hidden.
 func All() []Mask { return slices.Clone(registry) }
 
-var registry = slices.Concat(nodesMasks, packetMasks, infoMasks, clientMasks, replyMasks, migrationMasks, buildMasks, orderMasks)
+var registry = slices.Concat(nodesMasks, packetMasks, infoMasks, clientMasks, replyMasks, migrationMasks, buildMasks, snapshotMasks, orderMasks)
 
 // byKind is the registry by kind of answer, in order.
 var byKind = func() map[string][]*Mask {

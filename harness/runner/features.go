@@ -43,6 +43,8 @@ func stepFeatures(st *Reading) (needs, asWritten feature.Set) {
 		if op.Other {
 			return feature.Bus | feature.NodesConf, 0
 		}
+	case *FullSnapshot:
+		return snapshotNeeds, 0
 	case *Snapshot:
 		viewed = &op.view
 	case *Wait:

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/liar"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/target/state"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -31,6 +32,8 @@ type node struct {
 	frozen   bool         // a step paused it
 	auth     bool         // it requires a password, so it cannot be probed
 	peer     bool         // it stands in for a puppet
+
+	origin state.Origin // what it showed when it started, if the side takes a full snapshot
 
 	movedTo    uint16   // the client port from CONFIG SET; zero if unchanged
 	diskFull   bool     // its process has a file size limit

@@ -87,7 +87,7 @@ func (m *model) follow(st *Reading) (role stepRole, meets string) {
 		if m.checkIDs(st); readinessQuery(st) != 0 {
 			return roleReady, ""
 		}
-	case *Send, *Recv, *closeConn, *Snapshot, *Agree:
+	case *Send, *Recv, *closeConn, *Snapshot, *FullSnapshot, *Agree:
 		m.checkIDs(st)
 	default:
 		m.exact = true

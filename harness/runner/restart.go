@@ -20,7 +20,8 @@ import (
 // Proven caches the end-of-case checks that have passed, such as a restart from a given nodes.conf. The zero value is ready to use, and it
 // is safe for concurrent use.
 type Proven struct {
-	proofs sync.Map // state -> *proof
+	proofs    sync.Map // state -> *proof
+	differing differingKinds
 }
 
 // proof is one such check.

@@ -17,7 +17,7 @@ func runReusing(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Resu
 	}
 	cfg.Oracle = cfg.Reused
 	res := runOnce(ctx, c, cfg)
-	if ctx.Err() == nil && !res.TargetFailed() && slices.ContainsFunc(res.Steps, offRecording) {
+	if ctx.Err() == nil && !res.TargetFailed() && (res.Verdict == verdict.Unknown || slices.ContainsFunc(res.Steps, offRecording)) {
 		return nil
 	}
 	return res

@@ -86,6 +86,8 @@ type Config struct {
 	Lag time.Duration
 	// Lie injects a fault into what the target's nodes send to clients and puppets. It may be nil.
 	Lie *liar.Fault
+	// Snapshot compares the facts of all nodes after the last step. It needs a live oracle.
+	Snapshot bool
 	// SkipEnd skips the end-of-case invariants, which restart every node.
 	SkipEnd bool
 	// Again configures how RunAll retries the cases that did not pass. If it is nil, there are no retries.
@@ -205,7 +207,9 @@ func runOnce(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result 
 	defer oracle.AvoidPorts(portLike(r.res.CaseText)...)()
 	r.openRecordings()
 	r.runSteps(ctx)
-	r.close(ctx)
+	snapshot := r.finalSnapshot(ctx)
+	r.close(ctx, snapshot == nil || !snapshot.Faulty())
+	r.judgeSnapshot(ctx, snapshot)
 	r.concludeRecordings()
 	return r.finish()
 }
@@ -246,7 +250,7 @@ func (r *run) runSteps(ctx context.Context) {
 			return
 		}
 		r.lastSide().alternatives = r.recordings.alternatives(next)
-		step := r.lockstep(ctx, phase, op)
+		step := r.step(ctx, phase, op)
 		noVote, unjudged := r.noteMissingCommand(op, step)
 		if unjudged = cmp.Or(unjudged, r.consultRecordings(next, op, step)); unjudged != "" {
 			step.Verdict = verdict.Skip
@@ -277,6 +281,14 @@ func (r *run) runSteps(ctx context.Context) {
 	if why := cmp.Or(r.unrecorded(next+1), r.recordings.stop(next+1)); why != "" { // about the checks after the last step
 		r.stopEarly(why)
 	}
+}
+
+// step runs a step of the case.
+func (r *run) step(ctx context.Context, phase string, op *Reading) *verdict.Step {
+	if takesFullSnapshot(op) && !r.c.Header.TargetOnly {
+		return r.fullSnapshot(ctx, phase, op)
+	}
+	return r.lockstep(ctx, phase, op)
 }
 
 // lockstep runs one step on all sides concurrently and waits for them. Only server starts are sequential; see turn.
@@ -329,8 +341,8 @@ func (s *side) setAnswer(step *verdict.Step, a *verdict.Answer) {
 	}
 }
 
-// close checks the end-of-case invariants and stops the sides.
-func (r *run) close(ctx context.Context) {
+// close stops the sides. If they are healthy, it first checks the end-of-case invariants.
+func (r *run) close(ctx context.Context, healthy bool) {
 	ctx, cancel := r.within(ctx, endAllowance)
 	defer cancel()
 	defer oracle.KeepPorts()() // servers started by startSaved dial the ports of their dead peers
@@ -340,7 +352,7 @@ func (r *run) close(ctx context.Context) {
 	for i, s := range r.sides {
 		wg.Go(func() {
 			var files []saved
-			if (r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known) && !r.over && !r.cfg.SkipEnd {
+			if healthy && (r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known) && !r.over && !r.cfg.SkipEnd {
 				faults[i] = s.checkDeferred(ctx)
 				if faults[i] == nil && !s.trusted {
 					files, faults[i] = s.saveAll(ctx)

@@ -75,6 +75,9 @@ type side struct {
 	probeAtEnd bool // see scenario.Header.ProbeAtEnd
 	targetOnly bool // see scenario.Header.TargetOnly
 	needsX86   bool // see [needX86]
+	snapshots  bool // it takes a full snapshot
+	restarts   bool // a step restarts a node
+	pollsKeys  bool // see [pollsKeys]
 	trusted    bool // see Config.TrustRecording
 }
 
@@ -91,6 +94,8 @@ func newSide(w verdict.Source, d oracle.Driver, cfg Config, c *scenario.Case, st
 	}
 	s.names.free = map[string]*oracle.Port{}
 	s.hardened = w == verdict.Target && cfg.Mode == Hardened
+	s.snapshots = cfg.Snapshot && cfg.Oracle != nil || slices.ContainsFunc(steps, takesFullSnapshot)
+	s.pollsKeys, s.restarts = slices.ContainsFunc(steps, pollsKeys), slices.ContainsFunc(steps, restarts)
 	s.relays = newRelays(s.trace)
 	if w == verdict.Target {
 		s.injected = cfg.Lie
@@ -181,7 +186,7 @@ func withCause(ctx context.Context, err error) error {
 func (s *side) execute(ctx context.Context, st *Reading) (out output, err error) {
 	switch err = cmp.Or(st.Err, ctx.Err()); {
 	case err != nil:
-	case s.builder != nil:
+	case s.builder != nil && !takesFullSnapshot(st):
 		out, err = s.builder.run(ctx, &call{Reading: st, side: s})
 	default:
 		out, err = (&call{Reading: st, side: s}).run(ctx)

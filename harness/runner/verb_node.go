@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/state"
 	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -244,6 +245,9 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 		id = puppet.ID(s.seed, n.name).String() // a topology hook may give it to the node
 	}
 	s.names.set(n.name, n.identity(id))
+	if s.snapshots && s.server.Lacks&snapshotNeeds == 0 {
+		n.origin = state.ReadOrigin(c)
+	}
 	if s.relayed[n.name] {
 		s.relays.Know(n.name, bus.IDFrom(id))
 	}

@@ -18,15 +18,19 @@ type Snapshot struct {
 
 var verbSnapshot = &Verb{
 	Name: "snapshot", Where: OnLine,
-	Usage: "snapshot NODE VIEW",
+	Usage: "snapshot [NODE VIEW]",
 	Doc: "Prints one masked view of a node's state:\n\n" +
 		"- `nodes`, `info`, `slots`, `shards`, `links`: the CLUSTER subcommand of that name\n" +
 		"- `keys`: every key with its type, by slot\n- `conf`: nodes.conf on disk\n" +
 		"- `state`: the nodes, the cluster state and epochs, and the number of keys\n" +
 		"- `members`: what all members must converge on: each node's id, address, flags, master, config epoch rank and slots\n" +
 		"- `shardids`: which nodes share a shard, according to nodes.conf\n\n" +
-		"For the last two, `agree` also requires the underlying values to match.",
+		"For the last two, `agree` also requires the underlying values to match.\n\n" +
+		"Without arguments it takes a [full snapshot](snapshots.md) of every running node.",
 	read: func(r *reader) Op {
+		if len(r.words) == 0 {
+			return &FullSnapshot{}
+		}
 		if len(r.words) != 2 {
 			r.fail("want a node and one view of %s", viewNames())
 			return nil

@@ -34,7 +34,7 @@ func (p *parser) checkOperands(s *Step, kind operands) {
 	if kind == none {
 		return
 	}
-	if len(s.Words) == 0 && kind != all {
+	if len(s.Words) == 0 && kind != all && s.Actor != "snapshot" {
 		p.fail(1, "", "%s needs a name", s.Actor)
 		return
 	}

@@ -37,6 +37,8 @@ const (
 	Another = " of another value"
 	// AnyError is the subject of an error that differs only in its sentence.
 	AnyError = "any error"
+	// Snapshot is the subject of a fact in a full snapshot.
+	Snapshot = "snapshot"
 	// HookDeclines begins the set-up failure for a topology that the server cannot have.
 	HookDeclines = "the topology hook declines"
 )

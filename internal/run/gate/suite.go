@@ -183,7 +183,7 @@ func (s *Suite) config(r Run) runner.Config {
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true,
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
-		ReferenceLacks: s.referenceLacks,
+		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(),
 		Skip: func(c *scenario.Case) string {
 			why := cmp.Or(s.Baseline.Skip(c.Name()), s.beyondReference(c))
 			if why == "" && r.Skip != nil {

@@ -1,0 +1,33 @@
+package cause
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/target/state"
+)
+
+// ofSnapshot returns a cause for each kind of fact in which a full snapshot differs. It is not empty.
+func ofSnapshot(step *verdict.Step) (out []Cause) {
+	for _, d := range state.Differences(step.Want, step.Target.Lines) {
+		core := causekey.Snapshot + ": " + d.Want.Kind
+		if !slices.ContainsFunc(out, func(c Cause) bool { return c.Core == core }) {
+			title := fmt.Sprintf("%s: %s: %s, not %s", causekey.Snapshot, d.Want.Key(), d.Got.Value, d.Want.Value)
+			out = append(out, Cause{Kind: Divergence, Core: core, Mirror: core, Title: title})
+		}
+	}
+	if out == nil {
+		return []Cause{{Kind: Divergence, Core: causekey.Snapshot + ": no facts", Title: causekey.Snapshot + ": the answer has no facts"}}
+	}
+	return out
+}
+
+// partsOfSnapshot is [Parts] for a full snapshot. Its causes have no fingerprints: a baseline accepts a kind of fact in every case.
+func partsOfSnapshot(step *verdict.Step) (out []verdict.Cause) {
+	for _, c := range ofSnapshot(step) {
+		out = append(out, verdict.Cause{Key: c.Key(), Kind: string(Divergence), Title: c.Title, Line: step.Line, General: c.Key()})
+	}
+	return out
+}

@@ -1,0 +1,62 @@
+package mask
+
+import (
+	"slices"
+	"strings"
+)
+
+// These are the kinds of a full snapshot: that of a case with one real node, and with several.
+const (
+	NodeSnapshot    = "snapshot of one node"
+	ClusterSnapshot = "snapshot of several nodes"
+)
+
+// SnapshotVaries names the facts of a final snapshot that were measured to vary on the reference.
+const SnapshotVaries = "snapshot-varies"
+
+var snapshotMasks = []Mask{
+	{
+		Name: "snapshot-transfer", Field: "every fact, while one real node copies data from another",
+		Reason: "A full synchronization or a slot migration takes as long as the server's timers and its fork do, and changes both nodes.",
+		Kinds:  []string{ClusterSnapshot},
+		Before: "a keys: 2\nb transfer: in progress", After: "b transfer: in progress", Leaves: "a keys: 2\nb master-link: up",
+		apply: func(lines []string) []string {
+			if at := slices.IndexFunc(lines, func(l string) bool { return strings.HasSuffix(l, " transfer: in progress") }); at >= 0 {
+				return lines[at : at+1]
+			}
+			return lines
+		},
+	},
+	clusterFacts("replication", "how replicas were synchronized, the offset of a master, and which replicas count as online",
+		"A master pings its replicas every ten seconds. That decides whether one can continue after a failover, and when its offset is above 0.",
+		"a full-syncs: 1", "full-syncs", "partial-syncs", "previous-replication-id", "master-offset", "health", "listed-replicas"),
+	clusterFacts("epochs", "epochs", "Random node ids decide which node leaves a collision of epochs, and an election may be repeated.",
+		"a config-epoch $b.id: 2", "config-epoch", "current-epoch"),
+	clusterFacts("failure-detection", "failure reports, and the counts of FAIL packets",
+		"Timers decide which node suspects another first, and which one completes the majority.",
+		"a packets fail_sent: 3", "failure-reports", "packets fail_sent", "packets fail_received"),
+	clusterFacts("votes", "the counts of votes, of requests for them and of UPDATE packets",
+		"An election ends at the majority, and every stale packet that is in flight gets an UPDATE.", "a packets auth-ack_received: 2",
+		"packets auth-req_sent", "packets auth-req_received", "packets auth-ack_sent", "packets auth-ack_received",
+		"packets update_sent", "packets update_received"),
+	clusterFacts("links", "links", "An inbound link is listed only from its first packet after the handshake, which a timer sends.",
+		"a links $b.id: from to", "links"),
+}
+
+// clusterFacts hides the values of some kinds of fact in the snapshot of several real nodes. With one, the case scripts every event, and
+// they are compared.
+func clusterFacts(name, field, reason, example string, kinds ...string) Mask {
+	key, _, _ := strings.Cut(example, ": ")
+	return Mask{
+		Name: "snapshot-" + name, Field: field, Reason: reason, Kinds: []string{ClusterSnapshot},
+		Before: example, After: key + ": <varies>", Leaves: "a slots $b.id: 2",
+		apply: eachLine(func(line string) string {
+			key, _, _ := strings.Cut(line, ": ")
+			_, fact, _ := strings.Cut(key, " ")
+			if slices.ContainsFunc(kinds, func(kind string) bool { return fact == kind || strings.HasPrefix(fact, kind+" ") }) {
+				return key + ": <varies>"
+			}
+			return line
+		}),
+	}
+}

@@ -1,0 +1,106 @@
+package runner_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+// reported is a case in which one master suspects another. No step looks at the result.
+const reported = `puppet p role=master slots=0-99 currentEpoch=4 configEpoch=2 auto=pong offset=7
+----
+ok
+
+puppet q role=master slots=100-199 currentEpoch=4 configEpoch=3 auto=pong
+----
+ok
+
+node a
+5555555555555555555555555555555555555555 127.0.0.1:0@0 myself,master - 0 0 1 connected 200-16383
+$p.id $p.addr@$p.cport master - 0 0 2 connected 0-99
+$q.id $q.addr@$q.cport master - 0 0 3 connected 100-199
+vars currentEpoch 4 lastVoteEpoch 0
+----
+ok
+
+p dial a
+----
+ok
+
+p send PING
+gossip $q.id addr=$q.addr@$q.cport flags=master,pfail
+----
+ok
+
+p fence a within=5s
+----
+ok
+`
+
+func TestFactsOfRedis(t *testing.T) {
+	t.Parallel()
+	text, _, err := runner.Record(t.Context(), "x.case", []byte(reported+"\nsnapshot\n----\n"), oracletest.Redis(t), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, fact := range []string{
+		"a nodes: $a.id $p.id $q.id", "a failure-reports $p.id: 0", "a failure-reports $q.id: 1", "a announced-offset $p.id: 7",
+		"a slots $q.id: 100-199", "a shard-slots $p.id: 0 99", "a current-epoch: 4", "a replication-id: unchanged",
+		"a shard-id: unchanged", "a master-offset: unchanged", "a packets fail_sent: 0", "a keys: 0", "a slot-keys: -",
+	} {
+		if !strings.Contains(string(text), "\n"+fact+"\n") {
+			t.Errorf("no fact %q in\n%s", fact, text)
+		}
+	}
+}
+
+// named starts Redis with a host name, which no step of the case shows.
+type named struct {
+	oracle.Driver
+	name func() string
+}
+
+func (d *named) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	spec.Directives = append(slices.Clip(spec.Directives), [2]string{"cluster-announce-hostname", d.name()})
+	return d.Driver.Start(ctx, spec)
+}
+
+func TestFinalSnapshot(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	always := func(name string) oracle.Driver { return &named{redis, func() string { return name }} }
+	var starts atomic.Int32
+	varying := &named{redis, func() string { return []string{"two", "one"}[starts.Add(1)%2] }}
+	for name, tc := range map[string]struct {
+		cfg    runner.Config
+		want   verdict.Verdict
+		masked bool
+	}{
+		"the same state":       {runner.Config{Oracle: always("one"), Target: always("one"), Snapshot: true}, verdict.Pass, false},
+		"another state":        {runner.Config{Oracle: always("one"), Target: always("two"), Snapshot: true}, verdict.Fail, false},
+		"without a snapshot":   {runner.Config{Oracle: always("one"), Target: always("two")}, verdict.Pass, false},
+		"the reference varies": {runner.Config{Oracle: varying, Target: always("two"), Snapshot: true}, verdict.Pass, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			tc.cfg.Mode, tc.cfg.SkipEnd = runner.Strict, true
+			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), tc.cfg)
+			last := res.Steps[len(res.Steps)-1]
+			if res.Verdict != tc.want || slices.Contains(last.Target.Masks, mask.SnapshotVaries) != tc.masked {
+				t.Errorf("%s: %s; masks %q", res.Verdict, res.Cause, last.Target.Masks)
+			}
+			if tc.want == verdict.Fail && !slices.Equal(last.Target.Lines, []string{"a address $a.id: $a.addr@$a.cport,two"}) {
+				t.Errorf("the step shows %q", last.Target.Lines)
+			}
+		})
+	}
+}

@@ -1,0 +1,84 @@
+package state
+
+import (
+	"cmp"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// Origin is what a node showed when it started. The zero value knows nothing.
+type Origin struct {
+	shard string
+	info  map[string]string
+}
+
+// ReadOrigin asks a node that has just started. What it does not answer stays unknown.
+func ReadOrigin(c Conn) (o Origin) {
+	if replies, err := c.Pipeline(queries[shardIDQuery], queries[clusterInfoQuery], queries[replicationQuery]); err == nil {
+		o.shard, o.info = shardID(replies[0]), infoFields(replies[1:]...)
+	}
+	return o
+}
+
+// counted returns by how much a counter has grown. It may not have started at zero, because servers are reused.
+func (v *view) counted(name string) string {
+	now, _ := strconv.Atoi(v.info[name]) // a counter is not listed while it is zero
+	first, _ := strconv.Atoi(v.Origin.info[name])
+	return strconv.Itoa(now - first)
+}
+
+// history adds the values that differ between any two runs, as what has happened to them: an id or an offset is changed or unchanged, and
+// equal to that of the node's master or not. all holds the views of every node of the side.
+func (v *view) history(all []*view) {
+	var master *view
+	for _, other := range all {
+		if other.myself.Name != "" && other.myself.Name == v.myself.Master {
+			master = other
+		}
+	}
+	relate := func(kind, first string, value func(*view) string) {
+		switch now := value(v); {
+		case now == "":
+		case master != nil && now == value(master):
+			v.add(kind, "", "as its master's")
+		case first == "" || v.side.Several && v.Origin.info["role"] == "slave": // it may have synchronized before it was first asked
+		case now == first:
+			v.add(kind, "", "unchanged")
+		default:
+			v.add(kind, "", "changed")
+		}
+	}
+	relate("shard-id", v.Origin.shard, func(v *view) string { return shardID(v.replies[shardIDQuery]) })
+	relate("replication-id", v.Origin.info["master_replid"], func(v *view) string { return v.info["master_replid"] })
+	relate("previous-replication-id", v.Origin.info["master_replid2"], func(v *view) string { return v.info["master_replid2"] })
+	if v.myself.Master == "" {
+		relate("master-offset", v.Origin.info["master_repl_offset"], (*view).offset)
+	} else {
+		relate("replica-offset", v.Origin.info["master_repl_offset"], (*view).offset)
+	}
+	migrates := v.side.Several && cmp.Or(v.info["cluster_slot_migration_active_tasks"], "0") != "0"
+	if migrates || master != nil && v.info["master_link_status"] == "down" {
+		v.add("transfer", "", "in progress")
+	}
+}
+
+func shardID(reply resp.Value) string {
+	if reply.IsError() {
+		return ""
+	}
+	return text(reply)
+}
+
+// offset returns the offset that the node announces, by which elections rank it.
+func (v *view) offset() string {
+	for _, shard := range v.replies[shardsQuery].Elems {
+		nodes, _ := shard.Lookup("nodes")
+		for _, n := range nodes.Elems {
+			if field(n, "id") == v.myself.Name {
+				return field(n, "replication-offset")
+			}
+		}
+	}
+	return cmp.Or(v.info["slave_repl_offset"], v.info["master_repl_offset"])
+}

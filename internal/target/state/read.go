@@ -1,0 +1,354 @@
+package state
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// Conn sends commands to one node.
+type Conn interface {
+	Pipeline(cmds ...[]string) ([]resp.Value, error)
+}
+
+// Node is a real node of a side.
+type Node struct {
+	Name string
+	Conn Conn
+	// Origin is what the node showed when it started.
+	Origin Origin
+}
+
+// Side is what the facts of a side have in common.
+type Side struct {
+	Nodes []Node
+	// Fold replaces ids and ports with the names that both sides use.
+	Fold func(string) string
+	// Real reports whether an id is that of a real node, running or not. Other ids are equal on both sides.
+	Real func(id string) bool
+	// Several is set if the side has more than one real node, running or not.
+	Several bool
+	// Polled is set if a command on keys was repeated until it gave an answer, so that the traffic of a slot depends on timing.
+	Polled bool
+	// Restarted is set if a node has loaded a nodes.conf that it wrote, whose lines are in the order of a hash table.
+	Restarted bool
+	// Unsampled is a slot whose traffic comes from the harness's own checks.
+	Unsampled int
+}
+
+// busiest is how many slots a snapshot lists for each statistic.
+const busiest = "8"
+
+// These are the queries of a snapshot, in order. Valkey lists slots twice in the first CLUSTER NODES after CLUSTER SHARDS, so that one must
+// be ours.
+const (
+	shardsQuery = iota
+	nodesQuery
+	slotsQuery
+	linksQuery
+	clusterInfoQuery
+	shardIDQuery
+	replicationQuery
+	clientsQuery
+	statsQuery
+	sizeQuery
+	keysQuery
+	trafficQuery
+)
+
+var queries = [][]string{
+	shardsQuery:      {"CLUSTER", "SHARDS"},
+	nodesQuery:       {"CLUSTER", "NODES"},
+	slotsQuery:       {"CLUSTER", "SLOTS"},
+	linksQuery:       {"CLUSTER", "LINKS"},
+	clusterInfoQuery: {"CLUSTER", "INFO"},
+	shardIDQuery:     {"CLUSTER", "MYSHARDID"},
+	replicationQuery: {"INFO", "replication"},
+	clientsQuery:     {"INFO", "clients"},
+	statsQuery:       {"INFO", "stats"},
+	sizeQuery:        {"DBSIZE"},
+	keysQuery:        {"CLUSTER", "SLOT-STATS", "ORDERBY", "key-count", "LIMIT", busiest},
+	trafficQuery:     {"CLUSTER", "SLOT-STATS", "ORDERBY", "network-bytes-in", "LIMIT", busiest},
+}
+
+// view is one node's answers.
+type view struct {
+	Node
+	side    *Side
+	replies []resp.Value
+	info    map[string]string // the fields of INFO and CLUSTER INFO
+	known   []topology.Line   // without the nodes in handshake
+	myself  topology.Line
+	facts   []Fact
+}
+
+// Read returns the facts of every node, in order. It calls failed for a node that does not answer, and leaves that node out.
+func (s *Side) Read(failed func(n Node, err error)) (lines []string) {
+	var views []*view
+	for _, n := range s.Nodes {
+		v := &view{Node: n, side: s}
+		if err := v.read(); err != nil {
+			failed(n, err)
+			continue
+		}
+		views = append(views, v)
+	}
+	for _, v := range views {
+		v.history(views)
+		for _, f := range v.facts {
+			lines = append(lines, f.String())
+		}
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+func (v *view) read() (err error) {
+	if v.replies, err = v.Conn.Pipeline(queries...); err != nil {
+		return err
+	}
+	v.members()
+	v.shards()
+	v.replicaOrder()
+	v.links()
+	v.fields()
+	v.slotStats()
+	return v.failureReports()
+}
+
+func (v *view) add(kind, about, value string) {
+	v.facts = append(v.facts, Fact{v.Name, kind, v.side.Fold(about), cmp.Or(v.side.Fold(value), "-")})
+}
+
+// set returns values as a text that does not depend on their order.
+func (v *view) set(values []string) string {
+	folded := make([]string, len(values))
+	for i, value := range values {
+		folded[i] = v.side.Fold(value)
+	}
+	slices.Sort(folded)
+	return strings.Join(folded, " ")
+}
+
+// scripted returns the ids that are equal on both sides, in their order. Where a real node stands among them depends on its random id,
+// or on when it was discovered.
+func (v *view) scripted(ids []string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(ids), v.side.Real), " ")
+}
+
+func (v *view) members() {
+	reply := v.replies[nodesQuery]
+	if reply.IsError() {
+		return
+	}
+	var ids, handshakes []string
+	for text := range strings.Lines(string(reply.Str)) {
+		l, ok := topology.ParseLine(text)
+		switch {
+		case !ok:
+			continue
+		case slices.Contains(l.Flags, "handshake"):
+			handshakes = append(handshakes, l.Address)
+			continue
+		case slices.Contains(l.Flags, "myself"):
+			v.myself = l
+		}
+		ids, v.known = append(ids, l.Name), append(v.known, l)
+		v.add("address", l.Name, l.Address)
+		v.add("flags", l.Name, strings.Join(l.Flags, ","))
+		v.add("master", l.Name, l.Master)
+		v.add("config-epoch", l.Name, strconv.FormatUint(l.Epoch, 10))
+		v.add("slots", l.Name, l.Slots.String())
+	}
+	var open []string
+	for n, id := range v.myself.Migrating {
+		open = append(open, fmt.Sprintf("%d->-%s", n, id))
+	}
+	for n, id := range v.myself.Importing {
+		open = append(open, fmt.Sprintf("%d-<-%s", n, id))
+	}
+	v.add("nodes", "", v.set(ids))
+	v.add("handshakes", "", v.set(handshakes))
+	v.add("open-slots", "", v.set(open))
+}
+
+// knows reports whether an id is that of a node which has completed its handshake.
+func (v *view) knows(id string) bool {
+	return slices.ContainsFunc(v.known, func(l topology.Line) bool { return l.Name == id })
+}
+
+func (v *view) shards() {
+	for _, shard := range v.replies[shardsQuery].Elems {
+		nodes, _ := shard.Lookup("nodes")
+		slots, _ := shard.Lookup("slots")
+		var ids, bounds []string
+		for _, n := range nodes.Elems {
+			if id := field(n, "id"); v.knows(id) {
+				ids = append(ids, id)
+				v.add("health", id, field(n, "role")+" "+field(n, "health"))
+				v.add("endpoint", id, field(n, "endpoint"))
+				if !v.side.Real(id) {
+					v.add("announced-offset", id, field(n, "replication-offset"))
+				}
+			}
+		}
+		for _, bound := range slots.Elems {
+			bounds = append(bounds, text(bound))
+		}
+		for _, id := range ids {
+			v.add("shard", id, v.set(ids))
+			if !v.side.Restarted {
+				v.add("shard-order", id, v.scripted(ids))
+			}
+			v.add("shard-slots", id, strings.Join(bounds, " "))
+		}
+	}
+}
+
+// replicaOrder lists the replicas of each master as CLUSTER SLOTS does for the last of its ranges.
+func (v *view) replicaOrder() {
+	const firstNode, idField = 2, 2
+	replicas := map[string][]string{}
+	for _, r := range v.replies[slotsQuery].Elems {
+		var ids []string
+		for _, n := range r.Elems[min(firstNode, len(r.Elems)):] {
+			if len(n.Elems) > idField {
+				ids = append(ids, text(n.Elems[idField]))
+			}
+		}
+		if len(ids) > 0 {
+			replicas[ids[0]] = ids[1:]
+		}
+	}
+	for master, ids := range replicas {
+		v.add("listed-replicas", master, v.set(ids))
+		if !v.side.Restarted {
+			v.add("replica-order", master, v.scripted(ids))
+		}
+	}
+}
+
+func (v *view) links() {
+	reply := v.replies[linksQuery]
+	if reply.IsError() {
+		return
+	}
+	directions := map[string][]string{}
+	for _, link := range reply.Elems {
+		id := field(link, "node")
+		directions[id] = append(directions[id], field(link, "direction"))
+	}
+	for _, l := range v.known {
+		if l.Name != v.myself.Name {
+			v.add("links", l.Name, v.set(directions[l.Name]))
+		}
+	}
+}
+
+func (v *view) failureReports() error {
+	var asks [][]string
+	for _, l := range v.known {
+		asks = append(asks, []string{"CLUSTER", "COUNT-FAILURE-REPORTS", l.Name})
+	}
+	if asks == nil {
+		return nil
+	}
+	replies, err := v.Conn.Pipeline(asks...)
+	for i, reply := range replies {
+		if !reply.IsError() {
+			v.add("failure-reports", v.known[i].Name, text(reply))
+		}
+	}
+	return err
+}
+
+// infoKinds names the fields of INFO and CLUSTER INFO that are facts as they stand.
+var infoKinds = map[string]string{
+	"cluster_state": "state", "cluster_current_epoch": "current-epoch",
+	"cluster_slots_ok": "slots-ok", "cluster_slots_pfail": "slots-pfail", "cluster_slots_fail": "slots-fail",
+	"role": "role", "master_port": "master-port", "master_link_status": "master-link", "connected_slaves": "connected-replicas",
+	"blocked_clients": "blocked-clients", "pubsub_channels": "channels", "pubsubshard_channels": "shard-channels",
+	"sync_full": "full-syncs", "sync_partial_ok": "partial-syncs",
+}
+
+// countedPackets are the types that no timer sends. Fences are counted as MFSTART, so only the sent ones of that type are facts.
+var countedPackets = []string{
+	"fail_sent", "fail_received", "publish_sent", "publish_received", "publishshard_sent", "publishshard_received",
+	"auth-req_sent", "auth-req_received", "auth-ack_sent", "auth-ack_received", "update_sent", "update_received", "mfstart_sent",
+}
+
+func (v *view) fields() {
+	v.info = infoFields(v.replies[clusterInfoQuery], v.replies[replicationQuery], v.replies[clientsQuery], v.replies[statsQuery])
+	for name, kind := range infoKinds {
+		if value, ok := v.info[name]; ok {
+			v.add(kind, "", value)
+		}
+	}
+	if _, counts := v.info["cluster_stats_messages_sent"]; counts {
+		for _, name := range countedPackets {
+			v.add("packets", name, v.counted("cluster_stats_messages_"+name))
+		}
+	}
+	if size := v.replies[sizeQuery]; !size.IsError() {
+		v.add("keys", "", text(size))
+	}
+}
+
+// infoFields returns the fields in replies of INFO and CLUSTER INFO.
+func infoFields(replies ...resp.Value) map[string]string {
+	fields := map[string]string{}
+	for _, reply := range replies {
+		for line := range strings.Lines(string(reply.Str)) {
+			if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
+				fields[name] = value
+			}
+		}
+	}
+	return fields
+}
+
+func (v *view) slotStats() {
+	v.statistic("slot-keys", keysQuery, "key-count")
+	if !v.side.Polled {
+		v.statistic("slot-bytes-in", trafficQuery, "network-bytes-in")
+		v.statistic("slot-bytes-out", trafficQuery, "network-bytes-out")
+	}
+}
+
+// statistic lists the slots in a reply of CLUSTER SLOT-STATS whose value of a metric is not zero.
+func (v *view) statistic(kind string, query int, metric string) {
+	reply := v.replies[query]
+	if reply.IsError() {
+		return
+	}
+	values := map[int64]string{}
+	for _, row := range reply.Elems {
+		if len(row.Elems) == 2 && row.Elems[0].Int != int64(v.side.Unsampled) && field(row.Elems[1], metric) != "0" {
+			values[row.Elems[0].Int] = field(row.Elems[1], metric)
+		}
+	}
+	var words []string
+	for _, n := range slices.Sorted(maps.Keys(values)) {
+		words = append(words, fmt.Sprintf("%d=%s", n, values[n]))
+	}
+	v.add(kind, "", strings.Join(words, " "))
+}
+
+// field returns the value under a key of a map or of a flat array of pairs.
+func field(v resp.Value, key string) string {
+	value, _ := v.Lookup(key)
+	return text(value)
+}
+
+func text(v resp.Value) string {
+	if v.Kind == resp.Integer {
+		return strconv.FormatInt(v.Int, 10)
+	}
+	return string(v.Str)
+}
