@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        engine: [commands, bus, cases, cluster] # remove bus if the server has a bus of its own
+        engine: [commands, bus, cases, sweep, cluster] # remove bus if the server has a bus of its own
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
@@ -37,7 +37,7 @@ jobs:
         # The id of the run is new each night, and stays the same when a job is run again.
         run: |
           if [ -d corpus ]; then set -- --corpus corpus; fi
-          slotdiff fuzz ${{ matrix.engine }} --target "$TARGET" --seed "$GITHUB_RUN_ID" --duration "$DURATION" --out results "$@"
+          slotdiff fuzz ${{ matrix.engine }} --target "$TARGET" --seed "$GITHUB_RUN_ID" --max-time "$DURATION" --out results "$@"
       - name: Keep what reached something new
         if: ${{ !cancelled() }}
         run: |

@@ -44,6 +44,8 @@ type Overlapping interface {
 // Episode is what an [Overlapping] engine is given.
 type Episode struct {
 	Seed uint64
+	// CampaignSeed and Index are what Seed is made from.
+	CampaignSeed, Index uint64
 	// Kept are cases that earlier episodes of the shard have added to the corpus. They must not be changed.
 	Kept []*scenario.Case
 	// Report submits a candidate. It may be called concurrently until wait returns, and blocks while too many are queued.

@@ -70,12 +70,13 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 			return
 		}
 		r.begin(i)
+		ep := Episode{Seed: seed, CampaignSeed: r.state.Seed, Index: i, Kept: kept, Report: report}
 		if r.opts.Serial {
-			stats, found, err := Collect(ctx, eng, seed, kept)
+			stats, found, err := collect(ctx, eng, ep)
 			r.finish(ctx, i, stats, found, err, report)
 			continue
 		}
-		wait := eng.Begin(ctx, Episode{Seed: seed, Kept: kept, Report: report})
+		wait := eng.Begin(ctx, ep)
 		running.Go(func() {
 			stats, err := wait()
 			r.finish(ctx, i, stats, nil, err, report)
@@ -85,13 +86,18 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 
 // Collect runs one episode to its end and returns its candidates, as [Engine.Episode] does.
 func Collect(ctx context.Context, eng Overlapping, seed uint64, kept []*scenario.Case) (Stats, []triage.Candidate, error) {
+	return collect(ctx, eng, Episode{Seed: seed, Kept: kept})
+}
+
+func collect(ctx context.Context, eng Overlapping, ep Episode) (Stats, []triage.Candidate, error) {
 	var mu sync.Mutex
 	var found []triage.Candidate
-	stats, err := eng.Begin(ctx, Episode{Seed: seed, Kept: kept, Report: func(c triage.Candidate) {
+	ep.Report = func(c triage.Candidate) {
 		mu.Lock()
 		defer mu.Unlock()
 		found = append(found, c)
-	}})()
+	}
+	stats, err := eng.Begin(ctx, ep)()
 	return stats, found, err
 }
 

@@ -139,9 +139,9 @@ func (s *Summary) incomplete() string {
 	case t.Unconfirmed > 0:
 		return fmt.Sprintf("%d differences were seen and not confirmed; run longer, or use --resume", t.Unconfirmed)
 	case t.Episodes == 0 && nothing:
-		return "nothing was compared: the time ran out while the servers were started and probed; use a longer --duration, or --execs"
+		return "nothing was compared: the time ran out while the servers were started and probed; use a longer --max-time, or --execs"
 	case t.Episodes == 0:
-		return "no episode was completed; use a longer --duration, or --execs"
+		return "no episode was completed; use a longer --max-time, or --execs"
 	case t.Episodes == t.Abandoned:
 		return "no episode was completed: the machine was too busy for the reference as well"
 	case nothing && held > 0:

@@ -15,6 +15,7 @@ type chain struct {
 	mutants []*scenario.Case
 	setup   int  // how many steps the mutants share
 	flush   bool // the keys are deleted between two mutants
+	resumes bool // after a difference, the remaining mutants run on new servers
 }
 
 // joined is a chain as one case.

@@ -1,6 +1,6 @@
-// Package cases is the engine of `slotdiff fuzz cases`. It mutates and splices the steps of recorded cases, and runs the mutants on both
-// sides. Recorded cases reach states that a generator rarely does, and their mutants explore the neighborhood. Package runner judges the
-// answers.
+// Package cases has the engines that multiply the recorded cases, which reach states that a generator rarely does. `slotdiff fuzz cases`
+// mutates and splices their steps, and continues their histories. `slotdiff fuzz sweep` runs them under other settings. Package runner
+// compares the answers.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package cases
@@ -27,22 +27,25 @@ import (
 // DefaultBatch is how many mutants an episode has.
 const DefaultBatch = 96
 
-// One mutant in aloneShare may differ from its case anywhere, and gets fresh servers. The others differ only in their tails, and run in
-// chains of at most chainLength. One seed in keptShare is a case that the campaign has kept, once there are any.
+// One mutant in aloneShare gets fresh servers: it differs from its case anywhere, or continues its history. The others differ only in their
+// tails, and run in chains of at most chainLength. One seed in keptShare is a case that the campaign has kept, once there are any.
 const (
-	aloneShare  = 6
+	aloneShare  = 3
 	chainLength = 32
 	keptShare   = 4
 )
 
 // Engine implements campaign.Overlapping.
 type Engine struct {
+	name   string
+	draw   func(campaign.Episode) []*chain
 	env    campaign.Env
 	probed *runner.Probed // nil if the target lacks nothing
 	batch  int
 
 	seeds   []*seed            // all that the target can run
 	alone   []*seed            // those that it can run as they are written
+	stories []*seed            // those of them in which nodes or puppets have roles to change
 	tails   []*seed            // those that can be chained
 	bySetup map[string][]*seed // the same, by key
 	pool    *pool
@@ -57,19 +60,26 @@ type Engine struct {
 	commands, packets atomic.Int64 // compared in the episodes that have not ended
 }
 
-// New returns an engine for env's corpus. batch is the number of mutants per episode; zero means DefaultBatch.
-func New(env campaign.Env, batch int) (*Engine, error) {
-	if batch < 0 {
-		return nil, fmt.Errorf("fuzz cases: --batch %d: want at least 1", batch)
-	}
+func newEngine(env campaign.Env, name string) *Engine {
 	e := &Engine{
-		env: env, probed: env.Probed(), batch: cmp.Or(batch, DefaultBatch), bySetup: map[string][]*seed{},
+		name: name, env: env, probed: env.Probed(),
 		admission: suite.NewAdmission(suite.Drivers{Oracle: env.Oracle, Target: env.Target}),
 		slots:     make(chan struct{}, suite.DefaultParallel(env.Oracle)),
 	}
 	if env.Oracle != nil {
 		e.reference = bugs.Detect(env.Oracle.Identity())
 	}
+	return e
+}
+
+// New returns an engine for env's corpus. batch is the number of mutants per episode; zero means DefaultBatch.
+func New(env campaign.Env, batch int) (*Engine, error) {
+	if batch < 0 {
+		return nil, fmt.Errorf("fuzz cases: --batch %d: want at least 1", batch)
+	}
+	e := newEngine(env, "cases")
+	e.batch, e.bySetup = cmp.Or(batch, DefaultBatch), map[string][]*seed{}
+	e.draw = func(ep campaign.Episode) []*chain { return e.chains(ep.Seed, ep.Kept) }
 	var donors []*scenario.Case
 	for _, c := range env.Corpus {
 		if !usable(c) {
@@ -82,6 +92,9 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 		s, asWritten := newSeed(c), e.asWritten(c)
 		if asWritten {
 			e.alone = append(e.alone, s)
+			if s.hasRoles {
+				e.stories = append(e.stories, s)
+			}
 		} else if !strings.Contains(s.key, "cluster_state:ok") {
 			continue // the case may not care which slots are served, but a command that is added to it does
 		}
@@ -123,7 +136,7 @@ func (e *Engine) asWritten(c *scenario.Case) bool {
 func (e *Engine) Seeds() int { return len(e.seeds) }
 
 // Name implements campaign.Engine.
-func (e *Engine) Name() string { return "cases" }
+func (e *Engine) Name() string { return e.name }
 
 // Mutants returns the cases of a seed. Equal seeds and corpora give equal mutants.
 func (e *Engine) Mutants(seed uint64) (out []*scenario.Case) {
@@ -160,7 +173,7 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 		ch := &chain{setup: first.setup, flush: !first.writes}
 		same := append(slices.Clip(e.bySetup[first.key]), first)
 		for s, failed := first, 0; len(ch.mutants) < chainLength && left > alone && failed < triesPerMutant; s = same[r.IntN(len(same))] {
-			if c := e.mutate(r, s, s.setup); c != nil {
+			if c := e.mutate(r, s, s.setup, (*mutation).apply); c != nil {
 				ch.mutants, left, failed = append(ch.mutants, c), left-1, 0
 			} else {
 				tries, failed = tries-1, failed+1
@@ -169,7 +182,13 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 		out = append(out, ch)
 	}
 	for ; left > 0 && tries > 0; tries-- {
-		if c := e.mutate(r, pick(e.alone, func(s *seed) bool { return e.asWritten(s.Case) }), 0); c != nil {
+		var c *scenario.Case
+		if len(e.stories) > 0 && r.IntN(3) > 0 {
+			c = e.mutate(r, e.stories[r.IntN(len(e.stories))], 0, (*mutation).continueHistory)
+		} else {
+			c = e.mutate(r, pick(e.alone, func(s *seed) bool { return e.asWritten(s.Case) }), 0, (*mutation).apply)
+		}
+		if c != nil {
 			out = append(out, &chain{mutants: []*scenario.Case{c}})
 			left--
 		}
@@ -178,18 +197,23 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 }
 
 // mutate returns a mutant that the target can run, or nil. If keep is not zero, so many steps stay as they are and the rest stay plain.
-func (e *Engine) mutate(r *rand.Rand, s *seed, keep int) *scenario.Case {
+func (e *Engine) mutate(r *rand.Rand, s *seed, keep int, change func(*mutation)) *scenario.Case {
 	m := mutation{Rand: r, pool: e.pool, c: stripped(s.Case), keep: keep}
-	if own, err := bus.ParseOmit(m.c.Header.Omit); err == nil { // otherwise the mutant fails validation
-		m.c.Header.Omit = own.Join(e.env.Omit).String()
-	}
-	m.apply()
+	e.omit(m.c)
+	change(&m)
 	c := m.finish()
 	if c == nil || !e.runs(c) || keep == 0 && !e.asWritten(c) {
 		return nil
 	}
 	if keep == 0 { // otherwise the packets are those of the recorded case
-		return cmp.Or(fenced(c), c)
+		return e.withSnapshot(cmp.Or(fenced(c), c))
 	}
 	return c
+}
+
+// omit adds to a case's header what is left out of every packet of this target.
+func (e *Engine) omit(c *scenario.Case) {
+	if own, err := bus.ParseOmit(c.Header.Omit); err == nil { // otherwise the case fails validation
+		c.Header.Omit = own.Join(e.env.Omit).String()
+	}
 }

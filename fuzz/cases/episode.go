@@ -35,7 +35,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 
 	stats := campaign.Stats{Held: map[string]uint64{}, Accepted: map[string]uint64{}, Windows: 1}
 	digest := sha256.New()
-	chains := e.chains(ep.Seed, ep.Kept)
+	chains := e.draw(ep)
 	parts, errs := make([]campaign.Stats, len(chains)), make([]error, len(chains))
 	var running sync.WaitGroup
 	for i, ch := range chains {
@@ -62,7 +62,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 		running.Go(func() {
 			defer func() { <-e.slots }()
 			defer leave()
-			parts[i], errs[i] = e.run(ctx, ep, j)
+			parts[i], errs[i] = e.runChain(ctx, ep, ch, j)
 		})
 	}
 	digest.Sum(stats.Digest[:0])
@@ -77,7 +77,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 
 // held names why a mutant is not sent, or is empty.
 func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
-	if name := hazard(c, e.reference); name != "" {
+	if name := hazard(c, e.reference); name != "" && !c.Header.TargetOnly {
 		return name
 	}
 	if e.env.Quirks.Holds() { // hazard covers what breaks Redis, not what the baselines hold back
@@ -94,7 +94,23 @@ func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
 // patience is how far one side may lag the other. The waits of a mutant are short, because many wait for something that never comes.
 const patience = 10 * time.Second
 
-// run runs a chain, and reports what it shows unless a mask or the baseline excuses that.
+// runChain runs a chain, which j is as one case.
+func (e *Engine) runChain(ctx context.Context, ep campaign.Episode, ch *chain, j *joined) (campaign.Stats, error) {
+	stats, err := e.run(ctx, ep, j)
+	for begun := stats.Cases; ch.resumes && err == nil && begun > 0 && begun < uint64(len(ch.mutants)); {
+		ch.mutants = ch.mutants[begun:]
+		if j, err = ch.join(); err != nil {
+			break
+		}
+		var rest campaign.Stats
+		rest, err = e.run(ctx, ep, j)
+		stats.Add(&rest)
+		stats.Tokens, begun = append(stats.Tokens, rest.Tokens...), rest.Cases
+	}
+	return stats, err
+}
+
+// run runs a chain as one case, and reports what it shows unless a mask or the baseline excuses that.
 func (e *Engine) run(ctx context.Context, ep campaign.Episode, j *joined) (campaign.Stats, error) {
 	cfg := runner.Config{
 		Oracle: e.env.Oracle, Target: e.env.Target, Probed: e.probed, Proven: &e.proven, Seed: ep.Seed, Mode: "strict", Explore: true,
@@ -131,6 +147,9 @@ func (e *Engine) sum(stats *campaign.Stats, parts []campaign.Stats) {
 		p := &parts[i]
 		stats.Add(p)
 		stats.Tokens = append(stats.Tokens, p.Tokens...)
+		if e.recorded == nil { // the sweep keeps no corpus
+			continue
+		}
 		for _, o := range p.Offers {
 			if o.Tokens = slices.DeleteFunc(o.Tokens, func(t string) bool { return offered[t] || e.recorded()[t] }); len(o.Tokens) > 0 {
 				stats.Offers = append(stats.Offers, o)

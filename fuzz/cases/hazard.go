@@ -22,6 +22,8 @@ func hazard(c *scenario.Case, reference bugs.Detectors) string {
 		return writeAfterSnapshot
 	case slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool { return hugeSample.MatchString(st.Text()) }):
 		return endlessSample
+	case slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool { return setsDirectory.MatchString(st.Text()) }):
+		return movesDirectory
 	}
 	if name := reference.Case(c); name != "" {
 		return name
@@ -33,6 +35,11 @@ func hazard(c *scenario.Case, reference bugs.Detectors) string {
 const endlessSample = "endless-sample"
 
 var hugeSample = regexp.MustCompile(`(?i)\b(SRANDMEMBER|HRANDFIELD|ZRANDMEMBER) \S+ -\d{8}`)
+
+// movesDirectory holds back a change of the working directory. A server that cannot write there fails the checks of nodes.conf by design.
+const movesDirectory = "moves-directory"
+
+var setsDirectory = regexp.MustCompile(`(?i)\bCONFIG SET\b.* dir `)
 
 // maskedElsewhere holds back a mutant in which a reply that needs a mask arrives as the reply to another command: inside EXEC, or after an
 // unread reply.

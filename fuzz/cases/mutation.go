@@ -146,12 +146,7 @@ func (m *mutation) insert(st scenario.Step, ok bool) {
 		return
 	}
 	steps := m.steps()
-	first := m.keep
-	for i := range steps {
-		if a := steps[i].Actor; a == "node" || a == "puppet" {
-			first = max(first, i+1)
-		}
-	}
+	first := max(m.keep, afterActors(steps))
 	at := first + m.IntN(len(steps)-first+1)
 	m.c.Sections[0].Steps = slices.Insert(steps, at, st)
 }
@@ -304,11 +299,11 @@ const maxDeadline = 20 * time.Second
 // to come up (CLUSTER_WRITABLE_DELAY).
 const maxWait = 3 * time.Second
 
-func capWaits(st *scenario.Step) {
+func capWaits(st *scenario.Step, limit time.Duration) {
 	for _, key := range []string{"within", "for"} {
 		value, ok := st.Option(key)
-		if long, err := time.ParseDuration(value.String()); ok && err == nil && long > maxWait {
-			st.SetOption(key, maxWait.String())
+		if long, err := time.ParseDuration(value.String()); ok && err == nil && long > limit {
+			st.SetOption(key, limit.String())
 		}
 	}
 }
@@ -328,7 +323,7 @@ func (m *mutation) finish() *scenario.Case {
 		if excluded(m.c, st) {
 			return nil
 		}
-		capWaits(st)
+		capWaits(st, maxWait)
 	}
 	out, err := runner.Validate(m.c)
 	if err != nil {

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -45,7 +46,11 @@ type seed struct {
 	key   string // the text of the setup; empty unless mutants of the tail can share their servers
 	// writes is set if the setup stores keys, which must then stay from one mutant to the next.
 	writes bool
+	// hasRoles is set if the case has a replica, or a puppet that sends something.
+	hasRoles bool
 }
+
+var replicates = regexp.MustCompile(`myself,slave|CLUSTER REPLICATE `)
 
 // leastTail is how many commands a tail needs to be worth mutating by itself.
 const leastTail = 2
@@ -61,6 +66,8 @@ func newSeed(c *scenario.Case) *seed {
 		if st.Step.Actor == "node" {
 			nodes++
 		}
+		_, sends := st.Op.(*runner.SendPacket)
+		s.hasRoles = s.hasRoles || sends || replicates.MatchString(st.Step.Text())
 	}
 	if nodes > 1 || len(steps)-s.setup < leastTail { // a second node would see the writes at its own time
 		return s

@@ -70,6 +70,15 @@ var fuzzers = []fuzzer{
 		},
 	},
 	{
+		name: "sweep", execs: 1,
+		faulty: &faulty{Trigger: "ECHO", Late: 14, From: "-ERR wrong", To: "-ERR wrung", Every: 100},
+		open: func(ctx context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error) {
+			env.Corpus = []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n"+strings.Repeat("\na ECHO x\n----\n\na ECHO\n----\n", 8))}
+			e, _, err := cases.NewSweep(ctx, env)
+			return e, err
+		},
+	},
+	{
 		name: "bus", execs: 1,
 		faulty: &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {

@@ -1,0 +1,70 @@
+package cases
+
+import (
+	"math/rand/v2"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+)
+
+// The node and t are replicas of p, which q suspects.
+const suspicion = `puppet p role=master slots=0-99 currentEpoch=4 configEpoch=2
+----
+
+puppet q role=master slots=100-199 currentEpoch=4 configEpoch=3
+----
+
+puppet t role=replica replicaof=$p.id slots=0-99 currentEpoch=4 configEpoch=2
+----
+
+node a
+5555555555555555555555555555555555555555 127.0.0.1:0@0 myself,slave $p.id 0 0 2 connected
+----
+
+q dial a
+----
+
+q send PING
+gossip $p.id addr=$p.addr@$p.cport flags=master,pfail
+----
+`
+
+func TestHistoriesTakeTheSecondStep(t *testing.T) {
+	var all []string
+	for seed := range uint64(300) {
+		m := mutation{Rand: rand.New(rand.NewPCG(seed, 0)), c: stripped(casetest.Parse(t, "x.case", suspicion))}
+		m.continueHistory()
+		c, err := runner.Validate(m.c)
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		var text strings.Builder
+		for _, st := range c.Steps() {
+			text.WriteString(st.Text() + "\n")
+		}
+		if !strings.HasSuffix(text.String(), "\nsnapshot\n") {
+			t.Errorf("seed %d does not end with a snapshot:\n%s", seed, &text)
+		}
+		all = append(all, text.String())
+	}
+	for what, pattern := range map[string]string{
+		"the winner fails too":                     `t set role=master slots=0-99 currentEpoch=24 .* send FAIL about=\$t.id `,
+		"the reporter repeats itself as a replica": `q set role=replica .*q send PING link=history\ngossip \$p.id `,
+		"the winner's earlier packet comes late":   `t set role=master .*t send PING flags=myself,slave replicaof=\$p.id slots=0-99 configEpoch=2 `,
+		"the node moves to another shard":          `a CLUSTER REPLICATE \$q.id`,
+	} {
+		matches := regexp.MustCompile("(?s)" + pattern).MatchString
+		found := 0
+		for _, text := range all {
+			if matches(text) {
+				found++
+			}
+		}
+		if found < 3 {
+			t.Errorf("%s: in %d of %d histories", what, found, len(all))
+		}
+	}
+}

@@ -1,0 +1,75 @@
+package cases_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
+)
+
+// sweep runs the first episode of a sweep over one case, and returns what it found and the settings that it left out.
+func sweep(t *testing.T, reference, target oracle.Driver) (found []triage.Candidate, refused []string) {
+	t.Helper()
+	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na GET foo\n----\n")
+	e, refused, err := cases.NewSweep(t.Context(), campaign.Env{
+		Oracle: reference, Target: target, Corpus: []*scenario.Case{c}, Quirks: fuzztest.Quirks(t),
+	})
+	if err == nil {
+		_, found, err = e.Episode(t.Context(), 1)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return found, refused
+}
+
+func has(spec oracle.NodeSpec, directives ...string) bool {
+	return !slices.ContainsFunc(directives, func(key string) bool {
+		return !slices.ContainsFunc(spec.Directives, func(d [2]string) bool { return d[0] == key })
+	})
+}
+
+func TestSweepFindsWhatNeedsTwoSettings(t *testing.T) {
+	t.Parallel()
+	right, wrong := faketest.New(nil), faketest.New(map[string]string{"GET FOO": "die"})
+	target := fuzztest.StartWith(right, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
+		switch {
+		case has(spec, "notify-keyspace-events"):
+			return nil, errors.New("bad directive")
+		case has(spec, "appendonly", "cluster-slot-stats-enabled"):
+			return wrong.Start(ctx, spec)
+		}
+		return right.Start(ctx, spec)
+	})
+	found, refused := sweep(t, faketest.New(nil), target)
+	if len(found) == 0 || !slices.Equal(refused, []string{"notify-keyspace-events=KEA"}) {
+		t.Errorf("%d candidates; left out %q", len(found), refused)
+	}
+	for _, c := range found {
+		if c.Kind != triage.TargetCrash || !strings.Contains(c.Case.Comments[0], "cluster-slot-stats-enabled=yes, appendonly=yes") {
+			t.Errorf("%s in %q", c.Key, c.Case.Comments)
+		}
+	}
+}
+
+// The commands are those of the reference, and a difference in one does not hide that in the next.
+func TestSweepTriesEveryCommand(t *testing.T) {
+	t.Parallel()
+	entry := func(name string) string { return "*3\r\n$4\r\n" + name + "\r\n:2\r\n*0\r\n" }
+	answers := map[string]string{"COMMAND": "*2\r\n" + entry("ones") + entry("twos"), "CLUSTER INFO": "$18\r\ncluster_state:ok\r\n\r\n"}
+	wrong := map[string]string{"ONES": "+OK\r\n", "TWOS X X": ":1\r\n", "CLUSTER INFO": answers["CLUSTER INFO"]}
+	found, _ := sweep(t, faketest.New(answers), faketest.New(wrong))
+	if len(found) != 2 || !strings.HasPrefix(found[0].Key, "divergence ONES: ") || !strings.HasPrefix(found[1].Key, "divergence TWOS: ") {
+		t.Errorf("%d candidates: %+v", len(found), found)
+	}
+}
