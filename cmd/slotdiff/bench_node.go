@@ -26,7 +26,7 @@ func benchNodeCommand() *cobra.Command {
 		Long: `Starts both servers on loopback and applies the same load to each in turn, from a single
 thread. Each round gives a ratio, and the median is printed. Other work on the machine
 slows both servers in a round.`,
-		Example: "slotdiff bench node --commands GET,SET --pipeline 1,16",
+		Example: "slotdiff bench node --only GET,SET --pipeline 1,16",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s.stdout, s.stderr = safetext.Writer{W: cmd.OutOrStdout()}, cmd.ErrOrStderr()
@@ -38,12 +38,14 @@ slows both servers in a round.`,
 	f.StringVar(&s.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	f.IntVar(&b.Clients, "clients", b.Clients, "connections")
 	f.IntSliceVar(&b.Pipelines, "pipeline", b.Pipelines, "pipeline depths to measure")
-	f.StringSliceVar(&b.Commands, "commands", b.Commands, "commands to measure")
-	f.Lookup("commands").DefValue = strings.Join(b.Commands, ", ") // with spaces, so that the help can wrap it
+	f.StringSliceVar(&b.Commands, "only", b.Commands, "commands to measure")
+	f.Lookup("only").DefValue = strings.Join(b.Commands, ", ") // with spaces, so that the help can wrap it
+	alias(f, "commands", "only")
 	f.IntVar(&b.Rounds, "rounds", b.Rounds, "number of rounds; the median is reported")
-	f.DurationVar(&b.Time, "time", b.Time, "how long each server is under load in a round")
+	f.DurationVar(&b.Time, "round-time", b.Time, "how long each server is under load in a round")
+	alias(f, "time", "round-time")
 	f.IntVar(&b.Keys, "keys", b.Keys, "number of keys for the memory measurement; 0 skips it")
-	f.BoolVar(&asJSON, "json", false, "print JSON")
+	jsonFlag(f, &asJSON)
 	return cmd
 }
 

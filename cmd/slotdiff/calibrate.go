@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	registry "github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -32,19 +33,56 @@ type calibration struct {
 
 func calibrateCommand() *cobra.Command {
 	c := new(calibration)
-	cmd := &cobra.Command{
-		Use:   "calibrate [PATTERN...]",
-		Short: "Measure how many injected faults the cases catch",
-		Long: `Injects one fault at a time into the bundled node and runs the cases against their recordings until one fails. Reports
+	cmd := c.command("calibrate [PATTERN...]", "Measure how many injected faults the cases catch", "slotdiff calibrate B10 'reports-*'",
+		`Injects one fault at a time into the bundled node and runs the cases against their recordings until one fails. Reports
 which faults were caught, which were missed, and whether the reason code names the right contract row. Exits with 1 if
 any were missed. Run it from the root of a checkout, with Go installed; Redis is not needed.
 
 A pattern is a fault's name, a glob, a contract row (B03), a scenario (E016) or an origin (real-bug, model-written).
-With --mutate, it is a file, a directory or a function. Without a pattern, everything is tried.`,
-		Example: "slotdiff calibrate B10 'reports-*'",
+Without a pattern, everything is tried.`)
+	f := cmd.Flags()
+	f.BoolVar(&c.Exhaustive, "all", false, "run every case that a fault can affect instead of stopping at the first failure")
+
+	// Earlier releases selected the subcommands with flags.
+	for name, mode := range map[string]*bool{
+		"mutate": &c.mutate, "relay": &c.relay, "baseline": &c.baseline, "any": &c.anyServer, "hardened": &c.hardened,
+	} {
+		f.BoolVar(mode, name, false, "")
+		hide(f, name)
+	}
+	c.mutantFlags(f)
+	c.relayFlags(f)
+	hide(f, "record", "limit", "target")
+	for _, other := range []string{"all", "hardened", "relay", "mutate"} {
+		cmd.MarkFlagsMutuallyExclusive("baseline", "any", other)
+	}
+
+	mutants, relay := &calibration{mutate: true}, &calibration{relay: true}
+	mutantsCmd := mutants.command("mutants [PATTERN...]", "Try mechanical changes to the node's source",
+		"slotdiff calibrate mutants node/cluster/state.go",
+		"Changes one boundary, constant, condition or statement of the bundled node at a time. A pattern is a file, a directory or a function.")
+	mutants.mutantFlags(mutantsCmd.Flags())
+	relayCmd := relay.command("relay [PATTERN...]", "Alter any server's replies and packets in transit",
+		`slotdiff calibrate relay --target "cmd:./my-server"`, "")
+	relay.relayFlags(relayCmd.Flags())
+	cmd.AddCommand(mutantsCmd, relayCmd,
+		(&calibration{baseline: true}).command("baseline [PATTERN...]", "Count the faults that a generated baseline hides",
+			"slotdiff calibrate baseline --shard 1/20", "Measures how many faults a generated baseline hides, and exits with 1 above 1%."),
+		(&calibration{anyServer: true}).command("any [PATTERN...]", "Count the faults that recorded:any catches",
+			"slotdiff calibrate any --shard 1/8", "Measures how many faults --oracle recorded:any catches, and exits with 1 below 95%."),
+		(&calibration{hardened: true}).command("hardened", "Report how hardened mode handles safe and unsafe input",
+			"slotdiff calibrate hardened --format json", ""))
+	return cmd
+}
+
+// command returns a command with the flags that every kind of calibration has.
+func (c *calibration) command(use, short, example, long string) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: use, Short: short, Long: long, Example: example,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.stdout = safetext.Writer{W: cmd.OutOrStdout()}
-			if c.Progress = c.stdout; c.asJSON {
+			c.Progress = c.stdout
+			if c.asJSON {
 				c.stdout, c.Progress = cmd.OutOrStdout(), io.Discard
 			}
 			return prefixed("calibrate", c.run(cmd.Context(), args))
@@ -52,23 +90,20 @@ With --mutate, it is a file, a directory or a function. Without a pattern, every
 	}
 	f := cmd.Flags()
 	f.BoolVar(&c.list, "list", false, "list the faults without running anything")
-	f.BoolVar(&c.Exhaustive, "all", false, "run every case that a fault can affect instead of stopping at the first failure")
 	f.StringArrayVar(&c.cases, "cases", nil, "run only the cases that match `pattern` (repeatable)")
-	f.BoolVar(&c.asJSON, "json", false, "print JSON")
-	f.BoolVar(&c.hardened, "hardened", false, "report how hardened mode handles safe and unsafe input")
-	f.BoolVar(&c.baseline, "baseline", false, "measure how many faults a generated baseline hides; exit with 1 above 1%")
-	f.BoolVar(&c.anyServer, "any", false, "measure how many faults --oracle recorded:any catches; exit with 1 below 95%")
-	f.BoolVar(&c.relay, "relay", false, "alter the server's replies and packets in transit instead of its source")
-	f.StringVar(&c.target, "target", defaultTarget, "with --relay: the server behind the relay")
-	f.BoolVar(&c.mutate, "mutate", false, "try mutants, mechanical changes to the source, instead of the registry of faults")
 	f.StringVar(&c.shard, "shard", "", "try only shard `i/n`: every nth fault, starting at number i")
-	f.StringVar(&c.mutation.Record, "record", "artifacts/mutants.jsonl", "with --mutate: save results in `file` and resume from it")
-	f.IntVar(&c.mutation.Limit, "limit", -1, "with --mutate: run at most `n` cases per mutant; 0 only replays tapes, -1 is no limit")
 	f.IntVar(&c.Parallel, "parallel", 0, "number of cases to run at once; 0 picks a number for this machine")
-	for _, other := range []string{"all", "hardened", "relay", "mutate"} {
-		cmd.MarkFlagsMutuallyExclusive("baseline", "any", other)
-	}
+	jsonFlag(f, &c.asJSON)
 	return cmd
+}
+
+func (c *calibration) mutantFlags(f *pflag.FlagSet) {
+	f.StringVar(&c.mutation.Record, "record", "artifacts/mutants.jsonl", "save results in `file` and resume from it")
+	f.IntVar(&c.mutation.Limit, "limit", -1, "run at most `n` cases per mutant; 0 only replays tapes, -1 is no limit")
+}
+
+func (c *calibration) relayFlags(f *pflag.FlagSet) {
+	f.StringVar(&c.target, "target", defaultTarget, "the server behind the relay")
 }
 
 func (c *calibration) run(ctx context.Context, patterns []string) error {

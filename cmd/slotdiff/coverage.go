@@ -22,17 +22,14 @@ func coverageCommand() *cobra.Command {
 that exercise them, and lists the gaps. Given calibration results, it also shows how many
 injected faults were caught for each:
 
-  slotdiff calibrate --json > calibration.json
+  slotdiff calibrate --format json > calibration.json
   slotdiff coverage --calibration calibration.json
 
 If the calibration was sharded, pass the file of every shard.
 
-With --commands it lists every Redis command and subcommand instead, and shows whether the
-bundled node supports it and, if not, why.
-
 These figures count the labels of cases. slotdiff coverage redis measures which of Redis's
 code the cases really run.`,
-		Example: "slotdiff coverage --json",
+		Example: "slotdiff coverage --format json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if commands {
@@ -69,12 +66,13 @@ code the cases really run.`,
 			return err
 		},
 	}
-	cmd.AddCommand(coverageRedisCommand())
+	cmd.AddCommand(coverageRedisCommand(), coverageCommandsCommand())
 	f := cmd.Flags()
-	f.BoolVar(&commands, "commands", false, "list the Redis commands that the bundled node supports and rejects")
-	f.BoolVar(&asJSON, "json", false, "print JSON")
+	f.BoolVar(&commands, "commands", false, "")
+	hide(f, "commands") // the former way to say coverage commands
+	jsonFlag(f, &asJSON)
 	f.BoolVarP(&verbose, "verbose", "v", false, "list the cases for each line")
 	f.BoolVar(&check, "check", false, "exit with 1 if anything is not covered")
-	f.StringArrayVar(&calibrations, "calibration", nil, "`file` with the output of slotdiff calibrate --json (repeatable)")
+	f.StringArrayVar(&calibrations, "calibration", nil, "`file` with the output of slotdiff calibrate --format json (repeatable)")
 	return cmd
 }

@@ -5,8 +5,24 @@ import (
 	"io"
 	"text/tabwriter"
 
+	"github.com/spf13/cobra"
+
 	"github.com/slotdiff/slotdiff/node/command"
 )
+
+func coverageCommandsCommand() *cobra.Command {
+	asJSON := false
+	cmd := &cobra.Command{
+		Use:     "commands",
+		Short:   "List the Redis commands that the bundled node supports and rejects",
+		Long:    "Lists every Redis command and subcommand, and shows whether the bundled node supports it and, if not, why.",
+		Example: "slotdiff coverage commands --format json",
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return writeCommands(cmd.OutOrStdout(), asJSON) },
+	}
+	jsonFlag(cmd.Flags(), &asJSON)
+	return cmd
+}
 
 // writeCommands prints for every command of Redis whether the bundled node runs or refuses it.
 func writeCommands(w io.Writer, asJSON bool) error {

@@ -47,7 +47,7 @@ The exit code is that of the run.
 	f.StringVar(&c.dir, "dir", "artifacts/coverage", "`directory` for the instrumented server and its counters")
 	f.BoolVar(&c.add, "add", false, "add to the counters of the last measurement")
 	f.BoolVar(&c.reportOnly, "report-only", false, "report the counters without running any case")
-	f.BoolVar(&c.asJSON, "json", false, "print JSON")
+	jsonFlag(f, &c.asJSON)
 	f.BoolVarP(&c.verbose, "verbose", "v", false, "list the lines and branches that did not run")
 	f.BoolVar(&c.check, "check", false, "exit with 1 if a function that an anchor names did not run")
 	f.IntVar(&c.suite.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number")

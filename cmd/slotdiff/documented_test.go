@@ -85,6 +85,7 @@ func missingInArgs(args []string) string {
 	}
 	tool := root()
 	tool.InitDefaultCompletionCmd()
+	tool.InitDefaultHelpCmd()
 	cmd, rest, _ := tool.Find(args) // an unknown command is left in rest
 	takesNoWord := func(w string) bool {
 		return !cmd.Runnable() || cmd.HasSubCommands() && cmd.ValidateArgs([]string{w}) != nil

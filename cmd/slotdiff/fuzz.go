@@ -6,11 +6,13 @@ func fuzzCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "fuzz",
 		Short:   "Look for differences and crashes that no case covers",
-		Example: "slotdiff fuzz schedule --seed 1 --duration 60s",
+		Example: "slotdiff fuzz commands --target \"cmd:./my-server\" --max-time 10m",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(fuzzGarbageCommand(), fuzzScheduleCommand(), fuzzCommandsCommand(), fuzzBusCommand(), fuzzCasesCommand(), fuzzCorpusCommand())
-	cmd.AddCommand(fuzzClusterCommand())
+	addGroup(cmd, "Test a server",
+		fuzzCommandsCommand(), fuzzCasesCommand(), fuzzSweepCommand(), fuzzBusCommand(), fuzzGarbageCommand(), fuzzClusterCommand())
+	addGroup(cmd, "Keep inputs", fuzzCorpusCommand())
+	addGroup(cmd, "Test the bundled node", fuzzScheduleCommand(), fuzzLeaksCommand())
 	return cmd
 }

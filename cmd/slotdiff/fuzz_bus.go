@@ -25,7 +25,7 @@ own nodes.conf.
 Packets that are unsafe for Redis go to the target alone, which must survive, keep
 answering and restart from its own state. A hold line in a baseline puts them aside, and
 --control holds them all back.`,
-		example:  "slotdiff fuzz bus --seed 1 --duration 60s",
+		example:  "slotdiff fuzz bus --seed 1 --max-time 60s",
 		features: feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
 	})
 }
@@ -34,7 +34,8 @@ answering and restart from its own state. A hold line in a baseline puts them as
 func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 	lanes := 0
 	use.flags = func(f *pflag.FlagSet) {
-		f.IntVar(&lanes, "lanes", packets.DefaultLanes, "servers of each side to fuzz in parallel")
+		f.IntVar(&lanes, "parallel", packets.DefaultLanes, "servers of each side to fuzz in parallel")
+		alias(f, "lanes", "parallel")
 	}
 	inProcess := use.engine
 	use.engine = func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {

@@ -80,7 +80,7 @@ of the same sequence, and --resume continues where a campaign stopped. Findings 
 confirmed on fresh servers, reduced, grouped by cause and saved with a replay command.
 
 --baseline and --update-baseline work as in run, on the same file. The target is probed
-first, and what it lacks is left out. The command ends within ten seconds of --duration,
+first, and what it lacks is left out. The command ends within ten seconds of --max-time,
 or half of it later if its exit code depends on a confirmation or on the first episode.
 
 Exit codes:
@@ -105,14 +105,17 @@ func campaignCommand(use campaignUse) *cobra.Command {
 	f.gate.baselineFlag(fl)
 	f.gate.updateFlag(fl)
 	fl.Uint64Var(&f.seed, "seed", 1, "random seed")
-	fl.DurationVar(&f.duration, "duration", 0, "stop after this time (10s if --execs is not given either)")
+	fl.DurationVar(&f.duration, "max-time", 0, "stop after this time (10s if --execs is not given either)")
 	fl.Uint64Var(&f.execs, "execs", 0, "stop after this many episodes")
-	fl.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first finding against the target")
+	fl.BoolVar(&f.untilFinding, "fail-fast", false, "stop at the first finding against the target")
 	fl.StringVar(&f.shard, "shard", "1/1", "run shard `i/n` of the episodes")
 	fl.StringVar(&f.resume, "resume", "", "resume the campaign in this `folder`")
-	fl.DurationVar(&f.reduceBudget, "reduce-budget", reduce.DefaultBudget, "time limit for reducing one finding")
+	fl.DurationVar(&f.reduceBudget, "max-reduce-time", reduce.DefaultBudget, "time limit for reducing one finding")
 	fl.StringVar(&f.format, "format", "text", "output format: text or json")
 	fl.StringVar(&f.out, "out", campaign.DefaultDir, "`folder` for campaigns")
+	alias(fl, "duration", "max-time")
+	alias(fl, "until-finding", "fail-fast")
+	alias(fl, "reduce-budget", "max-reduce-time")
 	if use.flags != nil {
 		use.flags(fl)
 	}
@@ -124,6 +127,7 @@ func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 		fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 		fl.BoolVar(&f.control, "control", false, "use a second instance of the oracle as the target, which must find nothing")
 		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
+		hide(fl, "learn") // it is for maintainers; users have --update-baseline
 	}
 	fl.StringVar(&f.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	if use.hook {
@@ -146,7 +150,7 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 	case f.workers < 1:
 		return shard, fmt.Errorf("--workers %d: want at least 1", f.workers)
 	case f.duration < 0 || f.reduceBudget <= 0:
-		return shard, errors.New("--duration and --reduce-budget: want a positive time")
+		return shard, errors.New("--max-time and --max-reduce-time: want a positive time")
 	case f.control && f.target != defaultTarget:
 		return shard, errors.New("--control uses the oracle as the target; remove --target")
 	case f.control && f.learn:

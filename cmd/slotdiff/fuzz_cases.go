@@ -19,7 +19,7 @@ func fuzzCasesCommand() *cobra.Command {
 		long: `Mutates and splices the steps (commands, packets, fields, values) of cases from the suite
 and from a corpus, then runs the mutants on Redis and on the target. This explores states
 that a generator rarely reaches.`,
-		example:  "slotdiff fuzz cases --seed 1 --duration 60s",
+		example:  "slotdiff fuzz cases --seed 1 --max-time 60s",
 		features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
 		hook:     true,
 		flags: func(f *pflag.FlagSet) {

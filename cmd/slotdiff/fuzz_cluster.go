@@ -53,7 +53,7 @@ With --upgrade-from, each episode is a rolling upgrade to the target.`,
 
 --shard, --resume, --baseline and the exit codes work as for the other fuzzers.
 See docs/cluster.md.`,
-		example: `slotdiff fuzz cluster --target "cmd:./my-server" --duration 10m
+		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m
 slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
 		hook: true, flags: c.flags, engine: c.newEngine, adjust: c.adjust,
 	})
@@ -77,17 +77,13 @@ func (c *clusterFuzz) flags(fl *pflag.FlagSet) {
 	fl.StringVar(&c.upgradeFrom, "upgrade-from", "", "start every node as this `server`, then replace them one at a time by the target")
 	fl.BoolVar(&c.opts.Plan.Rollback, "rollback", false, "with --upgrade-from: go back to the old version afterwards")
 	fl.StringVar(&c.replay, "replay", "", "run only the schedule in this `file`")
-	fl.Lookup("duration").Usage = "stop after this time (2m if --execs is not given either)"
-	workers := fl.Lookup("workers")
-	workers.Usage, workers.DefValue = "episodes to run at once (default: by the processors and the size of the clusters)", "0"
-	budget := fl.Lookup("reduce-budget")
+	fl.Lookup("max-time").Usage = "stop after this time (2m if --execs is not given either)"
+	fl.IntVar(&c.opts.Workers, "parallel", 0, "episodes to run at once (default: by the processors and the size of the clusters)")
+	hide(fl, "corpus", "workers") // --workers is the former name of --parallel here
+	budget := fl.Lookup("max-reduce-time")
 	budget.DefValue = clusterReduceBudget.String()
-	err := budget.Value.Set(budget.DefValue)
-	for _, unused := range []string{"corpus", "learn"} {
-		err = errors.Join(err, fl.MarkHidden(unused))
-	}
-	if err != nil {
-		panic(err) // campaignCommand has defined these flags
+	if err := budget.Value.Set(budget.DefValue); err != nil {
+		panic(err) // it is a duration
 	}
 }
 
@@ -99,6 +95,8 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 		return fmt.Errorf("--masters %d: want %d to %d", p.Shards, plan.MinShards, plan.MaxShards)
 	case p.Replicas < 0 || p.Replicas > plan.MaxReplicas:
 		return fmt.Errorf("--replicas %d: want 0 to %d", p.Replicas, plan.MaxReplicas)
+	case c.opts.Workers < 0:
+		return fmt.Errorf("--parallel %d: want at least 1, or 0 to choose automatically", c.opts.Workers)
 	case p.Rollback && c.upgradeFrom == "":
 		return errors.New("--rollback needs --upgrade-from")
 	case fl.Changed("corpus"):

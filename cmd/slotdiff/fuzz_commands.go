@@ -27,12 +27,13 @@ notifications, as far as the target accepts them with CONFIG SET.
 The two peers are scripted. For a target without Redis's bus they are real
 nodes, joined by CLUSTER commands or by --topology-hook. A target that allows
 neither is fuzzed as one node that owns every slot.`,
-		example:  "slotdiff fuzz commands --seed 1 --duration 60s",
+		example:  "slotdiff fuzz commands --seed 1 --max-time 60s",
 		features: commands.Features,
 		hook:     true,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&opts.Window, "window", commands.DefaultWindow, "maximum commands per window")
-			f.IntVar(&opts.Commands, "commands", commands.DefaultCommands, "commands per episode")
+			f.IntVar(&opts.Commands, "batch", commands.DefaultCommands, "commands per episode")
+			alias(f, "commands", "batch")
 			f.StringSliceVar(&opts.Only, "only", nil, "run only these commands or command groups, such as stream")
 			f.IntVar(&opts.Large, "large", commands.DefaultLarge, "use sizes around 2^16 and 2^20 in one of `N` episodes (0: never)")
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")

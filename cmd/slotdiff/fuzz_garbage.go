@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -18,47 +17,70 @@ import (
 const leakPackets = 1_000_000
 
 func fuzzGarbageCommand() *cobra.Command {
-	leaks := &simfuzz.Leaks{}
 	var cmd *cobra.Command
-	// Any other flag asks for a campaign against a server, unless --socket says otherwise.
-	checksLeaks := func() bool { return leaks.Socket || otherFlag(cmd, "seed", "execs") == "" }
 	use := campaignUse{
 		name:  "garbage",
 		short: "Send mutated packets to one server, without a reference",
 		long: `Sends mutated cluster-bus packets to the target alone, and compares nothing. The target
 must survive, keep answering and restart from its own state. It needs only a bus port and
-an answer to PING, and is restarted as often as necessary.
-
-Without --target, or any other flag of a campaign, it checks the bundled node for leaks:
-it sends --execs packets (default 1000000) to the node's core in process or, with
---socket, over loopback. The node must not panic, send an invalid packet, or use more
-memory, goroutines or files at the end than after the first tenth of the run.`,
-		example: `slotdiff fuzz garbage --target "cmd:./my-server" --duration 10m
-slotdiff fuzz garbage --socket --execs 1000000`,
-		targetOnly: true, inProcess: checksLeaks,
-		adjust: func(_ campaign.Env, opts *campaign.Options) {
-			if checksLeaks() {
-				opts.Execs = 1
-			}
-		},
-		engine: func(context.Context, campaign.Env) (campaign.Engine, error) {
-			if other := otherFlag(cmd, "seed", "execs", "socket", "shard", "resume", "format", "out"); other != "" {
-				return nil, fmt.Errorf("fuzz garbage: --socket belongs to the leak check, which does not take --%s; remove one of them", other)
-			}
-			leaks.Packets = leakPackets
-			if cmd.Flags().Changed("execs") {
-				leaks.Packets, _ = cmd.Flags().GetUint64("execs") // campaignCommand has defined it
-			}
-			if leaks.Packets == 0 {
-				return nil, errors.New("fuzz garbage: --execs 0: nothing would be sent")
-			}
-			leaks.Sampled = func(s garbage.Sample) { fmt.Fprintln(cmd.ErrOrStderr(), s) }
-			return leaks, nil
-		},
+an answer to PING, and is restarted as often as necessary.`,
+		example:    `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m`,
+		targetOnly: true,
+	}
+	// Earlier releases ran the leak check under this name: with --socket, or without any flag of a campaign.
+	leaks := &simfuzz.Leaks{}
+	use.inProcess = func() bool { return leaks.Socket || otherFlag(cmd, "seed", "execs") == "" }
+	use.adjust = func(_ campaign.Env, opts *campaign.Options) {
+		if use.inProcess() {
+			opts.Execs = 1
+		}
+	}
+	use.engine = func(context.Context, campaign.Env) (campaign.Engine, error) {
+		if other := otherFlag(cmd, "seed", "execs", "socket", "shard", "resume", "format", "out"); other != "" {
+			return nil, fmt.Errorf("fuzz garbage: --socket belongs to fuzz leaks, which does not take --%s; remove one of them", other)
+		}
+		fmt.Fprintln(cmd.ErrOrStderr(), "running slotdiff fuzz leaks; name a server with --target to send it garbage")
+		return leakCheck(cmd, leaks)
 	}
 	cmd = packetsCommand(use)
-	cmd.Flags().BoolVar(&leaks.Socket, "socket", false, "leak check: run the whole node, and send over loopback")
+	cmd.Flags().BoolVar(&leaks.Socket, "socket", false, "")
+	hide(cmd.Flags(), "socket")
 	return cmd
+}
+
+func fuzzLeaksCommand() *cobra.Command {
+	var cmd *cobra.Command
+	leaks := &simfuzz.Leaks{}
+	cmd = campaignCommand(campaignUse{
+		name:  "leaks",
+		short: "Check the bundled node for leaks under mutated packets",
+		long: `Sends mutated cluster-bus packets to the bundled node's core, in process. The node must not
+panic, send an invalid packet, or use more memory, goroutines or files at the end than after
+the first tenth of the run.`,
+		help:      "\n\nSee docs/simulation.md.",
+		example:   "slotdiff fuzz leaks --socket --execs 1000000",
+		inProcess: func() bool { return true },
+		flags: func(f *pflag.FlagSet) {
+			f.BoolVar(&leaks.Socket, "socket", false, "run the whole node, and send over loopback")
+			f.Lookup("execs").Usage = fmt.Sprintf("packets to send (default %d)", leakPackets)
+		},
+		adjust: func(_ campaign.Env, opts *campaign.Options) { opts.Execs = 1 },
+		engine: func(context.Context, campaign.Env) (campaign.Engine, error) { return leakCheck(cmd, leaks) },
+	})
+	return cmd
+}
+
+// leakCheck completes the engine of the leak check from the flags of a command.
+func leakCheck(cmd *cobra.Command, leaks *simfuzz.Leaks) (campaign.Engine, error) {
+	leaks.Packets = leakPackets
+	if cmd.Flags().Changed("execs") {
+		leaks.Packets, _ = cmd.Flags().GetUint64("execs") // campaignCommand has defined it
+	}
+	if leaks.Packets == 0 {
+		return nil, fmt.Errorf("fuzz %s: --execs 0: nothing would be sent", cmd.Name())
+	}
+	leaks.Sampled = func(s garbage.Sample) { fmt.Fprintln(cmd.ErrOrStderr(), s) }
+	return leaks, nil
 }
 
 // otherFlag returns the name of a flag that was given and is not among names, or "".

@@ -42,7 +42,7 @@ A schedule that violates an invariant is reduced and saved to a file, which
 slotdiff replay runs again. The exit code is then 1, unless --baseline accepts
 the violation. No baseline accepts a panic.`,
 		help:      "\n\n--shard, --resume and the exit codes work as for the other fuzzers.\nSee docs/simulation.md.",
-		example:   "slotdiff fuzz schedule --seed 1 --duration 60s --nodes 7",
+		example:   "slotdiff fuzz schedule --seed 1 --max-time 60s --nodes 7",
 		inProcess: func() bool { return true },
 		flags: func(fl *pflag.FlagSet) {
 			fl.IntVar(&f.Nodes, "nodes", schedule.DefaultNodes, "nodes per cluster")

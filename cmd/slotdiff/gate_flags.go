@@ -37,8 +37,8 @@ func (g *gateFlags) retryFlags(f *pflag.FlagSet) {
 	f.IntVar(&g.Retries, "retries", gate.DefaultRetries,
 		"retry a failed case up to `N` times; a failure that does not reproduce is flaky. 0 disables retries")
 	f.BoolVar(&g.FailFlaky, "fail-flaky", false, "count flaky cases as not passed in the exit code")
-	f.IntVar(&g.Retries, "again", gate.DefaultRetries, "the same as --retries `N`")
-	f.BoolVar(&g.FailFlaky, "fail-unsteady", false, "the same as --fail-flaky")
+	alias(f, "again", "retries")
+	alias(f, "fail-unsteady", "fail-flaky")
 }
 
 func (g *gateFlags) featureFlags(f *pflag.FlagSet) {
@@ -75,9 +75,9 @@ func (g *gateFlags) featureWords() (words []string) {
 func (g *gateFlags) check() error {
 	switch {
 	case g.Retries < 0:
-		return fmt.Errorf("--retries or --again %d: must not be negative", g.Retries)
+		return fmt.Errorf("--retries %d: must not be negative", g.Retries)
 	case g.FailFlaky && g.Retries == 0:
-		return errors.New("--fail-flaky or --fail-unsteady needs --retries 1 or more")
+		return errors.New("--fail-flaky needs --retries 1 or more")
 	case g.Slowdown < 0 || g.Slowdown > 1000:
 		return fmt.Errorf("--slowdown %d: want 1 to 1000, or 0 to go by the probe", g.Slowdown)
 	case g.Prune && len(g.Baselines) == 0:

@@ -42,8 +42,7 @@ Example:
 {{- end}}{{end}}
 {{- if .HasAvailableLocalFlags}}
 
-Flags:
-{{flags .LocalFlags | trimTrailingWhitespaces}}
+{{flagsHelp . | trimTrailingWhitespaces}}
 {{- end}}
 {{- if .HasAvailableInheritedFlags}}
 
@@ -56,7 +55,7 @@ Run {{.CommandPath}} [command] --help for details.
 {{- end}}
 `
 
-const helpTemplate = `{{with (or .Long .Short)}}{{wrap .}}
+const helpTemplate = `{{with description .}}{{wrap .}}
 
 {{end}}{{if or .Runnable .HasSubCommands}}{{.UsageString}}{{end}}`
 
@@ -123,6 +122,8 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 // setHelp installs the help templates, and the hidden command that prints the manual page.
 func setHelp(root *cobra.Command) {
 	cobra.AddTemplateFunc("flags", func(f *pflag.FlagSet) string { return f.FlagUsagesWrapped(columns()) })
+	cobra.AddTemplateFunc("flagsHelp", flagsHelp)
+	cobra.AddTemplateFunc("description", description)
 	cobra.AddTemplateFunc("wrap", wrap)
 	cobra.AddTemplateFunc("takesNames", func(cmd *cobra.Command) bool { return strings.Contains(cmd.Use, " ") })
 	cobra.AddTemplateFunc("groups", func(cmd *cobra.Command) []*cobra.Group {

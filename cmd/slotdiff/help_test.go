@@ -50,3 +50,31 @@ func TestHelp(t *testing.T) {
 	}
 	check(root())
 }
+
+// --help fits on one screen, and names every flag that the full help describes.
+func TestBriefHelp(t *testing.T) {
+	const screen = 40
+	help := func(args ...string) string {
+		var out bytes.Buffer
+		cmd := root()
+		cmd.SetOut(&out)
+		cmd.SetArgs(args)
+		if err := cmd.Execute(); err != nil {
+			t.Fatal(err)
+		}
+		return out.String()
+	}
+	brief, full := help("run", "--help"), help("help", "run")
+	if n := strings.Count(brief, "\n"); n > screen {
+		t.Errorf("%d lines:\n%s", n, brief)
+	}
+	flags := regexp.MustCompile(`(?m)^ +(?:-., )?(--[a-z-]+)  ?`).FindAllStringSubmatch(full, -1)
+	for _, flag := range flags {
+		if !strings.Contains(brief, flag[1]) {
+			t.Errorf("it does not name %s", flag[1])
+		}
+	}
+	if len(flags) <= manyFlags {
+		t.Errorf("the full help describes %d flags:\n%s", len(flags), full)
+	}
+}

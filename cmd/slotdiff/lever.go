@@ -72,7 +72,8 @@ does not pay off, or off although it would.`,
 	f := cmd.Flags()
 	f.IntVar(&decisions, "decisions", 10_000_000, "number of random routing decisions to compare")
 	f.IntVar(&rounds, "rounds", 300, "timing rounds for each kind of command")
-	f.DurationVar(&span, "profile", time.Minute, "how long to profile the two nodes")
+	f.DurationVar(&span, "profile-time", time.Minute, "how long to profile the two nodes")
+	alias(f, "profile", "profile-time")
 	f.Uint64Var(&seed, "seed", 1, "random seed")
 	f.StringVar(&out, "out", out, "`directory` for the four files")
 	return cmd

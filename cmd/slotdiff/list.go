@@ -27,7 +27,7 @@ func listCommand() *cobra.Command {
 		},
 		ValidArgsFunction: completeCases,
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	jsonFlag(cmd.Flags(), &asJSON)
 	return cmd
 }
 

@@ -40,7 +40,7 @@ func oracleListCommand() *cobra.Command {
 		Short: "List the available servers and the one that auto picks",
 		Long: "Lists the servers available on this machine, whether each is ready or needs a download, and which one auto picks. " +
 			"Does not download or start anything.",
-		Example: "slotdiff oracle list --json",
+		Example: "slotdiff oracle list --format json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			offers := choose.List(cmd.Context())
@@ -58,7 +58,7 @@ func oracleListCommand() *cobra.Command {
 			return tw.Flush()
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	jsonFlag(cmd.Flags(), &asJSON)
 	return cmd
 }
 

@@ -51,7 +51,8 @@ answers.`,
 	f.StringVar(&opt.target, "target", defaultTarget, "the server under test")
 	f.StringVar(&opt.gate.Mode, "mode", "strict", "strict: the target must match Redis byte for byte")
 	f.Uint64Var(&opt.seed, "seed", 1, "random seed")
-	f.DurationVar(&budget, "budget", reduce.DefaultBudget, "time limit for the reduction")
+	f.DurationVar(&budget, "max-time", reduce.DefaultBudget, "stop after this time")
+	alias(f, "budget", "max-time")
 	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case)")
 	return allowNet(completeFlags(cmd))
 }

@@ -22,8 +22,9 @@ func runCommand() *cobra.Command {
 		Use:   "run [PATTERN...]",
 		Short: "Run the cases on Redis and on the target, and compare",
 		Long: `Starts Redis (the oracle) and the target, and runs every matching case on both in
-lockstep. Each reply, bus packet and state snapshot is compared: the target against the
-oracle, and the oracle against the recording. If no live oracle is available, the run uses
+lockstep. Each reply, bus packet and state snapshot is compared.
+
+The oracle is also compared with the recording. If no live oracle is available, the run uses
 the recording and says so.
 
 The target is probed first. Cases that need a feature which it lacks are not run, and each

@@ -25,7 +25,7 @@ more than a tenth.
 
 It then runs the contract's replay commands and checks in their logs that every unit test
 and scenario ran in both modes. Needs a checkout and the go command, but not Redis.`,
-		Example: "slotdiff verify-pack --replay=false",
+		Example: "slotdiff verify-pack --run-replays=false",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !checkout.Here() {
@@ -51,6 +51,7 @@ and scenario ran in both modes. Needs a checkout and the go command, but not Red
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&replay, "replay", replay, "run the replay commands, which compiles every test")
+	cmd.Flags().BoolVar(&replay, "run-replays", replay, "run the replay commands, which compiles every test")
+	alias(cmd.Flags(), "replay", "run-replays")
 	return cmd
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 )
 
-// ReadResults reads the output of calibrate --json, and returns for each fault its scenario and whether it was caught.
+// ReadResults reads the output of calibrate --format json, and returns for each fault its scenario and whether it was caught.
 func ReadResults(file string) (out []contract.Fault, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -20,7 +20,7 @@ func ReadResults(file string) (out []contract.Fault, err error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if len(sum.Outcomes) == 0 {
-		return nil, fmt.Errorf("%s has no outcomes; want the output of slotdiff calibrate --json", file)
+		return nil, fmt.Errorf("%s has no outcomes; want the output of slotdiff calibrate --format json", file)
 	}
 	scenarios := map[string]string{}
 	for _, f := range append(registry.Faults(), RelayFaults()...) {

@@ -71,11 +71,11 @@ func command(name string) *load.Command {
 func (b Options) Check() error {
 	for _, name := range b.Commands {
 		if command(name) == nil {
-			return fmt.Errorf("--commands: %q cannot be measured; --help lists those that can", name)
+			return fmt.Errorf("--only: %q cannot be measured; --help lists those that can", name)
 		}
 	}
 	if b.Clients < 1 || b.Rounds < 1 || b.Keys < 0 || b.Time <= 0 || slices.ContainsFunc(b.Pipelines, func(n int) bool { return n < 1 }) {
-		return errors.New("--clients, --rounds, --time and --pipeline must be positive; --keys must not be negative")
+		return errors.New("--clients, --rounds, --round-time and --pipeline must be positive; --keys must not be negative")
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-// Command symptoms updates fixtures/symptoms.jsonl from files written by slotdiff calibrate --all --json.
+// Command symptoms updates fixtures/symptoms.jsonl from files written by slotdiff calibrate --all --format json.
 // Run it from the root of a checkout. Faults that the files lack keep their symptoms; those that left the registry are dropped.
 package main
 

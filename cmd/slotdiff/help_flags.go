@@ -1,0 +1,98 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// flagGroup is a part of the flags in a help text.
+type flagGroup struct {
+	title string
+	names []string
+}
+
+// flagGroups orders the flags of a command that has many. A flag that is in none belongs to the command's own point, and comes first too.
+var flagGroups = []flagGroup{
+	{"Common", []string{"target", "oracle", "profile", "baseline", "update-baseline", "max-time", "fail-fast", "verbose"}},
+	{"Selection", []string{"list", "shard", "rest-of", "mixes", "resume", "corpus", "execs", "seed"}},
+	{"Verdict", []string{"mode", "retries", "fail-flaky", "fail-stale", "prune-baseline", "control", "max-reduce-time"}},
+	{"Server", []string{"topology-hook", "without", "tls", "slowdown", "allow-net"}},
+	{"Timing", []string{"parallel", "workers", "pace", "lag"}},
+	{"Output", []string{"format", "junit", "out", "help"}},
+}
+
+// manyFlags is the most flags that a help text lists without groups.
+const manyFlags = 12
+
+// grouped returns the visible flags of a command by [flagGroups], or nil if it has few.
+func grouped(cmd *cobra.Command) []*pflag.FlagSet {
+	sets, count := make([]*pflag.FlagSet, len(flagGroups)), 0
+	for i, g := range flagGroups {
+		sets[i] = pflag.NewFlagSet(g.title, pflag.ContinueOnError)
+		sets[i].SortFlags = false
+		for _, name := range g.names {
+			if f := cmd.LocalFlags().Lookup(name); f != nil && !f.Hidden {
+				sets[i].AddFlag(f)
+			}
+		}
+	}
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Hidden {
+			return
+		}
+		count++
+		if !slices.ContainsFunc(flagGroups, func(g flagGroup) bool { return slices.Contains(g.names, f.Name) }) {
+			sets[0].AddFlag(f)
+		}
+	})
+	if count <= manyFlags {
+		return nil
+	}
+	return slices.DeleteFunc(sets, func(s *pflag.FlagSet) bool { return !s.HasFlags() })
+}
+
+// isBrief reports whether a help text is to fit on one screen: the command has many flags, and the user asked with --help.
+func isBrief(cmd *cobra.Command) bool { return cmd.Flags().Changed("help") && grouped(cmd) != nil }
+
+// description returns what a help text says before the usage. A brief one has the first paragraph.
+func description(cmd *cobra.Command) string {
+	text := cmd.Long
+	if isBrief(cmd) {
+		text, _, _ = strings.Cut(text, "\n\n")
+	}
+	if text == "" {
+		return cmd.Short
+	}
+	return text
+}
+
+// flagsHelp returns the flags of a command. A brief help describes the first group, and only names the others.
+func flagsHelp(cmd *cobra.Command) string {
+	sets := grouped(cmd)
+	if sets == nil {
+		return "Flags:\n" + cmd.LocalFlags().FlagUsagesWrapped(columns())
+	}
+	var b strings.Builder
+	for i, set := range sets {
+		if i > 0 && isBrief(cmd) {
+			break
+		}
+		fmt.Fprintf(&b, "%s flags:\n%s\n", set.Name(), set.FlagUsagesWrapped(columns()))
+	}
+	if !isBrief(cmd) {
+		return b.String()
+	}
+	fmt.Fprintf(&b, "More flags, explained by slotdiff help%s:\n", strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()))
+	for _, set := range sets[1:] {
+		var names []string
+		set.VisitAll(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
+		const indent = 13
+		list := strings.ReplaceAll(fill(strings.Join(names, " "), columns()-indent), "\n", "\n"+strings.Repeat(" ", indent))
+		fmt.Fprintf(&b, "  %-*s%s\n", indent-2, strings.ToLower(set.Name()), list)
+	}
+	return b.String()
+}
