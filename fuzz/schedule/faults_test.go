@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
-var update = flag.Bool("update", false, "write the table of injected faults into docs/simulation.md")
+var update = flag.Bool("update", false, "write the table of injected faults into docs/dev/simulation.md")
 
 // The table is between these lines of the page.
 const (
@@ -21,12 +21,12 @@ const (
 	tableEnd   = "<!-- end of injected faults -->\n"
 )
 
-// Each injected fault is detected within a few seeds, by an invariant that is listed for it, and docs/simulation.md says so.
+// Each injected fault is detected within a few seeds, by an invariant that is listed for it, and docs/dev/simulation.md says so.
 func TestFaultsAreDetected(t *testing.T) {
 	const most = 60
 	var rows strings.Builder
 	rows.WriteString("| fault | what goes wrong | detected by | seeds |\n|---|---|---|---|\n")
-	page := filepath.Join("..", "..", "docs", "simulation.md")
+	page := filepath.Join("..", "..", "docs", "dev", "simulation.md")
 	text := setuptest.Read(t, page)
 	head, rest, begun := strings.Cut(string(text), tableBegin)
 	table, tail, ended := strings.Cut(rest, tableEnd)

@@ -10,7 +10,7 @@ import (
 	"sync"
 )
 
-// registryFiles has one file for each row of the contract. docs/calibrate.md describes the format.
+// registryFiles has one file for each row of the contract. docs/dev/calibrate.md describes the format.
 //
 //go:embed faults/*.txt
 var registryFiles embed.FS

@@ -1,9 +1,14 @@
 package repotest
 
 import (
+	"cmp"
+	"io/fs"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +16,11 @@ import (
 )
 
 // byHand are pages that people write, because they explain what no registry knows.
-var byHand = map[string]bool{"simulation.md": true, "fuzzing.md": true, "cluster.md": true, "findings.md": true, "figures.md": true, "baseline.md": true, "references.md": true, "ci": true, "library.md": true, "limits.md": true, "calibrate.md": true, "node.md": true, "modes.md": true, "contract.md": true, "starting.md": true, "porting.md": true, "hooks": true, "tutorial.md": true, "import.md": true, "valkey.md": true}
+var byHand = []string{
+	"baseline.md", "cluster.md", "fuzzing.md", "import.md", "library.md", "limits.md", "modes.md", "node.md", "porting.md", "references.md",
+	"snapshots.md", "starting.md", "tls.md", "tutorial.md", "valkey.md",
+	"calibrate.md", "contract.md", "figures.md", "simulation.md",
+}
 
 // The pages of docs are what their generator writes today: a registry that
 // changed without its page is caught here, and again by CI.
@@ -25,7 +34,7 @@ func TestDocsAreFresh(t *testing.T) {
 		t.Fatalf("go build ./internal/tools/gendocs: %v\n%s", err, out)
 	}
 	// The generator writes below the folder it is started in.
-	if err := os.Mkdir(filepath.Join(tmp, "docs"), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Join(tmp, "docs", "dev"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(tmp, "docs/node.md"), []byte(read(t, "docs/node.md")), 0o644); err != nil { // it has one generated table
@@ -36,25 +45,49 @@ func TestDocsAreFresh(t *testing.T) {
 	if out, err := run.CombinedOutput(); err != nil {
 		t.Fatalf("gendocs: %v\n%s", err, out)
 	}
-	pages, err := os.ReadDir(filepath.Join(tmp, "docs"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := map[string]bool{}
-	for _, p := range pages {
-		want[p.Name()] = true
-		made := setuptest.Read(t, filepath.Join(tmp, "docs", p.Name()))
-		if name := "docs/" + p.Name(); !exists(name) || read(t, name) != string(made) {
+	made := pages(t, tmp)
+	for _, name := range made {
+		if !exists(name) || read(t, name) != string(setuptest.Read(t, filepath.Join(tmp, name))) {
 			t.Errorf("%s is stale: go generate ./internal/tools/gendocs", name)
 		}
 	}
-	have, err := os.ReadDir(filepath.Join(root, "docs"))
-	if err != nil {
-		t.Fatal(err)
+	for _, name := range pages(t, root) {
+		if strings.HasPrefix(read(t, name), "<!-- Code generated") && !slices.Contains(made, name) {
+			t.Errorf("%s is made by no generator", name)
+		}
 	}
-	for _, p := range have {
-		if !want[p.Name()] && !byHand[p.Name()] {
-			t.Errorf("docs/%s is made by no generator", p.Name())
+}
+
+// pages returns the Markdown files of the manual below a directory.
+func pages(t *testing.T, dir string) (names []string) {
+	t.Helper()
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+		found, err := fs.Glob(os.DirFS(dir), pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		names = append(names, found...)
+	}
+	return names
+}
+
+var (
+	link       = regexp.MustCompile(`\]\(([^):#\s]*)(?:#([^)]*))?\)`)
+	heading    = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	notInSlugs = regexp.MustCompile(`[^\w -]`)
+)
+
+// Every link within the manual leads to a file, and to a heading if it names one.
+func TestLinks(t *testing.T) {
+	for _, name := range pages(t, root) {
+		for _, m := range link.FindAllStringSubmatch(read(t, name), -1) {
+			to := path.Join(path.Dir(name), cmp.Or(m[1], path.Base(name)))
+			named := func(h []string) bool {
+				return strings.ReplaceAll(notInSlugs.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-") == m[2]
+			}
+			if !exists(to) || m[2] != "" && !slices.ContainsFunc(heading.FindAllStringSubmatch(read(t, to), -1), named) {
+				t.Errorf("%s: %s leads nowhere", name, m[0][1:])
+			}
 		}
 	}
 }

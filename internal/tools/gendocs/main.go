@@ -41,7 +41,7 @@ func main() {
 		return
 	}
 	pages := map[string]func(*bytes.Buffer) error{
-		"verbs.md": verbs, "masks.md": masks, "rules.md": rules, "coverage.md": coverage, "terms.md": terms, "servers.md": serversPage,
+		"verbs.md": verbs, "masks.md": masks, "rules.md": rules, "dev/coverage.md": coverage, "terms.md": terms, "servers.md": serversPage,
 		"unsafe-packets.md": unsafePackets, "findings.md": findings,
 	}
 	if err := nodeTable("docs/node.md"); err != nil {
