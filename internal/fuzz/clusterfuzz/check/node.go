@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/slot"
@@ -31,21 +32,7 @@ func Epochs(name string, before, now *View, voted uint64) *record.Violation {
 // State checks that a node's cluster_state follows from its own view (cluster_legacy.c:clusterUpdateState). The state changes a moment
 // after the view, so only a violation that lasts counts.
 func State(name string, v *View, fullCoverage bool) *record.Violation {
-	var served slot.Set
-	masters, reachable := 0, 0
-	for i := range v.Lines {
-		line := &v.Lines[i]
-		if line.Master != "" || line.Slots.Empty() {
-			continue
-		}
-		masters++
-		if !slices.Contains(line.Flags, "fail") {
-			served = served.Union(&line.Slots)
-			if !slices.Contains(line.Flags, "fail?") {
-				reachable++
-			}
-		}
-	}
+	served, reachable, masters := v.census()
 	minority, uncovered := reachable <= masters/2, fullCoverage && served != slot.Full()
 	cause := ""
 	switch state := Field(v.Info, "cluster_state"); {
@@ -59,4 +46,37 @@ func State(name string, v *View, fullCoverage bool) *record.Violation {
 		return nil
 	}
 	return record.Violated(record.ClusterState, cause, "%s reaches %d of %d masters, and %d slots are served", name, reachable, masters, served.Len())
+}
+
+// census returns the slots whose masters have not failed, and how many of the masters with slots the node reaches.
+func (v *View) census() (served slot.Set, reachable, masters int) {
+	for i := range v.Lines {
+		line := &v.Lines[i]
+		if line.Master != "" || line.Slots.Empty() {
+			continue
+		}
+		masters++
+		if !slices.Contains(line.Flags, "fail") {
+			served = served.Union(&line.Slots)
+			if !slices.Contains(line.Flags, "fail?") {
+				reachable++
+			}
+		}
+	}
+	return served, reachable, masters
+}
+
+// Rejoin checks that a master that was without a majority waits before it serves again, because it may have been replaced. Redis waits for
+// a node timeout, between 0.5 and 5 s; half of that will do. before may be nil, and the node had given its view now by the time answered.
+func Rejoin(name string, before, now *View, answered time.Time, timeout time.Duration) *record.Violation {
+	if before == nil || before.Life != now.Life || now.Self.Slots.Empty() || now.Self.Master != "" ||
+		Field(before.Info, "cluster_state") != "fail" || Field(now.Info, "cluster_state") != "ok" {
+		return nil
+	}
+	_, reachable, masters := before.census()
+	if waited := answered.Sub(before.Asked); reachable <= masters/2 && waited < min(max(timeout, 500*time.Millisecond), 5*time.Second)/2 {
+		return record.Violated(record.ClusterState, "a master serves again as soon as it has rejoined the majority",
+			"%s within %.2f s", name, waited.Seconds()).AsPolicy()
+	}
+	return nil
 }

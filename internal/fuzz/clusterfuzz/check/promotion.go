@@ -15,7 +15,7 @@ type Promotion struct {
 	Barred bool
 	// CutOff is how long the replica had certainly had no contact with its master, and MaxAge how old its data may be. Zero is no limit.
 	CutOff, MaxAge time.Duration
-	// Offset is how far it had replicated, or zero. Rivals has the same for the replicas that could have stood instead, and did not.
+	// Offset is how far it had replicated, or zero. Rivals has the same for the replicas that could have stood instead, and did not ask first.
 	Offset uint64
 	Rivals map[string]uint64
 }

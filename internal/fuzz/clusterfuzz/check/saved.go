@@ -44,3 +44,18 @@ func checkSaved(name, dir string, packet bus.View) *record.Violation {
 	}
 	return nil
 }
+
+// SavedView checks that a node's nodes.conf has the roles, slots and config epochs of its view. A partial file proves nothing.
+func SavedView(name, conf string, v *View) *record.Violation {
+	saved, _ := ParseView(conf, "")
+	if saved == nil || !strings.Contains(conf, "\nvars ") {
+		return nil
+	}
+	for _, want := range v.Lines {
+		got := saved.Line(want.Name)
+		if got == nil || got.Master != want.Master || want.Master == "" && (got.Slots != want.Slots || !want.Slots.Empty() && got.Epoch != want.Epoch) {
+			return record.Violated(record.Saved, "nodes.conf lags behind a cluster that has converged", "on %s, about %.8s", name, want.Name)
+		}
+	}
+	return nil
+}

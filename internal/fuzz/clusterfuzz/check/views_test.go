@@ -3,6 +3,7 @@ package check
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/target/topology"
@@ -101,5 +102,25 @@ cluster_state:ok`
 		{"c", []string{":ok", ":fail"}, true, "without a reason"},
 	} {
 		wantCause(t, State(c.self, viewOf(c.self, strings.NewReplacer(c.edits...).Replace(three)), c.coverage), c.want)
+	}
+}
+
+func TestRejoin(t *testing.T) {
+	before := viewOf("a", strings.NewReplacer("4 master", "4 master,fail?", ":ok", ":fail").Replace(healthy))
+	for waited, want := range map[time.Duration]string{100 * time.Millisecond: "as soon as", time.Second: ""} {
+		wantCause(t, Rejoin("a", before, viewOf("a", healthy), before.Asked.Add(waited), time.Second), want)
+	}
+}
+
+func TestSavedView(t *testing.T) {
+	conf := strings.Replace(healthy, "2 master", "2 myself,master", 1) + "\nvars currentEpoch 2 lastVoteEpoch 0\n"
+	for _, c := range []struct{ old, new, want string }{
+		{"", "", ""},
+		{"vars", "", ""},
+		{"0-99", "0-98", "lags behind"},
+		{"0 0 2", "0 0 1", "lags behind"},
+		{"slave a", "slave b", "lags behind"},
+	} {
+		wantCause(t, SavedView("a", strings.Replace(conf, c.old, c.new, 1), viewOf("a", healthy)), c.want)
 	}
 }

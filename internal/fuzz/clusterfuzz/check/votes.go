@@ -38,11 +38,12 @@ func (b *Bus) noteRequest(ev relay.TraceEvent) *record.Violation {
 	return checkSaved(ev.From, b.node(ev.From).dir, ev.Bytes)
 }
 
-// Asked reports whether a node has asked for votes since a moment.
-func (b *Bus) Asked(name string, since time.Time) bool {
+// AskedBefore reports whether, since a moment, one node's request for votes was delivered before any of another's.
+func (b *Bus) AskedBefore(name, other string, since time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.ContainsFunc(b.requests, func(r *request) bool { return r.candidate == name && r.at.After(since) })
+	first := slices.IndexFunc(b.requests, func(r *request) bool { return (r.candidate == name || r.candidate == other) && r.at.After(since) })
+	return first >= 0 && b.requests[first].candidate == name
 }
 
 // knowsNewerOwner reports whether the view has a master with all slots of a request and a higher config epoch. v may be nil.

@@ -24,7 +24,7 @@ func (r *Result) add(v *record.Violation) {
 	}
 }
 
-// Check checks every key at its level, the published messages, the writes of isolated masters, and how long writes were paused.
+// Check checks every key at its level, the published messages, the replies to WAIT, the writes of isolated masters, and how long writes were paused.
 func (h *History) Check() Result {
 	byKey := map[string][]*Op{}
 	for i := range h.Ops {
@@ -53,6 +53,7 @@ func (h *History) Check() Result {
 	}
 	r.add(h.checkMessages())
 	r.add(h.checkPauses())
+	r.add(h.checkConfirmations())
 	for _, iso := range h.Isolations {
 		r.add(h.checkIsolation(iso))
 	}
@@ -232,6 +233,19 @@ func (h *History) checkMessages() *record.Violation {
 			return record.Violated(record.Integrity, "a subscriber gets a message twice", "%s", o).When(o.Return)
 		}
 		received[d] = true
+	}
+	return nil
+}
+
+// checkConfirmations checks that WAIT counts no replica that cannot have the write.
+func (h *History) checkConfirmations() *record.Violation {
+	for _, lag := range h.Lags {
+		for i := range h.Ops {
+			if o := &h.Ops[i]; o.Confirmed && o.Node == lag.Node && lag.From < o.Call && o.Return < lag.To {
+				return record.Violated(record.BoundedLoss, "WAIT counts a replica that cannot have the write",
+					"%s, with replication held back since %.3f", o, lag.From.Seconds()).When(o.Return)
+			}
+		}
 	}
 	return nil
 }

@@ -102,3 +102,12 @@ func TestPauses(t *testing.T) {
 		}
 	}
 }
+
+func TestConfirmationDuringALag(t *testing.T) {
+	for at, want := range map[int]int{1: 0, 3: 1, 5: 0} {
+		h := History{Ops: []Op{confirmed(op(at, Incr, 1))}, Lags: []Isolation{{Span: Span{2 * time.Second, 4 * time.Second}}}}
+		if got := h.Check().Violations; len(got) != want {
+			t.Errorf("at %d s: got %v", at, got)
+		}
+	}
+}

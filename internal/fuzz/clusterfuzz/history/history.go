@@ -115,7 +115,7 @@ type Key struct {
 	Final []string
 }
 
-// Isolation says that a node could not reach a majority of the masters.
+// Isolation says that a node could not reach others, such as a majority of the masters.
 type Isolation struct {
 	Node int
 	Span
@@ -127,6 +127,8 @@ type History struct {
 	Ops        []Op
 	Keys       []Key
 	Isolations []Isolation
+	// Lags are the times in which no new write of a node could reach all its replicas.
+	Lags []Isolation
 	// Suspended has the nodes whose processes were stopped for a time.
 	Suspended map[int]bool
 	// NodeTimeout is the servers' cluster-node-timeout.

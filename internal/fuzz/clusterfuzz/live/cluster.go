@@ -100,10 +100,11 @@ type cluster struct {
 	// forced is set once a failover has been asked for that skips the checks of a replica's data.
 	forced bool
 	// unelected is set once a node may have become a master without votes.
-	unelected  bool
-	retired    []string // ids that all nodes are to forget
-	isolations []history.Isolation
-	tokens     map[string]bool
+	unelected bool
+	retired   []string // ids that all nodes are to forget
+	// isolations and lags are those of [history.History].
+	isolations, lags []history.Isolation
+	tokens           map[string]bool
 }
 
 func (c *cluster) now() time.Duration { return time.Since(c.began) }

@@ -3,6 +3,7 @@ package live
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
@@ -43,6 +44,7 @@ func (c *cluster) dispatchNetwork(ctx context.Context, op sim.Op) []*member {
 			}
 		})
 		c.net.lag(int(o.Host), 1)
+		c.noteLag(c.members[o.Host], millis(o.Ms))
 		c.after(ctx, millis(o.Ms), func() { c.net.lag(int(o.Host), -1) })
 		return []*member{c.members[o.Host]}
 	case *sim.Split:
@@ -52,6 +54,17 @@ func (c *cluster) dispatchNetwork(ctx context.Context, op sim.Op) []*member {
 		return nil
 	}
 	panic("live: the schedule was not validated: " + sim.FormatOp(op))
+}
+
+// noteLag records that a node receives nothing for a time: neither writes as a replica, nor acknowledgments as a master.
+func (c *cluster) noteLag(lagging *member, d time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, m := range c.members {
+		if m.shard == lagging.shard {
+			c.lags = append(c.lags, history.Isolation{Node: m.index, Span: history.Span{From: c.now(), To: c.now() + d}})
+		}
+	}
 }
 
 // split cuts all paths between some hosts and the rest.

@@ -69,6 +69,7 @@ func (c *cluster) started(ctx context.Context, m *member, n oracle.Node) error {
 		dir = housed.Dir()
 	}
 	c.bus.Restarted(m.name, dir)
+	c.locked(func() { m.dir = dir })
 	done := n.Done()
 	c.background.Go(func() {
 		select {

@@ -8,12 +8,15 @@ import (
 // Load is what the reference's clusters show of the machine. The machine is blamed for a delay only while they are slow as well. A nil Load
 // is never busy.
 type Load struct {
-	slow atomic.Pointer[time.Time] // when a poll of the reference was last slow
+	// slow and stalled are when a poll of the reference was last later than slowPoll and than stalledPoll.
+	slow, stalled atomic.Pointer[time.Time]
 }
 
 const (
 	// slowPoll is how long a round of the monitor may take beyond its pause on a machine that keeps up.
 	slowPoll = 200 * time.Millisecond
+	// stalledPoll is a delay that can change who wins an election, or how long a recovery takes.
+	stalledPoll = 400 * time.Millisecond
 	// aftermath is how long the effects of a stall may take to show: a node timeout, and the gossip about it.
 	aftermath = 5 * time.Second
 )
@@ -23,6 +26,18 @@ func (l *Load) note(late time.Duration) {
 	if l != nil && late > slowPoll {
 		l.slow.Store(new(time.Now()))
 	}
+	if l != nil && late > stalledPoll {
+		l.stalled.Store(new(time.Now()))
+	}
+}
+
+// stalledSince reports whether the reference has stalled since a moment.
+func (l *Load) stalledSince(t time.Time) bool {
+	if l == nil {
+		return false
+	}
+	stalled := l.stalled.Load()
+	return stalled != nil && stalled.After(t)
 }
 
 // busySince reports whether the reference was slow since a moment, or shortly before it.

@@ -31,6 +31,8 @@ type member struct {
 	server *Server
 	node   oracle.Node
 	id     string
+	// dir holds its nodes.conf. It is empty if that cannot be read.
+	dir string
 	// life changes whenever the node is killed, started or reset, so that a reply from before can be recognized.
 	life         int
 	down, paused bool
@@ -46,7 +48,7 @@ type member struct {
 	invited bool
 	// replaced is when it last lost its shard to another master. It is zero if it never has.
 	replaced time.Time
-	// asked is when it was last sent CLUSTER FAILOVER, and stalled when a poll of it was last slow.
+	// asked is when it was last sent CLUSTER FAILOVER, and stalled when a poll of it last took longer than stalledPoll.
 	asked, stalled time.Time
 	// asReplica is its last view as a replica. orphanedAt is its first offset since it lost contact with its master, or zero.
 	asReplica  *check.View

@@ -25,8 +25,10 @@ func (c *cluster) converge(ctx context.Context, patience time.Duration) error {
 	if faults == 0 {
 		c.migration.Wait() // under the delays that the schedule has set for it
 	}
-	c.heal()
-	if !stayDown {
+	if stayDown {
+		defer c.heal() // short delays are no fault, and stay for the election
+	} else {
+		c.heal()
 		if err := c.startAll(ctx); err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ const (
 	maxStretch = 3
 	// hangLimit is how long a node may fail to answer.
 	hangLimit = 20 * time.Second
-	// dataLimit is how long keys may be misplaced, differ on a replica or be routed wrongly while all nodes agree.
+	// dataLimit is how long keys, routes or files may be wrong while all nodes agree.
 	dataLimit = 6 * time.Second
 	// stallLimit is how long writes may time out in a converged cluster that has had no fault.
 	stallLimit = 2 * time.Second
@@ -69,7 +69,7 @@ func (c *cluster) await(ctx context.Context, limit time.Duration, try func() *re
 func (c *cluster) grace(v *record.Violation) time.Duration {
 	switch {
 	case v == nil:
-	case v.Check == record.Placement || v.Check == record.ReplicasSame || v.Check == record.Routes:
+	case slices.Contains([]record.Check{record.Placement, record.ReplicasSame, record.Routes, record.Saved}, v.Check):
 		return dataLimit
 	case v.Check == record.Detects:
 		return check.ReportLife(c.timeout)
@@ -91,7 +91,7 @@ func (c *cluster) monitor(ctx context.Context, m *member) {
 		if c.Reference && (err == nil || client.IsTimeout(err)) {
 			c.machine.note(late)
 		}
-		if late > slowPoll {
+		if late > stalledPoll {
 			c.locked(func() { m.stalled = time.Now() })
 		}
 		if wrong := c.checkState(m, v); wrong == nil {
@@ -153,6 +153,7 @@ func (c *cluster) poll(ctx context.Context, m *member) (*check.View, error) {
 	if v.Self.Name == m.id {
 		if !c.Lacks().Has(feature.Bus) {
 			c.violate(check.Epochs(m.name, m.seen, v, voted))
+			c.violate(check.Rejoin(m.name, m.seen, v, time.Now(), c.timeout))
 		}
 		c.observe(m, v)
 	}

@@ -54,7 +54,7 @@ func (c *cluster) checkPromotion(m *member) *record.Violation {
 	}
 	for _, rival := range c.members {
 		sibling := rival != m && rival.asReplica != nil && rival.asReplica.Self.Master == old.id
-		if sibling && rival.stalled.Before(c.fairSince) && !c.bus.Asked(rival.name, c.fairSince) {
+		if sibling && rival.stalled.Before(c.fairSince) && !c.bus.AskedBefore(rival.name, m.name, c.fairSince) {
 			p.Rivals[rival.name] = rival.orphanedAt
 		}
 	}

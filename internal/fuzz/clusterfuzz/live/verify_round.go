@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
@@ -68,7 +70,9 @@ func (c *cluster) endRound(ctx context.Context, patience time.Duration, last boo
 	if err := c.converge(ctx, patience); err != nil {
 		return err
 	}
-	c.locked(func() { c.round.At, c.round.Steps, c.round.Busy = c.now(), c.steps, c.machine.busySince(c.roundBegan) })
+	c.locked(func() {
+		c.round.At, c.round.Steps, c.round.Busy = c.now(), c.steps, c.machine.stalledSince(c.roundBegan)
+	})
 	c.load.Stop()
 	if err := c.awaitService(ctx, last); err != nil {
 		return err
@@ -78,7 +82,7 @@ func (c *cluster) endRound(ctx context.Context, patience time.Duration, last boo
 		if all, v = c.checkViews(ctx); v != nil {
 			return v
 		}
-		return cmp.Or(c.checkWaiters(ctx, all), c.checkRoutes(ctx, all), c.checkReports(ctx, all))
+		return cmp.Or(c.checkWaiters(ctx, all), c.checkRoutes(ctx, all), c.checkFiles(all), c.checkReports(ctx, all))
 	})
 	if err != nil {
 		return err
@@ -147,6 +151,22 @@ func (c *cluster) awaitService(ctx context.Context, allRun bool) error {
 	})
 }
 
+// checkFiles checks that each node could restart with what it knows now.
+func (c *cluster) checkFiles(all views) *record.Violation {
+	for _, v := range all {
+		var dir string
+		c.locked(func() { dir = v.dir })
+		if dir == "" {
+			continue
+		}
+		conf, _ := os.ReadFile(filepath.Join(dir, "nodes.conf")) // a missing file proves nothing
+		if wrong := check.SavedView(v.name, string(conf), v.View); wrong != nil {
+			return wrong
+		}
+	}
+	return nil
+}
+
 // checkReports checks that the failure reports about running nodes have been withdrawn or have expired.
 func (c *cluster) checkReports(ctx context.Context, all views) *record.Violation {
 	var commands [][]string
@@ -191,6 +211,9 @@ func (c *cluster) history(data check.Dataset) *history.History {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	h.Isolations = slices.Clone(c.isolations)
+	if !c.exposure.reshuffled {
+		h.Lags = slices.Clone(c.lags)
+	}
 	for _, m := range c.members {
 		h.Suspended[m.index] = slices.ContainsFunc(m.lane.Changes, func(ch record.Change) bool { return ch.State == record.Paused })
 	}

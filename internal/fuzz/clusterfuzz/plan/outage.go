@@ -40,16 +40,28 @@ func (g *generator) loseMasters() {
 	g.prefer(2)
 	shards := g.Perm(g.Shards)
 	for _, shard := range shards[:2] {
-		master, behind := sim.Host(shard), g.replica(shard)
-		g.add(0, &sim.Lag{Host: behind, Ms: 800})
-		g.add(g.between(300, 500), &sim.Behead{Slot: g.anchor(shard)})
-		g.add(0, &sim.Sever{From: master, To: behind}) // so that it never gets what was held back
+		g.loseLeader(shard)
 		g.converge(0)
 		g.bringBack(shard)
 	}
 	if g.Faults.Has(Partition) {
 		g.loseWitness(shards[2])
 	}
+}
+
+// loseLeader kills a master while one replica is behind. The others have slower links, so only their rank lets them win.
+func (g *generator) loseLeader(shard int) {
+	behind := g.replica(shard)
+	for _, h := range g.members(shard)[1:] {
+		for voter := range sim.Host(g.Shards) {
+			if h != behind && int(voter) != shard {
+				g.add(0, &sim.Delay{From: h, To: voter, Ms: shortTimeout / 10})
+			}
+		}
+	}
+	g.add(0, &sim.Lag{Host: behind, Ms: 800})
+	g.add(g.between(300, 500), &sim.Behead{Slot: g.anchor(shard)})
+	g.add(0, &sim.Sever{From: sim.Host(shard), To: behind}) // so that it never gets what was held back
 }
 
 // bringBack restarts the first master of a shard after it was replaced: over slow links, or out of reach of its successor.
