@@ -246,13 +246,18 @@ func (c *cluster) moveAtomically(ctx context.Context, lo, hi uint16, from, to *m
 	arrived, pollsLeft := false, 20
 	err := c.await(ctx, defaultPatience, func() *record.Violation {
 		v, err := c.poll(ctx, to.member)
+		var retry bool
 		c.locked(func() {
+			retry = c.New.exportsSlots && c.slowed
 			if c.faults > 0 {
 				pollsLeft--
 			}
 		})
 		if arrived = err == nil && v.Self.Slots.Has(lo) && v.Self.Slots.Has(hi); arrived || pollsLeft == 0 {
 			return nil
+		}
+		if retry { // Redis starts again by itself after a reset link
+			_, _ = from.do(ctx, command...) // it is refused while the last attempt is running
 		}
 		return record.Violated(record.Operates, "an atomic migration does not finish", "slots %d-%d to %s", lo, hi, to.name)
 	})
