@@ -66,7 +66,16 @@ run includes it if the reference or the target speaks Valkey's dialect of the bu
 			if cases, err = catalog.InProfiles(cases, profiles); err != nil {
 				return fmt.Errorf("--profile: %w", err)
 			}
-			if cases, err = notRunIn(restOf, opt.ofShard(cases)); err != nil {
+			cases = opt.ofShard(cases)
+			everyProfile := len(args) == 0 && len(profiles) == 0
+			if everyProfile && restOf != "" { // that run has shown whether they apply
+				own, err := catalog.Valkey()
+				if err != nil {
+					return err
+				}
+				cases, everyProfile = append(cases, own...), false
+			}
+			if cases, err = notRunIn(restOf, cases); err != nil {
 				return err
 			}
 			if list {
@@ -77,7 +86,7 @@ run includes it if the reference or the target speaks Valkey's dialect of the bu
 			}
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
-			s.everyProfile = len(args) == 0 && len(profiles) == 0 && restOf == ""
+			s.everyProfile = everyProfile
 			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
 			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
 		},

@@ -61,7 +61,8 @@ func (t *model) forCore(frame []byte) []byte {
 
 // lightFromStranger reports whether the node closes a link for a light packet, because it does not know whose the link is.
 func (t *model) lightFromStranger(l *modelLink, frame []byte) bool {
-	return t.dialect == bus.Valkey && l.bound.IsZero() && l.name.Which != In && bus.Valkey.Check(frame).Action == bus.Accept && bus.View(frame).Light()
+	return t.dialect == bus.Valkey && l.bound.IsZero() && l.name.Which != In && bus.View(frame).Light() &&
+		bus.Valkey.Check(frame).Action == bus.Accept
 }
 
 // drop closes a link as the node does.

@@ -47,7 +47,7 @@ func DiffText(c *CaseEntry) string {
 	return b.String()
 }
 
-// CaseFile returns the file of a case, without its @oracle= suffix: a path below cases/, or the name itself for a case loaded from elsewhere.
+// CaseFile returns the file of a case, without its @oracle= suffix: a path in a checkout, or the name itself for a case loaded from elsewhere.
 func CaseFile(name string) string {
 	name, _ = scenario.SplitMix(name)
 	if isFile(name) {
@@ -70,7 +70,8 @@ func (c *CaseEntry) Place(line int, phase string) string {
 	place := Place(c.Case, line, phase)
 	if c.BuiltIn {
 		file := CaseFile(c.Case)
-		place = strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(file, "cases/"), "fixtures/"), scenario.Ext) + strings.TrimPrefix(place, file)
+		name := strings.TrimPrefix(strings.TrimPrefix(file, "cases/"), "fixtures/")
+		place = strings.TrimSuffix(name, scenario.Ext) + strings.TrimPrefix(place, file)
 	}
 	return place
 }

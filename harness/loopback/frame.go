@@ -23,8 +23,8 @@ func (g Guard) Frame(frame []byte) error {
 // reach is the length of the packet prefix that can hold addresses.
 const reach = bus.HeaderLen + 0xffff*bus.GossipLen
 
-// Stream frames the bytes of one bus link as a receiver of any dialect does: a packet may arrive in pieces, and a truncated one is completed by whatever
-// is sent next. The zero value is a new link.
+// Stream frames the bytes of one bus link as a receiver of any dialect does: a packet may arrive in pieces, and a truncated one is
+// completed by whatever is sent next. The zero value is a new link.
 type Stream struct {
 	part  []byte // the incomplete packet, up to reach bytes
 	sized bool   // its length is known

@@ -67,7 +67,8 @@ func (r *replayer) replayLight(e *traffic.Event) {
 		r.step(from.name, "send", bus.TypePing.String())
 		r.dialed[from] = true
 	}
-	r.fieldStep(from.name, slices.Concat([]string{"send", p.Type.String(), lightHeader}, packetOverrides(p), r.bodyFields(p))...).Comment = eventPlace(e)
+	words := slices.Concat([]string{"send", p.Type.String(), lightHeader}, packetOverrides(p), r.bodyFields(p))
+	r.fieldStep(from.name, words...).Comment = eventPlace(e)
 	r.packets++
 	r.step(from.name, "fence", r.node.name, "within=5s")
 	r.deliverPacket(p)
