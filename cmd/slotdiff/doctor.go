@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/run/doctor"
 	"github.com/slotdiff/slotdiff/internal/run/gate"
 )
@@ -45,7 +47,7 @@ probed. Like run, it resets a server that is given as addr:, and deletes its dat
 			defer func() { err = errors.Join(err, s.Close()) }()
 			run := func(more ...string) string {
 				words := append([]string{"run", "--target", target}, flags.featureWords()...)
-				return evidence.CommandLine(append(words, more...)...)
+				return evidence.CommandLine(slices.Concat(words, transport.Flags(cmd.Context()), more)...)
 			}
 			cfg := runner.Config{Target: s.Target, Probed: s.Probed, Pace: s.Pace}
 			return doctor.Write(cmd.Context(), safetext.Writer{W: cmd.OutOrStdout()}, cfg, cases, run)

@@ -29,6 +29,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/run/catalog"
 	"github.com/slotdiff/slotdiff/internal/run/gate"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
@@ -119,6 +120,9 @@ func campaignCommand(use campaignUse) *cobra.Command {
 	if use.flags != nil {
 		use.flags(fl)
 	}
+	if fl.Lookup("target") != nil {
+		tlsFlag(cmd)
+	}
 	return allowNet(completeFlags(cmd))
 }
 
@@ -194,6 +198,9 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	target := oracle.Identity{Product: bundled.Product, How: oracle.Bundled}
 	env, seeds, header := campaign.Env{Baseline: rules.Baseline}, seeds{}, ""
 	if use.inProcess != nil && use.inProcess() {
+		if transport.In(ctx) != nil {
+			return fmt.Errorf("fuzz %s: the bundled node has no TLS; with --tls, name a server with --target", use.name)
+		}
 		env.Baseline.BindForFuzzing(target)
 	} else {
 		sides, openErr := s.open(ctx)
@@ -229,6 +236,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 		target.Digest = commandDigest(target.Argv)
 	}
 	opts.Target, opts.Triage.AllowNet = target, loopback.In(ctx).Nets()
+	opts.Triage.Flags = append(opts.Triage.Flags, transport.Flags(ctx)...)
 	opts.Command = strings.Join(os.Args[min(1, len(os.Args)):], " ")
 	if use.adjust != nil {
 		use.adjust(env, &opts)

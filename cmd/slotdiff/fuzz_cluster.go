@@ -184,7 +184,7 @@ func replayCluster(from *cobra.Command, args []string) (done bool, err error) {
 		if f.Name == "control" {
 			return from.Flags().Changed("target")
 		}
-		return from.Flags().Changed(f.Name) || !slices.Contains([]string{"oracle", "target", "upgrade-from", "without", "topology-hook"}, f.Name)
+		return from.Flags().Changed(f.Name) || !slices.Contains([]string{"oracle", "target", "upgrade-from", "without", "topology-hook", "tls"}, f.Name)
 	})
 	words := []string{"--replay", file}
 	for _, f := range flags {

@@ -154,9 +154,10 @@ Exit codes:
 	cmd.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	cmd.Flags().Bool("version", false, "print the version") // cobra would take -v for it
 	starts := func(c *cobra.Command) *cobra.Command { return allowNet(completeFlags(c)) }
-	addGroup(cmd, "Test a server", starts(doctorCommand()), starts(runCommand()), starts(replayCommand()), fuzzCommand())
+	overTLS := func(c *cobra.Command) *cobra.Command { return tlsFlag(starts(c)) }
+	addGroup(cmd, "Test a server", overTLS(doctorCommand()), overTLS(runCommand()), overTLS(replayCommand()), fuzzCommand())
 	addGroup(cmd, "Read the results", mergeCommand(), reportCommand(), decodeCommand(), reduceCommand())
-	addGroup(cmd, "Find and write cases", listCommand(), coverageCommand(), importCommand(), starts(recordCommand()), starts(controlCommand()))
+	addGroup(cmd, "Find and write cases", listCommand(), coverageCommand(), importCommand(), starts(recordCommand()), overTLS(controlCommand()))
 	addGroup(cmd, setUpGroup, oracleCommand())
 	addGroup(cmd, "Develop slotdiff", calibrateCommand(), benchCommand(), leverCommand(), verifyPackCommand())
 	cmd.SetHelpCommandGroupID(setUpGroup)

@@ -54,7 +54,7 @@ answers.`,
 	f.DurationVar(&budget, "max-time", reduce.DefaultBudget, "stop after this time")
 	alias(f, "budget", "max-time")
 	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case)")
-	return allowNet(completeFlags(cmd))
+	return tlsFlag(allowNet(completeFlags(cmd)))
 }
 
 func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Duration, output string) (err error) {

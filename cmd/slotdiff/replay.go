@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/run/catalog"
 	"github.com/slotdiff/slotdiff/internal/run/replay"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -255,6 +256,10 @@ func (r *replayer) adopt(record replay.Record) error {
 	for _, f := range slices.DeleteFunc(recorded, func(f replay.Flag) bool { return flags.Changed(f.Name) }) {
 		switch f.Name {
 		case "mode", "seed", "without", "topology-hook":
+		case "tls":
+			r.cmd.SetContext(transport.With(r.cmd.Context(), transport.Trusted()))
+			words = append(words, "--tls")
+			continue
 		case "oracle", "target":
 			if spec, err := oracle.ParseSpec(f.Value); err == nil && spec.Kind == oracle.SpecAddr {
 				return fmt.Errorf("the run used --%s %s; pass that flag yourself, because slotdiff deletes the server's data", f.Name, f.Value)

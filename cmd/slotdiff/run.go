@@ -41,6 +41,7 @@ like. --oracle recorded:any accepts the answers of any real server.
 survive, keep answering and restart. --profile fixes demands that known bugs of Redis are
 fixed. A default run leaves both out. --profile valkey has what only Valkey does; a default
 run includes it if the reference or the target speaks Valkey's dialect of the bus.
+--profile tls is about what TLS changes, and --tls runs any case over TLS.
 
 ` + patternHelp + selectionHelp,
 		Example: `slotdiff run 'redirect/*' --oracle process --target debian:redis@7.0

@@ -16,11 +16,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/run/doctor"
 	"github.com/slotdiff/slotdiff/internal/run/gate"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -68,6 +70,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		s.oracle = gate.Recorded // Redis is neither fetched nor started
 	}
 	ctx = isolate(ctx, list, s.stderr, s.oracle, s.target)
+	s.gate.ProbeTLS = slices.ContainsFunc(list, runner.NeedsTLS)
 	rules, err := gate.New(s.gate.Options)
 	if err != nil {
 		return err
@@ -91,7 +94,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	list = slices.Repeat(list, max(1, s.times))
-	out := s.begin(suite, list)
+	out := s.begin(ctx, suite, list)
 	if s.before != nil {
 		out.Note(s.before(ctx, suite))
 	}
@@ -142,7 +145,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 }
 
 // begin prints the head of the report.
-func (s *session) begin(suite *gate.Suite, list []*scenario.Case) report.Printer {
+func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario.Case) report.Printer {
 	headline := suite.Headline(s.oracle)
 	if allTargetOnly(list) {
 		headline = suite.Target.Identity().Short() + " alone: it must survive, keep answering and restart"
@@ -150,6 +153,9 @@ func (s *session) begin(suite *gate.Suite, list []*scenario.Case) report.Printer
 		headline = "the recorded answers of servers that have each fix, and " + suite.Target.Identity().Short()
 	} else if s.verbose {
 		headline = suite.Details()
+	}
+	if transport.In(ctx) != nil {
+		headline += ", over TLS"
 	}
 	out := newPrinter(s.stdout, s.format, s.verbose)
 	out.Begin(len(list)*len(suite.Modes()), headline)
@@ -211,8 +217,8 @@ func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evid
 	}
 	opt := evidence.Options{
 		Dir: s.out, Command: s.command, Args: os.Args[1:], Seed: s.seed, BuiltIn: !checkout.Here(), Recorded: opened.Recorded(),
-		Target: &target, TargetFlags: s.gate.featureWords(), AllowNet: loopback.In(ctx).Nets(), Baseline: s.gate.Baselines,
-		Render: report.HTML, Markdown: report.Markdown,
+		Target: &target, TargetFlags: append(s.gate.featureWords(), transport.Flags(ctx)...),
+		AllowNet: loopback.In(ctx).Nets(), Baseline: s.gate.Baselines, Render: report.HTML, Markdown: report.Markdown,
 	}
 	if opened.Oracle != nil {
 		opt.Oracle = new(opened.Oracle.Identity())

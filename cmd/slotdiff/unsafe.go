@@ -28,7 +28,7 @@ func optInCases(patterns []string) (cases []*scenario.Case, err error) {
 	for _, p := range []struct {
 		name string
 		load func() ([]*scenario.Case, error)
-	}{{profile.Unsafe, unsafeProfile}, {profile.Fixes, bugs.FixCases}, {profile.Valkey, catalog.Valkey}} {
+	}{{profile.Unsafe, unsafeProfile}, {profile.Fixes, bugs.FixCases}, {profile.Valkey, catalog.Valkey}, {profile.TLS, catalog.TLS}} {
 		if !slices.ContainsFunc(patterns, func(pattern string) bool { return pattern == p.name || strings.HasPrefix(pattern, p.name+"/") }) {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -51,7 +52,7 @@ func (bed *testbed) formCluster(ctx context.Context, t *topology) error {
 		}
 	}
 	for i, name := range t.peers() {
-		p, err := bed.newPuppet(name, t.puppetFields(i)...)
+		p, err := bed.newPuppet(ctx, name, t.puppetFields(i)...)
 		if err != nil {
 			return err
 		}
@@ -141,9 +142,9 @@ func (s *side) reset(t *topology, stopActiveExpiry bool) error {
 
 // newPuppet starts a puppet whose ports differ from those of both nodes, which may be in networks of their own. A port in a reply must
 // identify its owner.
-func (bed *testbed) newPuppet(name string, words ...string) (*puppet.Puppet, error) {
+func (bed *testbed) newPuppet(ctx context.Context, name string, words ...string) (*puppet.Puppet, error) {
 	for {
-		p, err := puppet.New(puppet.Config{Name: name, Seed: nodeSeed, Words: words})
+		p, err := puppet.New(puppet.Config{Name: name, Seed: nodeSeed, Words: words, TLS: transport.In(ctx)})
 		if err != nil {
 			return nil, err
 		}

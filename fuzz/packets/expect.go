@@ -1,7 +1,6 @@
 package packets
 
 import (
-	"context"
 	"fmt"
 	"time"
 
@@ -30,7 +29,7 @@ func (ln *lane) awaitExpected(st *step) (errs [2]error) {
 	for i, s := range ln.sides {
 		if errs[i] != nil && s.within > modelTimeout {
 			// A node that answers PING at once is not just slow, so it is unlikely to send more.
-			if client.Ping(context.Background(), s.node.Addr(), tick) == nil {
+			if client.Ping(s.background(), s.node.Addr(), tick) == nil {
 				await(i, modelTimeout)
 			} else {
 				await(i, s.within-modelTimeout)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -20,6 +21,8 @@ type gaps struct {
 	commands map[string]bool
 	// uncounted is set if CLUSTER INFO does not count received packets. Then nothing can fence a link that the node dialed.
 	uncounted bool
+	// tls is the transport of the campaign.
+	tls *transport.TLS
 }
 
 // surveyed are sample commands that the feature probe does not test one by one. A node may refuse them, but not as unknown.

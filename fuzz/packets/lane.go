@@ -222,7 +222,7 @@ func (ln *lane) health(op int, note string) *failure {
 		if isClosed(s.quit) {
 			return nil // the wait was interrupted
 		}
-		err := client.Health(context.Background(), s.node) // triage checks again with a longer timeout
+		err := client.Health(s.background(), s.node) // triage checks again with a longer timeout
 		if err == nil {
 			continue
 		}

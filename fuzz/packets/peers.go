@@ -61,6 +61,7 @@ func (p *peers) accept(a int, l net.Listener) {
 		if err != nil {
 			return
 		}
+		nc = p.nodes[0].gaps.tls.Server(nc)
 		p.wg.Go(func() {
 			_ = nc.SetReadDeadline(time.Now().Add(replyTimeout))
 			c := &conn{nc: nc, in: true}

@@ -132,7 +132,7 @@ func (s *side) startsFrom(ctx context.Context, conf []byte) (difference, error) 
 		}
 		return wrong("does not start from its nodes.conf: %s\n%s", refusal(err), s.fold(string(conf))), nil
 	}
-	second := &side{name: s.name, driver: s.driver, node: n, newLink: make(chan struct{})}
+	second := &side{name: s.name, driver: s.driver, gaps: s.gaps, node: n, newLink: make(chan struct{})}
 	defer second.stop()
 	var id bus.ID
 	if err = second.connect(); err == nil {

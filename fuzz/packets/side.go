@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -100,7 +101,7 @@ func (s *side) start(ctx context.Context, name string) error {
 		return err
 	}
 	s.sub.fold, s.sub.noShards = s.fold, s.gaps.lacks("SSUBSCRIBE")
-	return s.sub.open(s.node.Addr())
+	return s.sub.open(ctx, s.node.Addr())
 }
 
 // restart replaces a reset. It starts up to eight nodes, until one has an ID that [side.renew] would accept.
@@ -120,9 +121,17 @@ func (s *side) restart(ctx context.Context, name string) error {
 // sortsLikeNodeID reports whether id has the same position as nodeID among the IDs of episodes.
 func sortsLikeNodeID(id []byte) bool { return '4' <= id[0] && id[0] <= 'e' }
 
+// background returns a context for connections to the node that no cancellation ends.
+func (s *side) background() context.Context {
+	if s.gaps == nil {
+		return context.Background()
+	}
+	return transport.With(context.Background(), s.gaps.tls)
+}
+
 // connect opens the connection for commands.
 func (s *side) connect() (err error) {
-	s.client, err = client.Dial(context.Background(), s.node.Addr(), replyTimeout)
+	s.client, err = client.Dial(s.background(), s.node.Addr(), replyTimeout)
 	return err
 }
 
@@ -327,7 +336,7 @@ func (s *side) dial(l Link) error {
 	if err != nil {
 		return err
 	}
-	s.links[l.index()] = &conn{nc: nc}
+	s.links[l.index()] = &conn{nc: s.gaps.tls.Client(nc)}
 	return nil
 }
 
@@ -341,7 +350,7 @@ func (s *side) closeLink(l Link) {
 // closeWrite half-closes a link.
 func (s *side) closeWrite(l Link) {
 	if c := s.links[l.index()]; c != nil {
-		_ = c.nc.(*net.TCPConn).CloseWrite()
+		_ = c.nc.(interface{ CloseWrite() error }).CloseWrite()
 	}
 }
 

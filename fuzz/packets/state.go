@@ -145,6 +145,9 @@ func (s *side) fold(text string) string {
 			string(s.id[:]), "$a.id",
 			fmt.Sprintf(":%d@%d", s.port, s.cport), ":$a.port@$a.cport",
 			fmt.Sprintf(":%d\n", s.port), ":$a.port\n",
+			// With TLS, nodes.conf has the port apart from the bus port.
+			fmt.Sprintf("@%d,", s.cport), "@$a.cport,",
+			fmt.Sprintf(",tls-port=%d,", s.port), ",tls-port=$a.port,",
 		)
 	}
 	return s.names.Replace(text)

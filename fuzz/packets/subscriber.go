@@ -24,9 +24,9 @@ type subscriber struct {
 // of one slot in hash table order.
 var shardChannels = []string{"", "emj", "fuj", "dmk"}
 
-func (e *subscriber) open(addr netip.AddrPort) (err error) {
+func (e *subscriber) open(ctx context.Context, addr netip.AddrPort) (err error) {
 	e.close()
-	if e.conn, err = client.Dial(context.Background(), addr, replyTimeout); err != nil {
+	if e.conn, err = client.Dial(ctx, addr, replyTimeout); err != nil {
 		return err
 	}
 	v, err := e.conn.Do("PSUBSCRIBE", "*")

@@ -21,6 +21,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -82,7 +83,7 @@ func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (*Con
 	return New(nc, timeout), nil
 }
 
-// Open dials a server.
+// Open dials a server, over the transport of ctx.
 func Open(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.Conn, error) {
 	if !loopback.In(ctx).Host([]byte(addr.Addr().String())) {
 		return nil, fmt.Errorf("dial: %s is not on loopback or in an allowed network", addr)
@@ -93,7 +94,7 @@ func Open(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.
 	if err != nil {
 		return nil, fmt.Errorf("dial: %w", err)
 	}
-	return nc, nil
+	return transport.In(ctx).Client(nc), nil
 }
 
 // New wraps an open connection.

@@ -44,5 +44,8 @@ func (p *Puppet) Accept(ctx context.Context) (net.Conn, error) {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil, context.DeadlineExceeded
 	}
-	return nc, err
+	if err != nil {
+		return nil, err
+	}
+	return p.cfg.TLS.Server(nc), nil
 }

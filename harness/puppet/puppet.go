@@ -26,6 +26,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -57,6 +58,8 @@ type Config struct {
 	// Lag delays every packet, which exposes scripts that do not wait for delivery. Each link gets its own delay between Lag and
 	// twice Lag, so packets on different links can overtake each other.
 	Lag time.Duration
+	// TLS carries the connections that nodes open to the puppet. A link that it dials uses the transport of that call's context.
+	TLS *transport.TLS
 	// Relay, if set, wraps the connection of each link.
 	Relay func(net.Conn) net.Conn
 	// Trace, if set, is called for every opened and closed link and for all bytes, in order for each link. It is called concurrently and
@@ -196,6 +199,7 @@ func (p *Puppet) accept() {
 		if err != nil {
 			return // the listener is closed
 		}
+		conn = p.cfg.TLS.Server(conn)
 		p.mu.Lock()
 		p.inbound++
 		name := In + strconv.Itoa(p.inbound)
@@ -221,6 +225,7 @@ func (p *Puppet) Dial(ctx context.Context, addr netip.AddrPort, name string) err
 	if err != nil {
 		return p.errorf(name, "%w", err)
 	}
+	conn = transport.In(ctx).Client(conn)
 	if err := p.addLink(name, false, conn); err != nil {
 		conn.Close()
 		return err

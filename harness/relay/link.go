@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -27,13 +28,13 @@ const (
 type link struct {
 	net   *Net
 	relay *relay
-	front *net.TCPConn    // to the dialer
+	front net.Conn        // to the dialer
 	ctx   context.Context // ends with the link
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 
-	dialer bus.ID       // as its last frame said; zero until one came. Guarded by net.mu
-	back   *net.TCPConn // to the node; nil until dialed. Guarded by net.mu
+	dialer bus.ID   // as its last frame said; zero until one came. Guarded by net.mu
+	back   net.Conn // to the node; nil until dialed. Guarded by net.mu
 }
 
 // item is a frame under way.
@@ -43,7 +44,7 @@ type item struct {
 	last  bool // the sender has ended the link
 }
 
-func newLink(n *Net, r *relay, c *net.TCPConn) *link {
+func newLink(n *Net, r *relay, c net.Conn) *link {
 	l := &link{net: n, relay: r, front: c}
 	l.ctx, l.stop = context.WithCancel(context.Background())
 	return l
@@ -60,7 +61,7 @@ func (l *link) run() {
 }
 
 // pump starts moving what comes in on c: from the dialer to the node, or back.
-func (l *link) pump(c *net.TCPConn, toNode bool) {
+func (l *link) pump(c net.Conn, toNode bool) {
 	queue := make(chan item, queueLen)
 	l.wg.Go(func() { l.read(c, toNode, queue) })
 	l.wg.Go(func() { l.write(toNode, queue) })
@@ -77,9 +78,9 @@ func (l *link) close() {
 
 // reset is close, but both ends see a reset. net.mu is held.
 func (l *link) reset() {
-	_ = l.front.SetLinger(0) // it fails on what is closed already
+	tcpreset.Arm(l.front)
 	if l.back != nil {
-		_ = l.back.SetLinger(0)
+		tcpreset.Arm(l.back)
 	}
 	l.close()
 }
@@ -111,7 +112,7 @@ func (l *link) dialerName() string {
 }
 
 // read takes frames from c, notes when each is due and queues it.
-func (l *link) read(c *net.TCPConn, toNode bool, queue chan<- item) {
+func (l *link) read(c net.Conn, toNode bool, queue chan<- item) {
 	defer close(queue)
 	r := bufio.NewReaderSize(c, strayLen)
 	next := readFrame
@@ -232,7 +233,7 @@ func (l *link) open(toNode bool, frame []byte) bool {
 
 // dial returns the connection to the node, and opens it on first use. If that fails, it resets the link and returns nil. Only the writer
 // toward the node calls it.
-func (l *link) dial() *net.TCPConn {
+func (l *link) dial() net.Conn {
 	l.net.mu.RLock()
 	back, target := l.back, l.relay.target
 	l.net.mu.RUnlock()
@@ -251,7 +252,7 @@ func (l *link) dial() *net.TCPConn {
 		l.reset()
 		return nil
 	}
-	l.back = c.(*net.TCPConn)
+	l.back = l.net.cfg.TLS.Client(c)
 	if l.ctx.Err() != nil { // it ended meanwhile
 		l.back.Close()
 		return nil

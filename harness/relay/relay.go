@@ -19,6 +19,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -64,6 +65,8 @@ type Config struct {
 	// DropUnopened discards a link that its dialer opens and closes again while the direction is silent.
 	// On a real network that connection would never have been made.
 	DropUnopened bool
+	// TLS, if set, is what the nodes speak. A relay ends it on both sides, so its rules and its trace apply to the plain text.
+	TLS *transport.TLS
 }
 
 // direction is an ordered pair of names.
@@ -244,7 +247,7 @@ func (n *Net) accept(r *relay) {
 		if err != nil {
 			return
 		}
-		l := newLink(n, r, c.(*net.TCPConn))
+		l := newLink(n, r, n.cfg.TLS.Server(c))
 		n.mu.Lock()
 		if n.closed {
 			l.close()

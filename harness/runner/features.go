@@ -154,6 +154,8 @@ func (p *plan) profile(c *scenario.Case, steps []*Reading) string {
 		return profile.Fixes
 	case strings.HasPrefix(c.Name(), profile.Valkey+"/"):
 		return profile.Valkey
+	case strings.HasPrefix(c.Name(), profile.TLS+"/"):
+		return profile.TLS
 	case inScenario(c, "E011", "E025", "E030", "E031", "E032") || needs.Has(feature.AtomicMigration):
 		return profile.Migration
 	case inScenario(c, "E010", "E018", "E019", "E023") || inScenario(c, "E026") && needs.Has(feature.Replication):

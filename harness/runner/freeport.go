@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -11,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -43,12 +45,16 @@ func usesFreePort(st *scenario.Step) bool {
 }
 
 // followPort makes new connections go to the port that a successful CONFIG SET has given the node.
-func (n *node) followPort(args []string, reply output) {
+func (n *node) followPort(ctx context.Context, args []string, reply output) {
 	if reply.kind != "CONFIG SET" || !slices.Equal(reply.lines, []string{"+OK"}) {
 		return
 	}
+	directive := "port"
+	if transport.In(ctx) != nil {
+		directive = "tls-port"
+	}
 	for i := 2; i+1 < len(args); i += 2 {
-		if port, err := strconv.ParseUint(args[i+1], 10, 16); err == nil && port != 0 && strings.EqualFold(args[i], "port") {
+		if port, err := strconv.ParseUint(args[i+1], 10, 16); err == nil && port != 0 && strings.EqualFold(args[i], directive) {
 			n.movedTo = uint16(port)
 		}
 	}

@@ -22,7 +22,9 @@ const needX86 = "x86"
 // hostAddresses are the needs that stand for an address of the loopback interface.
 var hostAddresses = map[string]string{"ipv6": "::1", "loopback-range": "127.0.0.2"}
 
-func isHostNeed(name string) bool { return name == needX86 || hostAddresses[name] != "" }
+func isHostNeed(name string) bool {
+	return name == needX86 || name == needPlaintext || hostAddresses[name] != ""
+}
 
 // missingAddress describes an address that a case names among its needs or binds a node to, and that the host lacks. It returns "" if there
 // is none.

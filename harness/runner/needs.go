@@ -18,6 +18,9 @@ func (r *run) unmetNeed() string {
 	if err != nil {
 		return err.Error()
 	}
+	if r.cfg.tls != nil && slices.Contains(r.c.Header.Needs, needPlaintext) {
+		return "a run without --tls"
+	}
 	if many := r.cfg.drivers().TooMany(r.c); many != "" {
 		return many
 	}
@@ -84,7 +87,7 @@ func parseNeed(name string) (oracle.Capabilities, feature.Set, error) {
 	capability, err := oracle.ParseCapability(name)
 	f, notFeature := feature.Parse(name)
 	if err != nil && notFeature != nil {
-		return 0, 0, fmt.Errorf("%w, or a feature: %s", err, feature.All)
+		return 0, 0, fmt.Errorf("%w, or a feature: %s", err, feature.All|feature.TLS)
 	}
 	return capability, f, nil
 }

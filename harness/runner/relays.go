@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -27,8 +28,8 @@ func relayed(steps []*Reading) map[string]bool {
 }
 
 // newRelays returns a network of relays whose traffic is traced.
-func newRelays(t *trace) *relay.Net {
-	return relay.New(relay.Config{Trace: func(ev relay.TraceEvent) {
+func newRelays(t *trace, over *transport.TLS) *relay.Net {
+	return relay.New(relay.Config{TLS: over, Trace: func(ev relay.TraceEvent) {
 		if ev.Fate != relay.Held {
 			t.frame(ev.Src.String(), ev.Dst.String(), true, ev.Bytes)
 		}

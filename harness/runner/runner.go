@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/reference/panel"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -100,9 +101,10 @@ type Config struct {
 	OnStep func(*verdict.Step)
 
 	starts         suite.Gate
-	retry          bool // this is a retry, so no wait is cut short because of other cases
-	setUpUntil     int  // if not zero, only the steps up to this line run, and of those only the ones that build the topology
-	despiteMissing bool // see [Probed.TryAnyway]
+	tls            *transport.TLS // the transport of the case's context
+	retry          bool           // this is a retry, so no wait is cut short because of other cases
+	setUpUntil     int            // if not zero, only the steps up to this line run, and of those only the ones that build the topology
+	despiteMissing bool           // see [Probed.TryAnyway]
 }
 
 // run is one case in progress.
@@ -131,6 +133,12 @@ type run struct {
 func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 	if (c.Header.TargetOnly || c.Header.OwnAnswers) && cfg.Target != nil || cfg.byRecording(c) {
 		cfg.Oracle, cfg.Reused = nil, nil
+	}
+	if NeedsTLS(c) {
+		ctx, cfg.Reused = transport.With(ctx, transport.Trusted()), nil
+	}
+	if cfg.tls = transport.In(ctx); cfg.tls != nil {
+		c = overTLS(c)
 	}
 	if cfg.OmitIn != nil {
 		cfg.Omit = cfg.OmitIn(c)

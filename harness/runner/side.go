@@ -96,7 +96,7 @@ func newSide(w verdict.Source, d oracle.Driver, cfg Config, c *scenario.Case, st
 	s.hardened = w == verdict.Target && cfg.Mode == Hardened
 	s.snapshots = cfg.Snapshot && cfg.Oracle != nil || slices.ContainsFunc(steps, takesFullSnapshot)
 	s.pollsKeys, s.restarts = slices.ContainsFunc(steps, pollsKeys), slices.ContainsFunc(steps, restarts)
-	s.relays = newRelays(s.trace)
+	s.relays = newRelays(s.trace, cfg.tls)
 	if w == verdict.Target {
 		s.injected = cfg.Lie
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -16,7 +17,7 @@ func (n *node) lacksTLS(ctx context.Context, args []string) string {
 	enablesTLS := func(arg string) bool {
 		return slices.Contains([]string{"tls-cluster", "tls-replication", "tls-port"}, strings.ToLower(arg))
 	}
-	if commandKind(args) != "CONFIG SET" || !slices.ContainsFunc(args, enablesTLS) ||
+	if transport.In(ctx) != nil || commandKind(args) != "CONFIG SET" || !slices.ContainsFunc(args, enablesTLS) ||
 		!n.driver.Capabilities().Has(oracle.CapConf|oracle.CapKill) {
 		return ""
 	}

@@ -65,7 +65,7 @@ func (op *Command) run(ctx context.Context, c *call) (output, error) {
 	}
 	defer c.side.clock.accelerate(blockThreshold)()
 	out, err := c.node.command(ctx, c.Conn, args, op.Fields)
-	c.node.followPort(args, out)
+	c.node.followPort(ctx, args, out)
 	if conn := c.node.conns[c.Conn]; err == nil && !conn.Closed() && !out.replyPending {
 		// A stray reply mostly comes in one segment with the one before it. Looking for a later one takes time, so it needs a reason.
 		out.surplus = conn.Surplus(c.side.role == verdict.Target && !slices.Equal(c.side.canonical(out).Lines, c.Step.Expect))

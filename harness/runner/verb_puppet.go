@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -33,19 +34,22 @@ type actor struct {
 type StartPuppet struct {
 	Name   string
 	Fields []word
+	over   tlsOption
 }
 
 var verbPuppet = &Verb{
 	Name: "puppet", Where: OnLine,
-	Usage: "puppet NAME [field=value ...]",
+	Usage: "puppet NAME [tls=MODE] [field=value ...]",
 	Doc: "Starts a scripted peer that listens on its own bus port. Its fields are those of `set`. Its id is derived from the seed " +
-		"and its name unless `id=` is given. With `auto=pong` it answers PING and MEET.",
+		"and its name unless `id=` is given. With `auto=pong` it answers PING and MEET. `tls=` is as for `connect`, and applies to " +
+		"the connections that nodes open to it.",
 	read: func(r *reader) Op {
+		r.options("tls")
 		if len(r.words) == 0 {
 			r.fail("a name is missing")
 			return nil
 		}
-		return &StartPuppet{r.words[0].String(), r.words[1:]}
+		return &StartPuppet{r.words[0].String(), r.words[1:], r.tlsOption()}
 	},
 	fixed: 1,
 }
@@ -76,6 +80,7 @@ func (op *StartPuppet) run(ctx context.Context, c *call) (output, error) {
 		p, err = puppet.New(puppet.Config{
 			Name: op.Name, Seed: s.seed, Port: port.Client(), Words: words, Omit: omit, Guard: loopback.In(ctx), Lag: s.lag.packets(),
 			NoSecret: s.dialect != bus.Redis && !s.targetOnly, Relay: s.injected.Peer, Trace: s.tracePuppet,
+			TLS: transport.In(op.over.apply(ctx)),
 		})
 		return err
 	})
@@ -131,16 +136,17 @@ func (op *Set) run(_ context.Context, c *call) (output, error) {
 type Dial struct {
 	To   string
 	Link word
+	over tlsOption
 }
 
 var verbDial = &Verb{
 	Name: "dial", Where: OnPuppet,
-	Usage: "PUPPET dial NODE [link=NAME]",
+	Usage: "PUPPET dial NODE [link=NAME] [tls=MODE]",
 	Doc: "Opens a link to a node's bus port. The link is called `out` unless it is given a name, and replaces a closed link of " +
-		"that name.",
+		"that name. `tls=` is as for `connect`.",
 	read: func(r *reader) Op {
-		r.options("link")
-		return &Dial{r.node(), r.opts["link"]}
+		r.options("link", "tls")
+		return &Dial{r.node(), r.opts["link"], r.tlsOption()}
 	},
 	fixed: 2,
 }
@@ -158,7 +164,7 @@ func (op *Dial) run(ctx context.Context, c *call) (output, error) {
 	if !known {
 		return output{}, fmt.Errorf("dial: no actor %q has been started", op.To)
 	}
-	if err = c.puppet.Dial(ctx, id.bus, link); errors.Is(err, syscall.ECONNREFUSED) {
+	if err = c.puppet.Dial(op.over.apply(ctx), id.bus, link); errors.Is(err, syscall.ECONNREFUSED) {
 		return status("refused"), nil
 	}
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/container"
@@ -54,10 +55,14 @@ func Open(ctx context.Context, spec oracle.Spec, progress func(string)) (*Choice
 // auto picks the first that is available: a container, a process, or the recorded answers.
 func (c *Choice) auto(ctx context.Context, progress func(string)) error {
 	var not []string
-	for _, kind := range []oracle.SpecKind{oracle.SpecContainer, oracle.SpecProcess} {
+	kinds := []oracle.SpecKind{oracle.SpecContainer, oracle.SpecProcess}
+	if transport.In(ctx) != nil {
+		slices.Reverse(kinds) // a container with TLS is not reused, which makes it slow
+	}
+	for _, kind := range kinds {
 		d, err := open(ctx, oracle.Spec{Kind: kind}, progress)
 		if err == nil {
-			c.take(d, "the first available of container, process and recording")
+			c.take(d, fmt.Sprintf("the first available of %s, %s and recording", kinds[0], kinds[1]))
 			c.Why = append(c.Why, not...)
 			return nil
 		}
@@ -95,6 +100,13 @@ func oneLine(err error) string {
 }
 
 func open(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.Driver, error) {
+	if transport.In(ctx) != nil && spec.Kind != oracle.SpecRelease {
+		return openTLS(ctx, spec, progress)
+	}
+	return openKind(ctx, spec, progress)
+}
+
+func openKind(ctx context.Context, spec oracle.Spec, progress func(string)) (oracle.Driver, error) {
 	switch spec.Kind {
 	case oracle.SpecContainer:
 		opt := container.Options{Image: spec.Image, Args: spec.Command, Progress: progress}

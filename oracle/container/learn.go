@@ -13,6 +13,7 @@ import (
 
 	"github.com/containerd/errdefs"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -22,7 +23,7 @@ import (
 func (d *Driver) learn(ctx context.Context) error {
 	info, err := probe.Info{}, errNoEntry
 	if len(d.opt.Args) == 0 {
-		info, err = d.learnRedis(ctx)
+		info, err = d.learnRedis(transport.With(ctx, nil)) // an idle server has no TLS
 	}
 	// A new implementation may also be named redis-server.
 	if err != nil && d.opt.Image != "" && ctx.Err() == nil {

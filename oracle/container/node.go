@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -47,6 +48,7 @@ func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error)
 
 func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
 	n := &node{d: d, borrowedPorts: spec.Port != nil, started: time.Now()}
+	n.TLS = transport.In(ctx)
 	n.Ops.Lock()
 	defer n.Ops.Unlock()
 	if err := d.nodes.Add(&n.Node, spec, n.Stop); err != nil {
@@ -73,7 +75,7 @@ func (n *node) prepare(spec oracle.NodeSpec) error {
 	if n.d.custom() {
 		logfile = ""
 	}
-	return n.Populate(n.box.dir, spec, n.box.conf, n.d.defaults.Conf(n.Port, mount, logfile, n.Directives), logName)
+	return n.Populate(n.box.dir, spec, n.box.conf, n.d.defaults.Conf(n.Port, mount, logfile, n.Own(mount)), logName)
 }
 
 // occupy runs the node in an idle container if one still works, and otherwise in a new one.
@@ -93,7 +95,7 @@ func (n *node) occupy(ctx context.Context, spec oracle.NodeSpec) error {
 	}
 	var cmd []string
 	if n.d.custom() {
-		cmd = launch.NewPlace(n.Port, mount, n.Directives).Expand(n.d.cmd)
+		cmd = n.Place(mount).Expand(n.d.cmd)
 	}
 	b, err := n.d.create(ctx, cmd)
 	if err != nil {
@@ -142,7 +144,7 @@ func (n *node) verify(ctx context.Context) error {
 	if n.d.custom() {
 		return nil
 	}
-	c := probe.Client(n.Addr())
+	c := probe.ClientOver(n.TLS, n.Addr())
 	defer c.Close()
 	text, err := c.Info(ctx, "server").Result()
 	if err != nil {
@@ -225,7 +227,7 @@ func (n *node) Restart(ctx context.Context) error {
 	if err := n.kill(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, n.d.opt.StartTimeout))
+	ctx, cancel := context.WithTimeout(transport.With(ctx, n.TLS), slowdown.Limit(ctx, n.d.opt.StartTimeout))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
 	n.mu.Lock()
@@ -282,7 +284,7 @@ func (n *node) stop(reuse bool) error {
 	}
 	n.Stopped.Store(true)
 	n.mu.Unlock()
-	reuse = reuse && !n.d.custom() && !n.paused && !n.borrowedPorts && !n.limited && n.d.nodes.Closing.Err() == nil
+	reuse = reuse && n.TLS == nil && !n.d.custom() && !n.paused && !n.borrowedPorts && !n.limited && n.d.nodes.Closing.Err() == nil
 	var err error
 	switch {
 	case n.box == nil:

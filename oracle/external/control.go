@@ -12,12 +12,14 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
 
 // control is a connection that stays open while a case runs on an external server, with a copy of the settings that the case may change. A
 // case may set a password or revoke permissions, after which only an existing connection works.
 type control struct {
+	tls    *transport.TLS
 	client *redis.Client
 	conn   *redis.Conn
 	config map[string]string // all directives; nil if the server has no CONFIG GET
@@ -25,7 +27,7 @@ type control struct {
 }
 
 func takeOver(ctx context.Context, addr netip.AddrPort) (*control, error) {
-	c := &control{client: probe.Client(addr)}
+	c := &control{tls: transport.In(ctx), client: probe.ClientOver(transport.In(ctx), addr)}
 	c.conn = c.client.Conn()
 	var err error
 	if c.config, err = c.conn.ConfigGet(ctx, "*").Result(); err != nil && !refused(err) {
@@ -47,7 +49,7 @@ func (c *control) close() error { return errors.Join(c.conn.Close(), c.client.Cl
 func (c *control) giveBack(ctx context.Context, addr netip.AddrPort) error {
 	if c.conn.Ping(ctx).Err() != nil { // the case closed it; a new connection may still work
 		_ = c.close() // it is broken
-		c.client = probe.Client(addr)
+		c.client = probe.ClientOver(c.tls, addr)
 		c.conn = c.client.Conn()
 	}
 	return errors.Join(c.reset(ctx), c.close())

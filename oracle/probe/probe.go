@@ -19,6 +19,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -43,7 +44,10 @@ type Info struct {
 
 // Client returns a client with one connection, no retries and no greeting beyond
 // what the server needs. The caller closes it.
-func Client(addr netip.AddrPort) *redis.Client {
+func Client(addr netip.AddrPort) *redis.Client { return ClientOver(nil, addr) }
+
+// ClientOver is [Client] for a server that may have TLS.
+func ClientOver(t *transport.TLS, addr netip.AddrPort) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		Addr:            addr.String(),
 		Protocol:        2,
@@ -53,21 +57,25 @@ func Client(addr netip.AddrPort) *redis.Client {
 		DisableIdentity: true,
 		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			d := net.Dialer{Timeout: 5 * time.Second, KeepAlive: -1} // on loopback, keepalive only costs system calls
-			return d.DialContext(ctx, network, addr)
+			c, err := d.DialContext(ctx, network, addr)
+			if err != nil {
+				return nil, err
+			}
+			return t.Client(c), nil
 		},
 	})
 }
 
 // Ask reads INFO server.
 func Ask(ctx context.Context, addr netip.AddrPort) (Info, error) {
-	c := Client(addr)
+	c := ClientOver(transport.In(ctx), addr)
 	defer c.Close()
 	return AskOver(ctx, c)
 }
 
 // AskServing is like Ask, but requires the server to answer PING. A server that is still loading answers INFO, and may yet fail to start.
 func AskServing(ctx context.Context, addr netip.AddrPort) (Info, error) {
-	c := Client(addr)
+	c := ClientOver(transport.In(ctx), addr)
 	defer c.Close()
 	if err := c.Ping(ctx).Err(); err != nil && strings.HasPrefix(err.Error(), "LOADING ") {
 		return Info{}, fmt.Errorf("PING of %s: %w", addr, err)

@@ -44,7 +44,7 @@ func (d *Driver) learnRedis(ctx context.Context) (probe.Info, error) {
 	if err != nil {
 		return probe.Info{}, err
 	}
-	c := probe.Client(n.Addr())
+	c := probe.ClientOver(n.TLS, n.Addr())
 	defer c.Close()
 	d.defaults = launch.Listed(probe.Directives(ctx, c))
 	return n.info, n.Stop()

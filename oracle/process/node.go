@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
@@ -152,10 +153,10 @@ func (n *node) stop() error {
 
 // launch starts an incarnation and waits until it is ready and verified.
 func (n *node) launch(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, n.d.opt.StartTimeout))
+	ctx, cancel := context.WithTimeout(transport.With(ctx, n.TLS), slowdown.Limit(ctx, n.d.opt.StartTimeout))
 	defer cancel()
 	defer context.AfterFunc(n.d.nodes.Closing, cancel)()
-	place := launch.NewPlace(n.Port, n.Dir(), n.Directives)
+	place := n.Place(n.Dir())
 	if n.shared {
 		inc, err := n.launchHosted(place.Conf)
 		if err != nil {

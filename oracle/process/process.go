@@ -19,6 +19,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -83,6 +84,9 @@ var (
 func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if len(opt.Binary.Argv) == 0 {
 		return nil, errors.New("process: no program given")
+	}
+	if launch.UsesCertificates(opt.Binary.Argv) && transport.In(ctx) == nil {
+		return nil, errors.New("{cert}, {key} and {ca} need --tls")
 	}
 	opt.How = cmp.Or(opt.How, oracle.Process)
 	opt.StartTimeout = cmp.Or(opt.StartTimeout, 20*time.Second)
@@ -173,6 +177,7 @@ func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error)
 
 func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
 	n := &node{d: d, shared: spec.Shared && d.opt.Hosting != nil, pace: spec.Pace}
+	n.TLS = transport.In(ctx)
 	n.Ops.Lock()
 	defer n.Ops.Unlock()
 	if err := d.nodes.Add(&n.Node, spec, n.Stop); err != nil {
@@ -190,7 +195,7 @@ func (n *node) start(ctx context.Context, spec oracle.NodeSpec) error {
 	if err != nil {
 		return n.Failed("make directory", err)
 	}
-	if err := n.Populate(dir, spec, launch.ConfName, n.d.defaults.Conf(n.Port, dir, "", n.Directives)); err != nil {
+	if err := n.Populate(dir, spec, launch.ConfName, n.d.defaults.Conf(n.Port, dir, "", n.Own(dir))); err != nil {
 		return err
 	}
 	return n.launch(ctx)

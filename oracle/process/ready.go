@@ -65,7 +65,8 @@ func (n *node) awaitRedis(ctx context.Context, inc *incarnation) (info probe.Inf
 		}
 		n.record(pid, info.PID)
 	}
-	if info.Port != 0 && info.Port != n.Port.Client() {
+	// A server with both kinds of port reports the plain one.
+	if n.TLS == nil && info.Port != 0 && info.Port != n.Port.Client() {
 		return info, n.abandon(inc, "check identity", fmt.Errorf("the server says it listens on port %d, not %d", info.Port, n.Port.Client()))
 	}
 	return info, nil

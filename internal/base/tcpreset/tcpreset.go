@@ -7,7 +7,7 @@ import "net"
 func Arm(c net.Conn) {
 	for {
 		switch inner := c.(type) {
-		case *net.TCPConn:
+		case interface{ SetLinger(seconds int) error }:
 			_ = inner.SetLinger(0) // it fails only if the connection is closed already
 			return
 		case interface{ NetConn() net.Conn }:

@@ -33,19 +33,24 @@ func FS() fs.FS {
 
 // File returns where a checkout has a built-in case.
 func File(c *scenario.Case) string {
-	if strings.HasPrefix(c.Path, profile.Valkey+"/") {
+	if area, _, _ := strings.Cut(c.Path, "/"); area == profile.Valkey || area == profile.TLS {
 		return filepath.Join(fixturesDir, filepath.FromSlash(c.Path))
 	}
 	return filepath.Join(Dir, filepath.FromSlash(c.Path))
 }
 
-// Valkey returns the cases of the valkey profile, from the checkout if there is one.
-func Valkey() ([]*scenario.Case, error) {
-	var fsys fs.FS = fixtures.Valkey
+// Valkey returns the cases of the valkey profile.
+func Valkey() ([]*scenario.Case, error) { return optIn(profile.Valkey, fixtures.Valkey) }
+
+// TLS returns the cases of the tls profile.
+func TLS() ([]*scenario.Case, error) { return optIn(profile.TLS, fixtures.TLS) }
+
+// optIn returns the cases of a profile that has a folder of its own: from the checkout if there is one, and otherwise from fsys.
+func optIn(name string, fsys fs.FS) ([]*scenario.Case, error) {
 	if checkout.Here() {
 		fsys = os.DirFS(fixturesDir)
 	}
-	paths, err := fs.Glob(fsys, profile.Valkey+"/*"+scenario.Ext)
+	paths, err := fs.Glob(fsys, name+"/*"+scenario.Ext)
 	if err != nil {
 		return nil, err
 	}

@@ -95,6 +95,15 @@ func SlowNote(factor int) string {
 	return fmt.Sprintf("slotdiff waits %d times longer than usual for this server; --slowdown sets that.", factor)
 }
 
+// writeTLS says whether the target can be tested with TLS, which no default run needs.
+func writeTLS(ctx context.Context, w io.Writer, target oracle.Driver) {
+	if why := feature.ProbeTLS(ctx, target); why != "" {
+		fmt.Fprintf(w, "It has no TLS, which only --tls and --profile tls need: %s.\n", why)
+	} else {
+		fmt.Fprintln(w, "It has TLS: --tls runs the cases over it, and --profile tls has those about it.")
+	}
+}
+
 // maxFailures is how many ways of failing the table of set-ups shows.
 const maxFailures = 8
 
@@ -148,6 +157,7 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 	for _, note := range notes(target, probed, &n) {
 		fmt.Fprintln(tw, note)
 	}
+	writeTLS(ctx, tw, target)
 	writeSetUps(tw, &n)
 	fmt.Fprint(tw, "\nprofile\tcases\tcan run\n")
 	for _, name := range profile.Names() {

@@ -42,6 +42,8 @@ type Options struct {
 	Slowdown int
 	// NoProbe makes Open take the target to have every feature.
 	NoProbe bool
+	// ProbeTLS makes Open find out whether the sides have TLS, for cases that need it.
+	ProbeTLS bool
 	// FailStale fails a run if an entry of Baselines is unused or has expired.
 	FailStale bool
 }

@@ -40,6 +40,25 @@ func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*run
 	}, nil
 }
 
+// probeTLS notes whether the target has TLS. An oracle without it is an error.
+func (s *Suite) probeTLS(ctx context.Context) error {
+	if s.Oracle != nil {
+		if why := feature.ProbeTLS(ctx, s.Oracle); why != "" {
+			return fmt.Errorf("--oracle: %s cannot serve the TLS that the cases need: %s; name a build with TLS, or use --oracle recorded",
+				s.Oracle.Identity().Short(), why)
+		}
+	}
+	if s.Probed == nil {
+		return nil
+	}
+	if why := feature.ProbeTLS(ctx, s.Target); why != "" {
+		s.Probed.Without(feature.TLS, why)
+	} else if s.Baseline.Set != nil && !s.opts.Without.Has(feature.TLS) {
+		s.Baseline.Disprove(verdict.Lacks + " " + feature.TLS.Title())
+	}
+	return nil
+}
+
 // firstTopology returns what gives the probed node every slot through the hook, or nil if there is no hook. A hook that cannot do that much
 // is an error of the run, so that the user sees it at once.
 func (g *Gate) firstTopology(ctx context.Context) func(n oracle.Node, id string) error {

@@ -51,6 +51,11 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 		}
 		s.Probed.Lacks &^= s.referenceLacks &^ g.opts.Without
 	}
+	if g.opts.ProbeTLS {
+		if err := s.probeTLS(ctx); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+	}
 	return s, nil
 }
 

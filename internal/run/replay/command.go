@@ -30,6 +30,9 @@ func (r Record) Flags() (flags []Flag, control bool, err error) {
 		return nil, false, fmt.Errorf("%s is not a case; its own command replays it: %s", r.Name, r.Command)
 	}
 	for rest := words[at+2:]; len(rest) > 0; rest = rest[2:] {
+		if rest[0] == "--tls" {
+			rest = slices.Insert(rest, 1, "true")
+		}
 		name, isFlag := strings.CutPrefix(rest[0], "--")
 		if !isFlag || len(rest) < 2 {
 			return nil, false, fmt.Errorf("replay_cmd %q: %q is not a flag with a value", r.Command, rest[0])

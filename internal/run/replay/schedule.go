@@ -20,7 +20,9 @@ func (r Record) Schedule() (file string, flags []Flag, ok bool) {
 	}
 	for rest := words[at+2:]; len(rest) > 0; rest = rest[1:] {
 		name, value, joined := strings.Cut(strings.TrimPrefix(rest[0], "--"), "=")
-		if !joined && len(rest) > 1 {
+		if name == "tls" && !joined {
+			value = "true"
+		} else if !joined && len(rest) > 1 {
 			rest = rest[1:]
 			value = rest[0]
 		}

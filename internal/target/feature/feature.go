@@ -36,9 +36,11 @@ const (
 	Debug
 	Meet
 	Data
+	// TLS is probed only on request; see [ProbeTLS].
+	TLS
 
-	// All is every feature.
-	All Set = 1<<iota - 1
+	// All is every feature of a default run.
+	All = TLS - 1
 	// Commands are the features whose absence only makes commands fail, so that the rest of a case can still run.
 	Commands = All &^ Topology
 	// Topology are the features with which cases set up their clusters, and which a topology hook replaces.
@@ -116,6 +118,7 @@ var table = []info{
 		name: "data", title: "data commands", doc: "GET, SET and the other commands on keys",
 		commands: strings.Fields("GET SET DEL EXISTS MGET MSET INCR APPEND EXPIRE HSET LPUSH RPUSH SADD ZADD XADD BLPOP"),
 	},
+	{name: "tls", title: "TLS", doc: "TLS on the client port, the bus and replication, set up by Redis's directives"},
 }
 
 // Has reports whether s contains every feature of other.
@@ -154,7 +157,7 @@ func (s Set) Doc() string { return s.join("; ", func(i *info) string { return i.
 
 // Parse returns the features with these names.
 func Parse(names ...string) (Set, error) {
-	known := strings.Split(All.String(), ",")
+	known := strings.Split((All | TLS).String(), ",")
 	var s Set
 	for _, name := range names {
 		i := slices.Index(known, name)

@@ -23,15 +23,17 @@ const (
 	Fixes = "fixes"
 	// Valkey has what only Valkey does. Its cases run if they are asked for, or if the reference or the target speaks its dialect.
 	Valkey = "valkey"
+	// TLS has the cases about what TLS changes. They run only if they are asked for.
+	TLS = "tls"
 )
 
 // Names lists the profiles in the order in which a new server is likely to reach them.
 func Names() []string {
-	return []string{Routing, Server, Migration, Failover, Bus, Unsafe, Fixes, Valkey}
+	return []string{Routing, Server, Migration, Failover, Bus, Unsafe, Fixes, Valkey, TLS}
 }
 
 // OptIn reports whether a default run leaves a profile out.
-func OptIn(name string) bool { return name == Unsafe || name == Fixes || name == Valkey }
+func OptIn(name string) bool { return name == Unsafe || name == Fixes || name == Valkey || name == TLS }
 
 // Check returns an error for the first name that is not a profile.
 func Check(names []string) error {

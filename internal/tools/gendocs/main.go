@@ -105,10 +105,11 @@ func verbs(b *bytes.Buffer) error {
 		"`[need]` or `[!need]` "+
 		"makes a step conditional.\n\nA need is a capability of the driver, without which the case is skipped: %s.\n\n"+
 		"Or it is something of the host, without which the case is skipped too: `x86` for the last digits of floating-point results, `ipv6` for "+
-		"the address ::1, and `loopback-range` for addresses such as 127.0.0.2. These three cannot be conditions.\n\n"+
+		"the address ::1, and `loopback-range` for addresses such as 127.0.0.2. `plaintext` skips a case under `--tls`. These four "+
+		"cannot be conditions.\n\n"+
 		"Or it is a [feature](porting.md#features) of the server, without which the case is not run:\n\n| feature | meaning |\n|---|---|\n",
 		strings.Join(oracle.CapabilityNames(), ", "))
-	for f := range feature.All.Each() {
+	for f := range (feature.All | feature.TLS).Each() {
 		fmt.Fprintf(b, "| `%s` | %s |\n", f, cell(f.Doc()))
 	}
 	return nil

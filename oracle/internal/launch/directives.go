@@ -42,13 +42,17 @@ func (ds Directives) LeftOut() []string {
 
 var plainPath = regexp.MustCompile(`^[\w/.-]+$`)
 
+// quotePath quotes a path only if it must, because a new server's parser may not support quotes.
+func quotePath(path string) string {
+	if plainPath.MatchString(path) {
+		return path
+	}
+	return oracle.QuoteConf(path)
+}
+
 // Conf returns the text of a node's configuration file: the accepted defaults, then the node's own directives.
 func (ds Directives) Conf(port *oracle.Port, dir, logfile string, own [][2]string) string {
-	// A new server's parser may not support quotes.
-	if !plainPath.MatchString(dir) {
-		dir = oracle.QuoteConf(dir)
-	}
-	base := [][2]string{{"bind", "127.0.0.1"}, {"port", NewPlace(port, dir, nil).Port}, {"dir", dir}, {"logfile", logfile}}
+	base := [][2]string{{"bind", "127.0.0.1"}, {"port", NewPlace(port, dir, nil).Port}, {"dir", quotePath(dir)}, {"logfile", logfile}}
 	base = slices.DeleteFunc(append(base, oracle.Defaults(nil)...), func(d [2]string) bool { return !ds[d[0]] })
 	return oracle.ConfText(base, own)
 }

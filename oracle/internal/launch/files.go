@@ -23,6 +23,9 @@ func (n *Node) Populate(dir string, spec oracle.NodeSpec, confName, conf string,
 			return n.Failed("write "+name, err)
 		}
 	}
+	if err := n.writeCertificates(); err != nil {
+		return err
+	}
 	if err := n.WriteFile(confName, []byte(conf)); err != nil {
 		return n.Failed("write configuration", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -43,7 +44,8 @@ func NewPlace(port *oracle.Port, dir string, directives [][2]string) Place {
 
 // Expand replaces the placeholders in words.
 func (p Place) Expand(words []string) []string {
-	r := strings.NewReplacer("{port}", p.Port, "{busport}", p.BusPort, "{dir}", p.Dir, "{conf}", p.Conf)
+	r := strings.NewReplacer("{port}", p.Port, "{busport}", p.BusPort, "{dir}", p.Dir, "{conf}", p.Conf,
+		"{cert}", path.Join(p.Dir, transport.CertFile), "{key}", path.Join(p.Dir, transport.KeyFile), "{ca}", path.Join(p.Dir, transport.CAFile))
 	out := make([]string, len(words))
 	for i, w := range words {
 		out[i] = r.Replace(w)

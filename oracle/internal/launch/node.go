@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -83,8 +84,9 @@ func (g *Group) Close() error {
 // Node is the part of a node that does not depend on how its server runs: its name, its ports and its files.
 type Node struct {
 	Port       *oracle.Port
-	Directives [][2]string // those of the spec, with a port in place of oracle.FreePort
-	Ops        sync.Mutex  // serializes the start, Kill, Restart, Pause, Resume and Stop
+	Directives [][2]string    // those of the spec, with a port in place of oracle.FreePort
+	TLS        *transport.TLS // nil if the node speaks plain text
+	Ops        sync.Mutex     // serializes the start, Kill, Restart, Pause, Resume and Stop
 	Stopped    atomic.Bool
 
 	group           *Group

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -27,6 +28,7 @@ func Ask(ctx context.Context, addr netip.AddrPort, args ...string) (resp.Value, 
 	if err != nil {
 		return resp.Value{}, err
 	}
+	c = transport.In(ctx).Client(c)
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Now()) })() // it fails only on a closed connection
 	if _, err := c.Write(resp.AppendCommandStrings(nil, args...)); err != nil {
@@ -74,6 +76,8 @@ func Ping(ctx context.Context, addr netip.AddrPort, hasPassword bool) error {
 	}
 	op, failed := errors.AsType[*net.OpError](err)
 	switch {
+	case errors.Is(err, transport.ErrHandshake):
+		return fmt.Errorf("%w with an error: %w", ErrUnusable, err)
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return ErrNotListening
 	case failed && op.Op == "dial" && op.Timeout():

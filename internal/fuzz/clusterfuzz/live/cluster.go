@@ -149,7 +149,7 @@ func (c *cluster) open() (err error) {
 	}
 	c.net = newNetwork(names)
 	if c.Old.busRelay && c.New.busRelay {
-		cfg := relay.Config{Stream: c.Lacks().Has(feature.Bus), DropUnopened: true}
+		cfg := relay.Config{Stream: c.Lacks().Has(feature.Bus), DropUnopened: true, TLS: c.New.tls}
 		if !cfg.Stream {
 			cfg.Trace = func(ev relay.TraceEvent) {
 				if v := c.bus.Observe(ev, c.net.punctual(ev.From, ev.To) && !c.machine.busySince(ev.At)); v != nil {
@@ -160,7 +160,7 @@ func (c *cluster) open() (err error) {
 		c.net.bus = relay.New(cfg)
 	}
 	if c.Old.dataRelay && c.New.dataRelay {
-		c.net.data = relay.New(relay.Config{Stream: true, DropUnopened: true})
+		c.net.data = relay.New(relay.Config{Stream: true, DropUnopened: true, TLS: c.New.tls})
 	}
 	for i, name := range names {
 		m := &member{index: i, name: name, server: c.Old, shard: i % c.setup.Masters, down: true, lane: record.Lane{Name: name}}
@@ -204,8 +204,8 @@ func listen(net *relay.Net, m *member, port uint16, target netip.AddrPort) (neti
 func (c *cluster) spec(m *member, s *Server) oracle.NodeSpec {
 	settings, err := plan.Directives(&c.setup)
 	must(err) // the schedule was validated
-	relays := slices.DeleteFunc(relayDirectives(m.index, m.front), func(d [2]string) bool {
-		return c.net.bus == nil || d[0] == announcePort && c.net.data == nil
+	relays := slices.DeleteFunc(s.relayDirectives(m.index, m.front), func(d [2]string) bool {
+		return c.net.bus == nil || d[0] == s.announcePort() && c.net.data == nil
 	})
 	all := slices.Concat(tuning, relays, timingDirectives(c.setup.Timeout, c.setup.Validity, c.setup.Barrier), settings)
 	return oracle.NodeSpec{Name: m.name, Port: m.port, Directives: s.accepted(all)}

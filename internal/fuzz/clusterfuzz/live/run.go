@@ -100,7 +100,7 @@ func (c *cluster) exercise(ctx context.Context, events []sim.Event, opts Options
 }
 
 func (c *cluster) newWorkload(without feature.Set) *workload.Workload {
-	cfg := workload.Config{Seed: c.setup.Seed, Slots: plan.HotSlots(&c.setup), Lacks: without | c.Lacks(), Now: c.now}
+	cfg := workload.Config{Seed: c.setup.Seed, Slots: plan.HotSlots(&c.setup), Lacks: without | c.Lacks(), Now: c.now, TLS: c.New.tls}
 	if !cfg.Lacks.Has(feature.Replication) {
 		cfg.Replicas = plan.Replicas(&c.setup)
 	}

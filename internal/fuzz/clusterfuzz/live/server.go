@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -24,6 +25,8 @@ type Server struct {
 	// Hook is the user's topology hook. It is empty for a server that has Redis's CLUSTER commands.
 	Hook string
 
+	// tls is what its nodes speak.
+	tls *transport.TLS
 	// refused are the directives that the server is started without.
 	refused map[string]bool
 	// busRelay and dataRelay say whether its bus and its replication links can be led through relays.
@@ -46,15 +49,14 @@ const (
 
 // The directives that lead a node's links through its relays.
 const (
-	announceIP   = "cluster-announce-ip"
-	announcePort = "cluster-announce-port"
-	announceBus  = "cluster-announce-bus-port"
-	sourceAddr   = "bind-source-addr"
+	announceIP  = "cluster-announce-ip"
+	announceBus = "cluster-announce-bus-port"
+	sourceAddr  = "bind-source-addr"
 )
 
 // Probe finds out how a server can be configured. found is the result of the feature probe.
 func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook string) (*Server, error) {
-	s := &Server{Driver: d, Server: found, Hook: hook, refused: map[string]bool{}}
+	s := &Server{Driver: d, Server: found, Hook: hook, tls: transport.In(ctx), refused: map[string]bool{}}
 	name := d.Identity().Short()
 	const needed = oracle.CapMany | oracle.CapFresh | oracle.CapKill | oracle.CapRestart
 	switch {
@@ -70,7 +72,7 @@ func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook stri
 		return nil, err
 	}
 	defer front.Release()
-	all := slices.Concat(tuning, relayDirectives(0, front), timingDirectives(1000, 0, 1))
+	all := slices.Concat(tuning, s.relayDirectives(0, front), timingDirectives(1000, 0, 1))
 	for _, setting := range plan.Settings {
 		all = append(all, [2]string{setting.Name, setting.Values[0]})
 	}
@@ -135,10 +137,18 @@ func (s *Server) accepted(directives [][2]string) [][2]string {
 	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool { return s.refused[d[0]] })
 }
 
-func relayDirectives(node int, front *oracle.Port) [][2]string {
+// announcePort is the directive that leads a node's replicas through its relay.
+func (s *Server) announcePort() string {
+	if s.tls != nil {
+		return "cluster-announce-tls-port"
+	}
+	return "cluster-announce-port"
+}
+
+func (s *Server) relayDirectives(node int, front *oracle.Port) [][2]string {
 	return [][2]string{
 		{announceIP, "127.0.0.1"},
-		{announcePort, strconv.Itoa(int(front.Client()))},
+		{s.announcePort(), strconv.Itoa(int(front.Client()))},
 		{announceBus, strconv.Itoa(int(front.Bus()))},
 		{sourceAddr, sourceOf(node).String()},
 	}
@@ -174,7 +184,7 @@ func (s *Server) Unsupported() map[plan.Faults]string {
 	if !s.busRelay {
 		why[plan.Partition|plan.Delay|plan.Lag] = "its bus cannot be relayed, which needs " + announceBus + " and no topology hook"
 	} else if !s.dataRelay {
-		why[plan.Lag] = "its replication links cannot be relayed, which needs " + announcePort + " and " + sourceAddr
+		why[plan.Lag] = "its replication links cannot be relayed, which needs " + s.announcePort() + " and " + sourceAddr
 	}
 	return why
 }

@@ -40,6 +40,13 @@ func (w *Workload) connect(node int) *redis.Client {
 		Addr: w.cfg.Nodes[node].Addr.String(), Protocol: 2, DisableIdentity: true, MaxRetries: -1, DialerRetries: 1, PoolSize: 4,
 		DialTimeout: replyTimeout, ReadTimeout: replyTimeout, ReadBufferSize: 4 << 10, WriteBufferSize: 1 << 10,
 		PipelinePoolSize: -1, // WAIT must use the connection of the pipelined write before it
+		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
+			c, err := (&net.Dialer{Timeout: replyTimeout}).DialContext(ctx, network, addr)
+			if err != nil {
+				return nil, err
+			}
+			return w.cfg.TLS.Client(c), nil
+		},
 	})
 }
 

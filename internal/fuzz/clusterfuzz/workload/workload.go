@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
@@ -38,6 +39,8 @@ type Config struct {
 	Lacks feature.Set
 	// Now is the clock of the history.
 	Now func() time.Duration
+	// TLS is what the nodes speak.
+	TLS *transport.TLS
 }
 
 const (

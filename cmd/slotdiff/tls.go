@@ -1,0 +1,21 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+)
+
+// tlsFlag adds --tls to a command that starts servers.
+func tlsFlag(cmd *cobra.Command) *cobra.Command {
+	var on bool
+	cmd.Flags().BoolVar(&on, "tls", false, "use TLS on the client port, the bus and replication, with certificates of a throwaway CA")
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if on {
+			cmd.SetContext(transport.With(cmd.Context(), transport.Trusted()))
+		}
+		return run(cmd, args)
+	}
+	return cmd
+}

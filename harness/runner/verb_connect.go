@@ -1,0 +1,81 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"strings"
+	"syscall"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+)
+
+// tlsOption is the option tls= of the verbs that open connections. The zero value leaves them the transport of the case.
+type tlsOption struct {
+	given bool
+	tls   *transport.TLS
+}
+
+// tlsOption reads the option, which [reader.options] has taken out.
+func (r *reader) tlsOption() (o tlsOption) {
+	var mode string
+	if mode, o.given = r.text("tls"); o.given {
+		var err error
+		if o.tls, err = transport.Parse(mode); err != nil {
+			r.fail("%w", err)
+		}
+	}
+	return o
+}
+
+func (o tlsOption) apply(ctx context.Context) context.Context {
+	if !o.given {
+		return ctx
+	}
+	return transport.With(ctx, o.tls)
+}
+
+// connect is the op of connect.
+type connect struct {
+	port word // empty for the node's own
+	over tlsOption
+}
+
+var verbConnect = &Verb{
+	Name: "connect", Where: OnNode, Usage: "NODE[/CONN] connect [port=$NODE.freeport] [tls=MODE]", fixed: -1,
+	Doc: "Opens a client's connection to another port of the node, or in another way than the rest of the case. MODE is " + transport.Modes +
+		": with the trusted certificate, in plain text, without a certificate, with one of another CA, or with a handshake that stops " +
+		"in its first message. The answer is `refused` if nothing listens; a failed handshake shows in the next step on the connection.",
+	read: func(r *reader) Op {
+		r.options("port", "tls")
+		r.end()
+		// A number could be the port of any program on this machine.
+		if port, given := r.opts["port"]; given && (len(port.Parts) != 1 || !strings.Contains(port.Parts[0].Ref.Field, "port")) {
+			r.fail("port=%s: want a port of the case, such as $a.freeport", port)
+		}
+		return &connect{r.opts["port"], r.tlsOption()}
+	},
+}
+
+func (op *connect) run(ctx context.Context, c *call) (output, error) {
+	addr := c.node.listening().Addr()
+	port, err := c.expand(op.port)
+	if err == nil && port != "" {
+		addr, err = netip.ParseAddrPort(addr.Addr().String() + ":" + port)
+	}
+	if err != nil {
+		return output{}, err
+	}
+	nc, err := client.Open(op.over.apply(ctx), addr, slowdown.Limit(ctx, replyTimeout))
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return status("refused"), nil
+	}
+	if err != nil {
+		return output{}, c.node.explain(ctx, err)
+	}
+	c.node.conns[c.Conn].Close()
+	c.node.conns[c.Conn] = newConn(ctx, c.node.injected.Client(nc), c.node.trace)
+	return ok, nil
+}

@@ -1,0 +1,119 @@
+// Package transport says how slotdiff's connections to servers are carried: over plain TCP, or over TLS with certificates of a throwaway
+// CA. One value, carried in a context, is shared by the drivers, the client, puppets and relays.
+//
+// It wraps connections that others have opened, so what they read, write and trace is the plain text.
+package transport
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"sync"
+)
+
+// TLS is one way of taking part in handshakes. The nil *TLS is plain TCP.
+type TLS struct {
+	client, server *tls.Config
+	stalls         bool // it begins a handshake and never ends it
+}
+
+// Trusted returns the TLS of a well-behaved peer. It presents the certificate that the servers have, and demands one of the same CA.
+func Trusted() *TLS { return trusted() }
+
+var trusted = sync.OnceValue(func() *TLS { return presenting(&ours().leaf) })
+
+// presenting returns the TLS of a peer with this certificate.
+func presenting(cert *tls.Certificate) *TLS {
+	base := &tls.Config{
+		RootCAs: ours().pool, ServerName: serverName,
+		ClientCAs: ours().pool, ClientAuth: tls.RequireAndVerifyClientCert,
+		// The post-quantum key exchange only costs time here.
+		CurvePreferences:       []tls.CurveID{tls.X25519, tls.CurveP256},
+		SessionTicketsDisabled: true,
+		// One write is one record, up to 16 KiB, so a case decides where a packet is cut.
+		DynamicRecordSizingDisabled: true,
+	}
+	client, server := base, base.Clone()
+	// With Certificates, Go would withhold one that the server's CAs have not signed.
+	client.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return cert, nil }
+	if cert.Certificate != nil {
+		server.Certificates = []tls.Certificate{*cert}
+	}
+	return &TLS{client: client, server: server}
+}
+
+// Modes lists the words that [Parse] takes.
+const Modes = "yes, no, no-cert, wrong-cert or stall"
+
+// Parse returns the peer that a word describes: one that is trusted, speaks plain text, has no certificate, has one of another CA, or stalls
+// in its handshake.
+func Parse(mode string) (*TLS, error) {
+	switch mode {
+	case "yes":
+		return Trusted(), nil
+	case "no":
+		return nil, nil
+	case "no-cert":
+		return presenting(new(tls.Certificate)), nil
+	case "wrong-cert":
+		return presenting(&theirs().leaf), nil
+	case "stall":
+		return &TLS{client: Trusted().client, server: Trusted().server, stalls: true}, nil
+	}
+	return nil, fmt.Errorf("tls=%s: want %s", mode, Modes)
+}
+
+// Client wraps a connection that was dialed. It does not wait for the handshake, whose failure shows in the first read or write.
+func (t *TLS) Client(nc net.Conn) net.Conn {
+	if t == nil {
+		return nc
+	}
+	return newConn(nc, tls.Client(t.wire(nc), t.client))
+}
+
+// Server is [TLS.Client] for a connection that was accepted.
+func (t *TLS) Server(nc net.Conn) net.Conn {
+	if t == nil {
+		return nc
+	}
+	return newConn(nc, tls.Server(t.wire(nc), t.server))
+}
+
+func (t *TLS) wire(nc net.Conn) net.Conn {
+	if t.stalls {
+		return stalled{nc}
+	}
+	return nc
+}
+
+// stalled sends only the first bytes of the first message of a handshake, and then waits for the connection to end.
+type stalled struct{ net.Conn }
+
+func (s stalled) Write(p []byte) (int, error) {
+	const headers = 5 + 4 // of the record and of the message
+	n, err := s.Conn.Write(p[:min(len(p), headers)])
+	for discard := make([]byte, 512); err == nil; {
+		_, err = s.Read(discard)
+	}
+	return n, err
+}
+
+type key struct{}
+
+// With returns a context in which servers are started with t and connections use it.
+func With(ctx context.Context, t *TLS) context.Context { return context.WithValue(ctx, key{}, t) }
+
+// In returns what [With] has set, or nil.
+func In(ctx context.Context) *TLS {
+	t, _ := ctx.Value(key{}).(*TLS)
+	return t
+}
+
+// Flags returns the flags that give another command the transport of ctx.
+func Flags(ctx context.Context) []string {
+	if In(ctx) == nil {
+		return nil
+	}
+	return []string{"--tls"}
+}

@@ -1,0 +1,37 @@
+package feature
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// ProbeTLS starts a node with TLS, and returns why that does not work, or "". It is not part of [Probe], because a server that ignores the
+// directives makes it wait.
+func ProbeTLS(ctx context.Context, d oracle.Driver) (evidence string) {
+	c, configurable := d.(oracle.Configurable)
+	switch {
+	case transport.In(ctx) != nil: // the driver was opened with it
+		return ""
+	case !configurable:
+		return "slotdiff does not start it, so it cannot give it certificates"
+	case !c.TakesConf():
+		return "the command line has no {conf}"
+	}
+	ctx, cancel := context.WithTimeout(transport.With(ctx, transport.Trusted()), slowdown.Limit(ctx, 2*probeTimeout))
+	defer cancel()
+	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe"})
+	if err == nil {
+		_ = n.Stop() // the driver's Close reports what is left
+		return ""
+	}
+	if _, exited := errors.AsType[*oracle.ExitError](err); exited {
+		return "it does not start with tls-port and tls-cluster"
+	}
+	evidence, _, _ = strings.Cut(err.Error(), "\n") // the server's log follows
+	return evidence
+}
