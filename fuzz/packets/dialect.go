@@ -49,7 +49,7 @@ func (t *model) forCore(frame []byte) []byte {
 	switch {
 	case v.Action == bus.CloseLink:
 		return binary.BigEndian.AppendUint32([]byte(bus.Signature), 0)
-	case bus.View(frame).Light():
+	case bus.View(frame).Light(), v.Rule == bus.RuleTypeOnly:
 		counted := headerOnly(actorU, bus.View(frame).BaseType()) // a packet of no version is counted and dropped
 		bus.View(counted).SetVer(0)
 		return counted
@@ -70,6 +70,12 @@ func (t *model) drop(l *modelLink, eff *effect) {
 	l.open = false
 	eff.closed.add(l.name)
 	t.stepInto(cluster.LinkDown{Link: l.id, Reason: "closed by the node"}, eff)
+}
+
+// takesLight reports whether a light packet may go on a link. Whose a link is depends on more than the model knows of Valkey, so compared
+// episodes use only the links that plainly belong to an actor whom the node has met.
+func (g *generator) takesLight(l Link) bool {
+	return g.hunt || slices.Contains(g.e.Met, l.Actor) && (l.Which == In || g.sched.links[l.index()].bound == actorIDs[l.Actor])
 }
 
 // lightEvery is how many packets of a burst come with one light packet.

@@ -332,7 +332,7 @@ func (g *generator) round() int {
 			g.try(g.overrun(l))
 			continue
 		}
-		if g.dialect == bus.Valkey && g.oneIn(lightEvery) {
+		if g.dialect == bus.Valkey && g.oneIn(lightEvery) && g.takesLight(l) {
 			g.try(g.light(l))
 			continue
 		}

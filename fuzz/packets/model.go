@@ -201,7 +201,7 @@ func (t *model) recv(l *modelLink, frame []byte, eff *effect) {
 		if t.lightFromStranger(l, frame) {
 			defer t.drop(l, eff)
 		}
-		if bus.View(frame).Light() || v.Action == bus.CloseLink {
+		if bus.View(frame).Light() || len(frame) < bus.HeaderLen {
 			t.coverage.frame(t.dialect, frame)
 			t.stepInto(cluster.Recv{Link: l.id, Frame: t.forCore(frame)}, eff)
 			return

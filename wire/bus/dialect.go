@@ -1,7 +1,6 @@
 package bus
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 )
@@ -44,16 +43,18 @@ func Detect(frame []byte) Dialect {
 	return Redis
 }
 
+const valkeyPrefixLen = offType + 2
+
 // PrefixLen is how many bytes must be there before a node judges the signature and the length of a packet.
 func (d Dialect) PrefixLen() int {
 	if d == Valkey {
-		return offType + 2
+		return valkeyPrefixLen
 	}
 	return PrefixLen
 }
 
-// FrameLen is [FrameLen] in the dialect. Valkey waits for the type, because the least length depends on it, and has no exception for a
-// length of eight (cluster_legacy.c:isClusterMsgSignatureAndLengthValid).
+// FrameLen is [FrameLen] in the dialect. Valkey waits for the type, because the least length depends on it, so the length that
+// escapes its checks is 14, not eight (cluster_legacy.c:clusterReadHandler).
 func (d Dialect) FrameLen(b []byte) (int, error) {
 	switch {
 	case d == Redis:
@@ -63,6 +64,8 @@ func (d Dialect) FrameLen(b []byte) (int, error) {
 	}
 	n, light := View(b).TotLen(), View(b).Light()
 	switch {
+	case n == valkeyPrefixLen:
+		return valkeyPrefixLen, nil
 	case string(b[:4]) != Signature:
 		return 0, errSignature
 	case light && n < LightHeaderLen:
@@ -74,13 +77,16 @@ func (d Dialect) FrameLen(b []byte) (int, error) {
 }
 
 // AnyFrameLen is [FrameLen] for a link whose dialect is unknown: it frames whatever a node of some dialect would. It returns 0 until it
-// can decide, which for a length between those of the two headers takes the bytes of Valkey's prefix.
+// can decide, which for a length that only Valkey allows takes the bytes of Valkey's prefix.
 func AnyFrameLen(b []byte) (int, error) {
 	n, err := FrameLen(b)
-	if err != nil && binary.BigEndian.Uint32(b[offTotLen:]) >= LightHeaderLen && string(b[:4]) == Signature {
+	if err == nil {
+		return n, nil
+	}
+	if announced := View(b).TotLen(); announced == valkeyPrefixLen || announced >= LightHeaderLen && string(b[:4]) == Signature {
 		return Valkey.FrameLen(b)
 	}
-	return n, err
+	return 0, err
 }
 
 // PeekPrefix waits for as many bytes as [AnyFrameLen] needs to decide, and returns them unread. r is usually a [bufio.Reader].

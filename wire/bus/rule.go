@@ -50,6 +50,7 @@ const (
 	// Valkey only.
 	RuleLengthBelowLightHeader
 	RuleLightType
+	RuleTypeOnly
 
 	ruleCount
 	redisRuleCount = RuleLengthBelowLightHeader
@@ -174,8 +175,13 @@ var rules = [ruleCount]ruleInfo{
 
 	RuleLengthBelowLightHeader: {
 		"length-below-light-header", CloseLink, false,
-		"The type has the light bit, and the announced length is less than the light header's 16 bytes. Seen as soon as 14 bytes are " +
-			"there: one warning in the log, and the link is closed. (clusterReadHandler)",
+		"The type has the light bit, and the announced length is less than the light header's 16 bytes, and not 14 (see type-only). " +
+			"Seen as soon as 14 bytes are there: one warning in the log, and the link is closed. (clusterReadHandler)",
+	},
+	RuleTypeOnly: {
+		"type-only", Ignore, false,
+		"The announced length is 14, the size of the prefix already read, so the packet is complete before its signature and length are " +
+			"checked. Dropped as too short, whatever the signature. (clusterReadHandler, clusterIsValidPacket)",
 	},
 	RuleLightType: {
 		"light-type", Ignore, false,

@@ -43,8 +43,9 @@ func PortExt(t ExtType, port uint16) Extension {
 
 // valkeyRules are the rules of checkValkey. Where Redis reads beyond a packet for its lengths, Valkey finds that they do not match.
 var valkeyRules = []Rule{
-	RuleNone, RuleSignature, RuleLengthBelowHeader, RuleLengthBelowLightHeader, RuleFrameLength, RuleLightType, RuleVersion, RuleExtPadding,
-	RuleExtExceedsPacket, RuleLengthMismatch, RuleUnknownType, RuleExtWithoutFlag, RuleExtTextUnterminated, RuleExtShort,
+	RuleNone, RuleSignature, RuleLengthBelowHeader, RuleLengthBelowLightHeader, RuleTypeOnly, RuleFrameLength, RuleLightType,
+	RuleVersion, RuleExtPadding, RuleExtExceedsPacket, RuleLengthMismatch, RuleUnknownType,
+	RuleExtWithoutFlag, RuleExtTextUnterminated, RuleExtShort,
 }
 
 // checkValkey mirrors cluster_legacy.c:clusterIsValidPacket of Valkey 9.1.2.
@@ -55,6 +56,9 @@ func checkValkey(frame []byte) Rule {
 	}
 	if n == 0 || n != len(frame) {
 		return RuleFrameLength
+	}
+	if n == valkeyPrefixLen {
+		return RuleTypeOnly
 	}
 	v := View(frame)
 	t, headerLen := v.BaseType(), HeaderLen

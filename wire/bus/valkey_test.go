@@ -76,6 +76,7 @@ func TestFramingOfEitherDialect(t *testing.T) {
 	}{
 		{"PING", 8, bus.HeaderLen},
 		{"PING totlen=8", 8, 8},
+		{"PING totlen=14 sig=00000000", 14, 14},
 		{"PING totlen=15", 8, 0},
 		{"PING totlen=16", 14, 0},
 		{"PUBLISH header=light", 14, 24},
