@@ -184,7 +184,8 @@ func replayCluster(from *cobra.Command, args []string) (done bool, err error) {
 		if f.Name == "control" {
 			return from.Flags().Changed("target")
 		}
-		return from.Flags().Changed(f.Name) || !slices.Contains([]string{"oracle", "target", "upgrade-from", "without", "topology-hook", "tls"}, f.Name)
+		adopted := []string{"oracle", "target", "upgrade-from", "without", "topology-hook", "tls"}
+		return from.Flags().Changed(f.Name) || !slices.Contains(adopted, f.Name)
 	})
 	words := []string{"--replay", file}
 	for _, f := range flags {

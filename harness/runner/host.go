@@ -22,6 +22,7 @@ const needX86 = "x86"
 // hostAddresses are the needs that stand for an address of the loopback interface.
 var hostAddresses = map[string]string{"ipv6": "::1", "loopback-range": "127.0.0.2"}
 
+// isHostNeed reports whether a need is about where and how a run takes place, and not about its servers.
 func isHostNeed(name string) bool {
 	return name == needX86 || name == needPlaintext || hostAddresses[name] != ""
 }

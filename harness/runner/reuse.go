@@ -43,7 +43,8 @@ func (r *run) discardSuspect(s *side) {
 // second run, not a wrong verdict.
 func reusable(c *scenario.Case) bool {
 	needs, err := Needs(c)
-	if err != nil || slices.ContainsFunc(c.Header.Needs, func(need string) bool { return need != needTLS }) || needs&^(oracle.CapConf|oracle.CapFresh) != 0 || goesDownAgain(c) || mixed(Read(c)) {
+	declared := slices.ContainsFunc(c.Header.Needs, func(need string) bool { return need != needTLS })
+	if err != nil || declared || needs&^(oracle.CapConf|oracle.CapFresh) != 0 || goesDownAgain(c) || mixed(Read(c)) {
 		return false
 	}
 	return !slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool { return outlivesReset.MatchString(st.Text()) })
