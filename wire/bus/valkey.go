@@ -70,7 +70,7 @@ func checkValkey(frame []byte) Rule {
 	if v.Ver() != Version {
 		return RuleVersion
 	}
-	rule := RuleNone
+	var rule Rule
 	switch body := frame[headerLen:]; t {
 	case TypePing, TypePong, TypeMeet:
 		return checkValkeyPing(frame)

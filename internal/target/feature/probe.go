@@ -327,7 +327,7 @@ func (p *prober) askBus(ctx context.Context) {
 		rest, _ := io.ReadAll(io.LimitReader(c, int64(bus.HeaderLen-len(signature)))) // a short answer shows no dialect
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.found.Dialect = bus.Detect(append(signature, rest...))
+		p.found.Dialect = bus.Detect(slices.Concat(signature, rest))
 		return
 	}
 	if client.Health(ctx, p.node) == nil {
