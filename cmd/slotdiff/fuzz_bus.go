@@ -32,10 +32,11 @@ answering and restart from its own state. A hold line in a baseline puts them as
 
 // packetsCommand is a campaign of the packet engine. use.engine is only for a campaign in process.
 func packetsCommand(use campaignUse) (cmd *cobra.Command) {
-	lanes := 0
+	lanes, generatedOnly := 0, false
 	use.flags = func(f *pflag.FlagSet) {
 		f.IntVar(&lanes, "parallel", packets.DefaultLanes, "servers of each side to fuzz in parallel")
 		alias(f, "lanes", "parallel")
+		f.BoolVar(&generatedOnly, "generated-only", false, "leave out the built-in packets and cases that break Redis")
 	}
 	inProcess := use.engine
 	use.engine = func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
@@ -46,6 +47,7 @@ func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 		if err != nil {
 			return nil, err
 		}
+		e.GeneratedOnly = generatedOnly
 		for _, note := range e.Notes() {
 			fmt.Fprintln(cmd.ErrOrStderr(), note)
 		}

@@ -50,6 +50,15 @@ type Episode struct {
 	Kept []*scenario.Case
 	// Report submits a candidate. It may be called concurrently until wait returns, and blocks while too many are queued.
 	Report func(triage.Candidate)
+	// notify shows a line at once. It may be nil.
+	notify func(string)
+}
+
+// Notify shows a crash or a hang at once, before the engine has reduced and reported it.
+func (ep Episode) Notify(what string) {
+	if ep.notify != nil {
+		ep.notify(what)
+	}
 }
 
 // Offer is a case for the corpus. It is kept if one of its tokens is new to the campaign.

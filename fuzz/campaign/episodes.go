@@ -76,6 +76,7 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 			r.finish(ctx, i, stats, found, err, report)
 			continue
 		}
+		ep.notify = r.progress.seen
 		wait := eng.Begin(ctx, ep)
 		running.Go(func() {
 			stats, err := wait()

@@ -22,9 +22,10 @@ type progress struct {
 	terminal bool
 	every    time.Duration
 	drawn    bool // the terminal shows a status that the next output replaces
-	shown    int  // findings that were printed
-	last     Totals
-	lastAt   time.Time
+	// shown counts the lines that were printed, by their first words.
+	shown  map[string]int
+	last   Totals
+	lastAt time.Time
 }
 
 // Status is one line of progress.
@@ -42,7 +43,7 @@ type Status struct {
 }
 
 func newProgress(o Options) *progress {
-	p := &progress{w: o.Out, json: o.JSON, terminal: o.Terminal && !o.JSON, every: o.Every}
+	p := &progress{w: o.Out, json: o.JSON, terminal: o.Terminal && !o.JSON, every: o.Every, shown: map[string]int{}}
 	if p.w == nil {
 		p.w = io.Discard
 	}
@@ -187,10 +188,27 @@ func (p *progress) found(g *triage.Group) {
 		}{"finding", g})
 		return
 	}
-	if g.Verdict() == verdict.Fail && p.shown < findingsShown {
-		p.shown++
+	if g.Verdict() == verdict.Fail && g.Inherited != "" {
+		p.line("found, as in Redis,", g.Cause)
+	} else if g.Verdict() == verdict.Fail {
+		p.line("found", g.Cause)
+	}
+}
+
+// seen prints a failure that is not a finding yet.
+func (p *progress) seen(what string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.json {
+		p.line("reducing", what)
+	}
+}
+
+// line prints one of the first lines of its sort. p.mu is held.
+func (p *progress) line(sort, text string) {
+	if p.shown[sort]++; p.shown[sort] <= findingsShown {
 		p.clear()
-		fmt.Fprintln(p.w, safetext.Line("found "+safetext.Cut(g.Cause, maxShown)))
+		fmt.Fprintln(p.w, safetext.Line(sort+" "+safetext.Cut(text, maxShown)))
 	}
 }
 

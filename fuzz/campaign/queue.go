@@ -11,8 +11,8 @@ import (
 // maxQueued is how many candidates may wait for triage before the engine blocks.
 const maxQueued = 256
 
-// queue holds the candidates that wait for a worker. The most severe leaves first, and those with one text leave one at a time, so that no
-// worker waits for another.
+// queue holds the candidates that wait for a worker. The target's own faults leave before those that Redis has too, and of these the
+// most severe first. Those with one text leave one at a time, so that no worker waits for another.
 type queue struct {
 	mu      sync.Mutex
 	changed sync.Cond
@@ -26,6 +26,13 @@ type job struct {
 	triage.Candidate
 	text     string
 	severity cause.Severity
+}
+
+func (j *job) before(other *job) bool {
+	if own := j.Inherited() == ""; own != (other.Inherited() == "") {
+		return own
+	}
+	return j.severity < other.severity
 }
 
 func newQueue() *queue {
@@ -48,7 +55,7 @@ func (q *queue) update(ready func() bool, change func()) {
 func (q *queue) put(c triage.Candidate) {
 	j := job{c, c.Text(), c.Severity()}
 	q.update(func() bool { return len(q.waiting) < maxQueued }, func() {
-		at := slices.IndexFunc(q.waiting, func(w job) bool { return w.severity > j.severity })
+		at := slices.IndexFunc(q.waiting, func(w job) bool { return j.before(&w) })
 		if at < 0 {
 			at = len(q.waiting)
 		}

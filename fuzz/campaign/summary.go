@@ -95,7 +95,8 @@ func (r *runner) summary(interrupted bool) *Summary {
 // bySeverity orders findings against the target first, then unconfirmed ones, failures of the oracle and what is excused. Within each, the
 // most severe come first, and then the most frequent.
 func bySeverity(a, b *triage.Group) int {
-	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Severity(), b.Severity()), cmp.Compare(b.Count, a.Count))
+	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(min(len(a.Inherited), 1), min(len(b.Inherited), 1)),
+		cmp.Compare(a.Severity(), b.Severity()), cmp.Compare(b.Count, a.Count))
 }
 
 func rank(g *triage.Group) int {

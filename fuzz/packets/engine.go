@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
@@ -24,11 +25,18 @@ import (
 // DefaultLanes is the number of node pairs. While some wait for a cron tick, the others keep the processors busy.
 const DefaultLanes = 8
 
-// huntsPerEpisode is the number of hunts that accompany subEpisodes compared episodes.
-const huntsPerEpisode = 2
+// huntsPerEpisode is the number of hunts that accompany subEpisodes compared episodes. There are manyHunts if nothing is compared, or once a
+// hunt has broken the target.
+const (
+	huntsPerEpisode = 2
+	manyHunts       = subEpisodes / 2
+)
 
 // Engine implements [campaign.Engine] for fuzz bus and fuzz garbage.
 type Engine struct {
+	// GeneratedOnly leaves out the sweep and the known bugs of Redis, to measure what generation finds. It must be set before the first episode.
+	GeneratedOnly bool
+
 	env    campaign.Env
 	lanes  []*lane
 	solos  []*solo
@@ -40,9 +48,14 @@ type Engine struct {
 	seen   repeats
 	// parallel is how many servers of the target may run at once for one purpose.
 	parallel int
-	// avoid is nil until the known bugs of Redis have been tried; see [Engine.tryKnownBugs].
-	avoid map[string]bool
-	// underway counts the packets of the running campaign episode.
+	// inspectors reduce the failures of the target, and steer learns from them.
+	inspectors inspectors
+	steer      steering
+	// restarted is shared by the cases that run on the target alone.
+	restarted runner.Proven
+	// swept is set once the sweep and the known bugs of Redis have been tried.
+	swept bool
+	// underway counts the packets of the running campaign episodes.
 	underway atomic.Uint64
 
 	mu sync.Mutex
@@ -51,9 +64,10 @@ type Engine struct {
 }
 
 var (
-	_ campaign.Engine   = (*Engine)(nil)
-	_ campaign.Total    = (*Engine)(nil)
-	_ campaign.Underway = (*Engine)(nil)
+	_ campaign.Engine      = (*Engine)(nil)
+	_ campaign.Overlapping = (*Engine)(nil)
+	_ campaign.Total       = (*Engine)(nil)
+	_ campaign.Underway    = (*Engine)(nil)
 )
 
 // New is [Open] without a context.
@@ -103,7 +117,6 @@ func (e *Engine) open(ctx context.Context) (err error) {
 		return err
 	}
 	if compares {
-		hunters = min(hunters, huntsPerEpisode)
 		for range e.parallel {
 			ln, err := newLane(env.Oracle, env.Target, &e.gaps, &e.proven, e.quirks)
 			if err != nil {
@@ -120,7 +133,10 @@ func (e *Engine) open(ctx context.Context) (err error) {
 		}
 		e.solos = append(e.solos, ln)
 	}
-	return nil
+	if _, limited := env.Target.(oracle.Limited); limited || hunters == 0 {
+		return nil
+	}
+	return e.inspectors.open(env.Target, &e.gaps)
 }
 
 // Notes say what the engine leaves out because the target lacks it.
@@ -131,7 +147,7 @@ func (e *Engine) Close() error {
 	for _, ln := range e.lanes {
 		ln.close()
 	}
-	for _, ln := range e.solos {
+	for _, ln := range slices.Concat(e.solos, e.inspectors.all) {
 		ln.close()
 	}
 	return nil
@@ -148,18 +164,23 @@ func (e *Engine) Name() string {
 // subEpisodes is the number of episodes per campaign seed. It does not depend on the lanes, so the seed alone determines what is sent.
 const subEpisodes = 4 * DefaultLanes
 
-// Episode runs the episodes of a seed, one per lane at a time.
+// Episode runs the episodes of a seed, and waits for their reductions.
 func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
-	defer e.underway.Store(0)
+	return campaign.Collect(ctx, e, seed, nil)
+}
+
+// Begin runs the episodes of a seed, one per lane at a time. wait waits for the reductions of the target's failures.
+func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (campaign.Stats, error)) {
+	b := &batch{Episode: ep}
 	var hunted []result
 	var wg sync.WaitGroup
-	wg.Go(func() { hunted = e.hunt(ctx, seed) })
+	wg.Go(func() { hunted = e.hunt(ctx, b) })
 	if e.parallel == 1 {
 		wg.Wait()
 	}
-	results, first := e.compare(ctx, seed)
+	results, first := e.compare(ctx, b)
 	wg.Wait()
-	st, candidates, err := sum(ctx, append(hunted, results...))
+	st, err := sum(ctx, append(hunted, results...))
 	if first != nil {
 		omit := e.omitted()
 		st.Case = func() *scenario.Case {
@@ -168,7 +189,11 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 			return c
 		}
 	}
-	return st, candidates, err
+	return func() (campaign.Stats, error) {
+		b.inquiries.Wait()
+		e.underway.Add(-st.Packets)
+		return st, err
+	}
 }
 
 // forEach calls do for every index below n, each time with a free lane, until ctx ends.
@@ -187,7 +212,7 @@ func forEach[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int))
 
 // compared returns the options of the episodes that run on both sides.
 func (e *Engine) compared() options {
-	o := options{quirks: e.quirks, gaps: &e.gaps, dialect: e.gaps.Dialect}
+	o := options{detour: e.steer.detour(), quirks: e.quirks, gaps: &e.gaps, dialect: e.gaps.Dialect}
 	if o.shared = feature.ReferenceDialect(e.env.Oracle.Identity(), e.env.Target.Identity(), o.dialect) != o.dialect; o.shared {
 		o.dialect = bus.Redis
 	}
@@ -195,17 +220,17 @@ func (e *Engine) compared() options {
 }
 
 // compare runs the episodes of a seed on both sides. It keeps the first, which may join the corpus, and frees the others.
-func (e *Engine) compare(ctx context.Context, seed uint64) (results []result, first *Episode) {
+func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first *Episode) {
 	results = make([]result, subEpisodes)
 	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
-		ep := e.compared().episode(campaign.EpisodeSeed(seed, uint64(i)))
+		ep := e.compared().episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
 		results[i] = e.compareOn(ctx, ln, ep)
 		e.underway.Add(results[i].Packets)
+		done := ep.mem.free
 		if i == 0 {
-			first = ep
-		} else {
-			ep.mem.free()
+			first, done = ep, func() {}
 		}
+		e.submit(ctx, b, &results[i], done)
 	})
 	if _, limited := e.env.Target.(oracle.Limited); limited && len(e.lanes) > 0 {
 		e.lanes[0].sides[1].stop() // the hunts and triage need the server
@@ -215,36 +240,35 @@ func (e *Engine) compare(ctx context.Context, seed uint64) (results []result, fi
 
 // hunt sends the target what is unsafe for the oracle: the sweep and the known bugs of Redis once, and the hunts of a seed. Every second
 // hunt mutates bytes instead of fields.
-func (e *Engine) hunt(ctx context.Context, seed uint64) (results []result) {
+func (e *Engine) hunt(ctx context.Context, b *batch) (results []result) {
 	if len(e.solos) == 0 {
 		return nil
 	}
-	if e.avoid == nil {
+	if !e.swept && !e.GeneratedOnly {
+		e.swept = true
 		swept, failures := e.sweep(ctx)
-		results, e.avoid = e.tryKnownBugs(ctx)
-		results = append(append(results, swept), e.reportSweep(ctx, failures)...)
-		if slices.ContainsFunc(results, func(r result) bool { return r.candidate != nil }) {
-			return results // they are reported without waiting for the reductions of hunts
-		}
+		results = append(e.tryKnownBugs(ctx, b), swept, e.reportSweep(ctx, b, failures))
 	}
 	hunts := make([]result, huntsPerEpisode)
-	if len(e.lanes) == 0 {
-		hunts = make([]result, subEpisodes/2)
+	if len(e.lanes) == 0 || len(e.steer.detour().hazards) > 0 {
+		hunts = make([]result, manyHunts)
 	}
-	forEach(ctx, e.solos, len(hunts), func(ln *solo, i int) {
-		o := options{hunt: true, bytewise: i%2 == 1, avoid: e.avoid, quirks: e.quirks, gaps: &e.gaps, dialect: e.gaps.Dialect}
-		ep := o.episode(campaign.EpisodeSeed(seed, uint64(subEpisodes+i)))
-		defer ep.mem.free()
-		hunts[i] = ln.episode(ctx, ep, &e.seen, e.quirks)
+	forEach(ctx, e.solos[:min(len(e.solos), len(hunts))], len(hunts), func(ln *solo, i int) {
+		seed := campaign.EpisodeSeed(b.Seed, uint64(subEpisodes+i))
+		o := options{
+			hunt: true, bytewise: i%2 == 1, detour: e.steer.detour(), untainted: seed%3 == 0, quirks: e.quirks, gaps: &e.gaps, dialect: e.gaps.Dialect,
+		}
+		ep := o.episode(seed)
+		hunts[i] = ln.episode(ctx, ep, o.detour.tainting)
+		e.submit(ctx, b, &hunts[i], ep.mem.free)
 	})
 	return append(results, hunts...)
 }
 
 // sum adds up the results of the episodes of a seed.
-func sum(ctx context.Context, results []result) (campaign.Stats, []triage.Candidate, error) {
+func sum(ctx context.Context, results []result) (campaign.Stats, error) {
 	st := campaign.Stats{Held: map[string]uint64{}}
 	tokens := map[string]bool{}
-	var candidates []triage.Candidate
 	var failure error
 	h := sha256.New()
 	for i := range results {
@@ -256,27 +280,27 @@ func sum(ctx context.Context, results []result) (campaign.Stats, []triage.Candid
 		if r.Digest != [sha256.Size]byte{} { // the known bugs are tried again after a resume
 			h.Write(r.Digest[:])
 		}
-		if r.candidate != nil {
-			candidates = append(candidates, *r.candidate)
-		}
 		if ctx.Err() == nil {
 			failure = cmp.Or(failure, r.err) // the others are mostly the same
 		}
 	}
 	st.Tokens = slices.Sorted(maps.Keys(tokens))
 	h.Sum(st.Digest[:0])
-	return st, candidates, cmp.Or(failure, ctx.Err())
+	return st, cmp.Or(failure, ctx.Err())
 }
 
 // result is what came of one episode, hunt or known bug. The zero value stands for one that did not run.
 type result struct {
 	campaign.Stats
-	tokens    map[string]bool
+	tokens map[string]bool
+	// candidate is ready to be reported. failure is one of the target that has yet to be reduced.
 	candidate *triage.Candidate
+	failure   *outcome
 	err       error
 }
 
-// compareOn runs an episode on a lane. A failure is shrunk there, if it comes again, and reported in any case.
+// compareOn runs an episode on a lane. A difference is shrunk there, if it comes again, and reported in any case. A crash or hang of the
+// target is left to the inspectors, which need no oracle.
 func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result) {
 	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
 	started := ln.started
@@ -291,7 +315,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result
 		return r
 	}
 	if f != nil {
-		r.candidate = e.seen.candidate(f.signature(), func(shrink bool) *triage.Candidate {
+		report := func(shrink bool) *triage.Candidate {
 			small, last := ep.upTo(f), f
 			if shrink {
 				small, last = ln.shrink(ctx, small, f)
@@ -305,7 +329,13 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result
 				Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report,
 				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
 			}
-		})
+		}
+		if out := (&outcome{kind: f.kind, signature: cmp.Or(f.exit, noAnswer), log: f.log, seed: ep.Seed}); out.fatal() && e.inspectors.all != nil {
+			out.trial, out.compared = trial{met: ep.Met, steps: scriptOf(ep.upTo(f)).steps}, report(false)
+			r.failure = out
+		} else {
+			r.candidate = e.seen.candidate(f.signature(), report)
+		}
 	}
 	r.Restarts = uint64(ln.started - started)
 	return r

@@ -30,6 +30,8 @@ type difference struct {
 	text string
 	// log and report describe the failure of a server, as in a [triage.Candidate].
 	log, report string
+	// exit names a crash as [crashSignature] does.
+	exit string
 }
 
 func (d difference) none() bool { return d.text == "" }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -40,10 +41,11 @@ type options struct {
 	hunt bool
 	// bytewise makes a hunt change single bytes instead of fields.
 	bytewise bool
-	// avoid are the rules that not even a hunt may break.
-	avoid  map[string]bool
-	quirks *quirks.List
-	gaps   *gaps
+	// detour is what not even a hunt may contain. With untainted, that includes the rules which corrupt the target.
+	detour    detour
+	untainted bool
+	quirks    *quirks.List
+	gaps      *gaps
 	// dialect is that of the nodes. shared is set if the target speaks another than the oracle.
 	dialect bus.Dialect
 	shared  bool
@@ -56,7 +58,21 @@ func (o options) episode(seed uint64) *Episode {
 }
 
 // bans reports whether no input of the episode may break a rule.
-func (o *options) bans(rule string) bool { return !o.hunt || rule == foreignAddress || o.avoid[rule] }
+func (o *options) bans(rule string) bool {
+	return !o.hunt || rule == foreignAddress || o.detour.rules[rule] || o.untainted && o.detour.tainting[rule]
+}
+
+// failedBefore holds back an input on which the target has failed before.
+const failedBefore = "failed-before"
+
+// shuns reports whether an op has a trait that is left out.
+func (g *generator) shuns(op *Op) bool {
+	if len(g.detour.traits) == 0 {
+		return false
+	}
+	g.traits = traitsOf(g.traits[:0], g.dialect, op.Args, op.Frame)
+	return slices.ContainsFunc(g.traits, func(t trait) bool { return g.detour.traits[t] })
+}
 
 type generator struct {
 	*rng
@@ -76,6 +92,7 @@ type generator struct {
 	rollbacks int
 	saved     []savepoint // the most recent ones
 	settled   int
+	traits    []trait // the buffer of shuns
 	done      bool
 }
 
@@ -130,12 +147,20 @@ func (g *generator) try(op Op) bool {
 	if op.Do == DoAdmin && g.gaps.lacks(op.Args...) || op.Link.Which == In && g.gaps.uncounted && !g.hunt {
 		return false
 	}
+	if g.shuns(&op) {
+		g.e.Held[failedBefore]++
+		return false
+	}
+	var circumstances string
+	if g.hunt {
+		circumstances = g.sched.circumstances(&op)
+	}
 	if op.Do == DoSend {
 		if !g.sched.open(op.Link) {
 			return false
 		}
 		all := g.sched.stream(&op)
-		if name := g.bannedRule(op.Link, all); name != "" {
+		if name := g.bannedRule(op.Link, all, circumstances); name != "" {
 			g.e.Held[name]++
 			return false
 		}
@@ -159,7 +184,11 @@ func (g *generator) try(op Op) bool {
 	}
 	g.sched.op = len(g.e.Ops)
 	eff := g.sched.perform(&op)
+	op.hazards = eff.hazards(circumstances)
 	names := g.banned(eff.unsafe)
+	if slices.ContainsFunc(op.hazards, func(h hazard) bool { return g.detour.hazards[h] }) {
+		names = append(names, failedBefore)
+	}
 	if len(names) > 0 {
 		g.e.Held[names[0]]++
 		g.rollBack()
@@ -344,12 +373,15 @@ func (g *generator) round() int {
 		if g.bytewise {
 			p.field, p.disruption = noFields, -1
 		}
+		self, exts := g.self[l.Actor], g.exts[l.Actor]
 		op := g.packet(l, p)
 		if g.bytewise {
 			g.corrupt(&op)
 		}
 		if g.try(op) {
 			g.seen[p]++
+		} else { // or the actor would repeat what was held back in all its packets
+			g.self[l.Actor], g.exts[l.Actor] = self, exts
 		}
 	}
 	return sent + 1
@@ -387,6 +419,25 @@ func (g *generator) nearEpoch() uint64 {
 		return g.epoch()
 	}
 	return pick(g.rng, g.epochs) + uint64(g.Intn(3)) - 1
+}
+
+// knownNode returns a node of the model's view, which may be the node itself.
+func (g *generator) knownNode() cluster.Sight {
+	for {
+		if s, ok := g.sched.n.See(pick(g.rng, idsOfNodes)); ok {
+			return s
+		}
+	}
+}
+
+// ownedSlots returns all the slots of a known node, because losing the last one changes roles.
+func (g *generator) ownedSlots() slot.Set {
+	for range 4 {
+		if owned := g.knownNode().Slots; !owned.Empty() {
+			return *owned
+		}
+	}
+	return g.slots()
 }
 
 // command returns a CLUSTER command that changes the effect of later packets.

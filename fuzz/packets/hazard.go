@@ -56,7 +56,7 @@ func (c *scheduler) withPending(l Link, frame []byte) []byte {
 
 // bannedRule names a banned rule that bytes on an open link would break, as far as that is known without sending them, or returns "".
 // It saves a rollback.
-func (g *generator) bannedRule(l Link, b []byte) string {
+func (g *generator) bannedRule(l Link, b []byte, circumstances string) string {
 	tl := g.sched.links[l.index()]
 	if g.shared && !sameInBoth(g.sched.withPending(l, b)) {
 		return otherDialect
@@ -68,7 +68,7 @@ func (g *generator) bannedRule(l Link, b []byte) string {
 		if len(frame) >= bus.HeaderLen && bytes.Contains(bus.View(frame).SlotBytes(), nodeID[:bus.IDLen-len(mark)]) {
 			return idAsSlots
 		}
-		if g.hunt && len(g.avoid) == 0 {
+		if g.hunt && len(g.detour.rules)+len(g.detour.hazards)+len(g.detour.tainting) == 0 {
 			continue
 		}
 		if rule := g.dialect.Check(frame).Rule; g.dialect != bus.Redis && rule.Unsafe() && g.bans(rule.String()) {
@@ -82,6 +82,9 @@ func (g *generator) bannedRule(l Link, b []byte) string {
 			}
 			if g.bans(name) {
 				return name
+			}
+			if g.detour.hazards[hazard{name, circumstances}] {
+				return failedBefore
 			}
 		}
 	}

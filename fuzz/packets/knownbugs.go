@@ -14,31 +14,24 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// tryKnownBugs runs the unsafe profile on the target, so that finding the known bugs of Redis does not depend on luck. avoid has the rules
-// of the cases that fail or are held back. Hunts skip these rules, or they would keep ending at the same bug.
-func (e *Engine) tryKnownBugs(ctx context.Context) (results []result, avoid map[string]bool) {
+// tryKnownBugs runs the unsafe profile on the target, so that finding the known bugs of Redis does not depend on luck. Hunts then skip the
+// rules of the cases that fail or are held back, or they would keep ending at the same bug.
+func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result) {
 	cases, err := e.quirks.Cases()
 	if err != nil {
-		return []result{{err: err}}, nil
+		return []result{{err: err}}
 	}
 	// Hangs take longest to see, so they start first.
 	slices.SortStableFunc(cases, func(a, b *scenario.Case) int { return cmp.Compare(urgency(a), urgency(b)) })
 	results = make([]result, len(cases))
-	cfg := runner.Config{Target: e.env.Target, Seed: 1, Mode: runner.Strict, Probed: e.env.Probed(), Proven: new(runner.Proven)}
-	forEach(ctx, make([]struct{}, e.parallel), len(cases), func(_ struct{}, i int) { results[i] = e.tryKnownBug(ctx, cases[i], cfg) })
-	avoid = map[string]bool{}
-	for i, r := range results {
-		if r.candidate != nil || r.Held != nil {
-			avoid[twin.Judge(cases[i])] = true
+	forEach(ctx, make([]struct{}, e.parallel), len(cases), func(_ struct{}, i int) {
+		r := &results[i]
+		if *r = e.tryKnownBug(ctx, cases[i], e.aloneConfig()); r.candidate != nil || r.Held != nil {
+			e.steer.avoid(twin.Judge(cases[i]))
 		}
-	}
-	// Crashes are quick to confirm, so they are reported before hangs.
-	crashes := slices.IndexFunc(cases, func(c *scenario.Case) bool { return c.Header.RedisBug.Effect == "crash" })
-	rest := slices.IndexFunc(cases, func(c *scenario.Case) bool { return c.Header.RedisBug.Effect == "corrupt" })
-	if 0 <= crashes && crashes < rest {
-		results = slices.Concat(results[crashes:rest], results[:crashes], results[rest:])
-	}
-	return results, avoid
+		e.submit(ctx, b, r, func() {})
+	})
+	return results
 }
 
 func urgency(c *scenario.Case) int {

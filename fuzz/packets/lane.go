@@ -232,7 +232,7 @@ func (ln *lane) health(op int, note string) *failure {
 			if err := s.node.Err(); err != nil {
 				detail = err.Error()
 			}
-			f = &failure{crashed[i], difference{about: "crash", text: fmt.Sprintf("%s: crash: %s", s.name, detail)}, op}
+			f = &failure{crashed[i], difference{about: "crash", text: fmt.Sprintf("%s: crash: %s", s.name, detail), exit: crashSignature(s.node.Err())}, op}
 		}
 		f.log = s.node.Log()
 		s.stop()

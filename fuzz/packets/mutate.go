@@ -151,9 +151,12 @@ func (g *generator) body(p *bus.Packet, a int) {
 		p.Body = &bus.Publish{Channel: channel, Message: pick(g.rng, texts)}
 	case bus.TypeUpdate:
 		g.update = bus.Update{ConfigEpoch: g.nearEpoch(), Node: g.id(), Slots: g.slots()}
+		if g.oneIn(4) {
+			g.update.Node, g.update.Slots = g.knownNode().ID, g.ownedSlots()
+		}
 		p.Body = &g.update
 	case bus.TypeModule:
-		p.Body = &bus.Module{Payload: make([]byte, g.Intn(20)), Type: byte(g.Intn(256))}
+		p.Body = &bus.Module{Payload: make([]byte, g.Intn(20)), Type: byte(g.boundary(8))}
 	case bus.TypeAuthRequest:
 		p.CurrentEpoch, p.ConfigEpoch = g.nearEpoch(), g.nearEpoch()
 		if g.oneIn(2) {
@@ -197,6 +200,15 @@ var fields = []field{
 		p.CurrentEpoch = p.ConfigEpoch
 		p.Slots = g.slots()
 	}},
+	{name: "take-over", set: func(g *generator, p *bus.Packet) {
+		p.ConfigEpoch = g.nearEpoch() + 1
+		p.CurrentEpoch, p.Slots = max(p.CurrentEpoch, p.ConfigEpoch), g.ownedSlots()
+		p.ReplicaOf, p.Flags = bus.ID{}, p.Flags&^bus.FlagReplica|bus.FlagMaster
+	}},
+	{name: "follow", set: func(g *generator, p *bus.Packet) {
+		p.ReplicaOf, p.ConfigEpoch = g.knownNode().ID, g.nearEpoch()
+		p.Flags = p.Flags&^bus.FlagMaster | bus.FlagReplica
+	}},
 	{name: "offset", set: func(g *generator, p *bus.Packet) { p.Offset = g.epoch() }},
 	{name: "replicaof", set: func(g *generator, p *bus.Packet) {
 		p.ReplicaOf = g.id()
@@ -218,6 +230,10 @@ var fields = []field{
 	{name: "type", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Type = g.packetType() }},
 	{name: "count", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Count = nudge16(g, p.Count) }},
 	{name: "extcount", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Extensions = nudge16(g, p.Extensions) }},
+	{name: "counts", afterSeal: true, set: func(g *generator, p *bus.Packet) {
+		p.Count, p.Extensions = nudge16(g, p.Count), nudge16(g, p.Extensions)
+		p.MFlags[0] |= bus.MFlagExtData
+	}},
 	{name: "totlen", afterSeal: true, costly: true, set: func(g *generator, p *bus.Packet) {
 		p.TotLen = pick(g.rng, []uint32{
 			0, 8, 16, 2255, 2256, p.TotLen - 1, p.TotLen + 1, p.TotLen + 8, p.TotLen + 104, p.TotLen + 2256, 1 << 20,
@@ -228,6 +244,9 @@ var fields = []field{
 		if b, ok := p.Body.(*bus.Ping); ok && len(b.Exts) > 0 {
 			e := &b.Exts[g.Intn(len(b.Exts))]
 			e.Length = pick(g.rng, []uint32{0, 4, 7, 8, e.Length - 8, e.Length + 8, e.Length + 1, e.Length | 1<<16, 65528, 65535})
+			if g.oneIn(4) { // its low half stays plausible
+				e.Length = e.Length&0xffff | uint32(g.boundary(16))<<16
+			}
 		}
 	}},
 	{name: "gossip-again", set: func(_ *generator, p *bus.Packet) {
@@ -252,7 +271,7 @@ var fields = []field{
 }
 
 func nudge16(g *generator, v uint16) uint16 {
-	return pick(g.rng, []uint16{v + 1, v - 1, 0, 1, v + 2, 255})
+	return pick(g.rng, []uint16{v + 1, v - 1, 0, 1, v + 2, 255, uint16(g.boundary(16))})
 }
 
 // disruptions is the number of cases in disrupt.

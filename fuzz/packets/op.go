@@ -76,6 +76,8 @@ type Op struct {
 	// Flood is set if the order relative to other links does not matter, so no fence is needed in between.
 	Flood bool
 	plan  plan // how the packet was generated
+	// hazards are the rules of the model that the op of a hunt breaks.
+	hazards []hazard
 }
 
 // Tag says where a packet comes from, for reports: "packet:PING+slots", "seed:ping_full".

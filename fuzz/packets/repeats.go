@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 )
 
-// repeats keeps a frequent failure from being reduced at every hit. It is safe for concurrent use.
+// repeats keeps a frequent difference from being reduced at every hit. It is safe for concurrent use.
 type repeats struct {
 	faults sync.Map // *repeat by signature
 }
@@ -27,12 +27,13 @@ func (r *repeats) candidate(signature string, report func(shrink bool) *triage.C
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hits++
-	powerOfFour := bits.OnesCount(f.hits) == 1 && bits.TrailingZeros(f.hits)%2 == 0
-	c := report(powerOfFour)
-	if powerOfFour {
+	c := report(powerOfFour(f.hits))
+	if powerOfFour(f.hits) {
 		f.kind, f.note = c.Kind, c.Note
 	} else {
 		c.Kind, c.Note, c.Again = f.kind, f.note, true
 	}
 	return c
 }
+
+func powerOfFour(n uint) bool { return bits.OnesCount(n) == 1 && bits.TrailingZeros(n)%2 == 0 }

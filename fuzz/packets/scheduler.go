@@ -26,6 +26,8 @@ type step struct {
 	awaitClose bool
 	// dialed are the actors whose in links a settle step waits for.
 	dialed []int
+	// hazards are those of its op. Only hunts set them.
+	hazards []hazard
 }
 
 // waits reports whether the step ends a segment.

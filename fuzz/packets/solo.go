@@ -31,9 +31,9 @@ type solo struct {
 	pending [linkCount][]byte
 	// dials is set once the node has dialed an actor. silent is set if it failed to dial before that.
 	dials, silent bool
-	// impatient treats one missed PING as a hang. It is set during shrinking, whose result triage confirms.
+	// impatient treats one missed PING as a hang. It is set while a hang is shrunk, whose result triage confirms.
 	impatient bool
-	// sent counts packets for the progress. It is nil during a reduction.
+	// sent counts packets for the progress. It is nil for an inspector.
 	sent *atomic.Uint64
 }
 
@@ -43,6 +43,8 @@ type trial struct {
 	steps []step
 	// end also checks the node's state and restarts it.
 	end bool
+	// stepwise checks the node's health after every step, to find the one that it does not survive.
+	stepwise bool
 }
 
 // outcome is the result of a trial.
@@ -58,6 +60,13 @@ type outcome struct {
 	log, report string
 	// unanswered is set if the node never dialed the actors that it was to meet.
 	unanswered bool
+	// reduced is set if the failure has come again while steps were removed.
+	reduced bool
+	// seed is that of the episode, and hit counts the failures with this signature up to this one.
+	seed uint64
+	hit  uint
+	// compared, if not nil, is the failure as a case for both sides. It is reported if the target alone does not show it.
+	compared *triage.Candidate
 }
 
 const (
@@ -113,7 +122,7 @@ func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
 		// A server may close the link after a malformed packet, and later packets would be lost.
 		unsynced++
 		if next := i + 1; next == len(t.steps) || t.steps[next].do != DoSend || t.steps[next].link != st.link || st.do != DoSend ||
-			unsynced >= windowPackets || s.gaps.Dialect.Check(st.frame).Action != bus.Accept {
+			unsynced >= windowPackets || t.stepwise || st.hazards != nil || s.gaps.Dialect.Check(st.frame).Action != bus.Accept {
 			alive, unsynced = ln.alive(ctx, out), 0
 		}
 	}
@@ -230,7 +239,7 @@ func (ln *solo) perform(st *step, out *outcome) error {
 	case DoLook:
 		return nil
 	}
-	out.steps = append(out.steps, step{op: -1, do: st.do, link: st.link, args: st.args, dialed: st.dialed})
+	out.steps = append(out.steps, step{op: -1, do: st.do, link: st.link, args: st.args, dialed: st.dialed, hazards: st.hazards})
 	return nil
 }
 
@@ -272,7 +281,7 @@ func (ln *solo) send(st *step, out *outcome) error {
 	if ln.sent != nil {
 		ln.sent.Add(st.packets())
 	}
-	out.steps = append(out.steps, step{op: -1, do: DoSend, link: st.link, frame: st.frame, cuts: st.cuts, times: st.times})
+	out.steps = append(out.steps, step{op: -1, do: DoSend, link: st.link, frame: st.frame, cuts: st.cuts, times: st.times, hazards: st.hazards})
 	return nil
 }
 
@@ -320,10 +329,13 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 	case client.Ended(s.node) != nil:
 		out.kind, out.signature = triage.TargetCrash, crashSignature(s.node.Err())
 	default:
-		out.kind, out.signature = triage.TargetHang, "no answer to PING"
+		out.kind, out.signature = triage.TargetHang, noAnswer
 	}
 	return false
 }
+
+// noAnswer is the signature of a hang.
+const noAnswer = "no answer to PING"
 
 // crashSignature names a crash by its report, or else by how the server ended.
 func crashSignature(end error) string {

@@ -7,47 +7,68 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/shrink"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
-	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// episode runs a hunt.
-func (ln *solo) episode(ctx context.Context, e *Episode, seen *repeats, known *quirks.List) (r result) {
+// episode runs a hunt. The state is checked at its end unless the hunt breaks a rule that is known to corrupt it.
+func (ln *solo) episode(ctx context.Context, e *Episode, tainting map[string]bool) (r result) {
 	r = result{Stats: campaign.Stats{Digest: e.Digest(), Held: e.Held}, tokens: map[string]bool{}}
-	out, err := ln.run(ctx, trial{met: e.Met, steps: scriptOf(e).steps, end: true})
+	t := trial{met: e.Met, steps: scriptOf(e).steps, end: true}
+	for i := range t.steps {
+		if st := &t.steps[i]; !st.fence && st.op < len(e.Ops) {
+			st.hazards = e.Ops[st.op].hazards
+			t.end = t.end && !slices.ContainsFunc(st.hazards, func(h hazard) bool { return tainting[h.rule] })
+		}
+	}
+	out, err := ln.run(ctx, t)
 	r.Packets, r.Windows = out.packets, out.windows
 	out.reached.into(r.tokens)
-	if out.kind == "" {
-		if err != nil {
-			r.err = fmt.Errorf("seed %d: %w", e.Seed, err)
-		}
-		return r
+	if out.kind != "" {
+		r.Restarts, r.failure, out.seed = 1, out, e.Seed
+	} else if err != nil {
+		r.err = fmt.Errorf("seed %d: %w", e.Seed, err)
 	}
-	r.Restarts, r.candidate = 1, ln.candidate(ctx, out, e.Seed, seen, known)
 	return r
 }
 
-// candidate reduces the failure of an outcome and returns it as a case.
-func (ln *solo) candidate(ctx context.Context, out *outcome, seed uint64, seen *repeats, known *quirks.List) *triage.Candidate {
-	return seen.candidate(string(out.kind)+" "+out.signature, func(shrink bool) *triage.Candidate {
-		small := out
-		if shrink {
-			small = ln.shrink(ctx, out)
+func (out *outcome) fatal() bool {
+	return out.kind == triage.TargetCrash || out.kind == triage.TargetHang
+}
+
+// suspects returns the steps that may have triggered a failure: for a crash or a hang, the last segment and some before it.
+func (out *outcome) suspects() []step {
+	if out.fatal() {
+		return out.steps[max(0, len(out.steps)-2*segmentPackets):]
+	}
+	return out.steps
+}
+
+// culprit returns the last packet or command of a reduced failure, or nil.
+func (out *outcome) culprit() *step {
+	for i, st := range slices.Backward(out.steps) {
+		if out.reduced && len(out.steps) <= windowPackets && (len(st.frame) > 0 || st.do == DoAdmin) {
+			return &out.steps[i]
 		}
-		c := soloCase(small, seed, ln.s.gaps)
-		if len(small.steps) <= attributable {
-			if q := known.MatchCase(oracle.BaselineVersion, c); q != nil && q.Effect != "" { // a hold has no effect
-				c.Header.RedisBug = q.Bug()
-			}
+	}
+	return nil
+}
+
+// lastHazards returns the hazards that a failure is blamed on, or nil: the last ones of a reduction, or those of the step after which the
+// server was found dead.
+func (out *outcome) lastHazards() []hazard {
+	for _, st := range slices.Backward(out.steps) {
+		if st.hazards != nil && (out.reduced || out.fatal()) {
+			return st.hazards
 		}
-		after, _ := lastPacket(ln.s.gaps.Dialect, small.steps)
-		return &triage.Candidate{Case: c, Kind: small.kind, Note: "target: " + small.signature + after, Small: true, Log: out.log, Report: out.report}
-	})
+		if !out.reduced {
+			break
+		}
+	}
+	return nil
 }
 
 // attributable is the largest number of steps for which a failure is attributed to a known Redis bug that they match.
@@ -71,40 +92,83 @@ func lastPacket(d bus.Dialect, steps []step) (text string, rule bus.Rule) {
 	return "", bus.RuleNone
 }
 
-// shrink removes the steps that a failure does not need, and returns the smallest outcome.
-func (ln *solo) shrink(ctx context.Context, best *outcome) *outcome {
-	if _, limited := ln.s.driver.(oracle.Limited); limited {
-		return best // an external server cannot be replaced
-	}
+// maxGuesses is how many hazards of a failure are tried by themselves.
+const maxGuesses = 12
+
+// shrink removes the steps that a failure does not need. It returns the smallest outcome, or out if the failure does not come again.
+func (ln *solo) shrink(ctx context.Context, out *outcome) *outcome {
 	ctx, cancel := context.WithTimeout(ctx, shrinkTime)
 	defer cancel()
-	progress := ln.sent
-	ln.impatient, ln.sent = best.kind == triage.TargetHang, nil
-	defer func() { ln.impatient, ln.sent = false, progress }()
-	try := func(met []int, steps []step) bool {
-		got, err := ln.run(ctx, trial{met, steps, best.end})
+	ln.impatient = out.kind == triage.TargetHang
+	best := out
+	try := func(t trial) bool {
+		t.end = out.end
+		got, err := ln.run(ctx, t)
 		smaller := len(got.steps) < len(best.steps) || len(got.met) < len(best.met) // a dial that was dropped comes back
-		if err != nil || got.kind != best.kind || got.signature != best.signature || !smaller {
+		// The place of a crash varies after a hazard, which may have corrupted memory.
+		got.reduced = true
+		same := got.kind == out.kind && (got.signature == out.signature || got.lastHazards() != nil)
+		if err != nil || !same || !smaller && best != out {
 			return false
 		}
 		best = got
 		return true
 	}
+	// The model finds in milliseconds what a hazard needs. Each try on the server costs a start and a tick.
+	var guessed []hazard
+	for i, st := range slices.Backward(out.steps) {
+		if st.hazards == nil || slices.Contains(guessed, st.hazards[0]) {
+			continue
+		}
+		guessed = append(guessed, st.hazards[0])
+		if len(guessed) > maxGuesses || try(trial{met: out.met, steps: ln.leadUp(ctx, out.met, out.steps[:i+1])}) {
+			break
+		}
+	}
+	if best == out && !try(trial{met: out.met, steps: out.steps, stepwise: true}) && !try(trial{met: out.met, steps: out.steps}) {
+		return out
+	}
 	// Most parser bugs need only the last packet.
 	for _, n := range []int{1, 2, windowPackets} {
-		if n < len(best.steps) && try(best.met, best.steps[len(best.steps)-n:]) {
+		if n < len(best.steps) && try(trial{met: best.met, steps: best.steps[len(best.steps)-n:]}) {
 			break
 		}
 	}
 	for lo, hi := range shrink.Spans(ctx, func() int { return len(best.steps) }) {
 		if hi-lo > 1 || best.steps[lo].do != DoDial {
-			try(best.met, slices.Concat(best.steps[:lo], best.steps[hi:]))
+			try(trial{met: best.met, steps: slices.Concat(best.steps[:lo], best.steps[hi:])})
 		}
 	}
 	for _, a := range slices.Clone(best.met) {
-		try(without(best.met, a), best.steps)
+		try(trial{met: without(best.met, a), steps: best.steps})
 	}
 	return best
+}
+
+// leadUp returns the steps without which the model does not meet the hazard of the last one.
+func (ln *solo) leadUp(ctx context.Context, met []int, steps []step) []step {
+	last := steps[len(steps)-1]
+	meets := func(before []step) (found bool) {
+		c := (&Episode{Met: met, Dialect: ln.s.gaps.Dialect}).scheduler()
+		c.coverage.muted = true
+		for _, st := range append(slices.Clip(before), last) {
+			op := &Op{Do: st.do, Link: st.link, Frame: st.frame, Times: st.times, Args: st.args}
+			circumstances := c.circumstances(op)
+			eff := c.perform(op)
+			found = slices.Contains(eff.hazards(circumstances), last.hazards[0])
+		}
+		return found
+	}
+	before := steps[:len(steps)-1]
+	if !meets(before) {
+		return steps
+	}
+	for lo, hi := range shrink.Spans(ctx, func() int { return len(before) }) {
+		if fewer := slices.Concat(before[:lo], before[hi:]); meets(fewer) {
+			before = fewer
+		}
+	}
+	return append(slices.Clip(before), last)
 }
 
 // soloCase renders an outcome as a case that runs on the target alone.

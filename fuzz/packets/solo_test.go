@@ -189,7 +189,7 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 		t.Errorf("%d candidates, causes %v, held %v", len(found), causes, stats.Held)
 	}
 	for seed := range uint64(4) {
-		for _, op := range (options{hunt: true, avoid: e.avoid, gaps: &e.gaps}).episode(seed).Ops {
+		for _, op := range (options{hunt: true, detour: e.steer.detour(), gaps: &e.gaps}).episode(seed).Ops {
 			if op.Do == DoSend && bus.Check(op.Frame).Rule == bus.RuleExtLengthWide {
 				t.Fatalf("seed %d sends a wide extension again", seed)
 			}
@@ -214,7 +214,7 @@ func TestUnsafePacketFailsTheCampaign(t *testing.T) {
 func TestControlSendsNothingUnsafe(t *testing.T) {
 	d := minimal{}
 	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
-	if results := e.hunt(t.Context(), 1); results != nil {
+	if results := e.hunt(t.Context(), &batch{}); results != nil {
 		t.Errorf("%d hunts", len(results))
 	}
 }

@@ -42,13 +42,13 @@ func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
 	return r, failures
 }
 
-// reportSweep returns the findings of a sweep, without those that the case of a known Redis bug has shown already.
-func (e *Engine) reportSweep(ctx context.Context, failures []*outcome) (results []result) {
+// reportSweep submits the failures of a sweep, without those that the case of a known Redis bug has shown already.
+func (e *Engine) reportSweep(ctx context.Context, b *batch, failures []*outcome) (r result) {
 	for _, out := range failures {
-		if _, rule := lastPacket(e.gaps.Dialect, out.steps); !e.avoid[rule.String()] {
-			c := e.solos[0].candidate(ctx, out, 0, &e.seen, e.quirks)
-			results = append(results, result{Stats: campaign.Stats{Restarts: 1}, candidate: c})
+		if _, rule := lastPacket(e.gaps.Dialect, out.steps); !e.steer.detour().rules[rule.String()] {
+			r.Restarts++
+			e.submit(ctx, b, &result{failure: out}, func() {})
 		}
 	}
-	return results
+	return r
 }

@@ -2,7 +2,9 @@ package quirks
 
 import (
 	"bytes"
+	"cmp"
 	"iter"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -21,6 +23,22 @@ func (l *List) MatchCase(version string, c *scenario.Case) *Quirk {
 		}
 	}
 	return nil
+}
+
+// Explain returns the bug that a reduced case is most likely to show, or nil: that of its last packet which has one. With fatal, a crash or
+// a hang is preferred, and otherwise a corruption. Holds are ignored.
+func (l *List) Explain(version string, c *scenario.Case, fatal bool) (found *Quirk) {
+	if l == nil {
+		return nil
+	}
+	like := &List{quirks: slices.DeleteFunc(slices.Clone(l.quirks), func(q *Quirk) bool { return (q.Effect == "corrupt") == fatal })}
+	for in := range Inputs(c) {
+		found = cmp.Or(like.Match(version, in), found)
+	}
+	if found == nil {
+		return (&List{quirks: l.quirks}).MatchCase(version, c)
+	}
+	return found
 }
 
 // Inputs yields the packets of a case in the order in which its nodes receive them, with each receiver's state; see package twin. An input

@@ -42,6 +42,8 @@ type Group struct {
 	Known string `json:"known,omitempty"`
 	// Bug names the bug of the reference that excuses the group, if one does. Known is then set too.
 	Bug string `json:"reference_bug,omitempty"`
+	// Inherited names the known bug of Redis that the input triggers. It excuses nothing, but the target's own faults are listed first.
+	Inherited string `json:"inherited_bug,omitempty"`
 	// Seed and Episode are those of the first hit. Episode is -1 for a failure that no episode reported.
 	Seed    uint64 `json:"seed"`
 	Episode int    `json:"episode"`

@@ -42,6 +42,7 @@ func (t *Triage) describe(f *finding) Group {
 	g := Ruled(f.tally, f.class())
 	g.Kind, g.Cause, g.Title, g.Digest = f.cause.Kind, g.named(f.cause.Cause).Key(), f.cause.Title, f.result.OutputDigest
 	g.Note, g.Seed, g.Episode = f.candidate.Note, f.candidate.Seed, f.candidate.Episode
+	g.Inherited = f.candidate.Inherited()
 	if f.report.Tries > 0 {
 		g.Reduction = f.report.String()
 	}

@@ -195,6 +195,14 @@ func (c *Candidate) Text() string {
 	return ""
 }
 
+// Inherited names the known bug of Redis that the candidate's input triggers. It is empty if there is none.
+func (c *Candidate) Inherited() string {
+	if c.Case == nil {
+		return ""
+	}
+	return c.Case.Header.RedisBug.Name
+}
+
 // runSeed returns the seed for the runs of the case: that of the run in which the engine saw it, if there is one.
 func (c *Candidate) runSeed() uint64 {
 	if c.Result != nil {

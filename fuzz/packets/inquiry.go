@@ -1,0 +1,123 @@
+package packets
+
+import (
+	"context"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// inspectors are the lanes on which failures of the target are reduced while the fuzzing goes on. Crashes and hangs have their own, so that
+// they wait for nothing else. Both are nil if the target cannot run further servers.
+type inspectors struct {
+	fatal, other chan *solo
+	all          []*solo
+}
+
+const fatalInspectors = 3
+
+func (in *inspectors) open(target oracle.Driver, g *gaps) error {
+	in.fatal, in.other = make(chan *solo, fatalInspectors), make(chan *solo, 1)
+	for _, pool := range []chan *solo{in.fatal, in.other} {
+		for range cap(pool) {
+			ln, err := newSolo(target, g, nil)
+			if err != nil {
+				return err
+			}
+			in.all = append(in.all, ln)
+			pool <- ln
+		}
+	}
+	return nil
+}
+
+// batch is a campaign episode in progress.
+type batch struct {
+	campaign.Episode
+	inquiries sync.WaitGroup
+}
+
+// submit reports what a result has found. A failure of the target is shown at once, and reduced in the background. done is called when the
+// result's frames are no longer needed.
+func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
+	out := r.failure
+	r.failure = nil
+	if out == nil {
+		if r.candidate != nil {
+			b.Report(*r.candidate)
+		}
+		done()
+		return
+	}
+	if e.steer.hit(out) && out.fatal() {
+		b.Notify(string(out.kind) + " " + out.signature)
+	}
+	b.inquiries.Go(func() {
+		defer done()
+		b.Report(*e.inquire(ctx, out))
+	})
+	if e.inspectors.all == nil {
+		b.inquiries.Wait()
+	}
+}
+
+// inquire reduces a failure, learns its trigger and returns it as a case. When ctx ends, it returns what it has.
+func (e *Engine) inquire(ctx context.Context, out *outcome) *triage.Candidate {
+	pool, small, d := e.inspectors.other, out, e.gaps.Dialect
+	if out.fatal() {
+		pool = e.inspectors.fatal
+	}
+	var ln *solo
+	if pool != nil && e.steer.repeated(d, out) == nil {
+		ln = <-pool
+		defer func() { pool <- ln }()
+	}
+	if earlier := e.steer.repeated(d, out); earlier != nil { // perhaps since this one began to wait
+		again := *earlier
+		again.Again = true
+		return &again
+	}
+	if ln != nil {
+		ln.silent = out.unanswered
+		small = ln.shrink(ctx, out)
+	}
+	c := e.candidateOf(ctx, small, out.seed)
+	if small == out && out.compared != nil {
+		c = out.compared
+	}
+	e.steer.learn(d, out, small, c)
+	return c
+}
+
+// candidateOf returns a failure as a case for the target alone. A short one is run here, so that triage does not reduce it again.
+func (e *Engine) candidateOf(ctx context.Context, out *outcome, seed uint64) *triage.Candidate {
+	note, _ := lastPacket(e.gaps.Dialect, out.steps)
+	for _, h := range out.lastHazards() {
+		note += "; " + h.rule + " " + h.circumstances
+	}
+	c := &triage.Candidate{
+		Case: soloCase(out, seed, &e.gaps), Kind: out.kind, Note: "target: " + out.signature + note, Small: true, Log: out.log, Report: out.report,
+	}
+	if len(out.steps) > attributable {
+		return c
+	}
+	if q := e.quirks.Explain(oracle.BaselineVersion, c.Case, out.fatal()); q != nil {
+		c.Case.Header.RedisBug = q.Bug()
+	}
+	if valid, err := scenario.Parse("hunt.case", scenario.Format(c.Case)); err == nil && out.reduced {
+		if res := runner.Run(ctx, valid, e.aloneConfig()); ctx.Err() == nil && cause.Of(valid, res) != nil {
+			c.Case, c.Result = valid, res
+		}
+	}
+	return c
+}
+
+// aloneConfig is for cases that run on the target alone.
+func (e *Engine) aloneConfig() runner.Config {
+	return runner.Config{Target: e.env.Target, Seed: 1, Mode: runner.Strict, Probed: e.env.Probed(), Proven: &e.restarted}
+}

@@ -1,0 +1,173 @@
+package packets
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// detour is what episodes leave out, because the target is known to fail on it. It is not changed once it is in use.
+type detour struct {
+	// rules and hazards are left out of hunts, and traits out of all episodes.
+	rules   map[string]bool
+	hazards map[hazard]bool
+	traits  map[trait]bool
+	// tainting are the rules that corrupt the target's state and let it run. Some hunts break them all the same, to see what follows.
+	tainting map[string]bool
+}
+
+// steering learns from each reduced failure what to leave out, so that a frequent bug hides no others. It is safe for concurrent use.
+type steering struct {
+	mu      sync.Mutex
+	current detour
+	// failures are by kind and signature.
+	failures map[string]*knownFailure
+	// blamed counts the traits of the ops that failed, and survived those of the ops before them.
+	blamed, survived map[trait]int
+}
+
+// knownFailure is what has been learned about one signature.
+type knownFailure struct {
+	hits uint
+	// fruitless counts the reductions from which nothing was learned.
+	fruitless int
+	// lessons has the reports that led to a detour, and last the latest report.
+	lessons []lesson
+	last    *triage.Candidate
+}
+
+// lesson is one trigger of a failure: its hazards, or else a trait.
+type lesson struct {
+	hazards []hazard
+	trait   trait
+	report  *triage.Candidate
+}
+
+const (
+	// maxShunned bounds the traits that are left out, so that a failure without a trigger cannot use up the generator.
+	maxShunned = 24
+	// maxFruitless is how often a failure is reduced in vain before that is tried less and less often.
+	maxFruitless = 2
+)
+
+func (s *steering) detour() detour {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.current
+}
+
+func with[K comparable](set map[K]bool, keys ...K) map[K]bool {
+	more := make(map[K]bool, len(set)+len(keys))
+	maps.Copy(more, set)
+	for _, key := range keys {
+		more[key] = true
+	}
+	return more
+}
+
+// avoid leaves whole rules out of hunts.
+func (s *steering) avoid(rules ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.current.rules = with(s.current.rules, rules...)
+}
+
+// failure returns what is known of an outcome's signature. s.mu is held.
+func (s *steering) failure(out *outcome) *knownFailure {
+	key := string(out.kind) + " " + out.signature
+	if s.failures == nil {
+		s.failures, s.blamed, s.survived = map[string]*knownFailure{}, map[trait]int{}, map[trait]int{}
+	}
+	if s.failures[key] == nil {
+		s.failures[key] = &knownFailure{}
+	}
+	return s.failures[key]
+}
+
+// hit counts a failure, and reports whether it is the first with its signature.
+func (s *steering) hit(out *outcome) (first bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f := s.failure(out)
+	f.hits++
+	out.hit = f.hits
+	return f.hits == 1
+}
+
+// repeated returns an earlier report that stands for a failure, or nil if it is worth a reduction. Episodes that were generated before a
+// lesson still have its trigger.
+func (s *steering) repeated(d bus.Dialect, out *outcome) *triage.Candidate {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f := s.failure(out)
+	for _, l := range f.lessons {
+		if slices.ContainsFunc(out.suspects(), func(st step) bool { return l.triggeredBy(d, &st) }) {
+			return l.report
+		}
+	}
+	if f.fruitless >= maxFruitless && !powerOfFour(out.hit) {
+		return f.last
+	}
+	return nil
+}
+
+func (l *lesson) triggeredBy(d bus.Dialect, st *step) bool {
+	if l.hazards != nil {
+		return slices.ContainsFunc(st.hazards, func(h hazard) bool { return slices.Contains(l.hazards, h) })
+	}
+	return slices.Contains(traitsOf(nil, d, st.args, st.frame), l.trait)
+}
+
+// learn finds the trigger in small, which is a reduction of out or out itself, and leaves it out from now on.
+func (s *steering) learn(d bus.Dialect, out, small *outcome, report *triage.Candidate) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f, l := s.failure(out), lesson{hazards: small.lastHazards(), report: report}
+	f.last = report
+	switch culprit := small.culprit(); {
+	case l.hazards != nil && small.fatal():
+		s.current.hazards = with(s.current.hazards, l.hazards...)
+	case l.hazards != nil:
+		for _, h := range l.hazards {
+			s.current.tainting = with(s.current.tainting, h.rule)
+		}
+	case culprit != nil && small.fatal() && len(s.current.traits) < maxShunned:
+		l.trait = s.blame(d, out.steps, culprit)
+		s.current.traits = with(s.current.traits, l.trait)
+	default:
+		f.fruitless++
+		return
+	}
+	f.lessons = append(f.lessons, l)
+}
+
+// blame returns the trait of the culprit that has most often come with a failure and least often without. A wrong guess costs one more
+// failure, which corrects the counts. s.mu is held.
+func (s *steering) blame(d bus.Dialect, steps []step, culprit *step) trait {
+	var list []trait
+	for _, st := range steps {
+		if bytes.Equal(st.frame, culprit.frame) && slices.Equal(st.args, culprit.args) {
+			break
+		}
+		list = traitsOf(list[:0], d, st.args, st.frame)
+		for _, t := range list {
+			s.survived[t]++
+		}
+	}
+	list = traitsOf(list[:0], d, culprit.args, culprit.frame)
+	for t := range with(nil, list...) {
+		s.blamed[t]++
+	}
+	score := func(t trait) float64 {
+		if s.current.traits[t] {
+			return 0
+		}
+		return float64(s.blamed[t]) / float64(1+s.blamed[t]+s.survived[t])
+	}
+	return slices.MaxFunc(list, func(a, b trait) int { return cmp.Compare(score(a), score(b)) })
+}

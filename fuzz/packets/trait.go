@@ -1,0 +1,163 @@
+package packets
+
+import (
+	"math"
+	"math/bits"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// trait is a property of an op by which it can be left out: "PING, gossip flag 4".
+type trait struct {
+	// typ is the packet's type, or empty for any type.
+	typ, part string
+	value     int
+}
+
+// anyCommand is the typ of the traits of commands.
+const anyCommand = "command"
+
+// idKind says whom an ID names, as far as that is known without the node's state.
+func idKind(id bus.ID) int {
+	switch {
+	case id.IsZero():
+		return 0
+	case id == nodeID:
+		return 1
+	case id == actorIDs[actorU]:
+		return 2
+	case actorOf(id) >= 0:
+		return 3
+	case id.Valid():
+		return 4
+	}
+	return 5
+}
+
+// magnitude sorts a number into zero, one, a few, and each further byte that it needs.
+func magnitude(n uint64) int {
+	if n < 2 {
+		return int(n)
+	}
+	return 1 + (bits.Len64(n)+7)/8
+}
+
+// traitsOf appends the traits of a command or of a packet, the narrow ones first.
+func traitsOf(list []trait, d bus.Dialect, args []string, frame []byte) []trait {
+	if len(args) > 1 {
+		return append(list, trait{anyCommand, args[1], 0})
+	}
+	if len(frame) == 0 {
+		return list
+	}
+	typ, first := "frame", len(list)
+	if v := bus.View(frame); v.Whole() {
+		typ = typeToken(v.Type())
+	}
+	add := func(part string, value int) { list = append(list, trait{typ, part, value}) }
+	if rule := d.Check(frame).Rule; rule != bus.RuleNone {
+		add(rule.String(), 0)
+	}
+	if p, err := bus.Parse(frame); err == nil {
+		bodyTraits(p.Body, add)
+		headerTraits(&p.Header, add)
+	}
+	for _, t := range list[first:] {
+		list = append(list, trait{"", t.part, t.value})
+	}
+	return append(list, trait{typ: typ})
+}
+
+func bitTraits(part string, flags uint16, add func(string, int)) {
+	for ; flags != 0; flags &= flags - 1 {
+		add(part, bits.TrailingZeros16(flags))
+	}
+}
+
+func headerTraits(h *bus.Header, add func(string, int)) {
+	add("sender", idKind(h.Sender))
+	add("replicaof", idKind(h.ReplicaOf))
+	add("current epoch", magnitude(h.CurrentEpoch))
+	add("config epoch", magnitude(h.ConfigEpoch))
+	add("offset", magnitude(h.Offset))
+	add("slots", magnitude(uint64(h.Slots.Len())))
+	add("state", magnitude(uint64(h.State)))
+	add("pport", magnitude(uint64(h.PPort)))
+	bitTraits("flag", uint16(h.Flags), add)
+	bitTraits("message flag", uint16(h.MFlags[0]), add)
+	if h.IP != (bus.IP{}) {
+		add("ip", 0)
+	}
+	if h.Slots.Has(slot.Count - 1) {
+		add("last slot", 0)
+	}
+}
+
+func bodyTraits(body bus.Body, add func(string, int)) {
+	switch b := body.(type) {
+	case *bus.Ping:
+		add("gossip entries", magnitude(uint64(len(b.Gossip))))
+		for i := range b.Gossip {
+			add("gossip about", idKind(b.Gossip[i].ID))
+			bitTraits("gossip flag", uint16(b.Gossip[i].Flags), add)
+		}
+		for _, ext := range b.Exts {
+			add("extension", int(ext.Type))
+			add("extension length", magnitude(uint64(len(ext.Payload))))
+		}
+	case *bus.Fail:
+		add("about", idKind(b.About))
+	case *bus.Update:
+		add("about", idKind(b.Node))
+		add("updated slots", magnitude(uint64(b.Slots.Len())))
+	case *bus.Publish:
+		add("channel length", magnitude(uint64(len(b.Channel))))
+		add("message length", magnitude(uint64(len(b.Message))))
+	case *bus.Module:
+		add("payload length", magnitude(uint64(len(b.Payload))))
+	}
+}
+
+// hazard is a rule of the model that an op breaks, with the circumstances in which it does. One rule can stand for several bugs.
+type hazard struct {
+	rule, circumstances string
+}
+
+// circumstances describes an op by its type and by the sender's role in the node's view. For a malformed packet, its counts matter instead.
+func (c *scheduler) circumstances(op *Op) string {
+	v := bus.View(op.Frame)
+	if op.Do != DoSend || !v.Whole() {
+		return ""
+	}
+	typ := v.Type()
+	if typ.Gossips() {
+		typ = bus.TypePing // the three share their code
+	}
+	role := "a stranger"
+	switch sender, known := c.n.See(v.Sender()); {
+	case c.dialect.Check(op.Frame).Rule.Unsafe() && v.Count() > math.MaxUint8:
+		role = "anyone, with a large count"
+	case c.dialect.Check(op.Frame).Rule.Unsafe():
+		role = "anyone"
+	case !known:
+	case sender.Myself:
+		role = "the node itself"
+	case sender.Flags.Has(bus.FlagReplica):
+		role = "a replica"
+	default:
+		role = "a master"
+	}
+	return typeToken(typ) + " from " + role
+}
+
+// hazards returns the rules of an effect that say something about the target, and not only that two sides cannot be compared.
+func (eff *effect) hazards(circumstances string) (list []hazard) {
+	for _, rule := range eff.unsafe {
+		if h := (hazard{rule, circumstances}); rule != oneRead && rule != cutShort && rule != byClock && !slices.Contains(list, h) {
+			list = append(list, h)
+		}
+	}
+	return list
+}
