@@ -39,6 +39,7 @@ var detectors = map[string]detector{
 	"config-epoch-decreases":          {shows: regexp.MustCompile(`^the config epoch of a master falls$`)},
 	"replica-of-a-replica":            {shows: regexp.MustCompile(`a replica follows a node that is not a running master$`)},
 	"late-handoff-keeps-keys":         {shows: regexp.MustCompile(`^the source of an interrupted atomic migration keeps the keys$`)},
+	"reset-keeps-append-only-file":    {shows: regexp.MustCompile(`^a master that was once reset restarts with other data$`)},
 	"vote-before-save":                {shows: regexp.MustCompile(`votes? is sent before it is saved$`)},
 }
 

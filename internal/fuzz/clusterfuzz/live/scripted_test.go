@@ -124,6 +124,12 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		_, err := c.poll(ctx, c.members[2])
 		return err
 	}
+	restored := func(reset bool) func(context.Context, *cluster) error {
+		return withViews(func(c *cluster, _ context.Context, all views) *record.Violation {
+			c.kept, c.durable, c.members[0].outside = check.Dataset{"{3560}k": {Values: []string{"1"}}}, true, reset
+			return c.checkRestored(all, nil)
+		})
+	}
 	foreignKey := map[string]string{"KEYS *": "*1\r\n" + bulk("foo")}
 	for _, test := range []struct {
 		want    string
@@ -156,6 +162,8 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		{"state: ", state, "a", nodes("@2 ", "@2 myself,", "@4 master", "@4 master,fail")},
 		{"converges: a replica leaves", deserts, "c", nodes("@6 slave a", "@6 myself,slave b")},
 		{"converges: no spare replica", bereft, "all", map[string]string{"more": "d :7@8 slave a 0 0 1 connected\n"}},
+		{"restarts: data changes", restored(false), "", nil},
+		{"restarts: a master that was once reset", restored(true), "", nil},
 		{"restarts: a node has another id", start, "a", map[string]string{"CLUSTER NODES": bulk("z :1@2 myself,master - 0 0 1 connected\n")}},
 	} {
 		ctx, c := scripted(t.Context(), t, test.node, test.answers)

@@ -89,6 +89,7 @@ func read(ctx context.Context, v memberView, slots *slot.Set, keys writeledger.L
 
 // restartAll kills every node, starts it from its files, and checks that the cluster and its data are as they were.
 func (c *cluster) restartAll(ctx context.Context) error {
+	all, _ := c.pollAll(ctx) // the monitor reports a node that does not answer
 	saved := true
 	for _, m := range c.members {
 		if err := c.await(ctx, hangLimit, func() *record.Violation { return c.checkIdle(ctx, m) }); err != nil {
@@ -120,9 +121,31 @@ func (c *cluster) restartAll(ctx context.Context) error {
 	if err != nil || !saved {
 		return err
 	}
-	if v := check.Unchanged(c.kept, after, func(key string) bool { return c.unsafe(slot.Of([]byte(key))) }); v != nil {
-		return record.Violated(record.Restarts, "data changes in a restart of all nodes", "%s", v.Detail)
+	if v := c.checkRestored(all, after); v != nil {
+		return v
 	}
 	c.locked(func() { c.tokens["event:restart-with-data"] = true })
+	return nil
+}
+
+// checkRestored compares the data after a restart with that before. The keys of a master that was once reset have a cause of their own, because
+// its append-only file may begin with what it had before.
+func (c *cluster) checkRestored(before views, after check.Dataset) *record.Violation {
+	var reset slot.Set
+	c.locked(func() {
+		for _, v := range before {
+			if v.outside && c.durable {
+				reset = reset.Union(&v.Self.Slots)
+			}
+		}
+	})
+	for i, cause := range []string{"data changes in a restart of all nodes", "a master that was once reset restarts with other data"} {
+		if v := check.Unchanged(c.kept, after, func(key string) bool {
+			s := slot.Of([]byte(key))
+			return c.unsafe(s) || i == 0 && reset.Has(s)
+		}); v != nil {
+			return record.Violated(record.Restarts, cause, "%s", v.Detail)
+		}
+	}
 	return nil
 }
