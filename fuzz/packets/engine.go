@@ -179,6 +179,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 		wg.Wait()
 	}
 	results, first := e.compare(ctx, b)
+	b.compared.Store(true)
 	wg.Wait()
 	st, err := sum(ctx, append(hunted, results...))
 	if first != nil {
@@ -239,7 +240,7 @@ func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first
 }
 
 // hunt sends the target what is unsafe for the oracle: the sweep and the known bugs of Redis once, and the hunts of a seed. Every second
-// hunt mutates bytes instead of fields.
+// hunt mutates bytes instead of fields. Once a hunt has broken the target, they go on until the comparisons are done.
 func (e *Engine) hunt(ctx context.Context, b *batch) (results []result) {
 	if len(e.solos) == 0 {
 		return nil
@@ -249,12 +250,24 @@ func (e *Engine) hunt(ctx context.Context, b *batch) (results []result) {
 		swept, failures := e.sweep(ctx)
 		results = append(e.tryKnownBugs(ctx, b), swept, e.reportSweep(ctx, b, failures))
 	}
-	hunts := make([]result, huntsPerEpisode)
-	if len(e.lanes) == 0 || len(e.steer.detour().hazards) > 0 {
-		hunts = make([]result, manyHunts)
+	first, n := 0, huntsPerEpisode
+	for {
+		if len(e.lanes) == 0 || len(e.steer.detour().hazards) > 0 {
+			n = manyHunts
+		}
+		results = append(results, e.runHunts(ctx, b, first, n)...)
+		first += n
+		if len(e.lanes) == 0 || len(e.steer.detour().hazards) == 0 || e.parallel == 1 || b.compared.Load() || ctx.Err() != nil {
+			return results
+		}
 	}
-	forEach(ctx, e.solos[:min(len(e.solos), len(hunts))], len(hunts), func(ln *solo, i int) {
-		seed := campaign.EpisodeSeed(b.Seed, uint64(subEpisodes+i))
+}
+
+// runHunts runs n hunts of a seed, from the one with the index first.
+func (e *Engine) runHunts(ctx context.Context, b *batch, first, n int) []result {
+	hunts := make([]result, n)
+	forEach(ctx, e.solos[:min(len(e.solos), n)], n, func(ln *solo, i int) {
+		seed := campaign.EpisodeSeed(b.Seed, uint64(subEpisodes+first+i))
 		o := options{
 			hunt: true, bytewise: i%2 == 1, detour: e.steer.detour(), untainted: seed%3 == 0, quirks: e.quirks, gaps: &e.gaps, dialect: e.gaps.Dialect,
 		}
@@ -262,7 +275,7 @@ func (e *Engine) hunt(ctx context.Context, b *batch) (results []result) {
 		hunts[i] = ln.episode(ctx, ep, o.detour.tainting)
 		e.submit(ctx, b, &hunts[i], ep.mem.free)
 	})
-	return append(results, hunts...)
+	return hunts
 }
 
 // sum adds up the results of the episodes of a seed.

@@ -3,6 +3,7 @@ package packets
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -40,6 +41,8 @@ func (in *inspectors) open(target oracle.Driver, g *gaps) error {
 type batch struct {
 	campaign.Episode
 	inquiries sync.WaitGroup
+	// compared is set once its compared episodes have run.
+	compared atomic.Bool
 }
 
 // submit reports what a result has found. A failure of the target is shown at once, and reduced in the background. done is called when the
@@ -106,7 +109,7 @@ func (e *Engine) candidateOf(ctx context.Context, out *outcome, seed uint64) *tr
 	if len(out.steps) > attributable {
 		return c
 	}
-	if q := e.quirks.Explain(oracle.BaselineVersion, c.Case, out.fatal()); q != nil {
+	if q := e.quirks.Explain(oracle.RecordedVersion, c.Case, out.fatal()); q != nil {
 		c.Case.Header.RedisBug = q.Bug()
 	}
 	if valid, err := scenario.Parse("hunt.case", scenario.Format(c.Case)); err == nil && out.reduced {

@@ -89,13 +89,16 @@ func (s *steering) failure(out *outcome) *knownFailure {
 	return s.failures[key]
 }
 
-// hit counts a failure, and reports whether it is the first with its signature.
+// hit counts a failure, and reports whether it is the first with its signature. A hazard that the server did not survive is left out at once.
 func (s *steering) hit(out *outcome) (first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.failure(out)
 	f.hits++
 	out.hit = f.hits
+	if hazards := out.lastHazards(); hazards != nil {
+		s.current.hazards = with(s.current.hazards, hazards...)
+	}
 	return f.hits == 1
 }
 
