@@ -343,7 +343,8 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result
 				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
 			}
 		}
-		if out := (&outcome{kind: f.kind, signature: cmp.Or(f.exit, noAnswer), log: f.log, seed: ep.Seed}); out.fatal() && e.inspectors.all != nil {
+		out := &outcome{kind: f.kind, signature: cmp.Or(f.exit, noAnswer), log: f.log, seed: ep.Seed}
+		if out.fatal() && e.inspectors.all != nil && !e.steer.needsLane(out) {
 			out.trial, out.compared = trial{met: ep.Met, steps: scriptOf(ep.upTo(f)).steps}, report(false)
 			r.failure = out
 		} else {

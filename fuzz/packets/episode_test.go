@@ -88,7 +88,7 @@ func TestEpisodesFindFaults(t *testing.T) {
 	}{
 		{"another answer", redis, oracletest.Server(t, "redis", "7.0"), triage.Divergence, "p/out answers"},
 		{"another state", redis, wrongEpoch, triage.Divergence, "currentEpoch"},
-		{"crash", redis, crashes, triage.TargetCrash, "target: "},
+		{"crash", redis, crashes, triage.TargetCrash, "target: crash"},
 		{"crash of the oracle", crashes, redis, triage.OracleCrash, "oracle: crash"},
 		{"does not restart", redis, refuses, triage.Invariant, "corrupted cluster config file"},
 		{"oracle does not restart", refuses, redis, triage.OracleCorrupt, "corrupted cluster config file"},
@@ -103,8 +103,9 @@ func TestEpisodesFindFaults(t *testing.T) {
 		faults.Go(func() {
 			size := len(ep.Ops)
 			r := e.compareOn(t.Context(), e.lanes[0], ep)
-			if r.failure != nil {
-				r.candidate = e.inquire(t.Context(), r.failure)
+			if r.failure != nil { // this crash needs the comparison, so it is the next hit that is shrunk
+				e.inquire(t.Context(), r.failure)
+				r = e.compareOn(t.Context(), e.lanes[0], ep)
 			}
 			if r.err != nil || r.candidate == nil {
 				t.Errorf("%s: %v, %+v", tc.what, r.err, r.candidate)

@@ -380,7 +380,7 @@ func (g *generator) round() int {
 		}
 		if g.try(op) {
 			g.seen[p]++
-		} else { // or the actor would repeat what was held back in all its packets
+		} else if g.hunt || g.detour.traits != nil { // or the actor would repeat what was held back in all its packets
 			g.self[l.Actor], g.exts[l.Actor] = self, exts
 		}
 	}

@@ -24,10 +24,14 @@ func (g *generator) plan() plan {
 	} else {
 		p.typ = g.packetType()
 	}
+	n := len(fields)
+	if !g.hunt {
+		n -= huntFields
+	}
 	for i := range pick(g.rng, fieldCounts) {
-		f := g.Intn(len(fields))
+		f := g.Intn(n)
 		if fields[f].costly && !g.oneIn(6) {
-			f = g.Intn(len(fields))
+			f = g.Intn(n)
 		}
 		p.field[i] = int8(f)
 	}
@@ -151,12 +155,16 @@ func (g *generator) body(p *bus.Packet, a int) {
 		p.Body = &bus.Publish{Channel: channel, Message: pick(g.rng, texts)}
 	case bus.TypeUpdate:
 		g.update = bus.Update{ConfigEpoch: g.nearEpoch(), Node: g.id(), Slots: g.slots()}
-		if g.oneIn(4) {
+		if g.hunt && g.oneIn(4) {
 			g.update.Node, g.update.Slots = g.knownNode().ID, g.ownedSlots()
 		}
 		p.Body = &g.update
 	case bus.TypeModule:
-		p.Body = &bus.Module{Payload: make([]byte, g.Intn(20)), Type: byte(g.boundary(8))}
+		module := &bus.Module{Payload: make([]byte, g.Intn(20)), Type: byte(g.Intn(256))}
+		if g.hunt {
+			module.Type = byte(g.boundary(8))
+		}
+		p.Body = module
 	case bus.TypeAuthRequest:
 		p.CurrentEpoch, p.ConfigEpoch = g.nearEpoch(), g.nearEpoch()
 		if g.oneIn(2) {
@@ -200,15 +208,6 @@ var fields = []field{
 		p.CurrentEpoch = p.ConfigEpoch
 		p.Slots = g.slots()
 	}},
-	{name: "take-over", set: func(g *generator, p *bus.Packet) {
-		p.ConfigEpoch = g.nearEpoch() + 1
-		p.CurrentEpoch, p.Slots = max(p.CurrentEpoch, p.ConfigEpoch), g.ownedSlots()
-		p.ReplicaOf, p.Flags = bus.ID{}, p.Flags&^bus.FlagReplica|bus.FlagMaster
-	}},
-	{name: "follow", set: func(g *generator, p *bus.Packet) {
-		p.ReplicaOf, p.ConfigEpoch = g.knownNode().ID, g.nearEpoch()
-		p.Flags = p.Flags&^bus.FlagMaster | bus.FlagReplica
-	}},
 	{name: "offset", set: func(g *generator, p *bus.Packet) { p.Offset = g.epoch() }},
 	{name: "replicaof", set: func(g *generator, p *bus.Packet) {
 		p.ReplicaOf = g.id()
@@ -230,10 +229,6 @@ var fields = []field{
 	{name: "type", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Type = g.packetType() }},
 	{name: "count", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Count = nudge16(g, p.Count) }},
 	{name: "extcount", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Extensions = nudge16(g, p.Extensions) }},
-	{name: "counts", afterSeal: true, set: func(g *generator, p *bus.Packet) {
-		p.Count, p.Extensions = nudge16(g, p.Count), nudge16(g, p.Extensions)
-		p.MFlags[0] |= bus.MFlagExtData
-	}},
 	{name: "totlen", afterSeal: true, costly: true, set: func(g *generator, p *bus.Packet) {
 		p.TotLen = pick(g.rng, []uint32{
 			0, 8, 16, 2255, 2256, p.TotLen - 1, p.TotLen + 1, p.TotLen + 8, p.TotLen + 104, p.TotLen + 2256, 1 << 20,
@@ -244,7 +239,7 @@ var fields = []field{
 		if b, ok := p.Body.(*bus.Ping); ok && len(b.Exts) > 0 {
 			e := &b.Exts[g.Intn(len(b.Exts))]
 			e.Length = pick(g.rng, []uint32{0, 4, 7, 8, e.Length - 8, e.Length + 8, e.Length + 1, e.Length | 1<<16, 65528, 65535})
-			if g.oneIn(4) { // its low half stays plausible
+			if g.hunt && g.oneIn(4) { // its low half stays plausible
 				e.Length = e.Length&0xffff | uint32(g.boundary(16))<<16
 			}
 		}
@@ -268,10 +263,30 @@ var fields = []field{
 			b.Exts = append(b.Exts, bus.Extension{Length: 8, Type: 77})
 		}
 	}},
+	// Only hunts use the rest, which mostly lead to what is unsafe for Redis.
+	{name: "take-over", set: func(g *generator, p *bus.Packet) {
+		p.ConfigEpoch = g.nearEpoch() + 1
+		p.CurrentEpoch, p.Slots = max(p.CurrentEpoch, p.ConfigEpoch), g.ownedSlots()
+		p.ReplicaOf, p.Flags = bus.ID{}, p.Flags&^bus.FlagReplica|bus.FlagMaster
+	}},
+	{name: "follow", set: func(g *generator, p *bus.Packet) {
+		p.ReplicaOf, p.ConfigEpoch = g.knownNode().ID, g.nearEpoch()
+		p.Flags = p.Flags&^bus.FlagMaster | bus.FlagReplica
+	}},
+	{name: "counts", afterSeal: true, set: func(g *generator, p *bus.Packet) {
+		p.Count, p.Extensions = nudge16(g, p.Count), nudge16(g, p.Extensions)
+		p.MFlags[0] |= bus.MFlagExtData
+	}},
 }
 
+// huntFields is the number of those.
+const huntFields = 3
+
 func nudge16(g *generator, v uint16) uint16 {
-	return pick(g.rng, []uint16{v + 1, v - 1, 0, 1, v + 2, 255, uint16(g.boundary(16))})
+	if g.hunt && g.oneIn(4) {
+		return uint16(g.boundary(16))
+	}
+	return pick(g.rng, []uint16{v + 1, v - 1, 0, 1, v + 2, 255})
 }
 
 // disruptions is the number of cases in disrupt.

@@ -36,6 +36,8 @@ type knownFailure struct {
 	hits uint
 	// fruitless counts the reductions from which nothing was learned.
 	fruitless int
+	// needsLane is set if it came in a comparison and not again on the target alone, as a crash in a query of the state does.
+	needsLane bool
 	// lessons has the reports that led to a detour, and last the latest report.
 	lessons []lesson
 	last    *triage.Candidate
@@ -89,6 +91,13 @@ func (s *steering) failure(out *outcome) *knownFailure {
 	return s.failures[key]
 }
 
+// needsLane reports whether a failure can only be shrunk where both sides are compared.
+func (s *steering) needsLane(out *outcome) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.failure(out).needsLane
+}
+
 // hit counts a failure, and reports whether it is the first with its signature. A hazard that the server did not survive is left out at once.
 func (s *steering) hit(out *outcome) (first bool) {
 	s.mu.Lock()
@@ -131,7 +140,7 @@ func (s *steering) learn(d bus.Dialect, out, small *outcome, report *triage.Cand
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f, l := s.failure(out), lesson{hazards: small.lastHazards(), report: report}
-	f.last = report
+	f.last, f.needsLane = report, report != nil && report == out.compared && f.lessons == nil
 	switch culprit := small.culprit(); {
 	case l.hazards != nil && small.fatal():
 		s.current.hazards = with(s.current.hazards, l.hazards...)
