@@ -249,6 +249,9 @@ func (e *Engine) hunt(ctx context.Context, b *batch) (results []result) {
 		e.swept = true
 		swept, failures := e.sweep(ctx)
 		results = append(e.tryKnownBugs(ctx, b), swept, e.reportSweep(ctx, b, failures))
+		if slices.ContainsFunc(results, func(r result) bool { return r.candidate != nil }) {
+			return results // they are confirmed before the hunts take the processors
+		}
 	}
 	first, n := 0, huntsPerEpisode
 	for {
