@@ -15,7 +15,7 @@ func openTLS(ctx context.Context, spec oracle.Spec, progress func(string)) (orac
 	case oracle.SpecBundled:
 		return nil, errors.New("the bundled node has no TLS; with --tls, name a server, such as cmd:./my-server or valkey@9.1")
 	case oracle.SpecAddr:
-		return nil, errors.New("a running server cannot be given the certificates of --tls; let slotdiff start it, with cmd:")
+		return nil, errors.New("a running server cannot be given the certificates of --tls; let slotdiff start it, as in cmd:./my-server")
 	}
 	d, err := openKind(ctx, spec, progress)
 	if err == nil {

@@ -21,7 +21,10 @@ func (n *Node) Own(dir string) [][2]string {
 		return n.Directives
 	}
 	own := [][2]string{
-		{"port", "0"}, {"tls-port", strconv.Itoa(int(n.Port.Client()))}, {"tls-cluster", "yes"}, {"tls-replication", "yes"},
+		{"port", "0"},
+		{"tls-port", strconv.Itoa(int(n.Port.Client()))},
+		{"tls-cluster", "yes"},
+		{"tls-replication", "yes"},
 		{"tls-cert-file", quotePath(path.Join(dir, transport.CertFile))},
 		{"tls-key-file", quotePath(path.Join(dir, transport.KeyFile))},
 		{"tls-ca-cert-file", quotePath(path.Join(dir, transport.CAFile))},
