@@ -153,8 +153,8 @@ func (c *scheduler) circumstances(op *Op) string {
 }
 
 // hazards returns the rules of an effect that say something about the target, and not only that two sides cannot be compared.
-func (eff *effect) hazards(circumstances string) (list []hazard) {
-	for _, rule := range eff.unsafe {
+func (e *effect) hazards(circumstances string) (list []hazard) {
+	for _, rule := range e.unsafe {
 		if h := (hazard{rule, circumstances}); rule != oneRead && rule != cutShort && rule != byClock && !slices.Contains(list, h) {
 			list = append(list, h)
 		}

@@ -34,7 +34,7 @@ func Epochs(name string, before, now *View, voted uint64) *record.Violation {
 func State(name string, v *View, fullCoverage bool) *record.Violation {
 	served, reachable, masters := v.census()
 	minority, uncovered := reachable <= masters/2, fullCoverage && served != slot.Full()
-	cause := ""
+	var cause string
 	switch state := Field(v.Info, "cluster_state"); {
 	case state == "ok" && minority:
 		cause = "a node without a majority reports the state ok"

@@ -13,7 +13,7 @@ import (
 // one of ports.
 func Redirect(node, command string, reply resp.Value, ports []uint16, codes ...string) *record.Violation {
 	words := strings.Fields(string(reply.Str))
-	cause := ""
+	var cause string
 	switch {
 	case !reply.IsError() || len(words) == 0:
 		return record.Violated(record.Routes, "a node serves a key that it must redirect", "%s runs %s", node, command)

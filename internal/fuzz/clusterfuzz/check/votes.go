@@ -24,7 +24,7 @@ type request struct {
 func (b *Bus) noteRequest(ev relay.TraceEvent) *record.Violation {
 	p, err := bus.Parse(ev.Bytes)
 	if err != nil {
-		return nil // its receiver drops it too
+		return nil //nolint:nilerr // its receiver drops it too
 	}
 	to := b.node(ev.To)
 	r := &request{

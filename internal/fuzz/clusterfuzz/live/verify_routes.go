@@ -63,15 +63,16 @@ func checkOpenSlot(ctx context.Context, s uint16, present string, from, to *memb
 	if err != nil {
 		return err
 	}
-	if wrong := cmp.Or(
+	wrong := cmp.Or(
 		check.Redirect(from.name, "GET of a missing key in a migrating slot", source[0], to.ports(), "ASK"),
 		check.Redirect(from.name, "EXISTS of a present and a missing key", source[1], to.ports(), "TRYAGAIN", "ASK"),
 		check.Redirect(to.name, "EXISTS of two keys, not both imported", destination[1], from.ports(), "TRYAGAIN"),
 		check.Redirect(to.name, "GET without its own ASKING", destination[2], from.ports(), "MOVED"),
-	); wrong != nil {
-		return wrong
+	)
+	if wrong == nil {
+		return nil // a nil *Violation would be an error
 	}
-	return nil
+	return wrong
 }
 
 // waiter is a client that waits on one node for a whole round: in BLPOP, or for the messages of a shard channel.
