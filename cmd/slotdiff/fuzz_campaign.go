@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -35,6 +36,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // campaignUse plugs an engine into the tool: `slotdiff fuzz <name>` with the flags that all campaigns share.
@@ -288,6 +290,13 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	cases, err := scenario.Load(catalog.FS())
 	if err != nil {
 		return env, seeds, err
+	}
+	if sides.Oracle != nil && feature.DialectOf(sides.Oracle.Identity()) == bus.Valkey {
+		own, err := catalog.Valkey()
+		if err != nil {
+			return env, seeds, err
+		}
+		cases = append(cases, slices.DeleteFunc(own, func(c *scenario.Case) bool { return !runner.HasBehaviorOf(c, sides.Oracle.Identity()) })...)
 	}
 	ours := len(cases)
 	if f.corpus != "" {

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/run/judge"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/state"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -26,10 +27,10 @@ type FullSnapshot struct{}
 const snapshotNeeds = feature.Bus | feature.NodesConf
 
 func (*FullSnapshot) run(ctx context.Context, c *call) (output, error) {
-	s := c.side
+	s, id := c.side, c.side.driver.Identity()
 	side := state.Side{
 		Fold: s.names.fold, Real: s.isReal, Several: len(s.order) > 1, Polled: s.pollsKeys, Restarted: s.restarts,
-		Unsampled: int(slot.Of([]byte(client.CheckKey))),
+		ShardsBug: !id.SameRelease(oracle.RecordedRelease()) && !isBundled(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
 	}
 	var fault error
 	failed := func(name string, err error) {

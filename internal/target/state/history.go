@@ -72,7 +72,7 @@ func shardID(reply resp.Value) string {
 
 // offset returns the offset that the node announces, by which elections rank it.
 func (v *view) offset() string {
-	for _, shard := range v.replies[shardsQuery].Elems {
+	for _, shard := range v.shards {
 		nodes, _ := shard.Lookup("nodes")
 		for _, n := range nodes.Elems {
 			if field(n, "id") == v.myself.Name {

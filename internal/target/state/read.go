@@ -32,6 +32,8 @@ type Side struct {
 	Fold func(string) string
 	// Real reports whether an id is that of a real node, running or not. Other ids are equal on both sides.
 	Real func(id string) bool
+	// ShardsBug is set if the nodes may have the bug shards-without-shard-ids, as Valkey and Redis 8.0 do.
+	ShardsBug bool
 	// Several is set if the side has more than one real node, running or not.
 	Several bool
 	// Polled is set if a command on keys was repeated until it gave an answer, so that the traffic of a slot depends on timing.
@@ -45,11 +47,9 @@ type Side struct {
 // busiest is how many slots a snapshot lists for each statistic.
 const busiest = "8"
 
-// These are the queries of a snapshot, in order. Valkey lists slots twice in the first CLUSTER NODES after CLUSTER SHARDS, so that one must
-// be ours.
+// These are the queries of a snapshot that any node can be asked.
 const (
-	shardsQuery = iota
-	nodesQuery
+	nodesQuery = iota
 	slotsQuery
 	linksQuery
 	clusterInfoQuery
@@ -63,7 +63,6 @@ const (
 )
 
 var queries = [][]string{
-	shardsQuery:      {"CLUSTER", "SHARDS"},
 	nodesQuery:       {"CLUSTER", "NODES"},
 	slotsQuery:       {"CLUSTER", "SLOTS"},
 	linksQuery:       {"CLUSTER", "LINKS"},
@@ -81,7 +80,8 @@ var queries = [][]string{
 type view struct {
 	Node
 	side    *Side
-	replies []resp.Value
+	replies []resp.Value      // to the queries
+	shards  []resp.Value      // nil if they are not known
 	info    map[string]string // the fields of INFO and CLUSTER INFO
 	known   []topology.Line   // without the nodes in handshake
 	myself  topology.Line
@@ -114,12 +114,14 @@ func (v *view) read() (err error) {
 		return err
 	}
 	v.members()
-	v.shards()
 	v.replicaOrder()
 	v.links()
 	v.fields()
 	v.slotStats()
-	return v.failureReports()
+	if err := v.failureReports(); err != nil {
+		return err
+	}
+	return v.readShards()
 }
 
 func (v *view) add(kind, about, value string) {
@@ -183,8 +185,23 @@ func (v *view) knows(id string) bool {
 	return slices.ContainsFunc(v.known, func(l topology.Line) bool { return l.Name == id })
 }
 
-func (v *view) shards() {
-	for _, shard := range v.replies[shardsQuery].Elems {
+// scattered reports whether most slots of a node are ranges of their own.
+func scattered(l topology.Line) bool {
+	return 2*(1+strings.Count(l.Slots.String(), ",")) > l.Slots.Len() && l.Slots.Len() > 0
+}
+
+// readShards works around the bug shards-without-shard-ids. After CLUSTER SHARDS, the next CLUSTER NODES lists the ranges of a node in no shard
+// twice, and fails an assertion if there is no room for that. So it asks only if there is, and sends that CLUSTER NODES itself.
+func (v *view) readShards() error {
+	if v.side.ShardsBug && slices.ContainsFunc(v.known, scattered) {
+		return nil
+	}
+	replies, err := v.Conn.Pipeline([]string{"CLUSTER", "SHARDS"}, queries[nodesQuery])
+	if err != nil {
+		return err
+	}
+	v.shards = replies[0].Elems
+	for _, shard := range v.shards {
 		nodes, _ := shard.Lookup("nodes")
 		slots, _ := shard.Lookup("slots")
 		var ids, bounds []string
@@ -209,6 +226,7 @@ func (v *view) shards() {
 			v.add("shard-slots", id, strings.Join(bounds, " "))
 		}
 	}
+	return nil
 }
 
 // replicaOrder lists the replicas of each master as CLUSTER SLOTS does for the last of its ranges.
