@@ -58,10 +58,11 @@ func (r *run) beyondReference(number int, op *Reading) string {
 	return ""
 }
 
-// noteRefusedStart notes that the reference refused to start a node that the case needs.
-func noteRefusedStart(st *scenario.Step, a *verdict.Answer, id oracle.Identity) {
-	if st.Actor == verbNode.Name && slices.Equal(st.Expect, ok.lines) && a.Fault == nil && !slices.Equal(a.Lines, ok.lines) {
-		a.Lacks = "a node that " + id.Short() + " " + strings.Join(a.Lines, ": ")
+// noteRefusedStart notes that the reference refused to start a node that the case needs. The expected block may be that very refusal, if
+// it was recorded from the reference.
+func noteRefusedStart(st *scenario.Step, step *verdict.Step, id oracle.Identity) {
+	if a := step.Oracle; st.Actor == verbNode.Name && slices.Equal(st.Original(), ok.lines) && a.Fault == nil && !slices.Equal(a.Lines, ok.lines) {
+		a.Lacks, step.Want = "a node that "+id.Short()+" "+strings.Join(a.Lines, ": "), ok.lines
 	}
 }
 

@@ -54,7 +54,7 @@ func TestForeignReference(t *testing.T) {
 func TestReferenceLacks(t *testing.T) {
 	st := parseCase(t, "node a some=thing\n----\nok\n").Sections[0].Steps[0]
 	a := &verdict.Answer{Lines: []string{"refused to start at some thing", "Bad directive"}}
-	noteRefusedStart(&st, a, oracle.Identity{Product: "valkey", Version: "9.1.2"})
+	noteRefusedStart(&st, &verdict.Step{Oracle: a}, oracle.Identity{Product: "valkey", Version: "9.1.2"})
 	if want := "a node that valkey 9.1.2 refused to start at some thing: Bad directive"; a.Lacks != want {
 		t.Errorf("it lacks %q, want %q", a.Lacks, want)
 	}

@@ -327,7 +327,7 @@ func (r *run) lockstep(ctx context.Context, phase string, op *Reading) *verdict.
 		target.builder.align(target, step)
 	}
 	if r.foreign {
-		noteRefusedStart(st, step.Oracle, r.cfg.Oracle.Identity())
+		noteRefusedStart(st, step, r.cfg.Oracle.Identity())
 		noteMissingReply(op, step.Oracle, r.cfg.Oracle.Identity())
 		r.outOfStep.note(op, step, r.cfg.Oracle.Identity())
 	}
