@@ -12,13 +12,18 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// MatchCase returns the first quirk of that version which one of a case's [Inputs] matches, or nil.
+// MatchCase returns the first quirk of that version which one of a case's [Inputs] matches, or nil. Holds apply only to what puppets
+// send, because the real nodes may speak another dialect than the simulated ones.
 func (l *List) MatchCase(version string, c *scenario.Case) *Quirk {
 	if l == nil {
 		return nil
 	}
-	for in := range Inputs(c) {
-		if q := l.Match(version, in); q != nil {
+	for f := range twin.Frames(c) {
+		list := l
+		if f.FromNode {
+			list = &List{quirks: l.quirks}
+		}
+		if q := list.Match(version, inputOf(f)); q != nil {
 			return q
 		}
 	}
@@ -46,13 +51,17 @@ func (l *List) Explain(version string, c *scenario.Case, fatal bool) (found *Qui
 func Inputs(c *scenario.Case) iter.Seq[*Input] {
 	return func(yield func(*Input) bool) {
 		for f := range twin.Frames(c) {
-			in := Input{Frame: f.Bytes, Subscribed: f.Subscribed}
-			in.Look(f.Node, f.Link)
-			if !yield(&in) {
+			if !yield(inputOf(f)) {
 				return
 			}
 		}
 	}
+}
+
+func inputOf(f *twin.Frame) *Input {
+	in := &Input{Frame: f.Bytes, Subscribed: f.Subscribed}
+	in.Look(f.Node, f.Link)
+	return in
 }
 
 // Look fills in the receiver's state for a packet on a link. If the link belongs to a node other than the header's sender, it rewrites the

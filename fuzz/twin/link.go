@@ -19,6 +19,8 @@ type Frame struct {
 	Link cluster.LinkID
 	// Subscribed means that a client of the receiver has subscribed to a channel.
 	Subscribed bool
+	// FromNode means that another real node has sent the packet, and not a puppet.
+	FromNode bool
 }
 
 // step feeds the core an event and performs its effects.
@@ -151,7 +153,8 @@ func (s *simulation) receive(l *link, b []byte) {
 		}
 		frame := l.buf[:n:n]
 		l.buf = l.buf[n:]
-		if s.onFrame != nil && !s.onFrame(&Frame{Bytes: frame, Node: l.node.core, Link: l.id, Subscribed: l.node.subscribed}) {
+		f := Frame{Bytes: frame, Node: l.node.core, Link: l.id, Subscribed: l.node.subscribed, FromNode: l.owner == nil}
+		if s.onFrame != nil && !s.onFrame(&f) {
 			s.done = true
 			return
 		}
