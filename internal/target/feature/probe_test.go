@@ -68,15 +68,16 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestPortingGuideNamesEverything(t *testing.T) {
-	guide := setuptest.Read(t, "../../../docs/porting.md")
-	names := strings.Split(All.String(), ",")
-	for _, d := range oracle.Defaults(nil) {
-		names = append(names, d[0])
+func TestManualNamesEverything(t *testing.T) {
+	porting, starting := setuptest.Read(t, "../../../docs/porting.md"), setuptest.Read(t, "../../../docs/starting.md")
+	for name := range strings.SplitSeq(All.String(), ",") {
+		if !strings.Contains(string(porting), "`"+name+"`") {
+			t.Errorf("docs/porting.md does not name the feature %s", name)
+		}
 	}
-	for _, name := range names {
-		if !strings.Contains(string(guide), "`"+name+"`") {
-			t.Errorf("docs/porting.md does not name %s", name)
+	for _, d := range oracle.Defaults(nil) {
+		if !strings.Contains(string(starting), "\n"+d[0]+" ") {
+			t.Errorf("docs/starting.md does not name the directive %s", d[0])
 		}
 	}
 }
