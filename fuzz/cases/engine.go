@@ -43,12 +43,12 @@ type Engine struct {
 	probed *runner.Probed // nil if the target lacks nothing
 	batch  int
 
-	seeds   []*seed            // all that the target can run
-	alone   []*seed            // those that it can run as they are written
-	stories []*seed            // those of them in which nodes or puppets have roles to change
-	tails   []*seed            // those that can be chained
-	bySetup map[string][]*seed // the same, by key
-	pool    *pool
+	seeds     []*seed            // all that the target can run
+	alone     []*seed            // those that it can run as they are written
+	withRoles []*seed            // those of them in which nodes or puppets have roles to change
+	tails     []*seed            // those that can be chained
+	bySetup   map[string][]*seed // the same, by key
+	pool      *pool
 	// recorded returns the tokens that the seeds reach.
 	recorded func() map[string]bool
 
@@ -93,7 +93,7 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 		if asWritten {
 			e.alone = append(e.alone, s)
 			if s.hasRoles {
-				e.stories = append(e.stories, s)
+				e.withRoles = append(e.withRoles, s)
 			}
 		} else if !strings.Contains(s.key, "cluster_state:ok") {
 			continue // the case may not care which slots are served, but a command that is added to it does
@@ -183,8 +183,8 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 	}
 	for ; left > 0 && tries > 0; tries-- {
 		var c *scenario.Case
-		if len(e.stories) > 0 && r.IntN(3) > 0 {
-			c = e.mutate(r, e.stories[r.IntN(len(e.stories))], 0, (*mutation).continueHistory)
+		if len(e.withRoles) > 0 && r.IntN(3) > 0 {
+			c = e.mutate(r, e.withRoles[r.IntN(len(e.withRoles))], 0, (*mutation).continueHistory)
 		} else {
 			c = e.mutate(r, pick(e.alone, func(s *seed) bool { return e.asWritten(s.Case) }), 0, (*mutation).apply)
 		}

@@ -76,7 +76,7 @@ func TestManualNamesEverything(t *testing.T) {
 		}
 	}
 	for _, d := range oracle.Defaults(nil) {
-		if !strings.Contains(string(starting), "\n"+d[0]+" ") {
+		if !strings.Contains(string(starting), "\n"+d[0]+" ") && !strings.Contains(string(starting), "`"+d[0]+" ") {
 			t.Errorf("docs/starting.md does not name the directive %s", d[0])
 		}
 	}
