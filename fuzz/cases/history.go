@@ -23,7 +23,7 @@ type history struct {
 	last    *member // the puppet of the latest event; the next one often builds on it
 }
 
-// member is a node or a puppet, as far as the steps tell.
+// member is a node or a puppet, as far as the steps show.
 type member struct {
 	name   string
 	puppet bool

@@ -94,7 +94,7 @@ func endedByPeer(err error) bool {
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
-// isOp tells the alerts apart: crypto/tls calls one that it has sent a local error, and one that it has received a remote error.
+// isOp distinguishes the alerts: crypto/tls calls one that it has sent a local error, and one that it has received a remote error.
 func isOp(err error, name string) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && op.Op == name
@@ -221,7 +221,7 @@ func (c *conn) SetLinger(seconds int) error {
 	return c.Conn.(*net.TCPConn).SetLinger(seconds)
 }
 
-// CloseWrite tells the peer that nothing more will be sent.
+// CloseWrite notifies the peer that nothing more will be sent.
 func (c *conn) CloseWrite() error {
 	if err := c.awaitReady(&c.writeBy); err != nil {
 		return err

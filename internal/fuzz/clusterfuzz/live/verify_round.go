@@ -227,7 +227,7 @@ func (c *cluster) history(data check.Dataset) *history.History {
 	return h
 }
 
-// mayChange reports whether a key of an earlier round may differ in data. Without a promise, a node may have brought back any earlier
+// mayChange reports whether a key of an earlier round may differ in data. Without a promise, a node may have restored any earlier
 // content, which for a preloaded key is the same or none. c.mu is held.
 func (c *cluster) mayChange(key string, data check.Dataset) bool {
 	_, level := c.promise(key)
