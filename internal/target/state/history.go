@@ -37,12 +37,14 @@ func (v *view) history(all []*view) {
 			master = other
 		}
 	}
+	// A node that starts as a replica, or restarts beside one, may synchronize before it is first asked.
+	early := v.side.Several && (v.Origin.info["role"] == "slave" || v.side.Restarted)
 	relate := func(kind, first string, value func(*view) string) {
 		switch now := value(v); {
 		case now == "":
 		case master != nil && now == value(master):
 			v.add(kind, "", "as its master's")
-		case first == "" || v.side.Several && v.Origin.info["role"] == "slave": // it may have synchronized before it was first asked
+		case first == "" || early:
 		case now == first:
 			v.add(kind, "", "unchanged")
 		default:
