@@ -80,11 +80,14 @@ func TestFinalSnapshot(t *testing.T) {
 	always := func(name string) oracle.Driver { return &named{redis, func() string { return name }} }
 	var starts atomic.Int32
 	varying := &named{redis, func() string { return []string{"two", "one"}[starts.Add(1)%2] }}
+	var started atomic.Bool
+	wrongOnce := &named{redis, func() string { return map[bool]string{false: "two", true: "one"}[started.Swap(true)] }}
 	for name, tc := range map[string]struct {
 		cfg    runner.Config
 		want   verdict.Verdict
 		masked bool
 	}{
+		"wrong once":           {runner.Config{Oracle: always("one"), Target: wrongOnce, Snapshot: true}, verdict.Pass, false},
 		"the same state":       {runner.Config{Oracle: always("one"), Target: always("one"), Snapshot: true}, verdict.Pass, false},
 		"another state":        {runner.Config{Oracle: always("one"), Target: always("two"), Snapshot: true}, verdict.Fail, false},
 		"without a snapshot":   {runner.Config{Oracle: always("one"), Target: always("two")}, verdict.Pass, false},
@@ -97,6 +100,9 @@ func TestFinalSnapshot(t *testing.T) {
 			last := res.Steps[len(res.Steps)-1]
 			if res.Verdict != tc.want || slices.Contains(last.Target.Masks, mask.SnapshotVaries) != tc.masked {
 				t.Errorf("%s: %s; masks %q", res.Verdict, res.Cause, last.Target.Masks)
+			}
+			if flaky := res.Flaky() != ""; flaky != (tc.cfg.Target == wrongOnce) {
+				t.Errorf("flaky: %t", flaky)
 			}
 			if tc.want == verdict.Fail && !slices.Equal(last.Target.Lines, []string{"a address $a.id: $a.addr@$a.cport,two"}) {
 				t.Errorf("the step shows %q", last.Target.Lines)
