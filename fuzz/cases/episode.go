@@ -129,6 +129,8 @@ func (e *Engine) run(ctx context.Context, ep campaign.Episode, j *joined) (campa
 		stats.Masked++
 	case accepted:
 		stats.Accepted = map[string]uint64{key: 1}
+	case key != "" && j.Header.TargetOnly && cause.Of(j.Case, res)[0].Kind == cause.Divergence:
+		// The target has refused a directive of the case. The oracle was not asked, and may refuse it too.
 	case key != "":
 		c := triage.Candidate{Case: j.Case, Kind: cause.Of(j.Case, res)[0].Kind, Note: key, Key: key, Result: res}
 		if i, within := j.reached(res); within && i > 0 {
