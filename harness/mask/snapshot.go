@@ -38,7 +38,7 @@ var snapshotMasks = []Mask{
 	clusterFacts("votes", "the counts of votes, of requests for them and of UPDATE packets",
 		"An election ends at the majority, and every stale packet that is in flight gets an UPDATE.", "a packets auth-ack_received: 2",
 		"packets auth-req_sent", "packets auth-req_received", "packets auth-ack_sent", "packets auth-ack_received",
-		"packets update_sent", "packets update_received"),
+		"packets update_received"),
 	clusterFacts("links", "links", "An inbound link is listed only from its first packet after the handshake, which a timer sends.",
 		"a links $b.id: from to", "links"),
 }

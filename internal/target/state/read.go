@@ -295,11 +295,11 @@ var infoKinds = map[string]string{
 	"sync_full": "full-syncs", "sync_partial_ok": "partial-syncs",
 }
 
-// countedPackets are the counters that timing does not decide. A FAIL goes to the links that are up at that moment, and fences are
-// received as MFSTART.
+// countedPackets are the counters that timing does not decide. A FAIL goes to the links that are up at that moment, every stale PONG
+// gets an UPDATE, and fences are received as MFSTART.
 var countedPackets = []string{
 	"fail_received", "publish_sent", "publish_received", "publishshard_sent", "publishshard_received",
-	"auth-req_sent", "auth-req_received", "auth-ack_sent", "auth-ack_received", "update_sent", "update_received", "mfstart_sent",
+	"auth-req_sent", "auth-req_received", "auth-ack_sent", "auth-ack_received", "update_received", "mfstart_sent",
 }
 
 func (v *view) fields() {
