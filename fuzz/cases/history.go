@@ -27,6 +27,7 @@ type history struct {
 type member struct {
 	name   string
 	puppet bool
+	joined bool // the history has added it
 	dialed bool // it has the history's link to the subject
 	// fields holds the values of role, replicaof, slots, configEpoch and currentEpoch.
 	fields map[string]string
@@ -171,6 +172,9 @@ func (h *history) announce(m *member, fields string) {
 	set := step("%s set %s", m.name, fields)
 	h.note(m.fields, set.Words[1:])
 	h.add(set)
+	if m.joined && len(h.nodes) == 1 { // an automatic PONG with the old fields may be in flight
+		h.add(step("%s fence %s link=in within=2s", m.name, h.subject))
+	}
 	h.send(m, "PONG", nil)
 	h.sent, h.last = append(h.sent, sentPacket{from: m, fields: maps.Clone(m.fields), kind: "PING"}), m
 }
@@ -190,6 +194,7 @@ func (h *history) join(fields string) *member {
 		h.add(step("%s CLUSTER MEET $%s.ip $%[2]s.port $%[2]s.cport", node, name), await(node, "CLUSTER COUNT-FAILURE-REPORTS $"+name+".id", ":0"))
 	}
 	m := h.introduce(name, start.Words[1:])
+	m.joined = true
 	h.send(m, "PING", nil)
 	return m
 }
