@@ -114,11 +114,13 @@ func (s *Server) inspect(ctx context.Context, n oracle.Node, front *oracle.Port)
 		return err
 	}
 	defer conn.Close()
-	replies, err := conn.Pipeline([]string{"CLUSTER", "NODES"}, []string{"CONFIG", "GET", sourceAddr}, []string{"CLUSTER", "GETSLOTMIGRATIONS"})
+	replies, err := conn.Pipeline([]string{"CLUSTER", "NODES"}, []string{"CONFIG", "GET", sourceAddr},
+		[]string{"CLUSTER", "GETSLOTMIGRATIONS"}, []string{"CLUSTER", "MIGRATION", "STATUS", "ALL"})
 	if err != nil {
 		return err
 	}
-	s.exportsSlots = s.Lacks.Has(feature.AtomicMigration) && !replies[2].IsError()
+	// The node is asked, because a target's Lacks leaves out what the oracle lacks too.
+	s.exportsSlots = !replies[2].IsError() && replies[3].IsError()
 	nodes, source := string(replies[0].Str), sourceOf(0).String()
 	bySource := len(replies[1].Elems) == 2 && string(replies[1].Elems[1].Str) == source && !s.refused[announceIP] && canBind(ctx, source)
 	s.busRelay = s.Hook == "" && strings.Contains(nodes, fmt.Sprintf("@%d", front.Bus())) && (bySource || !s.Lacks.Has(feature.Bus))
