@@ -71,7 +71,7 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 }
 
 // relevant returns a function that narrows the answers of a run to what the finding is about. In a full snapshot that is one fact, whatever
-// else varies beside it.
+// else varies.
 func (f *finding) relevant() func(judge.Run) judge.Run {
 	var differences []state.Difference
 	if strings.HasPrefix(f.cause.Core, causekey.Snapshot+": ") {

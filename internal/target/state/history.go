@@ -37,7 +37,7 @@ func (v *view) history(all []*view) {
 			master = other
 		}
 	}
-	// A node that starts as a replica, or restarts beside one, may synchronize before it is first asked.
+	// A node that starts as a replica, or restarts while one is running, may synchronize before it is first asked.
 	early := v.side.Several && (v.Origin.info["role"] == "slave" || v.side.Restarted)
 	relate := func(kind, first string, value func(*view) string) {
 		switch now := value(v); {
