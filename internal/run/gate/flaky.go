@@ -2,12 +2,12 @@ package gate
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/run/judge"
 )
 
 // Decisive returns the result by which a case passes or fails: r, or with FailFlaky the first result of a flaky case.
@@ -40,18 +40,29 @@ func (g *Gate) exitCode(code int, results []*verdict.Result) int {
 	return verdict.ExitCode(counts)
 }
 
-// command matches a step that sends a command and reads its reply.
-var command = regexp.MustCompile(`^\S+ [A-Z]`)
-
-// unstable reports whether a flaky case first got a wrong reply to a command. The reference is stable there, and no timeout is involved, so
-// it is the target that has changed its answer.
+// unstable reports whether it was the target that changed its answer in a flaky case. The reference was right in the same run, or is known
+// to be stable there, so only a busy machine could excuse the target.
 func unstable(r *verdict.Result) bool {
 	if r.Flaky() == "" {
 		return false
 	}
 	steps := r.Again.First.Steps
 	at := slices.IndexFunc(steps, func(st verdict.Step) bool { return st.Verdict == verdict.Fail })
-	return at >= 0 && command.MatchString(steps[at].Text) && !steps[at].Faulty() && !slices.Contains(steps[at].Target.Given(), "nothing")
+	if at < 0 {
+		return false
+	}
+	st := &steps[at]
+	if !timed(st) {
+		return true
+	}
+	return st.Oracle != nil && judge.Slow(st.Target.Duration, st.Oracle.Duration)
+}
+
+// timed reports whether the outcome of a step depends on a time limit.
+func timed(st *verdict.Step) bool {
+	verb, _, _ := strings.Cut(st.Text, " ")
+	silent := func(lines []string) bool { return slices.Contains(lines, "nothing") || slices.Contains(lines, "running") }
+	return verb == "wait" || verb == "agree" || verb == "hold" || st.Faulty() || silent(st.Want) || silent(st.Target.Given())
 }
 
 // judged returns the notes on what was excused, and on the cases in which the target was unstable.
@@ -78,7 +89,7 @@ func judged(results []*verdict.Result) []string {
 		notes = append(notes, fmt.Sprintf("excused: %d answers by masks, %d by the baseline, %d cases by bugs of the reference", masked, accepted, bugs))
 	}
 	if changed > 0 {
-		notes = append(notes, fmt.Sprintf("inconclusive: in %d flaky cases the target gave a wrong reply once, and the right one when retried", changed))
+		notes = append(notes, fmt.Sprintf("inconclusive: in %d flaky cases the target was wrong or slow once, and right when retried", changed))
 	}
 	return notes
 }
