@@ -27,6 +27,7 @@ func (*FullSnapshot) run(ctx context.Context, c *call) (output, error) {
 	s, id := c.side, c.side.driver.Identity()
 	side := state.Side{
 		Fold: s.names.fold, Real: s.isReal, Several: len(s.order) > 1, Polled: s.pollsKeys, Restarted: s.restarts,
+		Reference: s.role == verdict.Oracle,
 		ShardsBug: !id.SameRelease(oracle.RecordedRelease()) && !isBundled(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
 	}
 	var fault error
@@ -43,7 +44,7 @@ func (*FullSnapshot) run(ctx context.Context, c *call) (output, error) {
 			if conn, err := n.prober(ctx); err != nil {
 				failed(name, err)
 			} else {
-				side.Nodes = append(side.Nodes, state.Node{Name: name, Conn: conn, Origin: n.origin})
+				side.Nodes = append(side.Nodes, state.Node{Name: name, Conn: conn, Origin: n.origin, NodesConf: s.nodesConf(n)})
 			}
 		}
 	}
@@ -52,6 +53,14 @@ func (*FullSnapshot) run(ctx context.Context, c *call) (output, error) {
 		return output{kind: mask.ClusterSnapshot, lines: lines}, fault
 	}
 	return output{kind: mask.NodeSnapshot, lines: lines}, fault
+}
+
+// nodesConf returns the reader of a node's nodes.conf, if the case decides when it is saved. Among real nodes, their timers do.
+func (s *side) nodesConf(n *node) func() ([]byte, error) {
+	if len(s.order) > 1 || s.server.Lacks.Has(feature.NodesConf) {
+		return nil
+	}
+	return func() ([]byte, error) { return n.live.ReadFile("nodes.conf") }
 }
 
 // isReal reports whether an id is, or was, that of a real node of the side.

@@ -56,6 +56,7 @@ func TestFactsOfRedis(t *testing.T) {
 		"a nodes: $a.id $p.id $q.id", "a failure-reports $p.id: 0", "a failure-reports $q.id: 1", "a announced-offset $p.id: 7",
 		"a slots $q.id: 100-199", "a shard-slots $p.id: 0 99", "a current-epoch: 4", "a replication-id: unchanged",
 		"a shard-id: unchanged", "a master-offset: unchanged", "a packets auth-ack_sent: 0", "a keys: 0", "a slot-keys: -",
+		"a saved slots $q.id: 100-199", "a saved flags $p.id: master", "a saved current-epoch: 4",
 	} {
 		if !strings.Contains(string(text), "\n"+fact+"\n") {
 			t.Errorf("no fact %q in\n%s", fact, text)

@@ -23,6 +23,8 @@ type Node struct {
 	Conn Conn
 	// Origin is what the node showed when it started.
 	Origin Origin
+	// NodesConf reads its nodes.conf. It is nil if that is not to be compared.
+	NodesConf func() ([]byte, error)
 }
 
 // Side is what the facts of a side have in common.
@@ -34,6 +36,8 @@ type Side struct {
 	Real func(id string) bool
 	// ShardsBug is set if the nodes may have the bug shards-without-shard-ids, as Valkey and Redis 8.0 do.
 	ShardsBug bool
+	// Reference is set if the side decides what is right.
+	Reference bool
 	// Several is set if the side has more than one real node, running or not.
 	Several bool
 	// Polled is set if a command on keys was repeated until it gave an answer, so that the traffic of a slot depends on timing.
@@ -118,6 +122,7 @@ func (v *view) read() (err error) {
 	v.links()
 	v.fields()
 	v.slotStats()
+	v.saved()
 	if err := v.failureReports(); err != nil {
 		return err
 	}

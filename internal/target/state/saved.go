@@ -1,0 +1,49 @@
+package state
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+)
+
+// saved adds what the node would remember after a crash: the values in its nodes.conf.
+//
+// Servers leave some changes for a later save, and one that saves sooner is not wrong. So a reference lists only the values that are up to
+// date, and only those are compared.
+func (v *view) saved() {
+	if v.NodesConf == nil {
+		return
+	}
+	text, err := v.NodesConf()
+	if err != nil {
+		return
+	}
+	add := func(about, shown, saved string) {
+		if saved == shown || !v.side.Reference {
+			v.add("saved", about, saved)
+		}
+	}
+	lines, epoch := map[string]topology.Line{}, ""
+	for line := range strings.Lines(string(text)) {
+		if l, ok := topology.ParseLine(line); ok {
+			lines[l.Name] = l
+		} else if f := strings.Fields(line); len(f) > 2 && f[0] == "vars" && f[1] == "currentEpoch" {
+			epoch = f[2]
+		}
+	}
+	add("current-epoch", v.info["cluster_current_epoch"], epoch)
+	for _, shown := range v.known {
+		l := lines[shown.Name]
+		add("flags "+shown.Name, lastingFlags(shown), lastingFlags(l))
+		add("master "+shown.Name, shown.Master, l.Master)
+		add("config-epoch "+shown.Name, strconv.FormatUint(shown.Epoch, 10), strconv.FormatUint(l.Epoch, 10))
+		add("slots "+shown.Name, shown.Slots.String(), l.Slots.String())
+	}
+}
+
+// lastingFlags returns the flags of a node without PFAIL. A timer sets that one, and it is saved only if another change follows.
+func lastingFlags(l topology.Line) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(l.Flags), func(flag string) bool { return flag == "fail?" }), ",")
+}
