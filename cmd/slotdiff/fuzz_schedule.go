@@ -117,13 +117,13 @@ func replaySimulated(from *cobra.Command, args []string) (done bool, err error) 
 }
 
 // findSchedule returns the schedule for the simulator that the arguments of replay select, or "" if they are about something else. A file
-// that fuzz schedule did not write is one if real clusters cannot run it, unless a target is named. Earlier releases saved findings next
-// to the campaigns, which come first.
+// that names no engine is one if real clusters cannot run it, unless a target is named. Earlier releases saved findings next to the
+// campaigns, which come first.
 func findSchedule(args []string, hasTarget bool) (string, error) {
 	dir, name := args[0], strings.Join(args[1:], "")
 	if len(args) == 1 && filepath.Ext(dir) == schedule.Ext {
 		s, err := readSchedule(dir)
-		if simulated := schedule.IsFinding(dir) || err == nil && !hasTarget && plan.Validate(s, plan.All) != nil; simulated {
+		if schedule.IsFinding(dir) || err == nil && s.Engine == "" && !hasTarget && plan.Validate(s, plan.All) != nil {
 			return dir, err
 		}
 	}

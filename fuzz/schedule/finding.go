@@ -38,22 +38,33 @@ func Save(ctx context.Context, s *sim.Schedule, fault sim.Fault, violation *sim.
 	if fault != "" {
 		head += "# plant: " + string(fault) + "\n"
 	}
-	text, err := small.MarshalText()
+	saved := *small
+	saved.Engine = sim.Simulator
+	text, err := saved.MarshalText()
 	return append([]byte(head), text...), err
 }
 
 var (
-	firstLine = regexp.MustCompile(`^# seed \d+, reduced from \d+ events to`)
-	faultLine = regexp.MustCompile(`(?m)^# plant: (\S+)`)
+	// releasedHead is the comment by which the findings of earlier releases are recognized. They name no engine.
+	releasedHead = regexp.MustCompile(`^# seed \d+, reduced from \d+ events to`)
+	faultLine    = regexp.MustCompile(`(?m)^# plant: (\S+)`)
 )
 
-// IsFinding reports whether a file was saved by fuzz schedule. Those of fuzz cluster have the same extension and syntax.
+// IsFinding reports whether a file is a schedule for the simulator, as fuzz schedule saves them. Those of fuzz cluster have the same
+// extension and syntax.
 func IsFinding(file string) bool {
 	if filepath.Ext(file) != Ext {
 		return false
 	}
 	text, err := textfile.ReadFile(file)
-	return err == nil && firstLine.Match(text)
+	if err != nil {
+		return false
+	}
+	var s sim.Schedule
+	if s.UnmarshalText(text) == nil && s.Engine != "" {
+		return s.Engine == sim.Simulator
+	}
+	return releasedHead.Match(text)
 }
 
 // FaultOf returns the injected fault that the text of a saved finding names, or "".

@@ -174,6 +174,7 @@ func opHosts(op Op) (hosts []Host) {
 // setupFields are the fields of the first line, in order.
 func (s *Setup) fields() []setupField {
 	return []setupField{
+		{"engine", func() string { return string(s.Engine) }, func(t string) error { s.Engine = Engine(t); return nil }},
 		{
 			"seed", func() string { return strconv.FormatUint(s.Seed, 10) },
 			func(t string) (err error) { s.Seed, err = strconv.ParseUint(t, 10, 64); return },
@@ -205,7 +206,7 @@ func setInt(p *int) func(text string) error {
 
 // MarshalText writes a schedule: a line of the setup, then a line an event.
 //
-//	cluster seed=1 nodes=7 masters=3 timeout=1000 validity=0 barrier=1 meet=false
+//	cluster engine=simulator seed=1 nodes=7 masters=3 timeout=1000 validity=0 barrier=1 meet=false
 //	+1200 cut from=n0 to=n3
 //	+0 crash host=n1 point=after-sends sends=2
 //	+5000 heal

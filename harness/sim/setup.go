@@ -16,6 +16,8 @@ const clientPort = 6379
 // Setup describes the cluster that a run begins with. The masters own equal ranges of slots and have distinct config epochs from 1. The
 // other hosts replicate them in turn.
 type Setup struct {
+	// Engine is what the schedule is meant for. It is empty if the text does not say, as in the files of earlier releases.
+	Engine  Engine
 	Seed    uint64
 	Nodes   int
 	Masters int
@@ -34,6 +36,15 @@ type Setup struct {
 	Config string
 }
 
+// Engine names what runs a schedule.
+type Engine string
+
+// The engines.
+const (
+	Simulator Engine = "simulator" // this package, for fuzz schedule
+	Servers   Engine = "servers"   // real clusters, for fuzz cluster
+)
+
 // DefaultSetup returns a cluster of seven nodes, three of them masters.
 func DefaultSetup(seed uint64) Setup {
 	return Setup{Seed: seed, Nodes: 7, Masters: 3, Timeout: 1000, Barrier: 1}
@@ -41,6 +52,8 @@ func DefaultSetup(seed uint64) Setup {
 
 func (s *Setup) check() error {
 	switch {
+	case s.Engine != "" && s.Engine != Simulator && s.Engine != Servers:
+		return fmt.Errorf("sim: setup: the engine must be %s or %s, got %q", Simulator, Servers, s.Engine)
 	case s.Nodes < 1 || s.Nodes > 60_000:
 		return fmt.Errorf("sim: setup: a cluster must have 1 to 60000 nodes, got %d", s.Nodes)
 	case s.Masters < 1 || s.Masters > s.Nodes || s.Masters > slot.Count:

@@ -310,3 +310,10 @@ func marshal(s *sim.Schedule) []byte {
 	}
 	return text
 }
+
+// saved returns the text of a schedule's file, which names this engine.
+func saved(s *sim.Schedule) []byte {
+	named := *s
+	named.Engine = sim.Servers
+	return marshal(&named)
+}

@@ -68,6 +68,7 @@ func TestFindingIsReducedAndSaved(t *testing.T) {
 		t.Errorf("%+v", g)
 	}
 	for want, name := range map[string]string{
+		"\ncluster engine=servers ": "repro.schedule", "cluster engine=servers ": "original.schedule",
 		"upgrade host=n3": "repro.schedule", "&lt;b&gt;": "timeline.html", "at 1.50 s": "timeline.html", ">integrity fails<": "timeline.html",
 	} {
 		if text, err := os.ReadFile(filepath.Join(g.Dir, name)); !strings.Contains(string(text), want) {

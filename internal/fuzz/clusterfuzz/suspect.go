@@ -224,8 +224,8 @@ func (s *suspect) files(p *proof) []evidence.File {
 		target, reference, side = reference, target, "oracle"
 	}
 	files := []evidence.File{
-		{Name: "repro.schedule", Data: append([]byte(head), marshal(p.schedule)...)},
-		{Name: "original.schedule", Data: marshal(s.schedule)},
+		{Name: "repro.schedule", Data: append([]byte(head), saved(p.schedule)...)},
+		{Name: "original.schedule", Data: saved(s.schedule)},
 		{Name: "timeline.html", Data: timeline.Page(v.Key(), marshal(p.schedule), target, reference)},
 		{Name: "history.txt", Data: p.failed.History},
 	}
