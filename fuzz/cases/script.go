@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
 )
 
 // step returns a step from its first line. The line is ours, or consists of words of a valid case.
@@ -34,13 +34,13 @@ func idle(node, duration string) scenario.Step {
 }
 
 // ownLine returns the line about itself in the nodes.conf that a node starts with.
-func ownLine(op *runner.StartNode) (topology.Line, bool) {
+func ownLine(op *runner.StartNode) (client.NodeLine, bool) {
 	for _, text := range op.Lines {
-		if l, ok := topology.ParseLine(text); ok && l.Flags[0] == "myself" {
+		if l, ok := client.ParseNodeLine(text); ok && l.Flags[0] == "myself" {
 			return l, true
 		}
 	}
-	return topology.Line{}, false
+	return client.NodeLine{}, false
 }
 
 // afterActors returns the index of the first step after which no node or puppet starts.

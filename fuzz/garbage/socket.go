@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -161,10 +162,11 @@ func (s *socket) begin(ctx context.Context) error {
 	// The meeting is complete when no node is in handshake.
 	for end := time.Now().Add(replyTimeout); ; {
 		text, err := c.Text("cluster", "nodes")
+		lines := client.NodeLines(text)
 		switch {
 		case err != nil:
 			return err
-		case strings.Count(text, "\n") >= nodes && !strings.Contains(text, "handshake"):
+		case len(lines) >= nodes && !slices.ContainsFunc(lines, func(l client.NodeLine) bool { return l.Has("handshake") }):
 			return nil
 		case time.Now().After(end):
 			return fmt.Errorf("timed out waiting for the node's handshakes after a reset; CLUSTER NODES shows:\n%s", text)

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -50,31 +51,31 @@ func shapes(conf string) []string {
 	}
 	set := map[string]bool{}
 	for _, l := range lines {
-		f := strings.Split(l, " ")
-		if len(f) < 8 || f[0] == "vars" {
+		c, ok := client.SplitNodeLine(l)
+		if !ok || c.ID == "vars" {
 			set["line "+plainShape(l)] = true
 			continue
 		}
-		set["id "+plainShape(f[0])] = true
-		addr, aux, _ := strings.Cut(f[1], ",")
+		set["id "+plainShape(c.ID)] = true
+		addr, aux, _ := strings.Cut(c.Address, ",")
 		set["addr "+plainShape(addr)] = true
 		for a := range strings.SplitSeq(aux, ",") {
 			key := strings.IndexByte(a, '=') + 1
 			set["aux "+a[:key]+plainShape(word.ReplaceAllString(a[key:], "x"))] = true
 		}
-		for flag := range strings.SplitSeq(f[2], ",") {
+		for _, flag := range c.Flags {
 			set["flag "+flag] = true
 		}
-		master := f[3]
+		master := c.ReplicaOf
 		switch {
 		case ids[master] > 0:
 			master = "known"
 		case master != "-":
 			master = "unknown " + plainShape(master)
 		}
-		set[fmt.Sprintf("node myself=%t master=%t slave=%t of %s slots=%t duplicate=%t", strings.Contains(f[2], "myself"),
-			strings.Contains(f[2], "master"), strings.Contains(f[2], "slave"), master, len(f) > 8, ids[f[0]] > 1)] = true
-		for _, s := range f[8:] {
+		set[fmt.Sprintf("node myself=%t master=%t slave=%t of %s slots=%t duplicate=%t", c.Has("myself"),
+			c.Has("master"), c.Has("slave"), master, len(c.Ranges) > 0, ids[c.ID] > 1)] = true
+		for _, s := range c.Ranges {
 			set["slots "+plainShape(s)] = true
 		}
 	}

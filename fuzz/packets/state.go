@@ -82,17 +82,11 @@ func (s *side) views(last bool) ([]view, error) {
 // CLUSTER SHARDS then lists the slots under whichever shard comes first in a hash table.
 func splitShard(conf string) bool {
 	shard, master := map[string]string{}, map[string]string{}
-	for line := range strings.Lines(conf) {
-		f := strings.Fields(line)
-		if len(f) < 8 || f[0] == "vars" {
-			continue
-		}
-		_, after, _ := strings.Cut(f[1], "shard-id=")
-		shard[f[0]], _, _ = strings.Cut(after, ",")
-		master[f[0]] = f[3]
+	for _, l := range client.NodeLines(conf) {
+		shard[l.ID], master[l.ID] = l.Aux("shard-id"), l.Master
 	}
 	for id, m := range master {
-		if s, saved := shard[m]; m != "-" && (!saved || s != shard[id]) {
+		if s, saved := shard[m]; m != "" && (!saved || s != shard[id]) {
 			return true
 		}
 	}
@@ -101,12 +95,7 @@ func splitShard(conf string) bool {
 
 // replicaInHandshake reports whether CLUSTER NODES has a replica in handshake. Such a node is not saved, so its shard is unknown.
 func replicaInHandshake(nodes string) bool {
-	for line := range strings.Lines(nodes) {
-		if f := strings.Fields(line); len(f) >= 8 && strings.Contains(f[2], "handshake") && f[3] != "-" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(client.NodeLines(nodes), func(l client.NodeLine) bool { return l.Has("handshake") && l.Master != "" })
 }
 
 // withoutSlots removes the slots from the lines of CLUSTER SHARDS.
@@ -185,7 +174,7 @@ func (s *side) linkLines(v resp.Value, nodes string) []string {
 		if dir, _ := l.Lookup("direction"); string(dir.Str) == "from" {
 			node, _ := l.Lookup("node")
 			name := s.fold(string(node.Str))
-			if _, after, _ := strings.Cut(nodes, name+" "); inHandshake(after) {
+			if inHandshake(nodes, name) {
 				name = "a node in handshake"
 			}
 			out = append(out, "from "+name)
@@ -195,10 +184,15 @@ func (s *side) linkLines(v resp.Value, nodes string) []string {
 	return out
 }
 
-// inHandshake reports whether the flags say so in what follows a node's ID in CLUSTER NODES.
-func inHandshake(rest string) bool {
-	fields := strings.SplitN(rest, " ", 3)
-	return len(fields) == 3 && strings.Contains(fields[1], "handshake")
+// inHandshake reports whether CLUSTER NODES shows the node with that id in handshake.
+func inHandshake(nodes, id string) bool {
+	for line := range strings.Lines(nodes) {
+		if strings.HasPrefix(line, id+" ") {
+			c, _ := client.SplitNodeLine(line)
+			return c.Has("handshake")
+		}
+	}
+	return false
 }
 
 func roleLines(v resp.Value) []string {

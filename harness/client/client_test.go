@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"strings"
@@ -191,5 +192,34 @@ func TestInvariants(t *testing.T) {
 		if _, ok := errors.AsType[*Broken](err); !ok || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s says %q: %v, want %q", tt.command, tt.says, err, tt.want)
 		}
+	}
+}
+
+func TestUnreadableNamesTheColumn(t *testing.T) {
+	for line, want := range map[string]string{
+		"id h:1@2 master - 0 0 3 connected 0-5 [7->-x]": "",
+		"id h:1@2 master - 0 0 3":                       "column 8, the link state, is missing",
+		"id h:1@2 master - 0 0 3 0-5":                   "column 8, the link state, is missing",
+		"id h:1@2 master - 0 3 connected 0-5":           "column 7 is not the config epoch",
+		"id master - 0 0 3 connected":                   "column 2 is not the address",
+		"id h:1@2 master - 0 0 3 connected 0,5":         "are not slots",
+	} {
+		if got := UnreadableColumn(line); !strings.HasSuffix(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: %q, want %q", line, got, want)
+		}
+	}
+}
+
+// Other servers have their own ids, spacing and line endings.
+func TestNodeLines(t *testing.T) {
+	lines := NodeLines("A h:1@2,host,shard-id=s  myself,primary - 0 0 3 connected 0-5 [7->-B] [8-<-C] \r\n" +
+		"B :0 replica A - - 0 up\nC h:1 master - 0 0 x connected\nvars currentEpoch 1 lastVoteEpoch 0\n")
+	if len(lines) != 2 {
+		t.Fatalf("%d lines", len(lines))
+	}
+	a, b := lines[0], lines[1]
+	got := fmt.Sprintln(a.ID, a.Hostname(), a.Aux("shard-id"), a.Has("myself"), a.Master == "", a.Epoch, a.Slots.String(), a.Migrating, a.Importing, b.Master, b.Link)
+	if want := "A host s true true 3 0-5 map[7:B] map[8:C] A up\n"; got != want {
+		t.Errorf("got %swant %s", got, want)
 	}
 }

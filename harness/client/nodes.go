@@ -6,7 +6,136 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/slot"
 )
+
+// NodeColumns is a line of CLUSTER NODES or nodes.conf, cut into its columns. None of them has been checked.
+type NodeColumns struct {
+	ID string
+	// Address is "ip:port@cport,hostname,key=value,...".
+	Address string
+	Flags   []string
+	// ReplicaOf is the id of the node that this one replicates, or "-".
+	ReplicaOf string
+	// Link is "connected" or "disconnected".
+	Link string
+	// Ranges are the slots and the open slots, as they are printed.
+	Ranges []string
+}
+
+// nodeColumns name the columns that every line has.
+var nodeColumns = [...]string{"node id", "address", "flags", "master", "ping time", "pong time", "config epoch", "link state"}
+
+const epochColumn = 6
+
+func columnsOf(f []string) (c NodeColumns, ok bool) {
+	if len(f) < len(nodeColumns) {
+		return NodeColumns{}, false
+	}
+	return NodeColumns{ID: f[0], Address: f[1], Flags: strings.Split(f[2], ","), ReplicaOf: f[3], Link: f[7], Ranges: f[8:]}, true
+}
+
+// SplitNodeLine cuts a line at every space, so that a damaged line keeps its empty columns. ok is false if it has too few.
+func SplitNodeLine(text string) (c NodeColumns, ok bool) {
+	return columnsOf(strings.Split(strings.TrimSuffix(text, "\n"), " "))
+}
+
+// Has reports whether the node has any of the flags.
+func (c *NodeColumns) Has(flags ...string) bool {
+	return slices.ContainsFunc(c.Flags, func(f string) bool { return slices.Contains(flags, f) })
+}
+
+// Hostname returns the host name that the node announces, or "".
+func (c *NodeColumns) Hostname() string {
+	_, rest, _ := strings.Cut(c.Address, ",")
+	name, _, _ := strings.Cut(rest, ",")
+	return name
+}
+
+// Aux returns the value of an auxiliary field of the address, such as shard-id, or "".
+func (c *NodeColumns) Aux(key string) string {
+	_, rest, _ := strings.Cut(c.Address, key+"=")
+	value, _, _ := strings.Cut(rest, ",")
+	return value
+}
+
+// NodeLine is a line of CLUSTER NODES or nodes.conf with its numbers read.
+type NodeLine struct {
+	NodeColumns
+	// Master is ReplicaOf, or empty for a master.
+	Master string
+	// Epoch is the config epoch.
+	Epoch uint64
+	Slots slot.Set
+	// Migrating and Importing map an open slot to the id of the node at the other end.
+	Migrating, Importing map[uint16]string
+}
+
+// ParseNodeLine reads a line that describes a node. ok is false for any other line. It accepts any spacing, ids, addresses and flags,
+// because servers other than Redis have their own; [ReadNodes] is the one that demands Redis's.
+func ParseNodeLine(text string) (l NodeLine, ok bool) {
+	f := strings.Fields(text)
+	if l.NodeColumns, ok = columnsOf(f); !ok {
+		return NodeLine{}, false
+	}
+	var err error
+	if l.Epoch, err = strconv.ParseUint(f[epochColumn], 10, 64); err != nil {
+		return NodeLine{}, false
+	}
+	if l.ReplicaOf != "-" {
+		l.Master = l.ReplicaOf
+	}
+	l.Migrating, l.Importing = map[uint16]string{}, map[uint16]string{}
+	for _, field := range l.Ranges {
+		var open map[uint16]string
+		var peer string
+		if number, id, found := strings.Cut(strings.Trim(field, "[]"), "->-"); found {
+			field, open, peer = number, l.Migrating, id
+		} else if number, id, found := strings.Cut(strings.Trim(field, "[]"), "-<-"); found {
+			field, open, peer = number, l.Importing, id
+		}
+		lo, hi, err := slot.ParseRange(field)
+		switch {
+		case err != nil:
+			return NodeLine{}, false
+		case open != nil:
+			open[lo] = peer
+		default:
+			l.Slots.AddRange(lo, hi)
+		}
+	}
+	return l, true
+}
+
+// NodeLines returns the lines of a text that [ParseNodeLine] can read.
+func NodeLines(text string) (lines []NodeLine) {
+	for text := range strings.Lines(text) {
+		if l, ok := ParseNodeLine(text); ok {
+			lines = append(lines, l)
+		}
+	}
+	return lines
+}
+
+// UnreadableColumn says which column of a line of CLUSTER NODES cannot be read, without its value. It is empty for a good line.
+func UnreadableColumn(line string) string {
+	f := strings.Fields(line)
+	for i, name := range nodeColumns {
+		const address, firstNumber, link = 1, 4, 7
+		isNumber := i >= firstNumber && i <= epochColumn
+		switch {
+		case i == len(f), i == link && strings.ContainsAny(f[i], "0123456789"): // the slots have taken the place of the link state
+			return fmt.Sprintf("column %d, the %s, is missing", i+1, name)
+		case i == address && !strings.Contains(f[i], ":"), isNumber && strings.Trim(f[i], "-0123456789") != "":
+			return fmt.Sprintf("column %d is not the %s", i+1, name)
+		}
+	}
+	if _, ok := ParseNodeLine(line); !ok {
+		return "the columns after the link state are not slots"
+	}
+	return ""
+}
 
 // Broken is a violation of an invariant that every cluster node must keep, whatever its input. Its texts become causes in users' baselines,
 // so they must not change.
@@ -34,43 +163,42 @@ type Self struct {
 	MasterNoAddr bool
 }
 
-// ReadNodes reads the text of CLUSTER NODES. The error is a *Broken.
+// ReadNodes reads the text of CLUSTER NODES and checks its invariants. The error is a *Broken.
 func ReadNodes(text string) (self Self, err error) {
 	slots := map[string]string{} // by node id, as they are printed
 	noAddr := map[string]bool{}
 	owner := ""
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
-		f := strings.Split(line, " ")
-		if len(f) < 8 {
-			return Self{}, broken("CLUSTER NODES: %q has %d fields, want at least 8", line, len(f))
+		c, ok := SplitNodeLine(line)
+		if !ok {
+			return Self{}, broken("CLUSTER NODES: %q has %d fields, want at least 8", line, strings.Count(line, " ")+1)
 		}
 		if strings.ContainsFunc(line, func(r rune) bool { return r < ' ' || r == 0x7f }) {
 			return Self{}, broken("CLUSTER NODES: control character in %q", line)
 		}
-		if !isID(f[0]) {
-			return Self{}, broken("CLUSTER NODES: %q is not an id of 40 digits and small letters", f[0])
+		if !isID(c.ID) {
+			return Self{}, broken("CLUSTER NODES: %q is not an id of 40 digits and small letters", c.ID)
 		}
-		flags := strings.Split(f[2], ",")
-		if err := checkAddress(f[1], flags); err != nil {
+		if err := checkAddress(c.Address, c.Flags); err != nil {
 			return Self{}, err
 		}
-		slots[f[0]] = strings.Join(f[8:], " ")
-		noAddr[f[0]] = slices.Contains(flags, "noaddr")
-		if !slices.Contains(flags, "myself") {
+		slots[c.ID] = strings.Join(c.Ranges, " ")
+		noAddr[c.ID] = c.Has("noaddr")
+		if !c.Has("myself") {
 			continue
 		}
 		if self.ID != "" {
 			return Self{}, broken("CLUSTER NODES: myself stands twice")
 		}
-		self.ID = f[0]
-		if owner = f[0]; f[3] != "-" {
-			owner = f[3]
+		self.ID, owner = c.ID, c.ID
+		if c.ReplicaOf != "-" {
+			owner = c.ReplicaOf
 		}
 		switch {
-		case slices.Contains(flags, "master"):
+		case c.Has("master"):
 			self.Role = "master"
-		case slices.Contains(flags, "slave"):
+		case c.Has("slave"):
 			self.Role = "slave"
 		default:
 			return Self{}, broken("CLUSTER NODES: myself is neither master nor slave: %q", line)

@@ -51,10 +51,9 @@ func (s *server) do(words ...string) string {
 
 // sees reports whether CLUSTER NODES shows the other node with such flags and link.
 func (s *server) sees(other *server, flags, link string) bool {
-	for line := range strings.Lines(s.do("CLUSTER", "NODES")) {
-		f := strings.Fields(line)
-		if len(f) > 7 && f[0] == other.id {
-			return strings.HasSuffix(f[1], "@"+other.bus) && f[2] == flags && f[7] == link
+	for _, l := range client.NodeLines(s.do("CLUSTER", "NODES")) {
+		if l.ID == other.id {
+			return strings.HasSuffix(l.Address, "@"+other.bus) && strings.Join(l.Flags, ",") == flags && l.Link == link
 		}
 	}
 	return false

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -46,16 +47,13 @@ const MemberSeparator = "; "
 // NodesLine reads a line of CLUSTER NODES or nodes.conf. It returns nil for any other line. usable is false for a node without a role or
 // an address.
 func NodesLine(text string) (m *Member, usable bool) {
-	l, ok := topology.ParseLine(text)
-	has := func(flags ...string) bool {
-		return slices.ContainsFunc(l.Flags, func(f string) bool { return slices.Contains(flags, f) })
-	}
-	if !ok || !has("master", "slave", "primary", "replica", "handshake", "noaddr", "noflags") {
+	l, ok := client.ParseNodeLine(text)
+	if !ok || !l.Has("master", "slave", "primary", "replica", "handshake", "noaddr", "noflags") {
 		return nil, false
 	}
 	addr, _, _ := strings.Cut(l.Address, "@")
-	m = &Member{Node: l.Node, Addr: addr, Myself: has("myself"), Failed: has("fail", "fail?")}
-	return m, !has("handshake", "noaddr", "noflags")
+	m = &Member{Node: topology.NodeOf(&l), Addr: addr, Myself: l.Has("myself"), Failed: l.Has("fail", "fail?")}
+	return m, !l.Has("handshake", "noaddr", "noflags")
 }
 
 // Members reads the answer to CLUSTER SLOTS or CLUSTER SHARDS.

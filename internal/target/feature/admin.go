@@ -10,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -26,13 +25,13 @@ func (p *prober) askAdmin(ctx context.Context) {
 		}
 	}
 	self, listed := p.lineOf(ctx, p.node, "myself")
-	line, readable := topology.ParseLine(self)
+	line, readable := client.ParseNodeLine(self)
 	switch {
 	case refusal != "":
 		p.lacks(Admin, command+": "+refusal)
 	case reply.Kind == 0:
 		p.untried(Admin)
-	case listed && readable && topology.Unreadable(self) == "" && !line.Slots.Has(0):
+	case listed && readable && client.UnreadableColumn(self) == "" && !line.Slots.Has(0):
 		p.lacks(Admin, command+" answers OK, but CLUSTER NODES does not show the slot")
 	default:
 		// Nearly every case begins with this, and it is the most work of any set-up, so its time counts for the slowdown.

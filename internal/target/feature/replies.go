@@ -10,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
 )
 
 // askReplies reads the replies that the harness depends on, as a run reads them.
@@ -22,7 +21,7 @@ func (p *prober) askReplies(ctx context.Context) {
 	}
 	nodes, _ := p.try(ctx, "CLUSTER", "NODES")
 	for line := range strings.Lines(string(nodes.Str)) {
-		if why := topology.Unreadable(line); why != "" && strings.TrimSpace(line) != "" {
+		if why := client.UnreadableColumn(line); why != "" && strings.TrimSpace(line) != "" {
 			p.problem("CLUSTER NODES cannot be read: %s in %+.150q.", why, strings.TrimSpace(line))
 			return
 		}

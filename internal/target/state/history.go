@@ -33,7 +33,7 @@ func (v *view) counted(name string) string {
 func (v *view) history(all []*view) {
 	var master *view
 	for _, other := range all {
-		if other.myself.Name != "" && other.myself.Name == v.myself.Master {
+		if other.myself.ID != "" && other.myself.ID == v.myself.Master {
 			master = other
 		}
 	}
@@ -77,7 +77,7 @@ func (v *view) offset() string {
 	for _, shard := range v.shards {
 		nodes, _ := shard.Lookup("nodes")
 		for _, n := range nodes.Elems {
-			if field(n, "id") == v.myself.Name {
+			if field(n, "id") == v.myself.ID {
 				return field(n, "replication-offset")
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -87,8 +87,8 @@ type view struct {
 	replies []resp.Value      // to the queries
 	shards  []resp.Value      // nil if they are not known
 	info    map[string]string // the fields of INFO and CLUSTER INFO
-	known   []topology.Line   // without the nodes in handshake
-	myself  topology.Line
+	known   []client.NodeLine // without the nodes in handshake
+	myself  client.NodeLine
 	facts   []Fact
 }
 
@@ -155,23 +155,20 @@ func (v *view) members() {
 		return
 	}
 	var ids, handshakes []string
-	for text := range strings.Lines(string(reply.Str)) {
-		l, ok := topology.ParseLine(text)
+	for _, l := range client.NodeLines(string(reply.Str)) {
 		switch {
-		case !ok:
-			continue
-		case slices.Contains(l.Flags, "handshake"):
+		case l.Has("handshake"):
 			handshakes = append(handshakes, l.Address)
 			continue
-		case slices.Contains(l.Flags, "myself"):
+		case l.Has("myself"):
 			v.myself = l
 		}
-		ids, v.known = append(ids, l.Name), append(v.known, l)
-		v.add("address", l.Name, l.Address)
-		v.add("flags", l.Name, strings.Join(l.Flags, ","))
-		v.add("master", l.Name, l.Master)
-		v.add("config-epoch", l.Name, strconv.FormatUint(l.Epoch, 10))
-		v.add("slots", l.Name, l.Slots.String())
+		ids, v.known = append(ids, l.ID), append(v.known, l)
+		v.add("address", l.ID, l.Address)
+		v.add("flags", l.ID, strings.Join(l.Flags, ","))
+		v.add("master", l.ID, l.Master)
+		v.add("config-epoch", l.ID, strconv.FormatUint(l.Epoch, 10))
+		v.add("slots", l.ID, l.Slots.String())
 	}
 	var open []string
 	for n, id := range v.myself.Migrating {
@@ -187,11 +184,11 @@ func (v *view) members() {
 
 // knows reports whether an id is that of a node which has completed its handshake.
 func (v *view) knows(id string) bool {
-	return slices.ContainsFunc(v.known, func(l topology.Line) bool { return l.Name == id })
+	return slices.ContainsFunc(v.known, func(l client.NodeLine) bool { return l.ID == id })
 }
 
 // scattered reports whether most slots of a node are ranges of their own.
-func scattered(l topology.Line) bool {
+func scattered(l client.NodeLine) bool {
 	return 2*(1+strings.Count(l.Slots.String(), ",")) > l.Slots.Len() && l.Slots.Len() > 0
 }
 
@@ -268,8 +265,8 @@ func (v *view) links() {
 		directions[id] = append(directions[id], field(link, "direction"))
 	}
 	for _, l := range v.known {
-		if l.Name != v.myself.Name {
-			v.add("links", l.Name, v.set(directions[l.Name]))
+		if l.ID != v.myself.ID {
+			v.add("links", l.ID, v.set(directions[l.ID]))
 		}
 	}
 }
@@ -277,7 +274,7 @@ func (v *view) links() {
 func (v *view) failureReports() error {
 	var asks [][]string
 	for _, l := range v.known {
-		asks = append(asks, []string{"CLUSTER", "COUNT-FAILURE-REPORTS", l.Name})
+		asks = append(asks, []string{"CLUSTER", "COUNT-FAILURE-REPORTS", l.ID})
 	}
 	if asks == nil {
 		return nil
@@ -285,7 +282,7 @@ func (v *view) failureReports() error {
 	replies, err := v.Conn.Pipeline(asks...)
 	for i, reply := range replies {
 		if !reply.IsError() {
-			v.add("failure-reports", v.known[i].Name, text(reply))
+			v.add("failure-reports", v.known[i].ID, text(reply))
 		}
 	}
 	return err

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/harness/client"
 )
 
 // saved adds what the node would remember after a crash: the values in its nodes.conf.
@@ -25,25 +25,25 @@ func (v *view) saved() {
 			v.add("saved", about, saved)
 		}
 	}
-	lines, epoch := map[string]topology.Line{}, ""
+	lines, epoch := map[string]client.NodeLine{}, ""
 	for line := range strings.Lines(string(text)) {
-		if l, ok := topology.ParseLine(line); ok {
-			lines[l.Name] = l
+		if l, ok := client.ParseNodeLine(line); ok {
+			lines[l.ID] = l
 		} else if f := strings.Fields(line); len(f) > 2 && f[0] == "vars" && f[1] == "currentEpoch" {
 			epoch = f[2]
 		}
 	}
 	add("current-epoch", v.info["cluster_current_epoch"], epoch)
 	for _, shown := range v.known {
-		l := lines[shown.Name]
-		add("flags "+shown.Name, lastingFlags(shown), lastingFlags(l))
-		add("master "+shown.Name, shown.Master, l.Master)
-		add("config-epoch "+shown.Name, strconv.FormatUint(shown.Epoch, 10), strconv.FormatUint(l.Epoch, 10))
-		add("slots "+shown.Name, shown.Slots.String(), l.Slots.String())
+		l := lines[shown.ID]
+		add("flags "+shown.ID, lastingFlags(shown), lastingFlags(l))
+		add("master "+shown.ID, shown.Master, l.Master)
+		add("config-epoch "+shown.ID, strconv.FormatUint(shown.Epoch, 10), strconv.FormatUint(l.Epoch, 10))
+		add("slots "+shown.ID, shown.Slots.String(), l.Slots.String())
 	}
 }
 
 // lastingFlags returns the flags of a node without PFAIL. A timer sets that one, and it is saved only if another change follows.
-func lastingFlags(l topology.Line) string {
+func lastingFlags(l client.NodeLine) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(l.Flags), func(flag string) bool { return flag == "fail?" }), ",")
 }

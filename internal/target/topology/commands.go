@@ -152,11 +152,11 @@ func (m *member) look() (v view, self *Node, err error) {
 	const unlisted = "CLUSTER NODES does not list the node itself"
 	detail := fmt.Sprintf("node %s: %+.200q", m.Name, reply.Str)
 	for line := range strings.Lines(string(reply.Str)) {
-		if why := Unreadable(line); why != "" && strings.Contains(line, "myself") {
+		if why := client.UnreadableColumn(line); why != "" && strings.Contains(line, "myself") {
 			return nil, nil, &Error{Cause: "CLUSTER NODES cannot be read: " + why, Detail: detail, Former: unlisted}
 		}
 	}
-	v = parseView(string(reply.Str))
+	v = viewOf(string(reply.Str))
 	if self = v.Node(m.ID); self == nil {
 		return nil, nil, &Error{Cause: unlisted, Detail: detail}
 	}

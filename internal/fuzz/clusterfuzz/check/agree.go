@@ -15,7 +15,7 @@ type Node struct {
 }
 
 func byID(all []Node, id string) *Node {
-	if i := slices.IndexFunc(all, func(v Node) bool { return v.Self.Name == id }); i >= 0 {
+	if i := slices.IndexFunc(all, func(v Node) bool { return v.Self.ID == id }); i >= 0 {
 		return &all[i]
 	}
 	return nil
@@ -67,7 +67,7 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 			return fails("nodes disagree on the members", "%s knows %d of %d nodes", v.Name, len(v.Lines), members)
 		}
 		for _, other := range all {
-			switch line := v.Line(other.Self.Name); {
+			switch line := v.Line(other.Self.ID); {
 			case line == nil:
 				return fails("nodes disagree on the members", "%s does not know %s", v.Name, other.Name)
 			case line.Master != other.Self.Master:

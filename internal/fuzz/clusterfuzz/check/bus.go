@@ -2,7 +2,6 @@ package check
 
 import (
 	"cmp"
-	"slices"
 	"sync"
 	"time"
 
@@ -89,8 +88,8 @@ func (b *Bus) Polled(name string, v *View) {
 	n := b.node(name)
 	n.view = v
 	for _, line := range v.Lines {
-		if slices.Contains(line.Flags, "fail") {
-			n.failed[line.Name] = true
+		if line.Has("fail") {
+			n.failed[line.ID] = true
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"slices"
 	"strconv"
 	"time"
 
@@ -56,9 +55,9 @@ func (v *View) census() (served slot.Set, reachable, masters int) {
 			continue
 		}
 		masters++
-		if !slices.Contains(line.Flags, "fail") {
+		if !line.Has("fail") {
 			served = served.Union(&line.Slots)
-			if !slices.Contains(line.Flags, "fail?") {
+			if !line.Has("fail?") {
 				reachable++
 			}
 		}

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -21,12 +21,11 @@ func checkSaved(name, dir string, packet bus.View) *record.Violation {
 	_, vars, _ := strings.Cut(string(text), "\nvars ")
 	var current, lastVote uint64
 	if _, err := fmt.Sscanf(vars, "currentEpoch %d lastVoteEpoch %d\n", &current, &lastVote); err != nil {
-		return nil
+		return nil //nolint:nilerr // the result is a violation, and a partial file is none
 	}
-	for text := range strings.Lines(string(text)) {
-		sender := packet.Sender()
-		self, ok := topology.ParseLine(text)
-		if !ok || self.Name != sender.String() || !strings.Contains(text, "myself") {
+	sender := packet.Sender()
+	for _, self := range client.NodeLines(string(text)) {
+		if self.ID != sender.String() || !self.Has("myself") {
 			continue
 		}
 		what, sent, saved := "a config epoch", packet.ConfigEpoch(), self.Epoch
@@ -52,9 +51,9 @@ func SavedView(name, conf string, v *View) *record.Violation {
 		return nil
 	}
 	for _, want := range v.Lines {
-		got := saved.Line(want.Name)
+		got := saved.Line(want.ID)
 		if got == nil || got.Master != want.Master || want.Master == "" && (got.Slots != want.Slots || !want.Slots.Empty() && got.Epoch != want.Epoch) {
-			return record.Violated(record.Saved, "nodes.conf lags behind a cluster that has converged", "on %s, about %.8s", name, want.Name)
+			return record.Violated(record.Saved, "nodes.conf lags behind a cluster that has converged", "on %s, about %.8s", name, want.ID)
 		}
 	}
 	return nil

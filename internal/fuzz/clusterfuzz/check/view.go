@@ -6,20 +6,19 @@ package check
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/harness/client"
 )
 
 // View is what one node says of the cluster.
 type View struct {
 	// Text is the reply to CLUSTER NODES, and Info that to CLUSTER INFO.
 	Text, Info string
-	Lines      []topology.Line
-	Self       *topology.Line
+	Lines      []client.NodeLine
+	Self       *client.NodeLine
 	// Life differs between two views if the node was restarted or reset in between.
 	Life int
 	// Asked is a moment before the node answered.
@@ -30,19 +29,14 @@ type View struct {
 
 // ParseView reads the replies to CLUSTER NODES and CLUSTER INFO.
 func ParseView(nodes, info string) (*View, error) {
-	v := &View{Text: nodes, Info: info}
-	for text := range strings.Lines(nodes) {
-		if line, ok := topology.ParseLine(text); ok {
-			v.Lines = append(v.Lines, line)
-		}
-	}
-	if v.Self = v.find(func(l *topology.Line) bool { return slices.Contains(l.Flags, "myself") }); v.Self == nil {
+	v := &View{Text: nodes, Info: info, Lines: client.NodeLines(nodes)}
+	if v.Self = v.find(func(l *client.NodeLine) bool { return l.Has("myself") }); v.Self == nil {
 		return nil, fmt.Errorf("CLUSTER NODES has no line for the node itself: %.80q", nodes)
 	}
 	return v, nil
 }
 
-func (v *View) find(match func(*topology.Line) bool) *topology.Line {
+func (v *View) find(match func(*client.NodeLine) bool) *client.NodeLine {
 	for i := range v.Lines {
 		if match(&v.Lines[i]) {
 			return &v.Lines[i]
@@ -52,13 +46,13 @@ func (v *View) find(match func(*topology.Line) bool) *topology.Line {
 }
 
 // Line returns the line of the node with that id, or nil.
-func (v *View) Line(id string) *topology.Line {
-	return v.find(func(l *topology.Line) bool { return l.Name == id })
+func (v *View) Line(id string) *client.NodeLine {
+	return v.find(func(l *client.NodeLine) bool { return l.ID == id })
 }
 
 // Owner returns the master of a slot, or nil. Some servers also list a master's slots with its replicas.
-func (v *View) Owner(slot uint16) *topology.Line {
-	return v.find(func(l *topology.Line) bool { return l.Master == "" && l.Slots.Has(slot) })
+func (v *View) Owner(slot uint16) *client.NodeLine {
+	return v.find(func(l *client.NodeLine) bool { return l.Master == "" && l.Slots.Has(slot) })
 }
 
 // Orphaned reports whether the node is a replica that cannot reach its master. v may be nil.
@@ -70,8 +64,8 @@ func (v *View) Orphaned() bool {
 	return master != nil && failing(master)
 }
 
-func failing(l *topology.Line) bool {
-	return slices.ContainsFunc(l.Flags, func(flag string) bool { return flag == "fail" || flag == "fail?" || flag == "noaddr" })
+func failing(l *client.NodeLine) bool {
+	return l.Has("fail", "fail?", "noaddr")
 }
 
 // Field returns a value of INFO or CLUSTER INFO, or "".

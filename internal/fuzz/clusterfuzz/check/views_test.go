@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
 )
 
 func wantCause(t *testing.T, got *record.Violation, want string) {
@@ -25,7 +25,7 @@ cluster_current_epoch:2`
 func viewOf(self, text string) *View {
 	v := &View{Info: text}
 	for text := range strings.Lines(text) {
-		if line, ok := topology.ParseLine(text); ok {
+		if line, ok := client.ParseNodeLine(text); ok {
 			v.Lines = append(v.Lines, line)
 		}
 	}

@@ -52,7 +52,7 @@ func (v *View) knowsNewerOwner(h *bus.Header) bool {
 		return false
 	}
 	for _, line := range v.Lines {
-		if rest := h.Slots.Minus(&line.Slots); line.Master == "" && line.Epoch > h.ConfigEpoch && line.Name != h.ReplicaOf.String() && rest.Empty() {
+		if rest := h.Slots.Minus(&line.Slots); line.Master == "" && line.Epoch > h.ConfigEpoch && line.ID != h.ReplicaOf.String() && rest.Empty() {
 			return true
 		}
 	}

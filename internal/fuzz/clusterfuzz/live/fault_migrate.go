@@ -123,10 +123,10 @@ func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *member
 				return err
 			}
 		}
-		if _, err := to.do(ctx, "CLUSTER", "SETSLOT", number, "IMPORTING", from.Self.Name); err != nil {
+		if _, err := to.do(ctx, "CLUSTER", "SETSLOT", number, "IMPORTING", from.Self.ID); err != nil {
 			return err
 		}
-		if _, err := from.do(ctx, "CLUSTER", "SETSLOT", number, "MIGRATING", to.Self.Name); err != nil {
+		if _, err := from.do(ctx, "CLUSTER", "SETSLOT", number, "MIGRATING", to.Self.ID); err != nil {
 			return err
 		}
 		var moved []resp.Value
@@ -155,11 +155,11 @@ func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *member
 			}
 			c.sleep(ctx, keyPause)
 		}
-		if _, err := to.do(ctx, "CLUSTER", "SETSLOT", number, "NODE", to.Self.Name); err != nil {
+		if _, err := to.do(ctx, "CLUSTER", "SETSLOT", number, "NODE", to.Self.ID); err != nil {
 			return err
 		}
 		// A source that has just lost its last slot is a replica by now, and refuses. The other nodes learn of the move over the bus.
-		if _, err := from.do(ctx, "CLUSTER", "SETSLOT", number, "NODE", to.Self.Name); err != nil && from.Self.Slots.Len() > int(s-lo)+1 {
+		if _, err := from.do(ctx, "CLUSTER", "SETSLOT", number, "NODE", to.Self.ID); err != nil && from.Self.Slots.Len() > int(s-lo)+1 {
 			return err
 		}
 	}
@@ -219,7 +219,7 @@ func hangUpOnAll(l net.Listener) {
 // seize makes a master take slots at a new epoch. Their old owner learns of it over the bus.
 func seize(ctx context.Context, lo, hi uint16, from, to *memberView) error {
 	for s := lo; s <= hi; s++ {
-		for _, words := range [][]string{{"IMPORTING", from.Self.Name}, {"NODE", to.Self.Name}} {
+		for _, words := range [][]string{{"IMPORTING", from.Self.ID}, {"NODE", to.Self.ID}} {
 			if _, err := to.do(ctx, append([]string{"CLUSTER", "SETSLOT", strconv.Itoa(int(s))}, words...)...); err != nil {
 				return err
 			}
@@ -233,7 +233,7 @@ func seize(ctx context.Context, lo, hi uint16, from, to *memberView) error {
 func (c *cluster) moveAtomically(ctx context.Context, lo, hi uint16, from, to *memberView) error {
 	first, last := strconv.Itoa(int(lo)), strconv.Itoa(int(hi))
 	library, sendsLibrary := "of_"+from.name, false
-	starter, command := from, []string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", to.Self.Name}
+	starter, command := from, []string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", to.Self.ID}
 	if !c.New.exportsSlots {
 		starter, command = to, []string{"CLUSTER", "MIGRATION", "IMPORT", first, last}
 		_, err := from.do(ctx, "FUNCTION", "LOAD", "REPLACE",

@@ -142,7 +142,7 @@ func (c *cluster) reset(ctx context.Context, m *member, hard, forget bool) error
 	if i < 0 || all[i].Self.Master == "" {
 		return skip("it is not a running replica")
 	}
-	id, mode := all[i].Self.Name, "SOFT"
+	id, mode := all[i].Self.ID, "SOFT"
 	if hard {
 		mode = "HARD"
 	}
@@ -159,9 +159,9 @@ func (c *cluster) reset(ctx context.Context, m *member, hard, forget bool) error
 		return skipIf(err)
 	}
 	c.changed, c.exposure.reshuffled, m.stale, m.outside = true, true, true, refused == nil
-	if m.seen = nil; v.Self.Name != id {
+	if m.seen = nil; v.Self.ID != id {
 		c.retired = append(c.retired, id)
-		c.identify(m, v.Self.Name)
+		c.identify(m, v.Self.ID)
 	}
 	if blamed := c.blame(refused); blamed != nil {
 		return blamed
@@ -181,7 +181,7 @@ func (c *cluster) join(ctx context.Context, all views) {
 			}
 		}
 		for _, other := range all {
-			if outside && v.Line(other.Self.Name) == nil {
+			if outside && v.Line(other.Self.ID) == nil {
 				_, _ = v.do(ctx, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(int(other.announced.Port())), strconv.Itoa(int(other.bus.Port())))
 			}
 		}
@@ -199,7 +199,7 @@ func (c *cluster) replicate(ctx context.Context, m, of *member) error {
 		return skip("there is no other running master")
 	}
 	c.locked(func() { c.changed, c.exposure.reshuffled, m.stale = true, true, m.stale || c.masters[m.shard] != m })
-	_, err := m.do(ctx, "CLUSTER", "REPLICATE", master.Self.Name)
+	_, err := m.do(ctx, "CLUSTER", "REPLICATE", master.Self.ID)
 	return skipIf(err)
 }
 

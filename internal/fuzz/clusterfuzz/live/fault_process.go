@@ -97,9 +97,9 @@ func (c *cluster) started(ctx context.Context, m *member, n oracle.Node) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if m.id == "" {
-		c.identify(m, v.Self.Name)
-	} else if m.id != v.Self.Name {
-		return record.Violated(record.Restarts, "a node has another id after a restart", "%s was %s and is %s", m.name, m.id, v.Self.Name)
+		c.identify(m, v.Self.ID)
+	} else if m.id != v.Self.ID {
+		return record.Violated(record.Restarts, "a node has another id after a restart", "%s was %s and is %s", m.name, m.id, v.Self.ID)
 	}
 	return nil
 }

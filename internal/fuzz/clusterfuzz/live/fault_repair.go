@@ -39,7 +39,7 @@ func (c *cluster) repair(ctx context.Context, all views, overdue bool) {
 				return
 			}
 		}
-		agreed := !slices.ContainsFunc(all, func(v memberView) bool { return v.Owner(s) == nil || v.Owner(s).Name != owner.Self.Name })
+		agreed := !slices.ContainsFunc(all, func(v memberView) bool { return v.Owner(s) == nil || v.Owner(s).ID != owner.Self.ID })
 		number := strconv.Itoa(int(s))
 		for _, v := range masters {
 			if v.Self.Migrating[s] != "" || v.Self.Importing[s] != "" {
@@ -47,7 +47,7 @@ func (c *cluster) repair(ctx context.Context, all views, overdue bool) {
 			}
 		}
 		if !agreed {
-			_, _ = owner.ask(ctx, []string{"CLUSTER", "SETSLOT", number, "NODE", owner.Self.Name}, []string{"CLUSTER", "BUMPEPOCH"})
+			_, _ = owner.ask(ctx, []string{"CLUSTER", "SETSLOT", number, "NODE", owner.Self.ID}, []string{"CLUSTER", "BUMPEPOCH"})
 		}
 	}
 }

@@ -150,7 +150,7 @@ func (c *cluster) poll(ctx context.Context, m *member) (*check.View, error) {
 		return nil, err
 	}
 	v.Life = life
-	if v.Self.Name == m.id {
+	if v.Self.ID == m.id {
 		if !c.Lacks().Has(feature.Bus) {
 			c.violate(check.Epochs(m.name, m.seen, v, voted))
 			c.violate(check.Rejoin(m.name, m.seen, v, time.Now(), c.timeout))
@@ -166,8 +166,8 @@ func (c *cluster) observe(m *member, v *check.View) {
 	m.seen, m.lane.View = v, v.Text
 	c.bus.Polled(m.name, v)
 	for _, line := range v.Lines {
-		failed := c.byID(line.Name)
-		if failed == nil || !slices.Contains(line.Flags, "fail") {
+		failed := c.byID(line.ID)
+		if failed == nil || !line.Has("fail") {
 			continue
 		}
 		c.contested[failed.shard] = time.Now()
@@ -204,7 +204,7 @@ func (c *cluster) observe(m *member, v *check.View) {
 			continue
 		}
 		// Other nodes may have seen a master that is gone before its own next poll. Their views can be old, so they only count once.
-		if owner := c.byID(line.Name); owner == m && before != nil && before.Self.Master != "" && c.masters[shard] != m {
+		if owner := c.byID(line.ID); owner == m && before != nil && before.Self.Master != "" && c.masters[shard] != m {
 			c.promote(shard, m, line.Epoch)
 		} else if owner != nil && !c.everMasters[owner] {
 			c.promote(shard, owner, line.Epoch)

@@ -171,7 +171,7 @@ func (c *cluster) checkFiles(all views) *record.Violation {
 func (c *cluster) checkReports(ctx context.Context, all views) *record.Violation {
 	var commands [][]string
 	for _, v := range all {
-		commands = append(commands, []string{"CLUSTER", "COUNT-FAILURE-REPORTS", v.Self.Name})
+		commands = append(commands, []string{"CLUSTER", "COUNT-FAILURE-REPORTS", v.Self.ID})
 	}
 	for _, v := range all {
 		replies, _ := v.ask(ctx, commands...) // the next poll reports a node that does not answer, and an error reply counts as zero

@@ -16,7 +16,7 @@ type memberView struct {
 }
 
 func (vs views) byID(id string) *memberView {
-	if i := slices.IndexFunc(vs, func(v memberView) bool { return v.Self.Name == id }); i >= 0 {
+	if i := slices.IndexFunc(vs, func(v memberView) bool { return v.Self.ID == id }); i >= 0 {
 		return &vs[i]
 	}
 	return nil
@@ -60,7 +60,7 @@ func (vs views) claimant(s uint16) (best *memberView) {
 // replicaOf returns a running replica of a master, or nil. It takes the last one, which an upgrade has replaced first.
 func (vs views) replicaOf(master *memberView) *memberView {
 	for i, v := range slices.Backward(vs) {
-		if master != nil && v.Self.Master == master.Self.Name {
+		if master != nil && v.Self.Master == master.Self.ID {
 			return &vs[i]
 		}
 	}
