@@ -138,5 +138,5 @@ func openTo(peer string, slots []uint16) map[uint16]string {
 // declined reports whether a build failed because the target cannot have the topology, so that a simpler layout may work.
 func declined(err error) bool {
 	e, ok := errors.AsType[*cluster.Error](err)
-	return errors.Is(err, errRefused) || ok && (strings.HasSuffix(e.Cause, "is refused") || strings.Contains(e.Cause, "hook declines"))
+	return errors.Is(err, errRefused) || ok && e.Refused
 }

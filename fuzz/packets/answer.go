@@ -106,8 +106,9 @@ func (ln *lane) compareAnswers(l Link) difference {
 		bo := o.blank(ln.omit.Apply(co.frame(i)))
 		bt := t.blank(ln.omit.Apply(ct.frame(i)))
 		if !bytes.Equal(bo, bt) {
-			d := other("answers", firstDifference(bus.FrameText(bo), bus.FrameText(bt)))
-			d.persistent = persistentDifference(bo, bt)
+			lines := firstDifference(bus.FrameText(bo), bus.FrameText(bt))
+			d := other("answers", lines.String())
+			d.lines, d.persistent = lines, persistentDifference(bo, bt)
 			return d
 		}
 	}
@@ -163,15 +164,15 @@ func typesOf(c *conn) string {
 	return strings.Join(names, " ")
 }
 
-// firstDifference quotes the first line in which two texts differ.
-func firstDifference(o, t string) string {
+// firstDifference returns the first line in which two texts differ.
+func firstDifference(o, t string) contrast {
 	for o != "" || t != "" {
 		var a, b string
 		a, o, _ = strings.Cut(o, "\n")
 		b, t, _ = strings.Cut(t, "\n")
 		if a, b = strings.TrimSpace(a), strings.TrimSpace(b); a != b {
-			return fmt.Sprintf("%q, not %q", a, b)
+			return contrast{a, b}
 		}
 	}
-	return "the same"
+	return contrast{}
 }

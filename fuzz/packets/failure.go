@@ -1,7 +1,9 @@
 package packets
 
 import (
+	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -26,6 +28,8 @@ type difference struct {
 	about string
 	// persistent is the part of the target's header that would differ in most packets.
 	persistent bus.Omit
+	// lines is where the two sides differ. It is zero unless both gave a text.
+	lines contrast
 	// text is the description for the user.
 	text string
 	// log and report describe the failure of a server, as in a [triage.Candidate].
@@ -51,22 +55,36 @@ func (f *failure) signature() string {
 	if !f.persistent.IsZero() {
 		return "a packet differs in " + f.persistent.String()
 	}
-	var fields []string
-	if want, got, ok := strings.Cut(f.text, `", not "`); ok {
-		have := strings.Fields(got)
-		for i, word := range strings.Fields(want[strings.IndexByte(want, '"')+1:] + `"`) {
-			if i < len(have) && word == have[i] {
-				continue
-			}
-			name, _, named := strings.Cut(word, "=")
-			if !named {
-				name = "word " + string(rune('a'+min(i, 25))) // Fold hides numbers
-			}
-			fields = append(fields, name)
-		}
-	}
+	fields := f.lines.fields()
 	return strings.TrimSpace(cause.Fold(linkName.ReplaceAllString(f.text, "a link")) + " " + strings.Join(fields[:min(3, len(fields))],
 		","))
+}
+
+// contrast is a line of the oracle and the line that the target has in its place.
+type contrast struct{ want, got string }
+
+func (c contrast) String() string {
+	if c.want == c.got {
+		return "the same"
+	}
+	return fmt.Sprintf("%q, not %q", c.want, c.got)
+}
+
+// fields names the words that differ: by their key if they have one, and otherwise by their position.
+func (c contrast) fields() (names []string) {
+	words := func(line string) []string { return strings.Fields(strconv.Quote(line)[1:]) } // an escaped line break separates no words
+	have := words(c.got)
+	for i, word := range words(c.want) {
+		if i < len(have) && word == have[i] {
+			continue
+		}
+		name, _, named := strings.Cut(word, "=")
+		if !named {
+			name = "word " + string(rune('a'+min(i, 25))) // Fold hides numbers
+		}
+		names = append(names, name)
+	}
+	return names
 }
 
 var linkName = regexp.MustCompile(`\b[pqru]/(out2?|in)\b`)

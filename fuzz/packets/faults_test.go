@@ -73,7 +73,7 @@ func differs(e *Episode, fault int) string {
 	}
 	a, b := sound.n.AppendConfig(nil), faulty.n.AppendConfig(nil)
 	if !bytes.Equal(a, b) {
-		return "nodes.conf: " + firstDifference(string(a), string(b))
+		return "nodes.conf: " + firstDifference(string(a), string(b)).String()
 	}
 	va, vb := sound.n.View(), faulty.n.View()
 	for i := range va.Nodes {

@@ -209,7 +209,10 @@ func (ln *lane) command(args []string) difference {
 		replies[i] = s.fold(string(r.AppendText(nil)))
 	}
 	if replies[0] != replies[1] {
-		return other(fmt.Sprintf("%v: %q, not %q", args, replies[0], replies[1]))
+		lines := contrast{replies[0], replies[1]}
+		d := other(fmt.Sprintf("%v: %v", args, lines))
+		d.lines = lines
+		return d
 	}
 	return difference{}
 }

@@ -210,7 +210,7 @@ func firstView(o, t []view) difference {
 		}
 		if want, got := o[i].masked(), t[i].masked(); !slices.Equal(want, got) {
 			name, what := o[i].name, firstDifference(strings.Join(want, "\n"), strings.Join(got, "\n"))
-			return difference{view: name, about: name, text: name + " shows " + what}
+			return difference{view: name, about: name, lines: what, text: name + " shows " + what.String()}
 		}
 	}
 	return difference{}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -74,11 +73,12 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 // else varies.
 func (f *finding) relevant() func(judge.Run) judge.Run {
 	var differences []state.Difference
-	if strings.HasPrefix(f.cause.Core, causekey.Snapshot+": ") {
+	key := causekey.Parse(f.cause.Key())
+	if key.Subject == causekey.Snapshot && key.Got != "" {
 		step := deciding(f.result)
 		differences = state.Differences(step.Want, step.Target.Lines)
 	}
-	at := slices.IndexFunc(differences, func(d state.Difference) bool { return strings.HasSuffix(f.cause.Core, ": "+d.Want.Kind) })
+	at := slices.IndexFunc(differences, func(d state.Difference) bool { return d.Want.Kind == key.Got })
 	return func(r judge.Run) judge.Run {
 		if at >= 0 {
 			r.Reference, r.Target = state.Select(r.Reference, differences[at:at+1]), state.Select(r.Target, differences[at:at+1])

@@ -39,8 +39,8 @@ type watched struct {
 type failure struct {
 	cause.Cause
 	log string
-	// located is set if a report names it. Crashes without one cannot be told apart.
-	located bool
+	// report is the key of the report that names it, or empty. Crashes without one cannot be told apart.
+	report string
 }
 
 func (w *watched) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
@@ -65,10 +65,10 @@ func (w *watched) inspect(n oracle.Node) {
 	var found []failure
 	if exit, ok := errors.AsType[*oracle.ExitError](n.Err()); ok && exit.Crashed {
 		core := cmp.Or(exit.Cause, cause.Fold(exit.Status))
-		found = append(found, failure{cause.Cause{Kind: TargetCrash, Core: core, Title: "target: crash: " + core}, log, exit.Cause != ""})
+		found = append(found, failure{cause.Cause{Kind: TargetCrash, Core: core, Title: "target: crash: " + core}, log, exit.Cause})
 	} else {
 		for _, r := range crash.Logged(log) {
-			found = append(found, failure{cause.Cause{Kind: Invariant, Core: logged + r.Key(), Title: "target: " + logged + r.Key()}, log, true})
+			found = append(found, failure{cause.Cause{Kind: Invariant, Core: logged + r.Key(), Title: "target: " + logged + r.Key()}, log, r.Key()})
 		}
 	}
 	w.mu.Lock()
@@ -132,11 +132,7 @@ func (t *Triage) Close() error {
 		return errors.Join(errs...)
 	}
 	for _, f := range w.all() {
-		report := ""
-		if f.located {
-			report = strings.TrimPrefix(f.Core, logged)
-		}
-		if t.shows(f.Kind, report) {
+		if t.shows(f.Kind, f.report) {
 			continue
 		}
 		_, err := t.saveSubject(Candidate{Episode: noEpisode}, f.Cause, &Investigation{

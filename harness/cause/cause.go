@@ -20,10 +20,10 @@ type Kind string
 
 // The kinds of finding.
 const (
-	Divergence    Kind = causekey.Divergence // the target's answer is not the oracle's
-	OracleCrash   Kind = "oracle-crash"      // the oracle died
-	OracleHang    Kind = "oracle-hang"       // the oracle runs but does not answer
-	OracleCorrupt Kind = "oracle-corrupt"    // the oracle broke an invariant, or cannot read what it wrote
+	Divergence    Kind = causekey.Divergence    // the target's answer is not the oracle's
+	OracleCrash   Kind = causekey.OracleCrash   // the oracle died
+	OracleHang    Kind = causekey.OracleHang    // the oracle runs but does not answer
+	OracleCorrupt Kind = causekey.OracleCorrupt // the oracle broke an invariant, or cannot read what it wrote
 	TargetCrash   Kind = causekey.TargetCrash
 	TargetHang    Kind = causekey.TargetHang
 	Invariant     Kind = "invariant" // the target broke an invariant
@@ -35,7 +35,7 @@ func Kinds() []Kind {
 }
 
 // OfOracle reports whether the finding is a fault of the oracle, which says nothing against the target.
-func (k Kind) OfOracle() bool { return k == OracleCrash || k == OracleHang || k == OracleCorrupt }
+func (k Kind) OfOracle() bool { return causekey.OfOracle(string(k)) }
 
 // Cause is what a result shows.
 type Cause struct {

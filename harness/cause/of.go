@@ -33,7 +33,7 @@ func OfStep(c *scenario.Case, res *verdict.Result, step *verdict.Step) []Cause {
 		a *verdict.Answer
 	}{{verdict.Oracle, step.Oracle}, {verdict.Target, step.Target}} {
 		if side.a != nil && side.a.Fault != nil {
-			out = append(out, withRedisBug(ofFault(c, res, step, side.w, side.a.Fault), c, step, side.a.Fault))
+			out = append(out, ofFault(c, res, step, side.w, side.a.Fault))
 		}
 	}
 	if len(out) == 2 && out[0].Kind == OracleCorrupt && out[1].Kind == Invariant && out[0].Core == out[1].Core {
@@ -91,6 +91,7 @@ func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdic
 			out.Kind = ofOracle
 		}
 	}
+	terse := false
 	switch f.Kind {
 	case verdict.FaultCrash:
 		pick(OracleCrash, TargetCrash)
@@ -103,7 +104,7 @@ func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdic
 			out.Core, out.Trigger = Fold(first), trigger(c, step.Line)
 			break
 		}
-		out.Core = report.Key()
+		out.Core, terse = report.Key(), report.Terse
 		out.Title = fmt.Sprintf("%s: %s at %s: %s", w, f.Kind, describe(c, step), out.Core)
 		if !report.Located() {
 			out.Trigger = trigger(c, step.Line)
@@ -124,7 +125,7 @@ func ofFault(c *scenario.Case, res *verdict.Result, step *verdict.Step, w verdic
 		out.Core = invariant(f.Detail)
 		out.Trigger = trigger(c, step.Line)
 	}
-	return out
+	return withRedisBug(out, terse, c, step, f)
 }
 
 // invariant returns the message of a broken invariant without its values.

@@ -1,8 +1,6 @@
 package cause
 
 import (
-	"strings"
-
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -10,13 +8,13 @@ import (
 
 // withRedisBug names the known bug of Redis that a case triggers in the cause of its fault. The name keeps apart the bugs that end in the
 // same loop, signal or assertion. A sanitizer or a language runtime reports the faulty line itself, so its cause stays as it is.
-func withRedisBug(out Cause, c *scenario.Case, step *verdict.Step, f *verdict.Fault) Cause {
+func withRedisBug(out Cause, terse bool, c *scenario.Case, step *verdict.Step, f *verdict.Fault) Cause {
 	remark := runner.RedisBugRemark(c, step, f)
 	if remark == "" {
 		return out
 	}
 	out.Title += "; " + remark
-	if out.Trigger != "" || strings.HasPrefix(out.Core, "signal ") || strings.HasPrefix(out.Core, "assertion ") {
+	if out.Trigger != "" || terse {
 		out.Trigger = c.Header.RedisBug.Name
 	}
 	return out

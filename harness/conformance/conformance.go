@@ -106,12 +106,10 @@ func open(t *testing.T, o Options) (*gate.Suite, error) {
 	s, err := g.Open(t.Context(), sides.Options{
 		Oracle: cmp.Or(o.Oracle, gate.Recorded), Target: o.Target, Progress: func(line string) { t.Log(line) },
 	})
+	if e, ok := errors.AsType[*sides.FlagError](err); ok {
+		e.Flag = map[string]string{"--oracle": "Options.Oracle", "--target": "Options.Target"}[e.Flag]
+	}
 	if err != nil {
-		for flag, option := range map[string]string{"--oracle": "Options.Oracle", "--target": "Options.Target"} {
-			if rest, ok := strings.CutPrefix(err.Error(), flag); ok {
-				return nil, errors.New(option + rest)
-			}
-		}
 		return nil, err
 	}
 	t.Cleanup(func() {

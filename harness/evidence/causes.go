@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
@@ -31,7 +30,7 @@ func (c *CauseEntry) Rank() Rank {
 	switch {
 	case causekey.Fatal(c.Kind):
 		return Fatal
-	case strings.HasPrefix(c.Kind, "oracle-"):
+	case causekey.OfOracle(c.Kind):
 		return OfOracle
 	case c.Known != "":
 		return KnownCause

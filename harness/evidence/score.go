@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/causekey"
@@ -59,7 +58,7 @@ func scores(cases []CaseEntry) []Score {
 
 // canFix reports whether a cause of the case is for the target's author to fix.
 func (c *CaseEntry) canFix(key string) bool {
-	return !strings.HasPrefix(key, "oracle-") &&
+	return !causekey.OfOracle(causekey.Parse(key).Kind) &&
 		!slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Cause == key && d.Replaced })
 }
 

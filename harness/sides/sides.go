@@ -42,6 +42,19 @@ type Sides struct {
 	Any witness.References
 }
 
+// FlagError says why the server that a flag names cannot be used.
+type FlagError struct {
+	// Value is empty if Err says enough.
+	Flag, Value string
+	Err         error
+}
+
+func (e *FlagError) Error() string {
+	return strings.TrimSpace(e.Flag+" "+e.Value) + ": " + e.Err.Error()
+}
+
+func (e *FlagError) Unwrap() error { return e.Err }
+
 // Open opens both sides. In a control run they share one driver, which starts separate nodes for each.
 func Open(ctx context.Context, o Options) (*Sides, error) {
 	chosen, err := OpenSpec(ctx, "--oracle", o.Oracle, o.Progress)
@@ -50,11 +63,11 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 	}
 	out := &Sides{Oracle: chosen.Driver, Reference: chosen.Identity, Why: chosen.Why}
 	if out.Set, err = answersOf(chosen); err != nil {
-		return nil, errors.Join(fmt.Errorf("--oracle: %w", err), out.Close())
+		return nil, errors.Join(&FlagError{Flag: "--oracle", Err: err}, out.Close())
 	}
 	if chosen.Spec.Set == Any {
 		if out.Any, err = witness.All(); err != nil {
-			return nil, fmt.Errorf("--oracle: %w", err)
+			return nil, &FlagError{Flag: "--oracle", Err: err}
 		}
 	}
 	if out.Oracle == nil && out.Set != nil {
@@ -81,7 +94,10 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 	}
 	target, err := OpenSpec(ctx, "--target", o.Target, o.Progress)
 	if err == nil && target.Recorded() {
-		err = errors.New("--target recorded: a recording cannot be tested, it can only be the --oracle; name a server, such as cmd:./my-server")
+		err = &FlagError{
+			Flag: "--target", Value: "recorded",
+			Err: errors.New("a recording cannot be tested, it can only be the --oracle; name a server, such as cmd:./my-server"),
+		}
 	}
 	if err != nil {
 		return nil, errors.Join(err, out.Close())
@@ -144,11 +160,11 @@ func (s *Sides) Details() string {
 func OpenSpec(ctx context.Context, flag, spec string, progress func(string)) (*choose.Choice, error) {
 	parsed, err := oracle.ParseSpec(spec)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", flag, err)
+		return nil, &FlagError{Flag: flag, Err: err}
 	}
 	c, err := choose.Open(ctx, parsed, progress)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", flag, err)
+		return nil, &FlagError{Flag: flag, Err: err}
 	}
 	return c, nil
 }

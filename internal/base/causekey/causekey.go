@@ -20,11 +20,14 @@ type Key struct {
 
 // These kinds are documented in harness/cause. They are here because other packages check for them.
 const (
-	Divergence  = "divergence"
-	TargetCrash = "target-crash"
-	TargetHang  = "target-hang"
-	Lacks       = "lacks"
-	SetUp       = "set-up"
+	Divergence    = "divergence"
+	TargetCrash   = "target-crash"
+	TargetHang    = "target-hang"
+	OracleCrash   = "oracle-crash"
+	OracleHang    = "oracle-hang"
+	OracleCorrupt = "oracle-corrupt"
+	Lacks         = "lacks"
+	SetUp         = "set-up"
 )
 
 // These are the parts of keys that have a meaning outside harness/cause.
@@ -45,6 +48,11 @@ const (
 
 // Fatal reports whether a kind is a crash or a hang of the target, which nothing accepts.
 func Fatal(kind string) bool { return kind == TargetCrash || kind == TargetHang }
+
+// OfOracle reports whether a kind is a fault of the oracle, which says nothing against the target.
+func OfOracle(kind string) bool {
+	return kind == OracleCrash || kind == OracleHang || kind == OracleCorrupt
+}
 
 // Anywhere reports whether the difference does not depend on the command that shows it: its subject is "any redirect" or the like.
 func (k Key) Anywhere() bool { return strings.HasPrefix(k.Subject, "any ") }

@@ -202,7 +202,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	for _, v := range reference.Violations {
 		if v.Check == record.Crash {
 			found = append(found, triage.Candidate{Subject: &suspect{e, s, v, reference, target, true}})
-		} else if bug := e.reference.Shown(v.Cause); bug != "" {
+		} else if bug := e.knownBug(v); bug != "" {
 			stats.Remarks = append(stats.Remarks, "the oracle showed its bug "+bug)
 		} else {
 			stats.Remarks = append(stats.Remarks, "the oracle itself failed "+v.Key())
@@ -301,6 +301,14 @@ func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options,
 	}
 	wg.Wait()
 	return runs, errors.Join(errs...)
+}
+
+// knownBug returns the bug of the reference that a violation shows, or "". The cause of a crash is the server's own report.
+func (e *Engine) knownBug(v *record.Violation) string {
+	if e.reference.Has(v.Resembles) {
+		return v.Resembles
+	}
+	return e.reference.Shown(v.Cause)
 }
 
 func marshal(s *sim.Schedule) []byte {

@@ -88,16 +88,16 @@ func TestOracleIsTheJudge(t *testing.T) {
 
 // A known race of the reference excuses only that violation, only if it is rare, and only against a reference that has the race.
 func TestKnownRace(t *testing.T) {
-	const chained = "a replica follows a node that is not a running master"
+	const chained = bugs.ReplicaOfAReplica
 	for _, c := range []struct {
-		cause, reference string
-		failures         int
-		want             verdict.Verdict
+		bug, reference string
+		failures       int
+		want           verdict.Verdict
 	}{
 		{chained, "redis 8.6.3", 1, verdict.Known},
 		{chained, "redis 8.6.3", 100, verdict.Fail},
 		{chained, "other 1.0", 1, verdict.Unknown},
-		{"a dead master is not replaced", "redis 8.6.3", 1, verdict.Unknown},
+		{"", "redis 8.6.3", 1, verdict.Unknown},
 	} {
 		e := fakeEngine(0)
 		e.reference = bugs.Detect(oracle.ParseShort(c.reference))
@@ -105,7 +105,7 @@ func TestKnownRace(t *testing.T) {
 		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
 			run := &record.Run{Complete: true}
 			if side.New != nil && int(runs.Add(1)) <= c.failures {
-				run.Violations = append(run.Violations, record.Violated(record.Converges, c.cause, ""))
+				run.Violations = append(run.Violations, record.Violated(record.Converges, "the views differ", "").Like(c.bug))
 			}
 			return run, nil
 		}

@@ -74,7 +74,7 @@ func (s *suspect) class() judge.Class {
 	switch check := s.violation.Check; {
 	case check == record.Crash || check == record.Logged || check == record.Hang && s.other.Find(s.violation.Key()) == nil:
 		return judge.Fatal
-	case slices.Contains(racy, check) || s.compares() || s.reference.Shown(s.violation.Cause) != "":
+	case slices.Contains(racy, check) || s.compares() || s.knownBug(s.violation) != "":
 		return judge.Difference
 	}
 	return judge.Broken
@@ -130,7 +130,7 @@ func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, times int) (p 
 func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *triage.Investigation, err error) {
 	began, reduction := time.Now(), ""
 	p := proof{Tally: judge.Tally{Runs: 1, Hits: 1}, schedule: s.schedule, failed: s.failed, other: s.other}
-	bug := s.reference.Shown(s.violation.Cause)
+	bug := s.knownBug(s.violation)
 	switch ca := s.Cause(); {
 	case s.class() != judge.Fatal && s.other.Find(s.violation.Key()) != nil:
 		p.Noise = 1

@@ -16,7 +16,7 @@ type detector struct {
 	// match some safe input. A fuzzer does not send what they match.
 	command func(argv [][]byte) bool
 	steps   func(steps []*scenario.Step) bool
-	// shows matches the reference's wrong reply, the key of its crash, or the check that its cluster fails.
+	// shows matches the reference's wrong reply, or the key of its crash.
 	shows *regexp.Regexp
 }
 
@@ -36,15 +36,21 @@ var detectors = map[string]detector{
 	"reply-on-main-channel":           {steps: repliesOnMainChannel},
 	"reply-in-stream":                 {steps: repliesInStream},
 	"slot-lost-during-a-pause":        {shows: regexp.MustCompile(`isPausedActions`)},
-	"config-epoch-decreases":          {shows: regexp.MustCompile(`^the config epoch of a master falls$`)},
-	"replica-of-a-replica":            {shows: regexp.MustCompile(`a replica follows a node that is not a running master$`)},
-	"late-handoff-keeps-keys":         {shows: regexp.MustCompile(`^the source of an interrupted atomic migration keeps the keys$`)},
-	"reset-keeps-append-only-file":    {shows: regexp.MustCompile(`^a master that was once reset restarts with other data$`)},
-	"vote-before-save":                {shows: regexp.MustCompile(`votes? is sent before it is saved$`)},
+	// A check of a running cluster names these itself.
+	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
 }
 
 // SortStaleErrno names the bug for which streams of commands reset errno before each SORT.
 const SortStaleErrno = "sort-stale-errno"
+
+// The bugs that a violation in a running cluster may resemble.
+const (
+	ConfigEpochDecreases     = "config-epoch-decreases"
+	ReplicaOfAReplica        = "replica-of-a-replica"
+	LateHandoffKeepsKeys     = "late-handoff-keeps-keys"
+	ResetKeepsAppendOnlyFile = "reset-keeps-append-only-file"
+	VoteBeforeSave           = "vote-before-save"
+)
 
 // Detectors are the predicates of the bugs that one server has. Each method returns the name of a bug, or "".
 type Detectors []namedDetector
@@ -100,7 +106,7 @@ func (ds Detectors) Case(c *scenario.Case) string {
 	return ds.first(func(d *namedDetector) bool { return d.steps != nil && d.steps(steps) })
 }
 
-// Shown returns the bug that a reply, the key of a crash or the cause of a failed check shows.
+// Shown returns the bug that a reply or the key of a crash shows.
 func (ds Detectors) Shown(text string) string {
 	return ds.first(func(d *namedDetector) bool { return d.shows != nil && d.shows.MatchString(text) })
 }

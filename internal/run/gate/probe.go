@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/topology"
@@ -44,8 +45,9 @@ func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*run
 func (s *Suite) probeTLS(ctx context.Context) error {
 	if s.Oracle != nil {
 		if why := feature.ProbeTLS(ctx, s.Oracle); why != "" {
-			return fmt.Errorf("--oracle: %s cannot serve the TLS that the cases need: %s; name a build with TLS, or use --oracle recorded",
+			err := fmt.Errorf("%s cannot serve the TLS that the cases need: %s; name a build with TLS, or use --oracle recorded",
 				s.Oracle.Identity().Short(), why)
+			return &sides.FlagError{Flag: "--oracle", Err: err}
 		}
 	}
 	if s.Probed == nil {

@@ -32,6 +32,8 @@ type Report struct {
 	Frames []string
 	// Place is the file and line that the report names, if any. It stands in for missing frames.
 	Place string
+	// Terse is set for a bare signal or a failed assertion, in which many different bugs end.
+	Terse bool
 
 	excerpt    []string
 	depth      int  // how many frames belong to the key

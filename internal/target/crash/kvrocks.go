@@ -17,7 +17,7 @@ func readKvrocks(r *Report, lines []string) int {
 	if m == nil {
 		return 0
 	}
-	r.Kind = "signal " + m[1]
+	r.Kind, r.Terse = "signal "+m[1], true
 	return r.kvrocksStack(lines)
 }
 

@@ -123,7 +123,7 @@ func readDotNetFatal(r *Report, lines []string) (n int) {
 	if m := dotNetType.FindStringSubmatch(head[2]); m != nil {
 		r.Kind += " " + m[1]
 	} else if strings.HasPrefix(strings.ToLower(head[2]), "assertion failed") {
-		r.Kind = "assertion failed"
+		r.Kind, r.Terse = "assertion failed", true
 	}
 	r.show(lines[0])
 	for i := 1; i < len(lines) && i <= managedMessageLines+n; i++ {

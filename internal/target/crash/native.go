@@ -143,7 +143,7 @@ func (r *Report) glogStack(lines []string) (n int) {
 // readLibc reads a failed assert of glibc, or a message of its heap and stack checks.
 func readLibc(r *Report, lines []string) int {
 	if m := libcAssertion.FindStringSubmatch(lines[0]); m != nil {
-		r.Kind, r.depth = "assertion "+path.Base(m[1])+" "+m[2], 0
+		r.Kind, r.Terse, r.depth = "assertion "+path.Base(m[1])+" "+m[2], true, 0
 	} else if m := libcAbort.FindStringSubmatch(lines[0]); m != nil {
 		if r.Kind = m[1]; r.Kind == "" {
 			r.Kind = safetext.Fold(m[0])

@@ -1,6 +1,7 @@
 package crash
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,11 +38,11 @@ func readRedis(r *Report, lines []string) int {
 	if stack < 0 {
 		stack = len(lines)
 	}
-	signal := "crash"
+	signal := ""
 	for _, line := range lines[:stack] {
 		known := r.Kind != ""
 		if m := redisAssertion.FindStringSubmatch(line); m != nil && !known {
-			r.Kind, r.depth = "assertion "+m[1]+" "+m[2], 0
+			r.Kind, r.Terse, r.depth = "assertion "+m[1]+" "+m[2], true, 0
 		} else if m := redisPanic.FindStringSubmatch(line); m != nil && !known {
 			r.Kind, r.depth = "panic "+m[2]+" "+safetext.Fold(m[1]), 0
 		} else if m := redisSignal.FindStringSubmatch(line); m != nil {
@@ -56,7 +57,7 @@ func readRedis(r *Report, lines []string) int {
 		r.redisStack(crashedThread(lines[stack+1:]))
 	}
 	if r.Kind == "" && len(r.Frames) > 0 {
-		r.Kind = signal
+		r.Kind, r.Terse = cmp.Or(signal, "crash"), signal != ""
 	}
 	return len(lines)
 }

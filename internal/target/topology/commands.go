@@ -98,7 +98,7 @@ func (m *member) doAll(commands [][]string) error {
 		}
 		for i, r := range replies {
 			if r.IsError() {
-				return &Error{Cause: "CLUSTER " + chunk[i][0] + " is refused", Detail: fmt.Sprintf("node %s: %+.200q", m.Name, r.Str)}
+				return &Error{Cause: "CLUSTER " + chunk[i][0] + " is refused", Detail: fmt.Sprintf("node %s: %+.200q", m.Name, r.Str), Refused: true}
 			}
 		}
 	}
@@ -117,7 +117,7 @@ func (m *member) doAtomically(commands [][]string) error {
 	}
 	replies, execErr := m.conn.Do("EXEC") // also after a refusal, to end the transaction
 	if err == nil && (replies.IsError() || slices.ContainsFunc(replies.Elems, resp.Value.IsError)) {
-		err = &Error{Cause: "a transaction of CLUSTER commands is refused", Detail: "node " + m.Name}
+		err = &Error{Cause: "a transaction of CLUSTER commands is refused", Detail: "node " + m.Name, Refused: true}
 	}
 	return cmp.Or(execErr, err)
 }
@@ -169,7 +169,7 @@ func (c *cluster) announce(_ context.Context, m *member) error {
 	}
 	reply, err := m.conn.Do("CONFIG", "SET", "cluster-announce-hostname", m.Hostname)
 	if err == nil && reply.IsError() {
-		return &Error{Cause: "cluster-announce-hostname is refused", Detail: fmt.Sprintf("node %s: %+.200q", m.Name, reply.Str)}
+		return &Error{Cause: "cluster-announce-hostname is refused", Detail: fmt.Sprintf("node %s: %+.200q", m.Name, reply.Str), Refused: true}
 	}
 	return err
 }

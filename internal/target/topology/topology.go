@@ -73,6 +73,8 @@ type Error struct {
 	Detail string
 	// Former is the cause that earlier releases gave for this failure, if that was another one. Baselines may have it.
 	Former string
+	// Refused is set if a server or the hook said no, so that a simpler topology may work. It is not set for a failure or a timeout.
+	Refused bool
 }
 
 func (e *Error) Error() string {

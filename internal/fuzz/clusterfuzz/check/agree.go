@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -60,7 +61,8 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 	case orphan != nil:
 		return fails("a replica follows a master that is gone", "%s follows %s", orphan.Name, orphan.Self.Master)
 	case chained != nil && !slices.ContainsFunc(all, func(v Node) bool { return Field(v.Info, "cluster_state") == "fail" }):
-		return fails("a replica follows a node that is not a running master", "%s follows %s", chained.Name, chained.Self.Master)
+		return fails("a replica follows a node that is not a running master", "%s follows %s", chained.Name, chained.Self.Master).
+			Like(bugs.ReplicaOfAReplica)
 	}
 	for _, v := range all {
 		if len(v.Lines) != members {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -23,7 +24,8 @@ func Epochs(name string, before, now *View, voted uint64) *record.Violation {
 		return record.Violated(record.EpochsRise, "the current epoch falls", "%s: from %d to %d", name, was, current)
 	}
 	if !before.Self.Slots.Empty() && !now.Self.Slots.Empty() && now.Self.Epoch < before.Self.Epoch {
-		return record.Violated(record.EpochsRise, "the config epoch of a master falls", "%s: from %d to %d", name, before.Self.Epoch, now.Self.Epoch)
+		return record.Violated(record.EpochsRise, "the config epoch of a master falls", "%s: from %d to %d", name, before.Self.Epoch, now.Self.Epoch).
+			Like(bugs.ConfigEpochDecreases)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -28,17 +29,18 @@ func checkSaved(name, dir string, packet bus.View) *record.Violation {
 		if self.ID != sender.String() || !self.Has("myself") {
 			continue
 		}
-		what, sent, saved := "a config epoch", packet.ConfigEpoch(), self.Epoch
+		what, sent, saved, bug := "a config epoch", packet.ConfigEpoch(), self.Epoch, ""
 		switch {
 		case packet.Type() == bus.TypeAuthAck:
-			what, sent, saved = "a vote", packet.CurrentEpoch(), lastVote
+			what, sent, saved, bug = "a vote", packet.CurrentEpoch(), lastVote, bugs.VoteBeforeSave
 		case packet.Type() == bus.TypeAuthRequest:
-			what, sent, saved = "a request for votes", packet.CurrentEpoch(), current
+			what, sent, saved, bug = "a request for votes", packet.CurrentEpoch(), current, bugs.VoteBeforeSave
 		case self.Master != "": // the line has its new master's epoch
 			return nil
 		}
 		if saved < sent {
-			return record.Violated(record.Saved, what+" is sent before it is saved", "%s sends epoch %d, and its nodes.conf has %d", name, sent, saved)
+			return record.Violated(record.Saved, what+" is sent before it is saved", "%s sends epoch %d, and its nodes.conf has %d", name, sent, saved).
+				Like(bug)
 		}
 	}
 	return nil

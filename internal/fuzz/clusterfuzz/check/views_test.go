@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 )
 
 func wantCause(t *testing.T, got *record.Violation, want string) {
@@ -14,6 +15,17 @@ func wantCause(t *testing.T, got *record.Violation, want string) {
 	if (got == nil) != (want == "") || got != nil && !strings.Contains(got.Cause, want) {
 		t.Errorf("got %v, want %q", got, want)
 	}
+	if got != nil && got.Resembles != resembles[got.Cause] {
+		t.Errorf("%v resembles %q, want %q", got, got.Resembles, resembles[got.Cause])
+	}
+}
+
+// resembles has the only causes that a bug of the reference may excuse.
+var resembles = map[string]string{
+	"a replica follows a node that is not a running master": bugs.ReplicaOfAReplica,
+	"the config epoch of a master falls":                    bugs.ConfigEpochDecreases,
+	"a vote is sent before it is saved":                     bugs.VoteBeforeSave,
+	"a request for votes is sent before it is saved":        bugs.VoteBeforeSave,
 }
 
 const healthy = `a :1@2 master - 0 0 1 connected 0-99

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -116,7 +117,7 @@ func (c *cluster) restartAll(ctx context.Context) error {
 		after, err = c.readData(ctx, c.keys)
 	}
 	if v, ok := errors.AsType[*record.Violation](err); ok && v.Check == record.Converges {
-		return &record.Violation{Check: record.Restarts, Cause: "after a restart of all nodes, " + v.Cause, Detail: v.Detail}
+		return &record.Violation{Check: record.Restarts, Cause: "after a restart of all nodes, " + v.Cause, Detail: v.Detail, Resembles: v.Resembles}
 	}
 	if err != nil || !saved {
 		return err
@@ -139,12 +140,15 @@ func (c *cluster) checkRestored(before views, after check.Dataset) *record.Viola
 			}
 		}
 	})
-	for i, cause := range []string{"data changes in a restart of all nodes", "a master that was once reset restarts with other data"} {
+	for i, pass := range []struct{ cause, bug string }{
+		{"data changes in a restart of all nodes", ""},
+		{"a master that was once reset restarts with other data", bugs.ResetKeepsAppendOnlyFile},
+	} {
 		if v := check.Unchanged(c.kept, after, func(key string) bool {
 			s := slot.Of([]byte(key))
 			return c.unsafe(s) || i == 0 && reset.Has(s)
 		}); v != nil {
-			return record.Violated(record.Restarts, cause, "%s", v.Detail)
+			return record.Violated(record.Restarts, pass.cause, "%s", v.Detail).Like(pass.bug)
 		}
 	}
 	return nil

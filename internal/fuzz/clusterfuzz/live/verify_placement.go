@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/reference/bugs"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -51,10 +52,11 @@ func (c *cluster) misplaced(ctx context.Context, m *member, owner *check.View, s
 	// Since Redis 8.4, KEYS hides such keys. INFO still counts them.
 	held := countKeys(replies[1])
 	if listed := len(replies[0].Elems); held > listed && !replies[0].IsError() && (settled || c.exposure.unsettled == nil) && !c.exposure.stranded() {
+		bug := ""
 		if c.exposure.abandonedExport(m.index) {
-			cause = "the source of an interrupted atomic migration keeps the keys"
+			cause, bug = "the source of an interrupted atomic migration keeps the keys", bugs.LateHandoffKeepsKeys
 		}
-		return record.Violated(record.Placement, cause, "%s holds %d keys, and KEYS lists %d", m.name, held, listed), nil
+		return record.Violated(record.Placement, cause, "%s holds %d keys, and KEYS lists %d", m.name, held, listed).Like(bug), nil
 	}
 	return nil, nil
 }

@@ -48,6 +48,8 @@ type Violation struct {
 	Steps int `json:"-"`
 	// Policy is set for a rule that a correct server may do without. It holds only as long as the reference follows it.
 	Policy bool `json:"-"`
+	// Resembles names the known bug of a real server that fails this check in this way. It may be empty.
+	Resembles string `json:"-"`
 }
 
 // Violated returns a violation with a formatted detail.
@@ -58,6 +60,12 @@ func Violated(check Check, cause, format string, args ...any) *Violation {
 // AsPolicy sets Policy, and returns v.
 func (v *Violation) AsPolicy() *Violation {
 	v.Policy = true
+	return v
+}
+
+// Like sets Resembles, and returns v.
+func (v *Violation) Like(bug string) *Violation {
+	v.Resembles = bug
 	return v
 }
 
