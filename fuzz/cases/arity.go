@@ -23,19 +23,24 @@ type signature struct {
 	blocks bool
 }
 
-// signatures asks the oracle for its commands, which another product or release has more of.
-func signatures(ctx context.Context, d oracle.Driver) (out []signature, err error) {
+// ask sends one command to a new node.
+func ask(ctx context.Context, d oracle.Driver, command ...string) (reply resp.Value, err error) {
 	node, err := d.Start(ctx, oracle.NodeSpec{Name: "a"})
 	if err != nil {
-		return nil, err
+		return reply, err
 	}
 	defer func() { err = errors.Join(err, node.Stop()) }()
 	conn, err := client.Dial(ctx, node.Addr(), patience)
 	if err != nil {
-		return nil, err
+		return reply, err
 	}
 	defer conn.Close()
-	reply, err := conn.Do("COMMAND")
+	return conn.Do(command...)
+}
+
+// signatures asks the oracle for its commands, which another product or release has more of.
+func signatures(ctx context.Context, d oracle.Driver) (out []signature, err error) {
+	reply, err := ask(ctx, d, "COMMAND")
 	if err != nil {
 		return nil, err
 	}

@@ -61,7 +61,9 @@ func (m *mutation) continueHistory() {
 	for _, st := range runner.Read(m.c) {
 		h.read(st)
 	}
-	events := []func() bool{h.promote, h.promote, h.follow, h.follow, h.fail, h.fail, h.repeat, h.repeat, h.deliverLate, h.deliverLate, h.move}
+	events := []func() bool{
+		h.promote, h.promote, h.follow, h.follow, h.fail, h.fail, h.repeat, h.repeat, h.deliverLate, h.deliverLate, h.move, h.reconfigure,
+	}
 	for left, tries := 2+m.IntN(maxEvents-1), 4*maxEvents; left > 0 && tries > 0; tries-- {
 		if events[m.IntN(len(events))]() {
 			h.add(runner.FullSnapshotStep())
@@ -242,6 +244,18 @@ func (h *history) follow() bool {
 		return false
 	}
 	h.announce(replica, following(master))
+	return true
+}
+
+// reconfigure has a puppet announce a setting, as after CONFIG SET. Nothing else changes, so nothing else can make the node save it.
+func (h *history) reconfigure() bool {
+	m := h.pick(func(m *member) bool { return m.puppet })
+	if m == nil {
+		return false
+	}
+	flags := "flags=myself," + cmp.Or(m.fields["role"], "master")
+	changes := []string{flags + ",nofailover", flags + ",nofailover", flags, "hostname=" + m.name + ".localhost"}
+	h.announce(m, changes[h.IntN(len(changes))])
 	return true
 }
 

@@ -55,6 +55,7 @@ func TestHistoriesTakeTheSecondStep(t *testing.T) {
 		"the reporter repeats itself as a replica": `q set role=replica .*q send PING link=history\ngossip \$p.id `,
 		"the winner's earlier packet comes late":   `t set role=master .*t send PING flags=myself,slave replicaof=\$p.id slots=0-99 configEpoch=2 `,
 		"the node moves to another shard":          `a CLUSTER REPLICATE \$q.id`,
+		"a peer changes nothing but a setting":     `q set flags=myself,master,nofailover\n`,
 	} {
 		matches := regexp.MustCompile("(?s)" + pattern).MatchString
 		found := 0

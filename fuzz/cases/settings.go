@@ -53,6 +53,9 @@ var settings = []setting{
 	{name: "a blocked client", add: (*variant).addBlockedClient, oneIn: 6},
 	{name: "a pause", add: (*variant).addPause, oneIn: 3},
 	{name: "a real replica", add: (*variant).addReplica, racy: true, oneIn: 6},
+	{name: "ids that are almost right", add: (*variant).addNearMisses, oneIn: 2},
+	{name: "directives at their limits", add: (*variant).addLimits, racy: true, oneIn: 8},
+	{name: "a shutdown", add: (*variant).addShutdown, racy: true, oneIn: 8},
 }
 
 // variant is a case that is being put under settings. Their steps go to its first node.
@@ -67,6 +70,8 @@ type variant struct {
 	directives    []string
 	wrote, paused bool
 	replica       bool
+	shutsDown     bool
+	limits        []limit
 }
 
 func newVariant(r *rand.Rand, c *scenario.Case) *variant {
@@ -291,6 +296,12 @@ func (v *variant) addReplica() bool {
 
 const extraReplica = "extra"
 
+// addShutdown ends the nodes cleanly after the last step. Only then does LeakSanitizer look for leaks.
+func (v *variant) addShutdown() bool {
+	v.shutsDown = true
+	return true
+}
+
 // finish uses the nodes once more after the case has changed their roles and slots, and limits the time.
 func (v *variant) finish() {
 	end := func(steps ...scenario.Step) { v.insert(len(v.steps()), steps...) }
@@ -303,6 +314,11 @@ func (v *variant) finish() {
 	for _, node := range v.running() {
 		if v.wrote || v.c.Header.TargetOnly {
 			end(step("%s/last SET %s last", node, v.keys[0]), step("%s/last GET %s", node, v.keys[len(v.keys)-1]))
+		}
+	}
+	if v.shutsDown {
+		for _, node := range v.running() {
+			end(step("%s/last SHUTDOWN NOSAVE NOW", node), step("%s exits within=%s", node, maxWait))
 		}
 	}
 	limit := maxSweepWait

@@ -21,6 +21,7 @@ type sweep struct {
 	*Engine
 	cases    []*scenario.Case
 	settings []setting
+	limits   []limit
 	arity    []*chain
 }
 
@@ -53,6 +54,9 @@ func NewSweep(ctx context.Context, env campaign.Env) (e *Engine, refused []strin
 		case !set.racy || env.Oracle != env.Target: // a control has no target to run alone
 			s.settings = append(s.settings, set)
 		}
+	}
+	if s.limits, err = limitsOf(ctx, env.Oracle); err != nil {
+		return nil, nil, err
 	}
 	if s.arity, err = e.arityChains(ctx); err != nil {
 		return nil, nil, err
@@ -113,6 +117,7 @@ func (s *sweep) chains(ep campaign.Episode) (out []*chain) {
 // vary returns a case under drawn settings, or nil if none applies or the target cannot run the result.
 func (s *sweep) vary(r *rand.Rand, c *scenario.Case) *scenario.Case {
 	v := newVariant(r, c)
+	v.limits = s.limits
 	var names []string
 	for _, set := range s.settings {
 		if r.IntN(set.oneIn) == 0 && v.apply(set) {
