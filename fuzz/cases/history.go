@@ -27,8 +27,8 @@ type history struct {
 type member struct {
 	name   string
 	puppet bool
-	joined bool // the history has added it
-	dialed bool // it has the history's link to the subject
+	joined bool     // the history has added it
+	dialed []string // the nodes to which it has a link of the history
 	// fields holds the values of role, replicaof, slots, configEpoch and currentEpoch.
 	fields map[string]string
 }
@@ -160,16 +160,35 @@ func (h *history) pick(fits func(*member) bool) *member {
 
 // send delivers a packet to the subject, and waits until it is processed.
 func (h *history) send(from *member, words string, input []string) {
-	if !from.dialed {
-		h.add(step("%s dial %s link=history", from.name, h.subject))
-		from.dialed = true
-	}
-	packet := step("%s send %s link=history", from.name, words)
-	packet.Input = input
-	h.add(packet, step("%s fence %s link=history within=2s", from.name, h.subject))
+	h.sendTo(h.subject, from, words, input)
 }
 
-// announce changes the fields of a puppet, and notifies the subject.
+func (h *history) sendTo(node string, from *member, words string, input []string) {
+	link := "history"
+	if node != h.subject {
+		link += "_" + node
+	}
+	if !slices.Contains(from.dialed, node) {
+		h.add(step("%s dial %s link=%s", from.name, node, link))
+		from.dialed = append(from.dialed, node)
+	}
+	packet := step("%s send %s link=%s", from.name, words, link)
+	packet.Input = input
+	h.add(packet, step("%s fence %s link=%s within=2s", from.name, node, link))
+}
+
+// broadcast delivers a packet to the subject and then to the other real nodes. Otherwise their timers would decide in which order they
+// learn of the events.
+func (h *history) broadcast(from *member, kind string) {
+	h.send(from, kind, nil)
+	for _, node := range h.nodes {
+		if node != h.subject {
+			h.sendTo(node, from, kind, nil)
+		}
+	}
+}
+
+// announce changes the fields of a puppet, and notifies the real nodes.
 func (h *history) announce(m *member, fields string) {
 	set := step("%s set %s", m.name, fields)
 	h.note(m.fields, set.Words[1:])
@@ -177,7 +196,7 @@ func (h *history) announce(m *member, fields string) {
 	if m.joined && len(h.nodes) == 1 { // an automatic PONG with the old fields may be in flight
 		h.add(step("%s fence %s link=in within=2s", m.name, h.subject))
 	}
-	h.send(m, "PONG", nil)
+	h.broadcast(m, "PONG")
 	h.sent, h.last = append(h.sent, sentPacket{from: m, fields: maps.Clone(m.fields), kind: "PING"}), m
 }
 
@@ -197,7 +216,7 @@ func (h *history) join(fields string) *member {
 	}
 	m := h.introduce(name, start.Words[1:])
 	m.joined = true
-	h.send(m, "PING", nil)
+	h.broadcast(m, "PING")
 	return m
 }
 

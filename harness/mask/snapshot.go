@@ -27,6 +27,15 @@ var snapshotMasks = []Mask{
 			return lines
 		},
 	},
+	{
+		Name: "snapshot-split-shard", Field: "the slots of the shards, on a node that has a replica and its master in different shards",
+		Reason: "CLUSTER SHARDS then lists the master's slots under whichever shard comes first in a hash table.",
+		Kinds:  []string{NodeSnapshot, ClusterSnapshot},
+		Before: "a master $r.id: $p.id\na shard $r.id: $r.id\na shard-slots $r.id: 0 99",
+		After:  "a master $r.id: $p.id\na shard $r.id: $r.id\na shard-slots $r.id: <varies>",
+		Leaves: "a master $r.id: $p.id\na shard $r.id: $p.id $r.id\na shard-slots $r.id: 0 99",
+		apply:  hideSplitShards,
+	},
 	clusterFacts("replication", "how replicas were synchronized, the offset of a master, and which replicas count as online",
 		"A master pings its replicas every ten seconds. That decides whether one can continue after a failover, and when its offset is above 0.",
 		"a full-syncs: 1", "full-syncs", "partial-syncs", "previous-replication-id", "master-offset", "health", "listed-replicas"),
@@ -41,6 +50,30 @@ var snapshotMasks = []Mask{
 		"packets update_received"),
 	clusterFacts("links", "links", "An inbound link is listed only from its first packet after the handshake, which a timer sends.",
 		"a links $b.id: from to", "links"),
+	clusterFacts("order", "the order of the nodes of a shard", "It is the order in which a node learned of them, by ping or by gossip.",
+		"a shard-order $p.id: $p.id $q.id", "shard-order", "replica-order"),
+}
+
+func hideSplitShards(lines []string) []string {
+	facts := map[string]string{}
+	for _, line := range lines {
+		key, value, _ := strings.Cut(line, ": ")
+		facts[key] = value
+	}
+	split := map[string]bool{} // by the node that was asked
+	for key, master := range facts {
+		node, replica, isMaster := strings.Cut(key, " master ")
+		if shard, known := facts[node+" shard "+replica]; isMaster && known && master != "-" && !slices.Contains(strings.Fields(shard), master) {
+			split[node] = true
+		}
+	}
+	for i, line := range lines {
+		key, _, _ := strings.Cut(line, ": ")
+		if node, _, is := strings.Cut(key, " shard-slots "); is && split[node] {
+			lines[i] = key + ": <varies>"
+		}
+	}
+	return lines
 }
 
 // clusterFacts hides the values of some kinds of fact in the snapshot of several real nodes. With one, the case scripts every event, and
