@@ -3,8 +3,9 @@ package runner
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
@@ -26,11 +27,11 @@ const dialectClash = verdict.Lacks + " the oracle's dialect of the bus"
 // clash returns why the oracle and the target cannot share the cluster of a mixed case, or "". Since 8.0 Redis sends its internal secret in
 // the extension in which Valkey sends an address, so each takes random bytes from the other.
 func (r *run) clash() string {
-	if r.cfg.Probed == nil || len(r.sides) < 2 || r.sides[0].dialect == r.sides[1].dialect || !mixed(r.steps) {
+	if r.cfg.Probed == nil || len(r.setUp) < 2 || r.setUp[0].Dialect == r.setUp[1].Dialect || !r.traits.Mixed {
 		return ""
 	}
-	redis, valkey := r.sides[0].driver.Identity(), r.sides[1].driver.Identity()
-	if r.sides[0].dialect == bus.Valkey {
+	redis, valkey := r.setUp[0].Driver.Identity(), r.setUp[1].Driver.Identity()
+	if r.setUp[0].Dialect == bus.Valkey {
 		redis, valkey = valkey, redis
 	}
 	version := redis
@@ -43,23 +44,17 @@ func (r *run) clash() string {
 	return fmt.Sprintf("%s reads the internal secret of %s as an address for clients, so they cannot share a cluster", valkey.Short(), redis.Short())
 }
 
-// forValkey reports whether the header of a case names Valkey as its reference.
-func forValkey(c *scenario.Case) bool {
-	product, _, _ := strings.Cut(c.Header.Reference, "-")
-	return product == bus.Valkey.String()
-}
-
 // HasBehaviorOf reports whether the probe found what a case for another reference is about, so that the target can be held to the case's
 // expected blocks whatever the oracle is.
 func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
 	switch {
-	case p == nil || p.Dialect != bus.Valkey || !forValkey(c):
+	case p == nil || p.Dialect != bus.Valkey || !plan.ForValkey(c):
 		return false
 	case target.Product == bus.Valkey.String() && !HasBehaviorOf(c, target):
 		return false // an earlier release
 	}
-	return p.MigratesSlots || !slices.ContainsFunc(Read(c), func(st *Reading) bool {
-		op, ok := st.Op.(*Command)
+	return p.MigratesSlots || !slices.ContainsFunc(verb.Read(c), func(st *verb.Reading) bool {
+		op, ok := st.Op.(*verb.Command)
 		if !ok || len(op.Words) < 2 {
 			return false
 		}

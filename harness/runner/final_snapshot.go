@@ -7,6 +7,9 @@ import (
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/run/judge"
 	"github.com/slotdiff/slotdiff/internal/target/state"
@@ -14,18 +17,18 @@ import (
 
 // finalSnapshot compares the sides after the last step. It returns nil if the case has not shown that they should be in one state.
 func (r *run) finalSnapshot(ctx context.Context) *verdict.Step {
-	target := r.lastSide()
-	if !r.cfg.Snapshot || len(r.sides) < 2 || r.res.Verdict != verdict.Pass || r.over || target.hardened ||
-		r.missingCommand.need != "" {
+	if !r.cfg.Snapshot || len(r.setUp) < 2 || r.res.Verdict != verdict.Pass || r.judge.Over() || r.cfg.Mode == Hardened ||
+		r.judge.MissesCommand() {
 		return nil
 	}
-	if b := target.builder; b != nil && (b.method != asWritten || b.build != nil || target.server.Lacks&snapshotNeeds != 0) {
+	if r.builder != nil && (r.builder.Builds() || r.cfg.Probed.Lacks&plan.SnapshotNeeds != 0) {
 		return nil
 	}
-	ctx, cancel := r.within(ctx, endAllowance)
+	ctx, cancel := r.sides.Within(ctx, endAllowance)
 	defer cancel()
 	st := FullSnapshotStep()
-	return r.fullSnapshot(ctx, "state at the end", readStep(&st, nil))
+	step, _ := r.fullSnapshot(ctx, "state at the end", verb.ReadStep(&st))
+	return step
 }
 
 // judgeSnapshot judges the final snapshot once the servers have stopped. Nothing was recorded for it, so timing could explain a difference.
@@ -65,11 +68,11 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 	case ruling == judge.Unconfirmed && !tally.OutOfTime:
 		first := *r.res
 		step.Verdict = verdict.Fail
-		first.Verdict, first.Cause, first.Steps = verdict.Fail, cause(step), append(slices.Clip(first.Steps), *step)
+		first.Verdict, first.Cause, first.Steps = verdict.Fail, compare.Explain(step), append(slices.Clip(first.Steps), *step)
 		r.res.Again = &verdict.Retries{Plays: tally.Runs, Came: tally.Hits, First: &first}
 		return
 	}
-	r.judge(step)
+	r.judge.Check(step)
 	r.res.Steps = append(r.res.Steps, *step)
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
@@ -12,7 +13,7 @@ import (
 // StaysLocal returns an error for the first step of a case that would give a server an address that the guard forbids. It looks at one step at a
 // time. If a truncated packet and the next one form an address together, the puppet refuses it when it sends them.
 func StaysLocal(c *scenario.Case, g loopback.Guard) error {
-	st, err := firstForbidden(c, g)
+	st, err := verb.FirstForbidden(verb.Parse(c), g)
 	if err != nil {
 		return fmt.Errorf("%s:%d: %w", c.Path, st.Line, err)
 	}
@@ -20,31 +21,18 @@ func StaysLocal(c *scenario.Case, g loopback.Guard) error {
 }
 
 // refused returns the result of a case that [StaysLocal] rejects, or nil if the case may run.
-func (r *run) refused(ctx context.Context) *verdict.Result {
-	st, err := firstForbidden(r.c, loopback.In(ctx))
+func refused(ctx context.Context, p prepared, cfg Config) *verdict.Result {
+	st, err := verb.FirstForbidden(p.c, loopback.In(ctx))
 	if err == nil {
 		return nil
 	}
+	r := newRun(p, cfg)
 	step := &verdict.Step{Line: st.Line, Text: st.Text(), Want: st.Expect}
 	fault := &verdict.Answer{Fault: &verdict.Fault{Kind: verdict.FaultHarness, Detail: err.Error()}}
 	if step.Oracle = fault; r.cfg.Oracle == nil {
 		step.Oracle, step.Target = nil, fault
 	}
-	r.judge(step)
+	r.judge.Check(step)
 	r.res.Steps = append(r.res.Steps, *step)
 	return r.finish()
-}
-
-// firstForbidden finds the step that [StaysLocal] reports. It skips invalid steps, which never reach a server; [Check] reports those.
-func firstForbidden(c *scenario.Case, g loopback.Guard) (*scenario.Step, error) {
-	steps := Read(c)
-	r := newDryRun(steps)
-	for _, st := range steps {
-		if op, ok := st.Op.(guarded); ok {
-			if err := op.allowed(r, st.Actor, g); err != nil {
-				return st.Step, err
-			}
-		}
-	}
-	return nil, nil
 }

@@ -54,14 +54,9 @@ $-1
 
 func TestMixedCluster(t *testing.T) {
 	redis, ours := newMixable("redis", nil), newMixable("slotnode", nil)
-	proven := new(Proven) // both sides end in the same state, so the restart check is cached
-	for _, state := range []string{
-		stateOf(verdict.Oracle, redis, "fake nodes.conf"), stateOf(verdict.Target, redis, "fake nodes.conf"), stateOf(verdict.Target, ours, "fake nodes.conf"),
-	} {
-		if err := proven.prove(t.Context(), nil, state, func() error { return nil }); err != nil {
-			t.Fatal(err)
-		}
-	}
+	proven := new(Proven) // an earlier run ended in the same state, so the restart check is cached
+	earlier := Config{Oracle: newMixable("redis", nil), Target: newMixable("slotnode", nil), Seed: 1, Mode: "strict", Proven: proven}
+	wantResult(t, Run(t.Context(), parseCase(t, mixedCase), earlier), verdict.Pass, "")
 	res := Run(t.Context(), parseCase(t, mixedCase), Config{Oracle: redis, Target: ours, Seed: 1, Mode: "strict", Proven: proven})
 	if res.Verdict != verdict.Pass {
 		t.Fatalf("verdict is %s: %s", res.Verdict, res.Cause)

@@ -1,8 +1,6 @@
 package runner
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -103,45 +101,4 @@ func TestInvariantsUseOnlyWhatTheServerHas(t *testing.T) {
 	wantResult(t, Run(t.Context(), parseCase(t, setGet), cfg), verdict.Pass, "")
 	bare["INFO REPLICATION"] = bulk("role:slave\r\n")
 	wantResult(t, Run(t.Context(), parseCase(t, setGet), cfg), verdict.Fail, "does not say role:master")
-}
-
-func TestHopelessWait(t *testing.T) {
-	step := &scenario.Step{Input: []string{"CLUSTER INFO | cluster_state"}, Expect: []string{"cluster_state:ok"}}
-	down := []string{"cluster_state:fail"}
-	var w waitRecord
-	for range enoughTimeouts {
-		if w.hopeless(step, down, true) {
-			t.Fatal("hopeless before enough waits have run out")
-		}
-		w.note(step, down, false)
-	}
-	if !w.hopeless(step, down, true) || w.hopeless(step, down, false) || w.hopeless(step, []string{"other"}, true) {
-		t.Error("want only the same answer to be hopeless, once it has lasted")
-	}
-	if w.note(step, step.Expect, true); w.hopeless(step, down, true) {
-		t.Error("hopeless although the server has reached the condition")
-	}
-}
-
-func TestBuiltTopologyMask(t *testing.T) {
-	s := &side{nodes: map[string]*node{"a": {}, "p": {peer: true}}}
-	for _, tc := range []struct {
-		want, got string
-		same      bool
-	}{
-		{"$a.id :$a.port@$a.cport myself,master - <ms> <ms> 0 connected 0-5", "$a.id $a.addr@$a.cport myself,master - <ms> <ms> 3 connected 0-5", true},
-		{"$a.id :$a.port@$a.cport myself,master - <ms> <ms> 0 connected 0-5", "$a.id :$a.port@$a.cport myself,master - <ms> <ms> 0 connected 0-6", false},
-		{"$p.id $p.addr@$p.cport master - <ms> <ms> 1 connected", "$p.id :$p.port@$p.cport master - <ms> <ms> 1 connected", false},
-		{"$p.id $p.addr@$p.cport master - <ms> <ms> 1 connected", "$p.id $p.addr@$p.cport slave - <ms> <ms> 1 connected", false},
-		{"cluster_my_epoch:1", "cluster_my_epoch:2", true},
-		{"cluster_size:1", "cluster_size:2", false},
-		{"  \"\"\n  :$a.port", "  \"127.0.0.1\"\n  :$a.port", true},
-		{"  \"127.0.0.1\"\n  :$p.port", "  \"\"\n  :$p.port", false},
-	} {
-		b := &builder{method: withCommands, want: strings.Split(tc.want, "\n")}
-		got := strings.Split(tc.got, "\n")
-		if b.mask(s, got); slices.Equal(got, b.want) != tc.same {
-			t.Errorf("%q against %q: same is %v", tc.got, tc.want, !tc.same)
-		}
-	}
 }

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -43,14 +46,14 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 			return nil, res, fmt.Errorf("%s:%d: cannot record an answer, because the step was not reached: %s", path, st.Line, res.Cause)
 		}
 	}
-	for _, st := range readMasked(c) {
+	for _, st := range verb.Parse(c).Steps {
 		switch answer, reached := answers[st.Step.Line]; {
 		case reached && slices.Equal(answer, st.Step.Expect):
 			delete(answers, st.Step.Line) // a new text with the same meaning would outdate the answer sets
 		case reached && HasCondition(st.Step):
 			return nil, res, fmt.Errorf("%s:%d: %s does not meet the condition of this %s step, so nothing was recorded: its answer %s; "+
 				"correct the expected block, or delete it to record the answer",
-				path, st.Step.Line, strings.ToUpper(id.Product[:1])+id.Product[1:], st.Step.Actor, firstDifference(st.Step.Expect, answer))
+				path, st.Step.Line, strings.ToUpper(id.Product[:1])+id.Product[1:], st.Step.Actor, compare.FirstDifference(st.Step.Expect, answer))
 		}
 	}
 	out, err := scenario.Rewrite(path, src, answers)
@@ -64,7 +67,7 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 // CheckRecordable returns an error unless the expected blocks of a case may come from a server.
 func CheckRecordable(c *scenario.Case, id oracle.Identity) error {
 	switch ref := c.Header.Reference; {
-	case id.How == oracle.Recorded || isBundled(id):
+	case id.How == oracle.Recorded || execute.IsBundled(id):
 		return fmt.Errorf("cases are recorded from real servers, not from %s", id)
 	case ref != "" && !HasBehaviorOf(c, id):
 		return fmt.Errorf("its header names the reference %s, not %s; choose that server with --oracle", ref, id)
@@ -83,7 +86,7 @@ func HasBehaviorOf(c *scenario.Case, id oracle.Identity) bool {
 
 // HasCondition reports whether a step polls for an expected block that it has. Recording does not replace such a block.
 func HasCondition(s *scenario.Step) bool {
-	return (s.Conditional() || s.Actor == verbAgree.Name) && s.Expect != nil
+	return (s.Conditional() || s.Actor == verb.AgreeName) && s.Expect != nil
 }
 
 // RecordAnswers is [RecordUpTo] for callers that want a case whole or not at all. done receives the reason why a case has no answers.
@@ -104,7 +107,7 @@ func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Dr
 func RecordUpTo(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int,
 	done func(i int, answers map[int][]string, end panel.End),
 ) error {
-	if id := cfg.Oracle.Identity(); id.How == oracle.Recorded || isBundled(id) {
+	if id := cfg.Oracle.Identity(); id.How == oracle.Recorded || execute.IsBundled(id) {
 		return fmt.Errorf("cannot record answers from %s; use a live server other than the bundled node", id)
 	}
 	cfg.Target, cfg.Mode, cfg.Again = cfg.Oracle, Strict, &suite.Retry{Plays: 2}
@@ -135,12 +138,6 @@ func Witness(ctx context.Context, cases []*scenario.Case, server oracle.Driver, 
 	return RecordAnswers(ctx, cases, server, seed, parallel, done)
 }
 
-// isBundled reports whether a server is the bundled node, however it was started. INFO identifies it.
-func isBundled(id oracle.Identity) bool {
-	const name = "slotnode"
-	return id.How == oracle.Bundled || id.Product == name || id.BuildID == name
-}
-
 // EndOf returns the step from which a result has no answers that can be recorded.
 func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 	steps := c.StepList()
@@ -166,9 +163,9 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 		if at := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Line == r.Steps[first].Line }); at >= 0 {
 			number = at + 1
 		}
-		return panel.End{Step: number, Kind: panel.Varies, Reason: inconsistent}
-	case strings.HasSuffix(r.Cause, inconsistent): // found by an earlier recording; one run that happens to agree does not refute it
-		return panel.End{Step: number + 1, Kind: panel.Varies, Reason: inconsistent}
+		return panel.End{Step: number, Kind: panel.Varies, Reason: panel.Inconsistent}
+	case r.Inconsistent: // found by an earlier recording; one run that happens to agree does not refute it
+		return panel.End{Step: number + 1, Kind: panel.Varies, Reason: panel.Inconsistent}
 	case last.Verdict == verdict.Skip && last.Oracle != nil && !slices.Equal(last.Oracle.Lines, last.Target.Lines):
 		return panel.End{Step: number, Kind: panel.Varies, Reason: "it " + r.Cause}
 	case number == len(steps) && last.Verdict == verdict.Pass:
@@ -181,5 +178,5 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 func RecordedFault(f *verdict.Fault) string {
 	detail, _, _ := strings.Cut(f.Detail, "\n")
 	detail, _, _ = strings.Cut(detail, ": open /")
-	return f.Subject() + ": " + short(detail)
+	return f.Subject() + ": " + compare.Short(detail)
 }

@@ -2,7 +2,6 @@ package runner
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -71,7 +70,7 @@ func TestAnyReference(t *testing.T) {
 func TestPartialRecording(t *testing.T) {
 	t.Parallel()
 	c := parseCase(t, twoCommands)
-	c.Unrecorded, c.UnrecordedFrom = inconsistent, 3
+	c.Unrecorded, c.UnrecordedFrom, c.Inconsistent = panel.Inconsistent, 3, true
 	for x, want := range map[string]verdict.Verdict{":1": verdict.Skip, ":2": verdict.Fail} {
 		if res := Run(t.Context(), c, Config{Target: answering(x, ":9"), Mode: Strict}); res.Verdict != want {
 			t.Errorf("%s: %s (%s), want %s", x, res.Verdict, res.Cause, want)
@@ -82,7 +81,7 @@ func TestPartialRecording(t *testing.T) {
 	var answers map[int][]string
 	var end panel.End
 	err := RecordUpTo(t.Context(), []*scenario.Case{c}, Config{Oracle: valkey}, 1, func(_ int, a map[int][]string, e panel.End) { answers, end = a, e })
-	if want := (panel.End{Step: 3, Kind: panel.Varies, Reason: inconsistent}); err != nil || end != want || len(answers) != 2 {
+	if want := (panel.End{Step: 3, Kind: panel.Varies, Reason: panel.Inconsistent}); err != nil || end != want || len(answers) != 2 {
 		t.Errorf("answers %v end with %v, %v; want two that end with %v", answers, end, err, want)
 	}
 }
@@ -100,22 +99,6 @@ func TestRecordFromAnotherReference(t *testing.T) {
 			t.Errorf("%q: error %v, want %q", header, err, wantErr)
 		case wantErr == "" && (err != nil || !strings.Contains(string(out), "recorded: valkey") || !strings.Contains(string(out), ":7")):
 			t.Errorf("%q: %v\n%s", header, err, out)
-		}
-	}
-}
-
-func TestHostWithOneAddress(t *testing.T) {
-	onlyOne := func(ip netip.Addr) bool { return ip.String() == "127.0.0.1" }
-	for text, want := range map[string]string{
-		"node a \"bind=127.0.0.1 127.0.0.2\"\n----\nok\n":  "the address 127.0.0.2",
-		"needs: ipv6\n\nnode a\n----\nok\n":                "the address ::1",
-		"node a \"bind=127.0.0.1 -::1\"\n----\nok\n":       "",
-		"node a bind=127.0.0.9\n----\nrefused to start\n":  "",
-		"needs: loopback-range kill\n\nnode a\n----\nok\n": "the address 127.0.0.2",
-	} {
-		c := casetest.Parse(t, "x.case", text)
-		if got, _, _ := strings.Cut(missingAddress(c, Read(c), onlyOne), ","); got != want {
-			t.Errorf("%q needs %q, want %q", text, got, want)
 		}
 	}
 }

@@ -50,20 +50,6 @@ func TestForeignReference(t *testing.T) {
 	}
 }
 
-// A case is skipped if the reference lacks the feature that it tests.
-func TestReferenceLacks(t *testing.T) {
-	st := parseCase(t, "node a some=thing\n----\nok\n").Sections[0].Steps[0]
-	a := &verdict.Answer{Lines: []string{"refused to start at some thing", "Bad directive"}}
-	noteRefusedStart(&st, &verdict.Step{Oracle: a}, oracle.Identity{Product: "valkey", Version: "9.1.2"})
-	if want := "a node that valkey 9.1.2 refused to start at some thing: Bad directive"; a.Lacks != want {
-		t.Errorf("it lacks %q, want %q", a.Lacks, want)
-	}
-	step := &verdict.Step{Want: st.Expect, Oracle: a, Target: a}
-	if got := judgeStep(step); got != verdict.Skip {
-		t.Errorf("the refusal is %s", got)
-	}
-}
-
 func TestReference(t *testing.T) {
 	for _, tc := range []struct {
 		recorded, product, version string
@@ -140,44 +126,6 @@ func TestOnlyRedisIsTrusted(t *testing.T) {
 		c.Header.Recorded, c.Loose = tc.id.Short(), false
 		if got := (Config{TrustRecording: true}).trusts(c, versioned{nil, tc.id}); got != tc.want {
 			t.Errorf("%s: trusted is %v", tc.id.Short(), got)
-		}
-	}
-}
-
-func TestSilentReference(t *testing.T) {
-	for recorded, want := range map[string]verdict.Verdict{"+PONG": verdict.Skip, "nothing": verdict.Pass} {
-		op := Read(parseCase(t, "node a\n----\nok\n\na PING\n----\n"+recorded+"\n"))[1]
-		a := &verdict.Answer{Lines: []string{"nothing"}}
-		noteMissingReply(op, a, oracle.Identity{Product: "valkey", Version: "9.1.2"})
-		if got := judgeStep(&verdict.Step{Want: op.Step.Expect, Oracle: a, Target: a}); got != want {
-			t.Errorf("recorded %s: got %s, want %s", recorded, got, want)
-		}
-	}
-}
-
-// A write to a connection that a server is closing may succeed or fail. That is excused only after the reference has left the script.
-func TestReferenceOutOfStep(t *testing.T) {
-	ops := Read(parseCase(t, "puppet p\n----\nok\n\np/m recv within=1s\n----\n*1\n  \"PSYNC\"\n\np/m send PING\n----\nok\n"))
-	recv, send := ops[1], ops[2]
-	for _, tc := range []struct {
-		name           string
-		received       []string
-		oracle, target string
-		want           verdict.Verdict
-	}{
-		{"in step, the target closes", recv.Step.Expect, "ok", "closed", verdict.Fail},
-		{"out of step, the target closes", []string{"nothing"}, "ok", "closed", verdict.Skip},
-		{"out of step, the reference closes", []string{"nothing"}, "closed", "ok", verdict.Skip},
-		{"another command, the target closes", []string{"*1", `  "SYNC"`}, "ok", "closed", verdict.Skip},
-		{"out of step, both stay connected", []string{"nothing"}, "ok", "ok", verdict.Pass},
-	} {
-		var o outOfStep
-		valkey := oracle.Identity{Product: "valkey", Version: "9.1.2"}
-		o.note(recv, &verdict.Step{Oracle: &verdict.Answer{Lines: tc.received}, Target: &verdict.Answer{Lines: tc.received}}, valkey)
-		step := &verdict.Step{Want: []string{tc.oracle}, Oracle: &verdict.Answer{Lines: []string{tc.oracle}}, Target: &verdict.Answer{Lines: []string{tc.target}}}
-		o.note(send, step, valkey)
-		if got := judgeStep(step); got != tc.want {
-			t.Errorf("%s: got %s, want %s", tc.name, got, tc.want)
 		}
 	}
 }

@@ -2,21 +2,21 @@ package runner
 
 import (
 	"context"
-	"regexp"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // runReusing runs a case with [Config.Reused] as the oracle. It returns nil if the case must run on a fresh oracle.
-func runReusing(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
-	if cfg.Reused == nil || cfg.Target == nil || cfg.Explore || !cfg.trusts(c, cfg.Reused) || isForeign(c, cfg.Reused) || !reusable(c) {
+func runReusing(ctx context.Context, p prepared, cfg Config) *verdict.Result {
+	c := p.c.Case
+	if cfg.Reused == nil || cfg.Target == nil || cfg.Explore || !cfg.trusts(c, cfg.Reused) || isForeign(c, cfg.Reused) ||
+		!plan.Reusable(p.c, p.traits) {
 		return nil
 	}
 	cfg.Oracle = cfg.Reused
-	res := runOnce(ctx, c, cfg)
+	res := runOnce(ctx, p, cfg)
 	if ctx.Err() == nil && !res.TargetFailed() && (res.Verdict == verdict.Unknown || slices.ContainsFunc(res.Steps, offRecording)) {
 		return nil
 	}
@@ -29,31 +29,7 @@ func offRecording(step verdict.Step) bool {
 	return o != nil && (o.Fault != nil || !slices.Equal(o.Lines, step.Want))
 }
 
-// discardSuspect keeps a side's reused servers from later cases if they did not answer as recorded.
-func (r *run) discardSuspect(s *side) {
-	if s.role != verdict.Oracle || s.driver != r.cfg.Reused || !slices.ContainsFunc(r.res.Steps, offRecording) {
-		return
-	}
-	for _, n := range s.nodes {
-		_ = n.live.Kill() // closing the side reports a server that does not exit
-	}
+// suspectsReused reports whether the oracle has reused servers that did not answer as recorded. Later cases must not get them.
+func (r *run) suspectsReused() bool {
+	return r.cfg.Oracle == r.cfg.Reused && slices.ContainsFunc(r.res.Steps, offRecording)
 }
-
-// reusable reports whether a case has one node, and is unlikely to read or leave anything that outlives a reset. A wrong guess costs a
-// second run, not a wrong verdict.
-func reusable(c *scenario.Case) bool {
-	needs, err := Needs(c)
-	declared := slices.ContainsFunc(c.Header.Needs, func(need string) bool { return need != needTLS })
-	if err != nil || declared || needs&^(oracle.CapConf|oracle.CapFresh) != 0 || goesDownAgain(c) || mixed(Read(c)) {
-		return false
-	}
-	return !slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool { return outlivesReset.MatchString(st.Text()) })
-}
-
-// outlivesReset matches steps about state that CLUSTER RESET keeps.
-var outlivesReset = regexp.MustCompile(`(?im)\b(` +
-	`p?sync|replconf|migration|syncslots|` + // replication offsets
-	`mflags|ext|meet \$a|` + // whether the node has seen packet extensions, its own included
-	`freeport\d?|disk|` + // the harness finds a server by its port and files
-	`function|script|evalsha|acl|pause|appendonly|bgsave|bgrewriteaof|shutdown|` +
-	`slowlog|latency|memory|monitor|client (list|kill))\b|^(\S{1,6} )?info\b`) // statistics; not CLUSTER INFO

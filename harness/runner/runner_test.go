@@ -128,15 +128,6 @@ func noAddressLine(flags string) string {
 
 func bulk(s string) string { return "$" + strconv.Itoa(len(s)) + "\r\n" + s + "\r\n" }
 
-func TestHang(t *testing.T) {
-	t.Parallel()
-	n := &node{name: "a", live: must(faketest.New(map[string]string{"PING": "hang"}).Start(t.Context(), oracle.NodeSpec{Name: "a"}))}
-	defer n.live.Stop()
-	if err := n.ping(t.Context()); err == nil || !strings.Contains(err.Error(), "hang") {
-		t.Errorf("a node that does not answer PING: %v", err)
-	}
-}
-
 // A wrong ROLE fails at the end, and no sooner.
 func TestProbeAtEnd(t *testing.T) {
 	t.Parallel()
@@ -144,13 +135,6 @@ func TestProbeAtEnd(t *testing.T) {
 	c.Header.ProbeAtEnd = true
 	res := Run(t.Context(), c, Config{Target: faketest.New(map[string]string{"ROLE": "*1\r\n$5\r\nslave\r\n"}), Mode: "strict"})
 	wantResult(t, res, verdict.Fail, "invariants at the end")
-}
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
 }
 
 func TestDigests(t *testing.T) {

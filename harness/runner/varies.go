@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/run/judge"
@@ -45,7 +46,7 @@ func excuseVarying(ctx context.Context, c *scenario.Case, cfg Config, res *verdi
 	step.Verdict, res.Verdict, res.Reason = verdict.Unknown, verdict.Unknown, ""
 	res.Causes = slices.DeleteFunc(res.Causes, func(c verdict.Cause) bool { return c.Line == step.Line })
 	res.Cause = fmt.Sprintf("line %d: the answer varies on the oracle too: another run %s; slotdiff record suggests a mask or a wait",
-		step.Line, firstDifference(step.Oracle.Lines, *other.Load()))
+		step.Line, compare.FirstDifference(step.Oracle.Lines, *other.Load()))
 }
 
 // Repeat runs a case several times, at most four at once.

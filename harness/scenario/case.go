@@ -41,7 +41,9 @@ type Case struct {
 	Unrecorded string
 	// UnrecordedFrom is the number of the first step that Unrecorded is about. Zero means the whole case.
 	UnrecordedFrom int
-	file           *Case // for a variant, the case it was made from
+	// Inconsistent is set if the answers were not recorded because two nodes of the server gave different ones.
+	Inconsistent bool
+	file         *Case // for a variant, the case it was made from
 	// Sections are in file order. Only the first may have an empty title: it holds the steps before the first title.
 	Sections []Section
 }

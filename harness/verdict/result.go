@@ -97,6 +97,8 @@ type Result struct {
 	Verdict  Verdict
 	// NotRun marks a skip caused by the target: it lacks a feature that the case needs, or the set-up failed. Causes says which.
 	NotRun bool
+	// Inconsistent marks a skip caused by the reference: an earlier recording found that its nodes give different answers.
+	Inconsistent bool
 	// Profile is the profile of the case: routing, server, migration, failover or bus. It is empty if the target was not probed.
 	Profile string
 	// Reason is the contract's reason_code. It is empty unless the verdict is fail or known.

@@ -121,6 +121,7 @@ func (s *Set) MarkVarying(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	if r := s.Recording(c); r != nil && r.End.Kind == panel.Varies {
 		out.Unrecorded, out.UnrecordedFrom = r.End.Reason, r.End.Step
+		out.Inconsistent = inconsistent(r.End.Reason)
 	}
 	return out
 }
@@ -141,10 +142,12 @@ func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 		out.Unrecorded = "it has changed since it was recorded from " + s.Server
 	case e.without != "":
 		out.Unrecorded = s.Server + " gave none: " + e.without
+		out.Inconsistent = inconsistent(e.without)
 	default:
 		out.Header.Recorded = s.Server
 		if e.end.Step != 0 {
 			out.Unrecorded, out.UnrecordedFrom = s.Server+" gave none from this step on: "+e.end.Reason, e.end.Step
+			out.Inconsistent = inconsistent(e.end.Reason)
 		}
 		if e.end.Kind == panel.Lacks {
 			out.Unrecorded = "they end where the case needs " + e.end.Reason
@@ -157,6 +160,9 @@ func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 	}
 	return out
 }
+
+// inconsistent reads the reason that a file gives for missing answers. Earlier releases stored no kind, and put other words before it.
+func inconsistent(reason string) bool { return strings.HasSuffix(reason, panel.Inconsistent) }
 
 // Load reads the set in a directory in order to add answers of the same server. If there is none, it returns an empty set.
 func Load(dir, server string) (*Set, error) {

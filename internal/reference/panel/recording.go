@@ -25,6 +25,10 @@ type End struct {
 	Reason string
 }
 
+// Inconsistent is the reason stored for answers that were not recorded because two nodes of one server gave different ones. Users'
+// recordings contain this text, so it must not change.
+const Inconsistent = "two of its nodes do not agree"
+
 // EndKind is why a recording ends early.
 type EndKind string
 

@@ -67,7 +67,7 @@ func (h *Hook) Build(ctx context.Context, t Topology) error {
 		h.Failures.failed(unfinished, t)
 		return &Error{Cause: unfinished, Detail: fmt.Sprintf("it was stopped after %v", limit)}
 	case exited && exit.ExitCode() == ExitUnsupported:
-		return &Error{Cause: fmt.Sprintf("%s: %.80s", causekey.HookDeclines, output.lastLine()), Refused: true}
+		return &Error{Cause: fmt.Sprintf("%s: %.80s", causekey.HookDeclines, output.lastLine()), Refused: true, Declined: true}
 	default:
 		return &Error{Cause: "the topology hook fails", Detail: fmt.Sprintf("%v: %q", err, output.lastLine())}
 	}

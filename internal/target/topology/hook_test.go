@@ -55,7 +55,7 @@ func TestHookInput(t *testing.T) {
 
 func TestHookExitCodes(t *testing.T) {
 	for command, want := range map[string]Error{
-		"echo working; echo open slots >&2; exit 77": {Cause: "the topology hook declines: open slots", Refused: true},
+		"echo working; echo open slots >&2; exit 77": {Cause: "the topology hook declines: open slots", Refused: true, Declined: true},
 		"echo port 4711 is closed; exit 1":           {Cause: "the topology hook fails", Detail: `exit status 1: "port 4711 is closed"`},
 	} {
 		err := (&Hook{Command: command}).Build(t.Context(), nil)

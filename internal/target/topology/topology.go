@@ -6,9 +6,11 @@ package topology
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -75,6 +77,8 @@ type Error struct {
 	Former string
 	// Refused is set if a server or the hook said no, so that a simpler topology may work. It is not set for a failure or a timeout.
 	Refused bool
+	// Declined is set if it was the hook that said no: the server does without this topology by design.
+	Declined bool
 }
 
 func (e *Error) Error() string {
@@ -82,4 +86,17 @@ func (e *Error) Error() string {
 		return e.Cause
 	}
 	return e.Cause + ": " + e.Detail
+}
+
+// Summary is for transcripts: "a=0-8191 p=8192-16383 r->p".
+func (t Topology) Summary() string {
+	var text []byte
+	for _, n := range t {
+		if n.Master != "" {
+			text = fmt.Appendf(text, " %s->%s", n.Name, n.Master)
+		} else {
+			text = fmt.Appendf(text, " %s=%s", n.Name, n.Slots)
+		}
+	}
+	return strings.TrimPrefix(string(text), " ")
 }

@@ -87,6 +87,15 @@ var importRules = []importRule{
 		Reason: "the runner knows oracle's interfaces, never a driver, and treats both sides alike",
 	},
 	{
+		From:   []string{"harness/runner/internal/names", "harness/runner/internal/verb", "harness/runner/internal/plan", "harness/runner/internal/compare"},
+		Never:  []string{"harness/runner/internal/execute", "harness/runner/internal/build"},
+		Reason: "reading, planning and judging a case run none of its steps",
+	},
+	{
+		From: []string{"harness/runner/internal/execute", "harness/runner/internal/build"}, Never: []string{"harness/runner/internal/compare"},
+		Reason: "what runs a step reports the answers, and does not decide what they mean",
+	},
+	{
 		From: []string{"harness/suite"}, Ours: []string{"harness/scenario", "harness/verdict", "internal/run/judge", "oracle"},
 		Reason: "it decides when a case runs, not how",
 	},

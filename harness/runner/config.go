@@ -1,0 +1,172 @@
+package runner
+
+import (
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/liar"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/build"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Config says what a case is run against.
+type Config struct {
+	// Oracle starts real Redis. If it is nil, the recorded answers are used instead.
+	Oracle oracle.Driver
+	// Target starts the server under test. It is nil only when recording.
+	Target oracle.Driver
+	// Seed determines the ids of puppets. Equal seeds give equal traffic.
+	Seed uint64
+	// Mode is strict or hardened, and is part of the digests. In hardened mode the target's nodes start with the directive `mode hardened`,
+	// and may differ from the oracle where their ledger gives a reason.
+	Mode string
+	// Pace is how many times faster than real time the target's clock may run while a step waits, if its driver supports that. Zero means
+	// 1. It must be 1 with a live oracle, because Redis runs in real time.
+	Pace int
+	// Known accepts a failed case entirely, whatever its differences. It may be nil.
+	//
+	// Deprecated: Use Causes, which accepts one difference without hiding the others.
+	Known func(c *scenario.Case, target oracle.Identity, mode string) (reason string, ok bool)
+	// Causes names the differences of a step that did not pass, each with the reason why it is accepted, if it is. The case continues after
+	// a step whose differences are all accepted. If Causes is nil, nothing is named and any failure ends the case.
+	Causes func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause
+	// Skip returns the reason to skip a case, or "" to run it. If Skip is nil, all cases run.
+	Skip func(c *scenario.Case) string
+	// Any returns the recordings of a case from all real servers. If it is set, the target may answer the case as any one of them did,
+	// and Oracle must be nil.
+	Any func(c *scenario.Case) []*panel.Recording
+	// Like returns the recordings of a case from the servers whose answers Causes accepts. The case stops where they have none. It may
+	// be nil.
+	Like func(c *scenario.Case) []*panel.Recording
+	// ReferenceLacks are features that the reference does not have. A case that needs one cannot pass, whatever both sides answer.
+	ReferenceLacks feature.Set
+	// Omit is removed from the packets that puppets receive before answers are compared.
+	Omit bus.Omit
+	// OmitIn, if set, replaces Omit with what it returns for the case.
+	OmitIn func(c *scenario.Case) bus.Omit
+	// Proven caches the nodes.conf files that a server has already started from, so that cases which end in the same state skip that check.
+	// If it is nil, every case makes the check.
+	Proven *Proven
+	// TrustRecording skips what recording has already proven about an oracle of the recorded version: its invariants, the restart from
+	// its last nodes.conf and most polls of a hold. Its answers are still compared. It does not apply to loose files, which may be
+	// findings of exactly these faults.
+	TrustRecording bool
+	// Reused, if set, has servers of the oracle's kind that earlier cases may have used. Where TrustRecording applies, it replaces Oracle
+	// in simple cases. If it does not answer as recorded, the case is rerun with Oracle. The target is always fresh.
+	Reused oracle.Driver
+	// Explore compares the target with the oracle alone. Expected blocks then serve only as the conditions of wait and hold. If the oracle
+	// itself does not meet such a condition, later steps depend on timing, and the case ends as unknown. Explore needs a live oracle.
+	Explore bool
+	// Patience is the extra time that a side gets to meet a wait's condition, or to receive anything, once the other side has. It applies
+	// only with Explore.
+	Patience time.Duration
+	// Lag delays each side at random by up to this much. Steps that read state without waiting for it, or that rely on a fast harness, then
+	// fail. It finds races in cases, not in servers.
+	Lag time.Duration
+	// Lie injects a fault into what the target's nodes send to clients and puppets. It may be nil.
+	Lie *liar.Fault
+	// Snapshot compares the facts of all nodes after the last step. It needs a live oracle.
+	Snapshot bool
+	// SkipEnd skips the end-of-case invariants, which restart every node.
+	SkipEnd bool
+	// Again configures how RunAll retries the cases that did not pass. If it is nil, there are no retries.
+	Again *suite.Retry
+	// FailFast stops RunAll at the first failure that reproduces, or at the first failure if there are no retries.
+	FailFast bool
+	// Probed is what is known about the target. If it is nil, the target is taken to have everything, and set-up steps are like any other.
+	Probed *Probed
+	// OnStep, if set, is called after every step, from the goroutine of Run.
+	OnStep func(*verdict.Step)
+
+	starts         suite.Gate
+	tls            *transport.TLS // the transport of the case's context
+	retry          bool           // this is a retry, so no wait is cut short because of other cases
+	setUpUntil     int            // if not zero, only the steps up to this line run, and of those only the ones that build the topology
+	despiteMissing bool           // see [Probed.TryAnyway]
+}
+
+// The values of [Config].Mode.
+const (
+	Strict   = "strict"
+	Hardened = "hardened"
+)
+
+// Proven caches the end-of-case checks that have passed, such as a restart from a given nodes.conf. The zero value is ready to use, and it
+// is safe for concurrent use.
+type Proven struct {
+	proofs    execute.Proofs
+	differing differingKinds
+}
+
+// trusts reports whether [Config.TrustRecording] applies to an oracle. Another reference than Redis 8.6 gets the same checks as the target,
+// because their commands can change its answers: Valkey lists slots twice in the first CLUSTER NODES after CLUSTER SHARDS.
+func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
+	return cfg.TrustRecording && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)
+}
+
+// The methods below give each part of the runner what it has to know of the configuration.
+
+func (r *run) oracleSide() execute.SideConfig {
+	d := r.cfg.Oracle
+	return execute.SideConfig{Role: verdict.Oracle, Driver: d, Dialect: r.cfg.dialectOf(d), Trusted: r.cfg.Target != nil && r.cfg.trusts(r.c.Case, d)}
+}
+
+// targetSide also chooses how a probed target is set up, and finds what it lacks.
+func (r *run) targetSide() execute.SideConfig {
+	d, probed := r.cfg.Target, r.cfg.Probed
+	side := execute.SideConfig{Role: verdict.Target, Driver: d, Dialect: r.cfg.dialectOf(d), Hardened: r.cfg.Mode == Hardened, Lie: r.cfg.Lie}
+	if probed == nil {
+		return side
+	}
+	r.res.Profile = r.plan.Profile()
+	method := plan.AsWritten
+	if !r.c.Header.TargetOnly || !r.c.Loose { // a finding was made on this target, whatever it lacks
+		method, r.missing = r.plan.Choose(probed.Server, probed.Hook != "", canStartPeers(d))
+	}
+	waits, failures := &probed.waits, &probed.failures
+	if r.cfg.retry {
+		waits, failures = new(execute.WaitRecord), nil
+	}
+	r.builder = build.New(r.plan, method, build.Target{Server: probed.Server, Hook: probed.Hook, Failures: failures})
+	side.Server, side.Builder, side.Waits = probed.Server, r.builder, waits
+	return side
+}
+
+func (r *run) execution() execute.Config {
+	cfg := r.cfg
+	out := execute.Config{
+		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, RetryPing: cfg.Again != nil,
+		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts,
+	}
+	if cfg.Explore {
+		out.Patience = cfg.Patience
+	}
+	if cfg.Proven != nil {
+		out.Proofs = &cfg.Proven.proofs
+	}
+	return out
+}
+
+func (r *run) comparison() compare.Config {
+	cfg := r.cfg
+	out := compare.Config{Foreign: r.foreign, Explore: cfg.Explore, FailFast: cfg.FailFast, Omit: cfg.Omit, Causes: cfg.Causes}
+	if cfg.Oracle != nil {
+		out.Oracle = new(cfg.Oracle.Identity())
+	}
+	if cfg.probedTarget() {
+		out.Plan, out.Accept = r.plan, cfg.Probed.accept
+	}
+	if cfg.Mode == Hardened {
+		out.Defense = func() string { return r.sides.Defense() } // the sides do not exist yet
+	}
+	return out
+}

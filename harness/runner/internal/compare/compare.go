@@ -1,0 +1,121 @@
+// Package compare judges the answers to each step of a case: the target's against the oracle's, the expected block and the recordings of
+// other servers. A [Judge] keeps the verdict of the case, and says whether it can go on.
+//
+// It runs nothing, and sees only answers. Its caller names the causes of a difference, and internal/run/judge decides whether one that may
+// be noise counts.
+package compare
+
+import (
+	"cmp"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Config says how the answers of a case are judged.
+type Config struct {
+	// Oracle is the live oracle. If it is nil, the expected blocks stand for it.
+	Oracle *oracle.Identity
+	// Foreign is set if the case was not recorded from that oracle, which then decides alone.
+	Foreign bool
+	// Explore compares the target with the oracle alone. Expected blocks serve only as the conditions of wait and hold.
+	Explore bool
+	// FailFast ends a case at its first failure.
+	FailFast bool
+	// Omit is removed from received packets before they are compared.
+	Omit bus.Omit
+	// Causes names the differences of a step, each with the reason why it is accepted, if it is. If it is nil, any failure ends the case.
+	Causes func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause
+	// Plan is set if the target was probed. A failed set-up then means that the case is not run, and Accept returns its cause with Known
+	// set if the baseline lists it.
+	Plan   *plan.Plan
+	Accept func(c *scenario.Case, cause verdict.Cause) verdict.Cause
+	// Defense describes the last defense that a target node has recorded, or returns "". It is nil unless the mode is hardened.
+	Defense func() string
+}
+
+// Observed is what the harness saw of the target in a step, besides its answer.
+type Observed struct {
+	// Unreadable is set if the reply was malformed or too large.
+	Unreadable bool
+	// Impossible is not empty if the server made the step impossible. It takes the place of the answer.
+	Impossible string
+	// LastLogLine is the last line in the log of a server that has refused to start.
+	LastLogLine string
+	// Unbuilt is why the topology was not built, or nil.
+	Unbuilt *topology.Error
+}
+
+// Judge keeps the verdict of one run of a case. Its methods take the number of a step, counted from 1.
+type Judge struct {
+	cfg            Config
+	c              *verb.Case
+	res            *verdict.Result
+	missingCommand missingCommand
+	recordings     recordings
+	outOfStep      outOfStep
+	over           bool // a step has ended the case
+	unsent         int  // the line of the first packet that a target-only case could not send, or 0
+}
+
+// New returns a judge that writes steps, causes and the verdict into res, whose verdict must be pass.
+func New(c *verb.Case, res *verdict.Result, cfg Config) *Judge {
+	return &Judge{cfg: cfg, c: c, res: res}
+}
+
+// Over reports whether a step has ended the case.
+func (j *Judge) Over() bool { return j.over }
+
+// Reaches reports whether a reference can judge a step, and ends the case if none can. The number after that of the last step stands
+// for the checks at the end.
+func (j *Judge) Reaches(number int) bool {
+	why := j.unrecorded(number)
+	j.res.Inconsistent = why != "" && j.c.Inconsistent && j.res.Verdict == verdict.Pass
+	if why == "" && number <= len(j.c.Steps) {
+		why = j.missingCommand.blocks(j.c.Steps[number-1])
+	}
+	if why = cmp.Or(why, j.recordings.stop(number)); why != "" {
+		j.stopEarly(why)
+	}
+	return why == ""
+}
+
+// Step judges the answers to a step and adds it to the result. It returns false if no reference could judge them, which ends the case.
+func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool) {
+	st := j.c.Steps[number-1]
+	noVote, unjudged := j.noteMissingCommand(st, step)
+	if unjudged = cmp.Or(unjudged, j.consultRecordings(number, st, step)); unjudged != "" {
+		step.Verdict = verdict.Skip
+		j.res.Steps = append(j.res.Steps, *step)
+		j.stopEarly(unjudged)
+		return false
+	}
+	j.applyOmit(st, step)
+	switch {
+	case noVote:
+		step.Verdict = verdict.Pass
+	case j.c.Header.TargetOnly:
+		j.judgeSurvival(st, step, seen)
+	case !j.judgeUnbuilt(step, seen):
+		j.judgeImpossible(step, seen)
+		j.judgeSetup(st, step, seen)
+		j.judgeSilence(st, step)
+		j.carryOn(st, j.c.Steps[number:], step, seen)
+	}
+	j.res.Steps = append(j.res.Steps, *step)
+	return true
+}
+
+// Finish names the faults, whose causes need the servers' logs, and sets the reason code.
+func (j *Judge) Finish() {
+	j.nameFaults()
+	j.finishSurvival()
+	if res := j.res; res.Verdict == verdict.Fail || res.Verdict == verdict.Known || res.SetupFailed() {
+		res.Reason = j.reason()
+	}
+}

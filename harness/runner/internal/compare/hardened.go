@@ -1,0 +1,56 @@
+package compare
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// acceptDefended accepts the differences of a step if a hardened node has a complete ledger that records a defense allowed by the contract.
+// No defense may change the replies to data commands or the redirects.
+func (j *Judge) acceptDefended(step *verdict.Step, causes []verdict.Cause) {
+	if j.cfg.Defense == nil || step.Faulty() || !showsCluster(j.c, step.Line) {
+		return
+	}
+	why := j.cfg.Defense()
+	if why == "" {
+		return
+	}
+	for i := range causes {
+		if causes[i].Known == "" {
+			causes[i].Known = why
+		}
+	}
+}
+
+// showsCluster reports whether the step on a line shows a node's view of the cluster: a CLUSTER command, a snapshot or a packet.
+func showsCluster(c *verb.Case, line int) bool {
+	at := slices.IndexFunc(c.Steps, func(st *verb.Reading) bool { return st.Step.Line == line })
+	if at < 0 {
+		return false
+	}
+	switch op := c.Steps[at].Op.(type) {
+	case *verb.Command:
+		return isSubcommandOf("CLUSTER", op.Words)
+	case *verb.Send:
+		return isSubcommandOf("CLUSTER", op.Commands[0])
+	case *verb.Recv:
+		sent := verb.Pending(c.Steps, c.Steps[at].Step)
+		return sent == nil || isSubcommandOf("CLUSTER", sent)
+	case *verb.Wait:
+		return op.View != "" || isSubcommandOf("CLUSTER", op.Words)
+	case *verb.Snapshot, *verb.FullSnapshot, *verb.RecvPacket, *verb.ClientRecv, *verb.Reply:
+		return true
+	}
+	return false
+}
+
+// reason returns the reason code of a case that did not pass. In hardened mode, a failure is a deviation that is not on the allowlist.
+func (j *Judge) reason() string {
+	if j.cfg.Defense != nil && j.res.Verdict == verdict.Fail {
+		return contract.ReasonNotAllowlisted
+	}
+	return j.c.Reason()
+}

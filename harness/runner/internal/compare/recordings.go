@@ -1,0 +1,158 @@
+package compare
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// A target may be held to the recorded answers of other servers: to those of any server (AllowAny), or to those that a baseline names
+// (AllowLike). Either way the steps run as they did for the recordings, so a wait waits for Redis's answer, and its last answer counts.
+
+// recordings is the state of those comparisons in one case.
+type recordings struct {
+	any  *panel.Panel // nil without AllowAny
+	all  []*panel.Recording
+	like []*likeness
+	step int // the number of the current step
+}
+
+// likeness is a server that the user's baseline names.
+type likeness struct {
+	*panel.Recording
+	// followed is set if the target gave the server's answer the last time that this was not Redis's.
+	followed bool
+}
+
+// AllowAny lets the target answer the case as any one of these servers did.
+func (j *Judge) AllowAny(all []*panel.Recording, target oracle.Identity) {
+	j.recordings.all = append(j.recordings.all, all...)
+	j.recordings.any = panel.New(j.c.Name(), all, target)
+}
+
+// AllowLike adds the servers whose answers the baseline accepts. The case stops where they have none.
+func (j *Judge) AllowLike(like []*panel.Recording) {
+	for _, rec := range like {
+		j.recordings.all, j.recordings.like = append(j.recordings.all, rec), append(j.recordings.like, &likeness{Recording: rec})
+	}
+}
+
+// Alternatives returns the other servers' answers to a step.
+func (j *Judge) Alternatives(number int) (out [][]string) {
+	for _, rec := range j.recordings.all {
+		if lines, differs := rec.Answers[number]; differs {
+			out = append(out, lines)
+		}
+	}
+	return out
+}
+
+// HasAlternatives reports whether any of the servers answers a step otherwise, which may be a wait that runs out.
+func (j *Judge) HasAlternatives() bool {
+	return slices.ContainsFunc(j.recordings.all, func(rec *panel.Recording) bool { return len(rec.Answers) > 0 })
+}
+
+// failsToo reports whether a server that the baseline names fails in the current step, so that its answer there is not recorded.
+func (rs *recordings) failsToo() bool {
+	return slices.ContainsFunc(rs.like, func(l *likeness) bool { return l.End.Kind == panel.Fails && l.End.Step == rs.step })
+}
+
+// stop returns why the case cannot go on with a step, or "".
+func (rs *recordings) stop(number int) string {
+	if rs.any != nil {
+		if why := rs.any.Stop(number); why != "" {
+			return why
+		}
+	}
+	for _, l := range rs.like {
+		if !l.End.Covers(number) && (l.End.Kind == panel.Varies || l.End.Kind == panel.Lacks && l.followed) {
+			return l.Silence()
+		}
+	}
+	return ""
+}
+
+// consultRecordings sets the answer that a step wants. It returns why no recording can judge the target's answer, or "".
+func (j *Judge) consultRecordings(number int, op *verb.Reading, step *verdict.Step) (skip string) {
+	j.recordings.step = number
+	t := step.Target
+	if t == nil || t.Fault != nil && t.Fault.Kind != verdict.FaultInvariant {
+		return ""
+	}
+	if p := j.recordings.any; p != nil {
+		expected := step.Want
+		step.Want, skip = p.Judge(number, expected, t.Lines, j.sameAnswer(op))
+		if !slices.Equal(step.Want, t.Lines) {
+			for _, o := range p.Opinions(number, expected) {
+				step.References = append(step.References, verdict.Opinion(o))
+			}
+		}
+	}
+	for _, l := range j.recordings.like {
+		if lines, differs := l.Answers[number]; differs {
+			l.followed = slices.Equal(lines, t.Lines)
+		}
+		if !l.End.Covers(number) && l.End.Kind == panel.Fails && !slices.Equal(t.Lines, step.Want) {
+			skip = l.Silence()
+		}
+	}
+	if t.Fault != nil {
+		return ""
+	}
+	return skip
+}
+
+// dialects are the parts of a packet's header in which Redis and Valkey always differ.
+var dialects = func() bus.Omit {
+	o, err := bus.ParseOmit("flags=extensions,0x3800 mflags=ext ext=shardid,secret")
+	if err != nil {
+		panic(err)
+	}
+	return o
+}()
+
+// SameDespiteDialect reports whether two answers are equal, apart from what Redis and Valkey write differently into every packet.
+func SameDespiteDialect(a, b []string) bool {
+	return slices.Equal(omitText(dialects, a), omitText(dialects, b))
+}
+
+func (j *Judge) sameAnswer(op *verb.Reading) panel.Same {
+	_, packet := op.Op.(*verb.RecvPacket)
+	return func(a, b []string, lenient bool) bool {
+		if packet {
+			a, b = omitText(j.cfg.Omit, a), omitText(j.cfg.Omit, b)
+		}
+		return slices.Equal(a, b) || packet && lenient && SameDespiteDialect(a, b)
+	}
+}
+
+// stopEarly ends a case of which no more can be judged. Differences that were accepted so far stay on record.
+func (j *Judge) stopEarly(why string) {
+	j.over = true
+	switch j.res.Verdict {
+	case verdict.Pass:
+		j.res.Verdict, j.res.Cause = verdict.Skip, why
+	case verdict.Known:
+		j.res.EndedEarly = why
+	}
+}
+
+// Conclude keeps a case from passing on the word of servers that lack a command of it. lacks are the features that the case needs and the
+// reference does not have.
+func (j *Judge) Conclude(lacks feature.Set) {
+	why := j.missingCommand.need
+	if p := j.recordings.any; p != nil && (j.res.Verdict == verdict.Pass || j.res.Verdict == verdict.Known && !j.over) {
+		j.res.Agreeing, why = p.Agreeing()
+	}
+	if lacks != 0 && why == "" {
+		why = "needs " + lacks.Title() + ", which the reference lacks"
+	}
+	if why != "" && j.res.Verdict == verdict.Pass {
+		j.res.Verdict, j.res.Cause, j.res.Agreeing = verdict.Skip, why, nil
+	}
+}

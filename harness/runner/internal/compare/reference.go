@@ -1,0 +1,124 @@
+package compare
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/reference/panel"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// StableAnswers is the need of a case in which an earlier recording found the reference to be inconsistent.
+func StableAnswers(id oracle.Identity) string {
+	return "the same answers in every run, which " + id.Short() + " does not give: " + panel.Inconsistent
+}
+
+// unrecorded returns why the reference's recording ends before a step and the case with it, or "".
+func (j *Judge) unrecorded(number int) string {
+	switch from := j.c.UnrecordedFrom; {
+	case from == 0 || number < from:
+	case j.cfg.Oracle == nil:
+		return "needs recorded answers: " + j.c.Unrecorded
+	case j.c.Inconsistent:
+		return "needs " + StableAnswers(*j.cfg.Oracle)
+	}
+	return ""
+}
+
+// SetWant sets the answer that a step wants, once both sides have answered, and notes what a foreign reference lacks for it.
+func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
+	st := op.Step
+	if j.cfg.Foreign {
+		noteRefusedStart(op, step, *j.cfg.Oracle)
+		noteMissingReply(op, step.Oracle, *j.cfg.Oracle)
+		j.outOfStep.note(op, step, *j.cfg.Oracle)
+	}
+	if step.Oracle != nil && step.Oracle.Lacks == "" && (j.cfg.Foreign || j.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {
+		step.Want = step.Oracle.Lines
+	}
+}
+
+// noteRefusedStart notes that the reference refused to start a node that the case needs. The expected block may be that very refusal, if
+// it was recorded from the reference.
+func noteRefusedStart(op *verb.Reading, step *verdict.Step, id oracle.Identity) {
+	if a := step.Oracle; verb.Has[*verb.StartNode](op) && verb.Is(op.Step.Original(), verb.OK) && a.Fault == nil && !verb.Is(a.Lines, verb.OK) {
+		a.Lacks, step.Want = "a node that "+id.Short()+" "+strings.Join(a.Lines, ": "), []string{verb.OK}
+	}
+}
+
+// noteMissingReply notes that the reference did not answer a command that has a recorded reply. Every later command on that connection would
+// time out too.
+func noteMissingReply(op *verb.Reading, a *verdict.Answer, id oracle.Identity) {
+	if _, is := op.Op.(*verb.Command); is && a.Fault == nil && verb.Is(a.Lines, verb.Nothing) && !verb.Is(op.Step.Expect, verb.Nothing) {
+		a.Lacks = fmt.Sprintf("a reply at line %d, which %s does not give", op.Step.Line, id.Short())
+	}
+}
+
+// missingCommand is about the first command of a case that the reference does not know. The reference has no vote on that command, so the
+// case cannot pass. If the target lacks the command too, the case goes on, and a later difference counts.
+type missingCommand struct {
+	need string // the reason for skipping the case; empty if the reference has known every command
+	// offScript is set if Redis executed such a command, so that later steps may wait in vain.
+	offScript bool
+}
+
+// blocks returns why a step cannot be judged, or "". One that only asks can be: it does not wait for an effect of earlier steps.
+func (m missingCommand) blocks(op *verb.Reading) string {
+	if !m.offScript || verb.Has[*verb.Command](op) || verb.Has[*verb.Snapshot](op) {
+		return ""
+	}
+	return m.need
+}
+
+// MissesCommand reports whether the reference did not know a command of the case.
+func (j *Judge) MissesCommand() bool { return j.missingCommand.need != "" }
+
+// noteMissingCommand inspects the reference's answer to a step. noVote is set if the step is not to be judged, and skip says why the case
+// ends with it.
+func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (noVote bool, skip string) {
+	server, answer := j.c.Header.Recorded, op.Step.Expect
+	if j.cfg.Foreign {
+		server, answer = j.cfg.Oracle.Short(), step.Oracle.Lines
+	}
+	if !j.cfg.Foreign && op.Step.Replaced == nil || step.Target == nil || step.Faulty() {
+		return false, ""
+	}
+	redis := op.Step.Original()
+	name := panel.MissingCommand(answer, redis)
+	if name == "" {
+		return false, ""
+	}
+	need := "needs " + name + ", which " + server + " does not know"
+	m := &j.missingCommand
+	m.need, m.offScript = cmp.Or(m.need, need), m.offScript || !panel.IsError(redis)
+	if !slices.Equal(step.Target.Lines, answer) && !panel.IsError(step.Target.Lines) {
+		return true, need // the target has executed it
+	}
+	return true, ""
+}
+
+// outOfStep is the first line at which a scripted master or migration source did not receive the recorded command from the reference.
+// It is 0 until then. From there on the script's lines may be wrong for the reference, which then closes the connection.
+type outOfStep int
+
+// note ends the case at a write that finds such a connection closed on either side: a write races with the close, so its answer varies.
+func (o *outOfStep) note(op *verb.Reading, step *verdict.Step, id oracle.Identity) {
+	differs := func(a *verdict.Answer) bool {
+		return a != nil && a.Fault == nil && !slices.Equal(a.Lines, op.Step.Expect)
+	}
+	switch op.Op.(type) {
+	case *verb.ClientRecv:
+		// The expected block may be the reference's own recorded answer, so silence counts even if it is expected.
+		if *o == 0 && (differs(step.Oracle) || verb.Is(step.Oracle.Lines, verb.Nothing)) {
+			*o = outOfStep(op.Step.Line)
+		}
+	case *verb.ClientSend, *verb.ClientAnswer:
+		if *o != 0 && !step.Faulty() && (differs(step.Oracle) || differs(step.Target)) {
+			step.Oracle.Lacks = fmt.Sprintf("the command at line %d, which %s does not send", *o, id.Short())
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// judgeUnbuilt ends the case if the topology could not be built in this step, and reports whether it did.
+func (j *Judge) judgeUnbuilt(step *verdict.Step, seen Observed) bool {
+	failure := seen.Unbuilt
+	if failure == nil || step.Faulty() {
+		return false
+	}
+	cause := verdict.Cause{Key: verdict.SetUp + ": " + failure.Cause, Kind: verdict.SetUp, Title: failure.Error(), Line: step.Line}
+	if former := failure.Former; former != "" {
+		cause.Exact = verdict.SetUp + ": " + former
+	}
+	cause.Replaced = failure.Declined
+	step.Verdict = verdict.Skip
+	j.res.Causes = append(j.res.Causes, j.cfg.Accept(j.c.Case, cause))
+	j.notRun(step, failure.Error())
+	return true
+}
+
+// judgeImpossible judges a step. If the target made it impossible, that is a difference rather than an inconclusive result, and ends
+// the case.
+func (j *Judge) judgeImpossible(step *verdict.Step, seen Observed) {
+	t := step.Target
+	if j.cfg.Plan == nil || t == nil || seen.Impossible == "" || j.res.Verdict != verdict.Pass {
+		j.Check(step)
+		return
+	}
+	t.Lines, t.Fault = []string{seen.Impossible}, nil
+	if j.Check(step); step.Verdict == verdict.Known {
+		j.end(step, seen.Impossible)
+	}
+}
+
+// judgeSetup ends the case if the target answered a set-up step differently: what follows would not test what the case is about.
+// The step keeps its causes. A crash or a hang remains a failure.
+func (j *Judge) judgeSetup(st *verb.Reading, step *verdict.Step, seen Observed) {
+	t := step.Target
+	if j.cfg.Plan == nil || !j.cfg.Plan.Of(st).Setup || t == nil || fatal(step) || slices.Equal(t.Lines, step.Want) ||
+		step.Verdict != verdict.Fail && step.Verdict != verdict.Known {
+		return
+	}
+	j.res.EndedEarly = ""
+	why := st.Name() + " " + FirstDifference(step.Want, t.Lines)
+	if last := seen.LastLogLine; last != "" {
+		why += ": " + last
+		for i := range j.res.Causes {
+			if c := &j.res.Causes[i]; c.Line == step.Line {
+				c.Title = fmt.Sprintf("the server does not start with %q: %s", strings.SplitN(step.Text, "\n", 2)[0], last)
+			}
+		}
+	}
+	j.notRun(step, why)
+}
+
+// judgeSilence ends a case after a command that got no reply, if the baseline lists that difference. Every later command on that
+// connection would wait as long, or take the reply of the one before it.
+func (j *Judge) judgeSilence(st *verb.Reading, step *verdict.Step) {
+	if verb.Has[*verb.Command](st) && j.cfg.Plan != nil && !j.over && step.Verdict == verdict.Known &&
+		verb.Is(step.Target.Lines, verb.Nothing) && !slices.Equal(step.Want, step.Target.Lines) {
+		j.end(step, "the target did not reply, so its later replies would be out of step")
+	}
+}
+
+func (j *Judge) notRun(step *verdict.Step, why string) {
+	j.over, j.res.Verdict, j.res.NotRun = true, verdict.Skip, true
+	j.res.Cause = fmt.Sprintf("set-up failed at line %d: %s", step.Line, why)
+}

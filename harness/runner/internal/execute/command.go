@@ -1,0 +1,224 @@
+package execute
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
+	args, err := c.expandAll(op.Words)
+	if err != nil {
+		return Output{}, err
+	}
+	if lacks := c.node.lacksTLS(ctx, args); lacks != "" {
+		return Output{Lines: []string{"not sent"}, lacks: lacks}, nil
+	}
+	defer c.side.clock.accelerate(blockThreshold)()
+	out, err := c.node.command(ctx, c.Conn, args, op.Fields)
+	c.node.followPort(ctx, args, out)
+	if conn := c.node.conns[c.Conn]; err == nil && !conn.Closed() && !out.replyPending {
+		// A stray reply mostly comes in one segment with the one before it. Looking for a later one takes time, so it needs a reason.
+		out.surplus = conn.Surplus(c.side.role == verdict.Target && !slices.Equal(c.side.canonical(out).Lines, c.Step.Expect))
+	}
+	return out, err
+}
+
+// command sends args on a connection and returns the reply in text form.
+func (n *node) command(ctx context.Context, conn string, args, fields []string) (Output, error) {
+	c, err := n.conn(ctx, conn)
+	if err != nil {
+		return Output{}, err
+	}
+	if err := c.Write(resp.AppendCommandStrings(nil, args...)); err != nil {
+		return n.noReply(ctx, Output{Kind: verb.CommandKind(args)}, err)
+	}
+	return n.answer(ctx, c, args, fields)
+}
+
+// maxPushed limits the text of the push messages that come before one reply, in bytes.
+const maxPushed = 4 << 20
+
+// answer reads the reply to a command that has already been sent.
+func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string) (Output, error) {
+	out := Output{Kind: verb.CommandKind(args)}
+	replies := 1
+	if isPubSub(args[0]) {
+		replies = max(1, len(args)-1)
+	}
+	pushed := 0 // bytes of text
+	for end := time.Now().Add(c.Timeout); replies > 0; {
+		v, err := c.ReadContext(ctx, time.Until(end))
+		if err != nil {
+			return n.noReply(ctx, out, err)
+		}
+		if v.Kind != resp.Push || isPubSub(args[0]) {
+			replies--
+			end = time.Now().Add(c.Timeout)
+		} else if pushed += len(resp.Text(v)); pushed > maxPushed {
+			return out, c.Refuse(fmt.Sprintf("%d MiB of push messages", maxPushed>>20))
+		}
+		out.ErrorReply = out.ErrorReply || v.IsError()
+		n.noteTask(args, v)
+		if v, err = keepFields(v, fields); err != nil {
+			return Output{}, err
+		}
+		out.Lines = append(out.Lines, valueLines(v, fields)...)
+		if v.IsError() {
+			break // SUBSCRIBE and its relatives send only one error
+		}
+	}
+	return out, nil
+}
+
+// noReply returns the answer for a missing reply: what happened to the connection, or the fault if the node has crashed or hangs.
+func (n *node) noReply(ctx context.Context, out Output, err error) (Output, error) {
+	var malformed *resp.FormatError
+	var long *client.LongReply
+	switch {
+	case errors.As(err, &malformed):
+		out.Lines = append(out.Lines, "malformed reply: "+malformed.Error())
+		out.unreadable = true
+		return out, nil
+	case errors.As(err, &long):
+		out.Lines = append(out.Lines, long.Error())
+		out.unreadable = true
+		return out, nil
+	case errors.Is(err, client.ErrTooLarge):
+		return out, err
+	case errors.Is(err, client.ErrClosed):
+		out.Lines = append(out.Lines, verb.Closed)
+		return out, n.explain(ctx, nil)
+	case client.IsTimeout(err) && ctx.Err() != nil: // the read was canceled, so it proves nothing
+		return out, ctx.Err()
+	case client.IsTimeout(err):
+		out.Lines = append(out.Lines, verb.Nothing)
+		out.replyPending = true
+		if n.down || n.frozen || n.unprobed {
+			return out, nil
+		}
+		return out, n.ping(ctx)
+	default:
+		return out, n.explain(ctx, err)
+	}
+}
+
+var errNoFields = errors.New("a pipe takes the fields of a text or of a list of maps")
+
+// keepFields reduces a text of field:value lines, or a list of maps, to the named ones.
+func keepFields(v resp.Value, fields []string) (resp.Value, error) {
+	if fields == nil || v.IsError() {
+		return v, nil
+	}
+	if lines, ok := keepMembers(v, fields); ok {
+		return resp.Value{Kind: resp.Bulk, Str: []byte(strings.Join(lines, "\n"))}, nil
+	}
+	if v.Kind != resp.Bulk && v.Kind != resp.Verbatim {
+		return v, fmt.Errorf("the reply is a %s, and %w", v.Kind, errNoFields)
+	}
+	have := map[string]string{}
+	for line := range strings.Lines(string(v.Str)) {
+		line = strings.TrimRight(line, "\r\n")
+		if key, _, ok := strings.Cut(line, ":"); ok {
+			have[key] = line
+		}
+	}
+	kept := make([]string, len(fields))
+	for i, f := range fields {
+		kept[i] = cmp.Or(have[f], f+" is missing")
+	}
+	v.Str = []byte(strings.Join(kept, "\n"))
+	return v, nil
+}
+
+// valueLines returns a reply as text, one element per line. Fields selected with a pipe are not quoted.
+func valueLines(v resp.Value, fields []string) []string {
+	if fields != nil && !v.IsError() {
+		return strings.Split(string(v.Str), "\n")
+	}
+	return strings.Split(strings.TrimSuffix(resp.Text(v), "\n"), "\n")
+}
+
+// encode returns the commands in RESP.
+func (c *call) encode(op *verb.Send) (b []byte, err error) {
+	for _, words := range op.Commands {
+		args, err := c.expandAll(words)
+		if err != nil {
+			return nil, err
+		}
+		b = resp.AppendCommandStrings(b, args...)
+	}
+	return b, nil
+}
+
+func (c *call) sendCommands(ctx context.Context, op *verb.Send) (Output, error) {
+	b, err := c.encode(op)
+	if err != nil {
+		return Output{}, err
+	}
+	conn, err := c.node.conn(ctx, c.Conn)
+	if err != nil {
+		return Output{}, err
+	}
+	if err := conn.Write(b); err != nil {
+		return c.node.noReply(ctx, Output{Kind: "send"}, err)
+	}
+	return ok, nil
+}
+
+// allow returns until when to wait for something due within d, and accelerates the nodes' clock until restore is called. If the step
+// expects nothing, d on the nodes' clock is enough. Otherwise d is a real-time limit, which allows for a slow machine.
+func (c *call) allow(ctx context.Context, d time.Duration) (end time.Time, restore func()) {
+	if slices.Contains(c.Step.Expect, verb.Nothing) {
+		restore = c.side.clock.accelerate(0)
+		return time.Now().Add(c.side.clock.real(d)), restore
+	}
+	return time.Now().Add(slowdown.Limit(ctx, d)), c.side.clock.accelerate(waitThreshold)
+}
+
+func (c *call) recvReplies(ctx context.Context, op *verb.Recv) (Output, error) {
+	conn, err := c.node.conn(ctx, c.Conn)
+	if err != nil {
+		return Output{}, err
+	}
+	out := Output{Kind: "recv"}
+	end, restore := c.allow(ctx, op.Within)
+	defer restore()
+	for got := 0; got < op.Count; {
+		v, err := patiently(ctx, c, &end, conn.ReadContext)
+		if err != nil {
+			return c.node.noReply(ctx, out, err)
+		}
+		if !hasWord(v, op.With) {
+			continue
+		}
+		got++
+		out.ErrorReply = out.ErrorReply || v.IsError()
+		out.Lines = append(out.Lines, valueLines(v, nil)...)
+	}
+	return out, nil
+}
+
+// hasWord reports whether a word is empty or an element of v.
+func hasWord(v resp.Value, word string) bool {
+	return word == "" || slices.ContainsFunc(v.Elems, func(e resp.Value) bool { return string(e.Str) == word })
+}
+
+// isPubSub reports whether a command gets one confirmation per channel.
+func isPubSub(cmd string) bool {
+	switch strings.ToUpper(cmd) {
+	case "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE":
+		return true
+	}
+	return false
+}

@@ -1,0 +1,43 @@
+package execute
+
+import (
+	"context"
+	"net"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+)
+
+// newConn returns a client connection whose traffic is traced.
+func newConn(ctx context.Context, nc net.Conn, t *trace) *client.Conn {
+	return client.New(traced{nc, t}, slowdown.Limit(ctx, replyTimeout))
+}
+
+// traced is a connection whose bytes are kept as evidence.
+type traced struct {
+	net.Conn
+	trace *trace
+}
+
+// NetConn returns the underlying connection.
+func (c traced) NetConn() net.Conn { return c.Conn }
+
+func (c traced) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.trace.frame(c.RemoteAddr().String(), c.LocalAddr().String(), false, p[:n])
+	return n, err
+}
+
+func (c traced) Write(p []byte) (int, error) {
+	c.trace.frame(c.LocalAddr().String(), c.RemoteAddr().String(), false, p)
+	return c.Conn.Write(p)
+}
+
+// dialUntraced opens a connection for the harness's own checks.
+func (n *node) dialUntraced(ctx context.Context) (*client.Conn, error) {
+	c, err := client.Dial(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
+	if err == nil {
+		c.Serial = n.missing&client.NoPipelines != 0
+	}
+	return c, err
+}

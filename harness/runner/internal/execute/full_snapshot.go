@@ -1,0 +1,60 @@
+package execute
+
+import (
+	"context"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/state"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
+	s, id := c.side, c.side.driver.Identity()
+	side := state.Side{
+		Fold: s.names.Fold, Real: s.isReal, Several: len(s.order) > 1, Polled: s.traits.PollsKeys, Restarted: s.traits.Restarts,
+		Reference: s.role == verdict.Oracle,
+		ShardsBug: !id.SameRelease(oracle.RecordedRelease()) && !IsBundled(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
+	}
+	var fault error
+	failed := func(name string, err error) {
+		n := s.nodes[name]
+		n.probe.Close()
+		if fault == nil {
+			fault = n.explain(ctx, nil)
+		}
+		s.trace.note("snapshot of node " + name + ": " + err.Error())
+	}
+	for _, name := range s.running() {
+		if n := s.nodes[name]; n.reachable() {
+			if conn, err := n.prober(ctx); err != nil {
+				failed(name, err)
+			} else {
+				side.Nodes = append(side.Nodes, state.Node{Name: name, Conn: conn, Origin: n.origin, NodesConf: s.nodesConf(n)})
+			}
+		}
+	}
+	lines := side.Read(func(n state.Node, err error) { failed(n.Name, err) })
+	if side.Several {
+		return Output{Kind: mask.ClusterSnapshot, Lines: lines}, fault
+	}
+	return Output{Kind: mask.NodeSnapshot, Lines: lines}, fault
+}
+
+// nodesConf returns the reader of a node's nodes.conf, if the case decides when it is saved. Among real nodes, their timers do.
+func (s *side) nodesConf(n *node) func() ([]byte, error) {
+	if len(s.order) > 1 || s.server.Lacks.Has(feature.NodesConf) {
+		return nil
+	}
+	return func() ([]byte, error) { return n.live.ReadFile("nodes.conf") }
+}
+
+// isReal reports whether an id is, or was, that of a real node of the side.
+func (s *side) isReal(id string) bool {
+	name, _, _ := strings.Cut(strings.TrimPrefix(s.names.Fold(id), "$"), ".")
+	return s.nodes[name] != nil
+}

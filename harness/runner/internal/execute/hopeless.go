@@ -1,0 +1,64 @@
+package execute
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// permanentError matches the errors of Redis that do not go away with time. The probe knows another server's word for a missing command.
+var permanentError = regexp.MustCompile(`(?i)^-(ERR unknown (sub)?command|NOPERM )`)
+
+// WaitRecord remembers how the waits of a run ended, so that hundreds of cases need not time out on the same hopeless wait. It is safe for
+// concurrent use.
+type WaitRecord struct {
+	mu sync.Mutex
+	// met holds the conditions that the target has ever reached. timeouts counts the waits that ran out, by condition and last answer.
+	met      map[string]bool
+	timeouts map[[2]string]int
+}
+
+const (
+	// enoughTimeouts is how often a wait must time out with the same answer before others are cut short.
+	enoughTimeouts = 3
+	// minWait is how long an answer must stay the same even then. It exceeds the two seconds for which a new Redis master is down.
+	minWait = 3 * time.Second
+)
+
+func condition(st *scenario.Step) string {
+	return strings.Join(st.Input, "\n") + "\n" + strings.Join(st.Expect, "\n")
+}
+
+// note records the end of a wait. A nil record keeps nothing.
+func (w *WaitRecord) note(st *scenario.Step, seen []string, met bool) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.met == nil {
+		w.met, w.timeouts = map[string]bool{}, map[[2]string]int{}
+	}
+	if met {
+		w.met[condition(st)] = true
+	} else {
+		w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}]++
+	}
+}
+
+// hopeless reports whether a wait can end early: the server rejects its query, or has never met its condition and gave this same answer
+// when several other waits timed out. settled says that the answer has been the same for minWait.
+func (w *WaitRecord) hopeless(st *scenario.Step, seen []string, settled bool) bool {
+	if w == nil {
+		return false
+	}
+	if len(seen) == 1 && permanentError.MatchString(seen[0]) {
+		return true
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return settled && !w.met[condition(st)] && w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}] >= enoughTimeouts
+}

@@ -1,0 +1,179 @@
+package execute
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/target/crash"
+)
+
+// checkInvariants checks every running node of the side for what must always be true of a cluster node, whatever the case is about. A
+// violation is a fault of the server.
+func (s *side) checkInvariants(ctx context.Context, out Output) error {
+	if f := s.crashed(); f != nil {
+		return &faultError{*f}
+	}
+	for _, name := range s.order {
+		n := s.nodes[name]
+		if !n.reachable() || n.peer || s.builder != nil && s.builder.Pending() {
+			continue
+		}
+		if n.unprobed = s.probeAtEnd; n.unprobed {
+			n.freshCheckDue = true
+			if !n.probe.Closed() {
+				n.probe.Close() // an idle timeout could close it unnoticed
+			}
+			continue
+		}
+		id, err := s.probe(ctx, n)
+		if err != nil {
+			return err
+		}
+		if id != "" {
+			s.names.Rename(name, id)
+		}
+		if out.ErrorReply && !s.trusted {
+			if err := s.checkAfterError(ctx, n, out); err != nil {
+				return err
+			}
+		}
+	}
+	return s.checkLogs()
+}
+
+// checkLogs fails if a node has logged a crash report and kept running.
+func (s *side) checkLogs() error {
+	for _, name := range s.order {
+		n := s.nodes[name]
+		if n.down || s.trusted {
+			continue
+		}
+		if r := crash.Survived(n.live); r != nil {
+			f := n.broken("it logged a crash report and kept running: %s\n%s", r.Key(), r.Excerpt())
+			f.Report = r.Key()
+			return f
+		}
+	}
+	if f := s.crashed(); f != nil { // the node exited after logging the report
+		return &faultError{*f}
+	}
+	return nil
+}
+
+func (n *node) broken(format string, args ...any) *faultError {
+	return &faultError{verdict.Fault{Kind: verdict.FaultInvariant, Node: n.name, Detail: fmt.Sprintf(format, args...)}}
+}
+
+// unanswered is the fault of a node that did not answer a check: its crash or hang, or else a broken invariant.
+func (n *node) unanswered(ctx context.Context, what string, err error) error {
+	if fault := n.explain(ctx, nil); fault != nil {
+		return fault
+	}
+	f := n.broken("%s: %v", what, err)
+	f.Timing = client.IsTimeout(err)
+	return f
+}
+
+// prober is the harness's own connection to a node.
+func (n *node) prober(ctx context.Context) (*client.Conn, error) {
+	if !n.probe.Closed() {
+		return n.probe, nil
+	}
+	c, err := n.dialUntraced(ctx)
+	if err != nil {
+		return nil, n.explain(ctx, err)
+	}
+	n.probe = c
+	return c, nil
+}
+
+// probe checks a node's invariants and returns its id, or "" if it asks for a password or lacks CLUSTER NODES.
+// A trusted node is only asked for its id, so that both sides make one round trip between steps.
+func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
+	c, err := n.prober(ctx)
+	if err != nil {
+		return "", err
+	}
+	var locked bool
+	if s.trusted {
+		id, err = c.ID()
+		locked = id == ""
+	} else {
+		id, locked, err = c.Check(n.missing)
+	}
+	if broken, ok := errors.AsType[*client.Broken](err); ok {
+		if broken.Announced && s.targetOnly {
+			return "", nil
+		}
+		return "", n.broken("%s", broken.What)
+	}
+	if err != nil {
+		c.Close()
+		return "", n.unanswered(ctx, "an idle connection did not answer PING, CLUSTER NODES, ROLE, INFO and DBSIZE", err)
+	}
+	n.auth = locked // the case set requirepass, which locks the probe out
+	return id, nil
+}
+
+// checkAfterError runs checkFresh, unless this server has already survived the same error from the same command in this run. In that case
+// the check is deferred to the end of the case.
+func (s *side) checkAfterError(ctx context.Context, n *node, out Output) error {
+	n.freshCheckDue = true
+	code, _, _ := strings.Cut(out.Lines[len(out.Lines)-1], " ")
+	return s.proven.prove(ctx, s.budget, stateOf(s.role, n.driver, "after "+code+" of "+out.Kind), func() error {
+		n.freshCheckDue = false
+		return n.checkFresh(ctx)
+	})
+}
+
+// checkDeferred runs the checks that were deferred to the end of the case.
+func (s *side) checkDeferred(ctx context.Context) *verdict.Fault {
+	for _, name := range s.order {
+		n := s.nodes[name]
+		if !n.freshCheckDue || !n.reachable() {
+			continue
+		}
+		if n.unprobed {
+			if _, err := s.probe(ctx, n); err != nil {
+				return s.fault(err)
+			}
+		}
+		if err := n.checkFresh(ctx); err != nil {
+			return s.fault(err)
+		}
+	}
+	if err := s.checkLogs(); err != nil {
+		return s.fault(err)
+	}
+	return nil
+}
+
+// checkFresh verifies that a node still serves a new connection after an error reply.
+func (n *node) checkFresh(ctx context.Context) error {
+	c, err := n.dialUntraced(ctx)
+	if err != nil {
+		return n.explain(ctx, err)
+	}
+	defer c.Close()
+	if err := c.Serves(); err != nil {
+		return n.unanswered(ctx, "after an error reply a fresh connection did not answer PING, GET and EVAL_RO", err)
+	}
+	return nil
+}
+
+// save makes a node write its nodes.conf.
+func (n *node) save(ctx context.Context) error {
+	c, err := n.prober(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = c.Text("CLUSTER", "SAVECONFIG")
+	if refused, ok := errors.AsType[*client.ReplyError](err); ok {
+		return n.broken("CLUSTER SAVECONFIG answers -%s", refused.Text)
+	}
+	return err
+}

@@ -1,0 +1,193 @@
+// Package execute runs the steps of a case on its sides, in lockstep. It starts and stops their nodes, puppets and relays, folds and masks
+// the answers, and checks the invariants of every node. [Lockstep] is the way in.
+//
+// It reports what each side answered, and which server failed. Package compare decides what that means, and package build sets a case up
+// in another way than its steps say.
+package execute
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/liar"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Config says how a case is executed.
+type Config struct {
+	// Sides are the oracle, the target, or both in that order.
+	Sides []SideConfig
+	// Seed determines the ids of puppets.
+	Seed uint64
+	// Pace is how many times faster than real time the clock of a node may run while a step waits, if its driver supports that.
+	Pace int
+	// Lag delays each side at random by up to this much.
+	Lag time.Duration
+	// Patience is the extra time that a side gets to meet a wait's condition, or to receive anything, once the other side has.
+	Patience time.Duration
+	// Foreign is set if the case was not recorded from the oracle. The target then waits for the oracle's answers.
+	Foreign bool
+	// RetryPing pings a node that hangs once more, to tell a slow machine from a hang.
+	RetryPing bool
+	// FinalSnapshot is set if a full snapshot may follow the last step.
+	FinalSnapshot bool
+	// TLS is the transport of the case. It is nil for plain TCP.
+	TLS *transport.TLS
+	// Starts admits the starts of servers. It is shared with other cases, and may be nil.
+	Starts suite.Gate
+	// Proofs is shared with other cases too. If it is nil, this one makes every check.
+	Proofs *Proofs
+}
+
+// SideConfig is what differs between the sides.
+type SideConfig struct {
+	Role verdict.Source
+	// Driver starts the side's nodes, which speak Dialect.
+	Driver  oracle.Driver
+	Dialect bus.Dialect
+	// Trusted skips what recording has proven about the server: its invariants, the restart from its last nodes.conf and most polls of
+	// a hold.
+	Trusted bool
+	// Hardened starts the driver's nodes in hardened mode.
+	Hardened bool
+	// Lie is injected into what the nodes send to clients and puppets. It may be nil.
+	Lie *liar.Fault
+	// Server is what the probe found. The zero value has everything.
+	Server feature.Server
+	// Builder is nil if the steps run as written.
+	Builder Builder
+	// Waits is nil if no wait is cut short.
+	Waits *WaitRecord
+}
+
+// Remarks are what the answer of the last side to a step does not show. The last side is the target, or the oracle while recording.
+type Remarks struct {
+	// Unreadable is set if the reply was malformed or too large.
+	Unreadable bool
+	// Impossible says what the server did not do, if that is why the harness could not do the step. It is one line of an answer.
+	Impossible string
+	// LastLogLine is the last line in the log of a server that has refused to start, in this step or before.
+	LastLogLine string
+}
+
+// Lockstep is the sides of one case. Only one goroutine may use it.
+type Lockstep struct {
+	cfg   Config
+	sides []*side
+}
+
+// New returns sides on which nothing has started. The caller must call [Lockstep.Close].
+func New(c *verb.Case, traits *plan.Traits, cfg Config) *Lockstep {
+	l := &Lockstep{cfg: cfg}
+	for _, own := range cfg.Sides {
+		l.sides = append(l.sides, newSide(c, traits, cfg, own))
+	}
+	return l
+}
+
+func (l *Lockstep) last() *side { return l.sides[len(l.sides)-1] }
+
+// Within starts the time budget for the next part of the case.
+func (l *Lockstep) Within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+	ctx, b, cancel := withBudget(ctx, slowdown.Limit(ctx, d))
+	for _, s := range l.sides {
+		s.budget = b
+	}
+	return ctx, cancel
+}
+
+// Allow sets the answers of other servers that the last side may give in a hold, from the next step on.
+func (l *Lockstep) Allow(alternatives [][]string) { l.last().alternatives = alternatives }
+
+// Step runs one step on all sides concurrently and returns their answers. Only server starts are sequential; see turn.
+func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*verdict.Step, Remarks) {
+	step := &verdict.Step{Line: st.Step.Line, Phase: phase, Text: st.Step.Text(), Want: st.Step.Expect}
+	var remarks Remarks
+	var wg sync.WaitGroup
+	var before chan struct{}
+	inGate := false
+	together, reference := newRendezvous(l.cfg.Patience, len(l.sides), st), newReferenceAnswer(l.cfg.Foreign)
+	for _, s := range l.sides {
+		over := make(chan struct{})
+		s.turn, before = turn{before, sync.OnceFunc(func() { close(over) }), &inGate}, over
+		s.waiter, s.reference = together.waiter(), reference
+		wg.Go(func() {
+			defer s.turn.end()
+			a, own := s.perform(ctx, st)
+			if s == l.last() {
+				remarks = own
+			}
+			s.setAnswer(step, a)
+			s.waiter.answer(a)
+			reference.publish(s.role, a)
+		})
+	}
+	wg.Wait()
+	if inGate {
+		l.cfg.Starts.Leave()
+	}
+	return step, remarks
+}
+
+// Ending says what [Lockstep.Close] does before it stops the sides.
+type Ending struct {
+	// Check checks the end-of-case invariants.
+	Check bool
+	// KillOracle keeps the oracle's servers from being used again.
+	KillOracle bool
+}
+
+// Close stops the sides. It returns the end-of-case invariants as a step, whose answers have only faults, and each side's evidence.
+func (l *Lockstep) Close(ctx context.Context, how Ending) (*verdict.Step, map[verdict.Source]*verdict.Side) {
+	defer oracle.KeepPorts()() // servers started by startSaved dial the ports of their dead peers
+	var wg sync.WaitGroup
+	evidence := make([]*verdict.Side, len(l.sides))
+	faults := make([]*verdict.Fault, len(l.sides))
+	for i, s := range l.sides {
+		wg.Go(func() { evidence[i], faults[i] = s.end(ctx, how) })
+	}
+	wg.Wait()
+	step := &verdict.Step{
+		Phase: "invariants at the end",
+		Text:  "every node serves a new client, and starts again from the nodes.conf it wrote",
+	}
+	sides := map[verdict.Source]*verdict.Side{}
+	for i, s := range l.sides {
+		sides[s.role] = evidence[i]
+		s.setAnswer(step, &verdict.Answer{Fault: faults[i]})
+	}
+	return step, sides
+}
+
+// end is [Lockstep.Close] for one side.
+func (s *side) end(ctx context.Context, how Ending) (evidence *verdict.Side, fault *verdict.Fault) {
+	var files []saved
+	if how.Check {
+		fault = s.checkDeferred(ctx)
+		if fault == nil && !s.trusted {
+			files, fault = s.saveAll(ctx)
+		}
+	}
+	if how.KillOracle && s.role == verdict.Oracle {
+		for _, n := range s.nodes {
+			_ = n.live.Kill() // closing the side reports a server that does not exit
+		}
+	}
+	evidence = s.close()
+	if fault == nil {
+		fault = s.startSaved(ctx, files, s.proven)
+	}
+	if fault == nil {
+		fault = checkLedgers(evidence)
+	}
+	return evidence, fault
+}

@@ -1,0 +1,67 @@
+package execute
+
+import (
+	"context"
+	"fmt"
+	"strings"
+)
+
+// replace kills a node and starts the side's other server in its place. Each server must be able to read the other's nodes.conf.
+func (s *side) replace(ctx context.Context, n *node) error {
+	next := s.driver
+	if n.driver == s.driver {
+		next = s.oracle
+	}
+	if next == n.driver {
+		return n.live.Restart(ctx)
+	}
+	if err := n.live.Kill(); err != nil {
+		return err
+	}
+	conf, err := n.live.ReadFile("nodes.conf")
+	if err != nil {
+		return fmt.Errorf("read nodes.conf: %w", err)
+	}
+	s.retired[s.fileName(n)] += n.live.Log()
+	n.down = true
+	if err := n.live.Stop(); err != nil {
+		return err
+	}
+	n.spec.Directives = s.inMode(n.spec.Directives, next)
+	spec := n.spec
+	spec.Files = map[string][]byte{"nodes.conf": conf}
+	live, err := next.Start(ctx, spec)
+	if err != nil {
+		if ctx.Err() != nil {
+			return err
+		}
+		return n.broken("%s does not start from the nodes.conf that %s wrote: %v\n%s", next.Identity().Short(),
+			n.driver.Identity().Short(), err, conf)
+	}
+	n.live, n.driver = live, next
+	s.trace.note("node " + n.name + " is " + next.Identity().String() + " from now on")
+	return nil
+}
+
+// fileName is a node's name in the run directory. It includes the server's name if that is not the side's own server.
+func (s *side) fileName(n *node) string {
+	if n.driver == s.driver {
+		return n.name
+	}
+	return n.name + "." + strings.ReplaceAll(n.driver.Identity().Short(), " ", "-")
+}
+
+// servers returns the server that each node runs, or nil if all run the side's own.
+func (s *side) servers() map[string]string {
+	out := map[string]string{}
+	foreign := false
+	for _, name := range s.order {
+		n := s.nodes[name]
+		out[name] = n.driver.Identity().Short()
+		foreign = foreign || n.driver != s.driver
+	}
+	if !foreign && len(s.retired) == 0 {
+		return nil
+	}
+	return out
+}

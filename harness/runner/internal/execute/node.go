@@ -1,0 +1,134 @@
+package execute
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/liar"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/target/state"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// node is a started server with the connections the case has opened to it.
+type node struct {
+	name     string
+	spec     oracle.NodeSpec
+	driver   oracle.Driver // the driver of its current server
+	live     oracle.Node
+	front    netip.AddrPort // the address of its relay; invalid if it has none
+	names    *names.Table   // shared with its side
+	trace    *trace
+	injected *liar.Fault // the fault injected into its replies, or nil
+	conns    map[string]*client.Conn
+	probe    *client.Conn // the harness's own, for invariants; nil until first used
+	down     bool         // a step killed it, or it may exit by itself
+	frozen   bool         // a step paused it
+	auth     bool         // it requires a password, so it cannot be probed
+	peer     bool         // it stands in for a puppet
+
+	origin state.Origin // what it showed when it started, if the side takes a full snapshot
+
+	movedTo    uint16   // the client port from CONFIG SET; zero if unchanged
+	diskFull   bool     // its process has a file size limit
+	unwritable []string // the files that a step has obstructed
+
+	missing       client.Missing // the commands that its server does not have
+	retryPing     bool           // a node that hangs is pinged once more; see lateAnswer
+	unprobed      bool           // its invariants and its health are checked only at the end of the case
+	uncounted     bool           // it did not count the packet of a fence
+	freshCheckDue bool           // checkFresh has been deferred
+}
+
+// replyTimeout is how long to wait for the reply to a command that should not block. After that, the answer is "nothing".
+const replyTimeout = 5 * time.Second
+
+// reachable reports whether the harness can send the node commands of its own.
+func (n *node) reachable() bool { return !n.down && !n.frozen && !n.auth }
+
+// conn returns the named connection, dialing it on first use.
+func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {
+	if c := n.conns[name]; !c.Closed() {
+		return c, nil
+	}
+	nc, err := client.Open(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
+	if err != nil {
+		return nil, n.explain(ctx, err)
+	}
+	c := newConn(ctx, n.injected.Client(nc), n.trace)
+	n.conns[name] = c
+	return c, nil
+}
+
+func (n *node) closeConns() {
+	for _, c := range n.conns {
+		c.Close()
+	}
+	n.probe.Close()
+	n.probe = nil
+}
+
+// explain returns the node's fault if it has crashed or hangs, and otherwise err.
+func (n *node) explain(ctx context.Context, err error) error {
+	if n.down || n.frozen {
+		return err
+	}
+	select {
+	case <-n.live.Done():
+		return n.crash()
+	case <-time.After(exitGrace):
+	case <-ctx.Done():
+		return err
+	}
+	if hung := n.ping(ctx); hung != nil {
+		return hung
+	}
+	return err
+}
+
+// exitGrace is how long after a process's sockets close its exit may become visible.
+const exitGrace = 300 * time.Millisecond
+
+// describeExit says how the server exited, with the tail of its log.
+func (n *node) describeExit() string {
+	err := n.live.Err()
+	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && exit.Cause != "" {
+		return fmt.Sprintf("%s (%s)\n%s", exit.Cause, exit.Status, exit.Log)
+	}
+	if err != nil {
+		return strings.TrimPrefix(err.Error(), "node "+n.name+": ")
+	}
+	return "the process ended"
+}
+
+func (n *node) crash() error {
+	return &faultError{verdict.Fault{Kind: verdict.FaultCrash, Node: n.name, Detail: n.describeExit()}}
+}
+
+// ping returns a fault if the node has exited or hangs.
+func (n *node) ping(ctx context.Context) error {
+	err := client.Health(ctx, n.listening())
+	switch {
+	case errors.Is(err, client.ErrEnded):
+		return n.crash()
+	case !errors.Is(err, client.ErrHangs):
+		return err
+	}
+	hang := verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: err.Error()}
+	if n.retryPing && client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, lateAnswer)) == nil {
+		hang.Timing = true
+		hang.Detail += verdict.AnsweredLater
+	}
+	return &faultError{hang}
+}
+
+// lateAnswer is the timeout of a second PING to a node that hangs. If the node answers, the machine may merely have been slow, and the case
+// is retried.
+const lateAnswer = 10 * time.Second

@@ -1,0 +1,186 @@
+package execute
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Proofs caches the checks of servers that have passed, such as a restart from a given nodes.conf. The zero value is ready to use, and it
+// is safe for concurrent use.
+type Proofs struct {
+	proofs sync.Map // state -> *proof
+}
+
+// proof is one such check.
+type proof struct {
+	lock suite.Gate // admits one attempt at a time, and guards good
+	good bool       // an attempt has succeeded
+}
+
+// stateOf returns the cache key for a side, its server and the shape of a nodes.conf.
+func stateOf(w verdict.Source, d oracle.Driver, shape string) string {
+	return string(w) + "\n" + d.Identity().String() + "\n" + shape
+}
+
+// prove calls start, unless it has already succeeded for this state. Only one attempt runs at a time. Other callers wait, which is not
+// charged to b, and try themselves if it fails, because only success is cached.
+func (p *Proofs) prove(ctx context.Context, b *budget, state string, start func() error) error {
+	if p == nil {
+		return start()
+	}
+	entry, _ := p.proofs.LoadOrStore(state, &proof{lock: make(suite.Gate, 1)})
+	check := entry.(*proof)
+	b.pause()
+	err := check.lock.Enter(ctx)
+	b.resume()
+	if err != nil {
+		return err
+	}
+	defer check.lock.Leave()
+	if err = ctx.Err(); err == nil && !check.good {
+		err = start()
+		check.good = err == nil
+	}
+	return err
+}
+
+// saved is a nodes.conf that a node wrote.
+type saved struct {
+	node *node
+	id   string
+	conf []byte
+	// state is the key in [Proofs]. Files that differ only in ids, ports and numbers have the same key.
+	state string
+}
+
+// saveAll makes every running node write its nodes.conf, and returns those files.
+func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
+	var out []saved
+	for _, name := range s.order {
+		n := s.nodes[name]
+		if n.peer || n.missing&client.NoSaveConfig != 0 || n.driver == s.driver && s.server.Lacks.Has(feature.NodesConf) {
+			if err := s.restartInPlace(ctx, n); err != nil {
+				return nil, s.fault(err)
+			}
+			continue
+		}
+		if !n.reachable() || n.diskFull || len(n.unwritable) > 0 ||
+			!n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {
+			continue
+		}
+		if err := n.save(ctx); err != nil {
+			return nil, s.fault(err)
+		}
+		if slices.ContainsFunc(n.spec.Directives, func(d [2]string) bool { return d[0] == "cluster-config-file" && d[1] != "nodes.conf" }) {
+			continue
+		}
+		conf, err := n.live.ReadFile("nodes.conf")
+		if err != nil {
+			return nil, s.fault(n.broken("after SAVECONFIG its nodes.conf cannot be read: %v", err))
+		}
+		out = append(out, saved{n, s.names.CurrentID(name), conf, stateOf(s.role, n.driver, s.confShape(conf))})
+	}
+	return out, nil
+}
+
+// startSaved starts a server from each saved nodes.conf that has not been checked yet: a node must be able to read what it writes. It runs
+// after the rest of the case has stopped. The peers in the file are dead, or reset with a new id (oracle/container), and the caller keeps
+// their ports reserved, so the server contacts no unrelated process.
+func (s *side) startSaved(ctx context.Context, files []saved, proven *Proofs) *verdict.Fault {
+	for _, f := range files {
+		if err := proven.prove(ctx, s.budget, f.state, func() error { return s.startFrom(ctx, f) }); err != nil {
+			return s.fault(err)
+		}
+	}
+	return nil
+}
+
+func (s *side) startFrom(ctx context.Context, f saved) error {
+	spec := f.node.spec
+	spec.Files = map[string][]byte{"nodes.conf": f.conf}
+	spec.Shared = true
+	spec.Port = nil // the port may have been reused
+	if err := addModule(ctx, f.node.driver, &spec); err != nil {
+		return err
+	}
+	var live oracle.Node
+	start := func() error {
+		return s.throughGate(ctx, func() (err error) {
+			live, err = f.node.driver.Start(ctx, spec)
+			return err
+		})
+	}
+	err := start()
+	_, ended := errors.AsType[*oracle.ExitError](err)
+	if err != nil && !ended && ctx.Err() == nil {
+		err = start() // the machine may have been busy; a second timeout counts as a hang
+		_, ended = errors.AsType[*oracle.ExitError](err)
+	}
+	if err != nil {
+		if se, ok := errors.AsType[*oracle.StartError](err); ctx.Err() != nil || ok && !se.OfServer() {
+			return err
+		}
+		if crash := crashAtStart(ctx, f.node.name, err); crash != err {
+			return crash
+		}
+		fault := f.node.broken("it does not start again from the nodes.conf it wrote: %v\n%s", err, f.conf)
+		fault.Timing = !ended
+		return fault
+	}
+	defer func() { _ = live.Stop() }() // the driver's Close reports leftovers
+	c, err := client.Dial(ctx, live.Addr(), slowdown.Limit(ctx, replyTimeout))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	id, err := nodeID(c, f.node.missing)
+	if err != nil {
+		return err
+	}
+	if id != f.id {
+		return f.node.broken("started again from its nodes.conf it has the id %s, before %s", id, f.id)
+	}
+	return nil
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// confShape returns a nodes.conf without its numbers. A server that can read one file of a shape can read them all.
+func (s *side) confShape(conf []byte) string {
+	lines := splitLines(string(conf))
+	for i, l := range lines {
+		lines[i] = s.names.Fold(l)
+	}
+	lines, _ = mask.Apply(mask.Context{Kind: "nodes.conf"}, lines)
+	return digits.ReplaceAllString(strings.Join(lines, "\n"), "0")
+}
+
+// restartInPlace kills a node of a target-only case and starts it in its own directory. It is for servers whose state cannot be copied
+// as a nodes.conf.
+func (s *side) restartInPlace(ctx context.Context, n *node) error {
+	if !s.targetOnly || n.down || n.frozen || !n.driver.Capabilities().Has(oracle.CapKill|oracle.CapRestart) {
+		return nil
+	}
+	n.closeConns()
+	n.down = true
+	err := n.live.Restart(ctx)
+	if se, ok := errors.AsType[*oracle.StartError](err); err == nil || ctx.Err() != nil || ok && !se.OfServer() {
+		return err
+	}
+	if crash := crashAtStart(ctx, n.name, err); crash != err {
+		return crash
+	}
+	return n.broken("it does not restart from its own state: %v", err)
+}

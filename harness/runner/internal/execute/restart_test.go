@@ -1,0 +1,41 @@
+package execute
+
+import (
+	"errors"
+	"sync"
+	"testing"
+	"testing/synctest"
+)
+
+// A failed start is not cached. The next case that ends in this state tries again, and so does one that was waiting.
+func TestProven(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var p Proofs
+		refused := errors.New("refused")
+		var mu sync.Mutex
+		starts, results := 0, []error{refused, refused, nil}
+		start := func() error {
+			mu.Lock()
+			defer mu.Unlock()
+			starts++
+			return results[starts-1]
+		}
+		errs := make(chan error, 5)
+		for range cap(errs) {
+			go func() { errs <- p.prove(t.Context(), nil, "state", start) }()
+		}
+		synctest.Wait()
+		failed := 0
+		for range cap(errs) {
+			if err := <-errs; err != nil {
+				failed++
+			}
+		}
+		if starts != 3 || failed != 2 {
+			t.Errorf("%d starts, %d failed; want 3, the last of them good for all others", starts, failed)
+		}
+		if err := p.prove(t.Context(), nil, "another", func() error { return refused }); !errors.Is(err, refused) {
+			t.Errorf("another state: %v", err)
+		}
+	})
+}

@@ -1,0 +1,326 @@
+package execute
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/liar"
+	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// side is the nodes of one driver and their puppets. Only one goroutine uses it at a time.
+type side struct {
+	// These come from the SideConfig.
+	role     verdict.Source
+	driver   oracle.Driver
+	dialect  bus.Dialect
+	trusted  bool
+	hardened bool
+	injected *liar.Fault
+	server   feature.Server
+	builder  Builder
+	waits    *WaitRecord
+
+	// These come from the Config.
+	oracle    oracle.Driver // starts nodes with make=oracle; equals driver on the oracle side
+	seed      uint64
+	starts    suite.Gate
+	lag       lag
+	retryPing bool
+	proven    *Proofs
+
+	// These come from the case.
+	traits     *plan.Traits
+	omit       string // the omit header, applied to what puppets receive
+	probeAtEnd bool   // see scenario.Header.ProbeAtEnd
+	targetOnly bool   // see scenario.Header.TargetOnly
+	needsX86   bool   // see verb.Declared.X86
+	snapshots  bool   // it takes a full snapshot
+
+	budget  *budget // for the steps, and then for the end-of-case checks
+	names   *names.Table
+	nodes   map[string]*node
+	order   []string // node names in start order
+	puppets map[string]*actor
+	relays  *relay.Net
+	ports   []*oracle.Port    // reserved for puppets, relays and replaced nodes
+	retired map[string]string // the logs of servers that were replaced
+	clock   fastClock
+	trace   *trace
+	// lastLogLine is the last line in the log of a server that refused to start.
+	lastLogLine string
+
+	// These belong to the current step.
+	expect    []string // its block, for its placeholders
+	turn      turn
+	waiter    *waiter
+	reference *referenceAnswer
+	// alternatives are the answers of other servers that the target may give too.
+	alternatives [][]string
+}
+
+// newSide returns a side on which nothing has started.
+func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *side {
+	s := &side{
+		role: own.Role, driver: own.Driver, dialect: own.Dialect, trusted: own.Trusted, hardened: own.Hardened, injected: own.Lie,
+		server: own.Server, builder: own.Builder, waits: own.Waits,
+		seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag), retryPing: cfg.RetryPing, proven: cfg.Proofs,
+		traits: traits, omit: c.Header.Omit, probeAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
+		snapshots: cfg.FinalSnapshot || traits.Snapshots,
+		names:     names.New(), nodes: map[string]*node{}, puppets: map[string]*actor{}, retired: map[string]string{},
+		clock: fastClock{speed: 1}, trace: newTrace(),
+	}
+	if first := cfg.Sides[0]; first.Role == verdict.Oracle {
+		s.oracle = first.Driver
+	}
+	s.relays = newRelays(s.trace, cfg.TLS)
+	if p, ok := own.Driver.(oracle.Paced); ok && p.Paced() {
+		s.clock.speed = traits.MaxSpeed(cfg.Pace)
+	}
+	return s
+}
+
+// Output is a verb's result before folding and masking.
+type Output struct {
+	// Kind selects the masks.
+	Kind  string
+	Lines []string
+	// ErrorReply is set when a node answered with an error.
+	ErrorReply bool
+
+	split bool // the nodes that agree polled gave different answers
+	// replyPending is set when a reply timed out and may still arrive.
+	replyPending bool
+	// unreadable is set when a reply was malformed or too large.
+	unreadable bool
+	// surplus is set when a further reply followed the one to a command.
+	surplus bool
+	// lacks is what the server does not have that the step needs.
+	lacks string
+	// exact holds values that the lines do not show but on which nodes must also agree.
+	exact string
+}
+
+// perform executes one step and returns the side's answer, which includes any fault.
+func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, Remarks) {
+	if late := s.lag.step(); late > 0 {
+		_ = pause(ctx, late, nil) // the step reports a canceled ctx
+	}
+	start := time.Now()
+	s.trace.step(st.Step)
+	if n := s.nodes[s.traits.ExitsAfter[st]]; n != nil {
+		n.down = true
+	}
+	s.expect = st.Step.Expect
+	out, err := s.execute(ctx, st)
+	// A reply that is too large is an answer of the target. From the oracle it is a fault, because there is nothing to compare with.
+	if errors.Is(err, client.ErrTooLarge) && s.role == verdict.Target {
+		_, limit, _ := strings.Cut(err.Error(), client.ErrTooLarge.Error())
+		out, err = Output{Kind: out.Kind, Lines: []string{client.ErrTooLarge.Error() + limit}, unreadable: true}, nil
+	}
+	a := s.canonical(out)
+	if err == nil {
+		err = s.checkInvariants(ctx, out)
+	}
+	remarks := Remarks{Unreadable: out.unreadable, LastLogLine: s.lastLogLine}
+	a.Lacks, a.Surplus, a.NoCommand = out.lacks, out.surplus, s.server.NoCommand(out.Kind, out.Lines)
+	var need *oracle.NeedError
+	switch {
+	case errors.As(err, &need):
+		a.Lacks = need.Lacks()
+	case err != nil:
+		a.Fault = s.fault(withCause(ctx, err))
+		if a.Fault.Kind == verdict.FaultHarness && ctx.Err() == nil && causedByServer(err) {
+			remarks.Impossible = s.brief(err)
+		}
+	}
+	a.Duration = time.Since(start)
+	s.trace.answer(a)
+	return a, remarks
+}
+
+// stepError is an error of a step that is not a server's fault.
+type stepError struct {
+	line int
+	err  error
+}
+
+func (e *stepError) Error() string { return fmt.Sprintf("line %d: %v", e.line, e.err) }
+
+func (e *stepError) Unwrap() error { return e.err }
+
+// brief returns an error as a line of an answer: folded, and without the place of its step.
+func (s *side) brief(err error) string {
+	if inStep, ok := errors.AsType[*stepError](err); ok {
+		err = inStep.err
+	}
+	first, _, _ := strings.Cut(s.names.Fold(err.Error()), "\n")
+	return visible(first)
+}
+
+// withCause adds the cause of ctx's cancellation to err, if it has a specific one.
+func withCause(ctx context.Context, err error) error {
+	if cause := context.Cause(ctx); cause != nil && cause != ctx.Err() {
+		return fmt.Errorf("%w: %w", err, cause)
+	}
+	return err
+}
+
+// execute runs a step. It fails if ctx is done, so that a case interrupted between two steps does not pass.
+func (s *side) execute(ctx context.Context, st *verb.Reading) (out Output, err error) {
+	switch err = cmp.Or(st.Err, ctx.Err()); {
+	case err != nil:
+	case s.builder != nil && !verb.Has[*verb.FullSnapshot](st):
+		out, err = s.builder.Run(ctx, stage{s}, st)
+	default:
+		out, err = stage{s}.Run(ctx, st)
+	}
+	if _, isFault := errors.AsType[*faultError](err); err != nil && !isFault {
+		err = &stepError{st.Step.Line, err}
+	}
+	return out, err
+}
+
+// canonical folds and masks an output.
+func (s *side) canonical(out Output) *verdict.Answer {
+	folded := s.names.FoldLines(out.Lines)
+	masked, used := mask.Apply(mask.Context{Kind: out.Kind}, slices.Clone(folded))
+	for i, l := range masked {
+		masked[i] = visible(l)
+	}
+	if s.builder != nil {
+		used = append(used, s.builder.Mask(masked)...)
+	}
+	masked, hidden := mask.Placeholders(s.expect, masked)
+	if hidden {
+		used = append(used, "placeholder")
+	}
+	return &verdict.Answer{Lines: masked, Raw: folded, Masks: used}
+}
+
+// visible quotes a line that a case file cannot hold: one that ends with a blank or contains a control character.
+func visible(line string) string {
+	control := func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
+	if !strings.HasSuffix(line, " ") && !strings.HasSuffix(line, "\t") && !strings.ContainsFunc(line, control) {
+		return line
+	}
+	return resp.Quote([]byte(line))
+}
+
+// faultError is an error that is a server's fault, not the harness's.
+type faultError struct{ verdict.Fault }
+
+func (f *faultError) Error() string {
+	return fmt.Sprintf("node %s: %s: %s", f.Node, f.Kind, f.Detail)
+}
+
+// fault converts an error to a fault. If a node of the side has died, that crash takes precedence.
+func (s *side) fault(err error) *verdict.Fault {
+	if dead := s.crashed(); dead != nil {
+		return dead
+	}
+	if f, ok := errors.AsType[*faultError](err); ok {
+		f.Detail = s.names.Fold(f.Detail)
+		return &f.Fault
+	}
+	return &verdict.Fault{Kind: verdict.FaultHarness, Detail: s.names.Fold(err.Error())}
+}
+
+// crashed returns the fault of the first node that exited unexpectedly, or nil.
+func (s *side) crashed() *verdict.Fault {
+	for _, name := range s.order {
+		n := s.nodes[name]
+		if n.down {
+			continue
+		}
+		select {
+		case <-n.live.Done():
+			return &verdict.Fault{Kind: verdict.FaultCrash, Node: name, Detail: s.names.Fold(n.describeExit())}
+		default:
+		}
+	}
+	return nil
+}
+
+// close stops everything and returns the evidence.
+func (s *side) close() *verdict.Side {
+	ev := &verdict.Side{NodeLogs: s.retired, NodesConf: map[string][]byte{}, Ledgers: map[string][]byte{}, Makes: s.servers()}
+	for _, p := range s.puppets {
+		p.close()
+	}
+	if err := s.relays.Close(); err != nil { // before their nodes stop
+		s.trace.note(err.Error())
+	}
+	for _, name := range s.order {
+		n := s.nodes[name]
+		n.closeConns()
+		n.down = true
+		ev.NodeLogs[s.fileName(n)] += n.live.Log()
+		if conf, err := n.live.ReadFile("nodes.conf"); err == nil {
+			ev.NodesConf[s.fileName(n)] = conf
+		}
+		if text := s.ledgerOf(n); text != nil {
+			ev.Ledgers[s.fileName(n)] = text
+		}
+	}
+	for _, name := range s.order { // only now, because stopping one node changes the others' logs and files
+		if err := s.nodes[name].live.Stop(); err != nil {
+			s.trace.note("node " + name + ": " + err.Error())
+		}
+	}
+	for _, port := range s.ports { // only now is nobody left to dial them
+		port.Release()
+	}
+	s.names.ReleasePorts()
+	ev.Transcript, ev.Frames = s.trace.finish()
+	return ev
+}
+
+// node returns a started node by its name in the case.
+func (s *side) node(name string) (*node, error) {
+	n, ok := s.nodes[name]
+	if !ok {
+		return nil, fmt.Errorf("no node %q has been started (started: %s)", name, cmp.Or(strings.Join(s.order, " "), "none"))
+	}
+	return n, nil
+}
+
+// causedByServer reports whether a step failed because the server did not open a link, did not write a file, or gave an unusable reply.
+func causedByServer(err error) bool {
+	_, refused := errors.AsType[*client.ReplyError](err)
+	return refused || slices.ContainsFunc([]error{puppet.ErrNoLink, puppet.ErrNoOpenLink, errNoFields, fs.ErrNotExist},
+		func(e error) bool { return errors.Is(err, e) })
+}
+
+// IsBundled reports whether a server is the bundled node, however it was started. INFO identifies it.
+func IsBundled(id oracle.Identity) bool {
+	const name = "slotnode"
+	return id.How == oracle.Bundled || id.Product == name || id.BuildID == name
+}
+
+// setAnswer stores the side's answer in a step. The sides may call it concurrently.
+func (s *side) setAnswer(step *verdict.Step, a *verdict.Answer) {
+	if s.role == verdict.Oracle {
+		step.Oracle = a
+	} else {
+		step.Target = a
+	}
+}

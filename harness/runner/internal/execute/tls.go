@@ -1,0 +1,36 @@
+package execute
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// lacksTLS returns a reason not to send a command that enables TLS, or "". A Redis that was built without TLS accepts the directives
+// and then follows a null pointer (config.c:applyTlsCfg). It reveals its build only when it starts, so another node is started to ask.
+func (n *node) lacksTLS(ctx context.Context, args []string) string {
+	enablesTLS := func(arg string) bool {
+		return slices.Contains([]string{"tls-cluster", "tls-replication", "tls-port"}, strings.ToLower(arg))
+	}
+	if transport.In(ctx) != nil || verb.CommandKind(args) != "CONFIG SET" || !slices.ContainsFunc(args, enablesTLS) ||
+		!n.driver.Capabilities().Has(oracle.CapConf|oracle.CapKill) {
+		return ""
+	}
+	probe, err := n.driver.Start(ctx, oracle.NodeSpec{Name: n.name + "-tls", Directives: [][2]string{{"tls-cluster", "yes"}}})
+	if err == nil {
+		if err := probe.Stop(); err != nil {
+			n.trace.note("TLS probe: " + err.Error())
+		}
+	}
+	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && strings.Contains(exit.Log, "Failed finding TLS support") {
+		id := n.driver.Identity()
+		return fmt.Sprintf("TLS, which this build of %s (%s) does not have", id.Short(), id.How)
+	}
+	return ""
+}

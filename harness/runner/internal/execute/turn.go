@@ -1,0 +1,48 @@
+package execute
+
+import "context"
+
+// turn orders the server starts of one step. A side starts its server once the previous side's is up, and shares that side's place in the
+// start gate. A server's timers run from its own start, and on a busy machine a process and a container can take seconds apart to start. If
+// they started together, a timer could expire on one side just as it begins on the other.
+type turn struct {
+	before <-chan struct{} // closed when the previous side's turn ends; nil for the first side
+	end    func()          // lets the next side start; it is idempotent
+	inGate *bool           // a side has entered the gate in this step; shared by the sides
+}
+
+// inTurn starts a server after the previous side's, once the gate admits it.
+func (s *side) inTurn(ctx context.Context, start func() error) error {
+	t := s.turn
+	defer t.end()
+	if t.before != nil {
+		select {
+		case <-t.before:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	if !*t.inGate {
+		if err := s.enterGate(ctx); err != nil {
+			return err
+		}
+		*t.inGate = true
+	}
+	return start()
+}
+
+// throughGate starts a server once the gate admits it.
+func (s *side) throughGate(ctx context.Context, start func() error) error {
+	if err := s.enterGate(ctx); err != nil {
+		return err
+	}
+	defer s.starts.Leave()
+	return start()
+}
+
+// enterGate waits for the gate. The wait is not charged to the case.
+func (s *side) enterGate(ctx context.Context) error {
+	s.budget.pause()
+	defer s.budget.resume()
+	return s.starts.Enter(ctx)
+}

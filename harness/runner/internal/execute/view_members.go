@@ -1,0 +1,95 @@
+package execute
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+)
+
+// memberView is the part of CLUSTER NODES on which all nodes must converge: it has no times, link states, open slots or "myself". Config
+// epochs are shown by rank, because a repeated election uses two. The epochs themselves and the current epoch go into output.exact.
+func memberView(ctx context.Context, n *node) (Output, error) {
+	text, err := n.ask(ctx, "CLUSTER", "NODES")
+	if err != nil {
+		return Output{}, err
+	}
+	info, err := n.ask(ctx, "CLUSTER", "INFO")
+	if err != nil {
+		return Output{}, err
+	}
+	rows, epochs := memberRows(text)
+	out := Output{Kind: "members", exact: "epochs"}
+	byID := func(i, j int) bool { return n.names.Fold(rows[i][0]) < n.names.Fold(rows[j][0]) }
+	sort.SliceStable(rows, byID)
+	for _, r := range rows {
+		out.exact += " " + r[4]
+		r[4] = fmt.Sprintf("epoch#%d", epochs[r[4]])
+		out.Lines = append(out.Lines, n.names.Fold(strings.Join(r, " ")))
+	}
+	for _, l := range splitLines(info) {
+		if epoch, ok := strings.CutPrefix(l, "cluster_current_epoch:"); ok {
+			out.exact += " of " + epoch
+		}
+	}
+	return out, nil
+}
+
+// memberRows parses CLUSTER NODES into the id, address, flags, master, config epoch and slots of each node, and ranks the epochs from 1.
+func memberRows(text string) (rows [][]string, rank map[string]int) {
+	var seen []string
+	for _, line := range splitLines(text) {
+		f := strings.Fields(line)
+		if len(f) < 8 {
+			continue
+		}
+		flags := slices.DeleteFunc(strings.Split(f[2], ","), func(s string) bool { return s == "myself" })
+		row := []string{f[0], f[1], strings.Join(flags, ","), f[3], f[6]}
+		for _, s := range f[8:] {
+			if s[0] != '[' { // only the two nodes involved know of an open slot
+				row = append(row, s)
+			}
+		}
+		rows = append(rows, row)
+		seen = append(seen, f[6])
+	}
+	slices.SortFunc(seen, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
+	rank = map[string]int{}
+	for _, e := range slices.Compact(seen) {
+		rank[e] = len(rank) + 1
+	}
+	return rows, rank
+}
+
+// shardView lists each node in nodes.conf with the first node of its shard, by name. The shard ids themselves go into output.exact.
+func shardView(ctx context.Context, n *node) (Output, error) {
+	if err := n.save(ctx); err != nil {
+		return Output{}, err
+	}
+	conf, err := confView(n)
+	if err != nil {
+		return Output{}, err
+	}
+	var rows [][2]string // name, shard
+	for _, line := range conf.Lines {
+		f := strings.Fields(line)
+		if len(f) < 8 {
+			continue
+		}
+		for aux := range strings.SplitSeq(f[1], ",") {
+			if id, ok := strings.CutPrefix(aux, "shard-id="); ok {
+				rows = append(rows, [2]string{n.names.Fold(f[0]), id})
+			}
+		}
+	}
+	sort.Slice(rows, func(i, j int) bool { return rows[i][0] < rows[j][0] })
+	out := Output{Kind: "shardids", exact: "shards"}
+	for _, r := range rows {
+		head := slices.IndexFunc(rows, func(o [2]string) bool { return o[1] == r[1] })
+		out.Lines = append(out.Lines, r[0]+" is of the shard of "+rows[head][0])
+		out.exact += " " + r[1]
+	}
+	return out, nil
+}

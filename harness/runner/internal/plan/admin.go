@@ -1,0 +1,155 @@
+package plan
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// command applies a command that a node has answered with +OK. Its role is RoleNone unless the model can follow it.
+func (m *model) command(node string, words []scenario.Word) (role Role, meets string) {
+	if len(words) < 2 || !strings.EqualFold(words[0].String(), "CLUSTER") || m.current.Node(node) == nil {
+		return RoleNone, ""
+	}
+	args := verb.Spell(words[2:])
+	m.current = m.current.Clone()
+	self, followed := m.current.Node(node), false
+	switch sub := strings.ToUpper(words[1].String()); sub {
+	case "ADDSLOTS", "ADDSLOTSRANGE":
+		var slots slot.Set
+		if slots, followed = SlotArguments(args, sub == "ADDSLOTSRANGE"); followed {
+			m.assign(slots, self)
+		}
+	case "DELSLOTS", "DELSLOTSRANGE":
+		var slots slot.Set
+		slots, followed = SlotArguments(args, sub == "DELSLOTSRANGE")
+		foreign := slots.Minus(&self.Slots)
+		m.exact = m.exact || !foreign.Empty() && len(m.peers) > 0 // a real owner would claim them again
+		followed = followed && foreign.Empty()
+		self.Slots = self.Slots.Minus(&slots)
+		for s := range self.Migrating {
+			followed = followed && !slots.Has(s) // Redis keeps the mark, which no topology can express
+		}
+	case "SET-CONFIG-EPOCH":
+		epoch, err := strconv.ParseUint(strings.Join(args, " "), 10, 32)
+		self.Epoch, followed = epoch, err == nil
+	case "SETSLOT":
+		followed = m.setSlot(self, args)
+	case "REPLICATE":
+		if followed = len(args) == 1 && m.current.Node(m.actor(args[0])) != nil; followed {
+			self.Master, self.Migrating, self.Importing = m.actor(args[0]), nil, nil
+		}
+	case "MEET":
+		meets, followed = m.meet(node, args)
+	}
+	if !followed {
+		return RoleNone, ""
+	}
+	return RoleAdmin, meets
+}
+
+// SlotArguments reads slots, or pairs of a first and a last one.
+func SlotArguments(args []string, ranges bool) (slots slot.Set, ok bool) {
+	for len(args) > 0 {
+		text, rest := args[0], args[1:]
+		if ranges && len(rest) > 0 {
+			text, rest = text+"-"+rest[0], rest[1:]
+		}
+		lo, hi, err := slot.ParseRange(text)
+		if err != nil {
+			return slots, false
+		}
+		slots.AddRange(lo, hi)
+		args = rest
+	}
+	return slots, true
+}
+
+func (m *model) setSlot(self *topology.Node, args []string) (followed bool) {
+	if len(args) < 2 {
+		return false
+	}
+	slots, isSlot := SlotArguments(args[:1], false)
+	if !isSlot {
+		return false
+	}
+	s, state := uint16(slots.Next(0)), strings.ToUpper(args[1])
+	if state == "STABLE" {
+		delete(self.Migrating, s)
+		delete(self.Importing, s)
+		return true
+	}
+	if len(args) != 3 {
+		return false
+	}
+	other := m.current.Node(m.actor(args[2]))
+	switch {
+	case other == nil:
+		return false
+	case state == "MIGRATING":
+		self.Migrating = with(self.Migrating, s, other.Name)
+	case state == "IMPORTING":
+		self.Importing = with(self.Importing, s, other.Name)
+	case state == "NODE":
+		owner := m.current.Owner(s)
+		imported := other == self && self.Importing[s] != ""
+		// A real owner would claim the slot again, unless it was only assigned the slot by a command.
+		m.exact = m.exact || owner != nil && owner != other && m.peers[owner.Name] != nil && m.peers[owner.Name].slots.Has(s) && !imported
+		if imported {
+			delete(self.Importing, s)
+			for _, n := range m.current {
+				self.Epoch = max(self.Epoch, n.Epoch+1)
+			}
+		}
+		m.assign(slots, other)
+	default:
+		return false
+	}
+	return true
+}
+
+func with(open map[uint16]string, s uint16, peer string) map[uint16]string {
+	if open == nil {
+		open = map[uint16]string{}
+	}
+	open[s] = peer
+	return open
+}
+
+// meet joins a node with the actor whose address is given. puppet is that actor, if it is a puppet that was not known yet.
+func (m *model) meet(node string, args []string) (puppet string, followed bool) {
+	if len(args) < 2 || !strings.HasPrefix(args[1], "$") {
+		m.exact = m.exact || strings.Contains(strings.Join(args, " "), "$")
+		return "", false
+	}
+	name := strings.TrimSuffix(args[1][1:], ".port")
+	plain := args[0] == "$"+name+".ip" || args[0] == names.RecordedHost
+	plain = plain && (len(args) == 2 || len(args) == 3 && args[2] == "$"+name+".cport") && name != node
+	a := m.peers[name]
+	switch {
+	case !plain:
+		m.exact = m.exact || len(m.peers) > 0
+		return "", false
+	case a == nil:
+		delete(m.apart, name)
+		delete(m.apart, node)
+		return "", true
+	case !a.answers || m.current.Node(name) != nil || len(m.apart) > 0 ||
+		a.replica && (m.adminOnly || m.current.Node(m.actor(a.master)) == nil):
+		m.exact = true
+		return "", false
+	case a.replica:
+		m.current = append(m.current, topology.Node{Name: name, Master: m.actor(a.master), Hostname: a.hostname})
+		return name, true
+	}
+	for _, n := range m.current {
+		m.exact = m.exact || n.Slots.Intersects(&a.slots)
+	}
+	m.current = append(m.current, topology.Node{Name: name, Slots: a.slots, Epoch: a.epoch, Hostname: a.hostname})
+	return name, true
+}

@@ -1,0 +1,90 @@
+package plan
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// conditionalOnFeature reports whether a step runs only where the target has, or lacks, a feature.
+func conditionalOnFeature(st *scenario.Step) bool {
+	return slices.ContainsFunc(st.Conds, func(c scenario.Cond) bool {
+		_, err := feature.Parse(c.Name)
+		return err == nil
+	})
+}
+
+// stepFeatures returns the features that a step needs, and those that it needs only if it runs as written.
+func stepFeatures(st *verb.Reading) (needs, asWritten feature.Set) {
+	switch op := st.Op.(type) {
+	case *verb.StartNode:
+		return nodeFeatures(op)
+	case *verb.StartPuppet:
+		return 0, feature.Bus
+	case *verb.Partition:
+		return feature.Bus, 0 // the relay reads the packets
+	case *verb.Restart:
+		if op.Other {
+			return feature.Bus | feature.NodesConf, 0
+		}
+	case *verb.FullSnapshot:
+		return SnapshotNeeds, 0
+	}
+	switch {
+	case viewOf(st).OfFile():
+		return feature.NodesConf, 0
+	case viewOf(st) == verb.ViewLinks:
+		return 0, feature.Admin
+	}
+	if len(st.Step.Expect) > 0 && unknownToReference.MatchString(st.Step.Expect[0]) {
+		return 0, 0 // the reference does not have it either
+	}
+	for _, words := range verb.Commands(st.Op) {
+		words = append(slices.Clip(words), scenario.Word{})
+		needs |= feature.OfCommand(words[0].String(), words[1].String())
+	}
+	return needs &^ feature.Admin, needs & feature.Admin
+}
+
+var unknownToReference = regexp.MustCompile(`^-ERR unknown (sub)?command '`)
+
+// nodeFeatures is [stepFeatures] for the start of a node.
+func nodeFeatures(op *verb.StartNode) (needs, asWritten feature.Set) {
+	if op.FromOracle {
+		needs |= feature.Bus
+	}
+	for _, d := range op.Directives {
+		switch {
+		case d.Key == "cluster-config-file":
+			needs |= feature.NodesConf | feature.RedisConf
+		case !IsTuning(d.Key, d.Value.String()):
+			needs |= feature.RedisConf
+		}
+	}
+	if len(op.Lines) > 0 && !strings.HasPrefix(op.Lines[0], "file ") {
+		asWritten = feature.NodesConf
+	}
+	return needs, asWritten
+}
+
+// IsTuning reports whether a directive may be left out without changing what its case is about.
+func IsTuning(name, value string) bool {
+	if name == "save" {
+		return value == "" || value == `""`
+	}
+	return slices.ContainsFunc(feature.Tuning, func(d [2]string) bool { return d[0] == name })
+}
+
+// ForValkey reports whether the header of a case names Valkey as its reference.
+func ForValkey(c *scenario.Case) bool {
+	product, _, _ := strings.Cut(c.Header.Reference, "-")
+	return product == bus.Valkey.String()
+}
+
+// SnapshotNeeds are the features without which a cluster is built in another way than Redis's, and is in another state.
+const SnapshotNeeds = feature.Bus | feature.NodesConf

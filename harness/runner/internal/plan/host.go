@@ -1,0 +1,56 @@
+package plan
+
+import (
+	"net"
+	"net/netip"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// MissingAddress describes an address that a case names among its needs or binds a node to, and that the host lacks. It returns "" if there
+// is none.
+func MissingAddress(c *verb.Case) string { return missingAddress(c, hostHas) }
+
+func missingAddress(c *verb.Case, has func(netip.Addr) bool) string {
+	var wanted []string
+	for _, st := range c.Steps {
+		if op, is := st.Op.(*verb.StartNode); is && verb.Is(st.Step.Expect, verb.OK) {
+			for _, d := range op.Directives {
+				if d.Key == "bind" {
+					value, _ := d.Value.Expand(func(scenario.Ref) (string, error) { return "", nil })
+					wanted = append(wanted, strings.Fields(value)...)
+				}
+			}
+		}
+	}
+	for _, text := range append(wanted, c.Declared.Addresses...) {
+		ip, err := netip.ParseAddr(text)
+		switch {
+		case err != nil || !ip.IsLoopback() || has(ip):
+		case ip.Is4():
+			return "the address " + text + ", which this host lacks (on macOS: sudo ifconfig lo0 alias " + text + ")"
+		default:
+			return "the address " + text + ", which this host lacks"
+		}
+	}
+	return ""
+}
+
+// bindable caches [hostHas] by address.
+var bindable sync.Map
+
+// hostHas reports whether a server can listen on an address.
+func hostHas(ip netip.Addr) bool {
+	if has, known := bindable.Load(ip); known {
+		return has.(bool)
+	}
+	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, 0)))
+	if err == nil {
+		l.Close()
+	}
+	bindable.Store(ip, err == nil)
+	return err == nil
+}

@@ -1,0 +1,296 @@
+package plan
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// model follows the topology that the steps of a case declare, without running them.
+type model struct {
+	// current holds the nodes of the case and the puppets that they know. A change replaces it, so that earlier steps keep theirs.
+	current topology.Topology
+	peers   map[string]*announcement
+	// ids maps the ids that the case spells out to the actors that have them.
+	ids map[string]string
+	// apart holds the nodes of the case that have not met the others.
+	apart map[string]bool
+	// formed is set for the steps at which all nodes of the case are in one cluster.
+	formed map[*verb.Reading]bool
+	// exact is set once a step needs the case's own puppets and files.
+	exact bool
+	// adminOnly is set once a step does what only Redis's CLUSTER commands can do. current may be wrong from then on.
+	adminOnly bool
+	// hasKeys is set once a step has written a key.
+	hasKeys bool
+	// hasReplica is set once a member is a replica.
+	hasReplica bool
+}
+
+// announcement is what a puppet announces about itself.
+type announcement struct {
+	slots    slot.Set
+	epoch    uint64
+	hostname string
+	replica  bool
+	master   string // as replicaof= spells it
+	answers  bool   // auto=pong
+}
+
+func newModel() *model {
+	return &model{peers: map[string]*announcement{}, ids: map[string]string{}, apart: map[string]bool{}, formed: map[*verb.Reading]bool{}}
+}
+
+// follow applies one step. meets is the puppet that the step introduces to a node.
+func (m *model) follow(st *verb.Reading) (role Role, meets string) {
+	m.formed[st] = len(m.apart) == 0
+	m.hasReplica = m.hasReplica || slices.ContainsFunc(m.current, func(n topology.Node) bool { return n.Master != "" })
+	succeeds := verb.Is(st.Step.Expect, verb.OK)
+	switch op := st.Op.(type) {
+	case *verb.StartNode:
+		if m.startNode(op); succeeds {
+			return RoleNode, ""
+		}
+		m.exact = true
+	case *verb.StartPuppet:
+		m.peers[op.Name] = &announcement{}
+		m.announce(op.Name, op.Fields, "role", "replicaof", "auto", "id", "shardid")
+		return RolePeer, ""
+	case *verb.Set:
+		if m.announce(st.Actor, op.Fields); m.peers[st.Actor].answers {
+			return m.claim(st.Actor), ""
+		}
+		return RoleSilent, ""
+	case *verb.SendPacket:
+		typ := op.Type.String()
+		m.exact = m.exact || !succeeds || typ != "PING" && typ != "PONG" || len(op.Lines) > 0 || len(op.Cuts) > 0 || op.Times > 1
+		before := *m.peers[st.Actor]
+		defer func() { *m.peers[st.Actor] = before }()
+		m.announce(st.Actor, op.Fields)
+		return m.claim(st.Actor), ""
+	case *verb.Dial, *verb.Fence:
+		m.exact = m.exact || !succeeds
+		return RoleSilent, ""
+	case *verb.Command:
+		m.checkIDs(st)
+		m.hasKeys = m.hasKeys || sends(st, "SET", "MSET", "HSET", "LPUSH", "RPUSH", "SADD", "XADD", "ZADD", "INCR", "APPEND", "RESTORE")
+		if slices.Equal(st.Step.Expect, []string{"+OK"}) {
+			return m.command(st.Actor, op.Words)
+		}
+	case *verb.Wait:
+		if m.checkIDs(st); readinessQuery(st) != 0 {
+			return RoleReady, ""
+		}
+	case *verb.Send, *verb.Recv, *verb.CloseConn, *verb.Snapshot, *verb.FullSnapshot, *verb.Agree:
+		m.checkIDs(st)
+	default:
+		m.exact = true
+	}
+	return RoleNone, ""
+}
+
+var (
+	clusterFormed = regexp.MustCompile(`^cluster_(state:ok|known_nodes:|size:)`)
+	shardID       = regexp.MustCompile(`shard-id=(\w+)`)
+)
+
+// readinessQuery returns the command with which a step waits for the cluster to be formed or for a node to be a replica, or 0.
+func readinessQuery(st *verb.Reading) client.Missing {
+	switch op, isWait := st.Op.(*verb.Wait); {
+	case !isWait || op.Always:
+	case sends(st, "CLUSTER INFO") && slices.ContainsFunc(st.Step.Expect, clusterFormed.MatchString):
+		return client.NoClusterInfo
+	case sends(st, "INFO") && slices.Contains(st.Step.Expect, "role:slave"):
+		return client.NoInfoReplication
+	}
+	return 0
+}
+
+// checkIDs notes a step that spells out the id of an actor: a real node has another.
+func (m *model) checkIDs(st *verb.Reading) {
+	for id := range m.ids {
+		m.exact = m.exact || strings.Contains(st.Step.Text(), id)
+	}
+}
+
+// actor returns the actor that an id stands for, written as "$p.id" or spelled out.
+func (m *model) actor(id string) string {
+	if name, isRef := strings.CutPrefix(id, "$"); isRef {
+		return strings.TrimSuffix(name, ".id")
+	}
+	return m.ids[id]
+}
+
+// announce applies the fields of a puppet. Its slots, epochs and host name may always be among them, other fields only if they are listed.
+func (m *model) announce(name string, fields []scenario.Word, also ...string) {
+	a := m.peers[name]
+	for _, f := range fields {
+		key, value, _ := strings.Cut(f.String(), "=")
+		var err error
+		switch {
+		case key == "slots":
+			a.slots, err = slot.Parse(value)
+		case key == "configEpoch":
+			a.epoch, err = strconv.ParseUint(value, 10, 32)
+		case key == "hostname":
+			a.hostname = strings.TrimPrefix(value, "-")
+		case key == "currentEpoch":
+		case !slices.Contains(also, key):
+			m.exact = true
+		case key == "role":
+			a.replica = value == "replica"
+		case key == "replicaof":
+			a.master = value
+		case key == "auto":
+			a.answers = value == "pong"
+		case key == "id":
+			m.ids[value] = name
+		}
+		m.exact = m.exact || err != nil
+	}
+}
+
+// claim gives a puppet the slots and the host name that it announces. A claim that a node would ignore is the point of its case.
+func (m *model) claim(name string) Role {
+	a := m.peers[name]
+	if m.current.Node(name) == nil {
+		m.exact = true
+		return RoleSilent
+	}
+	m.current = m.current.Clone()
+	claimant := m.current.Node(name)
+	m.exact = m.exact || a.replica != (claimant.Master != "")
+	gained := a.slots.Minus(&claimant.Slots)
+	if a.replica {
+		gained = slot.Set{} // they are its master's
+	}
+	renamed := a.hostname != "" && a.hostname != claimant.Hostname
+	m.exact = m.exact || a.hostname == "" && claimant.Hostname != ""
+	if claimant.Epoch = max(claimant.Epoch, a.epoch); gained.Empty() && !renamed {
+		return RoleSilent
+	}
+	m.exact = m.exact || m.adminOnly
+	claimant.Hostname = a.hostname
+	for i := range m.current {
+		n := &m.current[i]
+		for s := range n.Importing {
+			m.exact = m.exact || gained.Has(s)
+		}
+		m.exact = m.exact || n.Slots.Intersects(&gained) && n.Epoch >= a.epoch
+	}
+	m.assign(gained, claimant)
+	return RoleClaim
+}
+
+// assign moves slots to a new owner. A master that loses its last slot follows that owner, with its replicas, as in Redis.
+func (m *model) assign(slots slot.Set, owner *topology.Node) {
+	for i := range m.current {
+		n := &m.current[i]
+		if n == owner || !n.Slots.Intersects(&slots) {
+			continue
+		}
+		for s := range n.Migrating {
+			if slots.Has(s) {
+				delete(n.Migrating, s)
+			}
+		}
+		if n.Slots = n.Slots.Minus(&slots); !n.Slots.Empty() {
+			continue
+		}
+		m.exact = m.exact || m.hasKeys && m.peers[owner.Name] != nil // a puppet sends no data, so its new replica keeps its keys
+		for j := range m.current {
+			if follower := &m.current[j]; follower == n || follower.Master == n.Name {
+				follower.Master, follower.Migrating, follower.Importing = owner.Name, nil, nil
+			}
+		}
+	}
+	owner.Slots = owner.Slots.Union(&slots)
+}
+
+// puppetAddress matches the address by which a nodes.conf line names an actor, without a host name.
+var puppetAddress = regexp.MustCompile(`^\$\w+\.(addr|ip:\$\w+\.port)@\$\w+\.cport(,,.*)?$`)
+
+// startNode adds a node, with the members of its nodes.conf.
+func (m *model) startNode(op *verb.StartNode) {
+	m.exact = m.exact || op.FromOracle
+	m.current = append(m.current.Clone(), topology.Node{Name: op.Name})
+	m.apart[op.Name] = true
+	if len(m.current) == 1 {
+		clear(m.apart)
+	}
+	var lines []topology.Line
+	for _, text := range op.Lines {
+		l, isNode := topology.ParseLine(text)
+		if m.exact = m.exact || !isNode && !strings.HasPrefix(text, "vars "); !isNode {
+			continue
+		}
+		if lines = append(lines, l); slices.Contains(l.Flags, "myself") {
+			m.ids[l.Name] = op.Name
+		}
+		if shard := shardID.FindStringSubmatch(l.Address); shard != nil && m.ids[shard[1]] == "" {
+			m.ids[shard[1]] = "" // no actor, but a real node has another shard id too
+		}
+	}
+	for _, l := range lines {
+		m.addLine(op.Name, l)
+	}
+	for _, l := range lines {
+		for _, other := range referredTo(l) {
+			m.exact = m.exact || m.current.Node(m.actor(other)) == nil
+		}
+	}
+	for _, l := range lines {
+		if name := m.actor(l.Name); m.peers[name] != nil && m.peers[name].answers {
+			m.claim(name) // its first PONG
+		}
+	}
+}
+
+func referredTo(l topology.Line) (ids []string) {
+	if l.Master != "" {
+		ids = append(ids, l.Master)
+	}
+	for _, open := range []map[uint16]string{l.Migrating, l.Importing} {
+		ids = slices.AppendSeq(ids, maps.Values(open))
+	}
+	return ids
+}
+
+// addLine adds what one line of a node's nodes.conf says.
+func (m *model) addLine(self string, l topology.Line) {
+	name := m.actor(l.Name)
+	plain := !slices.ContainsFunc(l.Flags, func(f string) bool { return f != "myself" && f != "master" && f != "slave" })
+	if name == "" || !plain || name != self && !puppetAddress.MatchString(l.Address) ||
+		slices.Contains(l.Flags, "slave") != (l.Master != "") {
+		m.exact = true
+		return
+	}
+	if name != self && m.peers[name] == nil { // a node that was started before
+		delete(m.apart, self)
+		m.exact = m.exact || m.current.Node(name) == nil || m.current.Node(name).Slots != l.Slots
+		return
+	}
+	n := topology.Node{
+		Name: name, Slots: l.Slots, Epoch: l.Epoch, Master: m.actor(l.Master), Migrating: map[uint16]string{},
+		Importing: map[uint16]string{},
+	}
+	for s, id := range l.Migrating {
+		n.Migrating[s] = m.actor(id)
+	}
+	for s, id := range l.Importing {
+		n.Importing[s] = m.actor(id)
+	}
+	if known := m.current.Node(name); known != nil {
+		*known = n
+	} else {
+		m.current = append(m.current, n)
+	}
+}

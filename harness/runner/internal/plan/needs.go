@@ -1,0 +1,73 @@
+package plan
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Capabilities returns what a case requires of a driver: the capabilities in its header and those that its steps imply.
+func Capabilities(c *verb.Case) (oracle.Capabilities, error) {
+	if c.Declared.Err != nil {
+		return 0, c.Declared.Err
+	}
+	needs, nodes := c.Declared.Capabilities, 0
+	for _, st := range c.Steps {
+		if verb.Has[*verb.StartNode](st) {
+			nodes++
+		}
+		needs |= stepCapabilities(st)
+		if viewOf(st).OfFile() {
+			needs |= oracle.CapFiles
+		}
+		recorded := st.Step.Expect
+		if usesFreePort(st) || slices.ContainsFunc(recorded, neverExtended.MatchString) || neverReplicated.MatchString(strings.Join(recorded, "\n")) {
+			needs |= oracle.CapFresh
+		}
+	}
+	if nodes > 1 {
+		needs |= oracle.CapMany
+	}
+	return needs, nil
+}
+
+// stepCapabilities returns the capabilities that the verb of a step implies.
+func stepCapabilities(st *verb.Reading) (needs oracle.Capabilities) {
+	switch op := st.Op.(type) {
+	case *verb.StartNode:
+		if len(op.Directives) > 0 || op.FromOracle {
+			needs |= oracle.CapConf
+		}
+		if len(op.Lines) > 0 {
+			needs |= oracle.CapFiles
+		}
+	case *verb.Command:
+		if st.Conn == "" && sends(st, "DEBUG") {
+			needs = oracle.CapDebug
+		}
+	case *verb.Partition:
+		needs = oracle.CapConf
+	case *verb.Disk:
+		needs = oracle.CapFiles | oracle.CapFresh
+	case *verb.Kill, *verb.Exits:
+		needs = oracle.CapKill
+	case *verb.Pause, *verb.Resume:
+		needs = oracle.CapPause
+	case *verb.Restart:
+		needs = oracle.CapRestart
+		if op.Other {
+			needs |= oracle.CapFiles | oracle.CapConf | oracle.CapFresh
+		}
+	}
+	return needs
+}
+
+// neverExtended matches the flags of a packet whose sender has never met a peer that supports extensions. Once it has, Redis sets the flag
+// until it exits; CLUSTER RESET does not clear it (cluster_legacy.c:clusterProcessPingExtensions).
+var neverExtended = regexp.MustCompile(`^  flags=master,myself state=`)
+
+// neverReplicated matches the replication offset of a server that never had a replica. The offset is never reset to 0.
+var neverReplicated = regexp.MustCompile(`"replication-offset"\n *:0(?m:$)|_repl_offset:0(?m:$)`)

@@ -1,0 +1,235 @@
+// Package plan derives from a parsed case what it needs of a driver, a server and the host, which topology it declares, and which profile
+// it belongs to. It reads the typed steps, the header and the recorded answers.
+//
+// It does not talk to a server: package build gives a target the topology, and package execute runs the steps.
+package plan
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+)
+
+// Plan is what the steps of a case say about the server that they need, and about the topology that they declare.
+//
+// A case declares its topology with puppets, nodes.conf lines and CLUSTER commands. If its point is visible to clients, those steps are only
+// a means, and a server that lacks Redis's bus, nodes.conf or the commands can be given the same topology in another way.
+type Plan struct {
+	// Needs are the features without which the case cannot run. asWritten are those that it also needs unless its topology is built in
+	// another way.
+	Needs, asWritten feature.Set
+	// Portable is set if real nodes can take the place of the puppets, and CLUSTER commands that of nodes.conf.
+	Portable bool
+	// hookable is set if a hook can also take the place of the CLUSTER commands.
+	hookable bool
+	// oneFullNode is set if the only topology that the case uses is a single master with every slot.
+	oneFullNode bool
+	// seesEmptyNode is set if the answers show that a new node has no slots.
+	seesEmptyNode bool
+	// AnyTopology is set if the case has one node, never gives it a topology, and does not look at it.
+	AnyTopology bool
+	peers       bool
+	// several is set if the topology ever has more than one member.
+	several bool
+
+	c     *verb.Case
+	topic topic
+	steps map[*verb.Reading]*Step
+}
+
+// Role is what a step has to do with the topology.
+type Role int
+
+// These are the roles of a step.
+const (
+	RoleNone   Role = iota // it runs as written
+	RoleNode               // it starts a node
+	RolePeer               // it starts a puppet
+	RoleAdmin              // it changes the topology with a CLUSTER command
+	RoleClaim              // a puppet announces slots that it did not own
+	RoleSilent             // a puppet does something that leaves the topology as it is
+	RoleReady              // it waits for the cluster to be formed
+)
+
+// Step is the plan for one step.
+type Step struct {
+	Role Role
+	// Setup is set if the step only prepares what the case is about.
+	Setup bool
+	// After is the topology after the step, of the members that have met.
+	After topology.Topology
+	// Meets is the puppet that the step introduces to a node.
+	Meets string
+	// Asks is the command with which a step of RoleReady waits. A server that is missing it is not waited for.
+	Asks client.Missing
+	// More is set if the next step is set-up that changes the topology again.
+	More bool
+}
+
+func (p *Step) changes() bool {
+	return p.Role == RoleNode || p.Role == RolePeer || p.Role == RoleAdmin || p.Role == RoleClaim
+}
+
+// Declares reports whether the case uses puppets, nodes.conf or administrative CLUSTER commands.
+func (p *Plan) Declares() bool { return p.asWritten != 0 }
+
+// Of returns the plan for a step of the case.
+func (p *Plan) Of(st *verb.Reading) *Step { return p.steps[st] }
+
+// New follows the steps of a case, without running them.
+func New(c *verb.Case) *Plan {
+	steps := c.Steps
+	p := &Plan{c: c, topic: topics[contract.Short(c.Header.Scenario)], steps: map[*verb.Reading]*Step{}, oneFullNode: true}
+	p.Needs = c.Declared.Features | p.topic.needs
+	m := newModel()
+	for _, st := range steps {
+		p.steps[st] = &Step{}
+		if st.Op == nil || conditionalOnFeature(st.Step) {
+			continue
+		}
+		needs, asWritten := stepFeatures(st)
+		p.Needs |= needs
+		p.asWritten |= asWritten
+		step := p.steps[st]
+		step.Role, step.Meets = m.follow(st)
+		if step.After = m.current; step.Role == RoleReady {
+			step.Asks = readinessQuery(st)
+		}
+		p.several = p.several || len(step.After) > 1
+		if step.Role == RoleAdmin && step.Meets == "" && sends(st, "CLUSTER MEET") {
+			p.asWritten |= feature.Meet // of two real nodes
+		}
+		if asWritten.Has(feature.Admin) && step.Role != RoleAdmin {
+			m.adminOnly = true
+		}
+	}
+	if ForValkey(c.Case) {
+		p.Needs &^= feature.AtomicMigration // its SYNCSLOTS belongs to MIGRATESLOTS
+	}
+	p.markSetup()
+	p.peers = len(m.peers) > 0
+	insists := c.Declared.Features.Has(feature.Bus | feature.NodesConf) // on its own puppets and files
+	p.Portable = p.topic.forClients && !insists && !m.exact && !(p.peers && slices.ContainsFunc(steps, dependsOnPuppets))
+	p.hookable = p.Portable && !m.adminOnly
+	for _, st := range steps {
+		step := p.steps[st]
+		if step.Role == RoleAdmin && !step.Setup {
+			p.hookable = false
+		}
+		if step.Role != RoleNone {
+			continue
+		}
+		p.hookable = p.hookable && m.formed[st]
+		full := len(step.After) == 1 && step.After[0].Slots.Len() == 16384 && len(step.After[0].Migrating) == 0
+		p.oneFullNode = p.oneFullNode && full
+		p.seesEmptyNode = p.seesEmptyNode || showsTopology(st)
+	}
+	p.AnyTopology = p.asWritten == 0 && len(m.current) == 1 && !p.seesEmptyNode
+	if p.topic.replicates && m.hasReplica {
+		p.Needs |= feature.Replication
+	}
+	return p
+}
+
+// showsTopology reports whether the answer to a step depends on which node has which slots.
+func showsTopology(st *verb.Reading) bool {
+	return sends(st, "CLUSTER INFO", "CLUSTER NODES", "CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER SLOT-STATS") ||
+		views(st, verb.ViewNodes, verb.ViewInfo, verb.ViewSlots, verb.ViewShards, verb.ViewState, verb.ViewMembers) ||
+		slices.ContainsFunc(st.Step.Expect, func(line string) bool { return strings.Contains(line, "CLUSTERDOWN") })
+}
+
+// shownByPuppets matches the replies that only puppets bring about: a peer that is silent, and a master that sends no data.
+var shownByPuppets = regexp.MustCompile(`[ ,](fail\??|handshake|noaddr)[ ,]|_p?fail:[1-9]|master_link_status:down|MASTERDOWN|"(connect|connecting|loading|fail)"`)
+
+// dependsOnPuppets reports whether a step would be answered differently if real nodes took the place of the puppets. A case that depends
+// on them in another way, such as inside a script, says so with `needs: bus nodes-conf`.
+func dependsOnPuppets(st *verb.Reading) bool {
+	return sends(st, "CLUSTER LINKS", "CLUSTER FAILOVER", "CLUSTER BUMPEPOCH", "CLUSTER COUNT-FAILURE-REPORTS") || views(st, verb.ViewLinks) ||
+		selectsExactNumbers(st) || slices.ContainsFunc(st.Step.Expect, shownByPuppets.MatchString)
+}
+
+// selectsExactNumbers reports whether the pipe of a step keeps a count of packets, or if it is a command, nothing but epochs.
+func selectsExactNumbers(st *verb.Reading) bool {
+	q := verb.QuestionOf(st.Op)
+	if q == nil || len(q.Fields) == 0 {
+		return false
+	}
+	onlyEpochs := verb.Has[*verb.Command](st) && sends(st, "CLUSTER INFO")
+	for _, field := range q.Fields {
+		if strings.HasPrefix(field, "cluster_stats_") {
+			return true
+		}
+		onlyEpochs = onlyEpochs && strings.HasSuffix(field, "_epoch")
+	}
+	return onlyEpochs
+}
+
+// markSetup finds the steps that only prepare what the case is about: those up to the last start or wait for the cluster, and, where the
+// CLUSTER commands are not the point, every one that changes the topology. The last step of a case is never set-up.
+func (p *Plan) markSetup() {
+	steps, adminIsMeans := p.c.Steps, p.topic.forClients && !p.topic.aboutAdmin
+	end, leading := 0, true
+	for i, st := range steps[:max(0, len(steps)-1)] {
+		step := p.steps[st]
+		switch {
+		case step.Role == RoleNone || step.Role == RoleClaim || step.Role == RoleSilent:
+			leading = false
+		case step.Role == RoleAdmin:
+			step.Setup = adminIsMeans
+		case leading:
+			end = i + 1
+		}
+	}
+	for i, st := range steps {
+		step := p.steps[st]
+		if step.Role == RoleReady && i >= end {
+			step.Role = RoleNone
+		}
+		step.Setup = step.Setup || i < end
+		if i > 0 && step.Setup && step.changes() {
+			p.steps[steps[i-1]].More = p.steps[steps[i-1]].Setup
+		}
+	}
+}
+
+// Method is how the topology of a case is built on the target.
+type Method int
+
+// These are the methods.
+const (
+	AsWritten    Method = iota // with the puppets, files and commands of the case
+	WithCommands               // with real nodes and Redis's CLUSTER commands
+	WithHook                   // with real nodes and the user's hook
+	AsStarted                  // the server's only topology is the one that the case wants
+)
+
+// Choose returns the method that a target supports, and the missing features that keep it from running the case.
+func (p *Plan) Choose(t feature.Server, hook, canStartPeers bool) (Method, feature.Set) {
+	missing, written := p.Needs&t.Lacks, p.asWritten&t.Lacks
+	noAdmin := t.Lacks.Has(feature.Admin)
+	buildable := p.Portable && (canStartPeers || !p.peers)
+	switch {
+	case hook && buildable && p.hookable && (written != 0 || noAdmin):
+		return WithHook, missing
+	case written == 0 && noAdmin && t.StartsFull && p.seesEmptyNode && p.asWritten == 0:
+		return AsWritten, missing | feature.Admin
+	case written == 0:
+		return AsWritten, missing
+	case buildable && !noAdmin && p.several:
+		return WithCommands, missing | t.Lacks&feature.Meet
+	case buildable && !noAdmin:
+		return WithCommands, missing
+	case t.StartsFull && p.hookable && p.oneFullNode && !p.peers:
+		return AsStarted, missing
+	case buildable:
+		return AsWritten, missing | feature.Admin // this feature alone would suffice
+	default:
+		return AsWritten, missing | written
+	}
+}

@@ -1,0 +1,66 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Reusable reports whether a case has one node, and is unlikely to read or leave anything that outlives a reset. A wrong guess costs a
+// second run, not a wrong verdict.
+func Reusable(c *verb.Case, t *Traits) bool {
+	needs, err := Capabilities(c)
+	declared := len(c.Header.Needs) > 1 || len(c.Header.Needs) == 1 && !verb.NeedsTLS(c.Case)
+	if err != nil || declared || needs&^(oracle.CapConf|oracle.CapFresh) != 0 || t.GoesDownAgain || t.Mixed {
+		return false
+	}
+	return !slices.ContainsFunc(c.Steps, outlivesReset)
+}
+
+// keptByReset are the commands, subcommands and subjects of directives whose state CLUSTER RESET keeps.
+var keptByReset = []string{
+	"SYNC", "PSYNC", "REPLCONF", "MIGRATION", "SYNCSLOTS", // replication offsets
+	"FUNCTION", "SCRIPT", "EVALSHA", "ACL", "PAUSE", "APPENDONLY", "BGSAVE", "BGREWRITEAOF", "SHUTDOWN",
+	"SLOWLOG", "LATENCY", "MEMORY", "MONITOR", // statistics
+}
+
+// outlivesReset reports whether a step is about state that CLUSTER RESET keeps.
+func outlivesReset(st *verb.Reading) bool {
+	switch op := st.Op.(type) {
+	case *verb.StartNode:
+		if slices.ContainsFunc(op.Directives, func(d verb.Directive) bool { return hasTerm(d.Key, keptByReset) }) {
+			return true
+		}
+	case *verb.StartPuppet:
+		if hasExtensions(op.Fields, nil) {
+			return true
+		}
+	case *verb.Set:
+		return hasExtensions(op.Fields, nil)
+	case *verb.SendPacket:
+		return hasExtensions(op.Fields, op.Lines)
+	case *verb.Reply:
+		return hasExtensions(op.Fields, op.Lines)
+	}
+	return usesFreePort(st) || // the harness finds a server by its port
+		meetsItself(st) || sends(st, "INFO", "CLIENT LIST", "CLIENT KILL") || mentions(st, keptByReset...)
+}
+
+// hasExtensions reports whether the fields and lines of a packet may tell a node that its sender supports extensions.
+func hasExtensions(fields []scenario.Word, lines []string) bool {
+	return slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), "ext ") }) ||
+		slices.ContainsFunc(fields, func(w scenario.Word) bool {
+			key, _, _ := w.KeyValue()
+			return key == "mflags"
+		})
+}
+
+// meetsItself reports whether a node is sent to its own address, after which it has seen its own extensions.
+func meetsItself(st *verb.Reading) bool {
+	op, is := st.Op.(*verb.Command)
+	return is && sends(st, "CLUSTER MEET") && len(op.Words) > 2 &&
+		slices.ContainsFunc(op.Words[2].Parts, func(p scenario.Part) bool { return p.Ref.Name == st.Actor })
+}

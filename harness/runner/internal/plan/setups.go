@@ -1,0 +1,87 @@
+package plan
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// SetUp is something that a case sets up before it can compare anything: its topology, or a node with certain directives.
+type SetUp struct {
+	// Kind is the same for the set-ups that a server can be expected to manage alike.
+	Kind string
+	// Cost is lower for a set-up that says more about its kind alone, and takes less time.
+	Cost int
+	// Until is the line of its last step.
+	Until int
+}
+
+// SetUps returns what the case sets up with a method.
+func (p *Plan) SetUps(method Method) (out []SetUp) {
+	whole, traits, builds := SetUp{}, map[string]bool{}, 0
+	for _, st := range p.c.Steps {
+		step := p.steps[st]
+		if method == AsWritten && !step.Setup {
+			break // a later step may rest on those before it
+		}
+		if step.Role == RoleNone {
+			continue
+		}
+		whole.Until = st.Step.Line
+		whole.Cost++
+		if names := ownDirectives(st); names != nil {
+			out = append(out, SetUp{Kind: "directives " + strings.Join(names, " "), Cost: whole.Cost, Until: st.Step.Line})
+			whole.Cost += len(p.c.Steps) // it could fail for them
+		}
+		if step.Setup && (step.Role == RoleReady || step.Role == RoleAdmin && method != WithHook) {
+			traits[stepTrait(st)] = true
+		}
+		if step.changes() && method != AsWritten && !step.More {
+			traits[topologyTrait(step.After, builds > 0)] = true
+			builds++
+		}
+	}
+	if whole.Until == 0 {
+		return out
+	}
+	if method == AsWritten {
+		traits[fmt.Sprint(p.asWritten, " ", p.several)] = true
+	}
+	whole.Kind = fmt.Sprint("topology ", method, slices.Sorted(maps.Keys(traits)))
+	return append(out, whole)
+}
+
+// ownDirectives returns the names of the directives that a step starts a node with and that cannot be left out.
+func ownDirectives(st *verb.Reading) (names []string) {
+	if op, ok := st.Op.(*verb.StartNode); ok {
+		for _, d := range op.Directives {
+			if !IsTuning(d.Key, d.Value.String()) {
+				names = append(names, d.Key)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// stepTrait names a step of the set-up: its command, and whether it waits for a cluster that is down.
+func stepTrait(st *verb.Reading) string {
+	return fmt.Sprint(verb.Label(st), slices.Contains(st.Step.Expect, "cluster_state:fail"))
+}
+
+// topologyTrait names what is special about a topology. rebuilt is set if the nodes had another one before.
+func topologyTrait(t topology.Topology, rebuilt bool) string {
+	var served slot.Set
+	var replica, open, named bool
+	for _, n := range t {
+		served = served.Union(&n.Slots)
+		replica, named = replica || n.Master != "", named || n.Hostname != ""
+		open = open || len(n.Migrating)+len(n.Importing) > 0
+	}
+	return fmt.Sprint(rebuilt, len(t) > 1, served == slot.Full(), replica, open, named)
+}

@@ -1,0 +1,93 @@
+package plan
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+)
+
+// Traits are what a side must know about the later steps of a case before it runs the first.
+type Traits struct {
+	// Mixed is set if a node of the target side ever runs the oracle's server.
+	Mixed bool
+	// Relayed holds the nodes that a step cuts, heals or delays, and Replaced those that another server will replace.
+	Relayed, Replaced map[string]bool
+	// ExitsAfter maps each step that is followed by exits to the node that may end in it.
+	ExitsAfter map[*verb.Reading]string
+	// OwnProcess is set if a step acts on the process of a node, which that node therefore cannot share with others.
+	OwnProcess bool
+	// GoesDownAgain is set if the cluster goes down, or loses a slot, after it was up.
+	GoesDownAgain bool
+	// Snapshots is set if a step takes a full snapshot, and Restarts if one restarts a node.
+	Snapshots, Restarts bool
+	// PollsKeys is set if a step repeats a command that may have keys.
+	PollsKeys bool
+
+	timeouts []time.Duration // every cluster-node-timeout that the case sets
+}
+
+// TraitsOf reads the traits of a case from its steps.
+func TraitsOf(c *verb.Case) *Traits {
+	t := &Traits{Relayed: verb.Relayed(c.Steps), Replaced: map[string]bool{}, ExitsAfter: map[*verb.Reading]string{}, GoesDownAgain: goesDownAgain(c)}
+	for i, st := range c.Steps {
+		switch op := st.Op.(type) {
+		case *verb.StartNode:
+			t.Mixed = t.Mixed || op.FromOracle
+		case *verb.Restart:
+			t.Restarts = true
+			if op.Other {
+				t.Mixed, t.Replaced[op.Node] = true, true
+			}
+		case *verb.Exits:
+			if i > 0 {
+				t.ExitsAfter[c.Steps[i-1]] = st.Actor
+			}
+		case *verb.Pause:
+			t.OwnProcess = true
+		case *verb.Disk:
+			t.OwnProcess = t.OwnProcess || op.State == verb.DiskFull
+		case *verb.FullSnapshot:
+			t.Snapshots = true
+		case *verb.Wait, *verb.Agree:
+			keyless := viewOf(st) != "" || sends(st, "CLUSTER", "INFO", "PING", "ROLE", "DBSIZE", "PUBSUB", "CLIENT", "CONFIG", "WAIT")
+			t.PollsKeys = t.PollsKeys || !keyless
+		}
+		for _, d := range configured(st) {
+			if ms, err := strconv.ParseUint(d.Value.String(), 10, 63); err == nil && strings.EqualFold(d.Key, "cluster-node-timeout") {
+				t.timeouts = append(t.timeouts, time.Duration(ms)*time.Millisecond)
+			}
+		}
+	}
+	return t
+}
+
+// minTimeout is the shortest real time that an accelerated cluster-node-timeout may last. A machine that runs many cases at once has
+// delays, which must not look like a node failure.
+const minTimeout = 250 * time.Millisecond
+
+// MaxSpeed returns how many times faster than real time the clock of the nodes may run, up to limit. It is 1 if a node needs its own
+// process, which has its own clock.
+func (t *Traits) MaxSpeed(limit int) int {
+	if t.OwnProcess {
+		return 1
+	}
+	for _, timeout := range t.timeouts {
+		limit = min(limit, int(timeout/minTimeout))
+	}
+	return max(1, limit)
+}
+
+func goesDownAgain(c *verb.Case) bool {
+	up := false
+	for _, st := range c.Steps {
+		recorded := strings.Join(st.Step.Expect, "\n")
+		down := strings.Contains(recorded, "CLUSTERDOWN") || strings.Contains(recorded, "cluster_state:fail")
+		if up && (down || sends(st, "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE", "CLUSTER FLUSHSLOTS", "CLUSTER RESET")) {
+			return true
+		}
+		up = up || strings.Contains(recorded, "cluster_state:ok")
+	}
+	return false
+}

@@ -1,0 +1,130 @@
+package verb
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
+)
+
+// Listen is the op of listen.
+type Listen struct{}
+
+func (*Listen) isOp() {}
+
+var verbListen = &Verb{
+	Name: "listen", Where: OnPuppet,
+	Usage: "PUPPET listen",
+	Doc:   "Opens the puppet's client port, which nodes connect to in order to copy its keys. Until then, connections are refused.",
+	read:  func(*reader) Op { return &Listen{} },
+	fixed: -1,
+}
+
+// Accept is the op of accept.
+type Accept struct{ Within time.Duration }
+
+func (*Accept) isOp() {}
+
+var verbAccept = &Verb{
+	Name: "accept", Where: OnClient,
+	Usage: "PUPPET/CONN accept within=D",
+	Doc:   "Waits for the next connection to the client port and names it CONN. The answer is `nothing` on timeout.",
+	read: func(r *reader) Op {
+		within, _, _ := r.awaitedClient()
+		return &Accept{within}
+	},
+	fixed: 2,
+}
+
+// ClientRecv is the op of recv on a connection to a puppet's client port.
+type ClientRecv struct {
+	Count  int
+	Within time.Duration
+	With   word
+}
+
+func (*ClientRecv) isOp() {}
+
+var verbClientRecv = &Verb{
+	Name: "recv", Where: OnClient,
+	Usage: "PUPPET/CONN recv [count=N] within=D [with=WORD]",
+	Doc: "Reads one command from the node, or N of them. With `with=`, commands are skipped until one contains this word. The answer " +
+		"is `nothing` on timeout and `closed` if the node closed the connection.",
+	read: func(r *reader) Op {
+		within, count, with := r.awaitedClient()
+		return &ClientRecv{count, within, with}
+	},
+	fixed: 2,
+}
+
+// ClientSend is the op of send on a connection to a puppet's client port.
+type ClientSend struct{ Send }
+
+var verbClientSend = &Verb{
+	Name: "send", Where: OnClient,
+	Usage: "PUPPET/CONN send WORD ...",
+	Doc:   "Sends one command to the node, as a master or the source of a slot migration does. Each input line is an additional command.",
+	read:  func(r *reader) Op { return &ClientSend{Send{r.commands()}} },
+	lines: true, fixed: 2,
+}
+
+func (*ClientSend) describe() string { return verbClientSend.Name }
+
+// ClientAnswer is the op of answer.
+type ClientAnswer struct{ Text word }
+
+func (*ClientAnswer) isOp() {}
+
+var verbClientAnswer = &Verb{
+	Name: "answer", Where: OnClient,
+	Usage: "PUPPET/CONN answer TEXT",
+	Doc:   "Sends one line to the node verbatim: a reply such as `+OK` or `\"-ERR no\"`, or `\"\"` as a keepalive.",
+	read: func(r *reader) Op {
+		if len(r.words) != 1 {
+			r.fail("%w", errAnswer)
+			return nil
+		}
+		return &ClientAnswer{r.words[0]}
+	},
+	fixed: 2,
+}
+
+var errAnswer = errors.New("want one line of RESP such as +OK or \"-ERR no\"")
+
+func (op *ClientAnswer) check(r *dryRun, _ string) error {
+	_, err := op.Line(r.names)
+	return err
+}
+
+// Line returns the line to send. It rejects a line that a node could take for a command.
+func (op *ClientAnswer) Line(n *names.Table) (string, error) {
+	text, err := op.Text.Expand(n.Lookup)
+	if err == nil && (strings.ContainsAny(text, "\r\n") || text != "" && !strings.ContainsAny(text[:1], "+-:$")) {
+		err = errAnswer
+	}
+	return text, err
+}
+
+// ClientClose is the op of close on a connection to a puppet's client port.
+type ClientClose struct{ Reset bool }
+
+func (*ClientClose) isOp() {}
+
+var verbClientClose = &Verb{
+	Name: "close", Where: OnClient,
+	Usage: "PUPPET/CONN close [how=reset]",
+	Doc:   "Closes the connection from the puppet's end, with `how=reset` by a TCP reset.",
+	read: func(r *reader) Op {
+		r.options("how")
+		return &ClientClose{r.reset()}
+	},
+	fixed: 2,
+}
+
+// awaitedClient parses the options of a verb that waits on a connection.
+func (r *reader) awaitedClient() (within time.Duration, count int, with word) {
+	r.options("within", "count", "with")
+	r.end()
+	return r.duration("within"), r.count("count"), r.opts["with"]
+}

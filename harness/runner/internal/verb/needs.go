@@ -1,0 +1,65 @@
+package verb
+
+import (
+	"fmt"
+
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// These needs are about where and how a run takes place, and not about its servers.
+const (
+	// needX86 is the need of a case that shows the last digits of a computation. C's long double has 80 bits only on x86, and compilers for
+	// arm64 fuse multiplications and additions.
+	needX86 = "x86"
+	// needTLS is the need of a case that is written for TLS. Its nodes have TLS in any run.
+	needTLS = "tls"
+	// needPlaintext is the need of a case that does not hold over TLS.
+	needPlaintext = "plaintext"
+)
+
+// hostAddresses are the needs that stand for an address of the loopback interface.
+var hostAddresses = map[string]string{"ipv6": "::1", "loopback-range": "127.0.0.2"}
+
+// Declared is what the header of a case lists under needs.
+type Declared struct {
+	Capabilities oracle.Capabilities
+	Features     feature.Set
+	// Addresses are those that the loopback interface must have.
+	Addresses []string
+	// X86 is set if the answers hold only on that processor, and Plaintext if they hold only without TLS.
+	X86, Plaintext bool
+	// Err is about the first need that is unknown.
+	Err error
+}
+
+func declared(needs []string) (d Declared) {
+	for _, name := range needs {
+		switch {
+		case name == needX86:
+			d.X86 = true
+		case name == needPlaintext:
+			d.Plaintext = true
+		case hostAddresses[name] != "":
+			d.Addresses = append(d.Addresses, hostAddresses[name])
+		default:
+			capability, f, err := ParseNeed(name)
+			d.Capabilities |= capability
+			d.Features |= f
+			if err != nil && d.Err == nil {
+				d.Err = fmt.Errorf("needs: %w", err)
+			}
+		}
+	}
+	return d
+}
+
+// ParseNeed reads the name of a capability of drivers, of a feature of servers, or of both.
+func ParseNeed(name string) (oracle.Capabilities, feature.Set, error) {
+	capability, err := oracle.ParseCapability(name)
+	f, notFeature := feature.Parse(name)
+	if err != nil && notFeature != nil {
+		return 0, 0, fmt.Errorf("%w, or a feature: %s", err, feature.All|feature.TLS)
+	}
+	return capability, f, nil
+}

@@ -1,0 +1,85 @@
+package verb
+
+import "github.com/slotdiff/slotdiff/harness/scenario"
+
+// Kill is the op of kill.
+type Kill struct {
+	Node       string
+	OnlyParent bool
+}
+
+func (*Kill) isOp() {}
+
+var verbKill = &Verb{
+	Name: "kill", Where: OnLine, Usage: "kill NODE [only=parent]", fixed: -1,
+	Doc: "Kills a node as SIGKILL does. Its connections are lost; its files and ports are kept for `restart`. " +
+		"With `only=parent`, a child that it has forked to save runs on. A container cannot do that, so there the case is skipped.",
+	read: func(r *reader) Op {
+		r.options("only")
+		only, given := r.text("only")
+		if given && only != "parent" {
+			r.fail("only=%s: want only=parent", only)
+		}
+		return &Kill{r.node(), given}
+	},
+}
+
+// Restart is the op of restart.
+type Restart struct {
+	Node string
+	// Other replaces the node with the other server of a mixed cluster.
+	Other bool
+}
+
+func (*Restart) isOp() {}
+
+// makeOther is the value of make= that selects the other server.
+const makeOther = "other"
+
+// RestartName is the name of the verb.
+const RestartName = "restart"
+
+var verbRestart = &Verb{
+	Name: RestartName, Where: OnLine, Usage: "restart NODE [make=other]", fixed: -1,
+	Doc: "Starts a node again with its ports, configuration and files, killing it first if it runs, and waits until it accepts " +
+		"connections. The target's node starts after the oracle's. With `make=other` the other server of a mixed cluster takes its " +
+		"place, with the same ports, directives and nodes.conf; on the oracle side that is real Redis again.",
+	read: func(r *reader) Op {
+		r.options(scenario.MakeKey)
+		text, other := r.text(scenario.MakeKey)
+		if other && text != makeOther {
+			r.fail("%s=%s: want %s=%s", scenario.MakeKey, text, scenario.MakeKey, makeOther)
+		}
+		return &Restart{r.node(), other}
+	},
+}
+
+// Pause is the op of pause.
+type Pause struct{ Node string }
+
+func (*Pause) isOp() {}
+
+var verbPause = &Verb{
+	Name: "pause", Where: OnLine, Usage: "pause NODE", fixed: -1,
+	Doc:  "Freezes a node as SIGSTOP does: its connections stay open and it does not answer.",
+	read: func(r *reader) Op { return &Pause{r.node()} },
+}
+
+// Resume is the op of resume.
+type Resume struct{ Node string }
+
+func (*Resume) isOp() {}
+
+var verbResume = &Verb{
+	Name: "resume", Where: OnLine, Usage: "resume NODE", fixed: -1,
+	Doc:  "Resumes a paused node.",
+	read: func(r *reader) Op { return &Resume{r.node()} },
+}
+
+func (op *Kill) names() []string { return []string{op.Node} }
+
+func (op *Restart) names() []string { return []string{op.Node} }
+
+func (op *Pause) names() []string { return []string{op.Node} }
+
+func (op *Resume) names() []string { return []string{op.Node} }

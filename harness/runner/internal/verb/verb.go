@@ -1,0 +1,63 @@
+// Package verb reads a case into typed steps. Each verb has a file with its syntax, its documentation and its op, and [Parse] makes the
+// [Case] that the other parts of the runner use. It also checks a case in a dry run, with placeholders for ids and ports.
+//
+// It starts nothing and sends nothing: package execute runs the ops, and package plan derives what they need.
+package verb
+
+import "strings"
+
+// Where is the kind of subject that a verb follows in a step.
+type Where string
+
+// These are the positions of a verb.
+const (
+	OnLine   Where = "statement" // the verb itself: "wait a within=2s"
+	OnNode   Where = "node"      // a node: "a/x recv within=1s"
+	OnPuppet Where = "puppet"    // a puppet: "p send PING"
+	OnClient Where = "client"    // a connection to the client port of a puppet: "p/x recv within=1s"
+)
+
+// Verb is one thing a step can do. docs/verbs.md is generated from the registry.
+type Verb struct {
+	Name  string
+	Where Where
+	Usage string // the first line, and the input lines if it has any
+	Doc   string
+
+	read  func(r *reader) Op
+	lines bool // the verb takes input lines
+	fixed int  // see [Reading.Fixed]; -1 means all words
+}
+
+// Verbs lists every verb in the order of the documentation.
+func Verbs() []*Verb {
+	return []*Verb{
+		verbNode, verbCommand, verbSend, verbRecv, verbConnect, verbCloseConn, verbDisk, verbExits,
+		verbPuppet, verbSet, verbDial, verbPuppetSend, verbPuppetRecv, verbReply, verbFence, verbClose,
+		verbListen, verbAccept, verbClientRecv, verbClientSend, verbClientAnswer, verbClientClose,
+		verbWait, verbHold, verbAgree, verbSnapshot,
+		verbKill, verbRestart, verbPause, verbResume,
+		verbCut, verbHeal, verbDelay,
+	}
+}
+
+// findVerb looks up a verb by its keyword. A bare command has none.
+func findVerb(where Where, name string) *Verb {
+	for _, v := range Verbs() {
+		if v.Where == where && v.Name == name && v != verbCommand {
+			return v
+		}
+	}
+	return nil
+}
+
+// verbNames lists the verbs of a position, for error messages.
+func verbNames(where Where) string {
+	var names []string
+	for _, v := range Verbs() {
+		if v.Where == where && v != verbCommand {
+			names = append(names, v.Name)
+		}
+	}
+	return strings.Join(names, " ")
+}

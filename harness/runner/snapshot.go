@@ -1,0 +1,61 @@
+package runner
+
+import (
+	"context"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/target/state"
+)
+
+// IsFullSnapshot reports whether a step is a snapshot of every node.
+func IsFullSnapshot(step *verdict.Step) bool { return step.Text == verb.SnapshotName }
+
+// FullSnapshotStep returns a step that takes a snapshot of every node.
+func FullSnapshotStep() scenario.Step { return scenario.Step{Actor: verb.SnapshotName} }
+
+// settleTime is how long the sides get to show the same facts. It covers the delay of an election and the start-up delay of a master.
+const settleTime = 3 * time.Second
+
+// The interval between two snapshots starts at firstPoll and doubles, up to slowestPoll.
+const (
+	firstPoll   = 20 * time.Millisecond
+	slowestPoll = 400 * time.Millisecond
+)
+
+// fullSnapshot takes snapshots of both sides until they agree, for at most settleTime. Without a live oracle, the expected block stands for
+// it.
+func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*verdict.Step, compare.Observed) {
+	var facts state.Comparison
+	begun := time.Now()
+	for interval := firstPoll; ; interval = min(2*interval, slowestPoll) {
+		step, seen := r.lockstep(ctx, phase, op)
+		if step.Target == nil || step.Faulty() {
+			return step, seen
+		}
+		if step.Oracle != nil {
+			step.Want = step.Oracle.Lines
+		}
+		agreed := facts.Add(step.Want, step.Target.Lines)
+		step.Want, step.Target.Lines = facts.Result()
+		if step.Oracle != nil {
+			step.Oracle.Lines = step.Want
+		}
+		limit := slowdown.Limit(ctx, settleTime)
+		if r.cfg.Oracle == r.cfg.Reused && step.Oracle != nil || r.cfg.Proven.differsEverywhere(step) {
+			limit /= 10
+		}
+		if agreed || time.Since(begun) > limit {
+			return step, seen
+		}
+		select {
+		case <-time.After(interval):
+		case <-ctx.Done():
+			return step, seen
+		}
+	}
+}
