@@ -232,8 +232,13 @@ func (n *Node) Secret() bus.ID { return n.secret }
 // Knows reports whether a node is known, including this one.
 func (n *Node) Knows(id bus.ID) bool { return n.lookup(id) != nil }
 
-// Owns reports whether this node, or the master that it is a replica of, owns slot s.
-func (n *Node) Owns(s uint16) bool { return n.slots[s] != nil && n.slots[s] == n.shardMaster() }
+// Owns reports whether this node owns slot s or, if it is a replica, the master at the top of its chain does (clusterNodeGetMaster).
+func (n *Node) Owns(s uint16) bool {
+	if n.myself.isMaster() {
+		return n.slots[s] == n.myself
+	}
+	return n.slots[s] == n.myself.topMaster()
+}
 
 // Importing reports whether this node imports slot s.
 func (n *Node) Importing(s uint16) bool { return n.open.Has(s) && n.importing[s] != nil }
