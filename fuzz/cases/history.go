@@ -193,11 +193,22 @@ func (h *history) announce(m *member, fields string) {
 	set := step("%s set %s", m.name, fields)
 	h.note(m.fields, set.Words[1:])
 	h.add(set)
-	if m.joined && len(h.nodes) == 1 { // an automatic PONG with the old fields may be in flight
-		h.add(step("%s fence %s link=in within=2s", m.name, h.subject))
-	}
+	h.drain(m)
 	h.broadcast(m, "PONG")
 	h.sent, h.last = append(h.sent, sentPacket{from: m, fields: maps.Clone(m.fields), kind: "PING"}), m
+}
+
+// drain waits for the automatic PONGs of a puppet that may be in flight.
+func (h *history) drain(m *member) {
+	if m.joined && len(h.nodes) == 1 {
+		h.add(step("%s fence %s link=in within=2s", m.name, h.subject))
+	}
+}
+
+// silence ends the automatic PONGs of a puppet. They would undo, whenever a timer fires, what a packet with other fields has done.
+func (h *history) silence(m *member) {
+	h.add(step("%s set auto=off", m.name))
+	h.drain(m)
 }
 
 // following returns the fields of a replica of a master.
@@ -285,7 +296,7 @@ func (h *history) fail() bool {
 	if failed == nil || reporter == nil {
 		return false
 	}
-	h.add(step("%s set auto=off", failed.name))
+	h.silence(failed)
 	h.send(reporter, "FAIL about="+failed.id(), nil)
 	if h.masterOf(h.named(h.subject)) == failed {
 		h.add(idle(h.subject, "1500ms"))
@@ -315,6 +326,9 @@ func (h *history) repeat() bool {
 		h.last = nil
 		p.from = h.pick(func(m *member) bool { return m.puppet })
 	}
+	if len(p.words) > 0 {
+		h.silence(p.from)
+	}
 	h.send(p.from, strings.Join(append([]string{p.kind}, p.words...), " "), p.input)
 	h.last = p.from
 	return true
@@ -332,6 +346,7 @@ func (h *history) deliverLate() bool {
 	}
 	words = append(words, "slots="+cmp.Or(p.fields["slots"], "-"), "configEpoch="+cmp.Or(p.fields["configEpoch"], "0"),
 		"currentEpoch="+cmp.Or(p.fields["currentEpoch"], "0"))
+	h.silence(p.from)
 	h.send(p.from, strings.Join(append(words, p.words...), " "), p.input)
 	return true
 }
