@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/rounds"
 )
 
 // Speed is the number of command pairs that an engine compares in a second. Its ceiling is the rate for the same bytes over plain sockets,
@@ -17,47 +18,54 @@ func (s Speed) Ratio() float64 { return s.Pairs / s.Ceiling }
 
 // Bench alternates between running the stream of a seed and resending its bytes over plain sockets, so that other load slows both alike. It
 // returns the medians of the speed and of the ratio. Set-up is not timed, and the target must agree with the oracle.
-func (e *Engine) Bench(ctx context.Context, seed uint64, rounds int) (Speed, error) {
+func (e *Engine) Bench(ctx context.Context, seed uint64, n int) (Speed, error) {
 	e.bed.bind(ctx)
 	if err := e.prepare(ctx); err != nil {
 		return Speed{}, err
 	}
-	var pairs, ratios []float64
-	for r := range uint64(rounds) {
-		var ep *episode
-		for try := seed + r; ; try += uint64(rounds) {
-			ep = e.newEpisode(try)
-			if !ep.topo.replica && !ep.topo.fullCoverage {
-				break
-			}
+	type measured struct {
+		pairs uint64
+		took  time.Duration
+	}
+	var ep *episode
+	all, err := rounds.Run(ctx, n, rounds.Pair[measured]{Ordered: true, Measure: func(round, side int) (m measured, err error) {
+		if side == 0 {
+			ep = e.benchEpisode(seed+uint64(round), uint64(n))
 		}
-		ep.topo.config = nil
 		if err := e.bed.build(ctx, ep.topo); err != nil {
-			return Speed{}, err
+			return m, err
+		}
+		if side == 1 {
+			m.took, err = ep.p.resend(ctx)
+			return m, err
 		}
 		start := time.Now()
 		d, err := ep.run(ctx)
-		took := time.Since(start)
 		if err != nil {
-			return Speed{}, err
+			return m, err
 		}
-		if ep.p.pairs < uint64(e.opts.Commands) && d != nil {
+		m = measured{ep.p.pairs, time.Since(start)}
+		if m.pairs < uint64(e.opts.Commands) && d != nil {
 			e.opts.Progress("bench: seed " + fmt.Sprint(ep.seed) + " ends early: " + d.note())
 		}
-		if err := e.bed.build(ctx, ep.topo); err != nil {
-			return Speed{}, err
-		}
-		raw, err := ep.p.resend(ctx)
-		if err != nil {
-			return Speed{}, err
-		}
-		pairs = append(pairs, float64(ep.p.pairs)/took.Seconds())
-		ratios = append(ratios, raw.Seconds()/took.Seconds())
+		return m, nil
+	}})
+	if err != nil {
+		return Speed{}, err
 	}
-	slices.Sort(pairs)
-	slices.Sort(ratios)
-	median := pairs[len(pairs)/2]
-	return Speed{Pairs: median, Ceiling: median / ratios[len(ratios)/2]}, nil
+	pairs := rounds.Median(all[0], func(r [2]measured) float64 { return float64(r[0].pairs) / r[0].took.Seconds() })
+	ratio := rounds.Median(all[0], func(r [2]measured) float64 { return r[1].took.Seconds() / r[0].took.Seconds() })
+	return Speed{Pairs: pairs, Ceiling: pairs / ratio}, nil
+}
+
+// benchEpisode returns the first episode from a seed on, in steps, whose node is a master that serves whatever the others do.
+func (e *Engine) benchEpisode(seed, step uint64) *episode {
+	for ; ; seed += step {
+		if ep := e.newEpisode(seed); !ep.topo.replica && !ep.topo.fullCoverage {
+			ep.topo.config = nil
+			return ep
+		}
+	}
 }
 
 // resend sends the session's windows again and returns how long that took. It only counts the replies and compares their bytes.

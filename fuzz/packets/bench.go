@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/internal/base/rounds"
 )
 
 // Speed is in packets a second. Packets is the rate of the complete fuzzer on both sides. Ceiling is the rate of the same episodes,
@@ -18,31 +18,43 @@ type Speed struct{ Packets, Ceiling float64 }
 
 // Bench alternates between running that many episodes on each lane and sending their packets again without checks. It returns the median
 // rates. An episode on which the sides differ counts only with its time.
-func (e *Engine) Bench(ctx context.Context, seed uint64, rounds, episodes int) (Speed, error) {
+func (e *Engine) Bench(ctx context.Context, seed uint64, n, episodes int) (Speed, error) {
 	// The warm-up starts the servers and does the restart checks for the common shapes of nodes.conf.
-	if _, _, err := e.benchRound(ctx, seed, 2*episodes); err != nil {
+	b := benchRound{Engine: e}
+	if _, err := b.full(ctx, seed, 2*episodes); err != nil {
 		return Speed{}, err
 	}
-	var full, bare []float64
-	for r := range uint64(rounds) {
-		f, b, err := e.benchRound(ctx, campaign.EpisodeSeed(seed, r), episodes)
-		if err != nil {
-			return Speed{}, err
-		}
-		full, bare = append(full, f), append(bare, b)
+	if _, err := b.bare(ctx); err != nil {
+		return Speed{}, err
 	}
-	slices.Sort(full)
-	slices.Sort(bare)
-	return Speed{full[len(full)/2], bare[len(bare)/2]}, nil
+	rates, err := rounds.Run(ctx, n, rounds.Pair[float64]{Ordered: true, Measure: func(round, side int) (float64, error) {
+		if side == 0 {
+			return b.full(ctx, campaign.EpisodeSeed(seed, uint64(round)), episodes)
+		}
+		return b.bare(ctx)
+	}})
+	if err != nil {
+		return Speed{}, err
+	}
+	median := func(side int) float64 { return rounds.Median(rates[0], func(r [2]float64) float64 { return r[side] }) }
+	return Speed{median(0), median(1)}, nil
 }
 
-func (e *Engine) benchRound(ctx context.Context, seed uint64, episodes int) (full, bare float64, err error) {
-	passed := make([][]uint64, len(e.lanes))
+// benchRound is what the second half of a round takes over from the first.
+type benchRound struct {
+	*Engine
+	episodes [][]*Episode // by lane
+	packets  uint64
+}
+
+// full runs episodes as a campaign does, and returns the packets a second.
+func (b *benchRound) full(ctx context.Context, seed uint64, episodes int) (float64, error) {
+	passed := make([][]uint64, len(b.lanes))
 	runtime.GC() // neither phase pays for the garbage of the other
 	start := time.Now()
-	err = e.onLanes(func(i int, ln *lane) error {
+	err := b.onLanes(func(i int, ln *lane) error {
 		for try := uint64(0); len(passed[i]) < episodes && ctx.Err() == nil; try++ {
-			ep := Generate(campaign.EpisodeSeed(seed, try*uint64(len(e.lanes))+uint64(i)), false, e.quirks)
+			ep := Generate(campaign.EpisodeSeed(seed, try*uint64(len(b.lanes))+uint64(i)), false, b.quirks)
 			ep.Digest() // a campaign computes it too
 			f, err := ln.run(ctx, ep, false)
 			ep.mem.free()
@@ -57,19 +69,26 @@ func (e *Engine) benchRound(ctx context.Context, seed uint64, episodes int) (ful
 	})
 	took := time.Since(start)
 	if err != nil {
-		return 0, 0, err
+		return 0, err
 	}
 	// A campaign frees each episode when it has run, so the timed run does too, and the episodes are generated again here.
-	all, packets := make([][]*Episode, len(e.lanes)), uint64(0)
+	b.episodes, b.packets = make([][]*Episode, len(b.lanes)), 0
 	for i := range passed {
 		for _, seed := range passed[i] {
-			ep := Generate(seed, false, e.quirks)
-			all[i], packets = append(all[i], ep), packets+scriptOf(ep).packets()
+			ep := Generate(seed, false, b.quirks)
+			b.episodes[i], b.packets = append(b.episodes[i], ep), b.packets+scriptOf(ep).packets()
 		}
 	}
+	return float64(b.packets) / took.Seconds(), nil
+}
+
+// bare sends the packets of the same episodes without checks, and returns the packets a second.
+func (b *benchRound) bare(ctx context.Context) (float64, error) {
+	all := b.episodes
+	b.episodes = nil // the next round would have to scan them
 	runtime.GC()
-	start = time.Now()
-	err = e.onLanes(func(i int, ln *lane) error {
+	start := time.Now()
+	err := b.onLanes(func(i int, ln *lane) error {
 		for _, ep := range all[i] {
 			if err := ln.prepare(ctx, false); err != nil {
 				return err
@@ -83,8 +102,7 @@ func (e *Engine) benchRound(ctx context.Context, seed uint64, episodes int) (ful
 		}
 		return nil
 	})
-	tookBare := time.Since(start)
-	return float64(packets) / took.Seconds(), float64(packets) / tookBare.Seconds(), err
+	return float64(b.packets) / time.Since(start).Seconds(), err
 }
 
 // onLanes calls f for all lanes concurrently.

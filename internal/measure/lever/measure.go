@@ -4,12 +4,11 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"runtime"
-	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/rounds"
 	"github.com/slotdiff/slotdiff/internal/measure/inprocess"
 	"github.com/slotdiff/slotdiff/node/command"
 )
@@ -99,7 +98,7 @@ func (b *bench) run(workload int) {
 }
 
 // Measure times every workload with the lever and without it, in turns.
-func Measure(ctx context.Context, rounds int) ([]Speed, error) {
+func Measure(ctx context.Context, n int) ([]Speed, error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	variants := []Variant{Without, With}
@@ -107,40 +106,24 @@ func Measure(ctx context.Context, rounds int) ([]Speed, error) {
 	if err != nil {
 		return nil, err
 	}
-	times := make([][2][]float64, len(workloads))
-	for round := range rounds {
-		for w := range workloads {
-			if err := ctx.Err(); err != nil {
-				return nil, err
-			}
-			for i := range variants {
-				v := (i + round) % 2 // the variants take turns going first
-				times[w][v] = append(times[w][v], b.time(w, variants[v]))
-			}
-		}
+	var pairs []rounds.Pair[float64]
+	for w := range workloads {
+		pairs = append(pairs, rounds.Pair[float64]{Measure: func(_, side int) (float64, error) { return b.time(w, variants[side]), nil }})
 	}
+	times, err := rounds.Run(ctx, n, pairs...)
+	if err != nil {
+		return nil, err
+	}
+	off := func(r [2]float64) float64 { return r[0] }
+	on := func(r [2]float64) float64 { return r[1] }
+	ratio := func(r [2]float64) float64 { return r[1] / r[0] }
 	out := make([]Speed, len(workloads))
 	for i, w := range workloads {
-		off, on := times[i][0], times[i][1]
-		ratios := make([]float64, rounds)
-		for j := range ratios {
-			ratios[j] = on[j] / off[j]
+		out[i] = Speed{
+			Workload: w.name, Commands: w.command,
+			Off: rounds.Median(times[i], off), On: rounds.Median(times[i], on), Ratio: rounds.Median(times[i], ratio),
 		}
-		out[i] = Speed{Workload: w.name, Commands: w.command, Off: median(off), On: median(on), Ratio: median(ratios)}
-		out[i].Low, out[i].High = interval(ratios)
+		out[i].Low, out[i].High = rounds.Interval(times[i], ratio)
 	}
 	return out, nil
-}
-
-func median(list []float64) float64 {
-	s := slices.Sorted(slices.Values(list))
-	return s[len(s)/2]
-}
-
-// interval returns the 95 % confidence interval of the median, from the binomial distribution.
-func interval(list []float64) (low, high float64) {
-	s := slices.Sorted(slices.Values(list))
-	n := float64(len(s))
-	k := max(int(math.Floor((n-1.96*math.Sqrt(n))/2)), 0)
-	return s[k], s[len(s)-1-k]
 }

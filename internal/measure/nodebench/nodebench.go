@@ -2,7 +2,6 @@
 package nodebench
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/load"
+	"github.com/slotdiff/slotdiff/internal/base/rounds"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -134,43 +134,30 @@ func (b Options) compare(ctx context.Context, nodes [2]oracle.Node, l load.Load)
 			return c, err
 		}
 	}
-	rounds := make([]round, b.Rounds)
-	for r := range rounds {
-		for i := range nodes {
-			side := (r + i) % 2
-			if rounds[r][side], err = load.Run(ctx, nodes[side].Addr(), l); err != nil {
-				return c, err
-			}
-		}
+	all, err := rounds.Run(ctx, b.Rounds, rounds.Pair[load.Speed]{Measure: func(_, side int) (load.Speed, error) {
+		return load.Run(ctx, nodes[side].Addr(), l)
+	}})
+	if err != nil {
+		return c, err
 	}
 	speed := func(side int) load.Speed {
 		return load.Speed{
-			Rate: median(rounds, func(r round) float64 { return r[side].Rate }),
-			P50:  median(rounds, func(r round) time.Duration { return r[side].P50 }),
-			P99:  median(rounds, func(r round) time.Duration { return r[side].P99 }),
-			CPU:  median(rounds, func(r round) time.Duration { return r[side].CPU }),
+			Rate: rounds.Median(all[0], func(r round) float64 { return r[side].Rate }),
+			P50:  rounds.Median(all[0], func(r round) time.Duration { return r[side].P50 }),
+			P99:  rounds.Median(all[0], func(r round) time.Duration { return r[side].P99 }),
+			CPU:  rounds.Median(all[0], func(r round) time.Duration { return r[side].CPU }),
 		}
 	}
 	return comparison{
 		Command: l.Command.Name, Pipeline: l.Pipeline, Oracle: speed(0), Target: speed(1),
-		Ratio: median(rounds, func(r round) float64 { return r[1].Rate / r[0].Rate }),
-		P99:   median(rounds, func(r round) float64 { return float64(r[1].P99) / float64(r[0].P99) }),
-		CPU:   median(rounds, func(r round) float64 { return float64(r[1].CPU) / float64(max(r[0].CPU, 1)) }),
+		Ratio: rounds.Median(all[0], func(r round) float64 { return r[1].Rate / r[0].Rate }),
+		P99:   rounds.Median(all[0], func(r round) float64 { return float64(r[1].P99) / float64(r[0].P99) }),
+		CPU:   rounds.Median(all[0], func(r round) float64 { return float64(r[1].CPU) / float64(max(r[0].CPU, 1)) }),
 	}, nil
 }
 
 // round is one measurement of the oracle and one of the target.
-type round [2]load.Speed
-
-// median returns the median of one figure.
-func median[F cmp.Ordered](rounds []round, figure func(round) F) F {
-	values := make([]F, len(rounds))
-	for i, r := range rounds {
-		values[i] = figure(r)
-	}
-	slices.Sort(values)
-	return values[len(values)/2]
-}
+type round = [2]load.Speed
 
 // WriteText prints a table of the figures.
 func (f *Figures) WriteText(w io.Writer) error {
