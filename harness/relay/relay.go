@@ -67,6 +67,9 @@ type Config struct {
 	DropUnopened bool
 	// TLS, if set, is what the nodes speak. A relay ends it on both sides, so its rules and its trace apply to the plain text.
 	TLS *transport.TLS
+	// Wrap, if set, replaces the connection of each dialer, for a test that holds back bytes by their content.
+	// Closing the result must end its reads and writes.
+	Wrap func(dialer net.Conn) net.Conn
 }
 
 // direction is an ordered pair of names.
@@ -247,7 +250,11 @@ func (n *Net) accept(r *relay) {
 		if err != nil {
 			return
 		}
-		l := newLink(n, r, n.cfg.TLS.Server(c))
+		c = n.cfg.TLS.Server(c)
+		if n.cfg.Wrap != nil {
+			c = n.cfg.Wrap(c)
+		}
+		l := newLink(n, r, c)
 		n.mu.Lock()
 		if n.closed {
 			l.close()

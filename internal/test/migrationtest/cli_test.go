@@ -127,18 +127,11 @@ const keys = 1100
 // fill writes keys of every type, some with a time to live.
 func (c *managed) fill() {
 	c.t.Helper()
-	w := &writer{addr: c.nodes[0].Addr().String(), conns: map[string]*client{}}
-	defer func() {
-		for _, conn := range w.conns {
-			conn.nc.Close()
-		}
-	}()
+	to := newRouter(c.nodes[0])
+	defer to.close()
 	for i := range keys {
-		key := fmt.Sprint("key", i)
-		for _, words := range valuesFor(key, i) {
-			if v, err := w.send(words); err != nil || v.IsError() {
-				c.t.Fatalf("%q: %s %v", words, v.Str, err)
-			}
+		if err := to.send(valuesFor(fmt.Sprint("key", i), i), nil); err != nil {
+			c.t.Fatal(err)
 		}
 	}
 	c.want = c.everything()
@@ -234,19 +227,19 @@ func (c *managed) check(masters int, when string) {
 func (c *managed) imports() {
 	c.t.Helper()
 	alone := oracletest.Start(c.t, oracletest.Redis(c.t), oracle.NodeSpec{Name: "alone", Directives: [][2]string{{"cluster-enabled", "no"}}})
-	from, err := dial(alone.Addr().String())
+	from, err := dial(alone.Addr())
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	defer from.nc.Close()
+	defer from.Close()
 	for i := range 44 {
 		key := fmt.Sprint("import", i)
 		for _, words := range valuesFor(key, i) {
-			if v, err := from.do(words...); err != nil || v.IsError() {
+			if v, err := from.Do(words...); err != nil || v.IsError() {
 				c.t.Fatalf("%q: %s %v", words, v.Str, err)
 			}
 		}
-		v, err := from.do("DEBUG", "DIGEST-VALUE", key)
+		v, err := from.Do("DEBUG", "DIGEST-VALUE", key)
 		if err != nil || len(v.Elems) != 1 {
 			c.t.Fatal(v, err)
 		}

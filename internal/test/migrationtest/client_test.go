@@ -1,12 +1,14 @@
 package migrationtest
 
 import (
+	"context"
 	"fmt"
-	"net"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -15,36 +17,69 @@ import (
 // waitLimit bounds whatever a test waits for, on a machine that is very busy.
 var waitLimit = 90 * time.Second
 
-// client is a connection to a server.
-type client struct {
-	nc net.Conn
-	in *resp.Reader
+func dial(addr netip.AddrPort) (*client.Conn, error) {
+	return client.Dial(context.Background(), addr, waitLimit)
 }
 
-func dial(addr string) (*client, error) {
-	nc, err := net.Dial("tcp", addr)
-	if err != nil {
-		return nil, err
-	}
-	return &client{nc, resp.NewReader(nc, resp.Limits{})}, nil
+// router sends commands to the node that last owned their slots, and follows MOVED.
+type router struct {
+	addr  netip.AddrPort
+	conns map[netip.AddrPort]*client.Conn
 }
 
-// do sends a command; an error reply is no error here.
-func (c *client) do(words ...string) (resp.Value, error) {
-	if err := c.nc.SetDeadline(time.Now().Add(waitLimit)); err != nil {
-		return resp.Value{}, err
+func newRouter(first *server) *router {
+	return &router{first.Addr(), map[netip.AddrPort]*client.Conn{}}
+}
+
+// send sends commands at once, and those that are redirected again, in order. done, if not nil, gets each reply. Any other error reply is
+// an error.
+func (r *router) send(left [][]string, done func(words []string, reply resp.Value) error) (err error) {
+	for tries := 0; len(left) > 0; tries++ {
+		if tries == 10 {
+			return fmt.Errorf("%q is sent from one node to the other", left[0])
+		}
+		if r.conns[r.addr] == nil {
+			if r.conns[r.addr], err = dial(r.addr); err != nil {
+				return err
+			}
+		}
+		replies, err := r.conns[r.addr].Pipeline(left...)
+		if err != nil {
+			return err
+		}
+		var redirected [][]string
+		for i, v := range replies {
+			switch moved, isMoved := strings.CutPrefix(string(v.Str), "MOVED "); {
+			case v.IsError() && isMoved:
+				redirected = append(redirected, left[i])
+				_, owner, _ := strings.Cut(moved, " ")
+				r.addr, err = netip.ParseAddrPort(owner)
+			case v.IsError():
+				err = fmt.Errorf("%q: %s", left[i], v.Str)
+			case done != nil:
+				err = done(left[i], v)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		left = redirected
 	}
-	if _, err := c.nc.Write(resp.AppendCommandStrings(nil, words...)); err != nil {
-		return resp.Value{}, err
+	return nil
+}
+
+func (r *router) close() {
+	for _, c := range r.conns {
+		c.Close()
 	}
-	return c.in.Read()
+	clear(r.conns)
 }
 
 // server is a node with a client of the test's own.
 type server struct {
 	oracle.Node
 	t  testing.TB
-	c  *client
+	c  *client.Conn
 	id string
 }
 
@@ -53,7 +88,7 @@ func start(t testing.TB, d oracle.Driver, name string, directives ...[2]string) 
 	n := oracletest.Start(t, d, oracle.NodeSpec{Name: name, Directives: append([][2]string{{"save", `""`}, {"cluster-node-timeout", "15000"}}, directives...)})
 	s := &server{Node: n, t: t}
 	s.connect()
-	t.Cleanup(func() { s.c.nc.Close() })
+	t.Cleanup(func() { s.c.Close() })
 	s.id = s.text("CLUSTER", "MYID")
 	return s
 }
@@ -61,11 +96,9 @@ func start(t testing.TB, d oracle.Driver, name string, directives ...[2]string) 
 // connect makes the test's client, also to a server that was started again.
 func (s *server) connect() {
 	s.t.Helper()
-	if s.c != nil {
-		s.c.nc.Close()
-	}
+	s.c.Close()
 	var err error
-	if s.c, err = dial(s.Addr().String()); err != nil {
+	if s.c, err = dial(s.Addr()); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -73,7 +106,7 @@ func (s *server) connect() {
 // ask is the reply to a command that must not fail.
 func (s *server) ask(words ...string) resp.Value {
 	s.t.Helper()
-	v, err := s.c.do(words...)
+	v, err := s.c.Do(words...)
 	if err != nil || v.IsError() {
 		s.t.Fatalf("%s %q: %s %v", s.Name(), words, v.Str, err)
 	}

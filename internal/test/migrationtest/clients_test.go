@@ -23,9 +23,9 @@ import (
 )
 
 var (
-	rounds   = flag.Int("rounds", 1, "how often TestClients moves slots and fails masters over")
-	learn    = flag.Bool("learn", false, "TestClients adds what clients say of Redis to testdata/client-errors.txt, and leaves slotnode out")
-	slotnode = flag.String("slotnode", "", "a program of the node for TestClients to run, such as one built with -race")
+	clientRounds = flag.Int("rounds", 1, "how often TestClients moves slots and fails masters over")
+	learn        = flag.Bool("learn", false, "TestClients adds what clients say of Redis to testdata/client-errors.txt, and leaves slotnode out")
+	slotnode     = flag.String("slotnode", "", "a program of the node for TestClients to run, such as one built with -race")
 )
 
 // clientErrors has the errors that clients gave on Redis, "PHASE: WHAT: ERROR", one a line. A single run shows only some of them.
@@ -122,7 +122,7 @@ func runClients(t *testing.T, program string, d oracle.Driver) map[string]int {
 		}
 	}
 	a, b := shards[0], shards[1]
-	for range *rounds {
+	for range *clientRounds {
 		work("planned")
 		moveSlots(a.nodes[a.master], b.nodes[b.master], 0, 19)
 		work("planned")

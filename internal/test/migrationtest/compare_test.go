@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -77,14 +78,14 @@ func BenchmarkIdleClients(b *testing.B) {
 				return n
 			}
 			before := resident()
-			clients := make([]*client, 0, *idle)
+			clients := make([]*client.Conn, 0, *idle)
 			for range *idle {
-				c, err := dial(s.Addr().String())
+				c, err := dial(s.Addr())
 				if err != nil {
 					b.Fatal(err)
 				}
 				clients = append(clients, c)
-				if v, err := c.do("PING"); err != nil || string(v.Str) != "PONG" {
+				if v, err := c.Do("PING"); err != nil || string(v.Str) != "PONG" {
 					b.Fatal(v, err)
 				}
 			}
@@ -96,7 +97,7 @@ func BenchmarkIdleClients(b *testing.B) {
 			}
 			b.ReportMetric(float64(time.Since(from).Microseconds())/asks, name+"-us/PING")
 			for _, c := range clients {
-				c.nc.Close()
+				c.Close()
 			}
 		}
 	}

@@ -132,13 +132,13 @@ func startFrom(t *testing.T, d oracle.Driver, files map[string][]byte, set [][2]
 			t.Error(err)
 		}
 	}()
-	c, err := dial(n.Addr().String())
+	c, err := dial(n.Addr())
 	if err != nil {
 		return outcome{status: err.Error()}
 	}
-	defer c.nc.Close()
+	defer c.Close()
 	for _, words := range [][]string{{"DBSIZE"}, {"DEBUG", "DIGEST"}, {"CLUSTER", "NODES"}} {
-		v, err := c.do(words...)
+		v, err := c.Do(words...)
 		if err != nil { // Redis crashes when it reads some damaged values
 			return outcome{status: err.Error(), log: n.Log()}
 		}

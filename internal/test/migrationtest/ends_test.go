@@ -4,11 +4,13 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
+	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -68,23 +70,39 @@ type killPair struct {
 	t        *testing.T
 	nodes    [2]*server
 	gateways [2]*gateway
-	owner    int // of slots 0 to 99
-	w        *counter
+	owner    int                // of slots 0 to 99
+	static   writeledger.Ledger // keys that no client changes
 	rand     *rand.Rand
+	load     workload.Config
 }
 
 func newKillPair(t *testing.T, drivers [2]oracle.Driver, seed uint64) *killPair {
-	p := &killPair{t: t, rand: rand.New(rand.NewPCG(1, seed)), w: &counter{acked: map[string]int{}, sent: map[string]int{}}}
+	p := &killPair{t: t, rand: rand.New(rand.NewPCG(1, seed))}
+	began := time.Now()
+	// The clients are fast, so that a snapshot of a few milliseconds meets writes.
+	p.load = workload.Config{Pause: 200 * time.Microsecond, Lacks: feature.PubSub, Now: func() time.Duration { return time.Since(began) }}
+	for s := range tags {
+		p.load.Slots = append(p.load.Slots, uint16(s))
+	}
 	for i, d := range drivers {
-		g := newGateway(t)
-		p.gateways[i] = g
-		_, port, _ := strings.Cut(g.l.Addr().String(), ":")
-		p.nodes[i] = start(t, d, fmt.Sprint("n", i), [2]string{"cluster-announce-port", port}, [2]string{"appendonly", "yes"}, [2]string{"appendfsync", "no"})
-		g.mu.Lock()
-		g.to = p.nodes[i].Addr().String()
-		g.mu.Unlock()
+		name := fmt.Sprint("n", i)
+		p.gateways[i] = newGateway(t)
+		announced, err := p.gateways[i].Listen(name, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.nodes[i] = start(t, d, name, [2]string{"cluster-announce-port", fmt.Sprint(announced.Port())},
+			[2]string{"appendonly", "yes"}, [2]string{"appendfsync", "no"})
+		if err := p.gateways[i].Serve(name, p.nodes[i].Addr()); err != nil {
+			t.Fatal(err)
+		}
+		p.load.Nodes = append(p.load.Nodes, workload.Node{Addr: p.nodes[i].Addr(), Announced: announced})
 	}
 	pair(t, p.nodes[0], p.nodes[1])
+	p.static, _ = workload.New(p.load).Preload(t.Context())
+	if len(p.static) == 0 {
+		t.Fatal("no key was preloaded")
+	}
 	return p
 }
 
@@ -97,13 +115,22 @@ func (p *killPair) run(e end, from int) {
 		victim = source
 	}
 	began := time.Now()
-	p.w.begin(p.t, source, dest)
-	source.until("CLUSTER COUNTKEYSINSLOT 99", ":2")
+	p.load.Seed++
+	w := workload.New(p.load)
+	defer w.Close()
+	w.Start(p.t.Context())
+	for w.TryWrites(p.t.Context()) != nil { // every slot has an acknowledged write to lose
+		if time.Since(began) > waitLimit {
+			p.t.Fatalf("%s takes no writes", source.Name())
+		}
+	}
+	migration := history.Span{From: p.load.Now()}
 	e.enter(p, from, 1-from)
 	if err := victim.Kill(); err != nil {
 		p.t.Fatal(err)
 	}
-	p.w.end()
+	w.Stop()
+	migration.To = p.load.Now()
 	killed := time.Now()
 	p.gateways[from].set()
 	if err := victim.Restart(p.t.Context()); err != nil {
@@ -112,7 +139,7 @@ func (p *killPair) run(e end, from int) {
 	victim.connect()
 	e.leave(p, from, 1-from)
 	p.settle()
-	p.compare()
+	p.compare(w, migration)
 	p.t.Logf("%s: the end of %s (%s), %v after the beginning; %v later %s has the slots", e.name, victim.Name(), map[bool]string{true: "source", false: "destination"}[e.source],
 		killed.Sub(began).Round(time.Millisecond), time.Since(killed).Round(time.Millisecond), p.nodes[p.owner].Name())
 	if p.t.Failed() {
@@ -143,15 +170,19 @@ func (p *killPair) settle() {
 	}
 }
 
-// compare compares the keys of the owner with the acknowledged writes. The other node has none.
-func (p *killPair) compare() {
+// compare checks the keys of the owner against all that the clients saw, and deletes them for the next run. The other node has none.
+func (p *killPair) compare(w *workload.Workload, migration history.Span) {
 	p.t.Helper()
-	for _, key := range tagged {
-		got, _ := strconv.Atoi(string(p.nodes[p.owner].ask("GET", key).Str))
-		if got < p.w.acked[key] || got > p.w.sent[key] {
-			p.t.Errorf("%s is %d, want %d to %d", key, got, p.w.acked[key], p.w.sent[key])
-		}
-		p.w.acked[key], p.w.sent[key] = got, got
+	owner := p.nodes[p.owner]
+	owner.has(p.static)
+	h := history.History{Ops: w.Ops()}
+	for key, e := range w.Keys() {
+		final := e.Kind.Values(owner.ask(e.Kind.Read(key)...))
+		h.Keys = append(h.Keys, history.Key{Name: key, Level: history.Linearizable, Handoffs: []history.Span{migration}, Final: final})
+		owner.ask("DEL", key)
+	}
+	for _, v := range h.Check().Violations {
+		p.t.Error(v)
 	}
 	p.nodes[1-p.owner].until("DBSIZE", ":0")
 }

@@ -41,7 +41,7 @@ func appendOnFullDisk(t *testing.T, dir, sync string, s *server) {
 	ballast := fill(t, dir, 1<<20)
 	accepted, refusal := 0, ""
 	for value := strings.Repeat("x", 50_000); refusal == "" && accepted < 1000; {
-		v, err := s.c.do("RPUSH", "list", value)
+		v, err := s.c.Do("RPUSH", "list", value)
 		switch {
 		case err != nil:
 			refusal = "the end"
@@ -63,7 +63,7 @@ func appendOnFullDisk(t *testing.T, dir, sync string, s *server) {
 	}
 	if sync == "everysec" {
 		for end := time.Now().Add(waitLimit); ; time.Sleep(5 * time.Millisecond) { // polls
-			if v, err := s.c.do("PING"); err != nil || !v.IsError() {
+			if v, err := s.c.Do("PING"); err != nil || !v.IsError() {
 				break
 			} else if time.Now().After(end) {
 				t.Fatalf("with room again: %s", v.Str)
@@ -94,11 +94,11 @@ func saveOnFullDisk(t *testing.T, dir string, s *server) {
 	for words, want := range map[string]string{
 		"SET a 1": "MISCONF Redis is configured to save RDB snapshots", "CLUSTER SAVECONFIG": "ERR error saving the cluster node config: No space left on device",
 	} {
-		if v, err := s.c.do(strings.Fields(words)...); err != nil || !strings.HasPrefix(string(v.Str), want) {
+		if v, err := s.c.Do(strings.Fields(words)...); err != nil || !strings.HasPrefix(string(v.Str), want) {
 			t.Errorf("%s: %s %v, want %s", words, v.Str, err, want)
 		}
 	}
-	if v, err := s.c.do("CLUSTER", "BUMPEPOCH"); err == nil {
+	if v, err := s.c.Do("CLUSTER", "BUMPEPOCH"); err == nil {
 		t.Errorf("an epoch that is not on disk was announced: %s", v.Str)
 	}
 	<-s.Done()

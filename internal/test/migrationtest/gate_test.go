@@ -2,24 +2,22 @@ package migrationtest
 
 import (
 	"bytes"
+	"context"
 	"net"
 	"sync"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/node/asm"
 )
 
-// gateway is a proxy at the client port that a node announces. It can stall a migration at a [gate].
+// gateway is a relay at the client port that a node announces. It can stall a migration at a [gate].
 type gateway struct {
-	t  testing.TB
-	l  net.Listener
-	wg sync.WaitGroup
+	*relay.Net
 
 	mu       sync.Mutex
-	to       string // the node's own address
 	gates    []*gate
 	channels int // how many connections of a migration there were since the gates were set
-	conns    map[net.Conn]bool
 }
 
 // gate is a position in the byte stream of a migration.
@@ -27,34 +25,19 @@ type gate struct {
 	channel  asm.Channel
 	toSource bool
 	before   string // the first bytes that are held back
-	full     bool   // the sender's buffers fill behind it
 	opened   chan struct{}
 }
 
 func newGateway(t testing.TB) *gateway {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	g := &gateway{t: t, l: l, conns: map[net.Conn]bool{}}
-	g.wg.Go(func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			g.wg.Go(func() { g.serve(c) })
-		}
-	})
+	g := &gateway{}
+	g.Net = relay.New(relay.Config{Stream: true, Wrap: func(c net.Conn) net.Conn {
+		ctx, stop := context.WithCancel(context.Background())
+		return &gatedConn{Conn: c, gateway: g, closed: ctx.Done(), stop: stop}
+	}})
 	t.Cleanup(func() {
-		l.Close()
-		g.set()
-		g.mu.Lock()
-		for c := range g.conns {
-			c.Close()
+		if err := g.Close(); err != nil {
+			t.Error(err)
 		}
-		g.mu.Unlock()
-		g.wg.Wait()
 	})
 	return g
 }
@@ -87,106 +70,114 @@ func (gt *gate) open() {
 	}
 }
 
-func (g *gateway) serve(client net.Conn) {
-	defer client.Close()
-	g.mu.Lock()
-	to := g.to
-	g.conns[client] = true
-	g.mu.Unlock()
-	defer func() {
-		g.mu.Lock()
-		delete(g.conns, client)
-		g.mu.Unlock()
-	}()
-	node, err := net.Dial("tcp", to)
-	if err != nil {
-		return
-	}
-	defer node.Close()
-	first := make([]byte, 64<<10)
-	n, err := client.Read(first)
-	if err != nil {
-		return
-	}
-	var here [2][]*gate // to the destination, to the source
-	if bytes.HasPrefix(first[:n], []byte("*3\r\n$4\r\nAUTH\r\n$19\r\ninternal connection\r\n")) {
-		g.mu.Lock()
-		for _, gt := range g.gates {
-			if int(gt.channel) == g.channels {
-				here[b2i(gt.toSource)] = append(here[b2i(gt.toSource)], gt)
-			}
-		}
-		g.channels++
-		g.mu.Unlock()
-	}
-	gone := make(chan struct{}) // closed when either end has disconnected
-	var once sync.Once
-	end := func() { once.Do(func() { close(gone); client.Close(); node.Close() }) }
-	var both sync.WaitGroup
-	both.Go(func() { defer end(); pass(node, client, nil, here[0], gone) })
-	both.Go(func() { defer end(); pass(client, node, first[:n], here[1], gone) })
-	both.Wait()
+// gatedConn is the connection of a dialer, which in a migration is the destination. Bytes held at a gate still arrive after their sender
+// has died, as they would on a network.
+type gatedConn struct {
+	net.Conn
+	gateway *gateway
+	closed  <-chan struct{}
+	stop    func()
+
+	begun            bool // the dialer has spoken; the relay writes nothing before that
+	toSource, toDest stream
 }
 
-// pass copies bytes until either end disconnects. Bytes held at a gate still arrive after their sender has died, as they would on a network.
-func pass(from, to net.Conn, said []byte, gates []*gate, gone chan struct{}) {
-	more, quit, ended := make(chan []byte), make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(ended)
-		defer close(more)
-		for {
-			b := make([]byte, 64<<10)
-			n, err := from.Read(b)
-			if err != nil {
-				return
-			}
-			select {
-			case more <- b[:n]:
-			case <-quit:
-				return
-			}
+// stream is one direction of a connection.
+type stream struct {
+	gates []*gate
+	held  []byte
+}
+
+// takeGates gives a connection of a migration the gates of its channel.
+func (c *gatedConn) takeGates(first []byte) {
+	if !bytes.HasPrefix(first, []byte(auth+"$19\r\ninternal connection\r\n")) {
+		return
+	}
+	g := c.gateway
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, gt := range g.gates {
+		switch {
+		case int(gt.channel) != g.channels:
+		case gt.toSource:
+			c.toSource.gates = append(c.toSource.gates, gt)
+		default:
+			c.toDest.gates = append(c.toDest.gates, gt)
 		}
-	}()
-	defer func() {
-		close(quit)
-		from.Close()
-		<-ended
-	}()
-	for over := false; ; {
-		free, in := len(said), more
-		var opened chan struct{}
-		for _, gt := range gates {
-			at, complete := find(said, gt.before)
-			if at >= free || gt.isOpen() {
-				continue
+	}
+	g.channels++
+}
+
+func (c *gatedConn) Read(p []byte) (int, error) {
+	for s := &c.toSource; ; {
+		free, opened := s.free()
+		if free > 0 {
+			n := copy(p, s.held[:free])
+			s.held = s.held[n:]
+			return n, nil
+		}
+		if opened != nil {
+			if err := c.await(opened); err != nil {
+				return 0, err
 			}
-			free = at
+			continue
+		}
+		n, err := c.Conn.Read(p)
+		if err != nil {
+			return 0, err
+		}
+		if !c.begun {
+			c.begun = true
+			c.takeGates(p[:n])
+		}
+		s.held = append(s.held, p[:n]...)
+	}
+}
+
+func (c *gatedConn) Write(p []byte) (int, error) {
+	s := &c.toDest
+	s.held = append(s.held, p...)
+	for {
+		free, opened := s.free()
+		if _, err := c.Conn.Write(s.held[:free]); err != nil {
+			return 0, err
+		}
+		s.held = s.held[free:]
+		if opened == nil {
+			return len(p), nil
+		}
+		if err := c.await(opened); err != nil {
+			return 0, err
+		}
+	}
+}
+
+func (c *gatedConn) Close() error {
+	c.stop()
+	return c.Conn.Close()
+}
+
+func (c *gatedConn) await(opened <-chan struct{}) error {
+	select {
+	case <-opened:
+		return nil
+	case <-c.closed:
+		return net.ErrClosed
+	}
+}
+
+// free returns how many of the held bytes may pass. opened is nil unless a gate holds the rest; it may also wait for more bytes.
+func (s *stream) free() (n int, opened <-chan struct{}) {
+	n = len(s.held)
+	for _, gt := range s.gates {
+		if at, complete := find(s.held, gt.before); at < n && !gt.isOpen() {
+			n, opened = at, nil
 			if complete {
 				opened = gt.opened
 			}
-			if complete && gt.full {
-				in = nil
-			}
-		}
-		if _, err := to.Write(said[:free]); err != nil {
-			return
-		}
-		said = said[free:]
-		if over && opened == nil {
-			return
-		}
-		if over {
-			in = nil
-		}
-		select {
-		case b, ok := <-in:
-			over = !ok
-			said = append(said, b...)
-		case <-opened:
-		case <-gone:
-			return
 		}
 	}
+	return n, opened
 }
 
 // find is where a text begins in what came, and whether all of it is there; the length of what came if there is nothing of it.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/test/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -112,7 +113,7 @@ type confirmed struct {
 	keys  [batchSize]string
 	total *throttle
 
-	c          *client
+	c          *client.Conn
 	at         int // the node of the shard that it asks
 	number     int
 	has        [batchSize]int // by key: a number that its replica has
@@ -136,7 +137,7 @@ func (w *confirmed) batch() {
 	if w.c == nil {
 		w.at++
 		var err error
-		if w.c, err = dial(w.shard.nodes[w.at%2].Addr().String()); err != nil {
+		if w.c, err = dial(w.shard.nodes[w.at%2].Addr()); err != nil {
 			w.c = nil
 			return
 		}
@@ -147,14 +148,12 @@ func (w *confirmed) batch() {
 		b = resp.AppendCommandStrings(b, "SET", w.keys[i], strconv.Itoa(w.number), "GET")
 	}
 	b = resp.AppendCommandStrings(b, "WAIT", "1", "30")
-	_ = w.c.nc.SetDeadline(time.Now().Add(waitLimit)) // one that refuses is about to fail
-	if _, err := w.c.nc.Write(b); err != nil {
+	if err := w.c.Write(b); err != nil {
 		w.hangUp()
 		return
 	}
-	done := make([]bool, batchSize)
-	for i := range done {
-		v, err := w.c.in.Read()
+	for i := range batchSize {
+		v, err := w.c.Read(waitLimit)
 		if err != nil || v.IsError() {
 			w.hangUp()
 			return
@@ -167,10 +166,10 @@ func (w *confirmed) batch() {
 		w.writes++
 	}
 	w.total.writes.Add(batchSize)
-	if v, err := w.c.in.Read(); err != nil || v.Int < 1 {
+	if v, err := w.c.Read(waitLimit); err != nil || v.Int < 1 {
 		return
 	}
-	for i := range done {
+	for i := range batchSize {
 		w.has[i] = w.number
 	}
 	w.replicated += batchSize
@@ -188,6 +187,6 @@ func (w *confirmed) name(writer int) {
 }
 
 func (w *confirmed) hangUp() {
-	w.c.nc.Close()
+	w.c.Close()
 	w.c = nil
 }

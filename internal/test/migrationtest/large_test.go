@@ -43,13 +43,10 @@ func TestLargeValue(t *testing.T) {
 			join(t, a, b, c)
 			b.ask("CLUSTER", "REPLICATE", a.id)
 			b.until("INFO replication", "master_link_status:up")
-			if err := a.c.nc.SetDeadline(time.Now().Add(waitLimit)); err != nil {
+			if err := a.c.Write(resp.AppendCommand(nil, []byte("SET"), []byte("k"), value)); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := a.c.nc.Write(resp.AppendCommand(nil, []byte("SET"), []byte("k"), value)); err != nil {
-				t.Fatal(err)
-			}
-			if v, err := a.c.in.Read(); err != nil || v.IsError() {
+			if v, err := a.c.Read(waitLimit); err != nil || v.IsError() {
 				t.Fatal(v, err)
 			}
 			c.ask("CLUSTER", "REPLICATE", a.id)

@@ -4,13 +4,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // tags are hash tags of slots 0 and up.
@@ -21,14 +19,13 @@ var tags = func() (list [100]string) {
 	return list
 }()
 
-// writer is a client that writes to keys of its own, so that it knows at any time what they must be. It follows redirections.
+// writer is a client that writes to keys of its own, so that it knows at any time what they must be.
 type writer struct {
-	name  string
-	rand  *rand.Rand
-	addr  string // the last known owner of the slots
-	conns map[string]*client
-	want  writeledger.Ledger
-	done  int
+	name string
+	rand *rand.Rand
+	to   *router
+	want writeledger.Ledger
+	done int
 }
 
 // write changes a key and records the reply.
@@ -41,12 +38,8 @@ func (w *writer) write() error {
 	if len(w.want[key].Values) > 0 && w.rand.IntN(50) == 0 {
 		words, value = []string{"DEL", key}, ""
 	}
-	v, err := w.send(words)
-	if err != nil {
+	if err := w.to.send([][]string{words}, nil); err != nil {
 		return err
-	}
-	if v.IsError() {
-		return fmt.Errorf("%q: %s", words, v.Str)
 	}
 	w.done++
 	if value == "" {
@@ -57,28 +50,6 @@ func (w *writer) write() error {
 	return nil
 }
 
-// send sends a command to who owns its slot.
-func (w *writer) send(words []string) (v resp.Value, err error) {
-	for range 10 {
-		c := w.conns[w.addr]
-		if c == nil {
-			if c, err = dial(w.addr); err != nil {
-				return v, err
-			}
-			w.conns[w.addr] = c
-		}
-		if v, err = c.do(words...); err != nil {
-			return v, err
-		}
-		moved, isMoved := strings.CutPrefix(string(v.Str), "MOVED ")
-		if !v.IsError() || !isMoved {
-			return v, nil
-		}
-		_, w.addr, _ = strings.Cut(moved, " ")
-	}
-	return v, fmt.Errorf("%q is sent from one node to the other", words)
-}
-
 // load is a group of writers that run until they are stopped.
 type load struct {
 	writers []*writer
@@ -86,10 +57,10 @@ type load struct {
 	wg      sync.WaitGroup
 }
 
-func startLoad(t testing.TB, addr string, writers int) *load {
+func startLoad(t testing.TB, first *server, writers int) *load {
 	l := &load{}
 	for i := range writers {
-		w := &writer{name: fmt.Sprint("w", i), rand: rand.New(rand.NewPCG(1, uint64(i))), addr: addr, conns: map[string]*client{}, want: writeledger.Ledger{}}
+		w := &writer{name: fmt.Sprint("w", i), rand: rand.New(rand.NewPCG(1, uint64(i))), to: newRouter(first), want: writeledger.Ledger{}}
 		l.writers = append(l.writers, w)
 		l.wg.Go(func() {
 			for !l.stop.Load() {
@@ -109,9 +80,7 @@ func (l *load) end() (writes int) {
 	l.wg.Wait()
 	for _, w := range l.writers {
 		writes += w.done
-		for _, c := range w.conns {
-			c.nc.Close()
-		}
+		w.to.close()
 	}
 	return writes
 }
@@ -121,16 +90,22 @@ func (l *load) check(t testing.TB, s *server) {
 	t.Helper()
 	keys := 0
 	for _, w := range l.writers {
-		for key, want := range w.want {
-			keys++
-			if got := want.Kind.Values(s.ask(want.Kind.Read(key)...)); !slices.Equal(got, want.Values) {
-				t.Errorf("%s has %d elements in %s, want %d; the last ones are %q, want %q",
-					s.Name(), len(got), key, len(want.Values), last(got), last(want.Values))
-			}
-		}
+		s.has(w.want)
+		keys += len(w.want)
 	}
 	if n := s.ask("DBSIZE").Int; n != int64(keys) {
 		t.Errorf("%s has %d keys, want %d", s.Name(), n, keys)
+	}
+}
+
+// has compares the keys of a ledger with those of the server.
+func (s *server) has(keys writeledger.Ledger) {
+	s.t.Helper()
+	for key, want := range keys {
+		if got := want.Kind.Values(s.ask(want.Kind.Read(key)...)); !slices.Equal(got, want.Values) {
+			s.t.Errorf("%s has %d elements in %s, want %d; the last ones are %q, want %q",
+				s.Name(), len(got), key, len(want.Values), last(got), last(want.Values))
+		}
 	}
 }
 

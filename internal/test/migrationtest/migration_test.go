@@ -22,7 +22,7 @@ func TestUnderLoad(t *testing.T) {
 			t.Parallel()
 			a, b := start(t, test.source(t), "source"), start(t, test.dest(t), "dest")
 			pair(t, a, b)
-			l := startLoad(t, a.Addr().String(), 4)
+			l := startLoad(t, a, 4)
 			a.until("CLUSTER COUNTKEYSINSLOT 5", ":4")
 			move(t, a, b)
 			move(t, b, a)

@@ -2,10 +2,7 @@ package migrationtest
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
-	"sync"
-	"testing"
 
 	"github.com/slotdiff/slotdiff/node/asm"
 )
@@ -58,7 +55,7 @@ var moments = []moment{
 	{name: "wait-stream-eof", source: "send-stream", dest: "wait-stream-eof", gates: []gate{{toSource: true, before: ack}}},
 	{
 		name: "handoff", source: "handoff", dest: "wait-stream-eof", large: true,
-		gates: []gate{{before: "*3\r\n$3\r\nSET\r\n", full: true}, {toSource: true, before: ack}},
+		gates: []gate{{before: "*3\r\n$3\r\nSET\r\n"}, {toSource: true, before: ack}},
 		set:   [2][]string{config("cluster-slot-migration-handoff-max-lag-bytes", "1gb")}, unset: [2][]string{config("cluster-slot-migration-handoff-max-lag-bytes", "1mb")},
 	},
 	{name: "stream-eof", source: "stream-eof", dest: "wait-stream-eof", gates: []gate{{before: streamEOF}}},
@@ -84,15 +81,8 @@ func (m *moment) enter(p *killPair, from, to int) {
 	status := "CLUSTER MIGRATION STATUS ID " + id
 	if m.large { // the stream waits at the first gate, and the second keeps the source from the hand-off until it is full
 		dest.until(status, `"wait-stream-eof"`)
-		c, err := dial(source.Addr().String())
-		if err != nil {
-			p.t.Fatal(err)
-		}
-		defer c.nc.Close()
-		for range 200 {
-			if v, err := c.do("SET", tags[0]+"large", strings.Repeat("x", 100_000)); err != nil || v.IsError() {
-				p.t.Fatalf("%s %v", v.Str, err)
-			}
+		for range 300 { // more than the sockets and the relay hold
+			source.ask("SET", tags[0]+"large", strings.Repeat("x", 100_000))
 		}
 		gates[1].open()
 	}
@@ -132,53 +122,4 @@ func (s *server) owners() (list [16384]string) {
 		}
 	}
 	return list
-}
-
-// tagged are the keys of the clients, two in each slot.
-var tagged = func() (list []string) {
-	for _, t := range tags {
-		list = append(list, t+"a", t+"b")
-	}
-	return list
-}()
-
-// counter is a client that writes rising numbers to all keys in turn, one at a time.
-type counter struct {
-	conns       [2]*client     // to the source and the destination
-	acked, sent map[string]int // what was acknowledged last, and what was sent last
-	wg          sync.WaitGroup
-}
-
-// begin writes until end, at first to the source, then to the owner of the slots.
-func (w *counter) begin(t testing.TB, nodes ...*server) {
-	t.Helper()
-	for i, s := range nodes {
-		var err error
-		if w.conns[i], err = dial(s.Addr().String()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	w.wg.Go(func() {
-		for n, at := 0, 0; ; n++ {
-			key := tagged[n%len(tagged)]
-			w.sent[key]++
-			v, err := w.conns[at].do("SET", key, strconv.Itoa(w.sent[key]))
-			switch {
-			case err != nil:
-				return
-			case !v.IsError():
-				w.acked[key] = w.sent[key]
-			case strings.HasPrefix(string(v.Str), "MOVED "):
-				at = 1 - at
-			}
-		}
-	})
-}
-
-// end stops the client where it is. The outcome of its last write is unknown.
-func (w *counter) end() {
-	for _, c := range w.conns {
-		c.nc.Close()
-	}
-	w.wg.Wait()
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/rounds"
 	"github.com/slotdiff/slotdiff/internal/test/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -45,6 +46,7 @@ func medians(list []span) span {
 	return span{median(wall), median(cpu)}
 }
 
+// median is the mean of the two middle values, because a single round has two migrations, there and back.
 func median(list []time.Duration) time.Duration {
 	slices.Sort(list)
 	return (list[(len(list)-1)/2] + list[len(list)/2]) / 2
@@ -67,7 +69,7 @@ func (s *server) cpu() (sum time.Duration) {
 }
 
 // moveSmallKeys moves keys there and back so many times, and returns how long that took, by "source to destination". All pairs take turns.
-func moveSmallKeys(t testing.TB, rounds int) map[string][]span {
+func moveSmallKeys(t testing.TB, n int) map[string][]span {
 	ours, redis := oracletest.Bundled(t), oracletest.Redis(t)
 	var pairs []*smallPair
 	for _, drivers := range [][2]oracle.Driver{{redis, redis}, {ours, redis}, {ours, ours}} {
@@ -81,16 +83,23 @@ func moveSmallKeys(t testing.TB, rounds int) map[string][]span {
 			p.nodes[0].ask("DEBUG", "POPULATE", fmt.Sprint(*smallKeys/smallSlots), tag)
 		}
 		for i := range p.writers {
-			p.writers[i] = &changer{number: i, rand: rand.New(rand.NewPCG(1, uint64(i))), addr: p.nodes[0].Addr().String(), want: map[string]string{}}
+			p.writers[i] = &changer{number: i, rand: rand.New(rand.NewPCG(1, uint64(i))), to: newRouter(p.nodes[0]), want: map[string]string{}}
 		}
 		pairs = append(pairs, p)
 	}
+	var trips []rounds.Pair[span] // there and back
+	for _, p := range pairs {
+		trips = append(trips, rounds.Pair[span]{Ordered: true, Measure: func(int, int) (span, error) { return p.move(t, p.way(0)), nil }})
+	}
+	spans, err := rounds.Run(t.Context(), n, trips...)
+	if err != nil {
+		t.Fatal(err)
+	}
 	took := map[string][]span{}
-	for range rounds {
-		for _, p := range pairs {
-			for range 2 {
-				way := p.name[0] + " to " + p.name[1]
-				took[way] = append(took[way], p.move(t, way))
+	for i, p := range pairs {
+		for _, trip := range spans[i] {
+			for from, s := range trip {
+				took[p.way(from)] = append(took[p.way(from)], s)
 			}
 		}
 	}
@@ -106,6 +115,9 @@ type smallPair struct {
 	nodes   [2]*server
 	writers [4]*changer
 }
+
+// way names the migration from one of the nodes to the other.
+func (p *smallPair) way(from int) string { return p.name[from] + " to " + p.name[1-from] }
 
 // move moves the keys to the other node, compares all and returns how long the migration took.
 func (p *smallPair) move(t testing.TB, way string) span {
@@ -191,18 +203,14 @@ func firstValue(key string) string {
 type changer struct {
 	number int
 	rand   *rand.Rand
-	addr   string            // the last known owner of the slots
-	want   map[string]string // a description of its keys and slots changed; "": there is no such key
+	to     *router
+	want   map[string]string // the keys that it has changed; "" for one that it has deleted
 	done   int
 }
 
 // run writes until it is stopped and every write is answered.
 func (w *changer) run(stop *atomic.Bool) error {
-	c, err := dial(w.addr)
-	if err != nil {
-		return err
-	}
-	defer func() { c.nc.Close() }()
+	defer w.to.close()
 	const least, most = 12, 1000 // writes per batch; more when the server was slow
 	turns := time.Tick(least * 4 * time.Second / writeRate)
 	for began, sent := time.Now(), 0; !stop.Load(); {
@@ -212,45 +220,8 @@ func (w *changer) run(stop *atomic.Bool) error {
 		for i := range left {
 			left[i] = w.change()
 		}
-		for tries := 0; len(left) > 0; tries++ { // what was refused is sent again, in order
-			if tries == 10 {
-				return fmt.Errorf("%q is sent from one node to the other", left[0])
-			}
-			var b []byte
-			for _, words := range left {
-				b = resp.AppendCommandStrings(b, words...)
-			}
-			if err := c.nc.SetDeadline(time.Now().Add(waitLimit)); err != nil {
-				return err
-			}
-			if _, err := c.nc.Write(b); err != nil {
-				return err
-			}
-			var refused [][]string
-			for _, words := range left {
-				v, err := c.in.Read()
-				if err != nil {
-					return err
-				}
-				moved, isMoved := strings.CutPrefix(string(v.Str), "MOVED ")
-				switch {
-				case isMoved:
-					refused = append(refused, words)
-					_, w.addr, _ = strings.Cut(moved, " ")
-				case v.IsError():
-					return fmt.Errorf("%q: %s", words, v.Str)
-				default:
-					if err := w.changed(words, v.Int); err != nil {
-						return err
-					}
-				}
-			}
-			if left = refused; len(left) > 0 {
-				c.nc.Close()
-				if c, err = dial(w.addr); err != nil {
-					return err
-				}
-			}
+		if err := w.to.send(left, w.changed); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -267,7 +238,7 @@ func (w *changer) change() []string {
 }
 
 // changed notes a write that was done, and compares the reply: the new length, or how many keys are gone.
-func (w *changer) changed(words []string, reply int64) error {
+func (w *changer) changed(words []string, reply resp.Value) error {
 	key := words[1]
 	value, known := w.want[key]
 	if !known {
@@ -281,8 +252,8 @@ func (w *changer) changed(words []string, reply int64) error {
 		want = int64(len(w.want[key]))
 	}
 	w.done++
-	if reply != want {
-		return fmt.Errorf("%q: the reply is %d, want %d", words, reply, want)
+	if reply.Int != want {
+		return fmt.Errorf("%q: the reply is %d, want %d", words, reply.Int, want)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func TestSyncUnderLoad(t *testing.T) {
 				a, b := start(t, test.master(t), "master", set...), start(t, test.replica(t), "replica", set...)
 				a.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 				join(t, a, b)
-				l := startLoad(t, a.Addr().String(), 4)
+				l := startLoad(t, a, 4)
 				a.until("CLUSTER COUNTKEYSINSLOT 5", ":4")
 				b.ask("CLUSTER", "REPLICATE", a.id)
 				b.until("INFO replication", "master_link_status:up")

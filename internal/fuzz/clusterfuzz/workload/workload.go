@@ -1,6 +1,6 @@
 // Package workload runs go-redis clients against a cluster and records every operation.
 //
-// The clients are slow on purpose: a fault needs a few writes in flight, not a busy processor. What they saw is judged by package history.
+// The clients are slow by default: a fault needs a few writes in flight, not a busy processor. What they saw is judged by package history.
 package workload
 
 import (
@@ -37,6 +37,8 @@ type Config struct {
 	Replicas int
 	// Lacks are the features whose commands are not sent.
 	Lacks feature.Set
+	// Pause is the mean time between two operations of a client. Zero means 30 ms.
+	Pause time.Duration
 	// Now is the clock of the history.
 	Now func() time.Duration
 	// TLS is what the nodes speak.
@@ -47,7 +49,7 @@ const (
 	clients = 7
 	// wanderer is the client that begins every operation at a random node, as one with an outdated slot map does.
 	wanderer = clients - 2
-	// pause is the mean time between two operations of a client.
+	// pause is the default of [Config.Pause].
 	pause = 30 * time.Millisecond
 	// replyTimeout is how long a client waits for a reply before it gives up on the connection.
 	replyTimeout = 1500 * time.Millisecond
@@ -150,7 +152,7 @@ func (w *Workload) Start(ctx context.Context) {
 			c := w.newClient(id)
 			defer c.close()
 			random := rand.New(rand.NewPCG(w.cfg.Seed, uint64(w.round*clients+id)))
-			for Sleep(running, time.Duration(random.Int64N(int64(2*pause)))) {
+			for Sleep(running, time.Duration(random.Int64N(int64(2*cmp.Or(w.cfg.Pause, pause))))) {
 				op, wait := w.draw(id, random)
 				if id == wanderer {
 					c.owners[slot.Of([]byte(op.Key))] = random.IntN(len(w.cfg.Nodes))
