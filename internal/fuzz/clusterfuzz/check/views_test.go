@@ -57,6 +57,7 @@ func TestAgree(t *testing.T) {
 		{"c", "0-99", "0-9", "owner of a slot"},
 		{"c", "0 0 2", "0 0 3", "on a config epoch"},
 		{"b", "c :5", "d :5", "on the members"},
+		{"b", "c :5", "d :7@8 slave a 0 0 1 connected\nc :5", "on the members"},
 		{"b", "slave", "slave,fail", "flagged"},
 		{"b", "epoch:2", "epoch:3", "on the current epoch"},
 		{"b", ":ok", ":fail", "return to ok"},

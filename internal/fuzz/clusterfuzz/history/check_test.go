@@ -45,6 +45,7 @@ func TestCheck(t *testing.T) {
 		"torn":                  {Intact, []Op{op(1, Multi, 2, "a", "b")}, "a", "in part"},
 		"counter":               {Linearizable, []Op{op(1, Incr, 1), with(op(2, Incr, 0), Unknown), op(3, Get, 2)}, "2", ""},
 		"counter too high":      {Intact, []Op{op(1, Incr, 1)}, "2", "higher than"},
+		"read too high":         {Intact, []Op{op(1, Incr, 1), op(2, Get, 2)}, "1", "higher than"},
 		"counter falls":         {Linearizable, []Op{op(1, Incr, 1), op(2, Incr, 1)}, "1", "is lost without"},
 		"message invented":      {Intact, []Op{op(1, Receive, 0, "m")}, "", "nobody published"},
 	} {

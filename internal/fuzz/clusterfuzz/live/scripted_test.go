@@ -32,7 +32,8 @@ func (w watched) NextReport() *crash.Report { return w.report }
 
 func bulk(text string) string { return string(resp.AppendBulkString(nil, text)) }
 
-// scripted returns the cluster of the text healthy, with scripted servers and no pauses between polls. The answers override those of one node.
+// scripted returns the cluster of the text healthy, with scripted servers and no pauses between polls. The answers override those of one node,
+// or of "every" one.
 // Three keys are special: "more" is a further line of CLUSTER NODES, "others" the keyspace of the other nodes, and "log" a report.
 func scripted(ctx context.Context, t *testing.T, node string, answers map[string]string) (context.Context, *cluster) {
 	ctx, abort := context.WithCancel(ctx)
@@ -53,7 +54,7 @@ func scripted(ctx context.Context, t *testing.T, node string, answers map[string
 		if keyspace := answers["others"]; keyspace != "" {
 			d.Answers["INFO KEYSPACE"] = keyspace
 		}
-		if name == node {
+		if name == node || node == "every" {
 			maps.Copy(d.Answers, answers)
 		}
 		n, err := d.Start(ctx, oracle.NodeSpec{Name: name})
@@ -130,6 +131,15 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 			return c.checkRestored(all, nil)
 		})
 	}
+	answer := withViews(func(c *cluster, ctx context.Context, _ views) *record.Violation {
+		_, v := c.checkViews(ctx)
+		return v
+	})
+	idle := func(ctx context.Context, c *cluster) error { return c.checkIdle(ctx, c.members[0]) }
+	exits := func(context.Context, *cluster) error { return startFailure(true, &oracle.ExitError{}) }
+	replication := func(status string) map[string]string {
+		return map[string]string{"INFO REPLICATION": bulk("master_repl_offset:9000\r\nslave_repl_offset:1\r\nmaster_link_status:" + status + "\r\n")}
+	}
 	foreignKey := map[string]string{"KEYS *": "*1\r\n" + bulk("foo")}
 	for _, test := range []struct {
 		want    string
@@ -144,6 +154,13 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		{"logged: ", start, "a", map[string]string{"log": "t_list.c:12:3: runtime error: signed integer overflow\n"}},
 		{"hang: a node does not answer", start, "a", map[string]string{"CLUSTER NODES": "close"}},
 		{"hang: a node stops answering", monitor, "a", map[string]string{"CLUSTER NODES": "close"}},
+		{"hang: a background save", idle, "a", map[string]string{"INFO PERSISTENCE": bulk("rdb_bgsave_in_progress:1\r\n")}},
+		{"converges: a node does not answer", answer, "a", map[string]string{"CLUSTER NODES": "close"}},
+		{"converges: a node does not answer", withViews((*cluster).checkPlacement), "a", map[string]string{"KEYS *": "close"}},
+		{"converges: a node does not answer", withViews((*cluster).checkRoutes), "a", map[string]string{"READWRITE": "close"}},
+		{"converges: a replica does not connect", withViews((*cluster).checkReplication), "c", replication("down")},
+		{"converges: a replica does not catch up", withViews((*cluster).checkReplication), "every", replication("up")},
+		{"restarts: a node does not start", exits, "", nil},
 		{"forms: ", func(ctx context.Context, c *cluster) error { return c.build(ctx) }, "", nil},
 		{"operates: CLUSTER SETSLOT is refused", migrate, "", nil},
 		{"placement: ", converge, "c", foreignKey},
