@@ -240,6 +240,14 @@ func (n *Node) Owns(s uint16) bool {
 	return n.slots[s] == n.myself.topMaster()
 }
 
+// ShardSlotCount mirrors getMyShardSlotCount. Unlike [Node.Owns], it looks no further than a replica's own master.
+func (n *Node) ShardSlotCount() int {
+	if m := n.shardMaster(); m != nil {
+		return m.owned().Len()
+	}
+	return 0
+}
+
 // Importing reports whether this node imports slot s.
 func (n *Node) Importing(s uint16) bool { return n.open.Has(s) && n.importing[s] != nil }
 

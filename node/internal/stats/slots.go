@@ -212,7 +212,7 @@ func clusterSlotStats(s *Stats, c *client.Conn) {
 			}
 			return d
 		})
-		s.Slots.reply(c, slots[:min(limit, len(slots))])
+		s.Slots.reply(c, slots[:min(limit, len(slots), s.Cluster.ShardSlotCount())])
 	default:
 		c.SubcommandSyntaxError()
 	}
