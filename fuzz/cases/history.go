@@ -337,7 +337,7 @@ func (h *history) repeat() bool {
 // deliverLate sends an earlier packet as it was, although its sender has changed since.
 func (h *history) deliverLate() bool {
 	p, ok := h.earlier(func(p sentPacket) bool { return !maps.Equal(p.fields, p.from.fields) })
-	if !ok {
+	if !ok || len(h.nodes) > 1 && h.closesCircle(p) {
 		return false
 	}
 	words := []string{p.kind, "flags=myself,master", "replicaof=-"}
@@ -349,6 +349,18 @@ func (h *history) deliverLate() bool {
 	h.silence(p.from)
 	h.send(p.from, strings.Join(append(words, p.words...), " "), p.input)
 	return true
+}
+
+// closesCircle reports whether a packet makes its sender a replica of one of its own followers. Redis hangs on that (replica-circle). With
+// one real node the twin tells exactly when, and with several it cannot.
+func (h *history) closesCircle(p sentPacket) bool {
+	m := &member{fields: p.fields}
+	for range h.members {
+		if m = h.masterOf(m); m == nil || m == p.from {
+			break
+		}
+	}
+	return m == p.from
 }
 
 // move has an operator send a replica to another shard, or promote it.

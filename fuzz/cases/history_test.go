@@ -32,6 +32,13 @@ gossip $p.id addr=$p.addr@$p.cport flags=master,pfail
 ----
 `
 
+func TestMutantWaitsLessThanTheHarness(t *testing.T) {
+	m := mutation{c: stripped(casetest.Parse(t, "x.case", "node a\n----\n\na WAIT 1 5000\n----\n\na WAIT 1 100\n----\n"))}
+	if steps := m.finish().StepList(); steps[1].Text() != "a WAIT 1 3000" || steps[2].Text() != "a WAIT 1 100" {
+		t.Errorf("%s; %s", steps[1].Text(), steps[2].Text())
+	}
+}
+
 func TestHistoriesTakeTheSecondStep(t *testing.T) {
 	var all []string
 	for seed := range uint64(300) {

@@ -308,6 +308,17 @@ func capWaits(st *scenario.Step, limit time.Duration) {
 	}
 }
 
+// capAcknowledgment shortens the timeout of WAIT and WAITAOF. If the mutant has no replica, the reply could otherwise come just as the
+// harness gives up on it.
+func capAcknowledgment(c *scenario.Case, st *scenario.Step) {
+	if what := runner.Describe(c, st); what == "WAIT" || what == "WAITAOF" {
+		last := &st.Words[len(st.Words)-1]
+		if ms, err := strconv.ParseInt(last.String(), 10, 32); err == nil && ms > maxWait.Milliseconds() {
+			*last = scenario.Lit(strconv.FormatInt(maxWait.Milliseconds(), 10))
+		}
+	}
+}
+
 func hasNUL(w scenario.Word) bool {
 	s, _ := w.Literal()
 	return strings.IndexByte(s, 0) >= 0
@@ -324,6 +335,7 @@ func (m *mutation) finish() *scenario.Case {
 			return nil
 		}
 		capWaits(st, maxWait)
+		capAcknowledgment(m.c, st)
 	}
 	out, err := runner.Validate(m.c)
 	if err != nil {

@@ -30,6 +30,18 @@ var fuzzingMasks = []Mask{
 		},
 		apply: eachTree(func(reply *block) { sortChildren(reply, 0) }),
 	},
+	{
+		Name: "functions-order", Field: "the order of a library's functions",
+		Reason: "Functions come from a hash table with a random seed.",
+		Kinds:  []string{"FUNCTION LIST"},
+		apply: eachTree(func(reply *block) {
+			for _, library := range reply.children {
+				if functions := library.member("functions"); functions != nil {
+					sortChildren(functions, 0)
+				}
+			}
+		}),
+	},
 	pairOrder("hgetall-order", "HGETALL", "Fields"),
 	{
 		Name: "stream-times", Field: "the times of consumers and of pending entries, and the counts of tracked IDs",

@@ -25,6 +25,8 @@ func TestSameInFuzzing(t *testing.T) {
 		{"VINFO", "*4,  +size,  :1,  +max-level,  :0", "*4,  +size,  :2,  +max-level,  :0", false},
 		{"STRLEN", ":1", ":2", false},
 		{"SMEMBERS", `*2,  "a",  "b"`, `*2,  "b",  "a"`, true},
+		{"FUNCTION LIST", `*1,  *2,    "functions",    *2,      "f",      "g"`, `*1,  *2,    "functions",    *2,      "g",      "f"`, true},
+		{"FUNCTION LIST", `*1,  *2,    "functions",    *2,      "f",      "g"`, `*1,  *2,    "functions",    *2,      "h",      "f"`, false},
 		{"SPOP", `*2,  "a",  "b"`, `*2,  "b",  "c"`, false},
 		{"LRANGE", `*2,  "a",  "b"`, `*2,  "b",  "a"`, false},
 		{"HGETALL", `*4,  "a",  "1",  "b",  "2"`, `*4,  "b",  "2",  "a",  "1"`, true},

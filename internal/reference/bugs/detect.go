@@ -217,7 +217,7 @@ func repliesOnMainChannel(steps []*scenario.Step) bool {
 			waiting = ""
 		case st.Actor == waiting && !strings.HasPrefix(words, "recv") && !strings.Contains(words, "SYNCSLOTS ACK"):
 			return true
-		case slices.Contains(st.Expect, MainChannel):
+		case slices.Contains(st.Expect, MainChannel), st.Expect == nil && strings.Contains(words, "SYNCSLOTS SYNC "): // it may succeed
 			waiting = st.Actor
 		}
 	}

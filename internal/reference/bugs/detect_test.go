@@ -1,6 +1,7 @@
 package bugs
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,7 +41,7 @@ func TestCase(t *testing.T) {
 		"subcommand-by-full-name":     {`a "cluster|keyslot" MAX k`},
 		"auth-behind-unwritten-reply": {"a MULTI; a AUTH x y; a EXEC"},
 		SortStaleErrno:                {"a RPUSH l 1e400; a SORT l", "a XRANGE x 99999999999999999999 +; a SORT_RO l"},
-		"reply-on-main-channel":       {main + "; a/m PING"},
+		"reply-on-main-channel":       {main + "; a/m PING", "a/m CLUSTER SYNCSLOTS SYNC x 0 1; a/m PING"},
 		"reply-in-stream":             {stream + "; p/r answer +OK", stream + `; p/r answer "-ERR no"`},
 		"": {
 			"a SET k w IFDEQ x", "a SET k w IFDEQ 0123456789abcdef GET", "a PFMERGE k l", "a HSETEX k FIELDS 2 f 1 f 2",
@@ -57,7 +58,7 @@ func TestCase(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				sec.Steps = append(sec.Steps, scenario.Step{Actor: words[0].String(), Words: words[1:], Expect: []string{answer}})
+				sec.Steps = append(sec.Steps, scenario.Step{Actor: words[0].String(), Words: words[1:], Expect: slices.Collect(strings.Lines(answer))})
 			}
 			c := &scenario.Case{Sections: []scenario.Section{sec}}
 			if got := redis.Case(c); got != want {
