@@ -102,3 +102,17 @@ func TestInvariantsUseOnlyWhatTheServerHas(t *testing.T) {
 	bare["INFO REPLICATION"] = bulk("role:slave\r\n")
 	wantResult(t, Run(t.Context(), parseCase(t, setGet), cfg), verdict.Fail, "does not say role:master")
 }
+
+// A case that has failed goes on through its commands, unless the reply could not be read.
+func TestCarryOn(t *testing.T) {
+	named := func(_ *scenario.Case, _ *verdict.Result, step *verdict.Step) []verdict.Cause {
+		return []verdict.Cause{{Key: step.Text, Line: step.Line}}
+	}
+	c := parseCase(t, nodeA+"a GET x\n----\n-ERR no\n\na PING\n----\n+PONG\n")
+	for reply, steps := range map[string]int{"-ERR never\r\n": 3, "+malformed reply\r\n": 3, "?what\r\n": 2, "close": 2} {
+		cfg := Config{Target: faketest.New(map[string]string{"GET X": reply}), Probed: &Probed{}, Causes: named}
+		if res := Run(t.Context(), c, cfg); res.Verdict != verdict.Fail || len(res.Steps) != steps {
+			t.Errorf("%q: %s after %d steps, want a failure after %d", reply, res.Verdict, len(res.Steps), steps)
+		}
+	}
+}

@@ -91,6 +91,18 @@ func TestUnrecorded(t *testing.T) {
 	}
 }
 
+// Sets of earlier releases say only in words that the nodes of a server disagreed.
+func TestInconsistent(t *testing.T) {
+	c := parse(t, "redirect/one.case", steps)
+	for without, want := range map[string]bool{"": false, "crash of a": false, "two of its nodes do not agree": true} {
+		set := witness.New("valkey 9.1.2")
+		set.Put(c, nil, without)
+		if got := set.Lay(c).Inconsistent; got != want {
+			t.Errorf("%q: inconsistent is %v", without, got)
+		}
+	}
+}
+
 // Recording a few cases again leaves the others of the set, and answers of another server are not mixed in.
 func TestLoad(t *testing.T) {
 	dir := t.TempDir()

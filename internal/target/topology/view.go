@@ -9,19 +9,6 @@ func NodeOf(l *client.NodeLine) Node {
 	}
 }
 
-// Line is a member with the address and the flags of its line.
-type Line struct {
-	Node
-	Address string
-	Flags   []string
-}
-
-// ParseLine is [client.ParseNodeLine] for callers that want a member.
-func ParseLine(text string) (Line, bool) {
-	l, ok := client.ParseNodeLine(text)
-	return Line{NodeOf(&l), l.Address, l.Flags}, ok
-}
-
 // view is what one node says in CLUSTER NODES, without the nodes that it is still shaking hands with. Its names are ids.
 type view = Topology
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -14,8 +15,6 @@ import (
 const builtMask = "built-topology"
 
 var (
-	// nodeLine matches a line of CLUSTER NODES, after masks, up to its link state.
-	nodeLine = regexp.MustCompile(`^( *(?:\| |")?\S+) (\S+) (\S+ \S+ \S+ \S+) \d+ (?:dis)?connected`)
 	// epochField matches the epochs in CLUSTER INFO.
 	epochField = regexp.MustCompile(`^((?:\| )?cluster_(?:current|my)_epoch:)\d+`)
 	ownAddress = regexp.MustCompile(`^\$(\w+)\.addr@`)
@@ -46,16 +45,19 @@ func (b *Builder) Align(step *verdict.Step) {
 	step.Target.Masks = append(step.Target.Masks, b.Mask(step.Target.Lines)...)
 }
 
+// withoutBuild returns a line of an answer without what depends on how the topology was built.
 func withoutBuild(line string) string {
-	m := nodeLine.FindStringSubmatch(line)
-	if m == nil {
+	text := strings.TrimPrefix(strings.TrimLeft(line, " "), "| ")
+	row, ok := client.SplitNodeRow(text)
+	rest, isLink := strings.CutPrefix(strings.TrimPrefix(row.Link, "dis"), "connected") // a quoted line may end here
+	if !ok || !isLink || row.ConfigEpoch == "" || strings.Trim(row.ConfigEpoch, "0123456789") != "" {
 		return epochField.ReplaceAllString(line, "$1")
 	}
-	address := m[2]
-	if strings.Contains(m[3], "myself") {
-		address = ownAddress.ReplaceAllString(address, ":$$$1.port@")
+	if row.Has("myself") {
+		row.Address = ownAddress.ReplaceAllString(row.Address, ":$$$1.port@")
 	}
-	return m[1] + " " + address + " " + m[3] + line[len(m[0]):]
+	row.ConfigEpoch, row.Link = "0", "connected"+rest
+	return strings.TrimSuffix(line, text) + row.String()
 }
 
 // isOwnIP reports whether one line is an empty string and the other the address of all nodes.

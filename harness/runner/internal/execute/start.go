@@ -15,7 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/state"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -182,9 +181,9 @@ func nodeID(c *client.Conn, missing client.Missing) (string, error) {
 		return "", nil
 	}
 	reply, err := c.Do("CLUSTER", "NODES")
-	for text := range strings.Lines(string(reply.Str)) {
-		if l, isNode := topology.ParseLine(text); isNode && slices.Contains(l.Flags, "myself") {
-			return l.Name, nil
+	for _, l := range client.NodeLines(string(reply.Str)) {
+		if l.Has("myself") {
+			return l.ID, nil
 		}
 	}
 	return "", err

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sort"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
 )
 
 // memberView is the part of CLUSTER NODES on which all nodes must converge: it has no times, link states, open slots or "myself". Config
@@ -37,23 +39,19 @@ func memberView(ctx context.Context, n *node) (Output, error) {
 	return out, nil
 }
 
-// memberRows parses CLUSTER NODES into the id, address, flags, master, config epoch and slots of each node, and ranks the epochs from 1.
+// memberRows reduces CLUSTER NODES to the id, address, flags, master, config epoch and slots of each node, and ranks the epochs from 1.
 func memberRows(text string) (rows [][]string, rank map[string]int) {
 	var seen []string
-	for _, line := range splitLines(text) {
-		f := strings.Fields(line)
-		if len(f) < 8 {
-			continue
-		}
-		flags := slices.DeleteFunc(strings.Split(f[2], ","), func(s string) bool { return s == "myself" })
-		row := []string{f[0], f[1], strings.Join(flags, ","), f[3], f[6]}
-		for _, s := range f[8:] {
+	for _, l := range client.NodeRows(text) {
+		flags := slices.DeleteFunc(l.Flags, func(s string) bool { return s == "myself" })
+		row := []string{l.ID, l.Address, strings.Join(flags, ","), l.ReplicaOf, l.ConfigEpoch}
+		for _, s := range l.Ranges {
 			if s[0] != '[' { // only the two nodes involved know of an open slot
 				row = append(row, s)
 			}
 		}
 		rows = append(rows, row)
-		seen = append(seen, f[6])
+		seen = append(seen, l.ConfigEpoch)
 	}
 	slices.SortFunc(seen, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
 	rank = map[string]int{}
@@ -73,15 +71,9 @@ func shardView(ctx context.Context, n *node) (Output, error) {
 		return Output{}, err
 	}
 	var rows [][2]string // name, shard
-	for _, line := range conf.Lines {
-		f := strings.Fields(line)
-		if len(f) < 8 {
-			continue
-		}
-		for aux := range strings.SplitSeq(f[1], ",") {
-			if id, ok := strings.CutPrefix(aux, "shard-id="); ok {
-				rows = append(rows, [2]string{n.names.Fold(f[0]), id})
-			}
+	for _, l := range client.NodeRows(strings.Join(conf.Lines, "\n")) {
+		if id := l.Aux("shard-id"); id != "" {
+			rows = append(rows, [2]string{n.names.Fold(l.ID), id})
 		}
 	}
 	sort.Slice(rows, func(i, j int) bool { return rows[i][0] < rows[j][0] })

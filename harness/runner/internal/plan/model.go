@@ -97,10 +97,8 @@ func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 	return RoleNone, ""
 }
 
-var (
-	clusterFormed = regexp.MustCompile(`^cluster_(state:ok|known_nodes:|size:)`)
-	shardID       = regexp.MustCompile(`shard-id=(\w+)`)
-)
+// clusterFormed matches the lines of CLUSTER INFO for which a case waits until its cluster is formed.
+var clusterFormed = regexp.MustCompile(`^cluster_(state:ok|known_nodes:|size:)`)
 
 // readinessQuery returns the command with which a step waits for the cluster to be formed or for a node to be a replica, or 0.
 func readinessQuery(st *verb.Reading) client.Missing {
@@ -226,17 +224,17 @@ func (m *model) startNode(op *verb.StartNode) {
 	if len(m.current) == 1 {
 		clear(m.apart)
 	}
-	var lines []topology.Line
+	var lines []client.NodeLine
 	for _, text := range op.Lines {
-		l, isNode := topology.ParseLine(text)
+		l, isNode := client.ParseNodeLine(text)
 		if m.exact = m.exact || !isNode && !strings.HasPrefix(text, "vars "); !isNode {
 			continue
 		}
-		if lines = append(lines, l); slices.Contains(l.Flags, "myself") {
-			m.ids[l.Name] = op.Name
+		if lines = append(lines, l); l.Has("myself") {
+			m.ids[l.ID] = op.Name
 		}
-		if shard := shardID.FindStringSubmatch(l.Address); shard != nil && m.ids[shard[1]] == "" {
-			m.ids[shard[1]] = "" // no actor, but a real node has another shard id too
+		if shard := l.Aux("shard-id"); shard != "" && !strings.HasPrefix(shard, "$") && m.ids[shard] == "" {
+			m.ids[shard] = "" // no actor, but a real node has another shard id too
 		}
 	}
 	for _, l := range lines {
@@ -248,13 +246,13 @@ func (m *model) startNode(op *verb.StartNode) {
 		}
 	}
 	for _, l := range lines {
-		if name := m.actor(l.Name); m.peers[name] != nil && m.peers[name].answers {
+		if name := m.actor(l.ID); m.peers[name] != nil && m.peers[name].answers {
 			m.claim(name) // its first PONG
 		}
 	}
 }
 
-func referredTo(l topology.Line) (ids []string) {
+func referredTo(l client.NodeLine) (ids []string) {
 	if l.Master != "" {
 		ids = append(ids, l.Master)
 	}
@@ -265,11 +263,11 @@ func referredTo(l topology.Line) (ids []string) {
 }
 
 // addLine adds what one line of a node's nodes.conf says.
-func (m *model) addLine(self string, l topology.Line) {
-	name := m.actor(l.Name)
+func (m *model) addLine(self string, l client.NodeLine) {
+	name := m.actor(l.ID)
 	plain := !slices.ContainsFunc(l.Flags, func(f string) bool { return f != "myself" && f != "master" && f != "slave" })
 	if name == "" || !plain || name != self && !puppetAddress.MatchString(l.Address) ||
-		slices.Contains(l.Flags, "slave") != (l.Master != "") {
+		l.Has("slave") != (l.Master != "") {
 		m.exact = true
 		return
 	}
