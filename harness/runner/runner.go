@@ -50,8 +50,6 @@ func prepare(source *scenario.Case, cfg Config) prepared {
 	return p
 }
 
-func (cfg Config) probedTarget() bool { return cfg.Probed != nil && cfg.Target != nil }
-
 // run is one attempt at a case.
 type run struct {
 	prepared

@@ -12,7 +12,7 @@ import (
 )
 
 // memberView is the part of CLUSTER NODES on which all nodes must converge: it has no times, link states, open slots or "myself". Config
-// epochs are shown by rank, because a repeated election uses two. The epochs themselves and the current epoch go into output.exact.
+// epochs are shown by rank, because a repeated election uses two. The epochs themselves and the current epoch go into Output.exact.
 func memberView(ctx context.Context, n *node) (Output, error) {
 	text, err := n.ask(ctx, "CLUSTER", "NODES")
 	if err != nil {
@@ -61,7 +61,7 @@ func memberRows(text string) (rows [][]string, rank map[string]int) {
 	return rows, rank
 }
 
-// shardView lists each node in nodes.conf with the first node of its shard, by name. The shard ids themselves go into output.exact.
+// shardView lists each node in nodes.conf with the first node of its shard, by name. The shard ids themselves go into Output.exact.
 func shardView(ctx context.Context, n *node) (Output, error) {
 	if err := n.save(ctx); err != nil {
 		return Output{}, err

@@ -58,7 +58,7 @@ func Has[T Op](st *Reading) bool {
 }
 
 // Commands returns the commands that an op sends to a node as a client.
-func Commands(op Op) [][]word {
+func Commands(op Op) [][]scenario.Word {
 	switch op := op.(type) {
 	case *Command:
 		return [][]word{op.Words}

@@ -53,7 +53,7 @@ func Spell(words []word) (out []string) {
 }
 
 // Pending returns the last command sent on the connection that a recv step reads, or nil.
-func Pending(steps []*Reading, recv *scenario.Step) (command []word) {
+func Pending(steps []*Reading, recv *scenario.Step) (command []scenario.Word) {
 	for _, st := range steps {
 		if st.Step == recv || st.Step.Line != 0 && st.Step.Line == recv.Line {
 			break
