@@ -2,6 +2,7 @@ package cases
 
 import (
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,6 +25,9 @@ type pool struct {
 	fields   []string        // key=value of packets
 }
 
+// readsPastMasks matches a script that returns what masks hide, such as an offset or a time. Only its own case makes that exact.
+var readsPastMasks = regexp.MustCompile(`(?i)redis\.p?call\('(info|time|cluster', ?'(nodes|info|links))'`)
+
 // newPool collects the steps of cases, without those that need a missing feature.
 func newPool(cases []*scenario.Case, lacks feature.Set) *pool {
 	p := &pool{}
@@ -34,6 +38,9 @@ func newPool(cases []*scenario.Case, lacks feature.Set) *pool {
 			case *runner.Command:
 				if words := append(slices.Clip(op.Words), scenario.Word{}); feature.OfCommand(words[0].String(),
 					words[1].String())&lacks != 0 {
+					continue
+				}
+				if readsPastMasks.MatchString(st.Text()) {
 					continue
 				}
 				p.commands = append(p.commands, *st)

@@ -36,6 +36,10 @@ var detectors = map[string]detector{
 	"reply-on-main-channel":           {steps: repliesOnMainChannel},
 	"reply-in-stream":                 {steps: repliesInStream},
 	"slot-lost-during-a-pause":        {shows: regexp.MustCompile(`isPausedActions`)},
+	"continue-without-history":        {shows: regexp.MustCompile(`signal 11 in .*replicaProcessPsyncReply`)},
+	"roleless-node-claims-slots":      {shows: regexp.MustCompile(`assertion .*nodeIsPrimary\(sender\)`)},
+	"shards-without-shard-ids":        {shows: regexp.MustCompile(`assertion .*slot_info_pairs_count`)},
+	"spublish-without-shard-ids":      {shows: regexp.MustCompile(`assertion cluster_legacy\.c nodes(_for_slot)? != NULL`)},
 	// A check of a running cluster names these itself.
 	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
 }

@@ -62,8 +62,6 @@ const (
 	clientsQuery
 	statsQuery
 	sizeQuery
-	keysQuery
-	trafficQuery
 )
 
 var queries = [][]string{
@@ -76,8 +74,6 @@ var queries = [][]string{
 	clientsQuery:     {"INFO", "clients"},
 	statsQuery:       {"INFO", "stats"},
 	sizeQuery:        {"DBSIZE"},
-	keysQuery:        {"CLUSTER", "SLOT-STATS", "ORDERBY", "key-count", "LIMIT", busiest},
-	trafficQuery:     {"CLUSTER", "SLOT-STATS", "ORDERBY", "network-bytes-in", "LIMIT", busiest},
 }
 
 // view is one node's answers.
@@ -121,8 +117,10 @@ func (v *view) read() (err error) {
 	v.replicaOrder()
 	v.links()
 	v.fields()
-	v.slotStats()
 	v.saved()
+	if err := v.slotStats(); err != nil {
+		return err
+	}
 	if err := v.failureReports(); err != nil {
 		return err
 	}
@@ -334,17 +332,28 @@ func infoFields(replies ...resp.Value) map[string]string {
 	return fields
 }
 
-func (v *view) slotStats() {
-	v.statistic("slot-keys", keysQuery, "key-count")
-	if !v.side.Polled {
-		v.statistic("slot-bytes-in", trafficQuery, "network-bytes-in")
-		v.statistic("slot-bytes-out", trafficQuery, "network-bytes-out")
+// slotStats lists the busiest slots. It does not ask a replica of a replica, where Redis has the bug slot-stats-of-a-sub-replica.
+func (v *view) slotStats() error {
+	if slices.ContainsFunc(v.known, func(l client.NodeLine) bool { return l.ID == v.myself.Master && l.Master != "" }) {
+		return nil
 	}
+	by := func(metric string) []string {
+		return []string{"CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", busiest}
+	}
+	replies, err := v.Conn.Pipeline(by("key-count"), by("network-bytes-in"))
+	if err != nil {
+		return err
+	}
+	v.statistic("slot-keys", replies[0], "key-count")
+	if !v.side.Polled {
+		v.statistic("slot-bytes-in", replies[1], "network-bytes-in")
+		v.statistic("slot-bytes-out", replies[1], "network-bytes-out")
+	}
+	return nil
 }
 
 // statistic lists the slots in a reply of CLUSTER SLOT-STATS whose value of a metric is not zero.
-func (v *view) statistic(kind string, query int, metric string) {
-	reply := v.replies[query]
+func (v *view) statistic(kind string, reply resp.Value, metric string) {
 	if reply.IsError() {
 		return
 	}
