@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -20,6 +21,9 @@ func (c *call) exits(ctx context.Context, op *verb.Exits) (Output, error) {
 	case <-n.live.Done():
 	}
 	if end, is := errors.AsType[*oracle.ExitError](n.live.Err()); is && end.Crashed {
+		return Output{}, n.crash()
+	}
+	if report := crash.Final(n.live.Log()); report != nil && report.Class == crash.Leak {
 		return Output{}, n.crash()
 	}
 	n.down = true
