@@ -61,7 +61,9 @@ func unstable(r *verdict.Result) bool {
 // timed reports whether the outcome of a step depends on a time limit.
 func timed(st *verdict.Step) bool {
 	verb, _, _ := strings.Cut(st.Text, " ")
-	silent := func(lines []string) bool { return slices.Contains(lines, "nothing") || slices.Contains(lines, "running") }
+	silent := func(lines []string) bool {
+		return slices.Contains(lines, "nothing") || slices.Contains(lines, "running")
+	}
 	return verb == "wait" || verb == "agree" || verb == "hold" || st.Faulty() || silent(st.Want) || silent(st.Target.Given())
 }
 
