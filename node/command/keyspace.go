@@ -54,20 +54,37 @@ func dbSize(e *Engine, c *client.Conn) {
 // expireBudget is how long one tick may spend on deleting keys, in microseconds: a quarter of its period, as in Redis.
 const expireBudget = 25_000
 
-// expireDue deletes expired keys and hash fields. It skips slots being imported, whose source decides when keys expire. Mirrors
-// expire.c:activeExpireCycle.
+// inaccessible returns the slots that have keys which no command can reach, or nil if there are none: those being imported, whose source
+// decides when keys expire, and those that the node does not own.
+func (e *Engine) inaccessible() (slots *slot.Set) {
+	if e.migration.Importing() {
+		slots = new(e.migration.Tasks()[0].Slots)
+	}
+	used, owned := e.DB.Populated(), e.Cluster.Owned()
+	foreign := used.Minus(&owned)
+	for s := range foreign.All() {
+		if !e.accessible(s) {
+			if slots == nil {
+				slots = new(slot.Set)
+			}
+			slots.Add(s)
+		}
+	}
+	return slots
+}
+
+// expireDue deletes expired keys and hash fields, except in inaccessible slots. Mirrors expire.c:activeExpireCycle.
 func (e *Engine) expireDue() {
 	const batch = 1000
+	skipped := e.inaccessible()
 	for began := e.env.Gauges.Micros(); ; {
 		var keys int
-		var importing *slot.Set
-		if e.migration.Importing() {
-			importing = &e.migration.Tasks()[0].Slots
-			keys = e.DB.ExpireDueExcept(importing, e.clock.Now.Ms(), batch)
+		if skipped != nil {
+			keys = e.DB.ExpireDueExcept(skipped, e.clock.Now.Ms(), batch)
 		} else {
 			keys = e.DB.ExpireDue(e.clock.Now.Ms(), batch)
 		}
-		fields := e.keys.ExpireDueFields(batch, importing)
+		fields := e.keys.ExpireDueFields(batch, skipped)
 		e.stats.ExpiredActive += int64(keys)
 		e.stats.ExpiredFieldsActive += int64(fields)
 		done := max(keys, fields, e.expireLocalWrites(batch)) < batch
