@@ -28,6 +28,7 @@ type member struct {
 	name   string
 	puppet bool
 	joined bool     // the history has added it
+	silent bool     // it no longer answers by itself
 	dialed []string // the nodes to which it has a link of the history
 	// fields holds the values of role, replicaof, slots, configEpoch and currentEpoch.
 	fields map[string]string
@@ -192,23 +193,23 @@ func (h *history) broadcast(from *member, kind string) {
 func (h *history) announce(m *member, fields string) {
 	set := step("%s set %s", m.name, fields)
 	h.note(m.fields, set.Words[1:])
+	h.silence(m)
 	h.add(set)
-	h.drain(m)
 	h.broadcast(m, "PONG")
 	h.sent, h.last = append(h.sent, sentPacket{from: m, fields: maps.Clone(m.fields), kind: "PING"}), m
 }
 
-// drain waits for the automatic PONGs of a puppet that may be in flight.
-func (h *history) drain(m *member) {
-	if m.joined && len(h.nodes) == 1 {
+// silence ends the automatic PONGs of a puppet that takes part in the history. Each would repeat its claims whenever a timer fires, before
+// or after the next event.
+func (h *history) silence(m *member) {
+	if m.silent {
+		return
+	}
+	m.silent = true
+	h.add(step("%s set auto=off", m.name))
+	if m.joined && len(h.nodes) == 1 { // one may be in flight
 		h.add(step("%s fence %s link=in within=2s", m.name, h.subject))
 	}
-}
-
-// silence ends the automatic PONGs of a puppet. They would undo, whenever a timer fires, what a packet with other fields has done.
-func (h *history) silence(m *member) {
-	h.add(step("%s set auto=off", m.name))
-	h.drain(m)
 }
 
 // following returns the fields of a replica of a master.
@@ -227,6 +228,7 @@ func (h *history) join(fields string) *member {
 	}
 	m := h.introduce(name, start.Words[1:])
 	m.joined = true
+	h.silence(m)
 	h.broadcast(m, "PING")
 	return m
 }
@@ -244,6 +246,9 @@ func (h *history) promote() bool {
 		if old = h.pick((*member).isMaster); old == nil {
 			return false
 		}
+	}
+	if old.puppet {
+		h.silence(old)
 	}
 	winner := h.pick(func(m *member) bool { return m.puppet && h.masterOf(m) == old })
 	if winner == nil {
