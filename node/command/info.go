@@ -99,7 +99,7 @@ func (e *Engine) infoServer(add func(string, any)) {
 }
 
 func (e *Engine) infoClients(add func(string, any)) {
-	blocked, pubsub, watching, inTable := 0, 0, 0, 0
+	blocked, pubsub, watching, inTable := cstr.BoolInt(e.upstream.Held()), 0, 0, 0
 	for _, c := range e.clients.All {
 		blocked += cstr.BoolInt(c.Wait != nil)
 		pubsub += cstr.BoolInt(c.Subscriptions() > 0)

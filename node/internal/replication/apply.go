@@ -154,6 +154,9 @@ func (u *Upstream) holdStream(argv [][]byte) bool {
 	return false
 }
 
+// Held reports whether the master's stream waits. Redis counts the master as a blocked client then.
+func (u *Upstream) Held() bool { return u.held != nil }
+
 // ReleaseStream applies the held stream once its wait is over.
 func (u *Upstream) ReleaseStream() {
 	held := u.held
