@@ -19,6 +19,7 @@ type history struct {
 	subject string // the real node that the events are sent to
 	members []*member
 	sent    []sentPacket
+	meeting bool    // a handshake may be in progress, which silencing a puppet would cut off
 	epoch   uint64  // is at least every epoch that a member has announced
 	last    *member // the puppet of the latest event; the next one often builds on it
 }
@@ -62,6 +63,9 @@ func (m *mutation) continueHistory() {
 	for _, st := range runner.Read(m.c) {
 		h.read(st)
 	}
+	if h.meeting {
+		h.add(idle(h.subject, "700ms"))
+	}
 	events := []func() bool{
 		h.promote, h.promote, h.follow, h.follow, h.fail, h.fail, h.repeat, h.repeat, h.deliverLate, h.deliverLate, h.move, h.reconfigure,
 	}
@@ -96,6 +100,8 @@ func (h *history) masterOf(replica *member) *member {
 func (h *history) read(st *runner.Reading) {
 	actor := h.named(st.Actor)
 	switch op := st.Op.(type) {
+	case *runner.Wait, *runner.Agree:
+		h.meeting = false
 	case *runner.StartNode:
 		m := &member{name: op.Name, fields: map[string]string{}}
 		if l, ok := ownLine(op); ok {
@@ -115,8 +121,9 @@ func (h *history) read(st *runner.Reading) {
 		if p.kind == "PING" || p.kind == "PONG" { // the node takes these for the puppet's new state
 			maps.Copy(actor.fields, p.fields)
 		}
-		h.sent = append(h.sent, p)
+		h.sent, h.meeting = append(h.sent, p), h.meeting || p.kind == "MEET"
 	case *runner.Command:
+		h.meeting = h.meeting || len(op.Words) > 1 && strings.EqualFold(op.Words[1].String(), "MEET")
 		if len(op.Words) == 3 && strings.EqualFold(op.Words[1].String(), "REPLICATE") {
 			actor.fields["role"], actor.fields["replicaof"] = "replica", op.Words[2].String()
 		}
