@@ -8,8 +8,8 @@ import (
 )
 
 func TestExitCodeOfAFlakyCase(t *testing.T) {
-	answer := func(line string, seconds time.Duration) *verdict.Answer {
-		return &verdict.Answer{Lines: []string{line}, Duration: seconds * time.Second}
+	answer := func(line string, seconds int) *verdict.Answer {
+		return &verdict.Answer{Lines: []string{line}, Duration: time.Duration(seconds) * time.Second}
 	}
 	const wait, down, up = "wait a within=20s\nCLUSTER INFO | cluster_state", "cluster_state:fail", "cluster_state:ok"
 	for _, tc := range []struct {
