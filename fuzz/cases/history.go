@@ -235,6 +235,9 @@ func (h *history) join(fields string) *member {
 	}
 	m := h.introduce(name, start.Words[1:])
 	m.joined = true
+	if len(h.nodes) > 1 { // a node that has learned of it by gossip may still be in a handshake
+		h.add(idle(h.subject, "700ms"))
+	}
 	h.silence(m)
 	h.broadcast(m, "PING")
 	return m
