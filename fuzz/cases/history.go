@@ -367,7 +367,7 @@ func (h *history) deliverLate() bool {
 }
 
 // closesCircle reports whether a packet makes its sender a replica of one of its own followers. Redis hangs on that (replica-circle). With
-// one real node the twin tells exactly when, and with several it cannot.
+// one real node the twin holds such a mutant back, but it has missed one with several.
 func (h *history) closesCircle(p sentPacket) bool {
 	m := &member{fields: p.fields}
 	for range h.members {

@@ -49,7 +49,7 @@ func outlivesReset(st *verb.Reading) bool {
 		meetsItself(st) || sends(st, "INFO", "CLIENT LIST", "CLIENT KILL") || mentions(st, keptByReset...)
 }
 
-// hasExtensions reports whether the fields and lines of a packet may tell a node that its sender supports extensions.
+// hasExtensions reports whether the fields and lines of a packet may announce that its sender supports extensions.
 func hasExtensions(fields []scenario.Word, lines []string) bool {
 	return slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), "ext ") }) ||
 		slices.ContainsFunc(fields, func(w scenario.Word) bool {
