@@ -25,6 +25,7 @@ import (
 
 const (
 	prefix   = "run-"
+	gateName = "runs.lock"
 	lockName = "owner.lock"
 	pidExt   = ".pid"
 )
@@ -64,8 +65,8 @@ func open(memory string) (d *Dir, swept []string, err error) {
 	}
 	base := cmp.Or(memory, disk)
 	for _, dir := range slices.Compact([]string{disk, base}) {
-		// Only one run at a time sweeps or creates a directory, so that a new one is never seen before it is locked.
-		gate, err := lockFile(filepath.Join(dir, "runs.lock"), true)
+		// Only one run at a time sweeps, creates or removes a directory, so that a live one is never seen without its lock.
+		gate, err := lockFile(filepath.Join(dir, gateName), true)
 		if err != nil {
 			return nil, swept, err
 		}
@@ -131,6 +132,10 @@ func (d *Dir) Remove(dir string) error {
 
 // Close removes the directory and releases the lock. It is idempotent.
 func (d *Dir) Close() error {
+	// Without the gate, which may be gone with its directory, removal is still the best that can be done.
+	if gate, err := lockFile(filepath.Join(filepath.Dir(d.path), gateName), true); err == nil {
+		defer gate.Close()
+	}
 	return errors.Join(os.RemoveAll(d.path), ignoreClosed(d.lock.Close()))
 }
 

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -216,4 +217,26 @@ func TestNodeNames(t *testing.T) {
 	if _, err := os.Stat(a); !os.IsNotExist(err) {
 		t.Errorf("%s is left", a)
 	}
+}
+
+// A run that ends while another one starts is not a dead run.
+func TestCloseDuringSweep(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	var runs sync.WaitGroup
+	for range 4 {
+		runs.Go(func() {
+			for range 200 {
+				d, swept, err := OpenOnDisk()
+				if err == nil {
+					_, err = d.Node("a")
+					err = errors.Join(err, d.Close())
+				}
+				if err != nil || len(swept) > 0 {
+					t.Errorf("swept %q, error %v", swept, err)
+					return
+				}
+			}
+		})
+	}
+	runs.Wait()
 }
