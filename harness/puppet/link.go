@@ -30,6 +30,7 @@ type link struct {
 
 	// Guarded by puppet.mu.
 	open   bool
+	used   bool // it has had an event
 	events []queued
 	closed Event // once it is not open
 }
@@ -100,6 +101,7 @@ func (l *link) push(ev Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.arrivals++
+	l.used = true
 	ev.dialect = p.tmpl.Dialect
 	l.events = append(l.events, queued{Event: ev, arrival: p.arrivals})
 	if ev.Closed {

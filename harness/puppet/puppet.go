@@ -333,13 +333,26 @@ func (p *Puppet) Flood(ctx context.Context, link string, frame []byte, n int) er
 // AwaitLink returns when a node has opened the named link, or ctx ends. It does not wait for a link that has ended, or for one that the
 // puppet must dial itself. The name is as for [Puppet.SendPieces].
 func (p *Puppet) AwaitLink(ctx context.Context, name string) {
+	p.await(ctx, func() bool {
+		_, err := p.find(name)
+		return err != nil && !errors.Is(err, net.ErrClosed) && (isInboundName(name) || name == "" && len(p.links) == 0)
+	})
+}
+
+// AwaitGreetings returns when a puppet with auto=pong has handled the first packet on each link that nodes have opened, or ctx ends.
+func (p *Puppet) AwaitGreetings(ctx context.Context) {
+	p.await(ctx, func() bool {
+		return p.tmpl.AutoPong && slices.ContainsFunc(p.links, func(l *link) bool { return l.inbound && !l.used })
+	})
+}
+
+// await returns when pending is false, the puppet is closed, or ctx ends. pending is called with p.mu held.
+func (p *Puppet) await(ctx context.Context, pending func() bool) {
 	for ctx.Err() == nil {
 		p.mu.Lock()
-		_, err := p.find(name)
-		coming := err != nil && !errors.Is(err, net.ErrClosed) && !p.closed && (isInboundName(name) || name == "" && len(p.links) == 0)
-		changed := p.changed
+		done, changed := p.closed || !pending(), p.changed
 		p.mu.Unlock()
-		if !coming {
+		if done {
 			return
 		}
 		select {

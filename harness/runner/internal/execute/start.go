@@ -163,6 +163,7 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 		id = puppet.ID(s.seed, n.name).String() // a topology hook may give it to the node
 	}
 	s.names.Set(n.name, n.identity(id))
+	s.awaitHandshakes(ctx)
 	if s.snapshots && s.server.Lacks&plan.SnapshotNeeds == 0 {
 		n.origin = state.ReadOrigin(c)
 	}

@@ -6,11 +6,29 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
+
+// handshakeTime limits the wait for a node's first packets.
+const handshakeTime = 2 * time.Second
+
+// awaitHandshakes waits until the puppets have answered a node that has just started. Without TLS, a node pings the peers in its nodes.conf
+// before it serves a client, and cases rely on that. With TLS, the next step could overtake the handshakes.
+func (s *side) awaitHandshakes(ctx context.Context) {
+	if transport.In(ctx) == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, handshakeTime))
+	defer cancel()
+	for _, p := range s.puppets {
+		p.AwaitGreetings(ctx)
+	}
+}
 
 // lacksTLS returns a reason not to send a command that enables TLS, or "". A Redis that was built without TLS accepts the directives
 // and then follows a null pointer (config.c:applyTlsCfg). It reveals its build only when it starts, so another node is started to ask.
